@@ -368,7 +368,8 @@ $(call embedder,check/catalog/catalog.c): $(wildcard src/check/catalog/*.txt)
 $(call embedder,check/text/language.c): src/check/text/language.data
 $(call embedder,loop/prompt/builtin.c): $(shell find config/prompts/builtin -type f)
 $(call embedder,config/profile_send.c): config/layout.html
-$(call embedder,db/schema.c): $(wildcard sql/*.sql sql/migrations/* sql/routines/*)
+$(call embedder,db/schema.c): $(wildcard sql/*.sql sql/migrations/* sql/routines/*.sql \
+	sql/routines/*/*)
 $(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
 $(call embedder,admin/output_file.c): src/admin/output_page.css
 $(call embedder,db/snapshot.c): sql/invariants.sql

@@ -1,6 +1,6 @@
 /*
  * admin/evaluation.h - starts an evaluation, which runs past jobs again under another profile.
- * sql/routines/evaluations.sql has the rules. It needs PostgreSQL, but not Kafka.
+ * sql/routines/batches/evaluations.sql has the rules. It needs PostgreSQL, but not Kafka.
  */
 #ifndef ADMIN_EVALUATION_H
 #define ADMIN_EVALUATION_H

@@ -1,6 +1,6 @@
 /*
  * db/epoch.h - asks the database about failovers, restores and lost commits, and gives it the
- * evidence that only a worker has. sql/routines/epochs.sql draws the conclusions.
+ * evidence that only a worker has. sql/routines/core/epochs.sql draws the conclusions.
  *
  * Every function blocks, and fails like pg_query().
  */

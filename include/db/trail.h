@@ -125,7 +125,7 @@ void trail_intake(struct trail *, const struct intake *, stored_fn *, void *owne
 /* Reads a profile version in the next commit. */
 void trail_find_profile(struct trail *, const uint8_t sha[SHA_BYTES], stored_fn *, void *owner);
 
-/* The arguments of open_daily_batch() in sql/routines/daily_batches.sql. */
+/* The arguments of open_daily_batch() in sql/routines/batches/daily_batches.sql. */
 struct daily_batch {
 	struct str mapping;
 	int64_t budget_micro_usd; /* ROW_NULL: none */
@@ -136,7 +136,7 @@ struct daily_batch {
 void trail_open_batch(struct trail *, const struct daily_batch *, int64_t offset, stored_fn *,
 		      void *owner);
 
-/* An event of a mapping that follows its rows; see sql/routines/followed_rows.sql. */
+/* An event of a mapping that follows its rows; see sql/routines/batches/followed_rows.sql. */
 struct row_event {
 	uint8_t row_key[UUID_BYTES]; /* mapping_row_key() */
 	struct str topic;

@@ -1,7 +1,7 @@
 /*
  * db/verify.h - verifies the audit trail, for `verify`, `show` and the job page.
  *
- * It checks the hash chains (record/audit.h, sql/routines/chain.sql), sql/invariants.sql, the
+ * It checks the hash chains (record/audit.h, sql/routines/base/chain.sql), sql/invariants.sql, the
  * approvals that revisions have kept and, if asked, the events on the results topic. It is
  * read-only, and workers may keep running. It needs memory for one job at a time, plus about 150
  * bytes per compared event.

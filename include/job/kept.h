@@ -7,7 +7,7 @@
  *
  * It is stored as the member `kept` of the job's payload, which no message may have, and which is
  * no part of the job's content. The column job.kept repeats the members that have no personal data,
- * so that they outlast an erasure. v_kept in sql/routines/kept_texts.sql reads that column.
+ * so that they outlast an erasure. The view v_kept reads that column.
  */
 #ifndef JOB_KEPT_H
 #define JOB_KEPT_H

@@ -7,7 +7,7 @@
  * event, because its other members must not be stored.
  *
  * If the mapping follows its rows, an event that fails its filter is mapped too, because only the
- * database knows whether the row has started; see sql/routines/followed_rows.sql.
+ * database knows whether the row has started; see sql/routines/batches/followed_rows.sql.
  */
 #ifndef JOB_MAPPING_H
 #define JOB_MAPPING_H

@@ -1,8 +1,8 @@
 /*
  * record/release.h - the events about an output that is released after a hold, or withdrawn.
  *
- * sql/routines/holds.sql decides when they are due. The JSON formats are defined in config/schema:
- * released and withdrawn.
+ * sql/routines/core/holds.sql decides when they are due. The JSON formats are defined in
+ * config/schema: released and withdrawn.
  */
 #ifndef RECORD_RELEASE_H
 #define RECORD_RELEASE_H

@@ -2,8 +2,8 @@
  * record/row.h - the rows of the audit trail, each defined by a single list of columns.
  *
  * Each list generates the struct, the INSERT and SELECT statements, and the input to the hash
- * chain. scripts/checks/trail-columns compares the lists with sql/. sql/routines/hashes.sql repeats
- * the hashed columns of job, output and decision.
+ * chain. scripts/checks/trail-columns compares the lists with sql/. sql/routines/base/hashes.sql
+ * repeats the hashed columns of job, output and decision.
  *
  * Each column is plain, personal or unhashed. A row's `seal` is a salted hash of its personal
  * columns, and its digest covers the plain columns and the seal. Erasure deletes the personal

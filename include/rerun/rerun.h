@@ -3,7 +3,7 @@
  *
  * rerun_record() commits the request. The command and the workers then call rerun_advance() until
  * the rerun has ended. It needs nothing but the database, so any of them can be killed at any time.
- * sql/routines/reruns.sql has the rules for a batch whose rerun is unfinished.
+ * sql/routines/batches/reruns.sql has the rules for a batch whose rerun is unfinished.
  *
  * The functions block, and fail like pg_query(). After a failure, close the connection.
  */

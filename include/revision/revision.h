@@ -28,8 +28,8 @@ struct current_text {
 	int n_earlier;
 };
 
-/* Reads a result of current_texts() in sql/routines/kept_texts.sql into @a. If that leaves out the
- * profile version, @profiles must have it. Otherwise @profiles may be NULL. */
+/* Reads a result of current_texts() in sql/routines/batches/kept_texts.sql into @a. If that leaves
+ * out the profile version, @profiles must have it. Otherwise @profiles may be NULL. */
 struct current_text current_text_read(struct arena *a, struct profiles *profiles, struct str json);
 
 /* Makes a bound job the next revision after @before, for a rerun or a corrected row. It sets

@@ -1,7 +1,7 @@
 /*
  * send/sender.h - the process of `draftmill send`, which hands queued emails to the relay.
  *
- * Any number of senders can run. sql/routines/sending.sql describes how they share the queue.
+ * Any number of senders can run. sql/routines/email/sending.sql describes how they share the queue.
  */
 #ifndef SEND_SENDER_H
 #define SEND_SENDER_H

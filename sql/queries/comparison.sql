@@ -1,4 +1,4 @@
--- The paired comparison that `eval` and `report` print. See sql/routines/comparison.sql.
+-- The paired comparison that `eval` and `report` print. See sql/routines/reports/comparison.sql.
 
 -- name: comparison_result
 -- The comparison of evaluation $1, or null if there is no such evaluation. If a side has several

@@ -1,4 +1,4 @@
--- The queries of `draftmill eval`. The rules are in sql/routines/evaluations.sql.
+-- The queries of `draftmill eval`. The rules are in sql/routines/batches/evaluations.sql.
 
 -- name: eval_start
 -- $1 is the baseline, $2 the profile, $3 the sample size, $4 the budget in micro-USD and $5 the

@@ -1,4 +1,4 @@
--- The queries of `draftmill judge`. The rules are in sql/routines/judge.sql.
+-- The queries of `draftmill judge`. The rules are in sql/routines/reports/judge.sql.
 
 -- fragment: with_sample
 -- $1 is the sample. `wanted` lists the verdicts that it needs.

@@ -1,5 +1,5 @@
--- The queries of `draftmill prune`. See sql/routines/retention.sql. In the first three, $1 is
--- retention_days and $2 the first day of a month, and one of them may be null.
+-- The queries of `draftmill prune`. See sql/routines/privacy/retention.sql. In the first three, $1
+-- is retention_days and $2 the first day of a month, and one of them may be null.
 
 -- name: prune_count
 select draftmill.count_expired($1, $2);

@@ -1,4 +1,4 @@
--- The queries of `draftmill send`. See sql/routines/sending.sql.
+-- The queries of `draftmill send`. See sql/routines/email/sending.sql.
 
 -- name: send_register
 select draftmill.register_sender()

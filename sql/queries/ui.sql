@@ -2,7 +2,7 @@
 
 -- name: ui_session
 -- Runs once on each new connection. For a reviewer, names such as `job` and `draft` resolve to the
--- views of routines/reviewer_views.sql.
+-- views of routines/ui/reviewer_views.sql.
 select set_config('search_path', case when exists (select from pg_roles
 		where rolname = 'draftmill_operator' and pg_has_role(oid, 'usage'))
 	then 'draftmill, pg_temp' else 'draftmill_reviewer, draftmill, pg_temp' end, false);

@@ -1,4 +1,4 @@
--- The web UI's queries about emails; see routines/emails.sql.
+-- The web UI's queries about emails; see routines/email/emails.sql.
 
 -- fragment: refused_recipients
 -- The column `refused`, without the replies that repeat the column `reply`.

@@ -1,4 +1,4 @@
--- The queries of the jobs page. $1 is a filter, which sql/routines/search.sql describes.
+-- The queries of the jobs page. $1 is a filter, which sql/routines/ui/search.sql describes.
 
 -- fragment: listed_jobs
 -- The rows of the jobs in found.page. After a search of the text, they have its `body` and `marks`.

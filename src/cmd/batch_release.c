@@ -2,8 +2,8 @@
  * cmd/batch_release.c - `draftmill batch release` ends the hold of a batch.
  *
  * It waits until workers have read the topic that the batch follows, and stored all submitted jobs.
- * The release itself is one transaction, and workers do the rest; see sql/routines/holds.sql. The
- * command then only watches them, so it is safe to interrupt and to repeat.
+ * The release itself is one transaction, and workers do the rest; see sql/routines/core/holds.sql.
+ * The command then only watches them, so it is safe to interrupt and to repeat.
  */
 #include "cmd/shared/command.h"
 

@@ -2,7 +2,7 @@
  * cmd/batch_spot_check.c - `draftmill batch spot-check` draws a random sample of a batch, and
  * prints the bound on its defect rate. People score the sample in the web UI or through SQL.
  *
- * The rules and the statistics are in sql/routines/spot_checks.sql.
+ * The rules and the statistics are in sql/routines/batches/spot_checks.sql.
  */
 #include "cmd/shared/command.h"
 

@@ -1,8 +1,8 @@
 /*
  * cmd/erase.c - `draftmill erase` erases a person's data, and says where copies remain.
  *
- * The work is done by request_erasure() in sql/routines/erasure.sql, which is called until no
- * worker can write or send the data anymore. Only then does the command exit with 0, unless the
+ * The work is done by request_erasure() in sql/routines/privacy/erasure.sql, which is called until
+ * no worker can write or send the data anymore. Only then does the command exit with 0, unless the
  * person's address remains in a column that cannot be erased.
  */
 #include "cmd/shared/command.h"

@@ -1,9 +1,9 @@
 /*
  * cmd/export.c - `draftmill export` exports released outputs, or lists the jobs without one.
  *
- * Each output falls into exactly one time window; sql/routines/outputs.sql explains why. A window
- * that ends in the future is rejected rather than shortened, because the next export would then
- * leave a gap.
+ * Each output falls into exactly one time window; sql/routines/core/outputs.sql explains why. A
+ * window that ends in the future is rejected rather than shortened, because the next export would
+ * then leave a gap.
  *
  * With --since-last, one transaction locks the cursor, reads the rows, and advances the cursor
  * after they are written. A run that fails therefore leaves its window to the next one.

@@ -5,7 +5,7 @@
  * It samples finished jobs and requests the verdicts that are not stored yet. The model sees the
  * job and the drafts, but no scores, critiques or check results. Each request is recorded at its
  * worst-case cost before it is sent, so a crash cannot exceed the budget and a second run resumes
- * where the first stopped. The rules are in sql/routines/judge.sql.
+ * where the first stopped. The rules are in sql/routines/reports/judge.sql.
  *
  * The judge must not be from the generator's model family, and only one judge can run at a time.
  */

@@ -1,8 +1,8 @@
 /*
  * cmd/prune.c - `draftmill prune` erases the content of old jobs, and drops old months.
  *
- * sql/routines/retention.sql has the rules. Each query is a short transaction of its own, so the
- * command can be interrupted at any time and run again.
+ * sql/routines/privacy/retention.sql has the rules. Each query is a short transaction of its own,
+ * so the command can be interrupted at any time and run again.
  */
 #include "cmd/shared/command.h"
 

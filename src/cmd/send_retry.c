@@ -1,7 +1,7 @@
 /*
  * cmd/send_retry.c - `draftmill send retry` queues failed or unknown emails again.
  *
- * retry_emails() in sql/routines/emails.sql does the work, and a sender does the rest.
+ * retry_emails() in sql/routines/email/emails.sql does the work, and a sender does the rest.
  */
 #include "cmd/shared/command.h"
 

@@ -132,7 +132,8 @@ const struct field_type as_mapping = {"map", NODE_MAP, read_mapping, NULL, NULL}
 
 /* ---- lookups ---- */
 
-/* Whether @batch is NAME-YYYY-MM-DD or NAME-YYYY-MM-DD.N; see sql/routines/daily_batches.sql. */
+/* Whether @batch is NAME-YYYY-MM-DD or NAME-YYYY-MM-DD.N; see
+ * sql/routines/batches/daily_batches.sql. */
 static bool is_daily_batch(const struct mapping *mapping, struct str batch)
 {
 	static const char form[] = "-0000-00-00.";

@@ -1,5 +1,5 @@
 /*
- * db/epoch.c - calls the functions of sql/routines/epochs.sql.
+ * db/epoch.c - calls the functions of sql/routines/core/epochs.sql.
  */
 #include "db/epoch.h"
 

@@ -4,7 +4,7 @@
  * Each step stores the results that have arrived, commits the intents of the messages that lack
  * only their final dot, and claims emails for the free connections. Only after the commit does it
  * let the connections act. A step that fails may have committed, so its messages are given up
- * without their dot, and its results are stored again. See sql/routines/sending.sql.
+ * without their dot, and its results are stored again. See sql/routines/email/sending.sql.
  *
  * A step costs the database more than an email does, so the connections keep in step: news waits a
  * moment for that of the others, and intents let results go first. Nothing waits between an intent

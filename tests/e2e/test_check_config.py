@@ -51,11 +51,11 @@ def test_a_worker_rejects_an_older_schema_and_accepts_a_newer_one(stack):
     stack.sql("INSERT INTO draftmill.migration (version, sha) VALUES (99, '')")
     assert problems(stack) == []
     stack.sql("DELETE FROM draftmill.migration WHERE version = 99")
-    stack.sql("UPDATE draftmill.routine_file SET sha = '' WHERE name = 'routines/queue.sql'")
+    stack.sql("UPDATE draftmill.routine_file SET sha = '' WHERE name = 'routines/core/queue.sql'")
     done = stack.draftmill("worker", *CONFIG, check=False)
     assert (
         done.returncode == 78
-        and "routines/queue.sql" in done.stderr
+        and "routines/core/queue.sql" in done.stderr
         and "`draftmill migrate`" in done.stderr
     )
     stack.sql("UPDATE draftmill.routine_file SET version = version + 1")
@@ -256,7 +256,7 @@ def test_the_printed_script_creates_the_same_schema(stack):
         check=True,
         input=(
             "drop function draftmill.requeue; delete from draftmill.routine_file where name ="
-            " 'routines/queue.sql';"
+            " 'routines/core/queue.sql';"
         )
         + script,
     )

@@ -135,7 +135,7 @@ def percentiles(values):
 
 
 def bootstrap(rows):
-    """Follows sql/routines/comparison.sql. A row has the cost and the number of outputs of
+    """Follows sql/routines/reports/comparison.sql. A row has the cost and the number of outputs of
     each side."""
 
     def costs(sample):

@@ -116,7 +116,7 @@ def test_the_code_of_a_routine_reaches_the_command_and_the_page(stack, sato):
 def test_every_translated_code_is_raised_somewhere():
     sources = "".join(
         path.read_text(encoding="utf-8")
-        for pattern in ("src/**/*.c", "sql/routines/*.sql")
+        for pattern in ("src/**/*.c", "sql/routines/**/*.sql")
         for path in pathlib.Path(ROOT).glob(pattern)
     )
     assert not JAPANESE.keys() - set(re.findall(r"""["'](\w+)["']""", sources))

@@ -13,7 +13,7 @@ from stack import DRAFTMILL, ROOT, Process, wait_until
 
 SQL = Path(ROOT, "sql")
 MIGRATIONS = sorted(SQL.glob("migrations/*"))
-ROUTINES = sorted(SQL.glob("routines/*"))
+ROUTINES = sorted(SQL.glob("routines/**/*.sql"))
 
 # Edits of the embedded SQL that keep its length. Commits call fence(), which is in one of the
 # first files, so nearly all views are replaced as well. The last edit replaces the triggers.
@@ -153,7 +153,7 @@ def test_reapplying_gives_the_same_schema_and_keeps_the_operators_changes(stack)
         "UPDATE draftmill.quality_alert_rule SET threshold = 7",
     )
     fresh = dump(conninfo)
-    for stale in ("true", "name = 'routines/alerts.sql'"):
+    for stale in ("true", "name = 'routines/reports/alerts.sql'"):
         psql(
             conninfo,
             "GRANT EXECUTE ON FUNCTION draftmill.erase TO PUBLIC, draftmill_reader;"

@@ -72,7 +72,7 @@ def test_released_migrations_are_unchanged_and_changed_routines_have_a_higher_ve
     released = {file: sha for sha, file in lines}
     current = {
         str(path.relative_to(SQL)): hashlib.sha256(path.read_bytes()).hexdigest()
-        for path in [*SQL.glob("migrations/*"), *SQL.glob("routines/*")]
+        for path in [*SQL.glob("migrations/*"), *SQL.glob("routines/**/*.sql")]
     }
     changed = {file for file in {*released, *current} if released.get(file) != current.get(file)}
     assert not [file for file in changed if file.startswith("migrations/") and file in released]

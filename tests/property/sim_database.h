@@ -260,7 +260,7 @@ static void store_attempt(const struct attempt_row *row)
 /* sim_provider.h defines it. */
 static struct http_response answer(const struct request *);
 
-/* Follows wake_batch_calls() in sql/routines/provider_batches.sql. */
+/* Follows wake_batch_calls() in sql/routines/core/provider_batches.sql. */
 static void wake_for_batch_call(struct sim_job *job)
 {
 	if (job->batch_state == CALL_HAS_ENDED && str_is(job->parking.reason, "batch_api"))
@@ -341,7 +341,7 @@ static void find_version(struct write *w)
 							   .profile_stored_ms = clock_unix_ms()};
 }
 
-/* Follows acquire_budget_grant() in sql/routines/budgets.sql. */
+/* Follows acquire_budget_grant() in sql/routines/core/budgets.sql. */
 static void store_grant(struct grant_row *row)
 {
 	struct cap *cap = &db.cap[batch_no(row->batch)];
@@ -383,7 +383,7 @@ static bool commit_send(void)
 	return true;
 }
 
-/* Follows ending_obstacles() in sql/routines/outputs.sql. */
+/* Follows ending_obstacles() in sql/routines/core/outputs.sql. */
 static bool would_release_blocked_job(const struct step_rows *rows)
 {
 	return rows->output && !rows->outcome->withheld && held_job(rows->step.job_no)->is_blocked;

@@ -1,7 +1,7 @@
 /*
  * db/coordinator/collect.h - the database's side of a provider batch: claiming one, reading its
  * requests, storing its rows and reporting what the provider said.
- * sql/routines/provider_batches.sql has the states and makes all decisions.
+ * sql/routines/core/provider_batches.sql has the states and makes all decisions.
  *
  * One operation runs at a time, and exactly one callback follows, unless the worker is fenced.
  */

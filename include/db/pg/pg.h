@@ -24,13 +24,13 @@ struct pg_param {
 };
 
 /* A server error. SQLSTATE classes 22 and 23 indicate bad data. */
-#define PG_FENCED "DM001"	   /* the SQLSTATE of fence() in sql/routines/queue.sql */
-#define PG_PROFILE_LOCKED "DM002"  /* of store_profile_nowait() in sql/routines/jobs.sql */
+#define PG_FENCED "DM001"	   /* the SQLSTATE of fence() in sql/routines/core/queue.sql */
+#define PG_PROFILE_LOCKED "DM002"  /* of store_profile_nowait() in sql/routines/base/profiles.sql */
 #define PG_PROFILE_RETIRED "DM003" /* of refuse_retired_profiles(), in the same file */
-#define PG_PROGRESS "DM100" /* of the notices of find_address() in sql/routines/addresses.sql */
-#define PG_ENDING_LOCKED "DM004" /* these two are of release_passed() in sql/routines/outputs.sql */
+#define PG_PROGRESS "DM100"	   /* of the notices of the SQL function find_address() */
+#define PG_ENDING_LOCKED "DM004"   /* these two are of the trigger release_passed() */
 #define PG_ENDING_BLOCKED "23DM5"
-#define PG_OBJECT_IN_USE "55006" /* a refusal that may not last; see sql/routines/submissions.sql */
+#define PG_OBJECT_IN_USE "55006" /* a refusal that may not last, as of require_stored_jobs() */
 #define PG_LOCK_NOT_AVAILABLE "55P03"
 #define PG_INSUFFICIENT_PRIVILEGE "42501"
 #define PG_DEADLOCK_DETECTED "40P01"

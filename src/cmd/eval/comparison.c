@@ -1,8 +1,8 @@
 /*
  * cmd/eval/comparison.c - prints the paired comparison of an evaluation with its baseline.
  *
- * The statistics come from sql/routines/comparison.sql. This file only formats them. It says what
- * differs and by how much, and leaves it to the reader whether that matters.
+ * The statistics come from sql/routines/reports/comparison.sql. This file only formats them. It
+ * says what differs and by how much, and leaves it to the reader whether that matters.
  */
 #include "comparison.h"
 

@@ -10,7 +10,7 @@
 
 void report_spending(struct terminal *term, const struct json *spending)
 {
-	/* The purposes of sql/routines/spending.sql. */
+	/* The purposes of sql/routines/reports/spending.sql. */
 	static const char *const labels[][2] = {
 		{"first_drafts", "First drafts"},
 		{"checking", "Checking"},

@@ -1,7 +1,7 @@
 /*
  * cmd/shared/wait.h - waits until the workers have brought a batch to a goal.
  *
- * The view v_batch_wait in sql/routines/submissions.sql says what the batch is waiting for.
+ * The view v_batch_wait in sql/routines/core/waits.sql says what the batch is waiting for.
  */
 #ifndef CMD_SHARED_WAIT_H
 #define CMD_SHARED_WAIT_H

@@ -14,8 +14,8 @@
  *	send.c       sends the jobs to Kafka
  *
  * Nothing changes before all input is read. A step that fails ends the command, except while it
- * sends: then each job that is affected is counted as not submitted. sql/routines/rows.sql decides
- * what a row does, and config/manual/recurring.md explains it.
+ * sends: then each job that is affected is counted as not submitted. sql/routines/batches/rows.sql
+ * decides what a row does, and config/manual/recurring.md explains it.
  */
 #ifndef CMD_SUBMIT_SUBMIT_H
 #define CMD_SUBMIT_SUBMIT_H
@@ -159,7 +159,7 @@ struct submit_counts {
 	bool is_canceled;
 };
 
-/* These three are as in plan_rows(), in sql/routines/rows.sql. */
+/* These three are as in plan_rows(), in sql/routines/batches/rows.sql. */
 enum row_kind {
 	KIND_valid,
 	KIND_filtered,
@@ -210,7 +210,7 @@ struct item {
 	bool has_revision, has_time, asks_for_hold, asks_again;
 	bool is_grouped; /* it stands for several rows, whose order is no change */
 
-	/* The id of a campaign may keep the empty source; see sql/routines/campaigns.sql. */
+	/* The id of a campaign may keep the empty source; see sql/routines/core/campaigns.sql. */
 	uint8_t sourceless_key[UUID_BYTES];
 	bool is_source_known, is_sourceless;
 

@@ -33,7 +33,7 @@ static const char session_setup[] =
 	"    ('tcp_keepalives_idle', '10'), ('tcp_keepalives_interval', '5'),"
 	"    ('tcp_keepalives_count', '4'),"
 	/* For the workers' own statements, which join arrays to tables that may have been empty
-	 * when they were planned. No function inherits these; see sql/routines/plans.sql. */
+	 * when they were planned. No function inherits these; see sql/routines/base/plans.sql. */
 	"    ('plan_cache_mode', 'force_generic_plan'), ('jit', 'off'), ('enable_seqscan', 'off'),"
 	"    ('enable_nestloop', 'off'), ('enable_mergejoin', 'off')) ours (name, value)"
 	" where name not in (select name from pg_settings where source = 'client')";

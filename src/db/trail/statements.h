@@ -4,7 +4,7 @@
  * The caller collects rows for each statement. Each statement then runs once, in the order below,
  * with its rows passed as arrays. Workers cannot deadlock, because they all take locks in this
  * order, and in row order within a statement. No statement may wait for a lock that a person can
- * hold; see sql/routines/locks.sql.
+ * hold; see sql/routines/base/locks.sql.
  */
 #ifndef DB_TRAIL_STATEMENTS_H
 #define DB_TRAIL_STATEMENTS_H

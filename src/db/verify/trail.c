@@ -234,8 +234,8 @@ static enum status report_violations(struct verify *v, struct cursor *c, enum st
 	return status;
 }
 
-/* Checks what people did; see sql/routines/chain.sql. A batch belongs to no month, so all batches
- * are checked with each month, in its first chunk. */
+/* Checks what people did; see sql/routines/base/chain.sql. A batch belongs to no month, so all
+ * batches are checked with each month, in its first chunk. */
 static enum status check_links(struct verify *v, struct err *err)
 {
 	const char *param[] = {arena_int(v->arena, v->chunk.low).p,

@@ -39,7 +39,7 @@ void event_put_draft(struct json_out *, const char *text_key, const char *fields
 		     const struct draft *);
 
 /* Writes the delivery key of a job, on which senders deduplicate. It is the job_key() of round 0.
- * delivery_key() in sql/routines/outputs.sql computes the same key for exports. */
+ * delivery_key() in sql/routines/base/jobs.sql computes the same key for exports. */
 void event_put_key(struct json_out *, const char *key, struct str source, struct str id,
 		   int64_t revision);
 

@@ -7,7 +7,7 @@
 #include "ui/request.h"
 
 struct filter {
-	const char *json;  /* see sql/routines/search.sql */
+	const char *json;  /* see sql/routines/ui/search.sql */
 	const char *query; /* the same as a query string with its "?", or empty */
 	const char *words; /* its member `text`, or NULL */
 };

@@ -6,7 +6,8 @@
  * has a defect, which goes to review unless an operator edits or withdraws it on the spot.
  *
  * The position is in the database. The field `part` only says that a reading is under way, in the
- * `sample` or `beyond` it, and `did` what became of a defect. See sql/routines/spot_checks.sql.
+ * `sample` or `beyond` it, and `did` what became of a defect. See
+ * sql/routines/batches/spot_checks.sql.
  */
 #include "job.h"
 #include "sample.h"

@@ -1,7 +1,7 @@
 /*
  * worker/batch/collector.c - takes the next step of one provider batch at a time: it claims one,
  * does what its state calls for, and reports the result. The database decides what follows, and
- * when; see sql/routines/provider_batches.sql.
+ * when; see sql/routines/core/provider_batches.sql.
  *
  *	gathered    read and upload the requests, unless that is done; commit `sending`; create it
  *	creating    look for the batch, because the response to its creation was lost

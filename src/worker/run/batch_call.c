@@ -10,7 +10,7 @@
  * also goes live after an unreadable row, which includes any response without the call's nonce,
  * because only a live refusal is known to be this job's.
  *
- * An error that hits every row never gets here; see sql/routines/provider_batches.sql.
+ * An error that hits every row never gets here; see sql/routines/core/provider_batches.sql.
  */
 #include "private.h"
 

@@ -2,8 +2,8 @@
  * worker/run/parking.c - why a job leaves memory to wait in the database, and what wakes it.
  *
  * A parked job has a key, which begins with a reason from the table below. Each worker that has
- * room asks the database for jobs to adopt (due_keys() in sql/routines/queue.sql). It gets a parked
- * job once all of these hold:
+ * room asks the database for jobs to adopt (due_keys() in sql/routines/core/queue.sql). It gets a
+ * parked job once all of these hold:
  *
  *  - The job's `delay_ms` has passed.
  *  - The key is not among that worker's `blocked_keys`.

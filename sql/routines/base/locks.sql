@@ -1,0 +1,71 @@
+-- Keeps people's open transactions from stalling the workers, and names the cause of a stall.
+--
+-- A person can leave any function that they may call in an open transaction. That may delay only
+-- the job, review or batch that it touches. Two rules make this possible:
+--   * People and workers share only row locks. Any login can take any advisory lock, and PREPARE
+--     takes a ROW EXCLUSIVE lock on a table without checking privileges.
+--   * A function that leaves a person with a lock calls limit_idle_time(), unless the lock
+--     can only delay an export.
+
+-- Gives the caller's transaction an idle timeout, unless the session has one. Logins do not inherit
+-- settings from the roles that they are granted, so the roles' timeout is not enough.
+create or replace function limit_idle_time() returns void language sql as $$
+	select set_config('idle_in_transaction_session_timeout', '1min', true)
+	where current_setting('idle_in_transaction_session_timeout') = '0'
+$$;
+
+-- Waiting for a lock is pointless if the next statement cannot see what its holder has committed.
+create or replace function require_read_committed() returns void language plpgsql as $$
+begin
+	if current_setting('transaction_isolation') not like 'read %' then
+		raise exception 'nothing was changed: this transaction may not see the newest rows'
+			using hint = 'set transaction isolation level read committed';
+	end if;
+end $$;
+
+create or replace function lock_job(number bigint) returns void language plpgsql as $$
+begin
+	perform require_read_committed(), limit_idle_time();
+	perform from job where job_no = number for update;
+end $$;
+
+-- The session at the head of the lock queue in which process @waiter waits, or no row. `state` and
+-- `transaction_ms` are null unless draftmill_owner is a member of pg_read_all_stats. The blocker's
+-- query is left out, because it may quote a job.
+create or replace function blocker_of(waiter int)
+returns table (pid int, login name, application text, state text, transaction_ms bigint)
+language sql security definer set search_path = draftmill, pg_temp as $$
+	with recursive chain (pid) as (
+		select unnest(pg_blocking_pids(waiter))
+		union
+		select unnest(pg_blocking_pids(pid)) from chain)
+	select pid, usename, application_name, state,
+		(extract(epoch from clock_timestamp() - xact_start) * 1000)::bigint
+	from chain left join pg_stat_activity using (pid) -- a prepared transaction has pid 0
+	order by pg_blocking_pids(pid) <> '{}', xact_start limit 1
+$$;
+
+-- Completes the sentence "It is waiting for", or is null unless process @waiter waits for a lock.
+-- A session that waits for a row has a lock of the type `tuple` on it, unless the row is new.
+-- The waiter cannot commit until this has returned, so this must not queue behind it.
+create or replace function describe_wait(waiter int) returns text language sql stable
+security definer set search_path = draftmill, pg_temp set lock_timeout = '100ms' as $$
+	select format('%s, which is locked by database process %s (%s)', coalesce((
+			select case when locktype = 'tuple' and relation = 'batch'::regclass then (
+					select 'batch ' || to_json(batch) from batch
+					where ctid = format('(%s,%s)', page, tuple)::tid)
+				else concat(case locktype when 'tuple' then 'a row of ' end,
+					'table ', coalesce(pg_partition_root(relation),
+						relation::regclass)) end
+			from pg_locks
+			where pid = waiter and (locktype = 'tuple' or not granted and relation > 0)
+			limit 1), 'a row'),
+		pid, concat_ws(', ', login, nullif(application, '')))
+	from blocker_of(waiter)
+$$;
+
+-- ---- privileges ----
+
+grant execute on routine blocker_of to draftmill_worker;
+grant execute on routine describe_wait
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_privacy;

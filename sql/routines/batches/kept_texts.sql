@@ -1,0 +1,326 @@
+-- A fix keeps what was right: a new revision starts from the current text of its id.
+--
+-- text_sources() finds the job that has this text, and current_texts() says what the loop and
+-- people have decided about it. From these, src/revision/plan.c plans the new revision, and stores
+-- the plan with it. That job has its own copy of the text, so it needs no earlier one.
+--
+-- Neither can change in between, because a job is decided only under its lock and while it has no
+-- newer revision. `rerun` takes that lock first, and place_jobs() checks the source again.
+
+-- For each of these ids, with its position `n`, the job whose text its revision in @new_revisions
+-- starts from. There is no row if it starts anew. That job is the newest one with a text or a
+-- request for a person, unless the id was settled since, or its batch was canceled. If the new
+-- revision has the same content in @new_shas as a pending one, its sender wants another text.
+create or replace function text_sources(identities uuid[], new_revisions bigint[],
+	new_shas bytea[] default null) returns table (n bigint, source_no bigint)
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+begin
+	return query with earlier as materialized (
+		select n, new_sha, r.*,
+			r.revision = max(r.revision) over (partition by n) as is_newest
+		from unnest(identities, new_revisions, new_shas)
+			with ordinality as i (first_key, new_revision, new_sha, n)
+		join revisions_of(array(select distinct unnest(identities))) r using (first_key)
+		where r.revision < new_revision),
+	-- 0 ends the search without a source, and null goes on with the revision before.
+	judged as materialized (
+		select n, revision, case
+			when state not in ('pending', 'expired') then 0
+			when job_no is null then null
+			when salt is null then 0
+			when (select b.state from batch b where b.batch = e.batch) = 'canceled'
+				then 0
+			when is_newest and sha = new_sha and cancellation_reason(job_no) is null
+				and (not_after <= now()) is not true then 0
+			else coalesce(
+				(select max(r) from rounds_of(array[job_no]) r, lateral (
+					select from final_text(r)
+					where body is not null or (ended).stop_reason = 'referred'
+					offset 0) t),
+				-- What a person has asked for counts before a worker gets to it.
+				case when kept::json ->> 'cause' not in ('rerun', 'row')
+					then first_round(job_no) end) end as source_no
+		from earlier e left join lateral (
+			select salt, not_after, kept from job where job_no = e.job_no offset 0) j
+			on true)
+	select * from (select distinct on (n) n, source_no from judged
+		where source_no is not null order by n, revision desc) newest
+	where source_no <> 0;
+end $$;
+
+-- The same for one id, or null.
+create or replace function text_source(identity uuid, new_revision bigint,
+	new_sha bytea default null) returns bigint language sql stable
+return (select source_no from text_sources(array[identity], array[new_revision], array[new_sha]));
+
+-- Who last sent job @number to review, or has kept it there, and why. `reviewer` is null if nobody
+-- did in this round or an earlier one.
+create or replace function review_request(number bigint, out reviewer text, out note text)
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	select * into reviewer, note from defect_of(number);
+	if reviewer is null then
+		select (decided).reviewer, (decided).note into reviewer, note
+			from final_text(number) where (decided).verdict in ('revise', 'reject');
+	end if;
+	if reviewer is null then
+		select r.reviewer, r.note into reviewer, note
+			from job, review_request(parent_no) r
+			where job_no = number and parent_no is not null;
+	end if;
+end $$;
+
+-- How many objections of job @number were not cleared. This is for a job whose loop has not ended
+-- it with a text, because only the loop knows which of them are still open.
+create or replace function n_uncleared(number bigint) returns bigint language sql stable
+set search_path = draftmill, pg_temp
+return (select sum(n_disputes + n_questions) from step where job_no = number)
+	- (select coalesce(sum(n_cleared), 0) from critique where job_no = number);
+
+-- The revisions that kept the text of job @number, and were cut short after such an objection.
+create or replace function interrupted_objections(number bigint) returns table (job_no bigint)
+language sql stable as $$
+	select later.job_no
+	from draftmill.job_key own, draftmill.newer_revisions(own.first_key, own.revision) later,
+		lateral (select from draftmill.v_kept k where k.job_no = later.job_no
+			and from_no = number and plan <> 'write' offset 0) kept
+	where own.job_no = number and draftmill.n_uncleared(later.job_no) > 0
+		and not exists (select from draftmill.final_text(later.job_no) offset 0)
+$$;
+
+drop function if exists is_text_of_output, job_to_load(bigint, bytea),
+	revisions_to_load(bigint, bytea), current_text(bigint, bytea);
+
+-- The first round @first_no, for revision_read() in C. It has its profile version unless that is
+-- among @known_versions, and no payload if the job is erased.
+create or replace function stored_job(first_no bigint, known_versions bytea[])
+returns table (job json) language sql stable as $$
+	select to_json(draftmill.job_json(j) || jsonb_build_object(
+		'today', coalesce(j.today, to_char(draftmill.local_day(j.at), 'YYYY-MM-DD')),
+		'version', case when (j.profile_sha = any(known_versions)) is not true
+			then (select body from draftmill.profile
+				where profile_sha = j.profile_sha) end))
+	from draftmill.job j where job_no = first_no
+$$;
+
+-- The same for the first round of job @number. It is empty if its month was dropped.
+create or replace function job_to_load(number bigint, known_versions bytea[] default '{}')
+returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	first_no constant bigint := first_round(number);
+begin
+	return coalesce((select job from stored_job(first_no, known_versions)), '{}');
+end $$;
+
+-- The same for the revisions before job @number, once for each other set of values.
+create or replace function revisions_to_load(number bigint, known_versions bytea[] default '{}')
+returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return (select json_agg(job_to_load(earlier_no, known_versions)) from (
+		select min(r.job_no) as earlier_no
+		from job_key own cross join revisions_of(array[own.first_key]) r
+		left join lateral (
+			select payload, formatted_values from job where job_no = r.job_no offset 0
+			) j on true
+		where own.job_no = number and r.revision <= own.revision and r.job_no is not null
+		group by variables_of(j.payload)::text, j.formatted_values
+		having min(r.revision) < min(own.revision)) different);
+end $$;
+
+-- The job_to_load() of job @number, with the `body` and `fields` of its final_text().
+create or replace function text_to_load(number bigint, known_versions bytea[] default '{}')
+returns jsonb language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return job_to_load(number, known_versions)::jsonb || coalesce((
+		select jsonb_build_object('body', body, 'fields', fields)
+		from final_text(number)), '{}');
+end $$;
+
+-- What a next revision can keep of each of these jobs, for current_text_read() in C. A job that is
+-- erased has no row. The members are those of v_kept, as that revision would have them, and:
+--   body, fields, checks, figures  the text, as in table `draft`; null if there is none
+--   review_reason                  its stop reason, unless it has passed or was approved
+--   is_standard                    it is the standard text, which no model has changed
+--   note, requests                 what sent_by said, and what each round was asked to change
+--   referral                       why the generator asked for a person, unless one has approved
+--   open_objection                 a passage was never cleared, and no person has decided since
+--   job                            its job_to_load()
+--   approved_job                   the text_to_load() of an earlier revision with its approval
+--   earlier_jobs                   its revisions_to_load(), if a person has edited the text
+-- Each fence keeps its subquery one lookup for each job.
+create or replace function current_texts(numbers bigint[], known_versions bytea[] default '{}')
+returns table (number bigint, text json)
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set enable_hashjoin = off as $$
+#variable_conflict use_column
+begin
+	return query select number, json_strip_nulls(json_build_object('from_no', number::text,
+		'has_ended', t.body is not null, 'body', t.body, 'fields', t.fields,
+		'is_standard', own.standard = 'used' and (t.final_draft).from_draft_no is null,
+		'checks', (t.final_draft).checks,
+		'figures', case when is_approved and is_edit then output.figures
+			else (t.final_draft).figures end,
+		'verdict_no', (case when not is_sound or is_edit then null
+			when is_as_kept and k.plan <> 'critique' and (t.ended).n_calls = 0
+				then k.verdict_no
+			when has_passed((t.ended).outcome, (t.ended).stop_reason) then number
+			end)::text,
+		'edit_no', last.edit_no::text, 'seen_no', last.seen_no::text,
+		'approval_no', approval.no::text, 'approved_by', approval.reviewer,
+		'approved_login', approval.login, 'override', approval.override,
+		'unread', approval.unread, 'has_private', k.has_private and not is_edit,
+		'sent_by', case when approval.no is null
+			then coalesce(sent.reviewer, k.sent_by) end,
+		'note', case when approval.no is not null then null
+			when sent.reviewer is not null then sent.note
+			when first.kept is not null
+				then message_of(first.payload) #>> '{kept,note}' end,
+		'referral', case when not is_approved
+			then (select referral from v_referral where job_no = number) end,
+		'open_objection', (select count(*) from interrupted_objections(number)) > 0
+			or not is_approved and not is_edit and (
+				(t.ended).open_objections is not null
+				or is_as_kept and (first.kept::json ->> 'open_objection')::boolean
+				or (t.ended).stop_reason = 'diverged' and n_uncleared(number) > 0),
+		'review_reason', case
+			when has_defect then 'spot_check_failed'
+			when (t.ended).outcome = 'escalated' and not is_approved
+				then (t.ended).stop_reason end,
+		'requests', array(select r.note from job j, review_request(j.parent_no) r
+			where cardinality(rounds) > 1 and j.job_no = any(rounds) and round > 0
+				and r.note is not null order by round),
+		'job', (select job from stored_job(own.first_no, known_versions)),
+		-- The job with the approval may not have started yet.
+		'approved_job', case when coalesce(approval.no, k.approval_no) <> all(rounds)
+			then text_to_load(coalesce(approval.no, k.approval_no), known_versions) end,
+		'earlier_jobs', case when last.edit_no is not null
+			then revisions_to_load(number, known_versions) end))
+	from (select distinct unnest(numbers)) wanted (number)
+	cross join lateral (select standard,
+			case round when 0 then number else first_round(number) end as first_no,
+			array(select * from rounds_of(array[number])) as rounds
+		from job where job_no = number offset 0) own
+	cross join lateral (select payload, kept from job
+		where job_no = first_no and payload is not null offset 0) first
+	left join lateral (select * from v_kept
+		where first.kept is not null and job_no = first_no offset 0) k on true
+	left join lateral (select * from final_text(number) offset 0) t on true
+	left join lateral (select job_no, body, figures from output
+		where job_no = number offset 0) output on true
+	cross join lateral (select (t.decided).body is not null as is_edit,
+		(t.final_draft).origin = 'kept' and (t.decided).body is null as is_as_kept,
+		(t.ended).outcome = 'escalated' or cardinality(rounds) > 1 as had_review,
+		(select reason in ('approve', 'edit') from review_end where job_no = number) is true
+			as is_approved,
+		(select true from defect_of(number)) is true as has_defect offset 0) facts
+	-- A text that was altered in the database must not be sealed again with its approval.
+	cross join lateral (select not has_defect and (output.job_no is null or (
+		select bool_and(strpos(output.body, part) > 0) and coalesce(
+			(select is_intact from v_output_integrity where job_no = number), false)
+		from (select value from json_each_text(split_fields(t.body, t.fields))
+			union all select t.body where t.fields is null) p (part)
+		having count(*) > 0) is not false) offset 0) sound (is_sound)
+	-- A kept approval also outlasts a critique that has ended in a review without a change.
+	left join lateral (
+		select number as no, (t.decided).reviewer, (t.decided).login,
+			(t.decided).override::json, false as unread
+		where is_sound and is_approved
+		union all
+		select k.approval_no, k.approved_by, k.approved_login, k.override, k.unread
+		where is_sound and is_as_kept and (t.decided).n is null
+			and ((t.ended).outcome <> 'escalated' or (k.plan = 'critique'
+				and (t.ended).stop_reason <> 'needs_approval'))
+		limit 1) approval on true
+	left join lateral (select * from review_request(number)
+		where had_review or has_defect offset 0) sent on true
+	cross join lateral (
+		select coalesce(max(r) filter (where verdict = 'edit'), k.edit_no) as edit_no,
+			coalesce(max(r) filter (where verdict in ('approve', 'edit')), k.seen_no)
+				as seen_no
+		from unnest(rounds) r,
+			lateral (select (decided).verdict from final_text(r) offset 0) d
+		where had_review) last;
+end $$;
+
+-- The same for one job, or null.
+create or replace function current_text(number bigint) returns json language sql stable
+return (select t.text from current_texts(array[number]) t);
+
+-- ---- approvals that 0.3.0 or 0.4.0 has carried over ----
+-- They compared less than src/revision/approval.c now does. These functions stand in for that when
+-- such an output is about to be released. They are stricter, because they compare templates and
+-- rules instead of their results.
+
+drop function if exists named_values;
+
+-- The job whose text a new revision starts from, or null. @corrected_no is its source by
+-- text_sources(), given its content. A corrected row of `submit` (@is_row) keeps that text, and so
+-- does a corrected message if the text is in review. Any other revision asks for a new text, but
+-- cannot discard one that a person has decided on or must see.
+drop function if exists source_to_keep(uuid, bigint, bytea, boolean);
+create or replace function source_to_keep(identity uuid, new_revision bigint, corrected_no bigint,
+	is_row boolean) returns bigint
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	if is_row and corrected_no is not null then
+		return corrected_no;
+	end if;
+	return (select source_no from text_source(identity, new_revision) as source_no,
+			current_text(source_no) as text
+		where num_nonnulls(text -> 'seen_no', text -> 'sent_by', text -> 'referral') > 0
+			or source_no = corrected_no and text -> 'review_reason' is not null);
+end $$;
+
+-- The verdicts `keeps`, `follows_rejection` and `later` of place_jobs(), for the @jobs that
+-- follow an earlier revision. @are_rows says which of them `submit` has recorded, and @versions are
+-- profile versions that the worker has.
+create or replace function texts_to_keep(jobs new_job[], are_rows boolean[], versions bytea[])
+returns table (number bigint, verdict text, kept json)
+language plpgsql set search_path = draftmill, pg_temp set enable_nestloop = off as $$
+declare
+	j record;
+	rejection json;
+	keeping bigint[] := '{}';
+	sources bigint[] := '{}';
+begin
+	for j in
+		select t.*, source_to_keep(first_key, revision, corrected_no, are_rows[ordinality])
+			as source_no
+		from unnest(jobs) with ordinality t
+		left join text_sources(array(select first_key from unnest(jobs)),
+			array(select revision from unnest(jobs)),
+			array(select sha from unnest(jobs))) as s (n, corrected_no)
+			on n = ordinality
+	loop
+		-- knows_rejection is null for a worker of 0.4.0, which cannot take this verdict.
+		rejection := case when j.source_no is null and j.knows_rejection is not null
+			then rejection_to_keep(j.first_key, j.revision) end;
+		if rejection is not null then
+			return query select j.job_no, 'follows_rejection', rejection
+				where not j.knows_rejection;
+			continue;
+		end if;
+		-- An erasure of the source must either come first, or find this job.
+		perform from job where job_no = j.source_no and salt is not null
+			for key share skip locked;
+		if j.source_no is not null and not found then
+			return query values (j.job_no, 'later', null::json);
+		elsif coalesce(j.source_no, 0) <> j.kept_no then
+			keeping := keeping || j.job_no;
+			sources := sources || j.source_no;
+		end if;
+	end loop;
+	if keeping <> '{}' then
+		return query select k.job_no, 'keeps', t.text
+		from unnest(keeping, sources) as k (job_no, from_no)
+		left join current_texts(sources, versions) t on t.number = from_no;
+	end if;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine text_sources, text_source, current_texts, current_text, revisions_to_load
+	to draftmill_worker, draftmill_operator;
+grant execute on routine job_to_load, text_to_load
+	to draftmill_worker, draftmill_operator, draftmill_reader;

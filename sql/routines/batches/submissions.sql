@@ -1,0 +1,196 @@
+-- Records the jobs that `submit` is about to send to Kafka. core/expected_jobs.sql has their
+-- states.
+
+-- ---- for `submit` ----
+
+drop function if exists corrected_job;
+
+-- Like lock_ids(), but it keeps no lock.
+create or replace function probe_ids(identities uuid[], batches text[], may_wait boolean,
+	out busy uuid[]) language plpgsql as $$
+begin
+	busy := lock_ids(identities, batches, may_wait);
+	raise sqlstate 'DM000'; -- rolls back, which releases the locks
+exception when sqlstate 'DM000' then
+	return;
+end $$;
+
+-- Waits until no other submission is being recorded, and then locks these ids and batches. If that
+-- takes more than a second, it returns false and holds nothing. The table's lock does not block the
+-- updates of earlier submissions.
+create or replace function try_lock_submission(identities uuid[], batches text[]) returns boolean
+language plpgsql set lock_timeout = 0 as $$
+begin
+	lock table submission in share update exclusive mode;
+	set local lock_timeout = '1s';
+	perform lock_ids(identities, batches, may_wait => true);
+	return true;
+exception when lock_not_available or deadlock_detected then
+	return false;
+end $$;
+
+drop function if exists begin_submission();
+
+-- Returns the number of a new submission, once it has locked the `first_key` and the `batch` of
+-- each of @rows. Submissions are recorded one at a time, so one that waited for a batch during its
+-- turn would stop all others. It waits between its attempts instead, for one thing at a time.
+create or replace function begin_submission(rows input_row[] default '{}') returns bigint
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	identities constant uuid[] := array(select first_key from unnest(rows));
+	batches constant text[] := array(select distinct batch from unnest(rows) order by 1);
+begin
+	perform require_read_committed(), limit_idle_time();
+	while not try_lock_submission(identities, batches) loop
+		perform probe_ids(null, array[name], may_wait => true) from unnest(batches) as name;
+		perform probe_ids(busy[:1], null, may_wait => true)
+			from probe_ids(identities, null, may_wait => false) as busy;
+	end loop;
+	return nextval('submission_no');
+end $$;
+
+drop function if exists expect_jobs(bigint, expected_job[], bigint, text);
+
+-- Adds @jobs to submission @number. Their revisions and batches must come from apply_rows(), in the
+-- same transaction.
+create or replace function expect_jobs(number bigint, jobs expected_job[], person text default null)
+returns void language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan as $$
+begin
+	insert into expected_job (key, first_key, revision, sha, batch, submission_no, message_sha,
+		source, id, profile_sha, submission_day)
+	select distinct on (key, batch) key, first_key, revision, sha, batch, number, message_sha,
+		source, id, profile_sha, coalesce(submission_day, local_day())
+	from unnest(jobs) j
+	on conflict (key, batch) do update set sha = excluded.sha, submission_no = number,
+		message_sha = excluded.message_sha, dead_letter_no = null,
+		source = excluded.source, id = excluded.id, profile_sha = excluded.profile_sha,
+		submission_day = excluded.submission_day;
+	perform replace_older_revisions(array(
+		select first_key from unnest(jobs) where revision > 0));
+	-- From now on, the job says what became of a row that another batch has skipped.
+	delete from invalid_row where ctid = any(array(select r.* from unnest(jobs) j, lateral (
+		select ctid from invalid_row
+		where first_key = j.first_key and batch <> j.batch offset 0) r));
+	insert into submission as s (submission_no, batch, n_jobs, actor)
+	select number, batch, count(*), coalesce(person, session_user) from unnest(jobs) group by 2
+	on conflict (submission_no, batch) do update set n_jobs = s.n_jobs + excluded.n_jobs;
+end $$;
+
+-- Reports on a submission: `sending` renews its lease for ten seconds, and `sent` and
+-- `interrupted` end it.
+create or replace function update_submission(number bigint, state text) returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	update submission set sent_at = case state when 'sent' then clock_timestamp() end,
+		lease_until = case state when 'sending' then clock_timestamp() + '10 seconds'
+			else now() end
+	where submission_no = number and sent_at is null and abandoned_at is null
+$$;
+
+-- Lets a batch go on without the submitted jobs that are not stored, and returns their number. One
+-- that arrives anyway runs as usual. The older revisions that they correct stay blocked. With
+-- @only_failed, the batch still waits for the submissions that are on their way.
+create or replace function abandon_submissions(name text, actor text default null,
+	only_failed boolean default false) returns bigint
+language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
+declare
+	person constant text := coalesce(actor, session_user);
+	numbers bigint[];
+	n_missing bigint;
+begin
+	name := clean_batch_name(name);
+	perform require_read_committed(), limit_idle_time(), require_name_and_note(person, null);
+	perform from batch where batch = name for update;
+	select array_agg(distinct submission_no), count(*) into numbers, n_missing
+		from v_expected_job where batch = name and (state in ('interrupted', 'dead_letter')
+			or (state in ('sending', 'unread') and not only_failed));
+	update submission set abandoned_by = person, abandoned_login = session_user,
+			abandoned_at = clock_timestamp()
+		where batch = name and submission_no = any(numbers);
+	return n_missing;
+end $$;
+
+-- ---- for workers ----
+
+-- Records that `submit --again` began to read an input for a batch @reading_ms ago.
+create or replace function begin_again(name text, reading_ms bigint) returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	select lock_batch(name);
+	update batch set again_at = clock_timestamp() - reading_ms * interval '1 ms'
+	where batch = name and again_at is null;
+$$;
+
+-- For each of these ids, the state of its job, and whether any revision gave its recipient an
+-- output or is about to. An email that has failed or was canceled reached nobody.
+create or replace function outputs_of(identities uuid[])
+returns table (first_key uuid, state text, has_output boolean)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select first_key, (array_agg(state order by revision desc))[1], bool_or(coalesce(
+		(select e.state not in ('failed', 'canceled') from v_email_state e
+			where e.job_no = k.job_no), state in ('pending', 'released')))
+	from revisions_of(identities) k where state is not null group by 1
+$$;
+
+-- The jobs that other sources have for these @ids, which are about to get a job. Returns the
+-- position of each id, once for each of these causes. The first two reveal accidents.
+--   campaign  One of the profile's @other_versions, which had another campaign, has written it.
+--             Under `once_per: batch`, that counts only in the same batch.
+--   batch     Only under `once_per: batch`: another batch has a job with the same content.
+--   output    It has an output from that campaign, or from any other batch of this one.
+--   declined  A person rejected or withdrew the newest of those jobs.
+create or replace function earlier_jobs(ids text[], shas bytea[], sources text[], batches text[],
+	other_versions bytea[], is_once_per_batch boolean)
+returns table (n bigint, cause text, job_batch text)
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return query with found as materialized (
+		select r.n, e.*, is_once_per_batch and e.sha = r.sha as is_same,
+			e.profile_sha = any(other_versions)
+				and (not is_once_per_batch or e.batch = r.batch)
+				as is_of_other_campaign,
+			is_once_per_batch and e.source = left(r.source,
+				-length(corrected_batch(r.batch))) || corrected_batch(e.batch)
+				as is_of_other_batch
+		from unnest(ids, shas, sources, batches)
+			with ordinality as r (id, sha, source, batch, n),
+		lateral (
+			select k.first_key, k.sha::bytea, j.source, j.batch, j.profile_sha, j.job_no
+			from job j, lateral (
+				select * from job_key where job_no = j.job_no offset 0) k
+			where j.id = r.id and j.round = 0 and j.baseline_no is null
+			union all
+			select x.first_key, x.sha, x.source, nullif(x.batch, ''), x.profile_sha,
+				null
+			from expected_job x where x.id = r.id offset 0) e
+		where e.source <> r.source),
+	related as materialized (
+		select f.*,
+			row_number() over (partition by f.n order by job_no desc) = 1 as is_newest
+		from found f where is_of_other_campaign or is_of_other_batch or is_same),
+	-- The newest job usually has an output, so that older batches need not be read.
+	newest as materialized (select * from outputs_of(array(
+		select distinct first_key from related where is_newest or is_of_other_campaign))),
+	served as materialized (select f.n from related f
+		where (first_key in (select first_key from newest where has_output)) is true),
+	older as materialized (select * from outputs_of(array(select distinct first_key
+		from related f where not is_newest and f.n not in (table served))))
+	select f.n, 'campaign', null from related f
+	where is_of_other_campaign and (first_key in (select first_key from newest)) is true
+	union
+	select f.n, 'batch', f.batch from related f
+	where is_same and f.batch not in (select b.batch from batch b where state = 'canceled')
+	union
+	select f.n, 'output', null from related f where f.n in (table served)
+		or first_key in (select first_key from older where has_output)
+	union
+	select f.n, 'declined', null from related f where is_newest and (first_key in (
+		select first_key from newest where state in ('rejected', 'withdrawn'))) is true;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine begin_submission, expect_jobs, update_submission, abandon_submissions
+	to draftmill_worker, draftmill_operator;
+grant execute on routine begin_again, earlier_jobs, outputs_of
+	to draftmill_worker, draftmill_operator;

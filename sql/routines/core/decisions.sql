@@ -1,0 +1,328 @@
+-- Reviewers' decisions. core/reviews.sql shows the states of a review, and its rule of locking.
+--
+-- decide() validates a decision and stores it as pending. During the undo period, undo() can revoke
+-- it. A worker then runs the checks, and calls settle_decision() or refuse_decision(). A decision
+-- that is not valid is stored in `refusal` and returned, so the caller gets no SQL error.
+
+-- One row for each decision id. state: pending, final, undone or refused.
+create or replace view v_decision as
+select d.decision_id, d.job_no,
+	case when r.reason = 'undone' then 'undone' when r.reason is not null then 'refused'
+		when e.n is not null then 'final' else 'pending' end as state,
+	nullif(r.reason, 'undone') as reason, r.detail,
+	d.n, d.verdict, d.reviewer, d.login, d.at, d.due_at
+from decision d left join revocation r using (job_no, n) left join review_end e using (job_no, n)
+union all
+select decision_id, job_no, 'refused', reason, detail, null, null, null, login, at, null
+from refusal;
+
+create or replace function decision_by_id(id uuid) returns v_decision
+language plpgsql as $$
+begin
+	return (select v from v_decision v where decision_id = id order by at limit 1);
+end $$;
+
+-- Builds a refusal that is returned without being stored.
+create or replace function refusal_result(id uuid, number bigint, reason text, detail text)
+returns v_decision language plpgsql as $$
+declare
+	answer v_decision;
+begin
+	select id, number, 'refused', reason, detail
+	into answer.decision_id, answer.job_no, answer.state, answer.reason, answer.detail;
+	return answer;
+end $$;
+
+-- Joins the fields of an edit as the loop joins those of a draft. @names are the profile's fields.
+-- `body` is null unless the edit has exactly those (or @whole, if there are none), none blank.
+create or replace function join_edit(names text[], whole text, parts jsonb, out body text,
+	out offsets text)
+language plpgsql immutable as $$
+declare
+	gap constant text := E'\n\n';
+	name text;
+begin
+	if names = '{}' then
+		body := case when parts is null and not is_blank(whole) then whole end;
+		return;
+	elsif whole is not null or jsonb_typeof(parts) is distinct from 'object' then
+		return;
+	elsif parts - names <> '{}' or not parts ?& names or exists (select from jsonb_each(parts)
+		where jsonb_typeof(value) <> 'string' or is_blank(parts ->> key)) then
+		return;
+	end if;
+	foreach name in array names loop
+		body := coalesce(body || gap, '');
+		offsets := concat_ws(',', offsets,
+			format('"%s":[%s,%s]', name,
+				octet_length(body), octet_length(parts ->> name)));
+		body := body || (parts ->> name);
+	end loop;
+	offsets := '{' || offsets || '}';
+end $$;
+
+-- The checks of a job that forbid overrides. The draft's results add the default names of the job's
+-- own checks.
+create or replace function checks_without_override(number bigint) returns setof text
+language sql stable as $$
+	select c ->> 'name'
+	from job j join profile p using (profile_sha) join outcome o using (job_no)
+	left join draft d using (job_no, draft_no),
+	unnest(array[p.body::json -> 'checks', message_of(j.payload) -> 'checks',
+		d.checks::json]) as list,
+	json_array_elements(case when json_typeof(list) = 'array' then list end) c
+	where job_no = number and c ->> 'overridable' = 'false'
+$$;
+
+-- The names of the hard checks that a draft fails and that @override does not name, or null.
+create or replace function failed_hard_checks(reviewed draft, override text) returns text
+language sql stable as $$
+	select string_agg(c ->> 'name', ', ') from json_array_elements(reviewed.checks::json) c
+	where c ->> 'hard' = 'true' and c ->> 'status' = 'failed'
+		and not coalesce(override, '[]')::jsonb ? (c ->> 'name')
+$$;
+
+create or replace function failed_checks_message(checks text) returns text
+language sql immutable as $$
+	select 'These hard checks fail: ' || checks
+		|| '. Fix the draft, or name them in `override` if they allow it.'
+$$;
+
+-- The next two functions return {reason, message} if decision @d must be refused, or else null.
+-- This one checks that it is the first decision on an open review, and about the right draft.
+create or replace function validate_review(d decision, reviewed draft) returns text[]
+language plpgsql as $$
+declare
+	first constant decision := current_decision(d.job_no);
+	closed constant text := coalesce((select reason from review_end where job_no = d.job_no),
+		review_blocker(d.job_no));
+begin
+	return case
+	when coalesce(d.verdict, '') not in ('approve', 'edit', 'reject', 'revise') then
+		array['no_verdict', 'The verdict must be approve, edit, reject or revise.']
+	when not is_name(d.reviewer) then
+		array['invalid', 'The reviewer must be a name of 1 to 200 characters on one line.']
+	when (select outcome from outcome where job_no = d.job_no) is distinct from 'escalated'
+		or closed = 'evaluation' then
+		array['no_review', 'This job_no is not the number of an escalated job.']
+	when first.n is not null then
+		array['already_decided',
+			format('%s decided first: %s.', first.reviewer, first.verdict)]
+	when closed is not null then array[closed, closed_message(closed)]
+	when d.draft_sha is distinct from sha256(hash_field(coalesce(reviewed.body::text, ''))) then
+		array['text_mismatch',
+			'`draft_sha256` does not match the draft. Load the review again.']
+	end;
+end $$;
+
+-- This one checks that the decision has what its verdict needs.
+create or replace function validate_verdict(d decision, reviewed draft, has_edit boolean,
+	field_names text[])
+returns text[] language plpgsql as $$
+declare
+	failed constant text := failed_hard_checks(reviewed, d.override);
+	forbidden text;
+begin
+	if d.override is not null then
+		select string_agg(distinct name, ', ') into forbidden
+		from checks_without_override(d.job_no) as name where d.override::jsonb ? name;
+	end if;
+	return case
+	when d.verdict <> 'edit' and has_edit then
+		array['text_mismatch', 'Only the verdict edit brings a text.']
+	when d.verdict = 'edit' and d.body is null and field_names = '{}' then
+		array['no_text', 'An edit needs `text`, not blank, and no `fields`.']
+	when d.verdict = 'edit' and d.body is null then
+		array['no_text',
+			format('An edit needs `fields` with a value for %s, and no `text`.',
+			array_to_string(field_names, ', '))]
+	when d.verdict = 'approve' and reviewed.body is null then
+		array['no_text',
+			'The review has no draft to approve. Write one with the verdict edit.']
+	when octet_length(d.body) > 2000000 or length(d.note) > 10000 then
+		array['invalid', 'A text may have 2,000,000 bytes, and a note 10,000 characters.']
+	when d.override !~ '^\[("([a-z0-9_-]{1,40}|confirmed:figures)",?)+\]$'
+		or length(d.override) > 10000 then
+		array['invalid', '`override` must be a list of names of checks.']
+	when forbidden is not null then array['override_forbidden',
+		format('These checks cannot be overridden: %s. The draft must pass them.',
+			forbidden)]
+	when d.verdict = 'approve' and failed is not null then array['failed_check',
+		failed_checks_message(failed)]
+	when d.verdict = 'revise' and is_blank(d.note) then
+		array['no_note', 'The verdict revise needs a note that says what to change.']
+	when d.verdict = 'revise' and (select count(*) from review_end where reason = 'revise'
+		and job_no = any(array(select rounds_of(array[d.job_no])))) >= 2 then
+		array['max_rounds',
+			'This job was already revised twice. Approve, edit or reject it.']
+	-- The new round is a job, and a job is limited to 1 MiB.
+	when d.verdict = 'revise' and octet_length(json_build_array(reviewed.body, d.note)::text)
+		+ (select octet_length(payload) from job where job_no = d.job_no) > 1040000 then
+		array['invalid',
+			'This review is too large to send back. Approve, edit or reject it.']
+	end;
+end $$;
+
+-- Records a decision from the web UI, Kafka or SQL. A refusal is returned, not raised.
+-- @draft_sha256 is v_review.draft_sha256. The call is idempotent: repeating a @decision_id returns
+-- the current state of that decision.
+create or replace function decide(job_no bigint, verdict text, draft_sha256 text,
+	reviewer text default null, note text default null,
+	text text default null, fields jsonb default null,
+	override text[] default null, decision_id uuid default null) returns v_decision
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+declare
+	d decision;
+	earlier decision;
+	job_salt bytea;
+	rules json;
+	field_names text[];
+	reviewed draft;
+	problem text[];
+begin
+	d.job_no := job_no;
+	d.decision_id := coalesce(decision_id, gen_random_uuid());
+	d.verdict := verdict;
+	d.reviewer := coalesce(reviewer, session_user);
+	d.login := session_user;
+	d.draft_sha := case when draft_sha256 ~* '^[0-9a-f]{64}$'
+		then decode(draft_sha256, 'hex') end;
+	d.note := nullif(note, '');
+	d.override := to_json(nullif(override, '{}'));
+
+	perform lock_job(d.job_no);
+	-- No index keeps ids unique across jobs, so calls with the same id are serialized.
+	-- Generated ids skip the lock, because bulk decisions would exhaust the lock table.
+	if decide.decision_id is not null then
+		perform pg_advisory_xact_lock(uuid_hash_extended(d.decision_id, 0));
+	end if;
+	select salt, (select body::json from profile p where p.profile_sha = j.profile_sha)
+	into job_salt, rules from job j where job_no = d.job_no;
+	field_names := array(select json_array_elements_text(rules -> 'fields'));
+	select body, offsets into d.body, d.fields from join_edit(field_names, decide.text, fields);
+	d.seal := hash_of('seal', job_salt, d.draft_sha, hash_field(d.body), hash_field(d.note));
+
+	select * into earlier from decision where decision_id = d.decision_id;
+	if found and ((earlier.job_no, earlier.verdict, earlier.reviewer, earlier.override)
+			is distinct from (d.job_no, d.verdict, d.reviewer, d.override)
+		or (earlier.seal <> d.seal and job_salt is not null)) then
+		return refusal_result(d.decision_id, d.job_no, 'id_in_use',
+			'Another decision has this decision_id. Choose a new one.');
+	elsif found or exists (select from refusal where decision_id = d.decision_id) then
+		return decision_by_id(d.decision_id);
+	end if;
+
+	select t.* into reviewed from draft t join outcome using (job_no, draft_no)
+		where job_no = d.job_no;
+	problem := coalesce(validate_review(d, reviewed),
+		validate_verdict(d, reviewed, num_nonnulls(decide.text, fields) > 0, field_names));
+	if problem is not null then
+		insert into refusal values (d.decision_id, d.job_no, problem[1], problem[2])
+			on conflict do nothing;
+		perform refresh_review(d.job_no); -- a blocked review may still be listed as open
+		return decision_by_id(d.decision_id);
+	end if;
+
+	d.n := (select count(*) from decision where job_no = d.job_no);
+	d.at := clock_timestamp();
+	d.due_at := d.at + make_interval(
+		secs => coalesce((select seconds from undo_window),
+			(rules ->> 'undo_seconds')::int, 30));
+	d.hash := decision_hash(d, review_chain_head(d.job_no));
+	insert into decision values (d.*);
+	return decision_by_id(d.decision_id);
+end $$;
+
+-- Undoes a pending decision of the same login and reviewer, and reopens the review. The returned
+-- state is `undone`, or `refused` if nothing was changed.
+create or replace function undo(decision_id uuid, reviewer text default null) returns v_decision
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	d v_decision := decision_by_id(decision_id);
+begin
+	perform lock_job(d.job_no);
+	d := decision_by_id(decision_id);
+	if d.n is null then
+		return refusal_result(decision_id, null, 'no_decision',
+			'No decision has this decision_id.');
+	elsif (d.login, d.reviewer) <> (session_user::text, coalesce(reviewer, session_user)) then
+		return refusal_result(decision_id, d.job_no, 'not_owner',
+			format('Only %s can undo this decision, with the login %s.',
+				d.reviewer, d.login));
+	elsif d.state in ('undone', 'refused') then
+		return d;
+	elsif d.state = 'final' or d.due_at <= clock_timestamp() then
+		return refusal_result(decision_id, d.job_no, 'undo_expired',
+			'The time to undo it has passed.');
+	end if;
+	perform add_revocation(current_decision(d.job_no), 'undone', 'The reviewer took it back.');
+	return decision_by_id(decision_id);
+end $$;
+
+-- ---- for workers ----
+
+-- Applies a decision message from Kafka. @m conforms to config/schema/decision.schema.json.
+create or replace function decide_message(m jsonb) returns v_decision language plpgsql as $$
+declare
+	id constant uuid := m ->> 'decision_id';
+begin
+	if m ->> 'verdict' = 'undo' then
+		return draftmill.undo(id, m ->> 'reviewer');
+	end if;
+	return draftmill.decide((m ->> 'job_no')::bigint, m ->> 'verdict', m ->> 'draft_sha256',
+		m ->> 'reviewer', m ->> 'note', m ->> 'text', m -> 'fields',
+		array(select jsonb_array_elements_text(m -> 'override')), id);
+end $$;
+
+-- Makes a decision final. The caller has run the checks, and adds the output and the events in this
+-- transaction.
+create or replace function settle_decision(number bigint, decision_n int) returns void
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	d decision;
+begin
+	perform lock_job(number);
+	d := current_decision(number);
+	if d.n is distinct from decision_n or d.due_at > clock_timestamp()
+		or review_blocker(number) is not null then
+		raise exception 'decision % of job % is not due', decision_n, number
+			using errcode = 'serialization_failure';
+	end if;
+	perform add_review_end(number, d.verdict, d.n);
+	if d.verdict in ('approve', 'edit') then
+		perform release_or_hold(number);
+		-- This review did not show a defect that was found in an earlier revision.
+		perform add_withdrawal(number, 'defect', reviewer, note) from defect_of(number);
+	end if;
+end $$;
+
+-- Revokes a pending decision. @reason is `failed_check`, with the names of the checks in @detail;
+-- `invalid`, with a message; `unconfirmed_figures`, with their places; or `unchecked`.
+create or replace function refuse_decision(number bigint, decision_n int, reason text, detail text)
+returns v_decision language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	d decision;
+begin
+	perform lock_job(number);
+	d := current_decision(number);
+	if d.n = decision_n and not exists (select from review_end where job_no = number) then
+		perform add_revocation(d, reason, case reason
+			when 'failed_check' then failed_checks_message(detail)
+			when 'invalid' then detail
+			when 'unconfirmed_figures' then
+				'The edit has an amount, percentage or date that the job''s data '
+				'does not support' || coalesce(detail, '') || '. Correct it, or '
+				'add `confirmed:figures` to `override`.'
+			else 'The worker could not check or render the draft. Its log says why.'
+			end);
+	end if;
+	return decision_by_id(d.decision_id);
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine decide_message, settle_decision, refuse_decision to draftmill_worker;
+grant execute on routine decide, undo to draftmill_worker, draftmill_operator, draftmill_reviewer;
+grant select on v_decision
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

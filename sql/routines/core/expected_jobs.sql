@@ -1,0 +1,53 @@
+-- Jobs that were submitted, but that no worker has stored yet.
+--
+-- Jobs travel through Kafka, but `submit` first commits a row of expected_job for each of them.
+-- From that commit on, the job counts toward its batch, reserves its revision, and supersedes the
+-- older revisions of its id, whether or not its message ever arrives.
+--
+--   sending --all delivered--> unread --a worker stores the job--> the row is deleted
+--      |                         +--a worker rejects it--> dead_letter
+--      +--`submit` fails or is killed--> interrupted
+--
+-- Submitting a row again starts it over. A batch cannot be released while one of its jobs is in
+-- any of these states, unless an operator abandons them.
+
+-- The jobs that have not been stored. Besides the states above, a job can be `replaced` by a
+-- correction, `canceled` or `abandoned`; nothing waits for those. A message that `submit` sends
+-- again may have a row although its job is stored.
+create or replace view v_expected_job as
+select key, first_key, revision, sha, batch, submission_no, message_sha, dead_letter_no, corrects,
+	is_replaced, case
+	when is_replaced then 'replaced'
+	when exists (select from cancellation c where c.key = e.key) then 'canceled'
+	when abandoned_at is not null then 'abandoned'
+	when dead_letter_no is null and sent_at is not null then 'unread'
+	when e.batch in (select batch from batch where state = 'canceled') then 'abandoned'
+	when dead_letter_no is not null then 'dead_letter'
+	when lease_until > now() then 'sending'
+	else 'interrupted' end as state, source, id, profile_sha
+from expected_job e join submission s using (submission_no, batch)
+where not exists (select from job_key k where k.key = e.key and (k.sha = e.sha) is not false);
+
+create or replace function on_jobs_stored() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_nestloop = off as $$
+begin
+	delete from expected_job where ctid = any(array(
+		select ctid from expected_job e where key = any(array(select key from stored))
+			and (key, sha) in (select key, sha from stored)
+		for update skip locked));
+	return null;
+end $$;
+
+create or replace function on_dead_letter() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	update expected_job set dead_letter_no = new.dead_letter_no where ctid = any(array(
+		select ctid from expected_job where message_sha = new.value_sha
+		for update skip locked));
+	return null;
+end $$;
+
+-- ---- privileges ----
+
+grant select on v_expected_job to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -1,0 +1,189 @@
+-- Releases outputs and lists them for export. Each released output has one row in the table
+-- `release`, with a timestamp. An export reads a window [since, until) of these timestamps. The
+-- horizon is the time before which no new row can appear, so adjacent windows neither share nor
+-- miss an output.
+
+-- The current time, or the latest horizon if the server's clock has been set back before it.
+create or replace function release_time() returns timestamptz language plpgsql as $$
+begin
+	return greatest(date_trunc('milliseconds', clock_timestamp()),
+		(select to_timestamp(last_value / 1000.0) from draftmill.release_horizon));
+end $$;
+
+-- Releases the outputs of these jobs, and queues their emails. The insert locks the table before it
+-- reads the clock, and holds the lock until commit.
+create or replace function release_output(variadic jobs bigint[]) returns void
+language plpgsql as $$
+begin
+	insert into draftmill.release select job_no, at, draftmill.release_hash(job_no, at)
+	from unnest(jobs) as job_no, cast(draftmill.release_time() as timestamptz(3)) as at;
+	perform draftmill.queue_emails(jobs);
+end $$;
+
+-- Releases the new outputs of these jobs, or queues those that are held. It skips evaluation jobs.
+create or replace function release_or_hold(variadic jobs bigint[]) returns void
+language plpgsql as $$
+declare
+	on_hold bigint[];
+	free bigint[];
+begin
+	select array_agg(job_no) filter (where held), array_agg(job_no) filter (where not held)
+		into on_hold, free
+	from draftmill.job where job_no = any(jobs) and baseline_no is null;
+	if on_hold is not null then
+		insert into draftmill.output_queue
+			select job_no, batch, coalesce((select min(at) from draftmill.cancellation c
+					where c.job_no = j.job_no), not_after),
+				profile, draftmill.output_day(job_no)
+			from draftmill.job j where job_no = any(on_hold);
+	end if;
+	if free is not null then
+		perform draftmill.release_output(variadic free);
+	end if;
+end $$;
+
+-- Locks the jobs that a worker's commit ends, so that none is canceled or replaced meanwhile.
+-- Returns those that cannot end as the worker has planned:
+--   is_locked  Another transaction has locked the job, or a rerun holds it back. Try again later.
+--   otherwise  The job is among those that have @passed, and would be released although it has a
+--              blocker or a stale approval. Its outcome must be `withheld`, and its event must have
+--              no delivery key.
+-- It repeats v_review_blocker, because `migrate` could not replace a view that each commit reads.
+create or replace function ending_obstacles(numbers bigint[], passed bigint[])
+returns table (number bigint, is_locked boolean)
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_nestloop = off as $$
+begin
+	return query select job_no, true from job where job_no = any(numbers)
+		except select job_no, true from (select job_no from job where job_no = any(numbers)
+			for key share skip locked) own;
+	return query select job_no, true from unnest(passed) job_no
+	where exists (select from rerun_progress where ended is null) and rerun_holds_back(job_no);
+	return query select job_no, false from job j join job_key k using (job_no)
+	where j.job_no = any(passed) and k.job_no = any(passed) and not held and baseline_no is null
+		and (exists (select from cancellation c where c.job_no = j.job_no offset 0)
+			or exists (select from erasure_request r where r.job_no = j.job_no offset 0)
+			or (select state from batch b where b.batch = j.batch) = 'canceled'
+			or exists (select from newer_revisions(k.first_key, k.revision))
+			or j.kept is not null and has_stale_approval(j.job_no));
+end $$;
+
+-- Fails the commit if one of its outcomes has an obstacle. A worker of 0.2.0 takes DM004 for a
+-- transient error. It takes 23DM5 for invalid data, and ends the job without an output.
+create or replace function release_passed() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	passed constant bigint[] := array(select job_no from ended
+		where outcome in ('passed', 'direct') and withheld is not true);
+	is_any_locked constant boolean := (select bool_or(is_locked)
+		from ending_obstacles(array(select job_no from ended), passed));
+begin
+	if is_any_locked then
+		raise sqlstate 'DM004' using message = 'a job that ends is locked';
+	elsif not is_any_locked then
+		raise sqlstate '23DM5' using message = 'a job that passed was canceled or replaced';
+	end if;
+	perform release_or_hold(variadic passed);
+	perform return_stale_approval(job_no) from ended
+		where withheld and review_blocker(job_no) is null;
+	perform add_withdrawal(job_no, coalesce(review_blocker(job_no), 'superseded'), 'draftmill',
+		null) from ended where withheld;
+	return null;
+end $$;
+
+-- Raises the horizon to the current time. The lock serializes callers and does not block inserts.
+create or replace function advance_horizon(out horizon timestamptz) language plpgsql as $$
+begin
+	lock table only draftmill.release in share update exclusive mode;
+	horizon := draftmill.release_time();
+	perform setval('draftmill.release_horizon', (extract(epoch from horizon) * 1000)::bigint);
+	raise sqlstate 'DM000'; -- rolls back, which releases the lock
+exception when sqlstate 'DM000' then
+	return;
+end $$;
+
+-- The other transactions that are releasing outputs.
+create or replace function releasing_transactions() returns setof text language sql as $$
+	select virtualtransaction from pg_locks
+	where relation = 'draftmill.release'::regclass and mode = 'RowExclusiveLock' and granted
+		and database = (select oid from pg_database where datname = current_database())
+		and pid is distinct from pg_backend_pid()
+$$;
+
+-- Returns a time such that every output with an earlier ready_at is already committed. Read the
+-- outputs in a later transaction. It polls for the end of the commits in flight, because later
+-- commits would queue up behind a lock request.
+create or replace function output_horizon() returns timestamptz
+language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = '3s' as $$
+declare
+	horizon timestamptz;
+	in_flight text[];
+begin
+	horizon := advance_horizon();
+	in_flight := array(select releasing_transactions());
+	for i in 1..300 loop
+		if not in_flight && array(select releasing_transactions()) then
+			return horizon;
+		end if;
+		perform pg_sleep(0.01);
+	end loop;
+	raise lock_not_available;
+exception when lock_not_available then
+	raise exception 'timed out waiting for a transaction that releases outputs; try again';
+when read_only_sql_transaction then
+	raise exception 'a read-only session may miss outputs; connect to the primary server';
+end $$;
+
+-- Locks the cursor of `export --since-last` until the transaction ends, and returns it. A new name
+-- has only nulls. Unlike a row lock, this lock does not hold back vacuum during a slow export.
+-- It sets no idle timeout, because an export that is ended while it waits for its reader would
+-- repeat its rows in every run.
+create or replace function lock_export_cursor(cursor_name text) returns export_cursor
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	perform require_read_committed();
+	perform pg_advisory_xact_lock(hashtextextended('export ' || cursor_name, 0));
+	return (select c from export_cursor c where name = cursor_name);
+end $$;
+
+-- Records that the outputs before @until are exported. Call lock_export_cursor() first.
+create or replace function advance_export_cursor(cursor_name text, of_batch text, until timestamptz)
+returns void language sql security definer set search_path = draftmill, pg_temp as $$
+	insert into export_cursor values (cursor_name, of_batch, until)
+	on conflict (name) do update set exported_until = until
+$$;
+
+-- One row for each finished job, with its variables, except evaluation jobs and rounds that another
+-- one follows. `text`, `fields`, `ready_at` and `delivery_key` are null unless the output is
+-- released and not withdrawn. If draftmill sends it, `sender` says so, and it has no delivery_key.
+create or replace view v_output as
+select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
+	coalesce(p.verdict, k.verdict) as verdict, coalesce(p.reviewer, k.reviewer) as reviewer,
+	t.body::text as text, split_fields(t.body, t.fields) as fields,
+	variables_of(j.payload) as variables, r.ready_at,
+	case when t.body is not null and sender is null
+		then delivery_key(j.source, j.id, j.revision) end as delivery_key,
+	coalesce(p.login, k.login) as login, coalesce(p.override::json, k.override) as override,
+	case when j.profile_sha in (select v.profile_sha from profile v
+		where v.body::json ->> 'format' = 'markdown')
+		then 'markdown' else 'text' end as format, sender
+from job j
+cross join lateral (select case when j.profile_sha in (select v.profile_sha from profile v
+	where v.send is not null) then 'draftmill' end) s (sender)
+join outcome o using (job_no)
+left join review_end e using (job_no)
+left join decision p using (job_no, n)
+left join lateral (select verdict, reviewer, login, override from v_approval a
+	where j.kept is not null and a.job_no = j.job_no offset 0) k on true
+left join (select * from release r
+	where not exists (select from withdrawal w where w.job_no = r.job_no)) r using (job_no)
+left join output t on t.job_no = r.job_no
+where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null;
+
+-- ---- privileges ----
+
+grant execute on routine ending_obstacles to draftmill_worker;
+grant execute on routine output_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine lock_export_cursor, advance_export_cursor
+	to draftmill_worker, draftmill_operator;
+grant select on v_output to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -1,0 +1,771 @@
+-- Calls that go through a provider's batch API. src/worker/batch/collector.c makes the HTTP
+-- requests and reports what happened; every decision and every timer is here. Amounts are in
+-- micro-USD.
+--
+-- A provider batch goes through these states:
+--
+--   gathered   Its calls are chosen, and their worst case is reserved. Nothing can be billed yet.
+--              If the provider turns down its creation, it returns here with its uploaded file.
+--   creating   The request that creates it may have been sent. If the response is lost, it is
+--              looked up, and never sent again.
+--   running    The provider has it. When it ends, its rows are stored and settled.
+--   collected  No call belongs to it anymore, but the provider still has the texts.
+--   closed     The provider's copies are deleted.
+--
+-- The row of batch_call decides every race between a job and a collector: both lock it.
+--
+-- An error counts against a call only if another row has got further. Otherwise all calls wait
+-- again, and their next provider batch begins with a probe: a row of batch_call whose job_no is
+-- minus the provider batch's number. If the probe fails too, the model is unavailable.
+
+-- ---- the job's side ----
+
+-- Makes parked jobs due if their calls have a result, must go live, or will never be gathered.
+create or replace function wake_batch_calls(jobs bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+	due constant bigint[] := array(select job_no from batch_call c
+		where job_no = any(jobs) and (result is not null or (provider_batch_no is null
+			and (live_at <= now() or c.batch in
+				(select batch from batch where state = 'canceled')))));
+begin
+	update queue set parked_for = 'turn', parked_until = date_trunc('second', now())
+	where job_no = any(due) and kind = 'run' and parked_for = 'batch_api';
+end $$;
+
+-- Stores the requests of the jobs that this commit has parked. A retry of the commit adds nothing,
+-- because the job either has its row, or is no longer parked until that time.
+create or replace function add_batch_calls(jobs bigint[], untils timestamptz[], step_nos int[],
+	attempt_nos int[], batches text[], providers text[], models text[], requests text[],
+	bounds bigint[], live_ats timestamptz[]) returns void
+language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_nestloop = off as $$
+begin
+	insert into batch_call as c (job_no, step_no, attempt_no, batch, provider, model, model_key,
+		request, bytes, reserved, live_at)
+	select job_no, step_no, attempt_no, coalesce(batch, ''), provider, model,
+		hashtextextended(model, 0), request, octet_length(request), bound, live_at
+	from unnest(jobs, untils, step_nos, attempt_nos, batches, providers, models, requests,
+			bounds, live_ats) as t (job_no, until, step_no, attempt_no, batch, provider,
+			model, request, bound, live_at)
+		join (select job_no, parked_until as until from queue
+			where job_no = any(jobs) and kind = 'run' and parked_for = 'batch_api') q
+			using (job_no, until)
+	where request is not null
+	on conflict (job_no) do update set (step_no, attempt_no, provider, model, model_key,
+			request, bytes, reserved, live_at, queued_at, provider_batch_no, result,
+			http_status, headers, response)
+		= (excluded.step_no, excluded.attempt_no, excluded.provider, excluded.model,
+			excluded.model_key, excluded.request, excluded.bytes, excluded.reserved,
+			excluded.live_at, excluded.queued_at, null, null, null, null, null)
+		where (c.step_no, c.attempt_no) < (excluded.step_no, excluded.attempt_no);
+	-- A job that was in memory while its result was stored could not be woken then.
+	perform from batch_call where job_no = any(jobs) order by job_no for update;
+	perform wake_batch_calls(jobs);
+end $$;
+
+-- Returns the batch call of a job that a worker is loading. A call that no provider batch has
+-- taken is withdrawn instead, so that the job is free to go live or to end.
+create or replace function take_batch_call(worker bigint, number bigint) returns setof batch_call
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	if exists (select from batch_call where job_no = number) then
+		delete from batch_call
+		where job_no = number and provider_batch_no is null and exists (select from queue
+			where job_no = number and kind = 'run' and worker_id = worker);
+		return query select * from batch_call where job_no = number;
+	end if;
+end $$;
+
+-- Deletes the calls that these steps have ended. If a job stops while the provider has its call,
+-- the reservation stays with the provider batch until that ends.
+create or replace function end_batch_calls(jobs bigint[], step_nos int[]) returns void
+language sql security definer set search_path = draftmill, pg_temp set enable_nestloop = off as $$
+	delete from batch_call c using unnest(jobs, step_nos) as t (job_no, step_no)
+	where c.job_no = any(jobs) and c.job_no = t.job_no and c.step_no <= t.step_no
+$$;
+
+-- ---- gathering ----
+
+-- The oldest waiting call of each batch and model. This is a loose index scan.
+create or replace function waiting_groups() returns setof batch_call
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	c batch_call;
+begin
+	select * into c from batch_call where provider_batch_no is null
+		order by batch, model_key, queued_at limit 1;
+	while found loop
+		c.request := null; -- reviewers call this function, and must not read prompts
+		return next c;
+		select * into c from batch_call where provider_batch_no is null
+			and (batch, model_key) > (c.batch, c.model_key)
+			order by batch, model_key, queued_at limit 1;
+	end loop;
+end $$;
+
+-- How much more provider batches may reserve of a batch's budget, or of today's cap if the batch is
+-- null. Returns null if there is no cap. They hold their money for hours, so together they leave a
+-- tenth of what is unspent to live calls. @first_call may use that tenth if nothing else is open.
+create or replace function batch_api_budget(of_batch text, first_call bigint) returns numeric
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	cap constant bigint := case when of_batch is null then daily_cap()
+		else (select budget from batch where batch = of_batch) end;
+	used record;
+begin
+	if cap is null then
+		return null;
+	end if;
+	used := other_grants(of_batch, local_day(), 0, 0);
+	return least(cap - used.committed, greatest(0.9 * (cap - used.spent) - used.durable,
+		case when used.durable = 0 then first_call end));
+end $$;
+
+-- The latest provider batch of a model, whose rejection delays and limits the next one.
+create or replace function last_provider_batch(key bigint) returns provider_batch
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select * from provider_batch where model_key = key order by provider_batch_no desc limit 1
+$$;
+
+-- The latest provider batch of a batch and model that has ended. The next one inherits its trouble.
+create or replace function prior_provider_batch(of_batch text, key bigint) returns provider_batch
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select * from provider_batch
+	where batch = of_batch and model_key = key and state in ('collected', 'closed')
+	order by provider_batch_no desc limit 1
+$$;
+
+-- Whether the group of the waiting call @oldest should be sent now. Provider batches should be few
+-- and large, so it waits up to 10 minutes while calls are arriving or are about to, and one more
+-- minute for each partial provider batch of the group that is still open.
+create or replace function is_time_to_gather(oldest batch_call) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	-- OpenAI reports a full queue only after validation, so a backlog waits for that answer.
+	return batch_is_running(oldest.batch)
+		and (select retry_at > now() or (is_full and not is_validated
+				and state in ('gathered', 'creating', 'running'))
+			from last_provider_batch(oldest.model_key)) is not true
+		and (select retry_at > now() and not is_queue_full
+			from prior_provider_batch(oldest.batch, oldest.model_key)) is not true
+		and (select max(created_at) + count(*) * interval '1 minute' > now()
+			from provider_batch
+			where state in ('gathered', 'creating', 'running') and not is_full
+				and batch = oldest.batch and model_key = oldest.model_key)
+			is not true
+		and (oldest.queued_at < now() - interval '10 minutes' or not exists (
+			select from batch_call where provider_batch_no is null
+				and batch = oldest.batch and model_key = oldest.model_key
+				and queued_at > now() - interval '3 seconds'))
+		and not exists (select from batch_call where result is not null
+			and batch = oldest.batch and ended_at > now() - interval '10 minutes'
+			and http_status = 200 and oldest.batch <> '');
+end $$;
+
+-- The most rows that the next provider batch of a model may have. The size of a provider's queue
+-- is unknown, so this halves after a rejection and doubles after a full provider batch. It does not
+-- go below a size that the queue is holding right now, because then waiting is enough.
+create or replace function row_limit(key bigint, max_rows int) returns int
+language sql stable set search_path = draftmill, pg_temp as $$
+	select least(max_rows, case when l.is_queue_full then least(l.n_rows, greatest(1,
+			l.n_rows / 2, (select max(n_rows) from provider_batch
+				where state = 'running' and model_key = key)))
+		when l.is_full and l.is_limited then 2 * l.n_rows end)
+	from last_provider_batch(key) l
+$$;
+
+-- Pauses a batch whose budget cannot pay for a call, once no open call can return any money.
+create or replace function pause_if_spent(name text, micro_usd bigint) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	used constant record := other_grants(name, local_day(), 0, 0);
+	cap constant bigint := (select budget from batch where batch = name);
+begin
+	if used.reserved = 0 and used.spent + micro_usd > cap then
+		if (try_lock_batch(name)).budget = cap then
+			perform pause_batch(name, 'budget');
+		end if;
+	end if;
+end $$;
+
+create or replace function has_upload(files text) returns boolean language sql immutable as $$
+	select coalesce(files not like '- %', false)
+$$;
+
+-- Chooses and locks calls from the group of the waiting call @oldest. They reserve at most
+-- @available, unless that is null. Later steps go first, so that money buys finished outputs.
+create or replace function lock_waiting_calls(oldest batch_call, max_rows int, max_bytes bigint,
+	available numeric, out jobs bigint[], out is_full boolean)
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+	prior constant provider_batch := prior_provider_batch(oldest.batch, oldest.model_key);
+	n_probes constant int := case when prior.needs_probe then 1 else 0 end;
+begin
+	select array_agg(job_no order by n)
+			filter (where fits and (money > available) is not true),
+		not bool_and(fits) into jobs, is_full
+	from (select job_no, row_number() over w as n, sum(reserved) over w as money,
+			row_number() over w <= greatest(max_rows - n_probes, 1)
+				and sum(bytes + 256) over w <= max_bytes as fits
+		from batch_call
+		where provider_batch_no is null and batch = oldest.batch
+			and model_key = oldest.model_key and (live_at <= now()) is not true
+			and (reserved > available) is not true
+		window w as (order by step_no desc, job_no rows unbounded preceding)) c;
+	jobs := array(select job_no from batch_call
+		where job_no = any(jobs) and provider_batch_no is null
+		order by job_no for update skip locked);
+	-- Anthropic's batches have no label, so a lost creation is recognized by its size.
+	while jobs <> '{}' and cardinality(jobs) + n_probes in (select n_rows from provider_batch
+		where state in ('gathered', 'creating', 'running') and provider = oldest.provider
+			and (state <> 'running' or is_guess) and not has_upload(files))
+	loop
+		jobs := trim_array(jobs, 1);
+	end loop;
+end $$;
+
+-- Makes a provider batch from the group of the waiting call @oldest, and returns its number, or
+-- null if no call fits the budgets.
+create or replace function gather(oldest batch_call, max_rows int, max_bytes bigint) returns bigint
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+	prior constant provider_batch := prior_provider_batch(oldest.batch, oldest.model_key);
+	-- A probe has the output cap of one of the calls.
+	for_probe constant bigint := case when prior.needs_probe then (select max(reserved)
+		from batch_call where provider_batch_no is null and batch = oldest.batch
+			and model_key = oldest.model_key) else 0 end;
+	needed constant bigint := oldest.reserved + for_probe;
+	available constant numeric := least(batch_api_budget(oldest.batch, needed),
+		batch_api_budget(null, needed));
+	n_rows_max constant int := row_limit(oldest.model_key, max_rows);
+	jobs bigint[];
+	is_full boolean;
+	number bigint;
+	total bigint;
+begin
+	if available < needed then
+		perform pause_if_spent(oldest.batch, needed);
+		return null;
+	end if;
+	select * into jobs, is_full
+	from lock_waiting_calls(oldest, n_rows_max, max_bytes, available - for_probe);
+	if cardinality(jobs) = 0 then
+		return null;
+	end if;
+
+	number := nextval('provider_batch_no');
+	with taken as (update batch_call set provider_batch_no = number where job_no = any(jobs)
+		returning reserved)
+	select sum(reserved) + for_probe into total from taken;
+	if prior.needs_probe then
+		insert into batch_call (job_no, step_no, attempt_no, batch, provider, model,
+			model_key, bytes, reserved, provider_batch_no)
+		values (-number, 0, 0, oldest.batch, oldest.provider, oldest.model,
+			oldest.model_key, oldest.bytes, for_probe, number);
+		jobs := -number || jobs;
+	end if;
+	-- Every worker's commit may need this lock, so it is taken only after the slow part.
+	perform lock_budgets();
+	if not fits_day(total, local_day(), null)
+		or (other_grants(oldest.batch, local_day(), 0, 0)).committed + total
+			> (select budget from batch where batch = oldest.batch)
+	then
+		raise sqlstate 'DM000';
+	end if;
+	insert into provider_batch (provider_batch_no, batch, provider, model, model_key, n_rows,
+		is_full, is_limited, day, reserved, needs_probe, outage, n_failures)
+	values (number, oldest.batch, oldest.provider, oldest.model, oldest.model_key,
+		cardinality(jobs), is_full, n_rows_max < max_rows, local_day(), total,
+		prior.needs_probe is true, prior.outage,
+		greatest(0, case when prior.retry_at is not null then prior.n_failures end,
+			(select n_failures from last_provider_batch(oldest.model_key)
+				where retry_at is not null)));
+	return number;
+exception when sqlstate 'DM000' then -- live calls took the money meanwhile
+	return null;
+end $$;
+
+-- ---- the collector's side ----
+
+-- Whether claim_provider_batch() may have something to do. Unlike a claim, it writes nothing.
+create or replace function provider_batch_is_due() returns boolean
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return exists (select from provider_batch where state <> 'closed' and due_at <= now())
+		or exists (select from waiting_groups() c where is_time_to_gather(c));
+end $$;
+
+-- Gives @worker a provider batch of one of its providers that is due, or else gathers a new one.
+-- The claim lasts until the worker reports an event, claims again, or loses its lease.
+create or replace function claim_provider_batch(worker bigint, providers text[], max_rows int,
+	max_bytes bigint) returns setof provider_batch
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	number bigint;
+	oldest batch_call;
+begin
+	select provider_batch_no into number from provider_batch p
+		where state <> 'closed' and due_at <= now() and provider = any(providers)
+			and (worker_id is null or worker_id = worker or not exists (
+				select from worker_lease l where l.worker_id = p.worker_id))
+		order by worker_id = worker desc nulls last, due_at
+		limit 1 for update skip locked;
+	if number is null then
+		begin -- one worker gathers at a time; this lock does not block changes of rows
+			lock table provider_batch in share update exclusive mode nowait;
+		exception when lock_not_available then
+			return;
+		end;
+		for oldest in select * from waiting_groups() c
+			where provider = any(providers) order by queued_at
+		loop
+			continue when not is_time_to_gather(oldest);
+			number := gather(oldest, max_rows, max_bytes);
+			exit when number is not null;
+		end loop;
+	end if;
+	return query update provider_batch set worker_id = worker, claim_no = claim_no + 1
+		where provider_batch_no = number returning *;
+end $$;
+
+-- Whether the provider should be asked to cancel. Azure's batches never expire by themselves. A
+-- guess may be someone else's batch.
+create or replace function must_cancel(p provider_batch) returns boolean
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select not p.is_guess and (p.sent_at < now() - interval '24 hours 10 minutes'
+		or exists (select from batch where batch = p.batch and state = 'canceled')
+		-- All its jobs have ended, as after a rerun.
+		or not exists (select from batch_call
+			where provider_batch_no = p.provider_batch_no and result is null
+				and job_no > 0))
+$$;
+
+-- The ids that a search for a lost creation must skip, separated by spaces.
+create or replace function other_provider_batches(p provider_batch) returns text
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select case when p.state = 'creating' then array_to_string(p.wrong_guesses || array(
+		select id from provider_batch where day >= p.day - 1 and provider = p.provider
+			and not is_guess), ' ') end
+$$;
+
+-- The next requests of a provider batch after job @after, about 2 MB at a time. For a probe,
+-- it returns the request to imitate.
+create or replace function batch_requests(number bigint, after bigint)
+returns table (job_no bigint, request text)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select job_no, request
+	from (select *, sum(bytes) over (order by job_no) - bytes as bytes_before
+		from (select job_no, bytes, coalesce(request, (select request from batch_call
+					where provider_batch_no = number and result is null
+						and job_no > 0
+					order by job_no limit 1)) as request
+			from batch_call
+			where provider_batch_no = number and result is null and job_no > after
+			order by job_no limit 500) page) c
+	where bytes_before < 2e6 and request is not null order by job_no
+$$;
+
+-- Stores responses, settles their calls and wakes their jobs. A null cost is unknown, and takes the
+-- whole reservation. A row is ignored unless its call is still waiting for this provider batch, so
+-- duplicates and repeated downloads do no harm. A row with the status 0 was not run, and is
+-- only marked. Any row confirms a guess. Returns false if the claim is no longer valid.
+create or replace function store_batch_rows(number bigint, claim bigint, jobs bigint[],
+	statuses int[], header_lines text[], bodies bytea[], wholes boolean[], costs bigint[])
+returns boolean language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_nestloop = off as $$
+declare
+	p provider_batch;
+begin
+	select * into p from provider_batch
+		where provider_batch_no = number and claim_no = claim for update;
+	if not found then
+		return false;
+	end if;
+	update batch_call set http_status = 0
+	where job_no = any(array(select job_no from unnest(jobs, statuses) as t (job_no, status)
+			where status = 0))
+		and provider_batch_no + 0 = number and result is null;
+	with stored as (
+		update batch_call c set result = 'response', http_status = t.status,
+			headers = t.headers, response = t.body, whole = t.whole, detail = null,
+			request = null, provider_batch = p.id, ended_at = now()
+		from (select distinct on (job_no) *
+			from unnest(jobs, statuses, header_lines, bodies, wholes, costs)
+				with ordinality as t (job_no, status, headers, body, whole, cost, n)
+			order by job_no, nullif(status, 0), n) t
+		where c.job_no = any(jobs) and c.job_no = t.job_no and t.status > 0
+			and c.provider_batch_no + 0 = number and c.result is null
+		returning c.job_no, t.status, c.reserved, coalesce(t.cost, c.reserved) as cost),
+	probed as (
+		insert into probe (worker_id, probe_no, batch, model, cost_micro_usd)
+		select 0, number, nullif(p.batch, ''), p.model::json #>> '{generator,id}', cost
+		from stored where job_no < 0 and cost > 0 on conflict do nothing)
+	update provider_batch set (is_guess, reserved, spent, n_stored, n_succeeded) = (
+		select p.is_guess and cardinality(jobs) = 0,
+			p.reserved - coalesce(sum(s.reserved), 0),
+			p.spent + coalesce(sum(cost), 0), p.n_stored + count(*),
+			p.n_succeeded + count(*) filter (where status = 200)
+		from stored s)
+	where provider_batch_no = number;
+	perform wake_batch_calls(jobs);
+	return true;
+end $$;
+
+-- ---- the collector's reports ----
+-- The functions with `inout p` change only that copy of the locked row. release_claim() stores it.
+
+-- Ends the calls that a provider batch has left, and settles the rest of its reservation.
+--   not_run  They cost nothing. Their jobs record the attempt, and ask again.
+--   lost     The same, but they are charged in full, unless they are marked as not run.
+--   null     The provider batch never ran. They wait for the next one, and their jobs stay parked.
+create or replace function end_provider_batch(inout p provider_batch, how text, why text)
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	jobs bigint[];
+	unused bigint;
+begin
+	with ended as (
+		update batch_call set ended_at = now(),
+			result = case when http_status = 0 and how = 'lost' then 'not_run'
+				else how end,
+			detail = case when http_status = 0 and how = 'lost'
+				then format('provider batch %s did not run this request', p.id)
+				else why end,
+			provider_batch = coalesce(p.id, p.name), http_status = null,
+			provider_batch_no = case when how is not null then provider_batch_no end
+		where provider_batch_no = p.provider_batch_no and result is null
+		returning job_no, reserved, result)
+	select array_agg(job_no), coalesce(sum(reserved) filter (where result = 'not_run'), 0)
+		into jobs, unused from ended;
+	delete from batch_call where job_no = -p.provider_batch_no;
+	perform wake_batch_calls(jobs);
+	p.spent := p.spent + case when how is null then 0 else p.reserved - unused end;
+	p.reserved := 0;
+	p.state := 'collected';
+	p.due_at := now();
+	if p.n_stored > 0 then -- it has freed its place in the provider's queue
+		update provider_batch set retry_at = now() where provider_batch_no =
+			(last_provider_batch(p.model_key)).provider_batch_no and is_queue_full;
+	end if;
+end $$;
+
+-- Records that the provider has run nothing, which delays the model's next provider batch.
+create or replace function count_failure(inout p provider_batch, why text)
+language plpgsql stable as $$
+begin
+	p.retry_at := now() + least(2 ^ least(p.n_failures, 10), 600) * interval '1 second';
+	p.n_failures := p.n_failures + 1;
+	p.rejection := why;
+end $$;
+
+-- The same for a failure that no request has caused. It is an outage once it persists.
+create or replace function count_provider_failure(inout p provider_batch, why text)
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	p := count_failure(p, why);
+	if p.n_failures >= 4 or p.outage is not null then
+		p.outage := why;
+	end if;
+end $$;
+
+-- No row has got further than the first, so the requests may be the cause, or the model.
+create or replace function fail_provider_batch(inout p provider_batch, n_failed bigint, why text)
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	p := count_failure(end_provider_batch(p, null, null), why);
+	p.outage := case when p.needs_probe or n_failed > 1 or p.outage is not null then why end;
+	p.needs_probe := true;
+end $$;
+
+-- The provider will run no row. It names the first invalid one, counting from 0, or else @row_no is
+-- -1. If an earlier row was valid, that request goes live, where its error can be diagnosed.
+create or replace function reject_provider_batch(inout p provider_batch, row_no bigint, why text)
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	if row_no > 0 then
+		perform store_batch_rows(p.provider_batch_no, p.claim_no, array[job_no], '{400}',
+			'{""}', '{""}', '{t}', '{0}')
+		from (select job_no from batch_call
+			where provider_batch_no = p.provider_batch_no and result is null
+			order by job_no offset row_no limit 1) named;
+		p := count_failure(end_provider_batch(p, null, null), why);
+		p.needs_probe := false;
+		p.outage := null;
+	elsif row_no = 0 then
+		p := fail_provider_batch(p, 1, why);
+	elsif has_upload(p.files) and p.created_at > now() - interval '30 minutes' then
+		-- A new file can take a while to become usable, and so would its replacement.
+		p := count_provider_failure(p, why);
+		p.state := 'gathered';
+		p.due_at := least(p.retry_at, now() + interval '1 minute');
+		p.wrong_guesses := array_remove(p.wrong_guesses || p.id, null);
+		p.id := null;
+		p.is_validated := false;
+	else
+		p := count_provider_failure(end_provider_batch(p, null, null), why);
+	end if;
+end $$;
+
+-- The model's settings have changed, so the jobs take back their calls and decide again.
+create or replace function recall_batch_calls(inout p provider_batch, why text)
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	jobs bigint[];
+begin
+	p := count_failure(end_provider_batch(p, null, null), why);
+	jobs := array(select job_no from batch_call
+		where provider_batch_no is null and batch = p.batch and model_key = p.model_key
+		order by job_no for update skip locked);
+	update batch_call set live_at = now() where job_no = any(jobs);
+	perform wake_batch_calls(jobs);
+end $$;
+
+-- All results are stored. @cost is that of all rows, or null if it is unknown.
+create or replace function finish_provider_batch(inout p provider_batch, cost bigint, why text)
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	settled constant bigint := p.spent;
+begin
+	p := end_provider_batch(p, 'not_run',
+		format('provider batch %s ended without running this request%s', p.id,
+			': ' || why));
+	if cost >= 0 then -- jobs that have stopped left their whole reservation
+		p.spent := least(p.spent, greatest(settled, cost));
+	end if;
+	if p.n_stored = 0 then
+		p := count_provider_failure(p, concat('the provider ran no request', ': ' || why));
+	else
+		p.needs_probe := false;
+		p.outage := null;
+	end if;
+end $$;
+
+-- Gives up on a provider batch that cannot be found, and charges it in full.
+create or replace function abandon_provider_batch(p provider_batch, why text) returns provider_batch
+language sql set search_path = draftmill, pg_temp as $$
+	select end_provider_batch(p, 'lost', case p.state
+		when 'creating' then format('the response to the creation of provider batch %s was '
+			'lost, and the batch was not found; it may have been billed, so it is '
+			'charged', p.name)
+		else format('provider batch %s may have been billed, so it is charged: %s', p.id,
+			coalesce(why, 'the provider no longer has it')) end)
+$$;
+
+-- The guessed id is someone else's batch, so the search starts again without it.
+create or replace function discard_guess(inout p provider_batch) language plpgsql stable as $$
+begin
+	p.wrong_guesses := p.wrong_guesses || p.id;
+	p.state := 'creating';
+	p.id := null;
+	p.is_guess := false;
+	p.missing_since := null;
+	p.due_at := now();
+end $$;
+
+-- Whether the stored results of a provider batch that has ended lack some of the @n_billed rows.
+-- A guess is not confirmed until a row is stored.
+create or replace function lacks_results(p provider_batch, n_billed bigint) returns boolean
+language sql stable set search_path = draftmill, pg_temp as $$
+	select p.is_guess or (n_billed > p.n_succeeded and exists (select from batch_call
+		where provider_batch_no = p.provider_batch_no and result is null
+			and http_status is null))
+$$;
+
+-- Whether to stop asking for a provider batch after this @event. Providers deny knowing batches and
+-- results that are minutes old, so absence takes time.
+create or replace function is_gone(p provider_batch, event text) returns boolean
+language sql stable as $$
+	select p.state in ('creating', 'running') and case event
+		when 'missing' then p.missing_since < now()
+			- interval '1 minute' * case p.state when 'creating' then 5 else 10 end
+		when 'error' then p.sent_at < now() - interval '7 days' end
+$$;
+
+-- Stores the new state of a provider batch, and ends the claim on it.
+create or replace function release_claim(p provider_batch) returns void
+language sql set search_path = draftmill, pg_temp as $$
+	update provider_batch set (worker_id, claim_no, state, id, is_guess, wrong_guesses, files,
+			reserved, spent, due_at, missing_since, error, is_queue_full, n_failures,
+			retry_at, rejection, is_validated, needs_probe, outage)
+		= (null, p.claim_no + 1, p.state, p.id, p.is_guess, p.wrong_guesses, p.files,
+			p.reserved, p.spent, p.due_at, p.missing_since, p.error, p.is_queue_full,
+			p.n_failures, p.retry_at, p.rejection, p.is_validated, p.needs_probe,
+			p.outage)
+	where provider_batch_no = p.provider_batch_no
+$$;
+
+-- The state of a provider batch after an event that ends the claim.
+create or replace function apply_report(inout p provider_batch, event text, count bigint,
+	cost bigint, new_id text, why text)
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	gives_up boolean;
+begin
+	if event = 'foreign' and not p.is_guess then
+		event := 'ended';
+	end if;
+	if event = 'ended' and lacks_results(p, count) then
+		event := 'missing';
+		why := 'its results lack responses that the provider has counted';
+	end if;
+	p.missing_since := case event when 'missing' then coalesce(p.missing_since, now())
+		when 'error' then p.missing_since end;
+	gives_up := is_gone(p, event);
+	if gives_up and count between 1 and p.n_succeeded then -- only the errors are missing
+		event := 'ended';
+	end if;
+	p.is_validated := p.is_validated or (event = 'pending' and count > 0);
+	if p.is_validated and not p.needs_probe then -- the provider accepts batches again
+		p.outage := null;
+	end if;
+	p.error := case when event in ('error', 'rejected') then why end;
+	p.due_at := now() + least(interval '1 minute',
+		greatest(interval '1 second', (now() - p.created_at) / 10));
+
+	if p.is_guess and (event = 'foreign' or gives_up) then
+		p := discard_guess(p);
+	elsif event in ('created', 'guessed') then
+		p.state := 'running';
+		p.id := new_id;
+		p.is_guess := event = 'guessed';
+		p.retry_at := null;
+		p.rejection := null;
+	elsif event = 'sending' then -- which was not allowed
+		p := end_provider_batch(p, null, null);
+	elsif event = 'outdated' then
+		p := recall_batch_calls(p, why);
+	elsif event = 'queue_full' then
+		p := count_failure(end_provider_batch(p, null, null), why);
+		p.is_queue_full := true;
+	elsif event = 'rejected' then
+		p := reject_provider_batch(p, count, why);
+	elsif event = 'failed' then
+		p := fail_provider_batch(p, count, why);
+	elsif event = 'ended' then
+		p := finish_provider_batch(p, cost, why);
+	elsif gives_up then
+		p := abandon_provider_batch(p, why);
+	elsif event = 'deleted' then
+		p.state := 'closed';
+	end if;
+end $$;
+
+-- Whether a gathered provider batch may be created with so many rows. The day must be the one on
+-- which the money was reserved. For a retry, each call in its file must still want to be sent.
+create or replace function may_send(p provider_batch, count bigint) returns boolean
+language sql stable set search_path = draftmill, pg_temp as $$
+	select count > 0 and batch_is_running(p.batch) and p.day = local_day()
+		and (p.sent_at is null or count = (select count(*) from batch_call
+			where provider_batch_no = p.provider_batch_no and result is null
+				and (live_at <= now()) is not true))
+$$;
+
+-- Applies what a collector has seen; `struct provider_batch_report` in
+-- include/db/coordinator/collect.h describes the events. Each one ends the claim, except a
+-- `sending` that is allowed. Returns whether the claim goes on. A report that is repeated or late
+-- has no effect.
+create or replace function report_provider_batch(number bigint, claim bigint, count bigint,
+	cost bigint, event text, new_id text, new_files text, why text) returns boolean
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	p provider_batch;
+begin
+	select * into p from provider_batch
+		where provider_batch_no = number and claim_no = claim for update;
+	if not found then
+		return false;
+	end if;
+	p.files := coalesce(new_files, p.files);
+	if event = 'sending' and (p.state = 'creating' or may_send(p, count)) then
+		update provider_batch set state = 'creating', sent_at = clock_timestamp(),
+			n_rows = count, files = p.files where provider_batch_no = number;
+		return true;
+	end if;
+	p := apply_report(p, event, count, cost, new_id, why);
+	perform release_claim(p);
+	return false;
+end $$;
+
+-- For `worker --drain`: whether a provider's copies are about to be deleted.
+create or replace function provider_batch_is_closing() returns boolean
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select exists (select from provider_batch where state <> 'closed' and error is null
+		and (state = 'collected' or n_stored = n_rows))
+$$;
+
+-- ---- what people see ----
+
+-- The jobs that wait for a provider batch and need an operator, because the provider keeps failing
+-- or their batch is paused. They count as parked, for the alert on that metric. Unlike
+-- v_provider_wait, this reads a bounded number of calls, and stays above 0 during a retry.
+create or replace function count_blocked_batch_calls() returns bigint
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select (select coalesce(sum(n_rows - n_stored), 0) from provider_batch
+			where state in ('gathered', 'creating', 'running')
+				and (coalesce(error, outage) is not null
+					or (n_failures > 0 and state <> 'running')))
+		+ (select count(*) from waiting_groups() g, last_provider_batch(g.model_key) l,
+			lateral (select from batch_call c where c.provider_batch_no is null
+				and c.batch = g.batch and c.model_key = g.model_key
+				order by c.queued_at limit 10000) waiting
+			where not batch_is_running(g.batch)
+				or (l.rejection is not null and not l.is_queue_full))
+$$;
+
+-- The models whose batch API is unavailable to a job that waits for it. Each line has a model's
+-- name, a tab and the error.
+create or replace function batch_api_outages() returns text
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select string_agg(format(e'%s\t%s\n', model::json -> 'generator' ->> 'name', outage), '')
+	from (select batch, model, outage from provider_batch
+			where state in ('gathered', 'creating', 'running')
+		union select p.batch, p.model, p.outage
+			from waiting_groups() g, prior_provider_batch(g.batch, g.model_key) p) o
+	where outage is not null and batch_is_running(batch)
+$$;
+
+-- What the batch calls of each batch are waiting for. Jobs without a batch have a null batch.
+--   gathering   more calls, so that the provider batch is large; or a worker to create it
+--   budget      open provider batches to return the unused part of their reservations
+--   daily_cap   the same, or the next day
+--   queue_full  room in the provider's queue
+--   error       a retry; `detail` has the provider's last error
+--   lookup      the search for a provider batch whose creation was not acknowledged
+--   provider    the provider's results
+create or replace view v_provider_wait as
+select nullif(batch, '') as batch, waiting_for, sum(n_jobs)::bigint as n_jobs,
+	sum(n_provider_batches)::bigint as n_provider_batches, min(since) as since,
+	max(detail) filter (where waiting_for = 'error') as detail
+from (select batch, n_rows - greatest(n_stored, needs_probe::int) as n_jobs,
+		1 as n_provider_batches, created_at as since, coalesce(error, outage) as detail,
+		case when coalesce(error, outage) is not null then 'error'
+			when state = 'running' then 'provider'
+			when missing_since is not null then 'lookup' else 'gathering' end
+			as waiting_for
+	from provider_batch
+	where state in ('gathered', 'creating', 'running') and n_stored < n_rows
+	union all
+	select g.batch, (select count(*) from batch_call c where c.provider_batch_no is null
+			and c.batch = g.batch and c.model_key = g.model_key), 0, g.queued_at,
+		coalesce(p.outage, l.rejection), case
+			when l.is_queue_full then 'queue_full'
+			when l.retry_at > now() or p.outage is not null then 'error'
+			when batch_api_budget(g.batch, g.reserved) < g.reserved then 'budget'
+			when batch_api_budget(null, g.reserved) < g.reserved then 'daily_cap'
+			else 'gathering' end
+	from waiting_groups() g, last_provider_batch(g.model_key) l,
+		prior_provider_batch(g.batch, g.model_key) p) w
+group by batch, waiting_for;
+
+-- ---- privileges ----
+
+grant execute on routine add_batch_calls, take_batch_call, end_batch_calls, provider_batch_is_due,
+	claim_provider_batch, must_cancel, other_provider_batches, batch_requests, store_batch_rows,
+	report_provider_batch, provider_batch_is_closing, count_blocked_batch_calls,
+	batch_api_outages
+	to draftmill_worker;
+grant execute on routine waiting_groups, last_provider_batch, prior_provider_batch, batch_api_budget
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_provider_wait
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -1,0 +1,276 @@
+-- Reviews. Each escalated job opens one.
+--
+--   open --decide()--> pending --a worker, after the undo period--> ended, with its events
+--    | ^                  |
+--    | +------------------+  undo(), or the worker finds a failed check
+--    +--> ended without a decision: see review_blocker()
+--
+-- Only the functions here and in core/decisions.sql write to the review tables. Each one locks
+-- the job's row before it reads the state of the review.
+
+-- ---- the state of a review ----
+
+-- The pending or final decision, or a row of nulls if there is none.
+create or replace function current_decision(number bigint)
+returns decision language plpgsql stable as $$
+begin
+	return (select d from decision d where job_no = number
+		and n > (select coalesce(max(n), -1) from revocation where job_no = number));
+end $$;
+
+-- The newest hash of a review that has not ended.
+create or replace function review_chain_head(number bigint) returns bytea
+language plpgsql stable as $$
+begin
+	return coalesce((current_decision(number)).hash,
+		(select hash from revocation where job_no = number order by n desc limit 1),
+		(select head from outcome where job_no = number));
+end $$;
+
+-- One row for each job. If `blocker` is not null, its review or its hold can no longer release an
+-- output. Neither can its outcome, unless the blocker is `expired`, which the worker enforces.
+create or replace view v_review_blocker as
+select job_no, batch, language, not_after, round, parent_no, case
+	when baseline_no is not null then 'evaluation'
+	when salt is null or (select true from erasure_request r where r.job_no = j.job_no)
+		then 'erased'
+	when (select state from batch b where b.batch = j.batch) = 'canceled'
+		or (select true from cancellation c where c.job_no = j.job_no limit 1)
+		then 'canceled'
+	-- Without the inner fence, the planner may scan job_key in the hope of an early match.
+	when exists (select from (select * from job_key where job_no = j.job_no offset 0) own,
+		newer_revisions(own.first_key, own.revision) offset 0) then 'superseded'
+	when not_after <= clock_timestamp() then 'expired' end as blocker, profile
+from job j;
+
+create or replace function review_blocker(number bigint) returns text language plpgsql as $$
+begin
+	return (select blocker from v_review_blocker where job_no = number);
+end $$;
+
+-- The reviewer who requested a round, given its job's parent_no; null if there is none.
+create or replace function requester_of(parent_no bigint) returns text language plpgsql stable as $$
+begin
+	return (select reviewer from current_decision(parent_no) where verdict = 'revise');
+end $$;
+
+create or replace function closed_message(reason text) returns text language sql immutable as $$
+	select 'The review is closed: ' || case reason
+		when 'erased' then 'the person''s data were erased.'
+		when 'canceled' then 'the job was canceled.'
+		when 'expired' then 'its not_after has passed.'
+		else 'a newer revision exists.' end
+$$;
+
+-- A worker rechecks an open review whenever its age has doubled. This catches a newer revision that
+-- was committed while the open_review row was being computed.
+create or replace function next_check_at(opened_at timestamptz)
+returns timestamptz language sql stable as
+$$ select now() + greatest(now() - opened_at, '1 minute') $$;
+
+-- Recomputes a job's open_review row from the audit trail.
+create or replace function refresh_review(number bigint) returns void language plpgsql as $$
+declare
+	pending_until constant timestamptz := (current_decision(number)).due_at;
+	is_closing constant boolean :=
+		exists (select from review_end where job_no = number)
+			or review_blocker(number) is not null;
+	ended outcome;
+begin
+	select * into ended from outcome where job_no = number and outcome = 'escalated';
+	if not found or review_blocker(number) = 'evaluation'
+		or exists (select from outbox where job_no = number and kind = 'closed')
+	then
+		delete from open_review where job_no = number;
+		return;
+	end if;
+	insert into open_review
+	select number,
+		case when is_closing then 'closing' when pending_until is null then 'open'
+			else 'pending' end,
+		case when is_closing then now()
+			else least(not_after, coalesce(pending_until, next_check_at(ended.at))) end,
+		batch, coalesce(language, 'en'), not_after, ended.draft_no,
+		case when round > 0 then requester_of(parent_no) end, ended.at, profile,
+		ended.stop_reason
+	from job where job_no = number
+	on conflict (job_no) do update set state = excluded.state, wake_at = excluded.wake_at;
+end $$;
+
+-- Opens all reviews of one statement in bulk. The rows are the same as those of refresh_review(),
+-- but a new review cannot have a decision or an end, so those lookups are skipped.
+create or replace function open_reviews() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_nestloop = off as $$
+declare
+	numbers constant bigint[] := array(select job_no from ended where outcome = 'escalated');
+begin
+	if numbers = '{}' then
+		return null;
+	end if;
+	insert into open_review
+	select job_no, case when blocker is null then 'open' else 'closing' end,
+		case when blocker is null then least(not_after, next_check_at(at)) else now() end,
+		batch, coalesce(language, 'en'), not_after, draft_no,
+		case when round > 0 then requester_of(parent_no) end, at, profile, ended.stop_reason
+	from (select * from v_review_blocker where job_no = any(numbers) offset 0) j join ended
+		using (job_no)
+	where blocker is distinct from 'evaluation'
+	on conflict do nothing;
+	return null;
+end $$;
+
+create or replace function on_review_changed() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	perform refresh_review(new.job_no);
+	return null;
+end $$;
+
+-- The caller of the next two functions must hold the job's lock.
+create or replace function add_revocation(d decision, reason text, detail text) returns void
+language plpgsql as $$
+declare
+	at constant timestamptz(3) := clock_timestamp();
+begin
+	insert into revocation values (d.job_no, d.n, reason, detail, at,
+		hash_of('revocation', d.hash, hash_field(d.job_no), hash_field(d.n),
+			hash_field(reason), hash_field(detail), hash_field(at)));
+end $$;
+
+create or replace function add_review_end(number bigint, reason text, n int)
+returns void language plpgsql as $$
+declare
+	at constant timestamptz(3) := clock_timestamp();
+begin
+	insert into review_end values (number, reason, n, at,
+		hash_of('review_end', review_chain_head(number),
+		hash_field(number), hash_field(reason), hash_field(n), hash_field(at)));
+end $$;
+
+-- Ends a review without a decision; a worker then creates the `closed` event. Returns false if the
+-- job was not escalated, the review has already ended, or a decision is pending.
+create or replace function close_review(number bigint, reason text) returns boolean
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	perform lock_job(number);
+	if not exists (select from outcome where job_no = number and outcome = 'escalated')
+		or exists (select from review_end where job_no = number)
+		or (current_decision(number)).n is not null then
+		return false;
+	end if;
+	perform add_review_end(number, reason, null);
+	return true;
+end $$;
+
+-- Ends a review that has a blocker, and revokes its pending decision. The caller must hold the
+-- job's lock.
+create or replace function end_blocked_review(number bigint) returns void language plpgsql as $$
+declare
+	pending constant decision := current_decision(number);
+	blocker constant text := review_blocker(number);
+begin
+	if blocker is null or exists (select from review_end where job_no = number) then
+		return;
+	elsif pending.n is not null then
+		perform add_revocation(pending, blocker, closed_message(blocker));
+	end if;
+	perform add_review_end(number, blocker, null);
+end $$;
+
+-- One row for each job whose generator asked for a person, with its reason. The request stands in
+-- the rounds that a reviewer asks for. Select from this view by job_no.
+create or replace view v_referral as
+select j.job_no, r.referral from job j, lateral (
+	with recursive rounds as (select j.job_no, j.parent_no, j.failed_spot_check
+		union all
+		select p.* from rounds, lateral (select job_no, parent_no, failed_spot_check
+			from job where job_no = rounds.parent_no offset 0) p
+		where not rounds.failed_spot_check)
+	select referral::text from rounds, lateral (select referral from step
+		where job_no = rounds.job_no and referral is not null offset 0) s
+	order by rounds.job_no desc limit 1) r;
+
+-- One row for each open review. The subqueries run only for the columns that a query selects.
+create or replace view v_review as
+select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
+	c.batch, c.language, c.not_after, c.changes_requested_by, c.opened_at, c.draft_no,
+	c.stop_reason,
+	(select d.body::text from draft d
+		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)) as text,
+	(select split_fields(d.body, d.fields) from draft d
+		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)) as fields,
+	encode(sha256(convert_to(coalesce((select d.body::text from draft d
+		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)), ''), 'UTF8')), 'hex')
+		as draft_sha256,
+	c.profile, (select referral from v_referral r where r.job_no = c.job_no) as referral
+from open_review c
+where c.state = 'open' and (c.not_after is null or c.not_after > now())
+	and (c.batch is null or c.batch not in (select batch from batch where state = 'canceled'));
+
+-- ---- for workers ----
+
+-- The reviews that are due, decided ones first, with up to @max_rows of each kind.
+-- Null means all.
+create or replace function due_reviews(max_rows int) returns setof bigint
+language plpgsql stable set enable_bitmapscan = off as $$
+begin
+	return query
+	(select job_no from draftmill.open_review where state = 'pending' and wake_at <= now()
+		order by wake_at limit max_rows)
+	union all
+	(select job_no from draftmill.open_review where state = 'closing' and wake_at <= now()
+		order by wake_at limit max_rows)
+	union all
+	(select job_no from draftmill.open_review where state = 'open' and wake_at <= now()
+		order by wake_at limit max_rows)
+	union all
+	-- Those of canceled batches.
+	-- This form of `wake_at > now()` makes the planner use the index on batch.
+	(select job_no from draftmill.open_review
+		where batch = any(array(
+				select batch from draftmill.batch where sweep_at is not null))
+			and state <> 'closing' and wake_at - now() > '0'
+		limit max_rows);
+end $$;
+
+-- Locks up to @max_rows due reviews, and ends those that are blocked. If is_due is true, the caller
+-- must finalize the review and create its events in this transaction.
+create or replace function claim_reviews(max_rows int) returns table (number bigint, is_due boolean)
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	-- There is no limit, because a person may have locked any number of the first ones.
+	for number in select * from due_reviews(null) loop
+		-- `closed` must not overtake `opened`.
+		continue when exists (select from queue where job_no = number);
+		perform from job where job_no = number for update skip locked;
+		continue when not found and exists (select from job where job_no = number);
+		perform end_blocked_review(number);
+		continue when rerun_holds_back(number)
+			and (current_decision(number)).verdict in ('approve', 'edit');
+		perform refresh_review(number);
+		is_due := exists (select from open_review where job_no = number
+			and wake_at <= now());
+		return next;
+		max_rows := max_rows - 1;
+		exit when max_rows = 0;
+	end loop;
+end $$;
+
+-- Postpones a review that the worker could not finalize, so that it does not block the others.
+create or replace function postpone_review(number bigint) returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	update open_review set wake_at = now() + '1 minute',
+		state = case when review_blocker(number) is null then state else 'closing' end
+	where job_no = (select job_no from job where job_no = number for update skip locked)
+$$;
+
+-- ---- privileges ----
+
+grant execute on routine due_reviews, claim_reviews, postpone_review to draftmill_worker;
+grant execute on routine closed_message
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_review_blocker to draftmill_reader;
+grant select on v_review
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_referral to draftmill_worker, draftmill_operator, draftmill_reader;

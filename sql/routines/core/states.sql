@@ -1,0 +1,119 @@
+-- The state of a job, as `show`, `batch`, the web UI and v_job_status name it.
+--
+-- Three kinds of routines read the fact tables (outcome, review_end, release, withdrawal,
+-- cancellation) themselves, so check them when you change what a state means:
+--   * Those that change a job, such as withdraw() and settle_outputs(), test the few facts that
+--     allow the change while they hold the job's lock.
+--   * Those that count many jobs, such as job_rollups() and job_counts(), use the facts, the queues
+--     and the rollups, because deriving the state of each job would take too long.
+--   * Those that ask a different question: v_review_blocker (can it still be released?),
+--     revisions_of() (is it pending or settled?) and v_output (which text was released?).
+
+-- One row for each job and each round. `public_state` is what v_job_status promises. `state` is
+-- what people are shown. It has twelve values, so any further detail belongs in a sentence.
+--
+--   public_state  state         the job
+--   running       running       is with a worker, or is about to be
+--                 parked        waits in the queue; see src/worker/run/parking.c
+--   needs_review  needs_review  has an open review, or is being sent to one for a defect
+--   held          held          has an output that waits for its batch's release
+--   released      released      passed or was approved, and its output was released
+--   withdrawn     withdrawn     was taken back, with or without an output
+--   rejected      rejected      was rejected in review
+--   closed        closed        had a review that ended without a decision
+--   canceled      canceled      was canceled because of its row; see table `cancellation`
+--   failed        failed        ended without a draft to review
+--                 canceled      was canceled with its batch, or was erased before it ended
+--   any           evaluated     is part of an evaluation, and has ended
+--   any           replaced      gave way to a newer revision or round; see replacements.sql
+--
+-- A subquery runs only for the rows that reach it, and those of `state` only if it is selected.
+create or replace view v_job_state as
+select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, j.round, j.baseline_no,
+	public_state,
+	case when j.baseline_no is not null and (o.job_no is not null or j.salt is null)
+			then 'evaluated'
+		when (r.job_no is null or w.job_no is not null)
+			and (select true from replacement x where x.job_no = j.job_no)
+			then 'replaced'
+		else coalesce(case public_state
+			when 'running' then (select 'parked' from queue q
+				where q.job_no = j.job_no and kind = 'run'
+					and parked_for is not null)
+			when 'closed' then case e.reason when 'revise' then 'replaced' end
+			when 'failed' then case when o.stop_reason = 'superseded' then 'replaced'
+				when (o.stop_reason = 'canceled') is not false then 'canceled' end
+			end, public_state) end as state,
+	coalesce(canceled_for, w.reason, e.reason, o.stop_reason,
+		case when j.salt is null then 'canceled' end) as reason
+from job j left join outcome o using (job_no) left join review_end e using (job_no)
+left join release r using (job_no) left join withdrawal w using (job_no)
+cross join lateral (select case when r.job_no is not null then null
+	when o.job_no is null or o.stop_reason in ('canceled', 'superseded')
+		or exists (select from cancellation c where c.job_no = j.job_no)
+	then cancellation_reason(j.job_no) end as canceled_for offset 0) c
+cross join lateral (select case
+	when canceled_for = 'withdrawn' then 'withdrawn'
+	when canceled_for is not null then 'canceled'
+	when o.outcome is null and j.salt is null then 'failed' -- a worker will cancel it
+	when o.outcome is null then 'running'
+	-- Unlike null, false keeps the subquery from running, which may hash the whole queue.
+	when (w.reason = 'defect') is true and r.job_no is null
+		and exists (select from output_queue q where q.job_no = j.job_no)
+		then 'needs_review'
+	when w.reason is not null then 'withdrawn'
+	when r.job_no is not null then 'released'
+	when o.outcome in ('passed', 'direct') or e.reason in ('approve', 'edit') then 'held'
+	when o.outcome = 'failed' then 'failed'
+	when e.reason is null then 'needs_review'
+	when e.reason = 'reject' then 'rejected'
+	else 'closed' end as public_state) p;
+
+-- Tells the cases of a state apart, to choose its sentence. It is the `state` of `show --json`.
+drop function if exists is_output_blocked;
+create or replace function exact_state(number bigint) returns text language sql stable
+security definer set search_path = draftmill, pg_temp as $$
+	select coalesce(case
+		when state in ('needs_review', 'withdrawn') and reason = 'defect'
+			and not exists (select from release where job_no = number) then 'defect'
+		when state = 'needs_review' then (select 'pending' from v_decision d
+			where job_no = number and d.state = 'pending' limit 1)
+		when state = 'held' then (select 'blocked' from v_held_output
+			where job_no = number and blocker is not null)
+		when state = 'released' then case coalesce(
+				(select verdict from v_approval where job_no = number), reason)
+			when 'approve' then 'approved' when 'edit' then 'edited' end
+		when state = 'replaced' and not exists (select from replacement where job_no = $1)
+			then case reason when 'revise' then 'revised' else 'superseded' end
+		end, state) from v_job_state where job_no = number
+$$;
+
+-- The jobs that stand for a (source, id, revision): its last round, unless it was replaced or is an
+-- evaluation job. One that arrived after a newer revision is never counted.
+create or replace view v_current_job as
+select * from v_job_state j
+where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null
+	and not exists (select from replacement x
+		where x.job_no = j.job_no and public_state <> 'released' offset 0)
+	and (reason is distinct from 'superseded' or public_state <> 'failed');
+
+-- The same for users. The reason of each state is:
+--   running       null
+--   held          the stop reason, `approve` or `edit`
+--   released      the same
+--   withdrawn     withdrawal.reason
+--   canceled      filtered, invalid, absent or deleted
+--   needs_review  the stop reason, or `defect`
+--   rejected      `reject`
+--   closed        review_end.reason
+--   failed        the stop reason
+create or replace view v_job_status as
+select source, id, revision, batch, profile, job_no, round, public_state as state, reason
+from v_current_job;
+
+-- ---- privileges ----
+
+grant execute on routine exact_state
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_job_state, v_current_job, v_job_status
+	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -1,0 +1,90 @@
+-- The unfinished jobs of a batch, and what they are waiting for.
+
+-- One row for each batch, stage and cause of a wait. A batch without rows has nothing left to do,
+-- apart from its reviews and its hold. The stages and their causes:
+--   intake   Submitted jobs are not stored yet: a state of v_expected_job, or no_worker.
+--   run      Jobs have no outcome: running, paused, no_worker, or the reason why they are parked.
+--            `day` becomes daily_cap while open calls may still return a part of the cap.
+--            For api_key, missing_keys names the variables. It becomes `turn` once a worker has
+--            the key, because that worker resumes only as many jobs as it has room for.
+--            `rerun` counts the jobs that an unfinished rerun has yet to examine.
+--   release  Held outputs are being released: releasing, paused or no_worker.
+create or replace view v_batch_wait as
+select w.batch, stage, case
+		when cause in ('sending', 'interrupted', 'dead_letter') then cause
+		when stage = 'run' and b.state = 'paused' or stage <> 'intake'
+			and (b.reason = 'lost_commits' or w.batch in (table pending_pause))
+			then 'paused'
+		when not exists (select from v_worker) then 'no_worker'
+		when cause = 'day' and (select reserved_usd > 0 from v_spend_today) then 'daily_cap'
+		else cause end as waiting_for,
+	sum(n_jobs)::bigint as n_jobs,
+	string_agg(missing_key, ', ' order by missing_key) as missing_keys
+from (select batch, 'intake' as stage, state as cause, count(*) as n_jobs, null as missing_key
+		from v_expected_job
+		where state not in ('replaced', 'canceled', 'abandoned') and batch <> ''
+		group by 1, 3
+	union all
+	select job_batch, 'run', case when has_key then 'turn' else parked_for end, n_jobs,
+			case when not has_key then key_name end
+		from (select job_batch, parked_for, count(*) as n_jobs,
+				case parked_for when 'api_key' then parked_name end as key_name
+			from queue where job_batch is not null and parked_for is not null
+			group by 1, 2, 4) parked,
+		lateral (select key_name is not null and exists (select from v_worker
+			where key_name <> all(missing_keys)) as has_key) k
+	union all
+	select batch, 'run', 'running', count(*), null from (
+			select (select batch from job j where j.job_no = q.job_no) from queue q
+			where parked_for is null and kind = 'run') unparked
+		where batch is not null group by 1
+	union all
+	select batch, 'run', 'rerun', greatest(n_jobs - n_examined, 1), null from rerun_progress
+		where ended is null
+	union all
+	select batch, 'release', 'releasing', count(*), null from output_queue
+		where batch in (select batch from batch where hold = 'released') group by 1) w
+left join batch b using (batch)
+group by 1, 2, 3;
+
+-- Raises object_in_use unless all submitted jobs of the batch are stored. The caller must hold the
+-- batch's lock, which keeps further submissions out.
+create or replace function require_stored_jobs(name text) returns void
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$
+declare
+	n_missing constant bigint := (select sum(n_jobs) from v_batch_wait
+		where batch = name and stage = 'intake');
+begin
+	if n_missing is not null then
+		raise object_in_use using constraint = 'jobs_not_stored', message = format(
+			'workers have not stored %s of the jobs that were submitted to this batch',
+			n_missing);
+	end if;
+end $$;
+
+-- The rows of v_expected_job that no later revision has replaced. As for a stored job, only one in
+-- the same batch replaces a canceled job. `canceled_for` is the reason of a cancellation, or null.
+-- Reviewers read this view through v_batch, and may not call newer_revisions().
+create or replace view v_unstored_job as
+select source, id, revision, batch, submission_no, dead_letter_no, state,
+	case when state in ('canceled', 'replaced') then (select reason from cancellation c
+		where c.key = e.key order by reason <> 'withdrawn' limit 1) end as canceled_for
+from v_expected_job e
+where not is_replaced or exists (select from cancellation c where c.key = e.key)
+	and not exists (select from expected_job n where n.revision > 0
+		and (n.first_key, n.batch) = (e.first_key, e.batch) and n.revision > e.revision);
+
+-- The jobs that count, but are not in the rollups yet.
+create or replace view v_unfinished_job as
+select batch, round, at, baseline_no, case when exists (select from cancellation c
+	where c.job_no = r.job_no) then cancellation_reason(job_no) end as canceled_for, job_no
+from v_running r where not exists (select from replacement where job_no = r.job_no)
+union all
+select nullif(batch, ''), 0::smallint, null, null, canceled_for, null from v_unstored_job
+where state <> 'abandoned';
+
+-- ---- privileges ----
+
+grant select on v_batch_wait, v_unstored_job, v_unfinished_job
+	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -1,0 +1,175 @@
+-- Withdraws outputs, and cancels jobs that have none yet. holds.sql shows the states of an output.
+
+-- The outputs that are on hold. One with a `blocker` will never be released; see review_blocker().
+-- The limit forces a lookup for each row. A join may read all jobs if the statistics are stale.
+create or replace view v_held_output as
+select job_no, batch, blocker from output_queue q,
+	lateral (select blocker from v_review_blocker b where b.job_no = q.job_no limit 1) b
+where not exists (select from withdrawal w where w.job_no = q.job_no);
+
+-- Completes the sentence "It is withdrawn because", for a blocker or the reason of a withdrawal or
+-- a cancellation.
+create or replace function withdrawal_message(reason text) returns text language sql immutable as $$
+	select case reason
+		when 'withdrawn' then 'a person took it back'
+		when 'defect' then 'a person scored it 1 or 2'
+		when 'rerun' then '`draftmill rerun` replaced it'
+		when 'expired' then 'its not_after has passed'
+		when 'canceled' then 'its batch was canceled'
+		when 'filtered' then 'its row was filtered out'
+		when 'invalid' then 'its row became invalid'
+		when 'absent' then 'its row is no longer in the file'
+		when 'deleted' then 'its row was deleted'
+		when 'superseded' then 'a newer revision exists'
+		when 'erased' then 'its data was erased'
+		when 'altered' then 'it does not match its seal'
+		else reason end
+$$;
+
+-- The day (UTC) on which a job's output passed or was approved.
+create or replace function output_day(number bigint) returns date language plpgsql stable as $$
+begin
+	return coalesce((select at from draftmill.review_end where job_no = number),
+		(select at from draftmill.outcome where job_no = number)) at time zone 'UTC';
+end $$;
+
+-- Recomputes a job's output_queue row from the audit trail. The caller must hold the job's lock.
+create or replace function refresh_output(number bigint) returns void language plpgsql as $$
+declare
+	is_released constant boolean := exists (select from release where job_no = number);
+	why constant text := (select reason from withdrawal where job_no = number);
+begin
+	delete from output_queue where job_no = number;
+	insert into output_queue
+	select number, batch, case when why is null then not_after else '-infinity' end,
+		profile, case when why is null then output_day(number) end
+	from job j where job_no = number and baseline_no is null and case
+		when why is null then not is_released
+			and exists (select from output where job_no = number)
+		when is_released then not exists (
+				select from outbox where job_no = number and kind = 'withdrawn')
+			and (salt is not null
+				or exists (select from erased_output where job_no = number))
+		else why = 'defect' and last_round(number) = number end;
+end $$;
+
+-- Withdraws an output, and returns false if it was withdrawn before. The caller must hold the job's
+-- lock. Table `withdrawal` lists the reasons.
+create or replace function add_withdrawal(number bigint, reason text, actor text, note text)
+returns boolean language plpgsql as $$
+begin
+	insert into withdrawal (job_no, reason, actor, note, profile, day)
+		values (number, reason, coalesce(actor, session_user), nullif(note, ''),
+			(select profile from job where job_no = number), output_day(number))
+		on conflict do nothing;
+	if not found then
+		return false;
+	end if;
+	perform refresh_output(number), refresh_emails(array[number]);
+	return true;
+end $$;
+
+-- Cancels jobs that are not released, and has workers end the ones that wait. A job in a worker's
+-- memory or in a provider batch runs to its end, but is not released. The caller must hold the lock
+-- of each job, or of its row of expected_job.
+create or replace function cancel_jobs(jobs cancellation[]) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	numbers constant bigint[] := array(select job_no from unnest(jobs));
+begin
+	insert into cancellation (job_no, key, batch, reason, actor, note, submission_day)
+	select job_no, key, batch, reason, coalesce(actor, session_user), nullif(note, ''),
+		submission_day
+	from unnest(jobs);
+	perform refresh_review(job_no) from open_review where job_no = any(numbers);
+	update output_queue set due_at = now() where job_no = any(numbers);
+	update queue set not_after = date_trunc('second', now()) where ctid = any(array(
+		select ctid from queue where job_no = any(numbers) and kind = 'run'
+			and worker_id is null and parked_for is distinct from 'batch_api'
+		for update skip locked));
+end $$;
+
+-- Takes back job @job_no in whatever state its last round is. Returns what it has done:
+--   held               The output is withdrawn, and will never be released.
+--   released           The output is withdrawn, but may have been sent. An event tells consumers.
+--   canceled           The job had no output to release, and will never get one.
+--   already_withdrawn  Nothing, because it was taken back before.
+--   no_output          Nothing, because it was erased or replaced, or is an evaluation job.
+create or replace function withdraw(job_no bigint, actor text default null, note text default null)
+returns text language plpgsql security definer set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+declare
+	number bigint;
+	j job;
+	why text;
+begin
+	perform require_name_and_note(coalesce(actor, session_user), note);
+	loop -- until no round was added while it waited
+		number := last_round(withdraw.job_no);
+		perform lock_job(number);
+		exit when last_round(number) is not distinct from number;
+	end loop;
+	select * into j from job where job_no = number and salt is not null and baseline_no is null;
+	why := (select reason from withdrawal where job_no = number);
+	if j.job_no is null then
+		return 'no_output';
+	elsif exists (select from release where job_no = number) then
+		return case when add_withdrawal(number, 'withdrawn', actor, note)
+			then 'released' else 'already_withdrawn' end;
+	elsif 'withdrawn' in (why, cancellation_reason(number)) then
+		return 'already_withdrawn';
+	elsif next_revision(number) is not null then
+		return 'no_output';
+	elsif exists (select from v_held_output where job_no = number and blocker is null) then
+		perform add_withdrawal(number, 'withdrawn', actor, note);
+		return 'held';
+	end if;
+	perform cancel_jobs(array[row(number, null, j.batch, 'withdrawn', actor, null, note,
+		null, null)::cancellation]);
+	return 'canceled';
+end $$;
+
+-- The same for the job with this @identity in expected_job. Returns null if that row is gone or
+-- replaced, so that the caller must look for the job again.
+create or replace function withdraw_expected(identity uuid, actor text default null) returns text
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	e expected_job;
+begin
+	perform require_name_and_note(coalesce(actor, session_user), null),
+		require_read_committed(), limit_idle_time();
+	perform from expected_job where key = identity for update;
+	select * into e from expected_job where key = identity and not is_replaced
+		and not exists (select from job_key where key = identity)
+		order by submission_no desc limit 1;
+	if not found then
+		return null;
+	elsif exists (select from cancellation where key = identity and reason = 'withdrawn') then
+		return 'already_withdrawn';
+	end if;
+	perform cancel_jobs(array[row(null, identity, nullif(e.batch, ''), 'withdrawn', actor, null,
+		null, null, null)::cancellation]);
+	return 'canceled';
+end $$;
+
+-- Those of these jobs that were replaced or have a cancellation. A join would either look up each
+-- job, or read all that were ever replaced. This reads one range for each millisecond in which the
+-- jobs got their numbers, and has the same plan whatever the statistics say.
+create or replace function dropped_jobs(jobs bigint[]) returns setof bigint
+language sql stable set search_path = draftmill, pg_temp as $$
+	select job_no
+	from (select min(n) as low, max(n) as high from unnest(jobs) n group by n >> 20) ranges,
+		lateral (select job_no from replacement where job_no between low and high
+			union all
+			select job_no from cancellation where job_no between low and high
+			offset 0) d
+	intersect select unnest(jobs)
+$$;
+
+-- ---- privileges ----
+
+grant execute on routine withdraw, withdraw_expected to draftmill_worker, draftmill_operator;
+grant execute on routine withdrawal_message
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_held_output to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine dropped_jobs to draftmill_worker, draftmill_operator, draftmill_reader;

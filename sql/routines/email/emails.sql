@@ -1,0 +1,423 @@
+-- The email of a released output, and what people can do with it. email/sending.sql has the
+-- sender's side.
+--
+--   queued --intent--> sending --reply--> sent, failed, or queued again
+--     |                   |
+--     |                   +--no reply--> unknown
+--     +--> canceled, by an email_blocker(); a failed email too
+--     +--> failed, when it expires
+--     +--> unknown, when the database may have lost commits
+--
+-- Only retry_emails() takes an email out of `unknown`, unless the missing reply turns up. Each
+-- change holds a lock on the job's row, and then on the email's. Whoever withdraws, erases or
+-- replaces a job locks it for update, so none of that can slip in between a check and a commit.
+
+drop function if exists email_blocker, try_lock_email, refresh_email,
+	change_email(email_result, text), change_email(bigint, text, text, text);
+
+-- ---- the state ----
+
+-- The latest epoch before which commits were lost, or 0. A loss that workers and senders may still
+-- rule out does not count yet; senders wait for that.
+create or replace function lost_epoch() returns int language plpgsql stable
+security definer set search_path = draftmill, pg_temp as $$
+declare
+	-- Read by itself, the latest costs the same however many old versions its row has.
+	latest constant epoch := (select epoch from epoch order by epoch_no desc limit 1);
+begin
+	if latest.loss is not null and latest.unconfirmed is null then
+		return latest.epoch_no;
+	end if;
+	return (select coalesce(max(epoch_no), 0) from epoch
+		where epoch_no < latest.epoch_no and loss is not null);
+end $$;
+
+-- Whether the server has changed, and it is not known yet whether commits were lost.
+create or replace function is_loss_undecided() returns boolean language plpgsql stable
+security definer set search_path = draftmill, pg_temp as $$
+begin
+	return (select unconfirmed is not null or epoch_break(epoch) is not null
+		from epoch order by epoch_no desc limit 1);
+end $$;
+
+create or replace view v_sender as
+select sender_id, sent_at, paused_at, pause_cause, pause_detail from sender
+where lease_until > now();
+
+-- The state that people are shown. Time, a crash and a batch's cancellation change it without a
+-- write. `is_overdue` says that refresh_emails() has yet to record such a change.
+create or replace view v_email_state as
+select job_no, nullif(batch, '') as batch,
+	case change when 'no_reply' then 'unknown' when 'lost_commits' then 'unknown'
+		when 'canceled' then 'canceled' when 'expired' then 'failed'
+		else replace(state, 'sending', 'queued') end as state,
+	coalesce(change, reason) as reason, change is not null as is_overdue,
+	batch as stored_batch, state as stored_state
+from email, lateral (select case
+	when state = 'sending' and (sender_id in (select sender_id from v_sender)) is not true
+		then 'no_reply'
+	when (state = 'queued' or state = 'failed' and doubted_at is not null)
+		and epoch_no < (select lost_epoch()) then 'lost_commits'
+	when state in ('sent', 'unknown', 'canceled') or (select is_loss_undecided()) then null
+	when state in ('queued', 'failed')
+		and batch in (select batch from batch b where b.state = 'canceled') then 'canceled'
+	when state = 'queued' and expires_at <= now() then 'expired' end) c (change);
+
+-- One row for each email. `at` is when it got its state. The columns from message_id on are those
+-- of its last attempt.
+create or replace view v_email as
+select job_no, s.batch, s.state, s.reason,
+	case when not is_overdue then coalesce(
+			(select at from email_event v where v.job_no = s.job_no
+				order by n desc limit 1),
+			(select ready_at from release r where r.job_no = s.job_no))
+		when s.reason = 'expired' then expires_at end as at,
+	case when s.state = 'queued' then due_at end as next_attempt_at,
+	message_id::text, reply_code, reply::text, refused::json
+from v_email_state s join email using (job_no)
+left join lateral (select message_id, reply_code, reply, refused from email_event v
+	where v.job_no = s.job_no and num_nonnulls(message_id, reply_code, reply) > 0
+	order by n desc limit 1) attempt on true;
+
+-- The emails of a batch by state. Those that cannot change by themselves are counted in an index.
+create or replace function count_emails(name text, out queued bigint, out sent bigint,
+	out failed bigint, out unknown bigint, out canceled bigint) language plpgsql stable
+security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$
+begin
+	name := clean_batch_name(name);
+	select coalesce(sum(n) filter (where state = 'queued'), 0),
+		coalesce(sum(n) filter (where state = 'sent'), 0),
+		coalesce(sum(n) filter (where state = 'failed'), 0),
+		coalesce(sum(n) filter (where state = 'unknown'), 0),
+		coalesce(sum(n) filter (where state = 'canceled'), 0)
+		into queued, sent, failed, unknown, canceled
+	from (select state, count(*) from email
+		where batch = name and state in ('sent', 'unknown', 'canceled') group by 1
+		union all
+		select state, count(*) from v_email_state
+		where stored_batch = name and stored_state in ('queued', 'sending', 'failed')
+		group by 1) counts (state, n);
+end $$;
+
+-- Completes a sentence such as "It failed because", for the reason of an email_event.
+create or replace function email_reason_message(reason text) returns text
+language sql immutable as $$
+	select case reason
+		when 'deferred' then 'the relay asked to try again later'
+		when 'interrupted' then 'the connection ended before the email was complete'
+		when 'relay_refusing' then 'the relay refused the following emails too'
+		when 'retried' then 'a person retried it'
+		when 'refused' then 'the relay refused it'
+		when 'expired' then 'it was still unsent at its deadline, or after three days'
+		when 'invalid' then 'no valid message can be built from it'
+		when 'needs_smtputf8' then 'the relay does not support addresses beyond ASCII'
+		when 'no_reply' then 'the relay''s reply is missing'
+		when 'lost_commits' then 'the database may have lost the record of sending it'
+		when 'pruned' then 'its content was pruned'
+		else draftmill.withdrawal_message(reason) end
+$$;
+
+-- The state of a job's email, for whoever has taken the job back. It is `unknown` too if the email
+-- was retried while it was unknown, and has not been sent since.
+create or replace function email_fate(number bigint) returns text language plpgsql stable
+security definer set search_path = draftmill, pg_temp as $$
+begin
+	return (select case when state = 'canceled' and exists (select from email_event v
+			join email_event later on (later.job_no, later.n) = (v.job_no, v.n + 1)
+			where v.job_no = number and v.state = 'unknown'
+				and later.reason = 'retried')
+		then 'unknown' else state end
+	from v_email_state where job_no = number);
+end $$;
+
+-- One row, which says why the email of a job must never be sent, or is null.
+create or replace function email_blocker(number bigint) returns table (blocker text)
+language sql stable as $$
+	select coalesce((select reason from draftmill.withdrawal where job_no = number),
+		(select 'pruned' from draftmill.erasure where job_no = number and is_pruned),
+		(select nullif(blocker, 'expired') from draftmill.v_review_blocker
+			where job_no = number))
+$$;
+
+-- The emails of these jobs. The fence keeps a condition on their state from choosing an index that
+-- has the whole queue.
+create or replace function emails_of(numbers bigint[]) returns setof email language sql stable as $$
+	select * from draftmill.email where job_no = any(numbers) offset 0
+$$;
+
+-- ---- changing it ----
+-- One statement can change a million emails, so no plan may rely on a table being small.
+
+-- Queues the emails of outputs that are being released. After lost commits, a job may run again
+-- although its email was sent. That email is unknown from the start, unless a person has resumed
+-- the job's batch despite the warning. Resuming does not vouch for a job that passes at once,
+-- because that was probably sent as soon as it first arrived.
+create or replace function queue_emails(jobs bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	if not exists (select from profile where send is not null) then
+		return;
+	end if;
+	with emailed as materialized (
+		select j.* from unnest(jobs) as number, lateral (
+			select job_no, batch, at, topic, partition, "offset", not_after, held
+			from job j
+			where job_no = number and (select send is not null from profile p
+				where p.profile_sha = j.profile_sha) offset 0) j)
+	insert into email (job_no, batch, epoch_no, due_at, expires_at)
+	select job_no, coalesce(batch, ''),
+		case when batch = any(array(select batch
+				from (select distinct batch from emailed offset 0) b
+				where has_lost_commits(batch)))
+			or exists (
+			select from epoch e where loss is not null and (j.at < began_at or exists (
+				select from json_to_recordset(topic_ends::json)
+					t (topic text, partition int, "end" bigint)
+				where (t.topic, t.partition) = (j.topic, j.partition)
+					and j."offset" < t."end")))
+			and (batch is null or not held and (
+				select n_calls = 0 and outcome <> 'escalated'
+				from outcome o where o.job_no = j.job_no))
+			then 0 else (select max(epoch_no) from epoch) end,
+		now(), least(not_after, now() + interval '72 hours')
+	from emailed j;
+end $$;
+
+-- Locks these jobs and their emails without waiting, and returns the emails for which that worked.
+create or replace function try_lock_emails(numbers bigint[]) returns setof email
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	return query select e.* from (select distinct unnest(numbers)) wanted (number),
+		lateral (select job_no from job where job_no = number for key share skip locked) j,
+		lateral (select * from email where job_no = j.job_no for update skip locked) e;
+end $$;
+
+-- A change for change_emails() that is not the result of an attempt.
+create or replace function email_change(number bigint, state text, reason text,
+	is_doubted boolean default false) returns email_result language sql immutable as $$
+	select number, null::int, state, reason, is_doubted, null, null::smallint, null, null
+$$;
+
+-- Moves locked emails to new states, ends their claims, and records that. Two @changes of one email
+-- are an error. A deferral that only repeats the previous one is not recorded, and nothing personal
+-- is stored about an erased job.
+create or replace function change_emails(changes email_result[], person text default 'draftmill')
+returns void language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	if cardinality(changes) = 0 then
+		return;
+	end if;
+	update email e set state = c.state, reason = c.reason, sender_id = null,
+		doubted_at = case when is_doubted then clock_timestamp() end
+	from unnest(changes) c
+	where e.job_no = c.job_no and e.job_no = any(array(select job_no from unnest(changes)));
+
+	insert into email_event (job_no, n, state, reason, reply_code, actor, message_id, reply,
+		refused)
+	select c.job_no, coalesce(previous.n + 1, 0), c.state, c.reason, c.reply_code,
+		person || coalesce(', attempt ' || attempt_no, ''), personal.*
+	from unnest(changes) c
+	left join lateral (select n, reason, reply_code from email_event v where v.job_no = c.job_no
+		order by n desc limit 1) previous on true
+	-- A person needs the Message-ID of an unknown email to search the relay's log, so this
+	-- repeats message_write() in src/send/message.c, for a domain in ASCII.
+	left join lateral (select case when c.state = 'unknown' and attempt_no is null
+			then (select '<' || delivery_key(source, id, revision) || lower(substring(
+					send::json ->> 'from', '(@[-.0-9A-Za-z]+)>?\s*$')) || '>'
+				from profile p where p.profile_sha = j.profile_sha)
+			else message_id end, reply, refused
+		from job j where j.job_no = c.job_no and salt is not null offset 0) personal on true
+	where (c.reason in ('deferred', 'interrupted') and c.reason = previous.reason
+		and c.reply_code is not distinct from previous.reply_code) is not true;
+end $$;
+
+-- Locks the emails of these jobs, if they have any, and records whatever has ended them since they
+-- were last changed. The caller must hold a lock on each job.
+create or replace function refresh_emails(numbers bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	unsent bigint[];
+begin
+	select array_agg(job_no) filter (where state in ('queued', 'sending', 'failed')) into unsent
+	from (select job_no, state from email where job_no = any(numbers) order by 1 for update) e;
+	if unsent is null then
+		return;
+	end if;
+	perform change_emails(array(select case
+			when blocker is null then email_change(job_no, state, reason)
+			when stored_state = 'queued' and is_loss_undecided()
+				then email_change(job_no, 'unknown', 'lost_commits')
+			else email_change(job_no, 'canceled', blocker) end
+		from (select * from v_email_state where job_no = any(unsent) offset 0) s
+		left join lateral (select blocker from email_blocker(job_no)
+			where stored_state <> 'sending' and state <> 'unknown' offset 0) b on true
+		where blocker is not null or is_overdue));
+end $$;
+
+-- Cancels the unsent emails that a newer revision of these ids has overtaken. It skips those that
+-- are locked, because a sender and retry_emails() check again.
+create or replace function cancel_overtaken_emails(first_keys uuid[]) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	perform refresh_emails(array(select job_no from try_lock_emails(array(
+		select job_no from unnest(first_keys) as identity, lateral (
+			select job_no from job_key where key = identity
+			union all
+			select job_no from job_key
+			where first_key = identity and (revision > 0 or round > 0) offset 0) k
+		where (select state in ('queued', 'failed') from email where job_no = k.job_no)))));
+end $$;
+
+-- ---- for people ----
+
+-- Queues the failed emails of a batch again, or that of one job. With @unknown, it queues the
+-- unknown ones instead, which may reach their recipients twice. `n_blocked` counts those that must
+-- not be sent anymore, because of an email_blocker() or their job's not_after.
+create or replace function retry_emails(batch text default null, job_no bigint default null,
+	unknown boolean default false, actor text default null, out n_queued bigint,
+	out n_blocked bigint)
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+declare
+	wanted constant text := case when unknown then 'unknown' else 'failed' end;
+	person constant text := coalesce(retry_emails.actor, session_user);
+	number bigint;
+	deadline timestamptz;
+begin
+	perform require_name_and_note(person, null), require_read_committed(), limit_idle_time();
+	if num_nonnulls(retry_emails.batch, retry_emails.job_no) <> 1 then
+		raise exception 'expected either a batch or a job';
+	end if;
+	select 0, 0 into n_queued, n_blocked;
+	for number in
+		select job_no from v_email_state
+		where stored_batch = clean_batch_name(retry_emails.batch) and state = wanted
+		union all
+		select job_no from v_email_state
+		where job_no = last_round(retry_emails.job_no) and state = wanted
+		order by job_no
+	loop
+		select not_after into deadline from job where job_no = number for key share;
+		if not found then -- its month was dropped
+			n_blocked := n_blocked + 1;
+			continue;
+		end if;
+		perform refresh_emails(array[number]);
+		if (select state from email where job_no = number) <> wanted then
+			continue;
+		elsif (select blocker from email_blocker(number)) is not null or deadline <= now()
+		then
+			n_blocked := n_blocked + 1;
+		else
+			perform change_emails(array[email_change(number, 'queued', 'retried')],
+				person);
+			-- The new attempt_no keeps a late refusal from changing it. A due_at of its
+			-- own lets a sender's bookmark tell it from the others.
+			update email set epoch_no = (select max(epoch_no) from epoch),
+				attempt_no = attempt_no + 1, n_deferrals = 0, is_suspect = false,
+				queued_at = now(), due_at = clock_timestamp(),
+				expires_at = least(deadline, now() + interval '72 hours')
+			where job_no = number;
+			n_queued := n_queued + 1;
+		end if;
+	end loop;
+end $$;
+
+-- The state of a job's email if that is `failed`, or `canceled` with its batch or by a newer
+-- revision and certainly unsent. It is null otherwise, and while a sender may still finish it.
+create or replace function unsent_state(number bigint) returns text
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	if not exists (select from email where job_no = number and state <> 'sent'
+		and sender_id is null)
+	then
+		return null;
+	end if;
+	return (select state from v_email_state where job_no = number and (state = 'failed'
+		or reason in ('canceled', 'superseded') and email_fate(number) = 'canceled'));
+end $$;
+
+-- Whether the email of a job has failed, and one of @recipients is an address that it did not have.
+create or replace function corrects_address(number bigint, recipients text) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	if recipients is null or unsent_state(number) is distinct from 'failed' then
+		return false;
+	end if;
+	return exists (select from job join profile using (profile_sha),
+			lateral (select send::json ->> 'to') t (template),
+			lateral (select coalesce((select value
+				from json_each_text(variables_of(payload))
+				where lower(key) = lower(btrim(template, '{ }'))),
+				template)) o (old),
+			string_to_table(recipients, E'\n') as address
+		where job_no = number and payload is not null
+			and not has_address(hash_field(old), fold_case(address)));
+end $$;
+
+-- ---- the queue ----
+
+-- One row, with the state of a batch as senders see it. It is `paused` after lost commits, too.
+create or replace function lane_state(name text) returns table (batch_state text)
+language sql stable as $$
+	select coalesce(nullif((select state from draftmill.batch where batch = name), 'running'),
+		(select 'paused' from draftmill.pending_pause where batch = name), 'running')
+$$;
+
+-- The batches that have unclaimed emails, with the times of the first that is due. It skips from
+-- one batch to the next in the index.
+create or replace function email_lanes()
+returns table (name text, first_due_at timestamptz, first_queued_at timestamptz, batch_state text)
+language plpgsql stable set search_path = draftmill, pg_temp set enable_bitmapscan = off
+set enable_sort = off as $$
+begin
+	return query with recursive lane as (
+		(select batch, due_at, queued_at from email
+			where state = 'queued' and sender_id is null order by batch, due_at limit 1)
+		union all
+		select later.* from lane, lateral (select batch, due_at, queued_at from email e
+			where state = 'queued' and sender_id is null and e.batch > lane.batch
+			order by batch, due_at limit 1) later)
+	select * from lane, lane_state(batch);
+end $$;
+
+-- For the workers' metrics, which must also work when no sender runs. Emails of paused batches do
+-- not count. `stalled_ms` is how long none was sent, while an email was due, all senders were
+-- paused, or at least five emails were deferred. Above 10,000, `n_queued` is autovacuum's estimate.
+create or replace function email_backlog(out n_queued bigint, out stalled_ms bigint,
+	out n_senders bigint, out n_paused bigint)
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set enable_bitmapscan = off as $$
+declare
+	lanes text[];
+	due_since timestamptz;
+	queued_since timestamptz;
+	since timestamptz;
+begin
+	select array_agg(name), min(first_due_at), min(first_queued_at)
+		into lanes, due_since, queued_since
+		from email_lanes() where batch_state = 'running';
+	select count(*), count(paused_at) into n_senders, n_paused from v_sender;
+	select count(*) into n_queued from (select from email
+		where state = 'queued' and sender_id is null and batch = any(lanes) limit 10000) q;
+	if n_queued = 10000 then
+		n_queued := greatest(n_queued,
+			(select reltuples from pg_class where oid = 'email_due'::regclass));
+	end if;
+	since := least(now(), due_since,
+		case when n_queued >= 5 or n_paused = n_senders then queued_since end,
+		(select min(claimed_at) from email
+			where sender_id is not null and state = 'queued'));
+	stalled_ms := 1000 * extract(epoch from
+		now() - least(now(), greatest(since, (select max(sent_at) from sender))));
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine retry_emails to draftmill_worker, draftmill_operator;
+grant execute on routine lost_epoch, is_loss_undecided, count_emails, email_reason_message,
+	email_backlog, email_fate
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_sender, v_email_state, v_email
+	to draftmill_worker, draftmill_operator, draftmill_reader;

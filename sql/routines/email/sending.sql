@@ -1,0 +1,408 @@
+-- The database's side of `draftmill send`. All that a sender does is one call of sender_step()
+-- after another, each in a transaction of its own. A step serves many emails at once, and each
+-- email takes three steps:
+--
+--   claim   The email stays queued. The sender transmits all of it but the final dot.
+--   intent  Everything that stops an email is checked once more. Only after this commit does the
+--           sender send the dot, so whatever fails before it leaves the email queued.
+--   result  The relay's reply.
+--
+-- A claim lasts as long as its sender's lease. The email remembers it, because an intent and a
+-- result need the claim of their attempt. No step waits for a lock, because a person may hold one;
+-- what it cannot lock is left for a later step.
+--
+-- While a long reader such as a backup holds its snapshot, the indexes keep an entry for every
+-- email that was sent meanwhile. So only a step that sweeps reads them from their start. It returns
+-- a bookmark, from which the next steps go on, and the sender sweeps less often the more a sweep
+-- had to read. A bookmark only says where to look: the next sweep finds whatever has appeared
+-- behind it, or in another batch.
+--
+-- Each query of `email` fits one index, by its order or by a subquery with `offset 0`. Once the
+-- table is analyzed, the planner would otherwise read the whole queue through a smaller index.
+
+drop function if exists check_sender_epoch, defer_email, store_result, store_intent,
+	claim_emails(bigint, int, boolean, bigint);
+
+-- The two ways to a relay, a sender and a test copy, begin with this.
+create or replace function require_real_models() returns void
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	if exists (select from simulation) then
+		raise exception 'this database is a simulation, and its outputs are never emailed';
+	end if;
+end $$;
+
+create or replace function register_sender() returns bigint
+language sql security definer set search_path = draftmill, pg_temp as $$
+	select require_real_models();
+	delete from sender where lease_until < now() - interval '7 days';
+	select nextval('worker_worker_id_seq');
+$$;
+
+-- Locks the row of a sender, and returns its address, or null. Each step leaves an old version of
+-- that row. `between` makes the scan run backward, so that it meets the newest version first.
+create or replace function lock_sender(id bigint) returns tid
+language plpgsql set search_path = draftmill, pg_temp set enable_sort = off as $$
+begin
+	return (select ctid from sender where sender_id between id and id
+		order by sender_id desc limit 1 for update);
+end $$;
+
+-- Renews a sender's lease, and does its part in core/epochs.sql: it counts this commit, and
+-- returns false while it is undecided whether earlier ones were lost.
+create or replace function renew_sender(id bigint, request jsonb) returns boolean
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	n_acknowledged constant bigint := request ->> 'n_commits';
+	cause constant text := request #>> '{pause,cause}';
+	place tid := lock_sender(id);
+	own constant sender := (select s from sender s where ctid = place);
+	e epoch := (select epoch from epoch order by epoch_no desc limit 1);
+begin
+	e := advance_epoch(e, case
+		when epoch_break(e) = 'dump' then 'the database was restored from a dump'
+		when is_loss_recorded(e, own.epoch_no) then null
+		when n_acknowledged > coalesce(own.n_commits, 0)
+			then 'commits that a sender made are missing' end);
+	if e.unconfirmed is not null then
+		perform confirm_epoch(e.epoch_no, id);
+		-- As long as epoch_read() in src/db/epoch.c waits for the others.
+		update epoch set unconfirmed = null where epoch_no = e.epoch_no
+			and unconfirmed is not null and began_at <= now() - interval '15 seconds';
+	end if;
+	-- It reads all versions of the epoch's row, so it is called only when it will write.
+	perform record_server(e.epoch_no) where e.seen_at < clock_timestamp() - interval '500 ms'
+		or e.server_started_at is distinct from pg_postmaster_start_time();
+	if place is null then
+		insert into sender values (id, e.epoch_no, 0, now()) on conflict do nothing;
+		place := lock_sender(id);
+	end if;
+	update sender set epoch_no = e.epoch_no,
+		n_commits = greatest(n_commits, n_acknowledged + 1),
+		pause_cause = cause, pause_detail = request #>> '{pause,detail}',
+		paused_at = case when cause is not null then coalesce(paused_at, now()) end,
+		lease_until = coalesce(now() + interval '1 ms'
+			* nullif((request ->> 'lease_ms')::bigint, 0), '-infinity')
+	where ctid = place;
+	-- A restored snapshot looks like a restart, until a worker or a sender proves the loss.
+	return e.unconfirmed is null and (e.kafka_checked_for <> pg_postmaster_start_time()
+		and pg_postmaster_start_time() > now() - interval '15 seconds') is not true;
+end $$;
+
+-- Ends the claims of these locked emails, and sets their next attempt, if they are queued. The wait
+-- doubles from 2 seconds to 15 minutes, and the jitter separates emails that have failed together.
+create or replace function defer_emails(numbers bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	update email set sender_id = null, n_deferrals = n_deferrals + 1, due_at = clock_timestamp()
+		+ least(2 ^ least(n_deferrals + 1, 10), 900) * (1 - random() / 4) * interval '1 s'
+	where job_no = any(array(select job_no from emails_of(numbers) where state = 'queued'));
+end $$;
+
+-- The positions of the @results of sender @id that count. It must have claimed that attempt, and
+-- not have reported its end before. An acceptance then counts whatever has happened since, and any
+-- other result only if there was no later claim or retry.
+create or replace function valid_results(id bigint, results email_result[]) returns setof int
+language sql stable as $$
+	select ordinality::int from unnest(results) with ordinality r,
+		lateral (select * from draftmill.email where job_no = r.job_no offset 0) e
+	where (e.claims[r.attempt_no]).sender_id = id
+		and (r.state is null or r.state in ('sent', 'failed', 'queued', 'unknown'))
+		and not exists (select from draftmill.email_event v where v.job_no = r.job_no
+			and actor = format('sender %s, attempt %s', id, r.attempt_no)
+			and v.state <> 'unknown' offset 0)
+		and (r.state = 'sent' or e.attempt_no = r.attempt_no and (e.sender_id = id
+			or e.reason = 'no_reply' and r.state is distinct from 'unknown'))
+$$;
+
+-- Stores the @results of sender @id, and is safe to repeat. A null state gives an email back
+-- untried. `stored` has the positions of those that need not be reported again; the others have a
+-- locked email, or are the second result of one. It looks for doubted emails from @doubted_since
+-- on, and advances that time.
+create or replace function store_results(id bigint, results email_result[],
+	inout doubted_since timestamptz, out stored int[])
+language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off as $$
+declare
+	locked constant email[] := array(
+		select try_lock_emails(array(select job_no from unnest(results))));
+	valid constant int[] := array(select * from valid_results(id, results));
+	place tid;
+	taken int[];
+	working_at timestamptz;
+	untried bigint[];
+	unsent bigint[];
+	changes email_result[];
+begin
+	select array_agg(n), max(claimed_at) filter (where state = 'sent'),
+		array_agg(job_no) filter (where is_untried),
+		array_agg(job_no) filter (where not is_untried and state is distinct from 'sent'),
+		array_agg(row(job_no, attempt_no, coalesce(state, 'queued'),
+			coalesce(reason, case when state is null then 'interrupted' end),
+			is_doubted, message_id, reply_code, reply, refused)::email_result)
+			filter (where not is_untried)
+		into taken, working_at, untried, unsent, changes
+	from (select distinct on (job_no) r.*, ordinality as n, claimed_at,
+			r.state is null and e.state <> 'unknown' as is_untried
+		from unnest(results) with ordinality r join unnest(locked) e using (job_no)
+		where ordinality = any(valid) order by job_no, ordinality) one_each;
+	perform change_emails(coalesce(changes, '{}'), 'sender ' || id);
+	if untried || unsent is not null then
+		update email set state = 'queued', sender_id = null where job_no = any(untried);
+		perform defer_emails(unsent), refresh_emails(untried || unsent);
+	end if;
+	if working_at is not null then
+		-- The relay was working after it had refused these emails, so they are to blame.
+		update email set doubted_at = null,
+			is_suspect = is_suspect or doubted_at > working_at - interval '5 seconds'
+		where job_no = any(array(select job_no from email where doubted_at >= doubted_since
+			and doubted_at < working_at for update skip locked));
+		doubted_since := greatest(doubted_since, working_at);
+		place := lock_sender(id);
+		update sender set sent_at = clock_timestamp() where ctid = place;
+	end if;
+	-- sweep_emails() can give an untried one back later.
+	stored := array(select ordinality from unnest(results) with ordinality r
+		where ordinality <> all(valid) or ordinality = any(taken)
+			or not exists (select from email join job using (job_no)
+				where job_no = r.job_no
+					and (r.state is not null or state <> 'queued') offset 0));
+end $$;
+
+-- Queues the emails again that failed just before the relay began to refuse all.
+create or replace function requeue_doubted_emails() returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	numbers constant bigint[] := array(select job_no from try_lock_emails(array(
+		select job_no from (select * from email where doubted_at is not null offset 0) e
+		where state = 'failed' and expires_at > now())) where doubted_at is not null);
+begin
+	perform change_emails(array(
+		select email_change(unnest(numbers), 'queued', 'relay_refusing', true)));
+	perform defer_emails(numbers), refresh_emails(numbers);
+end $$;
+
+-- Stores the @intents of sender @id to finish emails. Returns the positions of the granted ones.
+create or replace function store_intents(id bigint, intents email_result[]) returns setof int
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	own constant bigint[] := array(select job_no
+		from try_lock_emails(array(select job_no from unnest(intents))) e
+		join unnest(intents) using (job_no, attempt_no)
+		where (e.state, sender_id, (claims[attempt_no]).sender_id) = ('queued', id, id));
+begin
+	perform refresh_emails(own);
+	return query with granted as (
+		update email set state = 'sending'
+		where job_no = any(array(select job_no from emails_of(own), lane_state(batch)
+			where state = 'queued' and batch_state = 'running'))
+		returning job_no, attempt_no)
+	select min(ordinality)::int from unnest(intents) with ordinality
+	join granted using (job_no, attempt_no) group by job_no;
+end $$;
+
+-- Ends the claims that no live sender is working on, and records the changes that v_email_state
+-- already shows. Sender @id is working on the jobs @in_hand. Returns whether there may be more.
+create or replace function sweep_emails(id bigint, in_hand bigint[]) returns boolean
+language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off
+set enable_sort = off as $$
+declare
+	size constant int := 200;
+	lost constant int := lost_epoch();
+	abandoned constant email[] := array(select e from email e where sender_id is not null
+		and case when sender_id = id then job_no <> all(in_hand)
+			else sender_id not in (select sender_id from v_sender) end);
+	numbers bigint[];
+begin
+	if abandoned <> '{}' then
+		numbers := array(select job_no
+			from try_lock_emails(array(select job_no from unnest(abandoned))) e
+			where e = any(abandoned));
+		perform change_emails(array(select email_change(job_no, 'unknown', 'no_reply')
+			from emails_of(numbers) where state = 'sending'));
+		perform refresh_emails(numbers);
+		perform defer_emails(numbers); -- in case one has crashed its sender
+	end if;
+	numbers := array(select job_no from try_lock_emails(array(
+		(select job_no from email where state = 'queued' and epoch_no < lost
+			order by epoch_no limit size)
+		union all
+		(select job_no from email where state = 'queued' and expires_at <= now()
+			order by expires_at limit size)
+		union all
+		select job_no from email_lanes(), lateral (select job_no from email
+			where state = 'queued' and sender_id is null and batch = name
+			order by batch, due_at limit size) q
+		where batch_state = 'canceled'
+		limit size)));
+	perform refresh_emails(numbers) where numbers <> '{}';
+	return cardinality(numbers) = size;
+end $$;
+
+-- Counts the entries, live or dead, that this session reads in the indexes of `email`.
+create or replace function n_email_entries_read() returns bigint language plpgsql as $$
+begin
+	return (select sum(pg_stat_get_xact_tuples_returned(indexrelid)) from pg_index
+		where indrelid = 'draftmill.email'::regclass);
+end $$;
+
+-- Locks up to @n_wanted emails that are due, and returns their jobs. @lanes has the batches to look
+-- in, each with the due_at to begin at, which this advances. It takes the batches in random order,
+-- so that a large one does not hold up the others, but the batch of the job @refused last. With
+-- @is_last_first, it takes the emails that became due last, which lets probes vary their emails.
+create or replace function lock_due_emails(inout lanes jsonb, n_wanted int, is_last_first boolean,
+	refused bigint, out numbers bigint[])
+language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off
+set enable_sort = off as $$
+begin
+	select array_agg(job_no), lanes || coalesce(jsonb_object_agg(name, due_at)
+		filter (where not is_last_first), '{}') into numbers, lanes
+	from (select name, due.* from (select * from jsonb_each_text(lanes) l (name, since)
+			order by name = (select batch from email where job_no = refused), random()
+			offset 0) lane,
+		lateral (select since::timestamptz as low from lane_state(name)
+			where batch_state = 'running' offset 0) running,
+		lateral ((select job_no, due_at from email where not is_last_first
+				and state = 'queued' and sender_id is null and batch = name
+				and due_at between low and now() order by batch, due_at)
+			union all
+			(select job_no, due_at from email where is_last_first
+				and state = 'queued' and sender_id is null and batch = name
+				and due_at between low and now() order by batch desc, due_at desc)
+			offset 0) due,
+		-- As in try_lock_emails(), but only until there are enough.
+		lateral (select job_no from job where job_no = due.job_no
+			for key share skip locked) j,
+		lateral (select state = 'queued' and sender_id is null and due_at <= now() as is_due
+			from email where job_no = j.job_no offset 0 for update skip locked) e
+		where is_due limit n_wanted) locked;
+end $$;
+
+-- Claims these locked emails for sender @id, and returns what it needs to send them. One that has
+-- expired, may have been sent or was tampered with leaves the queue instead.
+create or replace function claim_emails(id bigint, numbers bigint[]) returns setof json
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	lost constant int := lost_epoch();
+	intact constant bigint[] := array(select * from intact_outputs(numbers));
+	claimed bigint[];
+begin
+	with past as (select job_no, n_events, coalesce(v.state, 'queued') as state,
+			job_no = any(intact) and epoch_no >= lost and expires_at > now() as is_fit
+		from emails_of(numbers) e, lateral (select count(*) as n_events,
+				(array_agg(state order by state <> 'sent', n desc))[1] as state
+			from email_event where job_no = e.job_no) v
+	), altered as ( -- Someone has changed the row. With this reason, verify shows that.
+		update email e set state = past.state, reason = 'altered' from past
+		where e.job_no = any(numbers) and e.job_no = past.job_no and past.state <> 'queued'
+	), taken as (
+		update email e set sender_id = id, claimed_at = clock_timestamp(),
+			attempt_no = attempt_no + 1,
+			claims[attempt_no + 1] = row(id, n_events)::email_claim from past
+		where e.job_no = any(numbers) and e.job_no = past.job_no and past.state = 'queued'
+			and is_fit returning e.job_no)
+	select array(table taken) into claimed;
+	if not claimed @> numbers then
+		perform refresh_emails(array(select job_no from emails_of(numbers)
+			where state = 'queued' and sender_id is null));
+		perform change_emails(array(select email_change(job_no, 'canceled', 'altered')
+			from emails_of(numbers) where state = 'queued' and job_no <> all(intact)));
+	end if;
+	return query select to_json(j.to_load || jsonb_build_object('job_no', e.job_no,
+		'attempt_no', attempt_no, 'is_suspect', is_suspect,
+		'key', delivery_key(source, j.id, revision), 'body', body, 'fields', fields))
+	from emails_of(claimed) e,
+		lateral (select *, job_json(job) as to_load from job
+			where job_no = e.job_no offset 0) j,
+		lateral (select * from output where job_no = e.job_no offset 0) t;
+end $$;
+
+-- One step of sender @id. The members of @request are:
+--   n_commits       The number of its steps that were acknowledged.
+--   lease_ms        0 ends the sender.
+--   pause           {cause, detail} while it is paused.
+--   results         Rows of email_result.
+--   intents         [{job_no, attempt_no}]
+--   in_hand         All jobs that it has claimed, and whose result is not stored yet.
+--   bookmark        That of the previous answer. Without one, the step sweeps.
+--   n_wanted, is_last_first, refused   As for lock_due_emails().
+-- It returns the positions, from 1, of the results that are `stored` and of the intents that are
+-- `granted`; the `claimed` emails; whether it `has_more` to do at once; and a `bookmark`. Only a
+-- sweep counts `n_read`, its cost in index entries; `n_senders`; and `n_doubted`, the length of the
+-- run of failures that all senders have seen together.
+create or replace function sender_step(id bigint, request json) returns json
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	asked constant jsonb := request; -- which is parsed only once
+	results constant email_result[] := array(
+		select r from jsonb_populate_recordset(null::email_result, asked -> 'results') r);
+	intents constant email_result[] := array(
+		select i from jsonb_populate_recordset(null::email_result, asked -> 'intents') i);
+	n_wanted constant int := asked ->> 'n_wanted';
+	bookmark constant jsonb := asked ->> 'bookmark';
+	lanes jsonb := bookmark -> 'lanes';
+	doubted_since timestamptz := coalesce(bookmark ->> 'doubted_since', '-infinity');
+	may_send boolean;
+	has_more boolean;
+	n_read bigint := 0;
+	n_senders bigint;
+	n_doubted bigint;
+	due bigint[];
+	stored int[] := '{}';
+	granted int[] := '{}';
+	claimed json[] := '{}';
+begin
+	perform require_read_committed(), limit_idle_time();
+	perform set_config('synchronous_commit', 'on', true)
+		where current_setting('synchronous_commit') in ('off', 'local');
+	may_send := renew_sender(id, asked);
+
+	if results <> '{}' then
+		select * into doubted_since, stored from store_results(id, results, doubted_since);
+	end if;
+	if asked #>> '{pause,cause}' = 'refusals' then
+		perform requeue_doubted_emails();
+	end if;
+	if may_send and bookmark is null then
+		n_read := n_email_entries_read();
+		has_more := sweep_emails(id,
+			array(select jsonb_array_elements_text(asked -> 'in_hand'))::bigint[]);
+		lanes := (select coalesce(jsonb_object_agg(name, first_due_at), '{}')
+			from email_lanes() where batch_state = 'running');
+		n_senders := (select count(*) from v_sender);
+		n_doubted := (select count(*) from (select * from email where doubted_at
+			> (select coalesce(max(sent_at), '-infinity') from sender) offset 0) e
+			where state = 'failed' and not is_suspect and expires_at > now());
+		n_read := n_email_entries_read() - n_read;
+	end if;
+	if may_send and n_wanted > 0 and lanes <> '{}' then
+		select * into lanes, due from lock_due_emails(lanes, n_wanted,
+			(asked ->> 'is_last_first')::boolean, (asked ->> 'refused')::bigint);
+		claimed := array(select claim_emails(id, due) where due is not null);
+		has_more := has_more or cardinality(claimed) < cardinality(due);
+	end if;
+	-- These come last, so that nothing but the commit lies between their checks and their dots.
+	if may_send and intents <> '{}' then
+		granted := array(select store_intents(id, intents));
+	end if;
+
+	return json_build_object('stored', stored, 'granted', granted, 'claimed', claimed,
+		'has_more', has_more, 'n_read', n_read, 'n_senders', n_senders,
+		'n_doubted', n_doubted, 'bookmark', case when may_send then jsonb_build_object(
+			'lanes', lanes, 'doubted_since', doubted_since)::text end);
+end $$;
+
+-- The JSON of a profile version that sends emails. It is null if that does not match its hash.
+create or replace function sending_profile(version bytea) returns text language sql stable
+security definer set search_path = draftmill, pg_temp as $$
+	select body from profile where profile_sha = version and send is not null
+		and sha256(convert_to(body, 'UTF8')) = version
+$$;
+
+-- ---- privileges ----
+
+
+-- ---- privileges ----
+-- Those of draftmill_sender are in sql/sender_role.sql. Until that role exists, a sender can use
+-- the login of a worker.
+
+grant execute on routine register_sender, sender_step, sending_profile to draftmill_worker;

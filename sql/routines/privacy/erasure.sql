@@ -1,0 +1,555 @@
+-- Erases a person's data, which is the only change that the audit trail allows. Every column of a
+-- type personal_* is set to null, including the salts. The seals remain, so the hash chain still
+-- verifies.
+--
+-- A worker writes a job's rows from memory, so a job is erased only while no worker owns any of its
+-- queue rows. request_erasure() gets there in two phases:
+--
+--   requested  A row of erasure_request makes the job's worker cancel it, and blocks its review
+--              and its held output. Workers give up the events that they failed to publish.
+--              The caller commits, and asks again.
+--   erased     An unfinished job stays in the queue, and the next worker stores its outcome without
+--              reading its message. Events that were not sent are dropped, and outputs are
+--              withdrawn. A released one is in erased_output until a worker has published that.
+
+-- A regular expression that finds @word in a malformed message after encode(message, 'escape').
+-- Each character may be UTF-8 or a JSON escape, including a surrogate pair (RFC 8259, section 7).
+create or replace function word_pattern(word text) returns text language sql immutable as $$
+	select string_agg(format('(?:\\*%s|%s|%s)',
+		regexp_replace(encode(convert_to(symbol, 'UTF8'), 'escape'), '\W', '\\\&', 'g'),
+		escaped, translate(escaped, 'abcdef', 'ABCDEF')), '' order by pos)
+	from string_to_table(word, null) with ordinality as w (symbol, pos),
+		lateral (select ascii(symbol) - x'10000'::int) as b (beyond),
+		concat('\\\\u', case when beyond < 0 then lpad(to_hex(ascii(symbol)), 4, '0')
+			else to_hex(x'd800'::int + beyond / 1024) || '\\\\u'
+				|| to_hex(x'dc00'::int + beyond % 1024)
+		end) as escaped
+$$;
+
+-- The dead letters that have the id of one of these jobs, or that are decisions about one.
+create or replace function dead_letters_of(jobs bigint[])
+returns setof bigint language sql stable as $$
+	with theirs as materialized (
+		select source, id, '"id"\s*:\s*"' || draftmill.word_pattern(id) || '"' as has_id
+		from draftmill.job where job_no = any(jobs))
+	select dead_letter_no from draftmill.dead_letter where first_job_no = any(jobs)
+	union
+	-- Either may have the empty source in place of its campaign; see is_erased_id().
+	select dead_letter_no from draftmill.dead_letter l join theirs t using (id)
+	where l.id = any(array(select id from theirs))
+		and (l.source = t.source or data_subject is null and '' in (l.source, t.source))
+	union
+	select dead_letter_no from draftmill.dead_letter l
+	where data_subject is null and num_nonnulls(key, value, headers) > 0 and (
+		substring(encode(value, 'escape') from '"job_no"\s*:\s*"?(\d+)') = any(jobs::text[])
+		or (l.id is null and exists (select from theirs t
+			where key = convert_to(t.id, 'UTF8')
+				or encode(value, 'escape') ~ t.has_id)))
+$$;
+
+-- Version 0.1.0 hashed an address as it was written. These are its likely spellings: each of the
+-- first eight words is in lower case, in upper case or capitalized.
+create or replace function usual_spellings(address text) returns setof text
+language plpgsql immutable strict as $$
+declare
+	word text;
+	spellings text[] := '{""}';
+begin
+	for word in select (regexp_matches(address, '[^-+_.@0-9]+|[-+_.@0-9]+', 'g'))[1] loop
+		spellings := array(select distinct beginning || ending
+			from unnest(spellings) as beginning, unnest(array[
+				lower(word collate "und-x-icu"), upper(word collate "und-x-icu"),
+				initcap(word collate "und-x-icu")
+			]) with ordinality as w (ending, n)
+			where n = 1 or cardinality(spellings) < 3 ^ 8);
+	end loop;
+	return query select unnest(spellings);
+end $$;
+
+-- The invalid and filtered rows that have @name as their id or data subject, or that share either
+-- with one of these @jobs. A row has no name or address, but the person's other jobs may.
+create or replace function skipped_rows_of(name text, jobs bigint[]) returns setof v_skipped_row
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select * from v_skipped_row where place = any(array(
+		select ctid from invalid_row where id = name or subject_sha = pruned_subject(name)
+		union all
+		select r.* from job_key k, lateral (select ctid from invalid_row
+			where first_key = k.first_key or subject_sha = k.data_subject -- once pruned
+				or subject_sha = pruned_subject(k.data_subject) offset 0) r
+		where job_no = any(jobs)))
+$$;
+
+-- Deletes those of a @person, and any whose id has their address. Returns their number.
+create or replace function erase_skipped_rows(person text, jobs bigint[]) returns bigint
+language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
+	with erased as (delete from invalid_row where ctid = any(array(
+		select place from skipped_rows_of(person, jobs)
+		union all
+		select ctid from invalid_row where is_address(person) and id ~ '@|%40'
+			and has_address(hash_field(id), (select fold_case(unescape(person))))))
+		returning true)
+	select count(*) from erased
+$$;
+
+-- Sets the personal columns of these jobs and dead letters to null, in every table but job_key. The
+-- caller must hold the jobs' locks, and record in the table `erasure` why the data is gone.
+create or replace function null_personal_columns(numbers bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	statement text;
+begin
+	for statement in
+		select format('update %I set %s where %I = any($1)', relname,
+			string_agg(format('%I = null', personal), ', '),
+			case relname when 'dead_letter' then 'dead_letter_no' else 'job_no' end)
+		from pg_class, personal_columns(oid) as personal
+		where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
+			and not relispartition and relname <> 'job_key'
+		group by relname
+	loop
+		execute statement using numbers;
+	end loop;
+end $$;
+
+-- These numbers, with all revisions, rounds and evaluation jobs of the jobs among them.
+create or replace function with_related_jobs(numbers bigint[]) returns bigint[]
+language sql stable set search_path = draftmill, pg_temp as $$
+	with related as (
+		select unnest(numbers) as job_no
+		union
+		select r.job_no from draftmill.job_key own, lateral (
+			select job_no from draftmill.job_key where key = own.first_key
+			union all
+			select job_no from draftmill.job_key
+			where first_key = own.first_key and (revision > 0 or round > 0) offset 0) r
+		where own.job_no = any(numbers))
+	select array(table related union
+		select job_no from draftmill.job where baseline_no = any(array(table related)))
+$$;
+
+-- Whether this worker can still commit. Null stands for no worker.
+create or replace function may_write(id bigint) returns boolean language sql stable
+set search_path = draftmill, pg_temp as $$
+	select exists (select from draftmill.worker where worker_id = id and ended_at is null)
+$$;
+
+-- Locks the queue rows and batch calls of these jobs and dead letters. Returns one that a worker
+-- may still write or send, or null. Workers lock these tables in several orders, so it never waits.
+create or replace function take_from_workers(numbers bigint[]) returns bigint
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	free_rows tid[];
+	free_calls bigint[];
+	idle_batches bigint[];
+begin
+	-- No other worker may be there to fence a dead one. See src/db/coordinator/end.c.
+	with dead as (
+		select worker_id from worker_lease join worker using (worker_id)
+		where worker_id = any(array(select worker_id from queue where job_no = any(numbers)
+				union select p.worker_id from batch_call
+				join provider_batch p using (provider_batch_no)
+				where job_no = any(numbers)))
+			and lease_until < clock_timestamp() and ended_at is null
+		for update skip locked),
+	lease as (update worker_lease set lease_until = '-infinity'
+		where worker_id = any(array(table dead)))
+	update worker set ended_at = clock_timestamp(), end_reason = 'lease'
+	where worker_id = any(array(table dead));
+
+	free_rows := array(select ctid from queue
+		where job_no = any(numbers) and not may_write(worker_id) for update skip locked);
+	free_calls := array(select job_no from batch_call where job_no = any(numbers)
+		for update skip locked);
+	-- A collector may have read the requests of a provider batch that it is about to create.
+	idle_batches := array(select provider_batch_no from provider_batch
+		where provider_batch_no = any(array(select provider_batch_no from batch_call
+				where job_no = any(numbers)))
+			and (state not in ('gathered', 'creating') or not may_write(worker_id))
+		for update skip locked);
+	return least(
+		(select min(job_no) from queue
+			where job_no = any(numbers) and ctid <> all(free_rows)),
+		(select min(job_no) from batch_call where job_no = any(numbers)
+			and (job_no <> all(free_calls)
+				or provider_batch_no is not null
+					and provider_batch_no <> all(idle_batches))));
+end $$;
+
+-- Ends whatever is open for these jobs, which are being erased and which no worker owns.
+create or replace function end_erased_jobs(numbers bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	-- As for any job that stops, the reservation stays with the provider batch.
+	delete from batch_call where job_no = any(numbers);
+	-- An unsent `withdrawn` event has lost its payload, so a worker must create it again.
+	delete from outbox where kind = 'withdrawn' and job_no = any(array(
+		select job_no from queue where job_no = any(numbers) and kind = 'withdrawn'));
+	-- An evaluation job needs no outcome, because nobody waits for its event.
+	delete from queue where job_no = any(numbers) and (kind <> 'run' or job_no = any(array(
+		select job_no from job where job_no = any(numbers) and baseline_no is not null)));
+	update queue set worker_id = null, parked_for = null, not_after = null, job_batch = null
+	where job_no = any(numbers);
+	perform end_blocked_review(job_no) from open_review where job_no = any(numbers);
+	perform add_withdrawal(job_no, 'erased', 'draftmill', null)
+	from output_queue where job_no = any(numbers);
+end $$;
+
+-- Once the withdrawal of an erased output is published, nothing may remain of a generated id.
+create or replace function forget_erased_output() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	delete from erased_output where job_no = new.job_no;
+	if found then
+		update outbox set event_id = null, key = null, payload = null
+		where job_no = new.job_no and kind = new.kind;
+	end if;
+	return null;
+end $$;
+
+-- Atomically erases the jobs and dead letters with these numbers, including those jobs' revisions,
+-- rounds, evaluation jobs and dead letters. Returns how many were newly erased. It changes nothing
+-- if a worker owns one of them. Only the owner may call it.
+create or replace function erase_jobs(variadic numbers bigint[]) returns bigint
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+	content_id constant text := '^content-[0-9a-f]{32}$';
+	fresh bigint[];
+	busy bigint;
+	n_erased bigint;
+begin
+	perform require_read_committed(), limit_idle_time();
+	numbers := with_related_jobs(numbers);
+	numbers := numbers || array(select dead_letters_of(numbers));
+	-- Wait for any transaction that is storing a decision or its events.
+	perform from job where job_no = any(numbers) order by job_no for update;
+	-- That decision may have added a round, and start_evaluation() holds the same locks.
+	numbers := with_related_jobs(numbers);
+	-- The events after an earlier erasure have no personal data, and may be in flight.
+	fresh := array(select unnest(numbers)
+		except select job_no from erasure where job_no = any(numbers));
+	busy := take_from_workers(fresh);
+	if busy is not null then
+		raise exception 'nothing was erased: job or dead letter % is still in progress',
+			busy
+			using hint = '`draftmill erase` stops it first';
+	end if;
+	insert into erasure (job_no)
+		select job_no from job_key where job_no = any(numbers)
+		union select dead_letter_no from dead_letter where dead_letter_no = any(numbers)
+		on conflict do nothing;
+	get diagnostics n_erased = row_count;
+	-- This includes pruned jobs, because their outputs may still be on the results topic.
+	insert into erased_output
+	select job_no, case when id ~ content_id then id end from job j join release using (job_no)
+	where job_no = any(numbers) and id is not null and case when job_no = any(fresh)
+		then not exists (select from outbox_sent s
+			where s.job_no = j.job_no and kind = 'withdrawn')
+		else not exists (select from withdrawal w where w.job_no = j.job_no) end;
+	update job set id = null where job_no = any(numbers) and id ~ content_id;
+	-- A correction that was rejected must go on blocking a job that is not erased.
+	delete from expected_job e where (dead_letter_no = any(numbers) and revision = 0)
+		or (first_key in (select first_key from job_key where job_no = any(numbers))
+			and (dead_letter_no is not null
+				or exists (select from job_key k where k.key = e.key)));
+	delete from job_key where job_no = any(numbers) and is_content_id;
+	update job_key set sha = null, data_subject = null where job_no = any(numbers);
+	perform null_personal_columns(fresh);
+	perform end_erased_jobs(fresh);
+	perform add_withdrawal(job_no, 'erased', 'draftmill', null), refresh_output(job_no)
+	from erased_output where job_no = any(numbers);
+	delete from erasure_request where job_no = any(numbers);
+	return n_erased;
+end $$;
+
+-- The rows that contain @address in a personal column or, unless @is_personal, in another text
+-- column. `number` is that of the row's job or dead letter, if it has one. The function reads every
+-- table except the outbox, whose events only repeat other rows, and skips salts and hashes. Before
+-- each table of a megabyte or more, it reports its progress in a notice; see pg_on_progress().
+create or replace function find_address(address text, is_personal boolean)
+returns table (column_name text, number bigint)
+language plpgsql stable strict set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
+declare
+	query text;
+	megabytes bigint;
+	n_read bigint := 0;
+	n_total bigint;
+begin
+	for query, megabytes, n_total in
+		-- The patterns spare most values a call. See the first test of has_address().
+		with tests as (
+			select t.oid, relname || '.' || attname as name, format(
+				$t$(%1$I like '%%@%%' or %1$I like '%%40%%')
+					and has_address(%2$s, $1)$t$, attname,
+				format(case atttypid when 'personal_bytea'::regtype then '%I'
+					else 'hash_field(%I::text)' end, attname)) as test
+			from pg_class t join pg_attribute on attrelid = t.oid
+			where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
+				and relowner = 'draftmill_owner'::regrole and not relispartition
+				and relname <> 'outbox' and attname !~ '^salt$|(^|_)sha$'
+				and atttypid = any(case when is_personal
+					then '{personal_text, personal_bytea}'::regtype[]
+					else '{text}' end))
+		-- If the table lacks one of the two numbers, the name refers to that of `absent`.
+		select format($query$
+			select t.* from (select null::bigint, null::bigint)
+					absent (job_no, dead_letter_no),
+				lateral (select unnest(array_remove(array[%s], null)),
+					coalesce(job_no, dead_letter_no) from %s where %s) t
+			$query$, string_agg(format('case when %s then %L end', test, name), ', '),
+				part, string_agg(test, ' or ')),
+			pg_table_size(part) >> 20, sum(pg_table_size(part) >> 20) over ()
+		from tests left join pg_partition_tree(oid) on true,
+			coalesce(relid, oid::regclass) as part
+		where isleaf is not false group by part
+	loop
+		if megabytes > 0 then
+			raise notice '% of % MB %', n_read, n_total,
+				case when is_personal then 'searched' else 'checked for copies' end
+				using errcode = 'DM100', detail = 100 * n_read / n_total;
+		end if;
+		return query execute query using fold_case(unescape(address));
+		n_read := n_read + megabytes;
+	end loop;
+	return query select 'dead_letter.headers', dead_letter_no
+		from dead_letter, json_array_elements(headers::json) as header
+		where is_personal
+			and has_address(decode(header ->> 1, 'hex'), fold_case(unescape(address)));
+end $$;
+
+-- Erases the address of each test copy that went to @person, and returns their number. The time
+-- zone is that of append_links().
+create or replace function erase_test_copies(person text) returns bigint
+language sql set search_path = draftmill, pg_temp set timezone = 'UTC' set enable_seqscan = on as $$
+	with erased as (
+		update test_copy c set address = null
+		where is_address(person)
+			and has_address(hash_field(address), (select fold_case(unescape(person))))
+		returning job_no,
+			(select digest from hash_action('test_copy', to_jsonb(c), '{address}'))),
+	recorded as (insert into test_copy_erasure (job_no, digest) table erased)
+	select count(*) from erased
+$$;
+
+-- The jobs and dead letters of @data_subject. If that is an email address, they are those that
+-- contain it anywhere, even in an id.
+--
+-- Any other key must be their data subject. A dead letter without a readable one counts if it
+-- contains the key, delimited by quotes, white space, punctuation or control bytes. Binary
+-- formats have no delimiters, so there any occurrence counts, unless the key is so short that it
+-- would occur by chance.
+create or replace function numbers_of(data_subject text) returns bigint[]
+language plpgsql stable strict set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan as $$
+declare
+	person constant text := nullif(trim(data_subject), '');
+	boundary constant text := '(?:^|$|[][\s[:cntrl:]"'',:;=(){}<>|&/?#]|\\\\[nrt"/]|\\000)';
+	has_person constant text := boundary || word_pattern(person) || '\.?' || boundary;
+	is_binary constant text := '\\000|[\x01-\x08\x0b\x0c\x0e-\x1f]';
+	bytes constant bytea := convert_to(person, 'UTF8');
+begin
+	if is_address(person) then
+		return array(
+			select number from find_address(person, is_personal => true)
+			where column_name <> 'test_copy.address' -- see erase_test_copies()
+			union
+			select job_no from job
+			where has_address(hash_field(id), (select fold_case(unescape(person))))
+			union
+			select job_no from job_key t where t.data_subject = any(
+				array(select subject_hash(usual_spellings(person)))
+				|| array[subject_hash(person), pruned_subject(person)]));
+	end if;
+	return array(
+		select job_no from job_key t
+		where t.data_subject in (person, pruned_subject(person))
+		union all
+		select dead_letter_no from dead_letter t where t.data_subject = person
+		union all
+		select dead_letter_no from dead_letter t
+		where t.data_subject is null and num_nonnulls(key, value, headers) > 0 and (
+			headers like '%"' || encode(bytes, 'hex') || '"]%'
+			or exists (select from unnest(array[key, value]) as part
+				where encode(part, 'escape') ~ has_person
+					or length(bytes) >= 5 and position(bytes in part) > 0
+						and encode(part, 'escape') ~ is_binary)));
+end $$;
+
+-- The columns that still contain @person after an erasure, if that is an email address. They
+-- are not of a personal type, so hashes and keys depend on them. `job_no` is an example.
+create or replace function columns_with_address(person text)
+returns table (column_name text, n_rows bigint, job_no text)
+language sql stable security definer set search_path = draftmill, pg_temp
+set enable_seqscan = on as $$
+	select column_name, count(*), min(number)::text
+	from (select * from find_address(person, is_personal => false)
+		union all
+		-- In an erased job, a name such as may-ADDRESS is not another person's address.
+		select column_name, job_no from job join erasure using (job_no),
+			fold_case(unescape(person)) as address,
+			lateral (values ('job.source', source), ('job.id', id),
+				('job.batch', batch), ('job.tenant', tenant)) c (column_name, name)
+		where not is_pruned and not has_address(hash_field(name), address)
+			and has_address(hash_field(translate(name, '-+_.', '    ')),
+				translate(address, '-+_.', '    '))) found
+	where is_address(person)
+	group by column_name order by column_name
+$$;
+
+create or replace function erase(data_subject text) returns bigint language plpgsql strict as $$
+declare
+	numbers constant bigint[] := draftmill.numbers_of(data_subject);
+	n_erased bigint;
+	kept text;
+begin
+	perform draftmill.erase_skipped_rows(trim(data_subject), numbers);
+	n_erased := draftmill.erase_jobs(variadic numbers);
+	kept := (select string_agg(column_name, ', ')
+		from draftmill.columns_with_address(trim(data_subject)));
+	perform draftmill.erase_test_copies(trim(data_subject));
+	if kept is not null then
+		raise warning 'the address remains in columns that cannot be erased: %', kept;
+	end if;
+	return n_erased;
+end $$;
+
+drop function if exists withdrawals_at_risk;
+
+-- How many withdrawals of erased outputs are not published yet, and whether a worker is running.
+create or replace function unannounced_withdrawals(out n bigint, out has_worker boolean)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select count(*), exists (select from worker_lease where lease_until > now())
+	from erased_output
+$$;
+
+-- What erasing these requested jobs and dead letters removes, and where it leaves copies.
+create or replace function describe_erasure(numbers bigint[]) returns jsonb
+language sql stable set search_path = draftmill, pg_temp as $$
+	select jsonb_build_object(
+		'n_jobs', count(*) filter (where round = 0 and baseline_no is null),
+		'n_rounds', count(*) filter (where round > 0),
+		'n_evaluation_jobs', count(baseline_no),
+		'n_dead_letters',
+			(select count(*) from dead_letter where dead_letter_no = any(numbers)),
+		'n_canceled', count(*) filter (where state = 'running'),
+		'n_reviews_closed', count(*) filter (where state = 'needs_review'),
+		'n_held_withdrawn', count(*) filter (where state = 'held'),
+		'n_released', (select count(*) from release where job_no = any(numbers)),
+		'n_released_withdrawn', (select count(*) from release r where job_no = any(numbers)
+			and not exists (select from withdrawal w where w.job_no = r.job_no)),
+		'n_unread_revisions', (select count(distinct key) from v_expected_job
+			where state in ('sending', 'unread', 'interrupted') and first_key in (
+				select first_key from job_key where job_no = any(numbers))),
+		'n_unread', (select count(distinct key) from v_expected_job
+			where state in ('sending', 'unread', 'interrupted')),
+		'n_content_ids', count(*) filter (where is_content_id and round = 0),
+		'not_erased', array(select jsonb_build_object('column_name', 'job.id',
+				'n_rows', count(*), 'job_no', min(job_no)::text)
+			from job where job_no = any(numbers) and exists (
+				select from string_to_table(contacts, E'\n') as contact
+				where is_address(contact)
+					and strpos(fold_case(id), fold_case(contact)) > 0)
+			having count(*) > 0),
+		'topics', array(select topic from job where job_no = any(numbers)
+				and round = 0 and baseline_no is null
+			union select topic from dead_letter where dead_letter_no = any(numbers)
+			union select topic from outbox where job_no = any(numbers) order by 1),
+		'models', array(select distinct requested_model from step
+			where job_no = any(numbers) and requested_model is not null
+				and role is distinct from 'tool' order by 1))
+	-- Only the key is left of a job in a dropped month, and a replaced job has lost its key.
+	from (select job_no, round, baseline_no from job where job_no = any(numbers)) j
+	full join (select job_no, round, is_content_id from job_key where job_no = any(numbers)) k
+		using (job_no, round)
+	left join erasure_request using (job_no)
+$$;
+
+-- For `draftmill erase`: erases a @data_subject, or the job or dead letter @number, and returns
+-- describe_erasure(), with the number of `emails` for each email_fate(). If it returns null,
+-- workers have yet to let go of a job, or somebody has locked one: commit, and call it again.
+create or replace function request_erasure(data_subject text, number bigint default null)
+returns jsonb language plpgsql security definer set search_path = draftmill, pg_temp
+set lock_timeout = '1s' set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
+declare
+	numbers bigint[] :=
+		with_related_jobs(array_remove(numbers_of(data_subject) || number, null));
+	fresh bigint[];
+	summary jsonb;
+begin
+	perform require_read_committed(), limit_idle_time();
+	numbers := numbers || array(select dead_letters_of(numbers));
+	begin
+		insert into erasure_request
+		select job_no, (select state from v_job_status s where s.job_no = j.job_no)
+		from job j where job_no = any(numbers) and salt is not null
+		union all
+		select dead_letter_no, null from dead_letter
+		where dead_letter_no = any(numbers) and salt is not null
+		order by job_no on conflict do nothing;
+	exception when lock_not_available then -- by another erasure
+		return null;
+	end;
+	fresh := array(select unnest(numbers)
+		except select job_no from erasure e where job_no = any(numbers) and not exists (
+			select from job_key k
+			where k.job_no = e.job_no and k.sha is not null));
+	summary := describe_erasure(fresh);
+	begin
+		summary := summary || jsonb_build_object('n_skipped_rows',
+			erase_skipped_rows(trim(data_subject), numbers));
+		perform erase_jobs(variadic numbers);
+		summary := summary || jsonb_build_object('n_test_copies',
+			erase_test_copies(trim(data_subject)));
+	exception when raise_exception or lock_not_available then
+		return null;
+	end;
+	return summary || jsonb_build_object('emails', (
+		select coalesce(jsonb_object_agg(fate, n), '{}') from (
+			select email_fate(job_no), count(*) from email
+			where job_no = any(fresh) group by 1) counted (fate, n)));
+end $$;
+
+-- The jobs that an erasure of @key cannot find, which are none for an address. It reads all keys.
+drop function if exists count_jobs_without_subject();
+create or replace function count_jobs_without_subject(key text) returns bigint
+language sql stable security definer set search_path = draftmill, pg_temp
+set enable_seqscan = on set enable_nestloop = off as $$
+	select count(*) from job_key k join job j using (job_no)
+	where is_address($1) is not true
+		and j.salt is not null and j.baseline_no is null and k.round = 0
+		and k.data_subject is null and not exists (select from job_key other
+			where other.first_key = k.first_key and other.data_subject is not null)
+$$;
+
+-- Whether all revisions of the id with this first key were erased. Null if it has none.
+create or replace function is_erased_key(identity uuid) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return (select bool_and(sha is null) from jobs_of_id(identity) where round = 0);
+end $$;
+
+-- The same for the source and the id of a dead letter. A campaign and the empty source stand in for
+-- each other, because an old job may lack its campaign, and so may a message of an unknown profile.
+create or replace function is_erased_id(source text, id text) returns boolean
+language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
+declare
+	is_erased constant boolean := is_erased_key(delivery_key(source, id, 0));
+begin
+	if is_erased is not null then
+		return is_erased;
+	elsif source = '' then
+		return exists (select from job j where j.id = is_erased_id.id and case
+			when is_erased_key(delivery_key(j.source, j.id, 0))
+			then is_campaign_source(j.source) end);
+	elsif is_erased_key(delivery_key('', id, 0)) then
+		return is_campaign_source(source);
+	end if;
+	return false;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine is_erased_id to draftmill_worker;
+grant execute on routine skipped_rows_of to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine request_erasure, count_jobs_without_subject, columns_with_address,
+	unannounced_withdrawals to draftmill_privacy;

@@ -1,0 +1,244 @@
+-- Data retention, for `draftmill prune`. It has two stages:
+--
+--   1. prune_jobs() erases the content of old jobs and dead letters. Their metrics remain.
+--   2. drop_month() drops the partitions of a month in which everything has been pruned.
+--
+-- The idempotency keys and the rollups outlive both stages, so an old row is still a duplicate and
+-- the totals do not change. Unlike an erasure, pruning keeps the hashes that identify a row.
+
+-- ---- pruning ----
+
+-- The jobs and dead letters that still have their content, were received more than @days ago, and
+-- belong to a month before @before. A null argument sets no limit.
+create or replace function expired_numbers(days int, before date) returns setof bigint
+language sql stable as $$
+	select job_no
+	from (select job_no, at from draftmill.job where salt is not null
+		union all
+		select dead_letter_no, at from draftmill.dead_letter where salt is not null) stored
+	where at < now() - coalesce(days, 0) * interval '24 hours'
+		and job_no < draftmill.job_no_at(least(now() - days * interval '24 hours',
+			before::timestamp at time zone 'UTC'))
+$$;
+
+create or replace function count_expired(days int, before date) returns bigint
+language sql stable security definer set search_path = draftmill, pg_temp
+set enable_seqscan = on as $$
+	select count(*) from expired_numbers(days, before)
+$$;
+
+-- The jobs and dead letters whose rows are still needed: they are unfinished, held or under review,
+-- have an unpublished event or a queued email, or are not in the rollups yet.
+create or replace view v_in_use as
+select job_no from queue
+union all select job_no from output_queue
+union all select job_no from open_review
+union all select job_no from email where state = 'queued' and expires_at > now()
+union all select job_no from email where sender_id in (select sender_id from v_sender)
+union all select unnest(jobs) from rollup_queue;
+
+-- A job with its rounds and their evaluation jobs. They copy each other's content, so they are
+-- pruned together.
+create or replace function family_of(number bigint) returns bigint[] language plpgsql stable as $$
+declare
+	rounds constant bigint[] := number || array(select draftmill.rounds_of(array[number]));
+begin
+	return array(select unnest(rounds)
+		union select job_no from draftmill.job where baseline_no = any(rounds));
+end $$;
+
+-- Examines the next 100 expired_numbers() after @after, and prunes them unless a member of their
+-- family is in use or locked, or began or was released in the last @days. Pass @last_no as the next
+-- @after; it is null at the end. The function never waits for a job's lock.
+create or replace function prune_jobs(days int, before date, after bigint, out last_no bigint,
+	out n_examined int, out n_jobs int, out n_dead_letters int)
+language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan as $$
+declare
+	cutoff constant timestamptz := now() - coalesce(days, 0) * interval '24 hours';
+	examined bigint[];
+	members bigint[];
+	locked bigint[];
+	needed bigint[];
+	numbers bigint[];
+begin
+	perform require_read_committed(), limit_idle_time();
+	if days < 0 or num_nonnulls(days, before) = 0 then
+		raise exception 'expected a retention period of 0 or more days, or a month';
+	end if;
+	select array_agg(n), max(n), count(*) into examined, last_no, n_examined
+	from (select n from expired_numbers(days, before) n
+		where n > after order by n limit 100) page;
+	members := array(select unnest(family_of(n)) from unnest(examined) n);
+	locked := array(select job_no from job where job_no = any(members) for update skip locked)
+		|| array(select dead_letter_no from dead_letter
+			where dead_letter_no = any(members) for update skip locked);
+
+	-- The families are read again, because a decision or an evaluation may have added a member.
+	members := array(select unnest(family_of(n)) from unnest(examined) n);
+	needed := array(select job_no from v_in_use where job_no = any(members)
+		union all
+		select job_no from job where job_no = any(members)
+			and (job_no <> all(locked) or at >= cutoff and baseline_no is null)
+		union all
+		select job_no from release where job_no = any(members) and ready_at >= cutoff);
+	numbers := array(select distinct member
+		from unnest(examined) n, family_of(n) family, unnest(family) member
+		where n = any(locked) and not family && needed and member = any(locked)
+			and not exists (select from erasure where job_no = member));
+
+	insert into erasure (job_no, is_pruned) select unnest(numbers), true;
+	update job_key set data_subject = pruned_subject(data_subject)
+		where job_no = any(numbers) and data_subject is not null;
+	perform null_personal_columns(numbers);
+	perform refresh_emails(numbers);
+	n_dead_letters := (select count(*) from dead_letter where dead_letter_no = any(numbers));
+	n_jobs := cardinality(numbers) - n_dead_letters;
+end $$;
+
+-- Deletes up to 10,000 of the invalid and filtered rows that are as old as expired_numbers(), and
+-- returns their number.
+create or replace function prune_skipped_rows(days int, before date) returns bigint
+language sql security definer set search_path = draftmill, pg_temp as $$
+	with pruned as (delete from invalid_row where ctid = any(array(select ctid from invalid_row
+		where at < least(now() - days * interval '24 hours',
+			before::timestamp at time zone 'UTC')
+		limit 10000 for update skip locked)) returning true)
+	select count(*) from pruned
+$$;
+
+-- ---- dropping months ----
+
+-- The months that have partitions.
+create or replace view v_month as
+select month, job_no_at(month::timestamp at time zone 'UTC') as low,
+	job_no_at((month + interval '1 month') at time zone 'UTC') as high
+from pg_inherits, to_date(right(inhrelid::regclass::text, 7), 'YYYY_MM') as month
+where inhparent = 'draftmill.job'::regclass;
+
+-- Raises an exception unless nothing needs the month's rows anymore, and nothing will add to them.
+create or replace function require_droppable(m v_month) returns void language plpgsql
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
+declare
+	name constant text := to_char(m.month, 'YYYY-MM');
+	month_end constant timestamptz := draftmill.job_time(m.high);
+	n_kept bigint;
+	first_no bigint;
+begin
+	if month_end > now() then
+		raise exception '% was not dropped, because it is not over', name;
+	end if;
+	-- A worker renews its blocks of job numbers every day.
+	if month_end > now() - interval '2 days' and exists (select from draftmill.worker
+		where ended_at is null and started_at < month_end)
+	then
+		raise exception '% was not dropped, because a worker may still add jobs to it; '
+			'try again two days after its end', name;
+	end if;
+	select count(*), min(job_no) into n_kept, first_no
+	from (select job_no from draftmill.v_in_use
+		union select job_no from draftmill.job where salt is not null
+		union select dead_letter_no from draftmill.dead_letter where salt is not null) kept
+	where job_no >= m.low and job_no < m.high;
+	if n_kept > 0 then
+		raise exception '% was not dropped, because % open, held, under review or within '
+			'retention_days; see `draftmill show %`', name,
+			n_kept || case n_kept when 1 then ' job is' else ' jobs are' end, first_no;
+	end if;
+end $$;
+
+-- Reports count withdrawals and scores in their tables. This moves a month's counts to the rollups.
+create or replace function roll_up_actions(m v_month) returns void
+language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
+	insert into daily_rollup as old
+	select scope, measure, kind, '', day, profile, profile_sha, coalesce(arm, ''), 0,
+		count(*), sum(total)
+	from (select job_no, 'withdrawal', '', coalesce(day, '-infinity'), 0
+		from v_withdrawn_output
+		union all
+		select job_no, 'score', case when score < 3 then 'defect' else 'acceptable' end,
+			(at at time zone 'UTC')::date, score
+		from v_score where not is_standard) action (job_no, measure, kind, day, total)
+	join job using (job_no), unnest(array['', nullif(batch, '')]) as scope
+	where job_no >= m.low and job_no < m.high and scope is not null
+	group by 1, 2, 3, 5, 6, 7, 8
+	on conflict on constraint daily_rollup_pkey do update
+	set n = old.n + excluded.n, total = old.total + excluded.total
+$$;
+
+-- Drops @partitions, or raises lock_not_available after about 5 seconds. The drop needs exclusive
+-- locks on the parent tables, and the workers' commits queue behind a request for those. So each
+-- request is brief, and none is made while a long transaction is certain to block it.
+create or replace function drop_partitions(partitions text) returns void
+language plpgsql set lock_timeout = '50ms' set search_path = draftmill, pg_temp as $$
+declare
+	parents constant regclass[] := array(select oid from pg_class
+		where relnamespace = 'draftmill'::regnamespace and relkind = 'p' order by relname);
+	blocker text;
+begin
+	for attempt in 1..20 loop
+		perform pg_stat_clear_snapshot();
+		select format('process %s (%s)', pid, concat_ws(', ', usename,
+			nullif(application_name, ''))) into blocker
+		from pg_locks join pg_stat_activity using (pid)
+		where relation = any(parents) and database = datid and pid <> pg_backend_pid()
+			and xact_start < clock_timestamp() - interval '1 second'
+		order by xact_start limit 1;
+		if blocker is null then
+			begin
+				execute 'lock table only ' || array_to_string(parents, ', only ');
+				execute 'drop table ' || partitions;
+				return;
+			exception when lock_not_available then
+				null;
+			end;
+		end if;
+		perform pg_sleep(0.25);
+	end loop;
+	raise lock_not_available using
+		message = coalesce(blocker, 'another session') || ' has an open transaction';
+end $$;
+
+-- Atomically drops the oldest month if it precedes @before, and records that. Returns the new row
+-- of dropped_month, or no row if no such month is left. If another transaction is in the way, it
+-- changes nothing and names that as the @blocker; the caller may then try again.
+create or replace function drop_month(before date)
+returns table (month text, n_jobs bigint, n_bytes bigint, blocker text)
+language plpgsql strict security definer set search_path = draftmill, pg_temp
+set lock_timeout = '5s' as $$
+declare
+	m v_month;
+	partitions text;
+begin
+	perform require_read_committed(), limit_idle_time();
+	select * into m from v_month v where v.month < date_trunc('month', before)
+		order by v.month limit 1;
+	if not found then
+		return;
+	end if;
+	month := to_char(m.month, 'YYYY-MM');
+	perform require_droppable(m);
+	select string_agg(c.oid::regclass::text, ', ' order by relname),
+		sum(pg_total_relation_size(c.oid)) into partitions, n_bytes
+	from pg_class c
+	where relnamespace = 'draftmill'::regnamespace and relkind = 'r' and relispartition
+		and right(relname, 8) = to_char(m.month, '_YYYY_MM');
+	-- This stops writes to that month only. The timeout is long enough to cancel an autovacuum.
+	execute 'lock table ' || partitions || ' in share row exclusive mode';
+	perform require_droppable(m);
+	n_jobs := (select count(*) from job where job_no >= m.low and job_no < m.high);
+	perform record_baselines(), roll_up_actions(m);
+	insert into dropped_month values (m.month, n_jobs) on conflict do nothing;
+	perform drop_partitions(partitions);
+	return next;
+exception when lock_not_available or deadlock_detected then
+	blocker := sqlerrm;
+	return next;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine count_expired, prune_jobs, drop_month, prune_skipped_rows
+	to draftmill_privacy;
+grant select on v_month to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_in_use to draftmill_reader;

@@ -1,0 +1,146 @@
+-- The totals and the status of each batch, and the cost of each day, computed from the rollups.
+
+-- The number of jobs that a batch has ever had, without later rounds. Unlike v_batch's, it changes
+-- when one is replaced.
+create or replace function count_batch_jobs(name text) returns bigint language plpgsql stable
+set plan_cache_mode = force_custom_plan as $$
+begin
+	return (select coalesce(sum(n), 0) from draftmill.rollups('end', name, null))
+		+ (select count(*) from draftmill.v_running where batch = name and round = 0);
+end $$;
+
+-- The outputs that counted_rollups() has as passed or approved, and that were withdrawn since.
+create or replace view v_withdrawn_output as
+select job_no, reason, profile, day from withdrawal w
+where not exists (select from replacement where job_no = w.job_no)
+	and not exists (select from cancellation where job_no = w.job_no)
+	and (reason <> 'defect' or cancellation_reason(last_round(job_no)) is null);
+
+-- The withdrawals of the jobs that were stored between the first and the last job of a batch.
+-- With `=` instead of `between`, the planner may look for those two among all jobs.
+create or replace function withdrawals_around(name text) returns setof withdrawal
+language sql stable set search_path = draftmill, pg_temp as $$
+	select * from withdrawal where job_no between
+		(select job_no from job where batch between name and name
+			order by batch, job_no limit 1)
+		and (select job_no from job where batch between name and name
+			order by batch desc, job_no desc limit 1)
+$$;
+
+-- The rows of v_withdrawn_output for a batch. A rerun leaves a withdrawal for each output, so the
+-- replaced jobs are first ruled out as a set.
+create or replace function withdrawn_outputs(name text) returns setof v_withdrawn_output
+language sql stable set search_path = draftmill, pg_temp as $$
+	with around as materialized (select job_no from withdrawals_around(name))
+	select w.* from (table around except select dropped_jobs(array(table around))) rest,
+		lateral (select * from v_withdrawn_output where job_no = rest.job_no offset 0) w
+	where (select batch from job where job_no = rest.job_no) = name
+$$;
+
+-- One row for each batch that has a job or was changed. A submitted job counts before it is
+-- stored, and a replaced job does not count. spent_usd is what counts against the budget.
+create or replace view v_batch as
+with parts (batch, n_running, n_done, n_escalated, cost, started_at) as (
+	select batch, count(*) - count(canceled_for), count(canceled_for), 0, 0, min(at)
+	from v_unfinished_job where batch is not null and round = 0 group by batch
+	union all
+	select batch, 0, n, n * (kind = 'escalated')::int, 0, null from batch_rollups('end')
+	where item <> 'superseded'
+	union all
+	select batch, 0, -n, -n * (kind = 'escalated')::int, 0, null from batch_rollups('replaced')
+	where item <> 'superseded'
+	union all
+	select batch, 0, n, 0, 0, null from batch_rollups('canceled')
+	union all
+	select batch, 0, 0, 0, total, null from batch_rollups('usage') where kind = 'cost'
+	union all
+	select batch, 0, 0, 0, 0, day::timestamp at time zone 'UTC' - largest * interval '1 ms'
+	from batch_rollups('age')
+	union all
+	-- Evaluations have no rollups.
+	select batch, 0, 1, 0, cost_micro_usd, j.at from job j, lateral (
+		select cost_micro_usd from outcome where job_no = j.job_no offset 0) o
+	where baseline_no is not null
+	union all
+	select batch, 0, 0, 0, 0, null from batch)
+select batch, coalesce(b.state, 'running') as state, b.reason, b.detail, n_jobs, n_done,
+	n_escalated,
+	trim_scale(greatest(cost / 1e6, s.spent_usd)) as spent_usd,
+	trim_scale(b.budget / 1e6) as budget_usd,
+	coalesce(started_at, b.changed_at) as started_at,
+	b.changed_at
+from (select batch collate "default" as batch, sum(n_running + n_done)::bigint as n_jobs,
+		sum(n_done)::bigint as n_done, sum(n_escalated)::bigint as n_escalated,
+		sum(cost)::bigint as cost, min(started_at) as started_at
+	from parts group by 1) summed
+left join batch b using (batch) left join v_spend s using (batch);
+
+-- The rows of v_batch, whose `state` only says whether a batch may run. `status` is what people
+-- are shown. It is the first of these that applies:
+--
+--   paused, canceled  its state
+--   incomplete        some submitted jobs, n_missing, will not arrive without help
+--   running           some jobs have not ended, or a rerun has not
+--   empty             it has no jobs
+--   evaluation        it is an evaluation, whose outputs are never released
+--   held              it is on hold
+--   finished          it was never on hold
+--   releasing         it was released, and workers have outputs left to publish
+--   released          they have none left
+create or replace view v_batch_status as
+select case when state <> 'running' then state
+		when n_missing > 0 then 'incomplete'
+		when n_done < n_jobs or b.batch in (
+			select p.batch from rerun_progress p where ended is null) then 'running'
+		when n_jobs = 0 then 'empty'
+		when e.batch is not null then 'evaluation'
+		when hold = 'held' then 'held'
+		when hold is null then 'finished'
+		when (select q.batch from output_queue q where q.batch >= b.batch
+			order by q.batch limit 1) = b.batch then 'releasing'
+		else 'released' end as status,
+	hold, n_missing, e.batch is not null as is_evaluation, b.*
+from v_batch b left join evaluation e using (batch)
+left join (select batch, sum(n_jobs) as n_missing from v_batch_wait
+	where stage = 'intake' and waiting_for in ('interrupted', 'dead_letter')
+	group by batch) missing using (batch), hold_of(batch) as hold;
+
+-- What the calls of each day cost; reports/spending.sql lists the purposes. The stored rollups
+-- have no rows for the jobs without a batch, so those are the total less all batches.
+create or replace view v_daily_cost as
+select day, batch, model, purpose, trim_scale(sum(cost) / 1e6) as cost_usd
+from (select day, scope collate "default", item collate "default", kind collate "default", cost
+	from daily_rollup, lateral (select nullif(batch, ''), total
+		union all select null, -total where batch <> '') v (scope, cost)
+	where measure = 'spend'
+	union all
+	select day, batch, item, kind, total from pending_rollups('spend', null, null)
+	union all
+	select day, batch, item, kind, total from unfinished_spending()
+	union all
+	select (at at time zone 'UTC')::date, null, model,
+		case when verdict is null or verdict = 'failed' then 'interrupted' else 'judge' end,
+		cost_micro_usd
+	from judgment
+	union all
+	select (at at time zone 'UTC')::date, batch, model, 'probes', cost_micro_usd from probe
+	) costs (day, batch, model, purpose, cost)
+group by 1, 2, 3, 4 having sum(cost) <> 0;
+
+-- The totals of these rows, in the order in which they are shown.
+create or replace function spending_purposes(costs v_daily_cost[])
+returns table (purpose text, usd numeric, share float8) language sql immutable as $$
+	select purpose, sum(cost_usd), sum(cost_usd) / sum(sum(cost_usd)) over ()
+	from unnest(costs) group by 1 having sum(cost_usd) > 0
+	order by array_position('{first_drafts, checking, fixes, replaced, unfinished, evaluations,
+		judge, probes, interrupted}'::text[], purpose)
+$$;
+
+-- ---- privileges ----
+
+grant select on v_batch
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine spending_purposes, withdrawals_around, withdrawn_outputs
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_daily_cost, v_withdrawn_output, v_batch_status
+	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -1,0 +1,518 @@
+-- What the daily rollups measure. reports/rollups.sql stores and reads the results.
+--
+-- Each measure is one function, which turns a set of finished jobs into rows of `measurement`.
+-- job_rollups() at the end of the file calls them. Money is in micro-USD, and time in milliseconds.
+--
+-- A job with a kept text has written no first draft, so it is only in the measures of totals and of
+-- spending. The quality of its text is that of the job that wrote it; see quality_rollups().
+-- The same goes for the standard text, which has no quality metrics because no model wrote it.
+--
+-- Every job passes through these queries, so they are written for speed:
+--   * Jobs finish roughly in numerical order, so tables are read in `runs` of consecutive numbers
+--     rather than job by job.
+--   * Jobs are aggregated by a small integer, `group_no`, and its names are attached afterward.
+--   * The planner inlines the functions into job_rollups(), whose settings and search_path apply to
+--     them. A `set` clause, `strict` or `security definer` on one of them would prevent that.
+
+-- The Monday of a day's week.
+create or replace function week_of(day date) returns date language sql immutable parallel safe as
+$$ select day - (day - date '1970-01-05') % 7 $$;
+
+-- Whether the checks or the critic sent a job to review, because they did not accept any draft.
+create or replace function is_stopped_by_checking(stop_reason text) returns boolean
+language sql immutable parallel safe as $$
+	select stop_reason in ('checks_failed', 'unactionable', 'repeated_critique', 'no_progress',
+		'loop_detected', 'max_iterations', 'contradiction', 'not_converging')
+$$;
+
+-- Where a job's text came from: 0 if a model wrote it, 1 if that was kept, and 2 if it is standard.
+create or replace function text_bin(is_kept boolean, is_standard boolean) returns int
+language sql immutable parallel safe as
+$$ select case when is_standard then 2 else is_kept::int end $$;
+
+-- Durations are grouped into bins that are 2% wide.
+create or replace function time_bin(ms bigint) returns int language sql immutable parallel safe as
+$$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
+
+-- ---- reading the audit trail ----
+-- `offset 0` pins each of these to one index scan for each run, even if the table was small when
+-- the query was planned.
+
+-- A null batch or profile means all. Evaluation jobs are left out.
+create or replace function finished_jobs_in(runs int8multirange, of_batch text, of_profile text)
+returns setof finished_job language sql stable as $$
+	select dense_rank() over (order by profile_sha, profile collate "C", batch collate "C",
+			arm collate "C", day), j.*
+	from unnest(runs) run, lateral (
+		select job_no, batch, profile, profile_sha, arm, o.at::date as day, round, language,
+			has_initial_draft, j.at, outcome, stop_reason,
+			is_canceled_or_superseded(stop_reason), draft_no, n_calls, input_tokens,
+			cached_tokens, output_tokens, cost_micro_usd, active_ms,
+			(date_part('epoch', o.at - j.at) * 1000)::bigint, one_shot_passes,
+			one_shot_micro_usd, has_kept_text(kept, round),
+			kept::json ->> 'approval_no' is not null and draft_no = 0,
+			standard is not distinct from 'used'
+		from job j join outcome o using (job_no)
+		where j.job_no >= lower(run) and j.job_no < upper(run)
+			and o.job_no >= lower(run) and o.job_no < upper(run)
+			and baseline_no is null and (of_batch is null or batch = of_batch)
+			and (of_profile is null or profile = of_profile) offset 0) j
+$$;
+
+-- The steps that ended a call.
+create or replace function calls_in(runs int8multirange)
+returns table (job_no bigint, step_no int, role text, is_response boolean, is_live boolean,
+	latency_ms bigint, input_tokens bigint, output_tokens bigint, cost bigint, saved bigint,
+	n_spans int, n_edits int, rejected text) language sql stable as $$
+	select s.* from unnest(runs) run, lateral (
+		select job_no, step_no, role, input = 'responded', provider_batch is null,
+			latency_ms, input_tokens, output_tokens, cost_micro_usd, saved_micro_usd,
+			n_spans, n_edits, rejected
+		from step where job_no >= lower(run) and job_no < upper(run) and call_no is not null
+		offset 0) s offset 0
+$$;
+
+-- The jobs that chose among candidates. For any other job, the loop began with draft 0.
+create or replace function choices_in(runs int8multirange)
+returns table (job_no bigint, chosen_no smallint) language sql stable as $$
+	select s.* from unnest(runs) run, lateral (
+		select job_no, max(chosen_draft_no) from step
+		where job_no >= lower(run) and job_no < upper(run) and chosen_draft_no is not null
+		group by job_no) s offset 0
+$$;
+
+-- One row for each job that has a draft. `failed_nos` are its drafts with a failed check.
+create or replace function drafts_in(runs int8multirange)
+returns table (job_no bigint, first_no smallint, last_no smallint, first_refined_no smallint,
+	failed_nos smallint[], n_bytes int, n_changed bigint) language sql stable as $$
+	select d.* from unnest(runs) run, lateral (
+		select job_no, min(draft_no), max(draft_no),
+			min(draft_no) filter (where origin = 'refined'),
+			array_agg(draft_no) filter (where n_failed > 0),
+			max(n_bytes), sum(n_changed)
+		from draft where job_no >= lower(run) and job_no < upper(run)
+		group by job_no) d offset 0
+$$;
+
+-- One row for each job that has attempts, with the time that the failed ones took.
+create or replace function attempts_in(runs int8multirange)
+returns table (job_no bigint, attempt_ms bigint) language sql stable as $$
+	select a.* from unnest(runs) run, lateral (
+		select job_no, sum(latency_ms)::bigint from attempt
+		where job_no >= lower(run) and job_no < upper(run) group by job_no) a offset 0
+$$;
+
+create or replace function critiques_in(runs int8multirange) returns setof critique
+language sql stable as $$
+	select c.* from unnest(runs) run, lateral (
+		select * from critique where job_no >= lower(run) and job_no < upper(run)
+		offset 0) c offset 0
+$$;
+
+-- An unanchored issue quotes words that are not in the draft.
+create or replace function issues_in(runs int8multirange)
+returns table (job_no bigint, step_no int, severity smallint, category text,
+	has_invalid_citation boolean, is_unanchored boolean) language sql stable as $$
+	select i.* from unnest(runs) run, lateral (
+		select job_no, step_no, severity, category::text, invalid_citation is not null,
+			at is null and not is_ambiguous and snippet ~ '\S'
+		from issue where job_no >= lower(run) and job_no < upper(run) offset 0) i offset 0
+$$;
+
+-- What each group's profile version says about issues; see v_profile.
+create or replace function profiles_of(jobs finished_job[])
+returns table (group_no bigint, severity_threshold int, categories text[], issue_names text[])
+language sql stable as $$
+	select group_no, p.*
+	from (select distinct group_no, profile_sha from unnest(jobs)) g, lateral (
+		select severity_threshold, categories, issue_names from v_profile
+		where profile_sha = g.profile_sha offset 0) p offset 0
+$$;
+
+-- The critic's first valid critique of each job: its draft, and the number of its serious issues.
+drop function if exists first_critiques;
+create or replace function first_critiques(jobs finished_job[], runs int8multirange)
+returns table (group_no bigint, job_no bigint, step_no int, draft_no int, n_serious bigint)
+language sql stable as $$
+	select group_no, c.job_no, step_and_draft[1], step_and_draft[2],
+		count(*) filter (where severity >= severity_threshold and is_unanchored is not true)
+	from (select job_no, min(array[step_no, draft_no]) as step_and_draft
+		from critiques_in(runs) where verdict is not null group by 1) c
+	join unnest(jobs) j using (job_no) join profiles_of(jobs) using (group_no)
+	left join issues_in(runs) i on (i.job_no, i.step_no) = (c.job_no, step_and_draft[1])
+	where round = 0 and not is_excluded group by 1, 2, 3, 4
+$$;
+
+drop function if exists hard_failures_in, high_stakes_in, flagged_by_tools; -- until 0.2.0
+
+-- ---- outcomes and cost ----
+
+-- How jobs ended, by text_bin().
+create or replace function measure_end(jobs finished_job[]) returns setof measurement
+language sql stable as $$
+	select group_no, outcome, stop_reason, text_bin(is_kept, is_standard), count(*), 0,
+		null::float8, null::bigint
+	from unnest(jobs) where round = 0 group by 1, 2, 3, 4
+$$;
+
+-- How jobs ended, as the pages show it. Later rounds only add reviews, and kept and standard
+-- texts add reviews or outputs. The bin of a review for high stakes is 1 if the first draft passed,
+-- or 2 if a later one did.
+create or replace function measure_result(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, case
+			when round > 0 or (is_kept or is_standard) and outcome = 'escalated'
+				then 'later_review'
+			when keeps_approval then 'kept_approved' when is_kept then 'kept'
+			when is_standard then 'standard'
+			when outcome = 'escalated' then 'review'
+			when outcome = 'failed' then 'failed'
+			when draft_no <> coalesce(chosen_no, 0) then 'refined' else 'first' end,
+		coalesce(language, ''),
+		case when stop_reason <> 'high_stakes' or is_kept or is_standard then 0
+			when draft_no <> coalesce(chosen_no, 0) then 2 else 1 end,
+		count(*), 0, null::float8, null::bigint
+	from unnest(jobs) left join choices_in(runs) using (job_no)
+	where not is_excluded and (round = 0 or outcome = 'escalated')
+		and not ((is_kept or is_standard) and outcome = 'failed') group by 1, 2, 3, 4
+$$;
+
+-- When a batch started, for v_batch.
+create or replace function measure_age(jobs finished_job[]) returns setof measurement
+language sql stable as $$
+	select group_no, '', '', 0, count(*), 0, null::float8,
+		(extract(epoch from day::timestamptz - min(received_at)) * 1000)::bigint
+	from unnest(jobs) group by group_no, day
+$$;
+
+-- The tokens and the cost of all jobs, including the excluded ones, by text_bin().
+create or replace function measure_usage(jobs finished_job[]) returns setof measurement
+language sql stable as $$
+	select group_no, kind, item, bin, n, total, null::float8, null::bigint
+	from (select group_no, case when is_excluded then stop_reason else '' end as item,
+			text_bin(is_kept, is_standard) as bin,
+			count(*) as n, sum(input_tokens) as input_tokens,
+			sum(cached_tokens) as cached_tokens, sum(output_tokens) as output_tokens,
+			sum(cost) as cost
+		from unnest(jobs) group by 1, 2, 3) sums,
+		lateral (values ('input_tokens', input_tokens), ('cached_tokens', cached_tokens),
+			('output_tokens', output_tokens), ('cost', cost)) v (kind, total)
+$$;
+
+-- The cost of an output. A job that never called the generator is left out, because it has no
+-- one-shot cost.
+create or replace function measure_cost(jobs finished_job[]) returns setof measurement
+language sql stable as $$
+	select group_no, kind, '', 0, n, total, v.squares, null::bigint
+	from (select group_no, round > 0 as is_later, count(*) as n, sum(cost) as cost,
+			sum(cost::float8 * cost) as squares, sum(one_shot_cost) as one_shot_cost
+		from unnest(jobs)
+		where not is_excluded and (round > 0 or (n_calls > 0 and not has_initial_draft))
+		group by 1, 2) sums,
+		lateral (values ('job', not is_later, cost, squares),
+			('one_shot', not is_later, one_shot_cost, null),
+			('later_round', is_later, cost, squares)) v (kind, applies, total, squares)
+	where applies
+$$;
+
+-- What the loop and its control cost, released and sent to review, for loop_comparison(). The
+-- total of a job is the number of serious issues in its first critique that no check had found,
+-- and that the critic did not clear later.
+create or replace function measure_loop(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, kind, item, 0, n, coalesce(total, 0), null::float8, null::bigint
+	from (select j.group_no, outcome <> 'escalated' as is_released, one_shot_passes,
+			count(*) as n, sum(cost) as cost, sum(one_shot_cost) as one_shot_cost,
+			sum(n_serious - coalesce(n_cleared, 0))
+				filter (where c.draft_no = any(failed_nos) is not true) as n_defects
+		from unnest(jobs) j left join first_critiques(jobs, runs) c using (job_no)
+			left join (select job_no, step_no, count(*) as n_cleared
+				from unnest(runs) run, cleared_issues(lower(run), upper(run) - 1)
+				group by 1, 2) cleared using (job_no, step_no)
+			left join drafts_in(runs) using (job_no)
+		where round = 0 and outcome <> 'failed' group by 1, 2, 3) sums,
+		lateral (values ('loop', 'cost', cost), ('oneshot', 'cost', one_shot_cost),
+			('loop', case when is_released then 'released' else 'review' end,
+				n_defects),
+			('oneshot', case when one_shot_passes then 'released' else 'review' end, 0)
+			) v (kind, item, total)
+$$;
+
+-- ---- drafts, critiques and issues ----
+
+-- Whether the first draft and the final one failed a check.
+create or replace function measure_checks(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, case when chosen_no = any(failed_nos) then 'failing' else 'passing' end,
+		case when final_no = any(failed_nos) then 'failing' else 'passing' end,
+		0, count(*), count(*) filter (where final_no >= first_refined_no),
+		null::float8, null::bigint
+	from (select group_no, first_no, first_refined_no, failed_nos,
+			coalesce(chosen_no, 0) as chosen_no, coalesce(draft_no, last_no) as final_no
+		from unnest(jobs) join drafts_in(runs) using (job_no)
+			left join choices_in(runs) using (job_no)
+		where round = 0 and not is_excluded) drafted
+	where first_no <= chosen_no group by 1, 2, 3
+$$;
+
+-- How much of a job's text its edits have changed. An edit is measured from its first to its last
+-- differing byte.
+create or replace function measure_edits(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, kind, '', 0, n, total, null::float8, null::bigint
+	from (select group_no, count(*) as n, sum(n_bytes) as bytes,
+			sum(least(n_changed, n_bytes)) as changed
+		from unnest(jobs) join drafts_in(runs) using (job_no)
+		where round = 0 and not is_excluded and n_bytes > 0 group by 1) sums,
+		lateral (values ('bytes', bytes), ('changed', changed)) v (kind, total)
+$$;
+
+-- How often the first critique finds no serious issue.
+create or replace function measure_first_critique(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, '', '', 0, count(*), count(*) filter (where n_serious = 0),
+		null::float8, null::bigint
+	from first_critiques(jobs, runs) group by 1
+$$;
+
+-- All critiques: whether they were valid, their scores, and what was irregular about them.
+create or replace function measure_critique(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, kind, '', 0, n, n * value, null::float8, null::bigint
+	from (select group_no, valid, score, shape, n_cut, n_unlisted, count(*) as n
+		from critiques_in(runs) join unnest(jobs) using (job_no)
+		group by 1, 2, 3, 4, 5, 6) counts,
+		lateral (values (case when valid then 'valid' else 'invalid' end, 0),
+			('score', case when valid then score end), (nullif(shape, 'whole'), 0),
+			('cut', nullif(n_cut, 0)), ('unlisted', nullif(n_unlisted, 0))
+			) v (kind, value)
+	where kind is not null and value is not null
+$$;
+
+-- The critic's issues, and those that are unreliable. A category that the critic invented may quote
+-- the draft, so it is replaced by an empty item. An unsupported figure always gets severity 5, so
+-- that severity says nothing about a critique that has one. For a ruling's issue, the critic has
+-- chosen neither the severity nor the category.
+create or replace function measure_issue(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, kind, item, 0, n, 0, null::float8, null::bigint
+	from (select group_no, severity, category, is_unanchored, has_invalid_citation,
+			tool.role is null and category is distinct from 'ruling' as is_by_critic,
+			severity = 5 and c.job_no is not null as is_forced, count(*) as n
+		from issues_in(runs) join unnest(jobs) using (job_no)
+		left join (select * from calls_in(runs) where role = 'tool') tool
+			using (job_no, step_no)
+		left join (select job_no, step_no from critiques_in(runs)
+			where figures like '%"supported":false%') c using (job_no, step_no)
+		group by 1, 2, 3, 4, 5, 6, 7) counts
+	left join profiles_of(jobs) using (group_no),
+		lateral (values ('severity', severity::text, is_by_critic and not is_forced),
+			('category', case when category = any(categories) then category else '' end,
+				is_by_critic),
+			('unanchored', '', is_unanchored),
+			('invalid_citations', '', has_invalid_citation)) v (kind, item, applies)
+	where applies
+$$;
+
+-- The jobs that had each issue, for top_issues(). The bins only provide several jobs to quote, in
+-- case one is erased, but those from 8 on have the jobs that ended as `high_stakes`.
+create or replace function measure_top_issue(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, source, name,
+		(job_no % 8)::int + 8 * (stop_reason = 'high_stakes')::int, count(*),
+		count(*) filter (where outcome = 'escalated'), null::float8, max(job_no)
+	from (select distinct group_no, job_no, outcome, stop_reason, source,
+			case when name = any(issue_names) then name else generic_name end as name
+		from (select i.* from unnest(runs) run, lateral (
+			select * from job_issues(lower(run), upper(run) - 1) offset 0) i offset 0) i
+		join unnest(jobs) using (job_no) join profiles_of(jobs) using (group_no)
+		where round = 0 and not is_excluded) found
+	group by 1, 2, 3, 4
+$$;
+
+-- ---- calls and latency ----
+
+-- What the calls of each role cost and returned.
+create or replace function measure_call(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, role, item, 0, v.n, total, null::float8, null::bigint
+	from (select group_no, role, count(*) as n, coalesce(sum(c.cost), 0) as cost,
+			count(*) filter (where not is_response) as n_failed,
+			count(saved) as n_discounted, sum(saved) as saved,
+			count(c.input_tokens) as n_inputs, sum(c.input_tokens) as input_tokens,
+			count(c.output_tokens) as n_outputs, sum(c.output_tokens) as output_tokens,
+			count(n_spans) as n_asked, sum(n_spans) as n_spans,
+			count(n_edits) as n_edited, sum(n_edits) as n_edits,
+			count(*) filter (where n_spans = 0) as n_rewrites,
+			count(*) filter (where n_spans = 0 and rejected is null) as n_taken
+		from calls_in(runs) c join unnest(jobs) using (job_no) group by 1, 2) sums,
+		lateral (values ('cost', n, cost), ('failed', n_failed, n_failed),
+			('saved', n_discounted, saved), ('input_tokens', n_inputs, input_tokens),
+			('output_tokens', n_outputs, output_tokens),
+			('spans', n_asked, n_spans), ('edits', n_edited, n_edits),
+			('rewrites_taken', n_rewrites, n_taken)) v (item, n, total)
+$$;
+
+-- The size of the critic's prompts.
+create or replace function measure_critic_input(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, kind, '', 0, count(*), sum(tokens), sum(tokens::float8 * tokens),
+		null::bigint
+	from (select job_no, input_tokens as tokens,
+			case row_number() over (partition by job_no order by step_no)
+				when 1 then 'first' else 'later' end as kind
+		from calls_in(runs) where role = 'critic' and input_tokens is not null) c
+	join unnest(jobs) using (job_no) group by 1, 2
+$$;
+
+-- The attempts that failed.
+create or replace function measure_failure(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, coalesce(requested_model, role), class, 0, count(*), 0,
+		null::float8, null::bigint
+	from attempts_in(runs) join unnest(jobs) j using (job_no), lateral (
+		select requested_model, role, class from v_failure
+		where job_no = j.job_no offset 0) failed
+	group by 1, 2, 3
+$$;
+
+-- The latency of calls, and the active time of jobs. The hours that a provider batch takes say
+-- nothing about the model's latency, so they are left out.
+create or replace function measure_time(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, stage, '', time_bin(ms), count(*), sum(ms), null::float8, max(ms)
+	from (select group_no, role, latency_ms from calls_in(runs) join unnest(jobs) using (job_no)
+		where is_live and latency_ms >= 0
+		union all
+		select group_no, 'job', active_ms from unnest(jobs)
+		where round = 0 and n_calls > 0 and not is_excluded) times (group_no, stage, ms)
+	group by 1, 2, 4
+$$;
+
+-- elapsed_ms (`elapsed`) and overhead_ms (`own`), as v_job defines them. Sums of float8 are exact
+-- at this magnitude, and cheaper than sums of bigint.
+create or replace function measure_wall_time(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, kind, '', time_bin(ms), count(*), sum(ms), null::float8, max(ms)
+	from (select group_no, unnest(array['elapsed', 'own']) as kind,
+			unnest(array[greatest(elapsed_ms, 0), greatest(elapsed_ms
+				- coalesce(response_ms, 0) - coalesce(attempt_ms, 0), 0)]) as ms
+		from unnest(jobs) left join attempts_in(runs) using (job_no)
+		left join (select job_no, sum(latency_ms::float8)::bigint as response_ms
+			from calls_in(runs) where is_response group by 1) responses using (job_no)
+		where round = 0) times
+	group by 1, 2, 4
+$$;
+
+-- ---- all measures ----
+
+-- The rollups of these finished jobs. A null measure, batch or profile means all, and the planner
+-- skips the measures that are not wanted. The settings pin the plan to index scans and hash joins.
+create or replace function job_rollups(numbers bigint[], of_measure text, of_batch text,
+	of_profile text)
+returns setof daily_rollup language plpgsql stable security definer
+set search_path = draftmill, pg_temp set timezone = 'UTC' set work_mem = '32MB'
+set enable_bitmapscan = off set enable_nestloop = off set enable_sort = off as $$
+declare
+	runs int8multirange;
+	jobs finished_job[];
+	writers finished_job[];
+begin
+	if numbers = '{}' then
+		return;
+	end if;
+	runs := (select range_agg(int8range(number, number + 1)) from unnest(numbers) number);
+	jobs := array(select j from finished_jobs_in(runs, of_batch, of_profile) j);
+	writers := array(select j from unnest(jobs) j where not is_kept and not is_standard);
+
+	-- Durations need many bins, so `time` and `wall_time` are stored by week. `day_time` is the
+	-- daily version for alerts and the page about quality.
+	return query
+	select batch, measure, coalesce(kind, ''), item,
+		case when measure in ('time', 'wall_time') then week_of(day) else day end,
+		profile, profile_sha, coalesce(arm, ''), bin, n, total::bigint, squares, largest
+	from (select 'end' as measure, * from measure_end(jobs)
+		union all select 'result', * from measure_result(jobs, runs)
+		union all select 'age', * from measure_age(jobs)
+		union all select 'usage', * from measure_usage(jobs)
+		union all select 'cost', * from measure_cost(writers)
+		union all select 'loop', * from measure_loop(writers, runs)
+		union all select 'checks', * from measure_checks(writers, runs)
+		union all select 'edits', * from measure_edits(writers, runs)
+		union all select 'first_critique', * from measure_first_critique(writers, runs)
+		union all select 'critique', * from measure_critique(writers, runs)
+		union all select 'issue', * from measure_issue(writers, runs)
+		union all select 'top_issue', * from measure_top_issue(writers, runs)
+		union all select 'call', * from measure_call(jobs, runs)
+		union all select 'critic_input', * from measure_critic_input(writers, runs)
+		union all select 'failure', * from measure_failure(jobs, runs)
+		union all select 'wall_time', * from measure_wall_time(writers, runs)
+		union all select unnest(array['time', 'day_time']), *
+			from measure_time(writers, runs)
+			where of_measure is null or of_measure in ('time', 'day_time')) measured
+	join (select distinct group_no, batch, profile, profile_sha, arm, day
+		from unnest(jobs)) groups using (group_no)
+	where n > 0 and (of_measure is null or measure = of_measure);
+end $$;
+
+-- The measure `review` of these ended reviews. A null batch or profile means all.
+create or replace function review_rollups(numbers bigint[], of_batch text, of_profile text)
+returns setof daily_rollup language sql stable security definer
+set search_path = draftmill, pg_temp as $$
+	select batch, 'review',
+		case when c.n is not null then 'decided' when reason = 'rerun' then 'replaced'
+			else 'closed undecided' end,
+		reason, (c.at at time zone 'UTC')::date, profile, profile_sha, coalesce(arm, ''),
+		(reason = 'rerun' and round > 0)::int, count(*), 0, null::float8, null::bigint
+	from unnest(numbers) number,
+		lateral (select n, reason, at from review_end where job_no = number limit 1) c,
+		lateral (select batch, profile, profile_sha, arm, round from job
+			where job_no = number limit 1) j
+	where (of_batch is null or batch = of_batch)
+		and (of_profile is null or profile = of_profile)
+	group by 1, 3, 4, 5, 6, 7, 8, 9
+$$;
+
+-- Why a job went to review, as a JSON object without personal data. Besides `stop_reason`, it has
+-- the members of a stakes_cause, or the `name` of the hard checks that fail. Erasure removes the
+-- names of a job's checks, so the cause is noted in rollup_queue when its review ends.
+create or replace function review_cause(number bigint) returns text
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return (select jsonb_build_object('stop_reason', stop_reason) || coalesce(case stop_reason
+		when 'high_stakes' then coalesce(o.stakes_cause, j.stakes_cause)::jsonb
+		when 'checks_failed' then (
+			select jsonb_build_object('name', array_to_string((array_agg(distinct
+				case when c.name = any(issue_names) then c.name else type end))[:5],
+				', '))
+			from draft d, v_profile p,
+				json_to_recordset(replace(checks, '\u0000', '\ufffd')::json)
+					as c (name text, type text, status text, hard boolean)
+			where d.job_no = number and d.draft_no = o.draft_no
+				and p.profile_sha = j.profile_sha and status = 'failed' and hard
+			having count(*) > 0) end, '{}')
+		from job j join outcome o using (job_no) where job_no = number);
+end $$;
+
+-- The measure `review_cause` of the decided reviews in these rows of the queue. Nothing is
+-- taken out of it when a job is replaced, because the reviewer's time was spent.
+create or replace function review_cause_rollups(queued rollup_queue[], of_batch text,
+	of_profile text)
+returns setof daily_rollup language sql stable set search_path = draftmill, pg_temp as $$
+	select batch, 'review_cause', verdict, coalesce(q.reason, review_cause(number), '{}'),
+		(e.at at time zone 'UTC')::date, profile, profile_sha, coalesce(arm, ''), 0,
+		count(*), 0, null::float8, null::bigint
+	from unnest(queued) q, unnest(jobs) number,
+		lateral (select reason as verdict, at from review_end
+			where job_no = number and n is not null limit 1) e,
+		lateral (select batch, profile, profile_sha, arm from job
+			where job_no = number limit 1) j
+	where ended = 'review_end' and (of_batch is null or batch = of_batch)
+		and (of_profile is null or profile = of_profile)
+	group by 1, 3, 4, 5, 6, 7, 8
+$$;
+
+-- ---- privileges ----
+
+grant execute on routine week_of, is_stopped_by_checking
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

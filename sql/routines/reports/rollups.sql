@@ -1,0 +1,394 @@
+-- Daily rollups, which let reports avoid reading millions of jobs. reports/measures.sql defines
+-- what they contain.
+--
+-- The commit that ends a job or a review, or replaces or cancels a job, also queues it in
+-- `rollup_queue`. A worker later adds queued jobs to `daily_rollup` and dequeues them in one
+-- transaction. Readers add the queued jobs to the stored rollups, so every snapshot counts each job
+-- once, even if no worker is running.
+
+create or replace function enqueue_rollup() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	if tg_table_name = 'replacement' then
+		-- Few jobs have a cancellation, and these lookups cost far less than the calls.
+		insert into rollup_queue select array_agg(job_no), tg_table_name, case
+			when (select true from rounds_of(array[a.job_no]) r,
+				lateral (select key from job_key where job_no = r offset 0) k,
+				lateral (select from cancellation c where c.job_no = r
+					union all select from cancellation c where c.key = k.key
+					offset 0) c limit 1)
+			then cancellation_reason(last_round(job_no)) end from added a group by 3;
+	elsif tg_table_name = 'review_end' then
+		insert into rollup_queue select array_agg(job_no), tg_table_name,
+			case when n is not null then review_cause(job_no) end from added group by 3;
+	else
+		insert into rollup_queue select array_agg(job_no), tg_table_name
+			from added having count(*) > 0;
+	end if;
+	return null;
+end $$;
+
+-- The cancellations of stored jobs. `earlier_reason` is null unless a person has withdrawn a job
+-- that its row had already canceled.
+create or replace view v_cancellation as
+select *, case when reason = 'withdrawn' then (select min(reason) from cancellation o
+	where o.reason <> 'withdrawn' and (o.job_no = c.job_no
+		or o.key = (select key from job_key where job_no = c.job_no))) end as earlier_reason
+from (select job_no, key, reason, actor, login, note, at from cancellation where job_no is not null
+	union all
+	select k.job_no, key, reason, actor, login, note, at
+	from cancellation join job_key k using (key)) c;
+
+-- The rows of rollup_queue for these rows of v_cancellation.
+create or replace function cancellation_entries(added v_cancellation[])
+returns setof rollup_queue language sql stable as $$
+	select array_agg(number), case when earlier_reason is null then 'cancellation'
+		else 'withdrawal' end, coalesce(earlier_reason, reason)
+	from unnest(added), draftmill.rounds_of(array[job_no]) number group by 2, 3
+$$;
+
+create or replace function on_cancellation() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	insert into rollup_queue select * from cancellation_entries(array(
+		select c.c from added a, lateral (select c from v_cancellation c
+			where (job_no, reason) = (a.job_no, a.reason) offset 0) c));
+	return null;
+end $$;
+
+-- A job that was canceled while it was in Kafka has no number until it arrives, and ends at once.
+create or replace function on_canceled_arrival() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	insert into rollup_queue select * from cancellation_entries(array(
+		select c from v_cancellation c where job_no = new.job_no and key is not null));
+	if found then
+		perform replace_older_revisions(
+			array(select first_key from job_key where job_no = new.job_no));
+	end if;
+	return null;
+end $$;
+
+-- The measure that records what replaced and canceled jobs had added to @measure.
+create or replace function replaced_measure(measure text) returns text language sql immutable as
+$$ select case measure when 'end' then 'replaced' else 'replaced_' || measure end $$;
+
+-- writer_of(), or null if the text comes from a released job, such as one whose email failed. That
+-- job is never replaced, so the quality metrics already count the text with it.
+create or replace function counted_writer_of(number bigint) returns bigint
+language plpgsql stable as $$
+declare
+	earlier_no bigint := number;
+begin
+	loop
+		earlier_no := (select case when draftmill.has_kept_text(kept, round)
+			then (kept::json ->> 'from_no')::bigint else parent_no end
+			from draftmill.job where job_no = earlier_no);
+		exit when earlier_no is null;
+		if exists (select from draftmill.release where job_no = earlier_no) then
+			return null;
+		end if;
+	end loop;
+	return draftmill.writer_of(number);
+end $$;
+
+-- For each of these jobs that has finished with a kept text, what the writer of the text had added
+-- to the quality metrics before it was replaced. The rows have the writer's day and profile
+-- version, so a rerun changes no trend. What the text cost no longer counts as `replaced`.
+create or replace function kept_rollups(numbers bigint[], of_measure text, of_batch text,
+	of_profile text)
+returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	home text;
+	writers bigint[];
+begin
+	if numbers = '{}' or of_measure !~ '^(kept_(end|result|checks|first|issue)|loop|top|spend)'
+	then
+		return;
+	end if;
+	-- job_rollups() takes a set, but several revisions can have the same writer.
+	for home, writers in select batch, array_agg(writer_no)
+		from (select batch, writer_no,
+				row_number() over (partition by batch, writer_no) as copy
+			from job j, counted_writer_of(job_no) as writer_no
+			where job_no = any(numbers) and has_kept_text(kept, round)
+				and (of_batch is null or batch = of_batch) and writer_no is not null
+				and (select not is_canceled_or_superseded(stop_reason)
+					from outcome o where o.job_no = j.job_no)) copies
+		group by batch, copy
+	loop
+		return query select home collate "C", target collate "C", kind, item, day, profile,
+			profile_sha, arm, bin, n, total, squares, largest
+		from (select source, 'kept_' || source
+				from unnest('{end, result, checks, first_critique, issue}'::text[])
+					as source
+			union all values ('loop', 'loop'), ('top_issue', 'top_issue')
+			) additions (source, target),
+			job_rollups(writers, source, null, of_profile)
+		where target = coalesce(of_measure, target) and (source, item) <> ('loop', 'cost');
+		return query select * from replaced_spending(writers, of_batch, -1)
+		where coalesce(of_measure, 'spend') = 'spend';
+	end loop;
+end $$;
+
+-- The rollups that take these jobs out of the totals. What they cost stays in.
+create or replace function removal_rollups(numbers bigint[], of_measure text, of_batch text,
+	of_profile text)
+returns setof daily_rollup language sql stable set search_path = draftmill, pg_temp as $$
+	select batch, target, kind, item, day, profile, profile_sha, arm, bin, sign * n,
+		sign * total, squares, largest
+	from (select source, replaced_measure(source), 1
+			from unnest('{end, result, review, checks, first_critique, issue}'::text[])
+				as source
+		union all values ('loop', 'loop', -1), ('top_issue', 'top_issue', -1)
+		) adjustments (source, target, sign),
+		lateral (select * from job_rollups(numbers, source, of_batch, of_profile)
+				where source <> 'review'
+			union all select * from review_rollups(numbers, of_batch, of_profile)
+				where source = 'review') r
+	where target = coalesce(of_measure, target) and (source, item) <> ('loop', 'cost')
+	union all
+	select * from replaced_spending(numbers, of_batch, 1)
+	where coalesce(of_measure, 'spend') = 'spend'
+	union all
+	select batch, measure, kind, item, day, profile, profile_sha, arm, bin, -n, -total, squares,
+		largest
+	from kept_rollups(numbers, of_measure, of_batch, of_profile)
+$$;
+
+-- The rollups of these rows of the queue. Several rows of the result may have the same key.
+create or replace function queued_rollups(queued rollup_queue[], of_measure text, of_batch text,
+	of_profile text)
+returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	finished constant bigint[] :=
+		array(select unnest(jobs) from unnest(queued) where ended = 'outcome');
+	reviewed constant bigint[] :=
+		array(select unnest(jobs) from unnest(queued) where ended = 'review_end');
+	removed bigint[];
+	why text;
+	sign int;
+	removes boolean;
+begin
+	if of_measure is null or of_measure !~ '^(review|replaced|canceled|kept|spend)' then
+		return query select * from job_rollups(finished, of_measure, of_batch, of_profile);
+	end if;
+	if coalesce(of_measure, 'spend') = 'spend' then -- migration 0017 queued the `spend` rows
+		return query select * from job_spending(finished || array(select unnest(jobs)
+			from unnest(queued) where ended = 'spend' and reason is null), of_batch)
+		union all
+		select * from replaced_spending(array(select unnest(jobs) from unnest(queued)
+			where ended = 'spend' and reason = 'replaced'), of_batch, 1);
+	end if;
+	if coalesce(of_measure, 'review') = 'review' then
+		return query select * from review_rollups(reviewed, of_batch, of_profile);
+	end if;
+	if coalesce(of_measure, 'review_cause') = 'review_cause' then
+		return query select * from review_cause_rollups(queued, of_batch, of_profile);
+	end if;
+	return query select * from kept_rollups(finished, of_measure, of_batch, of_profile);
+	if of_measure !~ '^(replaced|canceled|kept|loop|top_issue|spend)' then
+		return;
+	end if;
+	-- A `cancellation` moves a job to the measure `canceled`, under its reason. A `withdrawal`
+	-- changes that reason, and a `replacement` takes the job out of wherever it is.
+	for removed, removes, why, sign in
+		select array_agg(number), move.removes, move.reason, move.sign
+		from unnest(queued) q, lateral (values ('cancellation', true, reason, 1),
+				('withdrawal', false, reason, -1),
+				('withdrawal', false, 'withdrawn', 1),
+				('replacement', reason is null, reason, -1)
+			) move (ended, removes, reason, sign), unnest(jobs) number
+		where move.ended = q.ended group by 2, 3, 4
+	loop
+		if removes then
+			return query select *
+			from removal_rollups(removed, of_measure, of_batch, of_profile);
+		end if;
+		if why is not null and coalesce(of_measure, 'canceled') = 'canceled' then
+			return query select batch, 'canceled' collate "C", why collate "C",
+				'' collate "C", day, profile, profile_sha, arm, bin, sign * n,
+				total, squares, largest
+			from job_rollups(removed, 'end', of_batch, of_profile);
+		end if;
+	end loop;
+end $$;
+
+-- The rollups of the whole queue. A reviewer may call this, but may not choose the jobs.
+create or replace function pending_rollups(of_measure text, of_batch text, of_profile text)
+returns setof daily_rollup language plpgsql stable
+security definer set search_path = draftmill, pg_temp as $$
+begin
+	return query select * from queued_rollups(array(select q from rollup_queue q
+		where ended <> 'spend' or of_measure = 'spend'), of_measure, of_batch, of_profile);
+end $$;
+
+-- The current rollups of one measure, for a batch and a profile (null means all). Several rows may
+-- have the same key.
+create or replace function rollups(of_measure text, of_batch text, of_profile text)
+returns setof daily_rollup language sql stable as $$
+	select * from draftmill.daily_rollup
+	where batch = coalesce(of_batch, '') and measure = of_measure
+		and (of_profile is null or profile = of_profile)
+	union all
+	select * from draftmill.pending_rollups(of_measure, of_batch, of_profile)
+$$;
+
+-- The same without the jobs that were replaced or have a cancellation. The rows of a key may add up
+-- to 0.
+create or replace function counted_rollups(of_measure text, of_batch text, of_profile text)
+returns setof daily_rollup language sql stable as $$
+	select * from draftmill.rollups(of_measure, of_batch, of_profile)
+	union all
+	select batch, of_measure, kind, item, day, profile, profile_sha, arm, bin, -n, -total,
+		squares, largest
+	from draftmill.rollups(draftmill.replaced_measure(of_measure), of_batch, of_profile)
+$$;
+
+-- The same for the quality metrics, in which a kept text counts as the job that wrote it, and
+-- the standard text does not count.
+-- The measures `loop` and `top_issue` need neither function, because they are adjusted in place.
+create or replace function quality_rollups(of_measure text, of_batch text, of_profile text)
+returns setof daily_rollup language sql stable as $$
+	select * from (select * from draftmill.counted_rollups(of_measure, of_batch, of_profile)
+		union all
+		select * from draftmill.rollups('kept_' || of_measure, of_batch, of_profile)) r
+	where case of_measure when 'end' then bin = 0
+		when 'result' then kind not in ('later_review', 'kept', 'kept_approved', 'standard')
+		else true end
+$$;
+
+-- How many of the finished jobs of a batch (null means all) have the standard text, and how many
+-- another, without those that were replaced or canceled.
+create or replace function text_counts(of_batch text)
+returns table (n_standard numeric, n_model numeric) language sql stable as $$
+	select coalesce(sum(n) filter (where bin = 2), 0),
+		coalesce(sum(n) filter (where bin < 2), 0)
+	from draftmill.counted_rollups('end', of_batch, null)
+	where not draftmill.is_canceled_or_superseded(item)
+$$;
+
+-- rollups(), separately for each batch.
+create or replace function batch_rollups(of_measure text)
+returns setof daily_rollup language sql stable as $$
+	select * from (
+		select * from draftmill.daily_rollup where measure = of_measure
+		union all
+		select * from draftmill.pending_rollups(of_measure, null, null)) s
+	where batch <> ''
+$$;
+
+-- Whether the queue is long enough to slow down readers, or has a job that is over a day old. A job
+-- that is still queued when its partition is dropped would be missing from the rollups.
+create or replace function rollup_is_due() returns boolean language sql stable
+set search_path = draftmill, pg_temp as $$
+	select count(*) > 500
+		or coalesce(min(job_no) < draftmill.job_no_at(now() - interval '24 hours'), false)
+	from (select unnest(jobs) as job_no from draftmill.rollup_queue limit 501) queued
+$$;
+
+-- Whether a job's output is released and not withdrawn.
+create or replace function is_out(number bigint) returns boolean language plpgsql stable as $$
+begin
+	return exists (select from draftmill.release where job_no = number)
+		and not exists (select from draftmill.withdrawal where job_no = number);
+end $$;
+
+-- Moves about @max_rows queued jobs into the rollups, and returns their number. Concurrent calls
+-- are safe, because each takes different jobs and all lock the rollups in the same order.
+create or replace function process_rollup_queue(max_rows int default 10000) returns int
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	entries cursor for select * from rollup_queue for update skip locked;
+	taken rollup_queue[] := '{}';
+	n_taken int := 0;
+	unfinished bigint[];
+begin
+	perform limit_idle_time();
+	lock table daily_rollup in row exclusive mode; -- waits for reset_rollups()
+	for entry in entries loop
+		delete from rollup_queue where current of entries;
+		-- What a job adds to the rollups can be taken out only once it is complete.
+		if entry.ended not in ('outcome', 'review_end', 'spend') then
+			unfinished := array(select number from unnest(entry.jobs) number
+				where (select true from queue
+						where job_no = number and kind = 'run')
+					or (select true from open_review where job_no = number));
+			insert into rollup_queue
+				select unfinished, entry.ended, entry.reason
+				where unfinished <> '{}';
+			-- A job message can replace an output just as it is being released.
+			entry.jobs := array(select number from unnest(entry.jobs) number
+				where not is_out(number) except select unnest(unfinished));
+		end if;
+		taken := taken || (entry.jobs, entry.ended, entry.reason)::rollup_queue;
+		n_taken := n_taken + cardinality(entry.jobs);
+		exit when n_taken >= max_rows;
+	end loop;
+
+	-- A job counts in its batch, and once more among all jobs.
+	insert into daily_rollup as old
+	select scope, measure, kind, item, day, profile, profile_sha, arm, bin,
+		sum(n), sum(total), sum(squares), max(largest)
+	from queued_rollups(taken, null, null, null), unnest(array['', nullif(batch, '')]) as scope
+	where scope = '' or (scope is not null and measure <> 'day_time')
+	group by 1, 2, 3, 4, 5, 6, 7, 8, 9 order by 1, 2, 3, 4, 5, 6, 7, 8, 9
+	on conflict on constraint daily_rollup_pkey do update
+	set n = old.n + excluded.n, total = old.total + excluded.total,
+		squares = old.squares + excluded.squares,
+		largest = greatest(old.largest, excluded.largest);
+	return n_taken;
+end $$;
+
+-- The same for workers. Returns null instead of waiting for another transaction.
+create or replace function try_process_rollup_queue() returns int
+language plpgsql set lock_timeout = '100ms' as $$
+begin
+	return draftmill.process_rollup_queue();
+exception when lock_not_available then
+	return null;
+end $$;
+
+-- Processes the whole queue without a worker, for example after a bulk load.
+create or replace procedure drain_rollup_queue() language plpgsql as $$
+begin
+	while draftmill.process_rollup_queue() > 0 loop
+		commit;
+	end loop;
+end $$;
+
+-- Deletes the rollups and requeues the whole audit trail. Only the owner may call it. Workers can
+-- keep running, because a single statement, with a single snapshot, empties and refills the queue.
+create or replace function reset_rollups()
+returns void language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
+	lock table daily_rollup in exclusive mode;
+	delete from daily_rollup;
+	with emptied as (delete from rollup_queue)
+	insert into rollup_queue
+	(select array_agg(job_no), ended, reason
+	from (select *, row_number() over (order by job_no) / 100 as chunk
+		from (select job_no, 'outcome' as ended, null as reason from outcome
+			union all select job_no, 'review_end', null from review_end
+			union all
+			select job_no, 'replacement', cancellation_reason(last_round(job_no))
+			from replacement) every_end
+		) numbered
+	group by chunk, ended, reason order by chunk)
+	union all
+	select * from cancellation_entries(array(select c from v_cancellation c));
+$$;
+
+drop view if exists v_counted_hold; -- until 0.3.0
+
+-- ---- privileges ----
+
+grant execute on routine rollup_is_due, process_rollup_queue, drain_rollup_queue
+	to draftmill_worker, draftmill_operator;
+grant execute on routine try_process_rollup_queue to draftmill_worker;
+grant execute on routine pending_rollups, rollups, counted_rollups, quality_rollups,
+	replaced_measure, batch_rollups, text_counts
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine counted_writer_of
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_cancellation to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine process_rollup_queue to draftmill_privacy;

@@ -1,0 +1,144 @@
+-- The web UI's page about quality: the alerts, and the five panels of reports/reports.sql by day.
+-- Each panel reads one measure, so that a part and its total always count the same jobs.
+-- Reviewers may call ui_quality(), so it must return only totals, and nothing about a single job.
+
+-- These were used until 0.3.0.
+drop function if exists metric_change, quality_days, quality_stop_reasons, quality_wins,
+	quality_latency, quality_open_reviews, quality_scores, alerts_for, quality_first_days;
+
+-- A y-axis from 0 to `top`, which is at least @largest. It has @n_steps round steps of at least
+-- @min_step each. `y` is a tick's distance from the top, in percent.
+create or replace function chart_axis(largest numeric, n_steps int, min_step numeric, unit text)
+returns json language sql immutable as $$
+	select json_build_object('top', trim_scale(step * n_steps)::text, 'unit', unit,
+		'ticks', array(select json_build_object('y', 100 - 100.0 * i / n_steps,
+				'value', step * i, 'label', case
+					when unit = 'percent' then trim_scale(100 * step * i)
+					when (unit, min_scale(step)) = ('usd', 1) and i > 0
+					then round(step * i, 2) else trim_scale(step * i) end::text)
+			from generate_series(0, n_steps) i))
+	from greatest(largest / n_steps, min_step) as exact,
+		power(10, floor(log(exact))) as magnitude,
+		lateral (select ceil(exact / magnitude) * magnitude as step) rounded
+$$;
+
+-- The value of each series on each day from @first_day on, and with a null day for all those days.
+-- A null profile means all.
+create or replace function quality_values(of_profile text, first_day date)
+returns table (series text, day date, value numeric) language sql stable as $$
+	select ending, day, sum(n)
+	from quality_rollups('end', null, of_profile), lateral (select case
+		when item = 'high_stakes' then item when has_passed(kind, item) then 'passed'
+		else kind end as ending) e
+	where day >= first_day and not is_canceled_or_superseded(item)
+	group by ending, rollup (day) having sum(n) > 0
+	union all
+	select draft, day, sum(n * fails::int) / sum(n)
+	from quality_rollups('checks', null, of_profile), lateral (values
+		('first_drafts', kind = 'failing'), ('final_drafts', item = 'failing')
+		) v (draft, fails)
+	where day >= first_day group by draft, rollup (day) having sum(n) > 0
+	union all
+	select result, at::date, count(*) from v_judged
+	where kind = 'loop' and at >= first_day and (of_profile is null or profile = of_profile)
+	group by result, rollup (at::date)
+	union all
+	select kind, day, percentile(0.95, array_agg(n), array_agg(largest)) / 1e3
+	from (select kind, day, sum(n) as n, max(largest) as largest
+		from rollups('day_time', null, of_profile)
+		where day >= first_day group by kind, bin, rollup (day)) bins
+	group by kind, day
+	union all
+	select part, day, sum(total * applies::int) / 1e6 / sum(n * (kind = 'job')::int)
+	from rollups('cost', null, of_profile), lateral (values
+		('loop', kind <> 'one_shot'), ('one_shot', kind = 'one_shot')) v (part, applies)
+	where day >= first_day group by part, rollup (day) having bool_or(kind = 'job')
+$$;
+
+-- The panels that have data, by name. Counts are drawn as stacked bars, and other units as lines.
+-- The charts begin with the first data, but have at least a week. `x` is the number of a day.
+create or replace function quality_panels(of_profile text, first_day date)
+returns json language sql stable set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
+	with points as materialized (
+		select *, least(min(day) over (), current_date - 6) as start,
+			case unit when 'count' then sum(value) over stack - value else 0 end as base
+		from quality_values(of_profile, first_day) join (values
+			('outcomes', 'count', '{passed, high_stakes, escalated, failed}'::text[]),
+			('checks', 'percent', '{first_drafts, final_drafts}'),
+			('wins', 'count', '{win, tie, loss}'),
+			('latency', 'seconds', '{generator, critic, refiner}'),
+			('cost', 'usd', '{loop, one_shot}')
+			) shown (panel, unit, members) on series = any(members),
+			array_position(members, series) as place
+		window stack as (partition by panel, day order by place)),
+	lines as (
+		select panel, unit, start, place, series,
+			max(value) filter (where day is null) as value,
+			max(base + value) filter (where day is not null) as peak,
+			json_agg(json_build_object('day', day, 'x', day - start, 'base', base,
+				'value', round(value, 6)) order by day)
+				filter (where day is not null) as days
+		from points group by 1, 2, 3, 4, 5)
+	select json_object_agg(panel, p) from (
+		select panel, unit, start as first_day, current_date as last_day,
+			current_date - start + 1 as n_days, json_agg(lines order by place) as lines,
+			json_object_agg(series, value) as totals, sum(value) as n,
+			chart_axis(max(peak), 2, case unit when 'count' then 1
+				when 'usd' then 0.0001 else 0.01 end, unit) as axis
+		from lines group by panel, unit, start) p
+$$;
+
+-- The stop reasons of the jobs in the panel `outcomes`, the most frequent first.
+create or replace function quality_reasons(of_profile text, first_day date)
+returns table (reason text, n numeric, share numeric, has_passed boolean)
+language sql stable as $$
+	select item, sum(n), sum(n) / sum(sum(n)) over (), bool_and(has_passed(kind, item))
+	from quality_rollups('end', null, of_profile)
+	where day >= first_day and not is_canceled_or_superseded(item)
+	group by item having sum(n) > 0 order by 2 desc, 1
+$$;
+
+-- The options of the profile menu. The chosen one is always among them.
+create or replace function quality_profiles(of_profile text) returns json[]
+language sql stable set search_path = draftmill, pg_temp as $$
+	select array(select json_build_object('name', name, 'is_chosen', name = of_profile)
+		from (select profile from rollups('end', null, null)
+			union select of_profile where of_profile is not null) p (name)
+		order by name)
+$$;
+
+-- Everything that the page shows, from one snapshot. The alerts that a team lead can act on come
+-- first, and the others have a command for an engineer.
+create or replace function ui_quality(of_profile text)
+returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
+set timezone = 'UTC' set plan_cache_mode = force_custom_plan set work_mem = '32MB'
+set enable_seqscan = on as $$
+declare
+	first_day constant date := current_date - 29;
+	panels constant json := quality_panels(of_profile, first_day);
+	n_wins constant bigint := coalesce((panels #>> '{wins, totals, win}')::bigint, 0);
+	n_untied constant bigint :=
+		n_wins + coalesce((panels #>> '{wins, totals, loss}')::bigint, 0);
+begin
+	return (select json_build_object('first_day', first_day, 'last_day', current_date,
+		'profiles', quality_profiles(of_profile), 'panels', panels,
+		'reasons', json_agg(r), 'pass_rate', coalesce(sum(share * has_passed::int), 0),
+		'win_rate', (select json_build_object('rate', 1.0 * n_wins / nullif(n_untied, 0),
+				'n', n_untied, 'low', low / 1e3, 'high', high / 1e3)
+			from wilson_interval(n_wins, n_untied) where n_untied > 0),
+		'alerts', (select json_agg(a order by command is not null, profile, alert) from (
+			select alert, profile, finding,
+				case when alert not in ('undecided', 'cost_up', 'slow')
+				then replace(rule.command, 'PROFILE', profile) end as command
+			from v_quality_alert join quality_alert_rule rule using (alert)
+			where of_profile is null or profile = of_profile) a),
+		'advice', (select json_agg(a) from quality_advice(null) a
+			where of_profile is null or profile = of_profile))
+		from quality_reasons(of_profile, first_day) r);
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine ui_quality to draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine chart_axis to draftmill_operator, draftmill_reader;
