@@ -106,9 +106,10 @@ from v_skipped_row r where not (state = 'filtered' and exists (
 -- name: export_missing
 -- A job is omitted if a later revision has an output or is listed instead. A dead letter may not be
 -- valid JSON, so its batch is found by searching its bytes.
-select r.id, case when j.salt is null then 'erased' else r.state end,
-	case when j.salt is null and not is_pruned then 'erased' else r.reason end,
-	case when is_pruned then 'it had no output when it was pruned' when j.salt is null then null
+select r.id, case when is_erased(j.salt) then 'erased' else r.state end,
+	case when is_erased(j.salt) and not is_pruned then 'erased' else r.reason end,
+	case when is_pruned then 'it had no output when it was pruned'
+		when is_erased(j.salt) then null
 		when r.state = 'withdrawn'
 			then 'withdrawn, because ' || withdrawal_message(r.reason)
 		when r.state = 'canceled' then 'canceled, because ' || withdrawal_message(r.reason)
@@ -127,10 +128,10 @@ select r.id, case when j.salt is null then 'erased' else r.state end,
 		where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision), r.job_no
 from v_job_status r join job j using (job_no)
 	left join queue t on t.job_no = r.job_no and t.kind = 'run',
-	lateral (select j.salt is null and not exists (select from erasure z
+	lateral (select is_erased(j.salt) and not exists (select from erasure z
 		where z.job_no = j.job_no and not z.is_pruned) as is_pruned) p
 where ($1::text is null or r.batch = $1) and j.at >= $2 and j.at < $3
-	and (r.state <> 'released' or j.salt is null and not is_pruned)
+	and (r.state <> 'released' or is_erased(j.salt) and not is_pruned)
 	and not exists (select from job n left join release using (job_no)
 		where (n.source, n.id) = (r.source, r.id) and n.revision > r.revision
 			and (ready_at is not null or (($1 is null or n.batch = $1) and n.at < $3)))
@@ -185,7 +186,7 @@ from (select distinct on (3, 4, 5) job_no, ready_at,
 		, profile_sha in (select profile_sha from profile where send is not null)
 	from matching_jobs($1) l join job j using (job_no) join release using (job_no)
 		join output t using (job_no)
-	where l.status = 'released' and j.salt is not null
+	where l.status = 'released' and not is_erased(j.salt)
 	order by 3, 4, 5, ready_at, job_no) shapes (job_no, first_at, field_names, variable_names)
 order by first_at, job_no;
 
@@ -198,7 +199,7 @@ select (select
 from (select job_no, status from matching_jobs($1) join release using (job_no)
 		order by ready_at, job_no offset 0) l,
 	lateral (select salt, job_no from job where job_no = l.job_no offset 0) j
-where l.status = 'released' and j.salt is not null and output_is_intact(l.job_no);
+where l.status = 'released' and not is_erased(j.salt) and output_is_intact(l.job_no);
 
 -- fragment: matching_invalid_rows
 -- The skipped_rows that match filter $1. They have a batch and a status, and no more.
@@ -228,14 +229,14 @@ union all (
 -- The other jobs that match filter $1. As in export_missing, a job is omitted if a later revision
 -- has an output. The invalid and filtered rows follow.
 (select json_build_object('id', j.id, 'state', status,
-	'reason', case when j.salt is null then 'erased'
+	'reason', case when is_erased(j.salt) then 'erased'
 		when status = 'released' then 'altered' else coalesce(canceled_for, l.reason) end,
 	'variables', case when status <> 'released' then variables_of(j.payload) end,
 	'source', source, 'revision', revision, 'batch', j.batch)
 from matching_jobs($1) l join job j using (job_no)
 where not exists (select from job n join release using (job_no)
 		where (n.source, n.id) = (j.source, j.id) and n.revision > j.revision)
-	and not (l.status = 'released' and j.salt is not null and output_is_intact(l.job_no))
+	and not (l.status = 'released' and not is_erased(j.salt) and output_is_intact(l.job_no))
 order by job_no)
 union all (
 	:matching_invalid_rows

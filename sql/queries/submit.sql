@@ -91,7 +91,7 @@ select draftmill.store_invalid_rows($1,
 	case when $4::json is not null then array(select json_array_elements_text($4)) end);
 
 -- name: submit_again
-select draftmill.begin_again($1, $2);
+select draftmill.record_submit_again($1, $2);
 
 -- name: submit_probable_cost
 -- $1 is the profile, $2 its version in hex, $3 the number of jobs. The mean is that of the

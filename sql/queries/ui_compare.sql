@@ -57,7 +57,7 @@ private_names as materialized (
 		and body::jsonb @? '$.variables.** ? (@.type == "name" && @.private == true)'),
 sides as (
 	select place, side, number::text as job_no, passed, micro_usd / 1e6 as usd, j.language,
-		j.salt is null as is_erased,
+		is_erased(j.salt) as is_erased,
 		(select count(*) from draft where job_no = number and draft_no <= final_no
 			and origin in ('refined', 'repaired')) as n_refinements,
 		(select body from draft where job_no = number and draft_no = final_no) as body,

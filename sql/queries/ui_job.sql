@@ -14,7 +14,7 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 		,
 	'is_released', r -> 'output' <> 'null',
 	'file_format', (select format from v_output where job_no = $1::bigint and text is not null),
-	'may_withdraw', j.salt is not null
+	'may_withdraw', not is_erased(j.salt)
 		and r #>> '{status,state}' in ('running', 'parked', 'needs_review', 'pending',
 			'held', 'released', 'approved', 'edited'),
 	'may_edit', r #>> '{status,state}' = 'held' and hold_of(j.batch) = 'held',

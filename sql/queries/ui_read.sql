@@ -52,4 +52,4 @@ select json_build_object('shown_no', shown::text, 'newest_no', newest::text,
 from current_output_of($1) shown, newest_job_of($1) newest;
 
 -- name: read_add
-select null::json from add_to_reading($1);
+select null::json from add_to_spot_check($1);

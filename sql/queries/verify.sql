@@ -85,8 +85,8 @@ select job_no, j.id, json_build_object('approval_no', approval_no::text,
 from v_kept k join job j using (job_no) join outcome o using (job_no)
 where job_no between $1::bigint and $2::bigint and ($3::bigint[] is null or job_no = any($3))
 	and approval_no <> job_no and o.outcome in ('passed', 'direct')
-	and j.at > (select at from rules_start) and j.salt is not null
-	and (select salt is not null from job where job_no = k.approval_no)
+	and j.at > (select at from rules_start) and not is_erased(j.salt)
+	and (select not is_erased(salt) from job where job_no = k.approval_no)
 order by job_no;
 
 -- name: verify_job

@@ -86,7 +86,7 @@ enum { ROUTINES_VERSION = 5 };
 	X(routines/batches, reruns) \
 	X(routines/batches, evaluations) \
 	X(routines/batches, scores) \
-	X(routines/batches, readings) \
+	X(routines/batches, spot_check_scope) \
 	X(routines/batches, spot_checks) \
 	X(routines/batches, release_outlook) \
 	X(routines/reports, measures) \
@@ -105,6 +105,7 @@ enum { ROUTINES_VERSION = 5 };
 	X(routines/ui, search) \
 	X(routines/ui, quality) \
 	X(routines/ui, dashboard) \
+	X(routines, deprecated) \
 	X(routines, triggers)
 
 #define EMBED_FILE(directory, name) EMBED(sql_##name, "sql/" #directory "/" #name ".sql");

@@ -227,7 +227,7 @@ def is_found(stack):
     def search(address, stored):
         cursor.execute(
             "BEGIN; UPDATE draftmill.dead_letter SET value = %s WHERE dead_letter_no = %s;"
-            "SELECT draftmill.numbers_of(%s)",
+            "SELECT draftmill.records_of_subject(%s)",
             [stored if isinstance(stored, bytes) else stored.encode(), number, address],
         )
         (found,) = cursor.fetchone()

@@ -145,7 +145,7 @@ def test_a_new_sample_keeps_the_defects_but_not_in_its_bound(stack):
     m = Checked(stack, "again", 8, target=50)
     first = sample(stack, "again")
     beyond = min(set(m.drawn.values()) - set(first))
-    stack.sql("SELECT draftmill.add_to_reading(%s)", [beyond], role=OPERATOR)
+    stack.sql("SELECT draftmill.add_to_spot_check(%s)", [beyond], role=OPERATOR)
     score(stack, beyond, 2)
     score_rest(stack, "again", defects=1)
     m.work()

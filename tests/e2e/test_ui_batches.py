@@ -235,7 +235,7 @@ def test_a_missed_target_cannot_be_extended_and_needs_an_override(stack, ui, olg
     assert refused.status == 409
     golden(refused.text_of("[role=alert]"))
     stack.sql(
-        "SELECT draftmill.add_to_reading(n),"
+        "SELECT draftmill.add_to_spot_check(n),"
         " draftmill.add_score(n, gen_random_uuid(), 'Ana', 4, '')"
         " FROM draftmill.model_outputs('flawed', 100, 0) n"
     )

@@ -18,6 +18,13 @@ $$ select to_timestamp(((n >> 20) + 1735689600000) / 1000.0) $$;
 create or replace function allocate_job_numbers() returns bigint language sql volatile as
 $$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_no_block') & 1044480) $$;
 
+-- Whether the personal data of a job or a dead letter is gone, given its column `salt`. Both
+-- `erase` and `prune` delete the salt with the data. The planner inlines this function, so the
+-- partial indexes on `salt is not null` still apply.
+create or replace function is_erased(salt personal_bytea) returns boolean
+language sql immutable parallel safe
+return salt is null;
+
 -- The job in a stored message, without a byte order mark or a CloudEvents envelope. As an SQL
 -- function, it would be planned again for each call of variables_of(). Unless it were immutable,
 -- each call would apply the planner's defaults.
@@ -195,3 +202,6 @@ grant execute on routine job_no_at, job_time, first_round, last_round, has_kept_
 grant execute on routine job_json to draftmill_worker, draftmill_operator, draftmill_reviewer;
 grant execute on routine split_fields, cancellation_reason, is_canceled_or_superseded, has_passed
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine is_erased
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer,
+		draftmill_privacy;

@@ -29,14 +29,14 @@ begin
 	end if;
 	perform require_read_committed(), limit_idle_time();
 	drawn := array(select job_no from job j join outcome using (job_no)
-		where batch = baseline and round = 0 and baseline_no is null and salt is not null
+		where batch = baseline and round = 0 and baseline_no is null and not is_erased(salt)
 			and stop_reason not in ('canceled', 'superseded', 'expired', 'poison')
 			and not has_kept_text(kept, round) and standard is distinct from 'used'
 			and not exists (select from job n where n.batch = baseline
 				and (n.source, n.id) = (j.source, j.id) and n.revision > j.revision
 				and n.round = 0 and not has_kept_text(n.kept, n.round))
 		order by random() limit max_rows);
-	drawn := array(select job_no from job where job_no = any(drawn) and salt is not null
+	drawn := array(select job_no from job where job_no = any(drawn) and not is_erased(salt)
 		order by job_no for key share);
 	if drawn = '{}' then
 		return;
@@ -64,12 +64,12 @@ declare
 begin
 	perform require_read_committed(), limit_idle_time();
 	perform from job b join evaluation e on e.baseline = b.batch
-	where b.job_no = j.baseline_no and b.salt is not null and b.baseline_no is null
+	where b.job_no = j.baseline_no and not is_erased(b.salt) and b.baseline_no is null
 		and (j.batch, j.source, j.id, j.profile)
 			= (e.batch, e.batch, e.batch || '/' || b.job_no, e.profile)
 		and (j.revision, j.round, j.held) = (0, 0, false)
 		and num_nonnulls(j.parent_no, j.not_after) = 0
-		and j.data_subject is not distinct from b.data_subject and j.salt is not null
+		and j.data_subject is not distinct from b.data_subject and not is_erased(j.salt)
 		and (j.profile_sha, j.profile) in (select profile_sha, name from profile)
 	for key share of b;
 	if not found then

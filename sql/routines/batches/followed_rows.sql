@@ -18,7 +18,7 @@ language sql immutable as $$
 		or (e.lsn < r.lsn and e.changed_ms <= r.changed_ms) is true
 $$;
 
-create or replace function has_job(identity uuid) returns boolean language plpgsql stable as $$
+create or replace function id_has_job(identity uuid) returns boolean language plpgsql stable as $$
 begin
 	return exists (select from job_key where key = identity)
 		or exists (select from job_key where first_key = identity and revision > 0)
@@ -26,7 +26,7 @@ begin
 end $$;
 
 -- Where the event is that gave this id its first job, and when that job was stored.
-create or replace function first_event(identity uuid, of_topic text,
+create or replace function first_event_of_id(identity uuid, of_topic text,
 	out partition int, out "offset" bigint, out stored_ms bigint) language plpgsql stable as $$
 begin
 	select j.partition, j."offset", extract(epoch from j.at) * 1000
@@ -41,13 +41,13 @@ create or replace function new_followed_row(e row_event) returns followed_row
 language plpgsql as $$
 declare
 	old_key constant uuid := delivery_key(e.source, e.old_id, 0);
-	r followed_row := row(e.row_key, has_job(old_key), null, e.partition, e."offset", false,
+	r followed_row := row(e.row_key, id_has_job(old_key), null, e.partition, e."offset", false,
 		e.timestamp_ms, null, null);
 	origin record;
 begin
 	if r.has_started and not exists (select from followed_row where first_key = old_key) then
 		r.first_key := old_key;
-		origin := first_event(old_key, e.topic);
+		origin := first_event_of_id(old_key, e.topic);
 		if origin.partition = e.partition then
 			r."offset" := origin."offset";
 			r.timestamp_ms := origin.stored_ms;
@@ -63,7 +63,7 @@ end $$;
 create or replace function follow_old_event(e row_event) returns text language plpgsql as $$
 declare
 	identity constant uuid := delivery_key(e.source, e.id, 0);
-	origin record := first_event(identity, e.topic);
+	origin record := first_event_of_id(identity, e.topic);
 begin
 	update followed_row set has_started = true
 	where row_key = e.row_key and e.starts and not has_started;
@@ -214,7 +214,7 @@ begin
 		return result;
 	end if;
 
-	r.has_started := r.has_started or has_job(delivery_key(e.source, e.id, 0));
+	r.has_started := r.has_started or id_has_job(delivery_key(e.source, e.id, 0));
 	r.is_applied := false;
 	if r.has_started then
 		applied := apply_event(e, r);

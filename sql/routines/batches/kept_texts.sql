@@ -28,7 +28,7 @@ begin
 		select n, revision, case
 			when state not in ('pending', 'expired') then 0
 			when job_no is null then null
-			when salt is null then 0
+			when is_erased(salt) then 0
 			when (select b.state from batch b where b.batch = e.batch) = 'canceled'
 				then 0
 			when is_newest and sha = new_sha and cancellation_reason(job_no) is null
@@ -73,7 +73,7 @@ end $$;
 
 -- How many objections of job @number were not cleared. This is for a job whose loop has not ended
 -- it with a text, because only the loop knows which of them are still open.
-create or replace function n_uncleared(number bigint) returns bigint language sql stable
+create or replace function count_open_objections(number bigint) returns bigint language sql stable
 set search_path = draftmill, pg_temp
 return (select sum(n_disputes + n_questions) from step where job_no = number)
 	- (select coalesce(sum(n_cleared), 0) from critique where job_no = number);
@@ -85,7 +85,7 @@ language sql stable as $$
 	from draftmill.job_key own, draftmill.newer_revisions(own.first_key, own.revision) later,
 		lateral (select from draftmill.v_kept k where k.job_no = later.job_no
 			and from_no = number and plan <> 'write' offset 0) kept
-	where own.job_no = number and draftmill.n_uncleared(later.job_no) > 0
+	where own.job_no = number and draftmill.count_open_objections(later.job_no) > 0
 		and not exists (select from draftmill.final_text(later.job_no) offset 0)
 $$;
 
@@ -182,7 +182,8 @@ begin
 			or not is_approved and not is_edit and (
 				(t.ended).open_objections is not null
 				or is_as_kept and (first.kept::json ->> 'open_objection')::boolean
-				or (t.ended).stop_reason = 'diverged' and n_uncleared(number) > 0),
+				or (t.ended).stop_reason = 'diverged'
+					and count_open_objections(number) > 0),
 		'review_reason', case
 			when has_defect then 'spot_check_failed'
 			when (t.ended).outcome = 'escalated' and not is_approved
@@ -252,8 +253,6 @@ return (select t.text from current_texts(array[number]) t);
 -- such an output is about to be released. They are stricter, because they compare templates and
 -- rules instead of their results.
 
-drop function if exists named_values;
-
 -- The job whose text a new revision starts from, or null. @corrected_no is its source by
 -- text_sources(), given its content. A corrected row of `submit` (@is_row) keeps that text, and so
 -- does a corrected message if the text is in review. Any other revision asks for a new text, but
@@ -302,7 +301,7 @@ begin
 			continue;
 		end if;
 		-- An erasure of the source must either come first, or find this job.
-		perform from job where job_no = j.source_no and salt is not null
+		perform from job where job_no = j.source_no and not is_erased(salt)
 			for key share skip locked;
 		if j.source_no is not null and not found then
 			return query values (j.job_no, 'later', null::json);

@@ -17,7 +17,7 @@ begin
 	return query with own as materialized (
 		select job_no, profile_sha, data_subject, contacts from job j
 		where job_no = any(jobs) and job_no between first_no and last_no
-			and salt is not null and not exists (
+			and not is_erased(salt) and not exists (
 				select from erasure_request r where r.job_no = j.job_no offset 0)),
 	-- `to` is an address, a variable, or a member of the items of a list.
 	rules as materialized (
@@ -175,7 +175,7 @@ begin
 		from (select unnest(held_jobs), true
 			union all select unnest(later_jobs), false) pending (job_no, is_held)
 		full join (select job_no, profile_sha, arm from job
-			where batch = own and salt is not null) j using (job_no)
+			where batch = own and not is_erased(salt)) j using (job_no)
 		group by 1, 2 having count(is_held) > 0),
 	versions as (
 		select name, profile_sha, n, n_later, send, send::json ->> 'from' as sender,

@@ -19,8 +19,6 @@
 --
 -- Functions that read a part of a batch in order disable bitmap scans, which would fetch all of it.
 
-drop function if exists end_held_output, text_to_revise, rerun_job;
-
 -- ---- replacing jobs ----
 
 -- Locks the batch, and returns the first of 4096 new job numbers.
@@ -142,7 +140,7 @@ begin
 		or (k.approval_no = j.job_no and (is_by_person
 			and (k.approved_by, k.approved_login) = (k.actor, session_user::text))
 				is not true)
-		or num_nonnulls(j.parent_no, j.baseline_no) > 0 or j.salt is null
+		or num_nonnulls(j.parent_no, j.baseline_no) > 0 or is_erased(j.salt)
 		or (select p.name from profile p where p.profile_sha = j.profile_sha)
 			is distinct from j.profile
 	limit 1;
@@ -367,7 +365,7 @@ begin
 	numbers := '{}';
 	is_last := true;
 	for j in
-		select job_no, octet_length(payload) as n_bytes, round = 0 and salt is not null
+		select job_no, octet_length(payload) as n_bytes, round = 0 and not is_erased(salt)
 			and rerun_covers(p, job_no, profile_sha, kept)
 			and (select true from replacement x where x.job_no = job.job_no) is null
 			and (select true from release x where x.job_no = job.job_no) is null

@@ -80,7 +80,7 @@ begin
 	perform require_name_and_note(reviewer, note);
 	perform lock_job(job_no);
 	perform from job j join sample s on s.job_no = j.job_no
-	where j.job_no = job_no and j.salt is not null
+	where j.job_no = job_no and not is_erased(j.salt)
 		and (s.draw_no is not null or s.day >= (now() at time zone 'UTC')::date - 1);
 	if not found then
 		return false;

@@ -6,7 +6,7 @@
 --
 -- If the sample is all of them, it is a full reading, which needs no statistics. It has passed once
 -- each defect is fixed or withdrawn, and the next draw after a change keeps what was read. Either
--- kind also waits until the example of each standard text was found fine; see readings.sql.
+-- kind also waits until the example of each standard text was found fine; see spot_check_scope.sql.
 --
 -- A check is about drafts, without their templates. It names the jobs that had them at the draw,
 -- and also speaks for the later revisions that have kept them.
@@ -318,7 +318,7 @@ begin
 		d.other_outputs := array(select unnest(live) except select unnest(candidates));
 		if cardinality(candidates) <= spot_check_size(target) then
 			candidates := array(
-				select coalesce(read_job_of(n), n) from unnest(candidates) n);
+				select coalesce(spot_checked_job(n), n) from unnest(candidates) n);
 		end if;
 		d.other_jobs := array(select unnest(d.other_jobs)
 			except select unnest(candidates || d.other_outputs));

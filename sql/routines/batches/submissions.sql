@@ -3,8 +3,6 @@
 
 -- ---- for `submit` ----
 
-drop function if exists corrected_job;
-
 -- Like lock_ids(), but it keeps no lock.
 create or replace function probe_ids(identities uuid[], batches text[], may_wait boolean,
 	out busy uuid[]) language plpgsql as $$
@@ -114,7 +112,7 @@ end $$;
 -- ---- for workers ----
 
 -- Records that `submit --again` began to read an input for a batch @reading_ms ago.
-create or replace function begin_again(name text, reading_ms bigint) returns void
+create or replace function record_submit_again(name text, reading_ms bigint) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	select lock_batch(name);
 	update batch set again_at = clock_timestamp() - reading_ms * interval '1 ms'
@@ -192,5 +190,5 @@ end $$;
 
 grant execute on routine begin_submission, expect_jobs, update_submission, abandon_submissions
 	to draftmill_worker, draftmill_operator;
-grant execute on routine begin_again, earlier_jobs, outputs_of
+grant execute on routine record_submit_again, earlier_jobs, outputs_of
 	to draftmill_worker, draftmill_operator;

@@ -133,8 +133,6 @@ create or replace function paused_batches(names text[]) returns setof text langu
 	select batch from draftmill.pending_pause where batch = any(names)
 $$;
 
-drop function if exists is_canceled_on_hold, missing_output_reason;
-
 -- Adds finished jobs to their batches' samples. When a sample fills up and over 30% of it needs
 -- review, the batch is paused. Returns the paused batches. Jobs that have a kept or standard text,
 -- or that a field of their draft or the generator escalated, are not sampled, and those that were
@@ -248,13 +246,10 @@ begin
 	return n_woken;
 end $$;
 
--- For the workers of 0.2.0, which run the next revision of a duplicate whose job this names.
-create or replace function canceled_in(number bigint) returns text language sql return null::text;
-
 -- ---- privileges ----
 
 grant execute on routine pause_batch, pause_failing_batch, sample_batches, wake_canceled,
-	canceled_in, changed_batches, paused_batches to draftmill_worker;
+	changed_batches, paused_batches to draftmill_worker;
 grant execute on routine has_lost_commits, change_batch to draftmill_worker, draftmill_operator;
 grant execute on routine hold_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -172,7 +172,8 @@ end $$;
 
 -- Whether the day's grants and charges leave room for @micro_usd. @own_cap is the caller's daily
 -- cap, or null.
-create or replace function fits_day(micro_usd bigint, on_day date, own_cap bigint) returns boolean
+create or replace function fits_daily_cap(micro_usd bigint, on_day date, own_cap bigint)
+returns boolean
 language sql set search_path = draftmill, pg_temp as $$
 	select ((other_grants(null, on_day, 0, 0)).committed + micro_usd
 		> least(daily_cap(), own_cap)) is not true
@@ -186,7 +187,7 @@ create or replace function charge_day(micro_usd bigint, on_day date default loca
 	own_cap bigint default null) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
-	if micro_usd > 0 and not fits_day(micro_usd, on_day, own_cap) then
+	if micro_usd > 0 and not fits_daily_cap(micro_usd, on_day, own_cap) then
 		return false;
 	end if;
 	perform limit_idle_time();
@@ -208,7 +209,7 @@ begin
 	perform lock_budgets();
 	raise sqlstate 'DM000'; -- rolls back, which releases the lock
 exception when sqlstate 'DM000' then
-	return fits_day(0, on_day, own_cap);
+	return fits_daily_cap(0, on_day, own_cap);
 end $$;
 
 -- How much of today's cap all workers and commands have used.

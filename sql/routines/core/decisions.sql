@@ -206,7 +206,7 @@ begin
 	select * into earlier from decision where decision_id = d.decision_id;
 	if found and ((earlier.job_no, earlier.verdict, earlier.reviewer, earlier.override)
 			is distinct from (d.job_no, d.verdict, d.reviewer, d.override)
-		or (earlier.seal <> d.seal and job_salt is not null)) then
+		or (earlier.seal <> d.seal and not is_erased(job_salt))) then
 		return refusal_result(d.decision_id, d.job_no, 'id_in_use',
 			'Another decision has this decision_id. Choose a new one.');
 	elsif found or exists (select from refusal where decision_id = d.decision_id) then

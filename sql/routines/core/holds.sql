@@ -138,8 +138,6 @@ begin
 		or exists (select from releasing_batches());
 end $$;
 
-drop function if exists settle_output;
-
 -- Releases or withdraws the claimed outputs of these jobs, and returns the rows of claim_outputs().
 -- Unless their batch @is_releasing, those that are still on hold were claimed for their deadline.
 create or replace function settle_outputs(numbers bigint[], is_releasing boolean)
@@ -279,19 +277,9 @@ begin
 		limit 1) bare on true;
 end $$;
 
--- The same for one output, for workers of 0.3.0.
-create or replace function load_output(number bigint, action text, out outcome_head bytea,
-	out output_hash bytea, out body text, out fields text, out people text, out remark text,
-	out round_no bigint, out is_withdrawal boolean)
-language sql as $$
-	select outcome_head, output_hash, body, fields, people, remark, round_no, is_withdrawal
-	from draftmill.load_outputs(array[number], array[action])
-$$;
-
 -- ---- privileges ----
 
-grant execute on routine outputs_are_due, claim_outputs, load_outputs, load_output
-	to draftmill_worker;
+grant execute on routine outputs_are_due, claim_outputs, load_outputs to draftmill_worker;
 grant execute on routine hold_batch, release_batch to draftmill_worker, draftmill_operator;
 grant execute on routine blocked_outputs, count_held_outputs
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -88,7 +88,7 @@ $$;
 -- ---- gathering ----
 
 -- The oldest waiting call of each batch and model. This is a loose index scan.
-create or replace function waiting_groups() returns setof batch_call
+create or replace function waiting_call_groups() returns setof batch_call
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	c batch_call;
@@ -139,7 +139,7 @@ $$;
 -- Whether the group of the waiting call @oldest should be sent now. Provider batches should be few
 -- and large, so it waits up to 10 minutes while calls are arriving or are about to, and one more
 -- minute for each partial provider batch of the group that is still open.
-create or replace function is_time_to_gather(oldest batch_call) returns boolean
+create or replace function is_time_to_assemble_batch(oldest batch_call) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	-- OpenAI reports a full queue only after validation, so a backlog waits for that answer.
@@ -166,7 +166,7 @@ end $$;
 -- The most rows that the next provider batch of a model may have. The size of a provider's queue
 -- is unknown, so this halves after a rejection and doubles after a full provider batch. It does not
 -- go below a size that the queue is holding right now, because then waiting is enough.
-create or replace function row_limit(key bigint, max_rows int) returns int
+create or replace function provider_row_limit(key bigint, max_rows int) returns int
 language sql stable set search_path = draftmill, pg_temp as $$
 	select least(max_rows, case when l.is_queue_full then least(l.n_rows, greatest(1,
 			l.n_rows / 2, (select max(n_rows) from provider_batch
@@ -189,7 +189,8 @@ begin
 	end if;
 end $$;
 
-create or replace function has_upload(files text) returns boolean language sql immutable as $$
+create or replace function has_uploaded_file(files text) returns boolean
+language sql immutable as $$
 	select coalesce(files not like '- %', false)
 $$;
 
@@ -219,7 +220,7 @@ begin
 	-- Anthropic's batches have no label, so a lost creation is recognized by its size.
 	while jobs <> '{}' and cardinality(jobs) + n_probes in (select n_rows from provider_batch
 		where state in ('gathered', 'creating', 'running') and provider = oldest.provider
-			and (state <> 'running' or is_guess) and not has_upload(files))
+			and (state <> 'running' or is_guess) and not has_uploaded_file(files))
 	loop
 		jobs := trim_array(jobs, 1);
 	end loop;
@@ -227,7 +228,8 @@ end $$;
 
 -- Makes a provider batch from the group of the waiting call @oldest, and returns its number, or
 -- null if no call fits the budgets.
-create or replace function gather(oldest batch_call, max_rows int, max_bytes bigint) returns bigint
+create or replace function assemble_provider_batch(oldest batch_call, max_rows int,
+	max_bytes bigint) returns bigint
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 declare
 	prior constant provider_batch := prior_provider_batch(oldest.batch, oldest.model_key);
@@ -238,7 +240,7 @@ declare
 	needed constant bigint := oldest.reserved + for_probe;
 	available constant numeric := least(batch_api_budget(oldest.batch, needed),
 		batch_api_budget(null, needed));
-	n_rows_max constant int := row_limit(oldest.model_key, max_rows);
+	n_rows_max constant int := provider_row_limit(oldest.model_key, max_rows);
 	jobs bigint[];
 	is_full boolean;
 	number bigint;
@@ -267,7 +269,7 @@ begin
 	end if;
 	-- Every worker's commit may need this lock, so it is taken only after the slow part.
 	perform lock_budgets();
-	if not fits_day(total, local_day(), null)
+	if not fits_daily_cap(total, local_day(), null)
 		or (other_grants(oldest.batch, local_day(), 0, 0)).committed + total
 			> (select budget from batch where batch = oldest.batch)
 	then
@@ -293,7 +295,7 @@ create or replace function provider_batch_is_due() returns boolean
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	return exists (select from provider_batch where state <> 'closed' and due_at <= now())
-		or exists (select from waiting_groups() c where is_time_to_gather(c));
+		or exists (select from waiting_call_groups() c where is_time_to_assemble_batch(c));
 end $$;
 
 -- Gives @worker a provider batch of one of its providers that is due, or else gathers a new one.
@@ -317,11 +319,11 @@ begin
 		exception when lock_not_available then
 			return;
 		end;
-		for oldest in select * from waiting_groups() c
+		for oldest in select * from waiting_call_groups() c
 			where provider = any(providers) order by queued_at
 		loop
-			continue when not is_time_to_gather(oldest);
-			number := gather(oldest, max_rows, max_bytes);
+			continue when not is_time_to_assemble_batch(oldest);
+			number := assemble_provider_batch(oldest, max_rows, max_bytes);
 			exit when number is not null;
 		end loop;
 	end if;
@@ -413,7 +415,8 @@ begin
 end $$;
 
 -- ---- the collector's reports ----
--- The functions with `inout p` change only that copy of the locked row. release_claim() stores it.
+-- The functions with `inout p` change only that copy of the locked row. unclaim_provider_batch()
+-- stores it.
 
 -- Ends the calls that a provider batch has left, and settles the rest of its reservation.
 --   not_run  They cost nothing. Their jobs record the attempt, and ask again.
@@ -451,7 +454,7 @@ begin
 end $$;
 
 -- Records that the provider has run nothing, which delays the model's next provider batch.
-create or replace function count_failure(inout p provider_batch, why text)
+create or replace function count_batch_failure(inout p provider_batch, why text)
 language plpgsql stable as $$
 begin
 	p.retry_at := now() + least(2 ^ least(p.n_failures, 10), 600) * interval '1 second';
@@ -463,7 +466,7 @@ end $$;
 create or replace function count_provider_failure(inout p provider_batch, why text)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
-	p := count_failure(p, why);
+	p := count_batch_failure(p, why);
 	if p.n_failures >= 4 or p.outage is not null then
 		p.outage := why;
 	end if;
@@ -473,7 +476,7 @@ end $$;
 create or replace function fail_provider_batch(inout p provider_batch, n_failed bigint, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
-	p := count_failure(end_provider_batch(p, null, null), why);
+	p := count_batch_failure(end_provider_batch(p, null, null), why);
 	p.outage := case when p.needs_probe or n_failed > 1 or p.outage is not null then why end;
 	p.needs_probe := true;
 end $$;
@@ -489,12 +492,12 @@ begin
 		from (select job_no from batch_call
 			where provider_batch_no = p.provider_batch_no and result is null
 			order by job_no offset row_no limit 1) named;
-		p := count_failure(end_provider_batch(p, null, null), why);
+		p := count_batch_failure(end_provider_batch(p, null, null), why);
 		p.needs_probe := false;
 		p.outage := null;
 	elsif row_no = 0 then
 		p := fail_provider_batch(p, 1, why);
-	elsif has_upload(p.files) and p.created_at > now() - interval '30 minutes' then
+	elsif has_uploaded_file(p.files) and p.created_at > now() - interval '30 minutes' then
 		-- A new file can take a while to become usable, and so would its replacement.
 		p := count_provider_failure(p, why);
 		p.state := 'gathered';
@@ -513,7 +516,7 @@ language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	jobs bigint[];
 begin
-	p := count_failure(end_provider_batch(p, null, null), why);
+	p := count_batch_failure(end_provider_batch(p, null, null), why);
 	jobs := array(select job_no from batch_call
 		where provider_batch_no is null and batch = p.batch and model_key = p.model_key
 		order by job_no for update skip locked);
@@ -553,7 +556,8 @@ language sql set search_path = draftmill, pg_temp as $$
 $$;
 
 -- The guessed id is someone else's batch, so the search starts again without it.
-create or replace function discard_guess(inout p provider_batch) language plpgsql stable as $$
+create or replace function discard_guessed_batch(inout p provider_batch)
+language plpgsql stable as $$
 begin
 	p.wrong_guesses := p.wrong_guesses || p.id;
 	p.state := 'creating';
@@ -565,7 +569,7 @@ end $$;
 
 -- Whether the stored results of a provider batch that has ended lack some of the @n_billed rows.
 -- A guess is not confirmed until a row is stored.
-create or replace function lacks_results(p provider_batch, n_billed bigint) returns boolean
+create or replace function batch_lacks_results(p provider_batch, n_billed bigint) returns boolean
 language sql stable set search_path = draftmill, pg_temp as $$
 	select p.is_guess or (n_billed > p.n_succeeded and exists (select from batch_call
 		where provider_batch_no = p.provider_batch_no and result is null
@@ -574,7 +578,7 @@ $$;
 
 -- Whether to stop asking for a provider batch after this @event. Providers deny knowing batches and
 -- results that are minutes old, so absence takes time.
-create or replace function is_gone(p provider_batch, event text) returns boolean
+create or replace function provider_batch_is_lost(p provider_batch, event text) returns boolean
 language sql stable as $$
 	select p.state in ('creating', 'running') and case event
 		when 'missing' then p.missing_since < now()
@@ -583,7 +587,7 @@ language sql stable as $$
 $$;
 
 -- Stores the new state of a provider batch, and ends the claim on it.
-create or replace function release_claim(p provider_batch) returns void
+create or replace function unclaim_provider_batch(p provider_batch) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	update provider_batch set (worker_id, claim_no, state, id, is_guess, wrong_guesses, files,
 			reserved, spent, due_at, missing_since, error, is_queue_full, n_failures,
@@ -596,7 +600,7 @@ language sql set search_path = draftmill, pg_temp as $$
 $$;
 
 -- The state of a provider batch after an event that ends the claim.
-create or replace function apply_report(inout p provider_batch, event text, count bigint,
+create or replace function apply_provider_event(inout p provider_batch, event text, count bigint,
 	cost bigint, new_id text, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -605,13 +609,13 @@ begin
 	if event = 'foreign' and not p.is_guess then
 		event := 'ended';
 	end if;
-	if event = 'ended' and lacks_results(p, count) then
+	if event = 'ended' and batch_lacks_results(p, count) then
 		event := 'missing';
 		why := 'its results lack responses that the provider has counted';
 	end if;
 	p.missing_since := case event when 'missing' then coalesce(p.missing_since, now())
 		when 'error' then p.missing_since end;
-	gives_up := is_gone(p, event);
+	gives_up := provider_batch_is_lost(p, event);
 	if gives_up and count between 1 and p.n_succeeded then -- only the errors are missing
 		event := 'ended';
 	end if;
@@ -624,7 +628,7 @@ begin
 		greatest(interval '1 second', (now() - p.created_at) / 10));
 
 	if p.is_guess and (event = 'foreign' or gives_up) then
-		p := discard_guess(p);
+		p := discard_guessed_batch(p);
 	elsif event in ('created', 'guessed') then
 		p.state := 'running';
 		p.id := new_id;
@@ -636,7 +640,7 @@ begin
 	elsif event = 'outdated' then
 		p := recall_batch_calls(p, why);
 	elsif event = 'queue_full' then
-		p := count_failure(end_provider_batch(p, null, null), why);
+		p := count_batch_failure(end_provider_batch(p, null, null), why);
 		p.is_queue_full := true;
 	elsif event = 'rejected' then
 		p := reject_provider_batch(p, count, why);
@@ -653,7 +657,7 @@ end $$;
 
 -- Whether a gathered provider batch may be created with so many rows. The day must be the one on
 -- which the money was reserved. For a retry, each call in its file must still want to be sent.
-create or replace function may_send(p provider_batch, count bigint) returns boolean
+create or replace function may_create_batch(p provider_batch, count bigint) returns boolean
 language sql stable set search_path = draftmill, pg_temp as $$
 	select count > 0 and batch_is_running(p.batch) and p.day = local_day()
 		and (p.sent_at is null or count = (select count(*) from batch_call
@@ -677,13 +681,13 @@ begin
 		return false;
 	end if;
 	p.files := coalesce(new_files, p.files);
-	if event = 'sending' and (p.state = 'creating' or may_send(p, count)) then
+	if event = 'sending' and (p.state = 'creating' or may_create_batch(p, count)) then
 		update provider_batch set state = 'creating', sent_at = clock_timestamp(),
 			n_rows = count, files = p.files where provider_batch_no = number;
 		return true;
 	end if;
-	p := apply_report(p, event, count, cost, new_id, why);
-	perform release_claim(p);
+	p := apply_provider_event(p, event, count, cost, new_id, why);
+	perform unclaim_provider_batch(p);
 	return false;
 end $$;
 
@@ -705,7 +709,7 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 			where state in ('gathered', 'creating', 'running')
 				and (coalesce(error, outage) is not null
 					or (n_failures > 0 and state <> 'running')))
-		+ (select count(*) from waiting_groups() g, last_provider_batch(g.model_key) l,
+		+ (select count(*) from waiting_call_groups() g, last_provider_batch(g.model_key) l,
 			lateral (select from batch_call c where c.provider_batch_no is null
 				and c.batch = g.batch and c.model_key = g.model_key
 				order by c.queued_at limit 10000) waiting
@@ -721,7 +725,8 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	from (select batch, model, outage from provider_batch
 			where state in ('gathered', 'creating', 'running')
 		union select p.batch, p.model, p.outage
-			from waiting_groups() g, prior_provider_batch(g.batch, g.model_key) p) o
+			from waiting_call_groups() g, prior_provider_batch(g.batch,
+				g.model_key) p) o
 	where outage is not null and batch_is_running(batch)
 $$;
 
@@ -754,7 +759,7 @@ from (select batch, n_rows - greatest(n_stored, needs_probe::int) as n_jobs,
 			when batch_api_budget(g.batch, g.reserved) < g.reserved then 'budget'
 			when batch_api_budget(null, g.reserved) < g.reserved then 'daily_cap'
 			else 'gathering' end
-	from waiting_groups() g, last_provider_batch(g.model_key) l,
+	from waiting_call_groups() g, last_provider_batch(g.model_key) l,
 		prior_provider_batch(g.batch, g.model_key) p) w
 group by batch, waiting_for;
 
@@ -765,7 +770,8 @@ grant execute on routine add_batch_calls, take_batch_call, end_batch_calls, prov
 	report_provider_batch, provider_batch_is_closing, count_blocked_batch_calls,
 	batch_api_outages
 	to draftmill_worker;
-grant execute on routine waiting_groups, last_provider_batch, prior_provider_batch, batch_api_budget
+grant execute on routine waiting_call_groups, last_provider_batch, prior_provider_batch,
+	batch_api_budget
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_provider_wait
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

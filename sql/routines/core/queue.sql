@@ -201,7 +201,7 @@ begin
 	end if;
 	insert into queue (job_no, kind)
 	select j.job_no, 'run' from job j
-		where (salt is not null or baseline_no is null)
+		where (not is_erased(salt) or baseline_no is null)
 			and not exists (select from outcome o where o.job_no = j.job_no)
 	union all
 	select e.job_no, e.kind from outbox e

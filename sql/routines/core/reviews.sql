@@ -32,7 +32,7 @@ end $$;
 create or replace view v_review_blocker as
 select job_no, batch, language, not_after, round, parent_no, case
 	when baseline_no is not null then 'evaluation'
-	when salt is null or (select true from erasure_request r where r.job_no = j.job_no)
+	when is_erased(salt) or (select true from erasure_request r where r.job_no = j.job_no)
 		then 'erased'
 	when (select state from batch b where b.batch = j.batch) = 'canceled'
 		or (select true from cancellation c where c.job_no = j.job_no limit 1)

@@ -31,7 +31,7 @@
 create or replace view v_job_state as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, j.round, j.baseline_no,
 	public_state,
-	case when j.baseline_no is not null and (o.job_no is not null or j.salt is null)
+	case when j.baseline_no is not null and (o.job_no is not null or is_erased(j.salt))
 			then 'evaluated'
 		when (r.job_no is null or w.job_no is not null)
 			and (select true from replacement x where x.job_no = j.job_no)
@@ -45,7 +45,7 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, j.round, j.base
 				when (o.stop_reason = 'canceled') is not false then 'canceled' end
 			end, public_state) end as state,
 	coalesce(canceled_for, w.reason, e.reason, o.stop_reason,
-		case when j.salt is null then 'canceled' end) as reason
+		case when is_erased(j.salt) then 'canceled' end) as reason
 from job j left join outcome o using (job_no) left join review_end e using (job_no)
 left join release r using (job_no) left join withdrawal w using (job_no)
 cross join lateral (select case when r.job_no is not null then null
@@ -55,7 +55,7 @@ cross join lateral (select case when r.job_no is not null then null
 cross join lateral (select case
 	when canceled_for = 'withdrawn' then 'withdrawn'
 	when canceled_for is not null then 'canceled'
-	when o.outcome is null and j.salt is null then 'failed' -- a worker will cancel it
+	when o.outcome is null and is_erased(j.salt) then 'failed' -- a worker will cancel it
 	when o.outcome is null then 'running'
 	-- Unlike null, false keeps the subquery from running, which may hash the whole queue.
 	when (w.reason = 'defect') is true and r.job_no is null
@@ -70,7 +70,6 @@ cross join lateral (select case
 	else 'closed' end as public_state) p;
 
 -- Tells the cases of a state apart, to choose its sentence. It is the `state` of `show --json`.
-drop function if exists is_output_blocked;
 create or replace function exact_state(number bigint) returns text language sql stable
 security definer set search_path = draftmill, pg_temp as $$
 	select coalesce(case

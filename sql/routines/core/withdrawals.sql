@@ -48,7 +48,7 @@ begin
 			and exists (select from output where job_no = number)
 		when is_released then not exists (
 				select from outbox where job_no = number and kind = 'withdrawn')
-			and (salt is not null
+			and (not is_erased(salt)
 				or exists (select from erased_output where job_no = number))
 		else why = 'defect' and last_round(number) = number end;
 end $$;
@@ -109,7 +109,8 @@ begin
 		perform lock_job(number);
 		exit when last_round(number) is not distinct from number;
 	end loop;
-	select * into j from job where job_no = number and salt is not null and baseline_no is null;
+	select * into j from job
+	where job_no = number and not is_erased(salt) and baseline_no is null;
 	why := (select reason from withdrawal where job_no = number);
 	if j.job_no is null then
 		return 'no_output';

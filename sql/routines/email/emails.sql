@@ -227,7 +227,8 @@ begin
 					send::json ->> 'from', '(@[-.0-9A-Za-z]+)>?\s*$')) || '>'
 				from profile p where p.profile_sha = j.profile_sha)
 			else message_id end, reply, refused
-		from job j where j.job_no = c.job_no and salt is not null offset 0) personal on true
+		from job j
+		where j.job_no = c.job_no and not is_erased(salt) offset 0) personal on true
 	where (c.reason in ('deferred', 'interrupted') and c.reason = previous.reason
 		and c.reply_code is not distinct from previous.reply_code) is not true;
 end $$;

@@ -102,7 +102,7 @@ end $$;
 -- The positions of the @results of sender @id that count. It must have claimed that attempt, and
 -- not have reported its end before. An acceptance then counts whatever has happened since, and any
 -- other result only if there was no later claim or retry.
-create or replace function valid_results(id bigint, results email_result[]) returns setof int
+create or replace function valid_send_results(id bigint, results email_result[]) returns setof int
 language sql stable as $$
 	select ordinality::int from unnest(results) with ordinality r,
 		lateral (select * from draftmill.email where job_no = r.job_no offset 0) e
@@ -125,7 +125,7 @@ language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = of
 declare
 	locked constant email[] := array(
 		select try_lock_emails(array(select job_no from unnest(results))));
-	valid constant int[] := array(select * from valid_results(id, results));
+	valid constant int[] := array(select * from valid_send_results(id, results));
 	place tid;
 	taken int[];
 	working_at timestamptz;
@@ -399,7 +399,6 @@ security definer set search_path = draftmill, pg_temp as $$
 $$;
 
 -- ---- privileges ----
-
 
 -- ---- privileges ----
 -- Those of draftmill_sender are in sql/sender_role.sql. Until that role exists, a sender can use

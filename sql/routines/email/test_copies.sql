@@ -10,7 +10,7 @@ language plpgsql strict security definer set search_path = draftmill, pg_temp as
 begin
 	perform require_real_models();
 	perform require_name_and_note(actor, address), require_read_committed(), limit_idle_time();
-	perform from job where job_no = number and salt is not null for share; -- as erase_jobs()
+	perform from job where job_no = number and not is_erased(salt) for share; -- as erase_jobs()
 	if not found or exists (select from erasure_request where job_no = number) then
 		return false;
 	end if;

@@ -128,7 +128,7 @@ language sql stable set search_path = draftmill, pg_temp as $$
 $$;
 
 -- Whether this worker can still commit. Null stands for no worker.
-create or replace function may_write(id bigint) returns boolean language sql stable
+create or replace function worker_can_commit(id bigint) returns boolean language sql stable
 set search_path = draftmill, pg_temp as $$
 	select exists (select from draftmill.worker where worker_id = id and ended_at is null)
 $$;
@@ -157,14 +157,16 @@ begin
 	where worker_id = any(array(table dead));
 
 	free_rows := array(select ctid from queue
-		where job_no = any(numbers) and not may_write(worker_id) for update skip locked);
+		where job_no = any(numbers) and not worker_can_commit(worker_id)
+		for update skip locked);
 	free_calls := array(select job_no from batch_call where job_no = any(numbers)
 		for update skip locked);
 	-- A collector may have read the requests of a provider batch that it is about to create.
 	idle_batches := array(select provider_batch_no from provider_batch
 		where provider_batch_no = any(array(select provider_batch_no from batch_call
 				where job_no = any(numbers)))
-			and (state not in ('gathered', 'creating') or not may_write(worker_id))
+			and (state not in ('gathered', 'creating')
+				or not worker_can_commit(worker_id))
 		for update skip locked);
 	return least(
 		(select min(job_no) from queue
@@ -338,7 +340,7 @@ $$;
 -- contains the key, delimited by quotes, white space, punctuation or control bytes. Binary
 -- formats have no delimiters, so there any occurrence counts, unless the key is so short that it
 -- would occur by chance.
-create or replace function numbers_of(data_subject text) returns bigint[]
+create or replace function records_of_subject(data_subject text) returns bigint[]
 language plpgsql stable strict set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
 declare
@@ -398,7 +400,7 @@ $$;
 
 create or replace function erase(data_subject text) returns bigint language plpgsql strict as $$
 declare
-	numbers constant bigint[] := draftmill.numbers_of(data_subject);
+	numbers constant bigint[] := draftmill.records_of_subject(data_subject);
 	n_erased bigint;
 	kept text;
 begin
@@ -412,8 +414,6 @@ begin
 	end if;
 	return n_erased;
 end $$;
-
-drop function if exists withdrawals_at_risk;
 
 -- How many withdrawals of erased outputs are not published yet, and whether a worker is running.
 create or replace function unannounced_withdrawals(out n bigint, out has_worker boolean)
@@ -472,7 +472,7 @@ returns jsonb language plpgsql security definer set search_path = draftmill, pg_
 set lock_timeout = '1s' set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
 	numbers bigint[] :=
-		with_related_jobs(array_remove(numbers_of(data_subject) || number, null));
+		with_related_jobs(array_remove(records_of_subject(data_subject) || number, null));
 	fresh bigint[];
 	summary jsonb;
 begin
@@ -481,10 +481,10 @@ begin
 	begin
 		insert into erasure_request
 		select job_no, (select state from v_job_status s where s.job_no = j.job_no)
-		from job j where job_no = any(numbers) and salt is not null
+		from job j where job_no = any(numbers) and not is_erased(salt)
 		union all
 		select dead_letter_no, null from dead_letter
-		where dead_letter_no = any(numbers) and salt is not null
+		where dead_letter_no = any(numbers) and not is_erased(salt)
 		order by job_no on conflict do nothing;
 	exception when lock_not_available then -- by another erasure
 		return null;
@@ -516,7 +516,7 @@ language sql stable security definer set search_path = draftmill, pg_temp
 set enable_seqscan = on set enable_nestloop = off as $$
 	select count(*) from job_key k join job j using (job_no)
 	where is_address($1) is not true
-		and j.salt is not null and j.baseline_no is null and k.round = 0
+		and not is_erased(j.salt) and j.baseline_no is null and k.round = 0
 		and k.data_subject is null and not exists (select from job_key other
 			where other.first_key = k.first_key and other.data_subject is not null)
 $$;

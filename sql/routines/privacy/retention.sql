@@ -13,9 +13,10 @@
 create or replace function expired_numbers(days int, before date) returns setof bigint
 language sql stable as $$
 	select job_no
-	from (select job_no, at from draftmill.job where salt is not null
+	from (select job_no, at from draftmill.job where not draftmill.is_erased(salt)
 		union all
-		select dead_letter_no, at from draftmill.dead_letter where salt is not null) stored
+		select dead_letter_no, at from draftmill.dead_letter
+		where not draftmill.is_erased(salt)) stored
 	where at < now() - coalesce(days, 0) * interval '24 hours'
 		and job_no < draftmill.job_no_at(least(now() - days * interval '24 hours',
 			before::timestamp at time zone 'UTC'))
@@ -39,7 +40,8 @@ union all select unnest(jobs) from rollup_queue;
 
 -- A job with its rounds and their evaluation jobs. They copy each other's content, so they are
 -- pruned together.
-create or replace function family_of(number bigint) returns bigint[] language plpgsql stable as $$
+create or replace function jobs_pruned_with(number bigint) returns bigint[]
+language plpgsql stable as $$
 declare
 	rounds constant bigint[] := number || array(select draftmill.rounds_of(array[number]));
 begin
@@ -69,13 +71,13 @@ begin
 	select array_agg(n), max(n), count(*) into examined, last_no, n_examined
 	from (select n from expired_numbers(days, before) n
 		where n > after order by n limit 100) page;
-	members := array(select unnest(family_of(n)) from unnest(examined) n);
+	members := array(select unnest(jobs_pruned_with(n)) from unnest(examined) n);
 	locked := array(select job_no from job where job_no = any(members) for update skip locked)
 		|| array(select dead_letter_no from dead_letter
 			where dead_letter_no = any(members) for update skip locked);
 
 	-- The families are read again, because a decision or an evaluation may have added a member.
-	members := array(select unnest(family_of(n)) from unnest(examined) n);
+	members := array(select unnest(jobs_pruned_with(n)) from unnest(examined) n);
 	needed := array(select job_no from v_in_use where job_no = any(members)
 		union all
 		select job_no from job where job_no = any(members)
@@ -83,7 +85,7 @@ begin
 		union all
 		select job_no from release where job_no = any(members) and ready_at >= cutoff);
 	numbers := array(select distinct member
-		from unnest(examined) n, family_of(n) family, unnest(family) member
+		from unnest(examined) n, jobs_pruned_with(n) family, unnest(family) member
 		where n = any(locked) and not family && needed and member = any(locked)
 			and not exists (select from erasure where job_no = member));
 
@@ -137,8 +139,9 @@ begin
 	end if;
 	select count(*), min(job_no) into n_kept, first_no
 	from (select job_no from draftmill.v_in_use
-		union select job_no from draftmill.job where salt is not null
-		union select dead_letter_no from draftmill.dead_letter where salt is not null) kept
+		union select job_no from draftmill.job where not draftmill.is_erased(salt)
+		union select dead_letter_no from draftmill.dead_letter
+		where not draftmill.is_erased(salt)) kept
 	where job_no >= m.low and job_no < m.high;
 	if n_kept > 0 then
 		raise exception '% was not dropped, because % open, held, under review or within '

@@ -18,7 +18,7 @@ with side as not materialized (
 		o.outcome = 'failed' or o.stop_reason = 'expired' as was_stopped
 	from job j left join outcome o using (job_no))
 select e.batch, e.job_no, e.baseline_no, b.id,
-	case when b.job_no is null or (e.salt is null and c.outcome is null) then 'dropped'
+	case when b.job_no is null or (is_erased(e.salt) and c.outcome is null) then 'dropped'
 		when b.was_stopped or c.was_stopped then 'stopped'
 		when e.standard = 'used' then 'standard'
 		when b.outcome is null or c.outcome is null then 'running' end as left_out,
@@ -48,7 +48,7 @@ set enable_seqscan = on as $$
 		where batch = of_batch and left_out is null
 			and baseline_draft_no is not null and candidate_draft_no is not null
 			and not exists (select from job j
-				where j.job_no in (p.job_no, p.baseline_no) and j.salt is null)
+				where j.job_no in (p.job_no, p.baseline_no) and is_erased(j.salt))
 		order by md5(job_no::text) limit max_rows),
 	kept as (insert into judge_sample select * from drawn on conflict do nothing)
 	select * from drawn

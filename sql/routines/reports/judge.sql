@@ -13,7 +13,7 @@ set enable_seqscan = on as $$
 	shuffled as (
 		select job_no, o.draft_no
 		from job j join outcome o using (job_no) join rounds r using (profile_sha)
-		where j.salt is not null and j.round = 0 and j.baseline_no is null
+		where not is_erased(j.salt) and j.round = 0 and j.baseline_no is null
 			and o.outcome <> 'failed' and not has_kept_text(j.kept, j.round)
 			and j.standard is distinct from 'used'
 			and (of_kind = 'passed' or not j.has_initial_draft)

@@ -143,8 +143,6 @@ language sql stable as $$
 	where round = 0 and not is_excluded group by 1, 2, 3, 4
 $$;
 
-drop function if exists hard_failures_in, high_stakes_in, flagged_by_tools; -- until 0.2.0
-
 -- ---- outcomes and cost ----
 
 -- How jobs ended, by text_bin().

@@ -288,7 +288,8 @@ set search_path = draftmill, pg_temp as $$
 $$;
 
 -- Whether a job's output is released and not withdrawn.
-create or replace function is_out(number bigint) returns boolean language plpgsql stable as $$
+create or replace function output_is_released(number bigint) returns boolean
+language plpgsql stable as $$
 begin
 	return exists (select from draftmill.release where job_no = number)
 		and not exists (select from draftmill.withdrawal where job_no = number);
@@ -319,7 +320,8 @@ begin
 				where unfinished <> '{}';
 			-- A job message can replace an output just as it is being released.
 			entry.jobs := array(select number from unnest(entry.jobs) number
-				where not is_out(number) except select unnest(unfinished));
+				where not output_is_released(number)
+				except select unnest(unfinished));
 		end if;
 		taken := taken || (entry.jobs, entry.ended, entry.reason)::rollup_queue;
 		n_taken := n_taken + cardinality(entry.jobs);
@@ -377,8 +379,6 @@ returns void language sql set search_path = draftmill, pg_temp set enable_seqsca
 	union all
 	select * from cancellation_entries(array(select c from v_cancellation c));
 $$;
-
-drop view if exists v_counted_hold; -- until 0.3.0
 
 -- ---- privileges ----
 

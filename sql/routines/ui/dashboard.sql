@@ -2,11 +2,6 @@
 -- defines their figures.
 
 -- Until 0.2.0, this file had the page about quality, which is now in ui/quality.sql.
-drop function if exists ui_dashboard(text, numeric), dashboard_days(text, date),
-	dashboard_stop_reasons(text, date), dashboard_wins(text, date, boolean),
-	dashboard_latency(text, date), dashboard_open_reviews(text), dashboard_scores(text, date),
-	dashboard_worth(text, date, numeric), dashboard_alerts(json, boolean),
-	dashboard_first_days(text, date), dashboard_paused(text), dashboard_profiles(text);
 
 -- How far the jobs of a batch have come. Each job is in one stage, and `filter` lists those jobs;
 -- see ui/search.sql. A job with an email counts as that email, even if it was withdrawn

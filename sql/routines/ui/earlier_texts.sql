@@ -121,7 +121,7 @@ end $$;
 
 -- Finds the {at, length} of @words again in a @body whose words were replaced. Of several
 -- occurrences, it takes the one nearest to where they were. The length is 0 if they are gone.
-create or replace function moved_place(body text, words text, old_at int) returns jsonb
+create or replace function moved_span(body text, words text, old_at int) returns jsonb
 language sql immutable as $$
 	select coalesce((select jsonb_build_object('at', at, 'length', octet_length(words))
 		from (select sum(octet_length(part || words)) over (order by n)
@@ -156,7 +156,7 @@ begin
 			jsonb_build_array(jsonb_build_object('objection', objection)) as link,
 			case when open_place is null then shown
 				when is_moved then shown || open_place
-					|| moved_place(own, words, (open_place ->> 'at')::int)
+					|| moved_span(own, words, (open_place ->> 'at')::int)
 				else shown || open_place end as placed
 		from standing, objections_of(critique_no),
 			lateral (select shown ->> 'text') t (words)
@@ -165,7 +165,7 @@ begin
 	issues as materialized (
 		select critique_no, row_number() over (order by age, step_no, n) as issue_no,
 			severity, shown || case when is_moved and (shown ->> 'length')::int > 0
-				then moved_place(own, shown ->> 'snippet', (shown ->> 'at')::int)
+				then moved_span(own, shown ->> 'snippet', (shown ->> 'at')::int)
 				else '{}' end as shown
 		from standing join raised r using (critique_no)
 		where standing_step_no = critique_step_no and shown -> 'is_cleared' = 'false'

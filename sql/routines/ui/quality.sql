@@ -3,8 +3,6 @@
 -- Reviewers may call ui_quality(), so it must return only totals, and nothing about a single job.
 
 -- These were used until 0.3.0.
-drop function if exists metric_change, quality_days, quality_stop_reasons, quality_wins,
-	quality_latency, quality_open_reviews, quality_scores, alerts_for, quality_first_days;
 
 -- A y-axis from 0 to `top`, which is at least @largest. It has @n_steps round steps of at least
 -- @min_step each. `y` is a tick's distance from the top, in percent.

@@ -11,7 +11,8 @@ create or replace function bucket_of(job_no bigint) returns int language sql imm
 
 -- Reviews due within a day come first. Within each group, a revised draft comes first for the
 -- reviewer who requested the changes, and last for everyone else.
-create or replace function tier_of(person text, not_after timestamptz, changes_requested_by text)
+create or replace function review_priority(person text, not_after timestamptz,
+	changes_requested_by text)
 returns bigint language sql stable
 	return case when not_after < now() + '24 hours' then 0 else 3 end
 		+ case when changes_requested_by = person then 0
@@ -25,11 +26,8 @@ returns bigint language sql immutable
 create or replace function review_position(person text, job_no bigint, not_after timestamptz,
 	changes_requested_by text)
 returns bigint language sql stable
-	return bucket_start(person, tier_of(person, not_after, changes_requested_by),
+	return bucket_start(person, review_priority(person, not_after, changes_requested_by),
 		bucket_of(job_no)) | (hashtextextended(person, job_no) & 4294967295);
-
--- These were the names of bucket_of() and bucket_start() in version 0.1.0.
-drop function if exists lane_of(bigint), lane_start(text, bigint, int);
 
 -- The same for any job, also after its review has ended.
 create or replace function job_position(person text, number bigint)
@@ -68,7 +66,7 @@ begin
 		select earliest, latest, bucket, start
 		from (values (now(), tomorrow), (tomorrow, 'infinity')) due (earliest, latest),
 			generate_series(0, 255) bucket,
-			bucket_start(person, tier_of(person, earliest, null), bucket) start
+			bucket_start(person, review_priority(person, earliest, null), bucket) start
 		where start >> 32 between low >> 32 and high >> 32
 		order by start
 	), found as (
@@ -99,8 +97,8 @@ declare
 begin
 	return exists (select from offered_reviews(languages, of_batch, of_reason)
 			where changes_requested_by = person and opened_at > since
-				and tier_of(person, not_after, changes_requested_by) < tier)
-		or (tier >= tier_of(person, null, person)
+				and review_priority(person, not_after, changes_requested_by) < tier)
+		or (tier >= review_priority(person, null, person)
 			and exists (select from offered_reviews(languages, of_batch, of_reason)
 				where not_after < now() + '24 hours'
 					and greatest(opened_at, not_after - interval '24 hours')
@@ -176,7 +174,7 @@ begin
 		where j.job_no = d.job_no limit 1) j
 	left join lateral (select * from score s where s.job_no = d.job_no and reviewer = person
 		order by s.at desc limit 1) s on true
-	where day = today and j.salt is not null and (s.score is not null
+	where day = today and not is_erased(j.salt) and (s.score is not null
 		or not exists (select from withdrawal w where w.job_no = d.job_no));
 end $$;
 

@@ -144,7 +144,7 @@ static const char *list_locks(struct submit *s)
 }
 
 /* --again does not apply to a job that was released after the command began. */
-static void begin_again(struct submit *s)
+static void record_submit_again(struct submit *s)
 {
 	const long long reading_ms = clock_mono_ms() - s->began_mono_ms;
 
@@ -166,7 +166,7 @@ void record_submission(struct submit *s)
 	s->number = pg_text(number, 0, 0).p;
 	s->has_rival = pg_int(number, 0, 0) != s->early_number + 1;
 	if (s->config->again || s->config->has_again_ids)
-		begin_again(s);
+		record_submit_again(s);
 	if (s->has_rival) /* it may have given a job to a row that had nothing to cancel */
 		rows_plan_all(s, is_idle, false);
 	if (s->has_rival && s->config->is_complete) /* or to an id that the input lacks */

@@ -35,7 +35,7 @@ end $$;
 
 -- The job in which people have read the text of job @number and found no defect, or null. That is
 -- the job itself, or an earlier revision from which it has kept the text.
-create or replace function read_job_of(number bigint) returns bigint language plpgsql stable
+create or replace function spot_checked_job(number bigint) returns bigint language plpgsql stable
 set search_path = draftmill, pg_temp as $$
 begin
 	return (select max(n) from (select number union
@@ -63,7 +63,7 @@ begin
 		when (select state from v_job_state where job_no = j.job_no)
 			not in ('held', 'released') then false
 		when (select author from v_output_author where job_no = j.job_no) = 'model'
-			then after is null or read_job_of(j.job_no) is null end
+			then after is null or spot_checked_job(j.job_no) is null end
 	order by batch, j.job_no limit max_rows;
 end $$;
 
@@ -149,7 +149,7 @@ end $$;
 
 -- Lets job @number be scored although it was not drawn, if a model wrote it and its batch has a
 -- spot check. The score is no part of the bound.
-create or replace function add_to_reading(number bigint) returns void
+create or replace function add_to_spot_check(number bigint) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	insert into sample (job_no, draw_no)
@@ -208,7 +208,7 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine model_outputs, add_to_reading to draftmill_operator;
+grant execute on routine model_outputs, add_to_spot_check to draftmill_operator;
 grant execute on routine newest_job_of, needs_other_examples, read_outside_sample, unfixed_defects
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_output_author to draftmill_reader;

@@ -1,0 +1,59 @@
+-- What earlier releases have left behind. The current program uses nothing in this file.
+
+-- ---- kept for the programs of earlier releases, during an upgrade ----
+
+-- For `submit` of 0.4.0.
+create or replace function begin_again(name text, reading_ms bigint) returns void
+language sql as $$
+	select draftmill.record_submit_again(name, reading_ms)
+$$;
+
+-- For the web UI of 0.4.0.
+create or replace function add_to_reading(number bigint) returns void
+language sql as $$
+	select draftmill.add_to_spot_check(number)
+$$;
+
+-- For the workers of 0.3.0: load_outputs() for one output.
+create or replace function load_output(number bigint, action text, out outcome_head bytea,
+	out output_hash bytea, out body text, out fields text, out people text, out remark text,
+	out round_no bigint, out is_withdrawal boolean)
+language sql as $$
+	select outcome_head, output_hash, body, fields, people, remark, round_no, is_withdrawal
+	from draftmill.load_outputs(array[number], array[action])
+$$;
+
+-- For the workers of 0.2.0. A null result tells them to skip a duplicate job.
+create or replace function canceled_in(number bigint) returns text language sql return null::text;
+
+-- ---- removed or renamed ----
+
+-- By 0.4.0.
+drop view if exists v_counted_hold;
+drop function if exists alerts_for, corrected_job,
+	dashboard_alerts(json, boolean), dashboard_days(text, date),
+	dashboard_first_days(text, date), dashboard_latency(text, date),
+	dashboard_open_reviews(text), dashboard_paused(text),
+	dashboard_profiles(text), dashboard_scores(text, date),
+	dashboard_stop_reasons(text, date), dashboard_wins(text, date, boolean),
+	dashboard_worth(text, date, numeric), end_held_output, flagged_by_tools,
+	hard_failures_in, high_stakes_in, is_canceled_on_hold,
+	is_output_blocked, lane_of(bigint), lane_start(text, bigint, int),
+	metric_change, missing_output_reason, named_values, quality_days,
+	quality_first_days, quality_latency, quality_open_reviews,
+	quality_scores, quality_stop_reasons, quality_wins, rerun_job,
+	settle_output, text_to_revise, ui_dashboard(text, numeric),
+	withdrawals_at_risk;
+
+-- After 0.4.0.
+drop function if exists apply_report, count_failure, discard_guess, family_of,
+	first_event, fits_day, gather, has_job, has_upload, is_gone, is_out,
+	is_time_to_gather, lacks_results, may_send, may_write, moved_place,
+	n_uncleared, numbers_of, read_job_of, release_claim, row_limit, tier_of,
+	valid_results, waiting_groups;
+
+-- ---- privileges ----
+
+grant execute on routine load_output, canceled_in to draftmill_worker;
+grant execute on routine begin_again to draftmill_worker, draftmill_operator;
+grant execute on routine add_to_reading to draftmill_operator;
