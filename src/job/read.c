@@ -4,7 +4,7 @@
  * `submit` and the worker both use it, so they reject the same jobs. The table job_rows checks the
  * type and the range of each member, and the functions below it apply the rules that involve
  * several members. config/schema/job.schema.json documents the members for senders, and
- * tests/e2e/test_schemas.py tests that it agrees with the table.
+ * tests/e2e/worker/test_message_schemas.py tests that it agrees with the table.
  */
 #include "bind.h"
 

@@ -1,4 +1,4 @@
-"""golden - compares what a user reads with tests/golden/KIND/MODULE.txt.
+"""golden - compares what a user reads with a file: tests/golden/PATH.txt for tests/PATH.py.
 
     golden(stack.draftmill("show", "nobody", check=False).stderr)
     golden(lines_with(report, "customer-email"))
@@ -129,7 +129,7 @@ def _locked():
 
 def _path_of(test):
     """The path is relative to the root of the repository."""
-    return f"tests/golden/{test.path.parent.name}/{test.path.stem}.txt"
+    return f"tests/golden/{test.path.resolve().relative_to(TESTS).with_suffix('.txt')}"
 
 
 @_locked()

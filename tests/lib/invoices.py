@@ -12,7 +12,8 @@ from stack import BACKING_OFF, HELD_MS, own_config, wait_until
 
 OPERATOR = "draftmill_operator"
 USAGE, REFUSED, AGAIN = 64, 65, 75
-# What TONIGHT does to the pending jobs of LAST_NIGHT in test_rows.py, as counts of `submit`.
+# What TONIGHT does to the pending jobs of LAST_NIGHT in e2e/input/test_row_corrections.py, as
+# counts of `submit`.
 PENDING = dict(
     unchanged=1, replacing=1, canceled_filtered=1, canceled_invalid=1, canceled_absent=1, canceled=3
 )

@@ -1,7 +1,8 @@
 """life - takes one mailing through its whole life, with commands and pages as its users would.
 
-e2e/test_volume.py and bench/life measure it. They pass a context manager, which is entered with the
-name of each operation, and left once the worker and the sender have done their part of it:
+e2e/database/test_operation_costs.py and bench/life measure it. They pass a context manager, which
+is entered with the name of each operation, and left once the worker and the sender have done their
+part of it:
 
     with Life(stack, 1000, measure) as life:
         life.correct()

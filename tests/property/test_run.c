@@ -343,11 +343,11 @@ static const char *missing_case(void)
 
 	for (int from = 0; from < RUN_GONE; from++) {
 		for (int to = 0; to < N_RUN_STATES; to++) {
-			/* No topic is mapped here; see e2e/test_mapped_topics.py. */
+			/* No topic is mapped here; see e2e/input/test_mapped_topics.py. */
 			if (from == RUN_OPENING_BATCH || to == RUN_OPENING_BATCH ||
 			    from == RUN_FOLLOWING || to == RUN_FOLLOWING)
 				continue;
-			/* No job passes in its first step here; see e2e/test_row_races.py. */
+			/* No job passes in its first step here; see e2e/input/test_row_races.py. */
 			if (from == RUN_STORING_JOB && to == RUN_ENDING)
 				continue;
 			if (n_moves[from][to] || !(to == RUN_GONE || states[from].next & 1u << to))

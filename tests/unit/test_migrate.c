@@ -1,6 +1,7 @@
 /*
  * tests/unit/test_migrate.c - applying and checking a schema. Each test starts with an empty
- * database and a small schema. tests/e2e/test_migrate.py covers the program's own SQL files.
+ * database and a small schema. tests/e2e/database/test_migrate.py covers the program's own SQL
+ * files.
  */
 #include "db/migrate.h"
 #include "golden.h"

@@ -176,8 +176,8 @@ static void keep_error(void *errors, int64_t step_no, const char *table, const c
 	buf_printf(errors, "%s: %s\n", table, what);
 }
 
-/* tests/e2e/test_verify.py covers the changes that the tables' keys allow. These rows have no valid
- * hashes, so the audit reports other errors too. */
+/* tests/e2e/database/test_verify.py covers the changes that the tables' keys allow. These rows have
+ * no valid hashes, so the audit reports other errors too. */
 static void the_audit_reports_surplus_and_missing_rows(void **state)
 {
 	static const struct job_row job[2] = {{.baseline_no = ROW_NULL}};

@@ -183,7 +183,7 @@ static void every_sample_job_ends_as_expected(void **state)
 	for (int i = 0; profiles_at(profiles, i); i++) {
 		const struct profile *profile = profiles_at(profiles, i);
 
-		/* It takes rows, not job messages; see tests/e2e/test_followed_rows.py. */
+		/* It takes rows, not job messages; see tests/e2e/input/test_followed_rows.py. */
 		if (profile->input && profile->input->n_filter)
 			continue;
 		play_profile(a, profiles, profile->name);

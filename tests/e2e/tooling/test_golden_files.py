@@ -9,7 +9,7 @@ import pytest
 from patience import PATIENCE_S
 from stack import ROOT
 
-GOLDEN_FILE = "tests/golden/e2e/test_words.txt"
+GOLDEN_FILE = "tests/golden/e2e/loop/test_words.txt"
 
 
 def entries(*pairs):
@@ -21,7 +21,7 @@ class Repository:
 
     def __init__(self, root):
         self.root, self.golden_file = root, root / GOLDEN_FILE
-        for folder in "lib", "e2e", "golden/e2e":
+        for folder in "lib", "e2e/loop", "golden/e2e/loop":
             (root / "tests" / folder).mkdir(parents=True)
         shutil.copy(f"{ROOT}/tests/lib/golden.py", root / "tests/lib")
         (root / "tests/e2e/conftest.py").write_text("from golden import *")
@@ -46,8 +46,10 @@ class Repository:
     def test(self, selection="", **bodies):
         """Writes a test for each body, runs the selected ones, and returns pytest's output."""
         tests = "".join(f"def test_{name}(): {body}\n" for name, body in bodies.items())
-        (self.root / "tests/e2e/test_words.py").write_text(f"from golden import golden\n{tests}")
-        return self.run(sys.executable, "-m", "pytest", f"tests/e2e/test_words.py{selection}")
+        (self.root / "tests/e2e/loop/test_words.py").write_text(
+            f"from golden import golden\n{tests}"
+        )
+        return self.run(sys.executable, "-m", "pytest", f"tests/e2e/loop/test_words.py{selection}")
 
     def accept(self):
         return self.run(f"{ROOT}/scripts/support/accept-golden")

@@ -2,7 +2,7 @@
 
 auto_explain logs the plan of every statement, including those inside functions, so a new query is
 covered without being listed here. The tests assert on rows and buffers, never on time.
-test_volume.py covers the life of a mailing.
+test_operation_costs.py covers the life of a mailing.
 """
 import contextlib
 import json

@@ -13,7 +13,7 @@ from invoices import decide
 from jobs import drain, started_stack
 from reviews import REVIEWER
 from stack import ROOT, own_config
-from test_ui_matches import apply, preview
+from web_ui.test_ui_search_actions import apply, preview
 from ui import WebUI
 
 PHONE, TRAINING, MONTHLY = "includes phone support", "Training is free", "monthly"

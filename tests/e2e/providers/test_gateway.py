@@ -13,7 +13,7 @@ from golden import golden, lines_with, without_numbers
 from jobs import drain, ends, job, send
 from manuals import blocks
 from stack import ROOT, replace_in
-from test_vendors import PROVIDERS, reach, served, write
+from test_vendor_models import PROVIDERS, reach, served, write
 
 CRITIC = "gpt-6-luna"
 

@@ -1,6 +1,7 @@
 """The second month in the web UI: corrected files, writing again, and complete files.
 
-test_rows.py has the rules themselves. No worker runs unless a test drains the queues."""
+input/test_row_corrections.py has the rules themselves. No worker runs unless a test drains the
+queues."""
 import csv
 import io
 import pathlib

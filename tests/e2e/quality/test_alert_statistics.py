@@ -1,6 +1,6 @@
 """The statistics of `report --alerts`, on thousands of planted jobs with random noise.
 
-test_incidents.py stages the incidents through real jobs."""
+test_alert_incidents.py stages the incidents through real jobs."""
 import datetime
 import json
 

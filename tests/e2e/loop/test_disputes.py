@@ -247,7 +247,7 @@ def test_erasure_removes_objections_and_rulings(stack, command):
     [("step", "objections"), ("critique", "rulings"), ("outcome", "open_objections")],
 )
 def test_verify_finds_what_was_removed(stack, table, column):
-    """test_verify.py changes every column, but has no job with a value in these."""
+    """database/test_verify.py changes every column, but has no job with a value in these."""
     with stack.copied_database():
         stack.sql(f"{NO_TRIGGERS} UPDATE {table} SET {column} = NULL")
         done = stack.draftmill("verify", "--json", "questioned", check=False)

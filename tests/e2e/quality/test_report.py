@@ -13,7 +13,7 @@ from golden import golden, without_numbers
 from jobs import ENDS, drain, job, send
 from recount import assert_worth, finished_jobs, has_passed, n_high_stakes, results
 from stack import own_config
-from test_check_tools import FAILS, NO_SANDBOX, TONE
+from loop.test_check_tools import FAILS, NO_SANDBOX, TONE
 
 PROFILE = """
 limits: {max_cost_usd: 1.00, max_total_tokens: 200000}

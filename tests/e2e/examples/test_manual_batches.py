@@ -62,7 +62,9 @@ def test_a_typical_batch(page, stack, shell):
 
 
 def test_an_estimate_and_the_batch_api(stack, shell):
-    """The rows are duplicates, so none waits for a provider. test_batch_api.py runs such jobs."""
+    """The rows are duplicates, so none waits for a provider.
+
+    providers/test_batch_api.py runs such jobs."""
     submit(shell, "june", "june-1", "june-2", "review-2", options="--budget 120")
     n_records = len(stack.consume("draftmill.jobs"))
     again = "draftmill submit --profile customer-email --batch june --budget 120"

@@ -12,7 +12,7 @@ from patience import avoid_midnight
 from planted import end_reviews, judge, plant, sum_all, today
 from recount import finished_jobs, n_high_stakes, results
 from stack import ROOT, Stack
-from test_comparison import wilson
+from quality.test_eval_comparison import wilson
 from ui import WebUI
 
 HOSTILE = '"><b>x'

@@ -1,6 +1,6 @@
 """The public view v_trail has each draft with its own critique, under the number that people see.
 
-test_scale.py checks that it reads only the selected job."""
+test_query_plans.py checks that it reads only the selected job."""
 import json
 import re
 
