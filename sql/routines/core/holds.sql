@@ -71,9 +71,10 @@ end $$;
 
 -- ---- outputs ----
 
--- The rows of output_queue that will never be released, for a batch that is not canceled. It can
--- hold a million, so this does not look up their blockers. A newer revision replaces a held job,
--- and a deadline, a withdrawal or an erasure makes its row due.
+-- The held outputs of a batch that will never be released, assuming that the batch is not canceled.
+-- Calling review_blocker() for a million outputs would be slow. Instead, this takes the queue rows
+-- that a deadline, a withdrawal or an erasure has made due, and the jobs that were replaced or
+-- canceled.
 create or replace function blocked_outputs(name text) returns setof bigint language plpgsql stable
 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 begin
@@ -82,7 +83,7 @@ begin
 	select dropped_jobs(array(select job_no from output_queue where batch = name));
 end $$;
 
--- The number of a batch's rows in v_held_output that have no blocker.
+-- The number of outputs that releasing a batch would release now.
 create or replace function count_held_outputs(name text) returns bigint language plpgsql stable
 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set enable_seqscan = on as $$
@@ -95,8 +96,9 @@ begin
 		- (select count(*) from blocked_outputs(name));
 end $$;
 
--- The first and the last day as of which a batch's held texts were written, and how long ago those
--- are in the workers' time zone. Null if it holds none. A job of 0.2.0 has only its time of intake.
+-- How old the held outputs of a batch are, as JSON, or null if it holds none. An output's day is
+-- the date that its prompt called `today`, or the day of intake for a job of 0.2.0. Ages are in
+-- days, in the workers' time zone.
 create or replace function held_text_ages(name text) returns json language plpgsql stable
 security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set enable_nestloop = off set enable_seqscan = on as $$
@@ -138,8 +140,9 @@ begin
 		or exists (select from releasing_batches());
 end $$;
 
--- Releases or withdraws the claimed outputs of these jobs, and returns the rows of claim_outputs().
--- Unless their batch @is_releasing, those that are still on hold were claimed for their deadline.
+-- Releases or withdraws the outputs that claim_outputs() took from the queue, and returns its
+-- result. If @is_releasing is false, they were taken because their `due_at` has passed, and none of
+-- them is released.
 create or replace function settle_outputs(numbers bigint[], is_releasing boolean)
 returns table (number bigint, action text) language plpgsql as $$
 declare
@@ -148,27 +151,42 @@ declare
 begin
 	for number, action in
 		with claimed as materialized (
-			select n, profile, reason, blocker,
-				coalesce(blocker, case when not is_releasing then 'expired'
-					when n <> all(intact) then 'altered' end) as obstacle
+			select n, profile, blocker,
+				profile is null as is_dropped,
+				withdrawn.reason as withdrawn_for,
+				case
+					when blocker is not null then blocker
+					when not is_releasing then 'expired'
+					when n <> all(intact) then 'altered'
+				end as obstacle
 			from unnest(numbers) n
-			left join lateral (select blocker, profile from v_review_blocker
-				where job_no = n offset 0) b on true
 			left join lateral (
-				select reason from withdrawal where job_no = n offset 0) w on true),
-		-- These were never released, so they need no event and have no email.
-		withdrawn as (
+				select blocker, profile from v_review_blocker
+				where job_no = n offset 0
+			) job on true
+			left join lateral (
+				select reason from withdrawal where job_no = n offset 0
+			) withdrawn on true
+		),
+		-- Withdraw the outputs that cannot be released. They have never left the
+		-- database, so there is no event to publish and no email to cancel.
+		blocked as (
 			insert into withdrawal (job_no, reason, actor, profile, day)
-			select n, obstacle, 'draftmill', profile, output_day(n) from claimed
-			where profile is not null and reason is null and obstacle is not null)
-		select n, case when profile is null then null -- its month was dropped
-			when reason is not null then case
-				when (select true from release where job_no = n) then 'withdrawn'
-				when reason = 'defect' and blocker is null then 'review' end
-			when obstacle is not null then null
+			select n, obstacle, 'draftmill', profile, output_day(n)
+			from claimed
+			where not is_dropped and withdrawn_for is null and obstacle is not null
+		)
+		select n, case
+			when is_dropped then null
+			when withdrawn_for is not null
+				and (select true from release where job_no = n) then 'withdrawn'
+			when withdrawn_for = 'defect' and blocker is null then 'review'
+			when withdrawn_for is not null or obstacle is not null then null
+			-- An approval from an earlier revision must still cover this output.
 			when (select kept::json ->> 'approval_no' from job where job_no = n) is null
 				then 'released'
-			when not return_stale_approval(n) then 'released' end
+			when not return_stale_approval(n) then 'released'
+		end
 		from claimed
 	loop
 		if action = 'released' then
@@ -177,6 +195,36 @@ begin
 		return next;
 	end loop;
 	perform release_output(variadic released);
+end $$;
+
+-- Locks and returns up to @max_rows jobs from output_queue, skipping locked ones. It takes those of
+-- the batch @name if @is_releasing, and otherwise those whose `due_at` has passed.
+create or replace function lock_queued_outputs(name text, is_releasing boolean, max_rows int)
+returns bigint[] language plpgsql set search_path = draftmill, pg_temp
+set enable_bitmapscan = off set enable_sort = off as $$
+begin
+	return array(
+		with queued (n) as (
+			(select job_no from output_queue
+				where not is_releasing and due_at <= now()
+				order by due_at)
+			union all
+			-- With `=` instead of `between`, the planner may scan all held outputs.
+			(select job_no from output_queue
+				where is_releasing and batch between name and name
+				order by batch, job_no)
+			offset 0
+		)
+		select n from queued
+		where case
+			-- Wait until the job's earlier events are published.
+			when (select true from queue where job_no = n limit 1) then false
+			when (select true from job where job_no = n for update skip locked)
+				then true
+			-- A job that `prune` has dropped has no row to lock.
+			else (select true from job where job_no = n) is null
+		end
+		limit max_rows);
 end $$;
 
 -- Takes up to @max_rows outputs of one releasing batch from the queue, and as many that are due.
@@ -191,49 +239,49 @@ create or replace function claim_outputs(max_rows int) returns table (number big
 language plpgsql security definer set search_path = draftmill, pg_temp set enable_bitmapscan = off
 set enable_sort = off as $$
 declare
-	name constant text := (select batch from batch
+	max_bytes constant int := 4 << 20; -- for a worker to load at once
+	name constant text := (
+		select batch from batch
 		where batch = any(array(select releasing_batches()))
-		order by random() limit 1 for update skip locked);
+		order by random() limit 1
+		for update skip locked);
 	is_releasing boolean;
 	locked bigint[];
 	taken bigint[];
 begin
 	foreach is_releasing in array array[false, true] loop
-		-- The limit comes last, because a person may have locked any number of the first.
-		locked := array(select n from (
-			(select job_no from output_queue where not is_releasing and due_at <= now()
-				order by due_at)
-			union all
-			-- With `=` instead of `between`, the planner may scan all held outputs.
-			(select job_no from output_queue
-				where is_releasing and batch between name and name
-				order by batch, job_no) offset 0) queued (n)
-			-- An event must not overtake the job's earlier ones.
-			where case when (select true from queue where job_no = n limit 1) then false
-				else coalesce((select true from job where job_no = n
-						for update skip locked),
-					(select false from job where job_no = n), true) end
-			limit max_rows);
+		locked := lock_queued_outputs(name, is_releasing, max_rows);
 		continue when locked = '{}';
-		-- Check again under the locks, and take no more bytes than a worker should load.
+
+		-- Check the conditions again, now that the jobs are locked.
 		with sized as (
-			select n, sum((select octet_length(payload) + octet_length(body)
-					from job join output using (job_no) where job_no = n))
-				over (rows between unbounded preceding and 1 preceding) as n_before
+			select n, sum((
+				select octet_length(payload) + octet_length(body)
+				from job join output using (job_no)
+				where job_no = n
+			)) over earlier as bytes_before
 			from unnest(locked) n
-			where (select true from queue where job_no = n limit 1) is null),
-		gone as (
-			delete from output_queue where job_no = any(array(
-					select n from sized where coalesce(n_before, 0) <= 4 << 20))
+			where (select true from queue where job_no = n limit 1) is null
+			window earlier as (rows between unbounded preceding and 1 preceding)
+		),
+		fitting as (
+			select n from sized where coalesce(bytes_before, 0) <= max_bytes
+		),
+		dequeued as (
+			delete from output_queue
+			where job_no = any(array(select n from fitting))
 				and (is_releasing or due_at <= now())
-			returning job_no)
-		select array_agg(job_no) into taken from gone;
+			returning job_no
+		)
+		select array_agg(job_no) into taken from dequeued;
+
 		return query select * from settle_outputs(taken, is_releasing);
 	end loop;
 end $$;
 
--- What a worker needs for the @actions of claimed outputs. `people` has the event's members about
--- who did it. For a review, `body` and `fields` are the text without its templates.
+-- Loads what a worker needs to complete the @actions that claim_outputs() returned. `people` is
+-- JSON for the event, and says who released, approved or withdrew the output. For the action
+-- `review`, `body` and `fields` are the draft, without the fixed text that templates add around it.
 create or replace function load_outputs(numbers bigint[], actions text[])
 returns table (stored job, outcome_head bytea, output_hash bytea, body text, fields text,
 	people text, remark text, round_no bigint, is_withdrawal boolean, format text,

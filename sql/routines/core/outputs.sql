@@ -10,8 +10,8 @@ begin
 		(select to_timestamp(last_value / 1000.0) from draftmill.release_horizon));
 end $$;
 
--- Releases the outputs of these jobs, and queues their emails. The insert locks the table before it
--- reads the clock, and holds the lock until commit.
+-- Releases the outputs of these jobs, and queues their emails. The insert takes its table lock
+-- before it reads the clock, so output_horizon() can find every uncommitted release in pg_locks.
 create or replace function release_output(variadic jobs bigint[]) returns void
 language plpgsql as $$
 begin
@@ -42,34 +42,51 @@ begin
 	end if;
 end $$;
 
--- Locks the jobs that a worker's commit ends, so that none is canceled or replaced meanwhile.
--- Returns those that cannot end as the worker has planned:
---   is_locked  Another transaction has locked the job, or a rerun holds it back. Try again later.
---   otherwise  The job is among those that have @passed, and would be released although it has a
---              blocker or a stale approval. Its outcome must be `withheld`, and its event must have
---              no delivery key.
--- It repeats v_review_blocker, because `migrate` could not replace a view that each commit reads.
+-- Locks the jobs that a worker's commit is ending, so that none is canceled or replaced meanwhile.
+-- @passed are those among @numbers that have passed. Returns the jobs that cannot end as planned:
+--   is_locked      The worker must try again later.
+--   not is_locked  The job has passed, but must not be released. The worker must mark its outcome
+--                  as `withheld`, and leave the delivery key out of its event.
 create or replace function ending_obstacles(numbers bigint[], passed bigint[])
 returns table (number bigint, is_locked boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_nestloop = off as $$
 begin
-	return query select job_no, true from job where job_no = any(numbers)
-		except select job_no, true from (select job_no from job where job_no = any(numbers)
-			for key share skip locked) own;
-	return query select job_no, true from unnest(passed) job_no
-	where exists (select from rerun_progress where ended is null) and rerun_holds_back(job_no);
-	return query select job_no, false from job j join job_key k using (job_no)
-	where j.job_no = any(passed) and k.job_no = any(passed) and not held and baseline_no is null
-		and (exists (select from cancellation c where c.job_no = j.job_no offset 0)
-			or exists (select from erasure_request r where r.job_no = j.job_no offset 0)
-			or (select state from batch b where b.batch = j.batch) = 'canceled'
-			or exists (select from newer_revisions(k.first_key, k.revision))
-			or j.kept is not null and has_stale_approval(j.job_no));
+	-- 1. Another transaction has locked the job.
+	return query
+	select job_no, true from job where job_no = any(numbers)
+	except
+	select job_no, true from (
+		select job_no from job where job_no = any(numbers)
+		for key share skip locked
+	) locked;
+
+	-- 2. A rerun is about to replace the job.
+	return query
+	select job_no, true from unnest(passed) job_no
+	where exists (select from rerun_progress where ended is null)
+		and rerun_holds_back(job_no);
+
+	-- 3. The job has a blocker or an outdated approval. This repeats the conditions of
+	-- v_review_blocker, because `migrate` could not replace a view that every commit reads.
+	return query
+	select job_no, false
+	from job
+	join job_key using (job_no)
+	where job.job_no = any(passed)
+		and job_key.job_no = any(passed)
+		and not held
+		and baseline_no is null
+		and (exists (select from cancellation where job_no = job.job_no offset 0)
+			or exists (select from erasure_request where job_no = job.job_no offset 0)
+			or (select state from batch where batch = job.batch) = 'canceled'
+			or exists (select from newer_revisions(first_key, job_key.revision))
+			or (kept is not null and has_stale_approval(job.job_no)));
 end $$;
 
--- Fails the commit if one of its outcomes has an obstacle. A worker of 0.2.0 takes DM004 for a
--- transient error. It takes 23DM5 for invalid data, and ends the job without an output.
+-- Runs when a worker stores outcomes, and releases or holds the outputs of the jobs that passed. As
+-- a safeguard, it fails the commit if the worker has ignored ending_obstacles(). The error codes
+-- suit workers of 0.2.0, which retry after DM004, and end the job without an output after 23DM5.
 create or replace function release_passed() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -84,6 +101,9 @@ begin
 		raise sqlstate '23DM5' using message = 'a job that passed was canceled or replaced';
 	end if;
 	perform release_or_hold(variadic passed);
+
+	-- A withheld output goes back to review if only its approval is outdated.
+	-- Otherwise it is withdrawn for good.
 	perform return_stale_approval(job_no) from ended
 		where withheld and review_blocker(job_no) is null;
 	perform add_withdrawal(job_no, coalesce(review_blocker(job_no), 'superseded'), 'draftmill',
@@ -153,9 +173,10 @@ returns void language sql security definer set search_path = draftmill, pg_temp 
 	on conflict (name) do update set exported_until = until
 $$;
 
--- One row for each finished job, with its variables, except evaluation jobs and rounds that another
--- one follows. `text`, `fields`, `ready_at` and `delivery_key` are null unless the output is
--- released and not withdrawn. If draftmill sends it, `sender` says so, and it has no delivery_key.
+-- One row for each finished job, with its variables. It has only the last round of a job, and no
+-- evaluation jobs. `text`, `fields`, `ready_at` and `delivery_key` are null unless the output is
+-- released and not withdrawn. If draftmill sends the email itself, `sender` is 'draftmill', and
+-- `delivery_key` is null so that nobody else sends it too.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	coalesce(p.verdict, k.verdict) as verdict, coalesce(p.reviewer, k.reviewer) as reviewer,
