@@ -2,6 +2,28 @@
 
 -- ---- kept for the programs of earlier releases, during an upgrade ----
 
+drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
+	boolean[]);
+drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
+	boolean[], bigint[]);
+
+-- For the workers of 0.4.0 and 0.3.0, which pass one array for each column. The columns that they
+-- lack are null, so they never get a verdict that they do not know. Workers of 0.3.0 pass no
+-- @need_holds, and the only refusal that they know is `reserved`.
+create or replace function place_jobs(keys uuid[], shas bytea[], numbers bigint[],
+	revisions bigint[], first_keys uuid[], batches text[], holds boolean[],
+	have_ended boolean[], kept_from bigint[] default null, need_holds boolean[] default null,
+	profiles text[] default null)
+returns table (number bigint, verdict text, home text, is_held boolean, kept json)
+language sql security definer set search_path = draftmill, pg_temp as $$
+	select number, case when need_holds is null
+			and verdict in ('batch_canceled', 'escapes_hold', 'escapes_budget')
+		then 'reserved' else verdict end, home, is_held, kept
+	from place_jobs(array(select row(t.*, false, null, null, null, null, null, null)::new_job
+		from unnest(keys, shas, numbers, revisions, first_keys, batches, holds, have_ended,
+			kept_from, coalesce(need_holds, holds), profiles) t))
+$$;
+
 -- For `submit` of 0.4.0.
 create or replace function begin_again(name text, reading_ms bigint) returns void
 language sql as $$
@@ -46,6 +68,7 @@ drop function if exists alerts_for, corrected_job,
 	withdrawals_at_risk;
 
 -- After 0.4.0.
+drop function if exists refuse_revision, row_action(text, boolean, text, boolean);
 drop function if exists apply_report, count_failure, discard_guess, family_of,
 	first_event, fits_day, gather, has_job, has_upload, is_gone, is_out,
 	is_time_to_gather, lacks_results, may_send, may_write, moved_place,
@@ -54,6 +77,8 @@ drop function if exists apply_report, count_failure, discard_guess, family_of,
 
 -- ---- privileges ----
 
+grant execute on routine place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
+	boolean[], bigint[], boolean[], text[]) to draftmill_worker;
 grant execute on routine load_output, canceled_in to draftmill_worker;
 grant execute on routine begin_again to draftmill_worker, draftmill_operator;
 grant execute on routine add_to_reading to draftmill_operator;

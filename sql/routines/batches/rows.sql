@@ -1,190 +1,287 @@
--- Outputs follow their data: what a row of an export or of a mapped topic does to the jobs of its
--- id. Until an output is released, the newest data wins. After that, nobody is written to again
--- unless a person asks. row_action() is the whole rule, except that a row of a past day leaves the
--- jobs of later days alone.
+-- Decides what a row of a file or of a mapped topic does to the jobs of its id. Until an output is
+-- released, the newest data wins. After that, nobody is written to again unless a person asks.
+-- plan_rows() applies the rules, and apply_rows() does so under locks.
 --
 -- A job is replaced by recording its next revision in expected_job, and canceled by a row of
 -- `cancellation`. Either gives it a review_blocker(). Both happen under the job's lock, and every
 -- path to a release checks the blocker under the same lock: an outcome (release_passed), a decision
 -- (settle_decision), and the end of a hold (claim_outputs). A job that is still in Kafka is locked
 -- through its row of expected_job, which intake needs too (place_jobs).
+--
+-- An input_row has these columns:
+--   first_key   The row's id, as in job_key.
+--   kind        `valid`, or the reason to cancel its job, as in the table `cancellation`.
+--   sha         The hash of its content, if it is valid.
+--   batch       The batch for a new job. `is_held` and `has_budget` are true if the caller is about
+--               to give that batch a hold or a budget.
+--   profile     The profile whose jobs the row may replace or cancel, or null for any profile.
+--   has_time    The row has no deadline, or one in the future.
+--   revision    Null, unless the row is a job message that names its revision.
+--   recipients  The addresses of its email, if it has one.
+--   asks_again  A person asks for a new output for this row, as with `submit --again`.
 
--- ---- the jobs of an id ----
+-- ---- the facts ----
 
--- The ids of a source whose job may be pending. It reads the queues, not all jobs. @of_batch and
--- @of_profile may be null.
-create or replace function unsettled_ids(of_source text, of_batch text, of_profile text)
-returns setof text language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
-begin
-	return query with candidates as materialized (
-		select id, source, batch, profile_sha
-		from (select job_no from queue where kind = 'run'
-			union all select job_no from open_review
-				where of_batch is null or batch = of_batch
-			union all select job_no from output_queue
-				where of_batch is null or batch = of_batch) unsettled,
-			lateral (select * from job where job_no = unsettled.job_no offset 0) j
-		where source in (of_source, '') and id is not null
-			and (of_batch is null or batch = of_batch)
-			and (of_profile is null or profile = of_profile)
-		union all
-		select id, source, batch, profile_sha from expected_job
-		where source in (of_source, '')
-			and (of_batch is null or batch = of_batch)
-			and (of_profile is null or profile_sha in (
-				select profile_sha from profile where name = of_profile))),
-	-- A campaign's id may have kept the empty source; see campaigns.sql.
-	campaigns as materialized (select * from campaigns_of(array(
-		select distinct profile_sha from candidates where source <> of_source)))
-	select id from candidates left join campaigns using (profile_sha)
-	where of_source in (source, campaign_source(campaign, once_per, batch));
-end $$;
-
--- ---- the rule ----
-
--- @job_state is that of the id's newest revision that was neither canceled nor replaced.
-create or replace function row_action(kind text, is_changed boolean, job_state text,
-	is_asked_for boolean) returns text language sql immutable as $$
-	select case
-		when kind <> 'valid' then
-			case when job_state = 'pending' then 'cancel' else 'none' end
-		when job_state is null then 'write'
-		when job_state = 'pending' then case when is_changed then 'replace' else 'keep' end
-		when is_asked_for then 'write'
-		else 'skip' end
+-- Pairs each of @rows with the current job of its id, which is the newest revision that was neither
+-- canceled nor replaced. `job_state` is null if the id has none. `n` is the row's position, and
+-- `is_replay` means that the row repeats both the number and the content of a known revision.
+create or replace function jobs_of_rows(rows input_row[])
+returns table (n int, input input_row, job_no bigint, job_revision bigint, job_batch text,
+	job_profile text, job_state text, settled_at timestamptz, arrival text,
+	newest_revision bigint, is_same boolean, is_replay boolean)
+language sql stable as $$
+	with numbered as (
+		select generate_subscripts(rows, 1) as n, unnest(rows) as input
+	),
+	known as materialized (
+		select * from draftmill.revisions_of(
+			array(select distinct first_key from unnest(rows)))
+	),
+	-- An expired job is ignored once its row has a later deadline.
+	paired as (
+		select *,
+			case when state <> 'expired' or not (input).has_time
+				then state
+			end as live_state
+		from numbered
+		left join known on known.first_key = (input).first_key
+	)
+	select distinct on (n) n, input, job_no, revision, batch, profile,
+		-- One erased revision makes the whole id erased, unless the id has a
+		-- pending job that has already reached Kafka.
+		case
+			when live_state = 'pending' and coalesce(arrival, 'unread') = 'unread'
+				then 'pending'
+			when bool_or(state = 'erased') over id then 'erased'
+			else live_state
+		end,
+		settled_at, arrival,
+		max(revision) over id,
+		sha = (input).sha,
+		bool_or(revision = (input).revision and sha = (input).sha) over id is true
+	from paired
+	window id as (partition by n)
+	order by n, live_state is null, revision desc
 $$;
 
--- What each of @rows would do. It takes no locks, and changes nothing. A row has:
---   first_key   Its id, as in job_key.
---   kind        `valid`, or a reason of table `cancellation`.
---   sha         The hash of its content, if it is valid.
---   batch       Where a new job would go, and whether that batch `is_held` or `has_budget` by the
---               end of the caller's transaction even if it has none now.
---   profile     It may replace and cancel only this profile's jobs. Null: those of any.
---   has_time    It has no deadline, or one in the future.
---   revision    Null, unless it is a job message that names one.
---   recipients  Of its email, if any. Correcting the address of a failed email asks for another.
---   asks_again  @again applies to this row.
--- @again is `submit --again`, which would write the rows that are marked `needs_again`. @past_day
--- is the day of the rows, or null for today, because no job is later. The result has the
--- position `n` of each row, its id's job, and an action of row_action() or one of these:
---   later_day       It would change something, but its id has a job of a later day.
---   resend          Kafka may lack the job's message, so record and send that revision again.
---   repeat          Like `keep`, but no worker has read the job yet.
---   batch_canceled  The row needs a job, but its batch is canceled.
---   escapes_budget  Its replacement would have to leave either a budget or a hold.
--- `revision`, `batch` and `is_held` are those of the message to send.
-drop function if exists plan_rows(input_row[], boolean);
-create or replace function plan_rows(rows input_row[], again boolean, past_day date default null)
-returns setof row_plan
-language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+-- Gathers the facts for plan_rows(): the jobs_of_rows(), the batch that each row asks for, the
+-- batch of its job, and what became of that job's email.
+create or replace function row_facts(rows input_row[])
+returns table (n int, input input_row, job_no bigint, job_revision bigint, job_batch text,
+	job_profile text, job_state text, arrival text, newest_revision bigint, is_same boolean,
+	is_changed boolean, batch_is_canceled boolean, batch_is_held boolean, job_is_held boolean,
+	leaves_budget boolean, predates_again boolean, is_readdressed boolean,
+	has_unsent_email boolean)
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
 begin
-	return query with r as (select *, ordinality::int as n from unnest(rows) with ordinality),
-	known as materialized (select * from revisions_of(array(select distinct first_key from r))),
+	return query
+	with matched as materialized (
+		select * from jobs_of_rows(rows)
+	),
+	names (name) as (
+		select (input).batch from matched
+		union
+		select job_batch from matched
+	),
 	batches as materialized (
-		select name, hold_of(name) = 'held' as is_held, budget, state, again_at
-		from (select batch from r union select batch from known) named (name)
+		select name, hold_of(name) as hold, budget, state, again_at
+		from names
 		left join lateral (select * from batch where batch = name offset 0) b on true
-		where name is not null),
-	-- An expired job counts as canceled once its row has a later deadline.
-	matched as (
-		select distinct on (n) n, r.kind, r.batch, r.is_held, r.has_budget, r.profile,
-			r.revision, k.revision as job_revision, k.job_no, k.batch as job_batch,
-			k.profile as job_profile, k.settled_at, k.arrival,
-			-- Only a job that is on its way already can follow an erasure.
-			case when s.state = 'pending' and coalesce(k.arrival, 'unread') = 'unread'
-					then s.state
-				when bool_or(k.state = 'erased') over id then 'erased'
-				else s.state end as job_state,
-			r.sha = k.sha as is_same, r.recipients, r.asks_again,
-			-- A message that repeats an older revision is no correction.
-			bool_or((k.revision, k.sha) = (r.revision, r.sha)) over id as is_repeated,
-			max(k.revision) over id as newest,
-			past_day is not null and k.revision is not null
-				and has_later_job(first_key, past_day) as has_later_job
-		from r left join known k using (first_key), lateral (
-			select case when k.state <> 'expired' or not has_time then k.state end
-			) s (state)
-		window id as (partition by n)
-		order by n, s.state is null, k.revision desc),
-	judged as (
-		select m.*, is_changed, own.state = 'canceled' as is_batch_canceled,
-			(m.is_held or own.is_held) is true as goes_on_hold,
-			other.is_held is true as job_is_held,
-			job_state = 'pending' and is_elsewhere and other.budget is not null
-				and own.budget is null and not has_budget as would_leave_budget,
-			job_state not in ('pending', 'expired', 'erased') and case
-				-- A repeated command skips what was settled in the meantime.
-				when is_elsewhere then (settled_at < own.again_at) is not false
-				-- Without a hold, repeating it would send what was stopped.
-				else (is_changed or asks_again and own.is_held)
-					and job_state in ('rejected', 'withdrawn')
-				end as may_again,
-			case when job_state = 'released' and recipients is not null
-				and is_repeated is not true and (profile <> job_profile) is not true
-				then corrects_address(job_no, recipients) end as is_readdressed
-		from matched m left join batches own on own.name = m.batch
-		left join batches other on other.name = job_batch,
-		lateral (select job_batch is distinct from m.batch,
-			(job_state <> 'erased' and not is_same and is_repeated is not true) is true
-			) facts (is_elsewhere, is_changed)),
-	ruled as (
-		select j.*, case
-			when job_state = 'erased'
-				or job_state = 'pending' and profile <> job_profile
-				then case kind when 'valid' then 'skip' else 'none' end
-			when revision > newest then
-				case job_state when 'pending' then 'replace' else 'write' end
-			else row_action(kind, is_changed, job_state,
-				(again or asks_again) and may_again or is_readdressed)
-			end as rule,
-			case when job_state = 'pending' and (job_is_held or would_leave_budget)
-				then job_batch else batch end as home
-		from judged j),
-	-- The message of a job that is not stored may have to be sent again.
-	planned as (
-		select p.*, case
-			when has_later_job and rule not in ('none', 'skip') then
-				case when rule = 'keep' and coalesce(arrival, 'unread') = 'unread'
-					then rule else 'later_day' end
-			when arrival is null or revision > newest then rule
-			when rule = 'keep' and is_same then case
-				when arrival = 'unread' then 'repeat'
-				when home is distinct from job_batch then 'write' else 'resend' end
-			when rule = 'skip' and job_state = 'released' and is_same
-				and arrival = 'unread' then 'repeat' -- after lost commits
-			when rule = 'replace' and arrival = 'dead_letter'
-				and home is not distinct from job_batch then 'resend'
-			else rule end as action
-		from ruled p)
-	select n, case
-			when action not in ('write', 'replace', 'resend') then action
-			when is_batch_canceled and home = batch then 'batch_canceled'
-			when would_leave_budget and goes_on_hold and not job_is_held
-				then 'escapes_budget'
-			else action end,
-		case when action in ('resend', 'repeat') then job_revision
-			else greatest(revision, newest + 1, 0) end,
-		case when action = 'repeat' then job_batch else home end,
-		case when action = 'repeat' or home is distinct from batch
-			then job_is_held else goes_on_hold end,
-		job_state, is_changed, j.*,
-		(action = 'skip' and may_again and not has_later_job) is true,
-		case when job_state = 'released' and (recipients is not null or kind = 'filtered')
-			then (select state = 'failed' or state = 'queued' and kind = 'filtered'
-				from v_email_state where job_no = number) end
-	from planned left join lateral (
-		select job_no, job_batch, job_profile where job_state is not null
-		) j (number, batch_name, profile_name) on true
+		where name is not null
+	)
+	select n, input, job_no, job_revision, job_batch,
+		job_profile, job_state, arrival, newest_revision, is_same,
+		(job_state <> 'erased' and not is_same and not is_replay) is true
+			as is_changed,
+		requested.state = 'canceled' as batch_is_canceled,
+		(requested.hold = 'held') is true as batch_is_held,
+		(previous.hold = 'held') is true as job_is_held,
+		job_state = 'pending'
+			and previous.budget is not null
+			and requested.budget is null
+			and not (input).has_budget as leaves_budget,
+		(settled_at < requested.again_at) is not false as predates_again,
+		case when job_state = 'released'
+			and (input).recipients is not null
+			and not is_replay
+			and ((input).profile <> job_profile) is not true
+		then corrects_address(job_no, (input).recipients)
+		end as is_readdressed,
+		case when job_state = 'released'
+			and ((input).recipients is not null or (input).kind = 'filtered')
+		then (
+			select email.state = 'failed'
+				or (email.state = 'queued' and (input).kind = 'filtered')
+			from v_email_state email
+			where email.job_no = matched.job_no)
+		end as has_unsent_email
+	from matched
+	left join batches requested on requested.name = (input).batch
+	left join batches previous on previous.name = job_batch
 	order by n;
 end $$;
 
--- ---- acting on it ----
+-- ---- the rules ----
 
--- Locks the unreleased jobs of these ids and those with a failed email, after their batches and
--- @batches, which is the order of `rerun`. Unless it @may_wait, it returns the ids that another
--- transaction has locked.
+-- Whether `submit --again` would give a new output to a row whose job is already settled.
+-- @predates_again means that the job was settled before the first `--again` for the row's batch.
+create or replace function may_write_again(input input_row, job_state text, job_batch text,
+	is_changed boolean, batch_is_held boolean, predates_again boolean)
+returns boolean language sql immutable
+return case
+	when job_state is null or job_state in ('pending', 'expired', 'erased') then false
+	-- Repeating the command must not rewrite what was settled since its first run.
+	when job_batch is distinct from (input).batch then predates_again
+	-- In the same batch, only a job that a person has stopped is written again.
+	-- Unchanged data needs a hold, or else the stopped text would simply be sent.
+	else job_state in ('rejected', 'withdrawn')
+		and (is_changed or ((input).asks_again and batch_is_held))
+end;
+
+-- What a row does to the current job of its id. @is_asked_for means that a person wants another
+-- output although that job is settled.
+--   write    Create a job.
+--   replace  Create a job that replaces the pending one.
+--   keep     Leave the pending job alone, because the row has not changed.
+--   skip     Create no job, because the id is settled or has an id_refusal().
+--   cancel   Cancel the pending job, because the row is no longer valid.
+--   none     The row is not valid, and has no job to cancel.
+create or replace function row_action(input input_row, job_state text, job_profile text,
+	newest_revision bigint, is_changed boolean, is_asked_for boolean)
+returns text language sql immutable
+return case
+	when id_refusal(job_state, job_profile, (input).profile) is not null then
+		case when (input).kind = 'valid' then 'skip' else 'none' end
+	when (input).revision > newest_revision then
+		case when job_state = 'pending' then 'replace' else 'write' end
+	when (input).kind <> 'valid' then
+		case when job_state = 'pending' then 'cancel' else 'none' end
+	when job_state = 'pending' then
+		case when is_changed then 'replace' else 'keep' end
+	when job_state is null or is_asked_for then 'write'
+	else 'skip'
+end;
+
+-- Adjusts a row_action() for a job that was submitted, but that no worker has stored. @arrival is
+-- the job's state in v_expected_job. There are two more actions:
+--   repeat  The job's message is in Kafka, but no worker has read it yet.
+--   resend  Kafka may lack a usable message, so record and send the same revision again.
+create or replace function unstored_row_action(action text, arrival text, job_state text,
+	is_same boolean, stays_in_batch boolean)
+returns text language sql immutable
+return case
+	when action = 'keep' and is_same and arrival = 'unread' then 'repeat'
+	when action = 'keep' and is_same and stays_in_batch then 'resend'
+	when action = 'keep' and is_same then 'write'
+	when action = 'replace' and arrival = 'dead_letter' and stays_in_batch then 'resend'
+	-- After lost commits, revisions_of() reports even an unread job as released.
+	when action = 'skip' and is_same and arrival = 'unread' and job_state = 'released'
+		then 'repeat'
+	else action
+end;
+
+drop function if exists plan_rows(input_row[], boolean);
+
+-- Returns what each of @rows would do, without taking locks or changing anything. @again is
+-- `submit --again`, and @past_day is the day of the rows, or null for today. Each result has:
+--   action       A row_action(), an unstored_row_action(), a batch_refusal(), or `later_day`.
+--   revision     With `batch` and `is_held`, the values for the message to send.
+--   needs_again  The row is skipped, but @again would write it.
+create or replace function plan_rows(rows input_row[], again boolean, past_day date default null)
+returns setof row_plan
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	facts record;
+	input input_row;
+	plan row_plan;
+	may_again boolean;
+	has_old_data boolean;
+	goes_on_hold boolean;
+begin
+	for facts in select * from row_facts(rows) loop
+		input := facts.input;
+		goes_on_hold := input.is_held is true or facts.batch_is_held;
+		may_again := may_write_again(input, facts.job_state, facts.job_batch,
+			facts.is_changed, facts.batch_is_held, facts.predates_again);
+		has_old_data := facts.job_revision is not null
+			and has_later_job(input.first_key, past_day) is true;
+
+		-- 1. Decide what the row does, and which batch a new job would go to.
+		plan.action := row_action(input, facts.job_state, facts.job_profile,
+			facts.newest_revision, facts.is_changed,
+			is_asked_for => ((again or input.asks_again) and may_again)
+				or facts.is_readdressed);
+		plan.batch := revision_batch(input.batch, facts.job_batch,
+			leaves_hold => facts.job_state = 'pending' and facts.job_is_held,
+			leaves_budget => facts.leaves_budget);
+
+		-- 2. Old data changes nothing. Otherwise, a lost message is sent again.
+		if has_old_data and plan.action not in ('none', 'skip') then
+			if plan.action <> 'keep' or facts.arrival <> 'unread' then
+				plan.action := 'later_day';
+			end if;
+		elsif facts.arrival is not null
+			and (input.revision > facts.newest_revision) is not true
+		then
+			plan.action := unstored_row_action(plan.action, facts.arrival,
+				facts.job_state, facts.is_same,
+				stays_in_batch => plan.batch is not distinct from facts.job_batch);
+		end if;
+
+		-- 3. Choose the revision and the hold of the message.
+		plan.revision := case
+			when plan.action in ('resend', 'repeat') then facts.job_revision
+			else greatest(input.revision, facts.newest_revision + 1, 0)
+		end;
+		plan.is_held := goes_on_hold;
+		if plan.action = 'repeat' or plan.batch is distinct from input.batch then
+			plan.batch := facts.job_batch;
+			plan.is_held := facts.job_is_held;
+		end if;
+
+		-- 4. The batch must be able to take a new job.
+		if plan.action in ('write', 'replace', 'resend') then
+			plan.action := coalesce(batch_refusal(
+				is_canceled => facts.batch_is_canceled and plan.batch = input.batch,
+				escapes_budget => facts.leaves_budget
+					and goes_on_hold and not facts.job_is_held
+			), plan.action);
+		end if;
+
+		return next row(facts.n, plan.action, plan.revision, plan.batch, plan.is_held,
+			facts.job_state, facts.is_changed,
+			case when facts.job_state is not null then facts.job_no end,
+			case when facts.job_state is not null then facts.job_batch end,
+			case when facts.job_state is not null then facts.job_profile end,
+			(plan.action = 'skip' and may_again and not has_old_data) is true,
+			facts.has_unsent_email)::row_plan;
+	end loop;
+end $$;
+
+-- ---- applying the plan ----
+
+-- The rows to lock before a plan for an id is applied, each with its batch: the `key` of each
+-- expected job, and the `job_no` of each stored job that is not released or whose email has failed.
+create or replace function lock_targets(identity uuid)
+returns table (key uuid, job_no bigint, batch text) language sql stable as $$
+	select key, null::bigint, nullif(batch, '')
+	from draftmill.expected_job
+	where key = identity or (first_key = identity and revision > 0)
+	union all
+	select null, job_no, batch
+	from draftmill.jobs_of_id(identity) stored
+	cross join lateral (
+		select batch from draftmill.job where job_no = stored.job_no offset 0
+	) job
+	where (select true from draftmill.release where job_no = stored.job_no) is null
+		or ((select true from draftmill.email where job_no = stored.job_no)
+			and draftmill.unsent_state(job_no) = 'failed')
+$$;
+
+-- Locks @batches and the lock_targets() of these ids. Batches are locked before jobs, as in
+-- `rerun`, to avoid deadlocks. If @may_wait is false, it skips what another transaction has locked,
+-- and returns the ids that it could not lock.
 create or replace function lock_ids(identities uuid[], batches text[], may_wait boolean)
 returns uuid[] language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -194,27 +291,24 @@ declare
 	own_jobs bigint[] := '{}';
 	is_last boolean := false;
 begin
-	loop -- until no job was stored and no round was added while it waited
-		select array_agg(distinct identity) as identities, array_agg(key) as keys,
-			array_agg(job_no) as jobs, array_agg(distinct name) as batches into wanted
-		from unnest(identities, batches) as i (identity, own_batch), lateral (
-			select null::uuid, null::bigint, own_batch
+	-- A job may be stored while this waits, so repeat until nothing is left to lock.
+	loop
+		select array_agg(distinct identity) as identities,
+			array_agg(key) as keys,
+			array_agg(job_no) as jobs,
+			array_agg(distinct name) as batches
+		into wanted
+		from unnest(identities, batches) as input (identity, requested_batch)
+		cross join lateral (
+			select null::uuid, null::bigint, requested_batch
 			union all
-			select key, null, nullif(batch, '') from expected_job
-			where key = identity or (first_key = identity and revision > 0)
-			union all
-			select null, job_no, batch from (
-				select job_no from job_key where key = identity
-				union all select job_no from job_key
-				where first_key = identity and (revision > 0 or round > 0)) k,
-				lateral (select batch from job where job_no = k.job_no offset 0) j
-			where (select true from release r where r.job_no = k.job_no) is null
-				or (select true from email e where e.job_no = k.job_no)
-					and unsent_state(job_no) = 'failed'
-			offset 0) held (key, job_no, name)
-		where name not in (select unnest(own_batches)) and name is not null
-			or key not in (select unnest(own_keys)) and key is not null
-			or job_no not in (select unnest(own_jobs)) and job_no is not null;
+			select * from lock_targets(identity)
+			offset 0
+		) target (key, job_no, name)
+		where (name not in (select unnest(own_batches)) and name is not null)
+			or (key not in (select unnest(own_keys)) and key is not null)
+			or (job_no not in (select unnest(own_jobs)) and job_no is not null);
+
 		if wanted.identities is null or is_last then
 			return coalesce(wanted.identities, '{}');
 		elsif may_wait then
@@ -237,9 +331,10 @@ begin
 	end loop;
 end $$;
 
--- Like plan_rows(), but the plan holds until commit, and its cancellations are made. The caller
--- must pass each `write`, `replace` and `resend` to expect_jobs() in the same transaction. Unless
--- it @may_wait, a row whose job or batch is locked gets the action `later`.
+-- Locks the ids of @rows, so that the result of plan_rows() stays valid until commit, and cancels
+-- the jobs that the plan cancels. The caller must pass each `write`, `replace` and `resend` to
+-- expect_jobs() in the same transaction. If @may_wait is false, a row whose job or batch is locked
+-- gets the action `later`.
 drop function if exists apply_rows(input_row[], boolean, text, boolean);
 create or replace function apply_rows(rows input_row[], again boolean, person text,
 	may_wait boolean, past_day date default null) returns setof row_plan
@@ -257,6 +352,8 @@ begin
 		plans[array_position(array(select first_key from unnest(rows)), busy[i])].action :=
 			'later';
 	end loop;
+
+	-- A job that is still in Kafka has no number, so it is canceled by its key.
 	perform cancel_jobs(array_agg(row(p.job_no, e.key, p.job_batch, r.kind, person, null, null,
 			null, coalesce(past_day, local_day()))::cancellation))
 		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
@@ -264,6 +361,8 @@ begin
 			and (key = r.first_key or (first_key = r.first_key and revision > 0))
 			order by revision desc limit 1) e on true
 		where p.action = 'cancel' having count(*) > 0;
+
+	-- Record where a person has asked for a new output despite an earlier rejection.
 	insert into rewrite_request
 		select r.first_key, p.revision, p.batch
 		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
@@ -271,6 +370,36 @@ begin
 			and rejection_to_keep(r.first_key, p.revision) is not null
 		on conflict do nothing;
 	return query select * from unnest(plans);
+end $$;
+
+-- The ids of a source whose job may be pending, so that `submit` can cancel the jobs of rows that
+-- are no longer in the file. It reads only the queues. @of_batch and @of_profile may be null.
+create or replace function unsettled_ids(of_source text, of_batch text, of_profile text)
+returns setof text language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
+begin
+	return query with candidates as materialized (
+		select id, source, batch, profile_sha
+		from (select job_no from queue where kind = 'run'
+			union all select job_no from open_review
+				where of_batch is null or batch = of_batch
+			union all select job_no from output_queue
+				where of_batch is null or batch = of_batch) unsettled,
+			lateral (select * from job where job_no = unsettled.job_no offset 0) j
+		where source in (of_source, '') and id is not null
+			and (of_batch is null or batch = of_batch)
+			and (of_profile is null or profile = of_profile)
+		union all
+		select id, source, batch, profile_sha from expected_job
+		where source in (of_source, '')
+			and (of_batch is null or batch = of_batch)
+			and (of_profile is null or profile_sha in (
+				select profile_sha from profile where name = of_profile))),
+	-- Up to 0.4.0, a campaign's jobs could have the empty source; see core/campaigns.sql.
+	campaigns as materialized (select * from campaigns_of(array(
+		select distinct profile_sha from candidates where source <> of_source)))
+	select id from candidates left join campaigns using (profile_sha)
+	where of_source in (source, campaign_source(campaign, once_per, batch));
 end $$;
 
 -- ---- privileges ----

@@ -1,9 +1,8 @@
 -- Records the jobs that `submit` is about to send to Kafka. core/expected_jobs.sql has their
 -- states.
 
--- ---- for `submit` ----
-
--- Like lock_ids(), but it keeps no lock.
+-- Calls lock_ids() and releases the locks at once. This either waits until the ids and batches are
+-- free, or finds out which ids are `busy`.
 create or replace function probe_ids(identities uuid[], batches text[], may_wait boolean,
 	out busy uuid[]) language plpgsql as $$
 begin
@@ -29,9 +28,10 @@ end $$;
 
 drop function if exists begin_submission();
 
--- Returns the number of a new submission, once it has locked the `first_key` and the `batch` of
--- each of @rows. Submissions are recorded one at a time, so one that waited for a batch during its
--- turn would stop all others. It waits between its attempts instead, for one thing at a time.
+-- Locks the id and the batch of each of @rows, and returns the number of a new submission. Only one
+-- submission is recorded at a time, so waiting for a locked batch in that phase would block all
+-- other submissions. After a failed attempt, this therefore waits without holding any lock, and
+-- retries.
 create or replace function begin_submission(rows input_row[] default '{}') returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -66,7 +66,7 @@ begin
 		submission_day = excluded.submission_day;
 	perform replace_older_revisions(array(
 		select first_key from unnest(jobs) where revision > 0));
-	-- From now on, the job says what became of a row that another batch has skipped.
+	-- These ids now have a job, so other batches stop listing their rows as skipped.
 	delete from invalid_row where ctid = any(array(select r.* from unnest(jobs) j, lateral (
 		select ctid from invalid_row
 		where first_key = j.first_key and batch <> j.batch offset 0) r));
@@ -85,9 +85,10 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	where submission_no = number and sent_at is null and abandoned_at is null
 $$;
 
--- Lets a batch go on without the submitted jobs that are not stored, and returns their number. One
--- that arrives anyway runs as usual. The older revisions that they correct stay blocked. With
--- @only_failed, the batch still waits for the submissions that are on their way.
+-- Stops a batch from waiting for its submitted jobs that were never stored, and returns how many
+-- there are. A job that arrives anyway runs as usual. An older revision that such a job was to
+-- correct still cannot be released. @only_failed limits this to submissions that were interrupted
+-- or have dead letters.
 create or replace function abandon_submissions(name text, actor text default null,
 	only_failed boolean default false) returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -130,13 +131,14 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	from revisions_of(identities) k where state is not null group by 1
 $$;
 
--- The jobs that other sources have for these @ids, which are about to get a job. Returns the
--- position of each id, once for each of these causes. The first two reveal accidents.
---   campaign  One of the profile's @other_versions, which had another campaign, has written it.
---             Under `once_per: batch`, that counts only in the same batch.
---   batch     Only under `once_per: batch`: another batch has a job with the same content.
---   output    It has an output from that campaign, or from any other batch of this one.
---   declined  A person rejected or withdrew the newest of those jobs.
+-- Lets `submit` warn about writing to someone twice. These @ids are about to get a job, and this
+-- looks for jobs with the same id under another source. It returns the position `n` of such an id,
+-- once for each `cause` that applies:
+--   campaign  The id has a job from one of @other_versions of the profile, whose campaign differed.
+--             With `once_per: batch`, that job must be in the same batch.
+--   batch     With `once_per: batch`, the batch `job_batch` has a job with the same content.
+--   output    The id has an output from that other campaign, or from another batch of this one.
+--   declined  A person rejected or withdrew the newest of the id's earlier jobs.
 create or replace function earlier_jobs(ids text[], shas bytea[], sources text[], batches text[],
 	other_versions bytea[], is_once_per_batch boolean)
 returns table (n bigint, cause text, job_batch text)
@@ -166,7 +168,7 @@ begin
 		select f.*,
 			row_number() over (partition by f.n order by job_no desc) = 1 as is_newest
 		from found f where is_of_other_campaign or is_of_other_batch or is_same),
-	-- The newest job usually has an output, so that older batches need not be read.
+	-- Try each id's newest job first. It usually has an output, which saves reading the rest.
 	newest as materialized (select * from outputs_of(array(
 		select distinct first_key from related where is_newest or is_of_other_campaign))),
 	served as materialized (select f.n from related f

@@ -2,18 +2,19 @@
 -- source. Up to 0.4.0, such messages were stored under the empty source instead. The source is part
 -- of the delivery key, so their ids keep it, and the functions here find them from their campaign.
 
--- The same as job_line_corrected_batch() in C.
+-- Removes the suffix `-corrections` or `-corrections-N` from a batch's name. It must match
+-- job_line_corrected_batch() in C.
 create or replace function corrected_batch(name text) returns text language sql immutable
 return regexp_replace(name, '(?<=.)-corrections(-[0-9]+)?$', '');
 
--- The same as job_line_source() in C, for a job without a source. The first two arguments are keys
--- of its profile. Null if that profile gives it no source.
+-- The source of a job whose message names none, given its profile's keys `campaign` and `once_per`.
+-- Null if the profile gives it no source. It must match job_line_source() in C.
 create or replace function campaign_source(campaign text, once_per text, batch text) returns text
 language sql immutable
 return case once_per when 'batch' then coalesce(campaign, '') || '/' || corrected_batch(batch)
 	else campaign end;
 
--- Those two keys of each of these profile versions.
+-- The keys `campaign` and `once_per` of each of these profile versions.
 create or replace function campaigns_of(versions bytea[])
 returns table (profile_sha bytea, campaign text, once_per text) language sql stable as $$
 	select profile_sha, keys.*
@@ -30,9 +31,10 @@ begin
 			and starts_with(source, campaign_source(campaign, once_per, '')));
 end $$;
 
--- The stored revisions of the ids that have these first keys under the empty source. `campaign_key`
--- is the first key that each would have in its campaign. That, `profile` and `batch` are null if
--- the job's month was dropped, and `sha` is null if it was erased.
+-- Finds the jobs that are stored under the empty source, by the first keys of their ids.
+-- `campaign_key` is the first key that a job would have with its campaign as the source.
+-- `campaign_key`, `profile` and `batch` are null if `prune` has dropped the job, and `sha` is null
+-- if it was erased.
 create or replace function sourceless_jobs(identities uuid[])
 returns table (sourceless_key uuid, revision bigint, sha bytea, campaign_key uuid, profile text,
 	batch text)
@@ -52,8 +54,9 @@ begin
 	from stored left join campaigns using (profile_sha);
 end $$;
 
--- The `job_no` of those @jobs whose id keeps the empty source. place_jobs() describes the columns.
--- A submitted row needs only `job_no`, `first_key`, `sourceless_key` and `sha`.
+-- Returns the `job_no` of each of @jobs that must use the empty source, because its id is already
+-- stored under that source. intake.sql describes new_job. For a submitted row, only `job_no`,
+-- `first_key`, `sourceless_key` and `sha` need to be set.
 create or replace function keeping_empty_source(jobs new_job[]) returns setof bigint
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -66,18 +69,21 @@ begin
 	return query select distinct j.job_no
 	from unnest(jobs) j join sourceless_jobs(identities) earlier using (sourceless_key)
 	where j.sourceless_key <> j.first_key and case
-		-- If the id is stored under both sources, each way in finds the job that it made.
+		-- The id is stored under both sources. Only a message without a source
+		-- continues under the empty one.
 		when exists (select from known_revisions(j.first_key) offset 0) then
 			j.default_source is not null and earlier.campaign_key = j.first_key
 		when earlier.campaign_key = j.first_key then true
-		-- The campaign of a dropped job is unknown, so an erasure counts for all of them.
+		-- The earlier job was erased and then dropped. Its campaign is unknown,
+		-- so assume that it is this one, and the erasure applies.
 		when earlier.profile is null and earlier.sha is null then true
-		-- A job that names the campaign recognizes a dropped one by its content.
+		-- A job with an explicit source matches only a dropped job with equal content.
 		when j.default_source is null then earlier.profile is null and earlier.sha = j.sha
-		-- Under `once_per: batch`, only a higher revision follows a job of another batch.
+		-- With `once_per: batch`, the same id in another batch is a different job,
+		-- unless the new one has a higher revision.
 		when j.default_source = 'batch' and j.revision <= earlier.revision
 			and earlier.batch is distinct from j.batch then false
-		-- The job is of the same profile, under whatever campaign, or it was dropped.
+		-- Otherwise the earlier job matches if it has the same profile or was dropped.
 		else coalesce(earlier.profile = j.profile, true) end;
 end $$;
 

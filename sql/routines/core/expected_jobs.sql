@@ -11,9 +11,10 @@
 -- Submitting a row again starts it over. A batch cannot be released while one of its jobs is in
 -- any of these states, unless an operator abandons them.
 
--- The jobs that have not been stored. Besides the states above, a job can be `replaced` by a
--- correction, `canceled` or `abandoned`; nothing waits for those. A message that `submit` sends
--- again may have a row although its job is stored.
+-- The submitted jobs that no worker has stored, with their state. Besides the states above, a job
+-- can be `replaced` by a correction, `canceled` or `abandoned`, and its batch then does not wait
+-- for it. The table can also have rows for stored jobs that were submitted again, which this leaves
+-- out.
 create or replace view v_expected_job as
 select key, first_key, revision, sha, batch, submission_no, message_sha, dead_letter_no, corrects,
 	is_replaced, case
@@ -28,6 +29,7 @@ select key, first_key, revision, sha, batch, submission_no, message_sha, dead_le
 from expected_job e join submission s using (submission_no, batch)
 where not exists (select from job_key k where k.key = e.key and (k.sha = e.sha) is not false);
 
+-- A job is no longer expected once a worker has stored it.
 create or replace function on_jobs_stored() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_nestloop = off as $$
@@ -39,6 +41,7 @@ begin
 	return null;
 end $$;
 
+-- Notes in expected_job that the message of a submitted job has become a dead letter.
 create or replace function on_dead_letter() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin

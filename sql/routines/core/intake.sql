@@ -1,221 +1,323 @@
 -- Decides whether a worker may store a new job, and in which batch.
-
--- What plan_rows() has against a job that `submit` has not recorded, and that would go to the batch
--- @home: a verdict of place_jobs(), or null. @of_profile is as in input_row.
-create or replace function refuse_revision(identity uuid, home text, of_profile text) returns text
-language plpgsql set search_path = draftmill, pg_temp as $$
-declare
-	newest_no constant bigint := (select max(job_no) from (select job_no from job_key
-		where key = identity or (first_key = identity and (revision > 0 or round > 0))
-		offset 0) k);
-	own record;
-begin
-	-- An erasure or a decision must either come first, or find the new job.
-	perform from job where job_no = newest_no for key share skip locked;
-	if not found and exists (select from job where job_no = newest_no) then
-		return 'later';
-	end if;
-	select * into own from revisions_of(array[identity]) where state is not null
-		order by state <> 'erased', revision desc limit 1;
-	return case when not found then null
-		when own.state = 'erased' then 'erased'
-		when own.state in ('pending', 'expired') and own.profile <> of_profile
-			then 'other_profile'
-		when (select state from batch where batch = home) = 'canceled'
-			then 'batch_canceled' end;
-end $$;
-
--- Checks the new @jobs of a commit before their keys are stored. Besides the columns of job_key and
--- `job`, each has what the worker knows or assumes:
---   starts             It comes with the first step of its loop.
---   has_ended          Its first step ends it as superseded or canceled.
---   kept_no            It starts from the text of this job, or 0.
---   knows_rejection    It starts from a rejection_to_keep().
---   previous_revision  The one that its events name, or -1.
+--
+-- A worker computes the first step of a job without asking the database. It assumes the ordinary
+-- case: the id is new, and the job belongs in the batch that its message names. The statement that
+-- stores the jobs calls place_jobs() to check those assumptions. An ordinary job gets no verdict
+-- and is stored. Any other job is left out, and its verdict tells the worker what to do.
+--
+-- A job is *submitted* if `submit` or a mapped topic has recorded it in expected_job. plan_rows()
+-- has then applied the rules in revisions.sql already. Any other job is a *direct message*, and
+-- place_message() applies those rules now.
+--
+-- After these verdicts, the worker prepares the job again:
+--   sourceless         Use the empty source, under which its id is stored; see campaigns.sql.
+--   superseded         End the job at once, because a newer revision exists.
+--   canceled           End the job at once, because it was canceled while it was in Kafka.
+--   moved              Put the job in the batch `home`, and hold it if `is_held`.
+--   paused             Store the job without its first step, because its batch is paused.
+--   follows            Name `predecessor` as the previous revision in the job's events.
+--   keeps              Start from the current_text() in `kept`, or from scratch if that is null.
+--   follows_rejection  Start from the rejection_to_keep() in `kept`.
+--   later              Retry, because a row is locked or an earlier revision must be stored first.
+--
+-- These verdicts refuse the job:
+--   invalid_source  Its id is new, and its `default_source` is invalid.
+--   reserved        This revision was submitted with different content.
+--   later_day       Its id already has a job with the data of a later day.
+--   any other       See id_refusal() and batch_refusal() in revisions.sql.
+--
+-- Besides columns of job_key and `job`, the type new_job has what the worker knows or assumes:
+--   starts             The job comes with the first step of its loop.
+--   has_ended          That step ends the job as superseded or canceled.
+--   kept_no            The job whose text this one starts from, or 0.
+--   knows_rejection    The job starts from a rejection_to_keep().
+--   previous_revision  The revision that its events name as the previous one, or -1.
 --   needs_hold         Its message, its profile or its day asks for a hold.
---   past_day           The day that its message names, if that has passed.
---   is_of_campaign     It may replace the job of another profile.
---   sourceless_key     Its first key under the empty source. It equals `first_key` unless the job
---                      has the source that its profile gives to submitted rows.
+--   past_day           The day that its message names, if that day has passed.
+--   is_of_campaign     The job may replace the job of another profile.
+--   sourceless_key     Its first key under the empty source. This equals `first_key` unless the
+--                      job has the source that its profile gives to submitted rows.
 --   default_source     Null if its message names a source. Otherwise the profile's `once_per`, or
 --                      `invalid` if the job cannot have the profile's source.
---
--- A message cannot take a job out of a hold, a budget or a pause. Unless `submit` has recorded it,
--- a new revision therefore stays in the batch of the previous one while one of those applies, but
--- it may leave a pause for a hold. Returns the jobs that must not be stored yet:
---   sourceless         Its id keeps the empty source; see campaigns.sql.
---   superseded         A newer revision is known, so the job must come with that outcome.
---   canceled           The same for a job that was canceled while it was in Kafka.
---   moved              It belongs in the batch `home`, with the hold `is_held`.
---   paused             Its batch is paused, so it must come without a step.
---   follows            Its previous revision is `predecessor`.
---   keeps              It corrects a row, and must start from the current_text() in `kept`, which
---                      may be null.
---   follows_rejection  It must start from the rejection_to_keep() in `kept`.
---   later              Try again. Its previous revision is in this commit, that one or its batch is
---                      locked, or a correction has locked its row of expected_job.
---
--- A message has no more rights than a submitted row, so these verdicts refuse it:
---   invalid_source  Its id is new, and its `default_source` is invalid.
---   reserved        `submit` has announced different content for this revision.
---   erased          A revision of its id was erased.
---   other_profile   The pending job of its id is of another profile.
---   later_day       Its id has a job of a later day.
---   batch_canceled  It would take an earlier job along into a canceled batch.
---   escapes_hold    It must be held, but its batch is released or missing.
---   escapes_budget  It would have to leave either that hold or the previous revision's budget.
-create or replace function place_jobs(jobs new_job[])
-returns table (number bigint, verdict text, home text, is_held boolean, kept json,
-	predecessor bigint)
-language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_nestloop = off as $$
+
+-- ---- the facts ----
+
+-- Locks the rows of expected_job that have these @keys, without waiting. Returns the keys that
+-- another transaction has locked, for example to correct or withdraw the job.
+create or replace function try_lock_expected_jobs(keys uuid[]) returns setof uuid
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	return query
+	with locked as (
+		select key from expected_job where key = any(keys)
+		for update skip locked
+	)
+	select key from expected_job where key = any(keys)
+	except
+	select key from locked;
+end $$;
+
+-- Compares each of @jobs with what was submitted under its key. A job has no row if nothing was.
+-- `is_submitted` means that both the content and the batch match a submission, and `is_reserved`
+-- that only other content was submitted and is still expected.
+create or replace function submissions_of(jobs new_job[])
+returns table (job_no bigint, is_submitted boolean, differs_from_submission boolean,
+	is_reserved boolean, has_submitted_content boolean, submitted_version bytea)
+language sql stable as $$
+	select job.job_no,
+		bool_or(same.content and same.batch),
+		bool_or(not (same.content and same.batch)),
+		bool_and(not same.content and expected.dead_letter_no is null),
+		bool_or(same.content),
+		(array_agg(expected.profile_sha))[1]
+	from unnest(jobs) job
+	join draftmill.expected_job expected using (key)
+	cross join lateral (
+		select expected.sha = job.sha as content,
+			expected.batch = coalesce(job.batch, '') as batch
+	) same
+	where expected.key = any(array(select key from unnest(jobs)))
+	group by job.job_no
+$$;
+
+-- Gathers the facts for place_jobs() in one pass, and leaves out the ordinary jobs, to which no
+-- rule applies. `n` is a job's position in @jobs, and `previous_in_commit` is the highest earlier
+-- revision of its id among @jobs.
+create or replace function intake_facts(jobs new_job[])
+returns table (n bigint, is_sourceless boolean, is_locked boolean, is_canceled boolean,
+	is_superseded boolean, batch_is_held boolean, batch_is_paused boolean,
+	previous_in_commit bigint, is_submitted boolean, is_reserved boolean,
+	has_submitted_content boolean, submitted_version bytea)
+language plpgsql set search_path = draftmill, pg_temp set enable_nestloop = off as $$
+#variable_conflict use_column
 declare
 	keys constant uuid[] := array(select key from unnest(jobs));
 	sourceless constant bigint[] := array(select keeping_empty_source(jobs));
 	batches constant text[] := array(select distinct batch from unnest(jobs));
 	paused constant text[] := array(select * from paused_batches(batches));
-	on_hold constant text[] := array(select batch from unnest(jobs)
-		group by batch having coalesce(hold_of(batch) = 'held', bool_or(held)));
-	released constant text[] := array(select batch from batch
+	on_hold constant text[] := array(
+		select batch from unnest(jobs)
+		group by batch
+		having coalesce(hold_of(batch) = 'held', bool_or(held)));
+	released constant text[] := array(
+		select batch from batch
 		where batch = any(batches) and hold = 'released');
-	locked constant uuid[] := array(select key from expected_job where key = any(keys)
-		except select key from (select key from expected_job where key = any(keys)
-			for update skip locked) own);
-	canceled constant uuid[] := array(select key from cancellation where key = any(keys));
-	j record;
-	previous record;
-	revising new_job[] := '{}';
-	are_rows boolean[] := '{}';
-	versions bytea[] := '{}';
+	locked constant uuid[] := array(select try_lock_expected_jobs(keys));
+	canceled constant uuid[] := array(
+		select key from cancellation where key = any(keys));
 begin
-	for j in
-		with arriving as materialized (
-			select *, exists (select from newer_revisions(first_key, revision))
-					as is_superseded,
-				max(revision) over (partition by first_key order by revision
-					range between unbounded preceding and 1 preceding)
-					as previous_in_commit
-			from unnest(jobs) with ordinality),
-		expected as (
-			select job_no,
-				bool_or((e.batch, e.sha) = (coalesce(t.batch, ''), t.sha))
-					as matches,
-				bool_or((e.batch, e.sha) <> (coalesce(t.batch, ''), t.sha))
-					as differs,
-				bool_and(e.sha <> t.sha and dead_letter_no is null) as is_reserved,
-				bool_or(e.sha = t.sha) as is_expected,
-				(array_agg(e.profile_sha))[1] as version
-			from arriving t join expected_job e using (key)
-			where e.key = any(keys) group by job_no)
-		select *, matches is true as is_recorded
-		from arriving left join expected using (job_no)
-		where revision > 0 or is_superseded or differs or key = any(locked || canceled)
-			or job_no = any(sourceless) or default_source = 'invalid'
-			or (starts and batch = any(paused))
-			or (not held and (needs_hold or batch = any(on_hold)))
-			or (needs_hold and batch = any(released))
-	loop
-		number := j.job_no;
-		verdict := case when j.job_no = any(sourceless) then 'sourceless'
-			when j.default_source = 'invalid' then 'invalid_source' end;
-		if verdict is not null then
-			return next;
-			continue;
-		end if;
-		continue when exists (select from job_key where key = j.key);
-		home := j.batch;
-		is_held := j.held or (j.batch = any(on_hold)) is true
-			or (j.needs_hold and not j.is_recorded);
-		if j.key = any(locked) then
+	return query
+	with arriving as materialized (
+		select *,
+			job_no = any(sourceless) as is_sourceless,
+			key = any(locked) as is_locked,
+			key = any(canceled) as is_canceled,
+			exists (select from newer_revisions(first_key, revision))
+				as is_superseded,
+			(batch = any(on_hold)) is true as batch_is_held,
+			(batch = any(paused)) is true as batch_is_paused,
+			max(revision) over earlier as previous_in_commit
+		from unnest(jobs) with ordinality
+		window earlier as (
+			partition by first_key order by revision
+			range between unbounded preceding and 1 preceding)
+	)
+	select ordinality, is_sourceless, is_locked, is_canceled,
+		is_superseded, batch_is_held, batch_is_paused,
+		previous_in_commit, is_submitted is true, is_reserved,
+		has_submitted_content, submitted_version
+	from arriving
+	left join submissions_of(jobs) using (job_no)
+	where revision > 0
+		or is_sourceless
+		or default_source = 'invalid'
+		or is_locked
+		or is_canceled
+		or is_superseded
+		or differs_from_submission
+		or (starts and batch_is_paused)
+		or (not held and (needs_hold or batch_is_held))
+		or (needs_hold and batch = any(released));
+end $$;
+
+-- Whether @jobs include an earlier revision of @job that is not stored yet and has another batch or
+-- hold. That revision must be stored first, because @job may have to stay in its batch.
+create or replace function follows_unstored_revision(job new_job, jobs new_job[])
+returns boolean language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return exists (
+		select from unnest(jobs) earlier
+		where earlier.first_key = job.first_key
+			and earlier.revision < job.revision
+			and (earlier.batch, earlier.held)
+				is distinct from (job.batch, job.held)
+			and not exists (
+				select from job_key where key = earlier.key offset 0));
+end $$;
+
+-- Takes a shared lock on the newest job of an id, so that a concurrent erasure or decision either
+-- commits first or sees the new revision. Returns false if another transaction has locked that job.
+create or replace function try_share_newest_job(identity uuid) returns boolean
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	newest_no constant bigint := (
+		select max(job_no)
+		from (select job_no from jobs_of_id(identity) offset 0) jobs);
+begin
+	perform from job where job_no = newest_no for key share skip locked;
+	return found or not exists (select from job where job_no = newest_no);
+end $$;
+
+-- ---- the rules ----
+
+-- Chooses the batch (`home`) and the hold for a direct message, so that it can do nothing that a
+-- submitted row could not. `verdict` is null if the job may be stored there. A job that
+-- @is_obsolete was superseded or canceled, and will not run.
+create or replace function place_message(job new_job, is_obsolete boolean,
+	out verdict text, out home text, inout is_held boolean)
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	previous record;
+	existing record;
+	was_held boolean;
+	lacks_hold boolean := false;
+	lacks_budget boolean := false;
+begin
+	home := job.batch;
+
+	-- A new revision may have to stay in the batch of the previous one.
+	if not is_obsolete then
+		previous := latest_revision(job.first_key, job.revision);
+		if not try_share_batch(previous.name) then
 			verdict := 'later';
-		elsif j.is_reserved then
-			verdict := 'reserved';
-		elsif j.is_superseded then
-			verdict := case when not j.has_ended then 'superseded' end;
-		elsif j.key = any(canceled) then
-			verdict := case when not j.has_ended then 'canceled' end;
-		elsif not j.is_recorded then
-			previous := latest_revision(j.first_key, j.revision);
-			if not try_share_batch(previous.name) or exists (
-				select from unnest(jobs) t
-				where first_key = j.first_key and revision < j.revision
-					and (batch, held) is distinct from (j.batch, j.held)
-					and t.key not in (select key from job_key
-						where key = any(keys)))
-			then
-				verdict := 'later';
-			elsif hold_of(previous.name) = 'held' then
-				home := previous.name;
-				is_held := true;
-			elsif exists (select from batch where batch = previous.name
-				and budget is not null and (previous.is_open or state = 'paused'))
-			then
-				home := previous.name;
-			elsif previous.is_open and not is_held
-				and exists (select from paused_batches(array[previous.name]))
-			then
-				home := previous.name;
-			end if;
+			return;
 		end if;
-		if not j.is_recorded and (verdict in ('later', 'reserved')) is not true then
-			if j.needs_hold and (home is null or hold_of(home) = 'released') then
-				home := j.batch;
-				if home is null or hold_of(home) = 'released' then
-					verdict := 'escapes_hold';
-				elsif (select budget from batch where batch = home) is null then
-					verdict := 'escapes_budget';
-				end if;
-			end if;
-			if verdict is null and not j.has_ended and j.past_day is not null
-				and has_later_job(j.first_key, j.past_day)
-			then
-				verdict := 'later_day';
-			end if;
-			verdict := coalesce(refuse_revision(j.first_key, home,
-				case when not j.is_of_campaign then j.profile end), verdict);
-		end if;
-		predecessor := greatest(previous_revision(j.first_key, j.revision),
-			j.previous_in_commit);
-		verdict := coalesce(verdict, case
-			when (home, is_held) is distinct from (j.batch, j.held) then 'moved'
-			when j.starts and j.batch = any(paused) then 'paused'
-			when predecessor <> j.previous_revision then 'follows' end);
-		if verdict is not null then
-			return next;
-		elsif j.revision > 0 and not j.has_ended then
-			revising := revising || jobs[j.ordinality];
-			are_rows := are_rows || j.is_expected;
-			versions := versions || j.version;
-		end if;
-	end loop;
-	if cardinality(revising) > 0 then
-		return query select t.number, t.verdict, null, null::boolean, t.kept, null::bigint
-		from texts_to_keep(revising, are_rows, versions) t;
+		was_held := (hold_of(previous.name) = 'held') is true;
+		is_held := is_held or was_held;
+		home := revision_batch(job.batch, previous.name,
+			leaves_hold => was_held,
+			leaves_budget => exists (
+				select from batch
+				where batch = previous.name
+					and budget is not null
+					and (previous.is_open or state = 'paused')),
+			leaves_pause => previous.is_open and not is_held and exists (
+				select from paused_batches(array[previous.name])));
+	end if;
+
+	-- A released batch holds nothing back. A job that needs a hold then goes to
+	-- the batch that its message names, which needs a budget of its own.
+	if job.needs_hold and (home is null or hold_of(home) = 'released') then
+		home := job.batch;
+		lacks_hold := home is null or hold_of(home) = 'released';
+		lacks_budget := (select budget from batch where batch = home) is null;
+	end if;
+
+	if not try_share_newest_job(job.first_key) then
+		verdict := 'later';
+		return;
+	end if;
+
+	-- Find the id's current job. An erased revision takes precedence, and an
+	-- expired job still belongs to its profile, as a pending one does.
+	select profile, case state when 'expired' then 'pending' else state end as state
+	into existing
+	from revisions_of(array[job.first_key]) known
+	where known.state is not null
+	order by known.state = 'erased' desc, revision desc
+	limit 1;
+
+	verdict := coalesce(
+		id_refusal(existing.state, existing.profile,
+			new_profile => case when not job.is_of_campaign then job.profile end),
+		batch_refusal(
+			is_canceled => existing.state is not null
+				and (select state from batch where batch = home) = 'canceled',
+			escapes_hold => lacks_hold,
+			escapes_budget => lacks_budget));
+
+	if verdict is null
+		and not (is_obsolete or job.has_ended)
+		and has_later_job(job.first_key, job.past_day)
+	then
+		verdict := 'later_day';
 	end if;
 end $$;
 
-drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
-	boolean[]);
-drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
-	boolean[], bigint[]);
+-- Checks the new @jobs of a worker's commit, and returns a verdict for each job that must not be
+-- stored as it is. The head of this file lists the verdicts. The first rule that applies wins.
+create or replace function place_jobs(jobs new_job[])
+returns table (number bigint, verdict text, home text, is_held boolean, kept json,
+	predecessor bigint)
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	facts record;
+	job new_job;
+	is_obsolete boolean;
+	revised new_job[] := '{}';
+	are_rows boolean[] := '{}';
+	versions bytea[] := '{}';
+begin
+	for facts in select * from intake_facts(jobs) loop
+		job := jobs[facts.n];
+		number := job.job_no;
+		home := job.batch;
+		is_held := job.held or facts.batch_is_held
+			or (job.needs_hold and not facts.is_submitted);
+		is_obsolete := facts.is_superseded or facts.is_canceled;
 
--- For the workers of 0.4.0. The columns that they lack are null, so they get no verdict that they
--- do not know. Those of 0.3.0 pass no @need_holds, and know only the refusal `reserved`.
-create or replace function place_jobs(keys uuid[], shas bytea[], numbers bigint[],
-	revisions bigint[], first_keys uuid[], batches text[], holds boolean[],
-	have_ended boolean[], kept_from bigint[] default null, need_holds boolean[] default null,
-	profiles text[] default null)
-returns table (number bigint, verdict text, home text, is_held boolean, kept json)
-language sql security definer set search_path = draftmill, pg_temp as $$
-	select number, case when need_holds is null
-			and verdict in ('batch_canceled', 'escapes_hold', 'escapes_budget')
-		then 'reserved' else verdict end, home, is_held, kept
-	from place_jobs(array(select row(t.*, false, null, null, null, null, null, null)::new_job
-		from unnest(keys, shas, numbers, revisions, first_keys, batches, holds, have_ended,
-			kept_from, coalesce(need_holds, holds), profiles) t))
-$$;
+		-- 1. The job must have the right key, and that key must be free. The
+		-- caller handles a duplicate, when it fails to insert the key.
+		verdict := case
+			when facts.is_sourceless then 'sourceless'
+			when job.default_source = 'invalid' then 'invalid_source'
+			when exists (select from job_key where key = job.key) then 'duplicate'
+			when facts.is_locked then 'later'
+			when facts.is_reserved then 'reserved'
+		end;
+		continue when verdict = 'duplicate';
+
+		-- 2. A direct message must pass the rules that `submit` applies to rows.
+		if verdict is null and not facts.is_submitted then
+			if facts.previous_in_commit is not null
+				and not is_obsolete
+				and follows_unstored_revision(job, jobs)
+			then
+				verdict := 'later';
+			else
+				select * into verdict, home, is_held
+				from place_message(job, is_obsolete, is_held);
+			end if;
+		end if;
+
+		-- 3. The worker's assumptions about the job must be right.
+		predecessor := greatest(facts.previous_in_commit,
+			previous_revision(job.first_key, job.revision));
+		verdict := coalesce(verdict, case
+			when facts.is_superseded and not job.has_ended then 'superseded'
+			when facts.is_canceled and not job.has_ended then 'canceled'
+			when (home, is_held) is distinct from (job.batch, job.held) then 'moved'
+			when facts.batch_is_paused and job.starts then 'paused'
+			when predecessor <> job.previous_revision then 'follows'
+		end);
+
+		if verdict is not null then
+			return next;
+		elsif job.revision > 0 and not job.has_ended then
+			revised := revised || job;
+			are_rows := are_rows || facts.has_submitted_content;
+			versions := versions || facts.submitted_version;
+		end if;
+	end loop;
+
+	-- 4. A new revision may have to start from the text of an earlier one.
+	if cardinality(revised) > 0 then
+		return query
+		select t.number, t.verdict, null, null::boolean, t.kept, null::bigint
+		from texts_to_keep(revised, are_rows, versions) t;
+	end if;
+end $$;
 
 -- ---- privileges ----
 
-grant execute on routine place_jobs(new_job[]), place_jobs(uuid[], bytea[], bigint[], bigint[],
-	uuid[], text[], boolean[], boolean[], bigint[], boolean[], text[]) to draftmill_worker;
+grant execute on routine place_jobs(new_job[]) to draftmill_worker;

@@ -1,4 +1,4 @@
--- Which revisions count. A batch is the latest revision of each of its ids, so a job is replaced
+-- Records which jobs were replaced, so that lists and totals show each id once. A job is replaced
 -- as soon as a newer revision is submitted or stored, if
 --
 --   * that revision is in the same batch, or
@@ -9,81 +9,148 @@
 -- those out through v_current_job, and totals through counted_rollups() and v_unfinished_job. What
 -- a replaced job has cost stays in its batch.
 
--- `by_job_no` is null until a worker has stored the newer revision.
+-- Each replaced job, with the revision that replaced it. `by_job_no` is null until a worker has
+-- stored that revision.
 create or replace view v_replacement as
 select job_no, coalesce(by_job_no, (select job_no from job_key where key = by_key)) as by_job_no, at
 from replacement;
 
--- Applies the rule to the ids with these first keys, and is safe to repeat. It also closes the
--- reviews of their older revisions, and wakes those that no worker owns, so that they end as
--- `superseded`, and cancels their unsent emails. Intake must not wait for a person, so it skips the
--- rows that are locked.
+-- The stored revisions of an id that have a newer revision. `job_no` is the first of a revision's
+-- `rounds`, and `last_no` the last. `by_key` and `by_job_no` name its successor: the next revision
+-- in the same batch, or else the next one in any batch.
+create or replace function superseded_revisions(identity uuid)
+returns table (job_no bigint, rounds bigint[], last_no bigint, by_key uuid, by_job_no bigint,
+	is_same_batch boolean)
+language sql stable as $$
+	with keys as (
+		select key, revision, round, job_no, null as expected_in
+		from draftmill.job_key where key = identity
+		union all
+		select * from draftmill.newer_revisions(identity, 0)
+	),
+	revisions as materialized (
+		select key, revision, job_no,
+			coalesce(
+				(select batch from draftmill.job where job_no = keys.job_no),
+				nullif(expected_in, '')) as batch
+		from keys
+		where round = 0
+	)
+	select older.job_no, own.rounds, own.last_no, successor.*
+	from revisions older
+	cross join lateral (
+		select key, job_no, batch = older.batch
+		from revisions
+		where revision > older.revision
+		order by (batch = older.batch) is not true, revision, job_no
+		limit 1
+	) successor
+	cross join lateral (
+		select array_agg(round_no) as rounds,
+			case when count(*) = 1 then older.job_no
+				else draftmill.last_round(older.job_no)
+			end as last_no
+		from draftmill.rounds_of(array[older.job_no]) round_no
+	) own
+	where older.job_no is not null
+$$;
+
+-- Has workers end these superseded jobs soon, by making their reviews and their queue rows due.
+-- Intake must not wait for a person's transaction, so this skips the jobs that are locked.
+create or replace function wake_superseded_jobs(numbers bigint[]) returns void
+language plpgsql strict set search_path = draftmill, pg_temp as $$
+declare
+	in_review constant bigint[] := array(
+		select job_no from open_review where job_no = any(numbers));
+begin
+	perform refresh_review(job_no)
+	from (
+		select job_no from job where job_no = any(in_review)
+		for update skip locked
+	) locked;
+
+	-- An erasure locks both the job and its queue row, so test the job's lock first.
+	update queue set not_after = date_trunc('second', now())
+	where kind = 'run' and worker_id is null and job_no = any(array(
+		select job_no from job where job_no = any(numbers) and round = 0
+		for key share skip locked));
+end $$;
+
+-- Retires the older revisions of the ids with these first keys, after a new revision was submitted
+-- or stored. It is safe to repeat.
 create or replace function replace_older_revisions(first_keys uuid[]) returns void
 language plpgsql set search_path = draftmill, pg_temp set enable_hashjoin = off as $$
 declare
-	pending bigint[];
+	unfinished bigint[];
 begin
+	-- 1. Cancel the emails of older revisions that have not been sent yet.
 	perform cancel_overtaken_emails(first_keys);
-	update expected_job set is_replaced = true where ctid = any(array(
-		select e.ctid from unnest(first_keys) as identity, lateral (
-			select ctid from expected_job x
+
+	-- 2. Mark the older revisions that no worker has stored yet.
+	with locked as (
+		select older.ctid
+		from unnest(first_keys) as identity
+		cross join lateral (
+			select ctid from expected_job job
 			where (key = identity or (first_key = identity and revision > 0))
 				and not is_replaced
-				and exists (select from newer_revisions(identity, x.revision))
-			for update skip locked) e));
+				and exists (select from newer_revisions(identity, job.revision))
+			for update skip locked
+		) older
+	)
+	update expected_job set is_replaced = true
+	where ctid = any(array(select ctid from locked));
+
+	-- 3. Record a stored job as replaced if it is not released, and if it is
+	-- either pending or in the same batch as its successor.
 	with older as materialized (
-		select identity, o.*
-		from (select distinct unnest(first_keys)) i (identity), lateral (
-			with known as materialized (
-				select key, revision, job_no, coalesce(
-					(select batch from job j where j.job_no = k.job_no),
-					nullif(expected_in, '')) as batch
-				from (select key, revision, round, job_no, null as expected_in
-					from job_key where key = identity
-					union all select * from newer_revisions(identity, 0)) k
-				where round = 0)
-			select k.job_no, own.*, newer.*
-			from known k, lateral (
-				select key as by_key, job_no as by_job_no,
-					batch = k.batch as is_same
-				from known where revision > k.revision
-				order by batch = k.batch is not true, revision, job_no
-				limit 1) newer,
-			lateral (select array_agg(r) as rounds, case count(*) when 1 then k.job_no
-					else last_round(k.job_no) end as last_no
-				from rounds_of(array[k.job_no]) r) own
-			where k.job_no is not null) o),
-	judged as materialized (
-		select *, (public_state in ('running', 'needs_review', 'held')
+		select *
+		from (select distinct unnest(first_keys) as identity) ids
+		cross join lateral superseded_revisions(identity)
+	),
+	unreleased as materialized (
+		select *,
+			(public_state in ('running', 'needs_review', 'held')
 				or reason in ('superseded', 'rerun'))
-			and not exists (select from batch b
-				where b.batch = s.batch and b.state = 'canceled') as is_pending,
-			(select true from replacement x where x.job_no = older.job_no) is null
-				as is_new
-		from older, lateral (select public_state, reason, batch from v_job_state
-			where job_no = last_no offset 0) s
-		where public_state <> 'released'),
-	added as (
+			and not exists (
+				select from batch
+				where batch = job.batch and state = 'canceled'
+			) as is_pending,
+			(select true from replacement where job_no = older.job_no) is true
+				as is_recorded
+		from older
+		cross join lateral (
+			select public_state, reason, batch from v_job_state
+			where job_no = last_no offset 0
+		) job
+		where public_state <> 'released'
+	),
+	replaced as (
 		insert into replacement (job_no, by_job_no, by_key)
-		select unnest(rounds), by_job_no, by_key from judged
-		where is_new and (is_same or is_pending) on conflict do nothing),
-	reviews as (
+		select unnest(rounds), by_job_no, by_key
+		from unreleased
+		where not is_recorded and (is_pending or is_same_batch)
+		on conflict do nothing
+	),
+	-- If the new revision needs a review too, it inherits the age of this review.
+	replaced_reviews as (
 		insert into replaced_review
-		select identity, opened_at from judged, lateral (
-			select opened_at from open_review where job_no = last_no offset 0) r
-		where is_new and is_pending and public_state in ('needs_review', 'closed')
-		on conflict do nothing)
-	select array_agg(last_no) into pending from judged
+		select identity, opened_at
+		from unreleased
+		cross join lateral (
+			select opened_at from open_review where job_no = last_no offset 0
+		) review
+		where not is_recorded
+			and is_pending
+			and public_state in ('needs_review', 'closed')
+		on conflict do nothing
+	)
+	select array_agg(last_no) into unfinished
+	from unreleased
 	where public_state in ('running', 'needs_review');
 
-	perform refresh_review(job_no) from (select job_no from job
-		where job_no = any(array(
-			select job_no from open_review where job_no = any(pending)))
-		for update skip locked) free;
-	update queue set not_after = date_trunc('second', now())
-	where kind = 'run' and worker_id is null and job_no = any(array(
-		select job_no from job where job_no = any(pending) and round = 0
-		for key share skip locked)); -- an open erasure also holds the queue row
+	-- 4. End the older revisions that are still running or in review.
+	perform wake_superseded_jobs(unfinished);
 end $$;
 
 create or replace function on_new_revision() returns trigger
@@ -98,7 +165,8 @@ begin
 	return null;
 end $$;
 
--- An output that is taken back after its release may already have a newer revision in its batch.
+-- A released output is never replaced, but a withdrawn one can be. So after withdrawing a released
+-- output, check whether its id already has a newer revision.
 create or replace function on_withdrawal() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -111,7 +179,8 @@ end $$;
 
 -- ---- the age of reviews ----
 
--- When the latest revision of an id ends, its review continues the one that was replaced.
+-- If a correction replaced a job that was in review, and is escalated too, its review gets the
+-- earlier review's opening time. Corrections thus do not hide how long an id has been waiting.
 create or replace function resume_reviews() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_hashjoin = off as $$
@@ -119,7 +188,7 @@ begin
 	if (select min(opened_at) from replaced_review) is null then
 		return null;
 	end if;
-	-- Inside the subquery, the test of the revision could choose the index of all revisions.
+	-- `revision > 0` is outside the subquery, or the planner might scan its partial index.
 	with revised as materialized (
 		select e.job_no, k.first_key from ended e, lateral (select first_key, revision
 			from job_key where job_no = e.job_no offset 0) k
@@ -133,8 +202,8 @@ begin
 	return null;
 end $$;
 
--- For the workers' metrics. Above 10,000, the number is the estimate that autovacuum keeps. The age
--- includes the replaced reviews whose next revision is on its way.
+-- The number of open reviews and the age of the oldest, for the workers' metrics. Above 10,000, the
+-- number is autovacuum's estimate. The age includes reviews whose job is being corrected.
 create or replace function review_backlog(out n_open bigint, out oldest_ms bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off set enable_sort = off as $$
