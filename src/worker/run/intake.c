@@ -1,25 +1,26 @@
 /*
  * worker/run/intake.c - turns a message into a stored job, a duplicate or a dead letter.
  *
- * The happy path: intake_read() parses the message, intake_start() finds its profile, and
- * accept_job() computes the first step. The job, the step and the first intent are committed
- * together. Only then is the message settled, which lets its offset advance.
+ * An ordinary message passes through four functions, which come first in this file:
+ *
+ *  1. intake_begin() copies the Kafka record.
+ *  2. intake_read() parses it as a job.
+ *  3. intake_start() finds the job's profile and computes its first step. The job, the step and the
+ *     first intent are then committed together.
+ *  4. intake_stored() settles the message, which lets its offset advance, and acts on the step.
  *
  * Other paths:
  *
  *  - The message names a profile version that this worker has not loaded. Intake waits for the
  *    database.
- *  - The record is an event of a mapped topic. intake_begin() skips it, or replaces it with the job
- *    message that its mapping makes. Intake then waits for the database to open the day's batch.
- *    If the mapping follows its rows, the database instead decides whether the event needs a job,
- *    and cancels or replaces the row's pending one; see sql/routines/followed_rows.sql.
  *  - The message names no source, so it gets its profile's campaign. If its id is stored under the
- *    empty source, it is read again with that; see sql/routines/campaigns.sql.
- *  - The job would leave a hold or a budget; see place_jobs() in sql/routines/submissions.sql. The
- *    message is read again with the batch and the hold that the database names.
+ *    empty source, it is read again with that; see sql/routines/core/campaigns.sql.
+ *  - The job would leave a hold or a budget; see place_jobs() in
+ *    sql/routines/batches/submissions.sql. The message is read again with the batch and the hold
+ *    that the database names.
  *  - The job corrects a row that has a text. The message is read again with that text, which the
- *    database supplies; see sql/routines/kept_texts.sql. The same goes for a rejection of an
- *    earlier revision, and for the number of the previous revision unless that is one lower.
+ *    database supplies; see sql/routines/batches/kept_texts.sql. The same goes for a rejection of
+ *    an earlier revision, and for the number of the previous revision unless that is one lower.
  *  - The job was canceled, or a newer revision is known. The message is read again, and its job
  *    ends at once.
  *  - The job's batch is paused. The job is stored without a step, and parked. If only the database
@@ -28,6 +29,10 @@
  *  - The message is invalid, uses a retired profile version, reuses an identity with different
  *    content, asks for more than `submit` allows, is rejected by PostgreSQL, or has crashed
  *    workers. The owner stores it as a dead letter.
+ *  - The record is an event of a mapped topic. intake_begin() skips it, or replaces it with the job
+ *    message that its mapping makes. Intake then waits for the database to open the day's batch.
+ *    If the mapping follows its rows, the database instead decides whether the event needs a job,
+ *    and cancels or replaces the row's pending one; see sql/routines/batches/followed_rows.sql.
  */
 #include "private.h"
 
@@ -44,6 +49,283 @@
 #include <stdlib.h>
 
 enum { SKIPS_TO_WARN = 1000 }; /* a typo in a filter would skip every event silently */
+
+/* Where a message leaves the ordinary path. */
+static enum run_state intake_reject(struct run *r, enum dead_reason reason, struct str detail);
+static void select_variables(struct run *r);
+static enum run_state handle_not_stored(struct run *r, const struct run_event *event);
+static void begin_following(struct run *r, const struct record *event);
+static enum run_state map_event(struct run *r, const struct record *event);
+static enum run_state follow_job(const struct run *r);
+
+/* ---- an ordinary message: parsing it ---- */
+
+enum run_state intake_begin(struct run *r, const struct record *m, int n_crash)
+{
+	const struct record position = {.topic = m->topic,
+					.partition = m->partition,
+					.offset = m->offset,
+					.mapping = m->mapping};
+
+	/* A mapped event's key, headers and other members are not copied, so none is stored. */
+	r->mapping = m->mapping;
+	r->message = record_copy(r->arena, r->mapping ? &position : m);
+	if (r->mapping && r->mapping->follow && m->key.n)
+		begin_following(r, m);
+	if (n_crash >= CRASHES_MAX)
+		return intake_reject(r, DEAD_poison,
+				     arena_printf(r->arena,
+						  "it crashed a worker %d times; not parsed",
+						  n_crash));
+	return r->mapping ? map_event(r, m) : intake_read(r, &(struct run_event){0});
+}
+
+/* `submit` pins a version, and its record has the time of submission. Other producers may pass on
+ * the time of a much older event. */
+static struct str day_of_submission(const struct run *r)
+{
+	const int64_t now_ms = clock_unix_ms(), sent_ms = r->message->timestamp_ms;
+	const bool is_submitted = r->job->profile_version && sent_ms > 0 && sent_ms < now_ms;
+
+	return job_day(r->arena, is_submitted ? sent_ms : now_ms,
+		       r->runs->config.settings->time_zone);
+}
+
+enum run_state intake_read(struct run *r, const struct run_event *event)
+{
+	struct err err = {0};
+
+	run_begin_processing(r);
+	r->job = arena_alloc(r->arena, sizeof(*r->job));
+	failpoint("parse", r->message->value);
+	enum dead_reason reason = job_read(r->arena, r->message, r->job, &err);
+	if (reason == DEAD_NONE && !r->mapping && !r->runs->config.is_trial &&
+	    settings_reserve(r->runs->config.settings, r->job, &err))
+		reason = DEAD_out_of_range;
+	/* plan_rows() assumes that no job is of a later day than today. */
+	if (reason == DEAD_NONE && r->job->today.p &&
+	    str_cmp(r->job->today, day_of_submission(r)) > 0)
+		reason = ERR_IN(&err, DEAD_out_of_range, "submission_day",
+				"has not begun in the workers' time_zone; use an earlier day");
+	if (reason != DEAD_NONE)
+		select_variables(r);
+	run_end_processing(r);
+	if (reason != DEAD_NONE)
+		return intake_reject(r, reason, str_c(err.text));
+
+	const uint8_t *version = r->job->profile_version;
+	if (version && !run_has_binding(r, profiles_version(r->runs->config.profiles, version)))
+		return RUN_FINDING_PROFILE;
+	return intake_start(r, &(struct run_event){.detail = &(struct stored_detail){0}});
+}
+
+/* ---- an ordinary message: its profile, hold and first step ---- */
+
+/* A message without a source gets the one that `submit` would give it. That is chosen only once,
+ * because the database may correct the source, and also the batch that it depends on. */
+static void choose_source(struct run *r, const struct profile *profile)
+{
+	struct job *job = r->job;
+
+	if (!r->source.p && !r->mapping && job->source.p && job_line_owns_ids(profile)) {
+		const struct str own = job_line_source(r->arena, profile, str_c(NULL), job->batch);
+
+		r->source = job->source.n ? job->source : own;
+		r->placement.has_profile_source = str_eq(r->source, own);
+		if (!job->source.n)
+			r->placement.default_source =
+				str_c(profile->once_per == ONCE_PER_BATCH ? "batch" : "campaign");
+	}
+	if (r->source.p)
+		job->source = r->source;
+}
+
+/* Returns why `submit` would refuse the source that the job has got by default, or DEAD_NONE. */
+static enum dead_reason check_default_source(const struct run *r, struct err *err)
+{
+	if (r->profile->once_per == ONCE_PER_BATCH && !r->job->batch.p)
+		return ERR_IN(
+			err, DEAD_missing_field, "batch",
+			"missing; the profile's `once_per: batch` needs one, so name a batch");
+	if (r->job->source.n > JOB_ID_BYTES_MAX)
+		return ERR_IN(err, DEAD_out_of_range, "batch",
+			      "is too long for the profile's `once_per: batch`; shorten it");
+	if (settings_reserve(r->runs->config.settings, r->job, NULL))
+		return ERR_IN(err, DEAD_missing_field, "source",
+			      "missing; the ids of the profile's campaign belong to a "
+			      "mapped topic, so name another source");
+	return DEAD_NONE;
+}
+
+/* Finds the profile version that the job pins, or else the one in the profile files. @stored is the
+ * result of looking up the pinned version in the database. */
+static enum dead_reason bind_profile(struct run *r, const struct stored_detail *stored,
+				     struct err *err)
+{
+	struct profiles *profiles = r->runs->config.profiles;
+	const struct job *job = r->job;
+	struct str arm = job->profile_arm;
+
+	if (!job->today.p)
+		r->job->today = day_of_submission(r);
+	else if (str_cmp(job->today, day_of_submission(r)) < 0)
+		r->placement.past_day = job->today;
+	if (r->following && r->profile) /* the database expects this version's content hash */
+		return job_bind(r->arena, r->job, r->profile, err);
+	if (!job->profile_version) {
+		r->profile = profiles_of_job(profiles, job->profile_name, job->id, &arm, err);
+		if (!r->profile) {
+			err_at(err, "profile: ");
+			return DEAD_unknown_profile;
+		}
+	} else if (profiles_pinned(profiles, job->profile_version, stored->profile_json,
+				   &r->profile, err) != ST_OK) {
+		err_at(err, "profile_version: resubmit the job or omit this field: ");
+		return DEAD_unknown_profile;
+	} else if (!str_eq(r->profile->name, job->profile_name)) {
+		return ERR_SET(err, DEAD_unknown_profile,
+			       "profile_version: is a version of \"%.*s\"; omit this field",
+			       STR_ARG(r->profile->name));
+	}
+	r->arm = arena_str(r->arena, arm);
+	choose_source(r, r->profile);
+	return job_bind(r->arena, r->job, r->profile, err);
+}
+
+static bool is_late_email(const struct run *r)
+{
+	const char *zone = r->runs->config.settings->time_zone;
+
+	return r->profile->send &&
+	       job_line_is_late(r->job->today, job_day(r->arena, clock_unix_ms(), zone));
+}
+
+/* Tells place_jobs() whether `submit` would hold the job or refuse its source. The current profile
+ * counts too, so a message cannot avoid a hold by pinning an older version. */
+static void note_restrictions(struct run *r)
+{
+	const struct job *job = r->job;
+	struct str arm;
+	struct err unused;
+	const struct profile *current = profiles_of_job(r->runs->config.profiles, job->profile_name,
+							job->id, &arm, &unused);
+
+	r->placement.needs_hold = job->is_held || (current && current->hold) || is_late_email(r);
+	if (r->placement.default_source.p && check_default_source(r, &unused) != DEAD_NONE)
+		r->placement.default_source = STR_OF("invalid");
+}
+
+/* A batch's hold overrides the job and its profile. After a release, place_jobs() refuses a job
+ * that needs a hold, unless `submit` has accepted it. If this worker has not heard of the release
+ * yet, an accepted job is held, and its output is released as soon as it is stored. */
+static enum dead_reason settle_hold(struct run *r, struct err *err)
+{
+	const enum dead_reason reason = job_settle_hold(r->job, r->profile, err);
+	const enum batch_hold hold = lanes_hold(r->runs->lanes, r->job->batch);
+
+	if (r->runs->config.is_trial) {
+		r->job->is_held = r->job->batch_api = false;
+		return DEAD_NONE;
+	}
+	note_restrictions(r);
+	if (hold != HOLD_NONE)
+		r->job->is_held = hold == HOLD_HELD;
+	return reason;
+}
+
+static void fill_job_row(struct run *r)
+{
+	const struct record *m = r->message;
+	const struct runs_config *c = &r->runs->config;
+
+	r->row = job_row_of(r->arena, r->job, r->profile);
+	r->row.job_no = r->job_no;
+	r->row.arm = r->arm;
+	r->row.cluster = str_c(c->cluster);
+	r->row.topic = m->topic;
+	r->row.partition = m->partition;
+	r->row.offset = m->offset;
+	r->row.worker_id = trail_worker_id(c->trail);
+	r->row.at_ms = r->input.at_ms;
+	job_row_seal(&r->row);
+}
+
+/* The first step is computed before the job is stored, so that the job, the step and the first
+ * intent share one commit. A crash here counts against the message, because the job's number would
+ * never be used again. */
+static enum run_state accept_job(struct run *r, const struct profile_binding *binding)
+{
+	const struct runs_config *c = &r->runs->config;
+	const struct capacity unlimited = {.n_free = 1};
+	const struct capacity capacity =
+		c->hooks->capacity ? c->hooks->capacity(c->owner) : unlimited;
+
+	arc4random_buf(r->job->salt, SALT_BYTES);
+	standard_choose(r->arena, r->job, r->profile);
+	if (r->before)
+		revision_plan(r->arena, r->before, KEPT_BY_row, 0, r->profile, r->job);
+	run_set_started(r, binding);
+	if (!r->job_no) {
+		run_set_number(r, c->hooks->number(c->owner));
+		r->placement.previous_revision = r->job->revision - 1; /* place_jobs() checks it */
+	}
+	fill_job_row(r);
+	run_join_lane(r, r->message->topic, &capacity);
+	r->chain = chain_from(r->row.hash);
+	r->loop = loop_new(r->arena, r->job, r->profile);
+	loop_use_memo(r->loop, r->runs->memo);
+	/* A job with an initial draft could pass without a call, and so without meeting a gate. */
+	const enum stop_reason stop = admit_stop_reason(&r->request);
+	const bool is_stopped = stop == STOP_canceled || stop == STOP_superseded;
+	r->has_first_step = is_stopped || lane_state(&r->request) != BATCH_PAUSED;
+	if (!r->has_first_step)
+		return RUN_STORING_JOB;
+	if (is_stopped || (stop == STOP_expired && given_has_draft(r->job)))
+		return step_end_outside(
+			r, &(struct loop_output){.finish = {.reason = stop, .draft_no = -1}},
+			loop_history(r->loop));
+	step_run_loop(r, "start");
+	return step_make_rows(r);
+}
+
+enum run_state intake_start(struct run *r, const struct run_event *event)
+{
+	struct err err = {0};
+
+	run_begin_processing(r);
+	enum dead_reason reason = bind_profile(r, event->detail, &err);
+	const bool lacks_batch = r->mapping && !r->job->batch.p;
+	if (reason == DEAD_NONE && !lacks_batch)
+		reason = settle_hold(r, &err);
+	else if (reason == DEAD_unknown_profile)
+		select_variables(r);
+	run_end_processing(r);
+	if (reason != DEAD_NONE)
+		return intake_reject(r, reason, str_c(err.text));
+	if (lacks_batch)
+		return r->following ? follow_job(r) : RUN_OPENING_BATCH;
+	run_load_locale(r);
+	run_begin_processing(r);
+	const enum run_state state =
+		accept_job(r, run_binding(r, event->detail->profile_stored_ms));
+	run_end_processing(r);
+	return state;
+}
+
+/* ---- an ordinary message: after the commit ---- */
+
+enum run_state intake_stored(struct run *r, const struct run_event *event)
+{
+	const struct runs_config *c = &r->runs->config;
+
+	if (event->stored != STORED)
+		return handle_not_stored(r, event);
+	c->hooks->settled(c->owner, r->message, SETTLED_JOB);
+	r->message = NULL;
+	if (!r->has_first_step)
+		return run_park(r, lane_key(&r->request));
+	return act_on_step(r, event);
+}
 
 /* ---- messages that are not jobs ---- */
 
@@ -87,42 +369,6 @@ static enum run_state reject_for_database(struct run *r, const struct stored_det
 		arena_printf(r->arena, "PostgreSQL rejected it: %s %s", why->sqlstate, why->text));
 }
 
-/* A message without a source gets the one that `submit` would give it. That is chosen only once,
- * because the database may correct the source, and also the batch that it depends on. */
-static void choose_source(struct run *r, const struct profile *profile)
-{
-	struct job *job = r->job;
-
-	if (!r->source.p && !r->mapping && job->source.p && job_line_owns_ids(profile)) {
-		const struct str own = job_line_source(r->arena, profile, str_c(NULL), job->batch);
-
-		r->source = job->source.n ? job->source : own;
-		r->placement.has_profile_source = str_eq(r->source, own);
-		if (!job->source.n)
-			r->placement.default_source =
-				str_c(profile->once_per == ONCE_PER_BATCH ? "batch" : "campaign");
-	}
-	if (r->source.p)
-		job->source = r->source;
-}
-
-/* Returns why `submit` would refuse the source that the job has got by default, or DEAD_NONE. */
-static enum dead_reason check_default_source(const struct run *r, struct err *err)
-{
-	if (r->profile->once_per == ONCE_PER_BATCH && !r->job->batch.p)
-		return ERR_IN(
-			err, DEAD_missing_field, "batch",
-			"missing; the profile's `once_per: batch` needs one, so name a batch");
-	if (r->job->source.n > JOB_ID_BYTES_MAX)
-		return ERR_IN(err, DEAD_out_of_range, "batch",
-			      "is too long for the profile's `once_per: batch`; shorten it");
-	if (settings_reserve(r->runs->config.settings, r->job, NULL))
-		return ERR_IN(err, DEAD_missing_field, "source",
-			      "missing; the ids of the profile's campaign belong to a "
-			      "mapped topic, so name another source");
-	return DEAD_NONE;
-}
-
 /* A message that was rejected before binding may still name a profile. If so, its dead letter loses
  * the undeclared variables and gets its source and data subject, as a job would. */
 static void select_variables(struct run *r)
@@ -141,7 +387,7 @@ static void select_variables(struct run *r)
 	variables_select(r->arena, r->job, profile);
 }
 
-/* ---- before the commit ---- */
+/* ---- jobs that the database did not store ---- */
 
 /* @value must be in the run's arena. */
 static void set_value(struct run *r, struct str value)
@@ -163,215 +409,132 @@ static void set_batch(struct run *r, const struct stored_detail *place)
 					  (const char *const[]){"batch", "hold", NULL}, values));
 }
 
-static void fill_job_row(struct run *r)
+static const char *retired_hint(const struct run *r)
 {
-	const struct record *m = r->message;
-	const struct runs_config *c = &r->runs->config;
-
-	r->row = job_row_of(r->arena, r->job, r->profile);
-	r->row.job_no = r->job_no;
-	r->row.arm = r->arm;
-	r->row.cluster = str_c(c->cluster);
-	r->row.topic = m->topic;
-	r->row.partition = m->partition;
-	r->row.offset = m->offset;
-	r->row.worker_id = trail_worker_id(c->trail);
-	r->row.at_ms = r->input.at_ms;
-	job_row_seal(&r->row);
+	if (r->job->profile_version)
+		return "submit the job with the current profile, or omit this field";
+	if (r->mapping)
+		return "update the profile's files on the workers, and rewind the consumer group "
+		       "to this event; see \"Dead letters\" in config/manual/mappings.md";
+	return "update the profile's files on the workers, and send the job again";
 }
 
-/* `submit` pins a version, and its record has the time of submission. Other producers may pass on
- * the time of a much older event. */
-static struct str day_of_submission(const struct run *r)
+static enum run_state reject_retired(struct run *r)
 {
-	const int64_t now_ms = clock_unix_ms(), sent_ms = r->message->timestamp_ms;
-	const bool is_submitted = r->job->profile_version && sent_ms > 0 && sent_ms < now_ms;
-
-	return job_day(r->arena, is_submitted ? sent_ms : now_ms,
-		       r->runs->config.settings->time_zone);
+	return intake_reject(r, DEAD_retired_profile,
+			     arena_printf(r->arena, "%s: version %.12s of \"%.*s\" is retired; %s",
+					  r->job->profile_version ? "profile_version" : "profile",
+					  arena_hex(r->arena, r->profile->sha, SHA_BYTES).p,
+					  STR_ARG(r->profile->name), retired_hint(r)));
 }
 
-/* Finds the profile version that the job pins, or else the one in the profile files. @stored is the
- * result of looking up the pinned version in the database. */
-static enum dead_reason bind_profile(struct run *r, const struct stored_detail *stored,
-				     struct err *err)
+static enum run_state refuse(struct run *r, const struct stored_detail *why)
 {
-	struct profiles *profiles = r->runs->config.profiles;
-	const struct job *job = r->job;
-	struct str arm = job->profile_arm;
+	static const char *const details[] = {
+		[REFUSED_reserved] = "revision: is reserved for a job with different content that "
+				     "was submitted before; use a higher one",
+		[REFUSED_other_profile] =
+			"id: has a pending job of another profile; use another id or source",
+		[REFUSED_batch_canceled] =
+			"batch: is canceled, so it cannot take a job's next revision; "
+			"name another batch",
+		[REFUSED_escapes_hold] =
+			"batch: is missing or already released, but the output must be held; "
+			"name a new batch",
+		[REFUSED_escapes_budget] =
+			"batch: has no budget, but the job that this replaces has one; "
+			"set one with `draftmill batch budget`",
+		[REFUSED_later_day] =
+			"submission_day: this id has a job of a later day, which an earlier day "
+			"cannot replace; omit this field, or use another id",
+	};
+	struct err err;
 
-	if (!job->today.p)
-		r->job->today = day_of_submission(r);
-	else if (str_cmp(job->today, day_of_submission(r)) < 0)
-		r->placement.past_day = job->today;
-	if (r->following && r->profile) /* the database expects the content that this one made */
-		return job_bind(r->arena, r->job, r->profile, err);
-	if (!job->profile_version) {
-		r->profile = profiles_of_job(profiles, job->profile_name, job->id, &arm, err);
-		if (!r->profile) {
-			err_at(err, "profile: ");
-			return DEAD_unknown_profile;
-		}
-	} else if (profiles_pinned(profiles, job->profile_version, stored->profile_json,
-				   &r->profile, err) != ST_OK) {
-		err_at(err, "profile_version: resubmit the job or omit this field: ");
-		return DEAD_unknown_profile;
-	} else if (!str_eq(r->profile->name, job->profile_name)) {
-		return ERR_SET(err, DEAD_unknown_profile,
-			       "profile_version: is a version of \"%.*s\"; omit this field",
-			       STR_ARG(r->profile->name));
+	if (why->refusal == REFUSED_erased) { /* a dead letter would store the data again */
+		log_warn("erased_id_skipped", L_STRN("topic", r->message->topic),
+			 L_INT("partition", r->message->partition),
+			 L_INT("offset", r->message->offset));
+		return settle(r, SETTLED_DUPLICATE);
 	}
-	r->arm = arena_str(r->arena, arm);
-	choose_source(r, r->profile);
-	return job_bind(r->arena, r->job, r->profile, err);
-}
-
-static bool is_late_email(const struct run *r)
-{
-	const char *zone = r->runs->config.settings->time_zone;
-
-	return r->profile->send &&
-	       job_line_is_late(r->job->today, job_day(r->arena, clock_unix_ms(), zone));
-}
-
-/* Notes what place_jobs() must know to treat the message as `submit` would. That uses the current
- * profile, so pinning a version from before the hold is no way around it. */
-static void note_rights(struct run *r)
-{
-	const struct job *job = r->job;
-	struct str arm;
-	struct err unused;
-	const struct profile *current = profiles_of_job(r->runs->config.profiles, job->profile_name,
-							job->id, &arm, &unused);
-
-	r->placement.needs_hold = job->is_held || (current && current->hold) || is_late_email(r);
-	if (r->placement.default_source.p && check_default_source(r, &unused) != DEAD_NONE)
-		r->placement.default_source = STR_OF("invalid");
-}
-
-/* A batch's hold overrides the job and its profile. After a release, place_jobs() refuses a job
- * that needs a hold, unless `submit` has accepted it. If this worker has not heard of the release
- * yet, an accepted job is held, and its output is released as soon as it is stored. */
-static enum dead_reason settle_hold(struct run *r, struct err *err)
-{
-	const enum dead_reason reason = job_settle_hold(r->job, r->profile, err);
-	const enum batch_hold hold = lanes_hold(r->runs->lanes, r->job->batch);
-
-	if (r->runs->config.is_trial) {
-		r->job->is_held = r->job->batch_api = false;
-		return DEAD_NONE;
+	if (why->refusal == REFUSED_escapes_hold && r->mapping && !r->following) {
+		set_batch(r, &(struct stored_detail){0}); /* use the day's next batch */
+		return RUN_REREADING;
 	}
-	note_rights(r);
-	if (hold != HOLD_NONE)
-		r->job->is_held = hold == HOLD_HELD;
-	return reason;
-}
+	if (why->refusal == REFUSED_escapes_hold && is_late_email(r))
+		return intake_reject(
+			r, DEAD_out_of_range,
+			STR_OF("batch: is missing or already released, but an email for a day "
+			       "before yesterday must be held; name a new batch"));
+	if (why->refusal == REFUSED_invalid_source) {
+		const enum dead_reason reason = check_default_source(r, &err);
 
-/* The first step is computed before the job is stored, so that the job, the step and the first
- * intent share one commit. A crash here counts against the message, because the job's number would
- * never be used again. */
-static enum run_state accept_job(struct run *r, const struct profile_binding *binding)
-{
-	const struct runs_config *c = &r->runs->config;
-	const struct capacity unlimited = {.n_free = 1};
-	const struct capacity capacity =
-		c->hooks->capacity ? c->hooks->capacity(c->owner) : unlimited;
-
-	arc4random_buf(r->job->salt, SALT_BYTES);
-	standard_choose(r->arena, r->job, r->profile);
-	if (r->before)
-		revision_plan(r->arena, r->before, KEPT_BY_row, 0, r->profile, r->job);
-	run_set_started(r, binding);
-	if (!r->job_no) {
-		run_set_number(r, c->hooks->number(c->owner));
-		r->placement.previous_revision = r->job->revision - 1; /* place_jobs() checks it */
-	}
-	fill_job_row(r);
-	run_join_lane(r, r->message->topic, &capacity);
-	r->chain = chain_from(r->row.hash);
-	r->loop = loop_new(r->arena, r->job, r->profile);
-	loop_use_memo(r->loop, r->runs->memo);
-	/* A job with an initial draft could pass without a call, and so without meeting a gate. */
-	const enum stop_reason stop = admit_stop_reason(&r->request);
-	const bool is_stopped = stop == STOP_canceled || stop == STOP_superseded;
-	r->has_first_step = is_stopped || lane_state(&r->request) != BATCH_PAUSED;
-	if (!r->has_first_step)
-		return RUN_STORING_JOB;
-	if (is_stopped || (stop == STOP_expired && given_has_draft(r->job)))
-		return step_end_outside(
-			r, &(struct loop_output){.finish = {.reason = stop, .draft_no = -1}},
-			loop_history(r->loop));
-	step_run_loop(r, "start");
-	return step_make_rows(r);
-}
-
-static enum run_state follow_job(const struct run *r)
-{
-	struct row_event *event = &r->following->event;
-
-	event->kind = STR_OF("valid");
-	event->id = r->job->id;
-	content_sha(r->job->payload, event->sha);
-	memcpy(event->profile_sha, r->profile->sha, SHA_BYTES);
-	event->has_time = !r->job->not_after_ms || r->job->not_after_ms > clock_unix_ms();
-	event->daily.hold |= r->profile->hold;
-	event->recipients = email_recipients(r->arena, r->profile, r->job);
-	return RUN_FOLLOWING;
-}
-
-enum run_state intake_start(struct run *r, const struct run_event *event)
-{
-	struct err err = {0};
-
-	run_begin_processing(r);
-	enum dead_reason reason = bind_profile(r, event->detail, &err);
-	const bool lacks_batch = r->mapping && !r->job->batch.p;
-	if (reason == DEAD_NONE && !lacks_batch)
-		reason = settle_hold(r, &err);
-	else if (reason == DEAD_unknown_profile)
-		select_variables(r);
-	run_end_processing(r);
-	if (reason != DEAD_NONE)
 		return intake_reject(r, reason, str_c(err.text));
-	if (lacks_batch)
-		return r->following ? follow_job(r) : RUN_OPENING_BATCH;
-	run_load_locale(r);
-	run_begin_processing(r);
-	const enum run_state state =
-		accept_job(r, run_binding(r, event->detail->profile_stored_ms));
-	run_end_processing(r);
-	return state;
+	}
+	return intake_reject(r, DEAD_out_of_range, str_c(details[why->refusal]));
 }
 
-enum run_state intake_read(struct run *r, const struct run_event *event)
+static enum run_state keep_text(struct run *r, struct str json)
 {
-	struct err err = {0};
+	struct current_text *before = arena_alloc(r->arena, sizeof(*before));
 
 	run_begin_processing(r);
-	r->job = arena_alloc(r->arena, sizeof(*r->job));
-	failpoint("parse", r->message->value);
-	enum dead_reason reason = job_read(r->arena, r->message, r->job, &err);
-	if (reason == DEAD_NONE && !r->mapping && !r->runs->config.is_trial &&
-	    settings_reserve(r->runs->config.settings, r->job, &err))
-		reason = DEAD_out_of_range;
-	/* plan_rows() assumes that no job is of a later day than today. */
-	if (reason == DEAD_NONE && r->job->today.p &&
-	    str_cmp(r->job->today, day_of_submission(r)) > 0)
-		reason = ERR_IN(&err, DEAD_out_of_range, "submission_day",
-				"has not begun in the workers' time_zone; use an earlier day");
-	if (reason != DEAD_NONE)
-		select_variables(r);
+	*before = current_text_read(r->arena, r->runs->config.profiles, json);
 	run_end_processing(r);
-	if (reason != DEAD_NONE)
-		return intake_reject(r, reason, str_c(err.text));
-
-	const uint8_t *version = r->job->profile_version;
-	if (version && !run_has_binding(r, profiles_version(r->runs->config.profiles, version)))
-		return RUN_FINDING_PROFILE;
-	return intake_start(r, &(struct run_event){.detail = &(struct stored_detail){0}});
+	r->before = json.p ? before : NULL;
+	return RUN_REREADING;
 }
 
-/* ---- events of mapped topics ---- */
+static enum run_state handle_not_stored(struct run *r, const struct run_event *event)
+{
+	const struct stored_detail *why = event->detail;
+
+	if (event->stored == STORED_PAUSED) {
+		r->request.is_paused = true;
+		return RUN_REREADING;
+	}
+	if (event->stored == STORED_REJECTED)
+		return reject_for_database(r, why);
+	if (event->stored == STORED_RETIRED)
+		return reject_retired(r);
+	if (event->stored == STORED_REFUSED)
+		return refuse(r, why);
+	if (event->stored == STORED_SUPERSEDED || event->stored == STORED_CANCELED) {
+		r->request.is_replaced = event->stored == STORED_SUPERSEDED;
+		r->request.is_canceled = event->stored == STORED_CANCELED;
+		return keep_text(r, str_c(NULL));
+	}
+	if (event->stored == STORED_KEEPS) {
+		r->placement.knows_rejection = why->is_rejection;
+		return keep_text(r, why->current_text);
+	}
+	if (event->stored == STORED_SOURCELESS) {
+		r->source = STR_OF("");
+		r->placement.default_source = str_c(NULL);
+		return RUN_REREADING;
+	}
+	if (event->stored == STORED_FOLLOWS) {
+		r->placement.previous_revision = why->previous_revision;
+		return RUN_REREADING;
+	}
+	if (event->stored == STORED_BLOCKED)
+		return step_withhold(r);
+	if (event->stored == STORED_MOVED) {
+		set_batch(r, why);
+		return RUN_REREADING;
+	}
+	/* Change data capture sends many updates of one row, and only the first becomes a job. */
+	if (event->stored == STORED_CONFLICT && !r->mapping)
+		return reject(
+			r, DEAD_conflict,
+			arena_printf(r->arena,
+				     "this source, id and revision came before with different "
+				     "content, as job %lld",
+				     (long long)why->first_job_no),
+			why);
+	return settle(r, SETTLED_DUPLICATE);
+}
+
+/* ---- events of mapped topics (optional) ---- */
 
 struct daily_batch intake_daily_batch(const struct run *r)
 {
@@ -466,13 +629,27 @@ static enum run_state map_event(struct run *r, const struct record *event)
 	return RUN_FOLLOWING;
 }
 
+static enum run_state follow_job(const struct run *r)
+{
+	struct row_event *event = &r->following->event;
+
+	event->kind = STR_OF("valid");
+	event->id = r->job->id;
+	content_sha(r->job->payload, event->sha);
+	memcpy(event->profile_sha, r->profile->sha, SHA_BYTES);
+	event->has_time = !r->job->not_after_ms || r->job->not_after_ms > clock_unix_ms();
+	event->daily.hold |= r->profile->hold;
+	event->recipients = email_recipients(r->arena, r->profile, r->job);
+	return RUN_FOLLOWING;
+}
+
 /* Reads the message again with its batch and hold. Only valid jobs get this far, so a dead letter
  * is the same on any day, and a replay does not repeat it. */
 enum run_state intake_join_batch(struct run *r, const struct run_event *event)
 {
 	if (event->stored == STORED_REJECTED)
 		return reject_for_database(r, event->detail);
-	if (lanes_is_closed(r->runs->lanes, event->detail->batch)) /* since it was chosen */
+	if (lanes_is_closed(r->runs->lanes, event->detail->batch)) /* closed in the meantime */
 		return RUN_OPENING_BATCH;
 	set_batch(r, event->detail);
 	return intake_read(r, &(struct run_event){0});
@@ -503,159 +680,4 @@ enum run_state intake_followed(struct run *r, const struct run_event *event)
 		set_value(r, message_with_revision(r->arena, r->message->value,
 						   event->detail->revision));
 	return intake_read(r, &(struct run_event){0});
-}
-
-enum run_state intake_begin(struct run *r, const struct record *m, int n_crash)
-{
-	const struct record position = {.topic = m->topic,
-					.partition = m->partition,
-					.offset = m->offset,
-					.mapping = m->mapping};
-
-	/* An event's key, headers and other members are not copied, so nothing can store them. */
-	r->mapping = m->mapping;
-	r->message = record_copy(r->arena, r->mapping ? &position : m);
-	if (r->mapping && r->mapping->follow && m->key.n)
-		begin_following(r, m);
-	if (n_crash >= CRASHES_MAX)
-		return intake_reject(r, DEAD_poison,
-				     arena_printf(r->arena,
-						  "it crashed a worker %d times; not parsed",
-						  n_crash));
-	return r->mapping ? map_event(r, m) : intake_read(r, &(struct run_event){0});
-}
-
-/* ---- after the commit ---- */
-
-static const char *retired_hint(const struct run *r)
-{
-	if (r->job->profile_version)
-		return "submit the job with the current profile, or omit this field";
-	if (r->mapping)
-		return "update the profile's files on the workers, and rewind the consumer group "
-		       "to this event; see \"Dead letters\" in config/manual/mappings.md";
-	return "update the profile's files on the workers, and send the job again";
-}
-
-static enum run_state reject_retired(struct run *r)
-{
-	return intake_reject(r, DEAD_retired_profile,
-			     arena_printf(r->arena, "%s: version %.12s of \"%.*s\" is retired; %s",
-					  r->job->profile_version ? "profile_version" : "profile",
-					  arena_hex(r->arena, r->profile->sha, SHA_BYTES).p,
-					  STR_ARG(r->profile->name), retired_hint(r)));
-}
-
-static enum run_state refuse(struct run *r, const struct stored_detail *why)
-{
-	static const char *const details[] = {
-		[REFUSED_reserved] = "revision: is reserved for a job with different content that "
-				     "was submitted before; use a higher one",
-		[REFUSED_other_profile] =
-			"id: has a pending job of another profile; use another id or source",
-		[REFUSED_batch_canceled] =
-			"batch: is canceled, so it cannot take a job's next revision; "
-			"name another batch",
-		[REFUSED_escapes_hold] =
-			"batch: is missing or already released, but the output must be held; "
-			"name a new batch",
-		[REFUSED_escapes_budget] =
-			"batch: has no budget, but the job that this replaces has one; "
-			"set one with `draftmill batch budget`",
-		[REFUSED_later_day] =
-			"submission_day: this id has a job of a later day, which an earlier day "
-			"cannot replace; omit this field, or use another id",
-	};
-	struct err err;
-
-	if (why->refusal == REFUSED_erased) { /* a dead letter would store the data again */
-		log_warn("erased_id_skipped", L_STRN("topic", r->message->topic),
-			 L_INT("partition", r->message->partition),
-			 L_INT("offset", r->message->offset));
-		return settle(r, SETTLED_DUPLICATE);
-	}
-	if (why->refusal == REFUSED_escapes_hold && r->mapping && !r->following) {
-		set_batch(r, &(struct stored_detail){0}); /* the day goes on in its next batch */
-		return RUN_REREADING;
-	}
-	if (why->refusal == REFUSED_escapes_hold && is_late_email(r))
-		return intake_reject(
-			r, DEAD_out_of_range,
-			STR_OF("batch: is missing or already released, but an email for a day "
-			       "before yesterday must be held; name a new batch"));
-	if (why->refusal == REFUSED_invalid_source) {
-		const enum dead_reason reason = check_default_source(r, &err);
-
-		return intake_reject(r, reason, str_c(err.text));
-	}
-	return intake_reject(r, DEAD_out_of_range, str_c(details[why->refusal]));
-}
-
-static enum run_state keep_text(struct run *r, struct str json)
-{
-	struct current_text *before = arena_alloc(r->arena, sizeof(*before));
-
-	run_begin_processing(r);
-	*before = current_text_read(r->arena, r->runs->config.profiles, json);
-	run_end_processing(r);
-	r->before = json.p ? before : NULL;
-	return RUN_REREADING;
-}
-
-enum run_state intake_stored(struct run *r, const struct run_event *event)
-{
-	const struct runs_config *c = &r->runs->config;
-	const struct stored_detail *why = event->detail;
-
-	if (event->stored == STORED) {
-		c->hooks->settled(c->owner, r->message, SETTLED_JOB);
-		r->message = NULL;
-		if (!r->has_first_step)
-			return run_park(r, lane_key(&r->request));
-		return act_on_step(r, event);
-	}
-	if (event->stored == STORED_PAUSED) {
-		r->request.is_paused = true;
-		return RUN_REREADING;
-	}
-	if (event->stored == STORED_REJECTED)
-		return reject_for_database(r, why);
-	if (event->stored == STORED_RETIRED)
-		return reject_retired(r);
-	if (event->stored == STORED_REFUSED)
-		return refuse(r, why);
-	if (event->stored == STORED_SUPERSEDED || event->stored == STORED_CANCELED) {
-		r->request.is_replaced = event->stored == STORED_SUPERSEDED;
-		r->request.is_canceled = event->stored == STORED_CANCELED;
-		return keep_text(r, str_c(NULL));
-	}
-	if (event->stored == STORED_KEEPS) {
-		r->placement.knows_rejection = why->is_rejection;
-		return keep_text(r, why->current_text);
-	}
-	if (event->stored == STORED_SOURCELESS) {
-		r->source = STR_OF("");
-		r->placement.default_source = str_c(NULL);
-		return RUN_REREADING;
-	}
-	if (event->stored == STORED_FOLLOWS) {
-		r->placement.previous_revision = why->previous_revision;
-		return RUN_REREADING;
-	}
-	if (event->stored == STORED_BLOCKED)
-		return step_withhold(r);
-	if (event->stored == STORED_MOVED) {
-		set_batch(r, why);
-		return RUN_REREADING;
-	}
-	/* Change data capture sends many updates of one row, and only the first becomes a job. */
-	if (event->stored == STORED_CONFLICT && !r->mapping)
-		return reject(
-			r, DEAD_conflict,
-			arena_printf(r->arena,
-				     "this source, id and revision came before with different "
-				     "content, as job %lld",
-				     (long long)why->first_job_no),
-			why);
-	return settle(r, SETTLED_DUPLICATE);
 }
