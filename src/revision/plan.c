@@ -158,13 +158,49 @@ static bool is_late_and_unseen(const struct change *c)
 	return is_late_without_hold(c) && !row_is_in_review(c) && !reason_for_person(c->kept).p;
 }
 
-/* The reasons that are left out say that the text only awaits a decision. */
+/* The switch has no default, so that the compiler reports a new stop reason. */
 static bool loop_gave_up(const struct change *c)
 {
-	const enum stop_reason reason = stop_reason_read(c->kept->review_reason);
-
-	return reason != STOP_NONE &&
-	       (reason < STOP_changes_requested || reason > STOP_high_stakes);
+	switch (stop_reason_read(c->kept->review_reason)) {
+	case STOP_NONE: /* the text is not in review */
+	/* The text only awaits a decision. */
+	case STOP_changes_requested:
+	case STOP_referred:
+	case STOP_spot_check_failed:
+	case STOP_sent_to_review:
+	case STOP_needs_approval:
+	case STOP_high_stakes:
+		return false;
+	case STOP_checks_failed:
+	case STOP_critique_invalid:
+	case STOP_unactionable:
+	case STOP_contradiction:
+	case STOP_repeated_critique:
+	case STOP_not_converging:
+	case STOP_no_progress:
+	case STOP_loop_detected:
+	case STOP_max_iterations:
+	case STOP_request_too_large:
+	case STOP_budget:
+	case STOP_timeout:
+	case STOP_truncated:
+	case STOP_model_refusal:
+	case STOP_request_failed:
+	case STOP_expired:
+	case STOP_diverged:
+	/* These never open a review. */
+	case STOP_no_issues:
+	case STOP_confidence_gate:
+	case STOP_oneshot:
+	case STOP_checks_passed:
+	case STOP_standard_text:
+	case STOP_kept:
+	case STOP_canceled:
+	case STOP_superseded:
+	case STOP_poison:
+		break;
+	}
+	return true;
 }
 
 /* Neither has the critic passed the text, nor will a person decide. */
