@@ -31,21 +31,6 @@ const struct check_type *check_type_at(size_t i)
 
 /* ---- reading and writing ---- */
 
-static bool read_added_bool(struct field_reader *r, const struct field_row *row,
-			    const struct node *node, void *member)
-{
-	return as_bool.read(r, row, node, member);
-}
-
-static struct node *write_added_bool(struct arena *a, const struct field_row *row,
-				     const void *member)
-{
-	return *(const bool *)member ? as_bool.write(a, row, member) : NULL;
-}
-
-const struct field_type as_added_bool = {"boolean", NODE_WORD | NODE_LITERAL, read_added_bool,
-					 write_added_bool, NULL};
-
 static bool read_type(struct field_reader *r, const struct field_row *row, const struct node *node,
 		      void *member)
 {

@@ -17,9 +17,6 @@ static inline int byte_at(struct str text, size_t at)
 
 enum { COUNT_MAX = 1000000 }; /* upper limit for count arguments */
 
-/* A bool of which nothing is stored for false, so that older profile versions keep their hashes. */
-extern const struct field_type as_added_bool;
-
 /* Applies text_fold() to each string parsed from @list, and rejects any that becomes empty. */
 struct texts texts_fold(struct field_reader *, const struct node *list, struct texts given);
 

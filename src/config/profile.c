@@ -51,21 +51,6 @@ static struct node *write_added_choice(struct arena *a, const struct field_row *
 static const struct field_type as_added_choice = {"string", FIELD_TEXT_KINDS, read_added_choice,
 						  write_added_choice, NULL};
 
-static bool read_added_bool(struct field_reader *r, const struct field_row *row,
-			    const struct node *node, void *member)
-{
-	return as_bool.read(r, row, node, member);
-}
-
-/* False is left out, because that is what a version from before the key means. */
-static struct node *write_added_bool(struct arena *a, const struct field_row *row,
-				     const void *member)
-{
-	return *(const bool *)member ? as_bool.write(a, row, member) : NULL;
-}
-
-static const struct field_type as_added_bool = {"boolean", NODE_LITERAL, read_added_bool,
-						write_added_bool, NULL};
 
 static const struct field_row model_name_rows[] = {
 	{"generator", &as_text, "Model that writes the first draft.",
@@ -317,7 +302,7 @@ const struct field_row profile_rows[] = {
 	 .required = true, .form = FIELD_STORED},
 	{"name", &as_name, PROFILE(name), .max = PROFILE_NAME_BYTES_MAX,
 	 .required = true, .form = FIELD_STORED},
-	{"disputes", &as_added_bool, PROFILE(disputes), .form = FIELD_STORED},
+	{"disputes", &as_flag, PROFILE(disputes), .form = FIELD_STORED},
 	{"output_fields", &as_name, PROFILE_LIST(output_field), .max = NAME_BYTES_MAX,
 	 .max_items = FIELDS_MAX, .form = FIELD_STORED},
 	{"models", &as_map, PROFILE(model), .rows = role_model_rows,

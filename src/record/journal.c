@@ -11,17 +11,6 @@
 
 /* ---- types that leave out their zero ---- */
 
-static bool read_flag(struct field_reader *r, const struct field_row *row, const struct node *node,
-		      void *member)
-{
-	return as_bool.read(r, row, node, member);
-}
-
-static struct node *write_flag(struct arena *a, const struct field_row *row, const void *member)
-{
-	return *(const bool *)member ? as_bool.write(a, row, member) : NULL;
-}
-
 static bool read_count(struct field_reader *r, const struct field_row *row, const struct node *node,
 		       void *member)
 {
@@ -50,7 +39,6 @@ static bool read_object(struct field_reader *r, const struct field_row *row,
 	return field_read_known(r, row->rows, node, member);
 }
 
-static const struct field_type as_flag = {"boolean", NODE_LITERAL, read_flag, write_flag, NULL};
 static const struct field_type as_count = {"integer", NODE_LITERAL, read_count, write_count, NULL};
 static const struct field_type as_enum = {"string", NODE_STRING, read_enum, write_enum, NULL};
 static const struct field_type as_object = {"map", NODE_MAP, read_object, field_write_map, NULL};

@@ -97,6 +97,7 @@ extern const struct field_type as_integer; /* int64_t; out of range means unset 
 extern const struct field_type as_decimal; /* int64_t, times `scale` */
 extern const struct field_type as_date;	   /* int64_t: midnight UTC, in Unix milliseconds */
 extern const struct field_type as_bool;	   /* bool */
+extern const struct field_type as_flag;	   /* bool; false is not written */
 extern const struct field_type as_choice;  /* enum: the index among `choices` */
 extern const struct field_type as_text;	   /* struct str */
 extern const struct field_type as_line;	   /* struct str without control characters */

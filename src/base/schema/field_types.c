@@ -90,6 +90,12 @@ static struct node *write_bool(struct arena *a, const struct field_row *row, con
 	return node_new(a, NODE_LITERAL, str_c(*(const bool *)member ? "true" : "false"));
 }
 
+/* Omits false, so that a new key does not change the hashes of older profile versions. */
+static struct node *write_flag(struct arena *a, const struct field_row *row, const void *member)
+{
+	return *(const bool *)member ? write_bool(a, row, member) : NULL;
+}
+
 static bool read_choice(struct field_reader *r, const struct field_row *row,
 			const struct node *node, void *member)
 {
@@ -106,6 +112,7 @@ static struct node *write_choice(struct arena *a, const struct field_row *row, c
 }
 
 const struct field_type as_bool = {"boolean", LITERAL_KINDS, read_bool, write_bool, NULL};
+const struct field_type as_flag = {"boolean", LITERAL_KINDS, read_bool, write_flag, NULL};
 const struct field_type as_choice = {"string", FIELD_TEXT_KINDS, read_choice, write_choice, NULL};
 
 /* ---- strings ---- */

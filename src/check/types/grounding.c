@@ -589,7 +589,7 @@ static const struct field_row grounding_rows[] = {
 	 MEMBER(struct grounding, derived), .choices = derived_rules},
 	{"allow", &as_text, "Terms whose figures need no support.", TEXTS(struct grounding, allow),
 	 .max_items = ALLOW_MAX},
-	{"proposals", &as_added_bool, "Whether the model may propose figures of its own.",
+	{"proposals", &as_flag, "Whether the model may propose figures of its own.",
 	 MEMBER(struct grounding, proposals), .fallback = "false"},
 	{0},
 };

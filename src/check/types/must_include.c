@@ -171,7 +171,7 @@ static const struct field_row must_include_rows[] = {
 	{"values", &as_text, "Strings that must all appear.", TEXTS(struct terms, term)},
 	{"variables", &as_text, "Variables whose values must all appear.",
 	 TEXTS(struct terms, variable)},
-	{"any", &as_added_bool,
+	{"any", &as_flag,
 	 "Whether one of the variables is enough, as for a first and a last name. Models are asked "
 	 "for the first one.",
 	 MEMBER(struct terms, any)},
