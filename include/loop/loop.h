@@ -19,8 +19,8 @@
 #ifndef LOOP_LOOP_H
 #define LOOP_LOOP_H
 
+#include "loop/parsed_response.h"
 #include "loop/prompt.h"
-#include "loop/reading.h"
 
 struct loop; /* lives in the job's arena, so there is no loop_free() */
 

@@ -25,7 +25,7 @@
 #ifndef LOOP_REFINEMENT_H
 #define LOOP_REFINEMENT_H
 
-#include "loop/reading.h"
+#include "loop/parsed_response.h"
 
 enum { FLAGS_MAX = 128 }; /* per refinement; the rest waits for the next iteration */
 
@@ -95,7 +95,8 @@ const struct edit *refinement_edits(struct arena *a, const struct refinement *, 
 
 /* In a replay, does to the refinement what the stored step did. If that step added a draft, it
  * becomes the result. */
-void refinement_restore(const struct history *, struct refinement *, const struct reading *stored);
+void refinement_restore(const struct history *, struct refinement *,
+			const struct parsed_response *stored);
 
 /* Returns the result of a hard check that @before passes and @after fails, or NULL. */
 const struct check_result *refinement_broken_check(const struct draft *before,

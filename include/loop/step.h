@@ -51,7 +51,7 @@ struct loop_input {
 	const struct model *models;
 	struct str models_json; /* the same in stored form, for the audit trail */
 
-	const struct stored_step *stored; /* in a replay, see loop/reading.h; else NULL */
+	const struct stored_step *stored; /* in a replay, see loop/parsed_response.h; else NULL */
 
 	/* If not NULL, a live step that opens a call leaves the call's prompt here. The step has to
 	 * render it for the cost estimate, so this saves the caller a loop_prompt(). */
@@ -206,9 +206,9 @@ struct finish {
 /* The result of loop_step(): the parsed input, and either a call or a finish. */
 struct loop_output {
 	int step_no;
-	const struct reading *reading;	 /* NULL if the job ends without its loop */
-	int n_denied;			 /* calls that a limit prevented in this step */
-	const struct draft *draft;	 /* made by this step, or NULL */
+	const struct parsed_response *parsed; /* NULL if the job ends without its loop */
+	int n_denied;			      /* calls that a limit prevented in this step */
+	const struct draft *draft;	      /* made by this step, or NULL */
 	const struct critique *critique; /* read by this step, also a tool's findings; or NULL */
 	const struct refinement_result *refinement; /* of a refiner's response, or NULL */
 	const struct comparison *comparison;	    /* read by this step, or NULL */

@@ -16,7 +16,7 @@ struct loop {
 
 	/* The step in progress. */
 	const struct loop_input *input;
-	struct reading reading;
+	struct parsed_response parsed;
 	struct loop_output *out;
 };
 

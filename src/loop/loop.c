@@ -17,7 +17,7 @@
  * The critic can be wrong too. So the refiner may dispute a flagged passage instead of editing it,
  * or question one that was not flagged. The next critique rules on these passages without hearing
  * either side, and one that it finds wrong remains an issue until it changes. If the refiner has
- * disputed everything, the critic only rules, because each full reading brings new false alarms.
+ * disputed everything, the critic only rules, because a full critique brings new false alarms.
  *
  * Each call of a model or a tool ends a step, and its response begins the next one in an on_...()
  * function. The variations, the failures and loop_step() itself follow below. Two modes cut the
@@ -55,7 +55,7 @@ static void repeat_critic_call(struct loop *, const struct call *, struct str in
 
 static void on_started(struct loop *loop)
 {
-	if (loop->reading.draft)
+	if (loop->parsed.draft)
 		start_with_supplied_draft(loop);
 	else
 		loop_call(loop, (struct call){.role = ROLE_GENERATOR, .draft_no = -1});
@@ -63,11 +63,11 @@ static void on_started(struct loop *loop)
 
 static void on_draft(struct loop *loop, const struct call *call)
 {
-	if (!loop->reading.draft) {
-		repeat_call(loop, call, loop->reading.defects, STOP_model_refusal);
+	if (!loop->parsed.draft) {
+		repeat_call(loop, call, loop->parsed.defects, STOP_model_refusal);
 		return;
 	}
-	loop->out->draft = history_add_draft(&loop->history, loop->reading.draft);
+	loop->out->draft = history_add_draft(&loop->history, loop->parsed.draft);
 	if (loop->history.profile->candidates > 1)
 		next_candidate(loop, call, STOP_NONE);
 	else
@@ -77,12 +77,12 @@ static void on_draft(struct loop *loop, const struct call *call)
 /* Nothing more is paid for, not even a usable draft, because the text is unlikely to go out. */
 static void on_referral(struct loop *loop)
 {
-	loop->history.referral = loop->reading.referral;
-	if (loop->reading.defects.kinds) {
+	loop->history.referral = loop->parsed.referral;
+	if (loop->parsed.defects.kinds) {
 		loop_give_up(loop, STOP_referred);
 		return;
 	}
-	loop->out->draft = history_add_draft(&loop->history, loop->reading.draft);
+	loop->out->draft = history_add_draft(&loop->history, loop->parsed.draft);
 	loop_finish(loop, STOP_referred, loop->out->draft->no);
 }
 
@@ -160,19 +160,19 @@ static void on_repair(struct loop *loop)
 {
 	struct history *history = &loop->history;
 
-	if (!loop->reading.defects.kinds) {
+	if (!loop->parsed.defects.kinds) {
 		add_refined_draft(loop);
 		return;
 	}
-	history->rejected[history->n_rejected++] = loop->reading.refinement->rejected;
-	history->refinement->defects = loop->reading.defects;
+	history->rejected[history->n_rejected++] = loop->parsed.refinement->rejected;
+	history->refinement->defects = loop->parsed.defects;
 	repair(loop, history->refinement->draft);
 }
 
 /* Invalid tool output is not retried, because the tool would print the same thing again. */
 static void on_findings(struct loop *loop, const struct call *call)
 {
-	loop->out->critique = history_add_tool_result(&loop->history, loop->reading.critique);
+	loop->out->critique = history_add_tool_result(&loop->history, loop->parsed.critique);
 	if (loop->out->critique->valid)
 		assess_draft(loop, &loop->history.draft[call->draft_no]);
 	else
@@ -191,7 +191,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 	struct history *history = &loop->history;
 	const struct profile *profile = history->profile;
 	struct draft *draft = &history->draft[call->draft_no];
-	const struct critique *critique = history_add_critique(history, loop->reading.critique);
+	const struct critique *critique = history_add_critique(history, loop->parsed.critique);
 
 	loop->out->critique = critique;
 	if (!critique->valid) {
@@ -260,8 +260,8 @@ static void refine(struct loop *loop, const struct draft *draft)
 static void on_refinement(struct loop *loop, const struct call *call)
 {
 	struct history *history = &loop->history;
-	const struct refinement_result *result = loop->reading.refinement;
-	const struct defects defects = loop->reading.defects;
+	const struct refinement_result *result = loop->parsed.refinement;
+	const struct defects defects = loop->parsed.defects;
 	const bool is_only_format = defects.kinds == DEFECT(DEFECT_FORMAT).kinds;
 
 	objections_add(history, result->objection, result->n_objection);
@@ -351,7 +351,7 @@ static void start_with_kept_text(struct loop *loop, const struct draft *draft)
 
 static void start_with_supplied_draft(struct loop *loop)
 {
-	const struct draft *draft = history_add_draft(&loop->history, loop->reading.draft);
+	const struct draft *draft = history_add_draft(&loop->history, loop->parsed.draft);
 
 	loop->out->draft = draft;
 	if (loop->history.job->failed_spot_check)
@@ -432,7 +432,7 @@ static void next_candidate(struct loop *loop, const struct call *call, enum stop
 
 static void on_comparison(struct loop *loop, const struct call *call)
 {
-	const struct comparison *comparison = loop->reading.comparison;
+	const struct comparison *comparison = loop->parsed.comparison;
 
 	loop->out->comparison = comparison;
 	if (comparison->better == BETTER_invalid) {
@@ -501,7 +501,7 @@ static void on_truncated(struct loop *loop, const struct call *call)
 {
 	struct call longer = *call;
 
-	if (cap_widen(&loop->history, loop->reading.reasoning_tokens, &longer))
+	if (cap_widen(&loop->history, loop->parsed.reasoning_tokens, &longer))
 		repeat_call(loop, &longer, DEFECT(DEFECT_TRUNCATED), STOP_truncated);
 	else
 		skip_or_give_up(loop, call, STOP_truncated);
@@ -525,9 +525,9 @@ static void on_call_failed(struct loop *loop, const struct call *call)
 {
 	const enum stop_reason reason = failure_reason(loop);
 
-	if (loop->reading.critique) /* what a failed tool has printed */
+	if (loop->parsed.critique) /* what a failed tool has printed */
 		loop->out->critique =
-			history_add_tool_result(&loop->history, loop->reading.critique);
+			history_add_tool_result(&loop->history, loop->parsed.critique);
 	skip_or_give_up(loop, call, reason);
 }
 
@@ -574,16 +574,16 @@ static void on_call_ended(struct loop *loop)
 		return;
 	}
 	charge_response(&loop->history, input, &call);
-	cap_learn(&loop->history, &call, loop->reading.reasoning_tokens);
+	cap_learn(&loop->history, &call, loop->parsed.reasoning_tokens);
 	history_note_model(&loop->history, &call, &input->response);
 
-	if (loop->reading.was_prompt_truncated)
+	if (loop->parsed.was_prompt_truncated)
 		skip_or_give_up(loop, &call, STOP_truncated);
 	else if (input->response.class == RESPONSE_truncated)
 		on_truncated(loop, &call);
 	else if (input->response.class != RESPONSE_complete)
 		skip_or_give_up(loop, &call, STOP_model_refusal);
-	else if (loop->reading.referral.p)
+	else if (loop->parsed.referral.p)
 		on_referral(loop);
 	else if (call.is_repair)
 		on_repair(loop);
@@ -616,17 +616,18 @@ bool loop_accepts(const struct loop *loop, const struct loop_input *input)
 	}
 }
 
-/* Parses and checks a live input. A replay takes the reading that was stored. */
+/* Parses and checks a live input. A replay takes the stored result instead. */
 static void read_input(struct loop *loop)
 {
 	const struct stored_step *stored = loop->input->stored;
 	const struct call *open = loop_open(loop);
 
-	loop->reading = stored ? stored->reading : reading_of(&loop->history, open, loop->input);
+	loop->parsed =
+		stored ? stored->parsed : parsed_response_of(&loop->history, open, loop->input);
 	if (stored && open && (open->role == ROLE_REFINER || open->is_repair))
-		refinement_restore(&loop->history, loop->history.refinement, &loop->reading);
-	loop->out->reading = &loop->reading;
-	loop->out->refinement = loop->reading.refinement;
+		refinement_restore(&loop->history, loop->history.refinement, &loop->parsed);
+	loop->out->parsed = &loop->parsed;
+	loop->out->refinement = loop->parsed.refinement;
 }
 
 enum status loop_step(struct loop *loop, const struct loop_input *input, struct loop_output *out)

@@ -154,15 +154,15 @@ static const struct field_row draft_rows[] = {
 
 #define ROW struct journal
 static const struct field_row journal_rows[] = {
-	FLAG("prompt_truncated", step.reading.was_prompt_truncated),
-	COUNT("reasoning", step.reading.reasoning_tokens, COST_MAX),
+	FLAG("prompt_truncated", step.parsed.was_prompt_truncated),
+	COUNT("reasoning", step.parsed.reasoning_tokens, COST_MAX),
 	TEXT("defect", defect),
 	FLAG("incomplete", is_incomplete),
 	{"draft", &as_object, MEMBER(ROW, draft), .rows = draft_rows},
-	{"edits", &as_object, LIST(ROW, step.reading.edit, step.reading.n_edit), .rows = edit_rows},
-	FLAG("needs_formulas", step.reading.calculations.are_required),
+	{"edits", &as_object, LIST(ROW, step.parsed.edit, step.parsed.n_edit), .rows = edit_rows},
+	FLAG("needs_formulas", step.parsed.calculations.are_required),
 	{"calculations", &as_object,
-	 LIST(ROW, step.reading.calculations.item, step.reading.calculations.n),
+	 LIST(ROW, step.parsed.calculations.item, step.parsed.calculations.n),
 	 .rows = calculation_rows},
 	TEXT("critique", critique),
 	COUNT("denied", step.n_denied, INT32_MAX),
@@ -229,18 +229,18 @@ struct str journal_write(struct arena *a, const struct loop_output *out)
 {
 	struct arena *scratch = arena_new();
 	struct node *map = node_new(scratch, NODE_MAP, str_c(NULL));
-	const struct reading *reading = out->reading;
-	const struct draft *checked = out->draft ? out->draft : reading->draft;
+	const struct parsed_response *parsed = out->parsed;
+	const struct draft *checked = out->draft ? out->draft : parsed->draft;
 	struct journal journal = {
-		.step = {.reading = *reading, .n_denied = out->n_denied, .opened = *out->call},
-		.defect = reading->defects.detail[DEFECT_CHECK],
-		.is_incomplete = reading->defects.kinds & DEFECT(DEFECT_UNCHANGED).kinds};
+		.step = {.parsed = *parsed, .n_denied = out->n_denied, .opened = *out->call},
+		.defect = parsed->defects.detail[DEFECT_CHECK],
+		.is_incomplete = parsed->defects.kinds & DEFECT(DEFECT_UNCHANGED).kinds};
 
 	if (!journal.defect.p)
-		journal.defect = reading->defects.detail[DEFECT_FORMULA];
+		journal.defect = parsed->defects.detail[DEFECT_FORMULA];
 	if (checked) {
 		journal.draft = draft_entry(scratch, checked);
-		journal.step.reading.calculations = checked->calculations;
+		journal.step.parsed.calculations = checked->calculations;
 	}
 	if (out->critique)
 		journal.critique = summary_of(scratch, out->critique);

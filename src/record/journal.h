@@ -7,7 +7,7 @@
 #ifndef RECORD_JOURNAL_H
 #define RECORD_JOURNAL_H
 
-#include "loop/reading.h"
+#include "loop/parsed_response.h"
 
 /* The result of a check, with the settings that it had then. Their defaults may have changed. */
 struct journal_check {

@@ -1,5 +1,5 @@
 /*
- * record/replay.c - rebuilds the input of a stored step and its reading; the reverse of
+ * record/replay.c - rebuilds the input of a stored step and its parsed response; the reverse of
  * step_rows.c. Rows are validated like any input, because their spans index the draft.
  */
 #include "record/replay.h"
@@ -86,7 +86,7 @@ static const struct draft *restore_draft(const struct replay *r, const struct dr
 		if (!is_inside((struct span){text.field[i].at, text.field[i].n}, text.text))
 			return NULL;
 	*draft = draft_of_answer(&text);
-	draft->calculations = r->journal->step.reading.calculations;
+	draft->calculations = r->journal->step.parsed.calculations;
 	draft->calculations.proofs = calculations_of_draft(r->a, row->checks, row->figures).proofs;
 	draft->origin = (enum origin)origin;
 	draft->confidence_permille = or_else(row->confidence_permille, -1);
@@ -212,10 +212,10 @@ static const struct comparison *restore_comparison(const struct replay *r)
 
 /* ---- the step ---- */
 
-/* Completes the journal's reading with the step's rows. Returns false if one of them is damaged or
- * missing. */
-static bool restore_reading(const struct replay *r, const struct loop_input *input,
-			    struct reading *out)
+/* Completes the journal's parsed response with the step's rows. Returns false if one of them is
+ * damaged or missing. */
+static bool restore_parsed_response(const struct replay *r, const struct loop_input *input,
+				    struct parsed_response *out)
 {
 	const struct step_children *all = r->children;
 
@@ -250,7 +250,7 @@ static bool restore_reading(const struct replay *r, const struct loop_input *inp
 	return out->critique != NULL;
 }
 
-/* The response has no text, because the reading stands for it. */
+/* The response has no text, because the parsed response stands for it. */
 static struct response response_of(struct arena *a, const struct step_row *row)
 {
 	const int64_t in = or_else(row->input_tokens, -1);
@@ -292,7 +292,7 @@ enum status replay_step(struct loop *loop, const struct step_row *row,
 		return diverged(row, "it matches no open call", err);
 	if (!journal_read(r.a, row->journal, &journal))
 		return diverged(row, "its journal cannot be read", err);
-	if (!restore_reading(&r, &input, &journal.step.reading))
+	if (!restore_parsed_response(&r, &input, &journal.step.parsed))
 		return diverged(row, "its draft or critique is damaged or missing", err);
 	journal.step.cost_micro_usd = row->cost_micro_usd;
 	if (loop_step(loop, &input, out) != ST_OK || !str_eq(out->action, row->action))

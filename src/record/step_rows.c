@@ -251,8 +251,8 @@ static void fill_response(const struct loop_input *input, const struct loop_outp
 	row->n_spans = out->refinement ? out->refinement->n_spans : ROW_NULL;
 	row->n_edits = out->refinement ? out->refinement->n_edits : ROW_NULL;
 	row->rejected = out->refinement ? out->refinement->rejected : str_c(NULL);
-	if (out->reading && out->reading->missing.p) /* also of a draft */
-		row->rejected = out->reading->missing;
+	if (out->parsed && out->parsed->missing.p) /* also of a draft */
+		row->rejected = out->parsed->missing;
 	row->better = better_of(out);
 	if (out->comparison)
 		row->better_reasons = out->comparison->invalid_reason.p

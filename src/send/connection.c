@@ -32,8 +32,8 @@ void connection_set(struct connection *c, enum connection_state state)
 {
 	c->state = state;
 	if (state == CONNECTION_ASKING || state == CONNECTION_ANSWERED) {
-		c->board->has_news = true;
-		pthread_cond_signal(&c->board->news);
+		c->board->has_work = true;
+		pthread_cond_signal(&c->board->work_ready);
 	} else {
 		pthread_cond_signal(&c->changed);
 	}

@@ -23,14 +23,14 @@ enum connection_state {
 	CONNECTION_DENIED,
 	CONNECTION_ANSWERED, /* it has a result */
 	CONNECTION_STORING,  /* the main thread has seen that result */
-	CONNECTION_CLOSING,  /* for good */
+	CONNECTION_CLOSING,  /* permanently */
 };
 
 /* What all connections share. */
 struct switchboard {
-	pthread_mutex_t lock; /* guards the state of each connection, and has_news */
-	pthread_cond_t news;
-	bool has_news; /* one has begun to ask, or has a result */
+	pthread_mutex_t lock; /* guards the state of each connection, and has_work */
+	pthread_cond_t work_ready;
+	bool has_work; /* a connection has an intent or a result to commit */
 };
 
 struct connection {

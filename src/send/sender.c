@@ -3,12 +3,12 @@
  *
  * Each step stores the results that have arrived, commits the intents of the messages that lack
  * only their final dot, and claims emails for the free connections. Only after the commit does it
- * let the connections act. A step that fails may have committed, so its messages are given up
+ * let the connections act. A step that fails may have committed, so its messages are aborted
  * without their dot, and its results are stored again. See sql/routines/email/sending.sql.
  *
- * A step costs the database more than an email does, so the connections keep in step: news waits a
- * moment for that of the others, and intents let results go first. Nothing waits between an intent
- * and its dot.
+ * A step costs the database more than an email does, so a result or an intent waits up to 20 ms,
+ * and several share one commit. Results are committed before intents. Once an intent is committed,
+ * its dot is sent without delay.
  */
 #include "send/sender.h"
 
@@ -27,8 +27,8 @@
 
 enum { POLL_MS = 250, RECONNECT_MS = 500 };
 enum { BURST_MS = 50 };	   /* how much of its rate an idle sender saves up */
-enum { GATHER_MS = 20 };   /* how long news may wait for more */
-enum { SLOW_MS = 250 };	   /* an email that has taken this long no longer keeps in step */
+enum { GATHER_MS = 20 };   /* how long a result or an intent waits to share a commit */
+enum { SLOW_MS = 250 };	   /* commits do not wait for an email that has taken this long */
 enum { SWEEP_RATE = 200 }; /* the index entries that sweeps may read per millisecond */
 enum { REQUEST_BYTES_MAX = 64 << 20 };
 
@@ -54,7 +54,7 @@ struct sender {
 	struct json *answer; /* of the last step, for its bookmark; NULL if that failed */
 	int64_t sweep_at_ms;
 
-	struct arena *arena; /* for the profile versions, until no email is in hand */
+	struct arena *arena; /* for the profile versions, until no email is in flight */
 	struct version *versions;
 };
 
@@ -75,7 +75,7 @@ struct verdict {
 	bool is_doubted;
 };
 
-/* Whether it was refused for good, but perhaps through no fault of its own. */
+/* Whether the refusal is permanent, but may have a cause other than this email. */
 static bool is_doubted(const struct connection *c)
 {
 	return c->result.is_permanent && c->result.blame == BLAME_UNCLEAR;
@@ -189,7 +189,7 @@ static int n_allowed(const struct sender *s, int n_busy, int64_t now_ms)
 	return saved_ms < 0 ? 0 : (int)MIN(n, 1 + saved_ms / interval_ms(s));
 }
 
-/* Whether a connection is in this state, and keeps in step. The caller holds the lock. */
+/* Whether any connection is in this state, ignoring slow ones. The caller holds the lock. */
 static bool is_any(const struct sender *s, enum connection_state state)
 {
 	for (const struct connection *c = s->connection; c < s->connection + CONNECTIONS_MAX; c++)
@@ -216,7 +216,7 @@ static struct step write_request(struct sender *s, int64_t lease_ms, struct json
 			take_result(s, c);
 		step.has_result[i] = c->state == CONNECTION_STORING;
 		if (c->state == CONNECTION_ASKING && has_answer && now_ms - c->started_ms < SLOW_MS)
-			s->board.has_news = true; /* for the next step */
+			s->board.has_work = true; /* for the next step */
 		else
 			step.has_intent[i] = c->state == CONNECTION_ASKING;
 	}
@@ -294,7 +294,7 @@ static void settle(struct sender *s, const struct step *step, const struct json 
 	pthread_mutex_unlock(&s->board.lock);
 }
 
-/* Acts on what a sweep has found. One that had to read much puts off the next. */
+/* Acts on what a sweep has found. The more it had to read, the later the next sweep runs. */
 static void take_sweep(struct sender *s)
 {
 	const int64_t cost_ms = member_int(s->answer, "n_read") / SWEEP_RATE;
@@ -405,7 +405,7 @@ static enum status run_step(struct sender *s, int64_t lease_ms, struct err *err)
 	enum status status = s->pg ? ST_OK : connect_database(s, err);
 
 	pthread_mutex_lock(&s->board.lock);
-	s->board.has_news = false;
+	s->board.has_work = false;
 	const struct step step = write_request(s, lease_ms, &(struct json_out){.buf = &request});
 	pthread_mutex_unlock(&s->board.lock);
 
@@ -441,28 +441,28 @@ static enum status run_step(struct sender *s, int64_t lease_ms, struct err *err)
 	return status;
 }
 
-/* Waits until there is work for another step. Returns the number of emails in hand. */
+/* Waits until there is work for another step. Returns the number of emails in flight. */
 static int await_work(struct sender *s)
 {
 	const int64_t now_ms = clock_mono_ms();
 	int64_t until_ms = now_ms + (!s->pg ? RECONNECT_MS : s->has_more ? 0 : POLL_MS);
-	int n_in_hand = 0;
+	int n_in_flight = 0;
 
 	if (s->pg && !s->is_queue_empty && s->next_start_ms > (double)now_ms)
 		until_ms = MIN(until_ms, (int64_t)s->next_start_ms + 1);
 	pthread_mutex_lock(&s->board.lock);
-	while (!s->board.has_news && switchboard_wait(&s->board, &s->board.news, until_ms))
+	while (!s->board.has_work && switchboard_wait(&s->board, &s->board.work_ready, until_ms))
 		;
-	until_ms = clock_mono_ms() + (s->board.has_news ? GATHER_MS : 0);
+	until_ms = clock_mono_ms() + (s->board.has_work ? GATHER_MS : 0);
 	/* A result waits only for other results, because a crash would lose it. */
 	while ((is_any(s, CONNECTION_GRANTED) ||
 		(is_any(s, CONNECTION_SENDING) && !is_any(s, CONNECTION_ANSWERED))) &&
-	       switchboard_wait(&s->board, &s->board.news, until_ms))
+	       switchboard_wait(&s->board, &s->board.work_ready, until_ms))
 		;
 	for (int i = 0; i < CONNECTIONS_MAX; i++)
-		n_in_hand += s->connection[i].state != CONNECTION_IDLE;
+		n_in_flight += s->connection[i].state != CONNECTION_IDLE;
 	pthread_mutex_unlock(&s->board.lock);
-	return n_in_hand;
+	return n_in_flight;
 }
 
 static void on_stop_signal(int number)
@@ -478,19 +478,19 @@ enum status sender_run(const struct settings *settings, struct err *err)
 	const struct sigaction stop = {.sa_handler = on_stop_signal, .sa_flags = SA_RESETHAND};
 	int64_t give_up_ms = INT64_MAX;
 	enum status status = ST_OK;
-	int n_in_hand = 0;
+	int n_in_flight = 0;
 
-	*s = (struct sender){
-		.settings = settings,
-		.board = {.lock = PTHREAD_MUTEX_INITIALIZER, .news = PTHREAD_COND_INITIALIZER},
-		.arena = arena_new()};
+	*s = (struct sender){.settings = settings,
+			     .board = {.lock = PTHREAD_MUTEX_INITIALIZER,
+				       .work_ready = PTHREAD_COND_INITIALIZER},
+			     .arena = arena_new()};
 	signal(SIGPIPE, SIG_IGN);
 	sigaction(SIGINT, &stop, NULL);
 	sigaction(SIGTERM, &stop, NULL);
 	for (int i = 0; i < CONNECTIONS_MAX; i++)
 		connection_start(&s->connection[i], &s->board, &settings->smtp);
 
-	while (!is_stopping || (n_in_hand && clock_mono_ms() < give_up_ms)) {
+	while (!is_stopping || (n_in_flight && clock_mono_ms() < give_up_ms)) {
 		status = run_step(s, settings->lease_timeout_ms, err);
 		if (status == ST_INVALID && !s->id)
 			break;
@@ -503,20 +503,20 @@ enum status sender_run(const struct settings *settings, struct err *err)
 			log_info("database_available");
 		}
 		s->is_outage_logged = status != ST_OK;
-		n_in_hand = await_work(s);
+		n_in_flight = await_work(s);
 		if (is_stopping)
 			give_up_ms = MIN(give_up_ms, clock_mono_ms() + settings->drain_timeout_ms);
-		if (!n_in_hand && s->is_queue_empty && s->versions) {
+		if (!n_in_flight && s->is_queue_empty && s->versions) {
 			arena_free(s->arena);
 			s->arena = arena_new();
 			s->versions = NULL;
 		}
 	}
-	if (n_in_hand)
+	if (n_in_flight)
 		return err_set(err, ST_DOWN,
 			       "stopped before the results of all emails were stored; %d may "
 			       "become unknown",
-			       n_in_hand);
+			       n_in_flight);
 
 	if (s->id && s->pg && run_step(s, 0, err) == ST_OK)
 		log_info("sender_stopped");

@@ -291,7 +291,8 @@ static int32_t find_skeleton(int32_t c)
 	return text_code_points(skeleton) == 1 ? text_at(skeleton, 0) : c;
 }
 
-/* find_skeleton() takes a microsecond, so its results are kept. No alphabet lies beyond them. */
+/* find_skeleton() takes a microsecond, so its results are cached. The cache covers all
+ * alphabetic scripts. */
 static int32_t skeleton_of(int32_t c)
 {
 	enum { CACHED = 0x20000 };

@@ -13,7 +13,7 @@ struct number {
 	struct str value;
 	struct str other; /* if the other convention reads it differently: 1.250 */
 	size_t end;
-	int exponent, other_exponent; /* as in struct reading */
+	int exponent, other_exponent; /* as in struct interpretation */
 };
 
 /* Joins the digits of @written into a decimal. @mark is the offset of its decimal mark, or 0. */
@@ -218,7 +218,7 @@ static struct word_match currency_before(const struct scanner *s, size_t at)
 }
 
 /* Looks for a currency or a percent sign on both sides, and extends the figure over it. */
-static void read_signs(const struct scanner *s, struct scanned *f, struct reading *r)
+static void read_signs(const struct scanner *s, struct scanned *f, struct interpretation *r)
 {
 	const bool has_dash_for_cents = among_at(s, f->end, ".,:/") &&
 					among_at(s, f->end + 1, "-~") &&
@@ -242,7 +242,7 @@ static void read_signs(const struct scanner *s, struct scanned *f, struct readin
 		}
 	}
 	if (before.word || after.word) {
-		r->kind = READING_MONEY;
+		r->kind = INTERPRETATION_MONEY;
 		r->currencies = (after.word ? after.word : before.word)->names;
 		if (!r->assumed_currencies.p && !s->is_foreign && *s->vocabulary->currency &&
 		    str_has(r->currencies, s->vocabulary->currency))
@@ -252,9 +252,9 @@ static void read_signs(const struct scanner *s, struct scanned *f, struct readin
 		if (!after.word)
 			before = word_before(s, WORD_PERCENT, f->at);
 		if (before.word || after.word)
-			r->kind = READING_PERCENT;
+			r->kind = INTERPRETATION_PERCENT;
 		else if (has_dash_for_cents)
-			r->kind = READING_MONEY;
+			r->kind = INTERPRETATION_MONEY;
 	}
 	f->at = before.at;
 	f->end = after.end;
@@ -269,7 +269,8 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 {
 	const struct number bare = number_at(s, at);
 	struct number number = multiplied(s, bare);
-	struct reading r = {.kind = READING_NUMBER, .scale = number.exponent - bare.exponent};
+	struct interpretation r = {.kind = INTERPRETATION_NUMBER,
+				   .scale = number.exponent - bare.exponent};
 
 	f->at = at;
 	f->end = number.end;
@@ -284,7 +285,7 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 	}
 	r.value = number.value;
 	r.exponent = number.exponent;
-	if (r.kind == READING_NUMBER) {
+	if (r.kind == INTERPRETATION_NUMBER) {
 		const struct word_match duration =
 			word_after(s, WORD_DURATION, skip_over(s, f->end, "-"));
 
@@ -298,7 +299,7 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 	r.value = number.other;
 	r.exponent = number.other_exponent;
 	r.is_guess = !s->is_foreign || s->vocabulary->decimal_mark == '.';
-	if (r.value.p && (s->is_foreign || r.kind == READING_MONEY))
+	if (r.value.p && (s->is_foreign || r.kind == INTERPRETATION_MONEY))
 		scanned_add(f, r);
 	/* An ordinary space may also separate two numbers, as in "Team 360 490 kr". */
 	const size_t first_end = digits_at(s, at).end;
@@ -310,5 +311,6 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 	}
 	/* One letter may not be a multiplier at all: "4K", "48 B". */
 	if (number.end > bare.end && number.end - bare.end <= strlen(" M"))
-		scanned_add(f, (struct reading){READING_NUMBER, true, true, .value = bare.value});
+		scanned_add(f, (struct interpretation){INTERPRETATION_NUMBER, true, true,
+						       .value = bare.value});
 }

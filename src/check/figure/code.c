@@ -119,9 +119,9 @@ bool scan_code(const struct scanner *s, size_t digit, struct scanned *f)
 	f->at = at;
 	f->end = end;
 	f->is_certain = is_surely_code(s, at, end);
-	scanned_add(f,
-		    (struct reading){READING_CODE,
-				     .value = code_compact(s->arena, plain_between(s, at, end))});
+	scanned_add(f, (struct interpretation){
+			       INTERPRETATION_CODE,
+			       .value = code_compact(s->arena, plain_between(s, at, end))});
 	return true;
 }
 
@@ -189,6 +189,6 @@ bool scan_digits(const struct scanner *s, size_t digit, struct scanned *f)
 	f->is_certain = n_digit >= PHONE_DIGITS_MIN && n_digit <= PHONE_DIGITS_MAX &&
 			(has_plus || has_zero || memchr(s->plain.p + digit, ')', f->end - digit) ||
 			 (n_group >= 3 && peek(s, first.end) == '-' && last.n == 4));
-	scanned_add(f, (struct reading){READING_DIGITS, .value = {value, n}});
+	scanned_add(f, (struct interpretation){INTERPRETATION_DIGITS, .value = {value, n}});
 	return true;
 }

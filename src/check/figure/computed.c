@@ -32,22 +32,24 @@ struct work {
 
 struct claim claim_of(const struct scanner *s, const struct scanned *f, bool is_copied)
 {
-	const struct reading *r = &f->reading[0];
+	const struct interpretation *r = &f->interpretation[0];
 	const int32_t before = text_ending_at(s->text, (size_t)f->span.at);
 	struct claim claim = {.is_copied = is_copied,
 			      .sign = before == '+',
-			      .is_in_range = r->kind == READING_DATE && f->n_reading > 1};
+			      .is_in_range =
+				      r->kind == INTERPRETATION_DATE && f->n_interpretation > 1};
 
-	if (r->kind <= READING_MONEY) {
+	if (r->kind <= INTERPRETATION_MONEY) {
 		claim.amount = *r;
-		claim.amount.value = reading_magnitude(r);
-		claim.mantissa = reading_mantissa(s->arena, r);
+		claim.amount.value = interpretation_magnitude(r);
+		claim.mantissa = interpretation_mantissa(s->arena, r);
 		if (claim.amount.value.n < r->value.n || text_is_among(before, "-−–－▲△"))
 			claim.sign = -1;
 	}
-	for (int i = f->n_reading; i-- > 0;)
-		if (f->reading[i].kind == READING_DATE && (i == 0 || !f->reading[i].is_guess))
-			claim.date = f->reading[i].date;
+	for (int i = f->n_interpretation; i-- > 0;)
+		if (f->interpretation[i].kind == INTERPRETATION_DATE &&
+		    (i == 0 || !f->interpretation[i].is_guess))
+			claim.date = f->interpretation[i].date;
 	return claim;
 }
 
@@ -62,7 +64,7 @@ static bool are_same_day(struct day a, struct day b)
 /* Whether two figures can be the same one. Either may lack its sign, its unit or its "million". */
 static bool names(const struct claim *x, const struct claim *y)
 {
-	const struct reading *a = &x->amount, *b = &y->amount;
+	const struct interpretation *a = &x->amount, *b = &y->amount;
 
 	if (are_same_day(x->date, y->date))
 		return true;
@@ -71,7 +73,7 @@ static bool names(const struct claim *x, const struct claim *y)
 	      (!a->scale != !b->scale && str_eq(x->mantissa, y->mantissa))))
 		return false;
 	if (a->kind != b->kind)
-		return a->kind == READING_NUMBER || b->kind == READING_NUMBER;
+		return a->kind == INTERPRETATION_NUMBER || b->kind == INTERPRETATION_NUMBER;
 	return !a->currencies.n || !b->currencies.n ||
 	       currencies_overlap(a->currencies, b->currencies);
 }
@@ -79,19 +81,19 @@ static bool names(const struct claim *x, const struct claim *y)
 /* Whether the formula's result is the kind of thing that the claim is. */
 static bool is_comparable(const struct work *w, const struct claim *claim)
 {
-	const struct reading *r = &claim->amount, *target = &w->target->amount;
+	const struct interpretation *r = &claim->amount, *target = &w->target->amount;
 	const struct evaluation *e = &w->evaluation;
 
 	if (e->result.is_date)
 		return claim->date.month && !(claim->date.day && e->result.lacks_day);
-	return r->value.p && (!e->currencies.p || reading_has_currency(r, e->currencies)) &&
-	       (r->kind == target->kind || target->kind == READING_NUMBER ||
-		(r->kind == READING_NUMBER && !reading_is_small(r)));
+	return r->value.p && (!e->currencies.p || interpretation_has_currency(r, e->currencies)) &&
+	       (r->kind == target->kind || target->kind == INTERPRETATION_NUMBER ||
+		(r->kind == INTERPRETATION_NUMBER && !interpretation_is_small(r)));
 }
 
 /* Trailing zeros are rounding only for one figure, as in "about $5,900". In a sum, they are a
  * mistake. The first two digits always count. */
-static int exponent_of(const struct evaluation *e, const struct reading *r)
+static int exponent_of(const struct evaluation *e, const struct interpretation *r)
 {
 	size_t n_zero = 0;
 
@@ -104,15 +106,16 @@ static int exponent_of(const struct evaluation *e, const struct reading *r)
 
 /* Only the job's wording says which way to round, so either is left to the critic, as long as that
  * changes the figure by less than 1. "$104.00" may be a whole amount. */
-static bool is_rounded_either_way(struct rational size, const struct reading *r)
+static bool is_rounded_either_way(struct rational size, const struct interpretation *r)
 {
-	const bool is_whole_amount = r->kind == READING_MONEY && !str_has(r->value, ".");
+	const bool is_whole_amount = r->kind == INTERPRETATION_MONEY && !str_has(r->value, ".");
 
 	return rational_is_next_to(size, r->value, is_whole_amount ? 0 : MIN(r->exponent, 0));
 }
 
 /* A step that is nearly as large as the result could turn that into any amount. */
-static bool is_rounded_to_step(struct rational size, struct rational step, const struct reading *r)
+static bool is_rounded_to_step(struct rational size, struct rational step,
+			       const struct interpretation *r)
 {
 	struct arena *a = arena_new();
 	const struct rational steps =
@@ -128,7 +131,7 @@ static bool is_rounded_to_step(struct rational size, struct rational step, const
 static bool has_size(const struct evaluation *e, const struct claim *claim)
 {
 	const struct rational size = rational_magnitude(e->result.value);
-	const struct reading *r = &claim->amount;
+	const struct interpretation *r = &claim->amount;
 
 	/* The bare numbers of a table may be in millions already. */
 	return rational_rounds_to(size, r->value, exponent_of(e, r)) ||
@@ -157,8 +160,8 @@ static bool agrees(const struct work *w, const struct claim *claim)
 /* Higher for a better match. "5" is more likely the derived "5%" than the copied "5 days". */
 static int likeness(const struct claim *stated, const struct claim *claim)
 {
-	const struct reading *a = &stated->amount, *b = &claim->amount;
-	const bool has_same_unit = a->kind == b->kind && (a->kind != READING_NUMBER ||
+	const struct interpretation *a = &stated->amount, *b = &claim->amount;
+	const bool has_same_unit = a->kind == b->kind && (a->kind != INTERPRETATION_NUMBER ||
 							  (a->unit.n && str_eq(a->unit, b->unit)));
 
 	if (!names(stated, claim))
@@ -179,7 +182,7 @@ static void find_target(struct work *w, const struct claim *claim, int n)
 			w->target = &claim[i];
 		}
 	}
-	if (best || w->stated.amount.kind != READING_NUMBER ||
+	if (best || w->stated.amount.kind != INTERPRETATION_NUMBER ||
 	    !str_to_int(w->stated.amount.value, 1, DAYS_MAX, &day))
 		return;
 	for (int i = 0; i < n; i++) {
@@ -207,10 +210,11 @@ static bool proves_target(const struct work *w)
 	return !w->evaluation.fault && agrees(w, w->target);
 }
 
-/* A 2 may be a constant or stand for the job's "2 million", so the plain reading comes first. */
+/* A 2 may be a constant or stand for the job's "2 million", so the plain interpretation comes
+ * first. */
 static void read_formula(struct calculator *c, struct work *w)
 {
-	const struct reading *amount = w->target->amount.value.p ? &w->target->amount : NULL;
+	const struct interpretation *amount = w->target->amount.value.p ? &w->target->amount : NULL;
 	struct work other = *w;
 
 	c->reads_mantissas = false;
@@ -262,7 +266,7 @@ static bool evaluate(struct calculator *c, struct work *w, const struct claim *c
 static void propose(struct calculator *c, struct work *w)
 {
 	const struct claim *t = w->target;
-	const struct reading date = {READING_DATE, .date = t->date};
+	const struct interpretation date = {INTERPRETATION_DATE, .date = t->date};
 
 	w->evaluation = operand_of_proposal(c, t->amount.value.p ? &t->amount : &date);
 	if (!w->evaluation.fault)
@@ -308,9 +312,9 @@ static void evaluate_all(struct calculator *c, struct work *work, int n_work,
 /* "3 days" is not about "3 seats". */
 static bool is_about(const struct work *w, const struct claim *claim)
 {
-	const struct reading *a = &w->target->amount, *b = &claim->amount;
-	const bool has_other_unit = w->stated.amount.unit.n && reading_is_small(b) && a->value.p &&
-				    !str_eq(a->unit, b->unit);
+	const struct interpretation *a = &w->target->amount, *b = &claim->amount;
+	const bool has_other_unit = w->stated.amount.unit.n && interpretation_is_small(b) &&
+				    a->value.p && !str_eq(a->unit, b->unit);
 
 	return w->target != &w->stated && names(w->target, claim) && names(&w->stated, claim) &&
 	       !has_other_unit;
@@ -332,8 +336,8 @@ static bool is_unstated(const struct work *w)
 {
 	const bool is_lacking =
 		w->target == &w->stated || w->is_contradicted ||
-		(w->stated.amount.kind != READING_NUMBER &&
-		 w->target->amount.kind == READING_NUMBER && w->target->amount.unit.n);
+		(w->stated.amount.kind != INTERPRETATION_NUMBER &&
+		 w->target->amount.kind == INTERPRETATION_NUMBER && w->target->amount.unit.n);
 
 	return is_lacking && !w->is_proposal && !w->evaluation.fault &&
 	       !w->evaluation.is_one_operand && !w->is_replaced && !w->correction &&

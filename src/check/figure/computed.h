@@ -22,11 +22,12 @@ enum proof {
 
 /* A figure of the text that a formula could be for. */
 struct claim {
-	struct reading amount; /* without its sign; its value is absent if the figure is not one */
-	int sign;	       /* -1 or 1 if one is written, and otherwise 0 */
-	struct str mantissa;   /* the value without its multiplier: 1.2 for 1.2 million */
-	struct day date;       /* its month is 0 if the figure cannot be one */
-	bool is_in_range;      /* it is a day whose month stands at the other end */
+	/* Without its sign; its value is absent if the figure is not one. */
+	struct interpretation amount;
+	int sign;	     /* -1 or 1 if one is written, and otherwise 0 */
+	struct str mantissa; /* the value without its multiplier: 1.2 for 1.2 million */
+	struct day date;     /* its month is 0 if the figure cannot be one */
+	bool is_in_range;    /* it is a day whose month stands at the other end */
 	bool is_copied;
 	bool needs_formula; /* it fails without one */
 
@@ -37,7 +38,7 @@ struct claim {
 	const struct evaluation *refused; /* an invalid formula that was to replace that one */
 };
 
-/* Borrows the strings of the figure's readings. */
+/* Borrows the strings of the figure's interpretations. */
 struct claim claim_of(const struct scanner *, const struct scanned *, bool is_copied);
 
 /* Evaluates checked->calculations for its @n claims, which are in reading order, and reports the

@@ -60,7 +60,7 @@ static bool is_other_number(const struct scanner *s, size_t end)
 
 static void add_date(struct scanned *f, int year, int month, int day)
 {
-	scanned_add(f, (struct reading){READING_DATE, .date = {year, month, day}});
+	scanned_add(f, (struct interpretation){INTERPRETATION_DATE, .date = {year, month, day}});
 }
 
 /* ---- dates in digits ---- */
@@ -72,7 +72,7 @@ static void add_day_and_month(const struct scanner *s, struct scanned *f, struct
 	const enum date_order order = s->vocabulary->order;
 	/* Where the year usually comes first, a date that ends with it is written the other way. */
 	const bool prefers_month = order == ORDER_MDY || (!s->vocabulary->day_is_first && !year);
-	struct reading r = {READING_DATE, .date = {year, second.value, first.value}};
+	struct interpretation r = {INTERPRETATION_DATE, .date = {year, second.value, first.value}};
 
 	if (!is_month(second) || (is_month(first) && prefers_month))
 		r.date = (struct day){year, first.value, second.value};
@@ -112,7 +112,7 @@ static bool scan_numeric(const struct scanner *s, size_t at, struct scanned *f)
 	f->at = at;
 	f->end = c.end + (peek(s, c.end) == 't' && digit_at(s, c.end + 1)); /* ISO 8601 */
 	f->is_certain = a.n == 4 || c.n == 4;
-	return f->n_reading > 0;
+	return f->n_interpretation > 0;
 }
 
 bool scan_short_date(const struct scanner *s, size_t at, struct scanned *f)
@@ -132,7 +132,7 @@ bool scan_short_date(const struct scanner *s, size_t at, struct scanned *f)
 		add_date(f, year_of(s, a), b.value, 0);
 	else if (is_day_and_month(a, b) && (digit_at(s, a.end + 1) || has_period))
 		add_day_and_month(s, f, a, b, 0);
-	if (f->n_reading == 0)
+	if (f->n_interpretation == 0)
 		return false;
 
 	/* "3-5" is more often a range, and in English "9.06" a number. */
@@ -142,7 +142,8 @@ bool scan_short_date(const struct scanner *s, size_t at, struct scanned *f)
 	const bool is_ratio = (a.value <= b.value && b.value <= MONTHS && peek(s, at) != '0') ||
 			      (a.value == 24 && b.value == 7);
 
-	f->reading[0].is_guess = f->reading[0].date.day && (separator == '-' || is_decimal);
+	f->interpretation[0].is_guess =
+		f->interpretation[0].date.day && (separator == '-' || is_decimal);
 	f->may_be_no_date = separator == '/' ? is_ratio : !has_period;
 	return true;
 }
@@ -221,7 +222,7 @@ static bool set_date(struct scanned *f, struct day date, size_t at, size_t end)
 	f->at = at;
 	f->end = end;
 	f->is_certain = true;
-	scanned_add(f, (struct reading){READING_DATE, .date = date});
+	scanned_add(f, (struct interpretation){INTERPRETATION_DATE, .date = date});
 	return true;
 }
 

@@ -143,7 +143,8 @@ static bool tokenize(struct formula *f, struct str text)
 			context.is_factor = context.is_divisor || token.op == '*';
 		} else {
 			n = take_operand(f, text, context, &token.operand);
-			token.operand.quantity.is_money = token.operand.kind == READING_MONEY;
+			token.operand.quantity.is_money =
+				token.operand.kind == INTERPRETATION_MONEY;
 			token.operand.quantity.is_percent = token.operand.has_percent_sign;
 			token.operand.quantity.n_small_factor += token.operand.is_small_factor;
 			f->out->is_proposed |= token.operand.is_proposed;
@@ -320,11 +321,11 @@ static struct survey survey_of(const struct formula *f)
 	for (const struct token *t = f->token; t < f->token + f->n_token; t++) {
 		const struct operand *o = &t->operand;
 		const struct str bare =
-			str_c(o->kind == READING_NUMBER ? o->quantity.value.text : NULL);
+			str_c(o->kind == INTERPRETATION_NUMBER ? o->quantity.value.text : NULL);
 
 		s.n_figure += !t->op && !o->quantity.is_constant;
-		s.n_percent += o->kind == READING_PERCENT && !o->quantity.is_constant;
-		s.n_money += o->kind == READING_MONEY;
+		s.n_percent += o->kind == INTERPRETATION_PERCENT && !o->quantity.is_constant;
+		s.n_money += o->kind == INTERPRETATION_MONEY;
 		s.has_one |= str_is(bare, "1");
 		s.has_hundred |= str_is(bare, "100") && o->quantity.is_constant;
 		if (t > f->token && t[-1].op == '/') {
@@ -354,7 +355,7 @@ static bool uses_fractions(const struct survey *s, bool is_for_money)
 
 /* An average of bare numbers, such as 11.3, can already be the percentage. */
 static bool is_fraction(struct rational result, const struct survey *s,
-			const struct reading *figure)
+			const struct interpretation *figure)
 {
 	const bool has_units = s->n_money + s->n_percent > 0;
 	const bool is_below_one = rational_rounds_to(rational_magnitude(result), STR_OF("0.5"), 0);
@@ -365,14 +366,14 @@ static bool is_fraction(struct rational result, const struct survey *s,
 }
 
 static struct evaluation evaluate(struct calculator *c, struct str formula,
-				  const struct reading *figure)
+				  const struct interpretation *figure)
 {
 	struct evaluation out = {0};
 	struct formula f = {.c = c,
 			    .out = &out,
 			    .is_for_date = !figure,
-			    .is_for_money = figure && figure->kind == READING_MONEY,
-			    .is_for_percent = figure && figure->kind == READING_PERCENT};
+			    .is_for_money = figure && figure->kind == INTERPRETATION_MONEY,
+			    .is_for_percent = figure && figure->kind == INTERPRETATION_PERCENT};
 
 	if (figure && figure->currencies.n)
 		out.currencies = figure->assumed_currencies.p ? figure->assumed_currencies
@@ -385,7 +386,7 @@ static struct evaluation evaluate(struct calculator *c, struct str formula,
 	f.has_fractions = uses_fractions(&survey, f.is_for_money);
 	out.is_one_operand = f.n_token == 1;
 	out.result = sum(&f);
-	if (figure && figure->kind == READING_PERCENT && f.has_fractions &&
+	if (figure && figure->kind == INTERPRETATION_PERCENT && f.has_fractions &&
 	    is_fraction(out.result.value, &survey, figure))
 		out.result = apply(c->a, out.result, '*', number(c->a, 100));
 	/* A bare number, as in a table, is in the same unit as its operands. */
@@ -429,7 +430,7 @@ static struct str without_scaling(struct str formula, int scale)
 }
 
 static struct evaluation evaluate_in_any_scale(struct calculator *c, struct str formula,
-					       const struct reading *figure)
+					       const struct interpretation *figure)
 {
 	const struct evaluation whole = evaluate(c, formula, figure);
 
@@ -456,7 +457,7 @@ static bool is_round_step(struct str step)
 }
 
 struct evaluation formula_evaluate(struct calculator *c, struct str written,
-				   const struct reading *figure)
+				   const struct interpretation *figure)
 {
 	struct str step = normalize(c->a, written), formula = step;
 	struct scanned found;
@@ -469,11 +470,11 @@ struct evaluation formula_evaluate(struct calculator *c, struct str written,
 		return e;
 	struct scanner scanner = scanner_of(c->a, known_vocabulary(c->checked->evidence), step);
 
-	if (scan_next(&scanner, &found) && found.reading[0].kind <= READING_MONEY &&
-	    is_round_step(found.reading[0].value)) {
-		e.step = rational_of_decimal(c->a, found.reading[0].value);
-		e.shown =
-			arena_printf(c->a, "%s ~ %.*s", e.shown.p, STR_ARG(found.reading[0].value));
+	if (scan_next(&scanner, &found) && found.interpretation[0].kind <= INTERPRETATION_MONEY &&
+	    is_round_step(found.interpretation[0].value)) {
+		e.step = rational_of_decimal(c->a, found.interpretation[0].value);
+		e.shown = arena_printf(c->a, "%s ~ %.*s", e.shown.p,
+				       STR_ARG(found.interpretation[0].value));
 	}
 	return e;
 }

@@ -60,7 +60,7 @@ struct evaluation {
 	enum fault fault;
 	struct str unknown;	/* the operand of FAULT_OPERAND */
 	struct quantity result; /* it may be defined after FAULT_OPERAND, too */
-	struct str currencies;	/* as in struct reading; absent if no amount names any */
+	struct str currencies;	/* as in struct interpretation; absent if no amount names any */
 	struct rational step;	/* undefined if the formula has none */
 	bool is_one_operand, has_money;
 	bool is_proposed; /* it is a proposal, which has no `shown`, or is computed from one */
@@ -69,7 +69,7 @@ struct evaluation {
 
 /* A figure that has been computed, and that other formulas may use. */
 struct proven {
-	struct reading figure; /* as it is written, so perhaps rounded */
+	struct interpretation figure; /* as it is written, so perhaps rounded */
 	struct str mantissa;
 	const struct evaluation *evaluation;
 	bool is_in_text; /* otherwise it is an intermediate result, and is shown as its formula */
@@ -95,7 +95,7 @@ struct calculator {
 
 /* @figure is the amount that the formula is for, or NULL for a date. */
 struct evaluation formula_evaluate(struct calculator *, struct str formula,
-				   const struct reading *figure);
+				   const struct interpretation *figure);
 
 /* Parses a profile's formula, without its step, and passes its parts to the functions below. */
 struct evaluation formula_evaluate_declared(struct calculator *, struct str formula);
@@ -148,7 +148,7 @@ struct operand_context {
 
 struct operand {
 	struct quantity quantity;
-	enum reading_kind kind;
+	enum interpretation_kind kind;
 	bool has_percent_sign; /* in the formula, or in the variable that it names */
 	bool may_be_foreign;   /* a constant that the job also has, in another currency */
 	bool is_small_factor;  /* neither in the job nor a usual constant */
@@ -163,7 +163,7 @@ enum fault operand_read(struct calculator *, struct str text, const struct opera
 			struct operand *out);
 
 /* Returns what a proposed amount or date is to other formulas. */
-struct evaluation operand_of_proposal(struct calculator *, const struct reading *);
+struct evaluation operand_of_proposal(struct calculator *, const struct interpretation *);
 
 /* Returns 3 for "1000", and 0 if @digits is not a power of ten. */
 int power_of_ten(struct str digits);

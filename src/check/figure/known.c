@@ -2,10 +2,11 @@
  * check/figure/known.c - indexes the figures of a job, and looks up those of a draft.
  *
  * Building: a typed variable gives its exact value, and every other text is read by the scanner.
- * Each reading is entered under the keys from keys_of(), and the entries are sorted by key.
+ * Each interpretation is entered under the keys from keys_of(), and the entries are sorted by key.
  *
- * Looking up: a draft's reading has keys in the same way. A key only narrows the search, as March 4
- * does for any year, so is_copy() decides on the rest: the year, the currency or the time zone.
+ * Looking up: a draft's interpretation has keys in the same way. A key only narrows the search, as
+ * March 4 does for any year, so is_copy() decides on the rest: the year, the currency or the time
+ * zone.
  *
  * The size of the index is limited. A figure that is left out counts as derived, never as copied.
  */
@@ -21,7 +22,7 @@
 enum { ENTRIES_MAX = 400000 /* enough for a message full of numbers */, SAME_KEY_MAX = 32 };
 enum { SERIES_DIGITS_MIN = 3, LEAP_YEAR = 2000 };
 enum { DURATION_YEAR = DURATION_DAY << 3 };
-enum { NO_DURATION = 1 << 30 }; /* in reading.durations; it matches no unit of time */
+enum { NO_DURATION = 1 << 30 }; /* in interpretation.durations; it matches no unit of time */
 
 enum key_kind {
 	KEY_AMOUNT,   /* by value */
@@ -44,7 +45,7 @@ struct key {
 struct entry {
 	struct key key;
 	size_t order; /* of insertion, so that the first text with a value is its source */
-	struct reading reading;
+	struct interpretation interpretation;
 	int weekdays; /* written beside a date */
 	bool is_cell;
 	const struct evidence_text *text;
@@ -86,22 +87,22 @@ static struct key series_key(struct str code)
 }
 
 /* Writes the keys to look for, and returns their count. The first is the most general. */
-static int keys_of(const struct reading *r, struct key key[KEYS_MAX])
+static int keys_of(const struct interpretation *r, struct key key[KEYS_MAX])
 {
 	int n = 1;
 
-	if (r->kind == READING_DATE)
+	if (r->kind == INTERPRETATION_DATE)
 		key[0] = date_key(r->date.month, r->date.day);
-	else if (r->kind == READING_TIME)
+	else if (r->kind == INTERPRETATION_TIME)
 		key[0] = (struct key){KEY_TIME, .number = r->minute};
 	else
-		key[0] = (struct key){r->kind >= READING_CODE ? KEY_CODE : KEY_AMOUNT,
+		key[0] = (struct key){r->kind >= INTERPRETATION_CODE ? KEY_CODE : KEY_AMOUNT,
 				      .text = r->value};
-	if (r->kind == READING_DIGITS && r->value.n >= PHONE_TAIL)
+	if (r->kind == INTERPRETATION_DIGITS && r->value.n >= PHONE_TAIL)
 		key[n++] = phone_key(r->value);
-	if (reading_is_small(r) && r->unit.n)
+	if (interpretation_is_small(r) && r->unit.n)
 		key[n++] = (struct key){KEY_UNIT, 0, r->value, r->unit};
-	if (reading_is_small(r) && r->label.n)
+	if (interpretation_is_small(r) && r->label.n)
 		key[n++] = (struct key){KEY_LABEL, 0, r->value, r->label};
 	return n;
 }
@@ -133,35 +134,36 @@ static void put(struct buf *all, struct entry *e, struct key key)
 	buf_put(all, e, sizeof(*e));
 }
 
-static void put_reading(struct buf *all, struct entry e)
+static void put_interpretation(struct buf *all, struct entry e)
 {
-	const struct reading *r = &e.reading;
+	const struct interpretation *r = &e.interpretation;
 	struct key key[KEYS_MAX];
 	const int n = keys_of(r, key);
 
 	if (r->is_guess)
 		return;
-	if (r->kind == READING_DATE && r->date.year && r->date.day)
+	if (r->kind == INTERPRETATION_DATE && r->date.year && r->date.day)
 		e.weekdays = day_weekday(r->date);
 	for (int i = 0; i < n; i++)
 		put(all, &e, key[i]);
-	if (r->kind == READING_DATE && r->date.day)
+	if (r->kind == INTERPRETATION_DATE && r->date.day)
 		put(all, &e, date_key(r->date.month, 0));
-	if (r->kind == READING_CODE && e.text->variable)
+	if (r->kind == INTERPRETATION_CODE && e.text->variable)
 		put(all, &e, series_key(r->value));
 }
 
 /* A year can be cited alone: "in spring 2026" for a source that says "June 2026". */
-static void put_year(struct arena *a, struct buf *all, const struct reading *r,
+static void put_year(struct arena *a, struct buf *all, const struct interpretation *r,
 		     const struct evidence_text *text)
 {
-	if (r->kind != READING_DATE || !r->date.year || r->is_guess)
+	if (r->kind != INTERPRETATION_DATE || !r->date.year || r->is_guess)
 		return;
 
-	const struct reading year = {READING_NUMBER, .value = arena_printf(a, "%d", r->date.year),
-				     .durations = DURATION_YEAR /* so it is no amount */};
+	const struct interpretation year = {INTERPRETATION_NUMBER,
+					    .value = arena_printf(a, "%d", r->date.year),
+					    .durations = DURATION_YEAR /* so it is no amount */};
 
-	put_reading(all, (struct entry){.reading = year, .text = text});
+	put_interpretation(all, (struct entry){.interpretation = year, .text = text});
 }
 
 static bool has_digit(struct str text)
@@ -182,23 +184,24 @@ static bool has_key(struct scanner s, const struct scanned *f)
 static void put_named(struct scanner s, struct buf *all, const struct scanned *f,
 		      const struct evidence_text *text)
 {
-	struct entry e = {.reading = f->reading[0], .text = text};
+	struct entry e = {.interpretation = f->interpretation[0], .text = text};
 
 	s.floor = 0;
 	const size_t end = skip_back(&s, f->at, " \"=:"), start = letters_start(&s, end);
 
-	if (reading_is_small(&e.reading) && start < end && has_key(s, f))
-		put(all, &e, (struct key){KEY_UNIT, 0, e.reading.value, scan_unit(&s, start)});
+	if (interpretation_is_small(&e.interpretation) && start < end && has_key(s, f))
+		put(all, &e,
+		    (struct key){KEY_UNIT, 0, e.interpretation.value, scan_unit(&s, start)});
 }
 
 static void put_text(struct arena *a, const struct vocabulary *vocabulary, struct buf *all,
 		     const struct evidence_text *text)
 {
-	struct reading typed[2];
-	const int n_typed = text->variable ? variable_readings(text->variable, typed) : 0;
+	struct interpretation typed[2];
+	const int n_typed = text->variable ? variable_interpretations(text->variable, typed) : 0;
 
 	for (int i = 0; i < n_typed; i++) {
-		put_reading(all, (struct entry){.reading = typed[i], .text = text});
+		put_interpretation(all, (struct entry){.interpretation = typed[i], .text = text});
 		put_year(a, all, &typed[i], text);
 	}
 	if (n_typed > 0 || all->full || !has_digit(text->text))
@@ -211,18 +214,22 @@ static void put_text(struct arena *a, const struct vocabulary *vocabulary, struc
 	for (struct scanned f; !all->full && scan_next(&s, &f);) {
 		put_named(s, all, &f, text);
 		/* In prose, a number that no word follows is a name, as in "Room 4." */
-		if (!f.reading[0].unit.n && f.span.n < (int64_t)text->text.n && !has_key(s, &f))
-			f.reading[0].durations = NO_DURATION;
-		for (int i = 0; i < f.n_reading; i++) {
-			put_reading(all, (struct entry){.reading = f.reading[i],
-							.weekdays = f.weekdays,
-							.is_cell = is_whole_cell(s.text, f.span),
-							.text = text});
-			put_year(a, all, &f.reading[i], text);
-			if (f.reading[i].scale > 0 && !f.reading[i].is_guess)
-				put(all, &(struct entry){.reading = f.reading[i], .text = text},
-				    (struct key){KEY_MANTISSA,
-						 .text = reading_mantissa(a, &f.reading[i])});
+		if (!f.interpretation[0].unit.n && f.span.n < (int64_t)text->text.n &&
+		    !has_key(s, &f))
+			f.interpretation[0].durations = NO_DURATION;
+		for (int i = 0; i < f.n_interpretation; i++) {
+			put_interpretation(all,
+					   (struct entry){.interpretation = f.interpretation[i],
+							  .weekdays = f.weekdays,
+							  .is_cell = is_whole_cell(s.text, f.span),
+							  .text = text});
+			put_year(a, all, &f.interpretation[i], text);
+			if (f.interpretation[i].scale > 0 && !f.interpretation[i].is_guess)
+				put(all,
+				    &(struct entry){.interpretation = f.interpretation[i],
+						    .text = text},
+				    (struct key){KEY_MANTISSA, .text = interpretation_mantissa(
+								       a, &f.interpretation[i])});
 		}
 	}
 }
@@ -230,7 +237,7 @@ static void put_text(struct arena *a, const struct vocabulary *vocabulary, struc
 /* Whether @e adds nothing to an earlier entry with the same key. */
 static bool repeats(const struct entry *e, const struct entry *earlier)
 {
-	const struct reading *a = &e->reading, *b = &earlier->reading;
+	const struct interpretation *a = &e->interpretation, *b = &earlier->interpretation;
 
 	return a->kind == b->kind && str_eq(a->value, b->value) && a->date.year == b->date.year &&
 	       a->currencies.p == b->currencies.p && str_eq(a->zone, b->zone) &&
@@ -238,7 +245,7 @@ static bool repeats(const struct entry *e, const struct entry *earlier)
 	       a->order_is_assumed == b->order_is_assumed && e->weekdays == earlier->weekdays &&
 	       e->is_cell == earlier->is_cell &&
 	       (a->durations == DURATION_YEAR) == (b->durations == DURATION_YEAR) &&
-	       (!reading_is_small(a) ||
+	       (!interpretation_is_small(a) ||
 		(a->durations == b->durations && is_typed(e) == is_typed(earlier) &&
 		 e->text->needs_words == earlier->text->needs_words));
 }
@@ -275,9 +282,10 @@ static struct entry copy_of(struct arena *a, struct entry e)
 {
 	e.key.text = arena_str(a, e.key.text);
 	e.key.word = arena_str(a, e.key.word);
-	e.reading.value = e.key.kind == KEY_PHONE ? arena_str(a, e.reading.value) : str_c(NULL);
-	e.reading.zone = arena_str(a, e.reading.zone);
-	e.reading.unit = e.reading.label = str_c(NULL);
+	e.interpretation.value =
+		e.key.kind == KEY_PHONE ? arena_str(a, e.interpretation.value) : str_c(NULL);
+	e.interpretation.zone = arena_str(a, e.interpretation.zone);
+	e.interpretation.unit = e.interpretation.label = str_c(NULL);
 	return e;
 }
 
@@ -330,9 +338,9 @@ static const struct entry *find(struct evidence *e, struct key key, size_t *n)
 	return index->entry + low;
 }
 
-static bool has_same_zone(struct arena *a, const struct reading *r, const struct entry *e)
+static bool has_same_zone(struct arena *a, const struct interpretation *r, const struct entry *e)
 {
-	const struct reading *known = &e->reading;
+	const struct interpretation *known = &e->interpretation;
 
 	if (r->has_offset)
 		return known->has_offset && known->offset_minutes == r->offset_minutes;
@@ -343,39 +351,39 @@ static bool has_same_zone(struct arena *a, const struct reading *r, const struct
 				     arena_printf(a, " %.*s", STR_ARG(r->zone)).p);
 }
 
-/* Whether a reading is certainly a copy of an entry with the same key. */
-static bool is_copy(struct arena *a, const struct reading *r, int weekdays, const struct entry *e,
-		    bool is_loose)
+/* Whether an interpretation is certainly a copy of an entry with the same key. */
+static bool is_copy(struct arena *a, const struct interpretation *r, int weekdays,
+		    const struct entry *e, bool is_loose)
 {
-	const struct reading *known = &e->reading;
+	const struct interpretation *known = &e->interpretation;
 	const int durations = is_loose ? known->durations & ~NO_DURATION : known->durations;
 
 	switch (r->kind) {
-	case READING_NUMBER:
+	case INTERPRETATION_NUMBER:
 		/* Without the same word, "14 days" supports "14 Tage", but not "14 Monate". */
-		if (reading_is_small(r) && e->key.kind == KEY_AMOUNT &&
+		if (interpretation_is_small(r) && e->key.kind == KEY_AMOUNT &&
 		    ((e->text->needs_words && !is_loose) ||
 		     (r->durations && durations && !(r->durations & durations))))
 			return false;
-		return known->kind == READING_NUMBER ||
-		       (known->kind == READING_MONEY && !reading_is_small(r));
-	case READING_PERCENT:
-		return known->kind == READING_PERCENT;
-	case READING_MONEY:
+		return known->kind == INTERPRETATION_NUMBER ||
+		       (known->kind == INTERPRETATION_MONEY && !interpretation_is_small(r));
+	case INTERPRETATION_PERCENT:
+		return known->kind == INTERPRETATION_PERCENT;
+	case INTERPRETATION_MONEY:
 		/* A typed variable was shown as "A$45", so its writer has changed it to "$45". */
-		return known->kind == READING_MONEY &&
-		       (is_typed(e) ? reading_has_currency(r, known->currencies)
+		return known->kind == INTERPRETATION_MONEY &&
+		       (is_typed(e) ? interpretation_has_currency(r, known->currencies)
 				    : !r->currencies.n ||
 					      currencies_overlap(r->currencies, known->currencies));
-	case READING_DATE:
+	case INTERPRETATION_DATE:
 		return (!r->date.year || r->date.year == known->date.year) &&
 		       (!known->order_is_assumed || r->order_is_assumed) &&
 		       (!weekdays || weekdays & e->weekdays);
-	case READING_TIME:
+	case INTERPRETATION_TIME:
 		return has_same_zone(a, r, e);
-	case READING_DIGITS:
+	case INTERPRETATION_DIGITS:
 		return e->key.kind != KEY_PHONE || digits_are_same(r->value, known->value);
-	case READING_CODE:
+	case INTERPRETATION_CODE:
 		break;
 	}
 	return true;
@@ -384,7 +392,7 @@ static bool is_copy(struct arena *a, const struct reading *r, int weekdays, cons
 /* Returns the first entry of the evidence that @r is a copy of, or NULL. For a small integer, a
  * typed variable or a text with the same word beside it is the better original. */
 static const struct entry *original_of(struct arena *a, struct evidence *e, const struct scanned *f,
-				       const struct reading *r, source_set cited)
+				       const struct interpretation *r, source_set cited)
 {
 	struct key key[KEYS_MAX];
 	const int n_key = keys_of(r, key);
@@ -397,20 +405,21 @@ static const struct entry *original_of(struct arena *a, struct evidence *e, cons
 			if ((cited && !(cited & entry->sources)) ||
 			    !is_copy(a, r, f->weekdays, entry, cited && entry->text->source_no))
 				continue;
-			if (!reading_is_small(r) || k > 0 || is_typed(entry))
+			if (!interpretation_is_small(r) || k > 0 || is_typed(entry))
 				return entry;
 			if (!by_value || (by_value->text->needs_words && !entry->text->needs_words))
 				by_value = entry;
 		}
 	}
 	/* The 2 of "2 p.m." is hardly the job's 2. */
-	return f->reading[0].kind == READING_NUMBER ? by_value : NULL;
+	return f->interpretation[0].kind == INTERPRETATION_NUMBER ? by_value : NULL;
 }
 
 struct str known_source(struct arena *a, struct evidence *e, const struct scanned *f,
 			source_set cited)
 {
-	for (const struct reading *r = f->reading; r < f->reading + f->n_reading; r++) {
+	for (const struct interpretation *r = f->interpretation;
+	     r < f->interpretation + f->n_interpretation; r++) {
 		const struct entry *original = r->is_guess ? NULL : original_of(a, e, f, r, cited);
 
 		if (original)
@@ -425,31 +434,32 @@ struct str known_cell_source(struct evidence *e, struct str value)
 
 	for (const struct entry *entry = find(e, (struct key){KEY_AMOUNT, .text = value}, &n);
 	     n-- > 0; entry++)
-		if (entry->is_cell && entry->reading.kind == READING_NUMBER)
+		if (entry->is_cell && entry->interpretation.kind == INTERPRETATION_NUMBER)
 			return entry->text->source;
 	return str_c(NULL);
 }
 
-const struct reading *known_with_mantissa(struct evidence *e, struct str mantissa, size_t i)
+const struct interpretation *known_with_mantissa(struct evidence *e, struct str mantissa, size_t i)
 {
 	size_t n;
 	const struct entry *entry = find(e, (struct key){KEY_MANTISSA, .text = mantissa}, &n);
 
-	return i < n ? &entry[i].reading : NULL;
+	return i < n ? &entry[i].interpretation : NULL;
 }
 
 struct str known_opposite(struct arena *a, struct evidence *e, const struct scanned *f)
 {
-	struct reading r = f->reading[0];
+	struct interpretation r = f->interpretation[0];
 
-	if ((r.kind != READING_MONEY && r.kind != READING_PERCENT) || known_has_bare(e, &r))
+	if ((r.kind != INTERPRETATION_MONEY && r.kind != INTERPRETATION_PERCENT) ||
+	    known_has_bare(e, &r))
 		return str_c(NULL);
-	r.value = str_starts(r.value, "-") ? reading_magnitude(&r)
+	r.value = str_starts(r.value, "-") ? interpretation_magnitude(&r)
 					   : arena_printf(a, "-%.*s", STR_ARG(r.value));
 	return original_of(a, e, f, &r, 0) || known_has_bare(e, &r) ? r.value : str_c(NULL);
 }
 
-bool known_figure(struct evidence *e, const struct reading *wanted, size_t i,
+bool known_figure(struct evidence *e, const struct interpretation *wanted, size_t i,
 		  struct known_figure *out)
 {
 	struct key key[KEYS_MAX];
@@ -460,17 +470,17 @@ bool known_figure(struct evidence *e, const struct reading *wanted, size_t i,
 	const struct entry *entry = find(e, key[0], &n);
 
 	if (i < n)
-		*out = (struct known_figure){&entry[i].reading, entry[i].text->variable};
+		*out = (struct known_figure){&entry[i].interpretation, entry[i].text->variable};
 	return i < n;
 }
 
-bool known_has_bare(struct evidence *e, const struct reading *amount)
+bool known_has_bare(struct evidence *e, const struct interpretation *amount)
 {
 	struct known_figure known;
 
 	for (size_t i = 0; known_figure(e, amount, i, &known); i++)
-		if (known.reading->kind == READING_NUMBER &&
-		    !(known.reading->durations & ~NO_DURATION))
+		if (known.interpretation->kind == INTERPRETATION_NUMBER &&
+		    !(known.interpretation->durations & ~NO_DURATION))
 			return true;
 	return false;
 }
@@ -491,7 +501,7 @@ int known_year(struct evidence *e, struct day date)
 	for (int month = 1; month <= 12; month++) {
 		for (const struct entry *entry = find(e, date_key(month, 0), &n); n-- > 0;
 		     entry++) {
-			const int known = entry->reading.date.year;
+			const int known = entry->interpretation.date.year;
 
 			for (int year = known - 1; known && year <= known + 1; year++) {
 				const int ahead = 12 * (year - known) + date.month - month;
@@ -543,7 +553,7 @@ static bool is_edge(struct evidence *e, struct day d)
 	snprintf(year, sizeof(year), "%d", d.year);
 	return n > 0 || known_periods(e)->months & 1 << d.month ||
 	       (d.year && d.month == (is_last ? 12 : 1) &&
-		known_has_bare(e, &(struct reading){.value = str_c(year)}));
+		known_has_bare(e, &(struct interpretation){.value = str_c(year)}));
 }
 
 bool known_may_have(struct evidence *e, struct day d)
@@ -553,12 +563,13 @@ bool known_may_have(struct evidence *e, struct day d)
 	size_t n;
 
 	for (const struct entry *entry = find(e, date_key(d.month, d.day), &n); n-- > 0; entry++)
-		if (entry->reading.date.year ? !d.year || entry->reading.date.year == d.year
-					     : has_likely_year)
+		if (entry->interpretation.date.year
+			    ? !d.year || entry->interpretation.date.year == d.year
+			    : has_likely_year)
 			return true;
 	for (const struct entry *entry = find(e, date_key(d.day, d.month), &n); n-- > 0; entry++)
-		if (entry->reading.order_is_assumed &&
-		    (!d.year || entry->reading.date.year == d.year))
+		if (entry->interpretation.order_is_assumed &&
+		    (!d.year || entry->interpretation.date.year == d.year))
 			return true;
 	return has_compact_date(e, d) || (has_likely_year && is_edge(e, d));
 }
@@ -574,12 +585,13 @@ int known_weekdays(struct evidence *e, struct day date)
 		return 0;
 	for (const struct entry *entry = find(e, date_key(date.month, date.day), &n); n-- > 0;
 	     entry++)
-		weekdays |= entry->weekdays && !entry->reading.order_is_assumed ? entry->weekdays
-										: ANY_WEEKDAY;
+		weekdays |= entry->weekdays && !entry->interpretation.order_is_assumed
+				    ? entry->weekdays
+				    : ANY_WEEKDAY;
 	return weekdays ? weekdays : ANY_WEEKDAY;
 }
 
-bool known_has_series(struct evidence *e, const struct reading *code)
+bool known_has_series(struct evidence *e, const struct interpretation *code)
 {
 	const struct key series = series_key(code->value);
 	size_t n = 0;
@@ -589,9 +601,9 @@ bool known_has_series(struct evidence *e, const struct reading *code)
 	return n > 0;
 }
 
-bool known_resembles(struct evidence *e, const struct reading *r)
+bool known_resembles(struct evidence *e, const struct interpretation *r)
 {
-	if (r->kind == READING_CODE)
+	if (r->kind == INTERPRETATION_CODE)
 		return known_has_spelling(e, r->value, true);
 
 	/* The row may have run on into the next number, and may have another prefix. */

@@ -20,25 +20,25 @@ struct str known_source(struct arena *a, struct evidence *, const struct scanned
 struct str known_cell_source(struct evidence *, struct str value);
 
 /* Returns the job's @i-th amount that is written as @mantissa and a multiplier, or NULL. */
-const struct reading *known_with_mantissa(struct evidence *, struct str mantissa, size_t i);
+const struct interpretation *known_with_mantissa(struct evidence *, struct str mantissa, size_t i);
 
 /* If the job has an amount or a percentage with the other sign, returns that value, perhaps in @a.
  * Otherwise it returns an absent string. */
 struct str known_opposite(struct arena *a, struct evidence *, const struct scanned *);
 
 struct known_figure {
-	const struct reading *reading;	 /* without its value */
-	const struct variable *variable; /* NULL if it is in another text */
+	const struct interpretation *interpretation; /* without its value */
+	const struct variable *variable;	     /* NULL if it is in another text */
 };
 
 /* Finds the job's @i-th amount with the value of @wanted, whatever its unit, or the @i-th date with
  * its month and day. Returns false if there are not that many. */
-bool known_figure(struct evidence *, const struct reading *wanted, size_t i,
+bool known_figure(struct evidence *, const struct interpretation *wanted, size_t i,
 		  struct known_figure *out);
 
 /* Whether the job has the value of an amount without a currency or a percent sign, and not as a
  * duration. */
-bool known_has_bare(struct evidence *, const struct reading *amount);
+bool known_has_bare(struct evidence *, const struct interpretation *amount);
 
 const struct periods *known_periods(struct evidence *);
 
@@ -57,10 +57,10 @@ enum { ANY_WEEKDAY = (1 << 7) - 1 };
 
 /* Whether the job has a code or phone number that this one may be a spelling of. It searches all of
  * the job's texts. */
-bool known_resembles(struct evidence *, const struct reading *);
+bool known_resembles(struct evidence *, const struct interpretation *);
 
 /* Whether a variable has a code of this length and with these first letters, so this is one too. */
-bool known_has_series(struct evidence *, const struct reading *code);
+bool known_has_series(struct evidence *, const struct interpretation *code);
 
 /* For known.c, in cells.c. Returns a copy of @text in which the scanner reads each cell of a CSV or
  * TSV row by itself. */

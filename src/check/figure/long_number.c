@@ -21,8 +21,9 @@ static int count_digits(const struct scanner *s, const struct scanned *f)
 
 static bool may_be_long_number(const struct scanned *f)
 {
-	for (const struct reading *r = f->reading; r < f->reading + f->n_reading; r++)
-		if (r->kind == READING_CODE || r->kind == READING_DIGITS)
+	for (const struct interpretation *r = f->interpretation;
+	     r < f->interpretation + f->n_interpretation; r++)
+		if (r->kind == INTERPRETATION_CODE || r->kind == INTERPRETATION_DIGITS)
 			return true;
 	return false;
 }

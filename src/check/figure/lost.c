@@ -67,9 +67,9 @@ static void find_lost_figures(struct losses *l)
 	for (struct scanned f; scan_next(s, &f) && may_search(l);) {
 		bool is_kept = false;
 
-		for (int i = 0; i < f.n_reading && !is_kept; i++)
-			is_kept = (i == 0 || !f.reading[i].is_guess) &&
-				  mentions_have(&l->after, &f.reading[i]);
+		for (int i = 0; i < f.n_interpretation && !is_kept; i++)
+			is_kept = (i == 0 || !f.interpretation[i].is_guess) &&
+				  mentions_have(&l->after, &f.interpretation[i]);
 		if (!is_kept)
 			add_loss(l, span_text(s->text, f.span));
 	}

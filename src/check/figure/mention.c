@@ -17,72 +17,75 @@ static void scan_all(struct mentions *m)
 	struct buf all = BUF(INT32_MAX); /* the size of the text is the real limit */
 
 	for (struct scanned f; scan_next(&m->scanner, &f);)
-		buf_put(&all, f.reading, (size_t)f.n_reading * sizeof(*f.reading));
-	m->n_reading = all.n / sizeof(*m->reading);
-	m->reading = (const void *)arena_take(m->scanner.arena, &all).p;
+		buf_put(&all, f.interpretation,
+			(size_t)f.n_interpretation * sizeof(*f.interpretation));
+	m->n_interpretation = all.n / sizeof(*m->interpretation);
+	m->interpretation = (const void *)arena_take(m->scanner.arena, &all).p;
 	m->scanner.floor = 0;
 }
 
-static bool may_be_date(const struct reading *r, struct day wanted)
+static bool may_be_date(const struct interpretation *r, struct day wanted)
 {
-	return r->kind == READING_DATE && r->date.month == wanted.month &&
+	return r->kind == INTERPRETATION_DATE && r->date.month == wanted.month &&
 	       (r->date.day == wanted.day || !wanted.day) &&
 	       (r->date.year == wanted.year || !r->date.year || !wanted.year);
 }
 
 /* "at 3" may be 3:00 or 15:00. */
-static bool may_be_time(const struct reading *r, int minute)
+static bool may_be_time(const struct interpretation *r, int minute)
 {
 	int64_t hour;
 
-	if (r->kind == READING_NUMBER && str_to_int(r->value, 1, 24, &hour))
+	if (r->kind == INTERPRETATION_NUMBER && str_to_int(r->value, 1, 24, &hour))
 		return hour * 60 == minute || hour * 60 + NOON == minute;
-	return r->kind == READING_TIME && r->minute == minute;
+	return r->kind == INTERPRETATION_TIME && r->minute == minute;
 }
 
-static bool may_be(const struct reading *r, const struct reading *wanted)
+static bool may_be(const struct interpretation *r, const struct interpretation *wanted)
 {
 	switch (wanted->kind) {
-	case READING_DATE:
+	case INTERPRETATION_DATE:
 		return may_be_date(r, wanted->date);
-	case READING_TIME:
+	case INTERPRETATION_TIME:
 		return may_be_time(r, wanted->minute);
-	case READING_CODE:
-	case READING_DIGITS:
-		return r->kind >= READING_CODE && digits_are_same(r->value, wanted->value);
-	case READING_PERCENT:
-		if (r->kind != READING_PERCENT)
+	case INTERPRETATION_CODE:
+	case INTERPRETATION_DIGITS:
+		return r->kind >= INTERPRETATION_CODE && digits_are_same(r->value, wanted->value);
+	case INTERPRETATION_PERCENT:
+		if (r->kind != INTERPRETATION_PERCENT)
 			return false;
 		break;
-	case READING_MONEY:
-		if (r->kind == READING_PERCENT ||
+	case INTERPRETATION_MONEY:
+		if (r->kind == INTERPRETATION_PERCENT ||
 		    (r->currencies.n && wanted->currencies.n &&
 		     !currencies_overlap(r->currencies, wanted->currencies)))
 			return false;
 		break;
-	case READING_NUMBER:
+	case INTERPRETATION_NUMBER:
 		break;
 	}
-	return r->kind <= READING_MONEY && str_eq(reading_magnitude(r), reading_magnitude(wanted));
+	return r->kind <= INTERPRETATION_MONEY &&
+	       str_eq(interpretation_magnitude(r), interpretation_magnitude(wanted));
 }
 
 /* may_be() ignores the sign, and lets "$" be any dollar. */
-static bool is_changed(const struct reading *r, const struct reading *wanted)
+static bool is_changed(const struct interpretation *r, const struct interpretation *wanted)
 {
-	return wanted->kind <= READING_MONEY &&
+	return wanted->kind <= INTERPRETATION_MONEY &&
 	       (!str_eq(r->value, wanted->value) ||
-		(wanted->currencies.n && !reading_has_currency(r, wanted->currencies)));
+		(wanted->currencies.n && !interpretation_has_currency(r, wanted->currencies)));
 }
 
 enum likeness { SAME, CHANGED };
 
-static bool has_figure(struct mentions *m, const struct reading *wanted, enum likeness likeness)
+static bool has_figure(struct mentions *m, const struct interpretation *wanted,
+		       enum likeness likeness)
 {
-	if (!m->reading)
+	if (!m->interpretation)
 		scan_all(m);
-	for (size_t i = 0; i < m->n_reading; i++)
-		if (may_be(&m->reading[i], wanted) &&
-		    is_changed(&m->reading[i], wanted) == (likeness == CHANGED))
+	for (size_t i = 0; i < m->n_interpretation; i++)
+		if (may_be(&m->interpretation[i], wanted) &&
+		    is_changed(&m->interpretation[i], wanted) == (likeness == CHANGED))
 			return true;
 	return false;
 }
@@ -129,21 +132,22 @@ bool mentions_have_numeral(struct mentions *m, int number)
 	return has_word(m, WORD_NUMERAL, number);
 }
 
-bool mentions_have(struct mentions *m, const struct reading *r)
+bool mentions_have(struct mentions *m, const struct interpretation *r)
 {
 	int64_t number;
 
 	if (has_figure(m, r, SAME))
 		return true;
-	if (r->kind == READING_TIME && r->minute % 60 == 0)
+	if (r->kind == INTERPRETATION_TIME && r->minute % 60 == 0)
 		return has_word(m, WORD_NUMERAL, (r->minute / 60 + 11) % 12 + 1) ||
 		       (r->minute == NOON && has_word(m, WORD_DAY_PERIOD, 1 << 12));
-	return r->kind <= READING_MONEY && str_to_int(r->value, 0, 100, &number) &&
+	return r->kind <= INTERPRETATION_MONEY && str_to_int(r->value, 0, 100, &number) &&
 	       has_word(m, WORD_NUMERAL, (int)number);
 }
 
 /* Its weekday can stand for the date, and a day's first or last minute needs no time. */
-static bool has_datetime(struct mentions *m, const struct reading *date, const struct reading *time)
+static bool has_datetime(struct mentions *m, const struct interpretation *date,
+			 const struct interpretation *time)
 {
 	if (has_figure(m, date, SAME))
 		return time->minute == 0 || time->minute == LAST_MINUTE || mentions_have(m, time);
@@ -152,20 +156,20 @@ static bool has_datetime(struct mentions *m, const struct reading *date, const s
 
 static bool has_typed(struct mentions *m, const struct variable *v)
 {
-	struct reading wanted[2];
+	struct interpretation wanted[2];
 
-	return variable_readings(v, wanted) == 2 ? has_datetime(m, &wanted[0], &wanted[1])
-						 : mentions_have(m, &wanted[0]);
+	return variable_interpretations(v, wanted) == 2 ? has_datetime(m, &wanted[0], &wanted[1])
+							: mentions_have(m, &wanted[0]);
 }
 
 /* Whether a number without a unit has @whole before its decimal mark. */
 static bool has_whole_part(struct mentions *m, struct str whole)
 {
-	for (size_t i = 0; i < m->n_reading; i++) {
-		struct str rest = reading_magnitude(&m->reading[i]), own;
+	for (size_t i = 0; i < m->n_interpretation; i++) {
+		struct str rest = interpretation_magnitude(&m->interpretation[i]), own;
 
-		if (m->reading[i].kind == READING_NUMBER && str_part(&rest, ".", &own) &&
-		    str_eq(own, whole))
+		if (m->interpretation[i].kind == INTERPRETATION_NUMBER &&
+		    str_part(&rest, ".", &own) && str_eq(own, whole))
 			return true;
 	}
 	return false;
@@ -178,25 +182,25 @@ static bool has_bare_integer(struct mentions *m, int n)
 
 /* People write values in more ways than ICU knows: "29€90", "15 proc.", "18 XI", "18,30". What
  * remains readable is the main number of the value, or the month of a date. */
-static bool has_trace(struct mentions *m, const struct reading *r)
+static bool has_trace(struct mentions *m, const struct interpretation *r)
 {
-	struct str fraction = reading_magnitude(r), whole = {0};
-	struct reading month = *r;
+	struct str fraction = interpretation_magnitude(r), whole = {0};
+	struct interpretation month = *r;
 
 	if (mentions_have(m, r))
 		return true;
-	if (r->kind == READING_TIME)
+	if (r->kind == INTERPRETATION_TIME)
 		return has_bare_integer(m, r->minute / 60) ||
 		       has_bare_integer(m, r->minute / 60 % 12);
-	if (r->kind == READING_DATE) {
+	if (r->kind == INTERPRETATION_DATE) {
 		month.date.day = 0;
-		for (size_t i = 0; i < m->n_reading; i++)
-			if (!m->reading[i].date.day && may_be(&m->reading[i], &month))
+		for (size_t i = 0; i < m->n_interpretation; i++)
+			if (!m->interpretation[i].date.day && may_be(&m->interpretation[i], &month))
 				return true;
 		return has_bare_integer(m, r->date.day);
 	}
 	str_part(&fraction, ".", &whole);
-	struct reading rounded = *r;
+	struct interpretation rounded = *r;
 
 	rounded.value = whole;
 	return has_figure(m, &rounded, SAME) || has_figure(m, &rounded, CHANGED) ||
@@ -205,8 +209,8 @@ static bool has_trace(struct mentions *m, const struct reading *r)
 
 static bool has_traces(struct mentions *m, const struct variable *v)
 {
-	struct reading wanted[2];
-	const int n = variable_readings(v, wanted);
+	struct interpretation wanted[2];
+	const int n = variable_interpretations(v, wanted);
 
 	return has_trace(m, &wanted[0]) && (n == 1 || has_trace(m, &wanted[1]));
 }
@@ -228,22 +232,22 @@ static bool has_string(struct mentions *m, struct str value)
 {
 	const struct scanned f = figure_of_string(m, value);
 
-	for (int i = 0; i < f.n_reading; i++)
-		if (!f.reading[i].is_guess && mentions_have(m, &f.reading[i]))
+	for (int i = 0; i < f.n_interpretation; i++)
+		if (!f.interpretation[i].is_guess && mentions_have(m, &f.interpretation[i]))
 			return true;
 	return false;
 }
 
 bool mention_is_changed(struct mentions *m, const struct variable *v)
 {
-	struct reading typed[2];
+	struct interpretation typed[2];
 
-	if (variable_readings(v, typed) > 0)
+	if (variable_interpretations(v, typed) > 0)
 		return has_figure(m, &typed[0], CHANGED);
 
 	const struct scanned f = figure_of_string(m, v->value);
 
-	return f.n_reading > 0 && has_figure(m, &f.reading[0], CHANGED);
+	return f.n_interpretation > 0 && has_figure(m, &f.interpretation[0], CHANGED);
 }
 
 enum mention mention_of(struct mentions *m, const struct variable *v)

@@ -2,7 +2,7 @@
  * check/figure/mention.h - whether a text states a variable's value, in any usual way.
  *
  * This is the opposite question to that of grounding, and doubt goes the other way: a figure counts
- * if one of its readings is the value.
+ * if one of its interpretations is the value.
  */
 #ifndef CHECK_FIGURE_MENTION_H
 #define CHECK_FIGURE_MENTION_H
@@ -13,8 +13,8 @@
 /* A text, which is scanned when a value is first looked for. */
 struct mentions {
 	struct scanner scanner;
-	const struct reading *reading;
-	size_t n_reading;
+	const struct interpretation *interpretation;
+	size_t n_interpretation;
 
 	/* For each kind of word, the distinct values that the text has; NULL until needed. */
 	const int *word[N_WORD_KINDS];
@@ -24,7 +24,7 @@ struct mentions {
 struct mentions mentions_of(struct arena *, const struct vocabulary *, struct str text);
 
 /* Whether the text has this value, in digits or in words: "three", "noon". */
-bool mentions_have(struct mentions *, const struct reading *);
+bool mentions_have(struct mentions *, const struct interpretation *);
 
 /* Whether it has a small number in words. */
 bool mentions_have_numeral(struct mentions *, int number);

@@ -99,10 +99,10 @@ static bool ends_with_time(struct scanner s, struct scanned *date)
 
 	s.at = s.floor = date->end;
 	if (date->with_weekday.at > 0 || !scan_next(&s, &time) ||
-	    time.reading[0].kind != READING_TIME || s.has_ahead ||
+	    time.interpretation[0].kind != INTERPRETATION_TIME || s.has_ahead ||
 	    str_has_any(plain_between(&s, date->end, s.plain.n), "+-*/()"))
 		return false;
-	date->reading[0].minute = time.reading[0].minute;
+	date->interpretation[0].minute = time.interpretation[0].minute;
 	return true;
 }
 
@@ -119,7 +119,8 @@ static bool read_literal(struct calculator *c, struct str text, struct literal *
 		at++;
 	if (at == s.plain.n)
 		return false;
-	if (scan_date(&s, at, f) && (f->reading[0].date.day || f->reading[0].date.year)) {
+	if (scan_date(&s, at, f) &&
+	    (f->interpretation[0].date.day || f->interpretation[0].date.year)) {
 		f->span = f->with_weekday = original_span(&s, f->at, f->end);
 		scan_weekday(&s, f);
 		out->is_whole = out->is_only =
@@ -141,15 +142,15 @@ static bool read_literal(struct calculator *c, struct str text, struct literal *
 }
 
 /* Returns false if a date does not exist, or if the job does not suggest the year that it lacks. */
-static bool set_value(struct calculator *c, const struct reading *r, struct operand *out)
+static bool set_value(struct calculator *c, const struct interpretation *r, struct operand *out)
 {
 	int64_t wall_s;
 
 	out->kind = r->kind;
-	out->has_percent_sign = r->kind == READING_PERCENT;
+	out->has_percent_sign = r->kind == INTERPRETATION_PERCENT;
 	out->currencies = r->currencies.n ? r->currencies : str_c(NULL);
-	out->quantity.is_date = r->kind == READING_DATE;
-	if (r->kind != READING_DATE) {
+	out->quantity.is_date = r->kind == INTERPRETATION_DATE;
+	if (r->kind != INTERPRETATION_DATE) {
 		out->quantity.value = rational_of_decimal(c->a, r->value);
 		return true;
 	}
@@ -165,13 +166,14 @@ static bool set_value(struct calculator *c, const struct reading *r, struct oper
 	return true;
 }
 
-struct evaluation operand_of_proposal(struct calculator *c, const struct reading *r)
+struct evaluation operand_of_proposal(struct calculator *c, const struct interpretation *r)
 {
 	struct operand o = {0};
 	const enum fault fault = set_value(c, r, &o) ? FAULT_NONE : FAULT_MALFORMED;
 
 	return (struct evaluation){fault, .result = o.quantity, .currencies = o.currencies,
-				   .has_money = r->kind == READING_MONEY, .is_proposed = true};
+				   .has_money = r->kind == INTERPRETATION_MONEY,
+				   .is_proposed = true};
 }
 
 static bool are_compatible(struct str a, struct str b)
@@ -183,10 +185,10 @@ static bool are_compatible(struct str a, struct str b)
 
 static bool read_variable(struct calculator *c, const struct variable *v, struct operand *out)
 {
-	struct reading typed[2] = {0};
+	struct interpretation typed[2] = {0};
 	struct literal literal;
 
-	if (variable_readings(v, typed) > 0) {
+	if (variable_interpretations(v, typed) > 0) {
 		typed[0].minute = typed[1].minute;
 		return set_value(c, &typed[0], out);
 	}
@@ -194,7 +196,7 @@ static bool read_variable(struct calculator *c, const struct variable *v, struct
 	    !literal.is_only)
 		return false;
 	out->quantity.unit = literal.unit;
-	return set_value(c, &literal.figure.reading[0], out);
+	return set_value(c, &literal.figure.interpretation[0], out);
 }
 
 /* Returns the number of variables that may be looked at, which is 0 after too many searches. */
@@ -263,22 +265,23 @@ static bool is_certainly(struct calculator *c, const struct operand *operand,
 struct lookup {
 	struct calculator *c;
 	const struct operand_context *context;
-	const struct reading *wanted;
+	const struct interpretation *wanted;
 	struct operand *out;
 	bool has_other_currency; /* the value was found, but not in a currency that fits */
 };
 
 /* Takes the amount as the operand, unless its kind or its currency rules that out. */
-static bool accept_amount(struct lookup *l, enum reading_kind kind, struct str currencies)
+static bool accept_amount(struct lookup *l, enum interpretation_kind kind, struct str currencies)
 {
-	if (l->wanted->kind != READING_NUMBER && kind != READING_NUMBER && kind != l->wanted->kind)
+	if (l->wanted->kind != INTERPRETATION_NUMBER && kind != INTERPRETATION_NUMBER &&
+	    kind != l->wanted->kind)
 		return false;
 	if (!are_compatible(currencies, l->out->currencies) ||
 	    !are_compatible(currencies, l->context->currencies)) {
 		l->has_other_currency = true;
 		return false;
 	}
-	if (kind != READING_NUMBER)
+	if (kind != INTERPRETATION_NUMBER)
 		l->out->kind = kind;
 	if (currencies.p)
 		l->out->currencies = currencies;
@@ -288,7 +291,7 @@ static bool accept_amount(struct lookup *l, enum reading_kind kind, struct str c
 static bool accept_date(struct lookup *l, struct day date)
 {
 	const struct day wanted = l->wanted->date;
-	struct reading r = *l->wanted;
+	struct interpretation r = *l->wanted;
 
 	r.date.year = date.year ? date.year : known_year(l->c->checked->evidence, wanted);
 	return date.month == wanted.month && date.day == wanted.day &&
@@ -297,27 +300,27 @@ static bool accept_date(struct lookup *l, struct day date)
 
 /* Whether a literal says enough to be replaced by a name. A bare small number or constant is often
  * in the task too, and a bare 19 is not the same as a name for 19%. */
-static bool is_distinctive(const struct reading *literal, const struct reading *known)
+static bool is_distinctive(const struct interpretation *literal, const struct interpretation *known)
 {
-	if (literal->kind != READING_NUMBER)
+	if (literal->kind != INTERPRETATION_NUMBER)
 		return true;
-	return known->kind != READING_PERCENT && !is_usual_constant(literal->value) &&
-	       !(known->kind == READING_NUMBER && reading_is_small(literal));
+	return known->kind != INTERPRETATION_PERCENT && !is_usual_constant(literal->value) &&
+	       !(known->kind == INTERPRETATION_NUMBER && interpretation_is_small(literal));
 }
 
 /* A formula may take a negative figure of the job without its sign, which reads as an operator. */
 static bool find_in_job(struct lookup *l)
 {
-	struct reading wanted = *l->wanted;
+	struct interpretation wanted = *l->wanted;
 	struct known_figure known;
 
-	for (int is_negated = 0; is_negated <= (wanted.kind != READING_DATE); is_negated++) {
+	for (int is_negated = 0; is_negated <= (wanted.kind != INTERPRETATION_DATE); is_negated++) {
 		if (is_negated)
 			wanted.value = arena_printf(l->c->a, "-%.*s", STR_ARG(wanted.value));
 		for (size_t i = 0; known_figure(l->c->checked->evidence, &wanted, i, &known); i++) {
-			const struct reading *r = known.reading;
+			const struct interpretation *r = known.interpretation;
 
-			if (r->kind == READING_DATE
+			if (r->kind == INTERPRETATION_DATE
 				    ? !accept_date(l, r->date)
 				    : !accept_amount(l, r->kind,
 						     r->currencies.n ? r->currencies : str_c(NULL)))
@@ -335,7 +338,7 @@ static bool accept_result(struct lookup *l, const struct proven *p)
 {
 	const struct evaluation *e = p->evaluation;
 
-	if (e->result.is_date != (l->wanted->kind == READING_DATE))
+	if (e->result.is_date != (l->wanted->kind == INTERPRETATION_DATE))
 		return false;
 	if (e->result.is_date) {
 		if (!accept_date(l, quantity_day(e->result)))
@@ -351,11 +354,13 @@ static bool accept_result(struct lookup *l, const struct proven *p)
 				     rational_magnitude(e->result.value).text);
 
 	/* The result of bare numbers is one too, even if the text calls it "$2.3 million". */
-	if (!e->has_money && p->figure.kind == READING_MONEY && l->wanted->kind == READING_NUMBER)
+	if (!e->has_money && p->figure.kind == INTERPRETATION_MONEY &&
+	    l->wanted->kind == INTERPRETATION_NUMBER)
 		return str_eq(value, p->figure.value) || str_eq(value, p->mantissa) || is_exact;
 	return (str_eq(value, p->figure.value) || is_exact) &&
 	       accept_amount(l, p->figure.kind,
-			     p->figure.kind == READING_PERCENT ? str_c(NULL) : e->currencies);
+			     p->figure.kind == INTERPRETATION_PERCENT ? str_c(NULL)
+								      : e->currencies);
 }
 
 static bool find_result(struct lookup *l, bool is_proposed)
@@ -373,7 +378,7 @@ static bool find_result(struct lookup *l, bool is_proposed)
 	return false;
 }
 
-static bool accept_mantissa(struct lookup *l, const struct reading *r)
+static bool accept_mantissa(struct lookup *l, const struct interpretation *r)
 {
 	if (!accept_amount(l, r->kind, r->currencies.n ? r->currencies : str_c(NULL)))
 		return false;
@@ -384,7 +389,7 @@ static bool accept_mantissa(struct lookup *l, const struct reading *r)
 /* Finds a result or a figure of the job that is written as the literal and a multiplier. */
 static bool find_mantissa(struct lookup *l)
 {
-	const struct reading *known;
+	const struct interpretation *known;
 
 	for (const struct proven *p = l->c->proven; p < l->c->proven + l->c->n_proven; p++)
 		if (p->figure.scale > 0 && p->is_in_text && str_eq(p->mantissa, l->wanted->value) &&
@@ -401,16 +406,16 @@ static bool find_mantissa(struct lookup *l)
 
 static bool has_percentage(struct lookup *l, struct rational points)
 {
-	const struct reading wanted = {READING_PERCENT,
-				       .value = rational_to_decimal(l->c->a, points, PLACES_MAX)};
+	const struct interpretation wanted = {
+		INTERPRETATION_PERCENT, .value = rational_to_decimal(l->c->a, points, PLACES_MAX)};
 	struct known_figure known;
 
 	for (const struct proven *p = l->c->proven; p < l->c->proven + l->c->n_proven; p++)
 		l->out->is_proposed |= p->evaluation->is_proposed &&
-				       p->figure.kind == READING_PERCENT &&
+				       p->figure.kind == INTERPRETATION_PERCENT &&
 				       str_eq(p->figure.value, wanted.value);
 	for (size_t i = 0; known_figure(l->c->checked->evidence, &wanted, i, &known); i++)
-		if (known.reading->kind == READING_PERCENT)
+		if (known.interpretation->kind == INTERPRETATION_PERCENT)
 			return true;
 	return l->out->is_proposed;
 }
@@ -420,7 +425,7 @@ static bool is_rate(struct lookup *l)
 {
 	struct arena *a = l->c->a;
 	const struct rational hundred = rational_of_int(a, 100), value = l->out->quantity.value;
-	const bool is_bare = l->wanted->kind == READING_NUMBER;
+	const bool is_bare = l->wanted->kind == INTERPRETATION_NUMBER;
 	const bool is_fraction = is_bare && rational_rounds_to(value, STR_OF("0"), 1) &&
 				 str_has(l->wanted->value, ".");
 	const struct rational points = is_fraction ? rational_apply(a, value, '*', hundred) : value;
@@ -476,23 +481,24 @@ static bool is_list_length(struct calculator *c, int length)
 	return list.p != NULL;
 }
 
-static enum fault find_value(struct calculator *c, const struct reading *r,
+static enum fault find_value(struct calculator *c, const struct interpretation *r,
 			     const struct operand_context *context, struct operand *out)
 {
 	struct lookup l = {c, context, r, out, false};
-	const bool is_bare = r->kind == READING_NUMBER;
-	const bool is_constant = is_bare ? is_usual_constant(r->value)
-					 : r->kind == READING_PERCENT && str_is(r->value, "100");
+	const bool is_bare = r->kind == INTERPRETATION_NUMBER;
+	const bool is_constant =
+		is_bare ? is_usual_constant(r->value)
+			: r->kind == INTERPRETATION_PERCENT && str_is(r->value, "100");
 	int64_t count = 0;
 
-	if (r->kind > READING_DATE || (!set_value(c, r, out) && r->date.year))
+	if (r->kind > INTERPRETATION_DATE || (!set_value(c, r, out) && r->date.year))
 		return FAULT_OPERAND;
 	if (!are_compatible(out->currencies, context->currencies))
 		return FAULT_CURRENCY;
 
 	const struct operand literal = *out;
 
-	if (c->reads_mantissas && r->kind != READING_DATE && find_mantissa(&l))
+	if (c->reads_mantissas && r->kind != INTERPRETATION_DATE && find_mantissa(&l))
 		return FAULT_NONE;
 	if (find_result(&l, true) || find_in_job(&l) || find_result(&l, false)) {
 		const bool is_proposed_count =
@@ -505,7 +511,7 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 		}
 		return FAULT_NONE;
 	}
-	if (r->kind == READING_DATE)
+	if (r->kind == INTERPRETATION_DATE)
 		return known_may_have(c->checked->evidence, r->date) ? FAULT_NONE : FAULT_OPERAND;
 	if (l.has_other_currency && !is_constant)
 		return FAULT_CURRENCY;
@@ -516,7 +522,7 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 		is_constant ||
 		(context->is_divisor && count &&
 		 (count == context->n_operand || str_among(r->value, divisors) >= 0));
-	if (out->quantity.is_constant || (r->kind <= READING_PERCENT && is_rate(&l)) ||
+	if (out->quantity.is_constant || (r->kind <= INTERPRETATION_PERCENT && is_rate(&l)) ||
 	    (count && (is_list_length(c, (int)count) || is_spelled_out(c, (int)count))))
 		return FAULT_NONE;
 	out->is_small_factor = context->is_in_product && count && count <= FACTOR_MAX;
@@ -582,13 +588,13 @@ enum fault operand_read(struct calculator *c, struct str text,
 
 	const bool is_literal = read_literal(c, text, &literal) && literal.is_whole;
 
-	if (context->is_for_date && literal.figure.reading[0].kind != READING_DATE &&
+	if (context->is_for_date && literal.figure.interpretation[0].kind != INTERPRETATION_DATE &&
 	    read_any_period(c, text, out))
 		return FAULT_NONE;
 	if (!is_literal)
 		return FAULT_OPERAND;
-	for (int i = 0; i < literal.figure.n_reading; i++) {
-		const struct reading *r = &literal.figure.reading[i];
+	for (int i = 0; i < literal.figure.n_interpretation; i++) {
+		const struct interpretation *r = &literal.figure.interpretation[i];
 
 		if (r->is_partial)
 			continue;
@@ -606,6 +612,6 @@ enum fault operand_read(struct calculator *c, struct str text,
 			fault = found;
 	}
 	*out = (struct operand){.quantity.unit = literal.unit, .shown = literal.shown};
-	(void)set_value(c, &literal.figure.reading[0], out);
+	(void)set_value(c, &literal.figure.interpretation[0], out);
 	return fault;
 }

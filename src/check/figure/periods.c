@@ -278,12 +278,13 @@ static void hide_other_figures(struct reader *r)
 	s.plain = arena_str(s.arena, s.plain);
 	s.is_foreign = true;
 	for (struct scanned f; scan_next(&s, &f);) {
-		const struct reading *first = &f.reading[0];
-		const bool is_date = first->kind == READING_DATE && f.n_reading == 1;
+		const struct interpretation *first = &f.interpretation[0];
+		const bool is_date = first->kind == INTERPRETATION_DATE && f.n_interpretation == 1;
 
 		if (is_date && !first->date.day)
 			r->out->months |= 1 << first->date.month;
-		if (is_date || first->kind == READING_MONEY || first->kind == READING_PERCENT)
+		if (is_date || first->kind == INTERPRETATION_MONEY ||
+		    first->kind == INTERPRETATION_PERCENT)
 			scanner_hide(&r->s, f.with_weekday);
 	}
 }

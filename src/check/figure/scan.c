@@ -34,41 +34,41 @@ void scanner_hide(struct scanner *s, struct span span)
 		plain[low] = '@';
 }
 
-void scanned_add(struct scanned *f, struct reading r)
+void scanned_add(struct scanned *f, struct interpretation r)
 {
-	if (f->n_reading < READINGS_MAX)
-		f->reading[f->n_reading++] = r;
+	if (f->n_interpretation < INTERPRETATIONS_MAX)
+		f->interpretation[f->n_interpretation++] = r;
 }
 
 struct str scanned_value(const struct scanner *s, const struct scanned *f)
 {
 	struct arena *a = s->arena;
 	const struct vocabulary *v = s->vocabulary;
-	const struct reading *r = &f->reading[0];
+	const struct interpretation *r = &f->interpretation[0];
 	const struct day d = r->date;
 
 	switch (r->kind) {
-	case READING_NUMBER:
-		if (!reading_is_small(r) || !r->unit.n)
+	case INTERPRETATION_NUMBER:
+		if (!interpretation_is_small(r) || !r->unit.n)
 			break;
 		return arena_printf(a, "%.*s %.*s", STR_ARG(r->value), STR_ARG(r->unit));
-	case READING_PERCENT:
+	case INTERPRETATION_PERCENT:
 		return arena_printf(a, "%.*s%%", STR_ARG(r->value));
-	case READING_MONEY:
+	case INTERPRETATION_MONEY:
 		return arena_printf(a, "%.*s %.3s", STR_ARG(r->value),
 				    !r->currencies.n || str_has(r->currencies, v->currency)
 					    ? v->currency
 					    : r->currencies.p);
-	case READING_DATE:
+	case INTERPRETATION_DATE:
 		return arena_printf(a, "%04d-%02d-%02d", d.year, d.month, d.day);
-	case READING_TIME:
+	case INTERPRETATION_TIME:
 		if (r->has_offset)
 			return arena_printf(a, "%02d:%02d %+d", r->minute / 60, r->minute % 60,
 					    r->offset_minutes);
 		return str_trim(arena_printf(a, "%02d:%02d %.*s", r->minute / 60, r->minute % 60,
 					     STR_ARG(r->zone)));
-	case READING_CODE:
-	case READING_DIGITS:
+	case INTERPRETATION_CODE:
+	case INTERPRETATION_DIGITS:
 		break;
 	}
 	return arena_str(a, r->value);
@@ -158,7 +158,8 @@ static bool means_per(const struct scanner *s, const struct scanned *f)
 {
 	static const char *const markers[] = {"あたり", "当たり", "当り", "につき", "당", NULL};
 
-	if (f->reading[0].kind != READING_NUMBER || !str_is(plain_between(s, f->at, f->end), "1"))
+	if (f->interpretation[0].kind != INTERPRETATION_NUMBER ||
+	    !str_is(plain_between(s, f->at, f->end), "1"))
 		return false;
 	if (text_ending_at(s->plain, skip_back(s, f->at, " ")) == U'每')
 		return true;
@@ -185,11 +186,11 @@ static bool means_per(const struct scanner *s, const struct scanned *f)
 
 /* ---- one figure ---- */
 
-/* Adds the readings of @other. Those that cover only a part of the figure are guesses. */
-static void add_readings(struct scanned *f, const struct scanned *other, bool are_guesses)
+/* Adds the interpretations of @other. Those that cover only a part of the figure are guesses. */
+static void add_interpretations(struct scanned *f, const struct scanned *other, bool are_guesses)
 {
-	for (int i = 0; i < other->n_reading; i++) {
-		struct reading r = other->reading[i];
+	for (int i = 0; i < other->n_interpretation; i++) {
+		struct interpretation r = other->interpretation[i];
 
 		r.is_guess |= are_guesses;
 		scanned_add(f, r);
@@ -201,33 +202,34 @@ static void read_short(const struct scanner *s, size_t at, struct scanned *f)
 {
 	struct scanned time = {0}, date = {0};
 	const struct scanned amount = *f;
-	const bool is_bare = amount.reading[0].kind == READING_NUMBER;
+	const bool is_bare = amount.interpretation[0].kind == INTERPRETATION_NUMBER;
 	const bool is_time = scan_time(s, at, &time) && (is_bare || time.is_certain);
 	const bool is_date = is_bare && scan_short_date(s, at, &date);
 
 	if (is_time && time.is_certain) {
 		*f = time;
 		/* A full hour such as "12 h" may also be the number. */
-		if (time.reading[0].minute % 60 == 0 && time.end > amount.end && is_bare)
-			add_readings(f, &amount, peek(s, amount.end) == ':');
+		if (time.interpretation[0].minute % 60 == 0 && time.end > amount.end && is_bare)
+			add_interpretations(f, &amount, peek(s, amount.end) == ':');
 		return;
 	}
-	if (is_date && !date.reading[0].is_guess && date.end > amount.end) {
+	if (is_date && !date.interpretation[0].is_guess && date.end > amount.end) {
 		*f = date; /* "24/7" is one figure, whatever it means */
-		scanned_add(f,
-			    (struct reading){READING_CODE, .value = plain_between(s, at, f->end)});
-		add_readings(f, &amount, true);
+		scanned_add(f, (struct interpretation){INTERPRETATION_CODE,
+						       .value = plain_between(s, at, f->end)});
+		add_interpretations(f, &amount, true);
 		return;
 	}
-	const bool prefers_date = is_date && !date.reading[0].is_guess && !date.may_be_no_date;
+	const bool prefers_date =
+		is_date && !date.interpretation[0].is_guess && !date.may_be_no_date;
 
 	if (prefers_date) { /* "18.05." */
 		*f = date;
-		add_readings(f, &amount, false);
+		add_interpretations(f, &amount, false);
 	}
-	add_readings(f, &time, !is_time);
+	add_interpretations(f, &time, !is_time);
 	if (!prefers_date)
-		add_readings(f, &date, false);
+		add_interpretations(f, &date, false);
 }
 
 /* Whether a code or a row of digits is more likely than the amount or time @f. It is not in
@@ -238,9 +240,9 @@ static bool prefers_token(const struct scanner *s, size_t at, const struct scann
 	const bool starts_earlier = token->at < f->at;
 	const bool covers_more = starts_earlier || token->end > f->end;
 
-	if (f->reading[0].kind == READING_NUMBER)
+	if (f->interpretation[0].kind == INTERPRETATION_NUMBER)
 		return covers_more || peek(s, at) == '0';
-	if (token->reading[0].kind == READING_CODE && starts_earlier)
+	if (token->interpretation[0].kind == INTERPRETATION_CODE && starts_earlier)
 		return true;
 	return covers_more && token->is_certain;
 }
@@ -253,18 +255,18 @@ static void read_figure(const struct scanner *s, size_t at, struct scanned *f)
 	scan_amount(s, at, f);
 	read_short(s, at, f);
 
-	const bool is_bare = f->reading[0].kind == READING_NUMBER;
+	const bool is_bare = f->interpretation[0].kind == INTERPRETATION_NUMBER;
 	const bool is_token = scan_code(s, at, &token) || scan_digits(s, at, &token);
 	const struct digits d = digits_at(s, at);
 
 	if (is_token && prefers_token(s, at, &token, f)) {
-		add_readings(&token, f, true);
+		add_interpretations(&token, f, true);
 		*f = token;
 	} else if (is_token && is_bare) {
-		add_readings(f, &token, false);
+		add_interpretations(f, &token, false);
 	} else if (is_bare && d.n >= LONG_INTEGER_DIGITS && d.end == f->end) {
-		scanned_add(f,
-			    (struct reading){READING_DIGITS, .value = plain_between(s, at, d.end)});
+		scanned_add(f, (struct interpretation){INTERPRETATION_DIGITS,
+						       .value = plain_between(s, at, d.end)});
 	}
 }
 
@@ -280,15 +282,16 @@ static bool is_inside_code(const struct scanner *s, size_t at, const struct scan
 /* A weekday beside "24.09" shows that it is a date. */
 static void read_weekday(const struct scanner *s, struct scanned *f)
 {
-	for (struct reading *r = f->reading; r < f->reading + f->n_reading; r++) {
-		const struct reading date = *r;
+	for (struct interpretation *r = f->interpretation;
+	     r < f->interpretation + f->n_interpretation; r++) {
+		const struct interpretation date = *r;
 
-		if (date.kind != READING_DATE || !date.date.day || date.is_guess)
+		if (date.kind != INTERPRETATION_DATE || !date.date.day || date.is_guess)
 			continue;
 		scan_weekday(s, f);
 		if (f->weekdays) {
-			*r = f->reading[0];
-			f->reading[0] = date;
+			*r = f->interpretation[0];
+			f->interpretation[0] = date;
 		}
 		return;
 	}
@@ -336,10 +339,10 @@ static bool is_range(const struct scanner *s, const struct scanned *from, const 
 /* "14 to 16 million" begins at 14 million, but "500 to 2 million" does not begin at 500 million. */
 static void share_multiplier(struct arena *a, struct scanned *from, const struct scanned *to)
 {
-	const struct reading own = from->reading[0];
-	struct reading r = to->reading[0];
+	const struct interpretation own = from->interpretation[0];
+	struct interpretation r = to->interpretation[0];
 
-	if (own.kind > READING_MONEY || own.scale > 0 || r.scale <= 0)
+	if (own.kind > INTERPRETATION_MONEY || own.scale > 0 || r.scale <= 0)
 		return;
 
 	const struct rational scaled = rational_apply(a, rational_of_decimal(a, own.value), '*',
@@ -347,11 +350,11 @@ static void share_multiplier(struct arena *a, struct scanned *from, const struct
 
 	if (!rational_is_negative(rational_apply(a, scaled, '-', rational_of_decimal(a, r.value))))
 		return;
-	if (own.kind != READING_NUMBER)
+	if (own.kind != INTERPRETATION_NUMBER)
 		r = own;
 	r.value = rational_to_decimal(a, scaled, 0);
-	r.exponent = own.exponent + to->reading[0].scale;
-	r.scale = to->reading[0].scale;
+	r.exponent = own.exponent + to->interpretation[0].scale;
+	r.scale = to->interpretation[0].scale;
 	scanned_add(from, r);
 }
 
@@ -363,44 +366,45 @@ static bool is_range_of_days(const struct scanner *s, const struct scanned *from
 	static const char *const joints[] = {"-",    "~",	  " ~ ",     ".-",     ".~",
 					     " to ", " through ", " until ", ". bis ", " au ",
 					     " al ", " a ",	  " tot ",   NULL};
-	const struct reading *a = &from->reading[from->n_reading - 1];
-	const struct reading *b = &to->reading[to->n_reading - 1];
+	const struct interpretation *a = &from->interpretation[from->n_interpretation - 1];
+	const struct interpretation *b = &to->interpretation[to->n_interpretation - 1];
 	const size_t after = skip_over(s, to->end, " ");
 
-	return a->kind == READING_DATE && b->kind == READING_DATE && a->date.day < b->date.day &&
+	return a->kind == INTERPRETATION_DATE && b->kind == INTERPRETATION_DATE &&
+	       a->date.day < b->date.day &&
 	       str_among(plain_between(s, from->end, to->at), joints) >= 0 &&
-	       (!to->reading[0].durations || text_at(s->plain, after) == U'日');
+	       (!to->interpretation[0].durations || text_at(s->plain, after) == U'日');
 }
 
 static void make_day(struct scanned *f)
 {
-	const struct reading number = f->reading[0];
+	const struct interpretation number = f->interpretation[0];
 
-	if (number.kind != READING_NUMBER)
+	if (number.kind != INTERPRETATION_NUMBER)
 		return;
-	f->reading[0] = f->reading[f->n_reading - 1];
-	f->reading[f->n_reading - 1] = number;
-	f->reading[f->n_reading - 1].is_guess = true;
+	f->interpretation[0] = f->interpretation[f->n_interpretation - 1];
+	f->interpretation[f->n_interpretation - 1] = number;
+	f->interpretation[f->n_interpretation - 1].is_guess = true;
 }
 
 /* Gives one end of a range what only the other states: a unit, a month or a day period. */
 static void complete(struct scanned *f, const struct scanned *other)
 {
-	const struct reading own = f->reading[0];
+	const struct interpretation own = f->interpretation[0];
 	const bool is_start = f->at < other->at;
-	struct reading r = other->reading[0];
+	struct interpretation r = other->interpretation[0];
 	int64_t small;
 
-	if (own.kind != READING_NUMBER)
+	if (own.kind != INTERPRETATION_NUMBER)
 		return;
-	if (r.kind == READING_MONEY || r.kind == READING_PERCENT ||
-	    (r.kind == READING_NUMBER && is_start)) {
+	if (r.kind == INTERPRETATION_MONEY || r.kind == INTERPRETATION_PERCENT ||
+	    (r.kind == INTERPRETATION_NUMBER && is_start)) {
 		r.value = own.value;
 	} else if (!str_to_int(own.value, 0, 31, &small)) {
 		return;
-	} else if (r.kind == READING_DATE && r.date.day && small > 0) {
+	} else if (r.kind == INTERPRETATION_DATE && r.date.day && small > 0) {
 		r.date.day = (int)small;
-	} else if (r.kind == READING_TIME && small <= 24 && is_start) {
+	} else if (r.kind == INTERPRETATION_TIME && small <= 24 && is_start) {
 		const int later = (int)(small + 12) * 60; /* "3-4 pm", unlike "11-1 pm" */
 
 		r.minute = later < r.minute ? later : (int)small * 60;
@@ -423,7 +427,7 @@ bool scan_next(struct scanner *s, struct scanned *out)
 		complete(&s->ahead, out);
 		/* In "Friday, March 1-3", the weekday may belong to either day. */
 		out->weekday_is_certain &= out->with_weekday.at < out->span.at;
-		s->ahead.weekday_is_certain &= out->reading[0].kind == READING_DATE;
+		s->ahead.weekday_is_certain &= out->interpretation[0].kind == INTERPRETATION_DATE;
 		if (is_range_of_days(s, out, &s->ahead)) {
 			make_day(out);
 			make_day(&s->ahead);

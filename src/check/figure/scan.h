@@ -9,18 +9,18 @@
 #define CHECK_FIGURE_SCAN_H
 
 #include "base/locale/locale_words.h"
-#include "reading.h"
+#include "interpretation.h"
 
-enum { READINGS_MAX = 6 };
+enum { INTERPRETATIONS_MAX = 6 };
 
 struct scanned {
-	struct span span;		      /* in the original text */
-	size_t at, end;			      /* in the plain text */
-	struct reading reading[READINGS_MAX]; /* the most likely comes first */
-	int n_reading;
+	struct span span;					   /* in the original text */
+	size_t at, end;						   /* in the plain text */
+	struct interpretation interpretation[INTERPRETATIONS_MAX]; /* the most likely comes first */
+	int n_interpretation;
 
-	/* It is certainly what its first reading says, so it can fail by itself: a code, a phone
-	 * number, or a date (which may not exist). */
+	/* It is certainly what its first interpretation says, so it can fail by itself: a code, a
+	 * phone number, or a date (which may not exist). */
 	bool is_certain;
 	bool may_be_no_date;	 /* its date may be a fraction or a version: 1/2, 2.1 */
 	int weekdays;		 /* written beside a date, as in struct word; or 0 */
@@ -43,7 +43,7 @@ struct scanner {
 
 /* ---- scan.c ---- */
 
-/* Strings of the readings are allocated in @a. */
+/* Strings of the interpretations are allocated in @a. */
 struct scanner scanner_of(struct arena *a, const struct vocabulary *, struct str text);
 
 /* Keeps the scanner from reading a span of the original text, such as a link. */
@@ -55,20 +55,20 @@ void scanner_hide_citations(struct scanner *, const struct job_spec *);
 /* Finds the next figure, or returns false. Each takes constant time, besides skipping text. */
 bool scan_next(struct scanner *, struct scanned *out);
 
-/* Returns the normal form of a figure's first reading, as in struct figure. */
+/* Returns the normal form of a figure's first interpretation, as in struct figure. */
 struct str scanned_value(const struct scanner *, const struct scanned *);
 
-/* Adds a reading to a figure, unless it has READINGS_MAX. */
-void scanned_add(struct scanned *, struct reading);
+/* Adds an interpretation to a figure, unless it has INTERPRETATIONS_MAX. */
+void scanned_add(struct scanned *, struct interpretation);
 
 /* ---- amount.c, date.c, weekday.c, time.c, code.c ---- */
 
 /* Reads the number or amount whose first digit is at @at, which always succeeds. */
 void scan_amount(const struct scanner *, size_t at, struct scanned *f);
-/* Returns the start of the word after @end, as in reading.unit. */
+/* Returns the start of the word after @end, as in interpretation.unit. */
 struct str scan_unit(const struct scanner *, size_t end);
 /* Each reads a figure whose first digit is at @at, and returns false if there is none. They set
- * f->at and f->end, and add readings. */
+ * f->at and f->end, and add interpretations. */
 bool scan_date(const struct scanner *, size_t at, struct scanned *f);
 bool scan_time(const struct scanner *, size_t at, struct scanned *f);
 bool scan_code(const struct scanner *, size_t at, struct scanned *f);

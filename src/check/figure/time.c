@@ -87,7 +87,7 @@ static struct clock clock_at(const struct scanner *s, struct digits hour)
 }
 
 /* Reads "+2", "+02:00" or "-0500", and returns its end. */
-static size_t read_offset(const struct scanner *s, size_t at, struct reading *r)
+static size_t read_offset(const struct scanner *s, size_t at, struct interpretation *r)
 {
 	const struct digits hours = digits_at(s, at + 1), minutes = digits_at(s, hours.end + 1);
 	const bool has_minutes = peek(s, hours.end) == ':' && is_minutes(minutes);
@@ -102,7 +102,7 @@ static size_t read_offset(const struct scanner *s, size_t at, struct reading *r)
 }
 
 /* Reads an offset or an abbreviation such as CEST after a time, and returns the end of both. */
-static size_t read_zone(const struct scanner *s, size_t end, struct reading *r)
+static size_t read_zone(const struct scanner *s, size_t end, struct interpretation *r)
 {
 	const size_t at = skip_over(s, end, BLANKS "(."), word_end = letters_end(s, at);
 	const struct str word = plain_between(s, at, word_end);
@@ -140,7 +140,7 @@ bool scan_time(const struct scanner *s, size_t at, struct scanned *f)
 	    (among_at(s, c.end, ".,") && digit_at(s, c.end + 1) && !c.is_marked))
 		return false;
 
-	struct reading r = {READING_TIME, .minute = c.minute % DAY};
+	struct interpretation r = {INTERPRETATION_TIME, .minute = c.minute % DAY};
 
 	if (period.word)
 		r.minute = time_in_period(r.minute, period.word->value);

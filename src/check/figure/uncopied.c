@@ -15,9 +15,10 @@ struct figures figures_uncopied(struct arena *a, struct evidence *evidence, stru
 	for (struct link link; link_next(&finder, &link);)
 		scanner_hide(&scanner, link.span);
 	for (struct scanned f; scan_next(&scanner, &f);) {
-		const enum reading_kind kind = f.reading[0].kind;
+		const enum interpretation_kind kind = f.interpretation[0].kind;
 
-		if ((kind == READING_MONEY || kind == READING_PERCENT || kind == READING_DATE) &&
+		if ((kind == INTERPRETATION_MONEY || kind == INTERPRETATION_PERCENT ||
+		     kind == INTERPRETATION_DATE) &&
 		    !known_source(a, evidence, &f, 0).p)
 			buf_put(&all,
 				&(struct figure){f.span, .value = scanned_value(&scanner, &f)},

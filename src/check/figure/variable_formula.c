@@ -45,12 +45,12 @@ static struct quantity quantity_of(struct calculator *c, const struct variable *
 	struct quantity q = {.is_date = v->type == VARIABLE_DATE || v->type == VARIABLE_DATETIME,
 			     .is_money = v->type == VARIABLE_MONEY,
 			     .is_percent = v->type == VARIABLE_PERCENT};
-	struct reading r[2];
+	struct interpretation r[2];
 	int64_t wall_s;
 
 	c->declared->has_percent |= q.is_percent;
 	c->declared->lacks_value |= !v->exact.p;
-	if (!variable_readings(v, r))
+	if (!variable_interpretations(v, r))
 		return q;
 	if (!q.is_date)
 		q.value = rational_apply(c->a, rational_of_decimal(c->a, v->exact), '/',
@@ -118,7 +118,7 @@ enum fault declared_operand(struct calculator *c, struct str text, struct operan
 			return FAULT_OPERAND;
 		out->quantity.unit = unit_named(unit);
 	}
-	out->kind = out->quantity.is_money ? READING_MONEY : READING_NUMBER;
+	out->kind = out->quantity.is_money ? INTERPRETATION_MONEY : INTERPRETATION_NUMBER;
 	out->has_percent_sign = out->quantity.is_percent;
 	return FAULT_NONE;
 }

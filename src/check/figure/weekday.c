@@ -110,9 +110,9 @@ static bool has_article(const struct scanner *s, struct word_match day, size_t e
 /* Whether the weekday fits the date if its day and month are swapped. */
 static bool fits_other_order(const struct scanned *f)
 {
-	const struct day d = f->reading[0].date;
+	const struct day d = f->interpretation[0].date;
 
-	return f->reading[0].order_is_assumed && d.year &&
+	return f->interpretation[0].order_is_assumed && d.year &&
 	       f->weekdays & day_weekday((struct day){d.year, d.day, d.month});
 }
 

@@ -60,8 +60,8 @@ struct search {
 	struct check_result *out;
 	struct scanner scanner;
 	struct copy *copy; /* for each byte of the plain text; made on demand */
-	struct reading
-		column_unit[COLUMNS_MAX]; /* of the last cell that the critic is asked about */
+	/* Of the last cell that the critic is asked about. */
+	struct interpretation column_unit[COLUMNS_MAX];
 
 	struct buf figures;	 /* struct figure */
 	int n_copied, n_derived; /* occurrences, including those that are not recorded */
@@ -98,9 +98,10 @@ static void fail_date(struct search *s, struct span span, int day, int possible)
 /* Reports a date that does not exist or has the wrong weekday, and returns whether it did. */
 static bool reject_date(struct search *s, const struct scanned *f)
 {
-	const struct reading *r = &f->reading[0];
+	const struct interpretation *r = &f->interpretation[0];
 
-	if (r->kind != READING_DATE || !r->date.day || !(f->is_certain || f->weekday_is_certain))
+	if (r->kind != INTERPRETATION_DATE || !r->date.day ||
+	    !(f->is_certain || f->weekday_is_certain))
 		return false;
 
 	const int possible = known_weekdays(s->evidence, r->date);
@@ -154,20 +155,20 @@ static struct str copy_source(struct search *s, const struct scanned *f)
  * copied. */
 static struct str cell_source(struct search *s, const struct scanned *f)
 {
-	const struct reading *r = &f->reading[0];
+	const struct interpretation *r = &f->interpretation[0];
 	const struct str text = s->checked->text;
 	int column = 0;
 
-	if (r->kind > READING_MONEY || r->is_guess || !is_whole_cell(text, f->span))
+	if (r->kind > INTERPRETATION_MONEY || r->is_guess || !is_whole_cell(text, f->span))
 		return str_c(NULL);
 	const struct str source = known_cell_source(s->evidence, r->value);
 
-	if (!source.p || r->kind == READING_NUMBER)
+	if (!source.p || r->kind == INTERPRETATION_NUMBER)
 		return source;
 	for (int64_t at = f->span.at;
 	     at-- > 0 && f->span.at - at < ROW_BYTES_MAX && text.p[at] != '\n';)
 		column += strchr(CELL_DELIMITERS, text.p[at]) != NULL;
-	struct reading *unit = &s->column_unit[column % COLUMNS_MAX];
+	struct interpretation *unit = &s->column_unit[column % COLUMNS_MAX];
 
 	if (unit->kind == r->kind && str_eq(unit->currencies, r->currencies))
 		return source;
@@ -238,10 +239,10 @@ static void ground_links(struct search *s)
 /* Whether the figure is certainly a code or phone number, and certainly not in the job. */
 static bool is_invented(struct search *s, const struct scanned *f)
 {
-	const struct reading *r = &f->reading[0];
+	const struct interpretation *r = &f->interpretation[0];
 
-	if (r->kind < READING_CODE ||
-	    !(f->is_certain || (r->kind == READING_CODE && known_has_series(s->evidence, r))))
+	if (r->kind < INTERPRETATION_CODE || !(f->is_certain || (r->kind == INTERPRETATION_CODE &&
+								 known_has_series(s->evidence, r))))
 		return false;
 	return limit_allows_search(s->checked, s->evidence->search_bytes) &&
 	       !known_resembles(s->evidence, r);
@@ -257,9 +258,9 @@ static bool is_confirmed(const struct search *s, struct span span)
 /* A month alone, such as "5月", is a word in other languages. */
 static bool is_date(const struct scanned *f)
 {
-	const struct reading *r = &f->reading[0];
+	const struct interpretation *r = &f->interpretation[0];
 
-	return r->kind == READING_DATE && (r->date.day || r->date.year) &&
+	return r->kind == INTERPRETATION_DATE && (r->date.day || r->date.year) &&
 	       (!f->may_be_no_date || f->weekday_is_certain);
 }
 
@@ -279,7 +280,7 @@ static void ground_figure(struct search *s, const struct scanned *f)
 {
 	struct str source = known_source(s->scratch, s->evidence, f, 0);
 	const bool is_known = source.p != NULL;
-	const bool is_dated = f->weekdays && f->reading[0].kind == READING_DATE;
+	const bool is_dated = f->weekdays && f->interpretation[0].kind == INTERPRETATION_DATE;
 
 	if (reject_date(s, f))
 		return;
@@ -309,7 +310,8 @@ static void ground_figure(struct search *s, const struct scanned *f)
 
 	/* The critic must see a weekday that the calendar does not confirm. */
 	if (!source.p && is_dated &&
-	    !(f->reading[0].date.year && f->weekdays & day_weekday(f->reading[0].date))) {
+	    !(f->interpretation[0].date.year &&
+	      f->weekdays & day_weekday(f->interpretation[0].date))) {
 		figure.span = f->with_weekday;
 		figure.value = arena_printf(s->scratch, "%s/%d", figure.value.p,
 					    __builtin_ctz((unsigned)f->weekdays) + 1);
@@ -356,18 +358,18 @@ static bool has_bare(struct search *s, struct str magnitude)
 {
 	const struct str negative = arena_printf(s->scratch, "-%.*s", STR_ARG(magnitude));
 
-	return known_has_bare(s->evidence, &(struct reading){.value = magnitude}) ||
-	       known_has_bare(s->evidence, &(struct reading){.value = negative});
+	return known_has_bare(s->evidence, &(struct interpretation){.value = magnitude}) ||
+	       known_has_bare(s->evidence, &(struct interpretation){.value = negative});
 }
 
 /* "$0" and "100%" are rarely calculated, and a table may have an amount without its currency and
  * its "million". */
 static bool amount_needs_formula(struct search *s, const struct claim *claim)
 {
-	const struct reading *r = &claim->amount;
+	const struct interpretation *r = &claim->amount;
 
-	return (r->kind == READING_MONEY ||
-		(r->kind == READING_PERCENT && !str_is(r->value, "100"))) &&
+	return (r->kind == INTERPRETATION_MONEY ||
+		(r->kind == INTERPRETATION_PERCENT && !str_is(r->value, "100"))) &&
 	       !str_is(r->value, "0") && !has_bare(s, r->value) && !has_bare(s, claim->mantissa);
 }
 

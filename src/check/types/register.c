@@ -66,7 +66,7 @@ struct register_args {
 	const struct regex *ending[N_ROWS], *bullet;
 };
 
-struct reading {
+struct sentence_reader {
 	const struct register_args *args;
 	struct str text;
 
@@ -92,7 +92,7 @@ static void prepare_register(struct field_reader *r, const struct node *spec, vo
 	own->bullet = regex_builtin(r->a, bullet);
 }
 
-static enum ending ending_of(const struct reading *r, struct str words)
+static enum ending ending_of(const struct sentence_reader *r, struct str words)
 {
 	for (int i = 0; i < N_ROWS; i++)
 		if (regex_match(r->args->ending[i], words, words.n) >= 0)
@@ -111,7 +111,7 @@ static bool drop_particle(struct str *words)
 	return false;
 }
 
-static void end_sentence(struct reading *r, size_t end, bool has_stop)
+static void end_sentence(struct sentence_reader *r, size_t end, bool has_stop)
 {
 	struct str words = {r->letters, r->letter_bytes};
 	enum ending ending = ENDING_NONE;
@@ -134,7 +134,7 @@ static void end_sentence(struct reading *r, size_t end, bool has_stop)
 }
 
 /* Processes the character @c at bytes [at, end). */
-static void read_character(struct reading *r, int32_t c, size_t at, size_t end)
+static void read_character(struct sentence_reader *r, int32_t c, size_t at, size_t end)
 {
 	const struct str text = r->text;
 	const bool is_running_text = r->open_quotes == 0 && r->open_brackets == 0;
@@ -164,7 +164,7 @@ static void read_character(struct reading *r, int32_t c, size_t at, size_t end)
 
 /* Reads from @at to the next sentence boundary in @text, and returns that boundary. It is ignored
  * if it lies inside a quotation. */
-static size_t read_sentence(struct reading *r, struct str text, size_t at)
+static size_t read_sentence(struct sentence_reader *r, struct str text, size_t at)
 {
 	const size_t boundary = text_sentence_end(text, at);
 
@@ -178,7 +178,7 @@ static size_t read_sentence(struct reading *r, struct str text, size_t at)
 	return boundary;
 }
 
-static void read_line(struct reading *r, struct str line)
+static void read_line(struct sentence_reader *r, struct str line)
 {
 	const struct str text = r->text;
 	const int64_t bullet_bytes = regex_match(r->args->bullet, line, 0);
@@ -208,7 +208,7 @@ static bool is_set_apart(struct str line, bool *in_code)
 	return *in_code || text_is_among(text_at(line, 0), "#>|");
 }
 
-static void read_text(struct reading *r)
+static void read_text(struct sentence_reader *r)
 {
 	struct str rest = r->text, line;
 	bool in_code = false;
@@ -225,7 +225,7 @@ static void read_text(struct reading *r)
 }
 
 /* If either style is allowed, the less frequent one is reported. */
-static enum ending wrong_ending(const struct reading *r)
+static enum ending wrong_ending(const struct sentence_reader *r)
 {
 	if (r->args->style != STYLE_EITHER)
 		return r->args->style == STYLE_POLITE ? ENDING_PLAIN : ENDING_POLITE;
@@ -248,7 +248,7 @@ static bool has_kana(struct str text)
 static void run_register(struct arena *scratch, const void *args, const struct job_spec *spec,
 			 struct checked *checked, struct check_result *out)
 {
-	struct reading r = {
+	struct sentence_reader r = {
 		.args = args,
 		.text = checked->text,
 		.begin = -1,

@@ -247,7 +247,7 @@ static bool has_four_digits(struct str s)
 	return false;
 }
 
-/* With the name of its month and a full year, a date has only one reading. */
+/* With the name of its month and a full year, a date has only one interpretation. */
 static bool read_in_words(const struct parse *p, struct moment *out)
 {
 	static const char *const patterns[] = {"d MMM yyyy",  "d MMMM yyyy",  "d-MMM-yyyy",

@@ -273,7 +273,7 @@ const struct edit *refinement_edits(struct arena *a, const struct refinement *re
 
 /* Accepts the stored edits again. Returns their draft, unchecked, or NULL if none is new. */
 static struct draft *restore_edits(struct arena *a, struct refinement *refinement,
-				   const struct reading *stored)
+				   const struct parsed_response *stored)
 {
 	struct draft *next = arena_alloc(a, sizeof(*next));
 	struct str edit[FLAGS_MAX];
@@ -294,7 +294,7 @@ static struct draft *restore_edits(struct arena *a, struct refinement *refinemen
 }
 
 void refinement_restore(const struct history *history, struct refinement *refinement,
-			const struct reading *stored)
+			const struct parsed_response *stored)
 {
 	if (stored->refinement)
 		refinement_take_objections(refinement, stored->refinement->objection,

@@ -1,7 +1,7 @@
 /*
- * check/figure/reading.c - compares readings, and converts typed variables to them.
+ * check/figure/interpretation.c - compares interpretations, and converts typed variables to them.
  */
-#include "reading.h"
+#include "interpretation.h"
 
 #include "base/number/rational.h"
 #include "base/time/duration.h"
@@ -9,22 +9,23 @@
 
 enum { COUNTRY_DIGITS_MAX = 3 };
 
-bool reading_is_small(const struct reading *r)
+bool interpretation_is_small(const struct interpretation *r)
 {
-	return r->kind == READING_NUMBER && r->value.n <= 2 + (size_t)str_starts(r->value, "-");
+	return r->kind == INTERPRETATION_NUMBER &&
+	       r->value.n <= 2 + (size_t)str_starts(r->value, "-");
 }
 
-struct str reading_mantissa(struct arena *a, const struct reading *r)
+struct str interpretation_mantissa(struct arena *a, const struct interpretation *r)
 {
 	if (r->scale <= 0)
-		return reading_magnitude(r);
-	const struct rational size = rational_of_decimal(a, reading_magnitude(r));
+		return interpretation_magnitude(r);
+	const struct rational size = rational_of_decimal(a, interpretation_magnitude(r));
 
 	return rational_to_decimal(
 		a, rational_apply(a, size, '/', rational_power_of_ten(a, r->scale)), PLACES_MAX);
 }
 
-struct str reading_magnitude(const struct reading *r)
+struct str interpretation_magnitude(const struct interpretation *r)
 {
 	return str_sub(r->value, str_starts(r->value, "-"), r->value.n);
 }
@@ -48,7 +49,7 @@ bool currencies_overlap(struct str a, struct str b)
 	return false;
 }
 
-bool reading_has_currency(const struct reading *r, struct str currencies)
+bool interpretation_has_currency(const struct interpretation *r, struct str currencies)
 {
 	return !r->currencies.n ||
 	       currencies_overlap(r->assumed_currencies.p ? r->assumed_currencies : r->currencies,
@@ -91,30 +92,32 @@ static int number_at(struct str exact, size_t at, size_t n)
 	return value;
 }
 
-int variable_readings(const struct variable *v, struct reading out[2])
+int variable_interpretations(const struct variable *v, struct interpretation out[2])
 {
 	const struct str exact = v->exact;
 
 	if (!exact.p)
 		return 0;
 	if (v->type != VARIABLE_DATE && v->type != VARIABLE_DATETIME) {
-		out[0] =
-			(struct reading){READING_NUMBER, .value = exact, .currencies = v->currency};
+		out[0] = (struct interpretation){INTERPRETATION_NUMBER, .value = exact,
+						 .currencies = v->currency};
 		if (v->type != VARIABLE_NUMBER)
-			out[0].kind = v->type == VARIABLE_MONEY ? READING_MONEY : READING_PERCENT;
+			out[0].kind = v->type == VARIABLE_MONEY ? INTERPRETATION_MONEY
+								: INTERPRETATION_PERCENT;
 		return 1;
 	}
 	/* 2027-01-17T01:00:00-05:00 */
-	out[0] = (struct reading){
-		READING_DATE,
+	out[0] = (struct interpretation){
+		INTERPRETATION_DATE,
 		.date = {number_at(exact, 0, 4), number_at(exact, 5, 2), number_at(exact, 8, 2)}};
 	if (v->type == VARIABLE_DATE)
 		return 1;
 
 	const int offset = 60 * number_at(exact, 20, 2) + number_at(exact, 23, 2);
 
-	out[1] = (struct reading){
-		READING_TIME, .minute = 60 * number_at(exact, 11, 2) + number_at(exact, 14, 2),
+	out[1] = (struct interpretation){
+		INTERPRETATION_TIME,
+		.minute = 60 * number_at(exact, 11, 2) + number_at(exact, 14, 2),
 		.has_offset = true,
 		.offset_minutes = str_has(str_sub(exact, 19, 1), "-") ? -offset : offset};
 	return 2;

@@ -1,30 +1,30 @@
 /*
- * check/figure/reading.h - one way to understand a figure, independent of how it is written.
+ * check/figure/interpretation.h - one way to understand a figure, independent of how it is written.
  */
-#ifndef CHECK_FIGURE_READING_H
-#define CHECK_FIGURE_READING_H
+#ifndef CHECK_FIGURE_INTERPRETATION_H
+#define CHECK_FIGURE_INTERPRETATION_H
 
 #include "base/core/arena.h"
 #include "check/job_spec.h"
 
 enum { PLACES_MAX = 12 }; /* when a result is written as a decimal */
 
-enum reading_kind {
-	READING_NUMBER,
-	READING_PERCENT,
-	READING_MONEY,
-	READING_DATE,
-	READING_TIME,
-	READING_CODE,	/* any token with digits that is none of the others */
-	READING_DIGITS, /* a long row of digits, such as a phone or account number */
+enum interpretation_kind {
+	INTERPRETATION_NUMBER,
+	INTERPRETATION_PERCENT,
+	INTERPRETATION_MONEY,
+	INTERPRETATION_DATE,
+	INTERPRETATION_TIME,
+	INTERPRETATION_CODE,   /* any token with digits that is none of the others */
+	INTERPRETATION_DIGITS, /* a long row of digits, such as a phone or account number */
 };
 
 struct day {
 	int year, month, day; /* each is 0 if it is not given */
 };
 
-struct reading {
-	enum reading_kind kind;
+struct interpretation {
+	enum interpretation_kind kind;
 	bool is_guess;	 /* possible, but too uncertain to call the figure copied */
 	bool is_partial; /* a guess that leaves out a part of the figure */
 
@@ -50,18 +50,18 @@ struct reading {
 
 enum { PHONE_TAIL = 7 }; /* the last digits, which all forms of a phone number share */
 
-/* Whether a reading is an integer under 100, which could match another by chance. */
-bool reading_is_small(const struct reading *);
+/* Whether an interpretation is an integer under 100, which could match another by chance. */
+bool interpretation_is_small(const struct interpretation *);
 
 /* Returns the value of an amount without its sign. */
-struct str reading_magnitude(const struct reading *);
+struct str interpretation_magnitude(const struct interpretation *);
 
 /* Returns the magnitude without its multiplier, perhaps in @a: 1.2 for 1.2 million. */
-struct str reading_mantissa(struct arena *a, const struct reading *);
+struct str interpretation_mantissa(struct arena *a, const struct interpretation *);
 
-/* Writes the readings of a typed variable's exact value, and returns their count, which is 0 if it
- * has none. A datetime has a date and a time. */
-int variable_readings(const struct variable *, struct reading out[2]);
+/* Writes the interpretations of a typed variable's exact value, and returns their count, which is 0
+ * if it has none. A datetime has a date and a time. */
+int variable_interpretations(const struct variable *, struct interpretation out[2]);
 
 /* Whether two rows of digits are equal, or are national and international forms of one number. */
 bool digits_are_same(struct str a, struct str b);
@@ -70,7 +70,7 @@ bool digits_are_same(struct str a, struct str b);
 bool currencies_overlap(struct str a, struct str b);
 
 /* Whether a reader would take the amount @r for one in @currencies. True if it names none. */
-bool reading_has_currency(const struct reading *r, struct str currencies);
+bool interpretation_has_currency(const struct interpretation *r, struct str currencies);
 
 /* Returns the bit of the date's weekday, or 0 if there is no such day. It must have a year. */
 int day_weekday(struct day);

@@ -1,12 +1,12 @@
 /*
- * loop/reading.h - what the input of a step says, once it is parsed and checked.
+ * loop/parsed_response.h - a response or a supplied draft, once it is parsed and checked.
  *
- * The loop decides by a reading and never by the text of a response. Parsers, response formats and
- * checks change from version to version, so only a live step makes a reading from its input. A
- * replay gets the one that was stored; see record/replay.h.
+ * The loop decides by the parsed response and never by its text. Parsers, response formats and
+ * checks change from version to version, so only a live step parses its input. A replay gets the
+ * result that was stored; see record/replay.h.
  */
-#ifndef LOOP_READING_H
-#define LOOP_READING_H
+#ifndef LOOP_PARSED_RESPONSE_H
+#define LOOP_PARSED_RESPONSE_H
 
 #include "loop/history.h"
 
@@ -17,7 +17,7 @@ struct edit {
 };
 
 /* All pointers are into the history's arena, and NULL if the input has no such part. */
-struct reading {
+struct parsed_response {
 	bool was_prompt_truncated; /* by the server; see prompt_was_truncated() */
 	int64_t reasoning_tokens;  /* see cap_reasoning_tokens() */
 
@@ -38,14 +38,15 @@ struct reading {
 
 /* A step that has been stored and acted on. It did not end its job. */
 struct stored_step {
-	struct reading reading; /* it has a draft only if the step added one */
-	int64_t n_denied;	/* calls that a limit prevented before one was opened */
-	struct call opened;	/* only the prompt size, output cap and reserves of that one */
+	struct parsed_response parsed; /* it has a draft only if the step added one */
+	int64_t n_denied;	       /* calls that a limit prevented before one was opened */
+	struct call opened; /* only the prompt size, output cap and reserves of that one */
 	int64_t cost_micro_usd;
 };
 
-/* Reads a live input. @open is the call that awaits a response, or NULL. A refiner's edits are
+/* Parses a live input. @open is the call that awaits a response, or NULL. A refiner's edits are
  * applied to history->refinement. */
-struct reading reading_of(struct history *, const struct call *open, const struct loop_input *);
+struct parsed_response parsed_response_of(struct history *, const struct call *open,
+					  const struct loop_input *);
 
 #endif

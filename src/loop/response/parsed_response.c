@@ -1,7 +1,7 @@
 /*
- * loop/response/reading.c - passes a response to the parser for its kind of call.
+ * loop/response/parsed_response.c - passes a response to the parser for its kind of call.
  */
-#include "loop/reading.h"
+#include "loop/parsed_response.h"
 
 #include "base/text/text.h"
 #include "job/given.h"
@@ -22,7 +22,7 @@ static const struct draft *first_draft(const struct history *history, const stru
 	return draft;
 }
 
-static void read_supplied_draft(const struct history *history, struct reading *out)
+static void read_supplied_draft(const struct history *history, struct parsed_response *out)
 {
 	const struct job *job = history->job;
 	struct answer given;
@@ -41,7 +41,7 @@ static void read_supplied_draft(const struct history *history, struct reading *o
 
 /* Tells the repeated call, and the user, which member a response in the wrong format lacks. */
 static void name_missing_member(const struct history *history, const struct call *call,
-				struct str text, struct reading *out)
+				struct str text, struct parsed_response *out)
 {
 	if (out->defects.kinds != DEFECT(DEFECT_FORMAT).kinds)
 		return;
@@ -50,7 +50,7 @@ static void name_missing_member(const struct history *history, const struct call
 }
 
 static void read_draft(const struct history *history, const struct call *call, struct str text,
-		       struct reading *out)
+		       struct parsed_response *out)
 {
 	struct answer answer;
 
@@ -63,7 +63,7 @@ static void read_draft(const struct history *history, const struct call *call, s
 }
 
 static void read_edits(const struct history *history, const struct call *call, struct str text,
-		       struct reading *out)
+		       struct parsed_response *out)
 {
 	struct refinement *refinement = history->refinement;
 	struct refinement_result *result = arena_alloc(history->arena, sizeof(*result));
@@ -80,7 +80,7 @@ static void read_edits(const struct history *history, const struct call *call, s
 }
 
 static void read_critique(const struct history *history, const struct call *call, struct str text,
-			  struct reading *out)
+			  struct parsed_response *out)
 {
 	struct critique *critique = arena_alloc(history->arena, sizeof(*critique));
 
@@ -92,7 +92,7 @@ static void read_critique(const struct history *history, const struct call *call
 
 /* A failed run becomes an invalid critique, with the tool's output as its reasons. */
 static void read_findings(const struct history *history, const struct call *call,
-			  const struct response *response, struct reading *out)
+			  const struct response *response, struct parsed_response *out)
 {
 	const struct tool *tool = tool_of(call->model);
 	struct critique *findings = arena_alloc(history->arena, sizeof(*findings));
@@ -111,7 +111,7 @@ static void read_findings(const struct history *history, const struct call *call
 }
 
 static void read_comparison(const struct history *history, const struct call *call, struct str text,
-			    struct reading *out)
+			    struct parsed_response *out)
 {
 	struct comparison *comparison = arena_alloc(history->arena, sizeof(*comparison));
 
@@ -121,7 +121,7 @@ static void read_comparison(const struct history *history, const struct call *ca
 }
 
 static void read_response(const struct history *history, const struct call *call,
-			  const struct response *response, struct reading *out)
+			  const struct response *response, struct parsed_response *out)
 {
 	out->reasoning_tokens = cap_reasoning_tokens(history, call, response);
 	out->was_prompt_truncated = prompt_was_truncated(history, call, response);
@@ -139,17 +139,17 @@ static void read_response(const struct history *history, const struct call *call
 		read_critique(history, call, response->text, out);
 }
 
-struct reading reading_of(struct history *history, const struct call *open,
-			  const struct loop_input *input)
+struct parsed_response parsed_response_of(struct history *history, const struct call *open,
+					  const struct loop_input *input)
 {
 	const bool ends_call = input->type == INPUT_responded || input->type == INPUT_call_failed;
-	struct reading reading = {0};
+	struct parsed_response parsed = {0};
 
 	if (input->type == INPUT_started && given_has_draft(history->job))
-		read_supplied_draft(history, &reading);
+		read_supplied_draft(history, &parsed);
 	else if (ends_call && open->role == ROLE_TOOL)
-		read_findings(history, open, &input->response, &reading);
+		read_findings(history, open, &input->response, &parsed);
 	else if (input->type == INPUT_responded)
-		read_response(history, open, &input->response, &reading);
-	return reading;
+		read_response(history, open, &input->response, &parsed);
+	return parsed;
 }
