@@ -15,9 +15,8 @@
  *    database.
  *  - The message names no source, so it gets its profile's campaign. If its id is stored under the
  *    empty source, it is read again with that; see sql/routines/core/campaigns.sql.
- *  - The job would leave a hold or a budget; see place_jobs() in
- *    sql/routines/batches/submissions.sql. The message is read again with the batch and the hold
- *    that the database names.
+ *  - The job would leave a hold or a budget; see sql/routines/core/intake.sql. The message is read
+ *    again with the batch and the hold that the database names.
  *  - The job corrects a row that has a text. The message is read again with that text, which the
  *    database supplies; see sql/routines/batches/kept_texts.sql. The same goes for a rejection of
  *    an earlier revision, and for the number of the previous revision unless that is one lower.
