@@ -23,8 +23,9 @@
 -- ---- the facts ----
 
 -- Pairs each of @rows with the current job of its id, which is the newest revision that was neither
--- canceled nor replaced. `job_state` is null if the id has none. `n` is the row's position, and
--- `is_replay` means that the row repeats both the number and the content of a known revision.
+-- canceled nor replaced. If there is none, `job_state` is null, and the other columns describe the
+-- newest revision of any kind. `n` is the row's position, and `is_replay` means that the row
+-- repeats both the number and the content of a known revision.
 create or replace function jobs_of_rows(rows input_row[])
 returns table (n int, input input_row, job_no bigint, job_revision bigint, job_batch text,
 	job_profile text, job_state text, settled_at timestamptz, arrival text,

@@ -224,6 +224,7 @@ begin
 			-- A job that `prune` has dropped has no row to lock.
 			else (select true from job where job_no = n) is null
 		end
+		-- Limit last, or a few locked jobs at the front would block all others.
 		limit max_rows);
 end $$;
 

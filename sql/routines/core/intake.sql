@@ -2,8 +2,8 @@
 --
 -- A worker computes the first step of a job without asking the database. It assumes the ordinary
 -- case: the id is new, and the job belongs in the batch that its message names. The statement that
--- stores the jobs calls place_jobs() to check those assumptions. An ordinary job gets no verdict
--- and is stored. Any other job is left out, and its verdict tells the worker what to do.
+-- stores the jobs calls place_jobs() to check those assumptions. If they hold, the job gets no
+-- verdict and is stored. Otherwise it is left out, and its verdict tells the worker what to do.
 --
 -- A job is *submitted* if `submit` or a mapped topic has recorded it in expected_job. plan_rows()
 -- has then applied the rules in revisions.sql already. Any other job is a *direct message*, and
@@ -266,8 +266,8 @@ begin
 			or (job.needs_hold and not facts.is_submitted);
 		is_obsolete := facts.is_superseded or facts.is_canceled;
 
-		-- 1. The job must have the right key, and that key must be free. The
-		-- caller handles a duplicate, when it fails to insert the key.
+		-- 1. The job must have the right key, and that key must be free. A
+		-- duplicate is not returned, because the caller looks for its key anyway.
 		verdict := case
 			when facts.is_sourceless then 'sourceless'
 			when job.default_source = 'invalid' then 'invalid_source'

@@ -84,9 +84,9 @@ begin
 			or (kept is not null and has_stale_approval(job.job_no)));
 end $$;
 
--- Runs when a worker stores outcomes, and releases or holds the outputs of the jobs that passed. As
--- a safeguard, it fails the commit if the worker has ignored ending_obstacles(). The error codes
--- suit workers of 0.2.0, which retry after DM004, and end the job without an output after 23DM5.
+-- Runs when a worker stores outcomes, and releases or holds the outputs of the jobs that passed. It
+-- fails the commit if any job has one of the ending_obstacles(): with DM004 for a locked job, and
+-- with 23DM5 otherwise. The worker then calls that function itself to find the job, and retries.
 create or replace function release_passed() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare

@@ -149,7 +149,7 @@ begin
 	from unreleased
 	where public_state in ('running', 'needs_review');
 
-	-- 4. End the older revisions that are still running or in review.
+	-- 4. Have workers end the older revisions that are parked or in review.
 	perform wake_superseded_jobs(unfinished);
 end $$;
 

@@ -1,6 +1,6 @@
 -- The revisions of an id, and whether each is pending or settled. The rules at the end decide
 -- whether an id may get another revision. They apply to messages (place_message) and to the rows of
--- files and mapped topics (plan_rows) alike.
+-- files and mapped topics (plan_rows), which each gather their own facts for them.
 
 -- ---- the revisions of an id ----
 
@@ -245,9 +245,10 @@ begin
 				is distinct from 'canceled');
 end $$;
 
--- Returns the reason why an id may not get a new revision, or null if it may. An erased id never
--- gets one, and a pending job is replaced only by a job of the same profile. A null @new_profile
--- may replace the job of any profile. @job_state is as in revisions_of().
+-- Returns the reason why an id may not get a new revision, or null if it may. @job_state is that of
+-- its current job, as in revisions_of(). Nothing follows an erased job, and a pending job is
+-- replaced only by a job of the same profile. A null @new_profile may replace the job of any
+-- profile.
 create or replace function id_refusal(job_state text, job_profile text, new_profile text)
 returns text language sql immutable
 return case
