@@ -137,111 +137,185 @@ begin
 		from final_text(number)), '{}');
 end $$;
 
--- What a next revision can keep of each of these jobs, for current_text_read() in C. A job that is
--- erased has no row. The members are those of v_kept, as that revision would have them, and:
+-- Whether the output of job @number is unaltered: its hashes are valid, and @output_body contains
+-- each field of the final text, @body and @fields. Returns no row if there is nothing to compare.
+create or replace function output_matches_text(number bigint, output_body text,
+	body text, fields text)
+returns table (matches boolean) language sql stable as $$
+	with parts (part) as (
+		select value from json_each_text(draftmill.split_fields(body, fields))
+		union all
+		select body where fields is null
+	)
+	select bool_and(strpos(output_body, part) > 0) and (
+		select is_intact from draftmill.v_output_integrity
+		where job_no = number) is true
+	from parts
+	having count(*) > 0
+$$;
+
+-- The facts from which current_texts() decides about job @number. An erased job has no row.
+-- Besides its rounds and the columns of its final_text(), they are:
+--   is_edit         the text is a reviewer's edit
+--   is_unchanged    the text was kept from an earlier revision, and nothing has changed it
+--   is_trusted      no person has reported a defect, and the output was not altered in the database
+--   last_edit_no    the last round in which a reviewer edited the text
+--   last_seen_no    the last round in which a reviewer edited or approved it
+--   open_objection  see current_texts()
+-- Each `offset 0` keeps its subquery one lookup for each job.
+create or replace function text_facts(number bigint)
+returns table (first_no bigint, rounds bigint[], standard text,
+	first_payload bytea, has_plan boolean,
+	body text, fields text, final_draft draft, ended outcome, decided decision,
+	is_edit boolean, is_unchanged boolean, had_review boolean,
+	is_approved boolean, has_defect boolean, is_trusted boolean,
+	last_edit_no bigint, last_seen_no bigint, figures text, open_objection boolean)
+language sql stable as $$
+	select own.*, first.payload, first.kept is not null,
+		final.*, flags.*, is_trusted, reviews.*,
+		case when is_approved and is_edit then output.figures
+			else (final_draft).figures end,
+		was_interrupted or (ended_with_objection and not is_approved and not is_edit)
+	from (
+		select case round when 0 then number
+				else draftmill.first_round(number) end as first_no,
+			array(select * from draftmill.rounds_of(array[number])) as rounds,
+			standard
+		from draftmill.job where job_no = number offset 0
+	) own
+	cross join lateral (
+		select payload, kept from draftmill.job
+		where job_no = first_no and payload is not null offset 0
+	) first
+	left join (select * from draftmill.final_text(number) offset 0) final on true
+	left join (
+		select job_no, body, figures from draftmill.output
+		where job_no = number offset 0
+	) output on true
+	cross join lateral (
+		select (decided).body is not null as is_edit,
+			(final_draft).origin = 'kept' and (decided).body is null as is_unchanged,
+			(ended).outcome = 'escalated' or cardinality(rounds) > 1 as had_review,
+			(select reason in ('approve', 'edit') from draftmill.review_end
+				where job_no = number) is true as is_approved,
+			(select true from draftmill.defect_of(number)) is true as has_defect
+		offset 0
+	) flags
+	cross join lateral (
+		select case
+			when has_defect then false
+			when output.job_no is null then true
+			else (select matches from draftmill.output_matches_text(
+				number, output.body, final.body, final.fields)) is not false
+			end as is_trusted
+		offset 0
+	) trust
+	cross join lateral (
+		select max(round_no) filter (where verdict = 'edit'),
+			max(round_no) filter (where verdict in ('approve', 'edit'))
+		from unnest(rounds) as round_no
+		cross join lateral (
+			select (decided).verdict from draftmill.final_text(round_no) offset 0
+		) decision
+		where had_review
+	) reviews (last_edit_no, last_seen_no)
+	cross join lateral (
+		select (select count(*) from draftmill.interrupted_objections(number)) > 0,
+			(ended).open_objections is not null
+			or (is_unchanged and (first.kept::json ->> 'open_objection')::boolean)
+			or ((ended).stop_reason = 'diverged'
+				and draftmill.count_open_objections(number) > 0)
+	) objections (was_interrupted, ended_with_objection)
+$$;
+
+-- Returns the text, verdict and approval that the next revision can keep from each of these jobs,
+-- as JSON for current_text_read() in C. An erased job has no row. The members are the columns of
+-- v_kept, as the next revision would have them, and:
 --   body, fields, checks, figures  the text, as in table `draft`; null if there is none
---   review_reason                  its stop reason, unless it has passed or was approved
---   is_standard                    it is the standard text, which no model has changed
---   note, requests                 what sent_by said, and what each round was asked to change
+--   review_reason                  why the text needs a review, unless it passed or was approved
+--   is_standard                    the text is the profile's standard text, unchanged by any model
+--   note, requests                 the note of `sent_by`, and the changes requested for each round
 --   referral                       why the generator asked for a person, unless one has approved
 --   open_objection                 a passage was never cleared, and no person has decided since
---   job                            its job_to_load()
---   approved_job                   the text_to_load() of an earlier revision with its approval
---   earlier_jobs                   its revisions_to_load(), if a person has edited the text
--- Each fence keeps its subquery one lookup for each job.
+--   job                            the job_to_load() of the job
+--   approved_job                   the text_to_load() of the earlier revision that was approved
+--   earlier_jobs                   the revisions_to_load(), if a person has edited the text
 create or replace function current_texts(numbers bigint[], known_versions bytea[] default '{}')
 returns table (number bigint, text json)
 language plpgsql stable security definer set search_path = draftmill, pg_temp
 set enable_hashjoin = off as $$
 #variable_conflict use_column
 begin
-	return query select number, json_strip_nulls(json_build_object('from_no', number::text,
-		'has_ended', t.body is not null, 'body', t.body, 'fields', t.fields,
-		'is_standard', own.standard = 'used' and (t.final_draft).from_draft_no is null,
-		'checks', (t.final_draft).checks,
-		'figures', case when is_approved and is_edit then output.figures
-			else (t.final_draft).figures end,
-		'verdict_no', (case when not is_sound or is_edit then null
-			when is_as_kept and k.plan <> 'critique' and (t.ended).n_calls = 0
-				then k.verdict_no
-			when has_passed((t.ended).outcome, (t.ended).stop_reason) then number
-			end)::text,
-		'edit_no', last.edit_no::text, 'seen_no', last.seen_no::text,
-		'approval_no', approval.no::text, 'approved_by', approval.reviewer,
-		'approved_login', approval.login, 'override', approval.override,
-		'unread', approval.unread, 'has_private', k.has_private and not is_edit,
-		'sent_by', case when approval.no is null
-			then coalesce(sent.reviewer, k.sent_by) end,
-		'note', case when approval.no is not null then null
-			when sent.reviewer is not null then sent.note
-			when first.kept is not null
-				then message_of(first.payload) #>> '{kept,note}' end,
+	return query
+	select number, json_strip_nulls(json_build_object(
+		'from_no', number::text,
+		'has_ended', body is not null,
+		'body', body,
+		'fields', fields,
+		'is_standard', standard = 'used' and (final_draft).from_draft_no is null,
+		'checks', (final_draft).checks,
+		'figures', figures,
+		'verdict_no', case
+			when not is_trusted or is_edit then null
+			when is_unchanged and kept.plan <> 'critique' and (ended).n_calls = 0
+				then kept.verdict_no::text
+			when has_passed((ended).outcome, (ended).stop_reason)
+				then number::text end,
+		'edit_no', coalesce(last_edit_no, kept.edit_no)::text,
+		'seen_no', coalesce(last_seen_no, kept.seen_no)::text,
+		'approval_no', approval.job_no::text,
+		'approved_by', approval.reviewer,
+		'approved_login', approval.login,
+		'override', approval.override,
+		'unread', approval.unread,
+		'has_private', kept.has_private and not is_edit,
+		'sent_by', case when approval.job_no is null
+			then coalesce(request.reviewer, kept.sent_by) end,
+		'note', case
+			when approval.job_no is not null then null
+			when request.reviewer is not null then request.note
+			when has_plan then message_of(first_payload) #>> '{kept,note}' end,
 		'referral', case when not is_approved
 			then (select referral from v_referral where job_no = number) end,
-		'open_objection', (select count(*) from interrupted_objections(number)) > 0
-			or not is_approved and not is_edit and (
-				(t.ended).open_objections is not null
-				or is_as_kept and (first.kept::json ->> 'open_objection')::boolean
-				or (t.ended).stop_reason = 'diverged'
-					and count_open_objections(number) > 0),
+		'open_objection', open_objection,
 		'review_reason', case
 			when has_defect then 'spot_check_failed'
-			when (t.ended).outcome = 'escalated' and not is_approved
-				then (t.ended).stop_reason end,
-		'requests', array(select r.note from job j, review_request(j.parent_no) r
-			where cardinality(rounds) > 1 and j.job_no = any(rounds) and round > 0
-				and r.note is not null order by round),
-		'job', (select job from stored_job(own.first_no, known_versions)),
-		-- The job with the approval may not have started yet.
-		'approved_job', case when coalesce(approval.no, k.approval_no) <> all(rounds)
-			then text_to_load(coalesce(approval.no, k.approval_no), known_versions) end,
-		'earlier_jobs', case when last.edit_no is not null
+			when (ended).outcome = 'escalated' and not is_approved
+				then (ended).stop_reason end,
+		'requests', array(
+			select note from job cross join review_request(parent_no)
+			where cardinality(rounds) > 1 and job_no = any(rounds)
+				and round > 0 and note is not null
+			order by round),
+		'job', (select job from stored_job(first_no, known_versions)),
+		'approved_job', case when approved_no <> all(rounds)
+			then text_to_load(approved_no, known_versions) end,
+		'earlier_jobs', case when coalesce(last_edit_no, kept.edit_no) is not null
 			then revisions_to_load(number, known_versions) end))
 	from (select distinct unnest(numbers)) wanted (number)
-	cross join lateral (select standard,
-			case round when 0 then number else first_round(number) end as first_no,
-			array(select * from rounds_of(array[number])) as rounds
-		from job where job_no = number offset 0) own
-	cross join lateral (select payload, kept from job
-		where job_no = first_no and payload is not null offset 0) first
-	left join lateral (select * from v_kept
-		where first.kept is not null and job_no = first_no offset 0) k on true
-	left join lateral (select * from final_text(number) offset 0) t on true
-	left join lateral (select job_no, body, figures from output
-		where job_no = number offset 0) output on true
-	cross join lateral (select (t.decided).body is not null as is_edit,
-		(t.final_draft).origin = 'kept' and (t.decided).body is null as is_as_kept,
-		(t.ended).outcome = 'escalated' or cardinality(rounds) > 1 as had_review,
-		(select reason in ('approve', 'edit') from review_end where job_no = number) is true
-			as is_approved,
-		(select true from defect_of(number)) is true as has_defect offset 0) facts
-	-- A text that was altered in the database must not be sealed again with its approval.
-	cross join lateral (select not has_defect and (output.job_no is null or (
-		select bool_and(strpos(output.body, part) > 0) and coalesce(
-			(select is_intact from v_output_integrity where job_no = number), false)
-		from (select value from json_each_text(split_fields(t.body, t.fields))
-			union all select t.body where t.fields is null) p (part)
-		having count(*) > 0) is not false) offset 0) sound (is_sound)
-	-- A kept approval also outlasts a critique that has ended in a review without a change.
+	cross join text_facts(number)
 	left join lateral (
-		select number as no, (t.decided).reviewer, (t.decided).login,
-			(t.decided).override::json, false as unread
-		where is_sound and is_approved
+		select * from v_kept where has_plan and job_no = first_no offset 0
+	) kept on true
+	left join lateral (
+		select * from review_request(number) where had_review or has_defect offset 0
+	) request on true
+	-- The job's own approval, or else the one that it kept with an unchanged text. A kept
+	-- approval remains valid even if a new critique has escalated that text.
+	left join lateral (
+		select number, (decided).reviewer, (decided).login, (decided).override::json, false
+		where is_trusted and is_approved
 		union all
-		select k.approval_no, k.approved_by, k.approved_login, k.override, k.unread
-		where is_sound and is_as_kept and (t.decided).n is null
-			and ((t.ended).outcome <> 'escalated' or (k.plan = 'critique'
-				and (t.ended).stop_reason <> 'needs_approval'))
-		limit 1) approval on true
-	left join lateral (select * from review_request(number)
-		where had_review or has_defect offset 0) sent on true
+		select kept.approval_no, approved_by, approved_login, kept.override, kept.unread
+		where is_trusted and is_unchanged and (decided).n is null
+			and ((ended).outcome <> 'escalated'
+				or (plan = 'critique' and (ended).stop_reason <> 'needs_approval'))
+		limit 1
+	) approval (job_no, reviewer, login, override, unread) on true
+	-- A job that has not run yet has an approval only in its plan.
 	cross join lateral (
-		select coalesce(max(r) filter (where verdict = 'edit'), k.edit_no) as edit_no,
-			coalesce(max(r) filter (where verdict in ('approve', 'edit')), k.seen_no)
-				as seen_no
-		from unnest(rounds) r,
-			lateral (select (decided).verdict from final_text(r) offset 0) d
-		where had_review) last;
+		select coalesce(approval.job_no, kept.approval_no) as approved_no
+	) approved;
 end $$;
 
 -- The same for one job, or null.
