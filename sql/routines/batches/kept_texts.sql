@@ -7,46 +7,61 @@
 -- Neither can change in between, because a job is decided only under its lock and while it has no
 -- newer revision. `rerun` takes that lock first, and place_jobs() checks the source again.
 
--- For each of these ids, with its position `n`, the job whose text its revision in @new_revisions
--- starts from. There is no row if it starts anew. That job is the newest one with a text or a
--- request for a person, unless the id was settled since, or its batch was canceled. If the new
--- revision has the same content in @new_shas as a pending one, its sender wants another text.
+-- Finds the job whose text each new revision starts from: the newest earlier job of its id that has
+-- a text, or that a person must see. The arrays have each id's first_key, new revision and content
+-- hash, and `n` is a position in them. A revision that must be written from scratch has no row.
 create or replace function text_sources(identities uuid[], new_revisions bigint[],
 	new_shas bytea[] default null) returns table (n bigint, source_no bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 begin
-	return query with earlier as materialized (
-		select n, new_sha, r.*,
-			r.revision = max(r.revision) over (partition by n) as is_newest
+	return query
+	with earlier as materialized (
+		select n, new_sha, known.*,
+			known.revision = max(known.revision) over (partition by n) as is_newest
 		from unnest(identities, new_revisions, new_shas)
-			with ordinality as i (first_key, new_revision, new_sha, n)
-		join revisions_of(array(select distinct unnest(identities))) r using (first_key)
-		where r.revision < new_revision),
-	-- 0 ends the search without a source, and null goes on with the revision before.
-	judged as materialized (
+			with ordinality as wanted (first_key, new_revision, new_sha, n)
+		join revisions_of(array(select distinct unnest(identities))) known
+			using (first_key)
+		where known.revision < new_revision
+	),
+	-- A source_no of 0 means "write from scratch", and null "try the previous revision".
+	examined as materialized (
 		select n, revision, case
 			when state not in ('pending', 'expired') then 0
-			when job_no is null then null
+			when job_no is null then null -- not stored yet
 			when is_erased(salt) then 0
-			when (select b.state from batch b where b.batch = e.batch) = 'canceled'
-				then 0
-			when is_newest and sha = new_sha and cancellation_reason(job_no) is null
+			when (select state = 'canceled' from batch
+				where batch = earlier.batch) then 0
+			-- Sending the content of a pending job again asks for another text.
+			when is_newest and sha = new_sha
+				and cancellation_reason(job_no) is null
 				and (not_after <= now()) is not true then 0
 			else coalesce(
-				(select max(r) from rounds_of(array[job_no]) r, lateral (
-					select from final_text(r)
+				(select max(round_no)
+				from rounds_of(array[job_no]) as round_no
+				cross join lateral (
+					select from final_text(round_no)
 					where body is not null or (ended).stop_reason = 'referred'
-					offset 0) t),
-				-- What a person has asked for counts before a worker gets to it.
+					offset 0
+				) with_text),
+				-- A revision that a person requested is a source before it has run.
 				case when kept::json ->> 'cause' not in ('rerun', 'row')
-					then first_round(job_no) end) end as source_no
-		from earlier e left join lateral (
-			select salt, not_after, kept from job where job_no = e.job_no offset 0) j
-			on true)
-	select * from (select distinct on (n) n, source_no from judged
-		where source_no is not null order by n, revision desc) newest
-	where source_no <> 0;
+					then first_round(job_no) end)
+			end as source_no
+		from earlier
+		left join lateral (
+			select salt, not_after, kept from job
+			where job_no = earlier.job_no offset 0
+		) stored on true
+	),
+	newest as (
+		select distinct on (n) n, source_no
+		from examined
+		where source_no is not null
+		order by n, revision desc
+	)
+	select n, source_no from newest where source_no <> 0;
 end $$;
 
 -- The same for one id, or null.

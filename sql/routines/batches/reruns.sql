@@ -220,14 +220,14 @@ begin
 	where batch = name;
 end $$;
 
--- Those of the first rounds @numbers that the request @r is about, with their texts_to_revise().
--- The first row of each profile version has its `version`. A job `has_new_edit` if a person has
--- changed its text since a request to start from scratch. `state` is a place of pending_round() if
--- the job can be replaced, and otherwise:
---   started   It had a response, or was in a later round, before the request.
---   decided   It has a decision from before the request that can still be undone.
---   deferred  It has such a decision from after the request. A new revision would lose that
---             approval, so the rerun comes back when it is final, unless that releases the output.
+-- Returns the jobs among the first rounds @numbers to which rerun @r applies, with their
+-- texts_to_revise(). `version` is the profile's body, and is set only in the first row to use it.
+-- `has_new_edit` means that a person edited the text after a rerun from scratch was requested.
+-- `state` is `held`, `review` or `waiting` if the job can be replaced, and otherwise:
+--   started   The job had a model's response, or was in a later round, before the request.
+--   decided   The job has a decision from before the request that can still be undone.
+--   deferred  The job has such a decision from after the request. A new revision would lose an
+--             approval, so the rerun waits until it is final, unless that releases the output.
 create or replace function rerun_targets(r rerun, numbers bigint[])
 returns table (old job, state text, is_first_review boolean, has_new_edit boolean, version text,
 	text json)
@@ -237,46 +237,76 @@ declare
 	since constant timestamptz := coalesce(r.since, now());
 	is_batch_held constant boolean := hold_of(r.batch) is not distinct from 'held';
 begin
-	return query with examined as materialized (
-		select j.old, number, version_sha, last_no = number and place = 'review'
-			and pending.at is null as is_first_review, case
+	return query
+	with facts as (
+		select number, last_no, place, stored.*,
+			last_no <> number as is_later_round,
+			decision.at as decided_at,
+			decision.verdict
+		from unnest(numbers) as number
+		cross join pending_round(number)
+		cross join lateral (
+			select job as old, profile_sha as version_sha,
+				is_batch_held and held as is_on_hold
+			from job where job_no = number and batch = r.batch offset 0
+		) stored
+		left join lateral (
+			select at, verdict from current_decision(last_no)
+			where place = 'review' offset 0
+		) decision on true
+		where blocker is null
+	),
+	-- The first rule that matches decides. A null state leaves the job out of the rerun.
+	examined as materialized (
+		select old, number, version_sha,
+			place = 'review' and not is_later_round and decided_at is null
+				as is_first_review,
+			case
 			when place = 'held' then
-				case when is_on_hold and r.reason is null then place end
-			when last_no <> number and not is_on_hold and r.cause = 'from_scratch'
+				case when is_on_hold and r.reason is null then 'held' end
+			when is_later_round and not is_on_hold and r.cause = 'from_scratch'
 				then null
-			when place = 'waiting' and last_no <> number then case
-				when r.reason is not null then null
-				when not r.includes_started
-					and (select at from job where job_no = last_no) <= since
-				then 'started' else place end
-			when place = 'waiting' then case when not r.includes_started
-				and (select min(at) from step
-					where job_no = number and input = 'responded') <= since
-				then 'started' else place end
+			when place = 'waiting' then case
+				when is_later_round and r.reason is not null then null
+				when r.includes_started then 'waiting'
+				when is_later_round and since >= (
+					select at from job where job_no = last_no)
+					then 'started'
+				when not is_later_round and since >= (
+					select min(at) from step
+					where job_no = number and input = 'responded')
+					then 'started'
+				else 'waiting' end
+			-- All remaining jobs are in review.
 			when r.reason <> (select stop_reason from open_review
 				where job_no = last_no) then null
-			when pending.at is null then place
-			when pending.at <= since then case when is_on_hold then 'decided' end
-			when is_on_hold or pending.verdict in ('reject', 'revise') then 'deferred'
-			else place end as state
-		from unnest(numbers) number cross join pending_round(number)
-		cross join lateral (select job as old, profile_sha as version_sha,
-				is_batch_held and held as is_on_hold
-			from job where job_no = number and batch = r.batch offset 0) j
-		left join lateral (select at, verdict from current_decision(last_no)
-			where place = 'review' offset 0) pending on true
-		where blocker is null),
-	texts as materialized (select * from texts_to_revise(
-		array(select number from examined where state in ('held', 'review', 'waiting')),
-		array(select distinct version_sha from examined where state is not null)))
-	select old, state, is_first_review, r.cause = 'from_scratch' and (
-			(old).at > r.at and (old).kept::json ->> 'cause' in ('edit', 'replace')
-			or exists (select from rounds_of(array[number]) n, final_text(n)
-				where (decided).verdict = 'edit' and (decided).at > r.at offset 0)),
+			when decided_at is null then 'review'
+			when decided_at <= since then case when is_on_hold then 'decided' end
+			when is_on_hold or verdict in ('reject', 'revise') then 'deferred'
+			else 'review'
+			end as state
+		from facts
+	),
+	texts as materialized (
+		select * from texts_to_revise(
+			array(select number from examined
+				where state in ('held', 'review', 'waiting')),
+			array(select distinct version_sha from examined where state is not null))
+	)
+	select old, state, is_first_review,
+		r.cause = 'from_scratch' and (
+			((old).at > r.at and (old).kept::json ->> 'cause' in ('edit', 'replace'))
+			or exists (
+				select from rounds_of(array[number]) as round_no
+				cross join final_text(round_no)
+				where (decided).verdict = 'edit' and (decided).at > r.at offset 0)
+		) as has_new_edit,
 		case when number = min(number) over (partition by version_sha)
 			then (select body from profile where profile_sha = version_sha) end,
 		texts.text
-	from examined left join texts using (number) where state is not null order by number;
+	from examined left join texts using (number)
+	where state is not null
+	order by number;
 end $$;
 
 -- The mean input, cached and output tokens of each role, in the first 2,000 jobs of a batch.
