@@ -24,27 +24,41 @@ select job_no, s.id, s.batch,
 	case public_state when 'canceled' then s.reason end as canceled_for
 from v_current_job s;
 
--- The job that wrote the first draft of a job's text, if the quality metrics count it for this job.
--- `result` is as in pass_counts(): `first`, `refined`, `stopped` or `other`. It ended on `day`.
+-- How the first draft of job @number's text fared, and which job wrote it: an earlier revision, if
+-- the text was kept. `result` is as in pass_counts(), and `day` is the UTC day when the writer
+-- ended. Returns no row for a job that the quality metrics leave out, such as a canceled one.
 create or replace function first_draft_of(number bigint)
 returns table (writer_no bigint, result text, day date) language sql stable as $$
-	select o.job_no, case when draftmill.is_stopped_by_checking(o.stop_reason) then 'stopped'
-			when not draftmill.has_passed(o.outcome, o.stop_reason) then 'other'
-			when o.draft_no = (select coalesce(max(chosen_draft_no), 0)
-				from draftmill.step s where s.job_no = o.job_no) then 'first'
-			else 'refined' end,
-		(o.at at time zone 'UTC')::date
-	from (select case when round = 0 then job_no else draftmill.first_round(job_no) end as no,
-			kept is null and round = 0 as is_writer, standard
-		from draftmill.job where job_no = number offset 0) own, lateral (
-		select * from draftmill.outcome where job_no = case when is_writer then no
+	select writer.job_no,
+		case
+			when draftmill.is_stopped_by_checking(stop_reason) then 'stopped'
+			when not draftmill.has_passed(outcome, stop_reason) then 'other'
+			when draft_no = (
+				select coalesce(max(chosen_draft_no), 0) from draftmill.step
+				where job_no = writer.job_no) then 'first'
+			else 'refined'
+		end,
+		(writer.at at time zone 'UTC')::date
+	from (
+		select case when round = 0 then job_no
+				else draftmill.first_round(job_no) end as first_no,
+			kept is null and round = 0 as is_writer,
+			standard
+		from draftmill.job where job_no = number offset 0
+	) own
+	cross join lateral (
+		select * from draftmill.outcome
+		where job_no = case
+			when is_writer then first_no
 			when (select not draftmill.is_canceled_or_superseded(stop_reason)
-				from draftmill.outcome where job_no = no)
-			then draftmill.counted_writer_of(no) end
-		offset 0) o
-	where not draftmill.is_canceled_or_superseded(o.stop_reason)
-		and case when is_writer then standard else (select standard from draftmill.job
-			where job_no = o.job_no) end is distinct from 'used'
+				from draftmill.outcome where job_no = first_no)
+				then draftmill.counted_writer_of(first_no) end
+		offset 0
+	) writer
+	where not draftmill.is_canceled_or_superseded(stop_reason)
+		and case when is_writer then own.standard
+			else (select standard from draftmill.job where job_no = writer.job_no)
+			end is distinct from 'used'
 		and (not exists (select from draftmill.cancellation where job_no = number)
 			or exists (select from draftmill.release where job_no = number))
 $$;
@@ -167,53 +181,67 @@ end $$;
 
 -- ---- filters ----
 
--- All jobs that match. The planner inlines it and drops the conditions that are not set.
+-- All jobs that match @filter, whose members are listed at the head of this file. The planner
+-- inlines this function, and drops the condition of each member that is absent.
 create or replace function matching_jobs(filter jsonb) returns setof v_job_list
 language sql stable as $$
-	select * from draftmill.v_job_list l
-	where (not filter ? 'q' or job_no = any(array(select draftmill.jobs_named(filter ->> 'q'))))
-		and (not filter ? 'batch' or batch = filter ->> 'batch')
-		and (not filter ? 'status' or case filter ->> 'status'
-			when 'unfinished' then status in ('parked', 'running')
-			when 'dropped' then coalesce((select state = 'canceled'
-					from draftmill.v_email_state e where e.job_no = l.job_no),
-				status in ('withdrawn', 'canceled', 'closed'))
-			else status = filter ->> 'status' end)
-		and (not filter ? 'reason' or reason = filter ->> 'reason')
-		and (not filter ? 'language' or language = filter ->> 'language')
-		and (not filter ?| '{passed, since}' or (
-			select coalesce(filter ->> 'passed', 'any') in ('any', result, case
-					when result in ('refined', 'stopped') then 'caught'
-					else '' end, case
-					when result in ('stopped', 'other') then (select outcome
-						from draftmill.outcome where job_no = writer_no)
-					else '' end)
-				and day >= coalesce(filter ->> 'since', '-infinity')::date
-			from draftmill.first_draft_of(l.job_no)))
-		and (not filter ? 'decision' or canceled_for is null and filter ->> 'decision' = (
-			select case when exists (select from draftmill.open_review r
-					where r.job_no = l.job_no and r.state = 'pending' offset 0)
-					then 'pending'
-				when outcome not in ('passed', 'direct') then (
-					select 'approved' from draftmill.review_end e
-					where e.job_no = l.job_no and reason in ('approve', 'edit'))
-				when not draftmill.has_kept_text(kept, round) then 'not_needed'
-				when exists (select from draftmill.v_approval a
-					where a.job_no = l.job_no offset 0) then 'approved'
-				else 'kept' end
-			from draftmill.job j join draftmill.outcome using (job_no)
-			where j.job_no = l.job_no))
-		and (not filter ? 'kind' or canceled_for is null and filter ->> 'kind' = (
-			select case standard when 'used' then 'standard' else 'model' end
-			from draftmill.job where job_no = draftmill.first_round(l.job_no)))
-		and (not filter ? 'email' or filter ->> 'email' = coalesce((
-			select state from draftmill.v_email_state e where e.job_no = l.job_no),
-			'none'))
-		and (not filter ? 'check' or draftmill.has_issue(job_no, true, filter ->> 'check'))
-		and (not filter ? 'category'
-			or draftmill.has_issue(job_no, false, filter ->> 'category'))
-		and (not filter ? 'text' or job_no in (select job_no
-			from draftmill.text_matches(filter ->> 'batch', filter ->> 'text')))
+	select * from draftmill.v_job_list listed
+	where (not filter ? 'q'
+		or job_no = any(array(select draftmill.jobs_named(filter ->> 'q'))))
+	and (not filter ? 'batch' or batch = filter ->> 'batch')
+	and (not filter ? 'status' or case filter ->> 'status'
+		when 'unfinished' then status in ('parked', 'running')
+		when 'dropped' then coalesce(
+			(select state = 'canceled' from draftmill.v_email_state
+				where job_no = listed.job_no),
+			status in ('withdrawn', 'canceled', 'closed'))
+		else status = filter ->> 'status' end)
+	and (not filter ? 'reason' or reason = filter ->> 'reason')
+	and (not filter ? 'language' or language = filter ->> 'language')
+
+	and (not filter ?| '{passed, since}' or (
+		select coalesce(filter ->> 'passed', 'any') in (
+				'any',
+				result,
+				case when result in ('refined', 'stopped') then 'caught' end,
+				case when result in ('stopped', 'other') then (
+					select outcome from draftmill.outcome
+					where job_no = writer_no) end)
+			and day >= coalesce(filter ->> 'since', '-infinity')::date
+		from draftmill.first_draft_of(listed.job_no)))
+
+	and (not filter ? 'decision' or canceled_for is null and filter ->> 'decision' = (
+		select case
+			when exists (
+				select from draftmill.open_review
+				where job_no = listed.job_no and state = 'pending' offset 0)
+				then 'pending'
+			when outcome not in ('passed', 'direct') then (
+				select 'approved' from draftmill.review_end
+				where job_no = listed.job_no and reason in ('approve', 'edit'))
+			when not draftmill.has_kept_text(kept, round) then 'not_needed'
+			when exists (
+				select from draftmill.v_approval
+				where job_no = listed.job_no offset 0)
+				then 'approved'
+			else 'kept' end
+		from draftmill.job join draftmill.outcome using (job_no)
+		where job_no = listed.job_no))
+
+	and (not filter ? 'kind' or canceled_for is null and filter ->> 'kind' = (
+		select case standard when 'used' then 'standard' else 'model' end
+		from draftmill.job
+		where job_no = draftmill.first_round(listed.job_no)))
+	and (not filter ? 'email' or filter ->> 'email' = coalesce(
+		(select state from draftmill.v_email_state where job_no = listed.job_no),
+		'none'))
+	and (not filter ? 'check'
+		or draftmill.has_issue(job_no, true, filter ->> 'check'))
+	and (not filter ? 'category'
+		or draftmill.has_issue(job_no, false, filter ->> 'category'))
+	and (not filter ? 'text' or job_no in (
+		select job_no
+		from draftmill.text_matches(filter ->> 'batch', filter ->> 'text')))
 $$;
 
 -- The same for a filter with `text`, but fast enough to count them all.
@@ -301,79 +329,112 @@ returns text language sql stable
 			order by 1 %2$s)'
 	else '%1$s' end, candidates_query(member, value), direction);
 
--- Up to @wanted matching jobs that follow job @start, toward newer or older ones. A null @start is
--- the beginning. `stopped_at` is where to continue, or null if there are no more matches. The
--- filter must not have `text`.
+-- Builds the query for one step of find_jobs(). For each member of @filter, it reads up to $3 rows
+-- between the job numbers $1 and $2, starting at $5. It chooses the member that covers the widest
+-- range for its cost, where testing a candidate costs $4. It returns that member's candidates, the
+-- number of rows read, and the last job read, which is null at the end of the range.
+create or replace function search_step_query(filter jsonb, is_ascending boolean)
+returns text language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	direction constant text := case when is_ascending then 'asc' else 'desc' end;
+	furthest constant text := case when is_ascending then 'max' else 'min' end;
+	members constant jsonb := coalesce(nullif(filter, '{}'), '{"all": ""}');
+	one_scan constant text := $q$
+		select coalesce(array_agg(distinct job_no order by job_no %2$s)
+				filter (where may_match), '{}') as candidates,
+			count(*) as n_read,
+			case when count(*) = $3 then %3$s(job_no) end as last_read
+		from (
+			select * from (%1$s) candidate (job_no, may_match)
+			where job_no between $1 and $2
+			order by job_no %2$s limit $3
+		) scanned$q$;
+	scans constant text[] := array(
+		select format(one_scan, candidates_with_kept(key, value, direction),
+			direction, furthest)
+		from jsonb_each_text(members));
+begin
+	-- The limit may cut off some rows of the last job, so that job is always a candidate.
+	return format($q$
+		select candidates || array_remove(array[last_read], null), n_read, last_read
+		from (%s) scans
+		order by (n_read + $4 * cardinality(candidates))
+			/ (1.0 + coalesce(abs(last_read - $5), abs($2 - $1)))
+		limit 1$q$, array_to_string(scans, ' union all '));
+end $$;
+
+-- Returns up to @wanted jobs that match @filter and follow job @start, toward newer or older ones.
+-- A null @start is the beginning. `stopped_at` is where to continue, or null if there are no more
+-- matches. The filter must not have `text`.
 --
 -- No single index serves every filter, and the planner cannot know that a value is rare in one
--- batch and common in the next. So each step reads a little from the index of each member of the
--- filter, and tests the candidates of the one that gets furthest for its cost. The search stops
--- after a fixed amount of work, about 0.1 s, so it can return fewer jobs than there are.
+-- batch and common in the next, so each step chooses an index anew. The search stops after a fixed
+-- amount of work, about 0.1 s, so it can return fewer jobs than there are.
 create or replace function find_jobs(filter jsonb, start bigint, is_ascending boolean, wanted int,
 	out jobs bigint[], out stopped_at bigint)
 language plpgsql stable set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set enable_hashjoin = off as $$
 declare
-	-- The unit of work is about a microsecond.
-	read_cost constant int := case when filter ? 'check' then 50 -- it parses JSON
-		when filter ? 'category' then 2 else 1 end;
-	step_rows constant int := least(10000, 50000 / read_cost);
-	test_cost constant int := case when filter ?| '{check, category}' then 500 else 15 end;
+	-- The work allowed, and the costs of reading a row and testing a job, in microseconds.
 	work_left int := 60000;
-	direction constant text := case when is_ascending then 'asc' else 'desc' end;
+	read_cost constant int := case
+		when filter ? 'check' then 50 -- parses JSON
+		when filter ? 'category' then 2
+		else 1 end;
+	test_cost constant int := case
+		when filter ?| '{check, category}' then 500
+		else 15 end;
+
+	rows_per_step constant int := least(10000, 50000 / read_cost);
 	named constant bigint[] := array(select jobs_named(filter ->> 'q'));
+	step_query constant text := search_step_query(filter, is_ascending);
 	low bigint;
 	high bigint;
-	step_query text;
-	step_jobs bigint[];
-	step_n_read bigint;
-	step_reach bigint;
+	candidates bigint[];
+	n_read bigint;
+	last_read bigint;
 	n_tested int;
 	tested bigint[];
 begin
-	select min(job_no), max(job_no) into low, high from job
+	select min(job_no), max(job_no) into low, high
+	from job
 	where not filter ? 'batch' or batch = filter ->> 'batch';
-	select string_agg(format($q$
-		select coalesce(array_agg(distinct job_no order by job_no %2$s)
-				filter (where may_match), '{}') as candidates, count(*) as n_read,
-			case when count(*) = $3 then %3$s(job_no) end as reach
-		from (select * from (%1$s) c (job_no, may_match) where job_no between $1 and $2
-			order by job_no %2$s limit $3) c$q$,
-		candidates_with_kept(key, value, direction), direction,
-		case when is_ascending then 'max' else 'min' end), ' union all ')
-	into step_query from jsonb_each_text(coalesce(nullif(filter, '{}'), '{"all": ""}'));
 
 	jobs := '{}';
 	stopped_at := start;
 	loop
+		-- Read the next candidates from the most selective index.
 		if is_ascending then
 			low := greatest(low, stopped_at + 1);
 		else
 			high := least(high, stopped_at - 1);
 		end if;
-		-- The row at `reach` may not be its job's last, so that job is always tested.
-		execute format($q$select candidates || array_remove(array[reach], null),
-				n_read, reach
-			from (%s) s order by (n_read + $4 * cardinality(candidates))
-				/ (1.0 + coalesce(abs(reach - $5), abs($2 - $1))) limit 1$q$,
-			step_query)
-		into step_jobs, step_n_read, step_reach
-		using low, high, step_rows, test_cost,
+		execute step_query into candidates, n_read, last_read
+		using low, high, rows_per_step, test_cost,
 			case when is_ascending then low else high end, named;
-		n_tested := least(cardinality(step_jobs), greatest(work_left / test_cost, 25),
+
+		-- Test as many against the whole filter as the remaining work allows.
+		n_tested := least(
+			cardinality(candidates),
+			greatest(work_left / test_cost, 25),
 			greatest(wanted - cardinality(jobs), 1000));
-		tested := step_jobs[:n_tested];
-		if filter ? 'q' then -- as two conditions on one index, their sizes would multiply
+		tested := candidates[:n_tested];
+		if filter ? 'q' then
+			-- An index scan with both arrays would try every pair of their elements.
 			tested := array(select unnest(tested) intersect select unnest(named));
 		end if;
-		jobs := jobs || array(select job_no from matching_jobs(filter - 'q')
+		jobs := jobs || array(
+			select job_no from matching_jobs(filter - 'q')
 			where job_no = any(tested)
 			order by case when is_ascending then job_no else -job_no end);
-		stopped_at := case when n_tested < cardinality(step_jobs) then step_jobs[n_tested]
-			else step_reach end;
-		work_left := work_left - step_n_read * read_cost - n_tested * test_cost;
+
+		stopped_at := case
+			when n_tested < cardinality(candidates) then candidates[n_tested]
+			else last_read end;
+		work_left := work_left - n_read * read_cost - n_tested * test_cost;
 		exit when stopped_at is null or cardinality(jobs) >= wanted or work_left <= 0;
 	end loop;
+
 	if cardinality(jobs) > wanted then
 		jobs := jobs[:wanted];
 		stopped_at := jobs[wanted];
@@ -424,7 +485,7 @@ $$;
 
 grant execute on routine first_draft_of, has_issue, matching_jobs, candidates_query, find_jobs,
 	filter_values, candidates_with_kept, shown_text, words_pattern, find_words, text_matches,
-	matching_texts to draftmill_operator, draftmill_reader;
+	matching_texts, search_step_query to draftmill_operator, draftmill_reader;
 grant execute on routine skipped_rows_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_job_list to draftmill_operator, draftmill_reader;
