@@ -131,72 +131,105 @@ language sql immutable as $$
 		order by abs(at - old_at) limit 1), '{"at": -1, "length": 0}')
 $$;
 
--- What stands against the draft that job @number has ended with, most severe first, and what was
--- cleared in it. Each is `shown` as by issues_of(), and comes from the job `from_no`.
---
--- Every open objection appears once, with its place in that draft: beside a serious issue on its
--- words, or else in a row of its own. Such a row repeats the critic's last issue on those words,
--- which may be from another draft. A question may have none.
+-- The refiner's objections in job @number that are open, or were cleared, in the text @body.
+-- `placed` is the objection as JSON. An open one has its position in @body, which is searched for
+-- again if words were replaced since (@is_moved). An issue's `objections` contain `link` if the
+-- issue refers to this objection.
+create or replace function placed_objections(number bigint, body text, is_moved boolean)
+returns table (objection int, is_cleared boolean, link jsonb, placed jsonb)
+language sql stable as $$
+	select objection,
+		open_place is null,
+		jsonb_build_array(jsonb_build_object('objection', objection)),
+		case
+			when open_place is null then shown
+			when is_moved then shown || open_place || draftmill.moved_span(
+				body, shown ->> 'text', (open_place ->> 'at')::int)
+			else shown || open_place
+		end
+	from draftmill.objections_of(number)
+	where open_place is not null
+		or (shown ->> 'ruling' = 'cleared' and strpos(body, shown ->> 'text') > 0)
+$$;
+
+-- Lists the open issues and the objections in the final draft of job @number, most severe first.
+-- `shown` is JSON as in issues_of(), and `from_no` is the job that raised the issue. An objection
+-- appears once: attached to a serious issue about its passage, or else in a row of its own.
 create or replace function standing_issues(number bigint)
 returns table (from_no bigint, rank bigint, is_cleared boolean, shown jsonb)
 language plpgsql stable security definer rows 5 set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 declare
-	own constant text := (select (final_draft).body from final_text(number));
+	final_body constant text := (select (final_draft).body from final_text(number));
 	threshold constant int := (select (body::json ->> 'severity_threshold')::int from profile
 		where profile_sha = (select profile_sha from job where job_no = number));
 begin
 	return query
-	with standing as materialized (select * from standing_critiques(number)),
+	with critiques as materialized (select * from standing_critiques(number)),
 	raised as materialized (
-		select * from (select distinct critique_no from standing) jobs,
-			issues_of(critique_no)),
+		select * from (select distinct critique_no from critiques) jobs
+		cross join issues_of(critique_no)
+	),
 	objections as materialized (
-		select critique_no, objection, open_place is null as is_cleared,
-			jsonb_build_array(jsonb_build_object('objection', objection)) as link,
-			case when open_place is null then shown
-				when is_moved then shown || open_place
-					|| moved_span(own, words, (open_place ->> 'at')::int)
-				else shown || open_place end as placed
-		from standing, objections_of(critique_no),
-			lateral (select shown ->> 'text') t (words)
-		where critique_step_no is null and (open_place is not null
-			or shown ->> 'ruling' = 'cleared' and strpos(own, words) > 0)),
+		select critique_no, objection, is_cleared, link, placed
+		from critiques
+		cross join placed_objections(critique_no, final_body, is_moved)
+		where critique_step_no is null
+	),
+	-- An issue is left out if it only repeats the ruling on a listed objection.
 	issues as materialized (
-		select critique_no, row_number() over (order by age, step_no, n) as issue_no,
-			severity, shown || case when is_moved and (shown ->> 'length')::int > 0
-				then moved_span(own, shown ->> 'snippet', (shown ->> 'at')::int)
+		select critique_no, severity,
+			row_number() over (order by age, step_no, n) as issue_no,
+			shown || case when is_moved and (shown ->> 'length')::int > 0
+				then moved_span(final_body, shown ->> 'snippet',
+					(shown ->> 'at')::int)
 				else '{}' end as shown
-		from standing join raised r using (critique_no)
-		where standing_step_no = critique_step_no and shown -> 'is_cleared' = 'false'
-			and not exists (select from objections o where r.is_ruling
-				and o.critique_no = r.critique_no
-				and r.shown -> 'objections' @> link)),
+		from critiques join raised using (critique_no)
+		where standing_step_no = critique_step_no
+			and shown -> 'is_cleared' = 'false'
+			and not exists (
+				select from objections
+				where is_ruling and critique_no = raised.critique_no
+					and shown -> 'objections' @> link)
+	),
+	-- Attaches each open objection to the most severe issue about its passage.
 	paired as materialized (
-		select *, (select issue_no from issues i where i.critique_no = o.critique_no
+		select *, (
+			select issue_no from issues
+			where critique_no = objections.critique_no
 				and not is_cleared and severity >= threshold
 				and (quotes_passage(shown, placed) or shown -> 'objections' @> link)
 			order by severity desc, issue_no limit 1) as issue_no
-		from objections o),
+		from objections
+	),
 	listed (from_no, issue_no, objection, is_cleared, shown) as (
-		select critique_no, issue_no, null, false, shown || jsonb_build_object('objections',
-			array(select placed from paired p where p.issue_no = i.issue_no
-				order by objection))
-		from issues i
+		select critique_no, issue_no, null, false,
+			shown || jsonb_build_object('objections', array(
+				select placed from paired
+				where issue_no = issues.issue_no order by objection))
+		from issues
 		union all
+		-- An unattached objection repeats the critic's last issue about it, from any draft.
 		select critique_no, null, objection, is_cleared, jsonb_build_object(
 			'category', coalesce(shown ->> 'category', 'question'),
-			'severity', severity, 'source', shown -> 'source',
+			'severity', severity,
+			'source', shown -> 'source',
 			'suggestion', shown -> 'suggestion',
-			'snippet', placed -> 'text', 'at', placed -> 'at',
-			'length', placed -> 'length', 'objections', jsonb_build_array(placed))
-		from paired p left join lateral (
-			select severity, shown from raised r where r.critique_no = p.critique_no
+			'snippet', placed -> 'text',
+			'at', placed -> 'at',
+			'length', placed -> 'length',
+			'objections', jsonb_build_array(placed))
+		from paired
+		left join lateral (
+			select severity, shown from raised
+			where critique_no = paired.critique_no
 				and shown -> 'objections' @> link and not is_ruling
-			order by step_no desc, n limit 1) last on true
-		where issue_no is null)
-	select from_no, row_number() over (
-			order by (shown ->> 'severity')::int desc, issue_no, objection),
+			order by step_no desc, n limit 1
+		) last_issue on true
+		where issue_no is null
+	)
+	select from_no,
+		row_number() over (order by (shown ->> 'severity')::int desc, issue_no, objection),
 		is_cleared, shown
 	from listed;
 end $$;
