@@ -61,37 +61,66 @@ cross join lateral (select case when rejected_keys is null then obstacle else 'r
 	then json_agg(s order by paused_at desc) -> 0 end) as sender from v_sender s) senders
 
 -- name: ui_batches
--- The page of tab $1 that begins with batch $2, newest first.
-with batches as materialized (
-	select *, row_number() over (order by started_at desc, batch) as rank, array['all',
-		case when status in ('running', 'empty', 'releasing') or is_sending
-			then 'active' end,
-		case when status in ('held', 'paused', 'incomplete') then 'needs-attention' end,
-		case when is_evaluation then 'evaluations' end] as tabs
-	from (select *,
+-- One page of the list of batches in tab $1, newest first. It begins with batch $2.
+with statuses as (
+	select *,
 		:is_sending
-		from v_batch_status b offset 0) b),
-listed as (select *, row_number() over (order by rank) as place from batches where $1 = any(tabs)),
+	from v_batch_status b offset 0
+),
+batches as materialized (
+	select *,
+		row_number() over (order by started_at desc, batch) as rank,
+		array['all',
+			case when status in ('running', 'empty', 'releasing') or is_sending
+				then 'active' end,
+			case when status in ('held', 'paused', 'incomplete')
+				then 'needs-attention' end,
+			case when is_evaluation then 'evaluations' end] as tabs
+	from statuses
+),
+tab_counts as (
+	select tab,
+		tab = $1 as is_current,
+		(select count(*) from batches where tab = any(tabs)) as n
+	from unnest(array['all', 'active', 'needs-attention', 'evaluations']) as tab
+),
+in_tab as (
+	select *, row_number() over (order by rank) as place
+	from batches
+	where $1 = any(tabs)
+),
 page as (
-	select * from listed where rank >= coalesce((select rank from batches where batch = $2), 0)
-	order by rank limit 10)
-select json_build_object('show', $1::text, 'n_batches', (select count(*) from batches),
-	'tabs', array(select json_build_object('tab', tab, 'is_current', tab = $1,
-			'n', (select count(*) from batches where tab = any(tabs)))
-		from unnest(array['all', 'active', 'needs-attention', 'evaluations']) tab),
+	select * from in_tab
+	where rank >= coalesce((select rank from batches where batch = $2), 0)
+	order by rank limit 10
+),
+detailed as (
+	select *,
+		provider_waits -> 0 as provider_wait,
+		(select to_json(counts)
+		from (
+			select *, queued + sent + failed + unknown + canceled as n
+			from count_emails(batch)
+		) counts
+		where n > 0) as emails
+	from page b
+	:batch_details
+	order by rank
+)
+select json_build_object(
+	'show', $1::text,
+	'n_batches', (select count(*) from batches),
+	'tabs', array(select to_json(tab_counts) from tab_counts),
 	'is_live', exists (select from batches where
 		:is_live
-		),
-	'first', first, 'last', last, 'n_listed', (select count(*) from listed),
-	'previous', (select batch from listed where place = greatest(first - 10, 1) and first > 1),
-	'next', (select batch from listed where place = last + 1),
-	'batches', array(select to_json(x) from (select *, provider_waits -> 0 as provider_wait,
-			(select to_json(e) from (
-				select *, queued + sent + failed + unknown + canceled as n
-				from count_emails(batch)) e where n > 0) as emails
-		from page b
-		:batch_details
-		order by rank) x))
+	),
+	'first', first,
+	'last', last,
+	'n_listed', (select count(*) from in_tab),
+	'previous', (select batch from in_tab
+		where place = greatest(first - 10, 1) and first > 1),
+	'next', (select batch from in_tab where place = last + 1),
+	'batches', array(select to_json(detailed) from detailed))
 from (select min(place) as first, max(place) as last from page) bounds;
 
 -- name: ui_batch

@@ -13,40 +13,63 @@ with this as (
 select jsonb_agg(x || jsonb_build_object('kind', kind)) from entries;
 
 -- name: ui_timeline_ends
--- How the job was submitted, how its loop ended, and an approval that it has kept. An escalation
--- has the issues with open objections, which are marked in the text that it ended with.
+-- The timeline's entries for the job's submission, its outcome, and an approval that it kept from
+-- an earlier revision. The outcome lists the issues with open objections, and marks their passages.
 :timeline_job
-objected as (select i || jsonb_build_object('is_serious', true,
-		'no', row_number() over (order by i #> '{objections,0,at}')) as x
-	from this, jsonb_array_elements(r -> 'open_issues') i where i -> 'objections' <> '[]'),
+replaced_jobs as (
+	select job_no from replacement
+	where by_job_no = $1 or by_key = (select key from job_key where job_no = $1)
+	offset 0
+),
+requested_changes as (
+	select case jsonb_typeof(issue)
+		when 'string' then jsonb_build_object('snippet', null, 'suggestion', issue)
+		else issue end as change
+	from this
+	cross join jsonb_array_elements(r #> '{request,issues}') as issue
+),
+remarks as (
+	select issue || jsonb_build_object(
+		'is_serious', true,
+		'no', row_number() over (order by issue #> '{objections,0,at}')) as remark
+	from this
+	cross join jsonb_array_elements(r -> 'open_issues') as issue
+	where issue -> 'objections' <> '[]'
+),
+marks as (
+	select objection || jsonb_build_object('no', remark -> 'no', 'is_serious', true) as mark
+	from remarks
+	cross join jsonb_array_elements(remark -> 'objections') as objection
+	where objection -> 'length' <> '0'
+),
 entries (kind, x) as (
-	select 'submission', jsonb_build_object('at', at, 'no', round + 1,
+	select 'submission', jsonb_build_object(
+		'at', at,
+		'no', round + 1,
 		'is_from_topic', coalesce(r #>> '{kept,cause}', 'row') = 'row',
 		'note', case when round = 0 then r #> '{request,kept,note}' end,
-		'replaces', (select min(job_no)::text from (select job_no from replacement
-			where by_job_no = $1 or by_key = (select key from job_key where job_no = $1)
-			offset 0) replaced),
-		'requested', (select jsonb_agg(case jsonb_typeof(i) when 'string'
-				then jsonb_build_object('snippet', null, 'suggestion', i)
-				else i end)
-			from jsonb_array_elements(r #> '{request,issues}') i))
+		'replaces', (select min(job_no)::text from replaced_jobs),
+		'requested', (select jsonb_agg(change) from requested_changes))
 	from this
 	union all
-	select 'outcome', r -> 'outcome' || jsonb_build_object('cap', cap, 'no', draft_no + 1,
-		'remarks', (select jsonb_agg(x order by x -> 'no') from objected),
-		'text', (select r -> 'drafts' -> draft_no::int -> 'text' from objected limit 1),
-		'marks', (select jsonb_agg(o || jsonb_build_object('no', x -> 'no',
-				'is_serious', true) order by o -> 'at')
-			from objected, jsonb_array_elements(x -> 'objections') o
-			where o -> 'length' <> '0'),
-		'is_earlier_draft', draft_no < (select max(draft_no) from draft
+	select 'outcome', r -> 'outcome' || jsonb_build_object(
+		'cap', cap,
+		'no', draft_no + 1,
+		'remarks', (select jsonb_agg(remark order by remark -> 'no') from remarks),
+		'text', case when exists (select from remarks)
+			then r -> 'drafts' -> draft_no::int -> 'text' end,
+		'marks', (select jsonb_agg(mark order by mark -> 'at') from marks),
+		'is_earlier_draft', draft_no < (
+			select max(draft_no) from draft
 			where job_no = $1 and from_draft_no is not null))
 	from this join outcome using (job_no)
 	union all
-	select 'approval', r #> '{kept,approval}'
-		|| jsonb_build_object('at', o.at, 'reviewer', r #> '{kept,approval,by}')
-	from this join outcome o using (job_no)
-	where r #> '{kept,approval}' <> 'null' and outcome <> 'escalated')
+	select 'approval', r #> '{kept,approval}' || jsonb_build_object(
+		'at', outcome.at,
+		'reviewer', r #> '{kept,approval,by}')
+	from this join outcome using (job_no)
+	where r #> '{kept,approval}' <> 'null' and outcome <> 'escalated'
+)
 :timeline_entries
 
 -- name: ui_timeline_calls
