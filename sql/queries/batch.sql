@@ -9,9 +9,10 @@
 	end from draftmill.v_sender) as sender_problem
 
 -- name: batch_list
--- $1 is a batch, or null for all. The newest batch is listed last, next to the prompt. `actor` and
--- `since` describe the last state change, which excludes budget changes. `may_resend` says that
--- jobs with `send` may run again after lost commits. If all were lost, any profile counts.
+-- The status of batch $1, or of all if it is null, with the newest last. `actor` and `since`
+-- describe the last change of state. `may_resend` warns that emails may be sent twice, because the
+-- database lost commits. If it lost all of a batch's jobs, any profile that sends email triggers
+-- the warning.
 select coalesce(json_agg(b order by started_at, batch), '[]') from (
 	select batch, status, state, reason, detail as commonest_reason, n_jobs, n_done,
 		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.login, c.since, hold,
@@ -56,15 +57,15 @@ select from draftmill.batch where batch = $1 and state = 'paused' and reason = '
 select draftmill.change_batch($1, $2, $3, $4);
 
 -- name: batch_followed_topic
--- The topic that a release of batch $1 must wait for, or null, and whether a worker is running. $2
--- is the topic that the settings name for it, if any.
+-- The topic whose change events must be consumed before batch $1 is released, or null, and whether
+-- a worker is running. $2 is the batch's topic according to the settings, if any.
 select case when draftmill.hold_of($1) = 'held' and not exists (
 		select from draftmill.batch where batch = $1 and state = 'canceled')
 	then coalesce($2, (select topic from draftmill.followed_batch where batch = $1)) end,
 	exists (select from draftmill.v_worker);
 
 -- name: batch_release_outlook
--- release_outlook() of batch $1, and whether it is still to be released and has unstored jobs.
+-- What releasing batch $1 would do, and whether it is held, paused or still waiting for jobs.
 select draftmill.release_outlook($1)::jsonb || to_jsonb(x) from (
 	select draftmill.hold_of($1) = 'held' and state is distinct from 'canceled' as is_held,
 		exists (select from draftmill.v_batch_wait where batch = $1 and stage = 'intake')
@@ -81,13 +82,14 @@ select draftmill.held_text_ages($1);
 select draftmill.release_batch($1, $2, $3);
 
 -- name: batch_release_abandon
--- Abandons the missing jobs of batch $1 on behalf of $2. Returns their number, and its hold.
+-- Stops waiting for the jobs of batch $1 that were submitted but never stored, on behalf of $2.
+-- Returns their number, and the state of the batch's hold.
 select draftmill.abandon_submissions($1, $2), draftmill.hold_of($1);
 
 -- name: batch_release_result
--- Jobs that were replaced are not counted, because their successors are. An output that was
--- withdrawn after its release counts as released. $2 is the number of abandoned jobs, and $3 and $4
--- are the members `emails` and `ages`.
+-- Counts the jobs of batch $1 by state, for the summary after its release. Replaced jobs are left
+-- out, and an output that was withdrawn after its release is counted as released. $2, $3 and $4 are
+-- passed through as `abandoned`, `emails` and `ages`.
 with counts as (
 	select case when state = 'held' and h.blocker is not null then 'withdrawn'
 			when state = 'withdrawn'

@@ -2,7 +2,8 @@
 -- three.
 
 -- name: export_horizon
--- The export horizon, in Unix milliseconds.
+-- The time before which all released outputs are committed and safe to export, in Unix
+-- milliseconds.
 select (extract(epoch from draftmill.output_horizon()) * 1000)::bigint;
 
 -- name: export_find_batch
@@ -16,16 +17,17 @@ select count(*), draftmill.hold_of($1) = 'held' from draftmill.v_held_output
 where batch = $1 and blocker is null;
 
 -- name: export_begin
--- The transaction may be idle for long, as when the output is piped to a pager. It locks no rows.
--- With a fraction below 1, rows are built after they are sorted, so that progress can be shown.
--- Before the tables are first analyzed, each join would scan one of them for each output.
+-- Begins an export. It locks no rows, and may be idle for long, as when it is piped to a pager. A
+-- cursor_tuple_fraction below 1 builds the rows after the sort, so that progress can be shown.
+-- Sequential scans are off, because without statistics a join would scan a table for each output.
 begin isolation level read committed; set local search_path = draftmill;
 set local timezone = 'UTC'; set local bytea_output = hex; set local jit = off;
 set local idle_in_transaction_session_timeout = 0; set local cursor_tuple_fraction = 0.99;
 set local enable_seqscan = off;
 
 -- name: export_lock_cursor
--- Where cursor $1 stands, in Unix milliseconds, and its batch. Both are null for a new name.
+-- Locks export cursor $1, and returns its position in Unix milliseconds and its batch. Both are
+-- null for a new cursor.
 select (extract(epoch from exported_until) * 1000)::bigint, batch from lock_export_cursor($1);
 
 -- name: export_advance_cursor
@@ -40,7 +42,8 @@ select advance_export_cursor($1, $2, $3);
 'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'),
 
 -- fragment: output_json
--- The exported row of v_output o. One that draftmill sends has its email instead of a key.
+-- The JSON for row `o` of v_output. If draftmill sends the output itself, it has the email's status
+-- instead of a delivery key.
 case when sender is null then json_build_object(
 	:output_members
 	'delivery_key', delivery_key, 'format', format)
@@ -55,8 +58,8 @@ else (select json_build_object(
 end
 
 -- name: export_outputs
--- $1 is the batch or null, and [$2, $3) is the window. An altered output has no JSON. Its columns
--- are not even parsed, because that could fail the whole export.
+-- The outputs of batch $1, or of all if it is null, that were released in [$2, $3). An output that
+-- fails its integrity check gets null for its JSON, because parsing it could fail the whole export.
 select case when is_intact then
 	:output_json
 	end, job_no, to_json(id), count(*) over ()
@@ -65,8 +68,8 @@ where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 order by ready_at, job_no;
 
 -- fragment: output_files
--- Like export_outputs, with the JSON that admin/output_file.h describes. Only the message has the
--- region and the script of the language.
+-- Outputs to export as files, in the JSON that admin/output_file.h describes. The language comes
+-- from the job's message, because `job.language` lacks the region and the script.
 select case when is_intact then json_build_object('id', id, 'source', source, 'revision', revision,
 	'delivery_key', delivery_key(source, id, revision), 'format', format, 'text', text,
 	'fields', fields, 'batch', batch,
@@ -79,33 +82,34 @@ select case when is_intact then json_build_object('id', id, 'source', source, 'r
 from v_output o join v_output_integrity using (job_no)
 
 -- name: export_files
--- The parameters are those of export_outputs.
+-- The files for the outputs of batch $1, or of all if it is null, that were released in [$2, $3).
 :output_files
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 order by ready_at, job_no;
 
 -- name: export_file
--- The output of job $1, if export_files would have it.
+-- The file for the output of job $1. Returns no row unless the output is released.
 select file from (
 	:output_files
 	where job_no = $1::bigint and ready_at is not null) f (file);
 
 -- name: export_count_pruned
--- The outputs that export_outputs leaves out because they were pruned. The parameters are the same.
+-- How many outputs of batch $1 in [$2, $3) cannot be exported, because `prune` removed their text.
 select count(*) from release r join erasure z using (job_no)
 where is_pruned and ready_at >= $2 and ready_at < $3
 	and ($1::text is null or (select batch from job where job_no = r.job_no) = $1)
 	and not exists (select from withdrawal where job_no = r.job_no);
 
 -- fragment: skipped_rows
--- The invalid and filtered rows, except a filtered one for which its batch lists a job.
+-- The invalid and filtered input rows. A filtered row is left out if its id has a job in the batch.
 from v_skipped_row r where not (state = 'filtered' and exists (
 	select from job_key k where (key = r.first_key or first_key = r.first_key and revision > 0)
 		and (select batch from job where job_no = k.job_no) = r.batch offset 0))
 
 -- name: export_missing
--- A job is omitted if a later revision has an output or is listed instead. A dead letter may not be
--- valid JSON, so its batch is found by searching its bytes.
+-- The jobs, dead letters and input rows of batch $1 in [$2, $3) that have no output, and why. A job
+-- is omitted if a later revision has an output or is listed instead. A dead letter may not be valid
+-- JSON, so its batch is found by searching its bytes.
 select r.id, case when is_erased(j.salt) then 'erased' else r.state end,
 	case when is_erased(j.salt) and not is_pruned then 'erased' else r.reason end,
 	case when is_pruned then 'it had no output when it was pruned'
@@ -166,17 +170,19 @@ select id, state, reason, detail, null, null, batch, '{}', false,
 order by job_no;
 
 -- name: export_download_session
--- A download wants its first rows early. It avoids scans for the same reason as export_begin.
+-- Plans a download to return its first rows early. Sequential scans are off, because without
+-- statistics a join would scan a table for each output.
 set local enable_seqscan = off;
 set local cursor_tuple_fraction = 0.1;
 set local plan_cache_mode = force_custom_plan;
 
 -- fragment: variable_names
+-- The names of the variables of job `j`, as the keys of a JSON object.
 (select json_object_agg(key, null)::text from json_object_keys(variables_of(j.payload)) key)
 
 -- name: export_download_columns
--- Rows that together have the columns of export_download: the first with each set of fields and
--- variables, with and without an email.
+-- Sample rows from which the header of export_download is built: the first output with each
+-- combination of field names and variable names, with and without an email.
 select (select
 	:output_json
 	from v_output o where o.job_no = shapes.job_no)
@@ -202,7 +208,8 @@ from (select job_no, status from matching_jobs($1) join release using (job_no)
 where l.status = 'released' and not is_erased(j.salt) and output_is_intact(l.job_no);
 
 -- fragment: matching_invalid_rows
--- The skipped_rows that match filter $1. They have a batch and a status, and no more.
+-- The invalid and filtered input rows that match filter $1. They can match only by batch and
+-- status.
 select json_build_object('id', id, 'state', state, 'reason', reason, 'batch', batch,
 	'detail', detail)
 :skipped_rows
@@ -212,6 +219,7 @@ select json_build_object('id', id, 'state', state, 'reason', reason, 'batch', ba
 order by batch, state, row_no
 
 -- name: export_download_missing_columns
+-- Sample rows from which the header of export_download_missing is built.
 (select json_build_object('id', null, 'state', null, 'reason', null, 'variables', names::json,
 	'source', null, 'revision', null, 'batch', null)
 from (select min(job_no) as job_no,
@@ -226,8 +234,8 @@ union all (
 	limit 1);
 
 -- name: export_download_missing
--- The other jobs that match filter $1. As in export_missing, a job is omitted if a later revision
--- has an output. The invalid and filtered rows follow.
+-- The jobs that match filter $1 but have no output to export, followed by the invalid and filtered
+-- input rows. A job is omitted if a later revision was released.
 (select json_build_object('id', j.id, 'state', status,
 	'reason', case when is_erased(j.salt) then 'erased'
 		when status = 'released' then 'altered' else coalesce(canceled_for, l.reason) end,
@@ -243,6 +251,7 @@ union all (
 	);
 
 -- name: export_download_held_columns
+-- Sample rows from which the header of export_download_held is built.
 select json_build_object('id', null, 'text', null, 'fields', names::json)
 from (select min(job_no) as job_no,
 		(select json_object_agg(key, null)::text from json_object_keys(t.fields::json) key)
@@ -252,7 +261,7 @@ from (select min(job_no) as job_no,
 order by job_no;
 
 -- name: export_download_held
--- The input of reading_copy() for the held jobs that match filter $1.
+-- The texts of the held jobs that match filter $1, for reading_copy() in C, loaded 200 at a time.
 select t.text from (select array_agg(job_no) as numbers
 	from (select job_no, row_number() over (order by job_no) / 200 as part
 		from matching_jobs($1) where state = 'held') l
@@ -263,7 +272,8 @@ select t.text from (select array_agg(job_no) as numbers
 select to_json(batch) from evaluation where batch = $1;
 
 -- fragment: evaluation_pairs
--- The texts are drafts, because an output's templates can insert private variables.
+-- Each job of evaluation $1 beside its baseline job. The texts are drafts instead of outputs,
+-- because an output's templates can insert private variables.
 select json_build_object('id', id,
 	'baseline_text', (select body from draft d
 		where (d.job_no, draft_no) = (baseline_no, baseline_draft_no)),
@@ -281,6 +291,6 @@ from v_evaluation_pair p where batch = $1
 limit 1;
 
 -- name: export_pairs
--- The pairs of evaluation $1.
+-- All pairs of a baseline job and a candidate job in evaluation $1.
 :evaluation_pairs
 order by baseline_no;

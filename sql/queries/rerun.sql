@@ -1,7 +1,7 @@
 -- The queries of `draftmill rerun`, rerun/rerun.h and admin/revise.h.
 
 -- name: rerun_batch_state
--- Whether batch $1 has jobs and is paused, and its hold.
+-- Whether batch $1 has jobs, whether it is paused, and the state of its hold.
 select exists (select from draftmill.job where batch = $1), state = 'paused', draftmill.hold_of($1)
 from (select) one left join draftmill.batch on batch = $1;
 
@@ -18,8 +18,8 @@ select profile_name, count(*) from draftmill.queued_jobs($1) group by 1 order by
 select draftmill.request_rerun(json_populate_record(null::draftmill.rerun, $1), $2);
 
 -- name: rerun_sample
--- Up to $2 pending jobs of batch $1, in groups of 200. The same jobs give the same sample. Each row
--- also has the size of the sample, the number of pending jobs and the batch's usual calls.
+-- A repeatable sample of up to $2 pending jobs of batch $1, in groups of 200. Each row also has the
+-- size of the sample, the number of pending jobs, and the batch's mean tokens per call.
 with queued as materialized (select number from draftmill.queued_jobs($1)),
 sample as (
 	select draftmill.first_round(number) as number, (row_number() over () - 1) / 200 as part
@@ -29,7 +29,7 @@ select array_agg(number), (select count(*) from sample), (select count(*) from q
 from sample group by part;
 
 -- name: rerun_worker_session
--- A chunk that waits keeps its batch locked, and the worker from its other reruns.
+-- Timeouts for a worker's reruns, because a stuck chunk blocks its batch and the other reruns.
 set lock_timeout = '5s'; set statement_timeout = '30s';
 
 -- name: rerun_claim
@@ -57,7 +57,8 @@ from draftmill.rerun, json_to_recordset(versions::json) as v (sha text, arm text
 where rerun_no = $1;
 
 -- name: rerun_targets
--- $1 is a row of table `rerun` as JSON, and $2 the jobs. query_jobs() fills in their columns.
+-- The jobs among $2 to which a rerun applies. $1 is its row of table `rerun` as JSON. query_jobs()
+-- in C replaces `@` with the columns of `job`.
 select @, state, is_first_review, has_new_edit, version, text
 from draftmill.rerun_targets(json_populate_record(null::draftmill.rerun, $1), $2) t,
 	lateral (select (t.old).*) job;

@@ -1,7 +1,8 @@
 -- The queries of the web UI's daily sample, and of its list of spot checks.
 
 -- name: sample_today
--- The progress of reviewer $1. Job $3 is offered first, and then the jobs in the languages $2.
+-- How far reviewer $1 is with scoring today's sample. `waiting` lists the unscored jobs, beginning
+-- with job $3 and those in the languages $2.
 select to_json(t) from (select count(*) as n_planned, count(score) as n_checked,
 	count(score) + 1 as position, count(*) filter (where score <= 2) as n_defects,
 	case when count(*) = 0 then 'empty' else 'done' end as state,
@@ -12,7 +13,8 @@ select to_json(t) from (select count(*) as n_planned, count(score) as n_checked,
 from sample_of($1)) t;
 
 -- name: sample_open_spot_checks
--- v_spot_check counts the jobs of a batch, so it is read only for batches with unscored outputs.
+-- The spot checks that still need scores. v_spot_check is expensive, so it is read only for batches
+-- with unscored outputs.
 select json_agg(c order by c.at) from (
 	select distinct batch from spot_check join sample d using (draw_no)
 	where (select score from score where job_no = d.job_no order by at desc limit 1) is null) b,
@@ -21,7 +23,7 @@ lateral (select batch, n_total_planned + n_standard as n_planned, n_total_defect
 	where batch = b.batch and state = 'scoring' and not is_out_of_reach offset 0) c;
 
 -- name: sample_score
--- Returns no row if job $1 is not in the sample, or if reviewer $3 has scored it as a defect.
+-- Saves the score $4 of reviewer $3 for job $1. Returns no row if add_score() refuses it.
 select 1 where add_score($1, $2, $3, $4, $5);
 
 -- name: sample_undo

@@ -5,31 +5,33 @@
 array(select r from json_populate_recordset(null::draftmill.input_row, $1) r)
 
 -- name: submit_sourceless
--- $1 is a JSON array of rows, whose `job_no` is their position.
+-- Returns the positions of the rows whose id must keep the empty `source` that its earlier jobs
+-- have; see core/campaigns.sql. $1 is a JSON array of rows, with each one's position in `job_no`.
 select draftmill.keeping_empty_source(
 	array(select j from json_populate_recordset(null::draftmill.new_job, $1) j));
 
 -- name: submit_plan
--- $1 is a JSON array of rows, $2 is --again, and $3 is their day if that has passed.
+-- What submitting the rows in the JSON array $1 would do. $2 is --again, and $3 is the day that the
+-- rows are for, if it is in the past.
 select * from draftmill.plan_rows(
 	:input_rows
 	, $2, $3);
 
 -- name: submit_apply
--- The same, with the actor in $4.
+-- Applies the plan for the rows $1 on behalf of $4. The other parameters are as in submit_plan.
 select * from draftmill.apply_rows(
 	:input_rows
 	, $2, $4, may_wait => true, past_day => $3);
 
 -- name: submit_messages
--- The position in $1, from 0, and the message of each of these jobs that still has one.
+-- The stored messages of the jobs $1, each with its zero-based position. Erased jobs have no row.
 select n - 1, convert_from(payload, 'UTF8')
 from unnest($1::bigint[]) with ordinality as wanted (job_no, n) join draftmill.job using (job_no)
 where job_no = any($1) and payload is not null;
 
 -- name: submit_compared_jobs
--- $1 is a JSON array of rows. Returns the jobs that plan_rows() may compare each with, newest last.
--- One that is not stored has no message.
+-- The existing revisions with which plan_rows() may compare each row of the JSON array $1, newest
+-- last. The message is null for a revision that no worker has stored yet.
 with r as (select * from json_to_recordset($1) as r (n int, first_key uuid, revision bigint))
 select n, k.sha, k.profile, (
 	select convert_from(payload, 'UTF8') from draftmill.job j
@@ -52,15 +54,15 @@ from json_to_recordset($1) as r (item int, id text, source text),
 where k.sha is not null;
 
 -- name: submit_other_versions
--- The versions of profile $1 whose ids did not belong to campaign $2, as they do now. $3 says
--- whether they now belong to each batch.
+-- The versions of profile $1 that scoped their ids differently from the current one: to a campaign
+-- other than $2, or to each batch. $3 says whether the current version has `once_per: batch`.
 select array_agg(profile_sha) from draftmill.profile
 where name = $1 and (body::json ->> 'campaign' is distinct from $2
 	or not $3 and body::json ->> 'once_per' = 'batch');
 
 -- name: submit_earlier_jobs
--- $1 is a JSON array of new rows. $2 and $3 are the last arguments of earlier_jobs(). An item may
--- be listed with several hashes.
+-- Finds the new rows in the JSON array $1 whose id already has a job in another campaign or batch.
+-- A row may be in $1 several times, with different hashes. earlier_jobs() describes $2 and $3.
 select distinct items[n], cause, job_batch
 from (select array_agg(id) as ids, array_agg(sha) as shas, array_agg(source) as sources,
 		array_agg(batch) as batches, array_agg(item) as items
@@ -84,7 +86,8 @@ select max(customer) from draftmill.v_job_label where job_no = $1;
 select from draftmill.invalid_row where batch = $1 limit 1;
 
 -- name: submit_store_invalid
--- $2, $3 and $4 are JSON arrays for the last arguments of store_invalid_rows().
+-- Stores the invalid and filtered rows $2 of batch $1, in place of those with the corrected ids $3
+-- or from the files $4. All three are JSON arrays.
 select draftmill.store_invalid_rows($1,
 	array(select r from json_populate_recordset(null::draftmill.invalid_row, $2) r),
 	array(select json_array_elements_text($3)::uuid),
@@ -94,10 +97,9 @@ select draftmill.store_invalid_rows($1,
 select draftmill.record_submit_again($1, $2);
 
 -- name: submit_probable_cost
--- $1 is the profile, $2 its version in hex, $3 the number of jobs. The mean is that of the
--- profile's last 1,000 finished jobs. If 20 or more of them have this version, only those count.
--- Returns their number, and the expected micro-USD of the generator and the refiner at the list
--- price, and of everything else.
+-- Estimates the cost of $3 jobs from the last 1,000 finished jobs of profile $1. If at least 20 of
+-- those have the version $2 (in hex), it uses only them. Returns the number of jobs used, and the
+-- micro-USD for the generator and the refiner at list price, and for everything else.
 -- No index has the profile, so it looks only at the profile's last batches and the newest jobs.
 with batches as (
 	select batch collate "default" from draftmill.daily_rollup
@@ -152,8 +154,8 @@ select (select budget from draftmill.batch where batch = $1),
 select draftmill.change_batch($1, null, $2, $3);
 
 -- name: submit_hold
--- $1 maps batches to `required`, `if_possible` or `none`, and $2 is the actor. Returns those that
--- are on hold. It is an error if a required hold is not possible.
+-- Puts batches on hold on behalf of $2, and returns those that are held. $1 maps each batch to
+-- `required`, `if_possible` or `none`. It is an error if a required hold is not possible.
 select batch, draftmill.hold_batch(batch, $2)
 from (select key as batch from json_each_text($1::json)
 	where value = 'required' or coalesce(draftmill.hold_of(key) = 'held', value = 'if_possible'
@@ -183,7 +185,7 @@ select json_build_object(
 		from draftmill.counted_rollups('end', $1, null)
 		where item <> 'superseded' group by 1) counted),
 	'standard', (select coalesce(sum(n), 0) from draftmill.counted_rollups('end', $1, null)
-		where kind in ('passed', 'direct') and bin = 2), -- see text_bin()
+		where kind in ('passed', 'direct') and bin = 2), -- text_bin() of a standard text
 	'released', (select n_released from draftmill.job_counts($1)),
 	'held', draftmill.count_held_outputs($1),
 	'abandoned', (select count(*) from draftmill.v_expected_job

@@ -11,8 +11,8 @@ set default_transaction_isolation = 'read committed';
 set jit = off;
 
 -- name: ui_lock_timeout
--- For the web UI and its commands. Work takes as long as it needs, but a request that only waits
--- for a lock must give its connection and its place among the commands back to other people.
+-- Limits how long the web UI and its commands wait for a lock, so that a blocked request frees its
+-- connection for other users. Statements that are making progress have no limit.
 set lock_timeout = '20s';
 
 -- name: ui_privileges
@@ -32,7 +32,8 @@ left join decision p on p.job_no = $1
 where j.job_no = $1
 
 -- fragment: written
--- For written.html: why job `j` has the standard text or not.
+-- Why job `j` did or did not get the profile's standard text instead of a model's, for
+-- written.html.
 case when j.standard = 'used' and exists (select from outcome join draft using (job_no, draft_no)
 		where job_no = j.job_no and from_draft_no is not null)
 	then json_build_object('code', 'revised', 'name', '')
@@ -40,6 +41,7 @@ when j.standard is not null then json_build_object('code', split_part(j.standard
 	'name', coalesce(substring(j.standard from ':(.*)'), '')) end
 
 -- name: ui_job
+-- The finished job $1 with its text, checks and decision, as a reviewer sees it.
 select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.profile,
 	job_json(j) as to_load,
 	(select body from profile where profile_sha = j.profile_sha) as version,
@@ -82,7 +84,8 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 ) t;
 
 -- name: ui_revision
--- The members of ui_job that any job has, and its final_text().
+-- The input, profile and final text of job $1, under the same names as in ui_job. The job need not
+-- have finished.
 select to_json(t) from (select job_json(j) as to_load, f.body, f.fields::json as spans,
 	(select body from profile where profile_sha = j.profile_sha) as version
 from job j left join final_text($1) f on true where job_no = $1) t;

@@ -56,7 +56,8 @@ cross join lateral (select case when rejected_keys is null then obstacle else 'r
 (status in ('running', 'incomplete', 'empty', 'releasing') or is_sending)
 
 -- fragment: sender_status
--- One row for partials/email_senders.html. `pause` is set only if every sender is paused.
+-- How many email senders are running, for partials/email_senders.html. `pause` is set only if all
+-- of them are paused.
 (select json_build_object('n_running', count(*), 'pause', case when count(*) = count(paused_at)
 	then json_agg(s order by paused_at desc) -> 0 end) as sender from v_sender s) senders
 

@@ -1,12 +1,13 @@
 -- The web UI's queries about emails; see routines/email/emails.sql.
 
 -- fragment: refused_recipients
--- The column `refused`, without the replies that repeat the column `reply`.
+-- The recipients that the relay refused. A recipient's reply is null if it equals the email's.
 (select json_agg(json_build_object('address', one ->> 'address',
 	'reply', nullif(one ->> 'reply', reply))) from json_array_elements(refused::json) one)
 
 -- name: ui_batch_emails
--- Returns no row if batch $1 has no emails. Each part has its position in the bar, as a fraction.
+-- The emails of batch $1 by state, or no row if it has none. `parts` are the segments of a stacked
+-- bar, with `x` and `width` as fractions.
 select json_build_object('n_queued', queued, 'n_failed', failed, 'n_unsent', queued + failed,
 	'n_unknown', unknown, 'sender', sender, 'may_retry', failed + unknown > 0
 		and not exists (select from batch where batch = $1 and state = 'canceled'),
@@ -29,7 +30,7 @@ from to_jsonb(release_outlook($1)) o,
 ;
 
 -- name: ui_job_email
--- Returns no row if job $1 has no email.
+-- The delivery status of the email of job $1. Returns no row if it has no email.
 select to_json(x) from (
 	select e.state, e.reason, e.at, message_id, reply_code, reply, sender,
 		:refused_recipients
@@ -44,7 +45,7 @@ select to_json(x) from (
 	where job_no = $1) x;
 
 -- name: ui_email_ended
--- The state of job $1, if that keeps the email in its preview from being sent.
+-- Why the previewed email of job $1 will not be sent: the job was replaced, canceled or rejected.
 select to_json(exact_state($1)) from v_job_state
 where job_no = $1 and state in ('replaced', 'canceled', 'rejected');
 
@@ -53,7 +54,8 @@ where job_no = $1 and state in ('replaced', 'canceled', 'rejected');
 select to_json(true) where record_test_copy($1, $2, $3);
 
 -- name: ui_email_retry
--- Retries the failed emails of batch $1 or job $2 on behalf of $4. With $3, it retries the unknown
--- ones, but returns no row if the batch has more of them than these $3 that were confirmed.
+-- Retries the failed emails of batch $1 or job $2 on behalf of $4. $3, if set, is the number of
+-- emails with unknown delivery that the user has agreed to retry. If the batch has more of those by
+-- now, nothing is retried and no row is returned.
 select to_json(retry_emails($1, $2, $3::bigint is not null, $4))
 where $3 is null or $1::text is null or (select unknown from count_emails($1)) <= $3;

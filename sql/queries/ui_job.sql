@@ -32,21 +32,22 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	'n_calls', (select count(*) from calls where role <> 'tool'),
 	'seconds', (r #>> '{outcome,active_ms}')::bigint / 1e3,
 	'cost_usd', (select sum(cost_micro_usd) / 1e6 from step where job_no = $1),
-	'sources', (select json_agg('{"title": null}' || s) -- or it gets the title of the page
+	-- Without a `title` of its own, a source would inherit the page's title in the template.
+	'sources', (select json_agg('{"title": null}' || s)
 		from jsonb_path_query(r, '$.request.sources[*] ? (@.type() == "object")') s),
 	'has_one_short_source', r #> '{request,sources,1}' is null
 		and length(r #>> '{request,sources,0,text}') < 2000,
-	-- A pending edit has no figures until it takes effect.
+	-- An edit's figures have no draft_no, and are stored only once the edit is final.
 	'figures', (select json_agg(f order by at)
 		from v_figure f where job_no = $1 and case when r #>> '{status,verdict}' = 'edit'
 				and r -> 'decisions' <> '[]'
 			then draft_no is null
 			else draft_no = (r #>> '{outcome,draft_no}')::int end),
-	-- For variables.html and private_variables.html, until job_view_load() can read the job.
+	-- The variables of an unfinished job, which job_view_load() in C cannot read yet.
 	'unfinished_variables', case when r -> 'outcome' = 'null' and not is_unchecked
 		then r #> '{input,variables}' end)
 from record, job j, v_job_label l,
-	-- It keeps a text, which no worker has checked yet.
+	-- The job starts from an earlier revision's text, which no worker has checked yet.
 	coalesce(r #>> '{status,state}' in ('running', 'parked') and j.round = 0
 		and r #>> '{kept,plan}' <> 'write', false) as is_unchecked
 where j.job_no = $1 and l.job_no = $1;

@@ -1,7 +1,8 @@
 -- The queries of the jobs page. $1 is a filter, which sql/routines/ui/search.sql describes.
 
 -- fragment: listed_jobs
--- The rows of the jobs in found.page. After a search of the text, they have its `body` and `marks`.
+-- The table rows for the job numbers in `found.page`. In a text search, each row also has the text
+-- as `body`, and the positions of the matches as `marks`.
 listed as (
 	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at,
 		headline, case when pattern is not null then body end as body,
@@ -21,7 +22,7 @@ listed as (
 
 -- name: ui_jobs
 -- The page of 20 jobs that are older than job $2, or else newer than job $3. $4 jobs precede it.
--- Counting stops where find_jobs() does, and the total is then a round number below the count.
+-- If find_jobs() stops early, `total` is null, and `at_least` is a lower bound.
 with newer as (
 	select * from find_jobs($1, $3, true, 20) where $3::bigint is not null),
 start as materialized (
@@ -48,7 +49,7 @@ select json_build_object(
 from found;
 
 -- name: ui_jobs_by_text
--- The same for a filter with `text`, whose matches are all counted. The page skips $2 of them.
+-- A page of 20 jobs for a filter with `text`, after skipping $2 matches. The totals are exact.
 with found as materialized (
 	select coalesce($2::int, 0) as n_before, count(*) as n,
 		count(*) filter (where status = 'held') as n_held,
@@ -71,7 +72,8 @@ select json_build_object(
 from found;
 
 -- name: ui_jobs_skipped_rows
--- The rows without a job that a name finds, or the first 100 of a batch's invalid or filtered rows.
+-- Up to 100 invalid or filtered input rows: those that match the search term `q`, or else those
+-- with the filter's batch and status.
 select coalesce(skipped_rows_named($1::jsonb ->> 'q'), (select json_agg(r) from (
 	select * from v_skipped_row
 	where (batch, state) = ($1::jsonb ->> 'batch', $1::jsonb ->> 'status')
@@ -79,7 +81,7 @@ select coalesce(skipped_rows_named($1::jsonb ->> 'q'), (select json_agg(r) from 
 	order by row_no limit 100) r));
 
 -- name: ui_jobs_options
--- The options of each menu. The chosen value is always one of them.
+-- The options of each filter's drop-down menu. The selected value is always among them.
 with options as (
 	select member, value, min(place) as place from (
 		select * from filter_values()

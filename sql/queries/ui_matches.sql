@@ -1,7 +1,8 @@
--- The queries of src/ui/pages/matches.c.
+-- The queries for bulk actions on the results of a text search; see src/ui/pages/matches.c.
 
 -- name: ui_matches_list
--- The list of the pending matches of filter $1, before anything is known about them.
+-- The unreleased jobs that match filter $1, as the initial work list of matches.c: a string with
+-- "JOB_NO.0.*" for each job.
 select json_build_object('list', string_agg(job_no || '.0.*', '' order by job_no))
 from matching_texts($1) where status <> 'released';
 
@@ -9,7 +10,7 @@ from matching_texts($1) where status <> 'released';
 select json_build_object('pattern', words_pattern($1));
 
 -- name: ui_matches_spans
--- $1 is a draft, and $2 the pattern.
+-- The positions at which the pattern $2 matches the draft $1.
 select find_words($1, $2);
 
 -- name: ui_matches_undoable
@@ -26,7 +27,7 @@ select to_json(x) from (
 	from job join v_job_label using (job_no), shown_text(job_no) where job_no = $1) x;
 
 -- name: ui_matches_ids
--- $1 has JOB_NO.CHECKS* for each job.
+-- Looks up the ids of the jobs in $1, a string with "JOB_NO.CHECKS*" for each job.
 select json_agg(json_build_object('no', part[1], 'checks', part[2],
 	'id', (select id from job where job_no = part[1]::bigint)))
 from regexp_matches($1, '(\d+)\.([^*]*)\*', 'g') part;

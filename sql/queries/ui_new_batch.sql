@@ -1,4 +1,4 @@
--- The web UI's pages for a new batch and for a rerun.
+-- The queries of the web UI's forms for a new batch, a rerun and an evaluation.
 
 -- name: ui_new_batch_costs
 -- Maps profiles to their mean cost in USD, among the last $1 finished jobs.
@@ -22,7 +22,8 @@ with recursive candidate (n, name) as (
 select to_json(name) from candidate order by n desc limit 1;
 
 -- name: ui_new_batch_profile
--- The profile of batch $1, even if its jobs are still in Kafka. Null means the last one submitted.
+-- The profile of batch $1, even if its jobs are still in Kafka. If $1 is null, it uses the batch
+-- that was submitted last.
 select json_build_object('name', coalesce(
 	(select profile from draftmill.job where batch = wanted order by batch, job_no limit 1),
 	(select name from draftmill.v_expected_job join draftmill.profile using (profile_sha)
@@ -31,7 +32,8 @@ from coalesce($1::text, (select batch from draftmill.submission where batch <> '
 	order by submission_no desc limit 1)) as wanted;
 
 -- name: ui_evaluate_lock
--- Locks the user $1. Returns the time from which an equal evaluation counts as a repetition.
+-- Takes a lock for user $1, so that a double click starts only one evaluation. Returns the time
+-- after which an identical evaluation is treated as a duplicate.
 select to_json(now() - interval '10 seconds')
 from pg_advisory_lock(hashtextextended(draftmill.ui_key() || $1, 1));
 

@@ -5,7 +5,7 @@
 -- $1 is the job's number, and $2 is its record, which show_record has read from the same snapshot.
 
 -- fragment: timeline_job
--- `this` is the job, and `r` is its record.
+-- Begins each timeline query. `this` is the row of job $1, and `r` its JSON from show_record.
 with this as (
 	select job.*, $2::jsonb as r from job where job_no = $1::bigint),
 
@@ -73,7 +73,8 @@ entries (kind, x) as (
 :timeline_entries
 
 -- name: ui_timeline_calls
--- Takeovers, failed attempts, calls that brought nothing, objections, and the choice of a draft.
+-- The timeline's entries for takeovers by another worker, failed attempts, open or unusable calls,
+-- the refiner's objections, and the choice among candidate drafts.
 :timeline_job
 calls as (select x from this, jsonb_array_elements(r -> 'calls') x),
 comparisons as (select x || jsonb_build_object('no', (x ->> 'chosen_draft_no')::int + 1) as x
@@ -111,9 +112,9 @@ entries (kind, x) as (
 :timeline_entries
 
 -- fragment: timeline_remarks
--- The drafts and what was found in them. A remark is a failed check or an issue. They are numbered
--- together within their draft. A dispute is shown beside its issue, and an issue that only
--- repeats a ruling is left out.
+-- The job's drafts, critiques and remarks. A remark is a failed check or an issue, and is numbered
+-- within its draft. An issue includes the refiner's dispute of it, if any. An issue that only
+-- repeats the critic's ruling on an objection is left out.
 rules as (select (body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold
 	from this left join profile using (profile_sha)),
@@ -278,8 +279,9 @@ entries (kind, x) as (
 :timeline_entries
 
 -- name: ui_timeline
--- $3 is an array with the entries of all the queries above. Those of the loop get the time and the
--- call of their step. They are ordered by step, because the clocks of workers may differ.
+-- Sorts the entries $3 from all the queries above into one timeline. An entry from the loop gets
+-- the time and the model call of its step, and is ordered by step, because workers' clocks may
+-- differ.
 :timeline_job
 phases (phase, kinds) as (values
 	(1, '{submission}'::text[]),

@@ -1,10 +1,11 @@
--- The batches of mapped topics. A mapping's events of one day form the batch NAME-YYYY-MM-DD. Once
--- that batch is canceled, or its hold is released, the day continues in NAME-YYYY-MM-DD.2 and so
--- on. Otherwise the later events would be canceled too, or released without anyone seeing them.
+-- The daily batches of mappings, which turn the events of a Kafka topic into jobs. One day's jobs
+-- form the batch NAME-YYYY-MM-DD. Once that batch is canceled, or its hold is released, the day
+-- continues in NAME-YYYY-MM-DD.2 and so on. Otherwise later jobs would be canceled too, or released
+-- without anyone seeing them.
 
--- The batch that a mapping's next job joins, and the budget in micro-USD that it starts with: the
--- mapping's for the first batch of a day, and for a later one what the one before it has left.
--- It is held if the mapping @holds, or if it or an earlier batch of the day was put on hold.
+-- Returns the batch for a mapping's next job, and its initial budget in micro-USD. A day's first
+-- batch gets @day_budget, and a later one gets what its predecessor has left. `is_held` is true if
+-- the mapping @holds its outputs, or if any of the day's batches was put on hold.
 create or replace function daily_batch(mapping text, day_budget bigint, holds boolean,
 	out name text, out budget bigint, out is_held boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -28,8 +29,8 @@ begin
 	end loop;
 end $$;
 
--- Returns that batch, after giving it the budget and the hold that it lacks. What an operator has
--- set stays. The name is null if it lacks one and a person's transaction has locked it.
+-- Returns the batch for a mapping's next job, and sets its budget and hold unless they are already
+-- set. `name` is null if the batch needs that update but a person's transaction has locked it.
 create or replace function open_daily_batch(mapping text, day_budget bigint, holds boolean,
 	out name text, out is_held boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -40,7 +41,7 @@ begin
 	select * into b from batch where batch = daily.name;
 	if (daily.budget is not null and b.budget is null)
 		or (daily.is_held and b.hold is null) then
-		-- Workers that race for a new batch wait here, so only a person makes one give up.
+		-- Serialize workers, so that only a person's lock makes try_lock_batch() fail.
 		perform lock_budgets();
 		daily := daily_batch(mapping, day_budget, holds);
 		b := try_lock_batch(daily.name);

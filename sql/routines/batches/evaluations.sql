@@ -1,8 +1,8 @@
 -- Evaluations run a sample of a batch's finished jobs again under another profile.
 --
 -- A client calls start_evaluation(), binds each sampled job to the profile, and passes the results
--- to add_evaluation_job() and note_rejected_jobs(), all in one transaction. The jobs are stored as
--- orphans, so any worker takes them, and they never pass through Kafka.
+-- to add_evaluation_job() and note_rejected_jobs(), all in one transaction. The jobs are queued
+-- without an owner, so any worker can claim them, and they never pass through Kafka.
 --
 -- An evaluation job has a baseline_no. Its source and its batch are the evaluation's name, which no
 -- message may use, so it cannot supersede a real job or be superseded by one. Invariant I17 lists
@@ -11,7 +11,8 @@
 -- Creates an evaluation and its batch, with a @budget in micro-USD. Returns a simple random sample
 -- of up to @max_rows jobs of @baseline, each with the number for its evaluation job. Numbers are
 -- assigned in random order, so a run that is cut short has still started a random sample.
--- A kept text is represented by the job that wrote it, and a standard text is left out.
+-- For a text that later revisions kept, the job that wrote it is sampled. Jobs that got the
+-- profile's standard text are left out.
 -- The sampled jobs stay locked against erase() until the transaction ends.
 create or replace function start_evaluation(baseline text, profile_name text, max_rows int,
 	budget bigint, actor text default null)
@@ -19,7 +20,7 @@ returns table (name text, sampled_no bigint, new_no bigint)
 language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
-	block_size constant int := 4096; -- of allocate_job_numbers()
+	block_size constant int := 4096; -- how many numbers allocate_job_numbers() reserves
 	drawn bigint[];
 	n_drawn int := 0;
 begin

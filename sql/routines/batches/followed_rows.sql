@@ -1,16 +1,20 @@
--- Mappings that follow their rows. A worker passes each event to follow_event(), which tells
--- whether it is news about a row that has started, and leaves the rest to apply_rows().
+-- Change data capture. A mapping that follows its rows keeps each job up to date with a row of a
+-- source table. follow_event() skips stale events, and passes the others to apply_rows() once the
+-- row has "started", which means that it has qualified for a job.
 --
--- An event that needs a job only records its revision as expected, which blocks the older ones. The
--- worker stores the job in its next commit. If it dies before that, the event is read again.
+-- An event that needs a job only adds its revision to expected_job, which keeps older revisions
+-- from being released. The worker stores the job in its next commit. If the worker dies before
+-- that, the event is read again.
 --
 -- Events may be applied out of order, because a locked job postpones them. That is harmless, since
--- each has the whole row: the newest one counts, and an older one can only start the row.
+-- each has the whole row: the newest event wins, and an older one can still mark the row as
+-- started.
 
--- Whether @e is older than what is known of its row. Offsets decide within a partition. But an
--- event that is read again cannot have a higher timestamp than all that were read before, so one
--- that does comes from a new partition or a recreated topic. After a crash, Debezium repeats its
--- last changes at new offsets. Their commit time tells them from those of a new server's log.
+-- Whether event @e is older than the newest event seen for row @r. There are two tests:
+--   * It has a lower offset or another partition, and no newer timestamp. A newer timestamp means
+--     that the topic was recreated or repartitioned.
+--   * It has a lower LSN, as when Debezium repeats changes after a crash, and no newer commit time.
+--     A newer commit time means that the LSN is from a new server.
 create or replace function is_old_event(e row_event, r followed_row) returns boolean
 language sql immutable as $$
 	select (e.timestamp_ms <= r.timestamp_ms
@@ -18,6 +22,7 @@ language sql immutable as $$
 		or (e.lsn < r.lsn and e.changed_ms <= r.changed_ms) is true
 $$;
 
+-- Whether the id with this first_key has a stored job, or already belongs to a followed row.
 create or replace function id_has_job(identity uuid) returns boolean language plpgsql stable as $$
 begin
 	return exists (select from job_key where key = identity)
@@ -25,7 +30,7 @@ begin
 		or exists (select from followed_row where first_key = identity);
 end $$;
 
--- Where the event is that gave this id its first job, and when that job was stored.
+-- The partition and offset of the event that created this id's first job, and when it was stored.
 create or replace function first_event_of_id(identity uuid, of_topic text,
 	out partition int, out "offset" bigint, out stored_ms bigint) language plpgsql stable as $$
 begin
@@ -35,8 +40,9 @@ begin
 	where k.key = identity and j.topic = of_topic;
 end $$;
 
--- What is known of a row before its first event. Its job may date from before the mapping followed
--- its rows. The events up to the one of that job are then old, and must not cancel it.
+-- Inserts and returns the state of a source row that is seen for the first time. The row may have a
+-- job from before the mapping followed its rows. The state then starts at that job's offset, so
+-- that replaying earlier events cannot cancel the job.
 create or replace function new_followed_row(e row_event) returns followed_row
 language plpgsql as $$
 declare
@@ -58,8 +64,8 @@ begin
 	return r;
 end $$;
 
--- Takes an event that is older than what is known of its row. If it got a job before the mapping
--- followed its rows, and no row has that id now, the job is canceled. Returns the action.
+-- Handles a stale event, and returns `ignored`, `canceled` or `later`. If the event created a job
+-- before the mapping followed its rows, and no row has that job's id any more, the job is canceled.
 create or replace function follow_old_event(e row_event) returns text language plpgsql as $$
 declare
 	identity constant uuid := delivery_key(e.source, e.id, 0);
@@ -78,8 +84,9 @@ begin
 			null, null, null)::input_row], false, 'mapping ' || e.mapping, false));
 end $$;
 
--- A job that may have been released before commits were lost is settled, so it is not replaced. But
--- resuming its batch would release old data, and the event does not come again. So it is withdrawn.
+-- Withdraws the job of a changed row if lost commits leave it unknown whether the job was released,
+-- and returns whether it did. Replacing the job could send a duplicate, and leaving it would
+-- release outdated data when its batch is resumed.
 create or replace function withdraw_if_in_doubt(identity uuid, p row_plan, person text)
 returns boolean language plpgsql as $$
 begin
@@ -96,7 +103,8 @@ begin
 	return true;
 end $$;
 
--- Records the job that @p plans for an event. Returns false if its batch cannot be opened now.
+-- Adds the job that @p plans for event @e to expected_job. Returns false if the job belongs in the
+-- daily batch @today, and that batch cannot be opened now.
 create or replace function expect_event(e row_event, p row_plan, today text) returns boolean
 language plpgsql as $$
 declare
@@ -109,13 +117,14 @@ begin
 	then
 		return false;
 	end if;
-	-- A batch's events share a submission.
+	-- All events of a batch share one row of the table `submission`.
 	number := coalesce((select max(submission_no) from submission
 			where batch = p.batch and actor = person and abandoned_at is null),
 		nextval('submission_no'));
 	j.key := delivery_key(e.source, e.id, p.revision);
 	j.first_key := delivery_key(e.source, e.id, 0);
-	j.message_sha := uuid_send(j.key); -- matches no dead letter; the worker cancels such a job
+	-- A placeholder that matches no dead letter. The worker itself cancels a job it rejects.
+	j.message_sha := uuid_send(j.key);
 	select p.revision, p.batch, e.sha, e.source, e.id, e.profile_sha
 		into j.revision, j.batch, j.sha, j.source, j.id, j.profile_sha;
 	perform expect_jobs(number, array[j], person);
@@ -124,9 +133,9 @@ begin
 	return true;
 end $$;
 
--- Applies the newest event of row @r, which has started, and sets the row's first_key. An id
--- belongs to the last row that was valid with it, and only that row cancels its job. So rows can
--- swap their ids, or a row can get another key, in whatever order the partitions are read.
+-- Applies the newest event of source row @r, by recording a job for the row or canceling its job.
+-- Each job id belongs to the row that last had it in a valid event, and only that row can cancel
+-- the job. So rows can swap ids or change keys, in whatever order the partitions are read.
 create or replace function apply_event(e row_event, inout r followed_row, out result row_plan)
 language plpgsql as $$
 declare
@@ -156,8 +165,8 @@ begin
 	for p in select * from apply_rows(inputs, false, 'mapping ' || e.mapping, false)
 		where inputs <> '{}'
 	loop
-		-- With `escapes_budget`, the job stays in a batch that has a budget but no hold. It
-		-- was not held before, and there is nobody to ask.
+		-- `escapes_budget` is accepted, because there is no user to ask. The job stays in
+		-- its batch, which has a budget but no hold.
 		if p.action in ('write', 'replace', 'resend', 'escapes_budget') then
 			p.action := case when expect_event(e, p, daily.name)
 				then 'repeat' else 'later' end;
@@ -181,11 +190,11 @@ begin
 	r.is_applied := e.kind = 'valid';
 end $$;
 
--- Takes an event of a mapping that follows its rows. The result has one of these actions:
---   store      Store the event's job with this `revision`, `batch` and `is_held`.
---   canceled   It has canceled a job, and needs none.
---   unchanged  It was applied, now or before, and needs no job.
---   ignored    It is old, its row has not started, or it is invalid and its job was erased.
+-- Processes one change event of a source row. The result has one of these actions:
+--   store      The worker must store the event's job with this `revision`, `batch` and `is_held`.
+--   canceled   The event has canceled a job, and needs no new one.
+--   unchanged  The event was applied, now or before, and needs no job.
+--   ignored    The event is stale, its row has not started, or it is invalid and its job is erased.
 --   later      Try again, because a person or another worker has locked a job or a batch.
 create or replace function follow_event(e row_event) returns row_plan language plpgsql as $$
 declare
@@ -210,7 +219,8 @@ begin
 		and not exists (select from revisions_of(array[r.first_key])
 			where arrival not in ('replaced', 'canceled'))
 	then
-		result.action := 'unchanged'; -- or it would bring back the job of a canceled batch
+		-- Applying this duplicate event would recreate the job of a canceled batch.
+		result.action := 'unchanged';
 		return result;
 	end if;
 
@@ -234,14 +244,14 @@ begin
 	return result;
 end $$;
 
--- Follows the events of a commit in order. Each result has its position `n`.
+-- Passes @events to follow_event() in order. `n` is the position of each result's event.
 create or replace function follow_events(events row_event[]) returns setof row_plan
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	result row_plan;
 begin
-	-- Rows in different partitions may share an id, so workers take turns. They need this lock
-	-- anyway to open a batch, and no person can hold it.
+	-- Serialize workers, because rows in different partitions may share an id. They need the
+	-- budget lock anyway to open a batch, and no person's transaction can hold it.
 	perform lock_budgets();
 	for n in 1..cardinality(events) loop
 		result := follow_event(events[n]);

@@ -1,11 +1,13 @@
--- A fix keeps what was right: a new revision starts from the current text of its id.
+-- Kept texts. After a correction or a rerun, a job's new revision starts from the text of an
+-- earlier revision, so that correct text and people's edits are not lost.
 --
--- text_sources() finds the job that has this text, and current_texts() says what the loop and
--- people have decided about it. From these, src/revision/plan.c plans the new revision, and stores
--- the plan with it. That job has its own copy of the text, so it needs no earlier one.
+-- text_sources() finds the job that has the text, and current_texts() returns the text with the
+-- critic's verdict and any approval. src/revision/plan.c then plans the new revision. That revision
+-- stores the plan in `job.kept` and has a copy of the text, so it depends on no earlier job.
 --
--- Neither can change in between, because a job is decided only under its lock and while it has no
--- newer revision. `rerun` takes that lock first, and place_jobs() checks the source again.
+-- The text and its approval cannot change in between, because a decision needs the job's lock and
+-- is refused once there is a newer revision. `rerun` takes that lock first, and place_jobs() checks
+-- the source again.
 
 -- Finds the job whose text each new revision starts from: the newest earlier job of its id that has
 -- a text, or that a person must see. The arrays have each id's first_key, new revision and content
@@ -64,13 +66,13 @@ begin
 	select n, source_no from newest where source_no <> 0;
 end $$;
 
--- The same for one id, or null.
+-- The job whose text one new revision starts from, or null; see text_sources().
 create or replace function text_source(identity uuid, new_revision bigint,
 	new_sha bytea default null) returns bigint language sql stable
 return (select source_no from text_sources(array[identity], array[new_revision], array[new_sha]));
 
--- Who last sent job @number to review, or has kept it there, and why. `reviewer` is null if nobody
--- did in this round or an earlier one.
+-- Who last reported a defect in job @number, requested changes or rejected it, and their note.
+-- `reviewer` is null if nobody did so in this round or an earlier one.
 create or replace function review_request(number bigint, out reviewer text, out note text)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -86,14 +88,15 @@ begin
 	end if;
 end $$;
 
--- How many objections of job @number were not cleared. This is for a job whose loop has not ended
--- it with a text, because only the loop knows which of them are still open.
+-- The number of the refiner's objections in job @number, minus those that the critic has cleared.
+-- Use it only if the loop did not finish, because otherwise the outcome lists the open ones.
 create or replace function count_open_objections(number bigint) returns bigint language sql stable
 set search_path = draftmill, pg_temp
 return (select sum(n_disputes + n_questions) from step where job_no = number)
 	- (select coalesce(sum(n_cleared), 0) from critique where job_no = number);
 
--- The revisions that kept the text of job @number, and were cut short after such an objection.
+-- The later revisions that kept the text of job @number, have an objection that the critic has not
+-- cleared, and have no final text.
 create or replace function interrupted_objections(number bigint) returns table (job_no bigint)
 language sql stable as $$
 	select later.job_no
@@ -107,8 +110,8 @@ $$;
 drop function if exists is_text_of_output, job_to_load(bigint, bytea),
 	revisions_to_load(bigint, bytea), current_text(bigint, bytea);
 
--- The first round @first_no, for revision_read() in C. It has its profile version unless that is
--- among @known_versions, and no payload if the job is erased.
+-- Returns job @first_no, a first round, as JSON for revision_read() in C. `version` is the body of
+-- its profile, unless the caller has it among @known_versions. An erased job has no payload.
 create or replace function stored_job(first_no bigint, known_versions bytea[])
 returns table (job json) language sql stable as $$
 	select to_json(draftmill.job_json(j) || jsonb_build_object(
@@ -119,7 +122,7 @@ returns table (job json) language sql stable as $$
 	from draftmill.job j where job_no = first_no
 $$;
 
--- The same for the first round of job @number. It is empty if its month was dropped.
+-- The stored_job() of the first round of job @number, or {} if its partition was dropped.
 create or replace function job_to_load(number bigint, known_versions bytea[] default '{}')
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -128,7 +131,8 @@ begin
 	return coalesce((select job from stored_job(first_no, known_versions)), '{}');
 end $$;
 
--- The same for the revisions before job @number, once for each other set of values.
+-- A JSON array with the job_to_load() of the revisions before job @number. Revisions with equal
+-- variables and formatted values appear only once.
 create or replace function revisions_to_load(number bigint, known_versions bytea[] default '{}')
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -143,7 +147,7 @@ begin
 		having min(r.revision) < min(own.revision)) different);
 end $$;
 
--- The job_to_load() of job @number, with the `body` and `fields` of its final_text().
+-- Returns job @number as JSON for C, with the `body` and `fields` of the text that it ended with.
 create or replace function text_to_load(number bigint, known_versions bytea[] default '{}')
 returns jsonb language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -333,20 +337,19 @@ begin
 	) approved;
 end $$;
 
--- The same for one job, or null.
+-- What the next revision can keep from one job, or null; see current_texts().
 create or replace function current_text(number bigint) returns json language sql stable
 return (select t.text from current_texts(array[number]) t);
 
--- ---- approvals that 0.3.0 or 0.4.0 has carried over ----
--- They compared less than src/revision/approval.c now does. These functions stand in for that when
--- such an output is about to be released. They are stricter, because they compare templates and
--- rules instead of their results.
+-- ---- at intake ----
 
--- The job whose text a new revision starts from, or null. @corrected_no is its source by
--- text_sources(), given its content. A corrected row of `submit` (@is_row) keeps that text, and so
--- does a corrected message if the text is in review. Any other revision asks for a new text, but
--- cannot discard one that a person has decided on or must see.
 drop function if exists source_to_keep(uuid, bigint, bytea, boolean);
+
+-- The job whose text an incoming revision must start from, or null to write a new text.
+-- @corrected_no is the job that it corrects, according to text_sources(). A text is kept if:
+--   * the revision is a corrected row from `submit` (@is_row);
+--   * a person has decided on the text, or must see it; or
+--   * the revision is a corrected message, and the text needs a review.
 create or replace function source_to_keep(identity uuid, new_revision bigint, corrected_no bigint,
 	is_row boolean) returns bigint
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -360,9 +363,11 @@ begin
 			or source_no = corrected_no and text -> 'review_reason' is not null);
 end $$;
 
--- The verdicts `keeps`, `follows_rejection` and `later` of place_jobs(), for the @jobs that
--- follow an earlier revision. @are_rows says which of them `submit` has recorded, and @versions are
--- profile versions that the worker has.
+-- Tells place_jobs() which of @jobs, all later revisions of their ids, cannot be stored yet:
+--   keeps              The worker must plan the job again from the text in `kept`, if any.
+--   follows_rejection  The job needs a review, because of the earlier rejection in `kept`.
+--   later              The job whose text it keeps is locked, so the worker must try again.
+-- @are_rows says which jobs come from `submit`. @versions are profile versions that the worker has.
 create or replace function texts_to_keep(jobs new_job[], are_rows boolean[], versions bytea[])
 returns table (number bigint, verdict text, kept json)
 language plpgsql set search_path = draftmill, pg_temp set enable_nestloop = off as $$
@@ -381,7 +386,7 @@ begin
 			array(select sha from unnest(jobs))) as s (n, corrected_no)
 			on n = ordinality
 	loop
-		-- knows_rejection is null for a worker of 0.4.0, which cannot take this verdict.
+		-- knows_rejection is null for workers of 0.4.0, which lack `follows_rejection`.
 		rejection := case when j.source_no is null and j.knows_rejection is not null
 			then rejection_to_keep(j.first_key, j.revision) end;
 		if rejection is not null then
@@ -389,7 +394,7 @@ begin
 				where not j.knows_rejection;
 			continue;
 		end if;
-		-- An erasure of the source must either come first, or find this job.
+		-- Lock the source, so that a concurrent erase() cannot miss the copy of its text.
 		perform from job where job_no = j.source_no and not is_erased(salt)
 			for key share skip locked;
 		if j.source_no is not null and not found then

@@ -5,8 +5,9 @@
 -- A revision that starts from an earlier text inherits the need for a review together with that
 -- text; see kept_texts.sql. Any other one starts from rejection_to_keep().
 
--- Who has `rejected` or `withdrawn` the job with this @number and @own_key. A job that is still in
--- Kafka has no number. A rejection counts even if a newer revision has cut its undo period short.
+-- Who has `rejected` or `withdrawn` job @number, if anyone. A job that is still in Kafka has no
+-- number, and is found by @own_key. A rejection applies even if a newer revision arrived while it
+-- could still be undone.
 create or replace function rejection_of(number bigint, own_key uuid)
 returns table (action text, actor text, login text, note text, at timestamptz)
 language sql stable as $$
@@ -14,7 +15,7 @@ language sql stable as $$
 	from draftmill.final_text(number)
 	where (decided).verdict = 'reject'
 	union all
-	-- A defect takes a held output to review, but withdraws a released one for good.
+	-- A defect sends a held output back to review, so it is final only after the release.
 	select 'withdrawn', actor, login, note, at
 	from draftmill.withdrawal
 	where job_no = number and (reason = 'withdrawn'
@@ -27,8 +28,8 @@ language sql stable as $$
 	limit 1
 $$;
 
--- The rejection_of() an earlier job that still applies to revision @new_revision of an id. Returns
--- no row if there is none.
+-- The latest rejection or withdrawal of an earlier revision that still forces @new_revision of this
+-- id into review. A later release or `submit --again` lifts it. Returns no row if there is none.
 create or replace function standing_rejection(identity uuid, new_revision bigint)
 returns table (job_no bigint, revision bigint, action text, actor text, login text, note text,
 	at timestamptz)
@@ -58,14 +59,15 @@ begin
 	end loop;
 end $$;
 
--- The same in the form of current_text(), without a text. Null if there is no such rejection.
+-- The earlier rejection that forces a new revision into review, or null. It is JSON in the format
+-- of current_text(), without a text.
 create or replace function rejection_to_keep(identity uuid, new_revision bigint) returns json
 language sql stable
 return (select json_build_object('from_no', job_no::text, 'sent_by', actor, 'note', note)
 	from standing_rejection(identity, new_revision));
 
--- For people: the rejection because of which job @number needs a review, or null. It leaves out the
--- note, so reviewers may call it for any job.
+-- Describes the earlier rejection that sent job @number to review, for display, or returns null. It
+-- leaves out the note, so reviewers may call it for any job.
 create or replace function earlier_rejection(number bigint) returns json
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select json_build_object('job_no', r.job_no::text, 'revision', r.revision, 'action', action,

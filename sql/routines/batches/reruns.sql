@@ -1,20 +1,20 @@
 -- Reruns replace the unreleased jobs of a batch with their next revisions.
 --
--- request_rerun() only records the request. Whoever then calls rerun_advance() in C, the command or
--- a worker, does its next chunk in one short transaction:
+-- request_rerun() only records the request. The command or a worker then calls rerun_advance() in
+-- C, which processes the next chunk of jobs in one short transaction:
 --
 --   begin_rerun_chunk()  locks the batch and its next jobs
 --   rerun_targets()      reads those jobs and their texts, from which C plans the new revisions
 --   rerun_jobs()         stores them; they never pass through Kafka
 --   end_rerun_chunk()    stores the progress
 --
--- The batch's lock keeps out releases, submissions, other chunks and other revisions of its jobs
--- until the commit. A person's change of one text takes the same path, as an array of one.
+-- The batch's lock blocks releases, submissions, other chunks and other revisions of its jobs until
+-- the commit. A person's edit of a single text also uses rerun_jobs().
 --
--- Between two chunks, the batch lives on. These rules keep that from leaving a text behind:
---   * release_batch() refuses the batch, and workers leave its parked jobs to the rerun.
---   * An output that no hold would stop waits for the rerun; see rerun_holds_back().
---   * A job that has started, or was decided, since the request is replaced all the same.
+-- The batch is unlocked between chunks. These rules ensure that no text escapes the rerun:
+--   * release_batch() refuses the batch, and workers do not resume its parked jobs.
+--   * An output that would be released at once waits for the rerun; see rerun_holds_back().
+--   * A job that has started, or was decided, since the request is still replaced.
 --   * A person's change keeps the old profile version, so the rerun covers that revision too.
 --
 -- Functions that read a part of a batch in order disable bitmap scans, which would fetch all of it.
@@ -50,8 +50,8 @@ begin
 	end loop;
 end $$;
 
--- The last round of job @number, and whether that is in `review`, `held` or `waiting` for its
--- outcome. Returns no row if it is none of these. `blocker` is as in v_review_blocker.
+-- Returns the last round of job @number and its `place`: `held`, in `review`, or `waiting` for its
+-- outcome. Any other job has no row. `blocker` is the reason why it can never be released, if any.
 create or replace function pending_round(number bigint)
 returns table (last_no bigint, place text, blocker text) language sql stable as $$
 	select last_no, place,
@@ -66,8 +66,8 @@ returns table (last_no bigint, place text, blocker text) language sql stable as 
 		limit 1) p (place)
 $$;
 
--- For each of these jobs that has one, the current_texts() that its next revision starts from.
--- Without a text, that is its rejection_to_keep().
+-- Returns the text that the next revision of each job starts from, as in current_texts(). A job
+-- without such a text gets the earlier rejection that still applies to it, or else has no row.
 create or replace function texts_to_revise(numbers bigint[], known_versions bytea[] default '{}')
 returns table (number bigint, text json)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -90,9 +90,9 @@ begin
 	where revision > 0 and rejection is not null;
 end $$;
 
--- The same for a person who wants to change the text of job @number. Returns no row unless that is
--- held, or is in a review that nobody has decided. `first_no` is its first round. If it @locks the
--- job and its batch, that holds until commit.
+-- Returns the text of job @number for a person to edit, and the job's first round. Returns no row
+-- unless the job is held, or in an undecided review. With @locks, the job and its batch stay locked
+-- until commit.
 create or replace function pending_text(number bigint, locks boolean)
 returns table (first_no bigint, is_held boolean, text json)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -110,15 +110,16 @@ begin
 		and hold_of(batch) = 'held' and not has_lost_commits(batch));
 	if text ->> 'from_no' = number::text and (is_held or review_blocker(number) is null
 		and exists (select from v_review where job_no = number))
-	then -- the person may type a value of an earlier revision
+	then -- an edit may contain an outdated value, so its checks need the earlier revisions
 		text := text::jsonb
 			|| jsonb_build_object('earlier_jobs', revisions_to_load(number));
 		return next;
 	end if;
 end $$;
 
--- Raises an error unless each of @jobs, all in the batch @name, may follow its job in @numbers. An
--- operator can call rerun_jobs(), and must not be able to forge an approval or to escape a hold.
+-- Raises an error unless each of @jobs is a valid next revision, in batch @name, of the
+-- corresponding job in @numbers. Operators can call rerun_jobs() directly, and must not be able to
+-- forge an approval or to bypass a hold.
 create or replace function require_next_revisions(name text, numbers bigint[], jobs job[])
 returns void language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -150,11 +151,12 @@ begin
 	end if;
 end $$;
 
--- Replaces the jobs @numbers of one batch with @jobs, whose messages have the hashes @content_shas,
--- and parks those in lanes of the topic @ranks. Of two such jobs, at most one can ever be released.
--- It fails unless all are still pending, so lock them before reading their texts. A held output is
--- not pending if its batch was released or may have been: after lost commits, its outputs may be
--- out although the database has forgotten that.
+-- Replaces the jobs @numbers of one batch with their next revisions, @jobs, and queues those.
+-- @content_shas are the hashes of their messages, and @ranks the priorities of their topics. An old
+-- job and its replacement can never both be released.
+--
+-- It fails unless all old jobs are still pending, so lock them before reading their texts. A held
+-- output is not pending if its batch was released, or if lost commits may have hidden a release.
 create or replace function rerun_jobs(numbers bigint[], jobs job[], content_shas bytea[],
 	ranks int[]) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -176,7 +178,8 @@ begin
 		raise object_in_use using message = 'a job is no longer pending';
 	end if;
 
-	-- The new revision itself stops a waiting job, and cuts a pending decision short.
+	-- Close the old reviews and withdraw the held outputs. Running jobs and pending decisions
+	-- need no action, because a newer revision stops them.
 	perform close_review(number, why) from unnest(pending.reviews) number;
 	with ended as (
 		delete from output_queue q where job_no = any(pending.held)
@@ -197,15 +200,15 @@ begin
 	from unnest(jobs) with ordinality;
 end $$;
 
--- For the workers of 0.1.0, which store a job that @replaces another only if this has ended that
--- one. It never does, and the trigger `supersede` does the rest of its former work.
+-- Does nothing. Workers of 0.1.0 call it before they store a job that @replaces another, and need
+-- the result true. The trigger `supersede` now ends the old job.
 create or replace function replace_job(new_no bigint, identity uuid, new_revision bigint,
 	replaces bigint) returns boolean language sql return true;
 
 -- ---- what a rerun replaces ----
 
--- The last rounds of a batch that are in a queue, with their profiles. It costs nothing for the
--- jobs that are settled or replaced.
+-- The jobs of batch @name that are held, in review or unfinished, with their profiles. It starts
+-- from the queues, so settled and replaced jobs cost nothing.
 create or replace function queued_jobs(name text) returns table (number bigint, profile_name text)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -327,9 +330,9 @@ $$;
 
 -- ---- the request and its chunks ----
 
--- Records the request @r for a batch with @n_jobs queued_jobs(), and returns its number. Its
--- profile versions must be stored. It takes over from an unfinished rerun, and begins again at the
--- batch's first job. Workers leave it to the caller for three seconds.
+-- Records the rerun request @r for a batch with @n_jobs pending jobs, and returns its number. Its
+-- profile versions must already be stored. It supersedes any unfinished rerun of the batch, and
+-- starts again at the first job. Workers wait three seconds, so that the caller can run it.
 create or replace function request_rerun(r rerun, n_jobs bigint) returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off as $$
@@ -360,15 +363,16 @@ begin
 	return r.rerun_no;
 end $$;
 
--- Whether a first round with these columns is one that the rerun @p examines.
+-- Whether rerun @p must examine job @number, a first round. It examines all jobs that existed at
+-- the request, and later revisions that a person made under another profile @version.
 create or replace function rerun_covers(p rerun_progress, number bigint, version bytea, kept text)
 returns boolean language sql immutable
 return case when number <= p.last_no then true when version = any(p.shas) then false
 	else coalesce(kept::json ->> 'cause' in ('edit', 'replace', 'review'), false) end;
 
--- Locks the batch of rerun @number and its next jobs, and returns those. `is_last` says that no
--- others follow. Returns no row if the rerun has ended, or must wait because commits were lost.
--- A chunk that workers keep failing at is halved each time.
+-- Locks the batch of rerun @number and its next chunk of jobs, and returns their numbers. Returns
+-- no row if the rerun has ended, or must wait because the database has lost commits. A chunk has up
+-- to 200 jobs, and that limit is halved after each failed attempt.
 create or replace function begin_rerun_chunk(number bigint)
 returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -412,7 +416,7 @@ begin
 		n_bytes := n_bytes + j.n_bytes;
 	end loop;
 	p.n_examined := least(p.n_examined + cardinality(numbers), p.n_jobs);
-	if is_last then -- the deferred jobs take turns
+	if is_last then -- retry the deferred jobs, oldest first
 		numbers := numbers || p.deferred[:n_max];
 		p.deferred := p.deferred[n_max + 1:];
 	end if;
@@ -424,8 +428,8 @@ begin
 	return next;
 end $$;
 
--- Stores the jobs that the chunk has @postponed, and the rerun's @totals. If the caller @goes_on
--- with the next chunk, or nothing can be done yet, workers keep away for three seconds.
+-- Saves a rerun's progress after a chunk: the @postponed jobs and the @totals so far. Workers do
+-- not claim the rerun for three seconds if the caller @goes_on, or if only postponed jobs remain.
 create or replace function end_rerun_chunk(number bigint, is_last boolean, postponed bigint[],
 	totals json, goes_on boolean) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
@@ -436,7 +440,7 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	where rerun_no = number and ended is null
 $$;
 
--- ---- meanwhile ----
+-- ---- while a rerun is in progress ----
 
 -- Whether an unfinished rerun has yet to examine job @number.
 create or replace function awaits_rerun(number bigint) returns boolean
@@ -453,8 +457,8 @@ begin
 			or job_no > done_no and rerun_covers(p, job_no, profile_sha, kept)));
 end $$;
 
--- Whether job @number must not get an output yet, because no hold would keep that for the rerun.
--- Its outcome or its approval then waits until the rerun has replaced the job, or has passed it by.
+-- Whether job @number must not get an output yet, because the output would be released before a
+-- rerun in progress reaches the job. Its outcome or approval waits until the rerun has examined it.
 create or replace function rerun_holds_back(number bigint) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -472,7 +476,7 @@ begin
 	end if;
 end $$;
 
--- What people are shown of a batch's rerun that has not ended. Returns no row if there is none.
+-- The progress of a batch's unfinished rerun, for display. Returns no row if there is none.
 create or replace function unfinished_rerun(name text)
 returns table (batch text, n_examined bigint, n_jobs bigint, is_waiting boolean, is_failing boolean)
 language sql stable as $$
@@ -482,15 +486,15 @@ $$;
 
 -- ---- for workers ----
 
--- The unfinished reruns that can go on, with the time from which a worker may do that.
+-- The unfinished reruns that a worker may continue once their `due_at` has passed.
 create or replace function open_reruns() returns setof rerun_progress
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select * from rerun_progress p where ended is null and (not has_lost_commits(batch)
 		or (select state from batch b where b.batch = p.batch) = 'canceled')
 $$;
 
--- Returns the rerun that has been due for the longest, or null. Commit this before its chunk, so
--- that one which keeps failing, or crashes its worker, is tried less and less often.
+-- Claims the most overdue rerun, and returns its number or null. Commit the claim before running
+-- the chunk, so that the exponential backoff applies even if the chunk fails or crashes the worker.
 create or replace function claim_rerun() returns bigint
 language sql security definer set search_path = draftmill, pg_temp as $$
 	update rerun_progress set n_tries = n_tries + 1,

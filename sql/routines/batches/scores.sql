@@ -1,7 +1,7 @@
 -- The scores from 1 to 5 that people give to outputs.
 
--- The newest job of the same id that has a text, if that is the text of job @number, or else
--- @number itself. An edit does not count while it can be undone.
+-- The job that now has the text of job @number. That is the id's newest job with a text, if the two
+-- texts are equal, and otherwise @number itself. An edit is ignored while it can be undone.
 create or replace function current_job_of(number bigint) returns bigint language plpgsql stable
 set search_path = draftmill, pg_temp as $$
 begin
@@ -26,15 +26,16 @@ begin
 		then current_no else number end;
 end $$;
 
--- Locks and returns the current_job_of() job @number. Nothing can take over its text until commit.
--- Raises object_in_use if an unfinished job may have done so, unless the text was released.
+-- Locks and returns the job that now has the text of job @number, so that no new revision can copy
+-- the text until commit. Raises object_in_use if the text is unreleased, and an unfinished revision
+-- may already have copied it.
 create or replace function lock_current_job(number bigint) returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	identity constant uuid := (select first_key from job_key where job_no = number);
 	current_no bigint;
 begin
-	loop -- until no revision has ended while it waited
+	loop -- again if a newer revision finished during the wait for the lock
 		current_no := current_job_of(number);
 		perform lock_job(current_no);
 		if not exists (select from release where job_no = number) and exists (
@@ -54,6 +55,7 @@ begin
 	return current_no;
 end $$;
 
+-- Each reviewer's latest score for each job, unless it was retracted.
 create or replace view v_score as
 select job_no, j.batch, j.profile, s.reviewer, s.score, s.note::text, s.at,
 	j.standard is not distinct from 'used' as is_standard, s.login
@@ -62,12 +64,14 @@ join job j using (job_no)
 where s.score is not null;
 
 -- Scores an output of the daily sample or of a spot check. A null @score retracts the reviewer's
--- score. A score of 1 or 2 is a defect, which is final. It withdraws the output, and that of the
--- revision that now has the same draft; see lock_current_job() for a refusal. Returns false if the
--- output is in no current sample, was erased, has a defect that this reviewer reported, or was
--- scored under this name by another login. A defect in the example of a standard text is not that
--- output's, so it withdraws nothing and can be retracted.
--- Repeating a call with the same @score_id changes nothing.
+-- score. Repeating a call with the same @score_id changes nothing.
+--
+-- A score of 1 or 2 is a defect. It cannot be retracted, and withdraws the output and that of the
+-- newest revision with the same text. Neither applies to an example of a standard text, where the
+-- defect is in the template.
+--
+-- Returns false if the output is in no current sample, was erased, has a defect that this reviewer
+-- reported, or was scored under this name by another login.
 create or replace function add_score(job_no bigint, score_id uuid, reviewer text, score int,
 	note text)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$

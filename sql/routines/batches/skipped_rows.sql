@@ -13,17 +13,20 @@ language sql immutable as $$
 		else replace(coalesce(r.code, r.reason), '_', ' ') end
 $$;
 
--- The rows that batches remember. `state` must match the index invalid_row_state.
+-- The input rows that got no job. The expression for `state` must match the index
+-- invalid_row_state.
 create or replace view v_skipped_row as
 select case when reason = 'filtered' then reason else 'invalid' end as state,
 	invalid_row_message(r) as detail, ctid as place, *
 from invalid_row r;
 
--- Has a batch remember the invalid and filtered rows that are @added, whose `subject_sha` is not
--- hashed yet. It forgets those whose id is among @corrected, and those without an id that came from
--- one of these @files, or all if that is null. A corrected file often has another name, so it also
--- forgets those that are added once more. It keeps what its own transaction has added, so a large
--- input can come in chunks.
+-- Stores the invalid and filtered rows @added for batch @name, and hashes their `subject_sha`.
+-- First it deletes the rows that this submission makes obsolete:
+--   * all rows of the batch, if @files is null;
+--   * rows without an id that came from one of @files;
+--   * rows whose id is among @corrected;
+--   * rows without an id that are added again, because a corrected file often has another name.
+-- Rows from the current transaction stay, so a large input can be stored in chunks.
 create or replace function store_invalid_rows(name text, added invalid_row[], corrected uuid[],
 	files text[]) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$

@@ -1,10 +1,11 @@
--- What people are shown of the revisions that a kept text has come through; see kept_texts.sql.
+-- The history of a text that was kept across revisions, for display: who edited it, and which
+-- issues still apply. See batches/kept_texts.sql.
 --
--- Except for standing_issues(), these functions return no text, so reviewers may call them for any
--- job. reviewer_views.sql uses them to decide which earlier revisions a reviewer may read.
+-- Reviewers may call the functions that are granted to them for any job, because those return no
+-- text. reviewer_views.sql uses them to decide which earlier revisions a reviewer may read.
 
--- Job @number if it has ended with a text, or else the nearest one before it that has. If that text
--- @must_be_read, a replacement of words that nobody has approved in a review does not count.
+-- Returns job @number if it ended with a text, or else the nearest earlier revision that did. With
+-- @must_be_read, it skips texts that came from a search and replace and that no reviewer approved.
 create or replace function nearest_text(number bigint, must_be_read boolean) returns bigint
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -19,8 +20,8 @@ begin
 	return nearest_text((k ->> 'from_no')::bigint, must_be_read);
 end $$;
 
--- The job with which the review of job @number is compared: the one that a person last saw, or else
--- the one that it started from. Null if it follows no other revision.
+-- The earlier revision against which the review of job @number shows a diff: the last one that a
+-- person approved or edited, or else the one that the job started from. Null if there is none.
 create or replace function compared_job(number bigint) returns bigint
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -52,7 +53,8 @@ begin
 	return next;
 end $$;
 
--- The logins that have sent a revision of job @number to review under the name of its `sent_by`.
+-- The database logins used by the person who sent the text of job @number to review, as a
+-- comma-separated list. `sent_by` alone is only a name that the person typed.
 create or replace function sent_by_login(number bigint) returns text
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -69,11 +71,13 @@ begin
 		where actor = (select sent_by from v_kept where job_no = first_no));
 end $$;
 
--- The critiques whose issues apply to the draft that job @number has ended with: the last one of
--- the critic and of each tool. Issues belong to a text, so any draft with the same text counts, in
--- this round or an earlier one, and in the revisions before as long as the critic has not read it
--- again. A person's edit settles them. Replacing words does not, but may move them (`is_moved`).
--- A row without a step stands for the objections of a job that has ended with the text.
+-- The critiques whose issues apply to the final draft of job @number: the latest one of that text
+-- by the critic and by each tool. It searches earlier rounds too, and then earlier revisions until
+-- it finds the critic's critique or a person's edit.
+--   critique_no       the job that has the critique
+--   critique_step_no  its step, or null in a row that represents that job's objections
+--   age               how many jobs back it was found
+--   is_moved          words were replaced since, so the positions of its issues may be wrong
 create or replace function standing_critiques(number bigint)
 returns table (critique_no bigint, critique_step_no int, age int, is_moved boolean)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -119,8 +123,8 @@ begin
 	end loop;
 end $$;
 
--- Finds the {at, length} of @words again in a @body whose words were replaced. Of several
--- occurrences, it takes the one nearest to where they were. The length is 0 if they are gone.
+-- Returns the {at, length} of @words in @body, after a search and replace may have moved them. It
+-- takes the occurrence nearest to @old_at. The length is 0 if there is none.
 create or replace function moved_span(body text, words text, old_at int) returns jsonb
 language sql immutable as $$
 	select coalesce((select jsonb_build_object('at', at, 'length', octet_length(words))

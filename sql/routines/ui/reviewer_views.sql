@@ -5,10 +5,12 @@
 -- search_path. Row-level security is not used, because it would apply to the statements of every
 -- role, and `verify` could no longer treat any policy as an attempt to hide rows.
 
--- Whether a job is in a review or a sample. An ended review stays readable for 24 hours, so that
--- its page can say who decided it. Earlier rounds are readable as long as a later one is, and so is
--- the revision that is shown in place of a sampled one. An earlier revision is readable while an
--- open review is compared with it, or shows its issues.
+-- Whether reviewers may read job @number. They may if it:
+--   * is in review, or was within 24 hours, so that its page can say who decided it;
+--   * is in a spot check, or in the daily sample of today or yesterday;
+--   * is an earlier round of a readable job;
+--   * is the revision that is shown in place of a job in a spot check; or
+--   * is an earlier revision whose text or issues an open review shows.
 create or replace function is_open_to_reviewers(number bigint) returns boolean
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -122,7 +124,7 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	where is_open_to_reviewers(number) and (from_no = number or is_open_to_reviewers(from_no))
 $$;
 
--- Who decided or scored what, and when, stays readable. Only the texts are hidden.
+-- Reviewers can see who decided or scored any job, but the texts and notes only of readable jobs.
 create or replace view draftmill_reviewer.decision as
 select job_no, n, decision_id, verdict, reviewer, login, at, due_at, fields, override,
 	case when is_open_to_reviewers(job_no) then body end as body,
@@ -134,7 +136,7 @@ select job_no, score_id, reviewer, login, score, at,
 	case when is_open_to_reviewers(job_no) then note end as note
 from score;
 
--- Without the list of all outputs from which the sample was drawn.
+-- Spot checks, without the column that lists all outputs from which the sample was drawn.
 create or replace view draftmill_reviewer.spot_check as
 select draw_no, batch, check_no, target_percent, n_jobs, n_outputs, n_planned, actor, login, at
 from spot_check;

@@ -1,5 +1,5 @@
 -- The web UI's list of jobs. A filter is a JSON object with any of these members:
---   q                                a name for jobs_named()
+--   q                                an id, a data subject or a person's name; see jobs_named()
 --   batch, status, reason, language  a value of that column of v_job_list
 --   status                           or `unfinished`; or `dropped`, if nothing will go out although
 --                                    the job was not rejected and nothing failed
@@ -14,8 +14,8 @@
 --   email                            the state of the job's email in v_email_state, or `none`
 --   text                             words for text_matches(); it needs `batch`
 
--- The jobs of v_job_status; see states.sql. `status` equals `state`, and is cheaper to filter by.
--- `reason` is always the stop reason, and `canceled_for` says what became of a canceled job's row.
+-- The rows of the web UI's list of jobs. `status` equals `state`, and is cheaper to filter by.
+-- `reason` is the loop's stop reason, and `canceled_for` says why a job was canceled.
 create or replace view v_job_list as
 select job_no, s.id, s.batch,
 	case when public_state in ('running', 'failed') then state else public_state end as status,
@@ -63,7 +63,8 @@ returns table (writer_no bigint, result text, day date) language sql stable as $
 			or exists (select from draftmill.release where job_no = number))
 $$;
 
--- Whether top_issues() counts the job under this name, for a check or else for a critic or a tool.
+-- Whether job @number had an issue named @wanted, as top_issues() names them. With @is_check it
+-- looks at failed checks, and otherwise at the issues from the critic and from tools.
 create or replace function has_issue(number bigint, is_check boolean, wanted text) returns boolean
 language plpgsql stable cost 1000 set search_path = draftmill, pg_temp as $$
 begin
@@ -244,7 +245,7 @@ language sql stable as $$
 		from draftmill.text_matches(filter ->> 'batch', filter ->> 'text')))
 $$;
 
--- The same for a filter with `text`, but fast enough to count them all.
+-- The jobs that match a filter with `text`. Unlike matching_jobs(), it is fast enough to count all.
 create or replace function matching_texts(filter jsonb)
 returns table (job_no bigint, status text) language sql stable as $$
 	select * from draftmill.text_matches(filter ->> 'batch', filter ->> 'text') t
@@ -318,8 +319,8 @@ language sql stable
 		else 'select 0::bigint, false' end
 	else 'select job_no, true from job' end, value);
 
--- The same with the jobs that may match through a kept text or an earlier round. Each part is
--- sorted on its own, because the planner would otherwise read all to their ends.
+-- Extends candidates_query() with the jobs that may match because of an earlier revision or round.
+-- Each part of the union is sorted separately, so that a limit can stop its scan early.
 create or replace function candidates_with_kept(member text, value text, direction text)
 returns text language sql stable
 	return format(case when member in ('check', 'category', 'passed', 'decision') then
@@ -456,7 +457,7 @@ language sql stable strict set search_path = draftmill, pg_temp as $$
 $$;
 
 -- The batches, languages and stop reasons to offer as filters, to be sorted by `place`.
--- It takes one step through an index for each value.
+-- The recursive queries emulate a skip scan, with one index lookup for each distinct value.
 create or replace function filter_values() returns table (member text, value text, place bigint)
 language sql stable set search_path = draftmill, pg_temp as $$
 	with recursive batches as (

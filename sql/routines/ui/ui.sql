@@ -9,8 +9,9 @@
 create or replace function bucket_of(job_no bigint) returns int language sql immutable
 	return hashint8(job_no) & 255;
 
--- Reviews due within a day come first. Within each group, a revised draft comes first for the
--- reviewer who requested the changes, and last for everyone else.
+-- A review's tier in @person's queue, from 0 (first) to 5. Reviews due within a day come first.
+-- Within each group, a revised draft comes first for the reviewer who requested the changes, and
+-- last for everyone else.
 create or replace function review_priority(person text, not_after timestamptz,
 	changes_requested_by text)
 returns bigint language sql stable
@@ -18,18 +19,21 @@ returns bigint language sql stable
 		+ case when changes_requested_by = person then 0
 			when changes_requested_by is null then 1 else 2 end;
 
+-- The lowest position of a bucket in @person's queue. From the top, its bits are the tier, a hash
+-- that shuffles the buckets for this person, the bucket, and 32 zeros for the order within it.
 create or replace function bucket_start(person text, tier bigint, bucket int)
 returns bigint language sql immutable
 	return (tier << 56) | ((hashtextextended(person, bucket) & 65535) << 40)
 		| (bucket::bigint << 32);
 
+-- The sort key of a review in @person's queue.
 create or replace function review_position(person text, job_no bigint, not_after timestamptz,
 	changes_requested_by text)
 returns bigint language sql stable
 	return bucket_start(person, review_priority(person, not_after, changes_requested_by),
 		bucket_of(job_no)) | (hashtextextended(person, job_no) & 4294967295);
 
--- The same for any job, also after its review has ended.
+-- The sort key of job @number in @person's review queue, even if its review has ended.
 create or replace function job_position(person text, number bigint)
 returns bigint language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -43,7 +47,8 @@ drop function if exists offered_reviews(text[], text),
 	reviews_between(text, text[], text, bigint, bigint, int),
 	has_higher_priority_review(text, text[], text, bigint, timestamptz);
 
--- Null means all languages, batches or reasons. @of_reason is a stop reason or `not_high_stakes`.
+-- The open reviews that match a reviewer's filters, where null matches everything. @of_reason is a
+-- stop reason or `not_high_stakes`.
 create or replace function offered_reviews(languages text[], of_batch text, of_reason text)
 returns setof v_review language sql stable as $$
 	select * from draftmill.v_review where (languages is null or language = any(languages))
@@ -87,7 +92,8 @@ begin
 	select job_no from found where pos > low and pos < high order by pos limit max_rows;
 end $$;
 
--- Whether a review in a higher tier than job @number has been revised or become due since @since.
+-- Whether a review that outranks job @number in @person's queue has appeared since @since: either a
+-- draft that was revised at their request, or a review that is now due within a day.
 create or replace function has_higher_priority_review(person text, languages text[], of_batch text,
 	number bigint, since timestamptz, of_reason text default null)
 returns boolean language plpgsql stable
@@ -118,11 +124,11 @@ end $$;
 
 -- ---- the daily sample ----
 
--- Tops up today's sample from the outputs of the last 24 hours, or else of the last week, so that
--- Monday can use Friday's outputs. The sample is stored, so new outputs do not change it. A random
--- 0.1% of the outputs is tried first, which is enough on a day with millions of them.
--- It measures what models write, so it has no standard texts.
--- The draw depends only on the day and a secret, or else a reviewer could read every output by
+-- Fills today's random sample for people to score, up to @wanted outputs. It draws from the last 24
+-- hours, and then from the last week, so that Monday can use Friday's outputs. It tries 0.1% of
+-- them first, to avoid sorting millions. Standard texts and approved outputs are left out.
+--
+-- The seed depends only on the day and a secret. Otherwise a reviewer could read every output by
 -- drawing, reading and rolling back.
 create or replace function draw_sample(today date, wanted int) returns void
 language plpgsql set lock_timeout = '1s' set plan_cache_mode = force_custom_plan
@@ -180,7 +186,8 @@ end $$;
 
 -- ---- the key that signs forms ----
 
--- Each login gets a different key, so a reviewer cannot forge tokens for an operator's web UI.
+-- The key for CSRF tokens. Each database login gets its own, so a reviewer cannot forge tokens for
+-- an operator's web UI.
 create or replace function ui_key() returns text language sql stable
 security definer set search_path = draftmill, pg_temp as $$
 	select encode(hash_of('ui_key', uuid_send(secret), hash_field(session_user::text)), 'hex')
