@@ -10,18 +10,33 @@ select draftmill.sender_step($1, $2)
 select draftmill.sending_profile(decode($1, 'hex'))
 
 -- name: send_retry_state
--- The emails of batch $1 or of job $2, by state. Returns null if there are none.
-select (select to_json(x) from (
-	select $1::text as batch, $2::bigint::text as job_no, c.*,
-		exists (select from draftmill.batch where state = 'paused' and batch = coalesce($1,
-			(select batch from draftmill.job where job_no = $2::bigint))) as is_paused,
+-- Counts the emails of batch $1 or of job $2 by state, and says what keeps them from being sent.
+-- Returns null if there are no emails.
+with counts as (
+	select queued, sent, failed, unknown, canceled
+	from draftmill.count_emails($1::text)
+	where $1 is not null
+	union all
+	select (state = 'queued')::int,
+		(state = 'sent')::int,
+		(state = 'failed')::int,
+		(state = 'unknown')::int,
+		(state = 'canceled')::int
+	from draftmill.v_email_state
+	where job_no = $2::bigint
+),
+own_batch as (
+	select state from draftmill.batch
+	where batch = coalesce($1, (select batch from draftmill.job where job_no = $2))
+),
+summary as (
+	select $1 as batch, $2::text as job_no, counts.*,
+		exists (select from own_batch where state = 'paused') as is_paused,
 		:sender_problem
-	from (select * from draftmill.count_emails($1) where $1 is not null
-		union all
-		select (state = 'queued')::int, (state = 'sent')::int, (state = 'failed')::int,
-			(state = 'unknown')::int, (state = 'canceled')::int
-		from draftmill.v_email_state where job_no = $2::bigint) c
-	where queued + sent + failed + unknown + canceled > 0) x);
+	from counts
+	where queued + sent + failed + unknown + canceled > 0
+)
+select (select to_json(summary) from summary);
 
 -- name: send_retry
 -- $1 is the batch, $2 the job, $3 is --unknown and $4 the actor.
