@@ -163,6 +163,15 @@ begin
 	end;
 end $$;
 
+-- Whether a @retry has the same content as the @stored decision. The seals cover the texts, and
+-- cannot be compared once an erasure has deleted the job's salt.
+create or replace function is_same_decision(stored decision, retry decision, job_salt bytea)
+returns boolean language sql immutable as $$
+	select (stored.job_no, stored.verdict, stored.reviewer, stored.override)
+		is not distinct from (retry.job_no, retry.verdict, retry.reviewer, retry.override)
+		and (stored.seal = retry.seal or draftmill.is_erased(job_salt))
+$$;
+
 -- Records a decision from the web UI, Kafka or SQL. A refusal is returned, not raised.
 -- @draft_sha256 is v_review.draft_sha256. The call is idempotent: repeating a @decision_id returns
 -- the current state of that decision.
@@ -173,65 +182,76 @@ create or replace function decide(job_no bigint, verdict text, draft_sha256 text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 declare
-	d decision;
+	has_edit constant boolean := num_nonnulls(decide.text, fields) > 0;
+	new decision;
 	earlier decision;
 	job_salt bytea;
-	rules json;
+	job_profile json;
 	field_names text[];
 	reviewed draft;
-	problem text[];
+	problem text[]; -- {reason, message}
 begin
-	d.job_no := job_no;
-	d.decision_id := coalesce(decision_id, gen_random_uuid());
-	d.verdict := verdict;
-	d.reviewer := coalesce(reviewer, session_user);
-	d.login := session_user;
-	d.draft_sha := case when draft_sha256 ~* '^[0-9a-f]{64}$'
-		then decode(draft_sha256, 'hex') end;
-	d.note := nullif(note, '');
-	d.override := to_json(nullif(override, '{}'));
+	new.job_no := job_no;
+	new.decision_id := coalesce(decision_id, gen_random_uuid());
+	new.verdict := verdict;
+	new.reviewer := coalesce(reviewer, session_user);
+	new.login := session_user;
+	new.note := nullif(note, '');
+	new.override := to_json(nullif(override, '{}'));
+	if draft_sha256 ~* '^[0-9a-f]{64}$' then
+		new.draft_sha := decode(draft_sha256, 'hex');
+	end if;
 
-	perform lock_job(d.job_no);
+	perform lock_job(new.job_no);
 	-- No index keeps ids unique across jobs, so calls with the same id are serialized.
 	-- Generated ids skip the lock, because bulk decisions would exhaust the lock table.
 	if decide.decision_id is not null then
-		perform pg_advisory_xact_lock(uuid_hash_extended(d.decision_id, 0));
+		perform pg_advisory_xact_lock(uuid_hash_extended(new.decision_id, 0));
 	end if;
-	select salt, (select body::json from profile p where p.profile_sha = j.profile_sha)
-	into job_salt, rules from job j where job_no = d.job_no;
-	field_names := array(select json_array_elements_text(rules -> 'fields'));
-	select body, offsets into d.body, d.fields from join_edit(field_names, decide.text, fields);
-	d.seal := hash_of('seal', job_salt, d.draft_sha, hash_field(d.body), hash_field(d.note));
 
-	select * into earlier from decision where decision_id = d.decision_id;
-	if found and ((earlier.job_no, earlier.verdict, earlier.reviewer, earlier.override)
-			is distinct from (d.job_no, d.verdict, d.reviewer, d.override)
-		or (earlier.seal <> d.seal and not is_erased(job_salt))) then
-		return refusal_result(d.decision_id, d.job_no, 'id_in_use',
+	-- Join the edited fields in the profile's order, and hash the texts with the job's salt.
+	select salt, (select body::json from profile where profile_sha = job.profile_sha)
+	into job_salt, job_profile
+	from job where job_no = new.job_no;
+	field_names := array(select json_array_elements_text(job_profile -> 'fields'));
+	select body, offsets into new.body, new.fields
+	from join_edit(field_names, decide.text, fields);
+	new.seal := hash_of('seal', job_salt, new.draft_sha,
+		hash_field(new.body), hash_field(new.note));
+
+	-- A decision_id that was used before changes nothing.
+	select * into earlier from decision where decision_id = new.decision_id;
+	if found and not is_same_decision(earlier, new, job_salt) then
+		return refusal_result(new.decision_id, new.job_no, 'id_in_use',
 			'Another decision has this decision_id. Choose a new one.');
-	elsif found or exists (select from refusal where decision_id = d.decision_id) then
-		return decision_by_id(d.decision_id);
+	elsif found or exists (select from refusal where decision_id = new.decision_id) then
+		return decision_by_id(new.decision_id);
 	end if;
 
-	select t.* into reviewed from draft t join outcome using (job_no, draft_no)
-		where job_no = d.job_no;
-	problem := coalesce(validate_review(d, reviewed),
-		validate_verdict(d, reviewed, num_nonnulls(decide.text, fields) > 0, field_names));
+	-- An invalid decision is stored as a refusal.
+	select draft.* into reviewed
+	from draft join outcome using (job_no, draft_no)
+	where job_no = new.job_no;
+	problem := coalesce(
+		validate_review(new, reviewed),
+		validate_verdict(new, reviewed, has_edit, field_names));
 	if problem is not null then
-		insert into refusal values (d.decision_id, d.job_no, problem[1], problem[2])
-			on conflict do nothing;
-		perform refresh_review(d.job_no); -- a blocked review may still be listed as open
-		return decision_by_id(d.decision_id);
+		insert into refusal values (new.decision_id, new.job_no, problem[1], problem[2])
+		on conflict do nothing;
+		perform refresh_review(new.job_no); -- a blocked review may still be listed as open
+		return decision_by_id(new.decision_id);
 	end if;
 
-	d.n := (select count(*) from decision where job_no = d.job_no);
-	d.at := clock_timestamp();
-	d.due_at := d.at + make_interval(
-		secs => coalesce((select seconds from undo_window),
-			(rules ->> 'undo_seconds')::int, 30));
-	d.hash := decision_hash(d, review_chain_head(d.job_no));
-	insert into decision values (d.*);
-	return decision_by_id(d.decision_id);
+	-- A valid decision is pending until its undo period ends.
+	new.n := (select count(*) from decision where job_no = new.job_no);
+	new.at := clock_timestamp();
+	new.due_at := new.at + make_interval(secs => coalesce(
+		(select seconds from undo_window),
+		(job_profile ->> 'undo_seconds')::int,
+		30));
+	new.hash := decision_hash(new, review_chain_head(new.job_no));
+	insert into decision values (new.*);
+	return decision_by_id(new.decision_id);
 end $$;
 
 -- Undoes a pending decision of the same login and reviewer, and reopens the review. The returned

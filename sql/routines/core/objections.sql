@@ -49,12 +49,12 @@ language sql immutable as $$
 	end
 $$;
 
--- The issues of job @number, and the findings of its tools. `shown` has the columns of the table
--- issue, and `objections`: those by which it `is_disputed`, or whose adverse ruling it comes with.
--- An issue `is_ruling` if it was made from such a ruling, and has nothing else to say.
---
--- A dispute can give one draft several critiques. `standing_step_no` is the last of them if the
--- issue belongs in the draft's list, in which no passage is twice, and is null otherwise.
+-- Returns the issues that the critic and the tools have raised in job @number.
+--   shown             The row of `issue` as JSON, with the refiner's related `objections`, and the
+--                     flags `is_disputed` and `is_cleared`.
+--   is_ruling         The issue only repeats the critic's ruling against a passage.
+--   standing_step_no  A dispute can give a draft several critiques, which people see as one list.
+--                     This is the step of the last critique, or null if the list omits the issue.
 create or replace function issues_of(number bigint)
 returns table (step_no int, n smallint, severity smallint, shown jsonb, is_ruling boolean,
 	standing_step_no int)
@@ -64,50 +64,72 @@ begin
 	return query
 	with objections as materialized (select * from objections_of(number)),
 	critiques as materialized (
-		select step_no, draft_no, rulings, max(step_no) over same_list as last_step_no,
+		select step_no, draft_no, rulings,
+			max(step_no) over same_list as last_step_no,
 			max(step_no) filter (where not is_rulings_only) over same_list
-				as last_reading_step_no
-		from critique where job_no = number and valid
+				as last_full_step_no
+		from critique
+		where job_no = number and valid
+		-- A tool's critique has no verdict, and is a list of its own.
 		window same_list as (
-			partition by draft_no, case when verdict is null then step_no end)),
-	links as materialized (
-		select disputed_step_no as step_no, n, objection, shown, true as is_disputed,
-			n = any(cleared_issues) as is_cleared
-		from objections, unnest(disputed_issues) n
+			partition by draft_no, case when verdict is null then step_no end)
+	),
+	-- Links each objection to the issues that it disputes, and to those that its rulings name.
+	links (step_no, n, objection, is_disputed, is_cleared, shown) as materialized (
+		select disputed_step_no, n, objection, true, n = any(cleared_issues), shown
+		from objections
+		cross join lateral unnest(disputed_issues) n
 		union all
-		select c.step_no, n, objection, shown || jsonb_build_object('draft_no', c.draft_no,
-				'at', at, 'length', length,
-				'ruling', ruling, 'ruling_reason', reason),
-			false, false
-		from critiques c, jsonb_to_recordset(rulings::jsonb) as r (objection int, at int,
-				length int, ruling text, reason text, issues int[])
-			join objections using (objection), unnest(r.issues) n),
+		select critiques.step_no, n, objection, false, false,
+			shown || jsonb_build_object(
+				'draft_no', critiques.draft_no, 'at', at, 'length', length,
+				'ruling', ruling, 'ruling_reason', reason)
+		from critiques
+		cross join lateral jsonb_to_recordset(rulings::jsonb) as ruled (
+			objection int, at int, length int, ruling text, reason text, issues int[])
+		join objections using (objection)
+		cross join lateral unnest(ruled.issues) n
+	),
 	issues as materialized (
-		select i.step_no, i.n, severity, last_step_no, last_reading_step_no, numbers,
-			is_disputed is true as is_disputed,
+		select issue.step_no, issue.n, severity, last_step_no, last_full_step_no,
+			objection_nos, is_disputed,
 			(category = 'ruling' and suggestion = any(reasons)) is true as is_ruling,
-			(to_jsonb(i) - '{job_no, step_no, seal}'::text[]) || jsonb_build_object(
-				'objections', coalesce(listed, '[]'),
-				'is_disputed', is_disputed is true,
-				'is_cleared', is_cleared is true) as shown
-		from issue i left join critiques using (step_no), lateral (
-			select jsonb_agg(shown order by objection) as listed,
-				array_agg(objection) as numbers,
+			(to_jsonb(issue) - '{job_no, step_no, seal}'::text[]) || jsonb_build_object(
+				'objections', coalesce(linked.objections, '[]'),
+				'is_disputed', is_disputed,
+				'is_cleared', is_cleared) as shown
+		from issue
+		left join critiques using (step_no)
+		cross join lateral (
+			select jsonb_agg(shown order by objection) as objections,
+				array_agg(objection) as objection_nos,
 				array_agg(shown ->> 'ruling_reason') as reasons,
-				bool_or(is_disputed) as is_disputed,
-				bool_or(is_cleared) as is_cleared
-			from links l where (l.step_no, l.n) = (i.step_no, i.n)) own
-		where job_no = number)
+				bool_or(is_disputed) is true as is_disputed,
+				bool_or(is_cleared) is true as is_cleared
+			from links
+			where (links.step_no, links.n) = (issue.step_no, issue.n)
+		) linked
+		where job_no = number
+	)
 	select step_no, n, severity, shown, is_ruling, case
-		-- The disputed issue already shows this ruling.
-		when is_ruling and exists (select from issues d where d.is_disputed
-			and d.last_step_no = i.last_step_no and d.numbers && i.numbers) then null
-		-- The critic has flagged the disputed words again.
-		when is_disputed and exists (select from issues again
-			where again.step_no = i.last_step_no and again.step_no > i.step_no
-				and not again.is_ruling and again.numbers @> i.numbers) then null
-		when is_disputed or step_no >= last_reading_step_no then last_step_no end
-	from issues i;
+		-- Omit a ruling that is already shown beside the disputed issue.
+		when is_ruling and exists (
+			select from issues disputed
+			where disputed.is_disputed
+				and disputed.last_step_no = own.last_step_no
+				and disputed.objection_nos && own.objection_nos
+		) then null
+		-- Omit a disputed issue if the last critique has flagged its words again.
+		when is_disputed and exists (
+			select from issues again
+			where again.step_no = own.last_step_no
+				and again.step_no > own.step_no
+				and not again.is_ruling
+				and again.objection_nos @> own.objection_nos
+		) then null
+		when is_disputed or step_no >= last_full_step_no then last_step_no
+	end
+	from issues own;
 end $$;
 
 -- ---- privileges ----
