@@ -123,12 +123,12 @@ end $$;
 
 -- All rounds of these jobs. Each round contains a copy of the previous round's draft.
 create or replace function rounds_of(jobs bigint[]) returns setof bigint language sql stable as $$
-	select r.job_no from draftmill.job_key own, lateral (
-		select job_no, revision from draftmill.job_key where key = own.first_key
-		union all
-		select job_no, revision from draftmill.job_key
-		where first_key = own.first_key and (revision > 0 or round > 0) offset 0) r
-	where own.job_no = any(jobs) and r.revision = own.revision
+	select sibling.job_no
+	from draftmill.job_key own
+	cross join lateral (
+		select job_no, revision from draftmill.jobs_of_id(own.first_key) offset 0
+	) sibling
+	where own.job_no = any(jobs) and sibling.revision = own.revision
 $$;
 
 -- The number of the first round of job @number, which may be that job itself.

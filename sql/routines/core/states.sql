@@ -29,47 +29,72 @@
 --
 -- A subquery runs only for the rows that reach it, and those of `state` only if it is selected.
 create or replace view v_job_state as
-select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, j.round, j.baseline_no,
-	public_state,
-	case when j.baseline_no is not null and (o.job_no is not null or is_erased(j.salt))
+select job.job_no, job.source, job.id, job.revision, job.batch, job.profile,
+	job.round, job.baseline_no, public_state,
+	case
+		when job.baseline_no is not null
+			and (outcome.job_no is not null or is_erased(job.salt))
 			then 'evaluated'
-		when (r.job_no is null or w.job_no is not null)
-			and (select true from replacement x where x.job_no = j.job_no)
+		when (release.job_no is null or withdrawal.job_no is not null)
+			and (select true from replacement where job_no = job.job_no)
 			then 'replaced'
 		else coalesce(case public_state
-			when 'running' then (select 'parked' from queue q
-				where q.job_no = j.job_no and kind = 'run'
+			when 'running' then (
+				select 'parked' from queue
+				where job_no = job.job_no and kind = 'run'
 					and parked_for is not null)
-			when 'closed' then case e.reason when 'revise' then 'replaced' end
-			when 'failed' then case when o.stop_reason = 'superseded' then 'replaced'
-				when (o.stop_reason = 'canceled') is not false then 'canceled' end
-			end, public_state) end as state,
-	coalesce(canceled_for, w.reason, e.reason, o.stop_reason,
-		case when is_erased(j.salt) then 'canceled' end) as reason
-from job j left join outcome o using (job_no) left join review_end e using (job_no)
-left join release r using (job_no) left join withdrawal w using (job_no)
-cross join lateral (select case when r.job_no is not null then null
-	when o.job_no is null or o.stop_reason in ('canceled', 'superseded')
-		or exists (select from cancellation c where c.job_no = j.job_no)
-	then cancellation_reason(j.job_no) end as canceled_for offset 0) c
-cross join lateral (select case
-	when canceled_for = 'withdrawn' then 'withdrawn'
-	when canceled_for is not null then 'canceled'
-	when o.outcome is null and is_erased(j.salt) then 'failed' -- a worker will cancel it
-	when o.outcome is null then 'running'
-	-- Unlike null, false keeps the subquery from running, which may hash the whole queue.
-	when (w.reason = 'defect') is true and r.job_no is null
-		and exists (select from output_queue q where q.job_no = j.job_no)
-		then 'needs_review'
-	when w.reason is not null then 'withdrawn'
-	when r.job_no is not null then 'released'
-	when o.outcome in ('passed', 'direct') or e.reason in ('approve', 'edit') then 'held'
-	when o.outcome = 'failed' then 'failed'
-	when e.reason is null then 'needs_review'
-	when e.reason = 'reject' then 'rejected'
-	else 'closed' end as public_state) p;
+			when 'closed' then
+				case review_end.reason when 'revise' then 'replaced' end
+			when 'failed' then case
+				when stop_reason = 'superseded' then 'replaced'
+				when stop_reason = 'canceled' or stop_reason is null then 'canceled'
+			end
+		end, public_state)
+	end as state,
+	coalesce(canceled_for, withdrawal.reason, review_end.reason, stop_reason,
+		case when is_erased(job.salt) then 'canceled' end) as reason
+from job
+left join outcome using (job_no)
+left join review_end using (job_no)
+left join release using (job_no)
+left join withdrawal using (job_no)
+-- Call cancellation_reason() at most once, and only for a job that may have been canceled.
+cross join lateral (
+	select case
+		when release.job_no is not null then null
+		when outcome.job_no is null
+			or stop_reason in ('canceled', 'superseded')
+			or exists (select from cancellation where job_no = job.job_no)
+			then cancellation_reason(job.job_no)
+	end as canceled_for
+	offset 0
+) canceled
+cross join lateral (
+	select case
+		when canceled_for = 'withdrawn' then 'withdrawn'
+		when canceled_for is not null then 'canceled'
+		-- An unfinished job was erased, and a worker is about to cancel it.
+		when outcome.outcome is null and is_erased(job.salt) then 'failed'
+		when outcome.outcome is null then 'running'
+		-- A held output that a person scored 1 or 2 is on its way back to review. Without
+		-- `is true`, a null reason would run the subquery, which may hash the whole queue.
+		when (withdrawal.reason = 'defect') is true
+			and release.job_no is null
+			and exists (select from output_queue where job_no = job.job_no)
+			then 'needs_review'
+		when withdrawal.reason is not null then 'withdrawn'
+		when release.job_no is not null then 'released'
+		when outcome.outcome in ('passed', 'direct') then 'held'
+		when review_end.reason in ('approve', 'edit') then 'held'
+		when outcome.outcome = 'failed' then 'failed'
+		when review_end.reason is null then 'needs_review'
+		when review_end.reason = 'reject' then 'rejected'
+		else 'closed'
+	end as public_state
+) derived;
 
--- Tells the cases of a state apart, to choose its sentence. It is the `state` of `show --json`.
+-- Returns a more detailed state than v_job_state, such as `approved` or `edited` for `released`.
+-- It is the `state` of `show --json`, and selects the sentence that describes the job.
 create or replace function exact_state(number bigint) returns text language sql stable
 security definer set search_path = draftmill, pg_temp as $$
 	select coalesce(case

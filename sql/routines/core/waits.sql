@@ -10,42 +10,67 @@
 --            `rerun` counts the jobs that an unfinished rerun has yet to examine.
 --   release  Held outputs are being released: releasing, paused or no_worker.
 create or replace view v_batch_wait as
-select w.batch, stage, case
+select waits.batch, stage,
+	case
 		when cause in ('sending', 'interrupted', 'dead_letter') then cause
-		when stage = 'run' and b.state = 'paused' or stage <> 'intake'
-			and (b.reason = 'lost_commits' or w.batch in (table pending_pause))
+		when stage = 'run' and batch.state = 'paused' then 'paused'
+		when stage <> 'intake'
+			and (batch.reason = 'lost_commits' or waits.batch in (table pending_pause))
 			then 'paused'
 		when not exists (select from v_worker) then 'no_worker'
-		when cause = 'day' and (select reserved_usd > 0 from v_spend_today) then 'daily_cap'
-		else cause end as waiting_for,
+		when cause = 'day' and (select reserved_usd > 0 from v_spend_today)
+			then 'daily_cap'
+		else cause
+	end as waiting_for,
 	sum(n_jobs)::bigint as n_jobs,
 	string_agg(missing_key, ', ' order by missing_key) as missing_keys
-from (select batch, 'intake' as stage, state as cause, count(*) as n_jobs, null as missing_key
-		from v_expected_job
-		where state not in ('replaced', 'canceled', 'abandoned') and batch <> ''
-		group by 1, 3
+-- This is not a CTE, which would be materialized for all batches because v_worker is volatile.
+from (
+	select batch, 'intake', state, count(*), null
+	from v_expected_job
+	where state not in ('replaced', 'canceled', 'abandoned') and batch <> ''
+	group by batch, state
+
 	union all
-	select job_batch, 'run', case when has_key then 'turn' else parked_for end, n_jobs,
-			case when not has_key then key_name end
-		from (select job_batch, parked_for, count(*) as n_jobs,
-				case parked_for when 'api_key' then parked_name end as key_name
-			from queue where job_batch is not null and parked_for is not null
-			group by 1, 2, 4) parked,
-		lateral (select key_name is not null and exists (select from v_worker
-			where key_name <> all(missing_keys)) as has_key) k
+	select job_batch, 'run',
+		case when has_key then 'turn' else parked_for end,
+		n_jobs,
+		case when not has_key then key_name end
+	from (
+		select job_batch, parked_for, count(*) as n_jobs,
+			case parked_for when 'api_key' then parked_name end as key_name
+		from queue
+		where job_batch is not null and parked_for is not null
+		group by job_batch, parked_for, key_name
+	) parked
+	cross join lateral (
+		select key_name is not null
+			and exists (select from v_worker where key_name <> all(missing_keys))
+	) some_worker (has_key)
+
 	union all
-	select batch, 'run', 'running', count(*), null from (
-			select (select batch from job j where j.job_no = q.job_no) from queue q
-			where parked_for is null and kind = 'run') unparked
-		where batch is not null group by 1
+	select batch, 'run', 'running', count(*), null
+	from (
+		select (select batch from job where job_no = queue.job_no)
+		from queue
+		where parked_for is null and kind = 'run'
+	) unparked
+	where batch is not null
+	group by batch
+
 	union all
-	select batch, 'run', 'rerun', greatest(n_jobs - n_examined, 1), null from rerun_progress
-		where ended is null
+	select batch, 'run', 'rerun', greatest(n_jobs - n_examined, 1), null
+	from rerun_progress
+	where ended is null
+
 	union all
-	select batch, 'release', 'releasing', count(*), null from output_queue
-		where batch in (select batch from batch where hold = 'released') group by 1) w
-left join batch b using (batch)
-group by 1, 2, 3;
+	select batch, 'release', 'releasing', count(*), null
+	from output_queue
+	where batch in (select batch from batch where hold = 'released')
+	group by batch
+) waits (batch, stage, cause, n_jobs, missing_key)
+left join batch using (batch)
+group by waits.batch, stage, waiting_for;
 
 -- Raises object_in_use unless all submitted jobs of the batch are stored. The caller must hold the
 -- batch's lock, which keeps further submissions out.
