@@ -114,8 +114,10 @@ declare
 	needed constant bigint := spent + reserved;
 	today date := local_day();
 	state text;
-	mine budget_grant;
-	rest record;
+	own budget_grant;
+	others record;
+	allowance bigint;
+	prefetch bigint := 0;
 begin
 	if name is null then
 		cap := daily_cap();
@@ -123,51 +125,64 @@ begin
 		select b.budget, b.state into cap, state from batch b where b.batch = name;
 	end if;
 	is_canceled := state is not distinct from 'canceled';
-	granted := needed;
-	was_resized := true;
-
-	if cap is not null then
-		select * into mine from budget_grant s where s.worker_id = worker
-			and s.grant_no = number for update;
-		was_resized := not found or must_resize or needed > mine.granted
-			or mine.day < today;
-		granted := mine.granted;
+	if cap is null then
+		granted := needed;
+		was_resized := true;
+	else
+		select * into own from budget_grant
+		where worker_id = worker and grant_no = number for update;
+		granted := own.granted;
+		was_resized := not found or must_resize or needed > granted or own.day < today;
 	end if;
+
 	if cap is not null and was_resized then
 		perform lock_budgets();
-		today := local_day();
-		if mine.day is null and name is not null then
+		today := local_day(); -- midnight may have passed while waiting for the lock
+		if own.day is null and name is not null then
 			perform merge_old_grants(name, today);
 		end if;
-		rest := other_grants(name, today, worker, number);
-		ceiling := cap + case when name is not null or mine.day is null then 0
-			when mine.day < today then mine.spent else mine.spent_earlier end;
-		-- A job is parked if only money that comes back in hours could pay for its call.
-		unspent := greatest(ceiling - rest.spent - rest.durable - spent, 0);
-		ceiling := greatest(ceiling - rest.committed, 0);
-		-- Acquire enough for one more round of calls, but leave most of the cap to others.
-		granted := least(ceiling, needed + case when prefetches
-			then least(reserved, greatest(ceiling - needed, 0) / 4) else 0 end);
-		granted := greatest(granted, spent + sent); -- even if the cap was lowered
+		others := other_grants(name, today, worker, number);
 
-		-- Pause only when no call is open, so that cheaper calls can finish their jobs.
-		-- If a person has locked the batch, a later commit pauses it.
-		if state = 'running' and refused > unspent and reserved + rest.reserved = 0 then
+		-- @spent includes earlier days, which do not count against today's cap.
+		allowance := cap + case
+			when name is not null or own.day is null then 0
+			when own.day < today then own.spent
+			else own.spent_earlier
+		end;
+		-- Provider batches hold their reservations for hours, so treat those as spent.
+		unspent := greatest(allowance - others.spent - others.durable - spent, 0);
+		ceiling := greatest(allowance - others.committed, 0);
+
+		-- Acquire enough for one more round of calls, but leave most of the cap to others.
+		if prefetches then
+			prefetch := least(reserved, greatest(ceiling - needed, 0) / 4);
+		end if;
+		granted := least(ceiling, needed + prefetch);
+		-- Cover the calls in flight, even if the cap was lowered.
+		granted := greatest(granted, spent + sent);
+
+		-- Pause the batch if it cannot afford a parked call, once all open calls have
+		-- ended. If a person has locked the batch, a later commit pauses it.
+		if state = 'running' and refused > unspent and reserved + others.reserved = 0 then
 			if (try_lock_batch(name)).budget = cap then
 				perform pause_batch(name, 'budget');
 			end if;
 		end if;
 	end if;
 
-	insert into budget_grant as s
+	insert into budget_grant as prior
 		(worker_id, grant_no, commit_no, batch, day, spent, reserved, granted)
 	values (worker, number, commit_no, name, today, spent,
 		least(needed, granted) - spent, granted)
-	on conflict on constraint budget_grant_pkey do update set commit_no = excluded.commit_no,
-		spent_earlier = case when s.day < today then s.spent else s.spent_earlier end,
-		day = greatest(s.day, today), spent = excluded.spent, reserved = excluded.reserved,
+	on conflict on constraint budget_grant_pkey do update set
+		commit_no = excluded.commit_no,
+		spent_earlier = case when prior.day < today then prior.spent
+			else prior.spent_earlier end,
+		day = greatest(prior.day, today),
+		spent = excluded.spent,
+		reserved = excluded.reserved,
 		granted = excluded.granted
-	where s.commit_no < excluded.commit_no; -- a lost connection may still deliver an older one
+	where prior.commit_no < excluded.commit_no; -- a lost connection may deliver an old commit
 end $$;
 
 -- Whether the day's grants and charges leave room for @micro_usd. @own_cap is the caller's daily

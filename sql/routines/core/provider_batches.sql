@@ -142,25 +142,37 @@ $$;
 create or replace function is_time_to_assemble_batch(oldest batch_call) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
-	-- OpenAI reports a full queue only after validation, so a backlog waits for that answer.
 	return batch_is_running(oldest.batch)
-		and (select retry_at > now() or (is_full and not is_validated
-				and state in ('gathered', 'creating', 'running'))
-			from last_provider_batch(oldest.model_key)) is not true
-		and (select retry_at > now() and not is_queue_full
-			from prior_provider_batch(oldest.batch, oldest.model_key)) is not true
-		and (select max(created_at) + count(*) * interval '1 minute' > now()
+		-- Wait for the model's backoff, and until its last full provider batch is
+		-- validated, because OpenAI reports a full queue only then.
+		and not exists (
+			select from last_provider_batch(oldest.model_key)
+			where retry_at > now()
+				or (is_full and not is_validated
+					and state in ('gathered', 'creating', 'running')))
+		-- Wait for the backoff after a failed provider batch of this batch and model.
+		and not exists (
+			select from prior_provider_batch(oldest.batch, oldest.model_key)
+			where retry_at > now() and not is_queue_full)
+		-- Wait one minute for each partly filled provider batch that is still open.
+		and (
+			select max(created_at) + count(*) * interval '1 minute' > now()
 			from provider_batch
 			where state in ('gathered', 'creating', 'running') and not is_full
-				and batch = oldest.batch and model_key = oldest.model_key)
-			is not true
+				and batch = oldest.batch and model_key = oldest.model_key
+		) is not true
+		-- Wait up to 10 minutes while more calls are arriving.
 		and (oldest.queued_at < now() - interval '10 minutes' or not exists (
-			select from batch_call where provider_batch_no is null
+			select from batch_call
+			where provider_batch_no is null
 				and batch = oldest.batch and model_key = oldest.model_key
 				and queued_at > now() - interval '3 seconds'))
-		and not exists (select from batch_call where result is not null
-			and batch = oldest.batch and ended_at > now() - interval '10 minutes'
-			and http_status = 200 and oldest.batch <> '');
+		-- Wait for jobs that have just got a response, because their next calls follow.
+		and not exists (
+			select from batch_call
+			where result is not null and http_status = 200
+				and batch = oldest.batch and oldest.batch <> ''
+				and ended_at > now() - interval '10 minutes');
 end $$;
 
 -- The most rows that the next provider batch of a model may have. The size of a provider's queue
@@ -233,58 +245,78 @@ create or replace function assemble_provider_batch(oldest batch_call, max_rows i
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 declare
 	prior constant provider_batch := prior_provider_batch(oldest.batch, oldest.model_key);
-	-- A probe has the output cap of one of the calls.
-	for_probe constant bigint := case when prior.needs_probe then (select max(reserved)
-		from batch_call where provider_batch_no is null and batch = oldest.batch
-			and model_key = oldest.model_key) else 0 end;
-	needed constant bigint := oldest.reserved + for_probe;
-	available constant numeric := least(batch_api_budget(oldest.batch, needed),
-		batch_api_budget(null, needed));
-	n_rows_max constant int := provider_row_limit(oldest.model_key, max_rows);
+	probe_cost bigint := 0;
+	min_cost bigint;
+	total_cost bigint;
+	available numeric;
+	row_limit int;
 	jobs bigint[];
 	is_full boolean;
 	number bigint;
-	total bigint;
+	n_earlier_failures int;
 begin
-	if available < needed then
-		perform pause_if_spent(oldest.batch, needed);
+	-- A probe copies the token limit of one of the calls, so it may cost as much as any.
+	if prior.needs_probe then
+		select max(reserved) into probe_cost
+		from batch_call
+		where provider_batch_no is null
+			and batch = oldest.batch and model_key = oldest.model_key;
+	end if;
+	min_cost := oldest.reserved + probe_cost;
+	available := least(
+		batch_api_budget(oldest.batch, min_cost),
+		batch_api_budget(null, min_cost));
+	if available < min_cost then
+		perform pause_if_spent(oldest.batch, min_cost);
 		return null;
 	end if;
+
+	row_limit := provider_row_limit(oldest.model_key, max_rows);
 	select * into jobs, is_full
-	from lock_waiting_calls(oldest, n_rows_max, max_bytes, available - for_probe);
+	from lock_waiting_calls(oldest, row_limit, max_bytes, available - probe_cost);
 	if cardinality(jobs) = 0 then
 		return null;
 	end if;
 
+	-- Assign the calls, and the probe if there is one, to the new provider batch.
 	number := nextval('provider_batch_no');
-	with taken as (update batch_call set provider_batch_no = number where job_no = any(jobs)
-		returning reserved)
-	select sum(reserved) + for_probe into total from taken;
+	with assigned as (
+		update batch_call set provider_batch_no = number
+		where job_no = any(jobs)
+		returning reserved
+	)
+	select sum(reserved) + probe_cost into total_cost from assigned;
 	if prior.needs_probe then
 		insert into batch_call (job_no, step_no, attempt_no, batch, provider, model,
 			model_key, bytes, reserved, provider_batch_no)
 		values (-number, 0, 0, oldest.batch, oldest.provider, oldest.model,
-			oldest.model_key, oldest.bytes, for_probe, number);
+			oldest.model_key, oldest.bytes, probe_cost, number);
 		jobs := -number || jobs;
 	end if;
-	-- Every worker's commit may need this lock, so it is taken only after the slow part.
+
+	-- Check the budgets again under their lock. Every worker's commit may need that lock, so it
+	-- is taken only after the slow part.
 	perform lock_budgets();
-	if not fits_daily_cap(total, local_day(), null)
-		or (other_grants(oldest.batch, local_day(), 0, 0)).committed + total
+	if not fits_daily_cap(total_cost, local_day(), null)
+		or (other_grants(oldest.batch, local_day(), 0, 0)).committed + total_cost
 			> (select budget from batch where batch = oldest.batch)
 	then
 		raise sqlstate 'DM000';
 	end if;
-	insert into provider_batch (provider_batch_no, batch, provider, model, model_key, n_rows,
-		is_full, is_limited, day, reserved, needs_probe, outage, n_failures)
+
+	-- Continue the backoff if the previous provider batch of this batch or model has failed.
+	n_earlier_failures := greatest(0,
+		case when prior.retry_at is not null then prior.n_failures end,
+		(select n_failures from last_provider_batch(oldest.model_key)
+			where retry_at is not null));
+	insert into provider_batch (provider_batch_no, batch, provider, model, model_key,
+		n_rows, is_full, is_limited, day, reserved,
+		needs_probe, outage, n_failures)
 	values (number, oldest.batch, oldest.provider, oldest.model, oldest.model_key,
-		cardinality(jobs), is_full, n_rows_max < max_rows, local_day(), total,
-		prior.needs_probe is true, prior.outage,
-		greatest(0, case when prior.retry_at is not null then prior.n_failures end,
-			(select n_failures from last_provider_batch(oldest.model_key)
-				where retry_at is not null)));
+		cardinality(jobs), is_full, row_limit < max_rows, local_day(), total_cost,
+		prior.needs_probe is true, prior.outage, n_earlier_failures);
 	return number;
-exception when sqlstate 'DM000' then -- live calls took the money meanwhile
+exception when sqlstate 'DM000' then -- other calls took the money meanwhile, so roll back
 	return null;
 end $$;
 
