@@ -24,10 +24,11 @@ begin
 	end loop;
 end $$;
 
--- `create or replace` has left each function with only the settings that its file names.
+-- Restore the default planner settings, which `create or replace` has removed from each function.
 select complete_plan_settings();
 
--- Every new table needs these two steps. They are here because migrations cannot call routines.
+-- Turn off statistics on personal columns, and create the monthly partitions, in case a migration
+-- has added a table. Migrations cannot do this themselves, because they may not call routines.
 do $$
 begin
 	perform disable_statistics(oid) from pg_class
@@ -36,7 +37,7 @@ begin
 	perform ensure_partitions();
 end $$;
 
--- Every column with a draft's number says how it differs from the number that people see.
+-- Add a comment to every column that holds a draft number, because people see that number plus 1.
 do $$
 declare
 	name text;
@@ -54,5 +55,5 @@ begin
 	end loop;
 end $$;
 
--- Records the server of a new database, in case a failover loses everything that follows.
+-- Record which server a new database is on, so that even a failover right afterward is detected.
 select check_epoch(null, null) from epoch where seen_at is null;

@@ -18,7 +18,7 @@ select encode(profile_sha, 'hex') from draftmill.profile
 where starts_with(encode(profile_sha, 'hex'), $1);
 
 -- name: profile_retire
--- $2 is the actor.
+-- Retires the profile version with the hash $1, in the name of the person $2.
 select draftmill.retire_profile(decode($1, 'hex'), $2);
 
 -- name: profile_retired

@@ -25,17 +25,17 @@ select json_build_object('groups', (select json_agg(counts) from counts),
 		group by 1 order by sum(n_open) desc, 1 limit 200) t));
 
 -- name: review_next
--- In this query and the next two, $1 is the reviewer, $2 the language filter, $3 the batch filter,
--- $4 the current job and $5 the reason filter.
+-- The next open review after the current job. In this query and the next two, $1 is the reviewer,
+-- $2 the language filter, $3 the batch filter, $4 the current job and $5 the reason filter.
 select to_json(job_no::text) from reviews_between($1, $2, $3,
 	coalesce(job_position($1, $4), -1), 1::bigint << 62, 1, $5) as job_no;
 
 -- name: review_has_higher_priority
--- $6 is a Unix time in milliseconds.
+-- Returns a row if a more urgent review has appeared since $6, a Unix time in milliseconds.
 select 1 where has_higher_priority_review($1, $2, $3, $4, to_timestamp($6 / 1000.0), $5);
 
 -- name: review_count_skipped
--- Count at most 200 skipped reviews, because a direct link can skip very many.
+-- Counts the open reviews before the current job, up to 200, because a link can skip very many.
 select count(*) from reviews_between($1, $2, $3, -1, job_position($1, $4), 200, $5);
 
 -- name: review_last_decision
@@ -54,7 +54,8 @@ select count(*) from v_decision
 where reviewer = $1 and at >= current_date and state in ('pending', 'final');
 
 -- name: review_issues
--- The issues that stand against job $1's draft. Until 0.4.0, only n_cut showed a full list.
+-- The open and the cleared issues of job $1's draft. `is_list_full` says that a critique reached
+-- the limit on the number of issues, which 0.4.0 and earlier recorded only in n_cut.
 select json_build_object('open', json_agg(shown order by rank) filter (where not is_cleared),
 	'cleared', json_agg(shown order by rank) filter (where is_cleared),
 	'n_cleared', count(*) filter (where is_cleared),
@@ -64,8 +65,8 @@ select json_build_object('open', json_agg(shown order by rank) filter (where not
 from standing_issues($1);
 
 -- name: review_earlier
--- The job that the review of job $1 is compared with, who had approved that, and who last edited
--- the text. A decision counts even if the new revision has cut it short.
+-- The earlier job whose text is shown for comparison in the review of job $1, who approved that
+-- text, and who last edited it. This includes a pending decision that the new revision revoked.
 select json_build_object('job_no', earlier_no::text,
 	'approved_by', case when (decided).verdict in ('approve', 'edit') then decider else (
 		select with_login(reviewer, login) from v_approval where job_no = earlier_no) end,
@@ -77,7 +78,7 @@ from compared_job($1) earlier_no cross join final_text(earlier_no)
 	left join last_edit($1) on true;
 
 -- name: review_requester
--- Who asked for job $1's last refinement. Returns no row if a tool or the job's sender did.
+-- Whether the `critic` or a `reviewer` asked for job $1's last refinement. No row if neither did.
 select to_json(requester) from (select case
 	when exists (select from critique join step using (job_no, step_no)
 		where job_no = $1 and role = 'critic') then 'critic'
@@ -86,7 +87,7 @@ select to_json(requester) from (select case
 where requester is not null;
 
 -- name: review_first_draft
--- The draft that the loop of job $1 began with, if draft $2 was made from another.
+-- The text of the draft that job $1's loop began with. No row if draft $2 has no predecessor.
 select to_json(body) from draft where job_no = $1
 	and (select from_draft_no from draft where job_no = $1 and draft_no = $2) is not null
 	and draft_no = (select coalesce(max(chosen_draft_no), 0) from step where job_no = $1);
@@ -95,11 +96,12 @@ select to_json(body) from draft where job_no = $1
 select earlier_rejection($1);
 
 -- name: review_sent_by
--- The person $2, who has sent job $1 to review.
+-- The name $2 of the person who sent job $1 to review, followed by their database login.
 select to_json(with_login($2, sent_by_login($1)));
 
 -- name: review_change_request
--- The decision or the score that started round $1, or else return_stale_approval() did.
+-- Who sent the previous round of job $1 back, and why. The cause is a reviewer's request for
+-- changes, a low score, or an outdated approval (see return_stale_approval()).
 with own as (select parent_no, failed_spot_check from job where job_no = $1)
 select to_json(t) from (
 	select with_login(reviewer, login) as reviewer, note, null as score,
@@ -112,7 +114,8 @@ select to_json(t) from (
 	from own, withdrawal w where job_no = parent_no and failed_spot_check) t;
 
 -- name: review_decide
--- Returns no row if the reviewer has just decided another review.
+-- Records a decision from the review page. To ignore a double click, it does nothing and returns no
+-- row if the reviewer has just decided another review.
 select to_json(decide($1, $2, $3, reviewer => $4, note => $5, text => $6,
 	fields => $7, override => array(select json_array_elements_text($8)), decision_id => $9))
 where not is_double_submit($4, $9);

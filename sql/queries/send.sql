@@ -39,7 +39,7 @@ summary as (
 select (select to_json(summary) from summary);
 
 -- name: send_retry
--- $1 is the batch, $2 the job, $3 is --unknown and $4 the actor.
+-- Queues the failed emails of batch $1 or job $2 again. $3 is --unknown, and $4 the person.
 select * from draftmill.retry_emails($1, $2, $3, $4);
 
 -- name: send_role_exists

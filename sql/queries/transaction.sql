@@ -1,11 +1,12 @@
 -- The session of a command, and transaction control for those that change several things at once.
 
 -- name: command_session
--- With many partitions, a query that runs in milliseconds would be compiled for 20 seconds.
+-- Turn off JIT, which can spend 20 seconds on compiling a fast query over many partitions.
 set jit = off;
 
 -- name: begin
--- The routines that wait for a lock need this level, whatever the server's default is.
+-- Use read committed whatever the server's default is, because routines that wait for a lock must
+-- then see the newest rows.
 begin isolation level read committed;
 
 -- name: commit

@@ -3,8 +3,8 @@
 -- and an array of them, or null for the whole range.
 
 -- name: verify_prepare
--- A row that a policy hides then causes an error. The lock precedes the snapshot, because a month
--- that was dropped after that would look as if it had vanished.
+-- Fail instead of skipping rows that row-level security hides. Lock `job` before the snapshot is
+-- taken, because a partition that is dropped afterward would look like lost data.
 set local row_security = off; lock table job in access share mode;
 
 -- name: verify_chunks
@@ -17,12 +17,13 @@ from (select n, (row_number() over (order by n) - 1) / $4::int as chunk
 group by chunk order by chunk;
 
 -- name: verify_by_lookups
--- A range of job numbers does not carry over a join, so these would read all jobs for each chunk.
+-- Force nested loops. The planner does not apply a range of job numbers to the other side of a
+-- join, so a hash or merge join would read all jobs for each chunk.
 set local enable_hashjoin = off; set local enable_mergejoin = off;
 
 -- name: verify_missing_months
--- The months without partitions that were dropped or that had jobs, with their job numbers. `login`
--- is null if no drop is recorded. A month is listed only if it has numbers from $1 to $2.
+-- The months whose partitions are gone, with their ranges of job numbers, if those overlap $1 to
+-- $2. `login` is who dropped the month. It is null if the month had jobs, but no drop is recorded.
 with months as (
 	select first::date as month, job_no_at(first at time zone 'UTC') as low,
 		job_no_at((first + interval '1 month') at time zone 'UTC') as high
@@ -36,14 +37,16 @@ where high > $1::bigint and low <= $2::bigint and month not in (select month fro
 order by month;
 
 -- name: verify_links
--- Compares what people did with its hash chains. The parameters are those of expected_links(), and
--- the columns are the VIOLATION_ ones of include/db/snapshot.h.
+-- Finds records of people's actions that were added, changed or deleted without a matching link in
+-- their hash chain. The parameters are those of expected_links(). The result has the VIOLATION_
+-- columns of include/db/snapshot.h.
 with link as materialized (
 	select l.*, hash = link_hash(l) as is_intact from chain_link l
 	where job_no between $1::bigint and $2::bigint
 			and ($3::bigint[] is null or job_no = any($3))
 		or $5::boolean and job_no is null and ($3 is null or batch = $4::text)),
--- Erasure removes what a seal covers, and the rows of a dropped month leave their links behind.
+-- The links that can still be checked. Ignore the seal (the hash of personal data) after an
+-- erasure, and the whole link if its row was dropped with a partition.
 stored as (
 	select job_no, batch, table_name, digest, case when seal is not null
 		and not exists (select from erasure e where e.job_no = l.job_no)
@@ -53,7 +56,8 @@ stored as (
 	where table_name not in (select relname from pg_class
 			where relnamespace = 'draftmill'::regnamespace and relkind = 'p')
 		or exists (select from job j where j.job_no = l.job_no)),
--- A seal needs the salt of its job, which goes with its month.
+-- The differences between recomputed and stored links. A seal is ignored if its job was dropped,
+-- because recomputing it needs the job's salt.
 unmatched as (
 	select job_no, batch, table_name, sum(sign) as surplus
 	from (select *, 1 as sign from expected_links($1, $2, $3, $4, $5)
@@ -76,9 +80,9 @@ select job_no, (select min(id) from job j where j.job_no = b.job_no), null, tabl
 from broken b order by job_no, batch, table_name;
 
 -- name: verify_approvals
--- The jobs that have passed with an earlier revision's approval since rules_start, for
--- approval_verify() in C. The parameters are the first three of verify_links. Nothing can be
--- compared once one of the two jobs is erased or its month is dropped.
+-- The jobs that reused an earlier revision's approval, each with the approved job, so that
+-- approval_verify() in C can compare the two. It skips jobs from before rules_start, and pairs with
+-- an erased or dropped job. $1 to $2 is a range of job numbers, and $3 a list of them or null.
 select job_no, j.id, json_build_object('approval_no', approval_no::text,
 	'is_of_0_4_0', j.at <= (select approvals_at from rules_start),
 	'job', text_to_load(job_no), 'approved_job', text_to_load(approval_no))
@@ -90,7 +94,7 @@ where job_no between $1::bigint and $2::bigint and ($3::bigint[] is null or job_
 order by job_no;
 
 -- name: verify_job
--- $1 is the id, $2 the source or null, and $3 the id if it is a number.
+-- Selects the jobs and dead letters with the id $1, or the number $3. $2 is the source or null.
 select coalesce(min(n), 0), coalesce(max(n), 0), coalesce(array_agg(n), '{}')
 from (select job_no from job where id = $1 and ($2::text is null or source = $2)
 	union select dead_letter_no from dead_letter
@@ -100,8 +104,8 @@ from (select job_no from job where id = $1 and ($2::text is null or source = $2)
 where n is not null;
 
 -- name: verify_batch
--- A job's event also names its batch, so the job is found even if its row was changed or deleted.
--- Parsing is slow, so it is limited to the events that contain the name anywhere.
+-- Selects the jobs of batch $1. It also searches the outcome events, to find a job whose row was
+-- changed or deleted. Parsing is slow, so only events that contain the batch's name are parsed.
 select coalesce(min(n), 0), coalesce(max(n), 0), coalesce(array_agg(n), '{}')
 from (select job_no from job where batch = $1
 	union select job_no from outbox

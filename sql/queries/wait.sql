@@ -1,9 +1,9 @@
--- The query of the commands that wait for a batch.
+-- The queries that tell a waiting command what it is waiting for.
 
 -- name: wait_causes
--- The rows of v_batch_wait for batch $1 and the stages $2, with what a person needs to act on them.
--- For a pause, `cause` includes its reason. Each row has the batch's waits for a provider,
--- obstacles first.
+-- What the jobs of batch $1 in the stages $2 are waiting for, with details such as a missing API
+-- key. For a paused batch, `cause` includes the reason. `provider_waits` lists the waits for a
+-- provider's batch API, with problems before normal waits.
 select coalesce(json_agg(x order by cause), '[]') from (
 	select batch, waiting_for, n_jobs, concat_ws(' ', waiting_for, case waiting_for
 			when 'paused' then coalesce(b.reason, 'lost_commits') end) as cause,

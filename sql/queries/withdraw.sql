@@ -65,11 +65,11 @@ chosen as (
 select coalesce(json_agg(chosen), '[]') from chosen;
 
 -- name: withdraw_expected
--- $1 is the job's key, and $2 the actor.
+-- Withdraws the job with the key $1, which is still in Kafka, in the name of the person $2.
 select draftmill.withdraw_expected($1, $2);
 
 -- name: withdraw_output
--- $1 is the job's number, $2 the actor and $3 the note.
+-- Withdraws job $1 in the name of the person $2, with the note $3.
 select draftmill.withdraw($1, $2, $3);
 
 -- name: withdraw_result

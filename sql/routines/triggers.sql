@@ -9,7 +9,7 @@ create or replace trigger release_passed after insert on outcome referencing new
 create or replace trigger open_reviews after insert on outcome referencing new table as ended
 	for each statement execute function open_reviews();
 
--- Triggers fire in the order of their names, so the reviews are open by now.
+-- Triggers fire in the order of their names, so this one runs after open_reviews.
 create or replace trigger resume_reviews after insert on outcome referencing new table as ended
 	for each statement execute function resume_reviews();
 
@@ -60,8 +60,9 @@ create or replace trigger enqueue_rollup after insert on review_end referencing 
 create or replace trigger enqueue_rollup after insert on replacement referencing new table as added
 	for each statement execute function enqueue_rollup();
 
--- The tables of what people do. Decisions and undos are in the hash chain of their review instead.
--- A table that is listed with a column is chained when its single update sets that column.
+-- Attaches the hash chain of base/chain.sql to the tables that record people's actions. Review
+-- decisions and undos have a chain of their own. If a table is listed with a column, a row is
+-- hashed only when that column is set, because the row is incomplete until then.
 do $$
 declare
 	template constant text := 'create or replace trigger %I after %s on %I '
@@ -91,7 +92,8 @@ begin
 	end loop;
 end $$;
 
--- Who submitted to which batch, and when, is chained at once, without the submission's progress.
+-- Adds each new submission to the hash chain. The columns after the first argument track its
+-- progress and still change, so they are not hashed.
 create or replace trigger chain_start after insert on submission referencing new table as added
 	for each statement execute function append_links(is_chained,
 		n_jobs, lease_until, sent_at, abandoned_by, abandoned_login, abandoned_at);

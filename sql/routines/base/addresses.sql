@@ -3,8 +3,8 @@
 create or replace function is_address(key text) returns boolean language sql immutable
 	return key ~ '^[^@ ]+@[^@ ]+\.[^@ ]+$';
 
--- Gives the same result for all spellings that differ only in case or in Unicode normalization. It
--- ends in upper case, which unifies the two lowercase sigmas. Turkish capitalizes i as U+0130.
+-- Normalizes a text for comparisons that ignore case and Unicode normalization. The result is in
+-- upper case, because Greek has two lowercase sigmas. The Turkish capital of i, U+0130, becomes I.
 create or replace function fold_case(words text) returns text
 language plpgsql immutable strict as $$
 begin
@@ -53,7 +53,8 @@ begin
 		from regexp_matches(words, '((?:%[0-9a-f]{2})+)|([^%]+|%)', 'gi') as run);
 end $$;
 
--- Whether @words contain @address other than as a part of a longer one. Both are folded.
+-- Whether @words contain the email @address, other than inside a longer address. Both arguments
+-- must have passed through fold_case().
 create or replace function has_whole_address(words text, address text) returns boolean
 language plpgsql immutable strict as $$
 declare
@@ -78,10 +79,10 @@ begin
 		where strpos(words, draftmill.fold_case(chr(prefix)) || address) > 0);
 end $$;
 
--- A quick test that is true wherever has_address() is, and false for most other addresses. No
--- decoding or folding reaches across a space, a quote or a line break, so an address without those
--- comes from one word. A word in plain ASCII only changes its case. Any other word can yield an @
--- only if it contains one, or the 4 that is in every escape of an @ and of a 4.
+-- A cheap prefilter for has_address(), with false positives but no false negatives. It is true if
+-- @bytes contain @address in plain ASCII, or have an encoded word that might decode to an address.
+-- Such a word has an escape or a non-ASCII byte, and either an @ or a 4 (as in %40 and \u0040).
+-- Decoding never joins words across a space, a quote or a line break.
 create or replace function may_have_address(bytes bytea, address text) returns boolean
 language sql stable as $$
 	select case when position('\x00' in bytes) > 0 or address !~ '^[^ "\n]*@[^ "\n]*$'
@@ -92,7 +93,8 @@ language sql stable as $$
 		end
 $$;
 
--- Whether @bytes contain @address, which is folded, in any of the encodings above or in UTF-16.
+-- Whether @bytes contain the email @address in UTF-8, Latin-1 or UTF-16, even with JSON escapes or
+-- percent-encoding. @address must have passed through fold_case().
 create or replace function has_address(bytes bytea, address text) returns boolean
 language plpgsql immutable strict as $$
 declare
@@ -112,7 +114,8 @@ end $$;
 create or replace function subject_hash(spelling text) returns text language sql immutable
 	return 'sha256:' || encode(sha256(convert_to(spelling, 'UTF8')), 'hex');
 
--- What job_key keeps of the data subject of a pruned job, so that an erasure still finds the job.
+-- Hashes the identifier of the person that a job is about. job_key keeps this hash when the job is
+-- pruned, so that a later request to erase that person still finds the job.
 create or replace function pruned_subject(data_subject text) returns text language sql immutable
 	return subject_hash(case when is_address(data_subject) then fold_case(data_subject)
 		else data_subject end);

@@ -1,18 +1,19 @@
--- The hash chains of what people do: batch changes, scores, withdrawals, erasures and so on.
+-- Hash chains that reveal tampering with the records of people's actions, such as batch changes,
+-- scores, withdrawals and erasures.
 --
--- A table joins by getting the trigger `chain` in triggers.sql. For each new row of a statement,
--- the trigger appends a link with the row's digest to the chain of its job or, if it has no job_no,
--- of its batch. Rows that have neither share one chain, under the empty batch name. The links are
--- in a table of their own, so a row that is deleted leaves its link behind, even if it was the
--- newest or its whole table was emptied. Only the owner can insert directly into a partition, which
--- bypasses the trigger, so that `verify` reports the row.
+-- A table is covered if triggers.sql gives it the trigger `chain`. For each new row, the trigger
+-- appends a link with the row's digest to the chain of the row's job, or else of its batch. Rows
+-- that have neither share one chain, under the empty batch name. The links are stored separately,
+-- in chain_link, so `verify` also notices a deleted row or an emptied table. The owner can bypass
+-- the trigger by inserting into a partition, but `verify` then reports a row without a link.
 --
 -- Appending takes no lock. A link follows the newest one that its transaction can see, so two
 -- concurrent actions may follow the same link.
 
--- The digest of a row's plain columns, and the seal of its @personal ones, which is null if they
--- are. Null columns are left out, so adding a column without a default keeps old links valid.
--- The caller pins the settings that affect to_jsonb().
+-- Hashes a row for its chain link. `digest` covers all but the @personal columns, so it survives an
+-- erasure. `seal` is a salted hash of the whole row, or null if the row has no personal data. Null
+-- columns are left out, so adding a column without a default keeps old links valid. The caller must
+-- set timezone and bytea_output, because they affect to_jsonb().
 drop function if exists hash_action;
 create or replace function hash_action(table_name text, action jsonb, personal text[])
 returns table (digest bytea, seal bytea) language sql stable as $$
@@ -27,7 +28,8 @@ create or replace function link_hash(l chain_link) returns bytea language sql st
 	return hash_of('chain_link', l.previous, hash_field(l.link_no), hash_field(l.job_no),
 		hash_field(l.batch), hash_field(l.table_name), l.digest, l.seal);
 
--- Completes link @l. It follows @earlier, or the stored link that it names if @earlier is null.
+-- Returns link @l with its hash, chained to the link @earlier. If @earlier is null, l.previous must
+-- already hold the hash of the chain's last stored link.
 create or replace function follow_link(earlier chain_link, l chain_link) returns chain_link
 language plpgsql immutable as $$
 begin
@@ -36,11 +38,12 @@ begin
 	return l;
 end $$;
 
--- Over a window of the new links of one chain, this makes each of them follow the one before.
+-- A window aggregate that chains each new link to the previous link in its partition.
 create or replace aggregate chained(chain_link) (sfunc = follow_link, stype = chain_link);
 
--- If the trigger has arguments, a row is chained only once the column that the first one names is
--- set. The others name columns that the link leaves out, because they still change.
+-- Appends a chain link for each row that a statement has written. The trigger's optional first
+-- argument names a column, and rows in which that column is null are skipped. Further arguments
+-- name columns that are not hashed, because they may still change.
 create or replace function append_links() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp set timezone = 'UTC'
 set bytea_output = 'hex' as $$
@@ -69,9 +72,9 @@ begin
 	return null;
 end $$;
 
--- What the links should contain, recomputed from all tables that have the trigger. The scope is
--- @jobs and @of_batch or, if @jobs is null, the jobs from @low to @high and all batches. It has
--- no batch unless it is @with_batches.
+-- Recomputes the digests and seals that chain_link should contain, for `verify`. It covers the jobs
+-- numbered @low to @high, and also the batches if @with_batches is true. If @jobs is not null, it
+-- covers only those jobs and the batch @of_batch.
 drop function if exists expected_links;
 create or replace function expected_links(low bigint, high bigint, jobs bigint[], of_batch text,
 	with_batches boolean default true)

@@ -16,8 +16,8 @@ create or replace function hash_field(timestamptz) returns bytea language sql st
 	return int8send(case when not isfinite($1) then -1
 		else (extract(epoch from $1) * 1000)::bigint end);
 
--- After its header of 20 bytes, an array's binary format is our encoding of fields: a length of
--- four bytes, or -1 for null, followed by the value.
+-- Returns the SHA-256 of a label and a list of fields. Each field is encoded as a length of four
+-- bytes (-1 for null) and its value. array_send() produces exactly that, after a 20-byte header.
 create or replace function hash_of(label text, variadic fields bytea[]) returns bytea
 language sql stable
 	return sha256(substr(array_send(hash_field('draftmill/' || label || '/2') || fields), 21));
@@ -29,17 +29,17 @@ language sql stable
 		hash_field(d.login), hash_field(d.at), hash_field(d.due_at), hash_field(d.fields),
 		hash_field(d.override), d.seal);
 
--- Workers release outputs in their group commit, so a release carries its own hash instead of
--- adding a row to chain_link. Its deletion still shows, because it breaks an invariant.
+-- The hash of a row of `release`. It is stored in the row instead of in chain_link, which saves
+-- workers an insert for each output. `verify` detects a deleted release through an invariant.
 create or replace function release_hash(job_no bigint, ready_at timestamptz) returns bytea
 language sql stable
 	return hash_of('release', hash_field(job_no), hash_field(ready_at));
 
 -- ---- checking an output ----
 
--- One row for each job that is not erased. is_intact says whether the job has an output, and
--- whether everything that a sender gets still matches its seal and its hash: the job with its
--- variables, the text, its approval and its release. `verify` checks the rest of the chain.
+-- Detects tampering with an output before it is delivered. There is one row for each job that is
+-- not erased. is_intact is true if the job has an output, and the job, the text, the approval and
+-- the release all match their stored hashes. A seal is the salted hash of a row's personal data.
 create or replace view v_output_integrity as
 select job_no, (
 	j.seal = hash_of('seal', variadic j.salt::bytea || personal_id || array[
@@ -82,14 +82,14 @@ cross join lateral (select case when is_content then array[hash_field(j.id)] end
 	case when not is_content then array[hash_field(j.id)] end) i (personal_id, plain_id)
 where t.body is not null or not exists (select from erasure z where z.job_no = j.job_no);
 
--- The same for one job. False if it has no output or was erased.
+-- Whether the output of a job still matches its hashes. False if there is none, or it was erased.
 create or replace function output_is_intact(number bigint) returns boolean
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	return coalesce((select is_intact from v_output_integrity where job_no = number), false);
 end $$;
 
--- Those of these jobs for which output_is_intact() is true.
+-- Returns the jobs among @numbers whose output still matches its hashes.
 create or replace function intact_outputs(numbers bigint[]) returns setof bigint
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin

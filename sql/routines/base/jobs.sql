@@ -1,6 +1,6 @@
 -- The basic facts of a job: its number, its message, and its revisions and rounds.
 
--- ---- jobs ----
+-- ---- job numbers and messages ----
 
 -- A job_no is the milliseconds since 2025-01-01 UTC, shifted left by 20 bits, plus a sequence
 -- number. It is also the partition key, so all rows of a job are in the same month's partitions,
@@ -25,9 +25,9 @@ create or replace function is_erased(salt personal_bytea) returns boolean
 language sql immutable parallel safe
 return salt is null;
 
--- The job in a stored message, without a byte order mark or a CloudEvents envelope. As an SQL
--- function, it would be planned again for each call of variables_of(). Unless it were immutable,
--- each call would apply the planner's defaults.
+-- Parses a stored Kafka message into the job's JSON, without a byte order mark or a CloudEvents
+-- envelope. It is in PL/pgSQL so that it is not planned again for each call, and immutable so that
+-- complete_plan_settings() adds no settings, which would slow down each call.
 create or replace function message_of(payload bytea) returns json
 language plpgsql immutable strict as $$
 declare
@@ -53,8 +53,9 @@ returns json language sql stable strict as $$
 	from json_each(offsets::json)
 $$;
 
--- Row @j of `job`, or of the reviewers' view of it, for query_load_job() in C. Previews and senders
--- both use this, so that they build the same email.
+-- Converts a job's row to the JSON that query_load_job() in C reads. @j is a row of `job`, or of
+-- the reviewers' view of that table. Previews and senders both use it, so they build the same
+-- email.
 create or replace function job_json(j anyelement) returns jsonb language sql stable as $$
 	select jsonb_build_object('source', j.source, 'id', j.id, 'revision', j.revision,
 		'round', j.round, 'stakes', j.stakes, 'standard', j.standard, 'today', j.today,
@@ -62,9 +63,9 @@ create or replace function job_json(j anyelement) returns jsonb language sql sta
 		'profile_sha', encode(j.profile_sha, 'hex'))
 $$;
 
--- The key on which senders deduplicate. It equals the `delivery_key` of the output's event, also if
--- the job ran again after lost commits. The encoding is that of job_key() in include/job/job.h, and
--- is made as in hash_of(), so that the planner inlines it.
+-- The idempotency key of an output, which is also the `delivery_key` in its Kafka event. It stays
+-- the same if the job runs again after a database restore. It must match job_key() in
+-- include/job/job.h, and is a single expression so that the planner inlines it.
 create or replace function delivery_key(source text, id text, revision bigint) returns uuid
 language sql stable as $$
 	select case when num_nulls(source, id, revision) = 0 then left(encode(sha256(substr(
@@ -72,7 +73,11 @@ language sql stable as $$
 			convert_to(id, 'UTF8'), int8send(revision)]), 21)), 'hex'), 32)::uuid end
 $$;
 
--- All revisions and rounds of the id with this first key.
+-- ---- revisions and rounds ----
+-- Each revision of an id is a job. So is each round, which begins when a text is sent back for
+-- changes. All jobs of an id share job_key.first_key, which is passed as @identity.
+
+-- Returns the job_key rows of all revisions and rounds of the id whose first_key is @identity.
 create or replace function jobs_of_id(identity uuid) returns setof job_key
 language sql stable as $$
 	select * from draftmill.job_key where key = identity
@@ -80,13 +85,13 @@ language sql stable as $$
 	select * from draftmill.job_key where first_key = identity and (revision > 0 or round > 0)
 $$;
 
--- The revisions after revision @than of the id with this first key, whether they are stored or only
--- expected. A job is superseded if there is one. A stored revision has a row for each round, and an
--- expected one has no job_no yet, but the batch for which it was submitted.
+-- Returns the revisions above @than of the id whose first_key is @identity. Any such revision
+-- supersedes revision @than. A stored revision has one row for each round. A revision that is
+-- submitted but not stored yet has no job_no, and `expected_in` is its batch.
 create or replace function newer_revisions(identity uuid, than bigint)
 returns table (key uuid, revision bigint, round int, job_no bigint, expected_in text)
 language sql stable as $$
-	-- `revision > 0` matches the partial indexes, and the fence keeps this a lookup.
+	-- `revision > 0` matches the partial indexes, and `offset 0` keeps this an index lookup.
 	select key, revision, round, job_no, null from draftmill.job_key
 	where first_key = identity and revision > 0 and revision > than
 	union all
@@ -94,7 +99,7 @@ language sql stable as $$
 	where first_key = identity and revision > 0 and revision > than offset 0
 $$;
 
--- All revisions and rounds of an id, stored or expected. An expected one has no job_no.
+-- Returns all revisions and rounds of an id. One that is submitted but not stored has no job_no.
 create or replace function known_revisions(identity uuid)
 returns table (key uuid, revision bigint, round int, job_no bigint) language sql stable as $$
 	select key, revision, round, job_no from draftmill.jobs_of_id(identity)
@@ -105,7 +110,7 @@ returns table (key uuid, revision bigint, round int, job_no bigint) language sql
 	where first_key = identity and revision > 0 offset 0
 $$;
 
--- The highest of these below revision @than, or -1 if there is none.
+-- Returns the highest submitted or stored revision of an id below @than, or -1 if there is none.
 create or replace function previous_revision(identity uuid, than bigint) returns bigint
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -121,7 +126,7 @@ begin
 		where own.job_no = number);
 end $$;
 
--- All rounds of these jobs. Each round contains a copy of the previous round's draft.
+-- Returns the job numbers of all rounds that have the same id and revision as one of @jobs.
 create or replace function rounds_of(jobs bigint[]) returns setof bigint language sql stable as $$
 	select sibling.job_no
 	from draftmill.job_key own
@@ -147,13 +152,14 @@ begin
 	return case when next_no is null then number else draftmill.last_round(next_no) end;
 end $$;
 
--- Whether a job with these columns began with the text of an earlier revision; see kept_texts.sql.
+-- Whether a job reused the text of an earlier revision instead of generating one. The arguments are
+-- columns of `job`. See batches/kept_texts.sql.
 create or replace function has_kept_text(kept text, round smallint) returns boolean
 language sql immutable parallel safe
 return kept is not null and round = 0 and kept::json ->> 'plan' <> 'write';
 
--- The first round of the revision that wrote the kept text of job @number, or null if its month was
--- dropped. A job without a kept text is its own writer.
+-- Traces a reused text back to the job that generated it, and returns that job's number. Returns
+-- @number if that job reused no text, and null if a job on the way was dropped with its partition.
 create or replace function writer_of(number bigint) returns bigint language plpgsql stable as $$
 declare
 	before_no bigint;
@@ -171,9 +177,9 @@ begin
 	return number;
 end $$;
 
--- ---- profile versions ----
+-- ---- how a job has ended ----
 
--- Why a job was canceled, or null if it was not, or only together with its batch.
+-- Returns why a job was canceled individually, or null. Canceling a whole batch does not count.
 create or replace function cancellation_reason(number bigint) returns text language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -186,7 +192,7 @@ end $$;
 create or replace function is_canceled_or_superseded(stop_reason text) returns boolean
 language sql immutable parallel safe as $$ select stop_reason in ('canceled', 'superseded') $$;
 
--- Whether a job's draft passed. High stakes send it to review only after that.
+-- Whether a job's draft passed, even if it then went to review only because its stakes are high.
 create or replace function has_passed(outcome text, stop_reason text) returns boolean
 language sql immutable parallel safe as
 $$ select outcome in ('passed', 'direct') or stop_reason = 'high_stakes' $$;

@@ -14,7 +14,8 @@ create or replace function limit_idle_time() returns void language sql as $$
 	where current_setting('idle_in_transaction_session_timeout') = '0'
 $$;
 
--- Waiting for a lock is pointless if the next statement cannot see what its holder has committed.
+-- Raises an error under repeatable read or serializable isolation. Callers wait for a lock, and
+-- must then see what the lock's previous holder has committed.
 create or replace function require_read_committed() returns void language plpgsql as $$
 begin
 	if current_setting('transaction_isolation') not like 'read %' then
@@ -45,9 +46,9 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	order by pg_blocking_pids(pid) <> '{}', xact_start limit 1
 $$;
 
--- Completes the sentence "It is waiting for", or is null unless process @waiter waits for a lock.
--- A session that waits for a row has a lock of the type `tuple` on it, unless the row is new.
--- The waiter cannot commit until this has returned, so this must not queue behind it.
+-- Describes the lock that process @waiter waits for, and who holds it, to complete the sentence "It
+-- is waiting for". Returns null if the process is not waiting. A `tuple` lock identifies the row.
+-- The lock timeout is needed because the waiter cannot commit until this function has returned.
 create or replace function describe_wait(waiter int) returns text language sql stable
 security definer set search_path = draftmill, pg_temp set lock_timeout = '100ms' as $$
 	select format('%s, which is locked by database process %s (%s)', coalesce((

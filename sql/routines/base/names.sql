@@ -1,7 +1,7 @@
 -- Validates and cleans the names of batches and people.
 
--- A batch's name as its jobs have it: without invisible characters, in NFC, and with each run of
--- whitespace trimmed or reduced to one space. It must match content_clean_batch() in C.
+-- Normalizes a batch name: removes invisible characters, converts it to NFC, and trims and
+-- collapses whitespace. It must match content_clean_batch() in C.
 create or replace function clean_batch_name(name text) returns text
 language sql immutable parallel safe
 return btrim(regexp_replace(normalize(regexp_replace(name,
@@ -10,7 +10,8 @@ return btrim(regexp_replace(normalize(regexp_replace(name,
 	'\U0001bca0-\U0001bca3\U0001d173-\U0001d17a\U000e0000-\U000e0fff]', '', 'g')),
 	'[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+', ' ', 'g'));
 
--- \s depends on the database's locale, and may miss the no-break and ideographic spaces.
+-- Whether a text is null or only whitespace. The no-break and ideographic spaces are listed because
+-- \s misses them in some locales.
 create or replace function is_blank(text) returns boolean language sql immutable as
 $$ select coalesce($1, '') !~ '[^\s\u00a0\u3000]' $$;
 
@@ -29,7 +30,7 @@ begin
 	end if;
 end $$;
 
--- A person's name is whatever the caller has claimed, so pages show it with the database login.
+-- Formats a person as "name (login)", because only the database login is authenticated.
 create or replace function with_login(name text, login text) returns text language sql immutable
 	return name || coalesce(' (' || login || ')', '');
 

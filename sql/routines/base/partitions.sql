@@ -8,9 +8,9 @@ returns setof name language sql stable as $$
 		'draftmill.personal_uuid']::regtype[])
 $$;
 
--- Planner statistics contain sample values, which pg_stats would still show after an erasure. Ids
--- and keys are included because they may be hashes of a job's content. An index on an expression
--- has statistics of its own.
+-- Turns off the planner's statistics for a table's personal columns, and for expression indexes on
+-- them, because pg_stats would still show sample values after an erasure. Ids and keys are included
+-- because they may be hashes of a job's content.
 create or replace function disable_statistics(of_table regclass) returns void language plpgsql as $$
 declare
 	column_name name;
@@ -49,7 +49,7 @@ begin
 	if ahead not between 0 and 24 then
 		raise exception 'ahead must be between 0 and 24, not %', ahead;
 	end if;
-	-- Serialize callers. Any login could take an advisory lock, but only the owner this one.
+	-- Serialize callers with a table lock, because any login could hold an advisory lock.
 	lock table migration in share update exclusive mode;
 	for i in 0..ahead loop
 		month := date_trunc('month', now() at time zone 'UTC') + make_interval(months => i);

@@ -15,9 +15,10 @@ language sql immutable as $$
 		('enable_bitmapscan', 'on'), ('enable_sort', 'on')
 $$;
 
--- Leaves out procedures, which could no longer commit, immutable functions, and SQL functions
--- without a `set` clause, which would no longer be inlined. scripts/checks/sql makes sure that
--- none of these runs a query of its own on a table.
+-- Adds the default planner settings to every function that does not set them itself. It skips
+-- procedures (which could no longer commit), immutable functions, and SQL functions without a `set`
+-- clause (which would no longer be inlined). scripts/checks/sql makes sure that no skipped routine
+-- runs a query of its own on a table.
 create or replace function complete_plan_settings() returns void language plpgsql as $$
 declare
 	command text;

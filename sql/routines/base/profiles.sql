@@ -1,6 +1,6 @@
--- Stores and retires profile versions.
+-- Stores and retires profile versions, and records the initial size of their critic's prompts.
 
--- Raises an error for a person if the profile version is retired.
+-- Raises an error that says who retired the profile version, if it is retired.
 create or replace function require_active_profile(version bytea) returns void
 language plpgsql stable as $$
 declare
@@ -16,8 +16,8 @@ begin
 	end if;
 end $$;
 
--- The same for the new jobs of a worker's commit. It raises DM003 with the hash of a retired
--- version as the message.
+-- Keeps a worker from storing new jobs of a retired profile version. If any of @versions is
+-- retired, it raises DM003 with that version's hash as the message.
 create or replace function refuse_retired_profiles(versions bytea[]) returns void
 language plpgsql stable as $$
 declare
@@ -46,8 +46,9 @@ begin
 	return found;
 end $$;
 
--- Stores a profile version for a command, unless it is retired. It validates the members that views
--- cast, because one bad row would break those views for everyone.
+-- Stores a profile version for a command, or raises an error if the version is retired. It
+-- validates the JSON members that views cast to integers, because one bad row would break those
+-- views.
 create or replace function store_profile(body text, actor text default null) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -78,7 +79,8 @@ exception when lock_not_available then
 	raise sqlstate 'DM002' using message = encode(sha, 'hex');
 end $$;
 
--- The mean input tokens of a version's first critic calls. n_calls is their number, at most 20.
+-- Returns the mean input tokens of a profile version's first 20 critic calls, and how many of those
+-- calls exist. Evaluation jobs and jobs that reused an earlier text are left out.
 create or replace function first_critic_input(version bytea, out n_calls int,
 	out input_tokens bigint)
 language sql stable set search_path = draftmill, pg_temp as $$
@@ -92,8 +94,9 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		order by s.profile_sha, s.job_no, s.step_no limit 20) c
 $$;
 
--- Stores the baseline of each version that has had 20 critic calls, and returns their number.
--- Workers call it daily, so it runs before the partitions with those calls can be dropped.
+-- Saves first_critic_input() for each profile version that has reached 20 critic calls, as the
+-- baseline for detecting prompt growth. Returns the number of new baselines. Workers call it daily,
+-- so it runs before the partitions with those calls can be dropped.
 create or replace function record_baselines() returns bigint language sql volatile
 set search_path = draftmill, pg_temp as $$
 	with noted as (

@@ -15,7 +15,7 @@ language sql immutable parallel safe as $$
 	where n > 0
 $$;
 
--- The same interval, rounded to permille.
+-- The 95% Wilson score interval of the proportion k / n, rounded to permille.
 create or replace function wilson_interval(k bigint, n bigint, out low int, out high int)
 language sql immutable parallel safe as $$
 	select round(1000 * low)::int, round(1000 * high)::int from draftmill.wilson_bounds(k, n)
@@ -96,7 +96,8 @@ begin
 	return high;
 end $$;
 
--- The smallest sample that meets a target if it has no defect: 59 for 5%, 149 for 2%, 299 for 1%.
+-- How many outputs must be read without finding a defect, to show with 95% confidence that the
+-- defect rate is below the target: 59 for 5%, 149 for 2%, and 299 for 1%.
 create or replace function spot_check_size(target_percent numeric) returns int
 language sql immutable
 	return ceil(ln(0.05) / ln(1 - target_percent / 100));
@@ -120,8 +121,8 @@ returns bigint language sql immutable parallel safe as $$
 	where n_within >= share * n_all + z * sqrt(share * (1 - share) * n_all)
 $$;
 
--- The 95% percentile interval of a statistic, from its value in each resample. There is none if the
--- statistic is undefined in more resamples than one tail of the interval holds.
+-- The 95% bootstrap interval of a statistic, from its value in each resample. The bounds are null
+-- if the statistic is null in over 2.5% of the resamples.
 create or replace function percentile_bounds(resampled float8[], out low float8, out high float8)
 language sql immutable parallel safe as $$
 	select percentile_cont(0.025) within group (order by value),

@@ -1,15 +1,15 @@
 -- Which text a person has approved, and whether that approval still covers a later revision.
 
--- One row for each revision that follows another. The columns that end in _no are jobs:
---   cause        rerun, row or from_scratch; or edit, replace or review, by the person `actor`
---   plan         write, review, critique or check: the least that happens to the text
---   from_no      It had the text. Under the plan `write`, that was not kept.
---   verdict_no   It passed the text, under rules that still hold.
---   edit_no      A person last edited the text there.
---   approval_no  It has the approval, which stands only as long as the text is unchanged.
---   unread       That approval is a replacement of words, so it does not cover high stakes.
---   seen_no      A person last approved or edited the text there, so one must decide again.
---   sent_by      This person sent it to review, with the same effect.
+-- What each revision has reused from the earlier revisions of its id: job.kept, as columns.
+--   cause        why it exists: rerun, row or from_scratch; or edit, replace or review by `actor`
+--   plan         the least that happens to the text: write, review, critique or check
+--   from_no      the job that had the text; the plan `write` discards that text
+--   verdict_no   the job in which the text passed, under rules that still apply
+--   edit_no      the job in which a person last edited the text
+--   approval_no  the job with the approval, which applies only while the text is unchanged
+--   unread       the approval comes from a search and replace, so it does not cover high stakes
+--   seen_no      the job where a person last approved or edited it; a person must decide again
+--   sent_by      who sent the text to review; a person must decide again
 -- fixed_text_reruns lists the reruns that have changed the text around the body since its approval.
 create or replace view v_kept as
 select job_no, k.* from job, json_to_record(kept::json) as k (cause text, actor text, login text,
@@ -18,9 +18,9 @@ select job_no, k.* from job, json_to_record(kept::json) as k (cause text, actor 
 	sent_by text, has_private boolean, fixed_text_reruns bigint[])
 where kept is not null and round = 0;
 
--- The text that job @number has ended with: a reviewer's edit, or else its final draft. A decision
--- that a newer revision or a cancellation has cut short counts too, so that its work is not lost.
--- Returns no row if the job has not ended, or has failed.
+-- Returns the final text of job @number: a reviewer's edit, or else the final draft. An edit is
+-- used even if a newer revision, a cancellation or the deadline revoked it, so that the reviewer's
+-- work is not lost. Returns no row if the job has not ended, or has failed.
 create or replace function final_text(number bigint)
 returns table (body text, fields text, final_draft draft, ended outcome, decided decision)
 language sql stable as $$
@@ -36,8 +36,8 @@ language sql stable as $$
 	where o.job_no = number and outcome <> 'failed'
 $$;
 
--- Who has scored the text of job @number 1 or 2, and why. That has withdrawn its output, unless it
--- had none or had lost it before. A reviewer's later edit ends the defect.
+-- Returns who marked the text of job @number as defective by scoring it 1 or 2, and their note. A
+-- score that did not withdraw an output is ignored once a reviewer has edited the text.
 create or replace function defect_of(number bigint) returns table (reviewer text, note text)
 language sql stable as $$
 	select actor, note from draftmill.withdrawal where job_no = number and reason = 'defect'
@@ -58,7 +58,13 @@ select job_no, approval_no, case when edit_no is null then 'approve' else 'edit'
 from v_kept join outcome using (job_no)
 where approval_no is not null and outcome in ('passed', 'direct') and draft_no = 0;
 
--- The variables of job @j that its templates in its language or `send` name.
+-- ---- approvals that 0.3.0 or 0.4.0 has carried over to a new revision ----
+-- Those releases compared less than src/revision/approval.c does, so these functions check such an
+-- approval again before the output is released. They are stricter than the C code, because they
+-- compare templates and rules instead of their results.
+
+-- Returns the variables of job @j that appear as {{placeholders}} in its profile. `place` is
+-- `output` for the templates in the job's language, and `email` for the settings under `send`.
 create or replace function named_variables(j job) returns table (place text, name text)
 language sql stable as $$
 	with version as (
@@ -76,12 +82,14 @@ language sql stable as $$
 	where starts_with(lower(btrim(found[1])) || '.', lower(key) || '.')
 $$;
 
--- What a profile @version says about an email's addresses, its format and all fields but the body.
+-- Extracts the parts of a profile @version that must not change after an approval: the email
+-- settings except the layout, the templates of all fields except the body, and the format.
 create or replace function addresses_and_fields(version jsonb) returns jsonb language sql immutable
 return jsonb_build_array((version -> 'send') - 'layout', coalesce(version -> 'template', '{}')
 	- case when version -> 'fields' ? 'body' then 'body' else 'text' end, version -> 'format');
 
--- Whether job @number relies on such an approval, and that may not cover it.
+-- Whether 0.3.0 or 0.4.0 let job @number reuse an earlier revision's approval, although its
+-- variables, profile or stakes may differ from what was approved.
 create or replace function has_stale_approval(number bigint) returns boolean
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -115,8 +123,8 @@ begin
 			where a.name = n.name and a.place in (n.place, 'output')));
 end $$;
 
--- Keeps the output of such a job from being released, and has a worker take its text to review.
--- Returns false for any other job. The caller must hold the job's lock.
+-- If has_stale_approval() is true, withdraws the job's output so that a worker sends the text back
+-- to review. Returns whether it did. The caller must hold the job's lock.
 create or replace function return_stale_approval(number bigint) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin

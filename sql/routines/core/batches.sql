@@ -1,4 +1,4 @@
--- Pausing, resuming and canceling batches, and the revisions of their jobs.
+-- Locks, pauses, resumes and cancels batches, and tells the workers about these changes.
 
 -- Locks the row of a batch until commit, creating the row if necessary. It waits in the query, and
 -- not in the insert, so that describe_wait() can name the batch.
@@ -10,7 +10,7 @@ language sql set search_path = draftmill, pg_temp as $$
 	select * from batch where batch = name for update;
 $$;
 
--- The same for workers. Returns null if another transaction is changing or creating the batch.
+-- Like lock_batch(), but returns null instead of waiting for another transaction. Workers use it.
 create or replace function try_lock_batch(name text) returns batch
 language plpgsql set search_path = draftmill, pg_temp set lock_timeout = '1ms' as $$
 begin
@@ -125,19 +125,18 @@ begin
 		or exists (select from draftmill.pending_pause where batch = name);
 end $$;
 
--- Those of these batches that are paused, or are about to be. Workers ask when they store or load a
--- job, because changed_batches() may not have told them yet.
+-- Returns the batches among @names that are paused, or are about to be. Workers check this when
+-- they store or load a job, because their last poll of changed_batches() may be out of date.
 create or replace function paused_batches(names text[]) returns setof text language sql stable as $$
 	select batch from draftmill.batch where batch = any(names) and state = 'paused'
 	union all
 	select batch from draftmill.pending_pause where batch = any(names)
 $$;
 
--- Adds finished jobs to their batches' samples. When a sample fills up and over 30% of it needs
--- review, the batch is paused. Returns the paused batches. Jobs that have a kept or standard text,
--- or that a field of their draft or the generator escalated, are not sampled, and those that were
--- replaced or canceled leave the sample. The lock timeout is short because heartbeats queue behind
--- this.
+-- A circuit breaker: pauses a batch if over 30% of its first 200 jobs with one profile version need
+-- review. It adds the jobs @ended to these samples, and returns the batches that it has paused.
+-- Jobs that say nothing about the profile's quality, such as canceled ones or reused texts, are not
+-- sampled. The lock timeout is short because the worker's heartbeats wait behind this call.
 create or replace function sample_batches(ended bigint[])
 returns table (name text, percent int, reason text)
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = 200
@@ -183,11 +182,12 @@ begin
 	end loop;
 end $$;
 
--- If any batch has changed since this session's last call, returns a row of nulls, followed by the
--- batches that are not running or have a hold. Changes may commit out of order, so it remembers a
--- snapshot and looks for the transactions that were not finished then. A new session always gets
--- the rows.
--- A pause that has already ended is reported by one call, because it resets the failure streaks.
+-- Workers poll this to learn of paused, canceled and held batches. It returns nothing if no batch
+-- has changed since the session's last call. Otherwise, and on the first call, it returns a row of
+-- nulls, followed by all batches that are not running or have a hold.
+--
+-- Changes may commit out of order, so it remembers a snapshot instead of a time. A pause that has
+-- already ended is still reported once, because it resets the workers' counts of failures.
 create or replace function changed_batches()
 returns table (name text, batch_state text, batch_hold text) language plpgsql stable as $$
 declare
@@ -217,10 +217,10 @@ begin
 	end if;
 end $$;
 
--- Makes the parked jobs of a canceled batch due, and returns their number. It keeps checking for a
--- minute, because a worker may park a job before it learns of the cancellation, and until
--- due_reviews() has no review of the batch left. A job whose call is in a provider batch waits for
--- the result, which tells what was billed.
+-- Wakes the parked jobs of one canceled batch so that workers end them, and returns their number.
+-- It revisits the batch for a minute, because a worker may park a job before it learns of the
+-- cancellation, and for as long as the batch has reviews. A job whose call is in a provider batch
+-- stays parked until the result shows what was billed.
 create or replace function wake_canceled() returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off as $$

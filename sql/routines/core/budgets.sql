@@ -1,8 +1,8 @@
--- Enforces the two spending caps that all workers share: a batch's budget and the daily cap.
--- Workers acquire grants one at a time, and the grants never add up to more than the cap. Within
--- its grant, a worker spends without taking a lock. Amounts are in micro-USD.
+-- Enforces the two spending caps that all workers share: a batch's budget and the daily cap. A
+-- grant is a part of a cap that one worker may spend without taking a lock. Workers acquire grants
+-- one at a time, and the grants never add up to more than the cap. Amounts are in micro-USD.
 
--- The day of @at in the setting time_zone; by default, today. It names the daily cap's days.
+-- Returns the date of @at in the configured time_zone. The daily cap resets when it changes.
 create or replace function local_day(at timestamptz default clock_timestamp()) returns date
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -25,9 +25,10 @@ exception when invalid_parameter_value then
 	return false;
 end $$;
 
--- All grants. A dead worker's open calls count as spent, and the rest of its grant is released. A
--- worker's lease is deleted only after fencing has stopped its commits. A provider batch has a
--- durable grant of its batch's budget, and one of the cap of the day on which it was created.
+-- One row for each share of a batch's budget, or of the daily cap if `batch` is null, that a worker
+-- or a provider batch holds. A worker without a lease is dead and can no longer commit, so its open
+-- calls count as spent and the rest of its grant is freed. A provider batch's grant `is_durable`,
+-- and counts against its batch's budget and the cap of the day on which it was created.
 create or replace view v_budget_grant as
 select worker_id, grant_no, batch, day, spent_earlier,
 	case when is_alive then spent else spent + reserved end as spent,
@@ -42,7 +43,7 @@ union all
 select 0, -provider_batch_no, null, day, 0, spent, reserved, spent + reserved, true
 from provider_batch where day >= (select local_day(now()));
 
--- What counts against each batch's budget.
+-- The dollars of each batch's budget that are spent, and that are reserved for open calls.
 create or replace view v_spend as
 select batch, trim_scale(sum(spent) / 1e6) as spent_usd,
 	trim_scale(sum(reserved) / 1e6) as reserved_usd
@@ -75,7 +76,7 @@ begin
 	where (s.worker_id, s.grant_no) <> (except_worker, except_grant);
 end $$;
 
--- Serializes the changes of grants. Only workers keep this lock; see confirm_charge().
+-- Serializes changes to budget grants. Only workers hold this lock until they commit.
 create or replace function lock_budgets() returns void language plpgsql as $$
 begin
 	perform from draftmill.budget_lock for update;
@@ -101,9 +102,10 @@ language sql set search_path = draftmill, pg_temp as $$
 	from merged order by worker_id limit 1
 $$;
 
--- The last statement of a worker's commit. It stores the totals of one grant, and resizes the grant
--- on request or if it is too small. See `struct grant_row` in include/db/trail.h for the arguments
--- and results. Totals are absolute, so retrying a commit is idempotent.
+-- Stores what a worker has spent and reserved under the budget of batch @name, or under the daily
+-- cap if @name is null. It resizes the worker's grant on request, or if the grant is too small.
+-- This is the last statement of a worker's commit, and is idempotent because the totals are
+-- absolute. `struct grant_row` in include/db/trail.h describes the arguments and results.
 create or replace function acquire_budget_grant(worker bigint, number bigint, commit_no bigint,
 	name text, spent bigint, reserved bigint, sent bigint, refused bigint, must_resize boolean,
 	prefetches boolean, out granted bigint, out was_resized boolean, out cap bigint,
@@ -215,8 +217,9 @@ begin
 	return true;
 end $$;
 
--- Whether the cap holds with the charges that are committed. It first waits for a worker that is
--- acquiring a grant without having seen them; any later one sees them.
+-- Whether spending is still within the daily cap, after the caller has committed charge_day(). It
+-- briefly takes the budget lock, to wait for any worker that is acquiring a grant without having
+-- seen that charge.
 create or replace function confirm_charge(on_day date, own_cap bigint) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin

@@ -33,8 +33,9 @@ begin
 	return answer;
 end $$;
 
--- Joins the fields of an edit as the loop joins those of a draft. @names are the profile's fields.
--- `body` is null unless the edit has exactly those (or @whole, if there are none), none blank.
+-- Concatenates the fields of a reviewer's edit into one `body` with byte `offsets`, as drafts are
+-- stored. @parts must have exactly the profile's fields, @names. If the profile has none, the text
+-- is @whole instead. `body` is null if a field is missing, extra or blank.
 create or replace function join_edit(names text[], whole text, parts jsonb, out body text,
 	out offsets text)
 language plpgsql immutable as $$
@@ -61,8 +62,8 @@ begin
 	offsets := '{' || offsets || '}';
 end $$;
 
--- The checks of a job that forbid overrides. The draft's results add the default names of the job's
--- own checks.
+-- Returns the names of a job's checks that a reviewer may not override. It also reads the draft's
+-- check results, because a check that the job's message leaves unnamed has its name only there.
 create or replace function checks_without_override(number bigint) returns setof text
 language sql stable as $$
 	select c ->> 'name'
@@ -88,8 +89,8 @@ language sql immutable as $$
 		|| '. Fix the draft, or name them in `override` if they allow it.'
 $$;
 
--- The next two functions return {reason, message} if decision @d must be refused, or else null.
--- This one checks that it is the first decision on an open review, and about the right draft.
+-- Checks that @d is the first decision on an open review, and is about the draft under review.
+-- Returns {reason, message} if the decision must be refused, and otherwise null.
 create or replace function validate_review(d decision, reviewed draft) returns text[]
 language plpgsql as $$
 declare
@@ -115,7 +116,8 @@ begin
 	end;
 end $$;
 
--- This one checks that the decision has what its verdict needs.
+-- Checks that decision @d has what its verdict needs, such as a text for `edit` or a note for
+-- `revise`. Returns {reason, message} if the decision must be refused, and otherwise null.
 create or replace function validate_verdict(d decision, reviewed draft, has_edit boolean,
 	field_names text[])
 returns text[] language plpgsql as $$
@@ -312,7 +314,8 @@ begin
 	perform add_review_end(number, d.verdict, d.n);
 	if d.verdict in ('approve', 'edit') then
 		perform release_or_hold(number);
-		-- This review did not show a defect that was found in an earlier revision.
+		-- Withdraw the output if a person has scored the same text 1 or 2 in an earlier
+		-- revision, because this reviewer did not see that score.
 		perform add_withdrawal(number, 'defect', reviewer, note) from defect_of(number);
 	end if;
 end $$;

@@ -1,11 +1,11 @@
 -- Detects failovers, restores and lost commits, and fences the workers that ran before them.
 --
--- An epoch is a stretch of the database's history without any of these. A database cannot know what
--- it has lost, so commits count as lost unless the old primary waited for the promoted standby.
--- Two sources outside the database can also prove a loss: a worker that counted more commits or
--- heartbeats than are stored, and Kafka's committed offsets. src/worker/process/recovery.c presents
--- their evidence. If commits waited for only some standbys, a loss is ruled out once every worker
--- that was live has found all of its own. Senders take part like workers; see renew_sender().
+-- An epoch is a period without a failover or a restore. After one of these, commits are presumed
+-- lost unless the old primary waited for the promoted standby. A loss is proven if a worker has
+-- counted more commits or heartbeats than are stored, or if Kafka's committed offsets are ahead of
+-- the database; see src/worker/process/recovery.c. If commits waited for only some standbys, a loss
+-- is ruled out once every live worker has found all of its own commits. Email senders take part
+-- like workers; see renew_sender().
 
 -- The cluster and its timeline, or null if the server does not reveal them. A promotion changes the
 -- checkpoint's timeline only minutes later, and the recovery's timeline covers that gap.
@@ -59,15 +59,17 @@ create or replace function durability_warnings() returns setof text language sql
 	) as warnings (applies, warning) where applies
 $$;
 
--- Whether this server ran at the same time as the epoch's primary, which a restored backup and a
--- restarted primary did not.
+-- Whether this server was a standby during epoch @e: it is not that epoch's primary, but was
+-- already running when the primary was last seen. A restored backup or a restarted primary started
+-- later.
 create or replace function was_standby(e epoch) returns boolean language sql stable as $$
 	select pg_postmaster_start_time() <> e.server_started_at
 		and pg_postmaster_start_time() < e.seen_at
 $$;
 
--- What has ended an epoch: `dump`, `timeline`, or null if nothing has. A primary keeps its timeline
--- while it runs, so commits do not call timeline().
+-- Detects a restore or a failover since epoch @e was recorded. Returns `dump` if the tables were
+-- recreated, `timeline` if the WAL timeline has changed, and otherwise null. Every commit calls
+-- this, so it reads the timeline only if the server's start time has changed.
 create or replace function epoch_break(e epoch) returns text language plpgsql stable as $$
 begin
 	if e.table_oid <> 'draftmill.epoch'::regclass::oid then
@@ -80,10 +82,10 @@ begin
 	return null;
 end $$;
 
--- The first statement of every worker transaction. It holds a share lock until commit, so the
--- worker cannot be declared dead in the meantime. The group commit also passes the number of its
--- commits that were acknowledged, and is counted. If the worker is dead, its epoch has ended or one
--- of its commits is missing, this raises DM001 and the transaction rolls back.
+-- Raises DM001 if worker @id was declared dead, the database has failed over or was restored, or
+-- fewer than @n_acknowledged of the worker's commits are stored. This is the first statement of
+-- every worker transaction, and its share lock keeps the worker from being declared dead until
+-- commit. If @n_acknowledged is given, the transaction is added to the worker's count of commits.
 create or replace function fence(id bigint, n_acknowledged bigint default null) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -104,7 +106,8 @@ begin
 	end if;
 end $$;
 
--- Pauses the batches in pending_pause that nobody has locked. Returns those that were running.
+-- Pauses the batches in pending_pause, which lost commits may have affected. A locked batch is left
+-- for a later call. Returns the batches that it has paused.
 create or replace function apply_pending_pauses() returns setof text
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -119,15 +122,15 @@ begin
 	end loop;
 end $$;
 
--- Begins the epoch after @e. @why_lost is null if no commit was lost, and @awaited is null unless
--- these workers can still rule the loss out.
+-- Records a failover or a restore by starting the epoch after @e. @why_lost says why commits may be
+-- lost, or is null. @awaited lists the workers that can still disprove the loss, or is null.
 create or replace function begin_epoch(e epoch, why_lost text, awaited bigint[]) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	insert into epoch (epoch_no, loss, needs_pause, unconfirmed, kafka_checked_for)
 	values (e.epoch_no + 1, why_lost, why_lost is not null or e.needs_pause, awaited,
 		case when why_lost is not null and awaited is null
 			then pg_postmaster_start_time() else e.kafka_checked_for end)
-	-- Another worker was faster, but may have known less.
+	-- Another worker has started the epoch first. Update it only if we are sure of a loss.
 	on conflict (epoch_no) do update set loss = excluded.loss, needs_pause = true,
 		unconfirmed = null, kafka_checked_for = excluded.kafka_checked_for
 	where (epoch.loss is null or epoch.unconfirmed is not null)
@@ -137,7 +140,8 @@ language sql set search_path = draftmill, pg_temp as $$
 		where why_lost is not null;
 $$;
 
--- Whether epoch @e records the loss that a process of the epoch @own_epoch is about to notice.
+-- Whether epoch @e already records a loss of commits that happened after a process's @own_epoch.
+-- That process must not report its own missing commits as a second loss.
 create or replace function is_loss_recorded(e epoch, own_epoch int) returns boolean
 language sql stable as $$
 	select e.loss is not null and e.unconfirmed is null
@@ -145,8 +149,9 @@ language sql stable as $$
 		and own_epoch is distinct from e.epoch_no
 $$;
 
--- The proof that commits were lost, or null if there is none or epoch @e already records it.
--- @own_epoch is that of worker @id, or null if it has no row. The rest is as for check_epoch().
+-- Returns a sentence with the evidence that the database has lost commits, or null if there is none
+-- or epoch @e already records the loss. @own_epoch is the epoch in which worker @id registered, or
+-- null if its row is missing. check_epoch() describes the other arguments.
 create or replace function proven_loss(e epoch, id bigint, own_epoch int, n_acknowledged bigint,
 	n_beats bigint, is_behind_kafka boolean) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -179,8 +184,8 @@ begin
 		for update skip locked);
 end $$;
 
--- Returns the current epoch. That is a new one if epoch @e has ended, or if there is a proof
--- @why_lost that commits were lost.
+-- Starts and returns a new epoch if there was a failover or a restore since epoch @e, or if
+-- @why_lost gives evidence of lost commits. Otherwise returns @e.
 create or replace function advance_epoch(e epoch, why_lost text) returns epoch
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -208,7 +213,8 @@ begin
 	return (select epoch from epoch order by epoch_no desc limit 1);
 end $$;
 
--- Records that worker or sender @id misses none of its commits. The last one rules the loss out.
+-- Records that worker or sender @id has found all of its commits after a failover. When all of them
+-- have confirmed that, the epoch is marked as having lost nothing.
 create or replace function confirm_epoch(number int, id bigint) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	update epoch set unconfirmed = array_remove(unconfirmed, id)
@@ -217,10 +223,10 @@ language sql set search_path = draftmill, pg_temp as $$
 		where epoch_no = number and unconfirmed = '{}';
 $$;
 
--- Records the state of the server, and begins a new epoch if the latest one has ended. Workers call
--- it at startup (without an @id), every second, and when they are fenced. Returns null if worker
--- @id may continue, and otherwise the reason. @n_acknowledged is as for fence(), and @n_beats is
--- the same for heartbeats, so that an idle worker notices a loss too.
+-- Checks for a failover, a restore or lost commits, and starts a new epoch if it finds one. Returns
+-- null if worker @id may continue, and otherwise the reason. Workers call it at startup (without an
+-- @id), every second, and when they are fenced. @n_acknowledged and @n_beats are the worker's own
+-- counts of its commits and heartbeats, which are compared with the stored counts.
 create or replace function check_epoch(id bigint, n_acknowledged bigint, n_beats bigint default 0,
 	is_behind_kafka boolean default false) returns text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -231,7 +237,7 @@ declare
 begin
 	e := advance_epoch(e,
 		proven_loss(e, id, own_epoch, n_acknowledged, n_beats, is_behind_kafka));
-	if id = any(e.unconfirmed) then -- It misses nothing, or the loss would be certain by now.
+	if id = any(e.unconfirmed) then -- proven_loss() has found all of this worker's commits
 		perform confirm_epoch(e.epoch_no, id);
 		e.loss := null;
 	elsif id is null and e.kafka_checked_for is distinct from started_at then
@@ -243,11 +249,10 @@ begin
 		coalesce(e.loss, 'a standby was promoted') end;
 end $$;
 
--- After a loss, pauses the batches with unfinished jobs, held outputs or reviews of emails, and
--- those in the JSON array @unread, which have records that are still to be read from Kafka. The
--- database may know nothing of the latter, not even their budgets. @ends is epoch.topic_ends.
--- Workers can join epoch @number only after this. Returns the batches, including those that stay in
--- pending_pause because someone has locked them.
+-- After lost commits, pauses every batch that might repeat work: those with unfinished jobs, held
+-- outputs or reviews of emails, and those in the JSON array @unread, which have unread records in
+-- Kafka. @ends has the topics' end offsets. Workers can join epoch @number only after this call.
+-- Returns the batches, including those that stay in pending_pause because someone has locked them.
 drop function if exists pause_after_loss(int, json);
 create or replace function pause_after_loss(number int, unread json, ends json default null)
 returns setof text language plpgsql security definer set search_path = draftmill, pg_temp as $$

@@ -13,8 +13,8 @@ select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no,
 from step s join job j using (job_no)
 where s.call_no is not null;
 
--- One row for each step that opens or reopens a call. 0.1.0 recorded the call only in `action`, as
--- in `call critic 1`, and nothing else may take that column apart.
+-- One row for each step that starts or restarts a model call. 0.1.0 recorded the call only as text
+-- in `action`, such as `call critic 1`. Use this view instead of parsing that column elsewhere.
 create or replace view v_opened_call as
 select job_no, step_no, coalesce(next_call_no, split_part(action, ' ', 3)::int) as call_no,
 	coalesce(next_role, split_part(action, ' ', 2)) as role, intents > 0 as has_intent,
@@ -44,8 +44,8 @@ left join lateral (
 	limit 1) c on true
 where a.reason not in ('intent', 'withdrawn');
 
--- One row for each intent. Once an intent is committed, its call may have been sent. If a step
--- carries the intent for the call that it opens, attempt_no is 0.
+-- One row for each intent, the record that a worker commits before it sends a model request.
+-- attempt_no is 0 if the intent is stored in the step that starts the call.
 create or replace view v_intent as
 select job_no, step_no, call_no, 0 as attempt_no, role, worker_id, at
 from v_opened_call where has_intent
@@ -80,8 +80,8 @@ select job_no, nullif(split_part(contacts, E'\n', 1), '') as customer,
 	nullif(split_part(contacts, E'\n', 2), '') as email
 from job;
 
--- Whether a job has no output yet, and a draft without the subject that its template fixes. Only
--- the program can fill that in.
+-- Whether a job's subject line comes from its profile's template, and is not stored yet because the
+-- job has no output. SQL cannot render templates, so the caller must do that.
 create or replace function lacks_fixed_subject(number bigint) returns boolean language sql stable
 set search_path = draftmill, pg_temp as $$
 	select not exists (select from draftmill.output where job_no = number) and exists (
@@ -103,8 +103,8 @@ create or replace function contact_words(names text) returns text[] language sql
 		' \1 ', 'g'), ' '), '')
 $$;
 
--- The same without accents, so that García has the word GARCIA. It must match the index
--- job_unaccented_words. Letters such as Ø have no decomposition, so they are listed.
+-- Like contact_words(), but also removes accents, so that García becomes GARCIA. It must match the
+-- index job_unaccented_words. Letters such as Ø have no decomposition, so they are listed.
 create or replace function unaccented_words(names text) returns text[] language sql immutable as $$
 	select array_remove(string_to_array(regexp_replace(
 		replace(replace(translate(normalize(regexp_replace(
@@ -119,9 +119,9 @@ $$;
 create or replace function id_parts(id text) returns text[] language sql immutable as
 $$ select string_to_array(replace(id, '\', ''), ':') $$;
 
--- The jobs that have this id, part of an id or data subject, or all these words in their `name` and
--- `email` variables, because a first and a last name may be two. Only the words ignore case and
--- accents. With less memory, it would split every name again for a common word.
+-- Searches for jobs by id, part of an id, data subject, or the words in their `name` and `email`
+-- variables. Only the search by words ignores case and accents. work_mem is raised because a lossy
+-- bitmap scan for a common word would have to split every name again.
 create or replace function jobs_named(name text) returns setof bigint language plpgsql stable strict
 rows 10 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set work_mem = '32MB' as $$
@@ -144,12 +144,15 @@ begin
 		and translate(contacts, U&' \3000\000A', '') like all(han_runs);
 end $$;
 
--- One row for each figure in a draft; `at` and `length` are bytes. A copied figure has a source. A
--- derived one has a number, which equal figures share, its formula if it is computed, and the
--- critic's account once there is one. The figures of a reviewer's final edit have no draft_no, and
--- those that it has kept have their account from the draft. A kept text that needs no new critique
--- has the accounts of the revision that passed it.
--- config/manual/database.md explains the origins, and figure_origin() in C has the same rules.
+-- One row for each figure, such as an amount or a date, in a draft or in a reviewer's final edit.
+--   draft_no               null for a reviewer's edit
+--   at, length             the figure's position in bytes
+--   source                 where in the job's data it was copied from
+--   figure                 numbers the figures that were not copied; equal ones share a number
+--   formula                how it was computed, if it was
+--   derivation, supported  the critic's explanation and verdict; an edited or reused text
+--                          inherits them from the draft that the critic read
+-- config/manual/database.md explains `origin`, and figure_origin() in C has the same rules.
 create or replace view v_figure as
 select d.job_no, d.draft_no, f.at, f.length, f.text, f.source, f.figure, a.derivation, a.supported,
 	case when f.failed or (d.draft_no is not null and f.source is null and f.figure is null)
@@ -189,8 +192,8 @@ left join lateral (
 	else f.figure end;
 
 -- One row for each profile version. Versions with the same checks_sha run the same checks on the
--- same fields, so their results are comparable. issue_names are its checks and its critic's
--- categories, including the two that the program assigns.
+-- same fields, so their results are comparable. issue_names has the names of the checks, the
+-- critic's categories, and the built-in categories.
 create or replace view v_profile as
 select profile_sha, name, body::json ->> 'mode' as mode,
 	sha256(convert_to(concat(body::json ->> 'checks', body::json ->> 'fields'), 'UTF8'))
@@ -222,8 +225,8 @@ returns table (name text, type text, detail text, at int, n int) language sql st
 	where status = 'failed'
 $$;
 
--- The issues of the jobs numbered @low to @high that the critic has taken back, by clearing each of
--- their disputed passages.
+-- Returns the issues that the critic has retracted after the refiner disputed them, in the jobs
+-- numbered @low to @high.
 create or replace function cleared_issues(low bigint, high bigint)
 returns table (job_no bigint, step_no int, n int) language plpgsql stable rows 10
 set search_path = draftmill, pg_temp as $$
@@ -235,8 +238,8 @@ begin
 		objections_of(job_no), unnest(cleared_issues) n;
 end $$;
 
--- The failed checks and the issues of all drafts of those jobs, unless they were cleared or
--- erased. `source` is check, critic or tool. `at` and `length` are bytes of the draft.
+-- Returns the failed checks and the issues of the jobs numbered @low to @high, except cleared or
+-- erased ones. `source` is check, critic or tool. `at` and `length` are bytes of the draft.
 -- A name that a job or a critic made up may contain personal data, so reports use generic_name
 -- instead of a name that is not among the profile's issue_names.
 create or replace function job_issues(low bigint, high bigint)
@@ -258,9 +261,9 @@ returns table (job_no bigint, draft_no smallint, source text, name text, generic
 			where (x.job_no, x.step_no, x.n) = (i.job_no, i.step_no, i.n))
 $$;
 
--- A job's part of v_trail. Ids have no statistics, so the planner expects thousands of jobs for one
--- id. If it saw this query, it would scan whole tables, or spend seconds on compiling the plan.
--- A critique has a later step than its draft, and a verdict unless it is invalid or a tool's.
+-- Returns the drafts of a job, each with the critic's last valid critique, for v_trail. It is a
+-- function so that the planner cannot merge it into the caller's query. Ids have no statistics, so
+-- the planner would expect thousands of jobs for one id, and scan whole tables.
 create or replace function drafts_of(number bigint)
 returns table (draft_no smallint, origin text, body text, failed_checks text[], score smallint,
 	verdict text, issues jsonb, is_final boolean, stop_reason text)

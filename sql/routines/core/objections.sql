@@ -1,10 +1,12 @@
--- How the refiner's objections and the critic's rulings are read: beside the issues that they are
--- about. 0030_objections.sql describes the columns. An erased job has no objections.
+-- Reads a job's issues together with the refiner's objections and the critic's rulings on them. An
+-- objection either disputes an issue, or questions a passage that the critic has not flagged.
+-- 0030_objections.sql describes the columns. An erased job has no objections.
 
--- The objections of job @number. `shown` is one with its ruling, as in the review event: the
--- latest, except that a wrong passage was wrong even if it is amended and then cleared.
--- `open_place` is its {draft_no, at, length} in the job's final draft, if it is open there.
--- A dispute is about the `disputed_issues` of the critique in step `disputed_step_no`.
+-- Returns the refiner's objections in job @number.
+--   shown            The objection as JSON, with the critic's latest ruling. The ruling `wrong`
+--                    takes precedence, even if the passage was later amended and cleared.
+--   open_place       Its {draft_no, at, length} in the final draft, if it is still open there.
+--   disputed_issues  The issues that it disputes, of the critique in step `disputed_step_no`.
 create or replace function objections_of(number bigint)
 returns table (objection int, step_no int, draft_no int, kind text, shown jsonb, open_place jsonb,
 	disputed_step_no int, disputed_issues int[], cleared_issues int[])

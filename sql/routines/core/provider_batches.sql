@@ -12,15 +12,18 @@
 --   collected  No call belongs to it anymore, but the provider still has the texts.
 --   closed     The provider's copies are deleted.
 --
--- The row of batch_call decides every race between a job and a collector: both lock it.
+-- A job and a collector both lock the row of batch_call before they change a call. A call "goes
+-- live" when it is sent through the provider's ordinary API instead.
 --
--- An error counts against a call only if another row has got further. Otherwise all calls wait
--- again, and their next provider batch begins with a probe: a row of batch_call whose job_no is
--- minus the provider batch's number. If the probe fails too, the model is unavailable.
+-- An error is blamed on a request only if the provider has accepted another one in the same
+-- provider batch. Otherwise all calls wait again, and their next provider batch begins with a
+-- probe: a test request whose job_no is minus the provider batch's number. If the probe fails too,
+-- the model is unavailable.
 
 -- ---- the job's side ----
 
--- Makes parked jobs due if their calls have a result, must go live, or will never be gathered.
+-- Wakes the parked @jobs that need not wait for the batch API any longer. Either the call has a
+-- result, or it is still unsent and its time to wait is over or its batch is canceled.
 create or replace function wake_batch_calls(jobs bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 declare
@@ -33,8 +36,8 @@ begin
 	where job_no = any(due) and kind = 'run' and parked_for = 'batch_api';
 end $$;
 
--- Stores the requests of the jobs that this commit has parked. A retry of the commit adds nothing,
--- because the job either has its row, or is no longer parked until that time.
+-- Queues requests for the batch API, for the jobs that this commit has parked. Retrying the commit
+-- adds nothing, because each job either has its row already, or its parked_until has changed.
 create or replace function add_batch_calls(jobs bigint[], untils timestamptz[], step_nos int[],
 	attempt_nos int[], batches text[], providers text[], models text[], requests text[],
 	bounds bigint[], live_ats timestamptz[]) returns void
@@ -59,13 +62,13 @@ begin
 			excluded.model_key, excluded.request, excluded.bytes, excluded.reserved,
 			excluded.live_at, excluded.queued_at, null, null, null, null, null)
 		where (c.step_no, c.attempt_no) < (excluded.step_no, excluded.attempt_no);
-	-- A job that was in memory while its result was stored could not be woken then.
+	-- Wake the jobs whose result arrived before they were parked.
 	perform from batch_call where job_no = any(jobs) order by job_no for update;
 	perform wake_batch_calls(jobs);
 end $$;
 
--- Returns the batch call of a job that a worker is loading. A call that no provider batch has
--- taken is withdrawn instead, so that the job is free to go live or to end.
+-- Returns the batch API call of a job that a worker is loading. If the call is not in a provider
+-- batch yet, it is deleted instead, so that the job is free to use the ordinary API or to end.
 create or replace function take_batch_call(worker bigint, number bigint) returns setof batch_call
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -104,9 +107,10 @@ begin
 	end loop;
 end $$;
 
--- How much more provider batches may reserve of a batch's budget, or of today's cap if the batch is
--- null. Returns null if there is no cap. They hold their money for hours, so together they leave a
--- tenth of what is unspent to live calls. @first_call may use that tenth if nothing else is open.
+-- Returns how much more money provider batches may reserve of a batch's budget, or of today's cap
+-- if the batch is null. Returns null if there is no cap. Their reservations last for hours, so a
+-- tenth of the unspent money is left for ordinary calls. If no provider batch is open, one call
+-- that costs @first_call may use that tenth.
 create or replace function batch_api_budget(of_batch text, first_call bigint) returns numeric
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -122,13 +126,14 @@ begin
 		case when used.durable = 0 then first_call end));
 end $$;
 
--- The latest provider batch of a model, whose rejection delays and limits the next one.
+-- Returns a model's latest provider batch. If that was rejected, the next is delayed or smaller.
 create or replace function last_provider_batch(key bigint) returns provider_batch
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select * from provider_batch where model_key = key order by provider_batch_no desc limit 1
 $$;
 
--- The latest provider batch of a batch and model that has ended. The next one inherits its trouble.
+-- Returns the latest finished provider batch of a batch and model. The next one takes over its
+-- count of failures, its outage and its need for a probe.
 create or replace function prior_provider_batch(of_batch text, key bigint) returns provider_batch
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select * from provider_batch
@@ -136,9 +141,8 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	order by provider_batch_no desc limit 1
 $$;
 
--- Whether the group of the waiting call @oldest should be sent now. Provider batches should be few
--- and large, so it waits up to 10 minutes while calls are arriving or are about to, and one more
--- minute for each partial provider batch of the group that is still open.
+-- Whether to send the waiting calls that have the batch and model of the call @oldest now. Provider
+-- batches should be few and large, so it is often better to wait.
 create or replace function is_time_to_assemble_batch(oldest batch_call) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -187,7 +191,8 @@ language sql stable set search_path = draftmill, pg_temp as $$
 	from last_provider_batch(key) l
 $$;
 
--- Pauses a batch whose budget cannot pay for a call, once no open call can return any money.
+-- Pauses a batch if the rest of its budget is less than @micro_usd. It does nothing while calls are
+-- open, because they may cost less than they have reserved.
 create or replace function pause_if_spent(name text, micro_usd bigint) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -201,13 +206,16 @@ begin
 	end if;
 end $$;
 
+-- Whether provider_batch.files names an input file. A dash in the first place means that it does
+-- not.
 create or replace function has_uploaded_file(files text) returns boolean
 language sql immutable as $$
 	select coalesce(files not like '- %', false)
 $$;
 
--- Chooses and locks calls from the group of the waiting call @oldest. They reserve at most
--- @available, unless that is null. Later steps go first, so that money buys finished outputs.
+-- Chooses and locks the calls for a provider batch, among those with the batch and model of
+-- @oldest. They reserve at most @available, unless that is null. Jobs that are further along go
+-- first, so that a tight budget finishes jobs instead of starting new ones.
 create or replace function lock_waiting_calls(oldest batch_call, max_rows int, max_bytes bigint,
 	available numeric, out jobs bigint[], out is_full boolean)
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
@@ -229,7 +237,8 @@ begin
 	jobs := array(select job_no from batch_call
 		where job_no = any(jobs) and provider_batch_no is null
 		order by job_no for update skip locked);
-	-- Anthropic's batches have no label, so a lost creation is recognized by its size.
+	-- Make the size unique among the unconfirmed provider batches. Anthropic's have no label,
+	-- so if the response to a creation is lost, only the size identifies the batch.
 	while jobs <> '{}' and cardinality(jobs) + n_probes in (select n_rows from provider_batch
 		where state in ('gathered', 'creating', 'running') and provider = oldest.provider
 			and (state <> 'running' or is_guess) and not has_uploaded_file(files))
@@ -238,8 +247,8 @@ begin
 	end loop;
 end $$;
 
--- Makes a provider batch from the group of the waiting call @oldest, and returns its number, or
--- null if no call fits the budgets.
+-- Makes a provider batch from the waiting calls that have the batch and model of @oldest, and
+-- reserves its maximum cost. Returns its number, or null if no call fits the budgets.
 create or replace function assemble_provider_batch(oldest batch_call, max_rows int,
 	max_bytes bigint) returns bigint
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
@@ -363,8 +372,9 @@ begin
 		where provider_batch_no = number returning *;
 end $$;
 
--- Whether the provider should be asked to cancel. Azure's batches never expire by themselves. A
--- guess may be someone else's batch.
+-- Whether to ask the provider to cancel provider batch @p. The time limit is for Azure, whose
+-- batches never expire. If the id was only guessed, it may be someone else's, so it is not
+-- canceled.
 create or replace function must_cancel(p provider_batch) returns boolean
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select not p.is_guess and (p.sent_at < now() - interval '24 hours 10 minutes'
@@ -375,7 +385,8 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 				and job_no > 0))
 $$;
 
--- The ids that a search for a lost creation must skip, separated by spaces.
+-- If the response to the creation of @p was lost, the worker searches the provider's list of
+-- batches for it. This returns the ids that are known to be other batches, separated by spaces.
 create or replace function other_provider_batches(p provider_batch) returns text
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select case when p.state = 'creating' then array_to_string(p.wrong_guesses || array(
@@ -383,8 +394,8 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 			and not is_guess), ' ') end
 $$;
 
--- The next requests of a provider batch after job @after, about 2 MB at a time. For a probe,
--- it returns the request to imitate.
+-- Returns the next requests to upload for a provider batch, after job @after and about 2 MB at a
+-- time. A probe has no stored request, so it gets the first job's request as a template.
 create or replace function batch_requests(number bigint, after bigint)
 returns table (job_no bigint, request text)
 language sql stable security definer set search_path = draftmill, pg_temp as $$
@@ -400,10 +411,10 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	where bytes_before < 2e6 and request is not null order by job_no
 $$;
 
--- Stores responses, settles their calls and wakes their jobs. A null cost is unknown, and takes the
--- whole reservation. A row is ignored unless its call is still waiting for this provider batch, so
--- duplicates and repeated downloads do no harm. A row with the status 0 was not run, and is
--- only marked. Any row confirms a guess. Returns false if the claim is no longer valid.
+-- Stores downloaded responses of a provider batch, charges their cost and wakes their jobs. Returns
+-- false if the worker's @claim is no longer valid. Responses to calls that are no longer waiting
+-- are ignored, so a download can be repeated. A null cost charges the call's whole reservation. The
+-- status 0 only marks a call as not run. Any response confirms that a guessed batch id was right.
 create or replace function store_batch_rows(number bigint, claim bigint, jobs bigint[],
 	statuses int[], header_lines text[], bodies bytea[], wholes boolean[], costs bigint[])
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp
@@ -450,9 +461,9 @@ end $$;
 -- The functions with `inout p` change only that copy of the locked row. unclaim_provider_batch()
 -- stores it.
 
--- Ends the calls that a provider batch has left, and settles the rest of its reservation.
+-- Ends a provider batch and frees its reservation. @how is the fate of its unanswered calls:
 --   not_run  They cost nothing. Their jobs record the attempt, and ask again.
---   lost     The same, but they are charged in full, unless they are marked as not run.
+--   lost     Their jobs ask again too, but they are charged in full unless marked as not run.
 --   null     The provider batch never ran. They wait for the next one, and their jobs stay parked.
 create or replace function end_provider_batch(inout p provider_batch, how text, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
@@ -479,7 +490,7 @@ begin
 	p.reserved := 0;
 	p.state := 'collected';
 	p.due_at := now();
-	if p.n_stored > 0 then -- it has freed its place in the provider's queue
+	if p.n_stored > 0 then -- the provider's queue has room again, so end the backoff
 		update provider_batch set retry_at = now() where provider_batch_no =
 			(last_provider_batch(p.model_key)).provider_batch_no and is_queue_full;
 	end if;
@@ -494,7 +505,8 @@ begin
 	p.rejection := why;
 end $$;
 
--- The same for a failure that no request has caused. It is an outage once it persists.
+-- Like count_batch_failure(), for a failure that is the provider's fault. From the fourth failure
+-- in a row, it is reported as an outage.
 create or replace function count_provider_failure(inout p provider_batch, why text)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -504,7 +516,8 @@ begin
 	end if;
 end $$;
 
--- No row has got further than the first, so the requests may be the cause, or the model.
+-- Handles a provider batch in which no request succeeded. Either the requests or the model may be
+-- at fault, so the calls wait again, and the next provider batch includes a probe to find out.
 create or replace function fail_provider_batch(inout p provider_batch, n_failed bigint, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -513,8 +526,9 @@ begin
 	p.needs_probe := true;
 end $$;
 
--- The provider will run no row. It names the first invalid one, counting from 0, or else @row_no is
--- -1. If an earlier row was valid, that request goes live, where its error can be diagnosed.
+-- Handles a provider batch that failed the provider's validation. @row_no is the first invalid
+-- request, counting from 0, or -1 if the provider names none. If an earlier request was valid, the
+-- invalid one is repeated through the ordinary API, where its error can be diagnosed.
 create or replace function reject_provider_batch(inout p provider_batch, row_no bigint, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -530,7 +544,7 @@ begin
 	elsif row_no = 0 then
 		p := fail_provider_batch(p, 1, why);
 	elsif has_uploaded_file(p.files) and p.created_at > now() - interval '30 minutes' then
-		-- A new file can take a while to become usable, and so would its replacement.
+		-- Retry with the same file, because a new upload can take a while to become usable.
 		p := count_provider_failure(p, why);
 		p.state := 'gathered';
 		p.due_at := least(p.retry_at, now() + interval '1 minute');
@@ -542,7 +556,8 @@ begin
 	end if;
 end $$;
 
--- The model's settings have changed, so the jobs take back their calls and decide again.
+-- Ends a provider batch whose model settings are outdated, and wakes all jobs of its batch that
+-- wait for that model, so that they build their requests again.
 create or replace function recall_batch_calls(inout p provider_batch, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -556,7 +571,7 @@ begin
 	perform wake_batch_calls(jobs);
 end $$;
 
--- All results are stored. @cost is that of all rows, or null if it is unknown.
+-- Ends a provider batch after all its results are stored. @cost is their total, or null if unknown.
 create or replace function finish_provider_batch(inout p provider_batch, cost bigint, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -565,7 +580,7 @@ begin
 	p := end_provider_batch(p, 'not_run',
 		format('provider batch %s ended without running this request%s', p.id,
 			': ' || why));
-	if cost >= 0 then -- jobs that have stopped left their whole reservation
+	if cost >= 0 then -- calls of stopped jobs were charged in full, so refund the excess
 		p.spent := least(p.spent, greatest(settled, cost));
 	end if;
 	if p.n_stored = 0 then
@@ -587,7 +602,7 @@ language sql set search_path = draftmill, pg_temp as $$
 			coalesce(why, 'the provider no longer has it')) end)
 $$;
 
--- The guessed id is someone else's batch, so the search starts again without it.
+-- Forgets a guessed id that turned out to be someone else's batch, and restarts the search for @p.
 create or replace function discard_guessed_batch(inout p provider_batch)
 language plpgsql stable as $$
 begin
@@ -599,8 +614,8 @@ begin
 	p.due_at := now();
 end $$;
 
--- Whether the stored results of a provider batch that has ended lack some of the @n_billed rows.
--- A guess is not confirmed until a row is stored.
+-- Whether results of a finished provider batch are still missing: the provider reports @n_billed
+-- successes but fewer are stored, or the id was guessed and no result has confirmed it.
 create or replace function batch_lacks_results(p provider_batch, n_billed bigint) returns boolean
 language sql stable set search_path = draftmill, pg_temp as $$
 	select p.is_guess or (n_billed > p.n_succeeded and exists (select from batch_call
@@ -608,8 +623,8 @@ language sql stable set search_path = draftmill, pg_temp as $$
 			and http_status is null))
 $$;
 
--- Whether to stop asking for a provider batch after this @event. Providers deny knowing batches and
--- results that are minutes old, so absence takes time.
+-- Whether to give up on a provider batch after this @event. Providers sometimes answer "not found"
+-- for new batches and results, so that answer must persist for some minutes.
 create or replace function provider_batch_is_lost(p provider_batch, event text) returns boolean
 language sql stable as $$
 	select p.state in ('creating', 'running') and case event
@@ -631,7 +646,7 @@ language sql set search_path = draftmill, pg_temp as $$
 	where provider_batch_no = p.provider_batch_no
 $$;
 
--- The state of a provider batch after an event that ends the claim.
+-- The state machine of a provider batch: returns @p as it is after the collector's @event.
 create or replace function apply_provider_event(inout p provider_batch, event text, count bigint,
 	cost bigint, new_id text, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
@@ -648,7 +663,7 @@ begin
 	p.missing_since := case event when 'missing' then coalesce(p.missing_since, now())
 		when 'error' then p.missing_since end;
 	gives_up := provider_batch_is_lost(p, event);
-	if gives_up and count between 1 and p.n_succeeded then -- only the errors are missing
+	if gives_up and count between 1 and p.n_succeeded then -- all successes are stored
 		event := 'ended';
 	end if;
 	p.is_validated := p.is_validated or (event = 'pending' and count > 0);
@@ -667,7 +682,7 @@ begin
 		p.is_guess := event = 'guessed';
 		p.retry_at := null;
 		p.rejection := null;
-	elsif event = 'sending' then -- which was not allowed
+	elsif event = 'sending' then -- may_create_batch() has refused it
 		p := end_provider_batch(p, null, null);
 	elsif event = 'outdated' then
 		p := recall_batch_calls(p, why);
@@ -687,8 +702,9 @@ begin
 	end if;
 end $$;
 
--- Whether a gathered provider batch may be created with so many rows. The day must be the one on
--- which the money was reserved. For a retry, each call in its file must still want to be sent.
+-- Whether the collector may now ask the provider to create @p with @count requests. The money must
+-- have been reserved today. A retry reuses the uploaded file, so all its calls must still be
+-- waiting.
 create or replace function may_create_batch(p provider_batch, count bigint) returns boolean
 language sql stable set search_path = draftmill, pg_temp as $$
 	select count > 0 and batch_is_running(p.batch) and p.day = local_day()
@@ -697,10 +713,10 @@ language sql stable set search_path = draftmill, pg_temp as $$
 				and (live_at <= now()) is not true))
 $$;
 
--- Applies what a collector has seen; `struct provider_batch_report` in
--- include/db/coordinator/collect.h describes the events. Each one ends the claim, except a
--- `sending` that is allowed. Returns whether the claim goes on. A report that is repeated or late
--- has no effect.
+-- Applies an @event that a worker reports about a provider batch; see `struct
+-- provider_batch_report` in include/db/coordinator/collect.h. Returns true only if the event is
+-- `sending` and the worker may go ahead. Anything else ends the worker's claim. A repeated or late
+-- report has no effect.
 create or replace function report_provider_batch(number bigint, claim bigint, count bigint,
 	cost bigint, event text, new_id text, new_files text, why text) returns boolean
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -723,7 +739,7 @@ begin
 	return false;
 end $$;
 
--- For `worker --drain`: whether a provider's copies are about to be deleted.
+-- Whether a finished provider batch has yet to be deleted at the provider, for `worker --drain`.
 create or replace function provider_batch_is_closing() returns boolean
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select exists (select from provider_batch where state <> 'closed' and error is null
@@ -732,8 +748,8 @@ $$;
 
 -- ---- what people see ----
 
--- The jobs that wait for a provider batch and need an operator, because the provider keeps failing
--- or their batch is paused. They count as parked, for the alert on that metric. Unlike
+-- Counts the jobs that are stuck waiting for the batch API, because the provider keeps failing or
+-- their batch is paused. They are added to the metric of parked jobs, which has an alert. Unlike
 -- v_provider_wait, this reads a bounded number of calls, and stays above 0 during a retry.
 create or replace function count_blocked_batch_calls() returns bigint
 language sql stable security definer set search_path = draftmill, pg_temp as $$

@@ -1,13 +1,16 @@
 -- The work queue: resuming parked jobs, and rebuilding the queue. The table in
 -- src/worker/run/parking.c lists the reasons for which a job is parked, and what wakes it.
 --
+-- Parked jobs that wait for the same thing share a key: (parked_for, parked_batch, parked_name,
+-- parked_variant). A lane is a key that is one of the scheduler's queues, and has its topic's rank.
+--
 -- Functions that read the start of an index disable bitmap scans. With stale statistics, the
 -- planner would otherwise expect few rows, and fetch and sort the whole backlog.
 
--- Returns the first row of up to 1,000 keys whose parked jobs may resume. It skips the keys of
--- paused batches, those whose first job a rerun has yet to replace, and the blocked keys, which are
--- passed as one array for each column. This is a loose index scan, so its cost does not depend on
--- the number of parked jobs.
+-- Returns the first job of each group of parked jobs that may resume, for up to 1,000 groups. A
+-- group's key is (parked_for, parked_batch, parked_name, parked_variant), and the four arrays list
+-- the keys to skip. It also skips paused batches, and groups whose first job a rerun is about to
+-- replace. This is a loose index scan, so its cost does not depend on the number of parked jobs.
 create or replace function due_keys(reasons text[], batches text[], names text[], variants bigint[])
 returns setof queue language plpgsql stable set enable_bitmapscan = off as $$
 declare
@@ -77,13 +80,13 @@ language sql stable set enable_bitmapscan = off as $$
 		order by parked_for limit 10000) parked
 $$;
 
--- The percentage of a table that is about 100 pages, or all of it.
+-- Returns the TABLESAMPLE percentage that reads about 100 pages of a table, or all of a small one.
 create or replace function sample_percent(of_table regclass) returns float8 language sql
 return 100 / greatest(1, pg_relation_size(of_table) / 8192 / 100.0);
 
--- The submitted jobs that are on their way through Kafka, except those of paused batches, and when
--- the first was submitted. It reads a sample, and takes the state of each submission from a few of
--- its jobs. The fence prevents a lookup by batch, which would read all of that batch's rows.
+-- Estimates how many submitted jobs are still in Kafka, and when the oldest was submitted. Only
+-- running batches count. It samples expected_job, and checks up to 20 jobs of each submission.
+-- `offset 0` prevents a lookup by batch, which would read all of that batch's rows.
 create or replace function kafka_backlog(out n_jobs bigint, out since timestamptz)
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -113,7 +116,7 @@ declare
 	in_kafka constant record := kafka_backlog();
 	n_waiting bigint := count_due_jobs(reasons, batches, names, variants, 10000);
 	n_running bigint;
-	first_jobs bigint[]; -- of each worker, each key and the orphans
+	first_jobs bigint[]; -- the oldest job of each worker, each parked group and the orphans
 begin
 	if n_waiting = 10000 then
 		select greatest(n_waiting, count(*) * 100 / percent) into n_waiting
@@ -150,10 +153,10 @@ begin
 		order by worker_id, kind = 'run', job_no limit max_rows for update skip locked);
 end $$;
 
--- Locks up to @max_rows parked jobs that may resume. Lanes with a lower rank come first, keys of
--- the same rank get equal shares, and keys other than lanes share the last rank. A lane that has
--- jobs under both `pause` and `turn` gets one share, which goes to the older ones. A few jobs past
--- their deadline are added even if blocked. They end immediately, so they need no worker capacity.
+-- Locks and returns up to @max_rows parked jobs that may resume. The groups from due_keys() are
+-- served by rank, and groups of equal rank get equal shares. Unranked groups (-1) join the last
+-- rank. Of the ranked groups with the same batch and variant, only the oldest is served. Up to 64
+-- jobs past their deadline are added, because they end immediately and need no worker capacity.
 create or replace function lock_due_jobs(reasons text[], batches text[], names text[],
 	variants bigint[], max_rows bigint) returns bigint[]
 language plpgsql set enable_bitmapscan = off as $$

@@ -18,7 +18,7 @@ begin
 		and n > (select coalesce(max(n), -1) from revocation where job_no = number));
 end $$;
 
--- The newest hash of a review that has not ended.
+-- Returns the last hash in the chain of an unfinished review, which the next record must link to.
 create or replace function review_chain_head(number bigint) returns bytea
 language plpgsql stable as $$
 begin
@@ -27,8 +27,9 @@ begin
 		(select head from outcome where job_no = number));
 end $$;
 
--- One row for each job. If `blocker` is not null, its review or its hold can no longer release an
--- output. Neither can its outcome, unless the blocker is `expired`, which the worker enforces.
+-- One row for each job. `blocker` is the reason why the job can no longer be released, or null. It
+-- applies to jobs in review, on hold and running, except that the worker itself enforces a running
+-- job's deadline (`expired`).
 create or replace view v_review_blocker as
 select job_no, batch, language, not_after, round, parent_no, case
 	when baseline_no is not null then 'evaluation'
@@ -37,7 +38,7 @@ select job_no, batch, language, not_after, round, parent_no, case
 	when (select state from batch b where b.batch = j.batch) = 'canceled'
 		or (select true from cancellation c where c.job_no = j.job_no limit 1)
 		then 'canceled'
-	-- Without the inner fence, the planner may scan job_key in the hope of an early match.
+	-- Without the inner `offset 0`, the planner may scan job_key, hoping for an early match.
 	when exists (select from (select * from job_key where job_no = j.job_no offset 0) own,
 		newer_revisions(own.first_key, own.revision) offset 0) then 'superseded'
 	when not_after <= clock_timestamp() then 'expired' end as blocker, profile
@@ -48,7 +49,7 @@ begin
 	return (select blocker from v_review_blocker where job_no = number);
 end $$;
 
--- The reviewer who requested a round, given its job's parent_no; null if there is none.
+-- Returns the reviewer who sent job @parent_no back for changes, or null.
 create or replace function requester_of(parent_no bigint) returns text language plpgsql stable as $$
 begin
 	return (select reviewer from current_decision(parent_no) where verdict = 'revise');
@@ -62,8 +63,8 @@ create or replace function closed_message(reason text) returns text language sql
 		else 'a newer revision exists.' end
 $$;
 
--- A worker rechecks an open review whenever its age has doubled. This catches a newer revision that
--- was committed while the open_review row was being computed.
+-- Returns when a worker should recheck an open review: once its age has doubled. This catches a
+-- newer revision that was committed while the open_review row was being computed.
 create or replace function next_check_at(opened_at timestamptz)
 returns timestamptz language sql stable as
 $$ select now() + greatest(now() - opened_at, '1 minute') $$;
@@ -127,7 +128,7 @@ begin
 	return null;
 end $$;
 
--- The caller of the next two functions must hold the job's lock.
+-- Revokes the pending decision @d. The caller must hold the job's lock.
 create or replace function add_revocation(d decision, reason text, detail text) returns void
 language plpgsql as $$
 declare
@@ -138,6 +139,8 @@ begin
 			hash_field(reason), hash_field(detail), hash_field(at)));
 end $$;
 
+-- Ends a review with decision @n, or without one if @n is null. The caller must hold the job's
+-- lock.
 create or replace function add_review_end(number bigint, reason text, n int)
 returns void language plpgsql as $$
 declare
@@ -163,8 +166,8 @@ begin
 	return true;
 end $$;
 
--- Ends a review that has a blocker, and revokes its pending decision. The caller must hold the
--- job's lock.
+-- Ends a review if its job can no longer be released, and revokes any pending decision. The caller
+-- must hold the job's lock.
 create or replace function end_blocked_review(number bigint) returns void language plpgsql as $$
 declare
 	pending constant decision := current_decision(number);
@@ -178,8 +181,8 @@ begin
 	perform add_review_end(number, blocker, null);
 end $$;
 
--- One row for each job whose generator asked for a person, with its reason. The request stands in
--- the rounds that a reviewer asks for. Select from this view by job_no.
+-- One row for each job whose generator asked for human review, with the reason that it gave. Later
+-- rounds that a reviewer requests inherit the reason. Select from this view by job_no.
 create or replace view v_referral as
 select j.job_no, r.referral from job j, lateral (
 	with recursive rounds as (select j.job_no, j.parent_no, j.failed_spot_check
@@ -210,8 +213,8 @@ where c.state = 'open' and (c.not_after is null or c.not_after > now())
 
 -- ---- for workers ----
 
--- The reviews that are due, decided ones first, with up to @max_rows of each kind.
--- Null means all.
+-- Returns the reviews that a worker must finalize, close or recheck now, in that order. @max_rows
+-- limits each kind, and null means no limit.
 create or replace function due_reviews(max_rows int) returns setof bigint
 language plpgsql stable set enable_bitmapscan = off as $$
 begin
@@ -225,7 +228,7 @@ begin
 	(select job_no from draftmill.open_review where state = 'open' and wake_at <= now()
 		order by wake_at limit max_rows)
 	union all
-	-- Those of canceled batches.
+	-- The reviews of canceled batches, which are closed without waiting for wake_at.
 	-- This form of `wake_at > now()` makes the planner use the index on batch.
 	(select job_no from draftmill.open_review
 		where batch = any(array(
@@ -239,9 +242,9 @@ end $$;
 create or replace function claim_reviews(max_rows int) returns table (number bigint, is_due boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	-- There is no limit, because a person may have locked any number of the first ones.
+	-- Fetch all due reviews, because any number of them may be locked and skipped.
 	for number in select * from due_reviews(null) loop
-		-- `closed` must not overtake `opened`.
+		-- Wait until the job's earlier events are published, so that `closed` comes last.
 		continue when exists (select from queue where job_no = number);
 		perform from job where job_no = number for update skip locked;
 		continue when not found and exists (select from job where job_no = number);

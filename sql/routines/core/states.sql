@@ -25,7 +25,7 @@
 --   failed        failed        ended without a draft to review
 --                 canceled      was canceled with its batch, or was erased before it ended
 --   any           evaluated     is part of an evaluation, and has ended
---   any           replaced      gave way to a newer revision or round; see replacements.sql
+--   any           replaced      has a newer revision or round instead; see replacements.sql
 --
 -- A subquery runs only for the rows that reach it, and those of `state` only if it is selected.
 create or replace view v_job_state as
@@ -112,8 +112,8 @@ security definer set search_path = draftmill, pg_temp as $$
 		end, state) from v_job_state where job_no = number
 $$;
 
--- The jobs that stand for a (source, id, revision): its last round, unless it was replaced or is an
--- evaluation job. One that arrived after a newer revision is never counted.
+-- The current job of each (source, id, revision), which is its last round. It leaves out evaluation
+-- jobs, jobs that were replaced and are not released, and jobs that ended as superseded.
 create or replace view v_current_job as
 select * from v_job_state j
 where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null
@@ -121,10 +121,10 @@ where not exists (select from job n where n.parent_no = j.job_no) and j.baseline
 		where x.job_no = j.job_no and public_state <> 'released' offset 0)
 	and (reason is distinct from 'superseded' or public_state <> 'failed');
 
--- The same for users. The reason of each state is:
+-- The public view of each revision's state. `reason` depends on the state:
 --   running       null
 --   held          the stop reason, `approve` or `edit`
---   released      the same
+--   released      the stop reason, `approve` or `edit`
 --   withdrawn     withdrawal.reason
 --   canceled      filtered, invalid, absent or deleted
 --   needs_review  the stop reason, or `defect`

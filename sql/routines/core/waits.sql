@@ -4,9 +4,9 @@
 -- apart from its reviews and its hold. The stages and their causes:
 --   intake   Submitted jobs are not stored yet: a state of v_expected_job, or no_worker.
 --   run      Jobs have no outcome: running, paused, no_worker, or the reason why they are parked.
---            `day` becomes daily_cap while open calls may still return a part of the cap.
---            For api_key, missing_keys names the variables. It becomes `turn` once a worker has
---            the key, because that worker resumes only as many jobs as it has room for.
+--            The reason `day` is shown as daily_cap while open calls may still free some money.
+--            For api_key, missing_keys names the environment variables. Once a worker has the
+--            key, the jobs wait only for capacity, which is shown as `turn`.
 --            `rerun` counts the jobs that an unfinished rerun has yet to examine.
 --   release  Held outputs are being released: releasing, paused or no_worker.
 create or replace view v_batch_wait as
@@ -88,9 +88,9 @@ begin
 	end if;
 end $$;
 
--- The rows of v_expected_job that no later revision has replaced. As for a stored job, only one in
--- the same batch replaces a canceled job. `canceled_for` is the reason of a cancellation, or null.
--- Reviewers read this view through v_batch, and may not call newer_revisions().
+-- The jobs that were submitted, but that no worker has stored yet. It leaves out those that a later
+-- revision has replaced. A canceled job stays, with its reason in `canceled_for`, unless the later
+-- revision is in the same batch. The view avoids newer_revisions(), which reviewers may not call.
 create or replace view v_unstored_job as
 select source, id, revision, batch, submission_no, dead_letter_no, state,
 	case when state in ('canceled', 'replaced') then (select reason from cancellation c
@@ -100,7 +100,7 @@ where not is_replaced or exists (select from cancellation c where c.key = e.key)
 	and not exists (select from expected_job n where n.revision > 0
 		and (n.first_key, n.batch) = (e.first_key, e.batch) and n.revision > e.revision);
 
--- The jobs that count, but are not in the rollups yet.
+-- The running and the not yet stored jobs, which totals must add to the rollups of finished jobs.
 create or replace view v_unfinished_job as
 select batch, round, at, baseline_no, case when exists (select from cancellation c
 	where c.job_no = r.job_no) then cancellation_reason(job_no) end as canceled_for, job_no

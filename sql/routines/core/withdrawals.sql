@@ -89,7 +89,7 @@ begin
 		for update skip locked));
 end $$;
 
--- Takes back job @job_no in whatever state its last round is. Returns what it has done:
+-- Withdraws job @job_no, or its last round if it has several. Returns what it has done:
 --   held               The output is withdrawn, and will never be released.
 --   released           The output is withdrawn, but may have been sent. An event tells consumers.
 --   canceled           The job had no output to release, and will never get one.
@@ -104,7 +104,7 @@ declare
 	why text;
 begin
 	perform require_name_and_note(coalesce(actor, session_user), note);
-	loop -- until no round was added while it waited
+	loop -- lock the last round, and repeat if another was added during the wait
 		number := last_round(withdraw.job_no);
 		perform lock_job(number);
 		exit when last_round(number) is not distinct from number;
@@ -130,8 +130,8 @@ begin
 	return 'canceled';
 end $$;
 
--- The same for the job with this @identity in expected_job. Returns null if that row is gone or
--- replaced, so that the caller must look for the job again.
+-- Like withdraw(), for a submitted job that no worker has stored yet. @identity is its key in
+-- expected_job. Returns null if it was stored or replaced meanwhile, so the caller must look again.
 create or replace function withdraw_expected(identity uuid, actor text default null) returns text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -153,9 +153,9 @@ begin
 	return 'canceled';
 end $$;
 
--- Those of these jobs that were replaced or have a cancellation. A join would either look up each
--- job, or read all that were ever replaced. This reads one range for each millisecond in which the
--- jobs got their numbers, and has the same plan whatever the statistics say.
+-- Returns the @jobs that were replaced or canceled. It scans one index range for each millisecond
+-- in which their numbers were allocated, whatever the statistics say. A plain join would either
+-- look up each job, or read all replacements ever made.
 create or replace function dropped_jobs(jobs bigint[]) returns setof bigint
 language sql stable set search_path = draftmill, pg_temp as $$
 	select job_no

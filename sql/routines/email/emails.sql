@@ -17,12 +17,12 @@ drop function if exists email_blocker, try_lock_email, refresh_email,
 
 -- ---- the state ----
 
--- The latest epoch before which commits were lost, or 0. A loss that workers and senders may still
--- rule out does not count yet; senders wait for that.
+-- Returns the number of the latest epoch that began with lost commits (a restore or a failover), or
+-- 0. A loss that workers and senders may still disprove is ignored. See core/epochs.sql.
 create or replace function lost_epoch() returns int language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 declare
-	-- Read by itself, the latest costs the same however many old versions its row has.
+	-- Read the latest epoch separately, to avoid scanning the many dead versions of its row.
 	latest constant epoch := (select epoch from epoch order by epoch_no desc limit 1);
 begin
 	if latest.loss is not null and latest.unconfirmed is null then
@@ -32,7 +32,7 @@ begin
 		where epoch_no < latest.epoch_no and loss is not null);
 end $$;
 
--- Whether the server has changed, and it is not known yet whether commits were lost.
+-- Whether there was a failover or a restore, and it is not known yet whether commits were lost.
 create or replace function is_loss_undecided() returns boolean language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -44,8 +44,9 @@ create or replace view v_sender as
 select sender_id, sent_at, paused_at, pause_cause, pause_detail from sender
 where lease_until > now();
 
--- The state that people are shown. Time, a crash and a batch's cancellation change it without a
--- write. `is_overdue` says that refresh_emails() has yet to record such a change.
+-- The effective state of each email. It differs from the stored state after an expiry, a sender's
+-- crash, lost commits or the batch's cancellation. `is_overdue` is then true until refresh_emails()
+-- stores the change.
 create or replace view v_email_state as
 select job_no, nullif(batch, '') as batch,
 	case change when 'no_reply' then 'unknown' when 'lost_commits' then 'unknown'
@@ -79,7 +80,8 @@ left join lateral (select message_id, reply_code, reply, refused from email_even
 	where v.job_no = s.job_no and num_nonnulls(message_id, reply_code, reply) > 0
 	order by n desc limit 1) attempt on true;
 
--- The emails of a batch by state. Those that cannot change by themselves are counted in an index.
+-- Counts the emails of a batch by state. The states sent, unknown and canceled are counted directly
+-- in an index, and only the others need v_email_state.
 create or replace function count_emails(name text, out queued bigint, out sent bigint,
 	out failed bigint, out unknown bigint, out canceled bigint) language plpgsql stable
 security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
@@ -118,8 +120,9 @@ language sql immutable as $$
 		else draftmill.withdrawal_message(reason) end
 $$;
 
--- The state of a job's email, for whoever has taken the job back. It is `unknown` too if the email
--- was retried while it was unknown, and has not been sent since.
+-- Returns the state of a job's email, to tell whether a withdrawal came in time. A canceled email
+-- is reported as `unknown` if an earlier attempt, which a person then retried, may have delivered
+-- it.
 create or replace function email_fate(number bigint) returns text language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -131,7 +134,7 @@ begin
 	from v_email_state where job_no = number);
 end $$;
 
--- One row, which says why the email of a job must never be sent, or is null.
+-- Returns one row with the reason why a job's email must never be sent, or null if it may be sent.
 create or replace function email_blocker(number bigint) returns table (blocker text)
 language sql stable as $$
 	select coalesce((select reason from draftmill.withdrawal where job_no = number),
@@ -140,19 +143,21 @@ language sql stable as $$
 			where job_no = number))
 $$;
 
--- The emails of these jobs. The fence keeps a condition on their state from choosing an index that
--- has the whole queue.
+-- Returns the emails of the jobs @numbers. `offset 0` forces a lookup by job_no, because a caller's
+-- condition on `state` could otherwise make the planner scan the whole queue.
 create or replace function emails_of(numbers bigint[]) returns setof email language sql stable as $$
 	select * from draftmill.email where job_no = any(numbers) offset 0
 $$;
 
--- ---- changing it ----
+-- ---- changing the state ----
 -- One statement can change a million emails, so no plan may rely on a table being small.
 
--- Queues the emails of outputs that are being released. After lost commits, a job may run again
--- although its email was sent. That email is unknown from the start, unless a person has resumed
--- the job's batch despite the warning. Resuming does not vouch for a job that passes at once,
--- because that was probably sent as soon as it first arrived.
+-- Queues the emails of outputs that are being released.
+--
+-- After lost commits, a job may run again although its email was already sent. Such an email gets
+-- epoch_no 0, which makes it `unknown` instead of sending it twice. A person can accept that risk
+-- by resuming the batch, except for jobs that passed without a model call or a hold, because those
+-- were probably sent as soon as they first arrived.
 create or replace function queue_emails(jobs bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -193,15 +198,15 @@ begin
 		lateral (select * from email where job_no = j.job_no for update skip locked) e;
 end $$;
 
--- A change for change_emails() that is not the result of an attempt.
+-- Builds an argument for change_emails(), for a change of state that involves no SMTP attempt.
 create or replace function email_change(number bigint, state text, reason text,
 	is_doubted boolean default false) returns email_result language sql immutable as $$
 	select number, null::int, state, reason, is_doubted, null, null::smallint, null, null
 $$;
 
--- Moves locked emails to new states, ends their claims, and records that. Two @changes of one email
--- are an error. A deferral that only repeats the previous one is not recorded, and nothing personal
--- is stored about an erased job.
+-- Moves locked emails to new states, frees them from their senders, and logs each change in
+-- email_event. @changes may have only one entry for each email. A deferral that repeats the
+-- previous one is not logged, and nothing personal is stored about an erased job.
 create or replace function change_emails(changes email_result[], person text default 'draftmill')
 returns void language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -233,8 +238,8 @@ begin
 		and c.reply_code is not distinct from previous.reply_code) is not true;
 end $$;
 
--- Locks the emails of these jobs, if they have any, and records whatever has ended them since they
--- were last changed. The caller must hold a lock on each job.
+-- Locks the emails of these jobs, and brings the stored state of the unsent ones up to date, for
+-- example after a withdrawal or an expiry. The caller must hold a lock on each job.
 create or replace function refresh_emails(numbers bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -256,8 +261,8 @@ begin
 		where blocker is not null or is_overdue));
 end $$;
 
--- Cancels the unsent emails that a newer revision of these ids has overtaken. It skips those that
--- are locked, because a sender and retry_emails() check again.
+-- Cancels the unsent emails of these ids that have a newer revision. It skips locked emails,
+-- because senders and retry_emails() check for a newer revision themselves.
 create or replace function cancel_overtaken_emails(first_keys uuid[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -300,7 +305,7 @@ begin
 		order by job_no
 	loop
 		select not_after into deadline from job where job_no = number for key share;
-		if not found then -- its month was dropped
+		if not found then -- the job's partition was dropped
 			n_blocked := n_blocked + 1;
 			continue;
 		end if;
@@ -313,8 +318,8 @@ begin
 		else
 			perform change_emails(array[email_change(number, 'queued', 'retried')],
 				person);
-			-- The new attempt_no keeps a late refusal from changing it. A due_at of its
-			-- own lets a sender's bookmark tell it from the others.
+			-- A new attempt_no makes a late refusal of the old attempt invalid. Each
+			-- email gets a distinct due_at, because senders page by that column.
 			update email set epoch_no = (select max(epoch_no) from epoch),
 				attempt_no = attempt_no + 1, n_deferrals = 0, is_suspect = false,
 				queued_at = now(), due_at = clock_timestamp(),
@@ -325,8 +330,8 @@ begin
 	end loop;
 end $$;
 
--- The state of a job's email if that is `failed`, or `canceled` with its batch or by a newer
--- revision and certainly unsent. It is null otherwise, and while a sender may still finish it.
+-- Returns `failed` or `canceled` if a job's email is certainly unsent, and otherwise null.
+-- `canceled` applies only if the batch was canceled or a newer revision arrived.
 create or replace function unsent_state(number bigint) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -339,7 +344,7 @@ begin
 		or reason in ('canceled', 'superseded') and email_fate(number) = 'canceled'));
 end $$;
 
--- Whether the email of a job has failed, and one of @recipients is an address that it did not have.
+-- Whether a job's email has failed, and @recipients (one on each line) include a new address.
 create or replace function corrects_address(number bigint, recipients text) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -359,15 +364,15 @@ end $$;
 
 -- ---- the queue ----
 
--- One row, with the state of a batch as senders see it. It is `paused` after lost commits, too.
+-- Returns one row with the state of a batch. A pause that is still pending counts as `paused`.
 create or replace function lane_state(name text) returns table (batch_state text)
 language sql stable as $$
 	select coalesce(nullif((select state from draftmill.batch where batch = name), 'running'),
 		(select 'paused' from draftmill.pending_pause where batch = name), 'running')
 $$;
 
--- The batches that have unclaimed emails, with the times of the first that is due. It skips from
--- one batch to the next in the index.
+-- Returns each batch that has unclaimed emails in the queue, with the times of its next email. This
+-- is a loose index scan.
 create or replace function email_lanes()
 returns table (name text, first_due_at timestamptz, first_queued_at timestamptz, batch_state text)
 language plpgsql stable set search_path = draftmill, pg_temp set enable_bitmapscan = off
@@ -383,9 +388,10 @@ begin
 	select * from lane, lane_state(batch);
 end $$;
 
--- For the workers' metrics, which must also work when no sender runs. Emails of paused batches do
--- not count. `stalled_ms` is how long none was sent, while an email was due, all senders were
--- paused, or at least five emails were deferred. Above 10,000, `n_queued` is autovacuum's estimate.
+-- Returns the metrics of the email queue, without paused batches. Workers export them, so they also
+-- exist when no sender runs. `stalled_ms` is how long nothing has been sent although an email was
+-- due, all senders were paused, or five or more emails were deferred. Above 10,000, `n_queued` is
+-- autovacuum's estimate.
 create or replace function email_backlog(out n_queued bigint, out stalled_ms bigint,
 	out n_senders bigint, out n_paused bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp

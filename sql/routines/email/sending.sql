@@ -2,20 +2,20 @@
 -- after another, each in a transaction of its own. A step serves many emails at once, and each
 -- email takes three steps:
 --
---   claim   The email stays queued. The sender transmits all of it but the final dot.
+--   claim   The email stays queued. The sender transmits all but the dot that ends SMTP's DATA.
 --   intent  Everything that stops an email is checked once more. Only after this commit does the
 --           sender send the dot, so whatever fails before it leaves the email queued.
 --   result  The relay's reply.
 --
--- A claim lasts as long as its sender's lease. The email remembers it, because an intent and a
--- result need the claim of their attempt. No step waits for a lock, because a person may hold one;
--- what it cannot lock is left for a later step.
+-- A claim lasts as long as its sender's lease. email.claims records who claimed each attempt, and
+-- only that sender may store its intent and its result. No step waits for a lock, because a person
+-- may hold one. A locked email is left for a later step.
 --
--- While a long reader such as a backup holds its snapshot, the indexes keep an entry for every
--- email that was sent meanwhile. So only a step that sweeps reads them from their start. It returns
--- a bookmark, from which the next steps go on, and the sender sweeps less often the more a sweep
--- had to read. A bookmark only says where to look: the next sweep finds whatever has appeared
--- behind it, or in another batch.
+-- While a long reader such as a backup holds its snapshot, the indexes keep a dead entry for every
+-- email that was sent meanwhile. So only an occasional step, a sweep, reads them from their start.
+-- It returns a bookmark, from which the next steps continue. The next sweep finds any email that
+-- has appeared before the bookmark or in another batch. The costlier sweeps are, the rarer they
+-- get.
 --
 -- Each query of `email` fits one index, by its order or by a subquery with `offset 0`. Once the
 -- table is analyzed, the planner would otherwise read the whole queue through a smaller index.
@@ -23,7 +23,7 @@
 drop function if exists check_sender_epoch, defer_email, store_result, store_intent,
 	claim_emails(bigint, int, boolean, bigint);
 
--- The two ways to a relay, a sender and a test copy, begin with this.
+-- Raises an error if this database uses simulated models, whose outputs must never be emailed.
 create or replace function require_real_models() returns void
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -39,8 +39,8 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	select nextval('worker_worker_id_seq');
 $$;
 
--- Locks the row of a sender, and returns its address, or null. Each step leaves an old version of
--- that row. `between` makes the scan run backward, so that it meets the newest version first.
+-- Locks the row of a sender, and returns its ctid, or null. Frequent updates leave many dead
+-- versions of the row. `between` makes the index scan run backward, so it meets the newest first.
 create or replace function lock_sender(id bigint) returns tid
 language plpgsql set search_path = draftmill, pg_temp set enable_sort = off as $$
 begin
@@ -48,8 +48,8 @@ begin
 		order by sender_id desc limit 1 for update);
 end $$;
 
--- Renews a sender's lease, and does its part in core/epochs.sql: it counts this commit, and
--- returns false while it is undecided whether earlier ones were lost.
+-- Renews a sender's lease, counts this commit, and checks for lost commits as in core/epochs.sql.
+-- Returns whether the sender may send, which it may not while such a loss is still undecided.
 create or replace function renew_sender(id bigint, request jsonb) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -66,11 +66,12 @@ begin
 			then 'commits that a sender made are missing' end);
 	if e.unconfirmed is not null then
 		perform confirm_epoch(e.epoch_no, id);
-		-- As long as epoch_read() in src/db/epoch.c waits for the others.
+		-- Give the other processes 15 seconds to confirm, like epoch_read() in
+		-- src/db/epoch.c.
 		update epoch set unconfirmed = null where epoch_no = e.epoch_no
 			and unconfirmed is not null and began_at <= now() - interval '15 seconds';
 	end if;
-	-- It reads all versions of the epoch's row, so it is called only when it will write.
+	-- record_server() reads all dead versions of the epoch's row, so call it only when due.
 	perform record_server(e.epoch_no) where e.seen_at < clock_timestamp() - interval '500 ms'
 		or e.server_started_at is distinct from pg_postmaster_start_time();
 	if place is null then
@@ -84,7 +85,8 @@ begin
 		lease_until = coalesce(now() + interval '1 ms'
 			* nullif((request ->> 'lease_ms')::bigint, 0), '-infinity')
 	where ctid = place;
-	-- A restored snapshot looks like a restart, until a worker or a sender proves the loss.
+	-- Send nothing for up to 15 seconds after a restart. It may be a restored disk snapshot,
+	-- and workers need time to notice the lost commits.
 	return e.unconfirmed is null and (e.kafka_checked_for <> pg_postmaster_start_time()
 		and pg_postmaster_start_time() > now() - interval '15 seconds') is not true;
 end $$;
@@ -99,9 +101,9 @@ begin
 	where job_no = any(array(select job_no from emails_of(numbers) where state = 'queued'));
 end $$;
 
--- The positions of the @results of sender @id that count. It must have claimed that attempt, and
--- not have reported its end before. An acceptance then counts whatever has happened since, and any
--- other result only if there was no later claim or retry.
+-- Returns the array positions of the valid @results of sender @id. The sender must have claimed the
+-- attempt, and not have reported its end before. The result `sent` is then always valid, and any
+-- other result only if the email has not been claimed or retried since.
 create or replace function valid_send_results(id bigint, results email_result[]) returns setof int
 language sql stable as $$
 	select ordinality::int from unnest(results) with ordinality r,
@@ -115,10 +117,10 @@ language sql stable as $$
 			or e.reason = 'no_reply' and r.state is distinct from 'unknown'))
 $$;
 
--- Stores the @results of sender @id, and is safe to repeat. A null state gives an email back
--- untried. `stored` has the positions of those that need not be reported again; the others have a
--- locked email, or are the second result of one. It looks for doubted emails from @doubted_since
--- on, and advances that time.
+-- Stores the SMTP @results of sender @id, and is idempotent. A null state returns an email to the
+-- queue untried. `stored` has the positions of the results that are done. The sender must repeat
+-- the others, whose email was locked or had two results. @doubted_since is a cursor over
+-- email.doubted_at, which marks refusals that may be the relay's fault.
 create or replace function store_results(id bigint, results email_result[],
 	inout doubted_since timestamptz, out stored int[])
 language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off as $$
@@ -151,7 +153,7 @@ begin
 		perform defer_emails(unsent), refresh_emails(untried || unsent);
 	end if;
 	if working_at is not null then
-		-- The relay was working after it had refused these emails, so they are to blame.
+		-- The relay has accepted an email, so its earlier refusals were not an outage.
 		update email set doubted_at = null,
 			is_suspect = is_suspect or doubted_at > working_at - interval '5 seconds'
 		where job_no = any(array(select job_no from email where doubted_at >= doubted_since
@@ -160,7 +162,7 @@ begin
 		place := lock_sender(id);
 		update sender set sent_at = clock_timestamp() where ctid = place;
 	end if;
-	-- sweep_emails() can give an untried one back later.
+	-- Report a locked, untried email as done too, because sweep_emails() will requeue it.
 	stored := array(select ordinality from unnest(results) with ordinality r
 		where ordinality <> all(valid) or ordinality = any(taken)
 			or not exists (select from email join job using (job_no)
@@ -168,7 +170,7 @@ begin
 					and (r.state is not null or state <> 'queued') offset 0));
 end $$;
 
--- Queues the emails again that failed just before the relay began to refuse all.
+-- Requeues the recently refused emails, once it is clear that the relay is refusing every email.
 create or replace function requeue_doubted_emails() returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -181,7 +183,8 @@ begin
 	perform defer_emails(numbers), refresh_emails(numbers);
 end $$;
 
--- Stores the @intents of sender @id to finish emails. Returns the positions of the granted ones.
+-- Checks claimed emails one last time, and marks those that may go out as `sending`. Returns their
+-- positions in @intents. Sender @id may complete only those, and only after this has committed.
 create or replace function store_intents(id bigint, intents email_result[]) returns setof int
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -200,8 +203,9 @@ begin
 	join granted using (job_no, attempt_no) group by job_no;
 end $$;
 
--- Ends the claims that no live sender is working on, and records the changes that v_email_state
--- already shows. Sender @id is working on the jobs @in_hand. Returns whether there may be more.
+-- Cleans up the queue: frees the emails that no live sender is working on, and stores the state of
+-- those that have expired, were canceled or may have been sent before lost commits. @in_hand has
+-- the jobs that sender @id is working on. Returns whether there may be more to clean up.
 create or replace function sweep_emails(id bigint, in_hand bigint[]) returns boolean
 language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off
 set enable_sort = off as $$
@@ -220,7 +224,7 @@ begin
 		perform change_emails(array(select email_change(job_no, 'unknown', 'no_reply')
 			from emails_of(numbers) where state = 'sending'));
 		perform refresh_emails(numbers);
-		perform defer_emails(numbers); -- in case one has crashed its sender
+		perform defer_emails(numbers); -- back off, in case an email crashed its sender
 	end if;
 	numbers := array(select job_no from try_lock_emails(array(
 		(select job_no from email where state = 'queued' and epoch_no < lost
@@ -245,10 +249,10 @@ begin
 		where indrelid = 'draftmill.email'::regclass);
 end $$;
 
--- Locks up to @n_wanted emails that are due, and returns their jobs. @lanes has the batches to look
--- in, each with the due_at to begin at, which this advances. It takes the batches in random order,
--- so that a large one does not hold up the others, but the batch of the job @refused last. With
--- @is_last_first, it takes the emails that became due last, which lets probes vary their emails.
+-- Locks up to @n_wanted due emails, and returns their job numbers. @lanes maps each batch to the
+-- due_at at which to continue, and is advanced. Batches are taken in random order, so that a large
+-- one does not delay the others, but the batch of the job @refused comes last. @is_last_first takes
+-- the newest emails, so that a sender can probe a failing relay with different ones.
 create or replace function lock_due_emails(inout lanes jsonb, n_wanted int, is_last_first boolean,
 	refused bigint, out numbers bigint[])
 language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off
@@ -291,7 +295,7 @@ begin
 		from emails_of(numbers) e, lateral (select count(*) as n_events,
 				(array_agg(state order by state <> 'sent', n desc))[1] as state
 			from email_event where job_no = e.job_no) v
-	), altered as ( -- Someone has changed the row. With this reason, verify shows that.
+	), altered as ( -- The row contradicts its events, so restore it and mark it for `verify`.
 		update email e set state = past.state, reason = 'altered' from past
 		where e.job_no = any(numbers) and e.job_no = past.job_no and past.state <> 'queued'
 	), taken as (
@@ -323,16 +327,16 @@ end $$;
 --   results         Rows of email_result.
 --   intents         [{job_no, attempt_no}]
 --   in_hand         All jobs that it has claimed, and whose result is not stored yet.
---   bookmark        That of the previous answer. Without one, the step sweeps.
+--   bookmark        The cursor from the previous result. Without one, the step sweeps the queue.
 --   n_wanted, is_last_first, refused   As for lock_due_emails().
--- It returns the positions, from 1, of the results that are `stored` and of the intents that are
--- `granted`; the `claimed` emails; whether it `has_more` to do at once; and a `bookmark`. Only a
--- sweep counts `n_read`, its cost in index entries; `n_senders`; and `n_doubted`, the length of the
--- run of failures that all senders have seen together.
+-- The result has the positions, from 1, of the `stored` results and the `granted` intents, the
+-- newly `claimed` emails, a `bookmark`, and `has_more` if another step should follow at once. A
+-- sweep adds `n_read` (the index entries that it read), `n_senders`, and `n_doubted` (the refusals
+-- since any sender last succeeded).
 create or replace function sender_step(id bigint, request json) returns json
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
-	asked constant jsonb := request; -- which is parsed only once
+	asked constant jsonb := request; -- as jsonb, it is parsed only once
 	results constant email_result[] := array(
 		select r from jsonb_populate_recordset(null::email_result, asked -> 'results') r);
 	intents constant email_result[] := array(
@@ -380,7 +384,7 @@ begin
 		claimed := array(select claim_emails(id, due) where due is not null);
 		has_more := has_more or cardinality(claimed) < cardinality(due);
 	end if;
-	-- These come last, so that nothing but the commit lies between their checks and their dots.
+	-- Check the intents last, so that as little time as possible passes before the sending.
 	if may_send and intents <> '{}' then
 		granted := array(select store_intents(id, intents));
 	end if;
@@ -399,9 +403,7 @@ security definer set search_path = draftmill, pg_temp as $$
 $$;
 
 -- ---- privileges ----
-
--- ---- privileges ----
--- Those of draftmill_sender are in sql/sender_role.sql. Until that role exists, a sender can use
+-- sql/sender_role.sql has the grants of draftmill_sender. Until that role exists, a sender can use
 -- the login of a worker.
 
 grant execute on routine register_sender, sender_step, sending_profile to draftmill_worker;
