@@ -1,86 +1,140 @@
 -- The queries of `draftmill report`. "Metrics" in config/manual/database.md defines the main ones.
 
--- name: report_metrics
--- All metrics, as one JSON object from one snapshot. $1 is a batch, or null for all jobs, and $2
--- is the price of a review in micro-USD. Money in the result is in dollars.
-with by_version as materialized (
-	select measure, kind, item, profile_sha, bin, sum(n) as n, sum(total) as total,
-		max(largest) as largest
-	from unnest(array['end', 'usage', 'checks', 'time', 'wall_time', 'call', 'critique',
-		'issue', 'failure', 'review', 'edits', 'canceled', 'score']) as wanted,
-		lateral (select * from draftmill.rollups(wanted, $1, null) offset 0) rollups
-	group by 1, 2, 3, 4, 5),
-s as materialized (
+-- ---- the metrics ----
+-- report_metrics is one statement, so that all its figures come from one snapshot. Each fragment
+-- is a part of its `with` clause. $1 is a batch, or null for all jobs.
+
+-- fragment: report_facts
+-- The rollups and job counts that the other fragments share, each read once.
+by_version as materialized (
+	select measure, kind, item, profile_sha, bin,
+		sum(n) as n, sum(total) as total, max(largest) as largest
+	from unnest(array['end', 'usage', 'checks', 'time', 'wall_time', 'call',
+		'critique', 'issue', 'failure', 'review', 'edits', 'canceled',
+		'score']) as wanted
+	cross join lateral (
+		select * from draftmill.rollups(wanted, $1, null) offset 0
+	) rollups
+	group by measure, kind, item, profile_sha, bin
+),
+by_bin as (
+	select measure, kind, item,
+		sum(n) as n, sum(total) as total, max(largest) as largest
+	from by_version
+	group by measure, kind, item, bin
+),
+totals as materialized (
 	select measure, kind, item, sum(n) as n, sum(total) as total,
 		draftmill.percentile(0.5, array_agg(n), array_agg(largest)) as p50_ms,
 		draftmill.percentile(0.95, array_agg(n), array_agg(largest)) as p95_ms
-	from (select measure, kind, item, sum(n) as n, sum(total) as total, max(largest) as largest
-		from by_version group by 1, 2, 3, bin) bins
-	group by 1, 2, 3),
-versions as materialized (select * from draftmill.v_profile),
-running as materialized (
-	select job_no from draftmill.v_running
-	where baseline_no is null and ($1::text is null or batch = $1)),
-ends as materialized (
-	select kind, item, profile_sha, sum(n) as n from draftmill.quality_rollups('end', $1, null)
-	where item <> 'superseded' group by 1, 2, 3 having sum(n) > 0),
--- n_ended includes the replaced jobs, like the latencies.
-jobs as (
-	select *, (select coalesce(sum(n), 0) from s where kind = 'elapsed') as n_ended,
-		(select coalesce(sum(n), 0) from draftmill.counted_rollups('end', $1, null)
+	from by_bin
+	group by measure, kind, item
+),
+versions as materialized (
+	select * from draftmill.v_profile
+),
+jobs as materialized (
+	select *,
+		(select coalesce(sum(n), 0)
+			from draftmill.counted_rollups('end', $1, null)
 			where item <> 'superseded')
-			+ (select coalesce(sum(n), 0) from s where measure = 'canceled') as n_done
-	from draftmill.job_counts($1))
+		+ (select coalesce(sum(n), 0) from totals
+			where measure = 'canceled') as n_done
+	from draftmill.job_counts($1)
+),
 
-select json_build_object(
-'batch', $1::text,
-'n_jobs', n_jobs,
-'n_released', n_released,
-'n_held', n_held,
-'n_needs_review', n_needs_review,
-'n_rejected', n_rejected,
-'n_withdrawn', n_withdrawn,
-'n_canceled', n_canceled,
-'cancellations', cancellations,
-'n_failed', n_failed,
-'n_running', n_running,
-'n_dead_letters', (select count(*) from draftmill.dead_letter),
-'n_reflect', (select coalesce(sum(n), 0) from ends join versions using (profile_sha)
-	where (kind, mode) = ('passed', 'reflect')),
-'texts', (select to_json(x) from draftmill.text_counts($1) x),
-'passed', (select to_json(x) from draftmill.pass_counts($1) x),
-'outcomes', array(select to_json(x) from (
+-- fragment: report_outcomes
+-- How jobs and reviews ended, and how people and the judge rated the texts.
+ends as materialized (
+	select kind, item, profile_sha, sum(n) as n
+	from draftmill.quality_rollups('end', $1, null)
+	where item <> 'superseded'
+	group by kind, item, profile_sha
+	having sum(n) > 0
+),
+outcomes as (
 	select kind as outcome, item as stop_reason, sum(n) as n, rank
-	from ends left join draftmill.stop_reason on name = item group by 1, 2, 4
-	order by n desc, rank) x),
-'reviews', array(select to_json(x) from (
-	select kind as state, item as reason, n from s where measure = 'review' order by 1, 2) x),
-'review_causes', array(select to_json(x) from draftmill.review_causes($1) x),
-'sample', (select to_json(x) from (
-	select coalesce(sum(n), 0) as n_scores, round(100 * sum(total) / sum(n)) as mean_hundredths,
+	from ends
+	left join draftmill.stop_reason on name = item
+	group by kind, item, rank
+	order by n desc, rank
+),
+reviews as (
+	select kind as state, item as reason, n
+	from totals
+	where measure = 'review'
+	order by state, reason
+),
+scores (n, total, is_defect) as (
+	select 1, score, score < 3
+	from draftmill.v_score
+	where not is_standard and ($1::text is null or batch = $1)
+	union all
+	-- The scores of months that `prune` has dropped remain in the rollups.
+	select n, total, kind = 'defect' from totals where measure = 'score'
+),
+score_summary as (
+	select coalesce(sum(n), 0) as n_scores,
+		round(100 * sum(total) / sum(n)) as mean_hundredths,
 		round(1000 * sum(n * is_defect::int) / sum(n)) as under_3_permille
-	from (select 1, score, score < 3 from draftmill.v_score
-		where not is_standard and ($1::text is null or batch = $1)
-		union all -- of dropped months
-		select n, total, kind = 'defect' from s where measure = 'score'
-		) scores (n, total, is_defect)) x),
-'judge', array(select to_json(x) from (
-	select * from (select kind, count(*) filter (where result = 'win') as n_win,
-			count(*) filter (where result = 'tie') as n_tie,
-			count(*) filter (where result = 'loss') as n_loss
-		from draftmill.v_judged
-		where kind in ('loop', 'last_round') and ($1::text is null or batch = $1)
-		group by 1) pairs, draftmill.win_rate(n_win, n_tie, n_loss)
-	order by kind desc) x),
-'dead_letters', array(select to_json(x) from (
-	select reason, count(*) as n from draftmill.dead_letter
-	group by 1 order by n desc, reason) x),
-'violations', (select to_json(x) from (
-	select coalesce(sum(n), 0) as n_jobs, coalesce(sum(total), 0) as n_refined,
+	from scores
+),
+verdicts as (
+	select kind,
+		count(*) filter (where result = 'win') as n_win,
+		count(*) filter (where result = 'tie') as n_tie,
+		count(*) filter (where result = 'loss') as n_loss
+	from draftmill.v_judged
+	where kind in ('loop', 'last_round') and ($1::text is null or batch = $1)
+	group by kind
+),
+win_rates as (
+	select *
+	from verdicts
+	cross join lateral draftmill.win_rate(n_win, n_tie, n_loss)
+	order by kind desc
+),
+dead_letters as (
+	select reason, count(*) as n
+	from draftmill.dead_letter
+	group by reason
+	order by n desc, reason
+),
+
+-- fragment: report_loop
+-- What the checks, the critic and the refiner did.
+violations as (
+	select coalesce(sum(n), 0) as n_jobs,
+		coalesce(sum(total), 0) as n_refined,
 		coalesce(sum(n) filter (where kind = 'failing'), 0) as n_before,
 		coalesce(sum(n) filter (where item = 'failing'), 0) as n_after
-	from draftmill.quality_rollups('checks', $1, null)) x),
-'profiles', array(select to_json(x) from (
+	from draftmill.quality_rollups('checks', $1, null)
+),
+critique_counts as (
+	select jsonb_object_agg('n_' || wanted, coalesce(n, 0)) as counts
+	from unnest(array['valid', 'invalid', 'fence', 'prose', 'thinking', 'cut',
+		'unlisted', 'unanchored', 'invalid_citations']) as wanted
+	left join totals on kind = wanted and measure in ('critique', 'issue')
+),
+critique_score as (
+	select round(10 * total / n) as tenths
+	from totals
+	where measure = 'critique' and kind = 'score'
+),
+refinements as (
+	select coalesce(sum(total) filter (where item = 'spans'), 0) as n_spans,
+		coalesce(sum(total) filter (where item = 'edits'), 0) as n_edits,
+		coalesce(sum(n) filter (where item = 'rewrites_taken'), 0)
+			as n_rewrites,
+		coalesce(sum(total) filter (where item = 'rewrites_taken'), 0)
+			as n_rewrites_taken
+	from totals
+	where measure = 'call'
+),
+
+-- fragment: report_profiles
+-- The metrics that have a row for each profile, profile version or arm of an A/B test.
+profiles as (
 	select name as profile, mode, encode(checks_sha, 'hex') as checks,
 		sum(n * (measure = 'end')::int) as n_jobs,
 		sum(n * (measure = 'checks')::int) as n_outputs,
@@ -90,87 +144,184 @@ select json_build_object(
 			/ sum(n) filter (where measure = 'end')) as tokens_per_job,
 		round(sum(total) filter (where kind = 'cost') / 1e6
 			/ sum(n) filter (where measure = 'end'), 6) as cost_usd_per_job,
-		draftmill.percentile(0.95, array_agg(n) filter (where kind = 'elapsed'),
+		draftmill.percentile(0.95,
+			array_agg(n) filter (where kind = 'elapsed'),
 			array_agg(largest) filter (where kind = 'elapsed')) as p95_ms
-	from by_version join versions using (profile_sha)
-	where measure in ('checks', 'wall_time') or measure in ('end', 'usage') and bin = 0
-	group by name, mode, checks_sha order by checks, name, mode) x),
-'critiques', (
-	select jsonb_object_agg('n_' || kind, coalesce(n, 0))
-		|| jsonb_build_object('score_mean_tenths',
-		(select round(10 * total / n) from s where (measure, kind) = ('critique', 'score')))
-	from unnest(array['valid', 'invalid', 'fence', 'prose', 'thinking', 'cut', 'unlisted',
-		'unanchored', 'invalid_citations']) as kind
-	left join (select * from s where measure in ('critique', 'issue')) counted using (kind)),
-'refinements', (select to_json(x) from (
-	select coalesce(sum(total) filter (where item = 'spans'), 0) as n_spans,
-		coalesce(sum(total) filter (where item = 'edits'), 0) as n_edits,
-		coalesce(sum(n) filter (where item = 'rewrites_taken'), 0) as n_rewrites,
-		coalesce(sum(total) filter (where item = 'rewrites_taken'), 0) as n_rewrites_taken
-	from s where measure = 'call') x),
-'early_drafts', array(select to_json(x) from (
-	select name as profile, sum(n) filter (where kind = 'bytes') as n_jobs,
+	from by_version
+	join versions using (profile_sha)
+	where measure in ('checks', 'wall_time')
+		or (measure in ('end', 'usage') and bin = 0)
+	group by name, mode, checks_sha
+	order by checks, name, mode
+),
+early_drafts as (
+	select name as profile,
+		sum(n) filter (where kind = 'bytes') as n_jobs,
 		round(1000 * sum(total) filter (where kind = 'changed')
-			/ nullif(sum(total) filter (where kind = 'bytes'), 0)) as changed_permille
-	from by_version join versions using (profile_sha) where measure = 'edits'
-	group by 1 order by 1) x),
-'spent', (select to_json(x) from (
+			/ nullif(sum(total) filter (where kind = 'bytes'), 0))
+			as changed_permille
+	from by_version
+	join versions using (profile_sha)
+	where measure = 'edits'
+	group by name
+	order by name
+),
+critic_input as (
+	select *, encode(profile_sha, 'hex') as version
+	from draftmill.critic_input($1)
+	order by profile, arm, n_calls desc
+),
+arms as (
+	select *, encode(profile_sha, 'hex') as version
+	from draftmill.arms($1)
+	order by profile, arm, n_jobs desc
+),
+
+-- fragment: report_costs
+-- The tokens and dollars that finished jobs used, and all spending by purpose.
+used as (
+	select sum(total) filter (where kind = 'input_tokens') as input_tokens,
+		sum(total) filter (where kind = 'cached_tokens') as cached_tokens,
+		sum(total) filter (where kind = 'output_tokens') as output_tokens,
+		sum(total) filter (where kind = 'cost') / 1e6 as usd
+	from totals
+	where measure = 'usage'
+),
+spent as (
 	select n_done as n_jobs,
-		coalesce(sum(total) filter (where kind = 'input_tokens'), 0) as input_tokens,
-		coalesce(sum(total) filter (where kind = 'cached_tokens'), 0) as cached_tokens,
-		coalesce(sum(total) filter (where kind = 'output_tokens'), 0) as output_tokens,
-		trim_scale(coalesce(sum(total) filter (where kind = 'cost'), 0) / 1e6) as cost_usd,
-		(select trim_scale(coalesce(sum(total), 0) / 1e6) from s
-			where (measure, item) = ('call', 'saved')) as saved_usd,
-		round(sum(total) filter (where kind = 'cost') / 1e6
-			/ nullif(n_released + n_held, 0), 6) as cost_usd_per_output,
-		round(sum(total) filter (where kind = 'cost') / 1e6 / nullif(n_done, 0), 6)
-			as cost_usd_per_job
-	from s where measure = 'usage') x),
-'calls', array(select to_json(x) from (
-	select kind as role, sum(n * (item = 'cost')::int) as n,
+		coalesce(input_tokens, 0) as input_tokens,
+		coalesce(cached_tokens, 0) as cached_tokens,
+		coalesce(output_tokens, 0) as output_tokens,
+		trim_scale(coalesce(usd, 0)) as cost_usd,
+		(select trim_scale(coalesce(sum(total), 0) / 1e6) from totals
+			where measure = 'call' and item = 'saved') as saved_usd,
+		round(usd / nullif(n_released + n_held, 0), 6) as cost_usd_per_output,
+		round(usd / nullif(n_done, 0), 6) as cost_usd_per_job
+	from used
+	cross join jobs
+),
+spending as (
+	select coalesce(sum(usd), 0) as usd, json_agg(part) as purposes
+	from draftmill.spending_purposes(array(
+		select cost from draftmill.v_daily_cost cost
+		where $1::text is null or batch = $1)) part
+),
+
+-- fragment: report_calls
+-- The model calls of each role, the attempts that failed, and how long jobs took.
+calls as (
+	select kind as role,
+		sum(n * (item = 'cost')::int) as n,
 		sum(n * (item = 'failed')::int) as n_failed,
 		sum(total * (item = 'input_tokens')::int) as input_tokens,
 		sum(total * (item = 'output_tokens')::int) as output_tokens,
 		trim_scale(sum(total * (item = 'cost')::int) / 1e6) as cost_usd,
 		max(p50_ms) filter (where measure = 'time') as p50_ms,
 		max(p95_ms) filter (where measure = 'time') as p95_ms
-	from s where measure in ('call', 'time') and kind <> 'job'
-	group by 1
-	order by array_position(array['generator', 'tool', 'critic', 'refiner'], kind)) x),
+	from totals
+	where measure in ('call', 'time') and kind <> 'job'
+	group by kind
+	order by array_position(array['generator', 'tool', 'critic', 'refiner'], kind)
+),
+running as materialized (
+	select job_no from draftmill.v_running
+	where baseline_no is null and ($1::text is null or batch = $1)
+),
+recent_attempts as (
+	select job_no from draftmill.attempt
+	where job_no >= (select min(job_no) from running)
+),
+running_with_attempts as (
+	select job_no from running where job_no in (table recent_attempts)
+),
 -- Includes running jobs, because jobs do not finish while their model is unavailable.
-'failures', array(select to_json(x) from (
-	select kind as model, item as class, sum(n) as n
-	from (select kind, item, n from s where measure = 'failure'
-		union all
-		select coalesce(requested_model, role), class, 1
-		from (select job_no from running
-			where job_no in (select job_no from draftmill.attempt
-			where job_no >= (select min(job_no) from running))) r,
-			lateral (select * from draftmill.v_failure
-				where job_no = r.job_no offset 0) f) failed
-	group by 1, 2 order by model, n desc, class) x),
-'critic_input', array(select to_json(x) from (
-	select *, encode(profile_sha, 'hex') as version from draftmill.critic_input($1)
-	order by profile, arm, n_calls desc) x),
-'arms', array(select to_json(x) from (
-	select *, encode(profile_sha, 'hex') as version from draftmill.arms($1)
-	order by profile, arm, n_jobs desc) x),
-'elapsed', (select json_build_object('n', n_ended, 'p50_ms', max(p50_ms), 'p95_ms', max(p95_ms))
-	from s where (measure, kind) = ('wall_time', 'elapsed')),
-'own', (select json_build_object('n', n_ended, 'p50_ms', max(p50_ms), 'p95_ms', max(p95_ms))
-	from s where (measure, kind) = ('wall_time', 'own')),
-'top_issues', array(select to_json(x) from draftmill.top_issues_shown($1) x),
-'spending', (select json_build_object('usd', coalesce(sum(usd), 0), 'purposes', json_agg(p))
-	from draftmill.spending_purposes(array(select c from draftmill.v_daily_cost c
-		where $1::text is null or batch = $1)) p),
--- Without a batch, this has the dashboard's period.
-'worth', draftmill.loop_worth($1, case when $1::text is null then current_date - 29 end),
-'worse', array(select to_json(x) from draftmill.judge_findings($1) x
-	where alert = 'refinement_worse'),
-'advice', array(select to_json(x) from draftmill.quality_advice($1) x),
-'panels', draftmill.report_panels($1, null, $2::bigint / 1e6))
+failed_attempts (model, class, n) as (
+	select kind, item, n from totals where measure = 'failure'
+	union all
+	select coalesce(requested_model, role), class, 1
+	from running_with_attempts job
+	cross join lateral (
+		select * from draftmill.v_failure where job_no = job.job_no offset 0
+	) failure
+),
+failures as (
+	select model, class, sum(n) as n
+	from failed_attempts
+	group by model, class
+	order by model, n desc, class
+),
+-- A job's total time (`elapsed`) and draftmill's overhead (`own`). Both include replaced jobs.
+wall_times as (
+	select wanted as kind,
+		json_build_object('n', coalesce(n, 0),
+			'p50_ms', p50_ms, 'p95_ms', p95_ms) as summary
+	from unnest(array['elapsed', 'own']) as wanted
+	left join totals on measure = 'wall_time' and kind = wanted
+)
+
+-- name: report_metrics
+-- All metrics, as one JSON object from one snapshot. $1 is a batch, or null for all jobs, and $2
+-- is the price of a review in micro-USD. Money in the result is in dollars.
+with
+:report_facts
+:report_outcomes
+:report_loop
+:report_profiles
+:report_costs
+:report_calls
+select json_build_object(
+	'batch', $1::text,
+	'n_jobs', n_jobs,
+	'n_released', n_released,
+	'n_held', n_held,
+	'n_needs_review', n_needs_review,
+	'n_rejected', n_rejected,
+	'n_withdrawn', n_withdrawn,
+	'n_canceled', n_canceled,
+	'cancellations', cancellations,
+	'n_failed', n_failed,
+	'n_running', n_running,
+	'n_dead_letters', (select count(*) from draftmill.dead_letter),
+	'n_reflect', (select coalesce(sum(n), 0)
+		from ends join versions using (profile_sha)
+		where kind = 'passed' and mode = 'reflect'),
+	'texts', (select counts from draftmill.text_counts($1) counts),
+	'passed', (select counts from draftmill.pass_counts($1) counts),
+	'outcomes', array(select to_json(outcomes) from outcomes),
+	'reviews', array(select to_json(reviews) from reviews),
+	'review_causes', array(
+		select to_json(cause) from draftmill.review_causes($1) cause),
+	'sample', (select to_json(score_summary) from score_summary),
+	'judge', array(select to_json(win_rates) from win_rates),
+	'dead_letters', array(select to_json(dead_letters) from dead_letters),
+	'violations', (select to_json(violations) from violations),
+	'profiles', array(select to_json(profiles) from profiles),
+	'critiques', (select counts from critique_counts) || jsonb_build_object(
+		'score_mean_tenths', (select tenths from critique_score)),
+	'refinements', (select to_json(refinements) from refinements),
+	'early_drafts', array(select to_json(early_drafts) from early_drafts),
+	'spent', (select to_json(spent) from spent),
+	'calls', array(select to_json(calls) from calls),
+	'failures', array(select to_json(failures) from failures),
+	'critic_input', array(select to_json(critic_input) from critic_input),
+	'arms', array(select to_json(arms) from arms),
+	'elapsed', (select summary from wall_times where kind = 'elapsed'),
+	'own', (select summary from wall_times where kind = 'own'),
+	'top_issues', array(
+		select to_json(issue) from draftmill.top_issues_shown($1) issue),
+	'spending', (select json_build_object('usd', usd, 'purposes', purposes)
+		from spending),
+	-- Without a batch, `worth` covers the last 30 days, as on the dashboard.
+	'worth', draftmill.loop_worth($1,
+		case when $1::text is null then current_date - 29 end),
+	'worse', array(select to_json(found) from draftmill.judge_findings($1) found
+		where alert = 'refinement_worse'),
+	'advice', array(
+		select to_json(advice) from draftmill.quality_advice($1) advice),
+	'panels', draftmill.report_panels($1, null, $2::bigint / 1e6))
 from jobs;
+
+-- ---- warnings and alerts ----
 
 -- name: report_is_slow
 -- Whether so many jobs are missing from the daily rollups that the report will be slow.
