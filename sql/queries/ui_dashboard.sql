@@ -1,152 +1,291 @@
 -- The queries of the web UI's dashboard, and of its pages about spending and quality.
 
--- name: ui_dashboard
--- Everything that the dashboard shows, from one snapshot. A need is something that waits for a
--- person. Only the newest three of each kind are listed.
-with batches as materialized (
-	select *, row_number() over (order by started_at desc, batch) as rank
-	from (select *,
-		:is_sending
-		from v_batch_status b where not is_evaluation offset 0) b),
-costs as materialized (select * from v_daily_cost),
-unsent as materialized (
-	select s.batch, s.state, count(*) as n, max(queued_at) as at
-	from v_email_state s join email e using (job_no)
-	where s.stored_state in ('queued', 'sending', 'failed', 'unknown') and e.state <> 'sent'
-		and s.state <> 'canceled' and case
-		when s.stored_state = 'unknown' then exists (select from v_current_job j
-			where j.job_no = s.job_no offset 0) else true end
-	group by 1, 2),
-needs (need, batch, n, at, cause) as (
-	select case when status = 'held' then 'ready' else status end, batch,
-		case status when 'incomplete' then n_missing else n_jobs - n_done end, started_at,
-		reason
-	from batches where status in ('paused', 'incomplete') or status = 'held' and (
-		select q.batch from output_queue q where q.batch >= batches.batch
-		order by q.batch limit 1) = batch
-	union all
-	(select distinct on (batch) 'stalled', batch, b.n_jobs - n_done, started_at,
-		case when waiting_for = 'model' and exists (select from v_worker
-			where rejected_keys <> '{}') then 'rejected_key' else waiting_for end
-	from v_batch_wait join batches b using (batch), array_position(
-		'{no_worker, api_key, model, day, settings}'::text[], waiting_for) as urgency
-	where (select bool_or(status = 'running') from batches) and status = 'running'
+-- ---- the dashboard ----
+
+-- fragment: dashboard_needs
+-- A need is a batch that waits for a person, because it cannot go on, is ready for release or has
+-- emails that were not delivered. `listed_needs` has the newest three of each kind.
+stalled as (
+	select distinct on (batch) batch, started_at,
+		batches.n_jobs - n_done as n_left,
+		case when waiting_for = 'model'
+				and exists (select from v_worker where rejected_keys <> '{}')
+			then 'rejected_key' else waiting_for end as cause
+	from v_batch_wait
+	join batches using (batch)
+	cross join lateral array_position(
+		'{no_worker, api_key, model, day, settings}'::text[],
+		waiting_for) as urgency
+	-- The first condition avoids reading v_batch_wait when no batch is running.
+	where (select bool_or(status = 'running') from batches)
+		and status = 'running'
 		and urgency > 0
-	order by batch, urgency)
+	order by batch, urgency
+),
+needs (need, batch, n, at, cause) as (
+	select 'stalled', batch, n_left, started_at, cause
+	from stalled
 	union all
-	select 'email_' || state, batch, n, at, null from unsent
-	where state = 'unknown' or state = 'failed' and at >= current_date - 29),
+	select 'paused', batch, n_jobs - n_done, started_at, reason
+	from batches
+	where status = 'paused'
+	union all
+	select 'incomplete', batch, n_missing, started_at, reason
+	from batches
+	where status = 'incomplete'
+	union all
+	-- A held batch is ready if it has an output, which takes one index lookup.
+	select 'ready', batch, null, started_at, reason
+	from batches
+	where status = 'held' and batch = (
+		select queued.batch from output_queue queued
+		where queued.batch >= batches.batch
+		order by queued.batch limit 1)
+	union all
+	select 'email_' || state, batch, n, at, null
+	from unsent_emails
+	where state = 'unknown' or (state = 'failed' and at >= current_date - 29)
+),
+ranked_needs as (
+	select *,
+		row_number() over (partition by need order by at desc, batch) as place,
+		count(*) over (partition by need) as n_alike
+	from needs
+),
 listed_needs as (
-	select need, batch, cause, place, need_no,
+	select need, batch, cause, place,
+		array_position(array['stalled', 'paused', 'incomplete', 'ready',
+			'email_unknown', 'email_failed'], need) as need_no,
 		case need when 'ready' then count_held_outputs(batch) else n end as n,
 		case when place = 3 then n_alike - 3 end as n_more
-	from (select *, row_number() over (partition by need order by at desc, batch) as place,
-			count(*) over (partition by need) as n_alike
-		from needs) ranked, array_position('{stalled, paused, incomplete, ready,
-			email_unknown, email_failed}'::text[], need) as need_no
-	where place <= 3),
+	from ranked_needs
+	where place <= 3
+),
+
+-- fragment: dashboard_summaries
+-- The six newest batches with their progress bars, the spending of this month and the previous
+-- one, and the three most frequent issues of the last 30 days.
+newest_batches as (
+	select batch, status, reason, is_evaluation, n_jobs, started_at,
+		is_sending and status <> 'releasing' as is_only_sending,
+		(select coalesce(sum(cost_usd), 0) from costs
+			where costs.batch = batches.batch) as usd,
+		(select json_agg(segment order by place) from (
+			select *, n / sum(n) over () as width,
+				(sum(n) over (order by place) - n) / sum(n) over () as x
+			from batch_stages(batch, n_jobs, n_done)
+		) segment) as stages
+	from batches
+	where rank <= 6
+	order by rank
+),
+months as (
+	select start = date_trunc('month', now())::date as is_current,
+		start as first_day,
+		least(current_date, (start + interval '1 month')::date - 1) as last_day,
+		sum(cost_usd) as usd
+	from costs
+	cross join lateral cast(date_trunc('month', day) as date) as start
+	where day >= date_trunc('month', now()) - interval '1 month'
+	group by start
+),
 top_issues as (
 	select kind as source, item as name, sum(n) as n_jobs,
 		case kind when 'check' then 'check' else 'category' end as filter,
 		upper(left(item, 1)) || translate(substr(item, 2), '_-', '  ') as label
-	from rollups('top_issue', null, null) where day >= current_date - 29
-	group by 1, 2 having sum(n) > 0 order by 3 desc, 1, 2 limit 3)
-select json_build_object('since', current_date - 29,
+	from rollups('top_issue', null, null)
+	where day >= current_date - 29
+	group by kind, item
+	having sum(n) > 0
+	order by n_jobs desc, source, name
+	limit 3
+)
+
+-- name: ui_dashboard
+-- Everything that the dashboard shows, as one JSON object from one snapshot.
+with statuses as (
+	select *,
+		:is_sending
+	from v_batch_status b
+	where not is_evaluation
+	offset 0
+),
+batches as materialized (
+	select *, row_number() over (order by started_at desc, batch) as rank
+	from statuses
+),
+costs as materialized (
+	select * from v_daily_cost
+),
+open_reviews as (
+	select case when count(*) > 0 then json_build_object(
+		'n', count(*),
+		'oldest_s', case when min(opened_at) < now() - interval '1 minute'
+			then date_part('epoch', now() - min(opened_at)) end
+		) end as reviews
+	from v_review
+),
+unsent_emails as materialized (
+	select shown.batch, shown.state, count(*) as n, max(queued_at) as at
+	from v_email_state shown
+	join email using (job_no)
+	where shown.stored_state in ('queued', 'sending', 'failed', 'unknown')
+		and email.state <> 'sent'
+		and shown.state <> 'canceled'
+		and case when shown.stored_state = 'unknown'
+			then exists (select from v_current_job job
+				where job.job_no = shown.job_no offset 0)
+			else true end
+	group by shown.batch, shown.state
+),
+queued_emails as (
+	select coalesce(sum(n), 0) as n_queued
+	from unsent_emails
+	where state = 'queued'
+),
+sending as (
+	select n_queued, sender,
+		n_queued > 0 and (sender ->> 'n_running' = '0'
+			or sender ->> 'pause' is not null) as is_sender_down
+	from queued_emails
+	cross join
+		:sender_status
+),
+:dashboard_needs
+:dashboard_summaries
+select json_build_object(
+	'since', current_date - 29,
 	'is_empty', n_batches = 0 and not exists (select from job),
 	'is_live', exists (select from batches where
 		:is_live
 		),
 	'reviews', reviews,
-	'needs', (select json_agg(l order by need_no, place) from listed_needs l),
-	'n_queued', n_queued, 'sender', case when is_sender_down then sender end,
-	'has_needs', reviews is not null or exists (select from needs) or is_sender_down,
+	'needs', (select json_agg(listed_needs order by need_no, place)
+		from listed_needs),
+	'n_queued', n_queued,
+	'sender', case when is_sender_down then sender end,
+	'has_needs', reviews is not null or exists (select from needs)
+		or is_sender_down,
 	'n_batches', n_batches,
-	'batches', (select json_agg(x) from (
-		select batch, status, reason, is_evaluation, n_jobs, started_at,
-			is_sending and status <> 'releasing' as is_only_sending,
-			(select coalesce(sum(cost_usd), 0) from costs c where c.batch = b.batch)
-				as usd,
-			(select json_agg(s order by place) from (
-				select *, n / sum(n) over () as width,
-					(sum(n) over (order by place) - n) / sum(n) over () as x
-				from batch_stages(batch, n_jobs, n_done)) s) as stages
-		from batches b where rank <= 6 order by rank) x),
-	'spending', spending_chart(array(select row(c.*)::v_daily_cost from costs c
-		where day >= current_date - 29), current_date - 29, current_date),
-	'months', (select json_agg(m order by is_current desc) from (
-		select start = date_trunc('month', now())::date as is_current, start as first_day,
-			least(current_date, (start + interval '1 month')::date - 1) as last_day,
-			sum(cost_usd) as usd
-		from costs, cast(date_trunc('month', day) as date) as start
-		where day >= date_trunc('month', now()) - interval '1 month' group by start) m),
+	'batches', (select json_agg(newest_batches) from newest_batches),
+	'spending', spending_chart(
+		array(select row(costs.*)::v_daily_cost from costs
+			where day >= current_date - 29),
+		current_date - 29, current_date),
+	'months', (select json_agg(months order by is_current desc) from months),
 	'caught', loop_worth(null, current_date - 29),
-	'issues', (select json_agg(t) from top_issues t))
-from (select count(*) as n_batches from batches) counted,
-	(select case when count(*) > 0 then json_build_object('n', count(*),
-		'oldest_s', case when min(opened_at) < now() - interval '1 minute'
-			then date_part('epoch', now() - min(opened_at)) end) end as reviews
-		from v_review) open_reviews,
-	(select coalesce(sum(n), 0) as n_queued from unsent where state = 'queued') queued,
-	:sender_status
-	cross join lateral (select n_queued > 0 and (sender ->> 'n_running' = '0'
-		or sender ->> 'pause' is not null) as is_sender_down) down;
+	'issues', (select json_agg(top_issues) from top_issues))
+from (select count(*) as n_batches from batches) counted
+cross join open_reviews
+cross join sending;
+
+-- ---- the pages about spending and quality ----
 
 -- fragment: chosen_costs
--- $1 is a JSON object with any of `from`, `to`, `batch` and `model`. The period ends today unless
--- it has `to`. Without `from`, it has 30 days, or else all those of the batch.
-all_costs as materialized (select * from v_daily_cost),
+-- `costs` has the rows of v_daily_cost that match $1, a JSON object with any of `from`, `to`,
+-- `batch` and `model`. `to` defaults to today. `from` defaults to the batch's first day, or without
+-- a batch to a period of 30 days.
+all_costs as materialized (
+	select * from v_daily_cost
+),
 period as materialized (
-	select least(last_day, coalesce((f ->> 'from')::date,
-			(select min(day) from all_costs where batch = f ->> 'batch'),
+	select least(last_day, coalesce(
+			(chosen ->> 'from')::date,
+			(select min(day) from all_costs where batch = chosen ->> 'batch'),
 			last_day - 29)) as first_day,
-		last_day, f ->> 'batch' as of_batch, f ->> 'model' as of_model
-	from cast($1 as jsonb) f, coalesce((f ->> 'to')::date, current_date) as last_day),
+		last_day,
+		chosen ->> 'batch' as of_batch,
+		chosen ->> 'model' as of_model
+	from cast($1 as jsonb) chosen
+	cross join lateral coalesce((chosen ->> 'to')::date, current_date) as last_day
+),
 costs as materialized (
-	select c.* from all_costs c, period where day between first_day and last_day
-		and (of_batch is null or batch = of_batch)
-		and (of_model is null or model = of_model))
+	select all_costs.*
+	from all_costs
+	join period on day between first_day and last_day
+	where (of_batch is null or batch = of_batch)
+		and (of_model is null or model = of_model)
+)
 
 -- name: ui_spending
+-- Everything that the spending page shows for the filter $1, as one JSON object.
 with
 :chosen_costs
-select json_build_object('first_day', first_day, 'last_day', last_day,
-	'spending', spending_chart(array(select row(c.*)::v_daily_cost from costs c), first_day,
-		last_day),
-	'periods', array(select json_build_object('name', name, 'first_day', a, 'last_day', z,
-			'is_current', (a, z) = (first_day, last_day)
-				and row_number() over (partition by a, z order by place) = 1)
-		from cast(date_trunc('month', now()) as date) as start, lateral (values
-			(1, 'recent', current_date - 29, current_date),
-			(2, 'this_month', start, current_date),
-			(3, 'last_month', (start - interval '1 month')::date, start - 1),
-			(4, 'this_year', date_trunc('year', now())::date, current_date)
-			) p (place, name, a, z)
-		order by place),
-	'batches', (select json_agg(b order by place) from (
-		select least(place, 16) as place, sum(usd) as usd,
-			sum(replaced_usd) as replaced_usd,
-			sum(usd) / max(max(usd)) over () as share,
-			case when count(*) > 1 then count(*) end as n_others,
-			case when count(*) = 1 then min(batch) end as batch,
-			bool_and(is_judge) as is_judge
-		from (select batch, purpose = 'judge' as is_judge, sum(cost_usd) as usd,
-				sum(cost_usd) filter (where purpose = 'replaced') as replaced_usd,
-				row_number() over (order by sum(cost_usd) desc, batch) as place
-			from costs group by 1, 2) ranked
-		group by 1) b),
+, preset_periods as (
+	select preset.*
+	from cast(date_trunc('month', now()) as date) as start
+	cross join lateral (values
+		(1, 'recent', current_date - 29, current_date),
+		(2, 'this_month', start, current_date),
+		(3, 'last_month', (start - interval '1 month')::date, start - 1),
+		(4, 'this_year', date_trunc('year', now())::date, current_date)
+	) preset (place, name, since, until)
+),
+-- If two presets cover the same days, only the first is marked as current.
+period_links as (
+	select name, since as first_day, until as last_day,
+		(since, until) = (period.first_day, period.last_day)
+			and row_number() over same_days = 1 as is_current
+	from preset_periods
+	cross join period
+	window same_days as (partition by since, until order by place)
+	order by place
+),
+batch_costs as (
+	select batch, purpose = 'judge' as is_judge,
+		sum(cost_usd) as usd,
+		sum(cost_usd) filter (where purpose = 'replaced') as replaced_usd,
+		row_number() over (order by sum(cost_usd) desc, batch) as rank
+	from costs
+	group by batch, is_judge
+),
+-- The 15 most expensive batches have a row each, and the others share one.
+batch_rows as (
+	select least(rank, 16) as place,
+		sum(usd) as usd,
+		sum(replaced_usd) as replaced_usd,
+		sum(usd) / max(max(usd)) over () as share,
+		case when count(*) > 1 then count(*) end as n_others,
+		case when count(*) = 1 then min(batch) end as batch,
+		bool_and(is_judge) as is_judge
+	from batch_costs
+	group by place
+),
+-- The menus offer each batch and model with costs in the period, and the chosen ones.
+offered as (
+	select day, batch, model
+	from all_costs
+	join period on day between first_day and last_day
+	union all
+	select null, of_batch, of_model from period
+),
+options as (
+	select menu, value, max(day) as last_used
+	from offered
+	cross join lateral (values ('batch', batch), ('model', model))
+		option (menu, value)
+	where value <> ''
+	group by menu, value
+),
+menus as (
+	select menu, json_agg(json_build_object(
+			'value', value,
+			'is_chosen', value = $1::jsonb ->> menu)
+		order by last_used desc, value) as items
+	from options
+	group by menu
+)
+select json_build_object(
+	'first_day', first_day,
+	'last_day', last_day,
+	'spending', spending_chart(
+		array(select row(costs.*)::v_daily_cost from costs),
+		first_day, last_day),
+	'periods', array(select to_json(period_links) from period_links),
+	'batches', (select json_agg(batch_rows order by place) from batch_rows),
 	'is_evaluation', exists (select from evaluation where batch = of_batch),
 	'has_replaced', exists (select from costs where purpose = 'replaced'),
-	'options', (select json_object_agg(member, menu) from (
-		select member, json_agg(json_build_object('value', value,
-			'is_chosen', value = $1::jsonb ->> member) order by day desc, value) as menu
-		from (select member, value, max(day) as day
-			from (select day, batch, model from all_costs
-					where day between first_day and last_day
-				union all select null, of_batch, of_model) c,
-				lateral (values ('batch', batch), ('model', model))
-					v (member, value)
-			where value <> '' group by 1, 2) o
-		group by 1) menus))
+	'options', (select json_object_agg(menu, items) from menus))
 from period;
 
 -- name: ui_spending_columns

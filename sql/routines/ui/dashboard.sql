@@ -1,93 +1,148 @@
 -- The web UI's dashboard and its page about spending. "Metrics" in config/manual/database.md
 -- defines their figures.
 
--- Until 0.2.0, this file had the page about quality, which is now in ui/quality.sql.
-
--- How far the jobs of a batch have come. Each job is in one stage, and `filter` lists those jobs;
--- see ui/search.sql. A job with an email counts as that email, even if it was withdrawn
--- later. Jobs that are `submitted` are still in Kafka, so they cannot be listed. Counting a
+-- The segments of a batch's progress bar: how many jobs are in each stage, and the search `filter`
+-- that lists them (see ui/search.sql). A job with an email is in the stage of that email, even if
+-- it was withdrawn later. `submitted` jobs are still in Kafka, so they have no filter. Counting a
 -- backlog is slow, so the caller passes the batch's n_jobs and n_done from v_batch.
 create or replace function batch_stages(name text, n_all bigint, n_done bigint)
 returns table (place int, stage text, n numeric, filter text)
 language sql stable set search_path = draftmill set enable_seqscan = on as $$
-	with taken_back as materialized (
-		select (select state from v_email_state s where s.job_no = e.job_no),
-			exists (select from v_current_job j where j.job_no = e.job_no) as counts
-		from withdrawals_around(name) e
-		where (select batch from email where job_no = e.job_no) = name),
+	with withdrawn_emails as materialized (
+		select (select state from v_email_state
+				where job_no = withdrawal.job_no),
+			exists (select from v_current_job
+				where job_no = withdrawal.job_no) as is_current
+		from withdrawals_around(name) withdrawal
+		where (select batch from email where job_no = withdrawal.job_no) = name
+	),
 	emails as (
-		select state, n - (select count(*) from taken_back t
-				where t.state = c.state and not counts) as n, n as n_ever
-		from count_emails(name), unnest('{sent, queued, unknown, failed, canceled}'::text[],
-			array[sent, queued, unknown, failed, canceled]) c (state, n)),
+		select state, n_ever,
+			n_ever - (select count(*) from withdrawn_emails
+				where state = counted.state and not is_current) as n
+		from count_emails(name)
+		cross join lateral unnest(
+			'{sent, queued, unknown, failed, canceled}'::text[],
+			array[sent, queued, unknown, failed, canceled]
+		) counted (state, n_ever)
+	),
+	emailed as (
+		select sum(n_ever) - (select count(*) from withdrawn_emails)
+				as n_emailed,
+			case when sum(n_ever) > 0 then '&email=none' end
+				as without_email
+		from emails
+	),
+	submitted as (
+		select count(*) as n_submitted
+		from v_unstored_job
+		where batch = name
+			and n_done < n_all
+			and state <> 'abandoned'
+			and canceled_for is null
+	),
 	stages (stage, n, filter) as (
-		select v.* from job_counts(name, reads_backlog => false),
-			(select sum(n_ever) - (select count(*) from taken_back) as n_emailed,
-				case when sum(n_ever) > 0 then '&email=none' end as without_email
-			from emails) e,
-			(select count(*) as n_submitted from v_unstored_job where batch = name
-				and n_done < n_all and state <> 'abandoned'
-				and canceled_for is null) s,
-			lateral (values ('all', n_all::numeric, null),
-				('released', n_released - n_emailed,
-					concat('status=released', without_email)),
-				('held', n_held, 'status=held'),
-				('needs_review', n_needs_review, 'status=needs_review'),
-				('running', n_all - n_done - n_submitted + n_running,
-					'status=unfinished'),
-				('submitted', n_submitted, null),
-				('failed', n_failed, 'status=failed'),
-				('rejected', n_rejected, 'status=rejected')) v
+		select job_stage.*
+		from job_counts(name, reads_backlog => false)
+		cross join emailed
+		cross join submitted
+		cross join lateral (values
+			('released', n_released - n_emailed,
+				concat('status=released', without_email)),
+			('held', n_held, 'status=held'),
+			('needs_review', n_needs_review, 'status=needs_review'),
+			('running', n_all - n_done - n_submitted + n_running,
+				'status=unfinished'),
+			('submitted', n_submitted, null),
+			('failed', n_failed, 'status=failed'),
+			('rejected', n_rejected, 'status=rejected')
+		) job_stage
 		union all
-		select 'email_' || state, n, 'email=' || state from emails
-		where state <> 'canceled')
-	select * from (
-		select array_position('{email_sent, released, email_queued, held, needs_review,
-			running, submitted, email_unknown, email_failed, failed, rejected}'::text[],
-			stage), *
-		from stages where stage <> 'all'
+		select 'email_' || state, n, 'email=' || state
+		from emails
+		where state <> 'canceled'
+	),
+	all_stages as (
+		select * from stages
 		union all
-		select 12, 'dropped', sum(case stage when 'all' then n else -n end),
-			'status=dropped'
-		from stages) s
+		select 'dropped', n_all - sum(n), 'status=dropped' from stages
+	)
+	select array_position(array['email_sent', 'released', 'email_queued',
+			'held', 'needs_review', 'running', 'submitted',
+			'email_unknown', 'email_failed', 'failed', 'rejected',
+			'dropped'], stage),
+		stage, n, filter
+	from all_stages
 	where n > 0
 $$;
 
--- The totals of these rows, and a chart from @first_day to @last_day whose bars are days or, for a
--- long period, months. The four most expensive models have their own `series`.
+-- The totals of @costs and a stacked bar chart of them, or null if there are none. A bar is a day,
+-- or a month if the period from @first_day to @last_day is over 92 days. The four most expensive
+-- models each have their own `series`, and the others share the fifth.
 create or replace function spending_chart(costs v_daily_cost[], first_day date, last_day date)
 returns json language sql stable set search_path = draftmill as $$
 	with models as materialized (
 		select model, sum(cost_usd) as usd,
-			least(row_number() over (order by sum(cost_usd) desc, model), 5) as series
-		from unnest(costs) group by model),
+			least(row_number() over (order by sum(cost_usd) desc, model), 5)
+				as series
+		from unnest(costs)
+		group by model
+	),
+	bar_width as (
+		select unit, ('1 ' || unit)::interval as step
+		from (select case when last_day - first_day < 92
+			then 'day' else 'month' end as unit) chosen
+	),
+	-- The positions on the x-axis, including those without a bar.
 	slots as materialized (
-		select start::date, row_number() over (order by start) - 1 as x, unit
-		from (select case when last_day - first_day < 92 then 'day' else 'month' end)
-				u (unit),
-			generate_series(date_trunc(unit, first_day::timestamp), last_day::timestamp,
-				('1 ' || unit)::interval) start),
+		select start::date, unit,
+			(start + step)::date as next_start,
+			row_number() over (order by start) - 1 as x
+		from bar_width
+		cross join lateral generate_series(
+			date_trunc(unit, first_day::timestamp),
+			last_day::timestamp, step) start
+	),
+	segments as (
+		select date_trunc((select unit from bar_width), day::timestamp)::date
+				as start,
+			series, sum(cost_usd) as usd
+		from unnest(costs)
+		join models using (model)
+		group by start, series
+	),
+	stacked as (
+		select *, sum(usd) over (partition by start order by series) - usd as y
+		from segments
+	),
 	bars as (
-		select x, greatest(start, first_day) as first_day, unit, sum(usd) as usd,
-			least(last_day, (start + ('1 ' || unit)::interval)::date - 1) as last_day,
-			json_agg(json_build_object('series', series, 'y', y, 'height', usd))
-				as parts
-		from (select *, sum(usd) over (partition by start order by series) - usd as y
-			from (select date_trunc((select min(unit) from slots), day::timestamp)::date
-					as start, series, sum(cost_usd) as usd
-				from unnest(costs) join models using (model) group by 1, 2) sums
-			) stacked join slots using (start)
-		group by x, start, unit)
-	select json_build_object('usd', sum(usd), 'first_day', first_day, 'last_day', last_day,
+		select x, greatest(start, first_day) as first_day,
+			unit, sum(usd) as usd,
+			least(last_day, next_start - 1) as last_day,
+			json_agg(json_build_object('series', series, 'y', y,
+				'height', usd) order by series) as parts
+		from stacked
+		join slots using (start)
+		group by x, start, next_start, unit
+	),
+	legend as (
+		select series, sum(usd) as usd,
+			case when count(*) = 1 then min(model) end as model
+		from models
+		group by series
+	)
+	select json_build_object(
+		'usd', sum(usd),
+		'first_day', first_day,
+		'last_day', last_day,
 		'n_slots', (select count(*) from slots),
 		'bars', (select json_agg(bars order by x) from bars),
 		'axis', chart_axis((select max(usd) from bars), 2, 0.0001, 'usd'),
 		'models', json_agg(models order by usd desc, model),
-		'legend', array(select json_build_object('series', series, 'usd', sum(usd),
-				'model', case when count(*) = 1 then min(model) end)
-			from models group by series order by series),
-		'purposes', (select json_agg(p) from spending_purposes(costs) p))
-	from models having count(*) > 0
+		'legend', (select json_agg(legend order by series) from legend),
+		'purposes', (select json_agg(part) from spending_purposes(costs) part))
+	from models
+	having count(*) > 0
 $$;
 
 -- ---- privileges ----
