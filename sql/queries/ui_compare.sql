@@ -28,70 +28,118 @@ select json_build_object(
 			from unnest(array['baseline', 'candidate']) side)) order by place))
 from metrics;
 
--- name: ui_compare_pairs
--- The page of evaluation $1's tab $2 that begins with the baseline job $3. It shows drafts, because
--- an output may contain private values.
+-- fragment: compared_page
+-- `pairs` has the comparable pairs of evaluation $1, `listed` those of tab $2, and `page` ten of
+-- them, beginning with the baseline job $3.
+pairs as materialized (
+	select *,
+		array['all', judged, case when baseline_is_ok and not candidate_is_ok
+			then 'newly-needs-review' end] as tabs,
+		(select body from draft
+			where job_no = baseline_no and draft_no = baseline_draft_no)
+		= (select body from draft
+			where job_no = pair.job_no and draft_no = candidate_draft_no)
+			as is_identical
+	from v_evaluation_pair pair
+	cross join lateral (
+		select baseline_passed or baseline_high_stakes as baseline_is_ok,
+			candidate_passed or candidate_high_stakes as candidate_is_ok
+	) results
+	where batch = $1 and left_out is null
+),
 -- Pairs with different outcomes come first, and then those with different texts.
-with pairs as materialized (
-	select *, array['all', judged, case when (baseline_passed or baseline_high_stakes)
-		and not (candidate_passed or candidate_high_stakes)
-		then 'newly-needs-review' end] as tabs,
-		(select body from draft d
-			where (d.job_no, draft_no) = (baseline_no, baseline_draft_no))
-		= (select body from draft d
-			where (d.job_no, draft_no) = (p.job_no, candidate_draft_no)) as is_identical
-	from v_evaluation_pair p where batch = $1 and left_out is null),
 listed as (
 	select *, row_number() over (order by
-		(baseline_passed, baseline_high_stakes) = (candidate_passed, candidate_high_stakes),
-		is_identical is true, baseline_no) as place
-	from pairs where $2 = any(tabs)),
+		(baseline_passed, baseline_high_stakes)
+			= (candidate_passed, candidate_high_stakes),
+		is_identical is true,
+		baseline_no) as place
+	from pairs
+	where $2 = any(tabs)
+),
 page as (
 	select * from listed
-	where place >= coalesce((select min(place) from listed where baseline_no = $3::bigint), 0)
-	order by place limit 10),
-private_names as materialized (
-	select profile_sha from profile
-	where profile_sha in (select unnest(array[baseline_profile_sha, candidate_profile_sha])
-			from page)
-		and body::jsonb @? '$.variables.** ? (@.type == "name" && @.private == true)'),
+	where place >= coalesce(
+		(select min(place) from listed where baseline_no = $3::bigint), 0)
+	order by place
+	limit 10
+),
+
+-- fragment: compared_sides
+-- Two rows for each pair in `page`: the final drafts of the baseline and of the candidate, with
+-- their flagged passages. Drafts are shown because an output may contain private values.
 sides as (
-	select place, side, number::text as job_no, passed, micro_usd / 1e6 as usd, j.language,
-		is_erased(j.salt) as is_erased,
-		(select count(*) from draft where job_no = number and draft_no <= final_no
-			and origin in ('refined', 'repaired')) as n_refinements,
-		(select body from draft where job_no = number and draft_no = final_no) as body,
-		exists (select from profile where profile_sha = j.profile_sha
-			and body::jsonb ->> 'format' = 'markdown') as is_markdown,
-		array(select json_build_object('at', at, 'length', length, 'no', null,
-				'is_serious', source = 'check')
+	select place, side, number::text as job_no, passed,
+		micro_usd / 1e6 as usd,
+		job.language,
+		is_erased(job.salt) as is_erased,
+		(select count(*) from draft
+			where job_no = number and draft_no <= final_no
+				and origin in ('refined', 'repaired')) as n_refinements,
+		(select body from draft
+			where job_no = number and draft_no = final_no) as body,
+		exists (select from profile
+			where profile_sha = job.profile_sha
+				and body::jsonb ->> 'format' = 'markdown') as is_markdown,
+		array(select json_build_object('at', at, 'length', length,
+				'no', null, 'is_serious', source = 'check')
 			from job_issues(number, number)
 			where draft_no = final_no and at >= 0 and length > 0
 			order by at, source <> 'check') as marks
-	from page, lateral (values
+	from page
+	cross join lateral (values
 		('baseline', baseline_no, baseline_draft_no,
-			baseline_passed or baseline_high_stakes, baseline_micro_usd),
+			baseline_is_ok, baseline_micro_usd),
 		('candidate', job_no, candidate_draft_no,
-			candidate_passed or candidate_high_stakes, candidate_micro_usd))
-		v (side, number, final_no, passed, micro_usd),
-		lateral (select language, salt, profile_sha from job where job_no = number
-			limit 1) j)
-select json_build_object('show', $2::text,
-	'tabs', array(select json_build_object('tab', tab, 'is_current', tab = $2,
-			'n', (select count(*) from pairs where tab = any(tabs)))
-		from unnest(array['all', 'win', 'loss', 'tie', 'newly-needs-review']) tab
-		where tab not in ('win', 'loss', 'tie')
-			or exists (select from pairs where judged is not null)),
-	'first', first, 'last', last, 'n_listed', (select count(*) from listed),
+			candidate_is_ok, candidate_micro_usd)
+	) shown (side, number, final_no, passed, micro_usd)
+	cross join lateral (
+		select language, salt, profile_sha from job
+		where job_no = number limit 1
+	) job
+),
+
+-- name: ui_compare_pairs
+-- One page of an evaluation's pairs of drafts, with its tabs and the links to other pages. $1 is
+-- the evaluation, $2 the tab, and $3 the baseline job with which the page begins.
+with
+:compared_page
+:compared_sides
+-- A pair does not show its customer if either profile version has a private name variable.
+private_names as materialized (
+	select profile_sha from profile
+	where profile_sha in (
+			select unnest(array[baseline_profile_sha, candidate_profile_sha])
+			from page)
+		and body::jsonb @? '$.variables.** ? (@.type == "name" && @.private == true)'
+),
+shown_pairs as (
+	select id, baseline_no::text, judged, is_identical,
+		(select customer from v_job_label
+			where job_no = baseline_no and not exists (
+				select from private_names where profile_sha
+					in (baseline_profile_sha, candidate_profile_sha))),
+		array(select to_json(sides) from sides
+			where sides.place = page.place order by side) as sides
+	from page
+	order by place
+),
+-- The tabs of the judge's verdicts appear once a pair has been judged.
+shown_tabs as (
+	select tab, tab = $2 as is_current,
+		(select count(*) from pairs where tab = any(tabs)) as n
+	from unnest(array['all', 'win', 'loss', 'tie', 'newly-needs-review']) tab
+	where tab not in ('win', 'loss', 'tie')
+		or exists (select from pairs where judged is not null)
+)
+select json_build_object(
+	'show', $2::text,
+	'tabs', array(select to_json(shown_tabs) from shown_tabs),
+	'first', first,
+	'last', last,
+	'n_listed', (select count(*) from listed),
 	'previous', (select baseline_no::text from listed
 		where place = greatest(first - 10, 1) and first > 1),
 	'next', (select baseline_no::text from listed where place = last + 1),
-	'pairs', array(select json_build_object('id', id, 'baseline_no', baseline_no::text,
-			'judged', judged, 'is_identical', is_identical,
-			'customer', (select customer from v_job_label where job_no = baseline_no
-				and not exists (select from private_names where profile_sha
-					in (baseline_profile_sha, candidate_profile_sha))),
-			'sides', array(select to_json(s) from sides s where s.place = p.place
-				order by side))
-		from page p order by place))
+	'pairs', array(select to_json(shown_pairs) from shown_pairs))
 from (select min(place) as first, max(place) as last from page) bounds;

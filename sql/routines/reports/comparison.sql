@@ -107,66 +107,127 @@ set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 			from multipliers offset 0) draws) r
 $$;
 
--- One row for each metric, in display order. Rates and differences are fractions, and costs are
--- dollars. The difference in cost is relative to the baseline. A value that is undefined is null.
+-- The 95% bootstrap intervals of each side's cost per passed output, and of their relative
+-- difference. They are null below 10 pairs, because resamples of so few vary too little.
+create or replace function bootstrap_cost_bounds(of_batch text, high_stakes_pass boolean,
+	n_pairs bigint)
+returns table (baseline_low float8, baseline_high float8,
+	candidate_low float8, candidate_high float8,
+	difference_low float8, difference_high float8) language sql stable as $$
+	with resampled as (
+		select array_agg(baseline) as baselines,
+			array_agg(candidate) as candidates,
+			array_agg(candidate / nullif(baseline, 0) - 1) as differences
+		from draftmill.resample_costs(of_batch, high_stakes_pass)
+		where n_pairs >= 10
+	)
+	select baseline.*, candidate.*, difference.*
+	from resampled
+	cross join lateral draftmill.percentile_bounds(baselines) baseline
+	cross join lateral draftmill.percentile_bounds(candidates) candidate
+	cross join lateral draftmill.percentile_bounds(differences) difference
+$$;
+
+-- Two rates over the same @n pairs and their difference, each with its 95% interval. The event
+-- occurred on both sides of @n_both pairs. @are_complements means that the rates always add up to
+-- 1, as wins and losses do, so that one rate determines the difference.
+create or replace function compare_rates(n bigint, n_baseline bigint, n_candidate bigint,
+	n_both bigint, are_complements boolean)
+returns table (baseline float8, baseline_low float8, baseline_high float8,
+	candidate float8, candidate_low float8, candidate_high float8,
+	difference float8, difference_low float8, difference_high float8)
+language sql stable as $$
+	select n_baseline / nullif(n, 0)::float8, baseline.*,
+		n_candidate / nullif(n, 0)::float8, candidate.*,
+		(n_candidate - n_baseline) / nullif(n, 0)::float8, difference.*
+	from draftmill.wilson_bounds(n_baseline, n) baseline
+	cross join draftmill.wilson_bounds(n_candidate, n) candidate
+	cross join lateral (
+		select 2 * candidate.low - 1, 2 * candidate.high - 1
+		where are_complements
+		union all
+		select low, high
+		from draftmill.agresti_min_bounds(n_candidate - n_both,
+			n_baseline - n_both, n)
+		where not are_complements
+	) difference (low, high)
+$$;
+
+-- Compares an evaluation (the candidate) with its baseline: one row for each metric, in display
+-- order, with 95% intervals. Rates and differences are fractions, and costs are dollars. The
+-- difference in cost is relative to the baseline. A value that is undefined is null.
 create or replace function compare_evaluation(of_batch text, high_stakes_pass boolean)
 returns table (metric text, n bigint, n_baseline bigint, n_candidate bigint,
 	baseline float8, baseline_low float8, baseline_high float8,
 	candidate float8, candidate_low float8, candidate_high float8,
 	difference float8, difference_low float8, difference_high float8, result text)
 language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on as $$
-	with pairs as materialized (select * from counted_pairs(of_batch, high_stakes_pass)),
+	with pairs as materialized (
+		select * from counted_pairs(of_batch, high_stakes_pass)
+	),
 	-- `better` is the sign of a difference that favors the candidate.
+	metrics (place, metric, better, is_rate) as (values
+		(1, 'first_draft_pass_rate', 1, true),
+		(2, 'cost_per_released_output', -1, false),
+		(3, 'needs_review_rate', -1, true),
+		(4, 'judge_win_rate', 1, true)
+	),
+	events as (
+		select event.*
+		from pairs
+		cross join lateral (values
+			('first_draft_pass_rate',
+				baseline_passed_first, candidate_passed_first),
+			('needs_review_rate', not baseline_passed, not candidate_passed),
+			('judge_win_rate',
+				nullif(judged, 'tie') = 'loss', nullif(judged, 'tie') = 'win')
+		) event (metric, in_baseline, in_candidate)
+	),
 	counts as (
-		select m.*, count(b) as n,
-			count(*) filter (where b) as n_b, count(*) filter (where c) as n_c,
-			count(*) filter (where c and not b) as n_gained,
-			count(*) filter (where b and not c) as n_lost
-		from (values (1, 'first_draft_pass_rate', 1), (3, 'needs_review_rate', -1),
-			(4, 'judge_win_rate', 1)) m (place, metric, better)
-		left join (select v.* from pairs, lateral (values
-			(1, baseline_passed_first, candidate_passed_first),
-			(3, not baseline_passed, not candidate_passed),
-			(4, nullif(judged, 'tie') = 'loss', nullif(judged, 'tie') = 'win'))
-			v (place, b, c)) observed using (place)
-		group by 1, 2, 3),
-	rates as (
-		select place, better, metric, n, n_b, n_c,
-			n_b / nullif(n, 0)::float8, b.low, b.high,
-			n_c / nullif(n, 0)::float8, c.low, c.high,
-			(n_c - n_b) / nullif(n, 0)::float8, d.low, d.high
-		from counts, wilson_bounds(n_b, n) b, wilson_bounds(n_c, n) c, lateral (
-			-- The judge's two rates add up to 1, so one determines the difference.
-			select 2 * c.low - 1 as low, 2 * c.high - 1 as high
-			where metric = 'judge_win_rate'
-			union all
-			select * from agresti_min_bounds(n_gained, n_lost, n)
-			where metric <> 'judge_win_rate') d),
+		select metric, count(in_baseline) as n,
+			count(*) filter (where in_baseline) as n_baseline,
+			count(*) filter (where in_candidate) as n_candidate,
+			count(*) filter (where in_baseline and in_candidate) as n_both
+		from metrics
+		left join events using (metric)
+		where is_rate
+		group by metric
+	),
 	spent as (
-		select count(*) as n, count(*) filter (where baseline_passed) as n_b,
-			count(*) filter (where candidate_passed) as n_c,
-			sum(baseline_micro_usd)::float8 / 1e6 as b_usd,
-			sum(candidate_micro_usd)::float8 / 1e6 as c_usd
-		from pairs),
-	-- Resamples of a few pairs vary too little: one pair would always differ significantly.
-	resampled as (
-		select array_agg(baseline) as bs, array_agg(candidate) as cs,
-			array_agg(candidate / nullif(baseline, 0) - 1) as differences
-		from resample_costs(of_batch, high_stakes_pass) where (select n from spent) >= 10),
-	cost as (
-		select 2, -1, 'cost_per_released_output', n, n_b, n_c,
-			b_mean, b.low, b.high, c_mean, c.low, c.high,
-			c_mean / nullif(b_mean, 0) - 1, d.low, d.high
-		from spent, resampled, percentile_bounds(bs) b, percentile_bounds(cs) c,
-			percentile_bounds(differences) d, lateral (
-			select b_usd / nullif(n_b, 0) as b_mean,
-				c_usd / nullif(n_c, 0) as c_mean) means)
-	select metric, n, n_b, n_c, b, b_low, b_high, c, c_low, c_high, d, d_low, d_high,
-		case when least(better * d_low, better * d_high) > 0 then 'better'
-			when greatest(better * d_low, better * d_high) < 0 then 'worse'
-			else 'not_significant' end
-	from (table rates union all table cost) metrics (place, better, metric, n, n_b, n_c,
-		b, b_low, b_high, c, c_low, c_high, d, d_low, d_high)
+		select count(*) as n,
+			count(*) filter (where baseline_passed) as n_baseline,
+			count(*) filter (where candidate_passed) as n_candidate,
+			sum(baseline_micro_usd)::float8 / 1e6 as baseline_usd,
+			sum(candidate_micro_usd)::float8 / 1e6 as candidate_usd
+		from pairs
+	),
+	cost_per_output as (
+		select *, baseline_usd / nullif(n_baseline, 0) as baseline,
+			candidate_usd / nullif(n_candidate, 0) as candidate
+		from spent
+	),
+	compared as (
+		select metric, n, n_baseline, n_candidate, rates.*
+		from counts
+		cross join lateral compare_rates(n, n_baseline, n_candidate, n_both,
+			are_complements => metric = 'judge_win_rate') rates
+		union all
+		select 'cost_per_released_output', n, n_baseline, n_candidate,
+			baseline, baseline_low, baseline_high,
+			candidate, candidate_low, candidate_high,
+			candidate / nullif(baseline, 0) - 1,
+			difference_low, difference_high
+		from cost_per_output
+		cross join lateral bootstrap_cost_bounds(of_batch, high_stakes_pass, n)
+	)
+	select compared.*, case
+		when least(better * difference_low, better * difference_high) > 0
+			then 'better'
+		when greatest(better * difference_low, better * difference_high) < 0
+			then 'worse'
+		else 'not_significant' end
+	from compared
+	join metrics using (metric)
 	order by place
 $$;
 
@@ -265,5 +326,5 @@ grant execute on routine draw_evaluation_pairs to draftmill_worker, draftmill_op
 grant select on v_evaluation_pair to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine counted_pairs, resample_costs, compare_evaluation(text),
 	compare_evaluation(text, boolean), compare_job_costs, missing_variables, profile_lines,
-	profile_changes
+	profile_changes, bootstrap_cost_bounds, compare_rates
 	to draftmill_worker, draftmill_operator, draftmill_reader;
