@@ -120,69 +120,80 @@ create or replace view v_panel_cost as select * from panel_cost();
 
 -- ---- counts ----
 
--- How many jobs of a batch (null means all) are in each state. n_jobs is that of v_batch, and the
--- sum of the others. n_canceled are those that were canceled because of their rows, which
--- `cancellations` has by reason. n_withdrawn is the rest: taken back, expired, erased or canceled
--- with their batch. Unless @reads_backlog, it leaves out the jobs whose first round has not ended.
+-- How many jobs of a batch (null means all) are in each state. n_jobs is the sum of the others.
+-- n_canceled counts the jobs whose input row was filtered, invalid, absent or deleted, and
+-- `cancellations` lists them by reason. n_withdrawn is the rest: withdrawn, expired, erased or
+-- canceled with their batch. Unless @reads_backlog, jobs still in their first round are left out.
 drop function if exists job_counts(text);
 create or replace function job_counts(of_batch text, reads_backlog boolean default true)
 returns table (n_jobs numeric, n_released numeric, n_held numeric, n_needs_review numeric,
 	n_rejected numeric, n_failed numeric, n_running numeric, n_canceled numeric,
 	n_withdrawn numeric, cancellations json)
 language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan
-set enable_seqscan = on as $$ -- so that a batch is read through its indexes
+set enable_seqscan = on as $$ -- A custom plan reads a single batch through its indexes.
 declare
-	on_hold constant bigint[] := array(select job_no from output_queue
+	held_jobs constant bigint[] := array(select job_no from output_queue
 		where day is not null and (of_batch is null or batch = of_batch));
-	n_on_hold constant bigint :=
-		cardinality(on_hold) - (select count(*) from dropped_jobs(on_hold));
+	n_ended numeric;
+	n_passed numeric;
+	n_approved numeric;
+	n_withdrawn_outputs numeric;
 begin
-	return query with counts (name, n) as materialized (
-		select v.* from counted_rollups('end', of_batch, null), lateral (values ('job', n),
-			(case when kind in ('passed', 'direct') then 'output'
-				when item <> 'canceled' then kind end, n)) v
-		where item <> 'superseded'
-		union all
-		select case when item in ('approve', 'edit') then 'output' else item end, n
-		from counted_rollups('review', of_batch, null) where kind = 'decided'
-		union all
-		select unnest(array['job', kind]), n from rollups('canceled', of_batch, null)
-		union all
-		select unnest(array[case when round = 0 then 'job' end,
-			case when canceled_for is null then 'running'
-				when round = 0 then canceled_for end]), count(*)
+	select coalesce(sum(n), 0),
+		coalesce(sum(n) filter (where kind in ('passed', 'direct')), 0),
+		coalesce(sum(n) filter (where kind = 'failed' and item <> 'canceled'), 0)
+	into n_ended, n_passed, n_failed
+	from counted_rollups('end', of_batch, null)
+	where item <> 'superseded';
+
+	select coalesce(sum(n) filter (where item in ('approve', 'edit')), 0),
+		coalesce(sum(n) filter (where item = 'reject'), 0)
+	into n_approved, n_rejected
+	from counted_rollups('review', of_batch, null)
+	where kind = 'decided';
+
+	with unfinished as (
+		select round, canceled_for, count(*) as n
 		from v_unfinished_job
-		where baseline_no is null and (of_batch is null or batch = of_batch)
+		where baseline_no is null
+			and (of_batch is null or batch = of_batch)
 			and (reads_backlog or round > 0 and job_no = any(array(
 				select job_no from job where parent_no is not null)))
 		group by round, canceled_for
+	),
+	-- The jobs that n_ended lacks, with the reason if they were canceled.
+	other_jobs (reason, n) as (
+		select kind, n from rollups('canceled', of_batch, null)
 		union all
-		select 'output', -count(*) from v_withdrawn_output where of_batch is null
-		union all
-		select 'output', -count(*) from withdrawn_outputs(of_batch)
-		union all
-		select 'output', -n from rollups('withdrawal', of_batch, null) -- of dropped months
-		union all
-		select 'held', n_on_hold
-		union all
-		select 'review', count(*) from open_review
-		where state <> 'closing' and (of_batch is null or batch = of_batch)),
-	reasons as (
-		select name as reason, sum(n) as n, withdrawal_message(name) as detail from counts
-		where name in ('filtered', 'invalid', 'absent', 'deleted')
-		group by 1 having sum(n) > 0)
-	select jobs, outputs - held, held, reviews, rejected, failed, running, canceled,
-		jobs - outputs - reviews - rejected - failed - running - canceled,
-		(select coalesce(json_agg(reasons order by n desc, reason), '[]') from reasons)
-	from (select coalesce(sum(n) filter (where name = 'job'), 0) as jobs,
-			sum(n) filter (where name = 'output') as outputs,
-			sum(n) filter (where name = 'held') as held,
-			sum(n) filter (where name = 'review') as reviews,
-			coalesce(sum(n) filter (where name = 'reject'), 0) as rejected,
-			coalesce(sum(n) filter (where name = 'failed'), 0) as failed,
-			coalesce(sum(n) filter (where name = 'running'), 0) as running,
-			(select coalesce(sum(n), 0) from reasons) as canceled
-		from counts) sums;
+		select canceled_for, n from unfinished where round = 0
+	),
+	canceled as (
+		select reason, sum(n) as n, withdrawal_message(reason) as detail
+		from other_jobs
+		where reason in ('filtered', 'invalid', 'absent', 'deleted')
+		group by reason
+		having sum(n) > 0
+	)
+	select n_ended + (select coalesce(sum(n), 0) from other_jobs),
+		(select coalesce(sum(n), 0) from unfinished where canceled_for is null),
+		coalesce(sum(n), 0),
+		coalesce(json_agg(canceled order by n desc, reason), '[]')
+	into n_jobs, n_running, n_canceled, cancellations
+	from canceled;
+
+	-- The withdrawals of months that `prune` has dropped remain in the rollups.
+	n_withdrawn_outputs :=
+		(select count(*) from v_withdrawn_output where of_batch is null)
+		+ (select count(*) from withdrawn_outputs(of_batch))
+		+ (select coalesce(sum(n), 0) from rollups('withdrawal', of_batch, null));
+	n_needs_review := (select count(*) from open_review
+		where state <> 'closing' and (of_batch is null or batch = of_batch));
+	n_held := cardinality(held_jobs) - (select count(*) from dropped_jobs(held_jobs));
+
+	n_released := n_passed + n_approved - n_withdrawn_outputs - n_held;
+	n_withdrawn := n_jobs - n_released - n_held - n_needs_review
+		- n_rejected - n_failed - n_running - n_canceled;
+	return next;
 end $$;
 
 -- ---- is the loop worth it? ----
@@ -406,9 +417,13 @@ create or replace function critic_input(of_batch text) returns table (profile te
 	profile_sha bytea, n_calls bigint, baseline bigint, mean bigint, first_mean bigint,
 	later_mean bigint, last_day date, last_day_mean bigint, growth_permille bigint)
 language sql stable set search_path = draftmill set enable_seqscan = on as $$
-	select profile, nullif(arm, ''), profile_sha, n_calls, baseline, mean, first_mean,
-		later_mean, last_day, last_day_mean, 1000 * last_day_mean / nullif(baseline, 0)
-	from (select profile, arm, profile_sha, last_day, sum(n) as n_calls,
+	with days as (
+		select *, max(day) over (partition by profile_sha, arm) as last_day
+		from rollups('critic_input', of_batch, null)
+	),
+	versions as (
+		select profile, arm, profile_sha, last_day,
+			sum(n) as n_calls,
 			sum(total) / sum(n) as mean,
 			sum(total) filter (where kind = 'first')
 				/ sum(n) filter (where kind = 'first') as first_mean,
@@ -416,16 +431,27 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 				/ sum(n) filter (where kind = 'later') as later_mean,
 			round(sum(total) filter (where day = last_day)
 				/ sum(n) filter (where day = last_day)) as last_day_mean
-		from (select *, max(day) over (partition by profile_sha, arm) as last_day
-			from rollups('critic_input', of_batch, null)) days
-		group by 1, 2, 3, 4) versions
+		from days
+		group by profile, arm, profile_sha, last_day
+	)
+	select profile, nullif(arm, ''), profile_sha, n_calls, baseline,
+		mean, first_mean, later_mean, last_day, last_day_mean,
+		1000 * last_day_mean / nullif(baseline, 0)
+	from versions
 	left join lateral (
 		select baseline
-		from (select profile_sha as sha, input_tokens
-			from profile p left join critic_input_baseline using (profile_sha)
-			where name = versions.profile order by p.at offset 0) stored,
-			coalesce(input_tokens, (first_critic_input(sha)).input_tokens) as baseline
-		where baseline is not null limit 1) first_version on true
+		from (
+			select profile_sha as sha, input_tokens
+			from profile
+			left join critic_input_baseline using (profile_sha)
+			where name = versions.profile
+			order by profile.at offset 0
+		) oldest_first
+		cross join lateral coalesce(input_tokens,
+			(first_critic_input(sha)).input_tokens) as baseline
+		where baseline is not null
+		limit 1
+	) first_version on true
 $$;
 
 -- ---- privileges ----

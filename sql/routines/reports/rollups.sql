@@ -6,24 +6,41 @@
 -- transaction. Readers add the queued jobs to the stored rollups, so every snapshot counts each job
 -- once, even if no worker is running.
 
+-- Adds the jobs of the new rows in `outcome`, `review_end` or `replacement` to rollup_queue.
 create or replace function enqueue_rollup() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	if tg_table_name = 'replacement' then
-		-- Few jobs have a cancellation, and these lookups cost far less than the calls.
-		insert into rollup_queue select array_agg(job_no), tg_table_name, case
-			when (select true from rounds_of(array[a.job_no]) r,
-				lateral (select key from job_key where job_no = r offset 0) k,
-				lateral (select from cancellation c where c.job_no = r
-					union all select from cancellation c where c.key = k.key
-					offset 0) c limit 1)
-			then cancellation_reason(last_round(job_no)) end from added a group by 3;
+		-- cancellation_reason() is slow and few jobs have a cancellation, so
+		-- index lookups first test whether any round of the job has one.
+		insert into rollup_queue (jobs, ended, reason)
+		select array_agg(job_no), tg_table_name, case when (
+			select true
+			from rounds_of(array[added.job_no]) round_no
+			cross join lateral (
+				select key from job_key where job_no = round_no offset 0
+			) own
+			cross join lateral (
+				select from cancellation where job_no = round_no
+				union all
+				select from cancellation where key = own.key
+				offset 0
+			) canceled
+			limit 1
+		) then cancellation_reason(last_round(job_no)) end as canceled_for
+		from added
+		group by canceled_for;
 	elsif tg_table_name = 'review_end' then
-		insert into rollup_queue select array_agg(job_no), tg_table_name,
-			case when n is not null then review_cause(job_no) end from added group by 3;
+		insert into rollup_queue (jobs, ended, reason)
+		select array_agg(job_no), tg_table_name,
+			case when n is not null then review_cause(job_no) end as cause
+		from added
+		group by cause;
 	else
-		insert into rollup_queue select array_agg(job_no), tg_table_name
-			from added having count(*) > 0;
+		insert into rollup_queue (jobs, ended)
+		select array_agg(job_no), tg_table_name
+		from added
+		having count(*) > 0;
 	end if;
 	return null;
 end $$;
@@ -92,41 +109,53 @@ begin
 	return draftmill.writer_of(number);
 end $$;
 
--- For each of these jobs that has finished with a kept text, what the writer of the text had added
--- to the quality metrics before it was replaced. The rows have the writer's day and profile
--- version, so a rerun changes no trend. What the text cost no longer counts as `replaced`.
+-- Restores the quality metrics of the texts that these jobs kept from an earlier revision. The
+-- metrics were subtracted when the job that wrote the text was replaced. They return with that
+-- job's day and profile version, so a rerun changes no trend. The text's cost is restored too.
 create or replace function kept_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp as $$
 declare
-	home text;
+	new_batch text;
 	writers bigint[];
 begin
 	if numbers = '{}' or of_measure !~ '^(kept_(end|result|checks|first|issue)|loop|top|spend)'
 	then
 		return;
 	end if;
-	-- job_rollups() takes a set, but several revisions can have the same writer.
-	for home, writers in select batch, array_agg(writer_no)
-		from (select batch, writer_no,
+	-- Several revisions can keep the same text, but job_rollups() ignores repeated
+	-- numbers. So each further copy of a text goes into another iteration.
+	for new_batch, writers in
+		with copies as (
+			select batch, writer_no,
 				row_number() over (partition by batch, writer_no) as copy
-			from job j, counted_writer_of(job_no) as writer_no
-			where job_no = any(numbers) and has_kept_text(kept, round)
-				and (of_batch is null or batch = of_batch) and writer_no is not null
+			from job
+			cross join lateral counted_writer_of(job_no) as writer_no
+			where job_no = any(numbers)
+				and has_kept_text(kept, round)
+				and (of_batch is null or batch = of_batch)
+				and writer_no is not null
 				and (select not is_canceled_or_superseded(stop_reason)
-					from outcome o where o.job_no = j.job_no)) copies
-		group by batch, copy
+					from outcome where outcome.job_no = job.job_no)
+		)
+		select batch, array_agg(writer_no) from copies group by batch, copy
 	loop
-		return query select home collate "C", target collate "C", kind, item, day, profile,
-			profile_sha, arm, bin, n, total, squares, largest
-		from (select source, 'kept_' || source
-				from unnest('{end, result, checks, first_critique, issue}'::text[])
-					as source
-			union all values ('loop', 'loop'), ('top_issue', 'top_issue')
-			) additions (source, target),
-			job_rollups(writers, source, null, of_profile)
-		where target = coalesce(of_measure, target) and (source, item) <> ('loop', 'cost');
-		return query select * from replaced_spending(writers, of_batch, -1)
+		return query
+		with measures (source, target) as (
+			select source, 'kept_' || source
+			from unnest('{end, result, checks, first_critique, issue}'::text[]) source
+			union all
+			values ('loop', 'loop'), ('top_issue', 'top_issue')
+		)
+		select new_batch collate "C", target collate "C", kind, item, day,
+			profile, profile_sha, arm, bin, n, total, squares, largest
+		from measures
+		cross join lateral job_rollups(writers, source, null, of_profile)
+		where target = coalesce(of_measure, target)
+			and (source, item) <> ('loop', 'cost');
+
+		return query
+		select * from replaced_spending(writers, of_batch, -1)
 		where coalesce(of_measure, 'spend') = 'spend';
 	end loop;
 end $$;
@@ -156,7 +185,8 @@ returns setof daily_rollup language sql stable set search_path = draftmill, pg_t
 	from kept_rollups(numbers, of_measure, of_batch, of_profile)
 $$;
 
--- The rollups of these rows of the queue. Several rows of the result may have the same key.
+-- Computes what these rows of rollup_queue add to `daily_rollup`. A null measure, batch or profile
+-- means all. Several rows of the result may have the same key.
 create or replace function queued_rollups(queued rollup_queue[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -165,51 +195,70 @@ declare
 		array(select unnest(jobs) from unnest(queued) where ended = 'outcome');
 	reviewed constant bigint[] :=
 		array(select unnest(jobs) from unnest(queued) where ended = 'review_end');
-	removed bigint[];
-	why text;
-	sign int;
-	removes boolean;
+	wants_all constant boolean := of_measure is null;
+	change record;
 begin
-	if of_measure is null or of_measure !~ '^(review|replaced|canceled|kept|spend)' then
-		return query select * from job_rollups(finished, of_measure, of_batch, of_profile);
+	-- First add the jobs and reviews that have ended.
+	if wants_all or of_measure !~ '^(review|replaced|canceled|kept|spend)' then
+		return query
+		select * from job_rollups(finished, of_measure, of_batch, of_profile);
 	end if;
-	if coalesce(of_measure, 'spend') = 'spend' then -- migration 0017 queued the `spend` rows
-		return query select * from job_spending(finished || array(select unnest(jobs)
-			from unnest(queued) where ended = 'spend' and reason is null), of_batch)
+	if wants_all or of_measure = 'spend' then
+		-- Migration 0017 queued older jobs as `spend`, to backfill this measure.
+		return query
+		select * from job_spending(finished || array(
+			select unnest(jobs) from unnest(queued)
+			where ended = 'spend' and reason is null), of_batch)
 		union all
-		select * from replaced_spending(array(select unnest(jobs) from unnest(queued)
+		select * from replaced_spending(array(
+			select unnest(jobs) from unnest(queued)
 			where ended = 'spend' and reason = 'replaced'), of_batch, 1);
 	end if;
-	if coalesce(of_measure, 'review') = 'review' then
-		return query select * from review_rollups(reviewed, of_batch, of_profile);
+	if wants_all or of_measure = 'review' then
+		return query
+		select * from review_rollups(reviewed, of_batch, of_profile);
 	end if;
-	if coalesce(of_measure, 'review_cause') = 'review_cause' then
-		return query select * from review_cause_rollups(queued, of_batch, of_profile);
+	if wants_all or of_measure = 'review_cause' then
+		return query
+		select * from review_cause_rollups(queued, of_batch, of_profile);
 	end if;
-	return query select * from kept_rollups(finished, of_measure, of_batch, of_profile);
+	return query
+	select * from kept_rollups(finished, of_measure, of_batch, of_profile);
+
+	-- Then subtract canceled and replaced jobs, which affects only these measures.
 	if of_measure !~ '^(replaced|canceled|kept|loop|top_issue|spend)' then
 		return;
 	end if;
-	-- A `cancellation` moves a job to the measure `canceled`, under its reason. A `withdrawal`
-	-- changes that reason, and a `replacement` takes the job out of wherever it is.
-	for removed, removes, why, sign in
-		select array_agg(number), move.removes, move.reason, move.sign
-		from unnest(queued) q, lateral (values ('cancellation', true, reason, 1),
-				('withdrawal', false, reason, -1),
-				('withdrawal', false, 'withdrawn', 1),
-				('replacement', reason is null, reason, -1)
-			) move (ended, removes, reason, sign), unnest(jobs) number
-		where move.ended = q.ended group by 2, 3, 4
+	for change in
+		select array_agg(number) as jobs, leaves_totals, canceled_for, sign
+		from unnest(queued) entry
+		cross join lateral (values
+			-- A canceled job moves from the totals to the measure `canceled`.
+			('cancellation', true, reason, 1),
+			-- Withdrawing a canceled job changes its reason to `withdrawn`.
+			('withdrawal', false, reason, -1),
+			('withdrawal', false, 'withdrawn', 1),
+			-- A replaced job leaves the totals, or `canceled` if it is there.
+			('replacement', reason is null, reason, -1)
+		) rule (ended, leaves_totals, canceled_for, sign)
+		cross join lateral unnest(entry.jobs) number
+		where rule.ended = entry.ended
+		group by leaves_totals, canceled_for, sign
 	loop
-		if removes then
-			return query select *
-			from removal_rollups(removed, of_measure, of_batch, of_profile);
+		if change.leaves_totals then
+			return query
+			select * from removal_rollups(change.jobs, of_measure,
+				of_batch, of_profile);
 		end if;
-		if why is not null and coalesce(of_measure, 'canceled') = 'canceled' then
-			return query select batch, 'canceled' collate "C", why collate "C",
-				'' collate "C", day, profile, profile_sha, arm, bin, sign * n,
-				total, squares, largest
-			from job_rollups(removed, 'end', of_batch, of_profile);
+		if change.canceled_for is not null
+			and (wants_all or of_measure = 'canceled')
+		then
+			return query
+			select batch, 'canceled' collate "C",
+				change.canceled_for collate "C", '' collate "C",
+				day, profile, profile_sha, arm, bin,
+				change.sign * n, total, squares, largest
+			from job_rollups(change.jobs, 'end', of_batch, of_profile);
 		end if;
 	end loop;
 end $$;
