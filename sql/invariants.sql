@@ -1,8 +1,8 @@
 -- Invariants that the database must satisfy at all times. The query returns one row per violation.
 -- `draftmill verify` runs the copy that is embedded in the program. To run it by hand:
 --   PGOPTIONS=-csearch_path=draftmill psql -f sql/invariants.sql
--- `verify` limits it to a range of job_no, which does not carry over a join. So each part begins
--- with its most selective table, and `offset 0` keeps a lookup from becoming a scan of all jobs.
+-- `verify` adds a range of job_no, which the planner does not push through joins. So each part
+-- begins with its most selective table, and `offset 0` keeps lookups from scanning all jobs.
 
 -- The profile versions that match their hash. Only these are parsed, once each.
 with intact as materialized (
@@ -18,12 +18,12 @@ version as materialized (
 		(body #>> '{limits,max_repairs}')::int as repairs
 	from intact),
 
--- The decisions that are pending or final.
+-- The review decisions that were not undone.
 effective as not materialized (
 	select * from decision d
 	where not exists (select from revocation r where r.job_no = d.job_no and r.n = d.n)),
 
--- The outcomes that have consequences, which those of evaluation jobs do not.
+-- The outcomes of all but evaluation jobs, which have no events or reviews.
 real_outcome as not materialized (
 	select * from outcome o where not exists (select from job j
 		where j.job_no = o.job_no and baseline_no is not null))
@@ -105,7 +105,7 @@ union all
 select 'I4', c.job_no, null, 'critique', 'the job had more iterations than its profile allows'
 from critique c join job j using (job_no) join version p using (profile_sha)
 where c.valid group by c.job_no, p.iterations
--- A refinement that only disputes begins another iteration on the same draft.
+-- If the refiner disputes a critique without editing, the same draft gets another iteration.
 having count(*) > p.iterations and p.iterations < (
 	select count(distinct (draft_no, (select max(step_no) from step s
 		where s.job_no = k.job_no and s.step_no < k.step_no and n_disputes > 0)))
@@ -121,7 +121,8 @@ cross join lateral (select sum(n_disputes) as n_disputes, string_agg(objections,
 	from step where job_no = c.job_no and step_no between prior.step_no and c.step_no) refiner
 where c.is_rulings_only and (prior.draft_no = c.draft_no and refiner.n_disputes > 0
 	and not prior.is_rulings_only and not prior.is_list_full and prior.n_unlisted = 0
-	-- Erasure leaves only the first of these tests. A pattern also reads damaged JSON.
+	-- Every serious issue must have been disputed. Erased jobs lack the data for most of this
+	-- test. A regex is used because a cast would fail on damaged JSON.
 	and not exists (select from issue i join job using (job_no) join version using (profile_sha)
 		where job_no = c.job_no and step_no = prior.step_no
 			and severity >= severity_threshold
@@ -139,8 +140,8 @@ from critique c join draft d using (job_no, draft_no)
 join job using (job_no) join version p using (profile_sha)
 where n_hard_failed > 0 and mode <> 'oneshot'
 
--- I5: another worker adds a step only by taking the job over or ending it, or after it has
--- received a response or a failure from a provider batch.
+-- I5: a job's steps change workers only on a takeover, on a stop, or when the new worker has
+-- received the job's response or failure from a provider batch.
 union all
 select 'I5', job_no, step_no, 'step', 'another worker wrote the step without a takeover'
 from (select job_no, step_no, input, worker_id, provider_batch,
@@ -223,7 +224,7 @@ select 'I8', job_no, step_no, 'outcome', 'the job passed with a passage that was
 from critique join outcome using (job_no, draft_no)
 where outcome in ('passed', 'direct') and rulings like '%"ruling":"wrong"%'
 union all
--- The next critique rules on each objection, unless a repair has changed its words by then.
+-- The next critique must rule on each objection of the refiner, unless a repair came in between.
 select 'I8', s.job_no, max(s.step_no), 'outcome', 'the job passed without a ruling on an objection'
 from step s join outcome using (job_no)
 left join lateral (select step_no, n_rulings from critique
@@ -286,8 +287,8 @@ union all
 select 'I8', job_no, null, 'output', 'the output was released but is not stored'
 from release x where not exists (select from output t where t.job_no = x.job_no)
 
--- I9: an error never counts as a pass. The loop goes on only after a failed candidate or
--- comparison, or with the edits and disputes that it accepted before the refiner's repeat failed.
+-- I9: an error never counts as a pass. A job may pass after a failed call only if the call was for
+-- a candidate draft or their comparison, or retried a refinement that was partly accepted.
 union all
 select 'I9', job_no, null, 'outcome', 'the output was released after an invalid critique'
 from outcome o where outcome in ('passed', 'direct')
@@ -371,8 +372,8 @@ select 'I14', job_no, null, 'draft',
 from outcome o where draft_no is not null
 	and not exists (select from draft d where d.job_no = o.job_no and d.draft_no = o.draft_no)
 
--- I15: every live response has an intent. Every intent has a response, unless the job was taken
--- over or stopped.
+-- I15: a call outside a provider batch is recorded as an intent before its response. Every intent
+-- has a response, unless the job was taken over or stopped.
 union all
 select 'I15', job_no, step_no, 'step', 'call ' || call_no || ' was never answered'
 from v_intent i join outcome using (job_no)
@@ -391,8 +392,8 @@ select 'I15', job_no, null, 'outcome', 'no step ends the job with this outcome'
 from outcome o where not exists (select from step s
 	where s.job_no = o.job_no and s.action = 'finish ' || o.outcome || ' ' || o.stop_reason)
 
--- I16: the verdict `revise` starts exactly one new round of the job, from the reviewed draft. Only
--- a defect in a held output can start one too.
+-- I16: the verdict `revise` starts exactly one new round of the job, from the reviewed draft. The
+-- only other cause of a round is a person's low score (a defect) for a held output.
 union all
 select 'I16', e.job_no, null, 'job',
 	'changes were requested, but ' || count(r.job_no) || ' rounds follow'
@@ -434,8 +435,8 @@ union all
 select 'I17', j.job_no, null, 'erasure', 'the baseline job was erased, but this copy was not'
 from job j join erasure z on z.job_no = j.baseline_no where salt is not null
 
--- I18: a kept text, verdict or approval is that of an earlier revision of the same id. Only a
--- person's edit can make its own revision the source. A text that was erased cannot be compared.
+-- I18: a reused (kept) text, verdict or approval comes from an earlier revision of the same id.
+-- Only a person's edit may name its own revision as the source. Erased texts are not compared.
 union all
 select 'I18', k.job_no, null, 'job', 'the ' || what || ' comes from job ' || source_no || case
 	when not is_earlier then ', which is not an earlier revision of this id'
@@ -459,7 +460,7 @@ cross join lateral (select (theirs.first_key = own.first_key and theirs.revision
 where source_no is not null and (not is_earlier or s.salt is not null and (
 	what <> 'edit' and d.origin = 'kept' and d.body <> source_text
 		and not (what = 'text' and k.cause in ('edit', 'replace'))
-		-- A field that a revision in between has fixed may be gone, or have that text.
+		-- Ignore a field for which a revision in between had a fixed text.
 		and (select bool_and(strpos(source_text, value) > 0 or is_fixed) from (
 			select value, bool_or(
 				v -> 'output_fields' ? field and not v -> 'fields' ? field)
@@ -512,9 +513,9 @@ where outcome in ('passed', 'direct') and (plan = 'review' or num_nonnulls(seen_
 		or exists (select from v_referral r where r.job_no = o.job_no offset 0))
 	and not exists (select from v_approval a where a.job_no = o.job_no offset 0)
 
--- I19: an output has an email if it was released with `send`. Its events explain its state, and
--- only a person has it sent again. Since 0.4.0, a sender's result has a claim that the events
--- allowed. The row of `email` outlives the job and its events.
+-- I19: an output has an email if it was released with `send`. The email's state matches its events,
+-- and only a person can resend it. Since 0.4.0, each result of a sender must follow its claim of
+-- the queued email. The row of `email` outlives the job and its events.
 union all
 select 'I19', job_no, null, 'email', case when e.job_no is null then 'the email was deleted'
 	else 'the job has an email, but no output was released with `send`' end
@@ -532,7 +533,7 @@ select 'I19', v.job_no, null, 'email_event', 'event ' || v.n || case when prior.
 	then ' has no predecessor' else ' cannot follow the state ' || prior.state end
 from email_event v left join email_event prior on (prior.job_no, prior.n) = (v.job_no, v.n - 1)
 where case when prior.n is null then v.n <> 0
-	when v.state = 'sent' then false -- an acceptance is stored whenever it turns up
+	when v.state = 'sent' then false -- a relay's acceptance may follow any state
 	when prior.state = 'unknown' then (v.reason = 'retried'
 		or prior.reason = 'no_reply' and v.actor like 'sender %') is not true
 	else prior.state in ('sent', 'canceled') end
@@ -553,7 +554,8 @@ from email_event v left join email e using (job_no),
 where v.at > (select at from rules_start) and fault is not null
 	and (v.state = 'sent' or actor like 'sender %' and v.reason is distinct from 'retried')
 
--- I20: only a job that was given the standard text has it, and no model works on one that passes.
+-- I20: only a job that was assigned the profile's standard text has it as a draft. If it passes
+-- with that text, it has called no generator or refiner.
 union all
 select 'I20', job_no, step_no, 'draft', 'the draft is a standard text, but its job has none'
 from draft join job using (job_no)

@@ -1,12 +1,14 @@
 -- The paired comparison that `eval` and `report` print. See sql/routines/reports/comparison.sql.
 
 -- name: comparison_result
--- The comparison of evaluation $1, or null if there is no such evaluation. If a side has several
--- profile versions, the changes are those of the version with the most jobs.
--- `findings` is what people are shown: quality first, and cost last. A finding has no verdict,
--- because an interval tells whether a difference is real, but not whether it matters.
--- `missing_variables` looks at up to 1,000 jobs, which for a required one are of the whole
--- baseline, because the rejected jobs of the sample are not recorded.
+-- Compares evaluation $1 with its baseline, as JSON, or returns null if it does not exist.
+--
+-- `changes` is the diff between the profile versions with the most jobs on each side. `findings`
+-- are the differences that people are shown, with cost last. They are not labeled better or worse,
+-- because a significant difference may still not matter.
+--
+-- `missing_variables` examines up to 1,000 jobs. Required variables are checked in the baseline
+-- batch, because a job that lacks one was rejected and is not part of the evaluation.
 with pairs as materialized (select * from draftmill.v_evaluation_pair where batch = $1),
 counted as (select * from pairs where left_out is null),
 versions as (select side, sha, p.name as profile, count(*) over (partition by side) as n_versions,

@@ -1,11 +1,11 @@
 -- Queries of `draftmill erase`.
 
--- $1: the data subject; $2: a job's number. Returns no row while the erasure has to wait.
+-- Erases the data subject $1, or job $2. Returns no row while a worker or a lock is in the way.
 -- name: erase_request
 select summary from draftmill.request_erasure($1, $2) as summary where summary is not null;
 
--- $1: the result of erase_request; $2: the data subject. A search for an address replaces the
--- result's `not_erased`, which covers only ids.
+-- Adds what remains after erasing the data subject $2 to the summary $1 from erase_request. For an
+-- email address, `not_erased` then lists every column that still contains it, and not only job ids.
 -- name: erase_result
 select $1::jsonb || jsonb_strip_nulls(jsonb_build_object(
 	'n_unannounced', (select n from draftmill.unannounced_withdrawals()),

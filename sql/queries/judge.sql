@@ -1,7 +1,8 @@
 -- The queries of `draftmill judge`. The rules are in sql/routines/reports/judge.sql.
 
 -- fragment: with_sample
--- $1 is the sample. `wanted` lists the verdicts that it needs.
+-- For the sample $1, `wanted` has the calls to make, with each pair of drafts in both orders.
+-- `asked` has the calls made so far, and `missing` the wanted ones that have no usable verdict.
 with sample as (select * from unnest($1::draftmill.judge_sample[])),
 wanted (job_no, first_no, second_no) as (
 	select job_no, later_no, earlier_no from sample
@@ -19,8 +20,9 @@ select array(select draftmill.draw_judge_sample(kind, $1, n) from (values
 where pg_try_advisory_lock('draftmill.judgment'::regclass::oid::bigint);
 
 -- name: judge_missing
--- Rows are in sampling order, so that a sample cut short by the budget is still random. Jobs with
--- failed requests come last, so that they cannot block every run.
+-- The calls that the judge has yet to make, each with the sample's cost so far. They are in
+-- sampling order, so that a sample cut short by the budget is still random. Jobs with failed
+-- requests come last, so that they cannot block every run.
 :with_sample
 select *, (select coalesce(sum(cost_micro_usd), 0) from asked) from missing
 order by job_no in (select job_no from asked where not counts),
@@ -61,8 +63,9 @@ select draftmill.confirm_judgment($1, $2);
 select draftmill.end_judgment($1, $2, $3);
 
 -- name: judge_summary
--- The loop's cost is that of all steps after the first draft, as in the cost panel. The last
--- iteration's cost is that of all steps after the last critique of the earlier draft.
+-- The judge's results for the sample $1, as JSON. $2 is whether the budget ran out, and $3 the
+-- batch. The cost of `loop` covers all steps after the first draft. The cost of `last_round` covers
+-- all steps after the last critique of the earlier draft.
 :with_sample
 , judged as (select v.*, (select sum(cost_micro_usd) from draftmill.step s
 		where s.job_no = v.job_no and s.step_no > case v.kind when 'loop'

@@ -5,14 +5,14 @@
 select draftmill.count_expired($1, $2);
 
 -- name: prune_next
--- $3 is the last_no of the previous call.
+-- Prunes the next page of expired jobs. $3 is the last_no that the previous call returned.
 select last_no, n_examined, n_jobs, n_dead_letters from draftmill.prune_jobs($1, $2, $3);
 
 -- name: prune_skipped_rows
 select draftmill.prune_skipped_rows($1, $2);
 
 -- name: prune_roll_up
--- Returns whether the queue may have more.
+-- Adds queued jobs to the rollups, so that they can be pruned. Returns whether more may be queued.
 select draftmill.process_rollup_queue(10000) >= 10000;
 
 -- name: prune_drop_month

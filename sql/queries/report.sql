@@ -328,7 +328,8 @@ from jobs;
 select to_json(count(*) > 20000) from draftmill.rollup_queue, unnest(jobs);
 
 -- name: report_alerts
--- $1 maps model names to their retirement dates, in Unix milliseconds.
+-- The firing alerts and the advice, as JSON. $1 maps model names to their retirement dates, in Unix
+-- milliseconds.
 select json_build_object(
 	'profiles', array(select to_json(p) from draftmill.v_quality_alert_period p
 		order by profile),

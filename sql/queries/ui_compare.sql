@@ -1,8 +1,9 @@
 -- The queries of the web UI's compare page.
 
 -- name: ui_compare_metrics
--- Lays out the findings of $1, which is the result of comparison_result. The intervals of the rates
--- share a scale, and their positions are fractions of its width. Dollars are not on that scale.
+-- Adds chart positions to the findings in $1, the result of comparison_result. The confidence
+-- intervals of all rates share one axis, and `x` is a fraction of its width. The cost has no
+-- position.
 with metrics as (
 	select *, case when not is_cost then 2.1 * max(greatest(abs(difference_low),
 		abs(difference_high), abs(difference), 0.01)) over (partition by is_cost)

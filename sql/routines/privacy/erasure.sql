@@ -34,7 +34,7 @@ returns setof bigint language sql stable as $$
 		from draftmill.job where job_no = any(jobs))
 	select dead_letter_no from draftmill.dead_letter where first_job_no = any(jobs)
 	union
-	-- Either may have the empty source in place of its campaign; see is_erased_id().
+	-- The job or the dead letter may have '' as its source instead of the campaign's name.
 	select dead_letter_no from draftmill.dead_letter l join theirs t using (id)
 	where l.id = any(array(select id from theirs))
 		and (l.source = t.source or data_subject is null and '' in (l.source, t.source))
@@ -47,8 +47,9 @@ returns setof bigint language sql stable as $$
 				or encode(value, 'escape') ~ t.has_id)))
 $$;
 
--- Version 0.1.0 hashed an address as it was written. These are its likely spellings: each of the
--- first eight words is in lower case, in upper case or capitalized.
+-- The likely capitalizations of an email address: each of its first eight words in lower case, in
+-- upper case or capitalized. Erasure tries them all, because 0.1.0 hashed addresses without folding
+-- their case.
 create or replace function usual_spellings(address text) returns setof text
 language plpgsql immutable strict as $$
 declare
@@ -66,8 +67,9 @@ begin
 	return query select unnest(spellings);
 end $$;
 
--- The invalid and filtered rows that have @name as their id or data subject, or that share either
--- with one of these @jobs. A row has no name or address, but the person's other jobs may.
+-- The input rows that were skipped as invalid or filtered, and that have @name as their id or data
+-- subject, or share either with one of @jobs. A skipped row stores no name or address, so the
+-- person's jobs may be the only link to it.
 create or replace function skipped_rows_of(name text, jobs bigint[]) returns setof v_skipped_row
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select * from v_skipped_row where place = any(array(
@@ -79,7 +81,8 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 		where job_no = any(jobs)))
 $$;
 
--- Deletes those of a @person, and any whose id has their address. Returns their number.
+-- Deletes the skipped input rows of @person, including any whose id contains the person's email
+-- address. Returns how many were deleted.
 create or replace function erase_skipped_rows(person text, jobs bigint[]) returns bigint
 language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	with erased as (delete from invalid_row where ctid = any(array(
@@ -111,7 +114,7 @@ begin
 	end loop;
 end $$;
 
--- These numbers, with all revisions, rounds and evaluation jobs of the jobs among them.
+-- Returns @numbers plus the numbers of all revisions, rounds and evaluation copies of those jobs.
 create or replace function with_related_jobs(numbers bigint[]) returns bigint[]
 language sql stable set search_path = draftmill, pg_temp as $$
 	with related as (
@@ -127,14 +130,16 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		select job_no from draftmill.job where baseline_no = any(array(table related)))
 $$;
 
--- Whether this worker can still commit. Null stands for no worker.
+-- Whether worker @id can still commit, because it has neither stopped nor been fenced. False for
+-- null.
 create or replace function worker_can_commit(id bigint) returns boolean language sql stable
 set search_path = draftmill, pg_temp as $$
 	select exists (select from draftmill.worker where worker_id = id and ended_at is null)
 $$;
 
--- Locks the queue rows and batch calls of these jobs and dead letters. Returns one that a worker
--- may still write or send, or null. Workers lock these tables in several orders, so it never waits.
+-- Locks the queue rows and provider batch calls of these jobs and dead letters. Returns the number
+-- of one that a worker is still using, or null if all are free. It never waits for a lock, because
+-- that could deadlock with a worker.
 create or replace function take_from_workers(numbers bigint[]) returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -142,7 +147,8 @@ declare
 	free_calls bigint[];
 	idle_batches bigint[];
 begin
-	-- No other worker may be there to fence a dead one. See src/db/coordinator/end.c.
+	-- Fence the owners whose lease has expired, as src/db/coordinator/end.c does, because there
+	-- may be no live worker to do it.
 	with dead as (
 		select worker_id from worker_lease join worker using (worker_id)
 		where worker_id = any(array(select worker_id from queue where job_no = any(numbers)
@@ -161,7 +167,8 @@ begin
 		for update skip locked);
 	free_calls := array(select job_no from batch_call where job_no = any(numbers)
 		for update skip locked);
-	-- A collector may have read the requests of a provider batch that it is about to create.
+	-- A provider batch is busy while a live worker creates it, because that worker may already
+	-- have read its requests.
 	idle_batches := array(select provider_batch_no from provider_batch
 		where provider_batch_no = any(array(select provider_batch_no from batch_call
 				where job_no = any(numbers)))
@@ -177,11 +184,12 @@ begin
 					and provider_batch_no <> all(idle_batches))));
 end $$;
 
--- Ends whatever is open for these jobs, which are being erased and which no worker owns.
+-- Ends the pending calls, events, reviews and held outputs of jobs that are being erased. No worker
+-- may own the jobs.
 create or replace function end_erased_jobs(numbers bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
-	-- As for any job that stops, the reservation stays with the provider batch.
+	-- The budget reserved for a deleted call stays reserved until its provider batch ends.
 	delete from batch_call where job_no = any(numbers);
 	-- An unsent `withdrawn` event has lost its payload, so a worker must create it again.
 	delete from outbox where kind = 'withdrawn' and job_no = any(array(
@@ -196,7 +204,8 @@ begin
 	from output_queue where job_no = any(numbers);
 end $$;
 
--- Once the withdrawal of an erased output is published, nothing may remain of a generated id.
+-- Clears the `withdrawn` event of an erased output once it is published, and deletes the row in
+-- erased_output. Both may hold a job id that is a hash of the erased content.
 create or replace function forget_erased_output() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -224,9 +233,10 @@ begin
 	numbers := numbers || array(select dead_letters_of(numbers));
 	-- Wait for any transaction that is storing a decision or its events.
 	perform from job where job_no = any(numbers) order by job_no for update;
-	-- That decision may have added a round, and start_evaluation() holds the same locks.
+	-- Look again, because a decision or an evaluation may have added a job while we waited.
 	numbers := with_related_jobs(numbers);
-	-- The events after an earlier erasure have no personal data, and may be in flight.
+	-- Skip jobs that were erased before. Workers may still be publishing their later events,
+	-- which have no personal data.
 	fresh := array(select unnest(numbers)
 		except select job_no from erasure where job_no = any(numbers));
 	busy := take_from_workers(fresh);
@@ -240,7 +250,8 @@ begin
 		union select dead_letter_no from dead_letter where dead_letter_no = any(numbers)
 		on conflict do nothing;
 	get diagnostics n_erased = row_count;
-	-- This includes pruned jobs, because their outputs may still be on the results topic.
+	-- Note the released outputs whose withdrawal must be published. That includes pruned jobs,
+	-- because their outputs may still be on the results topic.
 	insert into erased_output
 	select job_no, case when id ~ content_id then id end from job j join release using (job_no)
 	where job_no = any(numbers) and id is not null and case when job_no = any(fresh)
@@ -248,7 +259,8 @@ begin
 			where s.job_no = j.job_no and kind = 'withdrawn')
 		else not exists (select from withdrawal w where w.job_no = j.job_no) end;
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
-	-- A correction that was rejected must go on blocking a job that is not erased.
+	-- Forget the submissions of the erased jobs. A correction that became a dead letter is kept
+	-- unless its job is erased too, because it blocks the release of the outdated text.
 	delete from expected_job e where (dead_letter_no = any(numbers) and revision = 0)
 		or (first_key in (select first_key from job_key where job_no = any(numbers))
 			and (dead_letter_no is not null
@@ -278,7 +290,8 @@ declare
 	n_total bigint;
 begin
 	for query, megabytes, n_total in
-		-- The patterns spare most values a call. See the first test of has_address().
+		-- The `like` patterns avoid calling has_address() on values without an @ or its URL
+		-- escape.
 		with tests as (
 			select t.oid, relname || '.' || attname as name, format(
 				$t$(%1$I like '%%@%%' or %1$I like '%%40%%')
@@ -292,7 +305,8 @@ begin
 				and atttypid = any(case when is_personal
 					then '{personal_text, personal_bytea}'::regtype[]
 					else '{text}' end))
-		-- If the table lacks one of the two numbers, the name refers to that of `absent`.
+		-- `absent` supplies a null job_no or dead_letter_no if the table has no such
+		-- column.
 		select format($query$
 			select t.* from (select null::bigint, null::bigint)
 					absent (job_no, dead_letter_no),
@@ -319,8 +333,9 @@ begin
 			and has_address(decode(header ->> 1, 'hex'), fold_case(unescape(address)));
 end $$;
 
--- Erases the address of each test copy that went to @person, and returns their number. The time
--- zone is that of append_links().
+-- Erases the address of each test email that went to @person, and returns their number. Each row's
+-- digest is saved so that the hash chain still verifies. It must be computed in UTC, as in
+-- append_links().
 create or replace function erase_test_copies(person text) returns bigint
 language sql set search_path = draftmill, pg_temp set timezone = 'UTC' set enable_seqscan = on as $$
 	with erased as (
@@ -333,13 +348,12 @@ language sql set search_path = draftmill, pg_temp set timezone = 'UTC' set enabl
 	select count(*) from erased
 $$;
 
--- The jobs and dead letters of @data_subject. If that is an email address, they are those that
--- contain it anywhere, even in an id.
+-- The numbers of the jobs and dead letters of @data_subject. An email address matches every record
+-- that contains it anywhere, even in an id.
 --
--- Any other key must be their data subject. A dead letter without a readable one counts if it
--- contains the key, delimited by quotes, white space, punctuation or control bytes. Binary
--- formats have no delimiters, so there any occurrence counts, unless the key is so short that it
--- would occur by chance.
+-- Any other key must equal the record's data subject. A dead letter without a data subject matches
+-- if it contains the key between quotes, white space, punctuation or control bytes. Binary messages
+-- have no delimiters, so there any occurrence of a key of 5 or more bytes matches.
 create or replace function records_of_subject(data_subject text) returns bigint[]
 language plpgsql stable strict set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
@@ -377,8 +391,9 @@ begin
 						and encode(part, 'escape') ~ is_binary)));
 end $$;
 
--- The columns that still contain @person after an erasure, if that is an email address. They
--- are not of a personal type, so hashes and keys depend on them. `job_no` is an example.
+-- The columns that still contain the email address @person after an erasure, with an example job.
+-- They cannot be erased, because hashes and keys depend on them. Returns no rows if @person is not
+-- an address.
 create or replace function columns_with_address(person text)
 returns table (column_name text, n_rows bigint, job_no text)
 language sql stable security definer set search_path = draftmill, pg_temp
@@ -386,7 +401,8 @@ set enable_seqscan = on as $$
 	select column_name, count(*), min(number)::text
 	from (select * from find_address(person, is_personal => false)
 		union all
-		-- In an erased job, a name such as may-ADDRESS is not another person's address.
+		-- In the names of an erased job, also match the address inside a longer one, as in
+		-- the id may-ann@example.com for ann@example.com.
 		select column_name, job_no from job join erasure using (job_no),
 			fold_case(unescape(person)) as address,
 			lateral (values ('job.source', source), ('job.id', id),
@@ -398,6 +414,8 @@ set enable_seqscan = on as $$
 	group by column_name order by column_name
 $$;
 
+-- Erases a person's data from SQL, and returns the number of erased jobs and dead letters. Unlike
+-- request_erasure(), it fails if a worker owns one of the jobs.
 create or replace function erase(data_subject text) returns bigint language plpgsql strict as $$
 declare
 	numbers constant bigint[] := draftmill.records_of_subject(data_subject);
@@ -422,7 +440,8 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	from erased_output
 $$;
 
--- What erasing these requested jobs and dead letters removes, and where it leaves copies.
+-- The summary that `draftmill erase` prints for these jobs and dead letters: what is erased,
+-- canceled or withdrawn, and which Kafka topics and models have received copies.
 create or replace function describe_erasure(numbers bigint[]) returns jsonb
 language sql stable set search_path = draftmill, pg_temp as $$
 	select jsonb_build_object(
@@ -457,16 +476,16 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		'models', array(select distinct requested_model from step
 			where job_no = any(numbers) and requested_model is not null
 				and role is distinct from 'tool' order by 1))
-	-- Only the key is left of a job in a dropped month, and a replaced job has lost its key.
+	-- A job can be missing from either table. Dropping a month leaves only job_key.
 	from (select job_no, round, baseline_no from job where job_no = any(numbers)) j
 	full join (select job_no, round, is_content_id from job_key where job_no = any(numbers)) k
 		using (job_no, round)
 	left join erasure_request using (job_no)
 $$;
 
--- For `draftmill erase`: erases a @data_subject, or the job or dead letter @number, and returns
--- describe_erasure(), with the number of `emails` for each email_fate(). If it returns null,
--- workers have yet to let go of a job, or somebody has locked one: commit, and call it again.
+-- Erases a @data_subject, or the job or dead letter @number, for `draftmill erase`. Returns
+-- describe_erasure(), with the number of `emails` for each email_fate(). Returns null if a job is
+-- locked or a worker still owns it; the caller must then commit and call again.
 create or replace function request_erasure(data_subject text, number bigint default null)
 returns jsonb language plpgsql security definer set search_path = draftmill, pg_temp
 set lock_timeout = '1s' set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
@@ -486,7 +505,7 @@ begin
 		select dead_letter_no, null from dead_letter
 		where dead_letter_no = any(numbers) and not is_erased(salt)
 		order by job_no on conflict do nothing;
-	exception when lock_not_available then -- by another erasure
+	exception when lock_not_available then -- another erasure is requesting the same jobs
 		return null;
 	end;
 	fresh := array(select unnest(numbers)
@@ -509,7 +528,8 @@ begin
 			where job_no = any(fresh) group by 1) counted (fate, n)));
 end $$;
 
--- The jobs that an erasure of @key cannot find, which are none for an address. It reads all keys.
+-- Counts the jobs that have no data subject, and that an erasure of @key therefore cannot find.
+-- Returns 0 for an email address, which is searched for in the content. It scans all of job_key.
 drop function if exists count_jobs_without_subject();
 create or replace function count_jobs_without_subject(key text) returns bigint
 language sql stable security definer set search_path = draftmill, pg_temp
@@ -521,15 +541,17 @@ set enable_seqscan = on set enable_nestloop = off as $$
 			where other.first_key = k.first_key and other.data_subject is not null)
 $$;
 
--- Whether all revisions of the id with this first key were erased. Null if it has none.
+-- Whether every revision of a job id was erased, or null if none is stored. @identity is the id's
+-- job_key.first_key.
 create or replace function is_erased_key(identity uuid) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	return (select bool_and(sha is null) from jobs_of_id(identity) where round = 0);
 end $$;
 
--- The same for the source and the id of a dead letter. A campaign and the empty source stand in for
--- each other, because an old job may lack its campaign, and so may a message of an unknown profile.
+-- Whether the job with this source and id was erased, in which case no dead letter may be stored
+-- for it. The empty source matches any campaign, because old jobs and messages with an unknown
+-- profile can lack their campaign.
 create or replace function is_erased_id(source text, id text) returns boolean
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 declare

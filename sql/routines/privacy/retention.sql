@@ -3,8 +3,9 @@
 --   1. prune_jobs() erases the content of old jobs and dead letters. Their metrics remain.
 --   2. drop_month() drops the partitions of a month in which everything has been pruned.
 --
--- The idempotency keys and the rollups outlive both stages, so an old row is still a duplicate and
--- the totals do not change. Unlike an erasure, pruning keeps the hashes that identify a row.
+-- The idempotency keys and the rollups outlive both stages, so resubmitting an old input row
+-- creates no job, and totals do not change. Unlike erasure, pruning keeps the hashes that identify
+-- a row.
 
 -- ---- pruning ----
 
@@ -49,9 +50,10 @@ begin
 		union select job_no from draftmill.job where baseline_no = any(rounds));
 end $$;
 
--- Examines the next 100 expired_numbers() after @after, and prunes them unless a member of their
--- family is in use or locked, or began or was released in the last @days. Pass @last_no as the next
--- @after; it is null at the end. The function never waits for a job's lock.
+-- Prunes the next 100 expired_numbers() after @after, each with its family (see
+-- jobs_pruned_with()). A family is skipped if a member is in use or locked, or began or was
+-- released in the last @days. Pass @last_no as the next @after; it is null at the end. The function
+-- never waits for a job's lock.
 create or replace function prune_jobs(days int, before date, after bigint, out last_no bigint,
 	out n_examined int, out n_jobs int, out n_dead_letters int)
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -98,8 +100,8 @@ begin
 	n_jobs := cardinality(numbers) - n_dead_letters;
 end $$;
 
--- Deletes up to 10,000 of the invalid and filtered rows that are as old as expired_numbers(), and
--- returns their number.
+-- Deletes up to 10,000 records of invalid or filtered input rows that are older than both @days and
+-- @before, and returns their number.
 create or replace function prune_skipped_rows(days int, before date) returns bigint
 language sql security definer set search_path = draftmill, pg_temp as $$
 	with pruned as (delete from invalid_row where ctid = any(array(select ctid from invalid_row
@@ -150,7 +152,8 @@ begin
 	end if;
 end $$;
 
--- Reports count withdrawals and scores in their tables. This moves a month's counts to the rollups.
+-- Adds a month's withdrawals and review scores to the rollups before the month is dropped. Until
+-- then, reports count them directly in their tables.
 create or replace function roll_up_actions(m v_month) returns void
 language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	insert into daily_rollup as old

@@ -1,4 +1,5 @@
--- The quality alerts of `draftmill report`, which evaluate each profile separately, and its advice.
+-- The quality alerts and the advice that `draftmill report` prints. Each profile is evaluated
+-- separately.
 
 -- The two periods that the alerts compare, for each profile with jobs in the last 7 days.
 --   recent  the latest days that add up to @n_wanted jobs, or else all of the last 7 days
@@ -32,7 +33,8 @@ create or replace view v_quality_alert_period as select * from quality_alert_per
 -- alert's threshold. A proportion must exceed its threshold with 95% confidence. An increase must
 -- be three standard deviations, because many metrics are compared every day.
 
--- The rollups of a measure in both @periods of each profile.
+-- The rollups of one measure, summed separately over each profile's recent and earlier period.
+-- Profiles with too few recent jobs are left out.
 create or replace function period_rollups(periods v_quality_alert_period[], of_measure text)
 returns table (profile text, is_recent boolean, kind text, item text, profile_sha bytea,
 	n numeric, total numeric, squares float8, largest bigint) language sql stable as $$
@@ -44,7 +46,8 @@ returns table (profile text, is_recent boolean, kind text, item text, profile_sh
 	group by 1, 2, 3, 4, 5, bin having sum(n) > 0
 $$;
 
--- all_pass and failed_checks_stay: the critic or the refiner is not doing its job.
+-- Findings for two alerts: `all_pass`, when the critic passes nearly every first draft, and
+-- `failed_checks_stay`, when the loop does not fix the checks that first drafts fail.
 create or replace function loop_findings(periods v_quality_alert_period[])
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	select 'all_pass', profile, k / n - margin_below(k, n, 1.96),
@@ -64,9 +67,12 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	where n_after >= 10
 $$;
 
--- cap_reached, one_severity and one_category: an item is k of n now, and was k0 of n0 before.
--- Budgets and timeouts that end a quarter of all jobs are too many, whatever they ended before.
--- Only a critique in JSON chooses its severities and, if the profile has several, its categories.
+-- Findings for the alerts about shares: `cap_reached`, when more jobs stop at a limit, and
+-- `one_severity` and `one_category`, when the critic's issues are nearly all alike. A share is k of
+-- n in the recent period, and k0 of n0 in the earlier one.
+--
+-- Budgets and timeouts that together end a quarter of all jobs are reported even without a rise.
+-- Issues are counted only for JSON critiques, in which the critic chooses severity and category.
 create or replace function share_findings(periods v_quality_alert_period[])
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with shares as (
@@ -102,7 +108,7 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	from tested where topic <> 'end' and (has_risen or (n0 < 50 and item <> ''))
 $$;
 
--- cost_up: the mean cost of a job has risen.
+-- Findings for the alert `cost_up`: the mean cost of a job has risen.
 create or replace function cost_findings(periods v_quality_alert_period[])
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with means as (
@@ -118,8 +124,9 @@ returns table (alert text, profile text, level float8, finding text) language sq
 		and recent.mean - earlier.mean > 3 * sqrt(recent.variance + earlier.variance)
 $$;
 
--- critic_input_up: the critic's input has grown since the earlier period, or since the profile's
--- first days within the last year, whatever its versions were. The latter detects many small edits.
+-- Findings for the alert `critic_input_up`: the critic's prompts have grown. They are compared with
+-- the earlier period, and also with the profile's first days in the last year, so that many small
+-- edits of a profile are detected too.
 create or replace function critic_input_findings(periods v_quality_alert_period[])
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with days as (
@@ -144,7 +151,7 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	group by profile, mean
 $$;
 
--- slow: the p95 latency of a stage has risen.
+-- Findings for the alert `slow`: the p95 latency of a job, or of a role's calls, has risen.
 create or replace function latency_findings(periods v_quality_alert_period[])
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with times as (
@@ -160,8 +167,8 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	where recent.is_recent and not earlier.is_recent and recent.low > earlier.high
 $$;
 
--- undecided: reviews have closed without a decision, and not because their jobs were replaced or
--- canceled.
+-- Findings for the alert `undecided`: reviews have closed without a decision since yesterday. The
+-- reviews of replaced or canceled jobs are ignored.
 create or replace function review_findings()
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	select 'undecided', profile, sum(n),
@@ -172,9 +179,12 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	group by profile, item
 $$;
 
--- refinement_worse and missed_issues, from the judge's verdicts on a batch, or if that is null, of
--- the last 35 days. They are added up from the latest run backward, until they are conclusive or
--- cover 50 passed outputs. So small runs count together, and a good run after a fix ends the alert.
+-- Findings from the judge's verdicts on a batch, or on the last 35 days if @of_batch is null:
+-- `refinement_worse`, when it prefers earlier drafts, and `missed_issues`, when it finds flaws in
+-- passed outputs.
+--
+-- Verdicts are added up from the latest run backward, until they are significant or cover 50 passed
+-- outputs. Small runs are therefore combined, and a good run after a fix ends the alert.
 create or replace function judge_findings(of_batch text)
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with runs as (
@@ -200,8 +210,8 @@ $$;
 
 -- ---- alerts ----
 
--- One row for each firing alert. `model_retiring` is not evaluated here, because it depends on the
--- settings.
+-- One row for each firing alert, based on about the latest @n_wanted jobs of each profile. The
+-- query report_alerts adds `model_retiring`, which needs dates from the program's settings.
 create or replace function quality_alerts(n_wanted int)
 returns table (alert text, profile text, finding text)
 language plpgsql stable set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
@@ -222,17 +232,18 @@ begin
 	join quality_alert_rule r on r.alert = f.alert where level >= threshold;
 end $$;
 
--- A window of 200 jobs detects small changes. A window of 50 detects a large change on its first
--- day, when the earlier days in the larger window would still mask it.
+-- The alerts that fire over the latest 200 jobs or the latest 50. The larger window detects small
+-- changes. The smaller one detects a large change on its first day.
 create or replace view v_quality_alert as
 with wide as (select * from quality_alerts(200))
 select * from wide
 union all
 select * from quality_alerts(50) where (alert, profile) not in (select alert, profile from wide);
 
--- The profiles whose latest 50 or more first critiques, of a batch or else of the last 7 days, pass
--- over 80% of the drafts. That is no alert, because only `judge --passed` can tell good drafts from
--- a lenient critic, and the advice ends once it has seen some of these jobs.
+-- The profiles for which `draftmill judge --passed` is advised, because their critic passed over
+-- 80% of the latest 50 or more first drafts (of a batch, or else of the last 7 days). Only the
+-- judge can tell good drafts from a lenient critic, so the advice ends once it has seen some of
+-- them.
 create or replace function quality_advice(of_batch text)
 returns table (profile text, n_passed numeric, n numeric, batch text) language sql stable as $$
 	select profile, sum(k), sum(n), of_batch

@@ -1,7 +1,7 @@
 -- The totals and the status of each batch, and the cost of each day, computed from the rollups.
 
--- The number of jobs that a batch has ever had, without later rounds. Unlike v_batch's, it changes
--- when one is replaced.
+-- The number of jobs that a batch has ever had, not counting later rounds. Unlike v_batch.n_jobs,
+-- it includes replaced jobs, so it grows with each correction or rerun.
 create or replace function count_batch_jobs(name text) returns bigint language plpgsql stable
 set plan_cache_mode = force_custom_plan as $$
 begin
@@ -9,15 +9,17 @@ begin
 		+ (select count(*) from draftmill.v_running where batch = name and round = 0);
 end $$;
 
--- The outputs that counted_rollups() has as passed or approved, and that were withdrawn since.
+-- The withdrawn outputs that reports must subtract from the passed and approved jobs. Replaced and
+-- canceled jobs are left out, because counted_rollups() has already subtracted them.
 create or replace view v_withdrawn_output as
 select job_no, reason, profile, day from withdrawal w
 where not exists (select from replacement where job_no = w.job_no)
 	and not exists (select from cancellation where job_no = w.job_no)
 	and (reason <> 'defect' or cancellation_reason(last_round(job_no)) is null);
 
--- The withdrawals of the jobs that were stored between the first and the last job of a batch.
--- With `=` instead of `between`, the planner may look for those two among all jobs.
+-- The withdrawals in the range of a batch's job numbers, which may include those of other batches.
+-- `between name and name` makes the planner use the index on `batch`. With `=`, it may scan all
+-- jobs in order to find the batch's first and last.
 create or replace function withdrawals_around(name text) returns setof withdrawal
 language sql stable set search_path = draftmill, pg_temp as $$
 	select * from withdrawal where job_no between
@@ -27,8 +29,8 @@ language sql stable set search_path = draftmill, pg_temp as $$
 			order by batch desc, job_no desc limit 1)
 $$;
 
--- The rows of v_withdrawn_output for a batch. A rerun leaves a withdrawal for each output, so the
--- replaced jobs are first ruled out as a set.
+-- The rows of v_withdrawn_output for a batch. A rerun withdraws every output that it replaces, so
+-- replaced jobs are excluded in bulk before the rest are looked up one by one.
 create or replace function withdrawn_outputs(name text) returns setof v_withdrawn_output
 language sql stable set search_path = draftmill, pg_temp as $$
 	with around as materialized (select job_no from withdrawals_around(name))
@@ -37,8 +39,9 @@ language sql stable set search_path = draftmill, pg_temp as $$
 	where (select batch from job where job_no = rest.job_no) = name
 $$;
 
--- One row for each batch that has a job or was changed. A submitted job counts before it is
--- stored, and a replaced job does not count. spent_usd is what counts against the budget.
+-- The state and totals of each batch that has a job or a row in `batch`. n_jobs includes submitted
+-- jobs that are still in Kafka, but not replaced jobs. spent_usd is the amount charged to the
+-- budget.
 create or replace view v_batch as
 with parts (batch, n_running, n_done, n_escalated, cost, started_at) as (
 	select batch, count(*) - count(canceled_for), count(canceled_for), 0, 0, min(at)
@@ -105,8 +108,9 @@ left join (select batch, sum(n_jobs) as n_missing from v_batch_wait
 	where stage = 'intake' and waiting_for in ('interrupted', 'dead_letter')
 	group by batch) missing using (batch), hold_of(batch) as hold;
 
--- What the calls of each day cost; reports/spending.sql lists the purposes. The stored rollups
--- have no rows for the jobs without a batch, so those are the total less all batches.
+-- The cost of model calls by day, batch, model and purpose; reports/spending.sql lists the
+-- purposes. Jobs without a batch have no rollups of their own, so their cost is the total minus all
+-- batches.
 create or replace view v_daily_cost as
 select day, batch, model, purpose, trim_scale(sum(cost) / 1e6) as cost_usd
 from (select day, scope collate "default", item collate "default", kind collate "default", cost
@@ -127,7 +131,7 @@ from (select day, scope collate "default", item collate "default", kind collate 
 	) costs (day, batch, model, purpose, cost)
 group by 1, 2, 3, 4 having sum(cost) <> 0;
 
--- The totals of these rows, in the order in which they are shown.
+-- Sums @costs by purpose, with each purpose's share of the total, in display order.
 create or replace function spending_purposes(costs v_daily_cost[])
 returns table (purpose text, usd numeric, share float8) language sql immutable as $$
 	select purpose, sum(cost_usd), sum(cost_usd) / sum(sum(cost_usd)) over ()

@@ -1,8 +1,9 @@
 -- Compares the jobs of an evaluation with the baseline jobs that they repeat.
 -- config/manual/database.md gives an overview under "Comparing an evaluation".
 
--- One row for each evaluation job. A pair counts only if left_out is null. Erasure keeps outcomes
--- and costs, so it changes no statistic.
+-- Pairs each evaluation job (the candidate) with the baseline job that it repeats. `left_out` says
+-- why a pair is excluded from the statistics, or is null. Erasure keeps outcomes and costs, so it
+-- changes no statistic.
 create or replace view v_evaluation_pair as
 with side as not materialized (
 	select job_no, j.id, j.profile_sha, o.outcome, o.stop_reason, o.draft_no, o.cost_micro_usd,
@@ -14,7 +15,7 @@ with side as not materialized (
 		o.stop_reason = 'high_stakes' and o.draft_no = coalesce((
 			select max(chosen_draft_no) from step s where s.job_no = j.job_no), 0)
 			as high_stakes_first,
-		-- These ends say nothing about the profile. An evaluation has no deadlines.
+		-- A failure or a missed deadline says nothing about the profile's quality.
 		o.outcome = 'failed' or o.stop_reason = 'expired' as was_stopped
 	from job j left join outcome o using (job_no))
 select e.batch, e.job_no, e.baseline_no, b.id,
@@ -37,8 +38,8 @@ join side c using (job_no)
 left join side b on b.job_no = e.baseline_no
 where e.baseline_no is not null;
 
--- Samples up to @max_rows pairs for the judge, or all if it is null, in the manner of
--- draw_judge_sample(). A pair needs a draft on both sides.
+-- Draws and stores a repeatable sample of up to @max_rows pairs (null means all) for
+-- `draftmill judge`. A pair needs a draft on both sides. Draft -1 means the baseline's final draft.
 create or replace function draw_evaluation_pairs(of_batch text, max_rows int)
 returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp
 set enable_seqscan = on as $$
@@ -54,8 +55,8 @@ set enable_seqscan = on as $$
 	select * from drawn
 $$;
 
--- The pairs of an evaluation that count. With @high_stakes_pass, a job that ended as `high_stakes`
--- has passed.
+-- The pairs of an evaluation that are included in its statistics. With @high_stakes_pass, a job
+-- that went to review only because of its high stakes is treated as passed.
 create or replace function counted_pairs(of_batch text, high_stakes_pass boolean)
 returns table (baseline_no bigint, baseline_passed boolean, candidate_passed boolean,
 	baseline_passed_first boolean, candidate_passed_first boolean, baseline_micro_usd bigint,
@@ -68,10 +69,12 @@ returns table (baseline_no bigint, baseline_passed boolean, candidate_passed boo
 	from draftmill.v_evaluation_pair where batch = of_batch and left_out is null
 $$;
 
--- The 2,000 resamples of an evaluation's pairs, with the cost per passed output on each side. It is
--- null if none passed. Pairs are dealt into at most 1,000 groups, which are resampled whole, so the
--- work does not grow with the evaluation. The draws come from the MINSTD generator (Park, Miller
--- and Stockmeyer 1993) instead of random(), so that anyone can repeat them.
+-- Returns 2,000 bootstrap resamples of an evaluation's pairs. Each has the cost per passed output
+-- of both sides, which is null if no output passed.
+--
+-- Pairs are split into at most 1,000 groups, which are resampled whole, so that large evaluations
+-- take no more draws. The random numbers come from the MINSTD generator (Park, Miller and
+-- Stockmeyer 1993) instead of random(), so that the result is reproducible.
 drop function if exists resample_costs(text);
 create or replace function resample_costs(of_batch text, high_stakes_pass boolean)
 returns table (baseline float8, candidate float8) language sql stable
@@ -92,7 +95,7 @@ set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 			array_agg(c_cost order by place) as c_cost,
 			array_agg(c_passed order by place) as c_passed
 		from groups),
-	-- The generator's state after i steps is its seed times the ith of these.
+	-- The ith random number of a resample is its seed times the ith multiplier, mod 2^31 - 1.
 	multipliers (i, multiplier) as (
 		select 1, 48271::bigint from totals where n > 0
 		union all
@@ -231,7 +234,8 @@ language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on
 	order by place
 $$;
 
--- The form that 0.1.0 released. A default for the parameter would mean dropping this function.
+-- The one-argument signature, which has been public since 0.1.0. It is an overload, because
+-- replacing it with a default argument would mean dropping a function that users may depend on.
 create or replace function compare_evaluation(of_batch text)
 returns table (metric text, n bigint, n_baseline bigint, n_candidate bigint,
 	baseline float8, baseline_low float8, baseline_high float8,
@@ -239,9 +243,8 @@ returns table (metric text, n bigint, n_baseline bigint, n_candidate bigint,
 	difference float8, difference_low float8, difference_high float8, result text)
 language sql stable as $$ select * from draftmill.compare_evaluation(of_batch, false) $$;
 
--- What 1,000 jobs cost on each side, in dollars. Unlike the cost per released output, it does not
--- change with the pass rate. The interval is Student's for the paired differences, with a quantile
--- that is approximated well from 10 pairs on.
+-- What 1,000 jobs cost with the baseline and with the candidate, in dollars. The difference has a
+-- 95% paired t-interval. The t quantile is approximated, so the interval is null below 10 pairs.
 create or replace function compare_job_costs(of_batch text)
 returns table (n bigint, baseline float8, candidate float8, difference float8,
 	difference_low float8, difference_high float8) language sql stable as $$
@@ -254,8 +257,9 @@ returns table (n bigint, baseline float8, candidate float8, difference float8,
 			then (1.96 + 2.7 / (n - 1)) * deviation / sqrt(n) end as margin) m
 $$;
 
--- The variables of the profile with the JSON @body that some of these @jobs have no value for. A
--- member of a list is named as in "items.price", and counts only in jobs that have the list.
+-- The variables that a profile declares, but for which some of @jobs have no value. @body is the
+-- profile's JSON. A field of a list's items is named as in "items.price", and is checked only in
+-- jobs that have the list.
 create or replace function missing_variables(body text, jobs bigint[])
 returns table (name text, is_required boolean, n_missing bigint, n_jobs bigint)
 language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on as $$
@@ -282,8 +286,8 @@ language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on
 	group by variable, member, d) counted where n_missing > 0 order by 1
 $$;
 
--- A profile version as one row for each value, or for each line of a text. The items of a list
--- share its key, unless they have names.
+-- Flattens a profile version's JSON for comparison: one row for each value or line of text, with
+-- its dotted path as the key. The items of a list share the list's key, unless they have names.
 create or replace function profile_lines(sha bytea) returns table (key text, line text)
 language sql stable as $$
 	with recursive tree (key, value) as (
@@ -300,8 +304,8 @@ language sql stable as $$
 	where jsonb_typeof(value) not in ('object', 'array') and line <> ''
 $$;
 
--- The lines that only one of two profile versions has, by key. Another model is a single change,
--- although its prices and parameters differ too.
+-- The diff of two profile versions: the removed and added lines of each key. If a model's id
+-- changed, the changes to its prices and parameters are omitted.
 create or replace function profile_changes(old_sha bytea, new_sha bytea)
 returns table (key text, removed text[], added text[]) language sql stable as $$
 	with changes as (

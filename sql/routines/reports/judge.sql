@@ -1,9 +1,11 @@
 -- Draws samples for `draftmill judge`, and records its requests and verdicts.
 
--- Samples up to @max_rows jobs of a batch or, if the batch is null, of today and the previous 7
--- days. Jobs are ordered by a hash of their number, so the sample is repeatable and a larger one
--- contains a smaller one. Rounds after `revise` are excluded, because a reviewer guided them,
--- and so are standard texts, and kept ones, which count with the job that wrote them.
+-- Draws and stores a sample of up to @max_rows jobs of a batch or, if the batch is null, of today
+-- and the previous 7 days. Jobs are ordered by a hash of their number, so the sample is repeatable
+-- and a larger one contains a smaller one.
+--
+-- Rounds that a reviewer requested are excluded, because a person guided them. So are jobs that
+-- reused an earlier text or the profile's standard text, because they wrote no first draft.
 create or replace function draw_judge_sample(of_kind text, of_batch text, max_rows int)
 returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp
 set enable_seqscan = on as $$
@@ -38,7 +40,8 @@ set enable_seqscan = on as $$
 				max(draft_no) as last_no, max(step_no) as last_step_no
 			from draft where job_no = s.job_no) d
 		where case of_kind when 'loop' then s.draft_no <> d.first_no
-			-- A last refinement that only disputed has left no draft to compare.
+			-- If the last refinement only disputed the critique, it wrote no draft to
+			-- compare.
 			when 'last_round' then d.before_last_no is not null and not exists (
 				select from step where job_no = s.job_no
 					and step_no > d.last_step_no and n_disputes > 0)
@@ -78,8 +81,8 @@ begin
 	perform charge_day(micro_usd - request.cost_micro_usd, local_day(request.at));
 end $$;
 
--- Whether a call may be sent. If workers have used up the cap since begin_judgment(), the call ends
--- as `failed` and is refunded.
+-- Whether the judge may send call @number. If workers have used up the daily spending cap since
+-- begin_judgment(), the call ends as `failed` and is refunded.
 create or replace function confirm_judgment(number bigint, daily_cap_micro_usd bigint)
 returns boolean language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -91,7 +94,8 @@ begin
 	return false;
 end $$;
 
--- One row for each answered question. The later draft wins or loses only if both orders agree.
+-- The judge's result for each sampled pair of drafts or passed output. A pair is shown to the judge
+-- in both orders, and the later draft wins or loses only if the two verdicts agree.
 create or replace view v_judged as
 select s.job_no, j.id, j.batch, j.profile, j.at, s.kind, s.earlier_no, s.later_no,
 	case when s.kind = 'passed' then one.verdict

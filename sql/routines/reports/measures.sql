@@ -3,9 +3,9 @@
 -- Each measure is one function, which turns a set of finished jobs into rows of `measurement`.
 -- job_rollups() at the end of the file calls them. Money is in micro-USD, and time in milliseconds.
 --
--- A job with a kept text has written no first draft, so it is only in the measures of totals and of
--- spending. The quality of its text is that of the job that wrote it; see quality_rollups().
--- The same goes for the standard text, which has no quality metrics because no model wrote it.
+-- A job that keeps the text of an earlier revision writes no first draft, so only its outcome,
+-- calls and cost are measured. The text's quality is measured on the job that wrote it; see
+-- quality_rollups(). A profile's standard text has no quality metrics, because no model wrote it.
 --
 -- Every job passes through these queries, so they are written for speed:
 --   * Jobs finish roughly in numerical order, so tables are read in `runs` of consecutive numbers
@@ -25,7 +25,8 @@ language sql immutable parallel safe as $$
 		'loop_detected', 'max_iterations', 'contradiction', 'not_converging')
 $$;
 
--- Where a job's text came from: 0 if a model wrote it, 1 if that was kept, and 2 if it is standard.
+-- Where a job's text came from, as the `bin` of a rollup: 0 if the job wrote it, 1 if it was kept
+-- from an earlier revision, and 2 if it is the profile's standard text.
 create or replace function text_bin(is_kept boolean, is_standard boolean) returns int
 language sql immutable parallel safe as
 $$ select case when is_standard then 2 else is_kept::int end $$;
@@ -35,10 +36,11 @@ create or replace function time_bin(ms bigint) returns int language sql immutabl
 $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 
 -- ---- reading the audit trail ----
--- `offset 0` pins each of these to one index scan for each run, even if the table was small when
--- the query was planned.
+-- These functions take `runs`, which are ranges of consecutive job numbers. `offset 0` forces one
+-- index scan for each range, even if the table was small when the query was planned.
 
--- A null batch or profile means all. Evaluation jobs are left out.
+-- The finished jobs in @runs with their outcomes, except for evaluation jobs. A null batch or
+-- profile means all.
 create or replace function finished_jobs_in(runs int8multirange, of_batch text, of_profile text)
 returns setof finished_job language sql stable as $$
 	select dense_rank() over (order by profile_sha, profile collate "C", batch collate "C",
@@ -59,7 +61,7 @@ returns setof finished_job language sql stable as $$
 			and (of_profile is null or profile = of_profile) offset 0) j
 $$;
 
--- The steps that ended a call.
+-- One row for each model or tool call of the jobs in @runs that got a response or failed.
 create or replace function calls_in(runs int8multirange)
 returns table (job_no bigint, step_no int, role text, is_response boolean, is_live boolean,
 	latency_ms bigint, input_tokens bigint, output_tokens bigint, cost bigint, saved bigint,
@@ -72,7 +74,8 @@ returns table (job_no bigint, step_no int, role text, is_response boolean, is_li
 		offset 0) s offset 0
 $$;
 
--- The jobs that chose among candidates. For any other job, the loop began with draft 0.
+-- The chosen draft of each job that generated several candidates for its first draft. Any other job
+-- began with draft 0.
 create or replace function choices_in(runs int8multirange)
 returns table (job_no bigint, chosen_no smallint) language sql stable as $$
 	select s.* from unnest(runs) run, lateral (
@@ -94,7 +97,7 @@ returns table (job_no bigint, first_no smallint, last_no smallint, first_refined
 		group by job_no) d offset 0
 $$;
 
--- One row for each job that has attempts, with the time that the failed ones took.
+-- The total time of each job's failed attempts at a call, for the jobs with rows in `attempt`.
 create or replace function attempts_in(runs int8multirange)
 returns table (job_no bigint, attempt_ms bigint) language sql stable as $$
 	select a.* from unnest(runs) run, lateral (
@@ -109,7 +112,7 @@ language sql stable as $$
 		offset 0) c offset 0
 $$;
 
--- An unanchored issue quotes words that are not in the draft.
+-- The issues of the jobs in @runs. An unanchored issue quotes words that are not in the draft.
 create or replace function issues_in(runs int8multirange)
 returns table (job_no bigint, step_no int, severity smallint, category text,
 	has_invalid_citation boolean, is_unanchored boolean) language sql stable as $$
@@ -119,7 +122,7 @@ returns table (job_no bigint, step_no int, severity smallint, category text,
 		from issue where job_no >= lower(run) and job_no < upper(run) offset 0) i offset 0
 $$;
 
--- What each group's profile version says about issues; see v_profile.
+-- The severity threshold, categories and issue names of the profile version of each group of @jobs.
 create or replace function profiles_of(jobs finished_job[])
 returns table (group_no bigint, severity_threshold int, categories text[], issue_names text[])
 language sql stable as $$
@@ -145,7 +148,7 @@ $$;
 
 -- ---- outcomes and cost ----
 
--- How jobs ended, by text_bin().
+-- Counts jobs by outcome, stop reason and the origin of their text; see text_bin().
 create or replace function measure_end(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, outcome, stop_reason, text_bin(is_kept, is_standard), count(*), 0,
@@ -153,9 +156,10 @@ language sql stable as $$
 	from unnest(jobs) where round = 0 group by 1, 2, 3, 4
 $$;
 
--- How jobs ended, as the pages show it. Later rounds only add reviews, and kept and standard
--- texts add reviews or outputs. The bin of a review for high stakes is 1 if the first draft passed,
--- or 2 if a later one did.
+-- Counts jobs by language and by the result that the web UI shows, such as `first` (the first draft
+-- passed), `refined` or `review`. A later round is counted only if it needs another review. If a
+-- job went to review for its high stakes, `bin` is 1 if its first draft passed and 2 if a later one
+-- did.
 create or replace function measure_result(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, case
@@ -175,7 +179,8 @@ returns setof measurement language sql stable as $$
 		and not ((is_kept or is_standard) and outcome = 'failed') group by 1, 2, 3, 4
 $$;
 
--- When a batch started, for v_batch.
+-- How many milliseconds before the start of `day` the oldest job of each group was received.
+-- v_batch computes a batch's start time from this value.
 create or replace function measure_age(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, '', '', 0, count(*), 0, null::float8,
@@ -183,7 +188,7 @@ language sql stable as $$
 	from unnest(jobs) group by group_no, day
 $$;
 
--- The tokens and the cost of all jobs, including the excluded ones, by text_bin().
+-- The tokens and the cost of all jobs, including canceled and superseded ones, by text_bin().
 create or replace function measure_usage(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, kind, item, bin, n, total, null::float8, null::bigint
@@ -197,8 +202,9 @@ language sql stable as $$
 			('output_tokens', output_tokens), ('cost', cost)) v (kind, total)
 $$;
 
--- The cost of an output. A job that never called the generator is left out, because it has no
--- one-shot cost.
+-- The cost of jobs (`job`), of their first drafts alone (`one_shot`) and of rounds after a review
+-- (`later_round`). Jobs that never called the generator are left out, because they have no first
+-- draft to price.
 create or replace function measure_cost(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, kind, '', 0, n, total, v.squares, null::bigint
@@ -213,9 +219,9 @@ language sql stable as $$
 	where applies
 $$;
 
--- What the loop and its control cost, released and sent to review, for loop_comparison(). The
--- total of a job is the number of serious issues in its first critique that no check had found,
--- and that the critic did not clear later.
+-- The cost, releases and reviews of the loop, and what they would have been in one-shot mode, for
+-- loop_comparison(). n_defects counts the serious issues that only the critic caught: the first
+-- critique raised them on a draft that passed its checks, and no later ruling cleared them.
 create or replace function measure_loop(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, coalesce(total, 0), null::float8, null::bigint
@@ -287,10 +293,12 @@ returns setof measurement language sql stable as $$
 	where kind is not null and value is not null
 $$;
 
--- The critic's issues, and those that are unreliable. A category that the critic invented may quote
--- the draft, so it is replaced by an empty item. An unsupported figure always gets severity 5, so
--- that severity says nothing about a critique that has one. For a ruling's issue, the critic has
--- chosen neither the severity nor the category.
+-- Counts the critic's issues by severity and by category, and those with a wrong quote or citation.
+-- A category that is not in the profile is stored as '', because it might contain personal data.
+--
+-- Severities and categories that the critic did not choose are left out. That applies to issues
+-- from tools and rulings, and to severity 5 in a critique with an unsupported figure, which forces
+-- it.
 create or replace function measure_issue(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, 0, null::float8, null::bigint
@@ -312,8 +320,9 @@ returns setof measurement language sql stable as $$
 	where applies
 $$;
 
--- The jobs that had each issue, for top_issues(). The bins only provide several jobs to quote, in
--- case one is erased, but those from 8 on have the jobs that ended as `high_stakes`.
+-- Counts the jobs that had each issue, for top_issues(). Each row keeps its newest job number as an
+-- example. Jobs are spread over 8 bins, so that other examples remain if one is erased. Jobs that
+-- ended as `high_stakes` use bins 8 to 15.
 create or replace function measure_top_issue(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, source, name,
@@ -363,7 +372,7 @@ returns setof measurement language sql stable as $$
 	join unnest(jobs) using (job_no) group by 1, 2
 $$;
 
--- The attempts that failed.
+-- Counts the failed attempts at calls, by model and class of error.
 create or replace function measure_failure(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, coalesce(requested_model, role), class, 0, count(*), 0,
@@ -387,8 +396,8 @@ returns setof measurement language sql stable as $$
 	group by 1, 2, 4
 $$;
 
--- elapsed_ms (`elapsed`) and overhead_ms (`own`), as v_job defines them. Sums of float8 are exact
--- at this magnitude, and cheaper than sums of bigint.
+-- Histograms of each job's total time (`elapsed`), and of the part not spent in calls (`own`).
+-- Latencies are summed as float8, which is exact at this magnitude and cheaper than bigint.
 create or replace function measure_wall_time(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, '', time_bin(ms), count(*), sum(ms), null::float8, max(ms)
@@ -453,7 +462,7 @@ begin
 	where n > 0 and (of_measure is null or measure = of_measure);
 end $$;
 
--- The measure `review` of these ended reviews. A null batch or profile means all.
+-- The rollups that count how the reviews of these jobs ended. A null batch or profile means all.
 create or replace function review_rollups(numbers bigint[], of_batch text, of_profile text)
 returns setof daily_rollup language sql stable security definer
 set search_path = draftmill, pg_temp as $$
@@ -471,9 +480,9 @@ set search_path = draftmill, pg_temp as $$
 	group by 1, 3, 4, 5, 6, 7, 8, 9
 $$;
 
--- Why a job went to review, as a JSON object without personal data. Besides `stop_reason`, it has
--- the members of a stakes_cause, or the `name` of the hard checks that fail. Erasure removes the
--- names of a job's checks, so the cause is noted in rollup_queue when its review ends.
+-- Why a job went to review, as a JSON object without personal data: its `stop_reason`, and either
+-- the cause of its high stakes or the `name` of its failed hard checks. Erasure removes check
+-- names, so enqueue_rollup() saves the result as soon as the review ends.
 create or replace function review_cause(number bigint) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -492,8 +501,8 @@ begin
 		from job j join outcome o using (job_no) where job_no = number);
 end $$;
 
--- The measure `review_cause` of the decided reviews in these rows of the queue. Nothing is
--- taken out of it when a job is replaced, because the reviewer's time was spent.
+-- The rollups that count the decided reviews in @queued, by verdict and review_cause(). They are
+-- not subtracted when a job is replaced, because the reviewer's time was still spent.
 create or replace function review_cause_rollups(queued rollup_queue[], of_batch text,
 	of_profile text)
 returns setof daily_rollup language sql stable set search_path = draftmill, pg_temp as $$

@@ -198,12 +198,16 @@ end $$;
 
 -- ---- is the loop worth it? ----
 
-drop function if exists pass_counts(text), loop_worth(numeric, text, text, date); -- until 0.2.0
+-- Drops the signatures that these functions had until 0.2.0.
+drop function if exists pass_counts(text), loop_worth(numeric, text, text, date);
 
--- What became of the first drafts of a batch's jobs that ended on or after @since. Null means all.
--- n_ended is the sum of n_first (it passed), n_changed (a later draft did), n_stopped (see
--- is_stopped_by_checking) and n_other. A job has passed even if high stakes then sent it to review.
--- The rollups of 0.1.0 do not say which draft of such a job passed, and then n_first is null.
+-- Counts how the jobs of a batch fared that ended on or after @since (null means all). n_ended is
+-- the sum of n_first (the first draft passed), n_changed (a later draft passed), n_stopped (the
+-- checks or the critic accepted no draft) and n_other.
+--
+-- A job has passed even if its high stakes then sent it to review. Version 0.1.0 did not record
+-- which draft of such a job passed, so n_first is null if the period includes one from that
+-- version.
 create or replace function pass_counts(of_batch text, since date default null)
 returns table (n_ended numeric, n_passed numeric, n_first numeric, n_changed numeric,
 	n_stopped numeric, n_other numeric, n_high_stakes numeric, first_rate numeric)
@@ -225,7 +229,8 @@ language sql stable set search_path = draftmill as $$
 		where day >= coalesce(since, '-infinity')) results
 $$;
 
--- The same with what checking them cost, for `report` and the dashboard. Null if there are none.
+-- pass_counts() as JSON, with the cost of checking in total and for each first draft that it
+-- caught. Returns null if no job has ended.
 create or replace function loop_worth(of_batch text, since date)
 returns json language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	select to_json(x) from (
@@ -241,10 +246,9 @@ returns json language sql stable set search_path = draftmill set enable_seqscan 
 		where n_ended > 0) x
 $$;
 
--- Two rows for the same jobs: what one-shot mode would have made of their first drafts, and what
--- the loop did. A review costs @review_price_usd. It covers the jobs that ended on or after
--- @since, or all if that is null, and has no rows if there are none. It is public, but no page
--- shows it, because the first row is an estimate.
+-- Compares the loop with one-shot mode, with a row for each: releases, reviews and cost, if a
+-- review costs @review_price_usd. It covers the jobs that ended on or after @since (null means
+-- all). The one-shot row is an estimate from the first drafts of the same jobs.
 create or replace function loop_comparison(review_price_usd numeric, of_batch text default null,
 	of_profile text default null, since date default null)
 returns table (mode text, n_released bigint, n_reviews bigint, n_defects bigint,
@@ -263,7 +267,8 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	order by kind desc
 $$;
 
--- All of the above from one snapshot, newest week first, for `draftmill report`.
+-- The five panels, newest week first, and loop_comparison(), as one JSON object for
+-- `draftmill report`.
 create or replace function report_panels(of_batch text, of_profile text, review_price_usd numeric)
 returns json
 language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan
@@ -324,8 +329,8 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	order by 3 desc, 4 desc, 1, 2
 $$;
 
--- The same for `report` and the batch page. n_not_passed is n_reviews without the jobs that needed
--- review only for their high stakes.
+-- top_issues() for `report` and the batch page, with one more column. n_not_passed is n_reviews
+-- without the jobs that needed review only for their high stakes.
 create or replace function top_issues_shown(of_batch text)
 returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
 	draft_no smallint, at int, length int, passage text, note text, n_not_passed bigint)
@@ -339,9 +344,9 @@ $$;
 
 -- ---- reviews ----
 
--- The final decisions of a batch (null means all) for each cause of review, including those on jobs
--- that were replaced since. `code`, `rule_no` and `name` are as in review_cause(), or null. The
--- cause with the most texts that were approved unchanged comes first.
+-- Counts the reviewers' decisions in a batch (null means all) for each cause of review, including
+-- decisions on jobs that were later replaced. review_cause() provides `code`, `rule_no` and `name`.
+-- The cause with the most unchanged approvals comes first.
 create or replace function review_causes(of_batch text)
 returns table (stop_reason text, code text, rule_no int, name text, n_approved bigint,
 	n_edited bigint, n_changes_requested bigint, n_rejected bigint)
@@ -355,9 +360,8 @@ $$;
 
 -- ---- comparing profile versions ----
 
--- The arms of A/B tests for a batch, or for all jobs if null, with one row per profile version.
--- Proportions are in permille of finished jobs, with intervals. See has_passed(). Jobs with a kept
--- text are left out once they have ended.
+-- The results of each arm of the A/B tests in a batch (null means all), by profile version. Rates
+-- are in permille, with 95% intervals. Finished jobs that reused an earlier text are left out.
 drop function if exists arms(text);
 create or replace function arms(of_batch text)
 returns table (profile text, arm text, profile_sha bytea,

@@ -45,8 +45,8 @@ begin
 	return null;
 end $$;
 
--- The cancellations of stored jobs. `earlier_reason` is null unless a person has withdrawn a job
--- that its row had already canceled.
+-- The cancellations of stored jobs. If a job was canceled because of its input row and a person
+-- then withdrew it, the withdrawal has the first reason as its `earlier_reason`.
 create or replace view v_cancellation as
 select *, case when reason = 'withdrawn' then (select min(reason) from cancellation o
 	where o.reason <> 'withdrawn' and (o.job_no = c.job_no
@@ -56,7 +56,7 @@ from (select job_no, key, reason, actor, login, note, at from cancellation where
 	select k.job_no, key, reason, actor, login, note, at
 	from cancellation join job_key k using (key)) c;
 
--- The rows of rollup_queue for these rows of v_cancellation.
+-- Builds the rollup_queue entries for these cancellations, covering every round of each job.
 create or replace function cancellation_entries(added v_cancellation[])
 returns setof rollup_queue language sql stable as $$
 	select array_agg(number), case when earlier_reason is null then 'cancellation'
@@ -64,6 +64,7 @@ returns setof rollup_queue language sql stable as $$
 	from unnest(added), draftmill.rounds_of(array[job_no]) number group by 2, 3
 $$;
 
+-- Queues newly canceled jobs, so that they are subtracted from the rollups.
 create or replace function on_cancellation() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -73,7 +74,8 @@ begin
 	return null;
 end $$;
 
--- A job that was canceled while it was in Kafka has no number until it arrives, and ends at once.
+-- Handles the arrival of a job that was canceled while it was still in Kafka. The job had no number
+-- until now, so this queues its cancellation for the rollups and replaces its older revisions.
 create or replace function on_canceled_arrival() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -86,12 +88,14 @@ begin
 	return null;
 end $$;
 
--- The measure that records what replaced and canceled jobs had added to @measure.
+-- The name of the measure that holds the part of @measure that came from replaced and canceled
+-- jobs. counted_rollups() subtracts it.
 create or replace function replaced_measure(measure text) returns text language sql immutable as
 $$ select case measure when 'end' then 'replaced' else 'replaced_' || measure end $$;
 
--- writer_of(), or null if the text comes from a released job, such as one whose email failed. That
--- job is never replaced, so the quality metrics already count the text with it.
+-- The job that wrote the text that job @number kept. Returns null if the text was kept from a
+-- released job, such as one whose email failed. A released job is never replaced, so its text is
+-- still in the quality metrics and must not be added again.
 create or replace function counted_writer_of(number bigint) returns bigint
 language plpgsql stable as $$
 declare
@@ -160,7 +164,8 @@ begin
 	end loop;
 end $$;
 
--- The rollups that take these jobs out of the totals. What they cost stays in.
+-- The rollups that subtract these replaced or canceled jobs from the counts and quality metrics.
+-- Their cost remains in the total spending, under the purpose `replaced`.
 create or replace function removal_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language sql stable set search_path = draftmill, pg_temp as $$
@@ -263,7 +268,8 @@ begin
 	end loop;
 end $$;
 
--- The rollups of the whole queue. A reviewer may call this, but may not choose the jobs.
+-- The rollups of all jobs that are still in rollup_queue. Unlike queued_rollups(), it takes no job
+-- numbers, so reviewers can call it without being able to inspect a job of their choice.
 create or replace function pending_rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
@@ -283,8 +289,8 @@ returns setof daily_rollup language sql stable as $$
 	select * from draftmill.pending_rollups(of_measure, of_batch, of_profile)
 $$;
 
--- The same without the jobs that were replaced or have a cancellation. The rows of a key may add up
--- to 0.
+-- rollups() without replaced and canceled jobs. They are subtracted by negative rows, so the rows
+-- of a key may add up to 0.
 create or replace function counted_rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language sql stable as $$
 	select * from draftmill.rollups(of_measure, of_batch, of_profile)
@@ -294,9 +300,10 @@ returns setof daily_rollup language sql stable as $$
 	from draftmill.rollups(draftmill.replaced_measure(of_measure), of_batch, of_profile)
 $$;
 
--- The same for the quality metrics, in which a kept text counts as the job that wrote it, and
--- the standard text does not count.
--- The measures `loop` and `top_issue` need neither function, because they are adjusted in place.
+-- counted_rollups() for the quality metrics. A job that kept an earlier text is represented by the
+-- job that wrote the text, and jobs with the profile's standard text are left out. Read the
+-- measures `loop` and `top_issue` with plain rollups(), because their stored rows are already
+-- adjusted.
 create or replace function quality_rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language sql stable as $$
 	select * from (select * from draftmill.counted_rollups(of_measure, of_batch, of_profile)
@@ -307,8 +314,8 @@ returns setof daily_rollup language sql stable as $$
 		else true end
 $$;
 
--- How many of the finished jobs of a batch (null means all) have the standard text, and how many
--- another, without those that were replaced or canceled.
+-- How many finished jobs of a batch (null means all) have the profile's standard text, and how many
+-- have a model's text. Replaced and canceled jobs are left out.
 create or replace function text_counts(of_batch text)
 returns table (n_standard numeric, n_model numeric) language sql stable as $$
 	select coalesce(sum(n) filter (where bin = 2), 0),
@@ -358,7 +365,8 @@ begin
 	lock table daily_rollup in row exclusive mode; -- waits for reset_rollups()
 	for entry in entries loop
 		delete from rollup_queue where current of entries;
-		-- What a job adds to the rollups can be taken out only once it is complete.
+		-- A canceled or replaced job can be subtracted only after it and its review have
+		-- ended. Until then, it goes back into the queue.
 		if entry.ended not in ('outcome', 'review_end', 'spend') then
 			unfinished := array(select number from unnest(entry.jobs) number
 				where (select true from queue
@@ -367,7 +375,8 @@ begin
 			insert into rollup_queue
 				select unfinished, entry.ended, entry.reason
 				where unfinished <> '{}';
-			-- A job message can replace an output just as it is being released.
+			-- A new revision can race with a release. The released job is then not
+			-- subtracted.
 			entry.jobs := array(select number from unnest(entry.jobs) number
 				where not output_is_released(number)
 				except select unnest(unfinished));
@@ -377,7 +386,7 @@ begin
 		exit when n_taken >= max_rows;
 	end loop;
 
-	-- A job counts in its batch, and once more among all jobs.
+	-- Each job is added twice: to the rows of its batch, and to those of all jobs (batch '').
 	insert into daily_rollup as old
 	select scope, measure, kind, item, day, profile, profile_sha, arm, bin,
 		sum(n), sum(total), sum(squares), max(largest)
@@ -391,7 +400,7 @@ begin
 	return n_taken;
 end $$;
 
--- The same for workers. Returns null instead of waiting for another transaction.
+-- process_rollup_queue() for workers. Returns null if a lock is not available within 100 ms.
 create or replace function try_process_rollup_queue() returns int
 language plpgsql set lock_timeout = '100ms' as $$
 begin

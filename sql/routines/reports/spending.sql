@@ -13,8 +13,8 @@
 -- Finished jobs are in the rollups, as the measure `spend`. Its kind is the purpose, and its item
 -- the model. Replacing or keeping a text only moves money from one purpose to another.
 
--- The model of the call that was open before a step. The steps `resumed` and `stopped` charge for
--- such a call, but do not name it.
+-- The model of the last call that job @number started before step @before_step. The steps `resumed`
+-- and `stopped` are charged for an interrupted call, but do not record its model.
 create or replace function interrupted_model(number bigint, before_step int) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -27,8 +27,8 @@ begin
 		order by step_no desc limit 1);
 end $$;
 
--- The steps that cost something, read as in reports/measures.sql. A dated snapshot counts as the
--- model that was asked for. `so_far` is the job's cost up to and including the step.
+-- The steps with a cost, for the jobs in the ranges @runs. If the provider answered with a dated
+-- version of the requested model, the requested name is used. `so_far` is the job's running total.
 create or replace function costs_in(runs int8multirange)
 returns table (job_no bigint, day date, model text, cost bigint, so_far numeric,
 	is_interrupted boolean) language sql stable as $$
@@ -45,7 +45,8 @@ returns table (job_no bigint, day date, model text, cost bigint, so_far numeric,
 		offset 0) s offset 0
 $$;
 
--- The measure `spend` of these jobs, as if none was replaced. A null batch means all.
+-- The cost of these jobs by day, model and purpose, as rollups. A null batch means all.
+-- replaced_spending() adjusts the result for jobs that are replaced later.
 create or replace function job_spending(numbers bigint[], of_batch text)
 returns setof daily_rollup language plpgsql stable security definer
 set search_path = draftmill, pg_temp set work_mem = '32MB' set enable_bitmapscan = off
@@ -88,7 +89,8 @@ returns setof daily_rollup language sql stable set search_path = draftmill, pg_t
 	where kind in ('first_drafts', 'checking')
 $$;
 
--- The measure `spend` of the jobs that have not ended. Most of a backlog has made no call yet.
+-- job_spending() for the jobs that have not ended. It first selects the jobs that have a cost,
+-- because most jobs of a backlog have made no call yet.
 create or replace function unfinished_spending() returns setof daily_rollup
 language plpgsql stable security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$

@@ -2,8 +2,6 @@
 -- Each panel reads one measure, so that a part and its total always count the same jobs.
 -- Reviewers may call ui_quality(), so it must return only totals, and nothing about a single job.
 
--- These were used until 0.3.0.
-
 -- A y-axis from 0 to `top`, which is at least @largest. It has @n_steps round steps of at least
 -- @min_step each. `y` is a tick's distance from the top, in percent.
 create or replace function chart_axis(largest numeric, n_steps int, min_step numeric, unit text)
@@ -20,8 +18,8 @@ returns json language sql immutable as $$
 		lateral (select ceil(exact / magnitude) * magnitude as step) rounded
 $$;
 
--- The value of each series on each day from @first_day on, and with a null day for all those days.
--- A null profile means all.
+-- The points of the quality charts: one row for each series and day from @first_day on. A row with
+-- a null day has the value for the whole period. A null profile means all.
 create or replace function quality_values(of_profile text, first_day date)
 returns table (series text, day date, value numeric) language sql stable as $$
 	select ending, day, sum(n)
@@ -53,8 +51,9 @@ returns table (series text, day date, value numeric) language sql stable as $$
 	where day >= first_day group by part, rollup (day) having bool_or(kind = 'job')
 $$;
 
--- The panels that have data, by name. Counts are drawn as stacked bars, and other units as lines.
--- The charts begin with the first data, but have at least a week. `x` is the number of a day.
+-- The charts of the quality page, as a JSON object by panel name. Panels without data are omitted.
+-- Counts are stacked bars, and other units are lines. The x-axis counts days from the first one
+-- with data, and covers at least a week.
 create or replace function quality_panels(of_profile text, first_day date)
 returns json language sql stable set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
@@ -106,8 +105,8 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		order by name)
 $$;
 
--- Everything that the page shows, from one snapshot. The alerts that a team lead can act on come
--- first, and the others have a command for an engineer.
+-- Everything that the quality page shows, from one snapshot. Alerts about reviews, cost and latency
+-- come first. The others need an engineer, and include the command to run.
 create or replace function ui_quality(of_profile text)
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
 set timezone = 'UTC' set plan_cache_mode = force_custom_plan set work_mem = '32MB'
