@@ -208,6 +208,5 @@ grant execute on routine job_no_at, job_time, first_round, last_round, has_kept_
 grant execute on routine job_json to draftmill_worker, draftmill_operator, draftmill_reviewer;
 grant execute on routine split_fields, cancellation_reason, is_canceled_or_superseded, has_passed
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine is_erased
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer,
-		draftmill_privacy;
+-- A view calls its functions as the reader, and users grant views to roles of their own.
+grant execute on routine is_erased to public;

@@ -172,7 +172,7 @@ def test_no_function_lends_the_owners_rights_by_mistake(stack):
             )
         }
 
-    assert not functions("has_function_privilege('public', oid, 'execute')")
+    assert functions("has_function_privilege('public', oid, 'execute')") == {"is_erased"}
     assert not functions("proowner <> 'draftmill_owner'::regrole")
     assert functions("prosecdef") <= functions("'search_path=draftmill, pg_temp' = ANY(proconfig)")
     may_write = "prosecdef AND provolatile = 'v' AND has_function_privilege('{}', oid, 'execute')"
