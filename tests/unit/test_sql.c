@@ -151,11 +151,12 @@ static void test_a_step_names_its_call_in_columns_or_as_0_1_0_did(void **state)
 /* Returns the names of the broken invariants, each once: "I3 I7 ". */
 static const char *broken(struct pg *pg)
 {
-	static char text[1 << 15], out[200];
+	static char text[1 << 16], out[200];
 	struct err err = {0};
 	FILE *f = fopen("sql/invariants.sql", "r");
 	assert_non_null(f);
 	text[fread(text, 1, sizeof text - 1, f)] = '\0';
+	assert_true(feof(f));
 	fclose(f);
 	out[0] = '\0';
 	struct pg_rows *rows;
