@@ -9,10 +9,9 @@
 	end from draftmill.v_sender) as sender_problem
 
 -- name: batch_list
--- The status of batch $1, or of all if it is null, with the newest last. `actor` and `since`
--- describe the last change of state. `may_resend` warns that emails may be sent twice, because the
--- database lost commits. If it lost all of a batch's jobs, any profile that sends email triggers
--- the warning.
+-- The status of batch $1, or of all batches if $1 is null, with the newest last.
+--   actor, since  Who last changed the batch's state, and when.
+--   may_resend    The database lost commits, so the batch's emails might be sent a second time.
 select coalesce(json_agg(b order by started_at, batch), '[]') from (
 	select batch, status, state, reason, detail as commonest_reason, n_jobs, n_done,
 		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.login, c.since, hold,
@@ -53,12 +52,16 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 select from draftmill.batch where batch = $1 and state = 'paused' and reason = 'lost_commits';
 
 -- name: batch_change
--- $1 is the batch, $2 its state, $3 its budget in micro-USD and $4 the actor. Null changes nothing.
+-- Sets the state of batch $1 to $2 and its budget to $3 micro-USD, on behalf of the person $4. If
+-- $2 or $3 is null, that value stays as it is.
 select draftmill.change_batch($1, $2, $3, $4);
 
 -- name: batch_followed_topic
--- The topic whose change events must be consumed before batch $1 is released, or null, and whether
--- a worker is running. $2 is the batch's topic according to the settings, if any.
+-- A batch can follow a Kafka topic of data changes, which workers must consume before the batch is
+-- released. Returns two columns:
+--   * the topic that batch $1 follows, which is null unless the batch is on hold;
+--   * whether any worker is running.
+-- If the settings name a topic for the batch, it is passed as $2 and overrides the stored topic.
 select case when draftmill.hold_of($1) = 'held' and not exists (
 		select from draftmill.batch where batch = $1 and state = 'canceled')
 	then coalesce($2, (select topic from draftmill.followed_batch where batch = $1)) end,
@@ -82,14 +85,14 @@ select draftmill.held_text_ages($1);
 select draftmill.release_batch($1, $2, $3);
 
 -- name: batch_release_abandon
--- Stops waiting for the jobs of batch $1 that were submitted but never stored, on behalf of $2.
--- Returns their number, and the state of the batch's hold.
+-- Stops waiting for the jobs of batch $1 that were submitted but never stored. $2 is the actor.
+-- Returns how many jobs were abandoned, and the state of the batch's hold.
 select draftmill.abandon_submissions($1, $2), draftmill.hold_of($1);
 
 -- name: batch_release_result
--- Counts the jobs of batch $1 by state, for the summary after its release. Replaced jobs are left
--- out, and an output that was withdrawn after its release is counted as released. $2, $3 and $4 are
--- passed through as `abandoned`, `emails` and `ages`.
+-- For the summary after batch $1 is released: counts its jobs by state, leaving out replaced jobs.
+-- An output that was released and later withdrawn still counts as released. $2, $3 and $4 are
+-- copied into the result, under the JSON keys `abandoned`, `emails` and `ages`.
 with counts as (
 	select case when state = 'held' and h.blocker is not null then 'withdrawn'
 			when state = 'withdrawn'

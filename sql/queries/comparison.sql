@@ -1,14 +1,16 @@
--- The paired comparison that `eval` and `report` print. See sql/routines/reports/comparison.sql.
+-- The query with which `draftmill eval` and `draftmill report` compare the jobs of an evaluation
+-- with their baseline jobs. See sql/routines/reports/comparison.sql.
 
 -- name: comparison_result
--- Compares evaluation $1 with its baseline, as JSON, or returns null if it does not exist.
+-- Compares evaluation $1 with its baseline batch. Returns null for an unknown evaluation, and
+-- otherwise a JSON object that includes:
+--   changes            The diff between the baseline's profile and the evaluated profile.
+--   findings           The differences in metrics and cost. They are not labeled better or worse,
+--                      because even a statistically significant difference may not matter.
+--   missing_variables  The evaluated profile's variables that jobs lack, among up to 1,000 jobs.
 --
--- `changes` is the diff between the profile versions with the most jobs on each side. `findings`
--- are the differences that people are shown, with cost last. They are not labeled better or worse,
--- because a significant difference may still not matter.
---
--- `missing_variables` examines up to 1,000 jobs. Required variables are checked in the baseline
--- batch, because a job that lacks one was rejected and is not part of the evaluation.
+-- A job that lacks a required variable never enters the evaluation, so the query looks for such
+-- jobs in the baseline batch.
 with pairs as materialized (select * from draftmill.v_evaluation_pair where batch = $1),
 counted as (select * from pairs where left_out is null),
 versions as (select side, sha, p.name as profile, count(*) over (partition by side) as n_versions,

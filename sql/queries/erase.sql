@@ -1,11 +1,13 @@
 -- Queries of `draftmill erase`.
 
--- Erases the data subject $1, or job $2. Returns no row while a worker or a lock is in the way.
+-- Erases the data subject $1, or job $2. Returns no row if an affected job is locked or a worker
+-- still owns it. The caller must then try again.
 -- name: erase_request
 select summary from draftmill.request_erasure($1, $2) as summary where summary is not null;
 
--- Adds what remains after erasing the data subject $2 to the summary $1 from erase_request. For an
--- email address, `not_erased` then lists every column that still contains it, and not only job ids.
+-- For the report after the data subject $2 was erased: extends $1, the summary from erase_request,
+-- with what may be left of their data. If $2 is an email address, `not_erased` lists the database
+-- columns that still contain the address.
 -- name: erase_result
 select $1::jsonb || jsonb_strip_nulls(jsonb_build_object(
 	'n_unannounced', (select n from draftmill.unannounced_withdrawals()),

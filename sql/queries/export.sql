@@ -1,5 +1,4 @@
--- The queries of `draftmill export`. They run with search_path set to draftmill, except the first
--- three.
+-- The queries of `draftmill export`. All but the first three rely on search_path being draftmill.
 
 -- name: export_horizon
 -- The time before which all released outputs are committed and safe to export, in Unix
@@ -12,22 +11,24 @@ select from draftmill.batch where batch = $1 union all
 select from draftmill.job where batch = $1 limit 1;
 
 -- name: export_count_held
--- The outputs of batch $1 that are not released yet, and whether it is still on hold.
+-- Counts the outputs of batch $1 that await release, and says whether the batch is still on hold.
 select count(*), draftmill.hold_of($1) = 'held' from draftmill.v_held_output
 where batch = $1 and blocker is null;
 
 -- name: export_begin
--- Begins an export. It locks no rows, and may be idle for long, as when it is piped to a pager. A
--- cursor_tuple_fraction below 1 builds the rows after the sort, so that progress can be shown.
--- Sequential scans are off, because without statistics a join would scan a table for each output.
+-- Begins the transaction of an export, which locks no rows.
+--   * There is no idle timeout, because the export may be piped to a pager.
+--   * With cursor_tuple_fraction below 1, PostgreSQL sorts first and builds each row's JSON as it
+--     is fetched, so the command can show its progress.
+--   * Sequential scans are off. Without statistics, a join would scan a table for each output.
 begin isolation level read committed; set local search_path = draftmill;
 set local timezone = 'UTC'; set local bytea_output = hex; set local jit = off;
 set local idle_in_transaction_session_timeout = 0; set local cursor_tuple_fraction = 0.99;
 set local enable_seqscan = off;
 
 -- name: export_lock_cursor
--- Locks export cursor $1, and returns its position in Unix milliseconds and its batch. Both are
--- null for a new cursor.
+-- Locks export cursor $1, which remembers where the last export ended. Returns that time in Unix
+-- milliseconds, and the cursor's batch. Both are null for a new cursor.
 select (extract(epoch from exported_until) * 1000)::bigint, batch from lock_export_cursor($1);
 
 -- name: export_advance_cursor
@@ -42,8 +43,8 @@ select advance_export_cursor($1, $2, $3);
 'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'),
 
 -- fragment: output_json
--- The JSON for row `o` of v_output. If draftmill sends the output itself, it has the email's status
--- instead of a delivery key.
+-- The JSON that is exported for row `o` of v_output. If draftmill itself emails the output, the
+-- JSON has the email's status instead of `delivery_key`.
 case when sender is null then json_build_object(
 	:output_members
 	'delivery_key', delivery_key, 'format', format)
@@ -58,8 +59,9 @@ else (select json_build_object(
 end
 
 -- name: export_outputs
--- The outputs of batch $1, or of all if it is null, that were released in [$2, $3). An output that
--- fails its integrity check gets null for its JSON, because parsing it could fail the whole export.
+-- The outputs released in the period [$2, $3), from batch $1 or, if $1 is null, from all batches.
+-- An output that fails its integrity check may be malformed, and parsing it could abort the whole
+-- export, so its JSON column is null.
 select case when is_intact then
 	:output_json
 	end, job_no, to_json(id), count(*) over ()
@@ -68,8 +70,8 @@ where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 order by ready_at, job_no;
 
 -- fragment: output_files
--- Outputs to export as files, in the JSON that admin/output_file.h describes. The language comes
--- from the job's message, because `job.language` lacks the region and the script.
+-- The outputs to export as files, each as the JSON that admin/output_file.h describes. The language
+-- is read from the job's payload, which has the full tag (`pt-BR`), unlike `job.language` (`pt`).
 select case when is_intact then json_build_object('id', id, 'source', source, 'revision', revision,
 	'delivery_key', delivery_key(source, id, revision), 'format', format, 'text', text,
 	'fields', fields, 'batch', batch,
@@ -82,7 +84,8 @@ select case when is_intact then json_build_object('id', id, 'source', source, 'r
 from v_output o join v_output_integrity using (job_no)
 
 -- name: export_files
--- The files for the outputs of batch $1, or of all if it is null, that were released in [$2, $3).
+-- The files to export for the outputs released in the period [$2, $3). $1 is a batch, or null for
+-- the outputs of all batches.
 :output_files
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 order by ready_at, job_no;
@@ -94,7 +97,8 @@ select file from (
 	where job_no = $1::bigint and ready_at is not null) f (file);
 
 -- name: export_count_pruned
--- How many outputs of batch $1 in [$2, $3) cannot be exported, because `prune` removed their text.
+-- Counts the outputs of batch $1 that were released in the period [$2, $3), but cannot be exported
+-- because `draftmill prune` has removed their text.
 select count(*) from release r join erasure z using (job_no)
 where is_pruned and ready_at >= $2 and ready_at < $3
 	and ($1::text is null or (select batch from job where job_no = r.job_no) = $1)
@@ -107,9 +111,11 @@ from v_skipped_row r where not (state = 'filtered' and exists (
 		and (select batch from job where job_no = k.job_no) = r.batch offset 0))
 
 -- name: export_missing
--- The jobs, dead letters and input rows of batch $1 in [$2, $3) that have no output, and why. A job
--- is omitted if a later revision has an output or is listed instead. A dead letter may not be valid
--- JSON, so its batch is found by searching its bytes.
+-- Lists what is missing from an export of batch $1 for the period [$2, $3), with the reasons: jobs
+-- without a released output, dead letters, and skipped input rows. A job is left out if a later
+-- revision of it was released, or is in this list too.
+--
+-- A dead letter may not be valid JSON, so the query searches its raw bytes for the batch's name.
 select r.id, case when is_erased(j.salt) then 'erased' else r.state end,
 	case when is_erased(j.salt) and not is_pruned then 'erased' else r.reason end,
 	case when is_pruned then 'it had no output when it was pruned'
@@ -149,7 +155,8 @@ union all (
 			encode(convert_to('"batch":' || to_json($1), 'UTF8'), 'escape')) > 0)
 	order by source, id, dead_letter_no desc)
 union all
--- The jobs that no worker has stored. A first revision that is a dead letter is listed above.
+-- The jobs that were submitted, but that no worker has stored. If revision 0 of a job became a dead
+-- letter, it is skipped here, because the previous branch of the union lists it.
 select id, case when canceled_for = 'withdrawn' then 'withdrawn'
 		when canceled_for is not null then 'canceled'
 		when state in ('abandoned', 'dead_letter') then state else 'running' end,
@@ -162,7 +169,7 @@ from v_unstored_job e join submission s using (submission_no, batch)
 where id is not null and ($1 is null or batch = $1) and s.at >= $2 and s.at < $3
 	and (revision > 0 or dead_letter_no is null)
 union all
--- The rows that never became jobs sort after all job numbers.
+-- The input rows that never became jobs. Each gets a huge dummy job_no, to sort after real jobs.
 select id, state, reason, detail, null, null, batch, '{}', false,
 	(1::bigint << 62) + row_number() over (order by batch, file, row_no)
 :skipped_rows
@@ -170,8 +177,8 @@ select id, state, reason, detail, null, null, batch, '{}', false,
 order by job_no;
 
 -- name: export_download_session
--- Plans a download to return its first rows early. Sequential scans are off, because without
--- statistics a join would scan a table for each output.
+-- Planner settings that make a download deliver its first rows quickly. Sequential scans are off,
+-- because without statistics a join would scan a table for each output.
 set local enable_seqscan = off;
 set local cursor_tuple_fraction = 0.1;
 set local plan_cache_mode = force_custom_plan;
@@ -181,8 +188,8 @@ set local plan_cache_mode = force_custom_plan;
 (select json_object_agg(key, null)::text from json_object_keys(variables_of(j.payload)) key)
 
 -- name: export_download_columns
--- Sample rows from which the header of export_download is built: the first output with each
--- combination of field names and variable names, with and without an email.
+-- A download's header must name every column, but outputs differ in their fields, their variables
+-- and whether they are emailed. This returns one example of each kind, to build the header from.
 select (select
 	:output_json
 	from v_output o where o.job_no = shapes.job_no)
@@ -197,8 +204,8 @@ from (select distinct on (3, 4, 5) job_no, ready_at,
 order by first_at, job_no;
 
 -- name: export_download
--- The rows of export_outputs for the jobs that match filter $1. They are sorted before they are
--- verified, so that the download starts early.
+-- For a download: the released outputs that match filter $1, as JSON. The integrity of each output
+-- is checked after the sort, so the download can start before all outputs have been checked.
 select (select
 	:output_json
 	from v_output o where o.job_no = j.job_no)
@@ -208,8 +215,8 @@ from (select job_no, status from matching_jobs($1) join release using (job_no)
 where l.status = 'released' and not is_erased(j.salt) and output_is_intact(l.job_no);
 
 -- fragment: matching_invalid_rows
--- The invalid and filtered input rows that match filter $1. They can match only by batch and
--- status.
+-- The input rows that were skipped as invalid or filtered out, and that match the search filter $1.
+-- Returns nothing if $1 has any condition other than `batch` and `status`.
 select json_build_object('id', id, 'state', state, 'reason', reason, 'batch', batch,
 	'detail', detail)
 :skipped_rows
@@ -272,8 +279,8 @@ select t.text from (select array_agg(job_no) as numbers
 select to_json(batch) from evaluation where batch = $1;
 
 -- fragment: evaluation_pairs
--- Each job of evaluation $1 beside its baseline job. The texts are drafts instead of outputs,
--- because an output's templates can insert private variables.
+-- Each job of evaluation $1 beside its baseline job. It exports their drafts and not their outputs,
+-- because an output can contain the values of private variables.
 select json_build_object('id', id,
 	'baseline_text', (select body from draft d
 		where (d.job_no, draft_no) = (baseline_no, baseline_draft_no)),

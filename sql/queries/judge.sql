@@ -1,8 +1,10 @@
 -- The queries of `draftmill judge`. The rules are in sql/routines/reports/judge.sql.
 
 -- fragment: with_sample
--- For the sample $1, `wanted` has the calls to make, with each pair of drafts in both orders.
--- `asked` has the calls made so far, and `missing` the wanted ones that have no usable verdict.
+-- The judge model's calls for the sample $1:
+--   wanted   All calls that are needed. Each pair of drafts is judged twice, as A-B and as B-A.
+--   asked    The calls that have been made so far.
+--   missing  The needed calls that have no usable verdict yet.
 with sample as (select * from unnest($1::draftmill.judge_sample[])),
 wanted (job_no, first_no, second_no) as (
 	select job_no, later_no, earlier_no from sample
@@ -11,8 +13,12 @@ asked as (select * from draftmill.judgment join wanted using (job_no, first_no, 
 missing as (table wanted except select job_no, first_no, second_no from asked where counts)
 
 -- name: judge_draw
--- Draws $2 pairs of each kind and $3 passed outputs from batch $1. If $2 is null, it draws 100
--- pairs, or all those of an evaluation. Returns no row if another judge holds the lock.
+-- Draws the sample that `draftmill judge` rates, from batch $1:
+--   * $2 pairs of drafts to measure the effect of the whole loop (100 by default);
+--   * as many pairs to measure the effect of the last refinement;
+--   * $3 outputs that passed;
+--   * in an evaluation, $2 jobs paired with their baseline jobs (all by default).
+-- Returns no row if another `draftmill judge` holds the advisory lock.
 select array(select draftmill.draw_judge_sample(kind, $1, n) from (values
 		('loop', coalesce($2::int, 100)), ('last_round', coalesce($2, 100)),
 		('passed', $3::int)) as q (kind, n)
@@ -20,9 +26,9 @@ select array(select draftmill.draw_judge_sample(kind, $1, n) from (values
 where pg_try_advisory_lock('draftmill.judgment'::regclass::oid::bigint);
 
 -- name: judge_missing
--- The calls that the judge has yet to make, each with the sample's cost so far. They are in
--- sampling order, so that a sample cut short by the budget is still random. Jobs with failed
--- requests come last, so that they cannot block every run.
+-- The model calls that the judge has yet to make, and the cost of the sample so far. The order is
+-- pseudorandom, so the results are unbiased even if the budget runs out partway. Jobs whose calls
+-- failed before come last, so that a job that always fails cannot block the others.
 :with_sample
 select *, (select coalesce(sum(cost_micro_usd), 0) from asked) from missing
 order by job_no in (select job_no from asked where not counts),
@@ -37,8 +43,9 @@ where requested_model is not null and job_no in (select job_no from missing
 	union select baseline_no from draftmill.job join missing using (job_no));
 
 -- name: judge_drafts
--- Drafts $2 and $3 of job $1, in that order, each with its job. Draft -1 is the final draft of the
--- baseline job. Returns no rows if either job is erased.
+-- Loads the drafts for the judge to compare: drafts $2 and $3 of job $1, with the job's input and
+-- profile. In an evaluation, the draft number -1 stands for the final draft of the baseline job.
+-- Returns no rows if either draft belongs to an erased job.
 with shown as (
 	select distinct on (no) place, no = -1 as is_baseline,
 		coalesce(b.job_no, j.job_no) as job_no, coalesce(b.draft_no, no) as draft_no
@@ -63,9 +70,10 @@ select draftmill.confirm_judgment($1, $2);
 select draftmill.end_judgment($1, $2, $3);
 
 -- name: judge_summary
--- The judge's results for the sample $1, as JSON. $2 is whether the budget ran out, and $3 the
--- batch. The cost of `loop` covers all steps after the first draft. The cost of `last_round` covers
--- all steps after the last critique of the earlier draft.
+-- The judge's results for the sample $1 of batch $3, as JSON. $2 says whether the budget ran out.
+-- Two of the JSON keys report how much refinement helped, and what it cost:
+--   loop        Covers all steps after a job's first draft.
+--   last_round  Covers only the last refinement and the steps after it.
 :with_sample
 , judged as (select v.*, (select sum(cost_micro_usd) from draftmill.step s
 		where s.job_no = v.job_no and s.step_no > case v.kind when 'loop'

@@ -13,7 +13,7 @@ select coalesce(json_agg(v order by profile, stored_at desc), '[]') from (
 	where $1::text is null or name = $1) v;
 
 -- name: profile_find
--- The versions whose hash begins with $1.
+-- The profile versions whose hash, in hex, begins with $1.
 select encode(profile_sha, 'hex') from draftmill.profile
 where starts_with(encode(profile_sha, 'hex'), $1);
 
@@ -22,7 +22,8 @@ where starts_with(encode(profile_sha, 'hex'), $1);
 select draftmill.retire_profile(decode($1, 'hex'), $2);
 
 -- name: profile_retired
--- Version $1, with the number of its unfinished jobs. $2 and $3 are passed through.
+-- For the output of `profile retire`: the profile version with the hash $1, and a count of its
+-- unfinished jobs. $2 and $3 are copied into the result as `was_retired` and `is_in_files`.
 select to_json(v) from (
 	select *, $2::boolean as was_retired, $3::boolean as is_in_files,
 		(select count(*) from draftmill.queue join draftmill.job using (job_no)

@@ -1,5 +1,6 @@
--- The queries of `draftmill prune`. See sql/routines/privacy/retention.sql. In the first three, $1
--- is retention_days and $2 the first day of a month, and one of them may be null.
+-- The queries of `draftmill prune`. See sql/routines/privacy/retention.sql.
+-- The first three queries take the cutoff for old data in two forms, one of which may be null: $1
+-- is an age in days (retention_days), and $2 is a date (the first day of a month).
 
 -- name: prune_count
 select draftmill.count_expired($1, $2);
@@ -12,7 +13,8 @@ select last_no, n_examined, n_jobs, n_dead_letters from draftmill.prune_jobs($1,
 select draftmill.prune_skipped_rows($1, $2);
 
 -- name: prune_roll_up
--- Adds queued jobs to the rollups, so that they can be pruned. Returns whether more may be queued.
+-- A job must be counted in the rollups before it can be pruned, so this processes a chunk of
+-- rollup_queue. Returns true if more may be left to process.
 select draftmill.process_rollup_queue(10000) >= 10000;
 
 -- name: prune_drop_month

@@ -70,7 +70,7 @@ scores (n, total, is_defect) as (
 	from draftmill.v_score
 	where not is_standard and ($1::text is null or batch = $1)
 	union all
-	-- The scores of months that `prune` has dropped remain in the rollups.
+	-- After `prune` has dropped a month's partitions, only the rollups have its scores.
 	select n, total, kind = 'defect' from totals where measure = 'score'
 ),
 score_summary as (
@@ -234,7 +234,8 @@ recent_attempts as (
 running_with_attempts as (
 	select job_no from running where job_no in (table recent_attempts)
 ),
--- Includes running jobs, because jobs do not finish while their model is unavailable.
+-- The failed attempts to call a model. Those of running jobs count too, because jobs do not finish
+-- while their model is down, so the report would otherwise miss an outage.
 failed_attempts (model, class, n) as (
 	select kind, item, n from totals where measure = 'failure'
 	union all
@@ -311,7 +312,8 @@ select json_build_object(
 		select to_json(issue) from draftmill.top_issues_shown($1) issue),
 	'spending', (select json_build_object('usd', usd, 'purposes', purposes)
 		from spending),
-	-- Without a batch, `worth` covers the last 30 days, as on the dashboard.
+	-- What checking has caught and cost. If no batch is given, this covers the last 30 days, as
+	-- the dashboard does.
 	'worth', draftmill.loop_worth($1,
 		case when $1::text is null then current_date - 29 end),
 	'worse', array(select to_json(found) from draftmill.judge_findings($1) found

@@ -18,8 +18,9 @@ select profile_name, count(*) from draftmill.queued_jobs($1) group by 1 order by
 select draftmill.request_rerun(json_populate_record(null::draftmill.rerun, $1), $2);
 
 -- name: rerun_sample
--- A repeatable sample of up to $2 pending jobs of batch $1, in groups of 200. Each row also has the
--- size of the sample, the number of pending jobs, and the batch's mean tokens per call.
+-- For the preview of a rerun: a repeatable sample of up to $2 pending jobs of batch $1. Each result
+-- row has an array of up to 200 job numbers. The other columns are the same in every row: the size
+-- of the sample, the count of all pending jobs, and the batch's mean tokens per call.
 with queued as materialized (select number from draftmill.queued_jobs($1)),
 sample as (
 	select draftmill.first_round(number) as number, (row_number() over () - 1) / 200 as part
@@ -29,7 +30,8 @@ select array_agg(number), (select count(*) from sample), (select count(*) from q
 from sample group by part;
 
 -- name: rerun_worker_session
--- Timeouts for a worker's reruns, because a stuck chunk blocks its batch and the other reruns.
+-- Timeouts for the connection on which a worker processes reruns. Without them, a stuck statement
+-- would keep its batch locked, and hold up the other reruns.
 set lock_timeout = '5s'; set statement_timeout = '30s';
 
 -- name: rerun_claim
@@ -51,14 +53,14 @@ select json_build_object('request', to_json(r)::text, 'from_scratch', cause = 'f
 from draftmill.rerun r join draftmill.rerun_progress using (rerun_no) where rerun_no = $1;
 
 -- name: rerun_versions
--- The profile versions of rerun $1, with the arms of each profile in their order.
+-- The profile versions that rerun $1 uses. An A/B test has one row for each arm, in order.
 select (select body from draftmill.profile where profile_sha = decode(sha, 'hex')), arm, share
 from draftmill.rerun, json_to_recordset(versions::json) as v (sha text, arm text, share bigint)
 where rerun_no = $1;
 
 -- name: rerun_targets
--- The jobs among $2 to which a rerun applies. $1 is its row of table `rerun` as JSON. query_jobs()
--- in C replaces `@` with the columns of `job`.
+-- Selects which of the jobs $2 a rerun applies to. $1 is a row of table `rerun`, as JSON. The `@`
+-- is a placeholder, which query_jobs() in C replaces with the columns of `job`.
 select @, state, is_first_review, has_new_edit, version, text
 from draftmill.rerun_targets(json_populate_record(null::draftmill.rerun, $1), $2) t,
 	lateral (select (t.old).*) job;

@@ -1,8 +1,8 @@
 -- The queries of the web UI's review page.
 
 -- name: review_counts
--- `groups` has the open reviews and the decisions of today, by batch, language and stop reason.
--- The other members are the options of the filters.
+-- For the review page, as JSON. `groups` counts the open reviews and today's decisions, by batch,
+-- language and stop reason. `languages`, `reasons` and `batches` fill the page's filter menus.
 with counts as (
 	select batch, language, stop_reason as reason, count(*) as n_open, 0 as n_decided
 	from v_review group by 1, 2, 3
@@ -35,7 +35,8 @@ select to_json(job_no::text) from reviews_between($1, $2, $3,
 select 1 where has_higher_priority_review($1, $2, $3, $4, to_timestamp($6 / 1000.0), $5);
 
 -- name: review_count_skipped
--- Counts the open reviews before the current job, up to 200, because a link can skip very many.
+-- For the "N of M" label: counts the open reviews that come before job $4 in the review queue. It
+-- stops at 200 to stay fast, because a reviewer can follow a link to a job far down the queue.
 select count(*) from reviews_between($1, $2, $3, -1, job_position($1, $4), 200, $5);
 
 -- name: review_last_decision
@@ -54,8 +55,9 @@ select count(*) from v_decision
 where reviewer = $1 and at >= current_date and state in ('pending', 'final');
 
 -- name: review_issues
--- The open and the cleared issues of job $1's draft. `is_list_full` says that a critique reached
--- the limit on the number of issues, which 0.4.0 and earlier recorded only in n_cut.
+-- The open and the cleared issues of job $1's draft. `is_list_full` means that a critique listed
+-- the maximum number of issues, so there may be more. For critiques that draftmill 0.4.0 or earlier
+-- stored, the test for that is `n_cut > 0`.
 select json_build_object('open', json_agg(shown order by rank) filter (where not is_cleared),
 	'cleared', json_agg(shown order by rank) filter (where is_cleared),
 	'n_cleared', count(*) filter (where is_cleared),
@@ -65,8 +67,9 @@ select json_build_object('open', json_agg(shown order by rank) filter (where not
 from standing_issues($1);
 
 -- name: review_earlier
--- The earlier job whose text is shown for comparison in the review of job $1, who approved that
--- text, and who last edited it. This includes a pending decision that the new revision revoked.
+-- The review of job $1 shows an earlier job's text for comparison. This returns that job, who
+-- approved its text, and who last edited it. An approval or edit counts even if a new revision
+-- revoked it during its undo period.
 select json_build_object('job_no', earlier_no::text,
 	'approved_by', case when (decided).verdict in ('approve', 'edit') then decider else (
 		select with_login(reviewer, login) from v_approval where job_no = earlier_no) end,
@@ -87,7 +90,8 @@ select to_json(requester) from (select case
 where requester is not null;
 
 -- name: review_first_draft
--- The text of the draft that job $1's loop began with. No row if draft $2 has no predecessor.
+-- The first draft of job $1, to compare with draft $2, which is under review. Returns no row if
+-- draft $2 was not derived from an earlier draft.
 select to_json(body) from draft where job_no = $1
 	and (select from_draft_no from draft where job_no = $1 and draft_no = $2) is not null
 	and draft_no = (select coalesce(max(chosen_draft_no), 0) from step where job_no = $1);

@@ -1,8 +1,8 @@
 -- The queries of the web UI's daily sample, and of its list of spot checks.
 
 -- name: sample_today
--- How far reviewer $1 is with scoring today's sample. `waiting` lists the unscored jobs, beginning
--- with job $3 and those in the languages $2.
+-- The progress of reviewer $1 in scoring today's sample. `waiting` lists the unscored jobs: first
+-- job $3, then the jobs in the languages $2, and then the rest.
 select to_json(t) from (select count(*) as n_planned, count(score) as n_checked,
 	count(score) + 1 as position, count(*) filter (where score <= 2) as n_defects,
 	case when count(*) = 0 then 'empty' else 'done' end as state,

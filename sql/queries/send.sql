@@ -39,7 +39,8 @@ summary as (
 select (select to_json(summary) from summary);
 
 -- name: send_retry
--- Queues the failed emails of batch $1 or job $2 again. $3 is --unknown, and $4 the person.
+-- Queues the failed emails of batch $1 or job $2 again, on behalf of the person $4. If $3 is true
+-- (--unknown), it also retries the emails that may or may not have been delivered.
 select * from draftmill.retry_emails($1, $2, $3, $4);
 
 -- name: send_role_exists

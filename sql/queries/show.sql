@@ -1,7 +1,7 @@
--- The queries of `draftmill show`. include/admin/job_record.h describes the record.
+-- The queries of `draftmill show`. For the JSON of a job, see include/admin/job_record.h.
 
 -- fragment: candidate_dead_letters
--- The dead letters whose number, id or Kafka key is the name in show_candidates.
+-- For `draftmill show NAME`: the dead letters whose dead_letter_no, id or Kafka key equals NAME.
 select dead_letter_no::text, source, id, revision, letter.at, reason, detail,
 	letter.topic, letter.partition, letter."offset",
 	octet_length(value) as n_bytes,
@@ -27,10 +27,13 @@ order by dead_letter_no
 limit 100
 
 -- name: show_candidates
--- The jobs and dead letters that match the name in `draftmill show NAME`. $2 is the name, $1
--- repeats it if it is a number, and $3 is the source or null. An exact id is the best match, then
--- a whole data subject, person's name or email address, and then a partial match.
--- `state_at` is when the job or its email last changed its state.
+-- The jobs and dead letters that `draftmill show NAME` finds.
+--   $1  NAME as a number, or null if it is not numeric
+--   $2  NAME as text
+--   $3  the source to search, or null for all
+-- Only the best matches are returned. An exact id ranks first, an exact data subject, name or email
+-- address second, and a partial match last.
+-- In the result, `state_at` is when the job or its email last changed state.
 with matches as materialized (
 	select job_no, source, revision,
 		case
@@ -67,7 +70,7 @@ jobs as (
 		and ($3::text is null or source = $3)
 		and case
 			when job.job_no = $1::bigint then true
-			-- Only its number finds a round that a later round has followed.
+			-- Skip a job that has a later round, unless the user gave its job_no.
 			when exists (
 				select from draftmill.job next_round
 				where next_round.parent_no = job.job_no
@@ -100,7 +103,8 @@ select json_build_object(
 select json_build_object('skipped_rows', draftmill.skipped_rows_named($1));
 
 -- ---- the record of job $1 ----
--- Each fragment defines the CTEs of one subject. show_record, at the end, turns them into JSON.
+-- Each fragment below defines the CTEs for one part of a job's history. The last query,
+-- show_record, combines them into one JSON object.
 
 -- fragment: record_status
 -- The job's state, who caused it and when. A cancellation takes precedence over a withdrawal.
@@ -172,9 +176,9 @@ status as (
 ),
 
 -- fragment: record_kept
--- What the job has kept from earlier revisions. `origins` names the job from which each part came:
--- the text, the critic's verdict, a person's edit and the approval. A verdict or an approval is
--- listed only if the job has ended, and it still applies.
+-- What job $1 reuses from earlier revisions: the text, the critic's verdict, a person's edit or an
+-- approval. `origins` names the job that each of these came from. A reused verdict or approval is
+-- listed only if job $1 has finished and did not need a new one.
 kept as (
 	select v_kept.*,
 		(select body from draftmill.final_text($1::bigint)) <> (
@@ -234,8 +238,9 @@ kept_with_origins (object) as (
 ),
 
 -- fragment: record_drafts
--- The drafts, the comparisons between them, and the distinct figures of the final text. That text
--- is a reviewer's edit, or else the outcome's draft, or else the latest draft.
+-- The job's drafts, the comparisons between drafts, and the figures (such as amounts) in its final
+-- text. The final text is the first of these that exists: a reviewer's edit, the draft that the
+-- loop ended with, or the latest draft.
 drafts as (
 	select draft_no, step_no, from_draft_no, origin, body as text,
 		confidence_permille, n_failed, n_hard_failed, checks::json, fields::json
@@ -263,8 +268,9 @@ figures as (
 ),
 
 -- fragment: record_critiques
--- The critiques with their issues. For an escalated job, also the issues that remain open in its
--- final draft, and the critiques of that draft that reached the limit on the number of issues.
+-- The job's critiques and their issues. For an escalated job, this also finds:
+--   * the issues that are still open in the final draft;
+--   * the critiques of that draft that may be incomplete, because they hit the limit on issues.
 issues as materialized (
 	select step_no, n, shown || jsonb_build_object('is_ruling', is_ruling) as shown
 	from draftmill.issues_of($1::bigint)
@@ -305,8 +311,8 @@ full_critiques as (
 ),
 
 -- fragment: record_calls
--- The model calls with their attempts, and each time that a worker resumed the job. The list begins
--- with v_opened_call, because a call gets its own row in `step` only when it ends.
+-- The job's model calls with their attempts, and each time that a worker resumed the job. The calls
+-- are read from v_opened_call, because table `step` lacks those that have not finished.
 opened_calls as (
 	select call_no, min(role) as role, min(at) as at
 	from draftmill.v_opened_call
@@ -420,8 +426,10 @@ waits as (
 ),
 
 -- name: show_record
--- The whole record of job $1, as one JSON object. $3 becomes its member `input`. $2 and $4 map stop
--- reasons to sentences. A sentence of $4 is completed with the name of the limit that was reached.
+-- Everything that is recorded about job $1, as one JSON object.
+--   $2  a JSON map from each stop reason to a sentence that explains it
+--   $3  the job's input, which is copied into the result as `input`
+--   $4  like $2, but the query appends the name of the limit that the job reached
 with
 :record_status
 :record_kept

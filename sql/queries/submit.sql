@@ -1,37 +1,40 @@
--- The queries of `draftmill submit`. Arrays are compared with `any`, so that PostgreSQL uses an
--- index under all planner settings.
+-- The queries of `draftmill submit`. They look up lists of values with `= any(array)`, even where a
+-- join would suffice, so that PostgreSQL uses an index under all planner settings.
 
 -- fragment: input_rows
 array(select r from json_populate_recordset(null::draftmill.input_row, $1) r)
 
 -- name: submit_sourceless
--- Returns the positions of the rows whose id must keep the empty `source` that its earlier jobs
--- have; see core/campaigns.sql. $1 is a JSON array of rows, with each one's position in `job_no`.
+-- draftmill 0.4.0 stored some jobs with an empty `source`, and new jobs with the same id must use
+-- it too (see core/campaigns.sql). Returns the positions of the input rows that this applies to. $1
+-- is a JSON array of input rows, in which the key `job_no` holds the row's position.
 select draftmill.keeping_empty_source(
 	array(select j from json_populate_recordset(null::draftmill.new_job, $1) j));
 
 -- name: submit_plan
--- What submitting the rows in the JSON array $1 would do. $2 is --again, and $3 is the day that the
--- rows are for, if it is in the past.
+-- A dry run: what `submit` would do with each input row in the JSON array $1. $2 says whether
+-- --again was given. $3 is the date of the data in a backfill, or null for today.
 select * from draftmill.plan_rows(
 	:input_rows
 	, $2, $3);
 
 -- name: submit_apply
--- Applies the plan for the rows $1 on behalf of $4. The other parameters are as in submit_plan.
+-- Carries out what submit_plan previews, and takes the same $1 to $3. $4 is the actor.
 select * from draftmill.apply_rows(
 	:input_rows
 	, $2, $4, may_wait => true, past_day => $3);
 
 -- name: submit_messages
--- The stored messages of the jobs $1, each with its zero-based position. Erased jobs have no row.
+-- The JSON payload of each job in the array $1, with the job's zero-based position in that array.
+-- Erased jobs are left out.
 select n - 1, convert_from(payload, 'UTF8')
 from unnest($1::bigint[]) with ordinality as wanted (job_no, n) join draftmill.job using (job_no)
 where job_no = any($1) and payload is not null;
 
 -- name: submit_compared_jobs
--- The existing revisions with which plan_rows() may compare each row of the JSON array $1, newest
--- last. The message is null for a revision that no worker has stored yet.
+-- To tell whether an input row has changed, `submit` compares it with earlier revisions of its id.
+-- This returns those revisions, oldest first, for each input row in the JSON array $1. The payload
+-- is null for a revision that no worker has stored yet.
 with r as (select * from json_to_recordset($1) as r (n int, first_key uuid, revision bigint))
 select n, k.sha, k.profile, (
 	select convert_from(payload, 'UTF8') from draftmill.job j
@@ -41,8 +44,8 @@ where k.sha is not null and (k.state is not null or k.revision = r.revision)
 order by n, k.revision;
 
 -- name: submit_previous_jobs
--- $1 is a JSON array of new rows. Returns the hash and the message of the newest job that profile
--- $2 has for each id in another source.
+-- For each new input row in the JSON array $1, finds the newest job of profile $2 that has the same
+-- id but a different `source`. Returns that job's content hash and payload.
 select item, k.sha, convert_from(j.payload, 'UTF8')
 from json_to_recordset($1) as r (item int, id text, source text),
 	lateral (select * from (
@@ -54,15 +57,17 @@ from json_to_recordset($1) as r (item int, id text, source text),
 where k.sha is not null;
 
 -- name: submit_other_versions
--- The versions of profile $1 that scoped their ids differently from the current one: to a campaign
--- other than $2, or to each batch. $3 says whether the current version has `once_per: batch`.
+-- A change to a profile's `campaign` or `once_per` can make known ids look new. So that `submit`
+-- can warn about this, it finds the versions of profile $1 that had:
+--   * a campaign other than $2, the current one; or
+--   * `once_per: batch`, unless the current version has that too ($3).
 select array_agg(profile_sha) from draftmill.profile
 where name = $1 and (body::json ->> 'campaign' is distinct from $2
 	or not $3 and body::json ->> 'once_per' = 'batch');
 
 -- name: submit_earlier_jobs
--- Finds the new rows in the JSON array $1 whose id already has a job in another campaign or batch.
--- A row may be in $1 several times, with different hashes. earlier_jobs() describes $2 and $3.
+-- For the warning about writing to someone twice: finds the input rows in the JSON array $1 whose
+-- id already has a job in another campaign or batch. For $2 and $3, see earlier_jobs().
 select distinct items[n], cause, job_batch
 from (select array_agg(id) as ids, array_agg(sha) as shas, array_agg(source) as sources,
 		array_agg(batch) as batches, array_agg(item) as items
@@ -70,7 +75,8 @@ from (select array_agg(id) as ids, array_agg(sha) as shas, array_agg(source) as 
 	draftmill.earlier_jobs(ids, shas, sources, batches, $2, $3);
 
 -- name: submit_with_output
--- The position in $1, from 0, of each of these ids that has had an output.
+-- $1 is an array of first keys, one for each id. Returns the zero-based positions of the ids whose
+-- recipient has already received an output, or is about to.
 select array_position($1::uuid[], first_key) - 1 from draftmill.outputs_of($1) where has_output;
 
 -- name: submit_unsettled_ids
@@ -86,8 +92,11 @@ select max(customer) from draftmill.v_job_label where job_no = $1;
 select from draftmill.invalid_row where batch = $1 limit 1;
 
 -- name: submit_store_invalid
--- Stores the invalid and filtered rows $2 of batch $1, in place of those with the corrected ids $3
--- or from the files $4. All three are JSON arrays.
+-- Records the input rows of batch $1 that were invalid or filtered out, and deletes outdated
+-- records. The other parameters are JSON arrays:
+--   $2  the input rows to record
+--   $3  the first keys of corrected input rows, whose old records are deleted
+--   $4  the submitted files; see store_invalid_rows()
 select draftmill.store_invalid_rows($1,
 	array(select r from json_populate_recordset(null::draftmill.invalid_row, $2) r),
 	array(select json_array_elements_text($3)::uuid),
@@ -97,10 +106,13 @@ select draftmill.store_invalid_rows($1,
 select draftmill.record_submit_again($1, $2);
 
 -- name: submit_probable_cost
--- Estimates the cost of $3 jobs from the last 1,000 finished jobs of profile $1. If at least 20 of
--- those have the version $2 (in hex), it uses only them. Returns the number of jobs used, and the
--- micro-USD for the generator and the refiner at list price, and for everything else.
--- No index has the profile, so it looks only at the profile's last batches and the newest jobs.
+-- Estimates what $3 new jobs of profile $1 will cost, from up to 1,000 recently finished jobs. If
+-- at least 20 of those used the profile version $2 (in hex), the rest are ignored. Returns:
+--   * how many jobs the estimate is based on;
+--   * the generator's cost and the refiner's cost, in micro-USD before discounts;
+--   * all other costs, in micro-USD.
+-- Jobs are not indexed by profile, so the query searches only the profile's last ten batches and
+-- the newest jobs overall.
 with batches as (
 	select batch collate "default" from draftmill.daily_rollup
 	where measure = 'end' and batch <> '' and profile = $1
@@ -131,9 +143,11 @@ from recent r, lateral (
 where is_same or (select count(*) from recent where is_same) < 20;
 
 -- name: submit_budget
--- The budget of batch $1 and what it has spent, then the daily cap and today's spending, in
--- micro-USD. The cap is that of the workers or, if none is running, $2 unless that is 0. The
--- last column says whether the batch has ever had the budget $3.
+-- The spending limits that apply to batch $1, in micro-USD. Returns:
+--   * the batch's budget, and its spending so far;
+--   * the workers' daily cap, and today's spending;
+--   * whether the batch's budget has ever been set to the amount $3.
+-- If no worker is running, the daily cap is $2, which comes from the settings (0 means no cap).
 select (select budget from draftmill.batch where batch = $1),
 	coalesce((select (spent_usd * 1e6)::bigint from draftmill.v_spend where batch = $1), 0),
 	coalesce((daily_cap_usd * 1e6)::bigint, case
@@ -164,7 +178,7 @@ from (select key as batch from json_each_text($1::json)
 	order by 1 offset 0) wanted;
 
 -- name: submit_begin
--- $1 is a JSON array of the ids and batches to lock.
+-- Begins a submission, and locks the id and the batch of each input row in the JSON array $1.
 select draftmill.begin_submission(
 	:input_rows
 	);
@@ -178,8 +192,8 @@ select draftmill.expect_jobs($1,
 select draftmill.update_submission($1, $2);
 
 -- name: submit_result
--- What became of the jobs of batch $1. The outputs include those of later rounds. $2 is this run's
--- submission.
+-- For the final summary of `submit`: counts the jobs and outputs of batch $1 by what became of
+-- them. `abandoned` counts only the jobs of submission $2, which this command has just made.
 select json_build_object(
 	'ended', (select json_object_agg(kind, n) from (select kind, sum(n) as n
 		from draftmill.counted_rollups('end', $1, null)

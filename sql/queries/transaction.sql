@@ -1,4 +1,4 @@
--- The session of a command, and transaction control for those that change several things at once.
+-- The session settings and the transaction statements that draftmill's commands share.
 
 -- name: command_session
 -- Turn off JIT, which can spend 20 seconds on compiling a fast query over many partitions.

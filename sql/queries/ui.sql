@@ -25,15 +25,15 @@ select json_build_object('login', session_user,
 select to_json(ui_key());
 
 -- fragment: from_finished_job
--- Job $1, the draft that its outcome refers to, and its pending or final decision.
+-- The `from` clause that joins job $1 to its outcome, its final draft and the reviewer's decision,
+-- if there is one that has not been revoked.
 from job j join outcome o using (job_no) left join draft d using (job_no, draft_no)
 left join decision p on p.job_no = $1
 	and p.n > (select coalesce(max(n), -1) from revocation where job_no = $1)
 where j.job_no = $1
 
 -- fragment: written
--- Why job `j` did or did not get the profile's standard text instead of a model's, for
--- written.html.
+-- For written.html: why job `j` got the profile's standard text, or why a model wrote it instead.
 case when j.standard = 'used' and exists (select from outcome join draft using (job_no, draft_no)
 		where job_no = j.job_no and from_draft_no is not null)
 	then json_build_object('code', 'revised', 'name', '')
@@ -84,8 +84,8 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 ) t;
 
 -- name: ui_revision
--- The input, profile and final text of job $1, under the same names as in ui_job. The job need not
--- have finished.
+-- The input, profile and final text of job $1, under the same JSON keys as in the query ui_job.
+-- Unlike ui_job, this also works for an unfinished job.
 select to_json(t) from (select job_json(j) as to_load, f.body, f.fields::json as spans,
 	(select body from profile where profile_sha = j.profile_sha) as version
 from job j left join final_text($1) f on true where job_no = $1) t;

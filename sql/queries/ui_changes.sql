@@ -1,15 +1,15 @@
 -- The query of the web UI's list of changed texts.
 
 -- name: ui_changes
--- Up to 20 jobs of batch $1 below the number $2, newest first, whose text differs from that of the
--- revision that they started from. Returns no row if the batch is unknown. No index can find these
--- jobs, so a page examines at most $3 jobs. `next` is where the following page begins.
+-- A page of up to 20 jobs of batch $1 whose text has changed since an earlier revision. It lists
+-- the newest first, starting below job_no $2. No index can find such jobs, so the query examines at
+-- most $3 jobs, and returns where to continue in `next`. Returns no row for an unknown batch.
 with examined as not materialized (
 	select job_no, round, kept from job
 	where batch = $1 and job_no < coalesce($2::bigint, 1::bigint << 62)
 	order by job_no desc limit $3::int
 ),
--- Rules out most jobs without reading their texts.
+-- The jobs whose text may have changed. This cheap test avoids loading the texts of most jobs.
 candidates as (
 	select * from examined
 	where kept is not null and case

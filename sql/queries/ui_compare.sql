@@ -1,9 +1,9 @@
 -- The queries of the web UI's compare page.
 
 -- name: ui_compare_metrics
--- Adds chart positions to the findings in $1, the result of comparison_result. The confidence
--- intervals of all rates share one axis, and `x` is a fraction of its width. The cost has no
--- position.
+-- Lays out the chart of confidence intervals on the compare page. $1 is the JSON from the query
+-- comparison_result. All rates are drawn on one axis, and `x` is a position on it from 0 to 1. The
+-- cost is not drawn.
 with metrics as (
 	select *, case when not is_cost then 2.1 * max(greatest(abs(difference_low),
 		abs(difference_high), abs(difference), 0.01)) over (partition by is_cost)
@@ -30,8 +30,10 @@ select json_build_object(
 from metrics;
 
 -- fragment: compared_page
--- `pairs` has the comparable pairs of evaluation $1, `listed` those of tab $2, and `page` ten of
--- them, beginning with the baseline job $3.
+-- Selects the pairs of a baseline job and a candidate job that the compare page shows:
+--   pairs   all pairs of evaluation $1 that can be compared
+--   listed  the pairs that belong on tab $2
+--   page    ten of the listed pairs, starting at the one with the baseline job $3
 pairs as materialized (
 	select *,
 		array['all', judged, case when baseline_is_ok and not candidate_is_ok
@@ -106,7 +108,8 @@ sides as (
 with
 :compared_page
 :compared_sides
--- A pair does not show its customer if either profile version has a private name variable.
+-- The profile versions in which a variable of type `name` is private. If either job of a compared
+-- pair uses such a version, the page hides the customer's name.
 private_names as materialized (
 	select profile_sha from profile
 	where profile_sha in (
@@ -125,7 +128,7 @@ shown_pairs as (
 	from page
 	order by place
 ),
--- The tabs of the judge's verdicts appear once a pair has been judged.
+-- The tabs that filter by the judge's verdict are hidden until the judge has rated a pair of texts.
 shown_tabs as (
 	select tab, tab = $2 as is_current,
 		(select count(*) from pairs where tab = any(tabs)) as n

@@ -3,8 +3,8 @@
 -- ---- the dashboard ----
 
 -- fragment: dashboard_needs
--- A need is a batch that waits for a person, because it cannot go on, is ready for release or has
--- emails that were not delivered. `listed_needs` has the newest three of each kind.
+-- The batches that need a person's attention, because they are stuck, are ready for release, or
+-- have undelivered emails. `listed_needs` has the newest three batches for each reason.
 stalled as (
 	select distinct on (batch) batch, started_at,
 		batches.n_jobs - n_done as n_left,
@@ -34,7 +34,8 @@ needs (need, batch, n, at, cause) as (
 	from batches
 	where status = 'incomplete'
 	union all
-	-- A held batch is ready if it has an output, which takes one index lookup.
+	-- A held batch is ready for release once it has an output. The subquery is written so that
+	-- it takes a single index lookup.
 	select 'ready', batch, null, started_at, reason
 	from batches
 	where status = 'held' and batch = (
@@ -182,9 +183,9 @@ cross join sending;
 -- ---- the pages about spending and quality ----
 
 -- fragment: chosen_costs
--- `costs` has the rows of v_daily_cost that match $1, a JSON object with any of `from`, `to`,
--- `batch` and `model`. `to` defaults to today. `from` defaults to the batch's first day, or without
--- a batch to a period of 30 days.
+-- `costs` has the rows of v_daily_cost that match the filter $1, a JSON object with the optional
+-- keys `from`, `to`, `batch` and `model`. By default, the period ends today and is 30 days long. If
+-- a batch is given, the default period starts on the batch's first day.
 all_costs as materialized (
 	select * from v_daily_cost
 ),
@@ -221,7 +222,8 @@ with
 		(4, 'this_year', date_trunc('year', now())::date, current_date)
 	) preset (place, name, since, until)
 ),
--- If two presets cover the same days, only the first is marked as current.
+-- The links to preset periods. If two of them match the selected dates, only the first is marked as
+-- the current one.
 period_links as (
 	select name, since as first_day, until as last_day,
 		(since, until) = (period.first_day, period.last_day)
@@ -251,7 +253,8 @@ batch_rows as (
 	from batch_costs
 	group by place
 ),
--- The menus offer each batch and model with costs in the period, and the chosen ones.
+-- The options of the filter menus: every batch and model that has costs in the period, plus the
+-- batch and model that are currently selected.
 offered as (
 	select day, batch, model
 	from all_costs

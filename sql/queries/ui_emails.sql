@@ -1,7 +1,8 @@
 -- The web UI's queries about emails; see routines/email/emails.sql.
 
 -- fragment: refused_recipients
--- The recipients that the relay refused. A recipient's reply is null if it equals the email's.
+-- The recipients that the SMTP relay refused, each with the relay's reply. To avoid repetition,
+-- `reply` is null if it is the same as the relay's reply for the email as a whole.
 (select json_agg(json_build_object('address', one ->> 'address',
 	'reply', nullif(one ->> 'reply', reply))) from json_array_elements(refused::json) one)
 
@@ -50,12 +51,14 @@ select to_json(exact_state($1)) from v_job_state
 where job_no = $1 and state in ('replaced', 'canceled', 'rejected');
 
 -- name: ui_email_record_test_copy
--- $1 is the job's number, $2 the address and $3 the operator. Returns no row if the job is erased.
+-- Records that operator $3 sends a test copy of job $1's email to the address $2. Returns no row if
+-- the job has been erased.
 select to_json(true) where record_test_copy($1, $2, $3);
 
 -- name: ui_email_retry
--- Retries the failed emails of batch $1 or job $2 on behalf of $4. $3, if set, is the number of
--- emails with unknown delivery that the user has agreed to retry. If the batch has more of those by
--- now, nothing is retried and no row is returned.
+-- Retries the failed emails of batch $1 or job $2, on behalf of the person $4.
+-- Retrying an email in the state `unknown` may send it twice, so the user must agree to that. $3 is
+-- how many such emails they agreed to, or null for none. If the batch now has more than $3 of them,
+-- nothing is retried and no row is returned.
 select to_json(retry_emails($1, $2, $3::bigint is not null, $4))
 where $3 is null or $1::text is null or (select unknown from count_emails($1)) <= $3;

@@ -1,8 +1,8 @@
--- The queries of the job page. $1 is the job's number, and $2 is its record, which show_record has
--- read from the same snapshot.
+-- The queries of the job page. $1 is the job_no. In ui_job_page, $2 is the job's JSON, which the
+-- query show_record has read from the same snapshot.
 
 -- name: ui_job_page
--- What the page shows besides the record and the timeline, which is in ui_timeline.sql.
+-- The details for the job page that neither show_record nor ui_timeline.sql provides.
 with record as (select $2::jsonb as r),
 calls as (select x.* from record, jsonb_to_recordset(r -> 'calls')
 	as x (call_no int, role text, requested_model text, model text, cost_usd numeric))
@@ -32,18 +32,20 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	'n_calls', (select count(*) from calls where role <> 'tool'),
 	'seconds', (r #>> '{outcome,active_ms}')::bigint / 1e3,
 	'cost_usd', (select sum(cost_micro_usd) / 1e6 from step where job_no = $1),
-	-- Without a `title` of its own, a source would inherit the page's title in the template.
+	-- Give every source a `title` key. If the key were missing, the HTML template would show
+	-- the title of the page in its place.
 	'sources', (select json_agg('{"title": null}' || s)
 		from jsonb_path_query(r, '$.request.sources[*] ? (@.type() == "object")') s),
 	'has_one_short_source', r #> '{request,sources,1}' is null
 		and length(r #>> '{request,sources,0,text}') < 2000,
-	-- An edit's figures have no draft_no, and are stored only once the edit is final.
+	-- The figures, such as amounts, in the final text. If a reviewer edited the text, they are
+	-- stored with a null draft_no, once the edit can no longer be undone.
 	'figures', (select json_agg(f order by at)
 		from v_figure f where job_no = $1 and case when r #>> '{status,verdict}' = 'edit'
 				and r -> 'decisions' <> '[]'
 			then draft_no is null
 			else draft_no = (r #>> '{outcome,draft_no}')::int end),
-	-- The variables of an unfinished job, which job_view_load() in C cannot read yet.
+	-- job_view_load() in C loads only finished jobs, so supply the variables of others here.
 	'unfinished_variables', case when r -> 'outcome' = 'null' and not is_unchecked
 		then r #> '{input,variables}' end)
 from record, job j, v_job_label l,
@@ -57,13 +59,13 @@ where j.job_no = $1 and l.job_no = $1;
 select to_json(withdraw($1::bigint, $2, $3));
 
 -- name: ui_job_not_held
--- Why job $1 cannot be edited; see `not_held` in the translations.
+-- Why job $1 cannot be edited, as a code. The UI's translations have the texts, under `not_held`.
 select to_json(case when exists (select from replacement where job_no = $1) then 'replaced'
 	when hold_of(batch) = 'released' then 'released' else 'other' end)
 from job where job_no = $1;
 
 -- name: ui_job_next_edit
--- The revision that has replaced job $1, if that is an edit by $2.
+-- If the person $2 has edited job $1, returns the job_no of the revision that their edit created.
 select to_json(k.job_no::text) from v_replacement r, lateral (
 	select * from v_kept where job_no = r.by_job_no offset 0) k
 where r.job_no = $1 and cause = 'edit' and actor = $2;

@@ -1,8 +1,8 @@
 -- The queries of the jobs page. $1 is a filter, which sql/routines/ui/search.sql describes.
 
 -- fragment: listed_jobs
--- The table rows for the job numbers in `found.page`. In a text search, each row also has the text
--- as `body`, and the positions of the matches as `marks`.
+-- What the jobs page shows for each job_no in `found.page`. In a text search, this includes the
+-- job's text as `body`, and the positions of the matches as `marks`.
 listed as (
 	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at,
 		headline, case when pattern is not null then body end as body,
@@ -21,8 +21,11 @@ listed as (
 		where j.job_no = job_no.job_no offset 0) more)
 
 -- name: ui_jobs
--- The page of 20 jobs that are older than job $2, or else newer than job $3. $4 jobs precede it.
--- If find_jobs() stops early, `total` is null, and `at_least` is a lower bound.
+-- One page of 20 jobs that match filter $1.
+--   $2  when paging forward: list the jobs older than this job_no
+--   $3  when paging back: list the jobs newer than this job_no
+--   $4  how many jobs are on the preceding pages
+-- If counting all matches is too much work, `total` is null, and `at_least` is a lower bound.
 with newer as (
 	select * from find_jobs($1, $3, true, 20) where $3::bigint is not null),
 start as materialized (
@@ -49,7 +52,7 @@ select json_build_object(
 from found;
 
 -- name: ui_jobs_by_text
--- A page of 20 jobs for a filter with `text`, after skipping $2 matches. The totals are exact.
+-- One page of 20 results of a text search, at offset $2. It counts all matches for the totals.
 with found as materialized (
 	select coalesce($2::int, 0) as n_before, count(*) as n,
 		count(*) filter (where status = 'held') as n_held,
@@ -72,8 +75,8 @@ select json_build_object(
 from found;
 
 -- name: ui_jobs_skipped_rows
--- Up to 100 invalid or filtered input rows: those that match the search term `q`, or else those
--- with the filter's batch and status.
+-- Up to 100 input rows that were skipped as invalid or filtered out. They are looked up by the
+-- search term `q` in $1. If that finds none, they are looked up by the `batch` and `status` in $1.
 select coalesce(skipped_rows_named($1::jsonb ->> 'q'), (select json_agg(r) from (
 	select * from v_skipped_row
 	where (batch, state) = ($1::jsonb ->> 'batch', $1::jsonb ->> 'status')

@@ -12,7 +12,7 @@ from (select profile, round(avg(cost_micro_usd) / 1e6, 6) as usd
 	group by profile) recent;
 
 -- name: ui_new_batch_name
--- The first of $1, $1-2, $1-3 and so on that no batch has.
+-- Finds an unused batch name, by trying NAME, NAME-2, NAME-3 and so on, where NAME is $1.
 with recursive candidate (n, name) as (
 	select 1, $1::text
 	union all
@@ -32,8 +32,8 @@ from coalesce($1::text, (select batch from draftmill.submission where batch <> '
 	order by submission_no desc limit 1)) as wanted;
 
 -- name: ui_evaluate_lock
--- Takes a lock for user $1, so that a double click starts only one evaluation. Returns the time
--- after which an identical evaluation is treated as a duplicate.
+-- Takes a lock for user $1, so that a double click starts only one evaluation. Returns the time ten
+-- seconds ago. If the user has started the same evaluation since then, this request is a duplicate.
 select to_json(now() - interval '10 seconds')
 from pg_advisory_lock(hashtextextended(draftmill.ui_key() || $1, 1));
 

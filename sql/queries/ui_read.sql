@@ -1,18 +1,21 @@
 -- The queries of the web UI's page on which people read and score the texts of a spot check.
 
 -- name: read_batch
--- The hold of batch $1, and whether its spot check is outdated. Returns no row for an unknown
--- batch. The test for `is_outdated` can take a scan, so it is skipped if the request names a `part`
--- ($2).
+-- Whether batch $1 is on hold, and whether its spot check is outdated. Returns no row for an
+-- unknown batch. Computing `is_outdated` can take a scan, so it is done only when a person first
+-- opens the page. Later requests skip it by passing the page's `part` parameter as $2.
 select json_build_object('batch', $1::text, 'status', hold_of($1), 'is_outdated', $2::text is null
 	and exists (select from v_spot_check where batch = $1 and state = 'outdated'))
 where exists (select from batch where batch = $1) or hold_of($1) is not null
 	or exists (select from spot_check where batch = $1);
 
 -- name: read_progress
--- The progress of the spot check of batch $2. `waiting` has the next texts for reviewer $1,
--- beginning with job $3 and the standard texts. Each reviewer has their own order, so several can
--- share the work. After a correction, a check of all texts keeps its counts, but a sample restarts.
+-- The progress of the spot check of batch $2. `waiting` lists what reviewer $1 scores next: job $3,
+-- then the standard texts, and then the rest. The rest are shuffled differently for each reviewer,
+-- so that several people can share the work.
+--
+-- When a spot check is repeated after a correction, its progress restarts at zero, unless people
+-- are reading the whole batch instead of a sample.
 select to_json(t) from (select counts.*, counts.n_checked + 1 as position, is_exact,
 	is_model_only, is_full_reading, c.n_planned - c.n_checked as n_remaining,
 	target_percent::text, n_standard, n_standard_checked + 1 as standard_position,
@@ -42,12 +45,14 @@ left join lateral (
 where batch = $2) t;
 
 -- name: read_beyond
--- The next two texts that a model wrote in batch $1 after job $2, for reading beyond the sample.
+-- For a person who wants to read more than the spot check's sample: the next two jobs of batch $1
+-- after job $2 whose text was written by a model.
 select json_agg(json_build_object('job_no', n::text, 'is_beyond', true))
 from model_outputs($1, 2, $2) n;
 
 -- name: read_text
--- Which job's output to show for the sampled job $1. It `is_gone` if it was withdrawn or replaced.
+-- Finds the output to show to a person who scores job $1 in a spot check. `is_gone` is true if that
+-- output has been withdrawn or replaced.
 select json_build_object('shown_no', shown::text, 'newest_no', newest::text,
 	'is_gone', shown <> newest or exists (select from withdrawal where job_no = shown))
 from current_output_of($1) shown, newest_job_of($1) newest;

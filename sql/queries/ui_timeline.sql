@@ -1,8 +1,8 @@
--- The timeline of the job page. Each query but the last returns the entries of a few kinds, as an
--- array of objects that have a `kind`, and a `step_no` or a time `at`. The last one orders them.
+-- The timeline of the job page. Each query returns some of its entries as a JSON array, and the
+-- last query, ui_timeline, sorts them all. An entry has a `kind`, and a `step_no` or a time `at`.
 -- partials/job_entry*.html shows an entry, and partials/job_tone.html chooses its color.
 --
--- $1 is the job's number, and $2 is its record, which show_record has read from the same snapshot.
+-- $1 is the job_no, and $2 is the job's JSON, which show_record has read from the same snapshot.
 
 -- fragment: timeline_job
 -- Begins each timeline query. `this` is the row of job $1, and `r` its JSON from show_record.
@@ -13,8 +13,9 @@ with this as (
 select jsonb_agg(x || jsonb_build_object('kind', kind)) from entries;
 
 -- name: ui_timeline_ends
--- The timeline's entries for the job's submission, its outcome, and an approval that it kept from
--- an earlier revision. The outcome lists the issues with open objections, and marks their passages.
+-- The timeline's entries for the job's submission, its outcome, and any approval reused from an
+-- earlier revision. The outcome's entry lists the refiner's unresolved disputes and questions, and
+-- highlights the passages that they concern.
 :timeline_job
 replaced_jobs as (
 	select job_no from replacement
@@ -73,8 +74,11 @@ entries (kind, x) as (
 :timeline_entries
 
 -- name: ui_timeline_calls
--- The timeline's entries for takeovers by another worker, failed attempts, open or unusable calls,
--- the refiner's objections, and the choice among candidate drafts.
+-- The timeline's entries for:
+--   * another worker taking over the job;
+--   * model calls that failed, have not finished, or returned an unusable response;
+--   * the refiner's disputes and questions;
+--   * the choice of the best draft among several candidates.
 :timeline_job
 calls as (select x from this, jsonb_array_elements(r -> 'calls') x),
 comparisons as (select x || jsonb_build_object('no', (x ->> 'chosen_draft_no')::int + 1) as x
@@ -112,9 +116,9 @@ entries (kind, x) as (
 :timeline_entries
 
 -- fragment: timeline_remarks
--- The job's drafts, critiques and remarks. A remark is a failed check or an issue, and is numbered
--- within its draft. An issue includes the refiner's dispute of it, if any. An issue that only
--- repeats the critic's ruling on an objection is left out.
+-- The job's drafts and critiques, for the timeline. `remarks` is a numbered list of each draft's
+-- problems: its failed checks, and then the critic's issues, each with any dispute by the refiner.
+-- The critic's rulings on disputes can also be stored as issues, but are left out of this list.
 rules as (select (body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold
 	from this left join profile using (profile_sha)),
@@ -142,7 +146,8 @@ remarks as (select draft_no, step_no, is_issue, is_serious, x || jsonb_build_obj
 		where i -> 'is_ruling' = 'false') a),
 
 -- name: ui_timeline_drafts
--- Each draft has its `text`, the text `before` it, and `marks`, the spans that were flagged in it.
+-- The timeline's entries for the drafts. In each, `text` is the draft, `before` is the text that it
+-- was revised from, and `marks` are its flagged passages.
 :timeline_job
 :timeline_remarks
 entries (kind, x) as (
@@ -152,7 +157,7 @@ entries (kind, x) as (
 			from this, final_text((r #>> '{kept,text,job_no}')::bigint))
 			else b.text end,
 		'confidence', (d.x ->> 'confidence_permille')::int / 1e3,
-		-- A check that fails for a whole field flags no passage.
+		-- The passages to highlight. Skip problems that span a whole field or draft.
 		'marks', (select jsonb_agg(x order by (x -> 'at')::int) from remarks m
 			where m.draft_no = d.draft_no and (x ->> 'at')::int >= 0
 				and (x ->> 'length')::int between 1 and octet_length(d.text) - 1
@@ -162,8 +167,8 @@ entries (kind, x) as (
 :timeline_entries
 
 -- name: ui_timeline_findings
--- What the checks, the tools and the critic found. If all checks of a draft passed, its first
--- critique says so, and they get no entry of their own.
+-- The timeline's entries for what the checks, the tools and the critic found. If a draft passed all
+-- checks, that is shown in the entry of its first critique, instead of in a separate entry.
 :timeline_job
 :timeline_remarks
 summaries as (select draft_no,
@@ -202,7 +207,7 @@ entries (kind, x) as (
 :timeline_entries
 
 -- name: ui_timeline_actions
--- What people did with the job afterward, and what became of its output.
+-- The timeline's entries for events after the loop, such as decisions, scores and the release.
 :timeline_job
 entries (kind, x) as (
 	select 'decision', x || jsonb_build_object('before', (select body from draft
@@ -245,7 +250,7 @@ entries (kind, x) as (
 :timeline_entries
 
 -- name: ui_timeline_emails
--- The email's test copies, and what became of it after its release.
+-- The timeline's entries for the delivery of the job's email, and for any test copies of it.
 :timeline_job
 entries (kind, x) as (
 	select 'email', to_jsonb(e) || jsonb_build_object('refused',
@@ -257,7 +262,8 @@ entries (kind, x) as (
 :timeline_entries
 
 -- name: ui_timeline_relatives
--- The job's replacement, next round and other revisions, and the messages that conflicted with it.
+-- The timeline's links to related jobs: this job's replacement, next round and other revisions. It
+-- also links to the dead letters that had this job's id and revision, but different content.
 :timeline_job
 relatives (kind, at, other_no, no) as (
 	select 'replaced', at, by_job_no, null::bigint from v_replacement where job_no = $1
@@ -279,9 +285,9 @@ entries (kind, x) as (
 :timeline_entries
 
 -- name: ui_timeline
--- Sorts the entries $3 from all the queries above into one timeline. An entry from the loop gets
--- the time and the model call of its step, and is ordered by step, because workers' clocks may
--- differ.
+-- Sorts the JSON array of entries $3 into one timeline. Entries from the critic-refiner loop are
+-- ordered by step_no instead of by time, because workers' clocks may differ. The query also adds
+-- the step's time and model call to those entries.
 :timeline_job
 phases (phase, kinds) as (values
 	(1, '{submission}'::text[]),

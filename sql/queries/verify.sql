@@ -1,6 +1,8 @@
--- The queries of `draftmill verify`, besides sql/invariants.sql. They run with search_path set to
--- draftmill. The last three select the job numbers to verify: each returns the lowest, the highest,
--- and an array of them, or null for the whole range.
+-- The queries of `draftmill verify`, which also runs sql/invariants.sql. They rely on search_path
+-- being draftmill.
+--
+-- The last three queries choose the jobs to verify. Each returns the lowest job_no, the highest
+-- job_no, and an array of the chosen job numbers. A null array means every job in that range.
 
 -- name: verify_prepare
 -- Fail instead of skipping rows that row-level security hides. Lock `job` before the snapshot is
@@ -8,8 +10,9 @@
 set local row_security = off; lock table job in access share mode;
 
 -- name: verify_chunks
--- Splits the job numbers from $1 to $2, or those in $3, into chunks of $4.
--- Returns the highest number of each, its part of $3, and its size.
+-- Splits the jobs to verify into chunks of $4 jobs. The job numbers are in the array $3 or, if $3
+-- is null, range from $1 to $2. For each chunk, it returns the highest job_no, an array of the job
+-- numbers (only if $3 was given), and the count of jobs.
 select max(n), case when $3 is not null then array_agg(n) end, count(*)
 from (select n, (row_number() over (order by n) - 1) / $4::int as chunk
 	from (select unnest($3::bigint[]) union all select job_no from job_key
@@ -22,8 +25,8 @@ group by chunk order by chunk;
 set local enable_hashjoin = off; set local enable_mergejoin = off;
 
 -- name: verify_missing_months
--- The months whose partitions are gone, with their ranges of job numbers, if those overlap $1 to
--- $2. `login` is who dropped the month. It is null if the month had jobs, but no drop is recorded.
+-- The months whose partitions no longer exist, within the job_no range $1 to $2. `login` says who
+-- dropped the partitions. A null `login` means that the month's jobs vanished without a record.
 with months as (
 	select first::date as month, job_no_at(first at time zone 'UTC') as low,
 		job_no_at((first + interval '1 month') at time zone 'UTC') as high
@@ -45,8 +48,9 @@ with link as materialized (
 	where job_no between $1::bigint and $2::bigint
 			and ($3::bigint[] is null or job_no = any($3))
 		or $5::boolean and job_no is null and ($3 is null or batch = $4::text)),
--- The links that can still be checked. Ignore the seal (the hash of personal data) after an
--- erasure, and the whole link if its row was dropped with a partition.
+-- The stored links of the hash chain that can still be verified. A link is skipped if the row that
+-- it protects was in a dropped partition. A link's `seal` is a hash of personal data, so the seal
+-- is ignored if that data has been erased.
 stored as (
 	select job_no, batch, table_name, digest, case when seal is not null
 		and not exists (select from erasure e where e.job_no = l.job_no)
@@ -56,8 +60,8 @@ stored as (
 	where table_name not in (select relname from pg_class
 			where relnamespace = 'draftmill'::regnamespace and relkind = 'p')
 		or exists (select from job j where j.job_no = l.job_no)),
--- The differences between recomputed and stored links. A seal is ignored if its job was dropped,
--- because recomputing it needs the job's salt.
+-- The differences between the stored hash chain and the recomputed one. The hash of personal data
+-- (`seal`) needs the job's salt, so it is not compared if the job's partition has been dropped.
 unmatched as (
 	select job_no, batch, table_name, sum(sign) as surplus
 	from (select *, 1 as sign from expected_links($1, $2, $3, $4, $5)
@@ -80,9 +84,10 @@ select job_no, (select min(id) from job j where j.job_no = b.job_no), null, tabl
 from broken b order by job_no, batch, table_name;
 
 -- name: verify_approvals
--- The jobs that reused an earlier revision's approval, each with the approved job, so that
--- approval_verify() in C can compare the two. It skips jobs from before rules_start, and pairs with
--- an erased or dropped job. $1 to $2 is a range of job numbers, and $3 a list of them or null.
+-- Pairs each job that reused an approval with the job that was originally approved, so that
+-- approval_verify() in C can compare the two. It skips jobs stored before draftmill 0.4.0, and
+-- pairs in which either job was erased or deleted.
+-- $1 to $2 is the range of job numbers to verify, and the optional array $3 narrows it further.
 select job_no, j.id, json_build_object('approval_no', approval_no::text,
 	'is_of_0_4_0', j.at <= (select approvals_at from rules_start),
 	'job', text_to_load(job_no), 'approved_job', text_to_load(approval_no))
@@ -94,7 +99,7 @@ where job_no between $1::bigint and $2::bigint and ($3::bigint[] is null or job_
 order by job_no;
 
 -- name: verify_job
--- Selects the jobs and dead letters with the id $1, or the number $3. $2 is the source or null.
+-- Selects the jobs and dead letters to verify, by id ($1) or job_no ($3). $2 is an optional source.
 select coalesce(min(n), 0), coalesce(max(n), 0), coalesce(array_agg(n), '{}')
 from (select job_no from job where id = $1 and ($2::text is null or source = $2)
 	union select dead_letter_no from dead_letter
@@ -104,8 +109,9 @@ from (select job_no from job where id = $1 and ($2::text is null or source = $2)
 where n is not null;
 
 -- name: verify_batch
--- Selects the jobs of batch $1. It also searches the outcome events, to find a job whose row was
--- changed or deleted. Parsing is slow, so only events that contain the batch's name are parsed.
+-- Selects the jobs of batch $1 to verify. Someone may have changed or deleted a row of `job`, so
+-- this also looks for the batch's jobs in the outcome events in `outbox`. Parsing is slow, so only
+-- events that contain the batch's name are parsed.
 select coalesce(min(n), 0), coalesce(max(n), 0), coalesce(array_agg(n), '{}')
 from (select job_no from job where batch = $1
 	union select job_no from outbox

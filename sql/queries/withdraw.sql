@@ -1,8 +1,10 @@
 -- The queries of `draftmill withdraw`, and of command_find_job().
 
 -- fragment: select_revisions
--- The last round of each revision. A revision `is_live` if there is something to withdraw: it was
--- released and its email is not canceled, or it may still be released.
+-- Selects the newest job (the last round) of each revision. `is_live` means that there is something
+-- to withdraw, which is true in two cases:
+--   * the job may still be released;
+--   * the job has been released, and its email, if any, was not canceled.
 select job.job_no, job.source, job.id, job.revision, job.batch,
 	coalesce(status.state, 'replaced') as state,
 	case
@@ -24,8 +26,11 @@ where job.baseline_no is null
 		where next_round.parent_no = job.job_no)
 
 -- name: withdraw_find
--- The jobs that `draftmill withdraw NAME` refers to. $2 is the name, $1 repeats it if it is a
--- number, and $3 is the source or null. A job that is still in Kafka has a `key`, but no number.
+-- The jobs that `draftmill withdraw NAME` refers to.
+--   $1  NAME as a number, or null if it is not numeric
+--   $2  NAME as text
+--   $3  the source to search, or null for all
+-- A job that is still in Kafka has no job_no yet, so it is identified by its idempotency `key`.
 with stored as (
 	:select_revisions
 		and (job.job_no = (select draftmill.last_round($1::bigint)) or job.id = $2)
@@ -65,7 +70,7 @@ chosen as (
 select coalesce(json_agg(chosen), '[]') from chosen;
 
 -- name: withdraw_expected
--- Withdraws the job with the key $1, which is still in Kafka, in the name of the person $2.
+-- Withdraws a job that is still in Kafka. $1 is its idempotency key, and $2 the actor.
 select draftmill.withdraw_expected($1, $2);
 
 -- name: withdraw_output

@@ -7,9 +7,9 @@ drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], 
 drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
 	boolean[], bigint[]);
 
--- For the workers of 0.4.0 and 0.3.0, which pass one array for each column. The columns that they
--- lack are null, so they never get a verdict that they do not know. Workers of 0.3.0 pass no
--- @need_holds, and the only refusal that they know is `reserved`.
+-- The old signature of place_jobs(), for workers of 0.3.0 and 0.4.0, which pass one array for each
+-- column. It must return only verdicts that those workers understand. A null @need_holds means a
+-- 0.3.0 worker, for which the newer reasons to refuse a job are reported as `reserved`.
 create or replace function place_jobs(keys uuid[], shas bytea[], numbers bigint[],
 	revisions bigint[], first_keys uuid[], batches text[], holds boolean[],
 	have_ended boolean[], kept_from bigint[] default null, need_holds boolean[] default null,
@@ -50,7 +50,7 @@ create or replace function canceled_in(number bigint) returns text language sql 
 
 -- ---- removed or renamed ----
 
--- By 0.4.0.
+-- Objects that were removed or renamed in 0.4.0 or earlier.
 drop view if exists v_counted_hold;
 drop function if exists alerts_for, corrected_job,
 	dashboard_alerts(json, boolean), dashboard_days(text, date),
@@ -67,7 +67,7 @@ drop function if exists alerts_for, corrected_job,
 	settle_output, text_to_revise, ui_dashboard(text, numeric),
 	withdrawals_at_risk;
 
--- After 0.4.0.
+-- Objects that were removed or renamed after 0.4.0.
 drop function if exists refuse_revision, row_action(text, boolean, text, boolean);
 drop function if exists apply_report, count_failure, discard_guess, family_of,
 	first_event, fits_day, gather, has_job, has_upload, is_gone, is_out,

@@ -60,9 +60,9 @@ create or replace trigger enqueue_rollup after insert on review_end referencing 
 create or replace trigger enqueue_rollup after insert on replacement referencing new table as added
 	for each statement execute function enqueue_rollup();
 
--- Attaches the hash chain of base/chain.sql to the tables that record people's actions. Review
--- decisions and undos have a chain of their own. If a table is listed with a column, a row is
--- hashed only when that column is set, because the row is incomplete until then.
+-- Adds the hash chain trigger (see base/chain.sql) to the tables that record people's actions.
+-- Review decisions and their undos are hashed elsewhere. Some tables are listed with a column, such
+-- as ('judgment', 'verdict'). Their rows are hashed only once that column is filled in.
 do $$
 declare
 	template constant text := 'create or replace trigger %I after %s on %I '
@@ -79,7 +79,8 @@ begin
 		union all values ('evaluation', 'n_rejected'), ('judgment', 'verdict'),
 			('submission', 'abandoned_at')
 	loop
-		-- Replacing a row trigger of 0.3.0 would leave its copies on the partitions.
+		-- In 0.3.0, `chain` was a row-level trigger, which PostgreSQL clones to each
+		-- partition. Drop it first, because `create or replace` would leave the clones.
 		if exists (select from pg_trigger own join pg_trigger c on c.tgparentid = own.oid
 			where own.tgrelid = name::regclass and own.tgname = 'chain')
 		then
@@ -92,8 +93,8 @@ begin
 	end loop;
 end $$;
 
--- Adds each new submission to the hash chain. The columns after the first argument track its
--- progress and still change, so they are not hashed.
+-- Adds each new submission to the hash chain. The columns listed after is_chained are left out of
+-- the hash, because they are updated as the submission progresses.
 create or replace trigger chain_start after insert on submission referencing new table as added
 	for each statement execute function append_links(is_chained,
 		n_jobs, lease_until, sent_at, abandoned_by, abandoned_login, abandoned_at);

@@ -3,8 +3,9 @@
 create or replace function is_address(key text) returns boolean language sql immutable
 	return key ~ '^[^@ ]+@[^@ ]+\.[^@ ]+$';
 
--- Normalizes a text for comparisons that ignore case and Unicode normalization. The result is in
--- upper case, because Greek has two lowercase sigmas. The Turkish capital of i, U+0130, becomes I.
+-- Converts a text to upper case and Unicode NFC, for case-insensitive comparisons. Lower case
+-- would not work, because Greek has two lowercase sigmas. The Turkish dotted I (U+0130) becomes a
+-- plain I.
 create or replace function fold_case(words text) returns text
 language plpgsql immutable strict as $$
 begin
@@ -22,7 +23,8 @@ begin
 exception when character_not_in_repertoire then
 	bytes := decode(replace(replace(encode(bytes, 'escape'), '\\', '\134'), '\000', '\001'),
 		'escape');
-	-- The first group is the syntax of UTF-8 in RFC 3629, section 4.
+	-- The regex's first group matches valid UTF-8 (RFC 3629, section 4), and its second group
+	-- matches any other byte.
 	return (select string_agg(
 			coalesce(convert_from(convert_to(run[1], 'LATIN1'), 'UTF8'), run[2]), '')
 		from regexp_matches(convert_from(bytes, 'LATIN1'),
@@ -31,8 +33,8 @@ exception when character_not_in_repertoire then
 			'|\xf4[\x80-\x8f])[\x80-\xbf])[\x80-\xbf])+)|(.)', 'g') as run);
 end $$;
 
--- Resolves JSON escapes, however deeply they are nested, and then percent-encoding. Escaped control
--- characters become spaces, and an escape that is invalid or was cut off does no harm.
+-- Decodes JSON escapes, even in text that was escaped several times, and then percent-encoding.
+-- Escapes such as \n become spaces. An invalid or truncated escape raises no error.
 create or replace function unescape(words text) returns text language plpgsql immutable strict as $$
 declare
 	surrogate_pair constant text := '\\ud[89ab][0-9a-f]{2}\\ud[c-f][0-9a-f]{2}';
@@ -59,7 +61,8 @@ create or replace function has_whole_address(words text, address text) returns b
 language plpgsql immutable strict as $$
 declare
 	letters constant text := '0-9A-Z\u00c0-\u00d6\u00d8-\u0dff\u0f00-\u1fff';
-	-- Thai, Chinese, Japanese and Korean put no space around an address in another script.
+	-- Thai, Chinese, Japanese and Korean characters. In these languages, a Latin email address
+	-- can directly touch the surrounding words, without a space.
 	unspaced constant text := '\u0e00-\u0eff\u3041-\ud7a3\U00020000-\U0003ffff';
 	local_part constant text := '[-+_' || letters
 		|| case when address ~ ('^[' || unspaced || ']') then unspaced else '' end || ']';
@@ -72,17 +75,17 @@ begin
 		local_part, literal, label) then
 		return true;
 	end if;
-	-- Binary formats have no delimiters, but put a length before a string: as it is, doubled in
-	-- Avro, or plus 160 in MessagePack.
+	-- Binary formats put a length byte before a string, and that byte can look like a letter of
+	-- a longer address. So also accept the address if it follows its own length. Avro doubles
+	-- that length, and MessagePack adds 160.
 	return words ~ '[\x01-\x08\x0b\x0c\x0e-\x1f]' and exists (
 		select from unnest(array[n_bytes, 2 * n_bytes, 160 + n_bytes]) as prefix
 		where strpos(words, draftmill.fold_case(chr(prefix)) || address) > 0);
 end $$;
 
 -- A cheap prefilter for has_address(), with false positives but no false negatives. It is true if
--- @bytes contain @address in plain ASCII, or have an encoded word that might decode to an address.
--- Such a word has an escape or a non-ASCII byte, and either an @ or a 4 (as in %40 and \u0040).
--- Decoding never joins words across a space, a quote or a line break.
+-- @bytes contain @address in plain ASCII, or contain anything that might be an encoded email
+-- address, such as ann%40example.com or ann\u0040example.com.
 create or replace function may_have_address(bytes bytea, address text) returns boolean
 language sql stable as $$
 	select case when position('\x00' in bytes) > 0 or address !~ '^[^ "\n]*@[^ "\n]*$'

@@ -1,19 +1,19 @@
 -- Hash chains that reveal tampering with the records of people's actions, such as batch changes,
 -- scores, withdrawals and erasures.
 --
--- A table is covered if triggers.sql gives it the trigger `chain`. For each new row, the trigger
--- appends a link with the row's digest to the chain of the row's job, or else of its batch. Rows
--- that have neither share one chain, under the empty batch name. The links are stored separately,
--- in chain_link, so `verify` also notices a deleted row or an emptied table. The owner can bypass
--- the trigger by inserting into a partition, but `verify` then reports a row without a link.
+-- The trigger `chain` (see triggers.sql) hashes each new row, and stores the hash as a link in the
+-- table chain_link. There is one chain for each job, one for each batch, and one for all other
+-- rows. Because the links have their own table, `verify` also notices deleted rows. The table
+-- owner can bypass the trigger by inserting into a partition, but `verify` then reports a row
+-- without a link.
 --
--- Appending takes no lock. A link follows the newest one that its transaction can see, so two
--- concurrent actions may follow the same link.
+-- Appending a link takes no lock, so two concurrent links may have the same predecessor.
 
--- Hashes a row for its chain link. `digest` covers all but the @personal columns, so it survives an
--- erasure. `seal` is a salted hash of the whole row, or null if the row has no personal data. Null
--- columns are left out, so adding a column without a default keeps old links valid. The caller must
--- set timezone and bytea_output, because they affect to_jsonb().
+-- Computes the two hashes that chain_link stores for a table row, which is passed as @action:
+--   digest  Leaves out the @personal columns, so it stays valid after they are erased.
+--   seal    A salted hash of the whole row, or null if the row has no personal data.
+-- Null columns are not hashed, so adding a column without a default keeps old hashes valid. The
+-- caller must set timezone and bytea_output, because they affect to_jsonb().
 drop function if exists hash_action;
 create or replace function hash_action(table_name text, action jsonb, personal text[])
 returns table (digest bytea, seal bytea) language sql stable as $$
@@ -28,8 +28,8 @@ create or replace function link_hash(l chain_link) returns bytea language sql st
 	return hash_of('chain_link', l.previous, hash_field(l.link_no), hash_field(l.job_no),
 		hash_field(l.batch), hash_field(l.table_name), l.digest, l.seal);
 
--- Returns link @l with its hash, chained to the link @earlier. If @earlier is null, l.previous must
--- already hold the hash of the chain's last stored link.
+-- Appends link @l to a hash chain after the link @earlier, and returns @l with its hash filled in.
+-- If @earlier is null, the caller must have set l.previous to the hash of the last stored link.
 create or replace function follow_link(earlier chain_link, l chain_link) returns chain_link
 language plpgsql immutable as $$
 begin
@@ -38,7 +38,7 @@ begin
 	return l;
 end $$;
 
--- A window aggregate that chains each new link to the previous link in its partition.
+-- A window aggregate that hashes new chain links in order, so that each hash covers the one before.
 create or replace aggregate chained(chain_link) (sfunc = follow_link, stype = chain_link);
 
 -- Appends a chain link for each row that a statement has written. The trigger's optional first
@@ -72,9 +72,10 @@ begin
 	return null;
 end $$;
 
--- Recomputes the digests and seals that chain_link should contain, for `verify`. It covers the jobs
--- numbered @low to @high, and also the batches if @with_batches is true. If @jobs is not null, it
--- covers only those jobs and the batch @of_batch.
+-- For `draftmill verify`: recomputes the hashes that chain_link should contain.
+--   @low, @high       The range of job numbers to check.
+--   @with_batches     Whether to also check the hash chains of batches.
+--   @jobs, @of_batch  If @jobs is not null, only these jobs and this batch are checked.
 drop function if exists expected_links;
 create or replace function expected_links(low bigint, high bigint, jobs bigint[], of_batch text,
 	with_batches boolean default true)
@@ -89,7 +90,8 @@ begin
 		select tgrelid, string_to_array(encode(tgargs, 'escape'), '\000') from pg_trigger
 		where tgfoid = 'append_links'::regproc and tgname in ('chain', 'chain_start')
 	loop
-		-- If the table lacks job_no or batch, the name refers to the column of `absent`.
+		-- Some tables have no job_no or batch column. The subquery `absent` supplies
+		-- defaults, so that the same query works for all tables.
 		return query execute format($query$
 			select t.job_no, case when t.job_no is null then t.batch end, $5, h.*
 			from (select null::bigint, ''::text) absent (job_no, batch),

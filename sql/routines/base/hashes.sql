@@ -29,8 +29,9 @@ language sql stable
 		hash_field(d.login), hash_field(d.at), hash_field(d.due_at), hash_field(d.fields),
 		hash_field(d.override), d.seal);
 
--- The hash of a row of `release`. It is stored in the row instead of in chain_link, which saves
--- workers an insert for each output. `verify` detects a deleted release through an invariant.
+-- The hash of a row of `release`. It is stored in the row itself instead of in chain_link, which
+-- saves an insert for each output. This hash cannot reveal a deleted row, so `draftmill verify` has
+-- a separate check for missing releases.
 create or replace function release_hash(job_no bigint, ready_at timestamptz) returns bytea
 language sql stable
 	return hash_of('release', hash_field(job_no), hash_field(ready_at));

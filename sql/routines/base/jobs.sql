@@ -1,4 +1,4 @@
--- The basic facts of a job: its number, its message, and its revisions and rounds.
+-- The basic facts of a job: its job_no, its Kafka message, and its revisions and rounds.
 
 -- ---- job numbers and messages ----
 
@@ -13,8 +13,8 @@ create or replace function job_time(n bigint)
 returns timestamptz language sql immutable parallel safe as
 $$ select to_timestamp(((n >> 20) + 1735689600000) / 1000.0) $$;
 
--- Returns the first of 4096 new job numbers, based on the server's clock. The mask 1044480 is
--- 255 * 4096, because 256 blocks fit into one millisecond.
+-- Allocates a block of 4096 job numbers from the server's clock, and returns the first one. Each
+-- millisecond has 256 blocks, and the masked sequence picks one of them (1044480 = 255 * 4096).
 create or replace function allocate_job_numbers() returns bigint language sql volatile as
 $$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_no_block') & 1044480) $$;
 
@@ -25,9 +25,9 @@ create or replace function is_erased(salt personal_bytea) returns boolean
 language sql immutable parallel safe
 return salt is null;
 
--- Parses a stored Kafka message into the job's JSON, without a byte order mark or a CloudEvents
--- envelope. It is in PL/pgSQL so that it is not planned again for each call, and immutable so that
--- complete_plan_settings() adds no settings, which would slow down each call.
+-- Returns the job's JSON from a stored Kafka message, removing any byte order mark or CloudEvents
+-- envelope. Two choices keep calls fast: PL/pgSQL caches the plan, and `immutable` keeps `migrate`
+-- from attaching planner settings to the function.
 create or replace function message_of(payload bytea) returns json
 language plpgsql immutable strict as $$
 declare
@@ -36,7 +36,7 @@ begin
 	return coalesce(message -> 'data', message);
 end $$;
 
--- The variables in a job's message, or null if it has none.
+-- The `variables` object in a job's Kafka message, or null if there is none.
 create or replace function variables_of(payload bytea) returns json
 language sql stable strict as $$
 	select variables
@@ -44,7 +44,8 @@ language sql stable strict as $$
 	where json_typeof(variables) = 'object'
 $$;
 
--- Splits a draft or an output into its named fields. @offsets is the value of a `fields` column.
+-- Splits the text of a draft or an output into named fields, such as subject and body. @offsets is
+-- JSON that maps each field name to [byte offset, length].
 create or replace function split_fields(body text, offsets text)
 returns json language sql stable strict as $$
 	select json_object_agg(key, convert_from(
@@ -53,9 +54,8 @@ returns json language sql stable strict as $$
 	from json_each(offsets::json)
 $$;
 
--- Converts a job's row to the JSON that query_load_job() in C reads. @j is a row of `job`, or of
--- the reviewers' view of that table. Previews and senders both use it, so they build the same
--- email.
+-- Converts @j, a row of `job` or of the reviewers' view of `job`, to the JSON that query_load_job()
+-- reads in C. The web UI and the sender share this function, so a preview matches the sent email.
 create or replace function job_json(j anyelement) returns jsonb language sql stable as $$
 	select jsonb_build_object('source', j.source, 'id', j.id, 'revision', j.revision,
 		'round', j.round, 'stakes', j.stakes, 'standard', j.standard, 'today', j.today,
@@ -74,8 +74,9 @@ language sql stable as $$
 $$;
 
 -- ---- revisions and rounds ----
--- Each revision of an id is a job. So is each round, which begins when a text is sent back for
--- changes. All jobs of an id share job_key.first_key, which is passed as @identity.
+-- One user-supplied id can have several jobs: one for each revision, and one more (a round) each
+-- time a reviewer sends the text back for changes. These jobs share the same job_key.first_key,
+-- which the functions below take as @identity.
 
 -- Returns the job_key rows of all revisions and rounds of the id whose first_key is @identity.
 create or replace function jobs_of_id(identity uuid) returns setof job_key
@@ -85,9 +86,9 @@ language sql stable as $$
 	select * from draftmill.job_key where first_key = identity and (revision > 0 or round > 0)
 $$;
 
--- Returns the revisions above @than of the id whose first_key is @identity. Any such revision
--- supersedes revision @than. A stored revision has one row for each round. A revision that is
--- submitted but not stored yet has no job_no, and `expected_in` is its batch.
+-- Returns the revisions of an id that are newer than revision @than, with one row for each round.
+-- @identity is the id's first_key. The result includes submitted revisions that no worker has
+-- stored yet. For those, job_no is null and `expected_in` names their batch.
 create or replace function newer_revisions(identity uuid, than bigint)
 returns table (key uuid, revision bigint, round int, job_no bigint, expected_in text)
 language sql stable as $$
@@ -118,7 +119,7 @@ begin
 		where than > 0 and revision < than);
 end $$;
 
--- The lowest of a job's newer_revisions(), or null if the job is the latest.
+-- Returns the next higher revision of this job's id, or null if there is no newer revision.
 create or replace function next_revision(number bigint) returns bigint language plpgsql stable as $$
 begin
 	return (select min(newer.revision) from draftmill.job_key own,
@@ -136,7 +137,7 @@ create or replace function rounds_of(jobs bigint[]) returns setof bigint languag
 	where own.job_no = any(jobs) and sibling.revision = own.revision
 $$;
 
--- The number of the first round of job @number, which may be that job itself.
+-- Returns the job_no of the first round of a revision, given the job_no of any of its rounds.
 create or replace function first_round(number bigint) returns bigint language plpgsql stable as $$
 declare
 	before_no constant bigint := (select parent_no from draftmill.job where job_no = number);
@@ -144,7 +145,7 @@ begin
 	return case when before_no is null then number else draftmill.first_round(before_no) end;
 end $$;
 
--- The number of the last round of job @number, which may be that job itself.
+-- Returns the job_no of the last round of a revision, given the job_no of any of its rounds.
 create or replace function last_round(number bigint) returns bigint language plpgsql stable as $$
 declare
 	next_no constant bigint := (select job_no from draftmill.job where parent_no = number);
@@ -158,8 +159,9 @@ create or replace function has_kept_text(kept text, round smallint) returns bool
 language sql immutable parallel safe
 return kept is not null and round = 0 and kept::json ->> 'plan' <> 'write';
 
--- Traces a reused text back to the job that generated it, and returns that job's number. Returns
--- @number if that job reused no text, and null if a job on the way was dropped with its partition.
+-- A revision can reuse the text of an earlier one. Returns the job_no of the job that originally
+-- generated the text of job @number, which may be that job itself. Returns null if the history is
+-- incomplete because an old partition was dropped.
 create or replace function writer_of(number bigint) returns bigint language plpgsql stable as $$
 declare
 	before_no bigint;
@@ -208,5 +210,6 @@ grant execute on routine job_no_at, job_time, first_round, last_round, has_kept_
 grant execute on routine job_json to draftmill_worker, draftmill_operator, draftmill_reviewer;
 grant execute on routine split_fields, cancellation_reason, is_canceled_or_superseded, has_passed
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
--- A view calls its functions as the reader, and users grant views to roles of their own.
+-- Anyone who queries a view needs the right to execute its functions. Users may grant our views to
+-- any role, so this function must be public.
 grant execute on routine is_erased to public;

@@ -1,14 +1,14 @@
 -- Keeps people's open transactions from stalling the workers, and names the cause of a stall.
 --
--- A person can leave any function that they may call in an open transaction. That may delay only
--- the job, review or batch that it touches. Two rules make this possible:
---   * People and workers share only row locks. Any login can take any advisory lock, and PREPARE
---     takes a ROW EXCLUSIVE lock on a table without checking privileges.
---   * A function that leaves a person with a lock calls limit_idle_time(), unless the lock
---     can only delay an export.
+-- A person may call one of our functions and then forget to commit. That must delay only the job,
+-- review or batch that the call touched, so we follow two rules:
+--   * People and workers coordinate only through row locks. Other locks are unsafe, because any
+--     login can take an advisory lock, or take a ROW EXCLUSIVE table lock through PREPARE.
+--   * A function that takes a lock in a person's transaction calls limit_idle_time(), unless that
+--     lock can delay nothing but an export.
 
--- Gives the caller's transaction an idle timeout, unless the session has one. Logins do not inherit
--- settings from the roles that they are granted, so the roles' timeout is not enough.
+-- Sets a one-minute idle timeout for the current transaction, unless the session already has one. A
+-- timeout on draftmill's roles is not enough, because their members do not inherit role settings.
 create or replace function limit_idle_time() returns void language sql as $$
 	select set_config('idle_in_transaction_session_timeout', '1min', true)
 	where current_setting('idle_in_transaction_session_timeout') = '0'
@@ -30,9 +30,9 @@ begin
 	perform from job where job_no = number for update;
 end $$;
 
--- The session at the head of the lock queue in which process @waiter waits, or no row. `state` and
--- `transaction_ms` are null unless draftmill_owner is a member of pg_read_all_stats. The blocker's
--- query is left out, because it may quote a job.
+-- Returns the session that ultimately blocks the backend with pid @waiter, or no row. `state` and
+-- `transaction_ms` are null unless draftmill_owner is a member of pg_read_all_stats. The session's
+-- query text is left out, because it may contain personal data.
 create or replace function blocker_of(waiter int)
 returns table (pid int, login name, application text, state text, transaction_ms bigint)
 language sql security definer set search_path = draftmill, pg_temp as $$
@@ -46,9 +46,11 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	order by pg_blocking_pids(pid) <> '{}', xact_start limit 1
 $$;
 
--- Describes the lock that process @waiter waits for, and who holds it, to complete the sentence "It
--- is waiting for". Returns null if the process is not waiting. A `tuple` lock identifies the row.
--- The lock timeout is needed because the waiter cannot commit until this function has returned.
+-- Describes what the backend with pid @waiter is waiting for, such as "a row of table job, which is
+-- locked by database process 123 (ana, psql)". Returns null if the backend is not waiting.
+--
+-- The waiting client cannot commit until this call returns, so lock_timeout keeps the call itself
+-- from getting stuck on a lock.
 create or replace function describe_wait(waiter int) returns text language sql stable
 security definer set search_path = draftmill, pg_temp set lock_timeout = '100ms' as $$
 	select format('%s, which is locked by database process %s (%s)', coalesce((

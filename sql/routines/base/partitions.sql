@@ -9,8 +9,8 @@ returns setof name language sql stable as $$
 $$;
 
 -- Turns off the planner's statistics for a table's personal columns, and for expression indexes on
--- them, because pg_stats would still show sample values after an erasure. Ids and keys are included
--- because they may be hashes of a job's content.
+-- them, because pg_stats would still show sample values after an erasure. The columns id, key and
+-- first_key are treated the same way, because they may be hashes of personal data.
 create or replace function disable_statistics(of_table regclass) returns void language plpgsql as $$
 declare
 	column_name name;
@@ -33,9 +33,9 @@ begin
 	end loop;
 end $$;
 
--- Creates the missing partitions for this month and the next @ahead months, and returns their
--- number. This is the only way in which a worker can create tables. It uses `like` and `attach`,
--- because `partition of` would wait for every open reader and block all inserts meanwhile.
+-- Creates the missing partitions for this month and the next @ahead months, and returns how many it
+-- created. Workers have no other way to create tables. Each table is created first and attached
+-- afterward, because `partition of` would wait for every open reader and block inserts meanwhile.
 create or replace function ensure_partitions(ahead int default 2) returns int
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare

@@ -5,8 +5,8 @@
 -- `migrate` completes each function's settings with the defaults below. sql/README.md explains when
 -- a function should differ from them.
 
--- The defaults suit a function that finds its rows by their keys. It is planned once in a session,
--- and uses the indexes even if the tables were empty at that time.
+-- The default planner settings of our functions, chosen for index lookups. Each query is planned
+-- once per session, and uses indexes even if the tables were empty at that time.
 create or replace function default_plan_settings() returns table (name text, value text)
 language sql immutable as $$
 	values ('plan_cache_mode', 'force_generic_plan'), ('jit', 'off'),
@@ -15,10 +15,11 @@ language sql immutable as $$
 		('enable_bitmapscan', 'on'), ('enable_sort', 'on')
 $$;
 
--- Adds the default planner settings to every function that does not set them itself. It skips
--- procedures (which could no longer commit), immutable functions, and SQL functions without a `set`
--- clause (which would no longer be inlined). scripts/checks/sql makes sure that no skipped routine
--- runs a query of its own on a table.
+-- Attaches each default planner setting to every function that has no value of its own, except:
+--   * procedures, because a `set` clause would keep them from committing
+--   * SQL functions without a `set` clause, because adding one would prevent inlining
+--   * immutable functions
+-- scripts/checks/sql verifies that these exceptions either are inlined or read no table.
 create or replace function complete_plan_settings() returns void language plpgsql as $$
 declare
 	command text;

@@ -29,7 +29,7 @@ begin
 	end if;
 end $$;
 
--- Refuses all new jobs of a version from now on. Returns false if it was retired already.
+-- Retires a profile version, so that new jobs cannot use it. Returns false if already retired.
 create or replace function retire_profile(version bytea, actor text default null) returns boolean
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -46,9 +46,9 @@ begin
 	return found;
 end $$;
 
--- Stores a profile version for a command, or raises an error if the version is retired. It
--- validates the JSON members that views cast to integers, because one bad row would break those
--- views.
+-- Stores a profile version for a command such as `draftmill submit`, or raises an error if that
+-- version is retired. Views cast some of the profile's JSON values to integers, so those values are
+-- validated here. One bad profile would otherwise break the views.
 create or replace function store_profile(body text, actor text default null) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -67,9 +67,9 @@ begin
 	values (version, given ->> 'name', body, person) on conflict do nothing;
 end $$;
 
--- Stores a profile version in a worker's commit. If an open transaction is storing the same
--- version, it raises DM002 with the version's hash as the message. An insert has no NOWAIT, so the
--- timeout takes its place.
+-- Stores a profile version for a worker, which must not block. If another open transaction is
+-- inserting the same version, this raises DM002 with the version's hash as the error message. The
+-- short lock_timeout stands in for NOWAIT, which INSERT lacks.
 create or replace function store_profile_nowait(sha bytea, name text, body text) returns void
 language plpgsql set lock_timeout = '10ms' as $$
 begin
@@ -94,9 +94,9 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		order by s.profile_sha, s.job_no, s.step_no limit 20) c
 $$;
 
--- Saves first_critic_input() for each profile version that has reached 20 critic calls, as the
--- baseline for detecting prompt growth. Returns the number of new baselines. Workers call it daily,
--- so it runs before the partitions with those calls can be dropped.
+-- Saves the mean input tokens of each profile version's first 20 critic calls, as the baseline for
+-- detecting prompt growth. Returns how many baselines were added. Workers call this daily, so that
+-- a baseline is saved before retention deletes those calls.
 create or replace function record_baselines() returns bigint language sql volatile
 set search_path = draftmill, pg_temp as $$
 	with noted as (

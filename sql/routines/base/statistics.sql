@@ -41,9 +41,9 @@ returns boolean language sql immutable parallel safe set search_path = draftmill
 			> sqrt(margin_below(k2, n2, z) ^ 2 + margin_below(n1 - k1, n1, z) ^ 2) end
 $$;
 
--- The 95% interval of the difference between two proportions of the same n pairs, of which
--- @n_gained count only for the second proportion and @n_lost only for the first (Agresti and Min
--- 2005, "Simple improved confidence intervals for comparing matched proportions").
+-- The 95% confidence interval for the change in a success rate, when the same @n items are tested
+-- twice. @n_gained items succeeded only the second time, and @n_lost only the first time. See
+-- Agresti and Min 2005, "Simple improved confidence intervals for comparing matched proportions".
 create or replace function agresti_min_bounds(n_gained bigint, n_lost bigint, n bigint,
 	out low float8, out high float8)
 language sql immutable parallel safe as $$
@@ -53,12 +53,13 @@ language sql immutable parallel safe as $$
 	where n > 0
 $$;
 
--- The win rate is the proportion of wins among untied pairs, in permille, with its 95% confidence
--- interval. It is significant when the interval excludes one half, that is, when
---   (wins - losses)^2 > z^2 (wins + losses).
--- n_more is the number of additional pairs needed for significance at the current proportions: 0 if
--- the rate is significant, and null if wins and losses are equal. At least 6 untied pairs are
--- required, because five coin tosses all land on the same side one time in 16.
+-- Summarizes pairwise comparisons:
+--   rate       wins / (wins + losses), in permille.
+--   low, high  The rate's 95% confidence interval.
+--   n_more     An estimate of how many more comparisons would make the result significant.
+--              0 if it already is, and null if wins equal losses.
+-- A result is significant if the interval excludes 50% and wins + losses is at least 6. Five are
+-- too few, because five coin tosses all land on the same side one time in 16.
 create or replace function win_rate(n_win bigint, n_tie bigint, n_loss bigint,
 	out rate int, out low int, out high int, out n_more bigint)
 language sql immutable parallel safe as $$
@@ -109,9 +110,11 @@ create or replace function variance_of_mean(n float8, total float8, squares floa
 language sql immutable parallel safe as
 $$ select case when n >= 30 then greatest(squares - total * total / n, 0) / (n - 1) / n end $$;
 
--- A percentile of binned durations: the largest value in the bin that contains it, which is at most
--- 2% above the exact percentile. With @z, returns a bound of its confidence interval instead, or
--- null if the sample is too small.
+-- Estimates a percentile from a histogram of durations. The estimate is at most 2% too high.
+--   @share             The percentile as a fraction, such as 0.95.
+--   @counts, @largest  For each bin, the number of values and the largest value.
+--   @z                 Pass a z-score, such as 1.96, to get a confidence bound of the percentile
+--                      instead. An upper bound is null if the sample is too small.
 create or replace function percentile(share numeric, counts numeric[], largest bigint[],
 	z numeric default 0)
 returns bigint language sql immutable parallel safe as $$

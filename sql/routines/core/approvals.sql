@@ -1,16 +1,20 @@
 -- Which text a person has approved, and whether that approval still covers a later revision.
 
--- What each revision has reused from the earlier revisions of its id: job.kept, as columns.
---   cause        why it exists: rerun, row or from_scratch; or edit, replace or review by `actor`
---   plan         the least that happens to the text: write, review, critique or check
---   from_no      the job that had the text; the plan `write` discards that text
---   verdict_no   the job in which the text passed, under rules that still apply
---   edit_no      the job in which a person last edited the text
---   approval_no  the job with the approval, which applies only while the text is unchanged
---   unread       the approval comes from a search and replace, so it does not cover high stakes
---   seen_no      the job where a person last approved or edited it; a person must decide again
---   sent_by      who sent the text to review; a person must decide again
--- fixed_text_reruns lists the reruns that have changed the text around the body since its approval.
+-- One row for each new revision that refers to an earlier revision's text. It unpacks the JSON in
+-- job.kept, which says where the text came from and who has checked it.
+--   cause              Why the revision exists: `rerun`, `row` (the input row), `from_scratch`,
+--                      or an `edit`, `replace` or `review` by the person `actor`.
+--   plan               What to do with the text: `write` a new one, or send it to `review`, to the
+--                      critic (`critique`), or through the checks (`check`).
+--   from_no            The job that the text comes from.
+--   verdict_no         The job in which the text passed, under rules that still apply.
+--   edit_no            The job in which a person last edited the text.
+--   approval_no        The job in which a person approved it. Any change voids the approval.
+--   unread             The approval was part of a bulk search and replace, which is not enough
+--                      for a high-stakes job.
+--   seen_no            The job in which it was last approved or edited, if it needs a new review.
+--   sent_by            The person who sent the text to review, which also forces a new review.
+--   fixed_text_reruns  The reruns that have changed fixed text, such as a footer, since approval.
 create or replace view v_kept as
 select job_no, k.* from job, json_to_record(kept::json) as k (cause text, actor text, login text,
 	plan text, from_no bigint, verdict_no bigint, edit_no bigint, approval_no bigint,
@@ -36,8 +40,9 @@ language sql stable as $$
 	where o.job_no = number and outcome <> 'failed'
 $$;
 
--- Returns who marked the text of job @number as defective by scoring it 1 or 2, and their note. A
--- score that did not withdraw an output is ignored once a reviewer has edited the text.
+-- If a person has marked the text of job @number as defective (a score of 1 or 2), returns that
+-- person and their note. If the score was given before the job had an output, and a reviewer then
+-- edited the text, the score no longer counts.
 create or replace function defect_of(number bigint) returns table (reviewer text, note text)
 language sql stable as $$
 	select actor, note from draftmill.withdrawal where job_no = number and reason = 'defect'
@@ -59,12 +64,14 @@ from v_kept join outcome using (job_no)
 where approval_no is not null and outcome in ('passed', 'direct') and draft_no = 0;
 
 -- ---- approvals that 0.3.0 or 0.4.0 has carried over to a new revision ----
--- Those releases compared less than src/revision/approval.c does, so these functions check such an
--- approval again before the output is released. They are stricter than the C code, because they
--- compare templates and rules instead of their results.
+-- draftmill 0.3.0 and 0.4.0 could let a new revision inherit an approval although something
+-- relevant had changed. These functions check such an approval again before the output is released.
+-- They are stricter than today's check in src/revision/approval.c: a changed template or rule can
+-- void the approval even if it gives the same result.
 
--- Returns the variables of job @j that appear as {{placeholders}} in its profile. `place` is
--- `output` for the templates in the job's language, and `email` for the settings under `send`.
+-- Returns the variables of job @j that its profile uses as {{placeholders}}. `place` says where:
+--   output  In the profile's `template` for the job's language.
+--   email   In the profile's `send` settings.
 create or replace function named_variables(j job) returns table (place text, name text)
 language sql stable as $$
 	with version as (

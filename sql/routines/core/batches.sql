@@ -1,7 +1,8 @@
 -- Locks, pauses, resumes and cancels batches, and tells the workers about these changes.
 
--- Locks the row of a batch until commit, creating the row if necessary. It waits in the query, and
--- not in the insert, so that describe_wait() can name the batch.
+-- Locks the row of a batch until commit, creating the row if necessary. The insert is skipped if
+-- the row exists, so that any wait for the lock happens in `select for update`. Only there can
+-- describe_wait() tell the user which batch is locked.
 create or replace function lock_batch(name text) returns batch
 language sql set search_path = draftmill, pg_temp as $$
 	select limit_idle_time();
@@ -76,9 +77,11 @@ begin
 	return b.state;
 end $$;
 
--- Pauses a batch automatically, for `budget`, `escalations`, `failing` or `lost_commits`, and
--- returns whether it did. Any reason replaces `budget`, so that raising the budget does not resume
--- the batch. `lost_commits` replaces any reason, and stays until the batch is resumed.
+-- Pauses a batch automatically, and returns whether anything changed. @reason is `budget`,
+-- `escalations`, `failing` or `lost_commits`. A batch that is already paused keeps its old reason,
+-- except in two cases:
+--   - The old reason is `budget`. If that stayed, raising the budget would resume the batch.
+--   - The new reason is `lost_commits`, which has the highest priority.
 create or replace function pause_batch(name text, reason text, detail text default null)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -109,8 +112,9 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		and not exists (select from pending_pause where batch = name)
 $$;
 
--- Returns `held`, `released`, or null for a batch that was never on hold. A job can be held by its
--- own message or profile, so a batch can be on hold without having a row.
+-- Returns the hold status of a batch: `held`, `released`, or null if it was never on hold. If the
+-- table `batch` records no hold, the batch still counts as held when one of its jobs is held,
+-- because a job's Kafka message or profile can also ask for a hold.
 create or replace function hold_of(name text) returns text language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -133,10 +137,12 @@ create or replace function paused_batches(names text[]) returns setof text langu
 	select batch from draftmill.pending_pause where batch = any(names)
 $$;
 
--- A circuit breaker: pauses a batch if over 30% of its first 200 jobs with one profile version need
--- review. It adds the jobs @ended to these samples, and returns the batches that it has paused.
--- Jobs that say nothing about the profile's quality, such as canceled ones or reused texts, are not
--- sampled. The lock timeout is short because the worker's heartbeats wait behind this call.
+-- A circuit breaker that pauses a batch if over 30% of its first 200 finished jobs were escalated.
+-- Each profile version is counted separately. Workers pass in the jobs that have just @ended, and
+-- get back the batches that this call has paused.
+--
+-- Jobs that say nothing about the profile's quality, such as canceled ones, are not counted. The
+-- lock timeout is short because the worker's heartbeats wait behind this call.
 create or replace function sample_batches(ended bigint[])
 returns table (name text, percent int, reason text)
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = 200
@@ -173,7 +179,8 @@ begin
 				and stop_reason <> 'high_stakes';
 		continue when percent <= 30;
 		if (try_lock_batch(name)).batch is null then
-			-- Reopen the sample, so that the batch's next job tries again.
+			-- The batch is locked, so it cannot be paused now. Make the sample one job
+			-- short, so that the next job to finish repeats this check.
 			update batch_sample set jobs = trim_array(jobs, 1)
 				where batch = name and profile_sha = version;
 		elsif pause_batch(name, 'escalations', reason) then
@@ -182,12 +189,13 @@ begin
 	end loop;
 end $$;
 
--- Workers poll this to learn of paused, canceled and held batches. It returns nothing if no batch
--- has changed since the session's last call. Otherwise, and on the first call, it returns a row of
--- nulls, followed by all batches that are not running or have a hold.
+-- Workers poll this to learn of paused, canceled and held batches. If no batch has changed since
+-- the session's last call, it returns nothing. If one has, or on the first call, it returns a
+-- marker row of nulls, and then all batches that are paused, canceled, held or released.
 --
--- Changes may commit out of order, so it remembers a snapshot instead of a time. A pause that has
--- already ended is still reported once, because it resets the workers' counts of failures.
+-- The last call is remembered as a snapshot, not a time, because changes may commit out of order. A
+-- batch that was paused and resumed between two calls is reported as paused once, so that the
+-- worker resets its count of the batch's failures.
 create or replace function changed_batches()
 returns table (name text, batch_state text, batch_hold text) language plpgsql stable as $$
 declare
@@ -197,7 +205,8 @@ declare
 	n_changes bigint;
 	missed text[];
 begin
-	-- The upper bound excludes rows that were restored from another server.
+	-- Find the changes since the last call. Transaction ids from the future are ignored,
+	-- because such rows were restored from another server's dump.
 	select count(*), array_agg(batch) filter (where c.state = 'paused' and 'running' =
 			(select b.state from draftmill.batch b where b.batch = c.batch))
 		into n_changes, missed
@@ -217,10 +226,11 @@ begin
 	end if;
 end $$;
 
--- Wakes the parked jobs of one canceled batch so that workers end them, and returns their number.
--- It revisits the batch for a minute, because a worker may park a job before it learns of the
--- cancellation, and for as long as the batch has reviews. A job whose call is in a provider batch
--- stays parked until the result shows what was billed.
+-- Wakes the parked jobs of one canceled batch so that workers end them. Returns how many it woke. A
+-- job whose call is in a provider batch stays parked until the result shows what was billed.
+--
+-- A worker may park a job before it learns of the cancellation. Later calls therefore check the
+-- same batch again, until a minute has passed and the batch has no open reviews.
 create or replace function wake_canceled() returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off as $$

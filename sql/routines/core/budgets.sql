@@ -2,7 +2,7 @@
 -- grant is a part of a cap that one worker may spend without taking a lock. Workers acquire grants
 -- one at a time, and the grants never add up to more than the cap. Amounts are in micro-USD.
 
--- Returns the date of @at in the configured time_zone. The daily cap resets when it changes.
+-- Returns the date of @at in the configured time_zone. The daily spending cap uses these days.
 create or replace function local_day(at timestamptz default clock_timestamp()) returns date
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -12,9 +12,9 @@ begin
 	return greatest((at at time zone coalesce(zone.name, 'UTC'))::date, zone.first_day);
 end $$;
 
--- Stores the time_zone of a worker that starts, so that all workers and commands agree on the day.
--- The day never goes back, or each change of the zone could renew the daily cap. Returns false if
--- PostgreSQL does not know the zone.
+-- Stores a worker's time_zone setting at startup, so that all workers and commands agree on today's
+-- date. Returns false if PostgreSQL does not know the zone. A change of zone never moves that date
+-- backward, because switching zones could otherwise reset the daily cap again and again.
 create or replace function set_time_zone(new_name text) returns boolean
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -25,10 +25,11 @@ exception when invalid_parameter_value then
 	return false;
 end $$;
 
--- One row for each share of a batch's budget, or of the daily cap if `batch` is null, that a worker
--- or a provider batch holds. A worker without a lease is dead and can no longer commit, so its open
--- calls count as spent and the rest of its grant is freed. A provider batch's grant `is_durable`,
--- and counts against its batch's budget and the cap of the day on which it was created.
+-- One row for each grant: a part of a spending cap that is set aside for one worker or one provider
+-- batch. The cap is the budget of `batch`, or the daily cap if `batch` is null.
+--   - If a worker has died, its unfinished calls count as spent, and its unused money is freed.
+--   - A provider batch counts against both caps: the budget, and the daily cap of the day on which
+--     it was created. Its rows have `is_durable` set.
 create or replace view v_budget_grant as
 select worker_id, grant_no, batch, day, spent_earlier,
 	case when is_alive then spent else spent + reserved end as spent,
@@ -56,9 +57,12 @@ begin
 		where lease_until > '-infinity');
 end $$;
 
--- Sums all grants of a batch's budget except one, or of today's cap if the batch is null.
--- `committed` is the most that they can spend. A call that is open at midnight counts on both days.
--- `durable` is the part of `reserved` that provider batches hold.
+-- Returns how much of a spending cap is taken by all grants other than the caller's own. The cap is
+-- the budget of @of_batch, or today's daily cap if @of_batch is null.
+--   spent      Already spent.
+--   reserved   Reserved for unfinished calls. A call that spans midnight counts on both days.
+--   committed  The total size of the grants, which is the most that their holders can spend.
+--   durable    The part of `reserved` that belongs to provider batches.
 create or replace function other_grants(of_batch text, today date, except_worker bigint,
 	except_grant bigint, out spent numeric, out reserved numeric, out committed numeric,
 	out durable numeric)
@@ -76,7 +80,8 @@ begin
 	where (s.worker_id, s.grant_no) <> (except_worker, except_grant);
 end $$;
 
--- Serializes changes to budget grants. Only workers hold this lock until they commit.
+-- Takes the global lock that serializes changes to budget grants. A worker may keep the lock for
+-- the rest of its transaction. Any other caller must release it at once, as confirm_charge() does.
 create or replace function lock_budgets() returns void language plpgsql as $$
 begin
 	perform from draftmill.budget_lock for update;
@@ -86,9 +91,9 @@ begin
 	end if;
 end $$;
 
--- Merges a batch's grants that have been idle for over a day into one row, so that a long-lived
--- batch does not slow down other_grants(). Workers forget a grant after 30 idle seconds. The row
--- has a negative worker_id, which no commit writes to.
+-- Merges a batch's budget grants that have been idle for over a day into one row, so that summing
+-- the grants stays fast. This is safe because a worker never reuses a grant that was idle for 30
+-- seconds. The merged row gets a negative worker_id, so that no worker can overwrite it.
 create or replace function merge_old_grants(of_batch text, today date) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	with merged as (
@@ -155,7 +160,7 @@ begin
 		unspent := greatest(allowance - others.spent - others.durable - spent, 0);
 		ceiling := greatest(allowance - others.committed, 0);
 
-		-- Acquire enough for one more round of calls, but leave most of the cap to others.
+		-- Add headroom for the next calls, but leave most of the cap to other workers.
 		if prefetches then
 			prefetch := least(reserved, greatest(ceiling - needed, 0) / 4);
 		end if;
@@ -163,8 +168,8 @@ begin
 		-- Cover the calls in flight, even if the cap was lowered.
 		granted := greatest(granted, spent + sent);
 
-		-- Pause the batch if it cannot afford a parked call, once all open calls have
-		-- ended. If a person has locked the batch, a later commit pauses it.
+		-- Pause the batch if no call is in progress and its budget cannot pay for any
+		-- waiting call. If the batch is locked, a later commit pauses it.
 		if state = 'running' and refused > unspent and reserved + others.reserved = 0 then
 			if (try_lock_batch(name)).budget = cap then
 				perform pause_batch(name, 'budget');
@@ -187,8 +192,8 @@ begin
 	where prior.commit_no < excluded.commit_no; -- a lost connection may deliver an old commit
 end $$;
 
--- Whether the day's grants and charges leave room for @micro_usd. @own_cap is the caller's daily
--- cap, or null.
+-- Whether another @micro_usd can be spent on @on_day without exceeding the daily cap. If the caller
+-- has a daily cap in its own settings (@own_cap), that cap must be met as well as the workers' cap.
 create or replace function fits_daily_cap(micro_usd bigint, on_day date, own_cap bigint)
 returns boolean
 language sql set search_path = draftmill, pg_temp as $$
@@ -196,10 +201,13 @@ language sql set search_path = draftmill, pg_temp as $$
 		> least(daily_cap(), own_cap)) is not true
 $$;
 
--- Charges a call made by a command to the daily cap. Returns false, and charges nothing, if that
--- would exceed the cap. A negative amount is a refund. A person may leave the transaction open, so
--- this does not lock the budgets, and each session has its own row. The caller must therefore
--- commit, and then call confirm_charge() before it spends the money.
+-- Counts the cost of a model call against the daily cap, when a command makes the call instead of
+-- a worker. Returns false, and charges nothing, if the cap would be exceeded. A negative amount is
+-- a refund.
+--
+-- A command might leave its transaction open and block the workers, so this takes no budget lock,
+-- and writes to a separate row for each session. The caller must therefore commit, and then call
+-- confirm_charge() before it spends the money.
 create or replace function charge_day(micro_usd bigint, on_day date default local_day(),
 	own_cap bigint default null) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$

@@ -1,20 +1,24 @@
--- A profile's campaign is the source of its ids, for submitted rows and for messages that name no
--- source. Up to 0.4.0, such messages were stored under the empty source instead. The source is part
--- of the delivery key, so their ids keep it, and the functions here find them from their campaign.
+-- Decides which `source` a job gets. The source is the namespace of the job's id, and defaults to
+-- the `campaign` setting of the job's profile.
+--
+-- Up to draftmill 0.4.0, the default for Kafka messages was the empty string. An id that was stored
+-- that way must keep the empty source, because its delivery key would otherwise change. The
+-- functions here also recognize those ids.
 
 -- Removes the suffix `-corrections` or `-corrections-N` from a batch's name. It must match
 -- job_line_corrected_batch() in C.
 create or replace function corrected_batch(name text) returns text language sql immutable
 return regexp_replace(name, '(?<=.)-corrections(-[0-9]+)?$', '');
 
--- The source of a job whose message names none, given its profile's keys `campaign` and `once_per`.
--- Null if the profile gives it no source. It must match job_line_source() in C.
+-- Returns the default `source` (the namespace of job ids) for a profile with these settings. That
+-- is the campaign, which may be null, or `CAMPAIGN/BATCH` with `once_per: batch`. It must match
+-- job_line_source() in C.
 create or replace function campaign_source(campaign text, once_per text, batch text) returns text
 language sql immutable
 return case once_per when 'batch' then coalesce(campaign, '') || '/' || corrected_batch(batch)
 	else campaign end;
 
--- The keys `campaign` and `once_per` of each of these profile versions.
+-- Returns the settings `campaign` and `once_per` of each of these profile versions.
 create or replace function campaigns_of(versions bytea[])
 returns table (profile_sha bytea, campaign text, once_per text) language sql stable as $$
 	select profile_sha, keys.*
@@ -22,7 +26,8 @@ returns table (profile_sha bytea, campaign text, once_per text) language sql sta
 	where profile_sha = any(versions)
 $$;
 
--- Whether any profile version gives this source to its jobs. It parses all of them.
+-- Whether @source is the default namespace for job ids in any profile version. This has to parse
+-- the JSON of every stored profile version.
 create or replace function is_campaign_source(source text) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -31,10 +36,11 @@ begin
 			and starts_with(source, campaign_source(campaign, once_per, '')));
 end $$;
 
--- Finds the jobs that are stored under the empty source, by the first keys of their ids.
--- `campaign_key` is the first key that a job would have with its campaign as the source.
--- `campaign_key`, `profile` and `batch` are null if `prune` has dropped the job, and `sha` is null
--- if it was erased.
+-- Looks up jobs whose `source` is the empty string, which was the default up to draftmill 0.4.0.
+-- @identities are their `first_key` values.
+--   campaign_key  The `first_key` that the job would have with its campaign as the source.
+--   sha           The job's content hash, or null if the job was erased.
+-- If `prune` has deleted the job, `campaign_key`, `profile` and `batch` are null.
 create or replace function sourceless_jobs(identities uuid[])
 returns table (sourceless_key uuid, revision bigint, sha bytea, campaign_key uuid, profile text,
 	batch text)
@@ -54,9 +60,11 @@ begin
 	from stored left join campaigns using (profile_sha);
 end $$;
 
--- Returns the `job_no` of each of @jobs that must use the empty source, because its id is already
--- stored under that source. intake.sql describes new_job. For a submitted row, only `job_no`,
--- `first_key`, `sourceless_key` and `sha` need to be set.
+-- Returns the job_no of each new job whose id is already stored with an empty `source`, the default
+-- up to draftmill 0.4.0. Such a job must use the empty source too, or it would count as a new id.
+--
+-- intake.sql describes the type new_job. For an input row from `submit`, the caller need only set
+-- `job_no`, `first_key`, `sourceless_key` and `sha`.
 create or replace function keeping_empty_source(jobs new_job[]) returns setof bigint
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -69,21 +77,23 @@ begin
 	return query select distinct j.job_no
 	from unnest(jobs) j join sourceless_jobs(identities) earlier using (sourceless_key)
 	where j.sourceless_key <> j.first_key and case
-		-- The id is stored under both sources. Only a message without a source
-		-- continues under the empty one.
+		-- The id exists under both the empty source and the campaign's source. Use the
+		-- empty one only if the new job's Kafka message did not specify a source.
 		when exists (select from known_revisions(j.first_key) offset 0) then
 			j.default_source is not null and earlier.campaign_key = j.first_key
 		when earlier.campaign_key = j.first_key then true
-		-- The earlier job was erased and then dropped. Its campaign is unknown,
-		-- so assume that it is this one, and the erasure applies.
+		-- The earlier job was erased and then pruned, so its campaign is unknown. Assume
+		-- that it was the new job's campaign, so that the erasure also blocks the new job.
 		when earlier.profile is null and earlier.sha is null then true
-		-- A job with an explicit source matches only a dropped job with equal content.
+		-- The new job specifies its source. Treat it as the same id only if the earlier job
+		-- had the same content and was pruned, which leaves its campaign unknown.
 		when j.default_source is null then earlier.profile is null and earlier.sha = j.sha
 		-- With `once_per: batch`, the same id in another batch is a different job,
 		-- unless the new one has a higher revision.
 		when j.default_source = 'batch' and j.revision <= earlier.revision
 			and earlier.batch is distinct from j.batch then false
-		-- Otherwise the earlier job matches if it has the same profile or was dropped.
+		-- In all other cases, treat the two jobs as the same id if they have the same
+		-- profile, or if the earlier job was pruned and its profile is unknown.
 		else coalesce(earlier.profile = j.profile, true) end;
 end $$;
 

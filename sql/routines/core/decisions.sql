@@ -33,9 +33,12 @@ begin
 	return answer;
 end $$;
 
--- Concatenates the fields of a reviewer's edit into one `body` with byte `offsets`, as drafts are
--- stored. @parts must have exactly the profile's fields, @names. If the profile has none, the text
--- is @whole instead. `body` is null if a field is missing, extra or blank.
+-- Converts a reviewer's edit to the format of a draft: one `body`, with each field's
+-- byte `offsets`.
+--   @names  The profile's field names, such as subject and body.
+--   @whole  The edited text, if the profile has no fields.
+--   @parts  The edited fields as a JSON object, if the profile has fields.
+-- The returned `body` is null if a field is missing, extra or blank.
 create or replace function join_edit(names text[], whole text, parts jsonb, out body text,
 	out offsets text)
 language plpgsql immutable as $$
@@ -62,8 +65,9 @@ begin
 	offsets := '{' || offsets || '}';
 end $$;
 
--- Returns the names of a job's checks that a reviewer may not override. It also reads the draft's
--- check results, because a check that the job's message leaves unnamed has its name only there.
+-- Returns the names of a job's checks that a reviewer may not override. Checks are defined in the
+-- profile or in the job's Kafka message. A check in the message may have no name, so its generated
+-- name is read from the draft's check results.
 create or replace function checks_without_override(number bigint) returns setof text
 language sql stable as $$
 	select c ->> 'name'
@@ -75,7 +79,8 @@ language sql stable as $$
 	where job_no = number and c ->> 'overridable' = 'false'
 $$;
 
--- The names of the hard checks that a draft fails and that @override does not name, or null.
+-- Lists the hard checks that a draft fails, except those that the reviewer overrides in @override.
+-- Returns their names separated by commas, or null if there are none.
 create or replace function failed_hard_checks(reviewed draft, override text) returns text
 language sql stable as $$
 	select string_agg(c ->> 'name', ', ') from json_array_elements(reviewed.checks::json) c
@@ -157,7 +162,7 @@ begin
 		and job_no = any(array(select rounds_of(array[d.job_no])))) >= 2 then
 		array['max_rounds',
 			'This job was already revised twice. Approve, edit or reject it.']
-	-- The new round is a job, and a job is limited to 1 MiB.
+	-- `revise` creates a job that includes the draft and the note, and must fit in 1 MiB.
 	when d.verdict = 'revise' and octet_length(json_build_array(reviewed.body, d.note)::text)
 		+ (select octet_length(payload) from job where job_no = d.job_no) > 1040000 then
 		array['invalid',
@@ -165,8 +170,8 @@ begin
 	end;
 end $$;
 
--- Whether a @retry has the same content as the @stored decision. The seals cover the texts, and
--- cannot be compared once an erasure has deleted the job's salt.
+-- Whether a @retry has the same content as the @stored decision. Their texts and notes are compared
+-- by `seal`, a salted hash. That comparison is skipped for an erased job, whose salt is gone.
 create or replace function is_same_decision(stored decision, retry decision, job_salt bytea)
 returns boolean language sql immutable as $$
 	select (stored.job_no, stored.verdict, stored.reviewer, stored.override)
@@ -205,8 +210,8 @@ begin
 	end if;
 
 	perform lock_job(new.job_no);
-	-- No index keeps ids unique across jobs, so calls with the same id are serialized.
-	-- Generated ids skip the lock, because bulk decisions would exhaust the lock table.
+	-- No unique index covers decision_id, so lock the id against concurrent calls. A random id
+	-- generated above needs no lock, which keeps bulk decisions from filling the lock table.
 	if decide.decision_id is not null then
 		perform pg_advisory_xact_lock(uuid_hash_extended(new.decision_id, 0));
 	end if;
@@ -221,7 +226,7 @@ begin
 	new.seal := hash_of('seal', job_salt, new.draft_sha,
 		hash_field(new.body), hash_field(new.note));
 
-	-- A decision_id that was used before changes nothing.
+	-- If this decision_id is known, store nothing. A retry gets the decision's current state.
 	select * into earlier from decision where decision_id = new.decision_id;
 	if found and not is_same_decision(earlier, new, job_salt) then
 		return refusal_result(new.decision_id, new.job_no, 'id_in_use',
@@ -320,8 +325,11 @@ begin
 	end if;
 end $$;
 
--- Revokes a pending decision. @reason is `failed_check`, with the names of the checks in @detail;
--- `invalid`, with a message; `unconfirmed_figures`, with their places; or `unchecked`.
+-- Revokes a pending decision that the worker cannot accept. @reason is one of:
+--   failed_check         The text fails hard checks. @detail has their names.
+--   invalid              The decision is invalid. @detail is the error message.
+--   unconfirmed_figures  The edit has figures that the job's data lacks. @detail says where.
+--   unchecked            The worker could not run the checks or render the text.
 create or replace function refuse_decision(number bigint, decision_n int, reason text, detail text)
 returns v_decision language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare

@@ -1,14 +1,17 @@
 -- Detects failovers, restores and lost commits, and fences the workers that ran before them.
 --
--- An epoch is a period without a failover or a restore. After one of these, commits are presumed
--- lost unless the old primary waited for the promoted standby. A loss is proven if a worker has
--- counted more commits or heartbeats than are stored, or if Kafka's committed offsets are ahead of
--- the database; see src/worker/process/recovery.c. If commits waited for only some standbys, a loss
--- is ruled out once every live worker has found all of its own commits. Email senders take part
--- like workers; see renew_sender().
+-- Each failover or restore starts a new *epoch*. Whether it has lost commits is decided as follows:
+--   - A loss is assumed, except after a failover in which all standbys were synchronous.
+--   - If only some standbys were synchronous, the assumption is dropped once every live worker has
+--     confirmed that all of its own commits are still there.
+--   - A loss is certain if a worker has made more commits or heartbeats than the database shows, or
+--     if Kafka's committed offsets are ahead of the database; see src/worker/process/recovery.c.
+--
+-- Email senders check their own commits as workers do; see renew_sender().
 
--- The cluster and its timeline, or null if the server does not reveal them. A promotion changes the
--- checkpoint's timeline only minutes later, and the recovery's timeline covers that gap.
+-- Returns the server's system identifier and WAL timeline as `ID/TIMELINE`, or null if they cannot
+-- be read. After a promotion, pg_control_checkpoint() can show the old timeline for minutes, so
+-- this also reads pg_control_recovery() and takes the higher timeline.
 create or replace function timeline() returns text language plpgsql stable as $$
 begin
 	return (pg_control_system()).system_identifier || '/' || greatest(
@@ -18,9 +21,9 @@ exception when others then
 	return null;
 end $$;
 
--- How this server's commits are replicated. It reads only what needs no pg_monitor.
+-- Returns how this server's commits are replicated. It works without the pg_monitor role.
 --   synchronous   Each commit waits for all standbys.
---   mixed         Each commit waits for some of them, or they cannot be counted.
+--   mixed         Each commit waits for only some standbys, or the standbys cannot be counted.
 --   asynchronous  There is a standby, but commits do not wait for it.
 --   none          No standby is known.
 create or replace function replication() returns text language plpgsql stable as $$
@@ -59,9 +62,9 @@ create or replace function durability_warnings() returns setof text language sql
 	) as warnings (applies, warning) where applies
 $$;
 
--- Whether this server was a standby during epoch @e: it is not that epoch's primary, but was
--- already running when the primary was last seen. A restored backup or a restarted primary started
--- later.
+-- Whether this server was a standby of the primary that epoch @e records. We assume so if both were
+-- running at the same time. A restored backup or a restarted primary would have started only after
+-- the old primary was last seen.
 create or replace function was_standby(e epoch) returns boolean language sql stable as $$
 	select pg_postmaster_start_time() <> e.server_started_at
 		and pg_postmaster_start_time() < e.seen_at
@@ -122,8 +125,10 @@ begin
 	end loop;
 end $$;
 
--- Records a failover or a restore by starting the epoch after @e. @why_lost says why commits may be
--- lost, or is null. @awaited lists the workers that can still disprove the loss, or is null.
+-- Records a failover or a restore by starting the epoch after @e.
+--   @why_lost  Why commits may have been lost. Null if none were.
+--   @awaited   If a loss is only suspected, the workers and senders that can rule it out by all
+--              confirming that their commits are still there. Null in other cases.
 create or replace function begin_epoch(e epoch, why_lost text, awaited bigint[]) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	insert into epoch (epoch_no, loss, needs_pause, unconfirmed, kafka_checked_for)
@@ -135,13 +140,15 @@ language sql set search_path = draftmill, pg_temp as $$
 		unconfirmed = null, kafka_checked_for = excluded.kafka_checked_for
 	where (epoch.loss is null or epoch.unconfirmed is not null)
 		and why_lost is not null and awaited is null;
-	-- Workers whose registration was lost may still run, so their ids are not reused.
+	-- A running worker's row may be among the lost commits. Skip ahead in the sequence, so that
+	-- no new worker gets the same id.
 	select setval('worker_worker_id_seq', nextval('worker_worker_id_seq') + 10000)
 		where why_lost is not null;
 $$;
 
--- Whether epoch @e already records a loss of commits that happened after a process's @own_epoch.
--- That process must not report its own missing commits as a second loss.
+-- Whether the current epoch @e already records lost commits, and began after a worker or sender
+-- registered (in @own_epoch). If so, any commits that this process finds missing belong to the
+-- known loss, and must not be reported as a new one.
 create or replace function is_loss_recorded(e epoch, own_epoch int) returns boolean
 language sql stable as $$
 	select e.loss is not null and e.unconfirmed is null
@@ -149,9 +156,10 @@ language sql stable as $$
 		and own_epoch is distinct from e.epoch_no
 $$;
 
--- Returns a sentence with the evidence that the database has lost commits, or null if there is none
--- or epoch @e already records the loss. @own_epoch is the epoch in which worker @id registered, or
--- null if its row is missing. check_epoch() describes the other arguments.
+-- Looks for proof that the database has lost commits, and returns it as a sentence. Returns null if
+-- there is no proof, or if epoch @e already records the loss. @own_epoch is the epoch in which
+-- worker @id registered, and is null if the table `worker` has lost that worker's row.
+-- check_epoch() describes the other arguments.
 create or replace function proven_loss(e epoch, id bigint, own_epoch int, n_acknowledged bigint,
 	n_beats bigint, is_behind_kafka boolean) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -213,8 +221,8 @@ begin
 	return (select epoch from epoch order by epoch_no desc limit 1);
 end $$;
 
--- Records that worker or sender @id has found all of its commits after a failover. When all of them
--- have confirmed that, the epoch is marked as having lost nothing.
+-- Records that worker or sender @id has lost none of its commits in a failover. Once every worker
+-- and sender has confirmed this, epoch @number is marked as having lost nothing.
 create or replace function confirm_epoch(number int, id bigint) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	update epoch set unconfirmed = array_remove(unconfirmed, id)
@@ -249,10 +257,12 @@ begin
 		coalesce(e.loss, 'a standby was promoted') end;
 end $$;
 
--- After lost commits, pauses every batch that might repeat work: those with unfinished jobs, held
--- outputs or reviews of emails, and those in the JSON array @unread, which have unread records in
--- Kafka. @ends has the topics' end offsets. Workers can join epoch @number only after this call.
--- Returns the batches, including those that stay in pending_pause because someone has locked them.
+-- After the database has lost commits, pauses every batch that might repeat work: those with
+-- unfinished jobs, held outputs, emails in review, or unread Kafka records. Returns their names. A
+-- locked batch is returned too, but waits in pending_pause to be paused later.
+--   @number  The new epoch. Workers cannot register in it before this call.
+--   @unread  A JSON array of the batches that have unread Kafka records.
+--   @ends    The end offsets of the Kafka topics.
 drop function if exists pause_after_loss(int, json);
 create or replace function pause_after_loss(number int, unread json, ends json default null)
 returns setof text language plpgsql security definer set search_path = draftmill, pg_temp as $$

@@ -8,13 +8,14 @@
 --      |                         +--a worker rejects it--> dead_letter
 --      +--`submit` fails or is killed--> interrupted
 --
--- Submitting a row again starts it over. A batch cannot be released while one of its jobs is in
--- any of these states, unless an operator abandons them.
+-- A job that is submitted again goes back to `sending`. A batch cannot be released while it has
+-- jobs in any of these states, unless an operator abandons those jobs.
 
--- The submitted jobs that no worker has stored, with their state. Besides the states above, a job
--- can be `replaced` by a correction, `canceled` or `abandoned`, and its batch then does not wait
--- for it. The table can also have rows for stored jobs that were submitted again, which this leaves
--- out.
+-- The jobs that were submitted but that no worker has stored, each with its `state`:
+--   sending, unread                The job is on its way through Kafka.
+--   interrupted, dead_letter       `submit` did not finish, or a worker rejected the job.
+--   replaced, canceled, abandoned  The job's batch no longer waits for it.
+-- Unlike the table expected_job, this omits jobs that were submitted again after being stored.
 create or replace view v_expected_job as
 select key, first_key, revision, sha, batch, submission_no, message_sha, dead_letter_no, corrects,
 	is_replaced, case

@@ -7,9 +7,11 @@
 --           +--> withdrawn: by a person, by `rerun`, or for a review_blocker()
 --           +--> withdrawn for a score of 1 or 2; the job's next round takes the text to review
 --
--- A job's `held` never changes, so a worker can leave the text out of its events without asking.
--- Rows of `release` and `withdrawal` for an existing output are added only under its job's lock, so
--- a release never follows a withdrawal. output_queue lists the outputs that still need a worker.
+-- A worker leaves a held job's text out of its Kafka events. It needs no query to decide that,
+-- because job.held never changes. output_queue lists the outputs that still need a worker.
+--
+-- An existing output is released or withdrawn only under its job's lock, so that a withdrawn output
+-- can never be released.
 
 -- ---- batches ----
 
@@ -71,10 +73,11 @@ end $$;
 
 -- ---- outputs ----
 
--- The held outputs of a batch that will never be released, assuming that the batch is not canceled.
--- Calling review_blocker() for a million outputs would be slow. Instead, this takes the queue rows
--- that a deadline, a withdrawal or an erasure has made due, and the jobs that were replaced or
--- canceled.
+-- Returns the job_no of each held output in a batch that can never be released. It does not check
+-- whether the whole batch is canceled. Calling review_blocker() for a million outputs would be
+-- slow, so this looks directly for:
+--   - Outputs that have expired, or were withdrawn or erased. Their `due_at` has passed.
+--   - Jobs that were replaced or canceled.
 create or replace function blocked_outputs(name text) returns setof bigint language plpgsql stable
 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 begin
@@ -96,9 +99,9 @@ begin
 		- (select count(*) from blocked_outputs(name));
 end $$;
 
--- How old the held outputs of a batch are, as JSON, or null if it holds none. An output's day is
--- the date that its prompt called `today`, or the day of intake for a job of 0.2.0. Ages are in
--- days, in the workers' time zone.
+-- Returns the dates and the ages in days of a batch's oldest and newest held outputs, as JSON, or
+-- null if it has none. An output's date is the one that the model was given as `today`. Jobs from
+-- draftmill 0.2.0 use their date of intake instead. Dates are in the workers' time zone.
 create or replace function held_text_ages(name text) returns json language plpgsql stable
 security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set enable_nestloop = off set enable_seqscan = on as $$
@@ -119,8 +122,8 @@ end $$;
 
 -- ---- for workers ----
 
--- The batches whose held outputs can be released or dropped now. It skips from one batch to the
--- next in the index, so it reads one row for each batch that has held outputs.
+-- Returns the released or canceled batches that still have held outputs for workers to process. The
+-- recursive query emulates an index skip scan, so it reads one row of output_queue for each batch.
 create or replace function releasing_batches() returns setof text
 language plpgsql stable as $$
 begin
@@ -140,9 +143,9 @@ begin
 		or exists (select from releasing_batches());
 end $$;
 
--- Releases or withdraws the outputs that claim_outputs() took from the queue, and returns its
--- result. If @is_releasing is false, they were taken because their `due_at` has passed, and none of
--- them is released.
+-- For claim_outputs(): releases or withdraws the outputs of the jobs @numbers, and returns the
+-- `action` that the worker must take for each. @is_releasing is false for outputs that have
+-- expired, or were withdrawn or erased. Those are never released.
 create or replace function settle_outputs(numbers bigint[], is_releasing boolean)
 returns table (number bigint, action text) language plpgsql as $$
 declare
@@ -182,7 +185,8 @@ begin
 				and (select true from release where job_no = n) then 'withdrawn'
 			when withdrawn_for = 'defect' and blocker is null then 'review'
 			when withdrawn_for is not null or obstacle is not null then null
-			-- An approval from an earlier revision must still cover this output.
+			-- If the job has inherited an approval from an earlier revision, release
+			-- the output only if that approval is still valid.
 			when (select kept::json ->> 'approval_no' from job where job_no = n) is null
 				then 'released'
 			when not return_stale_approval(n) then 'released'
@@ -224,14 +228,16 @@ begin
 			-- A job that `prune` has dropped has no row to lock.
 			else (select true from job where job_no = n) is null
 		end
-		-- Limit last, or a few locked jobs at the front would block all others.
+		-- Apply the limit after skipping locked jobs, so they cannot block the queue.
 		limit max_rows);
 end $$;
 
--- Takes up to @max_rows outputs of one releasing batch from the queue, and as many that are due.
--- Each call picks a batch at random, so a large one does not hold up the others. Locking the batch
--- ensures that nothing is released once its cancellation has returned. In this transaction, the
--- caller must complete the `action` of each row:
+-- Takes outputs from output_queue, and releases or withdraws them. Each call takes:
+--   - Up to @max_rows whose `due_at` has passed, such as expired or withdrawn ones.
+--   - Up to @max_rows of one released or canceled batch. The batch is picked at random, so that a
+--     large one does not delay the others. It is locked, so that no release follows a cancellation.
+--
+-- In the same transaction, the calling worker must complete the `action` of each returned row:
 --   released   The output is now released. Create its event.
 --   withdrawn  Create the event that takes back a released output.
 --   review     Create the round that takes the output to review.

@@ -16,8 +16,8 @@
 --   moved              Put the job in the batch `home`, and hold it if `is_held`.
 --   paused             Store the job without its first step, because its batch is paused.
 --   follows            Name `predecessor` as the previous revision in the job's events.
---   keeps              Start from the current_text() in `kept`, or from scratch if that is null.
---   follows_rejection  Start from the rejection_to_keep() in `kept`.
+--   keeps              Reuse the earlier text in `kept`, or write a new one if `kept` is null.
+--   follows_rejection  Require a review, because of the earlier rejection described in `kept`.
 --   later              Retry, because a row is locked or an earlier revision must be stored first.
 --
 -- These verdicts refuse the job:
@@ -30,13 +30,13 @@
 --   starts             The job comes with the first step of its loop.
 --   has_ended          That step ends the job as superseded or canceled.
 --   kept_no            The job whose text this one starts from, or 0.
---   knows_rejection    The job starts from a rejection_to_keep().
+--   knows_rejection    The worker has already applied the verdict `follows_rejection`.
 --   previous_revision  The revision that its events name as the previous one, or -1.
---   needs_hold         Its message, its profile or its day asks for a hold.
---   past_day           The day that its message names, if that day has passed.
---   is_of_campaign     The job may replace the job of another profile.
---   sourceless_key     Its first key under the empty source. This equals `first_key` unless the
---                      job has the source that its profile gives to submitted rows.
+--   needs_hold         Its message or its profile asks for a hold, or it is a late email.
+--   past_day           The date `today` in its message, if that date is in the past.
+--   is_of_campaign     Its profile sets `campaign`, so it may replace another profile's job.
+--   sourceless_key     The `first_key` that it would have with an empty source, if it has its
+--                      profile's default source. For any other job, this equals `first_key`.
 --   default_source     Null if its message names a source. Otherwise the profile's `once_per`, or
 --                      `invalid` if the job cannot have the profile's source.
 
@@ -57,9 +57,10 @@ begin
 	select key from locked;
 end $$;
 
--- Compares each of @jobs with what was submitted under its key. A job has no row if nothing was.
--- `is_submitted` means that both the content and the batch match a submission, and `is_reserved`
--- that only other content was submitted and is still expected.
+-- Compares each of @jobs with the rows that `submit` has recorded in expected_job under the same
+-- idempotency key. Jobs without such a row are left out of the result.
+--   is_submitted  The job was submitted with this content and this batch.
+--   is_reserved   The key is taken by a job with different content, which has yet to arrive.
 create or replace function submissions_of(jobs new_job[])
 returns table (job_no bigint, is_submitted boolean, differs_from_submission boolean,
 	is_reserved boolean, has_submitted_content boolean, submitted_version bytea)
@@ -80,9 +81,10 @@ language sql stable as $$
 	group by job.job_no
 $$;
 
--- Gathers the facts for place_jobs() in one pass, and leaves out the ordinary jobs, to which no
--- rule applies. `n` is a job's position in @jobs, and `previous_in_commit` is the highest earlier
--- revision of its id among @jobs.
+-- Gathers the facts that place_jobs() needs about new @jobs, in one pass. Jobs that can simply be
+-- stored as they are get no result row.
+--   n                   The job's position in @jobs.
+--   previous_in_commit  If @jobs also has earlier revisions of the job's id, the highest of them.
 create or replace function intake_facts(jobs new_job[])
 returns table (n bigint, is_sourceless boolean, is_locked boolean, is_canceled boolean,
 	is_superseded boolean, batch_is_held boolean, batch_is_paused boolean,
@@ -140,8 +142,8 @@ begin
 		or (needs_hold and batch = any(released));
 end $$;
 
--- Whether @jobs include an earlier revision of @job that is not stored yet and has another batch or
--- hold. That revision must be stored first, because @job may have to stay in its batch.
+-- Whether @job must wait until an earlier revision of its id, also among @jobs, is stored. It must
+-- wait if the two differ in `batch` or `held`, because @job may have to inherit those values.
 create or replace function follows_unstored_revision(job new_job, jobs new_job[])
 returns boolean language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -170,9 +172,12 @@ end $$;
 
 -- ---- the rules ----
 
--- Chooses the batch (`home`) and the hold for a direct message, so that it can do nothing that a
--- submitted row could not. `verdict` is null if the job may be stored there. A job that
--- @is_obsolete was superseded or canceled, and will not run.
+-- Places a job that was produced directly to Kafka. It applies the same rules as `submit`, so that
+-- such a job cannot bypass a hold, a budget or a pause.
+--   @is_obsolete  The job was superseded or canceled, and will not run.
+--   verdict       Why the job cannot be stored now, or null if it can.
+--   home          The batch that the job belongs in.
+--   is_held       Whether the job's output must be held.
 create or replace function place_message(job new_job, is_obsolete boolean,
 	out verdict text, out home text, inout is_held boolean)
 language plpgsql set search_path = draftmill, pg_temp as $$
@@ -205,8 +210,8 @@ begin
 				select from paused_batches(array[previous.name])));
 	end if;
 
-	-- A released batch holds nothing back. A job that needs a hold then goes to
-	-- the batch that its message names, which needs a budget of its own.
+	-- A job cannot be held in a batch that is already released. Fall back to the batch named in
+	-- the job's Kafka message, which must be unreleased and have a budget.
 	if job.needs_hold and (home is null or hold_of(home) = 'released') then
 		home := job.batch;
 		lacks_hold := home is null or hold_of(home) = 'released';
@@ -218,8 +223,8 @@ begin
 		return;
 	end if;
 
-	-- Find the id's current job. An erased revision takes precedence, and an
-	-- expired job still belongs to its profile, as a pending one does.
+	-- Find the id's latest revision, or an erased one if there is any. Treat an expired job as
+	-- pending, so that id_refusal() keeps another profile from replacing it.
 	select profile, case state when 'expired' then 'pending' else state end as state
 	into existing
 	from revisions_of(array[job.first_key]) known
@@ -266,8 +271,8 @@ begin
 			or (job.needs_hold and not facts.is_submitted);
 		is_obsolete := facts.is_superseded or facts.is_canceled;
 
-		-- 1. The job must have the right key, and that key must be free. A
-		-- duplicate is not returned, because the caller looks for its key anyway.
+		-- 1. The job must have the right source and an unused idempotency key. Duplicates
+		-- need no verdict, because the caller detects them itself.
 		verdict := case
 			when facts.is_sourceless then 'sourceless'
 			when job.default_source = 'invalid' then 'invalid_source'
@@ -277,7 +282,7 @@ begin
 		end;
 		continue when verdict = 'duplicate';
 
-		-- 2. A direct message must pass the rules that `submit` applies to rows.
+		-- 2. A job produced directly to Kafka must pass the same rules as in `submit`.
 		if verdict is null and not facts.is_submitted then
 			if facts.previous_in_commit is not null
 				and not is_obsolete
@@ -290,7 +295,8 @@ begin
 			end if;
 		end if;
 
-		-- 3. The worker's assumptions about the job must be right.
+		-- 3. The worker prepared the job without asking the database. Return a verdict if
+		-- it has missed something, such as a cancellation or a paused batch.
 		predecessor := greatest(facts.previous_in_commit,
 			previous_revision(job.first_key, job.revision));
 		verdict := coalesce(verdict, case

@@ -22,14 +22,15 @@ select job_no, step_no, coalesce(next_call_no, split_part(action, ' ', 3)::int) 
 from step
 where next_role is not null or starts_with(action, 'call ');
 
--- One row for each step that switches models. 0.1.0 stored them in the step itself.
+-- One row for each step at which a job switches to other models. The models are in model_set, or in
+-- step.models for steps that draftmill 0.1.0 wrote.
 create or replace view v_model_change as
 select s.job_no, s.step_no, coalesce(m.body, s.models)::json as models
 from step s left join model_set m on m.sha = s.model_set
 where s.model_set is not null or s.models is not null;
 
--- One row for each failed attempt. The model comes from the latest preceding `resumed` step, or
--- else from the job's profile.
+-- One row for each failed attempt at a model call. `requested_model` comes from the job's profile,
+-- unless the job had switched models before the attempt.
 create or replace view v_failure as
 select a.job_no, j.batch, a.call_no, c.role,
 	coalesce((select m.models from v_model_change m
@@ -74,7 +75,8 @@ cross join lateral (
 		+ coalesce((select sum(a.latency_ms) from attempt a
 			where a.job_no = j.job_no), 0)::bigint as model_ms) c;
 
--- One row for each job, with its first variables of the types `name` and `email`.
+-- One row for each job, with a customer name and an email address to display. They are the job's
+-- first variable of type `name`, and its first of type `email`.
 create or replace view v_job_label as
 select job_no, nullif(split_part(contacts, E'\n', 1), '') as customer,
 	nullif(split_part(contacts, E'\n', 2), '') as email
@@ -92,9 +94,10 @@ set search_path = draftmill, pg_temp as $$
 			where j.job_no = number))
 $$;
 
--- The words of names, folded as by fold_case(). Spaces and punctuation separate words, but an email
--- address is one word. So is each Han character, because such names often have no spaces. The
--- planner inlines this function, and the result must match the index job_contact_words.
+-- Splits names into uppercase words for searching: `Ann-Marie Lee` gives {ANN,MARIE,LEE}. An email
+-- address stays one word. Each Han character is a word, because Chinese and Japanese names often
+-- have no spaces. Case is folded as in fold_case(). Keep this expression identical to that of the
+-- index job_contact_words, or searches cannot use the index.
 create or replace function contact_words(names text) returns text[] language sql immutable as $$
 	select array_remove(string_to_array(regexp_replace(
 		replace(normalize(upper(lower(normalize(names, nfkc) collate "und-x-icu"))),
@@ -103,8 +106,9 @@ create or replace function contact_words(names text) returns text[] language sql
 		' \1 ', 'g'), ' '), '')
 $$;
 
--- Like contact_words(), but also removes accents, so that García becomes GARCIA. It must match the
--- index job_unaccented_words. Letters such as Ø have no decomposition, so they are listed.
+-- Like contact_words(), but also removes accents, so that García becomes GARCIA. Letters such as Ø
+-- are replaced explicitly, because Unicode normalization leaves them unchanged. Keep this
+-- expression identical to that of the index job_unaccented_words.
 create or replace function unaccented_words(names text) returns text[] language sql immutable as $$
 	select array_remove(string_to_array(regexp_replace(
 		replace(replace(translate(normalize(regexp_replace(
@@ -114,8 +118,8 @@ create or replace function unaccented_words(names text) returns text[] language 
 		' \1 ', 'g'), ' '), '')
 $$;
 
--- The parts of an id that mapper_id() has joined from several columns, without its escapes. It must
--- match the index job_id_parts.
+-- Splits an id that was built from several input columns: `acme:42` gives {acme,42}. Backslash
+-- escapes are removed. Keep this expression identical to that of the index job_id_parts.
 create or replace function id_parts(id text) returns text[] language sql immutable as
 $$ select string_to_array(replace(id, '\', ''), ':') $$;
 
@@ -145,13 +149,13 @@ begin
 end $$;
 
 -- One row for each figure, such as an amount or a date, in a draft or in a reviewer's final edit.
---   draft_no               null for a reviewer's edit
---   at, length             the figure's position in bytes
---   source                 where in the job's data it was copied from
---   figure                 numbers the figures that were not copied; equal ones share a number
---   formula                how it was computed, if it was
---   derivation, supported  the critic's explanation and verdict; an edited or reused text
---                          inherits them from the draft that the critic read
+--   draft_no               Null for a reviewer's edit.
+--   at, length             The figure's position in bytes.
+--   source                 Where in the job's data the figure was copied from.
+--   figure                 A serial number, if the figure was not copied. Equal figures share one.
+--   formula                How the figure was computed, if it was.
+--   derivation, supported  The critic's explanation and verdict. An edited or reused text
+--                          inherits them from the draft that the critic read.
 -- config/manual/database.md explains `origin`, and figure_origin() in C has the same rules.
 create or replace view v_figure as
 select d.job_no, d.draft_no, f.at, f.length, f.text, f.source, f.figure, a.derivation, a.supported,
@@ -171,7 +175,8 @@ from (select job_no, draft_no, figures, origin from draft
 cross join json_to_recordset(d.figures::json) as f (text text, at int, length int, source text,
 	figure int, formula text, failed boolean, proposed boolean, draft_text text,
 	confirmed boolean)
--- The same figure in the draft that was edited or kept. The edits of 0.1.0 have no draft_text.
+-- For an edited or reused text, find the same figure in the original draft, which the critic read.
+-- draft_text is the figure as written in that draft; draftmill 0.1.0 did not record it.
 left join lateral (
 	select t.job_no, t.draft_no, k.text, k.figure
 	from outcome o join draft t using (job_no, draft_no),
@@ -216,7 +221,8 @@ exception when data_exception then
 	return true;
 end $$;
 
--- The failed results in a draft's `checks`. PostgreSQL's text cannot hold the character U+0000.
+-- Returns the failed checks in a draft's `checks` JSON. Any U+0000 in the JSON is replaced first,
+-- because PostgreSQL cannot convert that character to text.
 create or replace function failed_checks(checks text)
 returns table (name text, type text, detail text, at int, n int) language sql stable as $$
 	select name, type, detail, at, n
@@ -238,10 +244,13 @@ begin
 		objections_of(job_no), unnest(cleared_issues) n;
 end $$;
 
--- Returns the failed checks and the issues of the jobs numbered @low to @high, except cleared or
--- erased ones. `source` is check, critic or tool. `at` and `length` are bytes of the draft.
--- A name that a job or a critic made up may contain personal data, so reports use generic_name
--- instead of a name that is not among the profile's issue_names.
+-- Returns the failed checks and the issues of all jobs with a job_no from @low to @high. Issues
+-- that were erased, or that the critic has retracted, are left out.
+--   source        `check`, `critic` or `tool`.
+--   name          The check's name or the issue's category. It may contain personal data, unless
+--                 the profile defines it (see v_profile.issue_names).
+--   generic_name  A safe substitute, which reports use if the profile does not define `name`.
+--   at, length    The position in the draft, in bytes.
 create or replace function job_issues(low bigint, high bigint)
 returns table (job_no bigint, draft_no smallint, source text, name text, generic_name text,
 	at int, length int, note text) language sql stable as $$

@@ -2,11 +2,11 @@
 -- objection either disputes an issue, or questions a passage that the critic has not flagged.
 -- 0030_objections.sql describes the columns. An erased job has no objections.
 
--- Returns the refiner's objections in job @number.
---   shown            The objection as JSON, with the critic's latest ruling. The ruling `wrong`
---                    takes precedence, even if the passage was later amended and cleared.
---   open_place       Its {draft_no, at, length} in the final draft, if it is still open there.
---   disputed_issues  The issues that it disputes, of the critique in step `disputed_step_no`.
+-- Returns the objections that the refiner has raised against the critiques of job @number.
+--   shown            The objection as JSON, with the critic's latest ruling on it. If the critic
+--                    has ever ruled the passage `wrong`, that ruling is shown instead.
+--   open_place       The passage's {draft_no, at, length} in the final draft, if still unresolved.
+--   disputed_issues  The `n` of each disputed issue in the critique at step `disputed_step_no`.
 create or replace function objections_of(number bigint)
 returns table (objection int, step_no int, draft_no int, kind text, shown jsonb, open_place jsonb,
 	disputed_step_no int, disputed_issues int[], cleared_issues int[])
@@ -41,7 +41,7 @@ begin
 	order by objection;
 end $$;
 
--- Whether an issue quotes a passage of its draft, which is given as {at, length, text}.
+-- Whether the text that @issue quotes overlaps @passage, an {at, length, text} in the same draft.
 create or replace function quotes_passage(issue jsonb, passage jsonb) returns boolean
 language sql immutable as $$
 	select case when (issue -> 'is_ambiguous')::boolean
@@ -54,9 +54,9 @@ $$;
 -- Returns the issues that the critic and the tools have raised in job @number.
 --   shown             The row of `issue` as JSON, with the refiner's related `objections`, and the
 --                     flags `is_disputed` and `is_cleared`.
---   is_ruling         The issue only repeats the critic's ruling against a passage.
---   standing_step_no  A dispute can give a draft several critiques, which people see as one list.
---                     This is the step of the last critique, or null if the list omits the issue.
+--   is_ruling         The issue only restates the critic's ruling that a passage is wrong.
+--   standing_step_no  The step_no of the critique under which to display the issue, or null to hide
+--                     the issue. If a draft has several critiques, this is the last one.
 create or replace function issues_of(number bigint)
 returns table (step_no int, n smallint, severity smallint, shown jsonb, is_ruling boolean,
 	standing_step_no int)
@@ -72,11 +72,13 @@ begin
 				as last_full_step_no
 		from critique
 		where job_no = number and valid
-		-- A tool's critique has no verdict, and is a list of its own.
+		-- Group the critic's critiques by draft. A critique from a tool, recognized by its
+		-- null verdict, is never grouped with others.
 		window same_list as (
 			partition by draft_no, case when verdict is null then step_no end)
 	),
-	-- Links each objection to the issues that it disputes, and to those that its rulings name.
+	-- Links each of the refiner's objections to two kinds of issues: those that it disputes,
+	-- and those that the critic raised when ruling on it.
 	links (step_no, n, objection, is_disputed, is_cleared, shown) as materialized (
 		select disputed_step_no, n, objection, true, n = any(cleared_issues), shown
 		from objections
@@ -121,7 +123,7 @@ begin
 				and disputed.last_step_no = own.last_step_no
 				and disputed.objection_nos && own.objection_nos
 		) then null
-		-- Omit a disputed issue if the last critique has flagged its words again.
+		-- Omit a disputed issue if the last critique has a new issue on the same passage.
 		when is_disputed and exists (
 			select from issues again
 			where again.step_no = own.last_step_no

@@ -3,7 +3,8 @@
 -- horizon is the time before which no new row can appear, so adjacent windows neither share nor
 -- miss an output.
 
--- The current time, or the latest horizon if the server's clock has been set back before it.
+-- Returns the timestamp for a new release, normally the current time. If the clock was set back, it
+-- returns the last output_horizon() instead, because exports would miss an earlier timestamp.
 create or replace function release_time() returns timestamptz language plpgsql as $$
 begin
 	return greatest(date_trunc('milliseconds', clock_timestamp()),
@@ -42,11 +43,12 @@ begin
 	end if;
 end $$;
 
--- Locks the jobs that a worker's commit is ending, so that none is canceled or replaced meanwhile.
--- @passed are those among @numbers that have passed. Returns the jobs that cannot end as planned:
---   is_locked      The worker must try again later.
---   not is_locked  The job has passed, but must not be released. The worker must mark its outcome
---                  as `withheld`, and leave the delivery key out of its event.
+-- Locks the jobs @numbers while a worker stores their outcomes, so that none is canceled or
+-- replaced meanwhile. @passed is the subset that has passed. Returns the jobs that cannot end
+-- as planned:
+--   is_locked = true   The worker must try again later.
+--   is_locked = false  The job has passed, but must not be released. The worker must mark the
+--                      outcome as `withheld`, and leave the delivery key out of the event.
 create or replace function ending_obstacles(numbers bigint[], passed bigint[])
 returns table (number bigint, is_locked boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -67,8 +69,9 @@ begin
 	where exists (select from rerun_progress where ended is null)
 		and rerun_holds_back(job_no);
 
-	-- 3. The job has a blocker or an outdated approval. This repeats the conditions of
-	-- v_review_blocker, because `migrate` could not replace a view that every commit reads.
+	-- 3. The job has a blocker or an outdated approval. The conditions are copied from
+	-- v_review_blocker. If every commit read that view, `migrate` could not get the lock that
+	-- it needs to replace the view.
 	return query
 	select job_no, false
 	from job
@@ -102,8 +105,8 @@ begin
 	end if;
 	perform release_or_hold(variadic passed);
 
-	-- A withheld output goes back to review if only its approval is outdated.
-	-- Otherwise it is withdrawn for good.
+	-- Handle the jobs that passed but may not be released (`withheld`). If the only obstacle is
+	-- an outdated approval, the text goes back to review. All others are withdrawn for good.
 	perform return_stale_approval(job_no) from ended
 		where withheld and review_blocker(job_no) is null;
 	perform add_withdrawal(job_no, coalesce(review_blocker(job_no), 'superseded'), 'draftmill',
@@ -111,7 +114,8 @@ begin
 	return null;
 end $$;
 
--- Raises the horizon to the current time. The lock serializes callers and does not block inserts.
+-- Sets the export horizon to the current time, so that no later release gets an earlier timestamp.
+-- The table lock serializes callers, and does not block inserts.
 create or replace function advance_horizon(out horizon timestamptz) language plpgsql as $$
 begin
 	lock table only draftmill.release in share update exclusive mode;
@@ -130,9 +134,9 @@ create or replace function releasing_transactions() returns setof text language 
 		and pid is distinct from pg_backend_pid()
 $$;
 
--- Returns a time such that every output with an earlier ready_at is already committed. Read the
--- outputs in a later transaction. It polls for the end of the commits in flight, because later
--- commits would queue up behind a lock request.
+-- Returns a safe cutoff time for an export: every output with an earlier ready_at is committed. The
+-- caller must read the outputs in a later transaction. This function waits for uncommitted releases
+-- by polling, because waiting for a table lock would block new releases.
 create or replace function output_horizon() returns timestamptz
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = '3s' as $$
 declare
@@ -154,10 +158,12 @@ when read_only_sql_transaction then
 	raise exception 'a read-only session may miss outputs; connect to the primary server';
 end $$;
 
--- Locks the cursor of `export --since-last` until the transaction ends, and returns it. A new name
--- has only nulls. Unlike a row lock, this lock does not hold back vacuum during a slow export.
--- It sets no idle timeout, because an export that is ended while it waits for its reader would
--- repeat its rows in every run.
+-- Locks the named cursor of `export --since-last` until the transaction ends, and returns it, or
+-- null if it does not exist yet. The lock is advisory, because a row lock would hold back vacuum
+-- during a slow export.
+--
+-- There is deliberately no idle timeout. An export that is piped to a slow program would time out
+-- before saving its cursor, and would then write the same outputs again every time.
 create or replace function lock_export_cursor(cursor_name text) returns export_cursor
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin

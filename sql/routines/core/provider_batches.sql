@@ -1,29 +1,29 @@
--- Calls that go through a provider's batch API. src/worker/batch/collector.c makes the HTTP
--- requests and reports what happened; every decision and every timer is here. Amounts are in
--- micro-USD.
+-- Model calls that go through a provider's batch API. The collector (src/worker/batch/collector.c)
+-- makes the HTTP requests and reports what happened. This file decides what to do next, and when.
+-- Amounts are in micro-USD.
 --
 -- A provider batch goes through these states:
 --
---   gathered   Its calls are chosen, and their worst case is reserved. Nothing can be billed yet.
---              If the provider turns down its creation, it returns here with its uploaded file.
---   creating   The request that creates it may have been sent. If the response is lost, it is
---              looked up, and never sent again.
---   running    The provider has it. When it ends, its rows are stored and settled.
---   collected  No call belongs to it anymore, but the provider still has the texts.
+--   gathered   Its calls are chosen, and their maximum cost is reserved. Nothing is billed yet.
+--   creating   The create request may have been sent. If the response is lost, the collector
+--              searches for the batch at the provider, and never resends the request.
+--   running    The provider is working on it. Afterward, its results are stored and charged.
+--   collected  It has ended, but the provider still has copies of the prompts and responses.
 --   closed     The provider's copies are deleted.
 --
--- A job and a collector both lock the row of batch_call before they change a call. A call "goes
--- live" when it is sent through the provider's ordinary API instead.
+-- Both a job's worker and a collector can change a call, so each locks its batch_call row first. A
+-- call "goes live" when it is sent through the provider's ordinary API instead.
 --
--- An error is blamed on a request only if the provider has accepted another one in the same
--- provider batch. Otherwise all calls wait again, and their next provider batch begins with a
--- probe: a test request whose job_no is minus the provider batch's number. If the probe fails too,
--- the model is unavailable.
+-- If every request in a provider batch fails, either the requests or the model may be at fault. To
+-- find out, the calls are retried together with a test request, called a probe. If the probe fails
+-- too, the model is unavailable. A probe's job_no is the negated provider_batch_no.
 
 -- ---- the job's side ----
 
--- Wakes the parked @jobs that need not wait for the batch API any longer. Either the call has a
--- result, or it is still unsent and its time to wait is over or its batch is canceled.
+-- Wakes each of @jobs that is parked for the batch API, if:
+--   * its call has a result;
+--   * its call is still unsent, and has waited too long (`live_at`); or
+--   * its call is still unsent, and the job's batch is canceled.
 create or replace function wake_batch_calls(jobs bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 declare
@@ -36,8 +36,8 @@ begin
 	where job_no = any(due) and kind = 'run' and parked_for = 'batch_api';
 end $$;
 
--- Queues requests for the batch API, for the jobs that this commit has parked. Retrying the commit
--- adds nothing, because each job either has its row already, or its parked_until has changed.
+-- Queues a batch API request for each of @jobs, which the worker has just parked in the same
+-- transaction. If the worker retries that transaction, no request is queued twice.
 create or replace function add_batch_calls(jobs bigint[], untils timestamptz[], step_nos int[],
 	attempt_nos int[], batches text[], providers text[], models text[], requests text[],
 	bounds bigint[], live_ats timestamptz[]) returns void
@@ -80,8 +80,9 @@ begin
 	end if;
 end $$;
 
--- Deletes the calls that these steps have ended. If a job stops while the provider has its call,
--- the reservation stays with the provider batch until that ends.
+-- Deletes the batch_call rows of @jobs once the worker has stored the steps (@step_nos) that those
+-- calls were for. This frees no money: if a job ends while the provider is still running its call,
+-- the call's cost stays reserved until the provider batch ends.
 create or replace function end_batch_calls(jobs bigint[], step_nos int[]) returns void
 language sql security definer set search_path = draftmill, pg_temp set enable_nestloop = off as $$
 	delete from batch_call c using unnest(jobs, step_nos) as t (job_no, step_no)
@@ -107,10 +108,12 @@ begin
 	end loop;
 end $$;
 
--- Returns how much more money provider batches may reserve of a batch's budget, or of today's cap
--- if the batch is null. Returns null if there is no cap. Their reservations last for hours, so a
--- tenth of the unspent money is left for ordinary calls. If no provider batch is open, one call
--- that costs @first_call may use that tenth.
+-- Returns how much more money may be reserved for provider batches, or null if there is no limit.
+-- The limit is the budget of batch @of_batch, or the daily cap if @of_batch is null.
+--
+-- Provider batches tie up money for hours, so 10% of the unspent money is kept for ordinary calls.
+-- That could block the last calls forever, so when no provider batch is open, a single call may use
+-- the 10% too. @first_call is the maximum cost of that call.
 create or replace function batch_api_budget(of_batch text, first_call bigint) returns numeric
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -126,14 +129,15 @@ begin
 		case when used.durable = 0 then first_call end));
 end $$;
 
--- Returns a model's latest provider batch. If that was rejected, the next is delayed or smaller.
+-- Returns the latest provider batch of the model whose model_key is @key. Callers use it to delay
+-- or shrink the next provider batch after the provider has rejected one.
 create or replace function last_provider_batch(key bigint) returns provider_batch
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select * from provider_batch where model_key = key order by provider_batch_no desc limit 1
 $$;
 
--- Returns the latest finished provider batch of a batch and model. The next one takes over its
--- count of failures, its outage and its need for a probe.
+-- Returns the last provider batch that has ended for batch @of_batch and model @key. The next
+-- provider batch inherits its retry state: n_failures, outage and needs_probe.
 create or replace function prior_provider_batch(of_batch text, key bigint) returns provider_batch
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select * from provider_batch
@@ -141,14 +145,16 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	order by provider_batch_no desc limit 1
 $$;
 
--- Whether to send the waiting calls that have the batch and model of the call @oldest now. Provider
--- batches should be few and large, so it is often better to wait.
+-- Whether it is time to turn a group of waiting calls into a provider batch. The calls of a group
+-- share a batch and a model, and @oldest is the one that has waited longest. Provider batches
+-- should be few and large, so it is often better to wait.
 create or replace function is_time_to_assemble_batch(oldest batch_call) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	return batch_is_running(oldest.batch)
-		-- Wait for the model's backoff, and until its last full provider batch is
-		-- validated, because OpenAI reports a full queue only then.
+		-- Wait while the model is in backoff. After a provider batch of maximum size, also
+		-- wait until the provider has validated it, because only then does OpenAI tell us
+		-- whether its queue is full.
 		and not exists (
 			select from last_provider_batch(oldest.model_key)
 			where retry_at > now()
@@ -158,7 +164,8 @@ begin
 		and not exists (
 			select from prior_provider_batch(oldest.batch, oldest.model_key)
 			where retry_at > now() and not is_queue_full)
-		-- Wait one minute for each partly filled provider batch that is still open.
+		-- Avoid many small provider batches: if N partly filled ones are still open, wait
+		-- until the newest is N minutes old.
 		and (
 			select max(created_at) + count(*) * interval '1 minute' > now()
 			from provider_batch
@@ -171,7 +178,8 @@ begin
 			where provider_batch_no is null
 				and batch = oldest.batch and model_key = oldest.model_key
 				and queued_at > now() - interval '3 seconds'))
-		-- Wait for jobs that have just got a response, because their next calls follow.
+		-- Wait if other jobs of this batch have just received a response. They are about to
+		-- queue their next calls, which can join the same provider batch.
 		and not exists (
 			select from batch_call
 			where result is not null and http_status = 200
@@ -179,9 +187,11 @@ begin
 				and ended_at > now() - interval '10 minutes');
 end $$;
 
--- The most rows that the next provider batch of a model may have. The size of a provider's queue
--- is unknown, so this halves after a rejection and doubles after a full provider batch. It does not
--- go below a size that the queue is holding right now, because then waiting is enough.
+-- Returns the maximum number of requests for a model's next provider batch. We do not know how many
+-- the provider's queue can take, so the limit adapts:
+--   * After a "queue full" error, it is halved, but not below the size of a provider batch that is
+--     running now, because that size is known to fit.
+--   * After a provider batch that reached the limit without that error, it is doubled.
 create or replace function provider_row_limit(key bigint, max_rows int) returns int
 language sql stable set search_path = draftmill, pg_temp as $$
 	select least(max_rows, case when l.is_queue_full then least(l.n_rows, greatest(1,
@@ -206,16 +216,16 @@ begin
 	end if;
 end $$;
 
--- Whether provider_batch.files names an input file. A dash in the first place means that it does
--- not.
+-- Whether an input file was uploaded for a provider batch. @files lists the batch's file ids,
+-- starting with the input file's id, or with "-" if there is no input file.
 create or replace function has_uploaded_file(files text) returns boolean
 language sql immutable as $$
 	select coalesce(files not like '- %', false)
 $$;
 
--- Chooses and locks the calls for a provider batch, among those with the batch and model of
--- @oldest. They reserve at most @available, unless that is null. Jobs that are further along go
--- first, so that a tight budget finishes jobs instead of starting new ones.
+-- Chooses and locks the waiting calls for a new provider batch. All have the same batch and model
+-- as the call @oldest, and together they cost at most @available (null means no limit). Jobs that
+-- are further along go first, so that a tight budget finishes jobs instead of starting new ones.
 create or replace function lock_waiting_calls(oldest batch_call, max_rows int, max_bytes bigint,
 	available numeric, out jobs bigint[], out is_full boolean)
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
@@ -237,8 +247,9 @@ begin
 	jobs := array(select job_no from batch_call
 		where job_no = any(jobs) and provider_batch_no is null
 		order by job_no for update skip locked);
-	-- Make the size unique among the unconfirmed provider batches. Anthropic's have no label,
-	-- so if the response to a creation is lost, only the size identifies the batch.
+	-- If the response to a create request is lost, we must find our batch in the provider's
+	-- list. Anthropic's batches have no label, so we can recognize ours only by its size. Leave
+	-- out calls until no other provider batch with an unconfirmed id has the same size.
 	while jobs <> '{}' and cardinality(jobs) + n_probes in (select n_rows from provider_batch
 		where state in ('gathered', 'creating', 'running') and provider = oldest.provider
 			and (state <> 'running' or is_guess) and not has_uploaded_file(files))
@@ -247,8 +258,9 @@ begin
 	end loop;
 end $$;
 
--- Makes a provider batch from the waiting calls that have the batch and model of @oldest, and
--- reserves its maximum cost. Returns its number, or null if no call fits the budgets.
+-- Groups waiting calls into a new provider batch, and reserves its maximum cost. All the calls have
+-- the same batch and model as the call @oldest. Returns the new provider_batch_no, or null if no
+-- call fits the budgets.
 create or replace function assemble_provider_batch(oldest batch_call, max_rows int,
 	max_bytes bigint) returns bigint
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
@@ -264,7 +276,8 @@ declare
 	number bigint;
 	n_earlier_failures int;
 begin
-	-- A probe copies the token limit of one of the calls, so it may cost as much as any.
+	-- After a failure, we add a probe (a test request). It copies the token limit of one of the
+	-- waiting calls, so reserve as much for it as for the most expensive call.
 	if prior.needs_probe then
 		select max(reserved) into probe_cost
 		from batch_call
@@ -339,8 +352,9 @@ begin
 		or exists (select from waiting_call_groups() c where is_time_to_assemble_batch(c));
 end $$;
 
--- Gives @worker a provider batch of one of its providers that is due, or else gathers a new one.
--- The claim lasts until the worker reports an event, claims again, or loses its lease.
+-- Claims a provider batch for @worker to upload, poll or clean up. If none is due at any of
+-- @providers, it tries to assemble a new one from the waiting calls. The claim lasts until the
+-- worker reports what happened, claims again, or loses its lease.
 create or replace function claim_provider_batch(worker bigint, providers text[], max_rows int,
 	max_bytes bigint) returns setof provider_batch
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -372,21 +386,22 @@ begin
 		where provider_batch_no = number returning *;
 end $$;
 
--- Whether to ask the provider to cancel provider batch @p. The time limit is for Azure, whose
--- batches never expire. If the id was only guessed, it may be someone else's, so it is not
--- canceled.
+-- Whether to ask the provider to cancel provider batch @p, because it is no longer needed or has
+-- run for over a day (Azure's batches never expire on their own). Always false if we had to guess
+-- the batch's id from the provider's list, because we might cancel someone else's batch.
 create or replace function must_cancel(p provider_batch) returns boolean
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select not p.is_guess and (p.sent_at < now() - interval '24 hours 10 minutes'
 		or exists (select from batch where batch = p.batch and state = 'canceled')
-		-- All its jobs have ended, as after a rerun.
+		-- No job is waiting for its results anymore, for example after a rerun.
 		or not exists (select from batch_call
 			where provider_batch_no = p.provider_batch_no and result is null
 				and job_no > 0))
 $$;
 
--- If the response to the creation of @p was lost, the worker searches the provider's list of
--- batches for it. This returns the ids that are known to be other batches, separated by spaces.
+-- If the response to a create request is lost, the worker must search the provider's list of
+-- batches for provider batch @p. This returns the ids that the search can skip, because they are
+-- known to belong to other batches. The ids are separated by spaces.
 create or replace function other_provider_batches(p provider_batch) returns text
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select case when p.state = 'creating' then array_to_string(p.wrong_guesses || array(
@@ -394,8 +409,9 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 			and not is_guess), ' ') end
 $$;
 
--- Returns the next requests to upload for a provider batch, after job @after and about 2 MB at a
--- time. A probe has no stored request, so it gets the first job's request as a template.
+-- Returns the next page of requests to upload for provider batch @number: about 2 MB, starting
+-- after job_no @after. A probe (a test request) has no stored body, so its row carries the first
+-- job's request, from which the worker builds the probe.
 create or replace function batch_requests(number bigint, after bigint)
 returns table (job_no bigint, request text)
 language sql stable security definer set search_path = draftmill, pg_temp as $$
@@ -411,10 +427,11 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	where bytes_before < 2e6 and request is not null order by job_no
 $$;
 
--- Stores downloaded responses of a provider batch, charges their cost and wakes their jobs. Returns
--- false if the worker's @claim is no longer valid. Responses to calls that are no longer waiting
--- are ignored, so a download can be repeated. A null cost charges the call's whole reservation. The
--- status 0 only marks a call as not run. Any response confirms that a guessed batch id was right.
+-- Stores responses that were downloaded for provider batch @number, charges their cost and wakes
+-- their jobs. Storing a response twice has no effect, so a download can be repeated. Returns false
+-- if the worker's @claim is no longer valid.
+--   @statuses  The HTTP status of each response, or 0 if the provider did not run the request.
+--   @costs     The cost of each response. If null, the amount reserved for the call is charged.
 create or replace function store_batch_rows(number bigint, claim bigint, jobs bigint[],
 	statuses int[], header_lines text[], bodies bytea[], wholes boolean[], costs bigint[])
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp
@@ -458,13 +475,14 @@ begin
 end $$;
 
 -- ---- the collector's reports ----
--- The functions with `inout p` change only that copy of the locked row. unclaim_provider_batch()
--- stores it.
+-- The functions below that take `inout p` change the provider_batch row only in memory. Their
+-- caller holds the row's lock, and saves the changes with unclaim_provider_batch().
 
--- Ends a provider batch and frees its reservation. @how is the fate of its unanswered calls:
---   not_run  They cost nothing. Their jobs record the attempt, and ask again.
---   lost     Their jobs ask again too, but they are charged in full unless marked as not run.
---   null     The provider batch never ran. They wait for the next one, and their jobs stay parked.
+-- Ends a provider batch and frees its reserved money. @how says what became of unanswered calls:
+--   not_run  The provider skipped them. They cost nothing, and their jobs wake up and retry.
+--   lost     Their results are lost. Their jobs wake up and retry, and each call that may have run
+--            is charged at its maximum cost.
+--   null     The whole provider batch never ran. The calls are requeued, and the jobs stay parked.
 create or replace function end_provider_batch(inout p provider_batch, how text, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -496,7 +514,7 @@ begin
 	end if;
 end $$;
 
--- Records that the provider has run nothing, which delays the model's next provider batch.
+-- Counts a failure of provider batch @p, and sets an exponential backoff before the next attempt.
 create or replace function count_batch_failure(inout p provider_batch, why text)
 language plpgsql stable as $$
 begin
@@ -526,9 +544,12 @@ begin
 	p.needs_probe := true;
 end $$;
 
--- Handles a provider batch that failed the provider's validation. @row_no is the first invalid
--- request, counting from 0, or -1 if the provider names none. If an earlier request was valid, the
--- invalid one is repeated through the ordinary API, where its error can be diagnosed.
+-- Handles a provider batch that failed the provider's validation. @row_no is the index of the first
+-- invalid request:
+--   above 0  Earlier requests were valid, so this one is at fault. It is retried through the
+--            ordinary API, where its error can be diagnosed. The other calls are requeued.
+--   0        Either the request or the model may be at fault; see fail_provider_batch().
+--   -1       The provider named no request, so all calls are retried.
 create or replace function reject_provider_batch(inout p provider_batch, row_no bigint, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -556,8 +577,8 @@ begin
 	end if;
 end $$;
 
--- Ends a provider batch whose model settings are outdated, and wakes all jobs of its batch that
--- wait for that model, so that they build their requests again.
+-- Ends provider batch @p because the model's settings have changed since its requests were built.
+-- Wakes all waiting jobs with the same batch and model, so that they rebuild their requests.
 create or replace function recall_batch_calls(inout p provider_batch, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -571,7 +592,8 @@ begin
 	perform wake_batch_calls(jobs);
 end $$;
 
--- Ends a provider batch after all its results are stored. @cost is their total, or null if unknown.
+-- Ends a provider batch after all its results are stored. @cost is the total cost of those results,
+-- or null if it is unknown.
 create or replace function finish_provider_batch(inout p provider_batch, cost bigint, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -602,7 +624,8 @@ language sql set search_path = draftmill, pg_temp as $$
 			coalesce(why, 'the provider no longer has it')) end)
 $$;
 
--- Forgets a guessed id that turned out to be someone else's batch, and restarts the search for @p.
+-- If the response to a create request is lost, the worker guesses which batch in the provider's
+-- list is @p. This records that the guess was wrong, and restarts the search.
 create or replace function discard_guessed_batch(inout p provider_batch)
 language plpgsql stable as $$
 begin
@@ -614,8 +637,9 @@ begin
 	p.due_at := now();
 end $$;
 
--- Whether results of a finished provider batch are still missing: the provider reports @n_billed
--- successes but fewer are stored, or the id was guessed and no result has confirmed it.
+-- Whether we are still missing results of provider batch @p, which the provider says has ended.
+-- @n_billed is the provider's count of successful requests. Also true while the batch's id is only
+-- a guess (`is_guess`), because we may have been polling someone else's batch.
 create or replace function batch_lacks_results(p provider_batch, n_billed bigint) returns boolean
 language sql stable set search_path = draftmill, pg_temp as $$
 	select p.is_guess or (n_billed > p.n_succeeded and exists (select from batch_call
@@ -623,8 +647,9 @@ language sql stable set search_path = draftmill, pg_temp as $$
 			and http_status is null))
 $$;
 
--- Whether to give up on a provider batch after this @event. Providers sometimes answer "not found"
--- for new batches and results, so that answer must persist for some minutes.
+-- Whether to give up on provider batch @p after the worker has reported @event. Providers sometimes
+-- answer "not found" for a batch or result that is merely new, so we give up only after several
+-- minutes of such answers.
 create or replace function provider_batch_is_lost(p provider_batch, event text) returns boolean
 language sql stable as $$
 	select p.state in ('creating', 'running') and case event
@@ -702,9 +727,9 @@ begin
 	end if;
 end $$;
 
--- Whether the collector may now ask the provider to create @p with @count requests. The money must
--- have been reserved today. A retry reuses the uploaded file, so all its calls must still be
--- waiting.
+-- Whether the worker may now ask the provider to create provider batch @p, with @count requests.
+-- Its cost must have been reserved against today's cap, not an earlier day's. A retry reuses the
+-- uploaded file, so it is allowed only if every request in that file is still needed.
 create or replace function may_create_batch(p provider_batch, count bigint) returns boolean
 language sql stable set search_path = draftmill, pg_temp as $$
 	select count > 0 and batch_is_running(p.batch) and p.day = local_day()
@@ -713,10 +738,11 @@ language sql stable set search_path = draftmill, pg_temp as $$
 				and (live_at <= now()) is not true))
 $$;
 
--- Applies an @event that a worker reports about a provider batch; see `struct
--- provider_batch_report` in include/db/coordinator/collect.h. Returns true only if the event is
--- `sending` and the worker may go ahead. Anything else ends the worker's claim. A repeated or late
--- report has no effect.
+-- Applies an @event that a worker reports about provider batch @number. The arguments are described
+-- in include/db/coordinator/collect.h. A repeated or late report has no effect.
+--
+-- With the event `sending`, the worker asks for permission to create the batch at the provider, and
+-- gets true if it may. In every other case, the result is false and the worker's claim ends.
 create or replace function report_provider_batch(number bigint, claim bigint, count bigint,
 	cost bigint, event text, new_id text, new_files text, why text) returns boolean
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -748,9 +774,9 @@ $$;
 
 -- ---- what people see ----
 
--- Counts the jobs that are stuck waiting for the batch API, because the provider keeps failing or
--- their batch is paused. They are added to the metric of parked jobs, which has an alert. Unlike
--- v_provider_wait, this reads a bounded number of calls, and stays above 0 during a retry.
+-- For the alert on parked jobs: counts the jobs that are stuck waiting for the batch API, because
+-- the provider keeps failing or their batch is paused. It does not use v_provider_wait, which reads
+-- every waiting call, and which can stop showing an error during each retry.
 create or replace function count_blocked_batch_calls() returns bigint
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select (select coalesce(sum(n_rows - n_stored), 0) from provider_batch
@@ -765,7 +791,7 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 				or (l.rejection is not null and not l.is_queue_full))
 $$;
 
--- The models whose batch API is unavailable to a job that waits for it. Each line has a model's
+-- Lists the models whose batch API is down while jobs are waiting for it. Each line has a model's
 -- name, a tab and the error.
 create or replace function batch_api_outages() returns text
 language sql stable security definer set search_path = draftmill, pg_temp as $$
@@ -778,14 +804,14 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	where outage is not null and batch_is_running(batch)
 $$;
 
--- What the batch calls of each batch are waiting for. Jobs without a batch have a null batch.
---   gathering   more calls, so that the provider batch is large; or a worker to create it
---   budget      open provider batches to return the unused part of their reservations
---   daily_cap   the same, or the next day
---   queue_full  room in the provider's queue
---   error       a retry; `detail` has the provider's last error
---   lookup      the search for a provider batch whose creation was not acknowledged
---   provider    the provider's results
+-- For each batch, how many jobs are waiting on the batch API, and why. `waiting_for` is one of:
+--   gathering   Calls are still being collected, or no worker has sent them yet.
+--   budget      The batch's budget is spent, or is reserved by other calls.
+--   daily_cap   The daily cap is spent, or is reserved by other calls.
+--   queue_full  The provider's queue is full.
+--   error       The provider returned the error in `detail`, and a retry will follow.
+--   lookup      A create request got no response, so a worker is searching the provider's batches.
+--   provider    The provider is running the calls.
 create or replace view v_provider_wait as
 select nullif(batch, '') as batch, waiting_for, sum(n_jobs)::bigint as n_jobs,
 	sum(n_provider_batches)::bigint as n_provider_batches, min(since) as since,

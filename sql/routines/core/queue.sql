@@ -1,16 +1,19 @@
 -- The work queue: resuming parked jobs, and rebuilding the queue. The table in
 -- src/worker/run/parking.c lists the reasons for which a job is parked, and what wakes it.
 --
--- Parked jobs that wait for the same thing share a key: (parked_for, parked_batch, parked_name,
--- parked_variant). A lane is a key that is one of the scheduler's queues, and has its topic's rank.
+-- Parked jobs that wait for the same thing form a group, whose key is (parked_for, parked_batch,
+-- parked_name, parked_variant). A group that waits for its turn in the worker's scheduler is called
+-- a lane. A lane's parked_rank is the priority of the Kafka topic that its jobs came from.
 --
--- Functions that read the start of an index disable bitmap scans. With stale statistics, the
--- planner would otherwise expect few rows, and fetch and sort the whole backlog.
+-- Functions that need only the first rows of an index disable bitmap scans. With stale statistics,
+-- the planner would otherwise expect few rows, and fetch and sort the whole backlog.
 
--- Returns the first job of each group of parked jobs that may resume, for up to 1,000 groups. A
--- group's key is (parked_for, parked_batch, parked_name, parked_variant), and the four arrays list
--- the keys to skip. It also skips paused batches, and groups whose first job a rerun is about to
--- replace. This is a loose index scan, so its cost does not depend on the number of parked jobs.
+-- Parked jobs are grouped by what they wait for: (parked_for, parked_batch, parked_name,
+-- parked_variant). This returns the first job of up to 1,000 groups that may resume now. It skips:
+--   * the groups that the worker knows are still blocked, which it passes in the four arrays;
+--   * the groups of paused batches;
+--   * the groups whose first job is about to be replaced by a rerun.
+-- This is a loose index scan, so its cost does not depend on the number of parked jobs.
 create or replace function due_keys(reasons text[], batches text[], names text[], variants bigint[])
 returns setof queue language plpgsql stable set enable_bitmapscan = off as $$
 declare
@@ -46,7 +49,8 @@ begin
 	end loop;
 end $$;
 
--- Counts the orphaned jobs and the parked jobs that may resume, up to @max_rows.
+-- Counts the jobs that a worker could take now, up to @max_rows: jobs that have lost their worker,
+-- and parked jobs that may resume.
 create or replace function count_due_jobs(reasons text[], batches text[], names text[],
 	variants bigint[], max_rows bigint) returns bigint
 language plpgsql stable set enable_bitmapscan = off as $$
@@ -67,8 +71,9 @@ begin
 	return n_due;
 end $$;
 
--- The number of parked jobs, without evaluation jobs and those that wait for their turn or for a
--- provider batch. Above 10,000, it is the estimate that autovacuum keeps.
+-- Counts the parked jobs, for the workers' metrics. It leaves out evaluation jobs, and jobs that
+-- only wait for worker capacity or a provider batch. Above 10,000, it returns autovacuum's estimate
+-- instead of an exact count.
 create or replace function count_parked_jobs() returns bigint
 language sql stable set enable_bitmapscan = off as $$
 	select case when count(*) < 10000 then count(*) else greatest(count(*), (
@@ -103,9 +108,10 @@ begin
 		where e.submission_no = g.submission_no and state in ('sending', 'unread'));
 end $$;
 
--- For the workers' metrics: the unfinished jobs that are running or need only a worker, and the age
--- of the oldest. The arguments are those of due_keys(). Above 10,000 waiting jobs, it counts a
--- sample, because autovacuum's estimate would include paused batches and provider batches.
+-- For the workers' metrics: counts the jobs that are running or are waiting only for a worker, and
+-- returns the age of the oldest. The arguments are those of due_keys(). Above 10,000 waiting jobs,
+-- the count is estimated from a sample. `reltuples` would not do, because it includes jobs that are
+-- paused or are waiting for a provider.
 create or replace function job_backlog(reasons text[], batches text[], names text[],
 	variants bigint[], out n_jobs bigint, out oldest_ms bigint)
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -141,8 +147,9 @@ begin
 		from unnest(first_jobs) as number)));
 end $$;
 
--- Locks the oldest jobs, or the oldest events, that have no worker and are not parked. Events that
--- an erasure is about to drop are left alone.
+-- Locks the oldest queue rows that have no worker and are not parked, so that a worker can take
+-- them over. It picks jobs if @are_jobs is true, and unpublished Kafka events if it is false. It
+-- skips the events of jobs that are about to be erased.
 create or replace function lock_orphans(are_jobs boolean, max_rows bigint) returns tid[]
 language plpgsql set enable_bitmapscan = off as $$
 begin
@@ -153,10 +160,12 @@ begin
 		order by worker_id, kind = 'run', job_no limit max_rows for update skip locked);
 end $$;
 
--- Locks and returns up to @max_rows parked jobs that may resume. The groups from due_keys() are
--- served by rank, and groups of equal rank get equal shares. Unranked groups (-1) join the last
--- rank. Of the ranked groups with the same batch and variant, only the oldest is served. Up to 64
--- jobs past their deadline are added, because they end immediately and need no worker capacity.
+-- Locks and returns up to @max_rows parked jobs for a worker to resume. due_keys() groups the jobs
+-- by what they wait for. Groups with a lower parked_rank go first, and groups of equal rank get
+-- equal shares. A group without a rank (-1) gets the lowest priority in use.
+--
+-- It also returns up to 64 jobs that are past their deadline. These do not count toward @max_rows,
+-- because they end immediately.
 create or replace function lock_due_jobs(reasons text[], batches text[], names text[],
 	variants bigint[], max_rows bigint) returns bigint[]
 language plpgsql set enable_bitmapscan = off as $$

@@ -1,13 +1,14 @@
--- Records which jobs were replaced, so that lists and totals show each id once. A job is replaced
--- as soon as a newer revision is submitted or stored, if
+-- Records which jobs were replaced, so that lists and totals show each id once. When a newer
+-- revision is submitted or stored, it replaces an older job if:
 --
---   * that revision is in the same batch, or
---   * the job is still pending, and so will never have an output.
+--   * both are in the same batch, or
+--   * the older job is still running, in review or on hold.
 --
--- An output that is released and not withdrawn is never replaced. Only replace_older_revisions()
--- decides this, and it records all rounds of such a job in the table `replacement`. Lists leave
--- those out through v_current_job, and totals through counted_rollups() and v_unfinished_job. What
--- a replaced job has cost stays in its batch.
+-- A released job is never replaced, unless its output was withdrawn.
+--
+-- replace_older_revisions() applies these rules, and fills the table `replacement`. Replaced jobs
+-- are left out of v_current_job, counted_rollups() and v_unfinished_job, but their cost still
+-- counts toward their batch.
 
 -- Each replaced job, with the revision that replaced it. `by_job_no` is null until a worker has
 -- stored that revision.
@@ -15,9 +16,11 @@ create or replace view v_replacement as
 select job_no, coalesce(by_job_no, (select job_no from job_key where key = by_key)) as by_job_no, at
 from replacement;
 
--- The stored revisions of an id that have a newer revision. `job_no` is the first of a revision's
--- `rounds`, and `last_no` the last. `by_key` and `by_job_no` name its successor: the next revision
--- in the same batch, or else the next one in any batch.
+-- Returns one row for each stored revision of an id, except the newest revision.
+--   rounds             The job numbers of all rounds of the revision.
+--   job_no, last_no    The job numbers of its first and last round.
+--   by_key, by_job_no  The revision that supersedes it: the next one in the same batch if there is
+--                      one, or else the next one in any batch.
 create or replace function superseded_revisions(identity uuid)
 returns table (job_no bigint, rounds bigint[], last_no bigint, by_key uuid, by_job_no bigint,
 	is_same_batch boolean)
@@ -55,8 +58,8 @@ language sql stable as $$
 	where older.job_no is not null
 $$;
 
--- Has workers end these superseded jobs soon, by making their reviews and their queue rows due.
--- Intake must not wait for a person's transaction, so this skips the jobs that are locked.
+-- The jobs in @numbers have a newer revision, so this marks them as due for a worker to end them.
+-- It skips jobs that are locked, because intake must not wait for a person's transaction.
 create or replace function wake_superseded_jobs(numbers bigint[]) returns void
 language plpgsql strict set search_path = draftmill, pg_temp as $$
 declare
@@ -69,15 +72,16 @@ begin
 		for update skip locked
 	) locked;
 
-	-- An erasure locks both the job and its queue row, so test the job's lock first.
+	-- Do not block on a queue row that an erasure has locked. An erasure also locks the row in
+	-- `job`, so skipping locked jobs avoids that wait.
 	update queue set not_after = date_trunc('second', now())
 	where kind = 'run' and worker_id is null and job_no = any(array(
 		select job_no from job where job_no = any(numbers) and round = 0
 		for key share skip locked));
 end $$;
 
--- Retires the older revisions of the ids with these first keys, after a new revision was submitted
--- or stored. It is safe to repeat.
+-- Called after new revisions are submitted or stored: marks the older revisions of the same ids as
+-- replaced, and stops further work on them. @first_keys identifies the ids. It is safe to repeat.
 create or replace function replace_older_revisions(first_keys uuid[]) returns void
 language plpgsql set search_path = draftmill, pg_temp set enable_hashjoin = off as $$
 declare
@@ -101,8 +105,8 @@ begin
 	update expected_job set is_replaced = true
 	where ctid = any(array(select ctid from locked));
 
-	-- 3. Record a stored job as replaced if it is not released, and if it is
-	-- either pending or in the same batch as its successor.
+	-- 3. Record the stored older revisions as replaced. This applies to unreleased jobs that
+	-- are still pending, or that are in the same batch as the newer revision.
 	with older as materialized (
 		select *
 		from (select distinct unnest(first_keys) as identity) ids
@@ -132,7 +136,8 @@ begin
 		where not is_recorded and (is_pending or is_same_batch)
 		on conflict do nothing
 	),
-	-- If the new revision needs a review too, it inherits the age of this review.
+	-- Remember when each replaced job's review was opened. If the new revision is escalated
+	-- too, its review gets the same opening time.
 	replaced_reviews as (
 		insert into replaced_review
 		select identity, opened_at
@@ -179,8 +184,8 @@ end $$;
 
 -- ---- the age of reviews ----
 
--- If a correction replaced a job that was in review, and is escalated too, its review gets the
--- earlier review's opening time. Corrections thus do not hide how long an id has been waiting.
+-- A job in review can be replaced by a correction that is then escalated too. This trigger gives
+-- the new review the opening time of the old one, so that its age shows the whole wait.
 create or replace function resume_reviews() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_hashjoin = off as $$
@@ -188,7 +193,8 @@ begin
 	if (select min(opened_at) from replaced_review) is null then
 		return null;
 	end if;
-	-- `revision > 0` is outside the subquery, or the planner might scan its partial index.
+	-- Keep `revision > 0` outside the subquery. Inside, it could make the planner scan the
+	-- partial index with that condition, instead of looking up job_no.
 	with revised as materialized (
 		select e.job_no, k.first_key from ended e, lateral (select first_key, revision
 			from job_key where job_no = e.job_no offset 0) k
@@ -202,8 +208,9 @@ begin
 	return null;
 end $$;
 
--- The number of open reviews and the age of the oldest, for the workers' metrics. Above 10,000, the
--- number is autovacuum's estimate. The age includes reviews whose job is being corrected.
+-- For the workers' metrics: the number of open reviews (estimated above 10,000), and the age of the
+-- oldest. If a correction has replaced a job in review, that review still counts for the age while
+-- the correction is being processed.
 create or replace function review_backlog(out n_open bigint, out oldest_ms bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off set enable_sort = off as $$

@@ -18,7 +18,8 @@ begin
 		and n > (select coalesce(max(n), -1) from revocation where job_no = number));
 end $$;
 
--- Returns the last hash in the chain of an unfinished review, which the next record must link to.
+-- The audit records of a review form a hash chain. Returns the latest hash for the unfinished
+-- review of job @number, which the next record must link to.
 create or replace function review_chain_head(number bigint) returns bytea
 language plpgsql stable as $$
 begin
@@ -27,9 +28,9 @@ begin
 		(select head from outcome where job_no = number));
 end $$;
 
--- One row for each job. `blocker` is the reason why the job can no longer be released, or null. It
--- applies to jobs in review, on hold and running, except that the worker itself enforces a running
--- job's deadline (`expired`).
+-- One row for each job. `blocker` says why the job can no longer be released, and is null if
+-- nothing prevents a release. For a running job, the blocker `expired` is not acted on, because the
+-- job's worker enforces the deadline itself.
 create or replace view v_review_blocker as
 select job_no, batch, language, not_after, round, parent_no, case
 	when baseline_no is not null then 'evaluation'
@@ -63,8 +64,9 @@ create or replace function closed_message(reason text) returns text language sql
 		else 'a newer revision exists.' end
 $$;
 
--- Returns when a worker should recheck an open review: once its age has doubled. This catches a
--- newer revision that was committed while the open_review row was being computed.
+-- Returns when a worker should next check whether an open review has become obsolete. This is a
+-- safety net, because a newer revision that commits just as the review opens can go unnoticed. The
+-- wait equals the review's age, so the checks become rarer over time.
 create or replace function next_check_at(opened_at timestamptz)
 returns timestamptz language sql stable as
 $$ select now() + greatest(now() - opened_at, '1 minute') $$;
@@ -98,8 +100,8 @@ begin
 	on conflict (job_no) do update set state = excluded.state, wake_at = excluded.wake_at;
 end $$;
 
--- Opens all reviews of one statement in bulk. The rows are the same as those of refresh_review(),
--- but a new review cannot have a decision or an end, so those lookups are skipped.
+-- Opens a review for each escalated job that a statement has inserted into `outcome`. This is a
+-- faster, bulk form of refresh_review(), and must produce the same open_review rows.
 create or replace function open_reviews() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_nestloop = off as $$
@@ -181,8 +183,9 @@ begin
 	perform add_review_end(number, blocker, null);
 end $$;
 
--- One row for each job whose generator asked for human review, with the reason that it gave. Later
--- rounds that a reviewer requests inherit the reason. Select from this view by job_no.
+-- One row for each job whose generator model asked for human review. `referral` is the reason that
+-- the model gave. If a reviewer sends the job back for changes, the new round shows that reason
+-- too. Always filter this view by job_no, because it does several lookups for each job.
 create or replace view v_referral as
 select j.job_no, r.referral from job j, lateral (
 	with recursive rounds as (select j.job_no, j.parent_no, j.failed_spot_check
@@ -213,8 +216,9 @@ where c.state = 'open' and (c.not_after is null or c.not_after > now())
 
 -- ---- for workers ----
 
--- Returns the reviews that a worker must finalize, close or recheck now, in that order. @max_rows
--- limits each kind, and null means no limit.
+-- Returns the job numbers of the reviews that need a worker now: first those with a decision to
+-- finalize, then those to close, and then open ones to recheck. @max_rows limits each of these
+-- groups separately, and null means no limit.
 create or replace function due_reviews(max_rows int) returns setof bigint
 language plpgsql stable set enable_bitmapscan = off as $$
 begin
@@ -228,8 +232,9 @@ begin
 	(select job_no from draftmill.open_review where state = 'open' and wake_at <= now()
 		order by wake_at limit max_rows)
 	union all
-	-- The reviews of canceled batches, which are closed without waiting for wake_at.
-	-- This form of `wake_at > now()` makes the planner use the index on batch.
+	-- The reviews of canceled batches are closed without waiting for wake_at. `wake_at > now()`
+	-- is written as a subtraction, so that the planner uses the index on batch instead of the
+	-- one on wake_at.
 	(select job_no from draftmill.open_review
 		where batch = any(array(
 				select batch from draftmill.batch where sweep_at is not null))
@@ -237,8 +242,9 @@ begin
 		limit max_rows);
 end $$;
 
--- Locks up to @max_rows due reviews, and ends those that are blocked. If is_due is true, the caller
--- must finalize the review and create its events in this transaction.
+-- Locks and returns up to @max_rows reviews that need a worker now. If a job can no longer be
+-- released, its review is ended here. For each row with `is_due`, the caller must finalize the
+-- review and create its Kafka events in the same transaction.
 create or replace function claim_reviews(max_rows int) returns table (number bigint, is_due boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin

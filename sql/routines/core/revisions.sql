@@ -1,11 +1,11 @@
--- The revisions of an id, and whether each is pending or settled. The rules at the end decide
--- whether an id may get another revision. They apply to messages (place_message) and to the rows of
--- files and mapped topics (plan_rows), which each gather their own facts for them.
+-- Looks up the revisions of an id and their states. The functions at the end of the file decide
+-- whether an id may get another revision. They are shared by place_message(), for jobs that arrive
+-- from Kafka, and by plan_rows(), for input rows from files and mapped topics.
 
 -- ---- the revisions of an id ----
 
--- One row for each stored revision of the ids with these first keys. `key` and `sha` are those of
--- its first round, and `job_no` is its last round.
+-- One row for each stored revision of the ids in @identities. If a revision has several rounds,
+-- `key` and `sha` come from the first round, and `job_no` from the last.
 create or replace function stored_revisions(identities uuid[])
 returns table (first_key uuid, revision bigint, key uuid, sha bytea, job_no bigint)
 language sql stable as $$
@@ -21,9 +21,10 @@ language sql stable as $$
 	order by first_key, revision, round desc
 $$;
 
--- One row for each revision of the ids with these first keys, whether it is stored or only
--- submitted. `arrival` is null for a stored job, and otherwise its state in v_expected_job.
--- `is_dropped` means that `prune` has dropped the job's partition, so only its key is left.
+-- One row for each revision of the ids in @identities, including revisions that were submitted but
+-- that no worker has stored yet.
+--   arrival     The state in v_expected_job, or null once the job is stored.
+--   is_dropped  `prune` has dropped the job's partition, so only its job_key row is left.
 create or replace function revision_facts(identities uuid[])
 returns table (first_key uuid, revision bigint, key uuid, sha bytea, job_no bigint,
 	batch text, profile text, not_after timestamptz, arrival text, is_dropped boolean)
@@ -31,8 +32,8 @@ language sql stable as $$
 	with expected as (
 		select distinct on (job.key) job.*
 		from unnest(identities) as identity
-		-- The table is often empty, with large indexes. With `or` instead of
-		-- `union all`, the planner would then scan a whole index.
+		-- Keep `union all` instead of `or`. expected_job is often empty while its indexes
+		-- are still large, and `or` would then make the planner scan a whole index.
 		cross join lateral (
 			select key from draftmill.expected_job where key = identity
 			union all
@@ -68,9 +69,11 @@ language sql stable as $$
 	from expected
 $$;
 
--- How and when job @number ended, in exactly one row. @own_key finds a cancellation from before the
--- job was stored. `end_reason` comes from its withdrawal, its review or its outcome, in that order.
--- For a released job, only the withdrawal is looked up.
+-- Returns how and when job @number ended, always as one row.
+--   @own_key    The job's idempotency key. A job that was canceled before it was stored had no
+--               job_no yet, so its cancellation is found by this key.
+--   end_reason  The first that exists of the withdrawal's reason, the reason why the review ended,
+--               and the stop reason. Null for a released job.
 create or replace function ending_of(number bigint, own_key uuid)
 returns table (is_released boolean, withdrawal_reason text, end_reason text,
 	is_canceled boolean, is_canceled_by_person boolean, settled_at timestamptz)
@@ -111,12 +114,12 @@ language sql stable as $$
 	) canceled on true
 $$;
 
--- The state of each revision of the ids with these first keys. revision_facts() describes the other
--- columns. `state` is one of these:
---   null      The revision was canceled or replaced, so the id can be written again.
---   pending   It may still get a released output.
---   released  Its output was released, or may have been.
---   rejected, withdrawn, failed, expired, erased
+-- Returns each revision of the ids in @identities, with its `state`:
+--   pending   Its output may still be released.
+--   released  Its output was released. This is also assumed if the audit trail is incomplete.
+--   null      It was canceled or replaced, so it does not prevent a new job for the id.
+-- The remaining states are rejected, withdrawn, failed, expired and erased. For the other columns,
+-- see revision_facts().
 create or replace function revisions_of(identities uuid[])
 returns table (first_key uuid, revision bigint, sha bytea, job_no bigint, batch text, profile text,
 	state text, settled_at timestamptz, arrival text)
@@ -139,7 +142,7 @@ begin
 		from revision_facts(identities)
 		offset 0
 	),
-	-- Each of these subqueries runs only for the rows that reach its rule below.
+	-- This CTE is inlined, so each subquery runs only when the CASE below needs its value.
 	facts as (
 		select *,
 			sha is null or job_no in (select job_no from erasure_request)
@@ -155,13 +158,15 @@ begin
 		case
 			when is_erased then 'erased'
 
-			-- A canceled email reached nobody, although its output was released.
+			-- A released output does not count as released if it was later withdrawn,
+			-- or if its email was canceled before being sent.
 			when is_released and withdrawal_reason is not null then 'withdrawn'
 			when is_released and has_email
 				and unsent_state(job_no) = 'canceled' then null
 			when is_released then 'released'
 
-			-- A person's decision outlasts a later cancellation or revision.
+			-- A job that a person rejected or withdrew keeps that state, even if it is
+			-- later canceled or gets a newer revision.
 			when end_reason = 'reject' then 'rejected'
 			when withdrawal_reason = 'withdrawn' then 'withdrawn'
 			when is_canceled_by_person then 'withdrawn'
@@ -184,9 +189,10 @@ begin
 	from facts;
 end $$;
 
--- Finds the latest revision of an id up to @max_revision, whether stored or only submitted. Returns
--- the `name` of its batch, and in `is_open` whether it may still get a released output. Both are
--- null if there is no such revision, or if it has no batch or a canceled one.
+-- Finds an id's latest revision up to @max_revision, whether stored or only submitted. Returns:
+--   name     The name of the revision's batch.
+--   is_open  Whether the revision's output may still be released.
+-- Both are null unless the revision exists and is in a batch that is not canceled.
 create or replace function latest_revision(identity uuid, max_revision bigint, out name text,
 	out is_open boolean)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -214,16 +220,18 @@ end $$;
 
 -- ---- the rules for a new revision ----
 
--- Old data must not replace newer data. Returns whether an id has a revision that was submitted or
--- canceled for a day after @day, ignoring canceled batches. Returns null if @day is null.
+-- Keeps a backfill for an earlier day from overwriting newer data. Returns whether the id already
+-- has a job or a cancellation whose submission day is after @day. Canceled batches are ignored.
+-- Returns null if @day is null.
 create or replace function has_later_job(identity uuid, day date) returns boolean
 language plpgsql stable strict set search_path = draftmill, pg_temp as $$
 begin
 	return exists (
 		select from known_revisions(identity) known
 		cross join lateral (
-			-- A correction that keeps an earlier text also keeps its `today`,
-			-- so the day of the correction is only in its message.
+			-- job.today is normally the submission day. But a correction that reuses an
+			-- earlier text inherits that text's `today`, so its own day must be read
+			-- from its Kafka payload.
 			select batch, coalesce(
 				case when kept::json ->> 'cause' = 'row'
 					then message_of(payload) ->> 'submission_day'
@@ -245,10 +253,11 @@ begin
 				is distinct from 'canceled');
 end $$;
 
--- Returns the reason why an id may not get a new revision, or null if it may. @job_state is that of
--- its current job, as in revisions_of(). Nothing follows an erased job, and a pending job is
--- replaced only by a job of the same profile. A null @new_profile may replace the job of any
--- profile.
+-- Returns why an id may not get a new revision, or null if it may:
+--   erased         The id's current job was erased.
+--   other_profile  The id's current job is still pending, and its profile is not @new_profile.
+--                  Pass a null @new_profile to skip this check.
+-- @job_state and @job_profile describe the current job, as revisions_of() returns it.
 create or replace function id_refusal(job_state text, job_profile text, new_profile text)
 returns text language sql immutable
 return case
@@ -256,17 +265,19 @@ return case
 	when job_state = 'pending' and job_profile <> new_profile then 'other_profile'
 end;
 
--- Returns the batch for a new revision. It stays in the batch of the @previous revision if moving
--- to the @requested batch would take the job out of a hold, a budget or a pause.
+-- Chooses the batch for a new revision, which is normally the @requested one. But a correction must
+-- not bypass the hold, budget or pause of the previous revision's batch. If it would, it goes into
+-- that batch (@previous) instead.
 create or replace function revision_batch(requested text, previous text,
 	leaves_hold boolean, leaves_budget boolean, leaves_pause boolean default false)
 returns text language sql immutable
 return case when leaves_hold or leaves_budget or leaves_pause then previous else requested end;
 
--- Returns the reason why no batch can take a new revision, or null if its batch can:
+-- Returns why a new revision cannot go into the batch chosen for it, or null if it can:
 --   batch_canceled  The batch is canceled, so the revision would never run.
---   escapes_hold    The revision must be held, but its batch is released or it has none.
---   escapes_budget  It could be held only by leaving the budget of the previous revision.
+--   escapes_hold    The revision must be held, but it has no batch, or an already released one.
+--   escapes_budget  The revision must move to another batch to be held, and that would bypass the
+--                   budget of the previous revision's batch.
 create or replace function batch_refusal(is_canceled boolean, escapes_budget boolean,
 	escapes_hold boolean default false)
 returns text language sql immutable

@@ -1,33 +1,33 @@
--- The state of a job, as `show`, `batch`, the web UI and v_job_status name it.
+-- Derives the state of a job, for `show`, `batch`, the web UI and v_job_status.
 --
--- Three kinds of routines read the fact tables (outcome, review_end, release, withdrawal,
--- cancellation) themselves, so check them when you change what a state means:
---   * Those that change a job, such as withdraw() and settle_outputs(), test the few facts that
---     allow the change while they hold the job's lock.
---   * Those that count many jobs, such as job_rollups() and job_counts(), use the facts, the queues
---     and the rollups, because deriving the state of each job would take too long.
---   * Those that ask a different question: v_review_blocker (can it still be released?),
+-- Some routines bypass these views, and read outcome, review_end, release, withdrawal and
+-- cancellation directly. Check them too when you change what a state means:
+--   * Routines that change a job, such as withdraw() and settle_outputs(). They check their own
+--     preconditions while they hold the job's lock.
+--   * Routines that count many jobs, such as job_rollups() and job_counts(). Deriving the state of
+--     each job would be too slow for them.
+--   * Routines that ask a different question: v_review_blocker (can the job still be released?),
 --     revisions_of() (is it pending or settled?) and v_output (which text was released?).
 
--- One row for each job and each round. `public_state` is what v_job_status promises. `state` is
--- what people are shown. It has twelve values, so any further detail belongs in a sentence.
+-- The state of every job, including earlier rounds. `public_state` is the documented value that
+-- v_job_status exposes. `state` is the more detailed one that the commands and the web UI display.
 --
 --   public_state  state         the job
 --   running       running       is with a worker, or is about to be
 --                 parked        waits in the queue; see src/worker/run/parking.c
---   needs_review  needs_review  has an open review, or is being sent to one for a defect
+--   needs_review  needs_review  has an open review, or is about to get one after a low score
 --   held          held          has an output that waits for its batch's release
 --   released      released      passed or was approved, and its output was released
 --   withdrawn     withdrawn     was taken back, with or without an output
 --   rejected      rejected      was rejected in review
 --   closed        closed        had a review that ended without a decision
---   canceled      canceled      was canceled because of its row; see table `cancellation`
+--   canceled      canceled      has an input row that is filtered out, invalid, absent or deleted
 --   failed        failed        ended without a draft to review
 --                 canceled      was canceled with its batch, or was erased before it ended
 --   any           evaluated     is part of an evaluation, and has ended
---   any           replaced      has a newer revision or round instead; see replacements.sql
+--   any           replaced      was replaced by a newer revision or round; see replacements.sql
 --
--- A subquery runs only for the rows that reach it, and those of `state` only if it is selected.
+-- `state` costs extra lookups, so select it only if you need it.
 create or replace view v_job_state as
 select job.job_no, job.source, job.id, job.revision, job.batch, job.profile,
 	job.round, job.baseline_no, public_state,
@@ -76,8 +76,9 @@ cross join lateral (
 		-- An unfinished job was erased, and a worker is about to cancel it.
 		when outcome.outcome is null and is_erased(job.salt) then 'failed'
 		when outcome.outcome is null then 'running'
-		-- A held output that a person scored 1 or 2 is on its way back to review. Without
-		-- `is true`, a null reason would run the subquery, which may hash the whole queue.
+		-- A held output that a person scored 1 or 2 is on its way back to review. `is true`
+		-- makes the AND stop early for jobs without a withdrawal. Without it, they would
+		-- run the subquery too, which may read all of output_queue.
 		when (withdrawal.reason = 'defect') is true
 			and release.job_no is null
 			and exists (select from output_queue where job_no = job.job_no)
@@ -93,8 +94,8 @@ cross join lateral (
 	end as public_state
 ) derived;
 
--- Returns a more detailed state than v_job_state, such as `approved` or `edited` for `released`.
--- It is the `state` of `show --json`, and selects the sentence that describes the job.
+-- Returns a more detailed state than v_job_state, such as `approved` or `edited` instead of
+-- `released`. `show --json` prints it as `state`, and it determines the status text that users see.
 create or replace function exact_state(number bigint) returns text language sql stable
 security definer set search_path = draftmill, pg_temp as $$
 	select coalesce(case
@@ -112,8 +113,8 @@ security definer set search_path = draftmill, pg_temp as $$
 		end, state) from v_job_state where job_no = number
 $$;
 
--- The current job of each (source, id, revision), which is its last round. It leaves out evaluation
--- jobs, jobs that were replaced and are not released, and jobs that ended as superseded.
+-- One row for each revision, with the state of its last round. It leaves out evaluation jobs, and
+-- unreleased jobs that a newer revision has replaced.
 create or replace view v_current_job as
 select * from v_job_state j
 where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null

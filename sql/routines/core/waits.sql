@@ -1,14 +1,16 @@
 -- The unfinished jobs of a batch, and what they are waiting for.
 
--- One row for each batch, stage and cause of a wait. A batch without rows has nothing left to do,
--- apart from its reviews and its hold. The stages and their causes:
---   intake   Submitted jobs are not stored yet: a state of v_expected_job, or no_worker.
---   run      Jobs have no outcome: running, paused, no_worker, or the reason why they are parked.
---            The reason `day` is shown as daily_cap while open calls may still free some money.
---            For api_key, missing_keys names the environment variables. Once a worker has the
---            key, the jobs wait only for capacity, which is shown as `turn`.
---            `rerun` counts the jobs that an unfinished rerun has yet to examine.
---   release  Held outputs are being released: releasing, paused or no_worker.
+-- Shows what each batch is waiting for, apart from reviews and a hold: one row for each batch,
+-- `stage` and cause (`waiting_for`). The stages are:
+--   intake   Jobs were submitted, but are not stored yet. The cause is their v_expected_job state.
+--   run      Jobs have not ended. The cause is `running`, `paused`, `rerun` (a rerun has yet to
+--            examine them), or the reason why they are parked, such as:
+--              turn       They need only worker capacity.
+--              api_key    No worker has the API keys that `missing_keys` names.
+--              day        The daily cap is spent.
+--              daily_cap  The daily cap is reached, but calls in flight may still free some money.
+--   release  Held outputs are being released. The cause is `releasing` or `paused`.
+-- In any stage, the cause `no_worker` means that no worker is alive.
 create or replace view v_batch_wait as
 select waits.batch, stage,
 	case
@@ -24,7 +26,8 @@ select waits.batch, stage,
 	end as waiting_for,
 	sum(n_jobs)::bigint as n_jobs,
 	string_agg(missing_key, ', ' order by missing_key) as missing_keys
--- This is not a CTE, which would be materialized for all batches because v_worker is volatile.
+-- Keep this as a subquery. It reads v_worker, which is volatile, so a CTE would be materialized for
+-- all batches even when a query asks for only one.
 from (
 	select batch, 'intake', state, count(*), null
 	from v_expected_job
@@ -88,9 +91,11 @@ begin
 	end if;
 end $$;
 
--- The jobs that were submitted, but that no worker has stored yet. It leaves out those that a later
--- revision has replaced. A canceled job stays, with its reason in `canceled_for`, unless the later
--- revision is in the same batch. The view avoids newer_revisions(), which reviewers may not call.
+-- The jobs that were submitted, but that no worker has stored yet. `canceled_for` is the reason if
+-- the job was canceled.
+--
+-- A job with a newer revision is left out, except that a canceled job stays listed if the newer
+-- revision went to another batch. Do not use newer_revisions() here: reviewers may not call it.
 create or replace view v_unstored_job as
 select source, id, revision, batch, submission_no, dead_letter_no, state,
 	case when state in ('canceled', 'replaced') then (select reason from cancellation c
@@ -100,7 +105,8 @@ where not is_replaced or exists (select from cancellation c where c.key = e.key)
 	and not exists (select from expected_job n where n.revision > 0
 		and (n.first_key, n.batch) = (e.first_key, e.batch) and n.revision > e.revision);
 
--- The running and the not yet stored jobs, which totals must add to the rollups of finished jobs.
+-- The jobs that are running, or are submitted but not stored yet. The rollups cover only finished
+-- jobs, so reports add these to get complete totals.
 create or replace view v_unfinished_job as
 select batch, round, at, baseline_no, case when exists (select from cancellation c
 	where c.job_no = r.job_no) then cancellation_reason(job_no) end as canceled_for, job_no

@@ -1,14 +1,15 @@
 -- Withdraws outputs, and cancels jobs that have none yet. holds.sql shows the states of an output.
 
 -- The outputs that are on hold. One with a `blocker` will never be released; see review_blocker().
--- The limit forces a lookup for each row. A join may read all jobs if the statistics are stale.
+-- `limit 1` forces one index lookup for each output, because a plain join may read all jobs when
+-- the statistics are stale.
 create or replace view v_held_output as
 select job_no, batch, blocker from output_queue q,
 	lateral (select blocker from v_review_blocker b where b.job_no = q.job_no limit 1) b
 where not exists (select from withdrawal w where w.job_no = q.job_no);
 
--- Completes the sentence "It is withdrawn because", for a blocker or the reason of a withdrawal or
--- a cancellation.
+-- Turns a reason code into words that complete the sentence "It is withdrawn because ...". The code
+-- can come from a withdrawal, a cancellation or v_review_blocker.
 create or replace function withdrawal_message(reason text) returns text language sql immutable as $$
 	select case reason
 		when 'withdrawn' then 'a person took it back'
@@ -69,9 +70,9 @@ begin
 	return true;
 end $$;
 
--- Cancels jobs that are not released, and has workers end the ones that wait. A job in a worker's
--- memory or in a provider batch runs to its end, but is not released. The caller must hold the lock
--- of each job, or of its row of expected_job.
+-- Cancels unreleased jobs. Those that are parked, in review or on hold are marked for a worker to
+-- end. Those that a worker or a provider batch is running will finish, but are never released. The
+-- caller must have locked each job's row in `job`, or in expected_job if it is not stored yet.
 create or replace function cancel_jobs(jobs cancellation[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -89,12 +90,13 @@ begin
 		for update skip locked));
 end $$;
 
--- Withdraws job @job_no, or its last round if it has several. Returns what it has done:
---   held               The output is withdrawn, and will never be released.
---   released           The output is withdrawn, but may have been sent. An event tells consumers.
---   canceled           The job had no output to release, and will never get one.
---   already_withdrawn  Nothing, because it was taken back before.
---   no_output          Nothing, because it was erased or replaced, or is an evaluation job.
+-- Withdraws job @job_no, or its last round if it has several. Returns one of:
+--   held               The output was on hold. It is now withdrawn, and will never be released.
+--   released           The output was already released, and may have been sent. It is now
+--                      withdrawn, and a Kafka event tells consumers so.
+--   canceled           The job had no output to release, so it is now canceled.
+--   already_withdrawn  Nothing changed, because the job was withdrawn before.
+--   no_output          Nothing changed, because the job is erased, replaced or an evaluation job.
 create or replace function withdraw(job_no bigint, actor text default null, note text default null)
 returns text language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
@@ -153,9 +155,11 @@ begin
 	return 'canceled';
 end $$;
 
--- Returns the @jobs that were replaced or canceled. It scans one index range for each millisecond
--- in which their numbers were allocated, whatever the statistics say. A plain join would either
--- look up each job, or read all replacements ever made.
+-- Returns those of @jobs that were replaced or canceled.
+--
+-- A plain join would either look up each job separately, or read all replacements ever made.
+-- Instead, this uses the fact that a job_no begins with a timestamp: it groups @jobs by
+-- millisecond, and does one index range scan for each group.
 create or replace function dropped_jobs(jobs bigint[]) returns setof bigint
 language sql stable set search_path = draftmill, pg_temp as $$
 	select job_no

@@ -1,24 +1,26 @@
--- The email of a released output, and what people can do with it. email/sending.sql has the
--- sender's side.
+-- The states of a released output's email, and the functions that read and change them. The
+-- functions behind `draftmill send` are in email/sending.sql.
 --
---   queued --intent--> sending --reply--> sent, failed, or queued again
+--   queued --intent--> sending --SMTP reply--> sent, failed, or queued again
 --     |                   |
 --     |                   +--no reply--> unknown
---     +--> canceled, by an email_blocker(); a failed email too
+--     +--> canceled, for example by a withdrawal (which also cancels a failed email)
 --     +--> failed, when it expires
 --     +--> unknown, when the database may have lost commits
 --
--- Only retry_emails() takes an email out of `unknown`, unless the missing reply turns up. Each
--- change holds a lock on the job's row, and then on the email's. Whoever withdraws, erases or
--- replaces a job locks it for update, so none of that can slip in between a check and a commit.
+-- An email stays `unknown` until a person retries it, or its sender reports the missing reply.
+--
+-- Every state change locks the job's row first, and then the email's. Withdrawing, erasing or
+-- replacing a job also locks the job's row, so it cannot happen in the middle of a state change.
 
 drop function if exists email_blocker, try_lock_email, refresh_email,
 	change_email(email_result, text), change_email(bigint, text, text, text);
 
 -- ---- the state ----
 
--- Returns the number of the latest epoch that began with lost commits (a restore or a failover), or
--- 0. A loss that workers and senders may still disprove is ignored. See core/epochs.sql.
+-- Each database failover or restore begins a new epoch (see core/epochs.sql). Returns the epoch_no
+-- of the latest one that lost commits, or 0 if none did. An epoch does not count while workers and
+-- senders are still checking whether commits were lost.
 create or replace function lost_epoch() returns int language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -44,9 +46,9 @@ create or replace view v_sender as
 select sender_id, sent_at, paused_at, pause_cause, pause_detail from sender
 where lease_until > now();
 
--- The effective state of each email. It differs from the stored state after an expiry, a sender's
--- crash, lost commits or the batch's cancellation. `is_overdue` is then true until refresh_emails()
--- stores the change.
+-- The current state of each email. The column email.state can be out of date after an expiry, a
+-- sender's crash, lost commits or the cancellation of a batch. This view then shows the correct
+-- state, with `is_overdue` true until refresh_emails() updates the table.
 create or replace view v_email_state as
 select job_no, nullif(batch, '') as batch,
 	case change when 'no_reply' then 'unknown' when 'lost_commits' then 'unknown'
@@ -64,8 +66,8 @@ from email, lateral (select case
 		and batch in (select batch from batch b where b.state = 'canceled') then 'canceled'
 	when state = 'queued' and expires_at <= now() then 'expired' end) c (change);
 
--- One row for each email. `at` is when it got its state. The columns from message_id on are those
--- of its last attempt.
+-- One row for each email. `at` is the time of its last state change. message_id, reply_code, reply
+-- and refused describe the last SMTP attempt.
 create or replace view v_email as
 select job_no, s.batch, s.state, s.reason,
 	case when not is_overdue then coalesce(
@@ -102,7 +104,7 @@ begin
 		group by 1) counts (state, n);
 end $$;
 
--- Completes a sentence such as "It failed because", for the reason of an email_event.
+-- Translates the code in email_event.reason into words that can follow "It failed because".
 create or replace function email_reason_message(reason text) returns text
 language sql immutable as $$
 	select case reason
@@ -120,9 +122,9 @@ language sql immutable as $$
 		else draftmill.withdrawal_message(reason) end
 $$;
 
--- Returns the state of a job's email, to tell whether a withdrawal came in time. A canceled email
--- is reported as `unknown` if an earlier attempt, which a person then retried, may have delivered
--- it.
+-- Returns the state of a job's email, to tell the user whether a withdrawal stopped it in time. An
+-- email that was `unknown`, then retried and then canceled is still reported as `unknown`, because
+-- the first attempt may have delivered it.
 create or replace function email_fate(number bigint) returns text language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -154,10 +156,11 @@ $$;
 
 -- Queues the emails of outputs that are being released.
 --
--- After lost commits, a job may run again although its email was already sent. Such an email gets
--- epoch_no 0, which makes it `unknown` instead of sending it twice. A person can accept that risk
--- by resuming the batch, except for jobs that passed without a model call or a hold, because those
--- were probably sent as soon as they first arrived.
+-- After a failover or restore loses commits, a job may run again although its email was already
+-- sent. To avoid a duplicate, an email at risk gets epoch_no 0, which makes its state `unknown`.
+--
+-- Once a person resumes the batch, new emails are queued normally. The exception is a job from
+-- before the loss that needed no model call, review or hold, because its email probably went out.
 create or replace function queue_emails(jobs bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -204,9 +207,9 @@ create or replace function email_change(number bigint, state text, reason text,
 	select number, null::int, state, reason, is_doubted, null, null::smallint, null, null
 $$;
 
--- Moves locked emails to new states, frees them from their senders, and logs each change in
--- email_event. @changes may have only one entry for each email. A deferral that repeats the
--- previous one is not logged, and nothing personal is stored about an erased job.
+-- Changes the states of emails that the caller has locked, clears their sender_id, and logs each
+-- change in email_event. @changes may have only one entry for each email. If the same temporary
+-- failure repeats, only the first is logged. For an erased job, the log omits personal data.
 create or replace function change_emails(changes email_result[], person text default 'draftmill')
 returns void language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -225,8 +228,8 @@ begin
 	from unnest(changes) c
 	left join lateral (select n, reason, reply_code from email_event v where v.job_no = c.job_no
 		order by n desc limit 1) previous on true
-	-- A person needs the Message-ID of an unknown email to search the relay's log, so this
-	-- repeats message_write() in src/send/message.c, for a domain in ASCII.
+	-- When an email becomes `unknown`, a person needs its Message-ID to search the SMTP
+	-- server's log. Rebuild the ID as src/send/message.c does (for ASCII domains only).
 	left join lateral (select case when c.state = 'unknown' and attempt_no is null
 			then (select '<' || delivery_key(source, id, revision) || lower(substring(
 					send::json ->> 'from', '(@[-.0-9A-Za-z]+)>?\s*$')) || '>'
@@ -261,8 +264,9 @@ begin
 		where blocker is not null or is_overdue));
 end $$;
 
--- Cancels the unsent emails of these ids that have a newer revision. It skips locked emails,
--- because senders and retry_emails() check for a newer revision themselves.
+-- Cancels unsent emails that a newer revision has made obsolete. @first_keys identifies the ids to
+-- check. Locked emails can safely be skipped, because senders and retry_emails() also check for a
+-- newer revision.
 create or replace function cancel_overtaken_emails(first_keys uuid[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -277,9 +281,9 @@ end $$;
 
 -- ---- for people ----
 
--- Queues the failed emails of a batch again, or that of one job. With @unknown, it queues the
--- unknown ones instead, which may reach their recipients twice. `n_blocked` counts those that must
--- not be sent anymore, because of an email_blocker() or their job's not_after.
+-- Requeues the failed emails of a batch or of one job. If @unknown is true, it requeues the emails
+-- in state `unknown` instead, which may then be delivered twice. `n_blocked` counts the emails that
+-- could not be requeued, for example because of a withdrawal or a missed deadline.
 create or replace function retry_emails(batch text default null, job_no bigint default null,
 	unknown boolean default false, actor text default null, out n_queued bigint,
 	out n_blocked bigint)
@@ -318,8 +322,9 @@ begin
 		else
 			perform change_emails(array[email_change(number, 'queued', 'retried')],
 				person);
-			-- A new attempt_no makes a late refusal of the old attempt invalid. Each
-			-- email gets a distinct due_at, because senders page by that column.
+			-- Increment attempt_no, so that a failure reported late for the previous
+			-- attempt is ignored. clock_timestamp() gives each email its own due_at,
+			-- which senders need as a pagination cursor.
 			update email set epoch_no = (select max(epoch_no) from epoch),
 				attempt_no = attempt_no + 1, n_deferrals = 0, is_suspect = false,
 				queued_at = now(), due_at = clock_timestamp(),
@@ -330,8 +335,10 @@ begin
 	end loop;
 end $$;
 
--- Returns `failed` or `canceled` if a job's email is certainly unsent, and otherwise null.
--- `canceled` applies only if the batch was canceled or a newer revision arrived.
+-- Tells whether a job's email has definitely ended without being sent. Returns:
+--   failed    if the email failed
+--   canceled  if it was canceled along with its batch, or because of a newer revision
+--   null      in all other cases
 create or replace function unsent_state(number bigint) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -344,7 +351,8 @@ begin
 		or reason in ('canceled', 'superseded') and email_fate(number) = 'canceled'));
 end $$;
 
--- Whether a job's email has failed, and @recipients (one on each line) include a new address.
+-- Whether a correction fixes the address of a failed email: the email of job @number has failed,
+-- and @recipients (one per line) has an address that was not among that email's recipients.
 create or replace function corrects_address(number bigint, recipients text) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -364,15 +372,15 @@ end $$;
 
 -- ---- the queue ----
 
--- Returns one row with the state of a batch. A pause that is still pending counts as `paused`.
+-- Returns one row with a batch's state. A running batch listed in pending_pause counts as paused.
 create or replace function lane_state(name text) returns table (batch_state text)
 language sql stable as $$
 	select coalesce(nullif((select state from draftmill.batch where batch = name), 'running'),
 		(select 'paused' from draftmill.pending_pause where batch = name), 'running')
 $$;
 
--- Returns each batch that has unclaimed emails in the queue, with the times of its next email. This
--- is a loose index scan.
+-- Returns each batch with queued emails that no sender has claimed, along with the due_at and
+-- queued_at of the email that is due first. The recursive query is a loose index scan.
 create or replace function email_lanes()
 returns table (name text, first_due_at timestamptz, first_queued_at timestamptz, batch_state text)
 language plpgsql stable set search_path = draftmill, pg_temp set enable_bitmapscan = off
@@ -388,10 +396,13 @@ begin
 	select * from lane, lane_state(batch);
 end $$;
 
--- Returns the metrics of the email queue, without paused batches. Workers export them, so they also
--- exist when no sender runs. `stalled_ms` is how long nothing has been sent although an email was
--- due, all senders were paused, or five or more emails were deferred. Above 10,000, `n_queued` is
--- autovacuum's estimate.
+-- Returns the metrics of the email queue, ignoring paused batches. Workers export these metrics, so
+-- they are available even when no sender is running.
+--   n_queued    How many emails are waiting. Above 10,000, this is an estimate.
+--   stalled_ms  How long emails have been waiting without any being sent. Retry delays count
+--               only if at least five emails are queued, or no sender is active.
+--   n_senders   How many senders are alive.
+--   n_paused    How many of those senders are paused.
 create or replace function email_backlog(out n_queued bigint, out stalled_ms bigint,
 	out n_senders bigint, out n_paused bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp

@@ -1,24 +1,23 @@
--- The database's side of `draftmill send`. All that a sender does is one call of sender_step()
--- after another, each in a transaction of its own. A step serves many emails at once, and each
--- email takes three steps:
+-- The database's side of `draftmill send`. A sender calls sender_step() in a loop, with one
+-- transaction per call. Each call handles many emails, and each email goes through three calls:
 --
---   claim   The email stays queued. The sender transmits all but the dot that ends SMTP's DATA.
---   intent  Everything that stops an email is checked once more. Only after this commit does the
---           sender send the dot, so whatever fails before it leaves the email queued.
---   result  The relay's reply.
+--   claim   The sender reserves the email, which stays queued. It then transmits the email to the
+--           SMTP server, except for the final dot that ends DATA.
+--   intent  The database checks that the email may still be sent, and marks it `sending`. Only
+--           after this commit does the sender transmit the dot, so earlier failures are harmless.
+--   result  The database stores the SMTP server's reply.
 --
--- A claim lasts as long as its sender's lease. email.claims records who claimed each attempt, and
--- only that sender may store its intent and its result. No step waits for a lock, because a person
--- may hold one. A locked email is left for a later step.
+-- A claim expires with its sender's lease. Only the sender that claimed an attempt may store the
+-- intent and the result. A call never waits for a locked email, because a person's open transaction
+-- may hold the lock. The email is left for a later call.
 --
--- While a long reader such as a backup holds its snapshot, the indexes keep a dead entry for every
--- email that was sent meanwhile. So only an occasional step, a sweep, reads them from their start.
--- It returns a bookmark, from which the next steps continue. The next sweep finds any email that
--- has appeared before the bookmark or in another batch. The costlier sweeps are, the rarer they
--- get.
+-- During a long transaction such as a backup, the queue's indexes fill with dead entries. To avoid
+-- rereading them, most calls continue from a cursor, the bookmark. An occasional call, a sweep,
+-- scans from the start and finds any emails that the cursor has missed. Senders sweep less often
+-- when sweeps get expensive.
 --
--- Each query of `email` fits one index, by its order or by a subquery with `offset 0`. Once the
--- table is analyzed, the planner would otherwise read the whole queue through a smaller index.
+-- Each query on `email` uses `order by` or `offset 0` to force the intended index. Without that,
+-- the planner may choose a smaller index and read the whole queue.
 
 drop function if exists check_sender_epoch, defer_email, store_result, store_intent,
 	claim_emails(bigint, int, boolean, bigint);
@@ -48,8 +47,9 @@ begin
 		order by sender_id desc limit 1 for update);
 end $$;
 
--- Renews a sender's lease, counts this commit, and checks for lost commits as in core/epochs.sql.
--- Returns whether the sender may send, which it may not while such a loss is still undecided.
+-- Renews a sender's lease, and returns whether it may send emails. After a database failover or
+-- restore, it may not until we know whether commits were lost. To detect such a loss, the sender's
+-- own count of its commits is compared with the stored count. See core/epochs.sql.
 create or replace function renew_sender(id bigint, request jsonb) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -66,12 +66,12 @@ begin
 			then 'commits that a sender made are missing' end);
 	if e.unconfirmed is not null then
 		perform confirm_epoch(e.epoch_no, id);
-		-- Give the other processes 15 seconds to confirm, like epoch_read() in
-		-- src/db/epoch.c.
+		-- After a failover, workers and senders have 15 seconds to confirm that their
+		-- commits survived. After that, assume a loss, as src/db/epoch.c does.
 		update epoch set unconfirmed = null where epoch_no = e.epoch_no
 			and unconfirmed is not null and began_at <= now() - interval '15 seconds';
 	end if;
-	-- record_server() reads all dead versions of the epoch's row, so call it only when due.
+	-- Limit how often record_server() runs, because it scans many dead tuples in `epoch`.
 	perform record_server(e.epoch_no) where e.seen_at < clock_timestamp() - interval '500 ms'
 		or e.server_started_at is distinct from pg_postmaster_start_time();
 	if place is null then
@@ -85,14 +85,15 @@ begin
 		lease_until = coalesce(now() + interval '1 ms'
 			* nullif((request ->> 'lease_ms')::bigint, 0), '-infinity')
 	where ctid = place;
-	-- Send nothing for up to 15 seconds after a restart. It may be a restored disk snapshot,
-	-- and workers need time to notice the lost commits.
+	-- Send nothing for up to 15 seconds after PostgreSQL restarts. It may have been restored
+	-- from a disk snapshot, and workers need time to notice any lost commits.
 	return e.unconfirmed is null and (e.kafka_checked_for <> pg_postmaster_start_time()
 		and pg_postmaster_start_time() > now() - interval '15 seconds') is not true;
 end $$;
 
--- Ends the claims of these locked emails, and sets their next attempt, if they are queued. The wait
--- doubles from 2 seconds to 15 minutes, and the jitter separates emails that have failed together.
+-- Schedules a retry for the queued emails of these jobs, and lets any sender claim them again.
+-- The backoff doubles from 2 seconds to 15 minutes, with jitter. The caller must have locked
+-- the emails.
 create or replace function defer_emails(numbers bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -101,9 +102,11 @@ begin
 	where job_no = any(array(select job_no from emails_of(numbers) where state = 'queued'));
 end $$;
 
--- Returns the array positions of the valid @results of sender @id. The sender must have claimed the
--- attempt, and not have reported its end before. The result `sent` is then always valid, and any
--- other result only if the email has not been claimed or retried since.
+-- Filters out stale and duplicate SMTP @results, and returns the array positions of the rest. A
+-- result is valid if all of these are true:
+--   * Sender @id claimed the attempt.
+--   * No definite result is stored for that attempt yet.
+--   * The attempt is still the email's current one, or the result is `sent`.
 create or replace function valid_send_results(id bigint, results email_result[]) returns setof int
 language sql stable as $$
 	select ordinality::int from unnest(results) with ordinality r,
@@ -117,10 +120,12 @@ language sql stable as $$
 			or e.reason = 'no_reply' and r.state is distinct from 'unknown'))
 $$;
 
--- Stores the SMTP @results of sender @id, and is idempotent. A null state returns an email to the
--- queue untried. `stored` has the positions of the results that are done. The sender must repeat
--- the others, whose email was locked or had two results. @doubted_since is a cursor over
--- email.doubted_at, which marks refusals that may be the relay's fault.
+-- Stores the SMTP @results of sender @id, and is idempotent. A result with a null state means that
+-- the sender did not try the email, which goes back to the queue.
+--   stored         The array positions of the results that were handled. The sender must report
+--                  the others again, for example because their email was locked.
+--   doubted_since  A cursor that saves rescanning old values of email.doubted_at. That column marks
+--                  emails that may have been refused only because of an SMTP server outage.
 create or replace function store_results(id bigint, results email_result[],
 	inout doubted_since timestamptz, out stored int[])
 language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off as $$
@@ -153,7 +158,8 @@ begin
 		perform defer_emails(unsent), refresh_emails(untried || unsent);
 	end if;
 	if working_at is not null then
-		-- The relay has accepted an email, so its earlier refusals were not an outage.
+		-- The SMTP server has accepted an email, so it is working. Stop treating the emails
+		-- that it refused earlier as possible victims of an outage.
 		update email set doubted_at = null,
 			is_suspect = is_suspect or doubted_at > working_at - interval '5 seconds'
 		where job_no = any(array(select job_no from email where doubted_at >= doubted_since
@@ -162,7 +168,8 @@ begin
 		place := lock_sender(id);
 		update sender set sent_at = clock_timestamp() where ctid = place;
 	end if;
-	-- Report a locked, untried email as done too, because sweep_emails() will requeue it.
+	-- List the results that the sender need not report again. That includes an email that the
+	-- sender gave back untried but that we could not lock, because sweep_emails() will free it.
 	stored := array(select ordinality from unnest(results) with ordinality r
 		where ordinality <> all(valid) or ordinality = any(taken)
 			or not exists (select from email join job using (job_no)
@@ -183,8 +190,9 @@ begin
 	perform defer_emails(numbers), refresh_emails(numbers);
 end $$;
 
--- Checks claimed emails one last time, and marks those that may go out as `sending`. Returns their
--- positions in @intents. Sender @id may complete only those, and only after this has committed.
+-- Checks one last time that the emails in @intents may be sent, and marks those that pass as
+-- `sending`. Returns their array positions. Sender @id may finish the SMTP transfer only for those
+-- emails, and only after this transaction has committed.
 create or replace function store_intents(id bigint, intents email_result[]) returns setof int
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -203,9 +211,11 @@ begin
 	join granted using (job_no, attempt_no) group by job_no;
 end $$;
 
--- Cleans up the queue: frees the emails that no live sender is working on, and stores the state of
--- those that have expired, were canceled or may have been sent before lost commits. @in_hand has
--- the jobs that sender @id is working on. Returns whether there may be more to clean up.
+-- Cleans up the email queue, and returns whether more cleanup may remain:
+--   * Frees emails that a sender claimed and then abandoned, for example in a crash.
+--   * Dequeues emails that have expired, or whose batch was canceled.
+--   * Marks emails as `unknown` if the database may have lost the record of sending them.
+-- @in_hand has the job numbers of the emails that the calling sender, @id, is still working on.
 create or replace function sweep_emails(id bigint, in_hand bigint[]) returns boolean
 language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off
 set enable_sort = off as $$
@@ -249,10 +259,11 @@ begin
 		where indrelid = 'draftmill.email'::regclass);
 end $$;
 
--- Locks up to @n_wanted due emails, and returns their job numbers. @lanes maps each batch to the
--- due_at at which to continue, and is advanced. Batches are taken in random order, so that a large
--- one does not delay the others, but the batch of the job @refused comes last. @is_last_first takes
--- the newest emails, so that a sender can probe a failing relay with different ones.
+-- Locks up to @n_wanted emails that are due, and returns their job numbers. Batches are visited in
+-- random order, so that a large one does not delay the others.
+--   @lanes          A cursor for each batch, as {batch: due_at}. The updated cursors are returned.
+--   @is_last_first  Take the newest emails first, to test a failing SMTP server with other emails.
+--   @refused        The job_no of an email that the server refused. Its batch is visited last.
 create or replace function lock_due_emails(inout lanes jsonb, n_wanted int, is_last_first boolean,
 	refused bigint, out numbers bigint[])
 language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off
@@ -273,7 +284,7 @@ begin
 				and state = 'queued' and sender_id is null and batch = name
 				and due_at between low and now() order by batch desc, due_at desc)
 			offset 0) due,
-		-- As in try_lock_emails(), but only until there are enough.
+		-- Lock each job and then its email, and stop once @n_wanted emails are locked.
 		lateral (select job_no from job where job_no = due.job_no
 			for key share skip locked) j,
 		lateral (select state = 'queued' and sender_id is null and due_at <= now() as is_due
@@ -281,8 +292,9 @@ begin
 		where is_due limit n_wanted) locked;
 end $$;
 
--- Claims these locked emails for sender @id, and returns what it needs to send them. One that has
--- expired, may have been sent or was tampered with leaves the queue instead.
+-- Assigns these emails to sender @id, and returns the data needed to send each one. The caller must
+-- have locked them. An email is removed from the queue instead if it has expired, was tampered
+-- with, or may already have been sent.
 create or replace function claim_emails(id bigint, numbers bigint[]) returns setof json
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -320,19 +332,27 @@ begin
 		lateral (select * from output where job_no = e.job_no offset 0) t;
 end $$;
 
--- One step of sender @id. The members of @request are:
---   n_commits       The number of its steps that were acknowledged.
---   lease_ms        0 ends the sender.
---   pause           {cause, detail} while it is paused.
---   results         Rows of email_result.
---   intents         [{job_no, attempt_no}]
---   in_hand         All jobs that it has claimed, and whose result is not stored yet.
---   bookmark        The cursor from the previous result. Without one, the step sweeps the queue.
---   n_wanted, is_last_first, refused   As for lock_due_emails().
--- The result has the positions, from 1, of the `stored` results and the `granted` intents, the
--- newly `claimed` emails, a `bookmark`, and `has_more` if another step should follow at once. A
--- sweep adds `n_read` (the index entries that it read), `n_senders`, and `n_doubted` (the refusals
--- since any sender last succeeded).
+-- Does the database work for one iteration of sender @id's loop. The JSON keys of @request are:
+--   n_commits  How many of its calls the sender has seen commit, for detecting lost commits.
+--   lease_ms   The duration of the renewed lease, or 0 when the sender shuts down.
+--   pause      {cause, detail}, while the sender is paused.
+--   results    The SMTP results to store, as rows of email_result.
+--   intents    The emails that the sender asks permission to send, as [{job_no, attempt_no}].
+--   in_hand    The job numbers of all emails that the sender is still working on.
+--   bookmark   The queue cursor from the previous call. Omit it to clean up and rescan the queue.
+--   n_wanted, is_last_first, refused   Which emails to claim; see lock_due_emails().
+--
+-- The JSON keys of the response are:
+--   stored     The positions, from 1, of the `results` that were handled.
+--   granted    The positions, from 1, of the `intents` that may be sent.
+--   claimed    The newly claimed emails.
+--   bookmark   The queue cursor for the next call.
+--   has_more   Whether the sender should call again at once.
+--
+-- A call without a bookmark also reports:
+--   n_read     How many index entries the rescan read.
+--   n_senders  How many senders are alive.
+--   n_doubted  How many emails the SMTP server has refused since it last accepted one.
 create or replace function sender_step(id bigint, request json) returns json
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -384,7 +404,7 @@ begin
 		claimed := array(select claim_emails(id, due) where due is not null);
 		has_more := has_more or cardinality(claimed) < cardinality(due);
 	end if;
-	-- Check the intents last, so that as little time as possible passes before the sending.
+	-- Grant permission to send last, so that its checks are fresh when the emails go out.
 	if may_send and intents <> '{}' then
 		granted := array(select store_intents(id, intents));
 	end if;
@@ -395,7 +415,7 @@ begin
 			'lanes', lanes, 'doubted_since', doubted_since)::text end);
 end $$;
 
--- The JSON of a profile version that sends emails. It is null if that does not match its hash.
+-- Returns a profile version's JSON, or null if it has no `send` section or was tampered with.
 create or replace function sending_profile(version bytea) returns text language sql stable
 security definer set search_path = draftmill, pg_temp as $$
 	select body from profile where profile_sha = version and send is not null

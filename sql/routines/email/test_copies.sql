@@ -1,7 +1,8 @@
--- The audit trail of the test copies that operators send from the web UI.
+-- Records the test emails that operators send from the web UI.
 --
--- A copy's address is erased and pruned with its job. It is also erased on its own, because it is
--- usually a colleague's, and erasing a colleague must not withdraw a customer's email.
+-- The test recipient's address is removed when the job is erased or pruned. If the test recipient,
+-- usually a colleague, asks to be erased, only that address is removed. The job remains, so that
+-- the customer's email is not withdrawn.
 
 -- Records that a test copy of a job's email goes to @address. The caller must commit before it
 -- sends the copy. Returns false if the job is erased, or is about to be.

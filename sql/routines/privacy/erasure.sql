@@ -1,19 +1,21 @@
 -- Erases a person's data, which is the only change that the audit trail allows. Every column of a
--- type personal_* is set to null, including the salts. The seals remain, so the hash chain still
--- verifies.
+-- type personal_* is set to null, including the salts. The salted hashes of the data remain, so the
+-- hash chain still verifies.
 --
--- A worker writes a job's rows from memory, so a job is erased only while no worker owns any of its
--- queue rows. request_erasure() gets there in two phases:
+-- A worker that owns a job could write the erased data back from its memory. So a job is erased
+-- only while no worker owns it, and request_erasure() works in two phases:
 --
---   requested  A row of erasure_request makes the job's worker cancel it, and blocks its review
---              and its held output. Workers give up the events that they failed to publish.
---              The caller commits, and asks again.
---   erased     An unfinished job stays in the queue, and the next worker stores its outcome without
---              reading its message. Events that were not sent are dropped, and outputs are
---              withdrawn. A released one is in erased_output until a worker has published that.
+--   1. It inserts a row into erasure_request, which blocks the job's review and release. The
+--      worker sees the row, cancels the job, and stops retrying its Kafka events. Meanwhile, the
+--      caller commits and calls again.
+--   2. Once no worker owns the job, it erases the data, discards unpublished events, and withdraws
+--      the output.
+--
+-- Afterward, workers store an outcome for each unfinished job. They also publish a `withdrawn`
+-- event for each released output, which is listed in erased_output until then.
 
--- A regular expression that finds @word in a malformed message after encode(message, 'escape').
--- Each character may be UTF-8 or a JSON escape, including a surrogate pair (RFC 8259, section 7).
+-- Builds a regex that finds @word in a Kafka message that may not be valid JSON. Match the regex
+-- against encode(message, 'escape'). It accepts each character as UTF-8 or as a JSON \u escape.
 create or replace function word_pattern(word text) returns text language sql immutable as $$
 	select string_agg(format('(?:\\*%s|%s|%s)',
 		regexp_replace(encode(convert_to(symbol, 'UTF8'), 'escape'), '\W', '\\\&', 'g'),
@@ -26,7 +28,8 @@ create or replace function word_pattern(word text) returns text language sql imm
 		end) as escaped
 $$;
 
--- The dead letters that have the id of one of these jobs, or that are decisions about one.
+-- Returns the dead letters that belong to these jobs: rejected job messages with the same id, and
+-- rejected review decisions about one of the jobs.
 create or replace function dead_letters_of(jobs bigint[])
 returns setof bigint language sql stable as $$
 	with theirs as materialized (
@@ -34,7 +37,7 @@ returns setof bigint language sql stable as $$
 		from draftmill.job where job_no = any(jobs))
 	select dead_letter_no from draftmill.dead_letter where first_job_no = any(jobs)
 	union
-	-- The job or the dead letter may have '' as its source instead of the campaign's name.
+	-- Match by id and source. An empty source may just be unknown, so it can match any other.
 	select dead_letter_no from draftmill.dead_letter l join theirs t using (id)
 	where l.id = any(array(select id from theirs))
 		and (l.source = t.source or data_subject is null and '' in (l.source, t.source))
@@ -47,9 +50,8 @@ returns setof bigint language sql stable as $$
 				or encode(value, 'escape') ~ t.has_id)))
 $$;
 
--- The likely capitalizations of an email address: each of its first eight words in lower case, in
--- upper case or capitalized. Erasure tries them all, because 0.1.0 hashed addresses without folding
--- their case.
+-- Returns the likely capitalizations of an email address, such as ann.lee@, Ann.Lee@ and ANN.LEE@.
+-- Erasure looks up the hash of each one, because draftmill 0.1.0 hashed addresses case-sensitively.
 create or replace function usual_spellings(address text) returns setof text
 language plpgsql immutable strict as $$
 declare
@@ -67,9 +69,10 @@ begin
 	return query select unnest(spellings);
 end $$;
 
--- The input rows that were skipped as invalid or filtered, and that have @name as their id or data
--- subject, or share either with one of @jobs. A skipped row stores no name or address, so the
--- person's jobs may be the only link to it.
+-- Finds a person's input rows that were skipped as invalid or filtered out. A row matches if:
+--   * its id or data subject is @name, or
+--   * it has the same id or data subject as one of @jobs, the person's jobs.
+-- The second rule is needed because skipped rows store no names or addresses to search.
 create or replace function skipped_rows_of(name text, jobs bigint[]) returns setof v_skipped_row
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select * from v_skipped_row where place = any(array(
@@ -114,7 +117,8 @@ begin
 	end loop;
 end $$;
 
--- Returns @numbers plus the numbers of all revisions, rounds and evaluation copies of those jobs.
+-- Extends the job numbers in @numbers with those jobs' other revisions and rounds, and with any
+-- copies that were made for evaluations.
 create or replace function with_related_jobs(numbers bigint[]) returns bigint[]
 language sql stable set search_path = draftmill, pg_temp as $$
 	with related as (
@@ -130,16 +134,16 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		select job_no from draftmill.job where baseline_no = any(array(table related)))
 $$;
 
--- Whether worker @id can still commit, because it has neither stopped nor been fenced. False for
--- null.
+-- Whether worker @id can still commit, meaning that it has neither shut down nor been fenced.
+-- Returns false if @id is null.
 create or replace function worker_can_commit(id bigint) returns boolean language sql stable
 set search_path = draftmill, pg_temp as $$
 	select exists (select from draftmill.worker where worker_id = id and ended_at is null)
 $$;
 
--- Locks the queue rows and provider batch calls of these jobs and dead letters. Returns the number
--- of one that a worker is still using, or null if all are free. It never waits for a lock, because
--- that could deadlock with a worker.
+-- Before an erasure, locks the rows of these jobs and dead letters in `queue` and `batch_call`.
+-- Returns null on success, or else the job_no of one that a worker is still using. It never waits
+-- for a lock, because that could deadlock with a worker.
 create or replace function take_from_workers(numbers bigint[]) returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -147,8 +151,8 @@ declare
 	free_calls bigint[];
 	idle_batches bigint[];
 begin
-	-- Fence the owners whose lease has expired, as src/db/coordinator/end.c does, because there
-	-- may be no live worker to do it.
+	-- If a worker owns one of these jobs but its lease has expired, fence it. Normally another
+	-- worker does that (see src/db/coordinator/end.c), but none may be running.
 	with dead as (
 		select worker_id from worker_lease join worker using (worker_id)
 		where worker_id = any(array(select worker_id from queue where job_no = any(numbers)
@@ -167,8 +171,9 @@ begin
 		for update skip locked);
 	free_calls := array(select job_no from batch_call where job_no = any(numbers)
 		for update skip locked);
-	-- A provider batch is busy while a live worker creates it, because that worker may already
-	-- have read its requests.
+	-- A worker that is submitting a provider batch may have the jobs' prompts in
+	-- memory, so those jobs cannot be erased yet. Lock only the provider batches that
+	-- nobody is submitting.
 	idle_batches := array(select provider_batch_no from provider_batch
 		where provider_batch_no = any(array(select provider_batch_no from batch_call
 				where job_no = any(numbers)))
@@ -191,10 +196,12 @@ language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	-- The budget reserved for a deleted call stays reserved until its provider batch ends.
 	delete from batch_call where job_no = any(numbers);
-	-- An unsent `withdrawn` event has lost its payload, so a worker must create it again.
+	-- Erasure has cleared the payload of any unpublished `withdrawn` event. Delete the event,
+	-- so that a worker creates it again.
 	delete from outbox where kind = 'withdrawn' and job_no = any(array(
 		select job_no from queue where job_no = any(numbers) and kind = 'withdrawn'));
-	-- An evaluation job needs no outcome, because nobody waits for its event.
+	-- Discard unpublished events. Unfinished jobs stay queued so that a worker reports their
+	-- outcome, except for evaluation jobs, whose outcome no consumer waits for.
 	delete from queue where job_no = any(numbers) and (kind <> 'run' or job_no = any(array(
 		select job_no from job where job_no = any(numbers) and baseline_no is not null)));
 	update queue set worker_id = null, parked_for = null, not_after = null, job_batch = null
@@ -204,8 +211,9 @@ begin
 	from output_queue where job_no = any(numbers);
 end $$;
 
--- Clears the `withdrawn` event of an erased output once it is published, and deletes the row in
--- erased_output. Both may hold a job id that is a hash of the erased content.
+-- Finishes an erasure once the output's `withdrawn` event is published to Kafka. It clears the
+-- event in `outbox` and deletes the row in erased_output, because both may contain the job's id,
+-- which can be a hash of the erased content.
 create or replace function forget_erased_output() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -217,9 +225,9 @@ begin
 	return null;
 end $$;
 
--- Atomically erases the jobs and dead letters with these numbers, including those jobs' revisions,
--- rounds, evaluation jobs and dead letters. Returns how many were newly erased. It changes nothing
--- if a worker owns one of them. Only the owner may call it.
+-- Atomically erases the jobs and dead letters in @numbers, along with the jobs' other revisions,
+-- rounds, evaluation jobs and dead letters. Returns how many were newly erased. It raises an error
+-- if a worker is still using one of them. Only the schema owner may call this function.
 create or replace function erase_jobs(variadic numbers bigint[]) returns bigint
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 declare
@@ -235,8 +243,8 @@ begin
 	perform from job where job_no = any(numbers) order by job_no for update;
 	-- Look again, because a decision or an evaluation may have added a job while we waited.
 	numbers := with_related_jobs(numbers);
-	-- Skip jobs that were erased before. Workers may still be publishing their later events,
-	-- which have no personal data.
+	-- Skip jobs that are already erased. A worker may still be publishing events for them, but
+	-- those events have no personal data, so they need not block this erasure.
 	fresh := array(select unnest(numbers)
 		except select job_no from erasure where job_no = any(numbers));
 	busy := take_from_workers(fresh);
@@ -259,8 +267,8 @@ begin
 			where s.job_no = j.job_no and kind = 'withdrawn')
 		else not exists (select from withdrawal w where w.job_no = j.job_no) end;
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
-	-- Forget the submissions of the erased jobs. A correction that became a dead letter is kept
-	-- unless its job is erased too, because it blocks the release of the outdated text.
+	-- Delete the erased jobs from expected_job. If we erase only the dead letter of an invalid
+	-- correction, keep its row, which prevents the release of the uncorrected text.
 	delete from expected_job e where (dead_letter_no = any(numbers) and revision = 0)
 		or (first_key in (select first_key from job_key where job_no = any(numbers))
 			and (dead_letter_no is not null
@@ -275,10 +283,10 @@ begin
 	return n_erased;
 end $$;
 
--- The rows that contain @address in a personal column or, unless @is_personal, in another text
--- column. `number` is that of the row's job or dead letter, if it has one. The function reads every
--- table except the outbox, whose events only repeat other rows, and skips salts and hashes. Before
--- each table of a megabyte or more, it reports its progress in a notice; see pg_on_progress().
+-- Searches the tables for the email @address, and returns the column and the job_no or
+-- dead_letter_no of each match. It searches the personal columns if @is_personal is true, and the
+-- other text columns if it is false. The outbox is skipped, because it only repeats other tables.
+-- Progress is reported in notices; see pg_on_progress().
 create or replace function find_address(address text, is_personal boolean)
 returns table (column_name text, number bigint)
 language plpgsql stable strict set search_path = draftmill, pg_temp
@@ -290,8 +298,8 @@ declare
 	n_total bigint;
 begin
 	for query, megabytes, n_total in
-		-- The `like` patterns avoid calling has_address() on values without an @ or its URL
-		-- escape.
+		-- The `like` tests are a cheap prefilter: an email address must contain an @, or an
+		-- escape for it such as %40.
 		with tests as (
 			select t.oid, relname || '.' || attname as name, format(
 				$t$(%1$I like '%%@%%' or %1$I like '%%40%%')
@@ -305,8 +313,8 @@ begin
 				and atttypid = any(case when is_personal
 					then '{personal_text, personal_bytea}'::regtype[]
 					else '{text}' end))
-		-- `absent` supplies a null job_no or dead_letter_no if the table has no such
-		-- column.
+		-- Some tables have no job_no or dead_letter_no column. The subquery `absent`
+		-- supplies nulls, so that the same query works for all tables.
 		select format($query$
 			select t.* from (select null::bigint, null::bigint)
 					absent (job_no, dead_letter_no),
@@ -333,9 +341,9 @@ begin
 			and has_address(decode(header ->> 1, 'hex'), fold_case(unescape(address)));
 end $$;
 
--- Erases the address of each test email that went to @person, and returns their number. Each row's
--- digest is saved so that the hash chain still verifies. It must be computed in UTC, as in
--- append_links().
+-- Erases the recipient's address from each test email that went to @person, and returns how many
+-- rows changed. Each row's digest is recorded, so that `verify` can tell the erasure from
+-- tampering. The time zone must be UTC, or the digest would differ from the one in the hash chain.
 create or replace function erase_test_copies(person text) returns bigint
 language sql set search_path = draftmill, pg_temp set timezone = 'UTC' set enable_seqscan = on as $$
 	with erased as (
@@ -348,12 +356,13 @@ language sql set search_path = draftmill, pg_temp set timezone = 'UTC' set enabl
 	select count(*) from erased
 $$;
 
--- The numbers of the jobs and dead letters of @data_subject. An email address matches every record
--- that contains it anywhere, even in an id.
+-- Finds the jobs and dead letters about a person, and returns their job_no or dead_letter_no.
+-- @data_subject identifies the person in one of two ways:
+--   * An email address is searched for in all personal columns, and in job ids.
+--   * Any other identifier, such as a customer number, must equal the column data_subject.
 --
--- Any other key must equal the record's data subject. A dead letter without a data subject matches
--- if it contains the key between quotes, white space, punctuation or control bytes. Binary messages
--- have no delimiters, so there any occurrence of a key of 5 or more bytes matches.
+-- If a dead letter has no data_subject, its Kafka message is searched for the identifier as a whole
+-- word. In a binary message, a substring is enough if the identifier has at least 5 bytes.
 create or replace function records_of_subject(data_subject text) returns bigint[]
 language plpgsql stable strict set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
@@ -391,9 +400,9 @@ begin
 						and encode(part, 'escape') ~ is_binary)));
 end $$;
 
--- The columns that still contain the email address @person after an erasure, with an example job.
--- They cannot be erased, because hashes and keys depend on them. Returns no rows if @person is not
--- an address.
+-- Lists the columns that still contain the email address @person after an erasure, each with an
+-- example job_no. Such columns, like job.id, cannot be erased because audit hashes and idempotency
+-- keys are computed from them. Returns no rows if @person is not an email address.
 create or replace function columns_with_address(person text)
 returns table (column_name text, n_rows bigint, job_no text)
 language sql stable security definer set search_path = draftmill, pg_temp
@@ -401,8 +410,8 @@ set enable_seqscan = on as $$
 	select column_name, count(*), min(number)::text
 	from (select * from find_address(person, is_personal => false)
 		union all
-		-- In the names of an erased job, also match the address inside a longer one, as in
-		-- the id may-ann@example.com for ann@example.com.
+		-- In an erased job's source, id, batch and tenant, also report partial matches. For
+		-- example, the id may-ann@example.com reveals ann@example.com.
 		select column_name, job_no from job join erasure using (job_no),
 			fold_case(unescape(person)) as address,
 			lateral (values ('job.source', source), ('job.id', id),
@@ -414,8 +423,8 @@ set enable_seqscan = on as $$
 	group by column_name order by column_name
 $$;
 
--- Erases a person's data from SQL, and returns the number of erased jobs and dead letters. Unlike
--- request_erasure(), it fails if a worker owns one of the jobs.
+-- Erases a person's data, for users who call SQL directly. Returns how many jobs and dead letters
+-- were erased. Unlike request_erasure(), it fails if a worker owns one of the jobs.
 create or replace function erase(data_subject text) returns bigint language plpgsql strict as $$
 declare
 	numbers constant bigint[] := draftmill.records_of_subject(data_subject);
@@ -476,16 +485,17 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		'models', array(select distinct requested_model from step
 			where job_no = any(numbers) and requested_model is not null
 				and role is distinct from 'tool' order by 1))
-	-- A job can be missing from either table. Dropping a month leaves only job_key.
+	-- Use a full join, because a job may be in only one of these tables. For example, its
+	-- job_key row remains after its partition of `job` is dropped.
 	from (select job_no, round, baseline_no from job where job_no = any(numbers)) j
 	full join (select job_no, round, is_content_id from job_key where job_no = any(numbers)) k
 		using (job_no, round)
 	left join erasure_request using (job_no)
 $$;
 
--- Erases a @data_subject, or the job or dead letter @number, for `draftmill erase`. Returns
--- describe_erasure(), with the number of `emails` for each email_fate(). Returns null if a job is
--- locked or a worker still owns it; the caller must then commit and call again.
+-- For `draftmill erase`: erases the data of the person @data_subject, or the job or dead letter
+-- @number. Returns a JSON summary, which includes counts of the affected emails by state. Returns
+-- null if a job is locked or a worker still owns it. The caller must then commit and call again.
 create or replace function request_erasure(data_subject text, number bigint default null)
 returns jsonb language plpgsql security definer set search_path = draftmill, pg_temp
 set lock_timeout = '1s' set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
@@ -528,8 +538,9 @@ begin
 			where job_no = any(fresh) group by 1) counted (fate, n)));
 end $$;
 
--- Counts the jobs that have no data subject, and that an erasure of @key therefore cannot find.
--- Returns 0 for an email address, which is searched for in the content. It scans all of job_key.
+-- Counts the jobs that erasing a person might miss, because they have no data_subject to compare
+-- with the person's identifier, @key. Returns 0 if @key is an email address, because erasure then
+-- searches the jobs' content too. The count scans all of job_key.
 drop function if exists count_jobs_without_subject();
 create or replace function count_jobs_without_subject(key text) returns bigint
 language sql stable security definer set search_path = draftmill, pg_temp
@@ -549,9 +560,10 @@ begin
 	return (select bool_and(sha is null) from jobs_of_id(identity) where round = 0);
 end $$;
 
--- Whether the job with this source and id was erased, in which case no dead letter may be stored
--- for it. The empty source matches any campaign, because old jobs and messages with an unknown
--- profile can lack their campaign.
+-- Whether the job with this source and id was erased. If so, workers must not store a dead
+-- letter for it, which would bring the personal data back. The source usually names a campaign.
+-- An empty source matches every campaign, because the campaign of an old job or invalid message
+-- may be unknown.
 create or replace function is_erased_id(source text, id text) returns boolean
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 declare

@@ -4,8 +4,8 @@
 --   2. drop_month() drops the partitions of a month in which everything has been pruned.
 --
 -- The idempotency keys and the rollups outlive both stages, so resubmitting an old input row
--- creates no job, and totals do not change. Unlike erasure, pruning keeps the hashes that identify
--- a row.
+-- creates no job, and totals do not change. Unlike erasure, pruning also keeps the hash of each
+-- job's input.
 
 -- ---- pruning ----
 
@@ -39,8 +39,8 @@ union all select job_no from email where state = 'queued' and expires_at > now()
 union all select job_no from email where sender_id in (select sender_id from v_sender)
 union all select unnest(jobs) from rollup_queue;
 
--- A job with its rounds and their evaluation jobs. They copy each other's content, so they are
--- pruned together.
+-- Returns the job numbers that must be pruned together, because they share content: job @number,
+-- its other rounds, and any copies of them that were made for evaluations.
 create or replace function jobs_pruned_with(number bigint) returns bigint[]
 language plpgsql stable as $$
 declare
@@ -50,10 +50,11 @@ begin
 		union select job_no from draftmill.job where baseline_no = any(rounds));
 end $$;
 
--- Prunes the next 100 expired_numbers() after @after, each with its family (see
--- jobs_pruned_with()). A family is skipped if a member is in use or locked, or began or was
--- released in the last @days. Pass @last_no as the next @after; it is null at the end. The function
--- never waits for a job's lock.
+-- Erases the content of the next 100 jobs and dead letters that are past their retention period. To
+-- continue, pass the returned last_no as @after, until last_no is null.
+--
+-- Jobs that share content are pruned as a group (see jobs_pruned_with()). The whole group is
+-- skipped if any of its jobs is in use, locked or too recent. This never waits for a job's lock.
 create or replace function prune_jobs(days int, before date, after bigint, out last_no bigint,
 	out n_examined int, out n_jobs int, out n_dead_letters int)
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -78,7 +79,8 @@ begin
 		|| array(select dead_letter_no from dead_letter
 			where dead_letter_no = any(members) for update skip locked);
 
-	-- The families are read again, because a decision or an evaluation may have added a member.
+	-- Look up the related jobs again, because a review decision or an evaluation may have added
+	-- one before we took the locks.
 	members := array(select unnest(jobs_pruned_with(n)) from unnest(examined) n);
 	needed := array(select job_no from v_in_use where job_no = any(members)
 		union all
@@ -100,8 +102,8 @@ begin
 	n_jobs := cardinality(numbers) - n_dead_letters;
 end $$;
 
--- Deletes up to 10,000 records of invalid or filtered input rows that are older than both @days and
--- @before, and returns their number.
+-- Deletes up to 10,000 records of invalid or filtered input rows, and returns how many it deleted.
+-- A record must be more than @days days old, and date from before @before.
 create or replace function prune_skipped_rows(days int, before date) returns bigint
 language sql security definer set search_path = draftmill, pg_temp as $$
 	with pruned as (delete from invalid_row where ctid = any(array(select ctid from invalid_row
@@ -120,7 +122,7 @@ select month, job_no_at(month::timestamp at time zone 'UTC') as low,
 from pg_inherits, to_date(right(inhrelid::regclass::text, 7), 'YYYY_MM') as month
 where inhparent = 'draftmill.job'::regclass;
 
--- Raises an exception unless nothing needs the month's rows anymore, and nothing will add to them.
+-- Raises an error if month @m's partitions are still needed, or may still receive new rows.
 create or replace function require_droppable(m v_month) returns void language plpgsql
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
@@ -132,7 +134,8 @@ begin
 	if month_end > now() then
 		raise exception '% was not dropped, because it is not over', name;
 	end if;
-	-- A worker renews its blocks of job numbers every day.
+	-- The job_no determines a job's partition, and workers allocate job numbers up to a day in
+	-- advance. So a running worker can still add jobs to a month that has just ended.
 	if month_end > now() - interval '2 days' and exists (select from draftmill.worker
 		where ended_at is null and started_at < month_end)
 	then
@@ -152,8 +155,8 @@ begin
 	end if;
 end $$;
 
--- Adds a month's withdrawals and review scores to the rollups before the month is dropped. Until
--- then, reports count them directly in their tables.
+-- Reports normally count withdrawals and review scores directly in their tables. Before a month's
+-- partitions are dropped, this saves those counts in the rollups, so that totals do not change.
 create or replace function roll_up_actions(m v_month) returns void
 language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	insert into daily_rollup as old
@@ -173,8 +176,8 @@ language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 $$;
 
 -- Drops @partitions, or raises lock_not_available after about 5 seconds. The drop needs exclusive
--- locks on the parent tables, and the workers' commits queue behind a request for those. So each
--- request is brief, and none is made while a long transaction is certain to block it.
+-- locks on the parent tables, and waiting for those locks blocks the workers. So it retries with a
+-- short lock_timeout, and does not even try while a long transaction is using the tables.
 create or replace function drop_partitions(partitions text) returns void
 language plpgsql set lock_timeout = '50ms' set search_path = draftmill, pg_temp as $$
 declare
@@ -205,9 +208,9 @@ begin
 		message = coalesce(blocker, 'another session') || ' has an open transaction';
 end $$;
 
--- Atomically drops the oldest month if it precedes @before, and records that. Returns the new row
--- of dropped_month, or no row if no such month is left. If another transaction is in the way, it
--- changes nothing and names that as the @blocker; the caller may then try again.
+-- Atomically drops the partitions of the oldest month before @before, and logs the drop in
+-- dropped_month. Returns the month and its size, or no row if there is no such month. If the locks
+-- are unavailable, nothing is dropped, `blocker` says why, and the caller may try again.
 create or replace function drop_month(before date)
 returns table (month text, n_jobs bigint, n_bytes bigint, blocker text)
 language plpgsql strict security definer set search_path = draftmill, pg_temp
@@ -229,7 +232,8 @@ begin
 	from pg_class c
 	where relnamespace = 'draftmill'::regnamespace and relkind = 'r' and relispartition
 		and right(relname, 8) = to_char(m.month, '_YYYY_MM');
-	-- This stops writes to that month only. The timeout is long enough to cancel an autovacuum.
+	-- Block writes to this month's partitions only. The function's lock_timeout gives
+	-- PostgreSQL enough time to cancel an autovacuum that is in the way.
 	execute 'lock table ' || partitions || ' in share row exclusive mode';
 	perform require_droppable(m);
 	n_jobs := (select count(*) from job where job_no >= m.low and job_no < m.high);

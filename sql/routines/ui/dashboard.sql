@@ -1,10 +1,12 @@
 -- The web UI's dashboard and its page about spending. "Metrics" in config/manual/database.md
 -- defines their figures.
 
--- The segments of a batch's progress bar: how many jobs are in each stage, and the search `filter`
--- that lists them (see ui/search.sql). A job with an email is in the stage of that email, even if
--- it was withdrawn later. `submitted` jobs are still in Kafka, so they have no filter. Counting a
--- backlog is slow, so the caller passes the batch's n_jobs and n_done from v_batch.
+-- Returns the segments of the progress bar of batch @name.
+--   stage   The state of the jobs. For jobs that have an email, the email's state is used instead.
+--   n       The number of jobs in that stage.
+--   filter  The URL query that lists them (see ui/search.sql). Null for jobs still in Kafka.
+-- Counting unfinished jobs is slow, so the caller passes the totals that it already has from
+-- v_batch: n_jobs as @n_all, and n_done as @n_done.
 create or replace function batch_stages(name text, n_all bigint, n_done bigint)
 returns table (place int, stage text, n numeric, filter text)
 language sql stable set search_path = draftmill set enable_seqscan = on as $$

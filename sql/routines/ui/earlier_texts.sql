@@ -1,11 +1,13 @@
 -- The history of a text that was kept across revisions, for display: who edited it, and which
 -- issues still apply. See batches/kept_texts.sql.
 --
--- Reviewers may call the functions that are granted to them for any job, because those return no
--- text. reviewer_views.sql uses them to decide which earlier revisions a reviewer may read.
+-- The functions here that are granted to reviewers do not check access to the job, so they must
+-- never return its text. reviewer_views.sql uses them to decide which earlier revisions a reviewer
+-- is allowed to read.
 
--- Returns job @number if it ended with a text, or else the nearest earlier revision that did. With
--- @must_be_read, it skips texts that came from a search and replace and that no reviewer approved.
+-- Walks back from job @number through its earlier revisions, and returns the first job_no that has
+-- a final text, which may be @number itself. If @must_be_read is true, a text that was produced by
+-- search and replace counts only if a reviewer has approved it.
 create or replace function nearest_text(number bigint, must_be_read boolean) returns bigint
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -20,8 +22,9 @@ begin
 	return nearest_text((k ->> 'from_no')::bigint, must_be_read);
 end $$;
 
--- The earlier revision against which the review of job @number shows a diff: the last one that a
--- person approved or edited, or else the one that the job started from. Null if there is none.
+-- For the diff on the review page: returns the earlier revision to compare job @number with. That
+-- is the last revision that a person approved or edited, or failing that, the one whose text the
+-- job started from. Returns null if neither exists.
 create or replace function compared_job(number bigint) returns bigint
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -31,8 +34,8 @@ begin
 		from v_kept where job_no = first_no);
 end $$;
 
--- Who last edited the text that job @number started with, in a review or outside of one. Returns no
--- row if nobody has.
+-- If job @number reuses the text of an earlier revision, returns the person who last edited that
+-- text. Returns no row if nobody has edited it.
 drop function if exists last_edit;
 create or replace function last_edit(number bigint)
 returns table (edit_no bigint, editor text, is_replacement boolean, editor_login text)
@@ -53,8 +56,9 @@ begin
 	return next;
 end $$;
 
--- The database logins used by the person who sent the text of job @number to review, as a
--- comma-separated list. `sent_by` alone is only a name that the person typed.
+-- Identifies the person who sent the text of job @number to review. v_kept.sent_by has only the
+-- name that they typed, which could be anyone's, so this returns the database logins that they
+-- used, separated by commas.
 create or replace function sent_by_login(number bigint) returns text
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -71,13 +75,14 @@ begin
 		where actor = (select sent_by from v_kept where job_no = first_no));
 end $$;
 
--- The critiques whose issues apply to the final draft of job @number: the latest one of that text
--- by the critic and by each tool. It searches earlier rounds too, and then earlier revisions until
--- it finds the critic's critique or a person's edit.
---   critique_no       the job that has the critique
---   critique_step_no  its step, or null in a row that represents that job's objections
---   age               how many jobs back it was found
---   is_moved          words were replaced since, so the positions of its issues may be wrong
+-- Finds the critiques that apply to the final draft of job @number: the latest by the critic, and
+-- the latest by each checking tool. A reused text may have been critiqued in an earlier round or
+-- revision, so those jobs are searched too.
+--   critique_no       The job_no of the job that has the critique.
+--   critique_step_no  The critique's step_no. Null marks an extra row, which tells the caller to
+--                     show the refiner's objections from that job as well.
+--   age               0 for job @number, 1 for the job before it, and so on.
+--   is_moved          The text has changed since, so the offsets of the issues may be wrong.
 create or replace function standing_critiques(number bigint)
 returns table (critique_no bigint, critique_step_no int, age int, is_moved boolean)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -123,8 +128,9 @@ begin
 	end loop;
 end $$;
 
--- Returns the {at, length} of @words in @body, after a search and replace may have moved them. It
--- takes the occurrence nearest to @old_at. The length is 0 if there is none.
+-- Finds the passage @words in @body again, after a search and replace may have shifted it from the
+-- byte offset @old_at. Returns the {at, length} of the nearest occurrence, with a length of 0 if
+-- the passage is gone.
 create or replace function moved_span(body text, words text, old_at int) returns jsonb
 language sql immutable as $$
 	select coalesce((select jsonb_build_object('at', at, 'length', octet_length(words))
@@ -135,10 +141,11 @@ language sql immutable as $$
 		order by abs(at - old_at) limit 1), '{"at": -1, "length": 0}')
 $$;
 
--- The refiner's objections in job @number that are open, or were cleared, in the text @body.
--- `placed` is the objection as JSON. An open one has its position in @body, which is searched for
--- again if words were replaced since (@is_moved). An issue's `objections` contain `link` if the
--- issue refers to this objection.
+-- Returns the refiner's objections to the critiques of job @number, for display with the text
+-- @body. Pass @is_moved if the text has changed since, so that the passages are located again.
+--   is_cleared  True if the critic has cleared the passage, and false if the objection is open.
+--   link        Finds the issues that refer to the objection: `shown -> 'objections' @> link`.
+--   placed      The objection as JSON. If it is open, this includes its position in @body.
 create or replace function placed_objections(number bigint, body text, is_moved boolean)
 returns table (objection int, is_cleared boolean, link jsonb, placed jsonb)
 language sql stable as $$
@@ -156,9 +163,11 @@ language sql stable as $$
 		or (shown ->> 'ruling' = 'cleared' and strpos(body, shown ->> 'text') > 0)
 $$;
 
--- Lists the open issues and the objections in the final draft of job @number, most severe first.
--- `shown` is JSON as in issues_of(), and `from_no` is the job that raised the issue. An objection
--- appears once: attached to a serious issue about its passage, or else in a row of its own.
+-- Lists the open issues in the final draft of job @number, most severe first. `shown` is the issue
+-- as JSON (see issues_of()), and `from_no` is the job in which it was raised.
+--
+-- The refiner's objections to the critiques are included. If a serious issue concerns the same
+-- passage, the objection is nested in that issue. Any other objection gets its own row.
 create or replace function standing_issues(number bigint)
 returns table (from_no bigint, rank bigint, is_cleared boolean, shown jsonb)
 language plpgsql stable security definer rows 5 set search_path = draftmill, pg_temp as $$
@@ -180,7 +189,8 @@ begin
 		cross join placed_objections(critique_no, final_body, is_moved)
 		where critique_step_no is null
 	),
-	-- An issue is left out if it only repeats the ruling on a listed objection.
+	-- The critic's ruling on an objection from the refiner can also be stored as an issue. Skip
+	-- such an issue if the objection is listed, so that the ruling is not shown twice.
 	issues as materialized (
 		select critique_no, severity,
 			row_number() over (order by age, step_no, n) as issue_no,
@@ -196,7 +206,7 @@ begin
 				where is_ruling and critique_no = raised.critique_no
 					and shown -> 'objections' @> link)
 	),
-	-- Attaches each open objection to the most severe issue about its passage.
+	-- Pairs each open objection of the refiner with the most severe issue on the same passage.
 	paired as materialized (
 		select *, (
 			select issue_no from issues
@@ -213,7 +223,8 @@ begin
 				where issue_no = issues.issue_no order by objection))
 		from issues
 		union all
-		-- An unattached objection repeats the critic's last issue about it, from any draft.
+		-- An objection that was not paired with an issue above gets its own row. Its
+		-- category, severity and suggestion come from the last issue that referred to it.
 		select critique_no, null, objection, is_cleared, jsonb_build_object(
 			'category', coalesce(shown ->> 'category', 'question'),
 			'severity', severity,

@@ -1,9 +1,10 @@
--- The web UI's page about quality: the alerts, and the five panels of reports/reports.sql by day.
--- Each panel reads one measure, so that a part and its total always count the same jobs.
+-- The web UI's quality page: the alerts, and daily charts of five metrics from reports/reports.sql.
+-- Each chart reads a single measure, so a rate's numerator and denominator cover the same jobs.
 -- Reviewers may call ui_quality(), so it must return only totals, and nothing about a single job.
 
--- A y-axis from 0 to `top`, which is at least @largest. It has @n_steps round steps of at least
--- @min_step each. `y` is a tick's distance from the top, in percent.
+-- Returns a chart's y-axis as JSON, for values from 0 to @largest. The axis has @n_steps equal
+-- intervals, whose size is a round number of at least @min_step. In the result, `top` is the
+-- highest value on the axis, and each tick's `y` is its distance from the top, in percent.
 create or replace function chart_axis(largest numeric, n_steps int, min_step numeric, unit text)
 returns json language sql immutable as $$
 	select json_build_object('top', trim_scale(step * n_steps)::text, 'unit', unit,
@@ -105,8 +106,9 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		order by name)
 $$;
 
--- Everything that the quality page shows, from one snapshot. Alerts about reviews, cost and latency
--- come first. The others need an engineer, and include the command to run.
+-- Returns everything that the quality page shows, from one snapshot. Alerts about reviews, cost and
+-- latency are listed first. The remaining alerts are meant for engineers, so each includes a
+-- command to investigate it.
 create or replace function ui_quality(of_profile text)
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
 set timezone = 'UTC' set plan_cache_mode = force_custom_plan set work_mem = '32MB'

@@ -1,16 +1,18 @@
--- What a reviewer's login can read of individual jobs: only reviews and samples.
+-- Limits a reviewer's database login to the jobs that are in review or were sampled for scoring.
 --
--- The role has no privilege on the tables that describe a job. The schema draftmill_reviewer has
--- views of the same names instead, so one query serves both reviewers and operators, depending on
--- search_path. Row-level security is not used, because it would apply to the statements of every
--- role, and `verify` could no longer treat any policy as an attempt to hide rows.
+-- The reviewer role cannot read the job tables. Instead, the schema draftmill_reviewer has
+-- filtered views with the same names, so one query serves both reviewers and operators, depending
+-- on search_path.
+--
+-- Row-level security is not used, because it would affect the queries of every role. Also,
+-- `draftmill verify` deliberately fails if a policy applies to it, since policies can hide rows.
 
 -- Whether reviewers may read job @number. They may if it:
---   * is in review, or was within 24 hours, so that its page can say who decided it;
+--   * is in review, or left review in the last 24 hours (so its page can say who decided it);
 --   * is in a spot check, or in the daily sample of today or yesterday;
 --   * is an earlier round of a readable job;
---   * is the revision that is shown in place of a job in a spot check; or
---   * is an earlier revision whose text or issues an open review shows.
+--   * has replaced a job that was sampled for a spot check; or
+--   * is an earlier revision whose text or issues appear on the page of an open review.
 create or replace function is_open_to_reviewers(number bigint) returns boolean
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -32,9 +34,11 @@ begin
 				select critique_no from standing_critiques(later.job_no)));
 end $$;
 
--- `offset 0` keeps a caller's conditions out of the subquery, so they never see a hidden row. A
--- security barrier would let comparisons in, and EXPLAIN ANALYZE would reveal their results. Only
--- job_no is outside, so these views are fast only if a query selects or joins them by job_no.
+-- In these views, `offset 0` protects hidden rows: it keeps a reviewer's WHERE conditions from
+-- being evaluated before the access check. A security_barrier view is not enough, because it still
+-- pushes down simple comparisons, and EXPLAIN ANALYZE would show how many hidden rows they match.
+--
+-- As a result, only conditions on job_no can use an index, so always filter or join by job_no.
 create or replace view draftmill_reviewer.job as
 select j.job_no, visible.* from job j, lateral (
 	select source, id, revision, batch, tenant, data_subject, profile, profile_sha, arm,
@@ -124,7 +128,8 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	where is_open_to_reviewers(number) and (from_no = number or is_open_to_reviewers(from_no))
 $$;
 
--- Reviewers can see who decided or scored any job, but the texts and notes only of readable jobs.
+-- Reviewers can see who decided or scored any job. They see the edited text and the notes only if
+-- is_open_to_reviewers() allows it.
 create or replace view draftmill_reviewer.decision as
 select job_no, n, decision_id, verdict, reviewer, login, at, due_at, fields, override,
 	case when is_open_to_reviewers(job_no) then body end as body,

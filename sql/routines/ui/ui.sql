@@ -2,16 +2,17 @@
 -- forms.
 
 -- ---- the order of reviews ----
--- Each reviewer gets a different order, so two reviewers rarely open the same review. Sorting all
--- reviews for every page would be slow, so they are hashed into 256 buckets. A reviewer visits the
--- buckets in a personal order, and only the current bucket is sorted. A review's position is a
--- single number that combines its tier, the position of its bucket, and its position within it.
+-- Each reviewer sees the reviews in a different order, so two people rarely open the same one.
+-- Sorting all reviews for every page would be slow, so they are hashed into 256 buckets. Each
+-- reviewer goes through the buckets in their own order, and only the current bucket is sorted.
 create or replace function bucket_of(job_no bigint) returns int language sql immutable
 	return hashint8(job_no) & 255;
 
--- A review's tier in @person's queue, from 0 (first) to 5. Reviews due within a day come first.
--- Within each group, a revised draft comes first for the reviewer who requested the changes, and
--- last for everyone else.
+-- Returns a review's priority tier in @person's queue, from 0 (first) to 5:
+--                                        due within a day   due later or never
+--   revised at @person's request                0                   3
+--   not revised at anyone's request             1                   4
+--   revised at someone else's request           2                   5
 create or replace function review_priority(person text, not_after timestamptz,
 	changes_requested_by text)
 returns bigint language sql stable
@@ -19,8 +20,12 @@ returns bigint language sql stable
 		+ case when changes_requested_by = person then 0
 			when changes_requested_by is null then 1 else 2 end;
 
--- The lowest position of a bucket in @person's queue. From the top, its bits are the tier, a hash
--- that shuffles the buckets for this person, the bucket, and 32 zeros for the order within it.
+-- Reviews are hashed into buckets. This returns the lowest sort key that a review in @bucket can
+-- have in @person's queue. The bits of a sort key are:
+--   56-63  the priority @tier
+--   40-55  a hash that gives each person a different order of buckets
+--   32-39  @bucket
+--    0-31  the review's place within the bucket, which is 0 here
 create or replace function bucket_start(person text, tier bigint, bucket int)
 returns bigint language sql immutable
 	return (tier << 56) | ((hashtextextended(person, bucket) & 65535) << 40)
@@ -57,8 +62,9 @@ returns setof v_review language sql stable as $$
 			or (of_reason = 'not_high_stakes' and stop_reason <> 'high_stakes'))
 $$;
 
--- The first @max_rows open reviews with a position between @low and @high, in the reviewer's order.
--- The conditions match the expressions of open_review_bucket, so the index does the filtering.
+-- Returns the first @max_rows open reviews in @person's queue whose review_position() is between
+-- @low and @high. The WHERE conditions must match the expressions of the index open_review_bucket,
+-- so that the planner can use it.
 create or replace function reviews_between(person text, languages text[], of_batch text, low bigint,
 	high bigint, max_rows int, of_reason text default null)
 returns setof bigint language plpgsql stable
@@ -124,12 +130,13 @@ end $$;
 
 -- ---- the daily sample ----
 
--- Fills today's random sample for people to score, up to @wanted outputs. It draws from the last 24
--- hours, and then from the last week, so that Monday can use Friday's outputs. It tries 0.1% of
--- them first, to avoid sorting millions. Standard texts and approved outputs are left out.
+-- Fills today's random sample of released outputs for people to score, up to @wanted. It draws
+-- from the last 24 hours, or from the last week if those have too few. To avoid sorting
+-- millions of outputs, it first tries a 0.1% subset. It skips standard texts and outputs that a
+-- person approved.
 --
--- The seed depends only on the day and a secret. Otherwise a reviewer could read every output by
--- drawing, reading and rolling back.
+-- The random seed is secret, and fixed for the day. If each call drew a different sample, a
+-- reviewer could read every output by repeatedly drawing a sample and rolling back.
 create or replace function draw_sample(today date, wanted int) returns void
 language plpgsql set lock_timeout = '1s' set plan_cache_mode = force_custom_plan
 set enable_seqscan = on as $$
@@ -160,7 +167,8 @@ begin
 			on conflict do nothing;
 	end loop;
 exception when lock_not_available then
-	-- Another session is sampling. Every page counts the sample, so this must not block.
+	-- Another session is drawing the sample. Do not wait for it, because every page of the web
+	-- UI can call this function.
 	return;
 end $$;
 
