@@ -1,11 +1,12 @@
--- The daily batches of mappings, which turn the events of a Kafka topic into jobs. One day's jobs
--- form the batch NAME-YYYY-MM-DD. Once that batch is canceled, or its hold is released, the day
--- continues in NAME-YYYY-MM-DD.2 and so on. Otherwise later jobs would be canceled too, or released
--- without anyone seeing them.
+-- A mapping turns the events of a Kafka topic into jobs, and puts each day's jobs in a batch called
+-- NAME-YYYY-MM-DD. If that batch is canceled or released, the day's later jobs go to a new batch,
+-- NAME-YYYY-MM-DD.2, and so on. In the old batch, they would be canceled too, or released unseen.
 
--- Returns the batch for a mapping's next job, and its initial budget in micro-USD. A day's first
--- batch gets @day_budget, and a later one gets what its predecessor has left. `is_held` is true if
--- the mapping @holds its outputs, or if any of the day's batches was put on hold.
+-- Chooses today's batch for the next job that a mapping creates from a Kafka event. Returns:
+--   name     The batch's name.
+--   budget   Its initial budget in micro-USD. The day's first batch gets @day_budget, and each
+--            later batch gets the unspent budget of the one before.
+--   is_held  True if @holds is true, or if any of the mapping's batches was put on hold today.
 create or replace function daily_batch(mapping text, day_budget bigint, holds boolean,
 	out name text, out budget bigint, out is_held boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -29,8 +30,9 @@ begin
 	end loop;
 end $$;
 
--- Returns the batch for a mapping's next job, and sets its budget and hold unless they are already
--- set. `name` is null if the batch needs that update but a person's transaction has locked it.
+-- Returns the batch that daily_batch() chooses, after storing its budget and hold if they are
+-- missing. If a person's transaction has locked the batch, they cannot be stored, and `name` is
+-- returned as null.
 create or replace function open_daily_batch(mapping text, day_budget bigint, holds boolean,
 	out name text, out is_held boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -41,7 +43,8 @@ begin
 	select * into b from batch where batch = daily.name;
 	if (daily.budget is not null and b.budget is null)
 		or (daily.is_held and b.hold is null) then
-		-- Serialize workers, so that only a person's lock makes try_lock_batch() fail.
+		-- Workers take turns here, so they cannot make each other's try_lock_batch() fail.
+		-- It fails only if a person's transaction has locked the batch.
 		perform lock_budgets();
 		daily := daily_batch(mapping, day_budget, holds);
 		b := try_lock_batch(daily.name);

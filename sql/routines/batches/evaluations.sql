@@ -1,19 +1,19 @@
 -- Evaluations run a sample of a batch's finished jobs again under another profile.
 --
--- A client calls start_evaluation(), binds each sampled job to the profile, and passes the results
--- to add_evaluation_job() and note_rejected_jobs(), all in one transaction. The jobs are queued
--- without an owner, so any worker can claim them, and they never pass through Kafka.
+-- In one transaction, a client calls start_evaluation() to draw the sample, add_evaluation_job()
+-- for each job that is valid under the profile, and note_rejected_jobs() to count the rest. The new
+-- jobs bypass Kafka: they go straight into the queue, where any worker can claim them.
 --
--- An evaluation job has a baseline_no. Its source and its batch are the evaluation's name, which no
--- message may use, so it cannot supersede a real job or be superseded by one. Invariant I17 lists
--- the effects that it never has.
+-- An evaluation job points to the original job through baseline_no. Its `source` and `batch` are
+-- the evaluation's name, which real jobs may not use, so neither kind can replace the other. I17 in
+-- sql/invariants.sql checks that evaluation jobs have no side effects.
 
--- Creates an evaluation and its batch, with a @budget in micro-USD. Returns a simple random sample
--- of up to @max_rows jobs of @baseline, each with the number for its evaluation job. Numbers are
--- assigned in random order, so a run that is cut short has still started a random sample.
--- For a text that later revisions kept, the job that wrote it is sampled. Jobs that got the
--- profile's standard text are left out.
--- The sampled jobs stay locked against erase() until the transaction ends.
+-- Creates an evaluation and its batch, with a @budget in micro-USD. Returns a random sample of up
+-- to @max_rows jobs from the batch @baseline:
+--   sampled_no  The job to repeat. It stays locked against erase() until the transaction ends.
+--   new_no      The job_no for its copy. These are assigned in random order, so the sample is
+--               still random if the evaluation stops early.
+-- Jobs that reused an earlier text or a standard text are not sampled.
 create or replace function start_evaluation(baseline text, profile_name text, max_rows int,
 	budget bigint, actor text default null)
 returns table (name text, sampled_no bigint, new_no bigint)
@@ -83,8 +83,8 @@ begin
 	insert into queue (job_no, kind) values (j.job_no, 'run');
 end $$;
 
--- Records how many sampled jobs the profile rejected, which completes the evaluation's row. Only
--- the transaction that started the evaluation can do so, and only once.
+-- Records that @n sampled jobs could not be evaluated, because they are invalid under the profile
+-- being tested. Only the transaction that started the evaluation can record this, and only once.
 create or replace function note_rejected_jobs(name text, n int) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	update evaluation set n_rejected = n

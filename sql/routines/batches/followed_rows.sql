@@ -1,20 +1,20 @@
--- Change data capture. A mapping that follows its rows keeps each job up to date with a row of a
--- source table. follow_event() skips stale events, and passes the others to apply_rows() once the
--- row has "started", which means that it has qualified for a job.
+-- Change data capture. A mapping can "follow" the rows of a user's table: it reads their change
+-- events from Kafka, and keeps one job up to date with each row. A row has "started" once it has
+-- qualified for a job. From then on, follow_event() passes its new events to apply_rows().
 --
--- An event that needs a job only adds its revision to expected_job, which keeps older revisions
--- from being released. The worker stores the job in its next commit. If the worker dies before
--- that, the event is read again.
+-- When an event needs a new job, these functions only announce the job in expected_job, which
+-- blocks the release of older revisions. The worker stores the job in its next commit. If the
+-- worker dies before that, the event is read again.
 --
--- Events may be applied out of order, because a locked job postpones them. That is harmless, since
--- each has the whole row: the newest event wins, and an older one can still mark the row as
--- started.
+-- An event is postponed while its job is locked, so events may be applied out of order. That is
+-- harmless, because each event contains the whole row, and the newest one wins.
 
--- Whether event @e is older than the newest event seen for row @r. There are two tests:
---   * It has a lower offset or another partition, and no newer timestamp. A newer timestamp means
---     that the topic was recreated or repartitioned.
---   * It has a lower LSN, as when Debezium repeats changes after a crash, and no newer commit time.
---     A newer commit time means that the LSN is from a new server.
+-- Whether change event @e is stale, compared with the newest event seen for source row @r. It is
+-- stale in either of these cases:
+--   * Its Kafka offset is lower, or its partition differs. An event with a newer timestamp is
+--     exempt, because the topic must have been recreated or repartitioned.
+--   * Its LSN is lower, as when Debezium repeats changes after a crash. An event with a newer
+--     commit time is exempt, because it must come from a new database server.
 create or replace function is_old_event(e row_event, r followed_row) returns boolean
 language sql immutable as $$
 	select (e.timestamp_ms <= r.timestamp_ms
@@ -22,7 +22,8 @@ language sql immutable as $$
 		or (e.lsn < r.lsn and e.changed_ms <= r.changed_ms) is true
 $$;
 
--- Whether the id with this first_key has a stored job, or already belongs to a followed row.
+-- Whether the id @identity is in use: it has a stored job, or change data capture has linked it to
+-- a row of a source table.
 create or replace function id_has_job(identity uuid) returns boolean language plpgsql stable as $$
 begin
 	return exists (select from job_key where key = identity)
@@ -40,9 +41,9 @@ begin
 	where k.key = identity and j.topic = of_topic;
 end $$;
 
--- Inserts and returns the state of a source row that is seen for the first time. The row may have a
--- job from before the mapping followed its rows. The state then starts at that job's offset, so
--- that replaying earlier events cannot cancel the job.
+-- Starts tracking a row of a source table, and returns its new followed_row entry. The row may
+-- already have a job from before change data capture was turned on. In that case, tracking starts
+-- at that job's Kafka offset, so that a replay of earlier events cannot cancel the job.
 create or replace function new_followed_row(e row_event) returns followed_row
 language plpgsql as $$
 declare
@@ -64,8 +65,11 @@ begin
 	return r;
 end $$;
 
--- Handles a stale event, and returns `ignored`, `canceled` or `later`. If the event created a job
--- before the mapping followed its rows, and no row has that job's id any more, the job is canceled.
+-- Handles a stale change event, and usually returns `ignored`.
+--
+-- The exception is a replayed event that created a job before change data capture was turned on. If
+-- no source row has that job's id any more, the job is obsolete. This function then cancels the job
+-- and returns `canceled`, or returns `later` if the job is locked.
 create or replace function follow_old_event(e row_event) returns text language plpgsql as $$
 declare
 	identity constant uuid := delivery_key(e.source, e.id, 0);
@@ -84,9 +88,9 @@ begin
 			null, null, null)::input_row], false, 'mapping ' || e.mapping, false));
 end $$;
 
--- Withdraws the job of a changed row if lost commits leave it unknown whether the job was released,
--- and returns whether it did. Replacing the job could send a duplicate, and leaving it would
--- release outdated data when its batch is resumed.
+-- After lost commits, it may be unknown whether a job was released. If the job's source row then
+-- changes, replacing the job could send a duplicate, and keeping it could send outdated data. This
+-- function withdraws such a job instead. It returns true if it withdrew the job.
 create or replace function withdraw_if_in_doubt(identity uuid, p row_plan, person text)
 returns boolean language plpgsql as $$
 begin
@@ -103,8 +107,9 @@ begin
 	return true;
 end $$;
 
--- Adds the job that @p plans for event @e to expected_job. Returns false if the job belongs in the
--- daily batch @today, and that batch cannot be opened now.
+-- Records in expected_job that change event @e will create a job, with the revision and batch from
+-- plan @p. Returns false if the job needs today's batch (@today), and that batch cannot be set up
+-- now, for example because it is locked.
 create or replace function expect_event(e row_event, p row_plan, today text) returns boolean
 language plpgsql as $$
 declare
@@ -123,7 +128,8 @@ begin
 		nextval('submission_no'));
 	j.key := delivery_key(e.source, e.id, p.revision);
 	j.first_key := delivery_key(e.source, e.id, 0);
-	-- A placeholder that matches no dead letter. The worker itself cancels a job it rejects.
+	-- Dead letters are matched to expected jobs by message_sha. That is not needed here,
+	-- because the worker cancels an invalid job itself, so store a dummy value.
 	j.message_sha := uuid_send(j.key);
 	select p.revision, p.batch, e.sha, e.source, e.id, e.profile_sha
 		into j.revision, j.batch, j.sha, j.source, j.id, j.profile_sha;
@@ -133,9 +139,11 @@ begin
 	return true;
 end $$;
 
--- Applies the newest event of source row @r, by recording a job for the row or canceling its job.
--- Each job id belongs to the row that last had it in a valid event, and only that row can cancel
--- the job. So rows can swap ids or change keys, in whatever order the partitions are read.
+-- Applies @e, the newest change event of source row @r, by creating, replacing or canceling a job.
+--
+-- A job's id can move to another source row, for example when a primary key changes, and the two
+-- rows' events can arrive in any order. So the row with the newest valid event for an id owns that
+-- id, and only the owner can cancel the job.
 create or replace function apply_event(e row_event, inout r followed_row, out result row_plan)
 language plpgsql as $$
 declare
@@ -165,8 +173,8 @@ begin
 	for p in select * from apply_rows(inputs, false, 'mapping ' || e.mapping, false)
 		where inputs <> '{}'
 	loop
-		-- `escapes_budget` is accepted, because there is no user to ask. The job stays in
-		-- its batch, which has a budget but no hold.
+		-- `escapes_budget` means that the job can be held only by leaving its batch's
+		-- budget. There is no user to ask, so it stays in that batch, without a hold.
 		if p.action in ('write', 'replace', 'resend', 'escapes_budget') then
 			p.action := case when expect_event(e, p, daily.name)
 				then 'repeat' else 'later' end;
@@ -194,7 +202,8 @@ end $$;
 --   store      The worker must store the event's job with this `revision`, `batch` and `is_held`.
 --   canceled   The event has canceled a job, and needs no new one.
 --   unchanged  The event was applied, now or before, and needs no job.
---   ignored    The event is stale, its row has not started, or it is invalid and its job is erased.
+--   ignored    The event is stale, or the row has not qualified for a job yet. An invalid event
+--              for an erased job is also ignored.
 --   later      Try again, because a person or another worker has locked a job or a batch.
 create or replace function follow_event(e row_event) returns row_plan language plpgsql as $$
 declare
@@ -219,7 +228,8 @@ begin
 		and not exists (select from revisions_of(array[r.first_key])
 			where arrival not in ('replaced', 'canceled'))
 	then
-		-- Applying this duplicate event would recreate the job of a canceled batch.
+		-- This event was already applied. If its batch has since been canceled, applying it
+		-- again would bring the job back.
 		result.action := 'unchanged';
 		return result;
 	end if;
@@ -250,8 +260,9 @@ language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	result row_plan;
 begin
-	-- Serialize workers, because rows in different partitions may share an id. They need the
-	-- budget lock anyway to open a batch, and no person's transaction can hold it.
+	-- Only one worker may apply events at a time, because events in different partitions can
+	-- affect the same id. The budget lock serves as the mutex: workers need it anyway to open a
+	-- batch, and no person's transaction can hold it.
 	perform lock_budgets();
 	for n in 1..cardinality(events) loop
 		result := follow_event(events[n]);

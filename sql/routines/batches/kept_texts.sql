@@ -5,13 +5,15 @@
 -- critic's verdict and any approval. src/revision/plan.c then plans the new revision. That revision
 -- stores the plan in `job.kept` and has a copy of the text, so it depends on no earlier job.
 --
--- The text and its approval cannot change in between, because a decision needs the job's lock and
--- is refused once there is a newer revision. `rerun` takes that lock first, and place_jobs() checks
--- the source again.
+-- The text and its approval cannot change while the new revision is being planned. A reviewer's
+-- decision needs the job's lock, and is refused once there is a newer revision. `rerun` takes that
+-- lock before it reads the text, and at intake place_jobs() checks again which job has the text.
 
--- Finds the job whose text each new revision starts from: the newest earlier job of its id that has
--- a text, or that a person must see. The arrays have each id's first_key, new revision and content
--- hash, and `n` is a position in them. A revision that must be written from scratch has no row.
+-- For each new revision, finds the earlier job whose text it can reuse (`source_no`). That is
+-- normally the id's newest job with a text. Nothing is returned for a revision that must be written
+-- from scratch.
+--
+-- The arguments are parallel arrays with one element for each new revision, and `n` is its index.
 create or replace function text_sources(identities uuid[], new_revisions bigint[],
 	new_shas bytea[] default null) returns table (n bigint, source_no bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -35,7 +37,8 @@ begin
 			when is_erased(salt) then 0
 			when (select state = 'canceled' from batch
 				where batch = earlier.batch) then 0
-			-- Sending the content of a pending job again asks for another text.
+			-- Resubmitting a pending job with unchanged content is taken as a request
+			-- for a fresh text, so nothing is reused.
 			when is_newest and sha = new_sha
 				and cancellation_reason(job_no) is null
 				and (not_after <= now()) is not true then 0
@@ -47,7 +50,8 @@ begin
 					where body is not null or (ended).stop_reason = 'referred'
 					offset 0
 				) with_text),
-				-- A revision that a person requested is a source before it has run.
+				-- A revision that a person made, such as an edit, can be reused
+				-- even if no worker has run it yet.
 				case when kept::json ->> 'cause' not in ('rerun', 'row')
 					then first_round(job_no) end)
 			end as source_no
@@ -71,8 +75,9 @@ create or replace function text_source(identity uuid, new_revision bigint,
 	new_sha bytea default null) returns bigint language sql stable
 return (select source_no from text_sources(array[identity], array[new_revision], array[new_sha]));
 
--- Who last reported a defect in job @number, requested changes or rejected it, and their note.
--- `reviewer` is null if nobody did so in this round or an earlier one.
+-- Returns the last reviewer who objected to job @number, and their note. To object is to report a
+-- defect, request changes or reject the job. Earlier rounds of the job count too. `reviewer` is
+-- null if nobody has objected.
 create or replace function review_request(number bigint, out reviewer text, out note text)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -88,15 +93,15 @@ begin
 	end if;
 end $$;
 
--- The number of the refiner's objections in job @number, minus those that the critic has cleared.
--- Use it only if the loop did not finish, because otherwise the outcome lists the open ones.
+-- Counts the refiner's objections (disputes and questions) in job @number that the critic has not
+-- cleared. This is for jobs whose loop was cut short. For others, read outcome.open_objections.
 create or replace function count_open_objections(number bigint) returns bigint language sql stable
 set search_path = draftmill, pg_temp
 return (select sum(n_disputes + n_questions) from step where job_no = number)
 	- (select coalesce(sum(n_cleared), 0) from critique where job_no = number);
 
--- The later revisions that kept the text of job @number, have an objection that the critic has not
--- cleared, and have no final text.
+-- Finds the later revisions that reused the text of job @number, but did not finish, and left an
+-- objection open. An objection is a dispute or question that the refiner puts to the critic.
 create or replace function interrupted_objections(number bigint) returns table (job_no bigint)
 language sql stable as $$
 	select later.job_no
@@ -110,8 +115,9 @@ $$;
 drop function if exists is_text_of_output, job_to_load(bigint, bytea),
 	revisions_to_load(bigint, bytea), current_text(bigint, bytea);
 
--- Returns job @first_no, a first round, as JSON for revision_read() in C. `version` is the body of
--- its profile, unless the caller has it among @known_versions. An erased job has no payload.
+-- Returns job @first_no, which must be a first round, as JSON for revision_read() in C. The JSON
+-- key `version` holds the job's whole profile, or null if the profile's hash is in @known_versions.
+-- An erased job has no payload.
 create or replace function stored_job(first_no bigint, known_versions bytea[])
 returns table (job json) language sql stable as $$
 	select to_json(draftmill.job_json(j) || jsonb_build_object(
@@ -122,7 +128,8 @@ returns table (job json) language sql stable as $$
 	from draftmill.job j where job_no = first_no
 $$;
 
--- The stored_job() of the first round of job @number, or {} if its partition was dropped.
+-- Returns the first round of job @number as JSON; see stored_job(). Returns {} if the job no longer
+-- exists because its table partition was dropped.
 create or replace function job_to_load(number bigint, known_versions bytea[] default '{}')
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -131,8 +138,8 @@ begin
 	return coalesce((select job from stored_job(first_no, known_versions)), '{}');
 end $$;
 
--- A JSON array with the job_to_load() of the revisions before job @number. Revisions with equal
--- variables and formatted values appear only once.
+-- Returns the earlier revisions of job @number as a JSON array, so that checks can spot outdated
+-- values in an edited text. Revisions with the same data are listed only once.
 create or replace function revisions_to_load(number bigint, known_versions bytea[] default '{}')
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -156,8 +163,9 @@ begin
 		from final_text(number)), '{}');
 end $$;
 
--- Whether the output of job @number is unaltered: its hashes are valid, and @output_body contains
--- each field of the final text, @body and @fields. Returns no row if there is nothing to compare.
+-- Checks that nobody has tampered with the stored output of job @number. Its hashes must be valid,
+-- and its text (@output_body) must contain every field of the job's final text. @body and @fields
+-- come from final_text(). Returns no row if there is nothing to compare.
 create or replace function output_matches_text(number bigint, output_body text,
 	body text, fields text)
 returns table (matches boolean) language sql stable as $$
@@ -173,15 +181,15 @@ returns table (matches boolean) language sql stable as $$
 	having count(*) > 0
 $$;
 
--- The facts from which current_texts() decides about job @number. An erased job has no row.
--- Besides its rounds and the columns of its final_text(), they are:
+-- Gathers the facts that current_texts() needs about the text of job @number. Returns nothing for
+-- an erased job. The less obvious columns are:
 --   is_edit         the text is a reviewer's edit
 --   is_unchanged    the text was kept from an earlier revision, and nothing has changed it
 --   is_trusted      no person has reported a defect, and the output was not altered in the database
 --   last_edit_no    the last round in which a reviewer edited the text
 --   last_seen_no    the last round in which a reviewer edited or approved it
---   open_objection  see current_texts()
--- Each `offset 0` keeps its subquery one lookup for each job.
+--   open_objection  a dispute or question from the refiner is still unresolved
+-- Each `offset 0` makes its subquery run as an index lookup for each job, instead of as a join.
 create or replace function text_facts(number bigint)
 returns table (first_no bigint, rounds bigint[], standard text,
 	first_payload bytea, has_plan boolean,
@@ -247,18 +255,19 @@ language sql stable as $$
 	) objections (was_interrupted, ended_with_objection)
 $$;
 
--- Returns the text, verdict and approval that the next revision can keep from each of these jobs,
--- as JSON for current_text_read() in C. An erased job has no row. The members are the columns of
--- v_kept, as the next revision would have them, and:
+-- Returns what the next revision can reuse from each of these jobs: the text, the critic's verdict
+-- and any approval. Erased jobs are left out. The result is JSON for current_text_read() in C. Its
+-- keys are named after the columns of v_kept, with these additions:
 --   body, fields, checks, figures  the text, as in table `draft`; null if there is none
 --   review_reason                  why the text needs a review, unless it passed or was approved
 --   is_standard                    the text is the profile's standard text, unchanged by any model
---   note, requests                 the note of `sent_by`, and the changes requested for each round
---   referral                       why the generator asked for a person, unless one has approved
---   open_objection                 a passage was never cleared, and no person has decided since
---   job                            the job_to_load() of the job
---   approved_job                   the text_to_load() of the earlier revision that was approved
---   earlier_jobs                   the revisions_to_load(), if a person has edited the text
+--   note                           the note of the person who sent the text to review
+--   requests                       the changes that reviewers requested in each round
+--   referral                       why the generator asked for a review; null once approved
+--   open_objection                 a dispute or question from the refiner is still unresolved
+--   job                            the job itself
+--   approved_job                   the earlier revision that was approved, with its text
+--   earlier_jobs                   the earlier revisions, if a person has edited the text
 create or replace function current_texts(numbers bigint[], known_versions bytea[] default '{}')
 returns table (number bigint, text json)
 language plpgsql stable security definer set search_path = draftmill, pg_temp
@@ -319,8 +328,8 @@ begin
 	left join lateral (
 		select * from review_request(number) where had_review or has_defect offset 0
 	) request on true
-	-- The job's own approval, or else the one that it kept with an unchanged text. A kept
-	-- approval remains valid even if a new critique has escalated that text.
+	-- Use the job's own approval, or else one inherited from an earlier revision with the same
+	-- text. An inherited approval stays valid even if the critic now fails the text.
 	left join lateral (
 		select number, (decided).reviewer, (decided).login, (decided).override::json, false
 		where is_trusted and is_approved
@@ -331,7 +340,7 @@ begin
 				or (plan = 'critique' and (ended).stop_reason <> 'needs_approval'))
 		limit 1
 	) approval (job_no, reviewer, login, override, unread) on true
-	-- A job that has not run yet has an approval only in its plan.
+	-- If the job has not run yet, fall back on the approval recorded in `job.kept`.
 	cross join lateral (
 		select coalesce(approval.job_no, kept.approval_no) as approved_no
 	) approved;
@@ -345,11 +354,11 @@ return (select t.text from current_texts(array[number]) t);
 
 drop function if exists source_to_keep(uuid, bigint, bytea, boolean);
 
--- The job whose text an incoming revision must start from, or null to write a new text.
--- @corrected_no is the job that it corrects, according to text_sources(). A text is kept if:
---   * the revision is a corrected row from `submit` (@is_row);
---   * a person has decided on the text, or must see it; or
---   * the revision is a corrected message, and the text needs a review.
+-- Returns the job whose text an incoming revision must reuse, or null to write a new text.
+-- @corrected_no is the job that the revision corrects, if any. A text is reused if:
+--   * the revision is a correction that comes from `draftmill submit` (@is_row);
+--   * the revision is a correction from another producer, and the text needs a review; or
+--   * a person has decided on the text, or a person or the generator has asked for its review.
 create or replace function source_to_keep(identity uuid, new_revision bigint, corrected_no bigint,
 	is_row boolean) returns bigint
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -363,11 +372,14 @@ begin
 			or source_no = corrected_no and text -> 'review_reason' is not null);
 end $$;
 
--- Tells place_jobs() which of @jobs, all later revisions of their ids, cannot be stored yet:
---   keeps              The worker must plan the job again from the text in `kept`, if any.
---   follows_rejection  The job needs a review, because of the earlier rejection in `kept`.
---   later              The job whose text it keeps is locked, so the worker must try again.
--- @are_rows says which jobs come from `submit`. @versions are profile versions that the worker has.
+-- Checks incoming revisions (@jobs) for place_jobs(), and returns a verdict for each one that
+-- cannot be stored as it is:
+--   keeps              The worker must rebuild the job from the earlier text returned in `kept`,
+--                      or from scratch if `kept` is null.
+--   follows_rejection  The job needs a review, because of the rejection returned in `kept`.
+--   later              The earlier job with the text is locked, so the worker must try again.
+-- @are_rows says which jobs come from `submit`. @versions are the hashes of the profiles that the
+-- worker already has, which need not be returned.
 create or replace function texts_to_keep(jobs new_job[], are_rows boolean[], versions bytea[])
 returns table (number bigint, verdict text, kept json)
 language plpgsql set search_path = draftmill, pg_temp set enable_nestloop = off as $$
@@ -386,7 +398,8 @@ begin
 			array(select sha from unnest(jobs))) as s (n, corrected_no)
 			on n = ordinality
 	loop
-		-- knows_rejection is null for workers of 0.4.0, which lack `follows_rejection`.
+		-- Workers of draftmill 0.4.0 do not understand the verdict `follows_rejection`, so
+		-- skip this check for them. They leave knows_rejection null.
 		rejection := case when j.source_no is null and j.knows_rejection is not null
 			then rejection_to_keep(j.first_key, j.revision) end;
 		if rejection is not null then
@@ -394,7 +407,8 @@ begin
 				where not j.knows_rejection;
 			continue;
 		end if;
-		-- Lock the source, so that a concurrent erase() cannot miss the copy of its text.
+		-- Lock the job whose text is being copied, so that a concurrent erase() of that job
+		-- cannot miss the new copy.
 		perform from job where job_no = j.source_no and not is_erased(salt)
 			for key share skip locked;
 		if j.source_no is not null and not found then

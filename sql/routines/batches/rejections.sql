@@ -2,12 +2,12 @@
 -- later revisions of its id go to review, until one is approved or a person asks for a new output
 -- with `submit --again`. If that output is canceled, the rejection applies again.
 --
--- A revision that starts from an earlier text inherits the need for a review together with that
--- text; see kept_texts.sql. Any other one starts from rejection_to_keep().
+-- A revision that reuses an earlier text inherits the rejection along with the text; see
+-- kept_texts.sql. For a revision written from scratch, rejection_to_keep() looks the rejection up.
 
--- Who has `rejected` or `withdrawn` job @number, if anyone. A job that is still in Kafka has no
--- number, and is found by @own_key. A rejection applies even if a newer revision arrived while it
--- could still be undone.
+-- Returns who rejected or withdrew job @number, if anyone did. A job that is still in Kafka has no
+-- job_no, so it is found by its idempotency key, @own_key. A rejection counts even if a newer
+-- revision arrived during the reviewer's undo period.
 create or replace function rejection_of(number bigint, own_key uuid)
 returns table (action text, actor text, login text, note text, at timestamptz)
 language sql stable as $$
@@ -15,7 +15,8 @@ language sql stable as $$
 	from draftmill.final_text(number)
 	where (decided).verdict = 'reject'
 	union all
-	-- A defect sends a held output back to review, so it is final only after the release.
+	-- A reported defect counts as a withdrawal only if the output was already released. A held
+	-- output with a defect just goes back to review.
 	select 'withdrawn', actor, login, note, at
 	from draftmill.withdrawal
 	where job_no = number and (reason = 'withdrawn'
@@ -28,8 +29,9 @@ language sql stable as $$
 	limit 1
 $$;
 
--- The latest rejection or withdrawal of an earlier revision that still forces @new_revision of this
--- id into review. A later release or `submit --again` lifts it. Returns no row if there is none.
+-- After a person rejects or withdraws a job, later revisions of its id need a review. Returns the
+-- rejection or withdrawal that has this effect on @new_revision, if any. The effect ends when a
+-- later revision is released, or when someone runs `submit --again`.
 create or replace function standing_rejection(identity uuid, new_revision bigint)
 returns table (job_no bigint, revision bigint, action text, actor text, login text, note text,
 	at timestamptz)

@@ -13,11 +13,13 @@
 --
 -- The batch is unlocked between chunks. These rules ensure that no text escapes the rerun:
 --   * release_batch() refuses the batch, and workers do not resume its parked jobs.
---   * An output that would be released at once waits for the rerun; see rerun_holds_back().
---   * A job that has started, or was decided, since the request is still replaced.
---   * A person's change keeps the old profile version, so the rerun covers that revision too.
+--   * A job without a hold is not released until the rerun has seen it; see rerun_holds_back().
+--   * A job is still replaced if it starts, or a reviewer decides on it, during the rerun.
+--   * If a person edits a text during the rerun, the edited revision is rerun too, because it
+--     still has the old profile version.
 --
--- Functions that read a part of a batch in order disable bitmap scans, which would fetch all of it.
+-- Functions that read only the next few jobs disable bitmap scans, which would fetch the
+-- whole batch.
 
 -- ---- replacing jobs ----
 
@@ -50,8 +52,10 @@ begin
 	end loop;
 end $$;
 
--- Returns the last round of job @number and its `place`: `held`, in `review`, or `waiting` for its
--- outcome. Any other job has no row. `blocker` is the reason why it can never be released, if any.
+-- Returns the last round of job @number, or no row if that round is no longer pending.
+--   last_no  the round's job_no
+--   place    `held`, `review`, or `waiting` if it has not finished running
+--   blocker  the reason why it can never be released, if there is one
 create or replace function pending_round(number bigint)
 returns table (last_no bigint, place text, blocker text) language sql stable as $$
 	select last_no, place,
@@ -66,8 +70,9 @@ returns table (last_no bigint, place text, blocker text) language sql stable as 
 		limit 1) p (place)
 $$;
 
--- Returns the text that the next revision of each job starts from, as in current_texts(). A job
--- without such a text gets the earlier rejection that still applies to it, or else has no row.
+-- For each job, returns the text that its next revision can reuse, as JSON from current_texts(). If
+-- there is no text but an earlier rejection still requires a review, the JSON describes that
+-- rejection instead. Jobs with neither are left out.
 create or replace function texts_to_revise(numbers bigint[], known_versions bytea[] default '{}')
 returns table (number bigint, text json)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -90,9 +95,9 @@ begin
 	where revision > 0 and rejection is not null;
 end $$;
 
--- Returns the text of job @number for a person to edit, and the job's first round. Returns no row
--- unless the job is held, or in an undecided review. With @locks, the job and its batch stay locked
--- until commit.
+-- Returns the text of job @number for a person to edit. Only a job that is held or awaiting a
+-- reviewer's decision can be edited, so any other job returns no row. If @locks is true, the job
+-- and its batch stay locked until commit.
 create or replace function pending_text(number bigint, locks boolean)
 returns table (first_no bigint, is_held boolean, text json)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -151,12 +156,13 @@ begin
 	end if;
 end $$;
 
--- Replaces the jobs @numbers of one batch with their next revisions, @jobs, and queues those.
--- @content_shas are the hashes of their messages, and @ranks the priorities of their topics. An old
--- job and its replacement can never both be released.
+-- Replaces the jobs @numbers, all from one batch, with their next revisions (@jobs), and queues the
+-- new jobs. @content_shas and @ranks give each new job's content hash and scheduling priority. An
+-- old job and its replacement can never both be released.
 --
--- It fails unless all old jobs are still pending, so lock them before reading their texts. A held
--- output is not pending if its batch was released, or if lost commits may have hidden a release.
+-- Raises an error if an old job is no longer pending, so lock the jobs before reading their texts.
+-- It also refuses a held output that may be on its way out: one whose batch was released, or is
+-- affected by lost commits.
 create or replace function rerun_jobs(numbers bigint[], jobs job[], content_shas bytea[],
 	ranks int[]) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -200,15 +206,15 @@ begin
 	from unnest(jobs) with ordinality;
 end $$;
 
--- Does nothing. Workers of 0.1.0 call it before they store a job that @replaces another, and need
--- the result true. The trigger `supersede` now ends the old job.
+-- A stub for workers of draftmill 0.1.0, which call it to replace a job and expect true. The
+-- trigger `supersede` now does that work.
 create or replace function replace_job(new_no bigint, identity uuid, new_revision bigint,
 	replaces bigint) returns boolean language sql return true;
 
 -- ---- what a rerun replaces ----
 
--- The jobs of batch @name that are held, in review or unfinished, with their profiles. It starts
--- from the queues, so settled and replaced jobs cost nothing.
+-- The jobs of batch @name that are held, in review or unfinished, with their profiles. They are
+-- found through the queue tables, so the batch's other jobs are never read.
 create or replace function queued_jobs(name text) returns table (number bigint, profile_name text)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -223,14 +229,17 @@ begin
 	where batch = name;
 end $$;
 
--- Returns the jobs among the first rounds @numbers to which rerun @r applies, with their
--- texts_to_revise(). `version` is the profile's body, and is set only in the first row to use it.
--- `has_new_edit` means that a person edited the text after a rerun from scratch was requested.
--- `state` is `held`, `review` or `waiting` if the job can be replaced, and otherwise:
---   started   The job had a model's response, or was in a later round, before the request.
---   decided   The job has a decision from before the request that can still be undone.
---   deferred  The job has such a decision from after the request. A new revision would lose an
---             approval, so the rerun waits until it is final, unless that releases the output.
+-- Returns those of the jobs @numbers (first rounds only) that rerun @r applies to, with:
+--   text          The text to reuse, from texts_to_revise().
+--   version       The JSON of the job's profile. Each profile version is returned only once.
+--   has_new_edit  The rerun is from scratch, and a person edited the text after it was requested.
+--   state         `held`, `review` or `waiting` if the job can be replaced now.
+--
+-- A job that cannot be replaced now has one of these states:
+--   started   It was already under way when the rerun was requested.
+--   decided   A reviewer decided before the rerun was requested, and can still undo that.
+--   deferred  A reviewer decided during the rerun. The rerun retries the job after the undo
+--             period, so that the decision is not lost.
 create or replace function rerun_targets(r rerun, numbers bigint[])
 returns table (old job, state text, is_first_review boolean, has_new_edit boolean, version text,
 	text json)
@@ -312,7 +321,8 @@ begin
 	order by number;
 end $$;
 
--- The mean input, cached and output tokens of each role, in the first 2,000 jobs of a batch.
+-- For a rerun's cost forecast: the mean input, cached and output tokens per call of each model
+-- role, such as the critic. Only the batch's first 2,000 jobs are read.
 create or replace function usual_calls(name text) returns json
 language sql stable security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off as $$
@@ -330,9 +340,10 @@ $$;
 
 -- ---- the request and its chunks ----
 
--- Records the rerun request @r for a batch with @n_jobs pending jobs, and returns its number. Its
--- profile versions must already be stored. It supersedes any unfinished rerun of the batch, and
--- starts again at the first job. Workers wait three seconds, so that the caller can run it.
+-- Records the rerun request @r for a batch with @n_jobs pending jobs, and returns its rerun_no. The
+-- profile versions that @r names must already be stored. If the batch has an unfinished rerun, the
+-- new one replaces it and starts over. Workers leave the new rerun alone for three seconds, so that
+-- the caller can process it instead.
 create or replace function request_rerun(r rerun, n_jobs bigint) returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off as $$
@@ -363,16 +374,18 @@ begin
 	return r.rerun_no;
 end $$;
 
--- Whether rerun @p must examine job @number, a first round. It examines all jobs that existed at
--- the request, and later revisions that a person made under another profile @version.
+-- Whether rerun @p must examine job @number, which must be a first round. A rerun examines:
+--   * every job that existed when the rerun was requested;
+--   * revisions that people have made since, such as edits, unless their profile version
+--     (@version) is already one that the rerun applies.
 create or replace function rerun_covers(p rerun_progress, number bigint, version bytea, kept text)
 returns boolean language sql immutable
 return case when number <= p.last_no then true when version = any(p.shas) then false
 	else coalesce(kept::json ->> 'cause' in ('edit', 'replace', 'review'), false) end;
 
--- Locks the batch of rerun @number and its next chunk of jobs, and returns their numbers. Returns
--- no row if the rerun has ended, or must wait because the database has lost commits. A chunk has up
--- to 200 jobs, and that limit is halved after each failed attempt.
+-- Begins the next chunk of rerun @number: locks the batch and up to 200 of its jobs, and returns
+-- their job numbers. The chunk size is halved after each failed attempt. Returns no row if the
+-- rerun has ended, or if it must wait because the database has lost commits.
 create or replace function begin_rerun_chunk(number bigint)
 returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -428,8 +441,9 @@ begin
 	return next;
 end $$;
 
--- Saves a rerun's progress after a chunk: the @postponed jobs and the @totals so far. Workers do
--- not claim the rerun for three seconds if the caller @goes_on, or if only postponed jobs remain.
+-- Saves a rerun's progress after a chunk: the jobs to retry later (@postponed), and the @totals so
+-- far. Workers then leave the rerun alone for three seconds in two cases: the caller will process
+-- the next chunk itself (@goes_on), or only postponed jobs remain.
 create or replace function end_rerun_chunk(number bigint, is_last boolean, postponed bigint[],
 	totals json, goes_on boolean) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
@@ -457,8 +471,9 @@ begin
 			or job_no > done_no and rerun_covers(p, job_no, profile_sha, kept)));
 end $$;
 
--- Whether job @number must not get an output yet, because the output would be released before a
--- rerun in progress reaches the job. Its outcome or approval waits until the rerun has examined it.
+-- Whether job @number must wait for a rerun to examine it before it can pass or be approved. This
+-- applies only to jobs that are not on hold, whose outputs would be released at once and so escape
+-- the rerun.
 create or replace function rerun_holds_back(number bigint) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -466,7 +481,7 @@ begin
 		from job where job_no = number) else false end;
 end $$;
 
--- Raises object_in_use if a rerun of the batch has not ended. The caller must hold its lock.
+-- Raises object_in_use if the batch has an unfinished rerun. The caller must have locked the batch.
 create or replace function require_no_rerun(name text) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin

@@ -1,12 +1,11 @@
--- Decides what a row of a file or of a mapped topic does to the jobs of its id. Until an output is
--- released, the newest data wins. After that, nobody is written to again unless a person asks.
--- plan_rows() applies the rules, and apply_rows() does so under locks.
+-- Decides whether an input row, from a file or a Kafka topic, creates, replaces or cancels a job.
+-- Until an id's output is released, the newest data wins. After that, the id gets another output
+-- only if a person asks. plan_rows() applies the rules, and apply_rows() does so under locks.
 --
--- A job is replaced by recording its next revision in expected_job, and canceled by a row of
--- `cancellation`. Either gives it a review_blocker(). Both happen under the job's lock, and every
--- path to a release checks the blocker under the same lock: an outcome (release_passed), a decision
--- (settle_decision), and the end of a hold (claim_outputs). A job that is still in Kafka is locked
--- through its row of expected_job, which intake needs too (place_jobs).
+-- A job is replaced by adding its next revision to expected_job, and canceled by an insert into
+-- `cancellation`. Both happen under the job's lock. Every path to a release checks for both under
+-- the same lock: release_passed(), settle_decision() and claim_outputs(). For a job that is still
+-- in Kafka, the lock is on its expected_job entry, which place_jobs() also locks at intake.
 --
 -- An input_row has these columns:
 --   first_key   The row's id, as in job_key.
@@ -22,10 +21,12 @@
 
 -- ---- the facts ----
 
--- Pairs each of @rows with the current job of its id, which is the newest revision that was neither
--- canceled nor replaced. If there is none, `job_state` is null, and the other columns describe the
--- newest revision of any kind. `n` is the row's position, and `is_replay` means that the row
--- repeats both the number and the content of a known revision.
+-- Pairs each input row with the current job of its id: the newest revision that was neither
+-- canceled nor replaced.
+--   n          The row's position in @rows.
+--   job_state  Null if there is no current job. The other columns then describe the id's newest
+--              revision, if it has one.
+--   is_replay  The row has the same revision number and content as an existing revision.
 create or replace function jobs_of_rows(rows input_row[])
 returns table (n int, input input_row, job_no bigint, job_revision bigint, job_batch text,
 	job_profile text, job_state text, settled_at timestamptz, arrival text,
@@ -38,7 +39,8 @@ language sql stable as $$
 		select * from draftmill.revisions_of(
 			array(select distinct first_key from unnest(rows)))
 	),
-	-- An expired job is ignored once its row has a later deadline.
+	-- If a job missed its deadline and the input row now allows more time, ignore that job, so
+	-- that the row gets a new one.
 	paired as (
 		select *,
 			case when state <> 'expired' or not (input).has_time
@@ -48,8 +50,8 @@ language sql stable as $$
 		left join known on known.first_key = (input).first_key
 	)
 	select distinct on (n) n, input, job_no, revision, batch, profile,
-		-- One erased revision makes the whole id erased, unless the id has a
-		-- pending job that has already reached Kafka.
+		-- If any revision was erased, report the id as erased. The exception is an id whose
+		-- current job is pending, and is already stored or waiting in Kafka.
 		case
 			when live_state = 'pending' and coalesce(arrival, 'unread') = 'unread'
 				then 'pending'
@@ -65,8 +67,8 @@ language sql stable as $$
 	order by n, live_state is null, revision desc
 $$;
 
--- Gathers the facts for plan_rows(): the jobs_of_rows(), the batch that each row asks for, the
--- batch of its job, and what became of that job's email.
+-- Gathers what plan_rows() needs to know about each input row: its current job, the state of that
+-- job's batch and email, and the state of the batch that the row is being submitted to.
 create or replace function row_facts(rows input_row[])
 returns table (n int, input input_row, job_no bigint, job_revision bigint, job_batch text,
 	job_profile text, job_state text, arrival text, newest_revision bigint, is_same boolean,
@@ -125,27 +127,30 @@ end $$;
 
 -- ---- the rules ----
 
--- Whether `submit --again` would give a new output to a row whose job is already settled.
--- @predates_again means that the job was settled before the first `--again` for the row's batch.
+-- Whether `submit --again` would create a new job for an input row whose job is already settled,
+-- for example released or rejected. @predates_again is true if that job was settled before
+-- `--again` was first used on the batch that the row is being submitted to.
 create or replace function may_write_again(input input_row, job_state text, job_batch text,
 	is_changed boolean, batch_is_held boolean, predates_again boolean)
 returns boolean language sql immutable
 return case
 	when job_state is null or job_state in ('pending', 'expired', 'erased') then false
-	-- Repeating the command must not rewrite what was settled since its first run.
+	-- Running `submit --again` twice must not produce two new outputs, so skip jobs that were
+	-- settled after the command was first run.
 	when job_batch is distinct from (input).batch then predates_again
-	-- In the same batch, only a job that a person has stopped is written again.
-	-- Unchanged data needs a hold, or else the stopped text would simply be sent.
+	-- Within the same batch, only a rejected or withdrawn job is redone. If its data is
+	-- unchanged, the new text could have the same fault, so a person must ask for this
+	-- particular job, and the batch must be on hold.
 	else job_state in ('rejected', 'withdrawn')
 		and (is_changed or ((input).asks_again and batch_is_held))
 end;
 
--- What a row does to the current job of its id. @is_asked_for means that a person wants another
--- output although that job is settled.
+-- Returns the action to take for an input row, given the current job of its id. @is_asked_for means
+-- that a person wants another output although that job is settled.
 --   write    Create a job.
 --   replace  Create a job that replaces the pending one.
 --   keep     Leave the pending job alone, because the row has not changed.
---   skip     Create no job, because the id is settled or has an id_refusal().
+--   skip     Create no job, because the current one is settled, erased or from another profile.
 --   cancel   Cancel the pending job, because the row is no longer valid.
 --   none     The row is not valid, and has no job to cancel.
 create or replace function row_action(input input_row, job_state text, job_profile text,
@@ -164,10 +169,10 @@ return case
 	else 'skip'
 end;
 
--- Adjusts a row_action() for a job that was submitted, but that no worker has stored. @arrival is
--- the job's state in v_expected_job. There are two more actions:
+-- Adjusts the @action for an input row whose job was submitted earlier, but has not been stored by
+-- a worker. @arrival is the job's state in v_expected_job. Returns an action of row_action(), or:
 --   repeat  The job's message is in Kafka, but no worker has read it yet.
---   resend  Kafka may lack a usable message, so record and send the same revision again.
+--   resend  The job's Kafka message may be lost or invalid, so send the same revision again.
 create or replace function unstored_row_action(action text, arrival text, job_state text,
 	is_same boolean, stays_in_batch boolean)
 returns text language sql immutable
@@ -176,7 +181,8 @@ return case
 	when action = 'keep' and is_same and stays_in_batch then 'resend'
 	when action = 'keep' and is_same then 'write'
 	when action = 'replace' and arrival = 'dead_letter' and stays_in_batch then 'resend'
-	-- After lost commits, revisions_of() reports even an unread job as released.
+	-- After lost commits, revisions_of() assumes that a job may have been released. This job's
+	-- message is still unread in Kafka, so treat it like any other unread job.
 	when action = 'skip' and is_same and arrival = 'unread' and job_state = 'released'
 		then 'repeat'
 	else action
@@ -184,11 +190,13 @@ end;
 
 drop function if exists plan_rows(input_row[], boolean);
 
--- Returns what each of @rows would do, without taking locks or changing anything. @again is
--- `submit --again`, and @past_day is the day of the rows, or null for today. Each result has:
---   action       A row_action(), an unstored_row_action(), a batch_refusal(), or `later_day`.
---   revision     With `batch` and `is_held`, the values for the message to send.
---   needs_again  The row is skipped, but @again would write it.
+-- Plans what to do with each input row, without taking locks or changing anything. @again is true
+-- for `submit --again`. @past_day is the date of the data in a backfill, or null for today. The
+-- main result columns are:
+--   action                    See row_action(), unstored_row_action() and batch_refusal(). It is
+--                             `later_day` if the id already has data from after @past_day.
+--   revision, batch, is_held  The values to put in the job's Kafka message.
+--   needs_again               The row is skipped, but would get a job with `--again`.
 create or replace function plan_rows(rows input_row[], again boolean, past_day date default null)
 returns setof row_plan
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -217,7 +225,8 @@ begin
 			leaves_hold => facts.job_state = 'pending' and facts.job_is_held,
 			leaves_budget => facts.leaves_budget);
 
-		-- 2. Old data changes nothing. Otherwise, a lost message is sent again.
+		-- 2. A backfill must not override data from a later day. For all other input rows,
+		-- check whether the job's Kafka message was lost and must be resent.
 		if has_old_data and plan.action not in ('none', 'skip') then
 			if plan.action <> 'keep' or facts.arrival <> 'unread' then
 				plan.action := 'later_day';
@@ -230,7 +239,7 @@ begin
 				stays_in_batch => plan.batch is not distinct from facts.job_batch);
 		end if;
 
-		-- 3. Choose the revision and the hold of the message.
+		-- 3. Choose the job's revision number, and whether to hold its output.
 		plan.revision := case
 			when plan.action in ('resend', 'repeat') then facts.job_revision
 			else greatest(input.revision, facts.newest_revision + 1, 0)
@@ -262,8 +271,9 @@ end $$;
 
 -- ---- applying the plan ----
 
--- The rows to lock before a plan for an id is applied, each with its batch: the `key` of each
--- expected job, and the `job_no` of each stored job that is not released or whose email has failed.
+-- Lists the jobs of an id that must be locked before an input row is applied, with their batches:
+--   * jobs that were submitted but are not stored yet, identified by expected_job.key;
+--   * stored jobs that are unreleased or whose email has failed, identified by job_no.
 create or replace function lock_targets(identity uuid)
 returns table (key uuid, job_no bigint, batch text) language sql stable as $$
 	select key, null::bigint, nullif(batch, '')
@@ -292,7 +302,8 @@ declare
 	own_jobs bigint[] := '{}';
 	is_last boolean := false;
 begin
-	-- A job may be stored while this waits, so repeat until nothing is left to lock.
+	-- A worker may store a new job while we wait for a lock, so repeat until there is nothing
+	-- left to lock.
 	loop
 		select array_agg(distinct identity) as identities,
 			array_agg(key) as keys,
@@ -332,10 +343,12 @@ begin
 	end loop;
 end $$;
 
--- Locks the ids of @rows, so that the result of plan_rows() stays valid until commit, and cancels
--- the jobs that the plan cancels. The caller must pass each `write`, `replace` and `resend` to
--- expect_jobs() in the same transaction. If @may_wait is false, a row whose job or batch is locked
+-- Locks the jobs and batches of these input rows, and returns the result of plan_rows(), which the
+-- locks keep valid until commit. If @may_wait is false, a row whose job or batch is already locked
 -- gets the action `later`.
+--
+-- Only the action `cancel` is carried out here. For `write`, `replace` and `resend`, the caller
+-- must call expect_jobs() in the same transaction.
 drop function if exists apply_rows(input_row[], boolean, text, boolean);
 create or replace function apply_rows(rows input_row[], again boolean, person text,
 	may_wait boolean, past_day date default null) returns setof row_plan
@@ -354,7 +367,7 @@ begin
 			'later';
 	end loop;
 
-	-- A job that is still in Kafka has no number, so it is canceled by its key.
+	-- A job that is still in Kafka has no job_no yet, so cancel it by its idempotency key.
 	perform cancel_jobs(array_agg(row(p.job_no, e.key, p.job_batch, r.kind, person, null, null,
 			null, coalesce(past_day, local_day()))::cancellation))
 		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
@@ -363,7 +376,8 @@ begin
 			order by revision desc limit 1) e on true
 		where p.action = 'cancel' having count(*) > 0;
 
-	-- Record where a person has asked for a new output despite an earlier rejection.
+	-- An earlier rejection normally forces a new revision into review. Record the revisions
+	-- that are exempt because a person asked for them, as with `submit --again`.
 	insert into rewrite_request
 		select r.first_key, p.revision, p.batch
 		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
@@ -373,8 +387,9 @@ begin
 	return query select * from unnest(plans);
 end $$;
 
--- The ids of a source whose job may be pending, so that `submit` can cancel the jobs of rows that
--- are no longer in the file. It reads only the queues. @of_batch and @of_profile may be null.
+-- Lists the ids that may have a pending job, so that `submit` can cancel the jobs whose input rows
+-- are no longer in the file. The arguments filter on the job's columns, and a null batch or profile
+-- means all. Jobs are found through the queue tables, so settled ones are never read.
 create or replace function unsettled_ids(of_source text, of_batch text, of_profile text)
 returns setof text language plpgsql stable security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
@@ -396,7 +411,8 @@ begin
 			and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile_sha in (
 				select profile_sha from profile where name = of_profile))),
-	-- Up to 0.4.0, a campaign's jobs could have the empty source; see core/campaigns.sql.
+	-- A job's `source` normally names its campaign, but could be '' up to draftmill 0.4.0. For
+	-- those jobs, get the campaign from the profile; see core/campaigns.sql.
 	campaigns as materialized (select * from campaigns_of(array(
 		select distinct profile_sha from candidates where source <> of_source)))
 	select id from candidates left join campaigns using (profile_sha)

@@ -1,7 +1,8 @@
 -- The scores from 1 to 5 that people give to outputs.
 
--- The job that now has the text of job @number. That is the id's newest job with a text, if the two
--- texts are equal, and otherwise @number itself. An edit is ignored while it can be undone.
+-- A later revision or round may have taken over the text of job @number. If the id's newest text is
+-- identical, this returns the job that has it. If not, it returns @number. A reviewer's edit does
+-- not count as a difference until its undo period is over.
 create or replace function current_job_of(number bigint) returns bigint language plpgsql stable
 set search_path = draftmill, pg_temp as $$
 begin
@@ -26,9 +27,9 @@ begin
 		then current_no else number end;
 end $$;
 
--- Locks and returns the job that now has the text of job @number, so that no new revision can copy
--- the text until commit. Raises object_in_use if the text is unreleased, and an unfinished revision
--- may already have copied it.
+-- Locks and returns the latest job with the same text as job @number, so that no new revision can
+-- copy the text while a defect is being recorded. If the text is unreleased and a newer revision is
+-- still in progress, a copy may already exist, so this raises object_in_use.
 create or replace function lock_current_job(number bigint) returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -66,12 +67,14 @@ where s.score is not null;
 -- Scores an output of the daily sample or of a spot check. A null @score retracts the reviewer's
 -- score. Repeating a call with the same @score_id changes nothing.
 --
--- A score of 1 or 2 is a defect. It cannot be retracted, and withdraws the output and that of the
--- newest revision with the same text. Neither applies to an example of a standard text, where the
--- defect is in the template.
+-- A score of 1 or 2 reports a defect, and cannot be retracted. It withdraws the output, and also
+-- the newest revision if that has the same text. An output that was sampled as an example of a
+-- standard text is exempt from these rules, because the defect is in the template.
 --
--- Returns false if the output is in no current sample, was erased, has a defect that this reviewer
--- reported, or was scored under this name by another login.
+-- Returns false, and stores nothing, if:
+--   * the output was erased, or is in no current sample;
+--   * this reviewer has already reported a defect in it; or
+--   * another database login has scored it under the same reviewer name.
 create or replace function add_score(job_no bigint, score_id uuid, reviewer text, score int,
 	note text)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$

@@ -20,13 +20,15 @@ select case when reason = 'filtered' then reason else 'invalid' end as state,
 	invalid_row_message(r) as detail, ctid as place, *
 from invalid_row r;
 
--- Stores the invalid and filtered rows @added for batch @name, and hashes their `subject_sha`.
--- First it deletes the rows that this submission makes obsolete:
---   * all rows of the batch, if @files is null;
---   * rows without an id that came from one of @files;
---   * rows whose id is among @corrected;
---   * rows without an id that are added again, because a corrected file often has another name.
--- Rows from the current transaction stay, so a large input can be stored in chunks.
+-- Records the input rows of batch @name that were skipped as invalid or filtered out (@added).
+-- Their data subjects are stored only as hashes.
+--
+-- First it deletes the batch's outdated entries from earlier submissions:
+--   * all entries, if @files is null;
+--   * entries whose id is in @corrected;
+--   * entries without an id that came from one of @files;
+--   * entries without an id whose row number and reason recur in @added, as in a renamed file.
+-- Entries from the current transaction stay, so a large input can be stored in chunks.
 create or replace function store_invalid_rows(name text, added invalid_row[], corrected uuid[],
 	files text[]) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$

@@ -1,8 +1,8 @@
 -- Records the jobs that `submit` is about to send to Kafka. core/expected_jobs.sql has their
 -- states.
 
--- Calls lock_ids() and releases the locks at once. This either waits until the ids and batches are
--- free, or finds out which ids are `busy`.
+-- Tests the locks on these ids and batches, by taking them and releasing them at once. If @may_wait
+-- is true, it waits until they are free. If false, it returns the locked ids in `busy`.
 create or replace function probe_ids(identities uuid[], batches text[], may_wait boolean,
 	out busy uuid[]) language plpgsql as $$
 begin
@@ -12,9 +12,10 @@ exception when sqlstate 'DM000' then
 	return;
 end $$;
 
--- Waits until no other submission is being recorded, and then locks these ids and batches. If that
--- takes more than a second, it returns false and holds nothing. The table's lock does not block the
--- updates of earlier submissions.
+-- Takes the locks for a new submission, in two steps:
+--   1. Lock the table `submission`, so that only one submission is recorded at a time. This lock
+--      mode still lets earlier submissions update their progress.
+--   2. Lock these ids and batches. If a wait exceeds a second, release all locks and return false.
 create or replace function try_lock_submission(identities uuid[], batches text[]) returns boolean
 language plpgsql set lock_timeout = 0 as $$
 begin
@@ -28,10 +29,10 @@ end $$;
 
 drop function if exists begin_submission();
 
--- Locks the id and the batch of each of @rows, and returns the number of a new submission. Only one
--- submission is recorded at a time, so waiting for a locked batch in that phase would block all
--- other submissions. After a failed attempt, this therefore waits without holding any lock, and
--- retries.
+-- Locks the id and the batch of each input row, and returns a new submission_no.
+--
+-- It also takes a lock that all submissions need. Holding that lock while waiting for a busy batch
+-- or id would block them all, so it releases its locks, waits, and then tries again.
 create or replace function begin_submission(rows input_row[] default '{}') returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -75,8 +76,8 @@ begin
 	on conflict (submission_no, batch) do update set n_jobs = s.n_jobs + excluded.n_jobs;
 end $$;
 
--- Reports on a submission: `sending` renews its lease for ten seconds, and `sent` and
--- `interrupted` end it.
+-- Records the progress of `submit` in sending a submission's jobs to Kafka. The @state `sending` is
+-- a heartbeat, which renews a ten-second lease. `sent` and `interrupted` end the lease.
 create or replace function update_submission(number bigint, state text) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	update submission set sent_at = case state when 'sent' then clock_timestamp() end,
@@ -85,10 +86,12 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	where submission_no = number and sent_at is null and abandoned_at is null
 $$;
 
--- Stops a batch from waiting for its submitted jobs that were never stored, and returns how many
--- there are. A job that arrives anyway runs as usual. An older revision that such a job was to
--- correct still cannot be released. @only_failed limits this to submissions that were interrupted
--- or have dead letters.
+-- Gives up on the jobs that were submitted to a batch but never reached a worker, so that the batch
+-- can finish. Returns how many there are. With @only_failed, it gives up only on submissions that
+-- were interrupted or have dead letters.
+--
+-- A job that arrives later still runs. If a missing job was a correction, the outdated revision
+-- stays blocked from release.
 create or replace function abandon_submissions(name text, actor text default null,
 	only_failed boolean default false) returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -112,7 +115,8 @@ end $$;
 
 -- ---- for workers ----
 
--- Records that `submit --again` began to read an input for a batch @reading_ms ago.
+-- Records when `submit --again` was first used on a batch, so that repeating the command does not
+-- redo jobs settled since then. The command began reading its input @reading_ms milliseconds ago.
 create or replace function record_submit_again(name text, reading_ms bigint) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	select lock_batch(name);
@@ -120,8 +124,9 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	where batch = name and again_at is null;
 $$;
 
--- For each of these ids, the state of its job, and whether any revision gave its recipient an
--- output or is about to. An email that has failed or was canceled reached nobody.
+-- For each of these ids, returns the state of its current job. `has_output` is true if the
+-- recipient has received an output from any revision, or is about to. An email that failed or was
+-- canceled does not count.
 create or replace function outputs_of(identities uuid[])
 returns table (first_key uuid, state text, has_output boolean)
 language sql stable security definer set search_path = draftmill, pg_temp as $$
@@ -131,13 +136,13 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	from revisions_of(identities) k where state is not null group by 1
 $$;
 
--- Lets `submit` warn about writing to someone twice. These @ids are about to get a job, and this
--- looks for jobs with the same id under another source. It returns the position `n` of such an id,
--- once for each `cause` that applies:
---   campaign  The id has a job from one of @other_versions of the profile, whose campaign differed.
+-- Lets `submit` warn about writing to someone twice. @ids are about to get jobs, and this looks for
+-- earlier jobs with the same ids that deduplication would miss. `n` is the position in @ids, and
+-- `cause` says what was found:
+--   campaign  A job from a version of this profile that had another campaign (@other_versions).
 --             With `once_per: batch`, that job must be in the same batch.
---   batch     With `once_per: batch`, the batch `job_batch` has a job with the same content.
---   output    The id has an output from that other campaign, or from another batch of this one.
+--   batch     A job with the same content in batch `job_batch`. Only with `once_per: batch`.
+--   output    An output from the other campaign, or from another batch of the same campaign.
 --   declined  A person rejected or withdrew the newest of the id's earlier jobs.
 create or replace function earlier_jobs(ids text[], shas bytea[], sources text[], batches text[],
 	other_versions bytea[], is_once_per_batch boolean)

@@ -1,9 +1,12 @@
 -- The quality alerts and the advice that `draftmill report` prints. Each profile is evaluated
 -- separately.
 
--- The two periods that the alerts compare, for each profile with jobs in the last 7 days.
---   recent  the latest days that add up to @n_wanted jobs, or else all of the last 7 days
---   before  the preceding calendar week, or the preceding 35 days if that week had under 50 jobs
+-- Quality alerts compare a recent period with an earlier one. Returns both periods for each profile
+-- with jobs in the last 7 days:
+--   since   The recent period's first day. It goes back far enough to cover @n_wanted jobs, but at
+--           most 7 days.
+--   before  The earlier period: the calendar week before `since`. If that week had under 50 jobs,
+--           the 35 days before `since` are used instead.
 create or replace function quality_alert_period(n_wanted int)
 returns table (profile text, since date, n_jobs bigint, has_enough boolean, before daterange)
 language sql stable set search_path = draftmill as $$
@@ -29,9 +32,9 @@ $$;
 create or replace view v_quality_alert_period as select * from quality_alert_period(200);
 
 -- ---- findings ----
--- Each of these functions returns candidates for alerts, with the level that is compared with the
--- alert's threshold. A proportion must exceed its threshold with 95% confidence. An increase must
--- be three standard deviations, because many metrics are compared every day.
+-- The *_findings() functions return possible alerts. An alert fires if its `level` reaches the
+-- threshold in quality_alert_rule. To avoid false alarms, a proportion must exceed the threshold
+-- with 95% confidence, and an increase must be at least three standard deviations.
 
 -- The rollups of one measure, summed separately over each profile's recent and earlier period.
 -- Profiles with too few recent jobs are left out.
@@ -67,12 +70,12 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	where n_after >= 10
 $$;
 
--- Findings for the alerts about shares: `cap_reached`, when more jobs stop at a limit, and
--- `one_severity` and `one_category`, when the critic's issues are nearly all alike. A share is k of
--- n in the recent period, and k0 of n0 in the earlier one.
---
--- Budgets and timeouts that together end a quarter of all jobs are reported even without a rise.
--- Issues are counted only for JSON critiques, in which the critic chooses severity and category.
+-- Findings for the alerts that are based on proportions:
+--   cap_reached                 More jobs than before stop at a budget, time or iteration limit.
+--                               It also fires if budgets and timeouts stop a quarter of all jobs.
+--   one_severity, one_category  The critic gives nearly all issues the same severity or category.
+--                               Only critiques in JSON format have these labels.
+-- In the query, a proportion is k / n in the recent period, and k0 / n0 in the earlier one.
 create or replace function share_findings(periods v_quality_alert_period[])
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with shares as (
@@ -124,9 +127,9 @@ returns table (alert text, profile text, level float8, finding text) language sq
 		and recent.mean - earlier.mean > 3 * sqrt(recent.variance + earlier.variance)
 $$;
 
--- Findings for the alert `critic_input_up`: the critic's prompts have grown. They are compared with
--- the earlier period, and also with the profile's first days in the last year, so that many small
--- edits of a profile are detected too.
+-- Findings for the alert `critic_input_up`: the critic's prompts have grown. Their recent size is
+-- compared with that of the previous period. To catch slow growth, it is also compared with their
+-- size up to a year ago.
 create or replace function critic_input_findings(periods v_quality_alert_period[])
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with days as (
@@ -179,12 +182,12 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	group by profile, item
 $$;
 
--- Findings from the judge's verdicts on a batch, or on the last 35 days if @of_batch is null:
--- `refinement_worse`, when it prefers earlier drafts, and `missed_issues`, when it finds flaws in
--- passed outputs.
+-- Findings for two alerts that are based on the verdicts of `draftmill judge`:
+--   refinement_worse  The judge prefers the drafts from before refinement.
+--   missed_issues     The judge finds flaws in outputs that the critic passed.
 --
--- Verdicts are added up from the latest run backward, until they are significant or cover 50 passed
--- outputs. Small runs are therefore combined, and a good run after a fix ends the alert.
+-- It looks at batch @of_batch, or at the last 35 days if that is null. It uses only as many of the
+-- newest verdicts as it needs for a conclusion, so good verdicts after a fix end the alert.
 create or replace function judge_findings(of_batch text)
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with runs as (
@@ -240,10 +243,10 @@ select * from wide
 union all
 select * from quality_alerts(50) where (alert, profile) not in (select alert, profile from wide);
 
--- The profiles for which `draftmill judge --passed` is advised, because their critic passed over
--- 80% of the latest 50 or more first drafts (of a batch, or else of the last 7 days). Only the
--- judge can tell good drafts from a lenient critic, so the advice ends once it has seen some of
--- them.
+-- Lists the profiles whose critic may be too lenient, because it passed over 80% of at least 50
+-- recent first drafts. The report advises running `draftmill judge --passed` on them. A profile is
+-- no longer listed once the judge has checked some of those outputs. A null @of_batch means the
+-- jobs of the last 7 days.
 create or replace function quality_advice(of_batch text)
 returns table (profile text, n_passed numeric, n numeric, batch text) language sql stable as $$
 	select profile, sum(k), sum(n), of_batch

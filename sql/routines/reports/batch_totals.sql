@@ -17,9 +17,9 @@ where not exists (select from replacement where job_no = w.job_no)
 	and not exists (select from cancellation where job_no = w.job_no)
 	and (reason <> 'defect' or cancellation_reason(last_round(job_no)) is null);
 
--- The withdrawals in the range of a batch's job numbers, which may include those of other batches.
--- `between name and name` makes the planner use the index on `batch`. With `=`, it may scan all
--- jobs in order to find the batch's first and last.
+-- The withdrawals of all jobs between a batch's lowest and highest job_no, including jobs of other
+-- batches. `between name and name` makes the planner use the index on `batch` to find those two
+-- bounds. With `=`, it may scan all jobs.
 create or replace function withdrawals_around(name text) returns setof withdrawal
 language sql stable set search_path = draftmill, pg_temp as $$
 	select * from withdrawal where job_no between
@@ -78,18 +78,17 @@ from (select batch collate "default" as batch, sum(n_running + n_done)::bigint a
 	from parts group by 1) summed
 left join batch b using (batch) left join v_spend s using (batch);
 
--- The rows of v_batch, whose `state` only says whether a batch may run. `status` is what people
--- are shown. It is the first of these that applies:
+-- v_batch plus `status`, the label that users see for a batch. The first that applies is used:
 --
---   paused, canceled  its state
---   incomplete        some submitted jobs, n_missing, will not arrive without help
---   running           some jobs have not ended, or a rerun has not
+--   paused, canceled  it was paused or canceled
+--   incomplete        some submitted jobs (n_missing) were never sent, or became dead letters
+--   running           it has unfinished jobs or an unfinished rerun
 --   empty             it has no jobs
 --   evaluation        it is an evaluation, whose outputs are never released
 --   held              it is on hold
 --   finished          it was never on hold
 --   releasing         it was released, and workers have outputs left to publish
---   released          they have none left
+--   released          it was released, and all outputs are published
 create or replace view v_batch_status as
 select case when state <> 'running' then state
 		when n_missing > 0 then 'incomplete'

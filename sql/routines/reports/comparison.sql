@@ -1,9 +1,9 @@
 -- Compares the jobs of an evaluation with the baseline jobs that they repeat.
 -- config/manual/database.md gives an overview under "Comparing an evaluation".
 
--- Pairs each evaluation job (the candidate) with the baseline job that it repeats. `left_out` says
--- why a pair is excluded from the statistics, or is null. Erasure keeps outcomes and costs, so it
--- changes no statistic.
+-- Pairs each evaluation job (the candidate) with the baseline job that it repeats. If a pair is
+-- excluded from the statistics, `left_out` gives the reason. Erasing a finished job does not change
+-- the statistics, because its outcome and cost remain.
 create or replace view v_evaluation_pair as
 with side as not materialized (
 	select job_no, j.id, j.profile_sha, o.outcome, o.stop_reason, o.draft_no, o.cost_micro_usd,
@@ -38,8 +38,9 @@ join side c using (job_no)
 left join side b on b.job_no = e.baseline_no
 where e.baseline_no is not null;
 
--- Draws and stores a repeatable sample of up to @max_rows pairs (null means all) for
--- `draftmill judge`. A pair needs a draft on both sides. Draft -1 means the baseline's final draft.
+-- Draws and stores a repeatable sample of up to @max_rows evaluation jobs (null means all), which
+-- `draftmill judge` compares with their baseline jobs. Both jobs must have a draft. In the result,
+-- the draft number -1 stands for the baseline job's final draft.
 create or replace function draw_evaluation_pairs(of_batch text, max_rows int)
 returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp
 set enable_seqscan = on as $$
@@ -69,12 +70,12 @@ returns table (baseline_no bigint, baseline_passed boolean, candidate_passed boo
 	from draftmill.v_evaluation_pair where batch = of_batch and left_out is null
 $$;
 
--- Returns 2,000 bootstrap resamples of an evaluation's pairs. Each has the cost per passed output
--- of both sides, which is null if no output passed.
+-- Draws 2,000 bootstrap resamples of an evaluation's jobs. For each resample, returns the cost per
+-- passed output of the baseline and of the candidate profile. A cost is null if no output passed.
 --
--- Pairs are split into at most 1,000 groups, which are resampled whole, so that large evaluations
--- take no more draws. The random numbers come from the MINSTD generator (Park, Miller and
--- Stockmeyer 1993) instead of random(), so that the result is reproducible.
+-- To bound the work, jobs are split into at most 1,000 groups, and whole groups are drawn. The
+-- random numbers come from the MINSTD generator (Park, Miller and Stockmeyer 1993) instead of
+-- random(), so that the result is reproducible.
 drop function if exists resample_costs(text);
 create or replace function resample_costs(of_batch text, high_stakes_pass boolean)
 returns table (baseline float8, candidate float8) language sql stable
@@ -95,7 +96,8 @@ set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 			array_agg(c_cost order by place) as c_cost,
 			array_agg(c_passed order by place) as c_passed
 		from groups),
-	-- The ith random number of a resample is its seed times the ith multiplier, mod 2^31 - 1.
+	-- Precompute the powers of the random number generator's multiplier. Random number i is
+	-- then just seed * multiplier[i] mod (2^31 - 1), for any seed.
 	multipliers (i, multiplier) as (
 		select 1, 48271::bigint from totals where n > 0
 		union all
@@ -110,8 +112,9 @@ set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 			from multipliers offset 0) draws) r
 $$;
 
--- The 95% bootstrap intervals of each side's cost per passed output, and of their relative
--- difference. They are null below 10 pairs, because resamples of so few vary too little.
+-- The 95% bootstrap intervals for an evaluation's cost per passed output: for the baseline, for the
+-- candidate, and for their relative difference. With fewer than 10 pairs of jobs, the intervals
+-- would be misleadingly narrow, so they are null.
 create or replace function bootstrap_cost_bounds(of_batch text, high_stakes_pass boolean,
 	n_pairs bigint)
 returns table (baseline_low float8, baseline_high float8,
@@ -131,9 +134,12 @@ returns table (baseline_low float8, baseline_high float8,
 	cross join lateral draftmill.percentile_bounds(differences) difference
 $$;
 
--- Two rates over the same @n pairs and their difference, each with its 95% interval. The event
--- occurred on both sides of @n_both pairs. @are_complements means that the rates always add up to
--- 1, as wins and losses do, so that one rate determines the difference.
+-- Compares a rate, such as the pass rate, between the baseline and the candidate of an evaluation.
+-- Returns both rates and their difference, each with its 95% interval.
+--   @n                         the number of pairs of jobs
+--   @n_baseline, @n_candidate  how many jobs on each side count toward the rate
+--   @n_both                    the number of pairs in which both jobs count
+--   @are_complements           the two rates always add up to 1, as wins and losses do
 create or replace function compare_rates(n bigint, n_baseline bigint, n_candidate bigint,
 	n_both bigint, are_complements boolean)
 returns table (baseline float8, baseline_low float8, baseline_high float8,
@@ -168,7 +174,7 @@ language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on
 	with pairs as materialized (
 		select * from counted_pairs(of_batch, high_stakes_pass)
 	),
-	-- `better` is the sign of a difference that favors the candidate.
+	-- `better` is 1 if a higher value is better, and -1 if a lower one is.
 	metrics (place, metric, better, is_rate) as (values
 		(1, 'first_draft_pass_rate', 1, true),
 		(2, 'cost_per_released_output', -1, false),
@@ -258,8 +264,8 @@ returns table (n bigint, baseline float8, candidate float8, difference float8,
 $$;
 
 -- The variables that a profile declares, but for which some of @jobs have no value. @body is the
--- profile's JSON. A field of a list's items is named as in "items.price", and is checked only in
--- jobs that have the list.
+-- profile's JSON. Fields inside a list variable are checked too, if the job has that list, and are
+-- reported with names like "items.price".
 create or replace function missing_variables(body text, jobs bigint[])
 returns table (name text, is_required boolean, n_missing bigint, n_jobs bigint)
 language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on as $$
@@ -286,8 +292,9 @@ language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on
 	group by variable, member, d) counted where n_missing > 0 order by 1
 $$;
 
--- Flattens a profile version's JSON for comparison: one row for each value or line of text, with
--- its dotted path as the key. The items of a list share the list's key, unless they have names.
+-- Flattens a profile version's JSON, so that two versions can be diffed. Returns one row for each
+-- value or line of text. `key` is its JSON path, such as "models.critic.id". Paths have no array
+-- indexes, but include an array element's `name` if it has one.
 create or replace function profile_lines(sha bytea) returns table (key text, line text)
 language sql stable as $$
 	with recursive tree (key, value) as (
@@ -304,8 +311,8 @@ language sql stable as $$
 	where jsonb_typeof(value) not in ('object', 'array') and line <> ''
 $$;
 
--- The diff of two profile versions: the removed and added lines of each key. If a model's id
--- changed, the changes to its prices and parameters are omitted.
+-- The diff of two profile versions: the removed and added lines of each setting. If one model was
+-- swapped for another, only the model id is listed, without its prices and parameters.
 create or replace function profile_changes(old_sha bytea, new_sha bytea)
 returns table (key text, removed text[], added text[]) language sql stable as $$
 	with changes as (

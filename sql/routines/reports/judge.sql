@@ -51,8 +51,9 @@ set enable_seqscan = on as $$
 	select * from drawn
 $$;
 
--- Charges a call's worst-case cost to the daily cap and returns the call's number, or null if that
--- would exceed the cap. @daily_cap_micro_usd is the caller's spend.daily_cap_usd, or 0.
+-- Reserves the worst-case cost of a judge's model call against the daily spending cap. Returns the
+-- new judgment_no, or null if the cap would be exceeded. @daily_cap_micro_usd comes from the
+-- setting spend.daily_cap_usd, and is 0 if that is not set.
 -- Commit, and then call confirm_judgment() before sending the request.
 create or replace function begin_judgment(job bigint, first_draft int, second_draft int,
 	model_id text, worst_micro_usd bigint, daily_cap_micro_usd bigint, out number bigint)

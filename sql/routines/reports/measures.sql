@@ -8,9 +8,10 @@
 -- quality_rollups(). A profile's standard text has no quality metrics, because no model wrote it.
 --
 -- Every job passes through these queries, so they are written for speed:
---   * Jobs finish roughly in numerical order, so tables are read in `runs` of consecutive numbers
---     rather than job by job.
---   * Jobs are aggregated by a small integer, `group_no`, and its names are attached afterward.
+--   * Jobs finish roughly in order, so tables are read by ranges of job_no (called `runs`) rather
+--     than job by job.
+--   * Jobs are grouped by one integer, `group_no`, which stands for their batch, profile version,
+--     A/B arm and day. Those columns are joined back afterward.
 --   * The planner inlines the functions into job_rollups(), whose settings and search_path apply to
 --     them. A `set` clause, `strict` or `security definer` on one of them would prevent that.
 
@@ -39,8 +40,8 @@ $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 -- These functions take `runs`, which are ranges of consecutive job numbers. `offset 0` forces one
 -- index scan for each range, even if the table was small when the query was planned.
 
--- The finished jobs in @runs with their outcomes, except for evaluation jobs. A null batch or
--- profile means all.
+-- The finished jobs in the job_no ranges @runs, with their outcomes. Evaluation jobs are left out.
+-- A null batch or profile means all.
 create or replace function finished_jobs_in(runs int8multirange, of_batch text, of_profile text)
 returns setof finished_job language sql stable as $$
 	select dense_rank() over (order by profile_sha, profile collate "C", batch collate "C",
@@ -61,7 +62,7 @@ returns setof finished_job language sql stable as $$
 			and (of_profile is null or profile = of_profile) offset 0) j
 $$;
 
--- One row for each model or tool call of the jobs in @runs that got a response or failed.
+-- One row for each completed or failed call to a model or tool, in the job_no ranges @runs.
 create or replace function calls_in(runs int8multirange)
 returns table (job_no bigint, step_no int, role text, is_response boolean, is_live boolean,
 	latency_ms bigint, input_tokens bigint, output_tokens bigint, cost bigint, saved bigint,
@@ -74,8 +75,8 @@ returns table (job_no bigint, step_no int, role text, is_response boolean, is_li
 		offset 0) s offset 0
 $$;
 
--- The chosen draft of each job that generated several candidates for its first draft. Any other job
--- began with draft 0.
+-- A job can generate several candidates for its first draft. For each job that did, returns the
+-- draft_no of the chosen candidate. Other jobs are left out, since their first draft is always 0.
 create or replace function choices_in(runs int8multirange)
 returns table (job_no bigint, chosen_no smallint) language sql stable as $$
 	select s.* from unnest(runs) run, lateral (
@@ -97,7 +98,7 @@ returns table (job_no bigint, first_no smallint, last_no smallint, first_refined
 		group by job_no) d offset 0
 $$;
 
--- The total time of each job's failed attempts at a call, for the jobs with rows in `attempt`.
+-- The total time that each job spent on failed call attempts. Jobs without any are left out.
 create or replace function attempts_in(runs int8multirange)
 returns table (job_no bigint, attempt_ms bigint) language sql stable as $$
 	select a.* from unnest(runs) run, lateral (
@@ -112,7 +113,8 @@ language sql stable as $$
 		offset 0) c offset 0
 $$;
 
--- The issues of the jobs in @runs. An unanchored issue quotes words that are not in the draft.
+-- The issues of the jobs in the job_no ranges @runs. `is_unanchored` means that the issue quotes
+-- words that are not in the draft.
 create or replace function issues_in(runs int8multirange)
 returns table (job_no bigint, step_no int, severity smallint, category text,
 	has_invalid_citation boolean, is_unanchored boolean) language sql stable as $$
@@ -122,7 +124,8 @@ returns table (job_no bigint, step_no int, severity smallint, category text,
 		from issue where job_no >= lower(run) and job_no < upper(run) offset 0) i offset 0
 $$;
 
--- The severity threshold, categories and issue names of the profile version of each group of @jobs.
+-- Looks up the profile settings that are needed to count issues. Jobs with the same group_no share
+-- a profile version, so there is one result for each group_no in @jobs.
 create or replace function profiles_of(jobs finished_job[])
 returns table (group_no bigint, severity_threshold int, categories text[], issue_names text[])
 language sql stable as $$
@@ -157,9 +160,10 @@ language sql stable as $$
 $$;
 
 -- Counts jobs by language and by the result that the web UI shows, such as `first` (the first draft
--- passed), `refined` or `review`. A later round is counted only if it needs another review. If a
--- job went to review for its high stakes, `bin` is 1 if its first draft passed and 2 if a later one
--- did.
+-- passed), `refined` or `review`. A later round is counted only if it needs another review.
+--
+-- A high-stakes job goes to review even if it passes. For such jobs, the column `bin` records which
+-- draft passed: 1 for the first, and 2 for a later one.
 create or replace function measure_result(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, case
@@ -179,8 +183,8 @@ returns setof measurement language sql stable as $$
 		and not ((is_kept or is_standard) and outcome = 'failed') group by 1, 2, 3, 4
 $$;
 
--- How many milliseconds before the start of `day` the oldest job of each group was received.
--- v_batch computes a batch's start time from this value.
+-- Records when the oldest job of each rollup was received, so that v_batch can show when a batch
+-- started. The time is stored as milliseconds before the start of the rollup's day.
 create or replace function measure_age(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, '', '', 0, count(*), 0, null::float8,
@@ -188,7 +192,8 @@ language sql stable as $$
 	from unnest(jobs) group by group_no, day
 $$;
 
--- The tokens and the cost of all jobs, including canceled and superseded ones, by text_bin().
+-- Sums the tokens and the cost of all jobs, including canceled and superseded ones. Generated, kept
+-- and standard texts are summed separately; see text_bin().
 create or replace function measure_usage(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, kind, item, bin, n, total, null::float8, null::bigint
@@ -219,9 +224,11 @@ language sql stable as $$
 	where applies
 $$;
 
--- The cost, releases and reviews of the loop, and what they would have been in one-shot mode, for
--- loop_comparison(). n_defects counts the serious issues that only the critic caught: the first
--- critique raised them on a draft that passed its checks, and no later ruling cleared them.
+-- For loop_comparison(): sums the jobs' cost, releases and reviews, both as they were and as they
+-- would have been without the critic-refiner loop (one-shot mode).
+--
+-- n_defects counts the serious issues that only the critic caught: those in the first critique of a
+-- draft that had passed its checks. Issues that the critic later took back are not counted.
 create or replace function measure_loop(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, coalesce(total, 0), null::float8, null::bigint
@@ -279,7 +286,8 @@ returns setof measurement language sql stable as $$
 	from first_critiques(jobs, runs) group by 1
 $$;
 
--- All critiques: whether they were valid, their scores, and what was irregular about them.
+-- Counts valid and invalid critiques, and sums their scores. It also counts irregular responses
+-- from the critic, such as JSON wrapped in prose, or more issues than are allowed.
 create or replace function measure_critique(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, '', 0, n, n * value, null::float8, null::bigint
@@ -296,9 +304,9 @@ $$;
 -- Counts the critic's issues by severity and by category, and those with a wrong quote or citation.
 -- A category that is not in the profile is stored as '', because it might contain personal data.
 --
--- Severities and categories that the critic did not choose are left out. That applies to issues
--- from tools and rulings, and to severity 5 in a critique with an unsupported figure, which forces
--- it.
+-- The counts by severity and category should show the critic's own choices, so they leave out:
+--   * issues that come from a tool, or from a ruling on the refiner's objection;
+--   * severity 5 in a critique with an unsupported figure, because that severity is automatic.
 create or replace function measure_issue(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, 0, null::float8, null::bigint
@@ -320,9 +328,9 @@ returns setof measurement language sql stable as $$
 	where applies
 $$;
 
--- Counts the jobs that had each issue, for top_issues(). Each row keeps its newest job number as an
--- example. Jobs are spread over 8 bins, so that other examples remain if one is erased. Jobs that
--- ended as `high_stakes` use bins 8 to 15.
+-- Counts the jobs that had each issue, for top_issues(). Each rollup also stores its newest job_no
+-- as an example. That job may be erased later, so each count is split into 8 rollups (`bin` 0 to
+-- 7), which gives up to 8 examples. Jobs with the stop reason `high_stakes` use bins 8 to 15.
 create or replace function measure_top_issue(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, source, name,
@@ -339,7 +347,7 @@ $$;
 
 -- ---- calls and latency ----
 
--- What the calls of each role cost and returned.
+-- Sums the cost, tokens, failures and edits of calls, for each role, such as generator or critic.
 create or replace function measure_call(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, role, item, 0, v.n, total, null::float8, null::bigint
@@ -413,8 +421,9 @@ $$;
 
 -- ---- all measures ----
 
--- The rollups of these finished jobs. A null measure, batch or profile means all, and the planner
--- skips the measures that are not wanted. The settings pin the plan to index scans and hash joins.
+-- Computes the rollups for the finished jobs @numbers. The other arguments are filters, where null
+-- means all. Measures that are filtered out are not computed. The `set` clauses restrict the plan
+-- to index scans and hash joins.
 create or replace function job_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable security definer
@@ -432,8 +441,8 @@ begin
 	jobs := array(select j from finished_jobs_in(runs, of_batch, of_profile) j);
 	writers := array(select j from unnest(jobs) j where not is_kept and not is_standard);
 
-	-- Durations need many bins, so `time` and `wall_time` are stored by week. `day_time` is the
-	-- daily version for alerts and the page about quality.
+	-- Latency histograms take many rows, so `time` and `wall_time` are stored by week. Alerts
+	-- and the quality page need daily values, so `time` is also stored by day, as `day_time`.
 	return query
 	select batch, measure, coalesce(kind, ''), item,
 		case when measure in ('time', 'wall_time') then week_of(day) else day end,
@@ -480,9 +489,12 @@ set search_path = draftmill, pg_temp as $$
 	group by 1, 3, 4, 5, 6, 7, 8, 9
 $$;
 
--- Why a job went to review, as a JSON object without personal data: its `stop_reason`, and either
--- the cause of its high stakes or the `name` of its failed hard checks. Erasure removes check
--- names, so enqueue_rollup() saves the result as soon as the review ends.
+-- Why a job went to review, as a JSON object without personal data. It has the `stop_reason`, and
+-- adds details for two of them:
+--   high_stakes    why the job counts as high-stakes
+--   checks_failed  which hard checks failed, in `name`
+-- Erasing a job removes the check names, so enqueue_rollup() saves this result when the
+-- review ends.
 create or replace function review_cause(number bigint) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin

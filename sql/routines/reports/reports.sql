@@ -6,8 +6,8 @@
 
 -- ---- the five panels ----
 
--- Outcomes by week. n_automatic of the week's n_jobs released an output without review, and
--- `changed` refers to that proportion.
+-- Counts jobs by week and outcome. n_automatic is how many of the week's jobs passed without a
+-- review. `changed` is true if their share differs significantly from the previous week's.
 create or replace function panel_outcomes(of_batch text default null, of_profile text default null)
 returns table (week date, outcome text, stop_reason text, n bigint, percent float8, n_jobs bigint,
 	n_automatic bigint, automatic_percent float8, changed boolean) language sql stable as $$
@@ -30,8 +30,9 @@ returns table (week date, outcome text, stop_reason text, n bigint, percent floa
 		from weeks window w as (order by week)) compared using (week)
 $$;
 
--- Drafts with a failed check before and after the loop. `changed` refers to either proportion; 2.24
--- standard deviations give 95% confidence for the two tests together.
+-- For each week, how many jobs failed a check in their first draft (n_before) and in their final
+-- draft (n_after). `changed` is true if either rate differs significantly from the previous week's.
+-- There are two tests, so each uses z = 2.24 to give 95% confidence overall.
 create or replace function panel_checks(of_batch text default null, of_profile text default null)
 returns table (week date, n_outputs bigint, n_before bigint, n_after bigint, before_percent float8,
 	after_percent float8, changed boolean) language sql stable as $$
@@ -47,8 +48,8 @@ returns table (week date, n_outputs bigint, n_before bigint, n_after bigint, bef
 	window w as (order by week)
 $$;
 
--- The judge's verdicts on final versus first drafts, by the week in which the job was received. See
--- win_rate() for the rate and n_more.
+-- How often the judge preferred a job's final draft to its first (a win), by the week in which the
+-- job was received. n_more estimates how many more verdicts a significant result would need.
 create or replace function panel_wins(of_batch text default null, of_profile text default null)
 returns table (week date, n_win bigint, n_tie bigint, n_loss bigint, win_percent float8,
 	low_percent float8, high_percent float8, n_more bigint, changed boolean)
@@ -68,8 +69,9 @@ set enable_seqscan = on as $$
 	window w as (order by week)
 $$;
 
--- The p95 latency of a call, by role. The stage `job` is a job's active time, which excludes pauses
--- and queue time. `changed` requires a difference of 10% and disjoint confidence intervals.
+-- The weekly p95 latency of the calls of each role. Rows with the `stage` 'job' measure whole jobs
+-- instead, without pauses and queue time. `changed` is true if the p95 differs from the previous
+-- week's by at least 10%, and their confidence intervals do not overlap.
 create or replace function panel_latency(of_batch text default null, of_profile text default null)
 returns table (week date, stage text, n bigint, p95_ms bigint, changed boolean)
 language sql stable as $$
@@ -87,8 +89,9 @@ language sql stable as $$
 	window w as (partition by stage order by week)
 $$;
 
--- The mean cost of a job including all rounds, and of its first draft alone. Jobs that came with a
--- draft are excluded. `changed` requires a difference of 10%.
+-- The weekly mean cost of a whole job, including all rounds, and of its first draft alone. Jobs
+-- that were submitted with a draft are excluded. `changed` is true if the cost of a job differs
+-- from the previous week's significantly, and by at least 10%.
 create or replace function panel_cost(of_batch text default null, of_profile text default null)
 returns table (week date, n_jobs bigint, job_usd float8, one_shot_usd float8,
 	changed boolean) language sql stable as $$
@@ -120,10 +123,12 @@ create or replace view v_panel_cost as select * from panel_cost();
 
 -- ---- counts ----
 
--- How many jobs of a batch (null means all) are in each state. n_jobs is the sum of the others.
--- n_canceled counts the jobs whose input row was filtered, invalid, absent or deleted, and
--- `cancellations` lists them by reason. n_withdrawn is the rest: withdrawn, expired, erased or
--- canceled with their batch. Unless @reads_backlog, jobs still in their first round are left out.
+-- Counts the jobs of a batch (null means all) in each state.
+--   n_jobs         the total of all states
+--   n_canceled     jobs whose input row was filtered out, invalid, absent or deleted
+--   cancellations  n_canceled, broken down by reason
+--   n_withdrawn    jobs that were withdrawn, expired, erased or canceled with their batch
+-- If @reads_backlog is false, it saves time by not counting jobs whose first round is unfinished.
 drop function if exists job_counts(text);
 create or replace function job_counts(of_batch text, reads_backlog boolean default true)
 returns table (n_jobs numeric, n_released numeric, n_held numeric, n_needs_review numeric,
@@ -161,7 +166,7 @@ begin
 				select job_no from job where parent_no is not null)))
 		group by round, canceled_for
 	),
-	-- The jobs that n_ended lacks, with the reason if they were canceled.
+	-- Canceled and unfinished jobs, which n_ended omits. Only canceled jobs have a reason.
 	other_jobs (reason, n) as (
 		select kind, n from rollups('canceled', of_batch, null)
 		union all
@@ -181,7 +186,7 @@ begin
 	into n_jobs, n_running, n_canceled, cancellations
 	from canceled;
 
-	-- The withdrawals of months that `prune` has dropped remain in the rollups.
+	-- `draftmill prune` deletes old withdrawals, so their count comes from the rollups.
 	n_withdrawn_outputs :=
 		(select count(*) from v_withdrawn_output where of_batch is null)
 		+ (select count(*) from withdrawn_outputs(of_batch))
@@ -201,13 +206,15 @@ end $$;
 -- Drops the signatures that these functions had until 0.2.0.
 drop function if exists pass_counts(text), loop_worth(numeric, text, text, date);
 
--- Counts how the jobs of a batch fared that ended on or after @since (null means all). n_ended is
--- the sum of n_first (the first draft passed), n_changed (a later draft passed), n_stopped (the
--- checks or the critic accepted no draft) and n_other.
+-- Counts the jobs of @of_batch that ended on or after @since. Either filter may be null. The total,
+-- n_ended, is the sum of:
+--   n_first    the first draft passed
+--   n_changed  a later draft passed
+--   n_stopped  the checks or the critic accepted no draft
+--   n_other    the job ended for another reason
 --
--- A job has passed even if its high stakes then sent it to review. Version 0.1.0 did not record
--- which draft of such a job passed, so n_first is null if the period includes one from that
--- version.
+-- A job that went to review only for its high stakes counts as passed. draftmill 0.1.0 did not
+-- record which draft of such a job passed, so n_first is null if any of them ran under 0.1.0.
 create or replace function pass_counts(of_batch text, since date default null)
 returns table (n_ended numeric, n_passed numeric, n_first numeric, n_changed numeric,
 	n_stopped numeric, n_other numeric, n_high_stakes numeric, first_rate numeric)
@@ -229,8 +236,9 @@ language sql stable set search_path = draftmill as $$
 		where day >= coalesce(since, '-infinity')) results
 $$;
 
--- pass_counts() as JSON, with the cost of checking in total and for each first draft that it
--- caught. Returns null if no job has ended.
+-- Shows whether the critic-refiner loop is worth its cost. Returns pass_counts() as JSON, plus the
+-- total cost of checking and fixing drafts (checking_usd), and that cost per faulty first draft
+-- (each_usd). Returns null if no job has ended.
 create or replace function loop_worth(of_batch text, since date)
 returns json language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	select to_json(x) from (
@@ -246,9 +254,10 @@ returns json language sql stable set search_path = draftmill set enable_seqscan 
 		where n_ended > 0) x
 $$;
 
--- Compares the loop with one-shot mode, with a row for each: releases, reviews and cost, if a
--- review costs @review_price_usd. It covers the jobs that ended on or after @since (null means
--- all). The one-shot row is an estimate from the first drafts of the same jobs.
+-- Compares the critic-refiner loop with one-shot mode, which has no critic. Returns the releases,
+-- reviews and cost of each mode, pricing a human review at @review_price_usd. The one-shot values
+-- are estimated from the first drafts of the same jobs. If @since is set, only jobs that ended on
+-- or after that day count.
 create or replace function loop_comparison(review_price_usd numeric, of_batch text default null,
 	of_profile text default null, since date default null)
 returns table (mode text, n_released bigint, n_reviews bigint, n_defects bigint,
@@ -267,8 +276,8 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	order by kind desc
 $$;
 
--- The five panels, newest week first, and loop_comparison(), as one JSON object for
--- `draftmill report`.
+-- Returns one JSON object for `draftmill report`, with the results of loop_comparison() and of the
+-- five weekly panel_*() functions. The newest week comes first.
 create or replace function report_panels(of_batch text, of_profile text, review_price_usd numeric)
 returns json
 language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan
@@ -297,10 +306,11 @@ end $$;
 
 -- ---- top issues ----
 
--- The @n_wanted issues that most jobs had in any draft, for a batch and a profile (null means all).
--- The example is a flagged passage of a recent job, with the check's message or the suggested fix
--- as its note. Either may be null, and both are untrusted text. The counts come from the rollups,
--- which also point to the examples, so the time does not depend on the number of jobs.
+-- The @n_wanted most common issues, for a batch and a profile (null means all). Each comes with an
+-- example from a recent job: the flagged `passage`, and a `note` with the check's error message or
+-- the critic's suggested fix. Both are untrusted text, and may be null.
+--
+-- The counts and example job numbers come from the rollups, so more jobs do not slow it down.
 create or replace function top_issues(of_batch text default null, of_profile text default null,
 	n_wanted int default 10)
 returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
@@ -329,8 +339,8 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	order by 3 desc, 4 desc, 1, 2
 $$;
 
--- top_issues() for `report` and the batch page, with one more column. n_not_passed is n_reviews
--- without the jobs that needed review only for their high stakes.
+-- top_issues() for `report` and the batch page. The extra column n_not_passed counts the jobs with
+-- the issue that went to review because they did not pass, rather than for their high stakes.
 create or replace function top_issues_shown(of_batch text)
 returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
 	draft_no smallint, at int, length int, passage text, note text, n_not_passed bigint)
@@ -344,9 +354,9 @@ $$;
 
 -- ---- reviews ----
 
--- Counts the reviewers' decisions in a batch (null means all) for each cause of review, including
--- decisions on jobs that were later replaced. review_cause() provides `code`, `rule_no` and `name`.
--- The cause with the most unchanged approvals comes first.
+-- Counts the reviewers' decisions in a batch (null means all), grouped by why the job went to
+-- review; see review_cause(). Decisions on jobs that were later replaced count too. The causes are
+-- sorted by how many texts were approved without an edit, highest first.
 create or replace function review_causes(of_batch text)
 returns table (stop_reason text, code text, rule_no int, name text, n_approved bigint,
 	n_edited bigint, n_changes_requested bigint, n_rejected bigint)
@@ -414,9 +424,10 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 $$;
 
 -- The critic's input tokens per call, by profile version, for a batch or (if null) all jobs.
---   baseline         the mean of the first 20 calls, or fewer, of the profile's first version
---   first, later     a job's first critique, and its subsequent ones
---   growth_permille  the mean of the last day with jobs, relative to the baseline
+--   baseline         the mean of the first 20 calls under the profile's oldest version
+--   first_mean       the mean for a job's first critique
+--   later_mean       the mean for its later critiques
+--   growth_permille  the latest day's mean relative to the baseline, where 1000 means no growth
 create or replace function critic_input(of_batch text) returns table (profile text, arm text,
 	profile_sha bytea, n_calls bigint, baseline bigint, mean bigint, first_mean bigint,
 	later_mean bigint, last_day date, last_day_mean bigint, growth_permille bigint)

@@ -45,8 +45,9 @@ begin
 	return null;
 end $$;
 
--- The cancellations of stored jobs. If a job was canceled because of its input row and a person
--- then withdrew it, the withdrawal has the first reason as its `earlier_reason`.
+-- The cancellations of stored jobs. A job can appear twice: once when it is canceled, for example
+-- as `filtered`, and again when a person withdraws it. The second entry then has the reason of the
+-- first in `earlier_reason`.
 create or replace view v_cancellation as
 select *, case when reason = 'withdrawn' then (select min(reason) from cancellation o
 	where o.reason <> 'withdrawn' and (o.job_no = c.job_no
@@ -74,8 +75,9 @@ begin
 	return null;
 end $$;
 
--- Handles the arrival of a job that was canceled while it was still in Kafka. The job had no number
--- until now, so this queues its cancellation for the rollups and replaces its older revisions.
+-- A job can be canceled while it is still in Kafka and has no job_no. When a worker later stores
+-- the job, this trigger finishes the work: it adds the cancellation to rollup_queue, and marks the
+-- id's older revisions as replaced.
 create or replace function on_canceled_arrival() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -88,14 +90,14 @@ begin
 	return null;
 end $$;
 
--- The name of the measure that holds the part of @measure that came from replaced and canceled
--- jobs. counted_rollups() subtracts it.
+-- Replaced and canceled jobs are tallied under a second measure, which counted_rollups() subtracts
+-- from @measure. Returns the second measure's name, such as `replaced_checks` for `checks`.
 create or replace function replaced_measure(measure text) returns text language sql immutable as
 $$ select case measure when 'end' then 'replaced' else 'replaced_' || measure end $$;
 
--- The job that wrote the text that job @number kept. Returns null if the text was kept from a
--- released job, such as one whose email failed. A released job is never replaced, so its text is
--- still in the quality metrics and must not be added again.
+-- Job @number reuses an earlier text. Returns the job that originally wrote that text, so that its
+-- quality metrics can be added back to the rollups. Returns null if the text came from a released
+-- job, because a released job's metrics are never subtracted and would be counted twice.
 create or replace function counted_writer_of(number bigint) returns bigint
 language plpgsql stable as $$
 declare
@@ -113,9 +115,11 @@ begin
 	return draftmill.writer_of(number);
 end $$;
 
--- Restores the quality metrics of the texts that these jobs kept from an earlier revision. The
--- metrics were subtracted when the job that wrote the text was replaced. They return with that
--- job's day and profile version, so a rerun changes no trend. The text's cost is restored too.
+-- When a job is replaced, its quality metrics are subtracted from the rollups. If the new revision
+-- reuses the text, they should count again. Given new revisions (@numbers), this returns the
+-- rollups that add those metrics back, and that stop counting the text's cost as `replaced`.
+--
+-- The metrics keep their original day and profile version, so a rerun does not distort trends.
 create or replace function kept_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -127,8 +131,8 @@ begin
 	then
 		return;
 	end if;
-	-- Several revisions can keep the same text, but job_rollups() ignores repeated
-	-- numbers. So each further copy of a text goes into another iteration.
+	-- If several revisions reuse one text, the job that wrote it must be counted once for each.
+	-- job_rollups() ignores duplicate job numbers, so each duplicate gets its own iteration.
 	for new_batch, writers in
 		with copies as (
 			select batch, writer_no,
@@ -190,8 +194,8 @@ returns setof daily_rollup language sql stable set search_path = draftmill, pg_t
 	from kept_rollups(numbers, of_measure, of_batch, of_profile)
 $$;
 
--- Computes what these rows of rollup_queue add to `daily_rollup`. A null measure, batch or profile
--- means all. Several rows of the result may have the same key.
+-- Computes what these entries of rollup_queue add to `daily_rollup`. A null measure, batch or
+-- profile means all. The result is not fully aggregated, so the caller must sum it.
 create or replace function queued_rollups(queued rollup_queue[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -238,12 +242,13 @@ begin
 		select array_agg(number) as jobs, leaves_totals, canceled_for, sign
 		from unnest(queued) entry
 		cross join lateral (values
-			-- A canceled job moves from the totals to the measure `canceled`.
+			-- Subtract a canceled job from the totals, and count it under `canceled`.
 			('cancellation', true, reason, 1),
 			-- Withdrawing a canceled job changes its reason to `withdrawn`.
 			('withdrawal', false, reason, -1),
 			('withdrawal', false, 'withdrawn', 1),
-			-- A replaced job leaves the totals, or `canceled` if it is there.
+			-- Subtract a replaced job from the totals. If it was canceled earlier,
+			-- subtract it from the count of canceled jobs instead.
 			('replacement', reason is null, reason, -1)
 		) rule (ended, leaves_totals, canceled_for, sign)
 		cross join lateral unnest(entry.jobs) number
@@ -278,8 +283,8 @@ begin
 		where ended <> 'spend' or of_measure = 'spend'), of_measure, of_batch, of_profile);
 end $$;
 
--- The current rollups of one measure, for a batch and a profile (null means all). Several rows may
--- have the same key.
+-- The rollups of one measure, for a batch and a profile (null means all). Jobs that are still in
+-- rollup_queue are included as extra rows, so the caller must sum the result.
 create or replace function rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language sql stable as $$
 	select * from draftmill.daily_rollup
@@ -289,8 +294,8 @@ returns setof daily_rollup language sql stable as $$
 	select * from draftmill.pending_rollups(of_measure, of_batch, of_profile)
 $$;
 
--- rollups() without replaced and canceled jobs. They are subtracted by negative rows, so the rows
--- of a key may add up to 0.
+-- Like rollups(), but adds negative rows that subtract replaced and canceled jobs. The caller must
+-- sum the result, and a sum may be 0.
 create or replace function counted_rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language sql stable as $$
 	select * from draftmill.rollups(of_measure, of_batch, of_profile)
@@ -300,10 +305,11 @@ returns setof daily_rollup language sql stable as $$
 	from draftmill.rollups(draftmill.replaced_measure(of_measure), of_batch, of_profile)
 $$;
 
--- counted_rollups() for the quality metrics. A job that kept an earlier text is represented by the
--- job that wrote the text, and jobs with the profile's standard text are left out. Read the
--- measures `loop` and `top_issue` with plain rollups(), because their stored rows are already
--- adjusted.
+-- Like counted_rollups(), but for metrics of text quality. If a job reused an earlier text, the job
+-- that wrote the text is counted in its place. Jobs with a standard text are left out.
+--
+-- For the measures `loop` and `top_issue`, call rollups() instead, because they are stored with
+-- these corrections already applied.
 create or replace function quality_rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language sql stable as $$
 	select * from (select * from draftmill.counted_rollups(of_measure, of_batch, of_profile)
@@ -334,8 +340,9 @@ returns setof daily_rollup language sql stable as $$
 	where batch <> ''
 $$;
 
--- Whether the queue is long enough to slow down readers, or has a job that is over a day old. A job
--- that is still queued when its partition is dropped would be missing from the rollups.
+-- Whether it is time to process rollup_queue. That is so if the queue is long enough to slow down
+-- reports, or has a job that is over a day old. The age limit ensures that a job is counted before
+-- its table partition is dropped.
 create or replace function rollup_is_due() returns boolean language sql stable
 set search_path = draftmill, pg_temp as $$
 	select count(*) > 500
@@ -351,8 +358,9 @@ begin
 		and not exists (select from draftmill.withdrawal where job_no = number);
 end $$;
 
--- Moves about @max_rows queued jobs into the rollups, and returns their number. Concurrent calls
--- are safe, because each takes different jobs and all lock the rollups in the same order.
+-- Moves about @max_rows jobs from rollup_queue into the rollups, and returns how many it moved.
+-- Concurrent calls are safe, because each takes different jobs and all lock the rollups in the
+-- same order.
 create or replace function process_rollup_queue(max_rows int default 10000) returns int
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -375,8 +383,8 @@ begin
 			insert into rollup_queue
 				select unfinished, entry.ended, entry.reason
 				where unfinished <> '{}';
-			-- A new revision can race with a release. The released job is then not
-			-- subtracted.
+			-- A job can be released just as a new revision replaces it. Its output has
+			-- gone out, so do not subtract that job from the totals.
 			entry.jobs := array(select number from unnest(entry.jobs) number
 				where not output_is_released(number)
 				except select unnest(unfinished));

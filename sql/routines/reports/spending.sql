@@ -1,20 +1,22 @@
--- What the models cost, by the UTC day of each call, batch, model and purpose. Every call has
--- exactly one purpose, so they add up to the provider's bill:
+-- The cost of model calls by UTC day, batch, model and purpose. Every call has exactly one of these
+-- purposes, so the totals add up to the provider's bill:
 --
 --   first_drafts  a job's calls until it has a first draft
 --   checking      its later calls: critiques, repairs, refinements and a second candidate
---   replaced      both of these, once the text is written again or its job is canceled
+--   replaced      the drafting and checking of a text that was later rewritten or canceled
 --   fixes         the calls for a kept text, and for changes that a reviewer requested
 --   unfinished    the calls of a job that has not ended
---   evaluations, judge, probes
---   interrupted   a call with an attempt whose usage is unknown. That attempt counts at its worst
---                 case, so the provider may bill less.
+--   evaluations   the calls of `draftmill eval`
+--   judge         the calls of `draftmill judge`
+--   probes        test calls to a model
+--   interrupted   calls whose token usage is not fully known. The worst case is assumed, so the
+--                 provider may bill less.
 --
--- Finished jobs are in the rollups, as the measure `spend`. Its kind is the purpose, and its item
--- the model. Replacing or keeping a text only moves money from one purpose to another.
+-- The cost of finished jobs is stored in the rollups as the measure `spend`, with the purpose in
+-- the column `kind` and the model in `item`.
 
--- The model of the last call that job @number started before step @before_step. The steps `resumed`
--- and `stopped` are charged for an interrupted call, but do not record its model.
+-- When a model call is interrupted, its cost is charged to a later step that does not record the
+-- model. This finds that model, from the last call that job @number started before @before_step.
 create or replace function interrupted_model(number bigint, before_step int) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -27,8 +29,8 @@ begin
 		order by step_no desc limit 1);
 end $$;
 
--- The steps with a cost, for the jobs in the ranges @runs. If the provider answered with a dated
--- version of the requested model, the requested name is used. `so_far` is the job's running total.
+-- The steps that cost money, for the jobs in the job_no ranges @runs. `so_far` is the job's running
+-- total. A model snapshot such as gpt-4o-2024-08-06 is listed under the requested name, gpt-4o.
 create or replace function costs_in(runs int8multirange)
 returns table (job_no bigint, day date, model text, cost bigint, so_far numeric,
 	is_interrupted boolean) language sql stable as $$
@@ -79,7 +81,8 @@ begin
 	group by 1, 3, 4, 5;
 end $$;
 
--- The rollups that move the cost of these jobs' texts to `replaced`, or back if @sign is -1.
+-- Returns the rollups that reclassify the drafting and checking costs of these jobs as `replaced`
+-- in the spending report. A @sign of -1 reverses that.
 create or replace function replaced_spending(numbers bigint[], of_batch text, sign int)
 returns setof daily_rollup language sql stable set search_path = draftmill, pg_temp as $$
 	select batch, measure, purpose, item, day, profile, profile_sha, arm, bin, factor * n,
