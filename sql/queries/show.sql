@@ -107,7 +107,8 @@ select json_build_object('skipped_rows', draftmill.skipped_rows_named($1));
 -- show_record, combines them into one JSON object.
 
 -- fragment: record_status
--- The job's state, who caused it and when. A cancellation takes precedence over a withdrawal.
+-- `status` has the job's current state, who caused it, and when. It uses `taken_back`, which is the
+-- job's cancellation if there is one, and otherwise its withdrawal.
 taken_back as (
 	select * from (
 		select 1 as rank, reason, actor, login, note, at

@@ -113,8 +113,6 @@ begin
 	return n_missing;
 end $$;
 
--- ---- for workers ----
-
 -- Records when `submit --again` was first used on a batch, so that repeating the command does not
 -- redo jobs settled since then. The command began reading its input @reading_ms milliseconds ago.
 create or replace function record_submit_again(name text, reading_ms bigint) returns void

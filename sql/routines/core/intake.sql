@@ -10,7 +10,7 @@
 -- place_message() applies those rules now.
 --
 -- After these verdicts, the worker prepares the job again:
---   sourceless         Use the empty source, under which its id is stored; see campaigns.sql.
+--   sourceless         Set `source` to '', as the id's earlier jobs have it; see campaigns.sql.
 --   superseded         End the job at once, because a newer revision exists.
 --   canceled           End the job at once, because it was canceled while it was in Kafka.
 --   moved              Put the job in the batch `home`, and hold it if `is_held`.
@@ -32,13 +32,13 @@
 --   kept_no            The job whose text this one starts from, or 0.
 --   knows_rejection    The worker has already applied the verdict `follows_rejection`.
 --   previous_revision  The revision that its events name as the previous one, or -1.
---   needs_hold         Its message or its profile asks for a hold, or it is a late email.
+--   needs_hold         The job must be held, for example because its message or profile says so.
 --   past_day           The date `today` in its message, if that date is in the past.
 --   is_of_campaign     Its profile sets `campaign`, so it may replace another profile's job.
---   sourceless_key     The `first_key` that it would have with an empty source, if it has its
---                      profile's default source. For any other job, this equals `first_key`.
---   default_source     Null if its message names a source. Otherwise the profile's `once_per`, or
---                      `invalid` if the job cannot have the profile's source.
+--   sourceless_key     Only for finding ids that draftmill 0.4.0 stored without a source: the
+--                      `first_key` to look for. It equals `first_key` if no search is needed.
+--   default_source     Set if the message names no source, so that the profile supplies one. It is
+--                      the profile's setting `once_per`, or `invalid` if no source could be made.
 
 -- ---- the facts ----
 

@@ -1,9 +1,9 @@
 -- The work queue: resuming parked jobs, and rebuilding the queue. The table in
 -- src/worker/run/parking.c lists the reasons for which a job is parked, and what wakes it.
 --
--- Parked jobs that wait for the same thing form a group, whose key is (parked_for, parked_batch,
--- parked_name, parked_variant). A group that waits for its turn in the worker's scheduler is called
--- a lane. A lane's parked_rank is the priority of the Kafka topic that its jobs came from.
+-- Parked jobs that wait for the same thing, such as one model or one batch's budget, form a group.
+-- The columns parked_for, parked_batch, parked_name and parked_variant together identify a group.
+-- Groups with a lower parked_rank, which is the priority of their Kafka topic, resume first.
 --
 -- Functions that need only the first rows of an index disable bitmap scans. With stale statistics,
 -- the planner would otherwise expect few rows, and fetch and sort the whole backlog.
@@ -195,8 +195,8 @@ begin
 		order by not_after limit 64 for update skip locked);
 end $$;
 
--- Rebuilds `queue` and `open_review` from the audit trail, for example after a restore without
--- them. Only the owner may call it, and only while no worker is running:
+-- Rebuilds `queue`, open_review and output_queue from the audit trail, for example after a restore
+-- without them. Only the owner may call it, and only while no worker is running:
 --   set role draftmill_owner; select draftmill.requeue();
 -- Returns the number of rows added to `queue`; existing rows are kept. The new rows are orphans, so
 -- the next workers to start take them over.
