@@ -295,7 +295,7 @@ phases (phase, kinds) as (values
 		choice}'),
 	(3, '{outcome, approval}'),
 	(4, '{decision, undo, refusal, closed, score, release, withdrawal, replaced, round,
-		revision, conflict, erasure, email, test_copy}')),
+		cancellation, revision, conflict, erasure, email, test_copy}')),
 calls as (select (x ->> 'step_no')::int as step_no,
 		x || jsonb_build_object('seconds', (x ->> 'latency_ms')::bigint / 1e3) as call
 	from this, jsonb_array_elements(r -> 'calls') x),

@@ -245,6 +245,11 @@ def test_a_complete_file_cancels_although_no_job_runs(stack, olga, rows):
     m.release("1")
     assert len(m.emails()) == len(rows)
 
+    ((canceled,),) = stack.sql(
+        "SELECT job_no FROM draftmill.job WHERE batch = %s AND id = 'b'", [m.batch("1")]
+    )
+    assert "Canceled" in olga.get(f"/job?no={canceled}").text_of("h3").splitlines()
+
 
 def test_a_stale_preview_does_not_write_to_more_people(stack, olga):
     m = Mailing(stack, "stale-again")
