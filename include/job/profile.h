@@ -90,6 +90,8 @@ struct profile {
 	struct str name;
 	struct str json;	/* the canonical text */
 	uint8_t sha[SHA_BYTES]; /* of that text */
+	/* The hash of only those keys that the critic's verdict depends on. */
+	uint8_t critique_sha[SHA_BYTES];
 	enum mode mode;
 	struct limits limits;
 	enum events events;

@@ -79,9 +79,10 @@ enum status rerun_record(struct pg *, const struct profiles *, const struct reru
 			 int64_t *rerun_no, struct err *err) MUST_CHECK;
 
 /* Does the next chunk of a rerun in one transaction, if there is one. It waits for the lock of the
- * batch, and leaves that free for a moment afterward. *out has the counts of all chunks. */
-enum status rerun_advance(const struct rerun_client *, int64_t rerun_no, struct rerun_status *out,
-			  struct err *err) MUST_CHECK;
+ * batch, and leaves that free for a moment afterward. *out has the counts of all chunks.
+ * @versions comes from profiles_new(), and caches the parsed profiles of this rerun alone. */
+enum status rerun_advance(const struct rerun_client *, struct profiles *versions, int64_t rerun_no,
+			  struct rerun_status *out, struct err *err) MUST_CHECK;
 
 /* Adds an item to the array that the query rerun_jobs takes. The sealed @row, whose message has the
  * content_sha() @sha, replaces job @old_no, in a lane of this @rank (settings_topic_rank()). */

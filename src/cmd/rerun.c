@@ -71,8 +71,12 @@ static void rerun(struct invocation *cmd, const struct rerun_client *client,
 	command_check(cmd, rerun_record(cmd->pg, cmd->profiles, request, &rerun_no, &cmd->err));
 	cmd->consequence = "the rerun is recorded, and workers will go on with it";
 	cmd->progress = progress_start();
+	/* From here on, the recorded versions apply instead of the files. */
+	profiles_free(cmd->profiles);
+	cmd->profiles = profiles_new(&cmd->settings);
 	for (;;) {
-		command_check(cmd, rerun_advance(client, rerun_no, status, &cmd->err));
+		command_check(cmd,
+			      rerun_advance(client, cmd->profiles, rerun_no, status, &cmd->err));
 		if (status->state >= RERUN_BLOCKED || !client->goes_on)
 			break;
 		if (status->state == RERUN_WAITING) {

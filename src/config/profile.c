@@ -411,6 +411,30 @@ struct profile_keys *profile_read_keys(struct field_reader *r, const struct node
 	return keys;
 }
 
+/* The keys of a stored profile version that no verdict depends on. The variables, the holidays
+ * and the standard text count through their values, and the fields through with_fields_of(). A key
+ * that is not listed makes the critic read every text again. */
+static const char *const keys_without_critique[] = {
+	"template",	 "checks",	 "stakes",	  "stakes_rules",
+	"variables",	 "data_subject", "input",	  "campaign",
+	"once_per",	 "name",	 "hold",	  "events",
+	"batch_api",	 "labels",	 "undo_seconds",  "send",
+	"standard_text", "fields",	 "output_fields", "holidays",
+	"disputes",	 NULL,
+};
+
+static void set_hashes(struct profile *profile)
+{
+	struct json *version = json_or_null(profile->json);
+	struct buf rules = BUF(profile->json.n);
+
+	json_put_members(&(struct json_out){.buf = &rules}, version, keys_without_critique);
+	sha256(profile->json, profile->sha);
+	sha256(buf_view(&rules), profile->critique_sha);
+	buf_release(&rules);
+	json_free(version);
+}
+
 bool profile_write_version(struct field_reader *r, const struct node *root,
 			   struct profile_keys *keys)
 {
@@ -425,7 +449,7 @@ bool profile_write_version(struct field_reader *r, const struct node *root,
 	if (!profile->json.p)
 		return field_reject(r, root, NULL,
 				    "the profile and its prompts exceed 4 MiB; shorten them");
-	sha256(profile->json, profile->sha);
+	set_hashes(profile);
 	return true;
 }
 
@@ -463,6 +487,6 @@ const struct profile *profile_read(struct arena *a, struct str canonical_json,
 	if (!is_valid)
 		return NULL;
 	profile->json = arena_str(a, canonical_json);
-	sha256(profile->json, profile->sha);
+	set_hashes(profile);
 	return profile;
 }

@@ -1,7 +1,7 @@
 /*
  * rerun/rerun.c - the transactions of a rerun: its request, each of its chunks, and its forecast.
  *
- * The request names the profile versions, and each chunk loads those from the database. A worker
+ * The request names the profile versions, and those are loaded from the database. A worker
  * therefore applies what the person has asked for, whatever its own files say by then. A chunk
  * commits its new jobs together with the rerun's position and counts, so none is done twice.
  */
@@ -160,7 +160,6 @@ static enum status replace_jobs(struct arena *a, struct chunk *c, const char *no
 	struct pg *pg = c->client->pg;
 	struct buf revisions = BUF(JSON_BYTES_MAX), deferred = BUF(JSON_BYTES_MAX);
 
-	c->profiles = profiles_new(c->client->settings);
 	c->next_no = pg_int(locked, 0, FIRST_NEW_NO);
 	c->is_on_hold = str_is(pg_text(locked, 0, HOLD), "held");
 	c->is_released = str_is(pg_text(locked, 0, HOLD), "released");
@@ -168,7 +167,8 @@ static enum status replace_jobs(struct arena *a, struct chunk *c, const char *no
 	c->deferred = (struct json_out){.buf = &deferred};
 	json_open(&c->revisions, NULL, '[');
 	json_open(&c->deferred, NULL, '[');
-	enum status status = load_versions(c, no, err);
+	const bool has_versions = profiles_at(c->profiles, 0); /* from an earlier chunk */
+	enum status status = has_versions ? ST_OK : load_versions(c, no, err);
 
 	if (status == ST_OK)
 		status = chunk_plan(c, pg_text(locked, 0, NUMBERS).p, err);
@@ -186,16 +186,15 @@ static enum status replace_jobs(struct arena *a, struct chunk *c, const char *no
 				  NULL, err);
 	buf_release(&revisions);
 	buf_release(&deferred);
-	profiles_free(c->profiles);
 	return status;
 }
 
-enum status rerun_advance(const struct rerun_client *client, int64_t rerun_no,
-			  struct rerun_status *out, struct err *err)
+enum status rerun_advance(const struct rerun_client *client, struct profiles *versions,
+			  int64_t rerun_no, struct rerun_status *out, struct err *err)
 {
 	struct arena *a = arena_new();
 	const char *no = arena_int(a, rerun_no).p;
-	struct chunk chunk = {.client = client, .rerun_no = rerun_no};
+	struct chunk chunk = {.client = client, .profiles = versions, .rerun_no = rerun_no};
 	struct pg_rows *locked = NULL;
 	enum status status = pg_script(client->pg, SQL(begin), err);
 

@@ -90,33 +90,9 @@ bool is_same_version(const struct profile *before, const struct profile *later)
 	return memcmp(before->sha, later->sha, SHA_BYTES) == 0;
 }
 
-/* The keys of a stored profile version that no verdict depends on. The variables, the holidays
- * and the standard text count through their values, and the fields through with_fields_of(). A key
- * that is not listed makes the critic read every text again. */
-static const char *const keys_without_critique[] = {
-	"template",	 "checks",	 "stakes",	  "stakes_rules",
-	"variables",	 "data_subject", "input",	  "campaign",
-	"once_per",	 "name",	 "hold",	  "events",
-	"batch_api",	 "labels",	 "undo_seconds",  "send",
-	"standard_text", "fields",	 "output_fields", "holidays",
-	"disputes",	 NULL,
-};
-
-static struct str critique_rules(struct arena *a, const struct profile *profile)
+bool has_same_critique_rules(const struct profile *before, const struct profile *later)
 {
-	struct json *version = json_or_null(profile->json);
-	struct buf text = BUF(profile->json.n);
-
-	json_put_members(&(struct json_out){.buf = &text}, version, keys_without_critique);
-	json_free(version);
-	return arena_take(a, &text);
-}
-
-bool has_same_critique_rules(struct arena *a, const struct profile *before,
-			     const struct profile *later)
-{
-	return is_same_version(before, later) ||
-	       str_eq(critique_rules(a, before), critique_rules(a, later));
+	return memcmp(before->critique_sha, later->critique_sha, SHA_BYTES) == 0;
 }
 
 static struct str check_json(struct arena *a, const struct check *check)

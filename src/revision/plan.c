@@ -115,7 +115,7 @@ static bool override_is_lost(const struct change *c)
 /* The standard text shows the models which voice to keep. */
 static bool loop_rules_changed(const struct change *c)
 {
-	return !has_same_critique_rules(c->scratch, c->before.profile, c->later.profile) ||
+	return !has_same_critique_rules(c->before.profile, c->later.profile) ||
 	       (!c->current->is_standard && !has_same_standard_text(c));
 }
 

@@ -33,8 +33,7 @@ bool has_same_output(struct arena *a, struct revision before, struct revision la
 bool is_same_version(const struct profile *before, const struct profile *later);
 
 /* Whether both profile versions would have the critic judge a text in the same way. */
-bool has_same_critique_rules(struct arena *a, const struct profile *before,
-			     const struct profile *later);
+bool has_same_critique_rules(const struct profile *before, const struct profile *later);
 
 /* Returns the names of the checks of @later that are new or differ, in @a. */
 struct texts changed_checks(struct arena *a, struct revision before, struct revision later);

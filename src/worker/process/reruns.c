@@ -46,7 +46,10 @@ static void *advance_reruns(void *owner)
 		status = claim(client.pg, &rerun_no, &err);
 		if (!rerun_no)
 			break;
-		status = rerun_advance(&client, rerun_no, &rerun, &err);
+		struct profiles *versions = profiles_new(t->settings);
+
+		status = rerun_advance(&client, versions, rerun_no, &rerun, &err);
+		profiles_free(versions);
 		if (status == ST_OK && rerun.state >= RERUN_FINISHED)
 			log_info("rerun_ended", L_INT("rerun_no", rerun_no),
 				 L_INT("n_invalid", rerun.count[COUNT_invalid]));
