@@ -9,9 +9,10 @@
 #include "base/json/json.h"
 #include "config/settings.h"
 
-/* Counts the jobs of @outlook, a result of release_outlook() in SQL, whose version is not that of
- * the profile's file. They are held, in review or running. It cannot fail: a file with errors
- * counts as changed, and without a file, the newest stored version counts as the current one. */
+/* Counts the jobs of @outlook whose version is not that of the profile's file. They are held, in
+ * review or running. It reads only the member `versions`; see release_outlook() in SQL.
+ * It cannot fail: a file with errors counts as changed, and without a file, the newest stored
+ * version counts as the current one. */
 int64_t release_outlook_count_changed(const struct json *outlook, const struct settings *);
 
 #endif

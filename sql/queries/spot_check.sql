@@ -5,21 +5,35 @@
 select draftmill.start_spot_check($1, $2, $3);
 
 -- name: spot_check_status
-select to_json(x) from (
-	select c.*, draftmill.hold_of($1) as hold,
+-- The latest check, with its sample and the defects that were found outside it.
+with sampled as (
+	select job_no::text, current_job_no::text, id, state, score,
+		reviewer, note, login, text, fields, variables, is_standard,
+		exists (
+			select from draftmill.release
+			where release.job_no = drawn.current_job_no
+		) as was_released,
+		draftmill.email_fate(current_job_no) as email
+	from draftmill.v_spot_check_sample drawn
+	where batch = $1
+		and check_no = (
+			select max(check_no) from draftmill.spot_check
+			where batch = $1)
+	order by position
+), other_defect as (
+	select job_no::text, id, score, reviewer, note, login, is_standard
+	from draftmill.read_outside_sample($1) outside
+	where state = 'defect'
+	order by outside.job_no
+), status as (
+	select latest.*,
+		draftmill.hold_of($1) as hold,
 		n_planned - n_checked as n_remaining,
-		draftmill.stricter_spot_check(c) as stricter,
-		array(select to_json(o) from (
-			select job_no::text, current_job_no::text, id, state, score, reviewer, note,
-				login, text, fields, variables, is_standard, exists (
-					select from draftmill.release r
-					where r.job_no = s.current_job_no) as was_released,
-				draftmill.email_fate(current_job_no) as email
-			from draftmill.v_spot_check_sample s
-			where (s.batch, s.check_no) = (c.batch, c.check_no) order by position) o)
-			as sample,
-		array(select to_json(o) from (
-			select job_no::text, id, score, reviewer, note, login, is_standard
-			from draftmill.read_outside_sample($1) r
-			where r.state = 'defect' order by r.job_no) o) as other_defects
-	from draftmill.v_spot_check c where batch = $1) x;
+		draftmill.stricter_spot_check(latest) as stricter,
+		array(select to_json(sampled) from sampled) as sample,
+		array(select to_json(other_defect) from other_defect)
+			as other_defects
+	from draftmill.v_spot_check latest
+	where batch = $1
+)
+select to_json(status) from status;

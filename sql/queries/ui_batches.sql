@@ -145,9 +145,6 @@ select to_json(x) from (
 			as is_complete,
 		hold = 'held' and state <> 'canceled' as is_on_hold,
 		can_rerun or has_revisions as has_fixes,
-		case when status = 'held' then (select a::jsonb || jsonb_build_object('are_alike',
-				a ->> 'oldest_days' = a ->> 'newest_days')
-			from held_text_ages($1) a) end as ages,
 		status = 'held' or exists (select from spot_check where batch = $1)
 			as has_panel_actions,
 		status in ('running', 'incomplete', 'empty', 'paused', 'held', 'releasing')
@@ -180,6 +177,17 @@ select to_json(x) from (
 		) fixes
 ) x;
 
+-- name: ui_batch_ages
+-- When the held outputs of batch $1 were written, or null if it has none.
+select ages::jsonb || jsonb_build_object(
+	'are_alike', ages ->> 'oldest_days' = ages ->> 'newest_days')
+from held_text_ages($1) ages;
+
+-- name: ui_batch_versions
+-- The member `versions` of release_outlook(), without the cost of the others.
+select json_build_object('versions', json_agg(version))
+from pending_versions($1) version;
+
 -- name: ui_batch_texts
 -- The beginnings of the first five texts of batch $1, without Markdown's marks and tables. After a
 -- rerun, the first jobs are all replaced, so it also looks at the pending and the newest ones.
@@ -204,77 +212,138 @@ select json_agg(x) from (
 	where state in ('held', 'released', 'needs_review')
 	order by j.job_no limit 5) x;
 
+-- fragment: reopened_outputs
+-- Defines `reopened`: how each job of batch $1 had ended before a defect sent
+-- its output to review. That review is a later round. Rounds are few, so the
+-- search begins with them, and the offsets keep it from reading all jobs.
+first_job as (
+	select job_no from job
+	where batch between $1 and $1 -- `=` may choose the primary key
+	order by batch, job_no limit 1
+), last_job as (
+	select job_no from job
+	where batch between $1 and $1
+	order by batch desc, job_no desc limit 1
+), later_round as (
+	select parent_no, batch from job
+	where parent_no between (table first_job) and (table last_job)
+	offset 0
+), defective as (
+	select parent.*
+	from later_round
+	cross join lateral (
+		select job_no, batch, kept, round, standard, draft_no
+		from v_withdrawn_output
+		join job using (job_no)
+		join outcome using (job_no)
+		where job_no = later_round.parent_no
+			and reason = 'defect'
+		offset 0
+	) parent
+	where later_round.batch = $1
+		and parent.batch = $1
+), reopened as (
+	select case
+		when exists (
+			select from v_approval
+			where job_no = defective.job_no offset 0
+		) then 'approved'
+		when has_kept_text(kept, round) then 'kept'
+		when standard = 'used' then 'standard'
+		when draft_no = (
+			select coalesce(max(chosen_draft_no), 0) from step
+			where job_no = defective.job_no
+		) then 'first_draft'
+		else 'refined'
+	end as outcome
+	from defective
+)
+
+-- fragment: outcome_counts
+-- Rows (outcome, n) that add up to the number of jobs of batch $1 with each
+-- outcome. A null outcome is not shown.
+select case kind
+	when 'standard' then 'standard'
+	when 'first' then 'first_draft'
+	when 'kept' then 'kept'
+	when 'refined' then 'refined'
+	when 'kept_approved' then 'approved'
+end, n
+from counted_rollups('result', $1, null)
+union all
+select case
+	when item in ('approve', 'edit') then 'approved'
+	when item = 'reject' then 'rejected'
+	when kind = 'closed undecided' and item <> 'superseded' then 'closed'
+end, n
+from counted_rollups('review', $1, null)
+union all
+select 'needs_review', count(*)
+from open_review
+where batch = $1
+	and state in ('open', 'pending')
+union all
+select case item when 'canceled' then 'canceled' else 'failed' end, n
+from counted_rollups('end', $1, null)
+where kind = 'failed'
+	and item <> 'superseded'
+union all
+select kind, n
+from rollups('canceled', $1, null)
+union all
+select canceled_for, 1
+from v_unfinished_job
+where batch = $1
+	and round = 0
+
 -- name: ui_batch_outcomes
--- How the jobs of batch $1 ended. Each part has its position in the bar, as a fraction.
-with results as (
-	select kind, n from counted_rollups('result', $1, null) where kind <> 'later_review'),
-passed as (
-	select sum(n * (kind = 'first')::int) as n_first,
-		sum(n * (kind in ('first', 'refined'))::int) as n_passed,
-		sum(n * (kind = 'kept')::int) as n_kept,
-		sum(n * (kind = 'standard')::int) as n_standard
-	from results),
--- An output that went to review for a defect counts as that review, and not as how it had ended.
-reopened (outcome) as (
-	select case when exists (select from v_approval a where a.job_no = w.job_no offset 0)
-			then 'approved'
-		when (select has_kept_text(kept, round) from job where job_no = w.job_no)
-			then 'kept'
-		when (select standard = 'used' from job where job_no = w.job_no) then 'standard'
-		when o.draft_no = (select coalesce(max(chosen_draft_no), 0) from step s
-			where s.job_no = w.job_no) then 'first_draft' else 'refined' end
-	from withdrawn_outputs($1) w,
-		lateral (select batch from job where parent_no = w.job_no limit 1) later,
-		lateral (select draft_no from outcome where job_no = w.job_no limit 1) o
-	where w.reason = 'defect' and later.batch = $1),
-endings (place, outcome, series, filter, n) as (
-	select 1, 'first_draft', 's1', 'passed=first&decision=not_needed', n_first from passed
+-- How the jobs of batch $1 ended. Each part of the bar has a color (`series`),
+-- the `filter` that lists its jobs, and its position and width as fractions.
+with legend (place, outcome, series, filter) as (values
+	(0, 'standard', 's2', 'kind=standard&decision=not_needed'),
+	(1, 'first_draft', 's1', 'passed=first&decision=not_needed'),
+	(1, 'kept', 's1', 'decision=kept'),
+	(2, 'refined', 's2', 'passed=refined&decision=not_needed'),
+	(3, 'approved', 's4', 'decision=approved'),
+	(4, 'needs_review', 's3', 'status=needs_review'),
+	(5, 'rejected', 's5', 'status=rejected'),
+	(6, 'closed', 's5', 'status=closed'),
+	(7, 'canceled', 's5', 'status=canceled'),
+	(7, 'failed', 's5', 'status=failed'),
+	(8, 'absent', 's5', 'status=canceled'),
+	(8, 'deleted', 's5', 'status=canceled'),
+	(8, 'filtered', 's5', 'status=canceled'),
+	(8, 'invalid', 's5', 'status=canceled'),
+	(8, 'withdrawn', 's5', 'status=withdrawn')
+),
+:reopened_outputs
+, counts (outcome, n) as (
+	:outcome_counts
 	union all
-	select 2, 'refined', 's2', 'passed=refined&decision=not_needed', n_passed - n_first
-	from passed
-	union all
-	select 1, 'kept', 's1', 'decision=kept', n_kept from passed
-	union all
-	select 0, 'standard', 's2', 'kind=standard&decision=not_needed', n_standard from passed
-	union all
-	select v.*, sum(n) from (select kind, item, n from counted_rollups('review', $1, null)
-		union all select 'decided', 'approve', n from results where kind = 'kept_approved'
-		) reviews, lateral (
-		select 3, 'approved', 's4', 'decision=approved' where item in ('approve', 'edit')
-		union all select 5, 'rejected', 's5', 'status=rejected' where item = 'reject'
-		union all select 6, 'closed', 's5', 'status=closed'
-			where kind = 'closed undecided' and item <> 'superseded'
-		) v (place, outcome, series, filter)
-	group by 1, 2, 3, 4
-	union all
-	select 4, 'needs_review', 's3', 'status=needs_review', count(*) from open_review
-	where batch = $1 and state in ('open', 'pending')
-	union all
-	select 7, outcome, 's5', 'status=' || outcome, sum(n) from (
-		select case item when 'canceled' then item else 'failed' end as outcome, n
-		from counted_rollups('end', $1, null)
-		where kind = 'failed' and item <> 'superseded') e
+	-- A reopened job counts only with the outcome of its review.
+	select outcome, -1 from reopened
+), totals as (
+	select outcome, sum(n) as n
+	from counts
 	group by outcome
-	union all
-	select 8, reason, 's5',
-		'status=' || case reason when 'withdrawn' then reason else 'canceled' end, sum(n)
-	from (select kind, n from rollups('canceled', $1, null)
-		union all
-		select canceled_for, 1 from v_unfinished_job where batch = $1 and round = 0
-		) c (reason, n)
-	where reason is not null group by reason),
-counts as (
-	select place, outcome, series, filter,
-		n - (select count(*) from reopened r where r.outcome = e.outcome) as n
-	from endings e)
-select json_build_object('has_rates', n_ended > 0, 'first_rate', first_rate,
-	'final_rate', n_passed / nullif(n_ended, 0), 'n_high_stakes', n_high_stakes,
-	'n_first', n_first, 'n_ended', n_ended, 'has_old_rollups', n_first is null,
-	'has_parts', exists (select from counts where n > 0),
-	'parts', array(select to_json(p) from (
-		select *, n / sum(n) over () as width,
-			(sum(n) over (order by place, outcome) - n) / sum(n) over () as x
-		from counts where n > 0 order by place, outcome) p))
+), part as (
+	select place, outcome, series, filter, n,
+		n / sum(n) over () as width,
+		(sum(n) over (order by place, outcome) - n) / sum(n) over () as x
+	from totals
+	join legend using (outcome)
+	where n > 0
+)
+select json_build_object(
+	'has_rates', n_ended > 0,
+	'first_rate', first_rate,
+	'final_rate', n_passed / nullif(n_ended, 0),
+	'n_high_stakes', n_high_stakes,
+	'n_first', n_first,
+	'n_ended', n_ended,
+	'has_old_rollups', n_first is null,
+	'has_parts', exists (select from part),
+	'parts', array(select to_json(part) from part order by place, outcome))
 from pass_counts($1);
 
 -- name: ui_batch_issues

@@ -138,6 +138,69 @@ begin
 			group by first_key, part having count(*) = 1) unmatched);
 end $$;
 
+-- The jobs of a batch that may still pass, because they are running or in review.
+create or replace function undecided_jobs(name text) returns bigint[]
+language plpgsql stable set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
+declare
+	jobs constant bigint[] := array(
+		select job_no from open_review
+		where batch = name and state <> 'closing'
+		union
+		select job_no from queue join job using (job_no)
+		where batch = name and kind = 'run');
+begin
+	return array(select unnest(jobs) except select dropped_jobs(jobs));
+end $$;
+
+-- The profile versions of a batch's held outputs (`n`) and of its undecided_jobs()
+-- (n_later). has_newer says that a newer version of the profile is stored.
+create or replace function pending_versions(of_batch text)
+returns table (profile text, profile_sha text, n bigint, n_later bigint,
+	has_newer boolean)
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set work_mem = '32MB'
+set enable_nestloop = off as $$ -- stale statistics would make it look up each job
+#variable_conflict use_column
+declare
+	later_jobs constant bigint[] := undecided_jobs(of_batch);
+	first_no bigint; -- skips the jobs that a rerun has replaced
+begin
+	if exists (select from batch where batch = of_batch and state = 'canceled') then
+		return;
+	end if;
+	select job_no into first_no from output_queue
+	where batch >= of_batch
+	order by batch, job_no limit 1;
+
+	return query with pending as (
+		select profile_sha, arm, true as is_held
+		from job
+		join output_queue using (batch, job_no)
+		where batch = of_batch
+			and job_no >= first_no
+			and job_no not in (select blocked_outputs(of_batch))
+			and not is_erased(salt)
+		union all
+		select profile_sha, arm, false
+		from job
+		where job_no = any(later_jobs)
+			and not is_erased(salt)
+	), counts as (
+		select profile_sha, arm,
+			count(*) filter (where is_held) as n,
+			count(*) filter (where not is_held) as n_later
+		from pending
+		group by profile_sha, arm
+	)
+	select name, encode(profile_sha, 'hex'), n, n_later, at < case
+		when arm is not null then max(at) over (partition by name, arm)
+		else (select max(at) from profile where name = version.name)
+	end
+	from counts
+	join profile version using (profile_sha);
+end $$;
+
 -- What the release of a batch will send. Call it before workers have released the outputs.
 --   addresses      count_addresses() of the held outputs, and of the jobs that may pass later
 --   senders        [{from, n}]: the held outputs that will be emailed
@@ -147,8 +210,7 @@ end $$;
 --   n_since_check  count_changed_since_check()
 --   has_sender     whether a sender is running and not paused
 --   pause_detail   why not, if all are paused
---   versions       [{profile, profile_sha, n, n_later, has_newer}]: the held outputs and the other
---                  pending jobs of each; see include/admin/release_outlook.h
+--   versions       pending_versions(); see include/admin/release_outlook.h
 create or replace function release_outlook(name text) returns json language plpgsql stable
 security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set work_mem = '32MB' set enable_seqscan = on as $$
@@ -161,28 +223,12 @@ begin
 	if not exists (select from batch where batch = own and state = 'canceled') then
 		held_jobs := array(select job_no from output_queue where batch = own
 			except select blocked_outputs(own));
-		later_jobs := array(
-			select job_no from open_review where batch = own and state <> 'closing'
-			union select job_no from queue join job using (job_no)
-			where kind = 'run' and batch = own);
-		later_jobs := array(select unnest(later_jobs)
-			except select dropped_jobs(later_jobs));
+		later_jobs := undecided_jobs(own);
 	end if;
-	-- A full join cannot become a nested loop, however stale the statistics are.
-	return (with counts as materialized (
-		select profile_sha, arm, count(*) filter (where is_held) as n,
-			count(*) filter (where not is_held) as n_later
-		from (select unnest(held_jobs), true
-			union all select unnest(later_jobs), false) pending (job_no, is_held)
-		full join (select job_no, profile_sha, arm from job
-			where batch = own and not is_erased(salt)) j using (job_no)
-		group by 1, 2 having count(is_held) > 0),
-	versions as (
-		select name, profile_sha, n, n_later, send, send::json ->> 'from' as sender,
-			at < case when arm is not null then max(at) over (partition by name, arm)
-				else (select max(at) from profile other where other.name = p.name)
-				end as has_newer
-		from counts join profile p using (profile_sha))
+	return (with versions as (
+		select n, n_later, send, send::json ->> 'from' as sender, counts
+		from pending_versions(own) counts
+		join profile on profile.profile_sha = decode(counts.profile_sha, 'hex'))
 	select json_build_object('addresses', count_addresses(held_jobs, later_jobs),
 		'senders', (select coalesce(json_agg(s order by n desc, "from"), '[]') from (
 			select sender as "from", sum(n) as n from versions
@@ -195,13 +241,12 @@ begin
 		'has_sender', exists (select from v_sender where paused_at is null),
 		'pause_detail', (select max(pause_detail) from v_sender
 			having count(*) = count(paused_at)),
-		'versions', coalesce(json_agg(json_build_object('profile', name,
-			'profile_sha', encode(profile_sha, 'hex'), 'n', n, 'n_later', n_later,
-			'has_newer', has_newer)), '[]'))
+		'versions', coalesce(json_agg(counts), '[]'))
 	from versions);
 end $$;
 
 -- ---- privileges ----
 
 grant execute on routine recipients_of to draftmill_worker, draftmill_operator;
+grant execute on routine pending_versions to draftmill_operator;
 grant execute on routine release_outlook to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -50,101 +50,254 @@ begin
 			end);
 end $$;
 
--- The first @max_rows outputs of a batch that a model wrote and nobody has approved. With @after,
--- only those that follow that job and have not been read. It stops at the last one that it returns.
-create or replace function model_outputs(name text, max_rows int, after bigint default null)
-returns setof bigint language plpgsql stable security definer set search_path = draftmill, pg_temp
+-- @jobs in order, without those whose output was withdrawn. Like dropped_jobs(),
+-- it reads one index range for each millisecond in which jobs were numbered.
+create or replace function without_withdrawn_jobs(jobs bigint[]) returns bigint[]
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return array(
+		with ranges as (
+			select min(job_no) as low, max(job_no) as high
+			from unnest(jobs) job_no
+			group by job_no >> 20
+		)
+		select unnest(jobs) as job_no
+		except
+		select job_no
+		from ranges
+		cross join lateral (
+			select job_no from withdrawal
+			where job_no between low and high offset 0
+		) withdrawn
+		order by job_no);
+end $$;
+
+-- The first @max_rows outputs of a batch that a model wrote and nobody has
+-- approved. With @after, only those that follow that job and have not been read.
+-- It reads the batch in chunks, so that it can stop early, and can skip the
+-- outputs that a rerun has withdrawn without looking up each one.
+create or replace function model_outputs(name text, max_rows int,
+	after bigint default null)
+returns setof bigint language plpgsql stable security definer
+set search_path = draftmill, pg_temp
 set enable_sort = off set enable_hashjoin = off as $$
+declare
+	last_no bigint := coalesce(after, 0);
+	chunk bigint[];
+	outputs bigint[] := '{}';
 begin
-	return query select j.job_no from job j
-	where (batch, j.job_no) > (name, coalesce(after, 0)) and batch <= name and case
-		when standard = 'used'
-			and (select draft_no from outcome where job_no = j.job_no) = 0 then false
-		when (select state from v_job_state where job_no = j.job_no)
-			not in ('held', 'released') then false
-		when (select author from v_output_author where job_no = j.job_no) = 'model'
-			then after is null or spot_checked_job(j.job_no) is null end
-	order by batch, j.job_no limit max_rows;
+	loop
+		chunk := array(
+			select job_no from job
+			where (batch, job_no) > (name, last_no)
+				and batch <= name
+			order by batch, job_no limit 1000);
+		exit when chunk = '{}';
+		last_no := chunk[cardinality(chunk)];
+		chunk := without_withdrawn_jobs(chunk);
+		continue when chunk = '{}';
+
+		outputs := outputs || array(
+			select job_no from job
+			where job_no = any(chunk)
+			and job_no between chunk[1] and last_no -- skips other months
+			and case -- the cheapest test comes first
+				when standard = 'used' and (
+					select draft_no = 0 from outcome
+					where job_no = job.job_no
+				) then false
+				when (select state not in ('held', 'released')
+					from v_job_state where job_no = job.job_no
+				) then false
+				when (select author = 'model' from v_output_author
+					where job_no = job.job_no
+				) then after is null or spot_checked_job(job_no) is null
+			end
+			order by job_no limit max_rows - cardinality(outputs));
+		exit when cardinality(outputs) = max_rows;
+	end loop;
+	return query select unnest(outputs);
 end $$;
 
--- The standard texts among these @outputs of a batch, each with the first job that gets it. A
--- `wording` stands for one language's words in the profile, so it outlasts any other change of
--- that. A region has its own if the profile has a text for one. A text that people have changed
--- is known by its `changes` since it was written: it shares them only with texts of the same
--- profile in which the same words were replaced alike, and an edit is unlike any other.
+-- The standard text of a stored profile in one language, as an array with an
+-- object for each field: {"en": TEXT, "en-GB": TEXT}.
+create or replace function standard_words(profile_body jsonb, language text)
+returns jsonb language sql immutable as $$
+	select jsonb_agg(case
+		when not is_translated then jsonb_build_object(language, content)
+		when translations is not null then translations
+		else jsonb_build_object(language, content -> 'default')
+	end order by field)
+	from jsonb_each(profile_body #> '{standard_text,draft}')
+		as draft (field, content)
+	cross join lateral (
+		select jsonb_typeof(content) = 'object' as is_translated
+	) form
+	cross join lateral (
+		select jsonb_object_agg(key, value) as translations
+		from jsonb_each(case when is_translated then content end)
+		where split_part(key, '-', 1) = language
+	) own_language
+$$;
+
+-- What people have changed in the text of job @number since it was written,
+-- oldest first, or null. The same find-and-replace under the same profile
+-- version gives the same item in every job. Any other change is unique.
+create or replace function manual_changes(number bigint) returns text[]
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return (with recursive history (job_no) as (
+		select number
+		union all
+		select (select from_no from v_kept
+			where job_no = history.job_no and plan <> 'write')
+		from history
+		where job_no is not null
+	)
+	select array_agg(case
+		when cause = 'replace' and unread
+			then concat(profile_sha, message_of(payload) #>> '{kept,note}')
+		else history.job_no::text
+	end order by revision)
+	from history
+	cross join lateral (
+		select * from job left join v_kept using (job_no)
+		where job_no = history.job_no offset 0
+	) earlier
+	where cause in ('edit', 'replace')
+		or round > 0
+		or exists (
+			select from decision
+			where job_no = history.job_no and verdict = 'edit' offset 0));
+end $$;
+
+-- Groups the standard texts among these @outputs of a batch by their wording, so
+-- that a person needs to read only the first job of each group. `wording` is a
+-- hash of:
+--   * the language;
+--   * the profile's words in that language, or else people's changes to them;
+--   * the region, if the profile has a text for any region of the language.
+-- Any other change to the profile, such as a new footer, leaves it the same.
 create or replace function standard_texts(name text, outputs bigint[])
-returns table (wording bytea, example_no bigint, n_jobs int) language plpgsql stable
-set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
-set enable_seqscan = on as $$
+returns table (wording bytea, example_no bigint, n_jobs int)
+language plpgsql stable set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on
+set work_mem = '32MB' as $$
+declare
+	first_no constant bigint := (select min(n) from unnest(outputs) n);
 begin
-	return query with versions as materialized (
-		select profile_sha, language, words::text, words @? '$[*].keyvalue().key
-			? (@ like_regex "-")' as has_regions
-		from (select distinct profile_sha, coalesce(language, 'en') as language from job
-			where batch = name and standard = 'used') used
-		join profile using (profile_sha), lateral (
-			select jsonb_agg(case jsonb_typeof(t) when 'object' then coalesce((
-					select jsonb_object_agg(key, value) from jsonb_each(t)
-					where split_part(key, '-', 1) = language),
-					jsonb_build_object(language, t -> 'default'))
-				else jsonb_build_object(language, t) end order by field) as words
-			from jsonb_each(body::jsonb #> '{standard_text,draft}') f (field, t)) w),
-	kinds as (
-		select language, words, min(job_no) as first_no, count(*) as n,
-			case when has_regions then lower(message_of(payload) ->> 'language')
-				end as region,
-			case when strpos(kept, 'edit_no') > 0 then (
-				with recursive earlier (n) as (select a.job_no union all
-					select (select from_no from v_kept
-						where job_no = n and plan <> 'write')
-					from earlier where n is not null)
-				select array_agg(case when cause = 'replace' and unread
-					then concat(j.profile_sha,
-						message_of(j.payload) #>> '{kept,note}')
-					else n::text end order by revision)
-				from earlier, lateral (select * from job left join v_kept
-					using (job_no) where job_no = n offset 0) j
-				where cause in ('edit', 'replace') or round > 0 or (select true
-					from decision where job_no = n and verdict = 'edit' limit 1)
-				) end as changes
-		from v_output_author a join versions using (profile_sha, language)
-		-- Without the sum, the planner looks up each of the outputs in both tables.
-		where batch = name and job_no + 0 = any(outputs) and author = 'standard'
-		group by language, words, region, changes)
-	select sha256(convert_to(row(language, coalesce(changes::text, words), region)::text,
-		'UTF8')), min(first_no), sum(n)::int from kinds group by 1;
+	return query with standard_output as materialized (
+		select job_no, profile_sha, language,
+			strpos(kept, 'edit_no') > 0 as was_edited
+		from v_output_author
+		where batch = name
+			and job_no >= first_no
+			and job_no + 0 = any(outputs) -- prevents a lookup for each
+			and author = 'standard'
+	), version as materialized (
+		select profile_sha, language, words::text,
+			words @? '$[*].keyvalue().key ? (@ like_regex "-")'
+				as has_regions
+		from (select distinct profile_sha, language from standard_output) used
+		join profile using (profile_sha)
+		cross join standard_words(body::jsonb, language) words
+	), variant as (
+		select language, words,
+			case when has_regions then (
+				select lower(message_of(payload) ->> 'language')
+				from job where job_no = standard_output.job_no
+			) end as region,
+			case when was_edited then manual_changes(job_no)::text
+			end as changes,
+			min(job_no) as first_job_no,
+			count(*) as n
+		from standard_output
+		join version using (profile_sha, language)
+		group by language, words, region, changes
+	)
+	select hash, min(first_job_no), sum(n)::int
+	from variant
+	cross join sha256(convert_to(
+		row(language, coalesce(changes, words), region)::text, 'UTF8')) hash
+	group by hash;
 end $$;
 
--- Whether the examples of draw @number no longer show the standard texts of its batch: one is new,
--- or no job gets one that has a defect. That defect may also have been in the example's template or
--- row, so it ends with the example's job.
+-- The jobs of a batch that were not there when the check of draw @number began.
+-- It may also return later rounds of older jobs. A job can be stored long after
+-- it got its number, so comparing numbers would miss some.
+create or replace function jobs_since_check(number bigint) returns bigint[]
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	first_draw spot_check;
+begin
+	select earliest.* into first_draw
+	from spot_check own
+	join spot_check earliest using (batch, check_no)
+	where own.draw_no = number
+	order by earliest.draw_no limit 1;
+
+	return array(
+		select job_no from job where batch = first_draw.batch
+		except
+		select unnest(first_draw.outputs || first_draw.other_outputs
+			|| first_draw.other_jobs));
+end $$;
+
+-- Whether draw @number needs other examples of its batch's standard texts.
 create or replace function needs_other_examples(number bigint) returns boolean
-language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+language plpgsql stable security definer
+set search_path = draftmill, pg_temp as $$
 declare
 	name text;
 	has_new_jobs boolean;
-	shown bytea[];
-	defective bytea[];
-	is_replaced boolean;
+	shown bytea[];     -- the wordings that have an example
+	defective bytea[]; -- those whose example has a defect
+	in_use bytea[];    -- the wordings of the held and released outputs
+	is_defect_replaced boolean;
 begin
-	select batch, n_jobs <> count_batch_jobs(batch) into name, has_new_jobs from spot_check
-		where draw_no = number and other_outputs is not null;
-	select coalesce(array_agg(wording), '{}'), array_agg(wording) filter (where worst <= 2),
-			bool_or(worst <= 2 and newest_job_of(d.job_no) <> d.job_no)
-		into shown, defective, is_replaced
-		from sample d, lateral (
-			select min(score) as worst from v_score where job_no = d.job_no) s
-		where draw_no = number and wording is not null;
-	if is_replaced then
-		return true;
-	elsif name is null or not has_new_jobs and defective is null
-		or not exists (select from job where batch = name and standard = 'used')
-	then
-		return false;
+	select batch, n_jobs <> count_batch_jobs(batch)
+	into name, has_new_jobs
+	from spot_check
+	where draw_no = number
+		and other_outputs is not null;
+	if not found then
+		return false; -- a check of 0.3.0 has no examples
 	end if;
-	return (select (array_agg(wording) <@ shown) is false
-			or not coalesce(array_agg(wording), '{}') @> coalesce(defective, '{}')
+
+	select coalesce(array_agg(wording), '{}'),
+		coalesce(array_agg(wording) filter (where has_defect), '{}'),
+		bool_or(has_defect and newest_job_of(job_no) <> job_no)
+	into shown, defective, is_defect_replaced
+	from sample
+	cross join lateral (
+		select min(score) <= 2 as has_defect
+		from v_score where job_no = sample.job_no
+	) scores
+	where draw_no = number
+		and wording is not null;
+
+	-- The defect may have been in the row or the template of that job.
+	if is_defect_replaced then
+		return true;
+	end if;
+
+	-- Without a defect, only a new job with a new wording can matter.
+	if defective = '{}' then
+		if not has_new_jobs then
+			return false;
+		elsif not exists (
+			select from standard_texts(name, jobs_since_check(number))
+			where wording <> all(shown)
+		) then
+			return false;
+		end if;
+	end if;
+
+	-- A wording has no example, or a defective one is no longer in use.
+	in_use := array(
+		select wording
 		from standard_texts(name, array(select live_outputs(name))));
+	return not (in_use <@ shown and defective <@ in_use);
 end $$;
 
 -- Lets job @number be scored although it was not drawn, if a model wrote it and its batch has a

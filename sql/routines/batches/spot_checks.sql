@@ -36,71 +36,150 @@ cross join lateral (select current_output_of(d.job_no) as current_job_no offset 
 left join lateral (select * from v_score where job_no = d.job_no order by score, at limit 1) s
 	on true;
 
--- Whether draw @number no longer speaks for its batch. Each job that was added since is compared
--- with the text that it started from, so a decision in a review never counts. Its `change` is:
---   fixed    A rerun or a replacement has changed the draft. A corrected row does not count as
---            that, or else each day's export would earn a missed check a second try.
---   changed  Something else has changed it, or it is new.
+-- Compares the draft of each of these @jobs of a batch with the text that it
+-- started from. Later rounds are left out, so a decision in a review never counts.
+-- `change` is:
+--   fixed    A rerun or a find-and-replace has changed the draft.
+--   edited   A person has edited it.
+--   changed  Its row has changed it, or it is new.
 --   running  That is not known yet.
 --   passed   It is the same, and has passed without a person's approval.
--- A check that has @passed stands unless a draft was changed or added, or still may be. One that
--- could not be drawn counts as added if it passes later. Any other check stands until a draft is
--- fixed, or until only new drafts are left. Standard texts and people's edits are outside the
--- population, so they are no change, except to a check of 0.3.0.
-create or replace function is_outdated(number bigint, passed boolean) returns boolean
-language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
+--   null     The job has failed, or a person decides about the same draft.
+create or replace function draft_changes(name text, jobs bigint[],
+	with_standard_texts boolean)
+returns table (job_no bigint, change text)
+language plpgsql stable set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on
+set work_mem = '32MB' as $$
+#variable_conflict use_column
 declare
-	name text;
-	drawn_from bigint[]; -- a custom plan searches these two as hash tables
-	known bigint[];
-	covers_all boolean;
+	first_no constant bigint := (select min(n) from unnest(jobs) n);
 begin
-	if (select n_jobs = count_batch_jobs(batch) from spot_check where draw_no = number) then
+	return query with listed as materialized ( -- parses only these jobs' JSON
+		select job_no, kept, outcome, draft_no
+		from job
+		left join outcome using (job_no)
+		where batch = name
+			and job_no >= first_no
+			and job_no + 0 = any(jobs) -- prevents a lookup for each
+			and round = 0
+			and (with_standard_texts
+				or (standard = 'used' and draft_no = 0) is not true)
+	)
+	select job_no, case
+		when cause = 'replace' then 'fixed'
+		when cause = 'edit' then 'edited'
+		when outcome is null then 'running'
+		when outcome = 'failed' then null
+		when cause is null then 'changed'
+		when cause = 'row' and plan = 'write' then 'changed'
+		when (plan = 'write' or draft_no > 0) and (
+			select body from draft
+			where job_no = listed.job_no and draft_no = listed.draft_no
+		) is distinct from (
+			select body from final_text(from_no)
+		) then case cause when 'row' then 'changed' else 'fixed' end
+		when outcome = 'escalated' then null
+		when approval_no is null or unread then 'passed'
+	end
+	from listed
+	cross join json_to_record(kept::json) as origin (cause text, plan text,
+		from_no bigint, approval_no bigint, unread boolean);
+end $$;
+
+-- Whether one of @jobs has a held or released output, although no job of its id
+-- is in the @population from which the sample of batch @name was drawn.
+create or replace function has_undrawn_output(name text, population bigint[],
+	jobs bigint[])
+returns boolean language sql stable
+set search_path = draftmill, pg_temp as $$
+	with listed (job_no, is_in_population) as (
+		select unnest(population), true
+		union all
+		select unnest(jobs), false
+	), added_id as materialized (
+		select max(job_no) as newest_no
+		from listed
+		cross join lateral (
+			select batch, source, id from job
+			where job_no = listed.job_no offset 0
+		) own
+		where batch = name
+		group by source, id
+		having not bool_or(is_in_population)
+	)
+	select exists (
+		select from added_id
+		where (select public_state from v_job_state where job_no = newest_no)
+			in ('held', 'released'))
+$$;
+
+-- Whether batch @name still has a draft from the @population of its sample: an
+-- id that is pending or released, and that has no job among the @changed ones.
+-- A custom plan searches the two arrays as hash tables.
+create or replace function has_unchanged_draft(name text, population bigint[],
+	changed bigint[])
+returns boolean language plpgsql stable set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
+begin
+	return (with unchanged_id as materialized (
+		select (max(array[revision, job_no]))[2] as newest_no
+		from job
+		where batch = name
+		group by source, id
+		having bool_or(job_no = any(population))
+			and not bool_or(job_no = any(changed))
+	)
+	select exists (
+		select from unchanged_id
+		where (select public_state from v_job_state where job_no = newest_no)
+			in ('running', 'needs_review', 'held', 'released')));
+end $$;
+
+-- Whether the drafts of a batch have changed so much since draw @number that it
+-- needs a new check. That depends on whether this check has @passed.
+create or replace function is_outdated(number bigint, passed boolean)
+returns boolean language plpgsql stable security definer
+set search_path = draftmill, pg_temp as $$
+declare
+	draw spot_check;
+	covers_all boolean;
+	has_fixed_draft boolean;
+	has_running_job boolean;
+	changed_jobs bigint[]; -- these two are null if there are none
+	passed_jobs bigint[];
+begin
+	select * into draw from spot_check where draw_no = number;
+	if not found or draw.n_jobs = count_batch_jobs(draw.batch) then
 		return false;
 	end if;
-	select batch, own.outputs || '{}', c.outputs || c.other_jobs || c.other_outputs,
-			c.other_outputs is null into name, drawn_from, known, covers_all
-		from spot_check own join spot_check c using (batch, check_no)
-		where own.draw_no = number order by c.draw_no limit 1;
-	return (with jobs as materialized (
-		select source, id, revision, job_no, job_no = any(drawn_from) as was_in, case
-			when round > 0 or job_no = any(known) then null
-			when not covers_all and (standard = 'used' and draft_no = 0
-				or passed and cause = 'edit') then null
-			when cause = 'replace' then 'fixed'
-			when cause = 'edit' then 'changed'
-			when outcome is null then 'running'
-			when outcome = 'failed' then null
-			when cause is null or (cause = 'row' and plan = 'write') then 'changed'
-			when (plan = 'write' or draft_no > 0) and (select body from draft d
-					where (d.job_no, d.draft_no) = (j.job_no, o.draft_no))
-				is distinct from (select body
-					from final_text((kept ->> 'from_no')::bigint))
-				then case cause when 'row' then 'changed' else 'fixed' end
-			when outcome <> 'escalated' and (kept -> 'approval_no' is null
-				or kept @> '{"unread": true}') then 'passed'
-			end as change
-		from (select *, kept ->> 'cause' as cause, kept ->> 'plan' as plan
-			from (select job_no, source, id, revision, round, standard, kept::jsonb
-				from job where batch = name offset 0) parsed) j
-		left join outcome o using (job_no))
-	select case when exists (select from jobs where change = 'fixed'
-			or (passed and change in ('changed', 'running'))) then true
-		when passed then exists (
-			select from (select max(job_no) filter (where change = 'passed') as newest
-				from jobs group by source, id
-				having bool_or(change = 'passed') and not bool_or(was_in)
-				offset 0) added
-			where (select public_state from v_job_state where job_no = newest)
-				in ('held', 'released'))
-		else exists (select from jobs where change = 'changed') and not exists (
-			select from (select max(array[revision, job_no]) as newest from jobs
-				group by source, id
-				having bool_or(was_in) and bool_or(change = 'changed') is not true
-				offset 0) unchanged
-			where (select public_state from v_job_state where job_no = newest[2])
-				in ('running', 'needs_review', 'held', 'released')) end);
+
+	-- Only a check of 0.3.0 also covers standard texts and people's edits.
+	covers_all := draw.other_outputs is null;
+	select bool_or(change = 'fixed'),
+		bool_or(change = 'running'),
+		array_agg(job_no) filter (where change = 'changed'
+			or change = 'edited' and (covers_all or not passed)),
+		array_agg(job_no) filter (where change = 'passed')
+	into has_fixed_draft, has_running_job, changed_jobs, passed_jobs
+	from draft_changes(draw.batch, jobs_since_check(number), covers_all);
+
+	if has_fixed_draft then
+		return true;
+	end if;
+
+	-- A passed check ends when a draft is changed or added, or still may be.
+	if passed then
+		return changed_jobs is not null
+			or has_running_job is true
+			or passed_jobs is not null and
+				has_undrawn_output(draw.batch, draw.outputs, passed_jobs);
+	end if;
+
+	-- Any other check stands until only new drafts are left. Otherwise, one
+	-- corrected row would give a check that has missed its target a second try.
+	return changed_jobs is not null
+		and not has_unchanged_draft(draw.batch, draw.outputs, changed_jobs);
 end $$;
 
 -- The latest spot check of each batch. Its state is:
@@ -228,103 +307,191 @@ begin
 		from standard_texts(d.batch, live) t where d.other_outputs is not null;
 end $$;
 
--- Makes sure that a batch has a spot check with a full sample, and is safe to repeat. It draws a
--- new check if there is none or it is outdated, extends one that has met its target without a
--- defect to a stricter @target, and replaces erased outputs and outdated examples. @target is in
--- percent. It defaults to that of the latest check, or else to 5. A refusal has the SQLSTATE 55000.
-create or replace function start_spot_check(name text, target numeric default null,
-	actor text default null) returns void
-language plpgsql security definer set search_path = draftmill, pg_temp
+-- Stores the first @draw of a check. It divides the batch's @jobs into the @live
+-- outputs that a model wrote, which are sampled, other outputs, and other jobs.
+create or replace function draw_first_sample(draw spot_check, jobs bigint[],
+	live bigint[], person text)
+returns void language plpgsql set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
-	status v_spot_check;
-	d spot_check;
-	live bigint[];
-	candidates bigint[];
+	population bigint[];
+begin
+	population := array(
+		select unnest(live)
+		intersect
+		select job_no from v_output_author
+		where batch = draw.batch and author = 'model');
+	draw.other_outputs := array(
+		select unnest(live) except select unnest(population));
+
+	-- If all must be read, a text that was read before keeps its score.
+	if cardinality(population) <= spot_check_size(draw.target_percent) then
+		population := array(
+			select coalesce(spot_checked_job(job_no), job_no)
+			from unnest(population) job_no);
+	end if;
+	draw.other_jobs := array(
+		select unnest(jobs)
+		except
+		select unnest(population || draw.other_outputs));
+	perform draw_spot_check(draw, population, live, person);
+end $$;
+
+-- Stores a later @draw of a check. It samples the jobs of the previous draw's
+-- population whose ids still have a @live output. An output that was added since
+-- stays out, because it had no chance to be in the first sample.
+create or replace function draw_further_sample(draw spot_check, live bigint[],
+	person text)
+returns void language plpgsql set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan as $$
+declare
+	population bigint[];
+begin
+	population := array(
+		with listed (job_no, is_live) as (
+			select unnest(draw.outputs), false
+			union all
+			select unnest(live), true
+		)
+		select unnest(array_agg(job_no) filter (where not is_live))
+		from listed
+		cross join lateral (
+			select source, id from job
+			where job_no = listed.job_no offset 0
+		) own
+		group by source, id
+		having bool_or(is_live));
+	draw.other_jobs := null; -- only the first draw stores them
+	perform draw_spot_check(draw, population, live, person);
+end $$;
+
+-- Refuses to change the @planned target of a check in this @state to @target,
+-- if that would let a person choose when to stop sampling.
+create or replace function require_fair_target(target numeric, planned numeric,
+	state text, has_defect boolean)
+returns void language plpgsql as $$
+declare
+	cannot_change constant text := format('this spot check was planned for '
+		'a target of %s%%, which cannot change', planned);
+begin
+	if target < planned and has_defect then
+		raise object_not_in_prerequisite_state using
+			constraint = 'spot_check_has_defect',
+			message = 'a spot check cannot be extended after a defect, '
+				'because sampling until the bound passes would '
+				'invalidate it; a new one can be drawn once a rerun '
+				'or a replacement has changed an output';
+	elsif target = planned or state = 'met' then
+		return;
+	elsif has_defect then
+		raise object_not_in_prerequisite_state using
+			constraint = 'spot_check_has_defect',
+			message = cannot_change || ' after a defect';
+	else
+		raise object_not_in_prerequisite_state using
+			constraint = 'spot_check_not_scored',
+			message = cannot_change || ' before its sample is scored';
+	end if;
+end $$;
+
+-- Raises the error that says why no sample can be drawn from a batch.
+create or replace function refuse_draw(n_jobs bigint, n_running bigint)
+returns void language plpgsql as $$
+begin
+	if n_jobs = 0 then
+		raise object_not_in_prerequisite_state using
+			constraint = 'batch_has_no_jobs',
+			message = 'this batch has no jobs; check its name';
+	elsif n_running = 0 then
+		raise object_not_in_prerequisite_state using
+			constraint = 'batch_has_no_outputs',
+			message = 'this batch has no outputs to check';
+	else
+		raise object_not_in_prerequisite_state using
+			constraint = 'batch_not_finished',
+			message = format('%s of this batch''s jobs must finish '
+				'before a sample can be drawn', n_running);
+	end if;
+end $$;
+
+-- Makes sure that a batch has a spot check with a full sample. It is safe to
+-- repeat, because it draws only what is missing:
+--   * a new check, if there is none or it is outdated;
+--   * more outputs for a stricter @target, if the check was met without a defect;
+--   * replacements for erased outputs and outdated examples.
+-- @target is in percent. It defaults to that of the latest check, or else to 5.
+-- A refusal has the SQLSTATE 55000.
+create or replace function start_spot_check(name text,
+	target numeric default null, actor text default null)
+returns void language plpgsql security definer
+set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
+declare
+	latest v_spot_check;
+	draw spot_check;
+	is_new boolean;
 	n_running bigint;
+	n_readable bigint;
+	jobs bigint[];
+	live bigint[];
 begin
 	name := clean_batch_name(name);
 	if target not between 0.1 and 50 or target <> round(target, 1) then
 		raise invalid_parameter_value using constraint = 'invalid_target',
-			message = 'the target must be from 0.1 to 50 percent, in steps of 0.1';
+			message = 'the target must be from 0.1 to 50 percent, '
+				'in steps of 0.1';
 	end if;
 	perform require_read_committed(), lock_batch(name);
-	-- First, because a check that is outdated by running jobs may stand once they end.
-	n_running := (select count(*) from v_unfinished_job
-		where batch = name and canceled_for is null);
-	select * into status from v_spot_check where batch = name;
-	if status.is_full_reading and status.state <> 'outdated' then
-		target := null; -- it meets every target
-	end if;
-	target := trim_scale(coalesce(target, status.target_percent, 5));
 
-	if status.state is null or status.state = 'outdated' then
-		d.batch := name;
-		d.check_no := coalesce(status.check_no, 0) + 1;
-	elsif target < status.target_percent and status.n_defects > 0 then
-		raise object_not_in_prerequisite_state using constraint = 'spot_check_has_defect',
-			message = 'a spot check cannot be extended after a defect, because '
-				'sampling until the bound passes would invalidate it; '
-				'a new one can be drawn once a rerun or a replacement has changed '
-				'an output';
-	elsif target <> status.target_percent and status.state <> 'met' then
-		raise object_not_in_prerequisite_state using constraint = case
-			when status.n_defects > 0 then 'spot_check_has_defect'
-			else 'spot_check_not_scored' end,
-		message = format(
-			'this spot check was planned for a target of %s%%, which cannot change %s',
-			status.target_percent, case when status.n_defects > 0 then 'after a defect'
-				else 'before its sample is scored' end);
-	elsif (target >= status.target_percent or status.is_exact)
-		and status.n_planned + status.n_standard <= (
-			select count(*) from v_spot_check_sample
-			where (batch, check_no) = (name, status.check_no) and state <> 'erased')
-		and not needs_other_examples(status.draw_no)
-	then
-		return;
-	else
-		select * into d from spot_check where draw_no = status.draw_no;
+	-- Count first, because running jobs may outdate a check only until they end.
+	select count(*) into n_running
+	from v_unfinished_job
+	where batch = name and canceled_for is null;
+	select * into latest from v_spot_check where batch = name;
+	is_new := not found or latest.state = 'outdated';
+	if latest.is_full_reading and not is_new then
+		target := null; -- reading all outputs meets every target
 	end if;
+	target := trim_scale(coalesce(target, latest.target_percent, 5));
+
+	if is_new then
+		draw.batch := name;
+		draw.check_no := coalesce(latest.check_no, 0) + 1;
+	else
+		perform require_fair_target(target, latest.target_percent,
+			latest.state, has_defect => latest.n_defects > 0);
+		select count(*) into n_readable
+		from v_spot_check_sample
+		where (batch, check_no) = (name, latest.check_no)
+			and state <> 'erased';
+		if (target >= latest.target_percent or latest.is_exact)
+			and n_readable >= latest.n_planned + latest.n_standard
+			and not needs_other_examples(latest.draw_no)
+		then
+			return; -- nothing is missing
+		end if;
+		select * into draw from spot_check where draw_no = latest.draw_no;
+	end if;
+	draw.target_percent := target;
 
 	perform require_stored_jobs(name);
 	-- One statement, so that no job can arrive or finish between these.
-	select greatest(n_running, count(*)), array(select live_outputs(name)),
-			coalesce(d.n_jobs, count_batch_jobs(name)),
-			case when d.draw_no is null then array(
-				select job_no from job where batch = name and round = 0) end
-		into n_running, live, d.n_jobs, d.other_jobs
-		from v_unfinished_job where batch = name and canceled_for is null;
-	if n_running > 0 or (live = '{}' and d.draw_no is null) then
-		raise object_not_in_prerequisite_state using constraint = case
-			when d.n_jobs = 0 then 'batch_has_no_jobs'
-			when n_running = 0 then 'batch_has_no_outputs'
-			else 'batch_not_finished' end,
-		message = case
-			when d.n_jobs = 0 then 'this batch has no jobs; check its name'
-			when n_running = 0 then 'this batch has no outputs to check'
-			else format('%s of this batch''s jobs must finish before a sample '
-				'can be drawn', n_running) end;
-	elsif d.draw_no is not null then
-		-- The drawn jobs whose ids still have an output. Those that were approved since the
-		-- first draw had no chance to be in it.
-		candidates := array(select unnest(array_agg(n) filter (where is_drawn))
-			from (select unnest(d.outputs), true
-				union all select unnest(live), false) listed (n, is_drawn),
-				lateral (select source, id from job where job_no = n offset 0) j
-			group by source, id having not bool_and(is_drawn));
+	select greatest(n_running, count(*)),
+		array(select live_outputs(name)),
+		coalesce(draw.n_jobs, count_batch_jobs(name)),
+		array(select job_no from job
+			where is_new and batch = name and round = 0)
+	into n_running, live, draw.n_jobs, jobs
+	from v_unfinished_job
+	where batch = name and canceled_for is null;
+
+	if n_running > 0 or (is_new and live = '{}') then
+		perform refuse_draw(draw.n_jobs, n_running);
+	elsif is_new then
+		perform draw_first_sample(draw, jobs, live, actor);
 	else
-		candidates := array(select unnest(live) intersect
-			select job_no from v_output_author where batch = name and author = 'model');
-		d.other_outputs := array(select unnest(live) except select unnest(candidates));
-		if cardinality(candidates) <= spot_check_size(target) then
-			candidates := array(
-				select coalesce(spot_checked_job(n), n) from unnest(candidates) n);
-		end if;
-		d.other_jobs := array(select unnest(d.other_jobs)
-			except select unnest(candidates || d.other_outputs));
+		perform draw_further_sample(draw, live, actor);
 	end if;
-	d.target_percent := target;
-	perform draw_spot_check(d, candidates, live, actor);
 end $$;
 
 -- For release_batch(), which has locked the batch: records the spot check on which the release

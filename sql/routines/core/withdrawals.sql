@@ -163,7 +163,9 @@ end $$;
 create or replace function dropped_jobs(jobs bigint[]) returns setof bigint
 language sql stable set search_path = draftmill, pg_temp as $$
 	select job_no
-	from (select min(n) as low, max(n) as high from unnest(jobs) n group by n >> 20) ranges,
+	from (select min(n) as low, max(n) as high
+			from (select unnest(jobs) as n) listed -- in `from`, it would copy them
+			group by n >> 20) ranges,
 		lateral (select job_no from replacement where job_no between low and high
 			union all
 			select job_no from cancellation where job_no between low and high

@@ -255,69 +255,128 @@ returns table (job_no bigint, status text) language sql stable as $$
 			where l.job_no = t.job_no offset 0))
 $$;
 
--- A query that an index answers in the order of job_no, and that includes every job that matches
--- this member of a filter. Its second column is false for a row that cannot match.
-create or replace function candidates_query(member text, value text) returns text
-language sql stable
-	return format(case member
-	when 'q' then 'select unnest($6), true' -- find_jobs() passes the jobs with that name
-	when 'batch' then 'select job_no, true from job where batch = %1$L'
-	when 'language' then $$select job_no, true from job where coalesce(language, 'en') = %1$L$$
-	when 'kind' then $$select job_no, round > 0
-		or (standard is not distinct from 'used') = (%1$L = 'standard') from job$$
-	when 'reason' then case value
-		when 'no_issues' then 'select job_no, stop_reason = %1$L from outcome'
-		else 'select job_no, true from outcome where stop_reason = %1$L' end
-	when 'passed' then case when value in ('stopped', 'other')
-		then $$select job_no, is_stopped_by_checking(stop_reason) = (%1$L = 'stopped')
+-- The candidates_query() of the filter `status`, with %1$L for the status.
+create or replace function status_candidates_query(status text) returns text
+language sql immutable
+return case
+	when status in ('parked', 'running') then $$
+		select job_no, kind = 'run'
+			and (parked_for is null) = (%1$L = 'running')
+		from queue $$
+	when status = 'unfinished' then $$
+		select job_no, kind = 'run' from queue $$
+	when status = 'needs_review' then $$
+		select job_no, true from open_review
+		union all
+		select job_no, reason = 'defect' from withdrawal $$
+	when status = 'held' then $$
+		select job_no, true from output_queue $$
+	when status = 'released' then $$
+		select job_no, true from release $$
+	when status = 'withdrawn' then $$
+		select job_no, true from withdrawal
+		union all
+		select job_no, reason = 'withdrawn' from v_cancellation $$
+	when status in ('rejected', 'closed') then $$
+		select job_no, (reason = 'reject') = (%1$L = 'rejected')
+		from review_end
+		where reason not in ('approve', 'edit') $$
+	when status = 'canceled' then $$
+		select job_no, true from outcome where stop_reason = 'canceled'
+		union all
+		select job_no, true from v_cancellation $$
+	when status = 'failed' then $$
+		select job_no, true from outcome where stop_reason = 'poison' $$
+	when status = 'dropped' then $$
+		select job_no, true from withdrawal
+		union all
+		select job_no, true from v_cancellation
+		union all
+		select job_no, true from outcome where stop_reason = 'canceled'
+		union all
+		select job_no, n is null from review_end
+		union all
+		select job_no, true from email where state <> 'sent' $$
+	else $$
+		select 0::bigint, false $$
+end;
+
+-- Returns the text of a query for the jobs that may match one member of a filter.
+-- Its rows are (job_no, may_match), and an index has them in the order of job_no.
+-- A condition that no index covers goes into may_match instead of `where`, so
+-- that find_jobs() can limit how many rows are read. %1$L stands for @value.
+create or replace function candidates_query(member text, value text)
+returns text language sql stable
+return format(case
+	when member = 'status' then status_candidates_query(value)
+	when member = 'q' then -- find_jobs() passes the jobs with that name
+		$$ select unnest($6), true $$
+	when member = 'batch' then $$
+		select job_no, true from job where batch = %1$L $$
+	when member = 'language' then $$
+		select job_no, true from job
+		where coalesce(language, 'en') = %1$L $$
+	when member = 'kind' then $$
+		select job_no, round > 0
+			or (standard is not distinct from 'used') = (%1$L = 'standard')
+		from job $$
+
+	when member = 'reason' and value = 'no_issues' then $$
+		select job_no, stop_reason = %1$L from outcome $$
+	when member = 'reason' then $$
+		select job_no, true from outcome where stop_reason = %1$L $$
+
+	when member = 'passed' and value in ('stopped', 'other') then $$
+		select job_no,
+			is_stopped_by_checking(stop_reason) = (%1$L = 'stopped')
 			and not has_passed(outcome, stop_reason)
-			from outcome where stop_reason <> 'no_issues'$$
-		when value = 'escalated' then $$select job_no, not has_passed(outcome, stop_reason)
-			from outcome where stop_reason <> 'no_issues'$$
-		else $$select job_no, stop_reason <> 'standard_text' and (draft_no > 0
-			or %1$L in ('first', 'any') or is_stopped_by_checking(stop_reason))
-			from outcome$$ end
-	when 'decision' then case value
-		when 'not_needed' then $$select job_no, outcome <> 'escalated' from outcome$$
-		when 'pending' then $$select job_no, state = 'pending' from open_review$$
-		else $$select job_no, reason in ('approve', 'edit') and %1$L = 'approved'
-			from review_end$$ end
-	when 'check' then $$select job_no, exists (select from failed_checks(checks)
-		where %1$L in (name, type)) from draft where n_failed > 0$$
-	when 'category' then $$select job_no, category = %1$L or %1$L = 'other'
-		or starts_with(category, 'tool:' || %1$L) from issue$$
-	when 'email' then case value
-		when 'none' then $$select job_no, not exists (select from email e
-			where e.job_no = r.job_no) from job r$$
-		when 'sent' then $$select job_no, state = 'sent' from email$$
-		else $$select job_no, true from email e where state <> 'sent'
-			and (select state from v_email_state s where s.job_no = e.job_no) = %1$L$$
-		end
-	when 'status' then case
-		when value in ('parked', 'running') then $$select job_no, kind = 'run'
-			and (parked_for is null) = (%1$L = 'running') from queue$$
-		when value = 'unfinished' then $$select job_no, kind = 'run' from queue$$
-		when value = 'dropped' then $$select job_no, true from withdrawal
-			union all select job_no, true from v_cancellation
-			union all select job_no, true from outcome where stop_reason = 'canceled'
-			union all select job_no, n is null from review_end
-			union all select job_no, true from email where state <> 'sent'$$
-		when value = 'needs_review' then $$select job_no, true from open_review
-			union all select job_no, reason = 'defect' from withdrawal$$
-		when value = 'held' then 'select job_no, true from output_queue'
-		when value = 'released' then 'select job_no, true from release'
-		when value = 'withdrawn' then $$select job_no, true from withdrawal
-			union all select job_no, reason = 'withdrawn' from v_cancellation$$
-		when value in ('rejected', 'closed') then $$select job_no,
-			(reason = 'reject') = (%1$L = 'rejected')
-			from review_end where reason not in ('approve', 'edit')$$
-		when value = 'canceled' then $$select job_no, true from outcome
-			where stop_reason = 'canceled'
-			union all select job_no, true from v_cancellation$$
-		when value = 'failed' then $$select job_no, true from outcome
-			where stop_reason = 'poison'$$
-		else 'select 0::bigint, false' end
-	else 'select job_no, true from job' end, value);
+		from outcome
+		where stop_reason <> 'no_issues' $$
+	when member = 'passed' and value = 'escalated' then $$
+		select job_no, not has_passed(outcome, stop_reason)
+		from outcome
+		where stop_reason <> 'no_issues' $$
+	when member = 'passed' then $$
+		select job_no, stop_reason <> 'standard_text'
+			and (draft_no > 0
+				or %1$L in ('first', 'any')
+				or is_stopped_by_checking(stop_reason))
+		from outcome $$
+
+	when member = 'decision' and value = 'not_needed' then $$
+		select job_no, outcome <> 'escalated' from outcome $$
+	when member = 'decision' and value = 'pending' then $$
+		select job_no, state = 'pending' from open_review $$
+	when member = 'decision' then $$
+		select job_no, reason in ('approve', 'edit') and %1$L = 'approved'
+		from review_end $$
+
+	when member = 'check' then $$
+		select job_no, exists (select from failed_checks(checks)
+			where %1$L in (name, type))
+		from draft
+		where n_failed > 0 $$
+	when member = 'category' then $$
+		select job_no, category = %1$L
+			or %1$L = 'other'
+			or starts_with(category, 'tool:' || %1$L)
+		from issue $$
+
+	when member = 'email' and value = 'none' then $$
+		select job_no,
+			not exists (select from email where email.job_no = job.job_no)
+		from job $$
+	when member = 'email' and value = 'sent' then $$
+		select job_no, state = 'sent' from email $$
+	when member = 'email' then $$
+		select job_no, true from email
+		where state <> 'sent'
+			and (select state from v_email_state shown
+				where shown.job_no = email.job_no) = %1$L $$
+
+	else $$
+		select job_no, true from job $$
+end, value);
 
 -- Extends candidates_query() with the jobs that may match because of an earlier revision or round.
 -- Each part of the union is sorted separately, so that a limit can stop its scan early.
@@ -489,4 +548,5 @@ grant execute on routine first_draft_of, has_issue, matching_jobs, candidates_qu
 	matching_texts, search_step_query to draftmill_operator, draftmill_reader;
 grant execute on routine skipped_rows_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine status_candidates_query to draftmill_operator, draftmill_reader;
 grant select on v_job_list to draftmill_operator, draftmill_reader;

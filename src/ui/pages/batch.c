@@ -3,6 +3,7 @@
  * compares it with its baseline instead.
  *
  * An action that succeeds redirects to the page. One that is refused shows the page with a notice.
+ * A release is confirmed on a page of its own, because that must read every held output.
  */
 #include "ui/pages.h"
 
@@ -18,6 +19,13 @@
 
 enum { CATCH_UP_MS = 30000 }; /* below the timeout of most proxies */
 
+/* The number of pending jobs whose profile has changed since they were written. */
+static int64_t count_changed(struct ui_request *req, const char *name)
+{
+	return release_outlook_count_changed(request_query(req, SQL(ui_batch_versions), name),
+					     req->ui->setup.settings);
+}
+
 /* Adds what batch_next.html needs. `next` is the first of the steps that applies. */
 static void put_next(struct ui_request *req, const char *name, const struct json *batch)
 {
@@ -26,10 +34,7 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 	const struct json *emails = request_query(req, SQL(ui_batch_emails), name);
 	const struct json *check =
 		request_query(req, SQL(ui_batch_spot_check), name, request_field(req, "sample"));
-	const struct json *outlook =
-		is_held ? request_query(req, SQL(ui_batch_release_outlook), name) : NULL;
-	const int64_t n_changed =
-		outlook ? release_outlook_count_changed(outlook, req->ui->setup.settings) : 0;
+	const int64_t n_changed = is_held ? count_changed(req, name) : 0;
 	const bool is_sampled =
 		member_bool(check, "is_complete") && !member_bool(check, "is_exact");
 	const struct json *undrawn =
@@ -60,7 +65,6 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 	request_put_json(req, "undrawn", undrawn);
 	if (is_held && (!check || str_is(member_str(check, "state"), "outdated")))
 		request_put_json(req, "start", request_query(req, SQL(ui_batch_targets), name));
-	request_put_json(req, "outlook", outlook);
 	json_put_int(&req->data, "n_changed", n_changed);
 }
 
@@ -256,6 +260,37 @@ static void retry_post(struct ui_request *req)
 		conclude(req, target, email_retry(req, request_batch(req, "name"), NULL));
 }
 
+/* Shows what a release would send. Returns false, without responding, unless the batch is held. */
+static bool show_release(struct ui_request *req, int status, const char *refusal)
+{
+	const char *name = request_batch(req, "name");
+	const struct json *batch = request_query(req, SQL(ui_batch), name);
+
+	if (!str_is(member_str(batch, "status"), "held"))
+		return false;
+	const struct json *outlook = request_query(req, SQL(ui_batch_release_outlook), name);
+
+	request_put(req, "refusal", refusal);
+	request_put_json(req, "this", batch);
+	request_put_json(req, "check", request_query(req, SQL(ui_batch_spot_check), name, NULL));
+	request_put_json(req, "ages", request_query(req, SQL(ui_batch_ages), name));
+	request_put_json(req, "outlook", outlook);
+	json_put_int(&req->data, "n_changed",
+		     release_outlook_count_changed(outlook, req->ui->setup.settings));
+	request_page(req, status, "release", tr(req, "Release the batch", NULL));
+	return true;
+}
+
+static void release_get(struct ui_request *req)
+{
+	const char *name = request_batch(req, "name");
+
+	if (!name)
+		not_found(req);
+	else if (!show_release(req, HTTP_OK, NULL))
+		request_redirect(req, request_link(req, "/batch", "name", name));
+}
+
 /* Returns a refusal if the batch follows a topic that may have unread corrections. */
 static const char *await_topic(struct ui_request *req)
 {
@@ -273,13 +308,11 @@ static const char *await_topic(struct ui_request *req)
 	return translate_error(req, err.code, err.text);
 }
 
-/* Whether the profile has changed after the dialog was shown without a warning about that. */
+/* Whether the profile has changed after the release page was shown without a warning. */
 static bool has_missed_change(struct ui_request *req)
 {
 	return request_field(req, "profile_is_current") &&
-	       release_outlook_count_changed(request_query(req, SQL(ui_batch_release_outlook),
-							   request_batch(req, "name")),
-					     req->ui->setup.settings) > 0;
+	       count_changed(req, request_batch(req, "name")) > 0;
 }
 
 /* Unlike `draftmill batch release`, the page also needs an override if no spot check was begun. */
@@ -303,6 +336,8 @@ static void release_post(struct ui_request *req)
 	if (!refusal)
 		request_try(req, &refusal, SQL(ui_batch_release), request_batch(req, "name"),
 			    req->reviewer, has_override ? "true" : "false");
+	if (refusal && show_release(req, HTTP_CONFLICT, refusal))
+		return;
 	conclude(req, target, refusal);
 }
 
@@ -333,6 +368,7 @@ const struct page batch_page = {
 		  {"POST", "/batch/cancel", cancel_post, FOR_OPERATORS},
 		  {"POST", "/batch/budget", budget_post, FOR_OPERATORS},
 		  {"POST", "/batch/abandon", abandon_post, FOR_OPERATORS},
+		  {"GET", "/batch/release", release_get, FOR_OPERATORS},
 		  {"POST", "/batch/release", release_post, FOR_OPERATORS},
 		  {"POST", "/batch/retry", retry_post, FOR_OPERATORS},
 		  {"POST", "/batch/spot-check", spot_check_post, FOR_OPERATORS}},

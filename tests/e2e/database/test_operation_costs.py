@@ -10,6 +10,7 @@ import pytest
 from jobs import QUICK_GROUP, QUICK_MODEL
 from life import Life
 from stack import Stack, own_config, wait_until
+from ui import WebUI
 
 N_ROWS, N_PLANTED = 40, 200_000
 
@@ -94,6 +95,25 @@ INSERT INTO outbox (job_no, kind, topic, seal)
 SELECT job_no, 'outcome', '', '' FROM planted WHERE is_replaced;
 """
 
+# Puts the batch `rerun` on hold, with a spot check that was drawn before its last job arrived.
+HOLD_AND_CHECK = """
+SET search_path = draftmill; SET session_replication_role = replica;
+UPDATE batch SET hold = 'held' WHERE batch = 'rerun';
+INSERT INTO output_queue SELECT job_no, batch FROM email WHERE batch = 'rerun';
+TRUNCATE release, email;
+UPDATE job SET standard = 'used'
+WHERE job_no = (SELECT max(job_no) FROM output_queue WHERE batch = 'rerun');
+INSERT INTO spot_check (batch, check_no, target_percent, n_jobs, n_outputs, n_planned, actor,
+    outputs, other_outputs, other_jobs)
+SELECT 'rerun', 1, 5, 0, 0, 0, '', '{}', array_agg(job_no) FILTER (WHERE revision = 1),
+    array_agg(job_no) FILTER (WHERE revision = 0)
+FROM job WHERE batch = 'rerun' AND standard IS NULL;
+INSERT INTO sample (job_no, draw_no, wording)
+SELECT example_no, draw_no, wording FROM spot_check, standard_texts('rerun',
+    array(SELECT job_no FROM job WHERE standard = 'used'));
+ANALYZE job, outcome, output_queue, withdrawal;
+"""
+
 # pg_stat_statements counts each statement of the program with the functions that it calls.
 STATEMENTS = """
 SELECT shared_blks_hit + shared_blks_read, calls, left(regexp_replace(query, '\\s+', ' ', 'g'), 120)
@@ -172,3 +192,15 @@ def test_no_operation_on_a_mailing_reads_the_other_jobs(stack, statistics):
             life.deliver()
             life.audit(erase_address=False)
     assert not meter.faults, "\n".join(meter.faults)
+
+
+def test_a_large_batchs_page_does_not_look_up_each_job(stack):
+    n_held = N_PLANTED // 5
+    with stack.copied_database():
+        stack.sql(HOLD_AND_CHECK)
+        with WebUI(stack, operators=["olga"]) as ui:
+            stack.sql("SELECT pg_stat_statements_reset()")
+            assert f"Release {n_held:,} outputs" in ui.person("olga").get("/batch?name=rerun").text
+        statements = stack.sql(STATEMENTS)
+    # A lookup needs at least two buffers, whereas a scan gets many jobs from each.
+    assert sum(n for n, _, _ in statements) < 2 * n_held, statements[:3]

@@ -226,6 +226,6 @@ def test_a_release_says_how_old_the_texts_are(stack):
     ((first, last),) = stack.sql("SELECT min(today), max(today) FROM draftmill.job")
     assert first < last
     with WebUI(stack, operators=["olga"]) as ui:
-        assert ages in ui.person("olga").get("/batch?name=a").html
+        assert ages in ui.person("olga").get("/batch/release?name=a").html
     with working(stack):
         assert f"{ages}{first} to {last}." in m.run("batch", "release", "a").stdout

@@ -211,10 +211,12 @@ def test_a_spot_check_leads_to_a_release(stack, olga):
     score_sample(stack, "q4")
     page = olga.get(link("q4") + "&sample=all")
     assert_says(page)
-    assert (
-        page.box is None and sum(badge.startswith("4 ") for badge in page.texts_of(".badge")) == 59
-    )
+    assert sum(badge.startswith("4 ") for badge in page.texts_of(".badge")) == 59
+    page = olga.get(link("q4", "batch/release"))
+    golden(page.text_of(".card"))
+    assert page.box is None
     assert_says(olga.follow(olga.post("/batch/release", page)))
+    assert olga.get(link("q4", "batch/release")).headers["Location"] == link("q4")
     stack.sql("DELETE FROM draftmill.output_queue WHERE batch = 'q4'")
     page = olga.get(link("q4"))
     assert_says(page, "olga")
@@ -241,6 +243,8 @@ def test_a_missed_target_cannot_be_extended_and_needs_an_override(stack, ui, olg
     )
     page = olga.get(link("flawed"))
     assert_says(page)
+    page = olga.get(link("flawed", "batch/release"))
+    golden(page.text_of(".card"))
     assert_says(olga.follow(olga.post("/batch/release", page, override=page.box)))
 
 

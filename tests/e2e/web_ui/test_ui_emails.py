@@ -1,4 +1,4 @@
-"""Emails in the web UI: their states, retrying, the release dialog, the preview and test copies."""
+"""Emails in the web UI: their states, retrying, the release page, the preview and test copies."""
 import glob
 import html
 import json
@@ -223,14 +223,14 @@ def test_a_batch_says_why_its_emails_wait(stack, olga):
     olga.follow(olga.post("/batch/cancel", page))
 
 
-def test_the_release_dialog_says_what_will_be_sent(stack, relay, olga):
+def test_the_release_page_says_what_will_be_sent(stack, relay, olga):
     def outlook():
-        return olga.get("/batch?name=june").text_of("#outlook")
+        return olga.get("/batch/release?name=june").text_of("#outlook")
 
     m = Emails(stack, "june", hold=True, send=None)
     m.write(reminder("june-a"))
     assert "draftmill will send no email." in outlook() and "sender" not in outlook()
-    stale = olga.get("/batch?name=june")
+    stale = olga.get("/batch/release?name=june")
     m.change(template={"body": "{{body}}\n\nLicense 4711"})
     refused = olga.post("/batch/release", stale, override="yes")
     assert refused.status == 409 and "1 job still has" in refused.text_of("#outlook")
@@ -250,14 +250,14 @@ def test_the_release_dialog_says_what_will_be_sent(stack, relay, olga):
         assert words in outlook()
     m.run("rerun", "--batch", "june")
     with working(stack), sending(stack, relay):
-        wait_until(lambda: olga.get("/batch?name=june").texts_of("#outlook"))
+        wait_until(lambda: olga.get("/batch/release?name=june").texts_of("#outlook"))
         assert olga.get("/batch?name=june").text_of("#next") == "1 job needs review. Review now"
         assert outlook() == (
             f"3 emails to 3 addresses From {FROM} 1 more will be sent if it passes or is approved."
         )
 
 
-def test_the_preview_and_the_dialog_name_who_gets_two_emails(stack, olga):
+def test_the_preview_and_the_release_page_name_who_gets_two_emails(stack, olga):
     def job(id, email):
         return reminder(f"two-{id}", email=address(email))
 
@@ -273,7 +273,7 @@ def test_the_preview_and_the_dialog_name_who_gets_two_emails(stack, olga):
     assert "two-p1-may-1" in page.text_of("#absent")
     assert olga.post("/new-batch/start", page, absent="keep").status == 303
     drain(stack)
-    page = olga.get("/batch?name=two")
+    page = olga.get("/batch/release?name=two")
     assert "3 emails to 2 addresses" in page.text_of("#outlook")
     assert "ann@example.com 2 emails" in page.text_of("#several")
     assert page.text_of("#since-check").startswith("1 email has changed")

@@ -20,6 +20,7 @@ from ui import WebUI, proxy_headers
 PAGES = {
     "/batches",
     "/batch",
+    "/batch/release",
     "/new-batch",
     "/new-batch/preview",
     "/compare",
@@ -199,7 +200,7 @@ def downloaded(stack, ui, browser):
     while olga.tab.value("Boolean(document.querySelector('[value=fine]'))"):
         olga.follow("[value=fine]")
     olga.open_batch("may")
-    olga.unfold("/batch/release")
+    olga.follow("[href^='/batch/release?']")
     olga.submit("/batch/release")
     wait_until(lambda: not jobs_in(stack, "may", "held"))
 
@@ -314,6 +315,8 @@ def test_axe_finds_nothing_on_any_page(stack, ui, browser, evaluation):
     assert tab.text("#uploaded [data-count=again] b") == "1"
     audit()
     wait_finished(stack, "june", 6)
+    olga.open("/batch/release?name=june")
+    audit()
     olga.open_batch("june")
     audit()
     olga.follow("[action='/batch/spot-check'] button")
