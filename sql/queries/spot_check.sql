@@ -1,11 +1,13 @@
 -- The queries of `draftmill batch spot-check`. $1 is the batch.
 
 -- name: spot_check_start
--- $2 is the target in percent, or null, and $3 is the actor.
+-- Starts or continues the spot check of batch $1 on behalf of user $3. $2 is the target defect rate
+-- in percent, or null for the default.
 select draftmill.start_spot_check($1, $2, $3);
 
 -- name: spot_check_status
--- The latest check, with its sample and the defects that were found outside it.
+-- The latest spot check of batch $1, with its sampled outputs. `other_defects` lists the defects
+-- that people found in outputs outside that sample.
 with sampled as (
 	select job_no::text, current_job_no::text, id, state, score,
 		reviewer, note, login, text, fields, variables, is_standard,

@@ -1,9 +1,9 @@
 -- The queries of the web UI's batches page and batch page.
 
 -- fragment: batch_details
--- Adds columns to a row `b` of v_batch_status that has is_sending. They are too costly to compute
--- for every batch. Sorting by batch makes the planner use the index, even if most jobs are in one
--- batch.
+-- Joins that add details to a batch `b`, which is a row of v_batch_status plus the column
+-- is_sending. They are costly, so apply them only to the batches that are shown. The first join
+-- sorts by batch so that the planner uses the index on batch, even if one batch has most jobs.
 left join lateral (select profile, left(encode(profile_sha, 'hex'), 7) as version from job j
 	where j.batch >= b.batch and j.batch <= b.batch
 	order by j.batch desc, job_no desc limit 1) newest_job on true
@@ -20,8 +20,9 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 		where c.batch = b.batch and at <= started_at order by change_no limit 1) as creator,
 	(select to_jsonb(r) || jsonb_build_object('actor', with_login(actor, login))
 		from batch_release r where r.batch = b.batch) as release,
-	-- The calls of finished jobs predict the rest. spent_usd also has interrupted calls, but an
-	-- evaluation has no rollups. Standard texts are instant and free, so they do not count.
+	-- Estimate how much more budget the batch needs, from the average cost of its finished
+	-- jobs, not counting standard texts. The cost comes from the rollups, because spent_usd
+	-- includes interrupted calls. Evaluations have no rollups, so they do use spent_usd.
 	case when budget_usd is not null then nullif(greatest(0, ceil(spent_usd - budget_usd
 		+ coalesce((select sum(total) / 1e6 from rollups('call', b.batch, null)
 			where item = 'cost'), spent_usd)
@@ -30,11 +31,12 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 			daily_cap, settings, sending}'::text[], waiting_for) as urgency
 		where status in ('running', 'incomplete') and w.batch = b.batch and urgency > 0
 		order by urgency limit 1) as obstacle,
-	-- Obstacles come first.
+	-- Why jobs are waiting on a provider's batch API. Problems, such as an error or a spent
+	-- budget, sort before the two normal reasons.
 	(select json_agg(w order by waiting_for in ('provider', 'gathering'), since)
 		from v_provider_wait w where w.batch = b.batch and n_done < b.n_jobs)
 		as provider_waits,
-	-- The pace so far predicts nothing if it includes a pause.
+	-- Estimate the time left from the pace so far, unless a pause has distorted that pace.
 	case when n_done - n_standard >= 10 and not exists (select from batch_change c
 			where c.batch = b.batch and c.state = 'paused')
 		then greatest(60, extract(epoch from now() - started_at) / (n_done - n_standard)
@@ -52,7 +54,7 @@ cross join lateral (select case when rejected_keys is null then obstacle else 'r
 	where e.batch = b.batch and e.state in ('queued', 'sending') offset 0)) as is_sending
 
 -- fragment: is_live
--- Whether a batch changes without anyone's action, so that its pages update themselves.
+-- Whether a batch is still progressing on its own. If so, its web pages refresh automatically.
 (status in ('running', 'incomplete', 'empty', 'releasing') or is_sending)
 
 -- fragment: sender_status
@@ -125,7 +127,8 @@ select json_build_object(
 from (select min(place) as first, max(place) as last from page) bounds;
 
 -- name: ui_batch
--- Returns no row if batch $1 is unknown. `changed_by` is who gave it its state.
+-- The main data for the page of batch $1, or no row if the batch is unknown. `changed_by` says who
+-- put the batch in its current state, for example by pausing it, and when.
 select to_json(x) from (
 	select *, spent_usd / nullif(n_written, 0) as job_usd,
 		(select sum(total) / 1e6 from rollups('call', $1, null) where item = 'saved')
@@ -184,13 +187,15 @@ select ages::jsonb || jsonb_build_object(
 from held_text_ages($1) ages;
 
 -- name: ui_batch_versions
--- The member `versions` of release_outlook(), without the cost of the others.
+-- The profile versions that the pending jobs of batch $1 use. release_outlook() returns the same
+-- `versions`, but is slower because it computes much else.
 select json_build_object('versions', json_agg(version))
 from pending_versions($1) version;
 
 -- name: ui_batch_texts
--- The beginnings of the first five texts of batch $1, without Markdown's marks and tables. After a
--- rerun, the first jobs are all replaced, so it also looks at the pending and the newest ones.
+-- Previews of five texts of batch $1: about 200 characters each, without Markdown syntax or tables.
+-- They normally come from the batch's first jobs. A rerun may have replaced all of those, so the
+-- query also considers the newest jobs, held outputs and open reviews.
 select json_agg(x) from (
 	select job_no::text as no, id, state, customer, headline, lacks_fixed_subject,
 		(select language from job where job_no = j.job_no),
@@ -213,12 +218,14 @@ select json_agg(x) from (
 	order by j.job_no limit 5) x;
 
 -- fragment: reopened_outputs
--- Defines `reopened`: how each job of batch $1 had ended before a defect sent
--- its output to review. That review is a later round. Rounds are few, so the
--- search begins with them, and the offsets keep it from reading all jobs.
+-- Defines the CTE `reopened`, with one row for each output of batch $1 that was sent back to review
+-- because a person found a defect. `outcome` is how the job had originally ended.
+--
+-- Each such review creates a new round. Few jobs are later rounds, so the query starts from those,
+-- and `offset 0` keeps the planner from scanning all jobs instead.
 first_job as (
 	select job_no from job
-	where batch between $1 and $1 -- `=` may choose the primary key
+	where batch between $1 and $1 -- with `=`, the planner may scan the primary key
 	order by batch, job_no limit 1
 ), last_job as (
 	select job_no from job
@@ -260,8 +267,8 @@ first_job as (
 )
 
 -- fragment: outcome_counts
--- Rows (outcome, n) that add up to the number of jobs of batch $1 with each
--- outcome. A null outcome is not shown.
+-- Counts the jobs of batch $1 by outcome, as rows of (outcome, n). An outcome can appear in several
+-- rows, so the caller must sum them, and must ignore rows whose outcome is null.
 select case kind
 	when 'standard' then 'standard'
 	when 'first' then 'first_draft'
@@ -297,8 +304,8 @@ where batch = $1
 	and round = 0
 
 -- name: ui_batch_outcomes
--- How the jobs of batch $1 ended. Each part of the bar has a color (`series`),
--- the `filter` that lists its jobs, and its position and width as fractions.
+-- Data for the stacked bar chart of how the jobs of batch $1 ended. Each segment has a color
+-- (`series`), a URL query that lists its jobs (`filter`), and an `x` and `width` from 0 to 1.
 with legend (place, outcome, series, filter) as (values
 	(0, 'standard', 's2', 'kind=standard&decision=not_needed'),
 	(1, 'first_draft', 's1', 'passed=first&decision=not_needed'),
@@ -320,7 +327,8 @@ with legend (place, outcome, series, filter) as (values
 , counts (outcome, n) as (
 	:outcome_counts
 	union all
-	-- A reopened job counts only with the outcome of its review.
+	-- A job that was sent back to review for a defect is counted twice above: under its
+	-- original outcome, and under that of the review. Subtract the original one.
 	select outcome, -1 from reopened
 ), totals as (
 	select outcome, sum(n) as n
@@ -347,7 +355,8 @@ select json_build_object(
 from pass_counts($1);
 
 -- name: ui_batch_issues
--- Each example is shown with the rest of its sentence, up to 60 characters on each side.
+-- The most common issues in batch $1, each with one flagged passage as an example. `before` and
+-- `after` are the rest of the passage's sentence, up to 60 characters each.
 select json_build_object('rows', json_agg(x order by n_jobs desc, n_reviews desc, source, name))
 from (select source, name, n_jobs, n_reviews, n_not_passed,
 		left(passage, 200) as passage, left(note, 200) as note,
@@ -371,8 +380,11 @@ select json_agg(x) from (
 	select *, 'stakes_rules[' || rule_no || ']' as rule from review_causes($1)) x;
 
 -- name: ui_batch_spot_check
--- The latest spot check of batch $1. `sample` has the defects of the whole reading, and with $2 its
--- other outputs too. `counts` has the totals, unless they would stand beside a sample's bound.
+-- The latest spot check of batch $1, for the batch page.
+--   sample  The outputs with a defect, including those found outside the current sample. If $2 is
+--           not null, the outputs without a defect are listed too.
+--   counts  How many outputs are planned, scored and defective. For a random sample, these cover
+--           only the sample, so that they agree with the defect rate shown beside them.
 with listed as (
 	select job_no, id, is_standard, state, score, reviewer, login, note, position,
 		false as is_outside
@@ -415,7 +427,8 @@ select to_json(x) from (
 	where batch = $1) x;
 
 -- name: ui_batch_targets
--- How many of the model's texts in batch $1 each of the usual targets needs read.
+-- For the form that starts a spot check of batch $1: how many outputs people would have to score
+-- for a target defect rate of 5%, 2% and 1%.
 select json_build_object('n_model', n_model, 'is_all', n_model <= spot_check_size(5), 'targets',
 	array(select json_build_object('target', max(target), 'n', n, 'is_all', n = n_model,
 			'is_chosen', n = n_model and n <= 2 * spot_check_size(5))
@@ -424,7 +437,8 @@ select json_build_object('n_model', n_model, 'is_all', n_model <= spot_check_siz
 from (select count(*) as n_model from model_outputs($1, spot_check_size(1) + 1)) m;
 
 -- name: ui_batch_target
--- What an action needs to know about batch $1. Returns no row if it is unknown.
+-- The facts that the web UI looks up before it acts on batch $1, for example to pause or release
+-- it. Returns no row if the batch is unknown.
 select json_build_object('is_evaluation', exists (select from evaluation where batch = $1),
 	'needs_override', hold_of($1) = 'held'
 		and not exists (select from v_spot_check where batch = $1 and is_target_met))

@@ -1,10 +1,12 @@
--- The last look before a release: who will be written to, and what has changed meanwhile.
+-- The summary that a person sees before releasing a batch: who will get emails, and what has
+-- changed since the spot check.
 --
--- A batch can hold a million outputs, so these functions take arrays of jobs. Conditions on the
--- first and the last of them keep the partitions of other months from being searched.
+-- A batch can hold a million outputs, so these functions take arrays of jobs. Their conditions
+-- `job_no between first_no and last_no` let PostgreSQL skip the partitions of other months.
 
--- The addresses that these jobs write to, as addresses_of_job() in src/cmd/shared/addresses.c finds
--- them. Erased jobs have none. `contacts` usually has the answer, so few messages are parsed.
+-- Returns the recipient addresses of @jobs. Erased jobs have none. The address is usually in
+-- job.contacts, so few payloads need to be parsed. The result must agree with
+-- addresses_of_job() in src/cmd/shared/addresses.c.
 create or replace function recipients_of(jobs bigint[])
 returns table (job_no bigint, address text)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -19,7 +21,8 @@ begin
 		where job_no = any(jobs) and job_no between first_no and last_no
 			and not is_erased(salt) and not exists (
 				select from erasure_request r where r.job_no = j.job_no offset 0)),
-	-- `to` is an address, a variable, or a member of the items of a list.
+	-- Parse each profile's `send.to` setting. It is a literal address, a variable such as
+	-- {{email}}, or a field of each item in a list variable, such as {{owners.email}}.
 	rules as materialized (
 		select profile_sha, target, d.*
 		from (select distinct profile_sha from own) used join profile using (profile_sha)
@@ -59,8 +62,9 @@ begin
 			group by fold_case(match[1])) listed;
 end $$;
 
--- Counts the emails of @jobs and their addresses, ignoring case, and names the first addresses that
--- get several, also together with @other_jobs. src/cmd/shared/addresses.h describes the result.
+-- Counts the emails of @jobs and their distinct recipient addresses, ignoring case. It also lists
+-- up to ten addresses that would get more than one email from @jobs and @other_jobs combined.
+-- src/cmd/shared/addresses.h describes the JSON result.
 create or replace function count_addresses(jobs bigint[], other_jobs bigint[]) returns json
 language sql stable as $$
 	with emails as materialized (
@@ -81,9 +85,9 @@ language sql stable as $$
 	from addresses
 $$;
 
--- How many of the @held outputs of a batch differ from the revision that its latest spot check was
--- drawn from: in their text, their recipients, their `send`, or a value that `send` prints. A
--- reader's own edit of a defect does not count.
+-- Counts the @held outputs of batch @name that have changed since its latest spot check began. It
+-- compares the text, the recipients, the profile's `send` settings and the variables that those
+-- settings use. An edit that fixed a defect found in a spot check is not counted.
 create or replace function count_changed_since_check(name text, held bigint[]) returns bigint
 language plpgsql stable set search_path = draftmill, pg_temp set enable_nestloop = off as $$
 #variable_conflict use_column
@@ -125,7 +129,7 @@ begin
 			union all
 			select job_no, case when printed = '{}' then send_sha
 				else sha256(send_sha || hash_field(array(
-					-- Only the second has the computed values.
+					-- Computed variables are only in formatted_values.
 					select value from unnest(array[variables_of(payload),
 						formatted_values::json]) v, json_each_text(v)
 					where lower(key) = any(printed)
@@ -153,8 +157,10 @@ begin
 	return array(select unnest(jobs) except select dropped_jobs(jobs));
 end $$;
 
--- The profile versions of a batch's held outputs (`n`) and of its undecided_jobs()
--- (n_later). has_newer says that a newer version of the profile is stored.
+-- Returns one row for each profile version that a batch's pending jobs use:
+--   n          how many held outputs use the version
+--   n_later    how many jobs that are running or in review use it
+--   has_newer  whether a newer version of the profile is stored
 create or replace function pending_versions(of_batch text)
 returns table (profile text, profile_sha text, n bigint, n_later bigint,
 	has_newer boolean)
@@ -201,16 +207,16 @@ begin
 	join profile version using (profile_sha);
 end $$;
 
--- What the release of a batch will send. Call it before workers have released the outputs.
---   addresses      count_addresses() of the held outputs, and of the jobs that may pass later
---   senders        [{from, n}]: the held outputs that will be emailed
---   sole_sender    their `from`, if all held outputs have the same
---   n_unsent       the held outputs that will not be emailed, because their version has no `send`
---   n_later        the jobs that are running or in review, and will be emailed if they pass
---   n_since_check  count_changed_since_check()
---   has_sender     whether a sender is running and not paused
---   pause_detail   why not, if all are paused
---   versions       pending_versions(); see include/admin/release_outlook.h
+-- Describes, as JSON, what releasing a batch will send. Call it while the outputs are still held.
+--   addresses      counts of emails and recipients; see count_addresses()
+--   senders        [{from, n}]: how many held outputs will be emailed from each From address
+--   sole_sender    the From address, if all held outputs have the same one
+--   n_unsent       how many held outputs will not be emailed, because their profile has no `send`
+--   n_later        how many jobs are running or in review, and will be emailed if they pass
+--   n_since_check  how many held outputs have changed since the spot check
+--   has_sender     whether a `draftmill send` process is running and not paused
+--   pause_detail   the reason for the pause, if all those processes are paused
+--   versions       the profile versions in use; see include/admin/release_outlook.h
 create or replace function release_outlook(name text) returns json language plpgsql stable
 security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set work_mem = '32MB' set enable_seqscan = on as $$

@@ -1,9 +1,12 @@
--- What there is to read in a batch. A text that a person has approved needs no second reader. A
--- standard text needs one for each language, so one output is its example. Every other text is a
--- model's, and those are the population of a spot check; see spot_checks.sql.
+-- Decides which outputs of a batch people must score in a spot check (see spot_checks.sql):
+--   * Outputs that a person has already approved are left out.
+--   * For a standard text, one output in each language is scored as an example.
+--   * All other outputs were written by a model, and the random sample is drawn from them.
 
--- Who answers for the text of each job that has an output: a `person`, the `standard` text or a
--- `model`. Replacing words approves a text without reading it, which does not count here.
+-- Who is responsible for the text of each output. `author` is:
+--   person    A person approved it. A bulk find-and-replace does not count as an approval.
+--   standard  It is the profile's standard text.
+--   model     A model wrote it, and nobody has approved it.
 create or replace view v_output_author as
 select job_no, batch, case
 	when outcome = 'escalated' or strpos(kept, 'approval_no') > 0 and draft_no = 0
@@ -25,7 +28,7 @@ language sql stable set search_path = draftmill, pg_temp as $$
 	where batch = name
 $$;
 
--- The newest revision and round of the id of job @number.
+-- Returns the newest job, by revision and then round, that has the same id as job @number.
 create or replace function newest_job_of(number bigint) returns bigint language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -33,8 +36,8 @@ begin
 		where own.job_no = number order by k.revision desc, k.round desc limit 1), number);
 end $$;
 
--- The job in which people have read the text of job @number and found no defect, or null. That is
--- the job itself, or an earlier revision from which it has kept the text.
+-- If people have already scored the text of job @number and found no defect, returns the job that
+-- they scored: either @number, or an earlier revision with the same text. If not, returns null.
 create or replace function spot_checked_job(number bigint) returns bigint language plpgsql stable
 set search_path = draftmill, pg_temp as $$
 begin
@@ -50,8 +53,9 @@ begin
 			end);
 end $$;
 
--- @jobs in order, without those whose output was withdrawn. Like dropped_jobs(),
--- it reads one index range for each millisecond in which jobs were numbered.
+-- Returns @jobs, sorted, without those whose output was withdrawn. A job_no begins with a
+-- timestamp, so this groups @jobs by millisecond and does one index range scan for each group,
+-- instead of one lookup for each job.
 create or replace function without_withdrawn_jobs(jobs bigint[]) returns bigint[]
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -72,10 +76,11 @@ begin
 		order by job_no);
 end $$;
 
--- The first @max_rows outputs of a batch that a model wrote and nobody has
--- approved. With @after, only those that follow that job and have not been read.
--- It reads the batch in chunks, so that it can stop early, and can skip the
--- outputs that a rerun has withdrawn without looking up each one.
+-- Returns the first @max_rows outputs of batch @name that a model wrote and nobody has approved. If
+-- the job_no @after is given, it starts after that job, and also skips outputs that people have
+-- already scored as acceptable.
+--
+-- It scans the batch in chunks, so that it can stop early and discard withdrawn outputs in bulk.
 create or replace function model_outputs(name text, max_rows int,
 	after bigint default null)
 returns setof bigint language plpgsql stable security definer
@@ -100,7 +105,7 @@ begin
 		outputs := outputs || array(
 			select job_no from job
 			where job_no = any(chunk)
-			and job_no between chunk[1] and last_no -- skips other months
+			and job_no between chunk[1] and last_no -- skips other months' partitions
 			and case -- the cheapest test comes first
 				when standard = 'used' and (
 					select draft_no = 0 from outcome
@@ -119,8 +124,8 @@ begin
 	return query select unnest(outputs);
 end $$;
 
--- The standard text of a stored profile in one language, as an array with an
--- object for each field: {"en": TEXT, "en-GB": TEXT}.
+-- Extracts a profile's standard text in @language, including regional variants. Returns an array
+-- with one object for each field, such as the subject: [{"en": TEXT, "en-GB": TEXT}, ...].
 create or replace function standard_words(profile_body jsonb, language text)
 returns jsonb language sql immutable as $$
 	select jsonb_agg(case
@@ -140,9 +145,10 @@ returns jsonb language sql immutable as $$
 	) own_language
 $$;
 
--- What people have changed in the text of job @number since it was written,
--- oldest first, or null. The same find-and-replace under the same profile
--- version gives the same item in every job. Any other change is unique.
+-- Returns an identifier for each change that people have made to the text of job @number, oldest
+-- first, or null if there are none. standard_texts() uses them to group texts that were changed in
+-- the same way. A find-and-replace has the same identifier in all jobs of a profile version,
+-- whereas an individual edit is identified by its job_no.
 create or replace function manual_changes(number bigint) returns text[]
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -171,13 +177,12 @@ begin
 			where job_no = history.job_no and verdict = 'edit' offset 0));
 end $$;
 
--- Groups the standard texts among these @outputs of a batch by their wording, so
--- that a person needs to read only the first job of each group. `wording` is a
--- hash of:
+-- Among the @outputs of batch @name, groups those that use the same standard text, so that a spot
+-- check needs only one example of each group. `wording` identifies the group, and is a hash of:
 --   * the language;
---   * the profile's words in that language, or else people's changes to them;
---   * the region, if the profile has a text for any region of the language.
--- Any other change to the profile, such as a new footer, leaves it the same.
+--   * the profile's standard text in that language, or manual_changes() if people edited it;
+--   * the job's region, such as en-GB, if the standard text has regional variants.
+-- Other changes to the profile, such as a new footer, do not affect the hash.
 create or replace function standard_texts(name text, outputs bigint[])
 returns table (wording bytea, example_no bigint, n_jobs int)
 language plpgsql stable set search_path = draftmill, pg_temp
@@ -192,7 +197,7 @@ begin
 		from v_output_author
 		where batch = name
 			and job_no >= first_no
-			and job_no + 0 = any(outputs) -- prevents a lookup for each
+			and job_no + 0 = any(outputs) -- `+ 0` prevents an index lookup per job
 			and author = 'standard'
 	), version as materialized (
 		select profile_sha, language, words::text,
@@ -222,9 +227,9 @@ begin
 	group by hash;
 end $$;
 
--- The jobs of a batch that were not there when the check of draw @number began.
--- It may also return later rounds of older jobs. A job can be stored long after
--- it got its number, so comparing numbers would miss some.
+-- Returns the jobs that were added to a batch after its spot check began, and possibly later rounds
+-- of older jobs. @number is the spot check's draw_no. Looking only for higher job numbers would
+-- miss some, because a job can be stored long after its job_no was assigned.
 create or replace function jobs_since_check(number bigint) returns bigint[]
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 declare
@@ -243,7 +248,8 @@ begin
 			|| first_draw.other_jobs));
 end $$;
 
--- Whether draw @number needs other examples of its batch's standard texts.
+-- A spot check includes one example output for each standard text in its batch. Returns whether the
+-- examples must be picked again, as when a standard text has changed. @number is the draw_no.
 create or replace function needs_other_examples(number bigint) returns boolean
 language plpgsql stable security definer
 set search_path = draftmill, pg_temp as $$
@@ -261,7 +267,7 @@ begin
 	where draw_no = number
 		and other_outputs is not null;
 	if not found then
-		return false; -- a check of 0.3.0 has no examples
+		return false; -- spot checks begun by draftmill 0.3.0 have no examples
 	end if;
 
 	select coalesce(array_agg(wording), '{}'),
@@ -276,12 +282,14 @@ begin
 	where draw_no = number
 		and wording is not null;
 
-	-- The defect may have been in the row or the template of that job.
+	-- An example had a defect, and its job has since been replaced. Pick a new example even if
+	-- the standard text is the same, because the fix may be in the input row or the footer.
 	if is_defect_replaced then
 		return true;
 	end if;
 
-	-- Without a defect, only a new job with a new wording can matter.
+	-- Shortcut: if no example has a defect, new examples are needed only when a job added since
+	-- the spot check began uses a standard text that has no example yet.
 	if defective = '{}' then
 		if not has_new_jobs then
 			return false;
@@ -293,15 +301,17 @@ begin
 		end if;
 	end if;
 
-	-- A wording has no example, or a defective one is no longer in use.
+	-- New examples are needed if a standard text in use has no example, or if the batch no
+	-- longer uses a standard text whose example had a defect.
 	in_use := array(
 		select wording
 		from standard_texts(name, array(select live_outputs(name))));
 	return not (in_use <@ shown and defective <@ in_use);
 end $$;
 
--- Lets job @number be scored although it was not drawn, if a model wrote it and its batch has a
--- spot check. The score is no part of the bound.
+-- Lets people score the output of job @number although it is not in the random sample. The score
+-- does not affect the estimated defect rate. Does nothing unless a model wrote the output and its
+-- batch has a spot check.
 create or replace function add_to_spot_check(number bigint) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -312,9 +322,9 @@ begin
 	having count(*) > 0 on conflict do nothing;
 end $$;
 
--- The outputs of a batch that people have read, but that v_spot_check_sample does not list for its
--- latest check: those of earlier checks, earlier examples, and those that were not drawn. The
--- columns are as in that view.
+-- Returns the outputs of batch @name that people have scored, but that are not in the sample of its
+-- latest spot check. They come from earlier spot checks, from replaced examples of standard texts,
+-- and from add_to_spot_check(). The columns are as in v_spot_check_sample.
 create or replace function read_outside_sample(name text)
 returns table (job_no bigint, id text, is_standard boolean, state text, score smallint,
 	reviewer text, login text, note text) language plpgsql stable
@@ -339,8 +349,9 @@ begin
 		order by v.score, v.at limit 1) s;
 end $$;
 
--- The newest job of each id in which a reading of the batch has found a defect that is neither
--- fixed nor withdrawn. An approval of the very same output fixes nothing until its draft changes.
+-- Returns the defects that the spot checks of batch @name have found, and that are not yet fixed or
+-- withdrawn. Each row has the newest job of the affected id. Approving a defective output without
+-- changing it does not count as a fix.
 create or replace function unfixed_defects(name text)
 returns table (job_no bigint, id text, state text) language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$

@@ -1,22 +1,31 @@
--- Spot checks. A spot check reads a random sample of the outputs of a finished batch
--- that a model wrote and nobody has approved, and bounds the share of those that are defective. The
--- bound holds at 95% only if nobody can choose the sample or decide when to stop. So the size
--- follows from the target, no output can be skipped, a defect is final, and a check that has missed
--- its target stands until the texts were fixed.
+-- In a spot check, people score a random sample of a finished batch's outputs. The result is an
+-- upper bound on the defect rate, with 95% confidence, which must be below a target such as 5%.
+-- Only outputs that a model wrote and nobody has approved are sampled.
 --
--- If the sample is all of them, it is a full reading, which needs no statistics. It has passed once
--- each defect is fixed or withdrawn, and the next draw after a change keeps what was read. Either
--- kind also waits until the example of each standard text was found fine; see spot_check_scope.sql.
+-- The bound is valid only if nobody can choose the sample or decide when to stop, so:
+--   * the target determines the sample size;
+--   * every sampled output must be scored, and a reported defect cannot be taken back;
+--   * a spot check that missed its target cannot be repeated until the texts are fixed.
 --
--- A check is about drafts, without their templates. It names the jobs that had them at the draw,
--- and also speaks for the later revisions that have kept them.
+-- In a small batch, the sample may include all those outputs. Such a full spot check needs no
+-- statistics, and passes once every defect is fixed or withdrawn. In any spot check, people must
+-- also accept one example of each standard text; see spot_check_scope.sql.
+--
+-- A spot check judges the drafts, and not the fixed text around them, such as a footer. It
+-- therefore stays valid for later revisions that keep the same drafts.
+--
+-- Each row of the table spot_check is a draw. The first draw picks the sample of a spot check, and
+-- later draws add outputs to that sample.
 
--- One row for each sampled output of each spot check. `score` is the lowest of its reviewers'
--- scores, so a defect cannot be outvoted. An output that was withdrawn or has expired since the
--- draw must still be scored, or else withdrawing would be a way to skip it. One that was erased
--- before it was scored cannot be read, so start_spot_check() draws a replacement.
--- `job_no` is the job that was drawn. The text and the variables are those of `current_job_no`.
--- The examples of the standard texts, which n_jobs get, have no position and are not in the bound.
+-- One row for each sampled output of each spot check.
+--   job_no          the job that was sampled
+--   current_job_no  the job whose text and variables are shown, which may be a later revision
+--   score           the lowest score from any reviewer, so that a defect cannot be outvoted
+--   is_standard     true for an example of a standard text, which does not affect the defect rate
+--   n_jobs          for such an example, how many jobs got that standard text
+--
+-- Withdrawn and expired outputs must still be scored, so that nobody can skip a bad output by
+-- withdrawing it. If an unscored output is erased, start_spot_check() samples another.
 create or replace view v_spot_check_sample as
 select c.batch, c.check_no, d.position, d.job_no, j.id, s.score, s.reviewer, s.note,
 	case when s.score <= 2 then 'defect' when s.score > 2 then 'acceptable'
@@ -27,7 +36,8 @@ select c.batch, c.check_no, d.position, d.job_no, j.id, s.score, s.reviewer, s.n
 	(select variables_of(payload) from job where job_no = current_job_no) as variables,
 	current_job_no, s.login, d.wording is not null as is_standard, d.n_jobs
 from spot_check c
--- The offset keeps a reviewer's conditions from ever seeing a row of the daily sample.
+-- `sample` also has the daily quality sample, which this view must not reveal. `offset 0` ensures
+-- that those rows are filtered out before any condition in a reviewer's query can see them.
 cross join lateral (select * from sample where draw_no = c.draw_no and (position is not null
 	or wording is not null and draw_no = (
 		select max(draw_no) from spot_check where batch = c.batch)) offset 0) d
@@ -36,15 +46,14 @@ cross join lateral (select current_output_of(d.job_no) as current_job_no offset 
 left join lateral (select * from v_score where job_no = d.job_no order by score, at limit 1) s
 	on true;
 
--- Compares the draft of each of these @jobs of a batch with the text that it
--- started from. Later rounds are left out, so a decision in a review never counts.
--- `change` is:
---   fixed    A rerun or a find-and-replace has changed the draft.
---   edited   A person has edited it.
---   changed  Its row has changed it, or it is new.
---   running  That is not known yet.
---   passed   It is the same, and has passed without a person's approval.
---   null     The job has failed, or a person decides about the same draft.
+-- For is_outdated(): tells whether each of @jobs in batch @name has a different draft than its
+-- previous revision. Jobs of later rounds are skipped. `change` is:
+--   fixed    A rerun or a find-and-replace changed the draft.
+--   edited   A person edited the draft.
+--   changed  The draft is new, or was changed because its input row changed.
+--   running  The job has not finished yet.
+--   passed   The draft is the same, and passed without a person's approval.
+--   null     The job failed, or the draft is the same and was escalated or approved.
 create or replace function draft_changes(name text, jobs bigint[],
 	with_standard_texts boolean)
 returns table (job_no bigint, change text)
@@ -61,7 +70,7 @@ begin
 		left join outcome using (job_no)
 		where batch = name
 			and job_no >= first_no
-			and job_no + 0 = any(jobs) -- prevents a lookup for each
+			and job_no + 0 = any(jobs) -- `+ 0` prevents an index lookup per job
 			and round = 0
 			and (with_standard_texts
 				or (standard = 'used' and draft_no = 0) is not true)
@@ -87,8 +96,9 @@ begin
 		from_no bigint, approval_no bigint, unread boolean);
 end $$;
 
--- Whether one of @jobs has a held or released output, although no job of its id
--- is in the @population from which the sample of batch @name was drawn.
+-- Whether any of @jobs has a held or released output that the spot check of batch @name could not
+-- have sampled. @population lists the jobs that were eligible for the sample. Other revisions of
+-- those jobs also count as eligible.
 create or replace function has_undrawn_output(name text, population bigint[],
 	jobs bigint[])
 returns boolean language sql stable
@@ -114,9 +124,10 @@ set search_path = draftmill, pg_temp as $$
 			in ('held', 'released'))
 $$;
 
--- Whether batch @name still has a draft from the @population of its sample: an
--- id that is pending or released, and that has no job among the @changed ones.
--- A custom plan searches the two arrays as hash tables.
+-- Whether batch @name still uses any of the drafts that were eligible for its spot check.
+--   @population  the jobs that were eligible
+--   @changed     the jobs that have brought a new or changed draft since then
+-- With a custom plan, PostgreSQL searches both arrays as hash tables.
 create or replace function has_unchanged_draft(name text, population bigint[],
 	changed bigint[])
 returns boolean language plpgsql stable set search_path = draftmill, pg_temp
@@ -136,8 +147,8 @@ begin
 			in ('running', 'needs_review', 'held', 'released')));
 end $$;
 
--- Whether the drafts of a batch have changed so much since draw @number that it
--- needs a new check. That depends on whether this check has @passed.
+-- Whether a batch's drafts have changed so much that it needs a new spot check. @number is the
+-- draw_no of the existing spot check. The rules are stricter if that spot check has @passed.
 create or replace function is_outdated(number bigint, passed boolean)
 returns boolean language plpgsql stable security definer
 set search_path = draftmill, pg_temp as $$
@@ -154,7 +165,8 @@ begin
 		return false;
 	end if;
 
-	-- Only a check of 0.3.0 also covers standard texts and people's edits.
+	-- Spot checks begun by draftmill 0.3.0 also sampled standard texts and texts that people
+	-- had edited. Only those spot checks have a null other_outputs.
 	covers_all := draw.other_outputs is null;
 	select bool_or(change = 'fixed'),
 		bool_or(change = 'running'),
@@ -168,7 +180,8 @@ begin
 		return true;
 	end if;
 
-	-- A passed check ends when a draft is changed or added, or still may be.
+	-- A spot check that passed is outdated as soon as any draft is changed or added. It is also
+	-- outdated while a new job is running, because that job may change a draft.
 	if passed then
 		return changed_jobs is not null
 			or has_running_job is true
@@ -176,27 +189,30 @@ begin
 				has_undrawn_output(draw.batch, draw.outputs, passed_jobs);
 	end if;
 
-	-- Any other check stands until only new drafts are left. Otherwise, one
-	-- corrected row would give a check that has missed its target a second try.
+	-- A failed or unfinished spot check is outdated only when none of its original drafts is
+	-- still in use. This keeps a user from getting a second try by correcting one input row.
 	return changed_jobs is not null
 		and not has_unchanged_draft(draw.batch, draw.outputs, changed_jobs);
 end $$;
 
--- The latest spot check of each batch. Its state is:
+-- The latest spot check of each batch. `state` is:
 --   scoring   Some outputs have no score yet, or n_unfixed defects must be fixed first.
---   met       The defect rate is under the target, or the full reading has passed.
---   missed    The check cannot show that.
---   outdated  See is_outdated(). A new check can be drawn once all jobs have finished.
--- is_out_of_reach is true for a missed check, and for one that no further scores can save.
--- bound_percent is rounded up, and max_defective includes the defects that were found. Both are
--- null until the sample is scored. best_bound_percent is the bound if no more defects are found.
--- If the sample is all n_outputs (is_exact), these are exact values rather than bounds. They are
--- about outputs that a model wrote and nobody has approved, unless 0.3.0 began the check. Only then
--- is is_model_only false, and an exact check no full reading. n_standard counts standard texts.
+--   met       The spot check has passed.
+--   missed    The sample has too many defects to show that the defect rate is below the target.
+--   outdated  The drafts have changed, so a new spot check is needed; see is_outdated().
 --
--- The n_total columns add what was read_outside_sample(), so that no correction makes a defect
--- disappear. They have no part in the state or the bound. is_all_fixed says that defects were
--- found, and that each is fixed or withdrawn, and already was when the batch was released.
+-- Other columns:
+--   n_outputs           how many outputs were eligible for the sample
+--   bound_percent       the upper bound on their defect rate; null until the sample is scored
+--   max_defective       the same bound as a number of outputs, including the defects found
+--   best_bound_percent  what the bound will be if no more defects are found
+--   is_out_of_reach     the target is missed, or will be whatever the remaining scores are
+--   is_exact            all eligible outputs were sampled, so the bounds are exact values
+--   is_model_only       false for spot checks of draftmill 0.3.0, in which any output was eligible
+--   is_full_reading     is_exact and is_model_only; it passes once defects are fixed or withdrawn
+--   n_standard          how many examples of standard texts must be scored
+--   n_total_*           counts for display that include outputs scored outside the current sample
+--   is_all_fixed        defects were found, and all were fixed or withdrawn before any release
 create or replace view v_spot_check as
 select batch, check_no, draw_no, state, state = 'met' as is_target_met, target_percent, n_outputs,
 	n_planned, n_checked, n_defects, n_erased, is_exact,
@@ -210,7 +226,8 @@ select batch, check_no, draw_no, state, state = 'met' as is_target_met, target_p
 	n_standard_defects + n_outside_standard_defects as n_total_standard_defects,
 	case when n_defects + n_outside_defects + n_outside_standard_defects = 0 then false
 		when n_standard_defects > 0 then false
-		-- Only its next reader can tell whether a standard text was fixed.
+		-- A standard text that had a defect does not count as fixed until people have
+		-- scored the current example of every standard text.
 		when n_outside_standard_defects > 0 and n_standard_checked < n_standard then false
 		when (select is_all_fixed is not true from batch_release where batch = c.batch)
 			then false
@@ -254,8 +271,9 @@ cross join lateral (
 			or needs_other_examples(draw_no) then 'scoring'
 		else 'met' end as state offset 0) s;
 
--- The next of the usual targets, and the number of outputs that it adds to the sample. Null if the
--- check @c, a row of v_spot_check, cannot be extended.
+-- Suggests a stricter target for spot check @c, which is a row of v_spot_check. Returns the next
+-- lower target among 5%, 2% and 1%, and how many more outputs people would have to score. Returns
+-- null if the spot check has not passed or cannot be made stricter.
 create or replace function stricter_spot_check(c anyelement) returns json
 language sql stable as $$
 	select json_build_object('target_percent', target,
@@ -265,11 +283,13 @@ language sql stable as $$
 	order by target desc limit 1
 $$;
 
--- Stores the draw @d. It adds outputs at random from @candidates to the sample of its check, until
--- that has the size for the target. The order comes from gen_random_uuid(), because a caller could
--- seed random(). The batch's @live outputs supply the examples of its standard texts. An example
--- that has been scored stays, so that no wording is read twice, unless it had a defect and its job
--- was replaced.
+-- Inserts @d into spot_check, and adds random jobs from @candidates to the sample until it is large
+-- enough for the target. It shuffles with gen_random_uuid(), because a caller could rig the sample
+-- by seeding random().
+--
+-- It also picks one example of each standard text from @live, the batch's held and released
+-- outputs. An example that already has a score is reused, to save people from scoring the same text
+-- twice. A defective example is not reused once its job has been replaced.
 drop function if exists draw_spot_check(spot_check, bigint[], text);
 create or replace function draw_spot_check(d spot_check, candidates bigint[], live bigint[],
 	person text)
@@ -307,8 +327,11 @@ begin
 		from standard_texts(d.batch, live) t where d.other_outputs is not null;
 end $$;
 
--- Stores the first @draw of a check. It divides the batch's @jobs into the @live
--- outputs that a model wrote, which are sampled, other outputs, and other jobs.
+-- Starts a spot check by sampling the outputs that a model wrote and nobody has approved. It also
+-- records the batch's other jobs, so that jobs added later can be recognized.
+--   @draw  the row to insert into spot_check
+--   @jobs  the jobs of the batch
+--   @live  those with a held or released output
 create or replace function draw_first_sample(draw spot_check, jobs bigint[],
 	live bigint[], person text)
 returns void language plpgsql set search_path = draftmill, pg_temp
@@ -324,7 +347,8 @@ begin
 	draw.other_outputs := array(
 		select unnest(live) except select unnest(population));
 
-	-- If all must be read, a text that was read before keeps its score.
+	-- If the batch is so small that every output is sampled, reuse earlier scores: where people
+	-- have already accepted the same text in an earlier revision, sample that revision.
 	if cardinality(population) <= spot_check_size(draw.target_percent) then
 		population := array(
 			select coalesce(spot_checked_job(job_no), job_no)
@@ -337,9 +361,9 @@ begin
 	perform draw_spot_check(draw, population, live, person);
 end $$;
 
--- Stores a later @draw of a check. It samples the jobs of the previous draw's
--- population whose ids still have a @live output. An output that was added since
--- stays out, because it had no chance to be in the first sample.
+-- Adds outputs to the sample of an existing spot check. @live lists the batch's held and released
+-- outputs. Those that were added to the batch after the spot check began are not eligible, because
+-- they had no chance to be in the first sample.
 create or replace function draw_further_sample(draw spot_check, live bigint[],
 	person text)
 returns void language plpgsql set search_path = draftmill, pg_temp
@@ -365,8 +389,9 @@ begin
 	perform draw_spot_check(draw, population, live, person);
 end $$;
 
--- Refuses to change the @planned target of a check in this @state to @target,
--- if that would let a person choose when to stop sampling.
+-- Raises an error if a spot check's target may not be changed from @planned to @target. A change is
+-- allowed only after the spot check has passed, because adjusting the sample size to the scores so
+-- far would invalidate the statistics.
 create or replace function require_fair_target(target numeric, planned numeric,
 	state text, has_defect boolean)
 returns void language plpgsql as $$
@@ -414,13 +439,13 @@ begin
 	end if;
 end $$;
 
--- Makes sure that a batch has a spot check with a full sample. It is safe to
--- repeat, because it draws only what is missing:
---   * a new check, if there is none or it is outdated;
---   * more outputs for a stricter @target, if the check was met without a defect;
---   * replacements for erased outputs and outdated examples.
--- @target is in percent. It defaults to that of the latest check, or else to 5.
--- A refusal has the SQLSTATE 55000.
+-- Starts or continues the spot check of batch @name. It is safe to repeat, because it samples only
+-- what is missing:
+--   * a whole new sample, if the batch has no spot check or an outdated one;
+--   * more outputs for a stricter @target, if the spot check passed without a defect;
+--   * replacements for erased outputs, and for outdated examples of standard texts.
+-- @target is the limit on the defect rate, in percent. It defaults to the previous target, or to 5.
+-- If the state of the batch or its spot check forbids sampling, the error has SQLSTATE 55000.
 create or replace function start_spot_check(name text,
 	target numeric default null, actor text default null)
 returns void language plpgsql security definer
@@ -443,14 +468,15 @@ begin
 	end if;
 	perform require_read_committed(), lock_batch(name);
 
-	-- Count first, because running jobs may outdate a check only until they end.
+	-- A running job can make a spot check look outdated temporarily. Count such jobs before
+	-- querying v_spot_check, so that a job that ends in between cannot cause a new sample.
 	select count(*) into n_running
 	from v_unfinished_job
 	where batch = name and canceled_for is null;
 	select * into latest from v_spot_check where batch = name;
 	is_new := not found or latest.state = 'outdated';
 	if latest.is_full_reading and not is_new then
-		target := null; -- reading all outputs meets every target
+		target := null; -- a spot check of all outputs needs no other target
 	end if;
 	target := trim_scale(coalesce(target, latest.target_percent, 5));
 
@@ -475,7 +501,7 @@ begin
 	draw.target_percent := target;
 
 	perform require_stored_jobs(name);
-	-- One statement, so that no job can arrive or finish between these.
+	-- Use one statement, so that all these counts and lists come from the same snapshot.
 	select greatest(n_running, count(*)),
 		array(select live_outputs(name)),
 		coalesce(draw.n_jobs, count_batch_jobs(name)),
@@ -494,8 +520,9 @@ begin
 	end if;
 end $$;
 
--- For release_batch(), which has locked the batch: records the spot check on which the release
--- rests, and refuses it if a check was begun and its target is not met.
+-- Records the release of a batch, together with the result of its spot check. If the batch has a
+-- spot check that has not passed, this raises an error unless @override is true. The caller,
+-- release_batch(), has already locked the batch.
 create or replace function record_release(name text, person text, override boolean) returns void
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set enable_seqscan = on as $$

@@ -1,18 +1,27 @@
--- The web UI's list of jobs. A filter is a JSON object with any of these members:
---   q                                an id, a data subject or a person's name; see jobs_named()
---   batch, status, reason, language  a value of that column of v_job_list
---   status                           or `unfinished`; or `dropped`, if nothing will go out although
---                                    the job was not rejected and nothing failed
---   check, category                  a name from top_issues()
---   passed                           the `result` of first_draft_of(); `caught`, which is `refined`
---                                    or `stopped`; `escalated`, if it went to review because no
---                                    draft passed; or `any`
---   since                            the earliest `day` of first_draft_of()
---   decision                         `approved`, with or without an edit, `not_needed`, `kept` for
---                                    a kept text that needed none, or `pending` if it is not final
---   kind                             `standard` if it got the standard text, or else `model`
---   email                            the state of the job's email in v_email_state, or `none`
---   text                             words for text_matches(); it needs `batch`
+-- Searching and filtering for the web UI's list of jobs. A filter is a JSON object, in which each
+-- key adds one condition:
+--   q         an id, a data subject or a person's name; see jobs_named()
+--   batch     the name of the job's batch
+--   reason    the job's stop reason
+--   language  the job's language
+--   status    a status in v_job_list, or one of:
+--               unfinished  running or parked
+--               dropped     withdrawn, canceled or closed, or its email was canceled
+--   check     the name of a failed check, as top_issues() reports it
+--   category  the category of an issue, as top_issues() reports it
+--   passed    how the loop ended: a `result` of first_draft_of(), or one of:
+--               caught      the result is `refined` or `stopped`
+--               escalated   the job went to review because no draft passed
+--               any         any result
+--   since     a date; the job's text was written on or after it
+--   decision  one of:
+--               approved    a person approved the text, with or without an edit
+--               not_needed  a new text passed without a review
+--               kept        a kept text passed without a review
+--               pending     a person has decided, but the decision is not final yet
+--   kind      `standard` for jobs that got the standard text, or `model` for the others
+--   email     the state of the job's email in v_email_state, or `none`
+--   text      a phrase to find in the job's text; the filter must also have `batch`
 
 -- The rows of the web UI's list of jobs. `status` equals `state`, and is cheaper to filter by.
 -- `reason` is the loop's stop reason, and `canceled_for` says why a job was canceled.
@@ -24,9 +33,12 @@ select job_no, s.id, s.batch,
 	case public_state when 'canceled' then s.reason end as canceled_for
 from v_current_job s;
 
--- How the first draft of job @number's text fared, and which job wrote it: an earlier revision, if
--- the text was kept. `result` is as in pass_counts(), and `day` is the UTC day when the writer
--- ended. Returns no row for a job that the quality metrics leave out, such as a canceled one.
+-- Tells how the critic-refiner loop ended for the text of job @number:
+--   writer_no  the job that wrote the text, which is an earlier revision if the text was kept
+--   day        the UTC date on which that job ended
+--   result     `first` if the first draft passed, `refined` if a later one did, `stopped` if the
+--              checks or the critic accepted no draft, or `other`
+-- Returns no row for a job that the quality metrics leave out, such as a canceled one.
 create or replace function first_draft_of(number bigint)
 returns table (writer_no bigint, result text, day date) language sql stable as $$
 	select writer.job_no,
@@ -78,8 +90,8 @@ end $$;
 
 -- ---- texts ----
 
--- The text that lists show for a job: its output, or else the draft that it has ended with. The
--- `headline` is its subject, or else its first line, without Markdown's marks.
+-- The text that the web UI's lists show for a job: its output, or its final draft if it has no
+-- output. `headline` is the subject, or the first line if there is none, with Markdown removed.
 create or replace function shown_text(number bigint)
 returns table (body text, headline text) language sql stable as $$
 	select body::text, left(regexp_replace(
@@ -93,11 +105,13 @@ returns table (body text, headline text) language sql stable as $$
 	where body is not null
 $$;
 
--- A regular expression for these literal words. Searching, highlighting and replacing all use it.
--- It lists the spellings of each character, because folding the texts would be many times slower,
--- and would lose the positions. It ignores case, Unicode normalization, the full-width forms of
--- ASCII, and the style of quotes and hyphens. A space matches any spaces with at most one line
--- break, so no match leaves its paragraph or its field. It never splits a letter from its accent.
+-- Builds a regular expression that finds the phrase @words, for searching, highlighting and
+-- replacing. The expression:
+--   * ignores differences in case, Unicode normalization, character width, quotes and hyphens;
+--   * lets a space match one line break but not two, so a match stays in one paragraph or field;
+--   * never separates a letter from its accent.
+-- It lists the variants of each character, as in (?:a|A). Normalizing the searched texts instead
+-- would be many times slower, and would shift the positions of the matches.
 create or replace function words_pattern(words text) returns text
 language plpgsql immutable strict as $$
 declare
@@ -182,8 +196,8 @@ end $$;
 
 -- ---- filters ----
 
--- All jobs that match @filter, whose members are listed at the head of this file. The planner
--- inlines this function, and drops the condition of each member that is absent.
+-- Returns all jobs that match @filter, a JSON object that is described at the top of this file. The
+-- planner inlines this function, and removes the conditions for JSON keys that @filter lacks.
 create or replace function matching_jobs(filter jsonb) returns setof v_job_list
 language sql stable as $$
 	select * from draftmill.v_job_list listed
@@ -245,7 +259,8 @@ language sql stable as $$
 		from draftmill.text_matches(filter ->> 'batch', filter ->> 'text')))
 $$;
 
--- The jobs that match a filter with `text`. Unlike matching_jobs(), it is fast enough to count all.
+-- Returns the jobs that match @filter, which must include a text search (the JSON key `text`).
+-- Unlike matching_jobs(), this is fast enough for counting all the matches.
 create or replace function matching_texts(filter jsonb)
 returns table (job_no bigint, status text) language sql stable as $$
 	select * from draftmill.text_matches(filter ->> 'batch', filter ->> 'text') t
@@ -255,7 +270,8 @@ returns table (job_no bigint, status text) language sql stable as $$
 			where l.job_no = t.job_no offset 0))
 $$;
 
--- The candidates_query() of the filter `status`, with %1$L for the status.
+-- For candidates_query(): returns the SQL text of a query for the jobs that may have @status. The
+-- caller passes the text to format(), which replaces %1$L with the status.
 create or replace function status_candidates_query(status text) returns text
 language sql immutable
 return case
@@ -301,10 +317,12 @@ return case
 		select 0::bigint, false $$
 end;
 
--- Returns the text of a query for the jobs that may match one member of a filter.
--- Its rows are (job_no, may_match), and an index has them in the order of job_no.
--- A condition that no index covers goes into may_match instead of `where`, so
--- that find_jobs() can limit how many rows are read. %1$L stands for @value.
+-- Returns the SQL text of a query for the jobs that may match one filter condition, such as @member
+-- = 'language' and @value = 'de'. In the templates below, %1$L stands for @value.
+--
+-- Each query returns (job_no, may_match), and can use an index that is ordered by job_no. Tests
+-- that the index cannot answer go into may_match instead of `where`, so that the `limit` in
+-- find_jobs() bounds the number of rows scanned.
 create or replace function candidates_query(member text, value text)
 returns text language sql stable
 return format(case
@@ -378,8 +396,9 @@ return format(case
 		select job_no, true from job $$
 end, value);
 
--- Extends candidates_query() with the jobs that may match because of an earlier revision or round.
--- Each part of the union is sorted separately, so that a limit can stop its scan early.
+-- Like candidates_query(), but also covers jobs that can match a filter through an earlier job, as
+-- when a kept text had an issue in the revision that wrote it. Each part of the union is sorted
+-- separately, so that a limit can stop its scan early.
 create or replace function candidates_with_kept(member text, value text, direction text)
 returns text language sql stable
 	return format(case when member in ('check', 'category', 'passed', 'decision') then
@@ -389,10 +408,15 @@ returns text language sql stable
 			order by 1 %2$s)'
 	else '%1$s' end, candidates_query(member, value), direction);
 
--- Builds the query for one step of find_jobs(). For each member of @filter, it reads up to $3 rows
--- between the job numbers $1 and $2, starting at $5. It chooses the member that covers the widest
--- range for its cost, where testing a candidate costs $4. It returns that member's candidates, the
--- number of rows read, and the last job read, which is null at the end of the range.
+-- Builds the query that gives find_jobs() its next candidate jobs. The query tries a short index
+-- scan for each condition in @filter, and uses the most selective one. Its parameters are:
+--   $1, $2  the lowest and highest job_no to search
+--   $3      the maximum number of rows for each scan
+--   $4      the cost of testing one candidate against the whole filter
+--   $5      the job_no at which the scans start, which is $1 or $2
+--   $6      the jobs that match the search term `q`
+-- It returns the candidates, the number of rows scanned, and the last job_no scanned. That job_no
+-- is null if the scan reached the end of the range.
 create or replace function search_step_query(filter jsonb, is_ascending boolean)
 returns text language plpgsql stable set search_path = draftmill, pg_temp as $$
 declare
@@ -414,7 +438,8 @@ declare
 			direction, furthest)
 		from jsonb_each_text(members));
 begin
-	-- The limit may cut off some rows of the last job, so that job is always a candidate.
+	-- A job can have several rows in a scan, and the scan's limit may cut off the one that
+	-- matches. So the last job scanned is always included as a candidate.
 	return format($q$
 		select candidates || array_remove(array[last_read], null), n_read, last_read
 		from (%s) scans
@@ -423,19 +448,20 @@ begin
 		limit 1$q$, array_to_string(scans, ' union all '));
 end $$;
 
--- Returns up to @wanted jobs that match @filter and follow job @start, toward newer or older ones.
--- A null @start is the beginning. `stopped_at` is where to continue, or null if there are no more
--- matches. The filter must not have `text`.
+-- Returns one page of up to @wanted jobs that match @filter, in job_no order. The page begins after
+-- job @start, which is null for the first page. `stopped_at` is the @start for the next page, or
+-- null if there are no more matches. For a filter with `text`, use matching_texts() instead.
 --
--- No single index serves every filter, and the planner cannot know that a value is rare in one
--- batch and common in the next, so each step chooses an index anew. The search stops after a fixed
--- amount of work, about 0.1 s, so it can return fewer jobs than there are.
+-- The search proceeds in steps and chooses the best index for each, because the planner cannot know
+-- that a value is rare in one batch and common in the next. It gives up after about 0.1 s of work,
+-- so a page can be short even though more jobs match.
 create or replace function find_jobs(filter jsonb, start bigint, is_ascending boolean, wanted int,
 	out jobs bigint[], out stopped_at bigint)
 language plpgsql stable set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set enable_hashjoin = off as $$
 declare
-	-- The work allowed, and the costs of reading a row and testing a job, in microseconds.
+	-- The search's time budget, and the estimated costs of scanning one row and of testing one
+	-- job against the filter. All three are in microseconds.
 	work_left int := 60000;
 	read_cost constant int := case
 		when filter ? 'check' then 50 -- parses JSON
@@ -473,14 +499,15 @@ begin
 		using low, high, rows_per_step, test_cost,
 			case when is_ascending then low else high end, named;
 
-		-- Test as many against the whole filter as the remaining work allows.
+		-- Test candidates against the whole filter, as many as the time budget allows.
 		n_tested := least(
 			cardinality(candidates),
 			greatest(work_left / test_cost, 25),
 			greatest(wanted - cardinality(jobs), 1000));
 		tested := candidates[:n_tested];
 		if filter ? 'q' then
-			-- An index scan with both arrays would try every pair of their elements.
+			-- Intersect the candidates with the jobs that match `q` here. Given both
+			-- arrays as conditions, an index scan would try every pair of elements.
 			tested := array(select unnest(tested) intersect select unnest(named));
 		end if;
 		jobs := jobs || array(
@@ -501,7 +528,8 @@ begin
 	end if;
 end $$;
 
--- The newest 100 invalid and filtered rows that a search for @name finds.
+-- Searches for @name, such as an id, among the input rows that were skipped because they were
+-- invalid or filtered out. Returns the newest 100 as JSON.
 create or replace function skipped_rows_named(name text) returns json
 language sql stable strict set search_path = draftmill, pg_temp as $$
 	select json_agg(r) from (
