@@ -159,7 +159,7 @@ begin
 	when d.verdict = 'revise' and is_blank(d.note) then
 		array['no_note', 'The verdict revise needs a note that says what to change.']
 	when d.verdict = 'revise' and (select count(*) from review_end where reason = 'revise'
-		and job_no = any(array(select rounds_of(array[d.job_no])))) >= 2 then
+		and job_no = any(array(select * from rounds_of(array[d.job_no])))) >= 2 then
 		array['max_rounds',
 			'This job was already revised twice. Approve, edit or reject it.']
 	-- `revise` creates a job that includes the draft and the note, and must fit in 1 MiB.

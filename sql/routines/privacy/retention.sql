@@ -44,7 +44,8 @@ union all select unnest(jobs) from rollup_queue;
 create or replace function jobs_pruned_with(number bigint) returns bigint[]
 language plpgsql stable as $$
 declare
-	rounds constant bigint[] := number || array(select draftmill.rounds_of(array[number]));
+	rounds constant bigint[] := number
+		|| array(select * from draftmill.rounds_of(array[number]));
 begin
 	return array(select unnest(rounds)
 		union select job_no from draftmill.job where baseline_no = any(rounds));
