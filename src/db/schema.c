@@ -73,6 +73,7 @@ enum { ROUTINES_VERSION = 5 };
 	X(routines/core, provider_batches) \
 	X(routines/core, objections) \
 	X(routines/core, job_views) \
+	X(routines/core, earlier_texts) \
 	X(routines/email, emails) \
 	X(routines/email, sending) \
 	X(routines/email, test_copies) \
@@ -100,7 +101,6 @@ enum { ROUTINES_VERSION = 5 };
 	X(routines/privacy, erasure) \
 	X(routines/privacy, retention) \
 	X(routines/ui, ui) \
-	X(routines/ui, earlier_texts) \
 	X(routines/ui, reviewer_views) \
 	X(routines/ui, search) \
 	X(routines/ui, quality) \

@@ -2,8 +2,8 @@
 -- issues still apply. See batches/kept_texts.sql.
 --
 -- The functions here that are granted to reviewers do not check access to the job, so they must
--- never return its text. reviewer_views.sql uses them to decide which earlier revisions a reviewer
--- is allowed to read.
+-- never return its text. ui/reviewer_views.sql uses them to decide which earlier revisions a
+-- reviewer is allowed to read.
 
 -- Walks back from job @number through its earlier revisions, and returns the first job_no that has
 -- a final text, which may be @number itself. If @must_be_read is true, a text that was produced by
