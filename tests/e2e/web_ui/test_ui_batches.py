@@ -290,6 +290,7 @@ def test_pending_decisions_are_mentioned(stack, olga):
     assert page.texts_of(".big")[1] == "0", "the number of open reviews"
     golden(page.texts_of("dd")[3] + "\n" + page.texts_of("li")[-1])
     assert jobs_behind(olga, page, "decision=pending") == [first]
+    assert "1 review decision" in olga.get(link("deciding", "batch/release")).text
 
 
 def test_outputs_that_will_never_be_released_are_not_counted(stack, olga):
