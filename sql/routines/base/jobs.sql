@@ -18,6 +18,16 @@ $$ select to_timestamp(((n >> 20) + 1735689600000) / 1000.0) $$;
 create or replace function allocate_job_numbers() returns bigint language sql volatile as
 $$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_no_block') & 1044480) $$;
 
+-- Covers @jobs with a few ranges of job_no, so that a caller can scan an index once for each range
+-- instead of once for each job. A range has job numbers that were allocated in the same
+-- millisecond, so it includes few other jobs.
+create or replace function job_ranges(jobs bigint[]) returns table (low bigint, high bigint)
+language sql immutable as $$
+	select min(job_no), max(job_no)
+	from (select unnest(jobs) as job_no) listed
+	group by job_no >> 20
+$$;
+
 -- Whether the personal data of a job or a dead letter is gone, given its column `salt`. Both
 -- `erase` and `prune` delete the salt with the data. The planner inlines this function, so the
 -- partial indexes on `salt is not null` still apply.
@@ -205,6 +215,7 @@ grant execute on routine allocate_job_numbers, previous_revision to draftmill_wo
 grant execute on routine next_revision to draftmill_worker, draftmill_operator;
 grant execute on routine message_of, variables_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine job_ranges to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine job_no_at, job_time, first_round, last_round, has_kept_text, writer_of,
 	newer_revisions, delivery_key to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine job_json to draftmill_worker, draftmill_operator, draftmill_reviewer;

@@ -53,26 +53,37 @@ begin
 			end);
 end $$;
 
--- Returns @jobs, sorted, without those whose output was withdrawn. A job_no begins with a
--- timestamp, so this groups @jobs by millisecond and does one index range scan for each group,
--- instead of one lookup for each job.
+-- Returns @jobs without those whose output was withdrawn.
 create or replace function without_withdrawn_jobs(jobs bigint[]) returns bigint[]
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	return array(
-		with ranges as (
-			select min(job_no) as low, max(job_no) as high
-			from unnest(jobs) job_no
-			group by job_no >> 20
-		)
-		select unnest(jobs) as job_no
+		select unnest(jobs)
 		except
 		select job_no
-		from ranges
+		from job_ranges(jobs)
 		cross join lateral (
 			select job_no from withdrawal
 			where job_no between low and high offset 0
-		) withdrawn
+		) withdrawn);
+end $$;
+
+-- Returns @jobs, sorted, without those that ended with the profile's standard text.
+create or replace function without_standard_texts(jobs bigint[]) returns bigint[]
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return array(
+		select unnest(jobs) as job_no
+		except
+		select job_no
+		from job_ranges(jobs)
+		cross join lateral (
+			select job_no from job
+			where job_no between low and high and standard = 'used'
+			intersect
+			select job_no from outcome
+			where job_no between low and high and draft_no = 0
+		) standard
 		order by job_no);
 end $$;
 
@@ -99,7 +110,7 @@ begin
 			order by batch, job_no limit 1000);
 		exit when chunk = '{}';
 		last_no := chunk[cardinality(chunk)];
-		chunk := without_withdrawn_jobs(chunk);
+		chunk := without_standard_texts(without_withdrawn_jobs(chunk));
 		continue when chunk = '{}';
 
 		outputs := outputs || array(
@@ -107,10 +118,6 @@ begin
 			where job_no = any(chunk)
 			and job_no between chunk[1] and last_no -- skips other months' partitions
 			and case -- the cheapest test comes first
-				when standard = 'used' and (
-					select draft_no = 0 from outcome
-					where job_no = job.job_no
-				) then false
 				when (select state not in ('held', 'released')
 					from v_job_state where job_no = job.job_no
 				) then false

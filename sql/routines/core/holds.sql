@@ -80,10 +80,24 @@ end $$;
 --   - Jobs that were replaced or canceled.
 create or replace function blocked_outputs(name text) returns setof bigint language plpgsql stable
 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+	-- With `=` instead of `between`, the planner may scan all held outputs.
+	first_no constant bigint := (
+		select job_no from output_queue where batch between name and name
+		order by batch, job_no limit 1);
+	last_no constant bigint := (
+		select job_no from output_queue where batch between name and name
+		order by batch desc, job_no desc limit 1);
+	-- Often no job in this range was replaced or canceled, which saves reading the batch.
+	may_have_dropped constant boolean := last_no >= least(
+		(select min(job_no) from replacement where job_no >= first_no),
+		(select min(job_no) from cancellation where job_no >= first_no));
 begin
-	return query select job_no from output_queue where batch = name and due_at <= now()
+	return query
+	select job_no from output_queue where batch = name and due_at <= now()
 	union
-	select dropped_jobs(array(select job_no from output_queue where batch = name));
+	select dropped_jobs(array(select job_no from output_queue where batch = name))
+	where may_have_dropped;
 end $$;
 
 -- The number of outputs that releasing a batch would release now.

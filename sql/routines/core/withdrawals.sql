@@ -155,22 +155,20 @@ begin
 	return 'canceled';
 end $$;
 
--- Returns those of @jobs that were replaced or canceled.
---
--- A plain join would either look up each job separately, or read all replacements ever made.
--- Instead, this uses the fact that a job_no begins with a timestamp: it groups @jobs by
--- millisecond, and does one index range scan for each group.
+-- Returns those of @jobs that were replaced or canceled. It scans job_ranges(), because a plain
+-- join would either look up each job separately, or read all replacements ever made.
 create or replace function dropped_jobs(jobs bigint[]) returns setof bigint
 language sql stable set search_path = draftmill, pg_temp as $$
 	select job_no
-	from (select min(n) as low, max(n) as high
-			from (select unnest(jobs) as n) listed -- in `from`, it would copy them
-			group by n >> 20) ranges,
-		lateral (select job_no from replacement where job_no between low and high
-			union all
-			select job_no from cancellation where job_no between low and high
-			offset 0) d
-	intersect select unnest(jobs)
+	from job_ranges(jobs)
+	cross join lateral (
+		select job_no from replacement where job_no between low and high
+		union all
+		select job_no from cancellation where job_no between low and high
+		offset 0
+	) dropped
+	intersect
+	select unnest(jobs)
 $$;
 
 -- ---- privileges ----

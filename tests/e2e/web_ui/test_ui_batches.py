@@ -198,6 +198,7 @@ def test_a_spot_check_leads_to_a_release(stack, olga):
     page = olga.get(link("q4"))
     assert_says(page)
     assert "/jobs.csv" not in page.html and "data-live" not in page.html
+    assert olga.get(link("q4", "batch/release")).box, "the override"
     assert olga.post("/batch/release", page).status == 409
     assert [olga.post("/batch/spot-check", page, target=bad).status for bad in ("x", 0, 51)] == [
         400,
@@ -206,6 +207,7 @@ def test_a_spot_check_leads_to_a_release(stack, olga):
     ]
     assert olga.post("/batch/spot-check", page, target=5).headers["Location"] == "/read?batch=q4"
     assert_says(olga.get(link("q4")))
+    assert olga.get(link("q4", "batch/release")).box, "the override"
     assert olga.post("/batch/release", page).status == 409
 
     score_sample(stack, "q4")
@@ -273,6 +275,7 @@ def test_added_jobs_call_for_a_new_spot_check(stack, olga):
     assert_says(olga.get(link("grown")))
     plant_held(stack, "grown", 1)
     assert_says(olga.get(link("grown")))
+    assert olga.get(link("grown", "batch/release")).box, "the override"
 
 
 def test_pending_decisions_are_mentioned(stack, olga):
