@@ -57,11 +57,10 @@ select from draftmill.batch where batch = $1 and state = 'paused' and reason = '
 select draftmill.change_batch($1, $2, $3, $4);
 
 -- name: batch_followed_topic
--- A batch can follow a Kafka topic of data changes, which workers must consume before the batch is
+-- A batch can get data changes from a Kafka topic, which workers must consume before the batch is
 -- released. Returns two columns:
---   * the topic that batch $1 follows, which is null unless the batch is on hold;
+--   * that topic ($2 if given, or else the stored one), or null if batch $1 is not on hold;
 --   * whether any worker is running.
--- If the settings name a topic for the batch, it is passed as $2 and overrides the stored topic.
 select case when draftmill.hold_of($1) = 'held' and not exists (
 		select from draftmill.batch where batch = $1 and state = 'canceled')
 	then coalesce($2, (select topic from draftmill.followed_batch where batch = $1)) end,
@@ -81,7 +80,8 @@ select draftmill.release_outlook($1)::jsonb || to_jsonb(x) from (
 select draftmill.held_text_ages($1);
 
 -- name: batch_release
--- $1 is the batch, $2 the actor, and $3 whether to override a spot check.
+-- Releases batch $1 on behalf of the person $2. If $3 is true, it does so even if the batch's spot
+-- check has not met its target.
 select draftmill.release_batch($1, $2, $3);
 
 -- name: batch_release_abandon
@@ -90,9 +90,8 @@ select draftmill.release_batch($1, $2, $3);
 select draftmill.abandon_submissions($1, $2), draftmill.hold_of($1);
 
 -- name: batch_release_result
--- For the summary after batch $1 is released: counts its jobs by state, leaving out replaced jobs.
--- An output that was released and later withdrawn still counts as released. $2, $3 and $4 are
--- copied into the result, under the JSON keys `abandoned`, `emails` and `ages`.
+-- For the summary after batch $1 is released: counts its jobs by state. An output that was released
+-- and later withdrawn still counts as released.
 with counts as (
 	select case when state = 'held' and h.blocker is not null then 'withdrawn'
 			when state = 'withdrawn'

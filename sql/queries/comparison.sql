@@ -5,12 +5,8 @@
 -- Compares evaluation $1 with its baseline batch. Returns null for an unknown evaluation, and
 -- otherwise a JSON object that includes:
 --   changes            The diff between the baseline's profile and the evaluated profile.
---   findings           The differences in metrics and cost. They are not labeled better or worse,
---                      because even a statistically significant difference may not matter.
---   missing_variables  The evaluated profile's variables that jobs lack, among up to 1,000 jobs.
---
--- A job that lacks a required variable never enters the evaluation, so the query looks for such
--- jobs in the baseline batch.
+--   findings           The differences in metrics and cost.
+--   missing_variables  Variables that the evaluated profile declares, but the jobs' data lacks.
 with pairs as materialized (select * from draftmill.v_evaluation_pair where batch = $1),
 counted as (select * from pairs where left_out is null),
 versions as (select side, sha, p.name as profile, count(*) over (partition by side) as n_versions,

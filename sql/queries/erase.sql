@@ -5,9 +5,8 @@
 -- name: erase_request
 select summary from draftmill.request_erasure($1, $2) as summary where summary is not null;
 
--- For the report after the data subject $2 was erased: extends $1, the summary from erase_request,
--- with what may be left of their data. If $2 is an email address, `not_erased` lists the database
--- columns that still contain the address.
+-- After the data subject $2 was erased, this reports what may be left of their data, such as
+-- columns that still contain their email address. It adds these findings to the JSON summary $1.
 -- name: erase_result
 select $1::jsonb || jsonb_strip_nulls(jsonb_build_object(
 	'n_unannounced', (select n from draftmill.unannounced_withdrawals()),

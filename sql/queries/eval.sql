@@ -14,6 +14,6 @@ select draftmill.add_evaluation_job(json_populate_record(null::draftmill.job, $1
 select draftmill.note_rejected_jobs($1, $2);
 
 -- name: eval_missing_variables
--- The required variables of a profile for which some of the jobs $2 have no value. $1 is the
--- profile's JSON.
+-- Lists the variables that a profile requires, but that some of the jobs $2 lack. $1 is that
+-- profile, as JSON.
 select coalesce(json_agg(m), '[]') from draftmill.missing_variables($1, $2) m where is_required;

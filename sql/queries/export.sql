@@ -1,8 +1,8 @@
 -- The queries of `draftmill export`. All but the first three rely on search_path being draftmill.
 
 -- name: export_horizon
--- The time before which all released outputs are committed and safe to export, in Unix
--- milliseconds.
+-- A safe cutoff time for an export, in Unix milliseconds. Every release before that time has been
+-- committed, so the export cannot miss one.
 select (extract(epoch from draftmill.output_horizon()) * 1000)::bigint;
 
 -- name: export_find_batch
@@ -43,8 +43,8 @@ select advance_export_cursor($1, $2, $3);
 'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'),
 
 -- fragment: output_json
--- The JSON that is exported for row `o` of v_output. If draftmill itself emails the output, the
--- JSON has the email's status instead of `delivery_key`.
+-- The JSON that is exported for an output. If draftmill emails the output itself, nobody else
+-- should deliver it, so the JSON has the email's status instead of `delivery_key`.
 case when sender is null then json_build_object(
 	:output_members
 	'delivery_key', delivery_key, 'format', format)
@@ -105,15 +105,15 @@ where is_pruned and ready_at >= $2 and ready_at < $3
 	and not exists (select from withdrawal where job_no = r.job_no);
 
 -- fragment: skipped_rows
--- The invalid and filtered input rows. A filtered row is left out if its id has a job in the batch.
+-- The input rows that were skipped as invalid or by a filter. A row that a filter skipped is not
+-- listed if the batch has a job with the same id.
 from v_skipped_row r where not (state = 'filtered' and exists (
 	select from job_key k where (key = r.first_key or first_key = r.first_key and revision > 0)
 		and (select batch from job where job_no = k.job_no) = r.batch offset 0))
 
 -- name: export_missing
 -- Lists what is missing from an export of batch $1 for the period [$2, $3), with the reasons: jobs
--- without a released output, dead letters, and skipped input rows. A job is left out if a later
--- revision of it was released, or is in this list too.
+-- without a released output, dead letters, and skipped input rows.
 --
 -- A dead letter may not be valid JSON, so the query searches its raw bytes for the batch's name.
 select r.id, case when is_erased(j.salt) then 'erased' else r.state end,
@@ -155,8 +155,7 @@ union all (
 			encode(convert_to('"batch":' || to_json($1), 'UTF8'), 'escape')) > 0)
 	order by source, id, dead_letter_no desc)
 union all
--- The jobs that were submitted, but that no worker has stored. If revision 0 of a job became a dead
--- letter, it is skipped here, because the previous branch of the union lists it.
+-- Submitted jobs that no worker has stored, except those already listed above as dead letters.
 select id, case when canceled_for = 'withdrawn' then 'withdrawn'
 		when canceled_for is not null then 'canceled'
 		when state in ('abandoned', 'dead_letter') then state else 'running' end,
@@ -226,7 +225,7 @@ select json_build_object('id', id, 'state', state, 'reason', reason, 'batch', ba
 order by batch, state, row_no
 
 -- name: export_download_missing_columns
--- Sample rows from which the header of export_download_missing is built.
+-- For the download of jobs without an output: dummy rows whose JSON keys become the column names.
 (select json_build_object('id', null, 'state', null, 'reason', null, 'variables', names::json,
 	'source', null, 'revision', null, 'batch', null)
 from (select min(job_no) as job_no,
@@ -258,7 +257,7 @@ union all (
 	);
 
 -- name: export_download_held_columns
--- Sample rows from which the header of export_download_held is built.
+-- For the download of held outputs: dummy rows whose JSON keys become the column names.
 select json_build_object('id', null, 'text', null, 'fields', names::json)
 from (select min(job_no) as job_no,
 		(select json_object_agg(key, null)::text from json_object_keys(t.fields::json) key)
@@ -268,7 +267,7 @@ from (select min(job_no) as job_no,
 order by job_no;
 
 -- name: export_download_held
--- The texts of the held jobs that match filter $1, for reading_copy() in C, loaded 200 at a time.
+-- For a download: the texts of the held jobs that match the search filter $1.
 select t.text from (select array_agg(job_no) as numbers
 	from (select job_no, row_number() over (order by job_no) / 200 as part
 		from matching_jobs($1) where state = 'held') l

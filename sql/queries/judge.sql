@@ -13,12 +13,9 @@ asked as (select * from draftmill.judgment join wanted using (job_no, first_no, 
 missing as (table wanted except select job_no, first_no, second_no from asked where counts)
 
 -- name: judge_draw
--- Draws the sample that `draftmill judge` rates, from batch $1:
---   * $2 pairs of drafts to measure the effect of the whole loop (100 by default);
---   * as many pairs to measure the effect of the last refinement;
---   * $3 outputs that passed;
---   * in an evaluation, $2 jobs paired with their baseline jobs (all by default).
--- Returns no row if another `draftmill judge` holds the advisory lock.
+-- Picks the drafts of batch $1 that `draftmill judge` will rate. $2 is the sample size for each
+-- kind of comparison between two drafts. $3 is the sample size for rating outputs that passed.
+-- Returns no row if another `draftmill judge` is running and holds the advisory lock.
 select array(select draftmill.draw_judge_sample(kind, $1, n) from (values
 		('loop', coalesce($2::int, 100)), ('last_round', coalesce($2, 100)),
 		('passed', $3::int)) as q (kind, n)
@@ -70,10 +67,8 @@ select draftmill.confirm_judgment($1, $2);
 select draftmill.end_judgment($1, $2, $3);
 
 -- name: judge_summary
--- The judge's results for the sample $1 of batch $3, as JSON. $2 says whether the budget ran out.
--- Two of the JSON keys report how much refinement helped, and what it cost:
---   loop        Covers all steps after a job's first draft.
---   last_round  Covers only the last refinement and the steps after it.
+-- The results of `draftmill judge` for the sample $1 of batch $3, as JSON, including how much
+-- refinement helped and what it cost. $2 is true if the judge ran out of budget.
 :with_sample
 , judged as (select v.*, (select sum(cost_micro_usd) from draftmill.step s
 		where s.job_no = v.job_no and s.step_no > case v.kind when 'loop'

@@ -22,8 +22,8 @@ where starts_with(encode(profile_sha, 'hex'), $1);
 select draftmill.retire_profile(decode($1, 'hex'), $2);
 
 -- name: profile_retired
--- For the output of `profile retire`: the profile version with the hash $1, and a count of its
--- unfinished jobs. $2 and $3 are copied into the result as `was_retired` and `is_in_files`.
+-- For the output of `profile retire`: describes profile version $1, and counts its unfinished jobs.
+-- The caller says whether it was already retired ($2), and whether a profile file has it ($3).
 select to_json(v) from (
 	select *, $2::boolean as was_retired, $3::boolean as is_in_files,
 		(select count(*) from draftmill.queue join draftmill.job using (job_no)

@@ -1,6 +1,5 @@
 -- The queries of `draftmill prune`. See sql/routines/privacy/retention.sql.
--- The first three queries take the cutoff for old data in two forms, one of which may be null: $1
--- is an age in days (retention_days), and $2 is a date (the first day of a month).
+-- The first three cover data that is over $1 days old and from before date $2. Either may be null.
 
 -- name: prune_count
 select draftmill.count_expired($1, $2);

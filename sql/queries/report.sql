@@ -251,7 +251,7 @@ failures as (
 	group by model, class
 	order by model, n desc, class
 ),
--- A job's total time (`elapsed`) and draftmill's overhead (`own`). Both include replaced jobs.
+-- How long jobs took in total (`elapsed`), and how much of that was draftmill's overhead (`own`).
 wall_times as (
 	select wanted as kind,
 		json_build_object('n', coalesce(n, 0),
@@ -312,8 +312,8 @@ select json_build_object(
 		select to_json(issue) from draftmill.top_issues_shown($1) issue),
 	'spending', (select json_build_object('usd', usd, 'purposes', purposes)
 		from spending),
-	-- What checking has caught and cost. If no batch is given, this covers the last 30 days, as
-	-- the dashboard does.
+	-- How many faulty drafts the critic-refiner loop caught, and at what cost. If no batch is
+	-- given, this covers the last 30 days.
 	'worth', draftmill.loop_worth($1,
 		case when $1::text is null then current_date - 29 end),
 	'worse', array(select to_json(found) from draftmill.judge_findings($1) found
@@ -330,8 +330,8 @@ from jobs;
 select to_json(count(*) > 20000) from draftmill.rollup_queue, unnest(jobs);
 
 -- name: report_alerts
--- The firing alerts and the advice, as JSON. $1 maps model names to their retirement dates, in Unix
--- milliseconds.
+-- The firing alerts and the advice for operators, as JSON. To warn about models that a vendor will
+-- retire, it takes $1, a map from model name to retirement date (in Unix milliseconds).
 select json_build_object(
 	'profiles', array(select to_json(p) from draftmill.v_quality_alert_period p
 		order by profile),

@@ -14,13 +14,12 @@ select from draftmill.unfinished_rerun($1) where draftmill.hold_of($1) = 'held';
 select profile_name, count(*) from draftmill.queued_jobs($1) group by 1 order by 1;
 
 -- name: rerun_request
--- $1 is a row of table `rerun` as JSON, and $2 the number of pending jobs.
+-- Requests a rerun of a batch that has $2 pending jobs. $1 is the row for table `rerun`, as JSON.
 select draftmill.request_rerun(json_populate_record(null::draftmill.rerun, $1), $2);
 
 -- name: rerun_sample
--- For the preview of a rerun: a repeatable sample of up to $2 pending jobs of batch $1. Each result
--- row has an array of up to 200 job numbers. The other columns are the same in every row: the size
--- of the sample, the count of all pending jobs, and the batch's mean tokens per call.
+-- For the preview of a rerun: a repeatable sample of up to $2 pending jobs of batch $1, as arrays
+-- of up to 200 job numbers. The other columns serve to estimate the cost of the whole rerun.
 with queued as materialized (select number from draftmill.queued_jobs($1)),
 sample as (
 	select draftmill.first_round(number) as number, (row_number() over () - 1) / 200 as part
@@ -41,7 +40,7 @@ select draftmill.claim_rerun();
 select * from draftmill.begin_rerun_chunk($1);
 
 -- name: rerun_read
--- The request and the progress of rerun $1. `state` is as in rerun/rerun.h.
+-- The options and the progress of rerun $1, as JSON. rerun/rerun.h explains the values of `state`.
 select json_build_object('request', to_json(r)::text, 'from_scratch', cause = 'from_scratch',
 	'n_examined', n_examined, 'n_jobs', n_jobs, 'counts', counts,
 	'usual_calls', usual_calls::text, 'state', case
@@ -66,7 +65,7 @@ from draftmill.rerun_targets(json_populate_record(null::draftmill.rerun, $1), $2
 	lateral (select (t.old).*) job;
 
 -- name: rerun_jobs
--- $1 is a JSON array, with an object for each job to replace; see rerun_put_revision().
+-- Replaces jobs with new revisions, for a rerun. rerun_put_revision() in C builds the JSON in $1.
 select draftmill.rerun_jobs(array_agg(old_no), array_agg(job), array_agg(decode(sha, 'hex')),
 	array_agg(rank))
 from json_to_recordset($1) as (old_no bigint, job draftmill.job, sha text, rank int)

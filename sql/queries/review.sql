@@ -55,9 +55,8 @@ select count(*) from v_decision
 where reviewer = $1 and at >= current_date and state in ('pending', 'final');
 
 -- name: review_issues
--- The open and the cleared issues of job $1's draft. `is_list_full` means that a critique listed
--- the maximum number of issues, so there may be more. For critiques that draftmill 0.4.0 or earlier
--- stored, the test for that is `n_cut > 0`.
+-- The issues in job $1's draft: those still open, and those that the critic has since cleared.
+-- `is_list_full` means that the critic listed as many issues as it may, so there could be more.
 select json_build_object('open', json_agg(shown order by rank) filter (where not is_cleared),
 	'cleared', json_agg(shown order by rank) filter (where is_cleared),
 	'n_cleared', count(*) filter (where is_cleared),
@@ -67,9 +66,8 @@ select json_build_object('open', json_agg(shown order by rank) filter (where not
 from standing_issues($1);
 
 -- name: review_earlier
--- The review of job $1 shows an earlier job's text for comparison. This returns that job, who
--- approved its text, and who last edited it. An approval or edit counts even if a new revision
--- revoked it during its undo period.
+-- When job $1 is reviewed, the page may show an earlier job's text for comparison. This returns the
+-- earlier job, who approved its text, and who last edited that text.
 select json_build_object('job_no', earlier_no::text,
 	'approved_by', case when (decided).verdict in ('approve', 'edit') then decider else (
 		select with_login(reviewer, login) from v_approval where job_no = earlier_no) end,
@@ -100,12 +98,12 @@ select to_json(body) from draft where job_no = $1
 select earlier_rejection($1);
 
 -- name: review_sent_by
--- The name $2 of the person who sent job $1 to review, followed by their database login.
+-- A label for the person who sent job $1 to review: their name, which is $2, and database login.
 select to_json(with_login($2, sent_by_login($1)));
 
 -- name: review_change_request
--- Who sent the previous round of job $1 back, and why. The cause is a reviewer's request for
--- changes, a low score, or an outdated approval (see return_stale_approval()).
+-- If job $1 exists because an earlier job's text was sent back, this returns who sent it back and
+-- why: a request for changes, a low score, or an approval that is out of date.
 with own as (select parent_no, failed_spot_check from job where job_no = $1)
 select to_json(t) from (
 	select with_login(reviewer, login) as reviewer, note, null as score,

@@ -107,8 +107,7 @@ select json_build_object('skipped_rows', draftmill.skipped_rows_named($1));
 -- show_record, combines them into one JSON object.
 
 -- fragment: record_status
--- `status` has the job's current state, who caused it, and when. It uses `taken_back`, which is the
--- job's cancellation if there is one, and otherwise its withdrawal.
+-- The job's current state, who caused it, and when.
 taken_back as (
 	select * from (
 		select 1 as rank, reason, actor, login, note, at
@@ -177,9 +176,8 @@ status as (
 ),
 
 -- fragment: record_kept
--- What job $1 reuses from earlier revisions: the text, the critic's verdict, a person's edit or an
--- approval. `origins` names the job that each of these came from. A reused verdict or approval is
--- listed only if job $1 has finished and did not need a new one.
+-- A new revision can reuse an earlier revision's text, critic's verdict, manual edit or approval.
+-- This finds which of them job $1 reused, and the job that each came from.
 kept as (
 	select v_kept.*,
 		(select body from draftmill.final_text($1::bigint)) <> (
@@ -430,7 +428,7 @@ waits as (
 -- Everything that is recorded about job $1, as one JSON object.
 --   $2  a JSON map from each stop reason to a sentence that explains it
 --   $3  the job's input, which is copied into the result as `input`
---   $4  like $2, but the query appends the name of the limit that the job reached
+--   $4  a second such map, whose sentences the query completes with the limit that the job reached
 with
 :record_status
 :record_kept

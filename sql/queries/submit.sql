@@ -5,9 +5,9 @@
 array(select r from json_populate_recordset(null::draftmill.input_row, $1) r)
 
 -- name: submit_sourceless
--- draftmill 0.4.0 stored some jobs with an empty `source`, and new jobs with the same id must use
--- it too (see core/campaigns.sql). Returns the positions of the input rows that this applies to. $1
--- is a JSON array of input rows, in which the key `job_no` holds the row's position.
+-- Finds the input rows in the JSON array $1 whose id was stored with an empty `source`, the default
+-- up to draftmill 0.4.0. Their new jobs need an empty `source` too, or the ids would count as new.
+-- Returns the positions of those rows, which the caller supplies as `job_no`.
 select draftmill.keeping_empty_source(
 	array(select j from json_populate_recordset(null::draftmill.new_job, $1) j));
 
@@ -19,7 +19,7 @@ select * from draftmill.plan_rows(
 	, $2, $3);
 
 -- name: submit_apply
--- Carries out what submit_plan previews, and takes the same $1 to $3. $4 is the actor.
+-- The real run of the dry-run query submit_plan, with the same parameters plus the actor, $4.
 select * from draftmill.apply_rows(
 	:input_rows
 	, $2, $4, may_wait => true, past_day => $3);
@@ -57,10 +57,9 @@ from json_to_recordset($1) as r (item int, id text, source text),
 where k.sha is not null;
 
 -- name: submit_other_versions
--- A change to a profile's `campaign` or `once_per` can make known ids look new. So that `submit`
--- can warn about this, it finds the versions of profile $1 that had:
---   * a campaign other than $2, the current one; or
---   * `once_per: batch`, unless the current version has that too ($3).
+-- Changing a profile's `campaign` or `once_per` setting can make ids that were already submitted
+-- look new. For a warning about that, this finds versions of profile $1 with other settings. $2 is
+-- the current campaign, and $3 is true if the profile now has `once_per: batch`.
 select array_agg(profile_sha) from draftmill.profile
 where name = $1 and (body::json ->> 'campaign' is distinct from $2
 	or not $3 and body::json ->> 'once_per' = 'batch');
@@ -92,11 +91,8 @@ select max(customer) from draftmill.v_job_label where job_no = $1;
 select from draftmill.invalid_row where batch = $1 limit 1;
 
 -- name: submit_store_invalid
--- Records the input rows of batch $1 that were invalid or filtered out, and deletes outdated
--- records. The other parameters are JSON arrays:
---   $2  the input rows to record
---   $3  the first keys of corrected input rows, whose old records are deleted
---   $4  the submitted files; see store_invalid_rows()
+-- Records the input rows of batch $1 that were invalid or filtered out (the JSON array $2). First
+-- it deletes such records that are outdated; store_invalid_rows() explains how $3 and $4 pick them.
 select draftmill.store_invalid_rows($1,
 	array(select r from json_populate_recordset(null::draftmill.invalid_row, $2) r),
 	array(select json_array_elements_text($3)::uuid),
@@ -106,8 +102,8 @@ select draftmill.store_invalid_rows($1,
 select draftmill.record_submit_again($1, $2);
 
 -- name: submit_probable_cost
--- Estimates what $3 new jobs of profile $1 will cost, from up to 1,000 recently finished jobs. If
--- at least 20 of those used the profile version $2 (in hex), the rest are ignored. Returns:
+-- Estimates what $3 new jobs of profile $1 will cost, from recently finished jobs. It prefers jobs
+-- that used the same profile version, whose hash is $2. Returns:
 --   * how many jobs the estimate is based on;
 --   * the generator's cost and the refiner's cost, in micro-USD before discounts;
 --   * all other costs, in micro-USD.
@@ -145,9 +141,9 @@ where is_same or (select count(*) from recent where is_same) < 20;
 -- name: submit_budget
 -- The spending limits that apply to batch $1, in micro-USD. Returns:
 --   * the batch's budget, and its spending so far;
---   * the workers' daily cap, and today's spending;
---   * whether the batch's budget has ever been set to the amount $3.
--- If no worker is running, the daily cap is $2, which comes from the settings (0 means no cap).
+--   * the running workers' daily cap (or $2 if none is running), and today's spending;
+--   * whether --budget ($3) was already applied once, so that repeating a command does not undo
+--     a later increase of the budget.
 select (select budget from draftmill.batch where batch = $1),
 	coalesce((select (spent_usd * 1e6)::bigint from draftmill.v_spend where batch = $1), 0),
 	coalesce((daily_cap_usd * 1e6)::bigint, case
@@ -168,8 +164,8 @@ select (select budget from draftmill.batch where batch = $1),
 select draftmill.change_batch($1, null, $2, $3);
 
 -- name: submit_hold
--- Puts batches on hold on behalf of $2, and returns those that are held. $1 maps each batch to
--- `required`, `if_possible` or `none`. It is an error if a required hold is not possible.
+-- Puts batches on hold on behalf of the person $2, and returns the held ones. The JSON object $1
+-- says whether each batch needs a hold: `required`, `if_possible` or `none`.
 select batch, draftmill.hold_batch(batch, $2)
 from (select key as batch from json_each_text($1::json)
 	where value = 'required' or coalesce(draftmill.hold_of(key) = 'held', value = 'if_possible'
@@ -184,7 +180,7 @@ select draftmill.begin_submission(
 	);
 
 -- name: submit_expect
--- $1 is the submission, $2 a JSON array of its jobs, and $3 the actor.
+-- Adds the jobs in the JSON array $2 to submission $1, on behalf of the person $3.
 select draftmill.expect_jobs($1,
 	array(select j from json_populate_recordset(null::draftmill.expected_job, $2) j), $3);
 

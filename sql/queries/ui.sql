@@ -1,8 +1,8 @@
 -- The general queries of the web UI. Each of its queries returns at most one JSON value.
 
 -- name: ui_session
--- Runs once on each new connection. For a reviewer, names such as `job` and `draft` resolve to the
--- views of routines/ui/reviewer_views.sql.
+-- Sets the search_path of each new connection. Logins that are not operators get the restricted
+-- views in routines/ui/reviewer_views.sql in place of tables such as `job`.
 select set_config('search_path', case when exists (select from pg_roles
 		where rolname = 'draftmill_operator' and pg_has_role(oid, 'usage'))
 	then 'draftmill, pg_temp' else 'draftmill_reviewer, draftmill, pg_temp' end, false);

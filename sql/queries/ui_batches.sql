@@ -1,9 +1,8 @@
 -- The queries of the web UI's batches page and batch page.
 
 -- fragment: batch_details
--- Joins that add details to a batch `b`, which is a row of v_batch_status plus the column
--- is_sending. They are costly, so apply them only to the batches that are shown. The first join
--- sorts by batch so that the planner uses the index on batch, even if one batch has most jobs.
+-- Joins that add details to batch `b`. They are costly, so use them only for the batches on screen.
+-- The first join has `order by batch` to make the planner use the index on job.batch.
 left join lateral (select profile, left(encode(profile_sha, 'hex'), 7) as version from job j
 	where j.batch >= b.batch and j.batch <= b.batch
 	order by j.batch desc, job_no desc limit 1) newest_job on true
@@ -20,9 +19,8 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 		where c.batch = b.batch and at <= started_at order by change_no limit 1) as creator,
 	(select to_jsonb(r) || jsonb_build_object('actor', with_login(actor, login))
 		from batch_release r where r.batch = b.batch) as release,
-	-- Estimate how much more budget the batch needs, from the average cost of its finished
-	-- jobs, not counting standard texts. The cost comes from the rollups, because spent_usd
-	-- includes interrupted calls. Evaluations have no rollups, so they do use spent_usd.
+	-- Estimate how much more budget the batch needs, from the average cost per job so far.
+	-- Prefer the cost in the rollups, because spent_usd is inflated by interrupted calls.
 	case when budget_usd is not null then nullif(greatest(0, ceil(spent_usd - budget_usd
 		+ coalesce((select sum(total) / 1e6 from rollups('call', b.batch, null)
 			where item = 'cost'), spent_usd)
@@ -31,8 +29,7 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 			daily_cap, settings, sending}'::text[], waiting_for) as urgency
 		where status in ('running', 'incomplete') and w.batch = b.batch and urgency > 0
 		order by urgency limit 1) as obstacle,
-	-- Why jobs are waiting on a provider's batch API. Problems, such as an error or a spent
-	-- budget, sort before the two normal reasons.
+	-- Why jobs are waiting on a provider's batch API. Problems, such as errors, come first.
 	(select json_agg(w order by waiting_for in ('provider', 'gathering'), since)
 		from v_provider_wait w where w.batch = b.batch and n_done < b.n_jobs)
 		as provider_waits,
@@ -187,8 +184,7 @@ select ages::jsonb || jsonb_build_object(
 from held_text_ages($1) ages;
 
 -- name: ui_batch_versions
--- The profile versions that the pending jobs of batch $1 use. release_outlook() returns the same
--- `versions`, but is slower because it computes much else.
+-- The profile versions that the pending jobs of batch $1 use.
 select json_build_object('versions', json_agg(version))
 from pending_versions($1) version;
 
@@ -218,11 +214,11 @@ select json_agg(x) from (
 	order by j.job_no limit 5) x;
 
 -- fragment: reopened_outputs
--- Defines the CTE `reopened`, with one row for each output of batch $1 that was sent back to review
--- because a person found a defect. `outcome` is how the job had originally ended.
+-- Defines the CTE `reopened`: the outputs of batch $1 that went back to review because a person
+-- found a defect. `outcome` is how each job had originally ended.
 --
--- Each such review creates a new round. Few jobs are later rounds, so the query starts from those,
--- and `offset 0` keeps the planner from scanning all jobs instead.
+-- Reopening creates a child job (with parent_no set). Child jobs are rare, so the query finds them
+-- first, and `offset 0` keeps the planner from scanning all jobs instead.
 first_job as (
 	select job_no from job
 	where batch between $1 and $1 -- with `=`, the planner may scan the primary key
@@ -380,11 +376,8 @@ select json_agg(x) from (
 	select *, 'stakes_rules[' || rule_no || ']' as rule from review_causes($1)) x;
 
 -- name: ui_batch_spot_check
--- The latest spot check of batch $1, for the batch page.
---   sample  The outputs with a defect, including those found outside the current sample. If $2 is
---           not null, the outputs without a defect are listed too.
---   counts  How many outputs are planned, scored and defective. For a random sample, these cover
---           only the sample, so that they agree with the defect rate shown beside them.
+-- The latest spot check of batch $1, for the batch page. `sample` normally lists only the outputs
+-- with a defect. If $2 is set, it also lists the other outputs of the spot check.
 with listed as (
 	select job_no, id, is_standard, state, score, reviewer, login, note, position,
 		false as is_outside

@@ -69,8 +69,8 @@ page as (
 ),
 
 -- fragment: compared_sides
--- Two rows for each pair in `page`: the final drafts of the baseline and of the candidate, with
--- their flagged passages. Drafts are shown because an output may contain private values.
+-- The two final drafts of each compared pair of jobs, with their flagged passages. The page shows
+-- drafts rather than outputs, because outputs can contain the values of private variables.
 sides as (
 	select place, side, number::text as job_no, passed,
 		micro_usd / 1e6 as usd,

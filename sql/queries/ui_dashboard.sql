@@ -222,8 +222,8 @@ with
 		(4, 'this_year', date_trunc('year', now())::date, current_date)
 	) preset (place, name, since, until)
 ),
--- The links to preset periods. If two of them match the selected dates, only the first is marked as
--- the current one.
+-- The links to preset periods, such as "this month". Two presets can have the same dates (in
+-- January, this month and this year), in which case only the first can be highlighted.
 period_links as (
 	select name, since as first_day, until as last_day,
 		(since, until) = (period.first_day, period.last_day)
@@ -300,5 +300,5 @@ with
 select to_json(costs) from costs order by day, batch, model, purpose;
 
 -- name: ui_quality
--- $1 is a profile, or null for all.
+-- The data for the quality page. If $1 is set, it covers only that profile.
 select ui_quality($1);

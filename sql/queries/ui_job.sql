@@ -2,7 +2,7 @@
 -- query show_record has read from the same snapshot.
 
 -- name: ui_job_page
--- The details for the job page that neither show_record nor ui_timeline.sql provides.
+-- Extra details for the page of job $1, such as its customer, models and cost.
 with record as (select $2::jsonb as r),
 calls as (select x.* from record, jsonb_to_recordset(r -> 'calls')
 	as x (call_no int, role text, requested_model text, model text, cost_usd numeric))
@@ -38,28 +38,28 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 		from jsonb_path_query(r, '$.request.sources[*] ? (@.type() == "object")') s),
 	'has_one_short_source', r #> '{request,sources,1}' is null
 		and length(r #>> '{request,sources,0,text}') < 2000,
-	-- The figures, such as amounts, in the final text. If a reviewer edited the text, they are
-	-- stored with a null draft_no, once the edit can no longer be undone.
+	-- The figures, such as amounts, in the final text. A text that a reviewer edited is not a
+	-- draft, so its figures have a null draft_no.
 	'figures', (select json_agg(f order by at)
 		from v_figure f where job_no = $1 and case when r #>> '{status,verdict}' = 'edit'
 				and r -> 'decisions' <> '[]'
 			then draft_no is null
 			else draft_no = (r #>> '{outcome,draft_no}')::int end),
-	-- job_view_load() in C loads only finished jobs, so supply the variables of others here.
+	-- The variables of an unfinished job. For a finished job, job_view_load() gets them.
 	'unfinished_variables', case when r -> 'outcome' = 'null' and not is_unchecked
 		then r #> '{input,variables}' end)
 from record, job j, v_job_label l,
-	-- The job starts from an earlier revision's text, which no worker has checked yet.
+	-- Whether the job reuses an earlier revision's text, and has yet to finish checking it.
 	coalesce(r #>> '{status,state}' in ('running', 'parked') and j.round = 0
 		and r #>> '{kept,plan}' <> 'write', false) as is_unchecked
 where j.job_no = $1 and l.job_no = $1;
 
 -- name: ui_job_withdraw
--- $2 is the operator's name, and $3 the note.
+-- Withdraws job $1 on behalf of operator $2, with the note $3.
 select to_json(withdraw($1::bigint, $2, $3));
 
 -- name: ui_job_not_held
--- Why job $1 cannot be edited, as a code. The UI's translations have the texts, under `not_held`.
+-- Why job $1 cannot be edited. Returns a code, which the web UI turns into an error message.
 select to_json(case when exists (select from replacement where job_no = $1) then 'replaced'
 	when hold_of(batch) = 'released' then 'released' else 'other' end)
 from job where job_no = $1;

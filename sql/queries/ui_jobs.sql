@@ -52,7 +52,7 @@ select json_build_object(
 from found;
 
 -- name: ui_jobs_by_text
--- One page of 20 results of a text search, at offset $2. It counts all matches for the totals.
+-- One page of 20 results of a text search, at offset $2, and the total number of matching jobs.
 with found as materialized (
 	select coalesce($2::int, 0) as n_before, count(*) as n,
 		count(*) filter (where status = 'held') as n_held,
@@ -75,8 +75,8 @@ select json_build_object(
 from found;
 
 -- name: ui_jobs_skipped_rows
--- Up to 100 input rows that were skipped as invalid or filtered out. They are looked up by the
--- search term `q` in $1. If that finds none, they are looked up by the `batch` and `status` in $1.
+-- Up to 100 input rows that were skipped as invalid or filtered out. The JSON filter $1 selects
+-- them by its search term `q` or, if it has none, by its `batch` and `status`.
 select coalesce(skipped_rows_named($1::jsonb ->> 'q'), (select json_agg(r) from (
 	select * from v_skipped_row
 	where (batch, state) = ($1::jsonb ->> 'batch', $1::jsonb ->> 'status')

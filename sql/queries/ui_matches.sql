@@ -2,7 +2,7 @@
 
 -- name: ui_matches_list
 -- The jobs that a bulk action will process: those that match filter $1 and are not released. They
--- are encoded in one string for matches.c, such as "17.0.*18.0.*" for jobs 17 and 18.
+-- are returned as one string, which src/ui/pages/matches.c parses.
 select json_build_object('list', string_agg(job_no || '.0.*', '' order by job_no))
 from matching_texts($1) where status <> 'released';
 
@@ -27,8 +27,8 @@ select to_json(x) from (
 	from job join v_job_label using (job_no), shown_text(job_no) where job_no = $1) x;
 
 -- name: ui_matches_ids
--- Turns $1, a list of jobs from matches.c, into JSON, and adds the id of each job. An entry of the
--- list has a job_no and any failed checks, in the form "JOB_NO.CHECKS*".
+-- For the page of a bulk action: converts the list of jobs $1 to JSON, and looks up each job's id.
+-- $1 is a string with one "JOB_NO.FAILED_CHECKS*" entry per job.
 select json_agg(json_build_object('no', part[1], 'checks', part[2],
 	'id', (select id from job where job_no = part[1]::bigint)))
 from regexp_matches($1, '(\d+)\.([^*]*)\*', 'g') part;

@@ -32,8 +32,8 @@ from coalesce($1::text, (select batch from draftmill.submission where batch <> '
 	order by submission_no desc limit 1)) as wanted;
 
 -- name: ui_evaluate_lock
--- Takes a lock for user $1, so that a double click starts only one evaluation. Returns the time ten
--- seconds ago. If the user has started the same evaluation since then, this request is a duplicate.
+-- A double click must not start two evaluations, so this serializes the requests of user $1 with a
+-- lock. It returns the time ten seconds ago, and the caller looks for a duplicate since then.
 select to_json(now() - interval '10 seconds')
 from pg_advisory_lock(hashtextextended(draftmill.ui_key() || $1, 1));
 

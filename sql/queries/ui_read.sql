@@ -1,21 +1,16 @@
 -- The queries of the web UI's page on which people read and score the texts of a spot check.
 
 -- name: read_batch
--- Whether batch $1 is on hold, and whether its spot check is outdated. Returns no row for an
--- unknown batch. Computing `is_outdated` can take a scan, so it is done only when a person first
--- opens the page. Later requests skip it by passing the page's `part` parameter as $2.
+-- Whether batch $1 is on hold, or no row for an unknown batch. If $2 is null, it also checks
+-- whether the batch's spot check is outdated, which can require a slow scan.
 select json_build_object('batch', $1::text, 'status', hold_of($1), 'is_outdated', $2::text is null
 	and exists (select from v_spot_check where batch = $1 and state = 'outdated'))
 where exists (select from batch where batch = $1) or hold_of($1) is not null
 	or exists (select from spot_check where batch = $1);
 
 -- name: read_progress
--- The progress of the spot check of batch $2. `waiting` lists what reviewer $1 scores next: job $3,
--- then the standard texts, and then the rest. The rest are shuffled differently for each reviewer,
--- so that several people can share the work.
---
--- When a spot check is repeated after a correction, its progress restarts at zero, unless people
--- are reading the whole batch instead of a sample.
+-- The progress of the spot check of batch $2. `waiting` lists the next jobs for reviewer $1 to
+-- score, with job $3 first. Each reviewer gets a different order, so that they can share the work.
 select to_json(t) from (select counts.*, counts.n_checked + 1 as position, is_exact,
 	is_model_only, is_full_reading, c.n_planned - c.n_checked as n_remaining,
 	target_percent::text, n_standard, n_standard_checked + 1 as standard_position,
@@ -51,8 +46,8 @@ select json_agg(json_build_object('job_no', n::text, 'is_beyond', true))
 from model_outputs($1, 2, $2) n;
 
 -- name: read_text
--- Finds the output to show to a person who scores job $1 in a spot check. `is_gone` is true if that
--- output has been withdrawn or replaced.
+-- Job $1 may have been revised since it was sampled for a spot check, so this finds which job's
+-- output to show for scoring. `is_gone` is true if that output has been withdrawn or replaced.
 select json_build_object('shown_no', shown::text, 'newest_no', newest::text,
 	'is_gone', shown <> newest or exists (select from withdrawal where job_no = shown))
 from current_output_of($1) shown, newest_job_of($1) newest;

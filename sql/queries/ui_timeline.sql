@@ -5,7 +5,7 @@
 -- $1 is the job_no, and $2 is the job's JSON, which show_record has read from the same snapshot.
 
 -- fragment: timeline_job
--- Begins each timeline query. `this` is the row of job $1, and `r` its JSON from show_record.
+-- Begins each timeline query. `this` is the row of job $1, plus its audit trail as JSON in `r`.
 with this as (
 	select job.*, $2::jsonb as r from job where job_no = $1::bigint),
 
@@ -117,8 +117,7 @@ entries (kind, x) as (
 
 -- fragment: timeline_remarks
 -- The job's drafts and critiques, for the timeline. `remarks` is a numbered list of each draft's
--- problems: its failed checks, and then the critic's issues, each with any dispute by the refiner.
--- The critic's rulings on disputes can also be stored as issues, but are left out of this list.
+-- problems: first its failed checks, and then the critic's issues.
 rules as (select (body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold
 	from this left join profile using (profile_sha)),

@@ -5,8 +5,8 @@
 -- job_no, and an array of the chosen job numbers. A null array means every job in that range.
 
 -- name: verify_prepare
--- Fail instead of skipping rows that row-level security hides. Lock `job` before the snapshot is
--- taken, because a partition that is dropped afterward would look like lost data.
+-- Raise an error if row-level security would hide rows. Lock `job` before taking the snapshot,
+-- because a partition that is dropped during verification would look like lost data.
 set local row_security = off; lock table job in access share mode;
 
 -- name: verify_chunks
@@ -40,17 +40,15 @@ where high > $1::bigint and low <= $2::bigint and month not in (select month fro
 order by month;
 
 -- name: verify_links
--- Finds records of people's actions that were added, changed or deleted without a matching link in
--- their hash chain. The parameters are those of expected_links(). The result has the VIOLATION_
--- columns of include/db/snapshot.h.
+-- Detects tampering with the records of people's actions, by comparing them with their hash chain.
+-- Returns a row for each violation. See expected_links() for the parameters.
 with link as materialized (
 	select l.*, hash = link_hash(l) as is_intact from chain_link l
 	where job_no between $1::bigint and $2::bigint
 			and ($3::bigint[] is null or job_no = any($3))
 		or $5::boolean and job_no is null and ($3 is null or batch = $4::text)),
--- The stored links of the hash chain that can still be verified. A link is skipped if the row that
--- it protects was in a dropped partition. A link's `seal` is a hash of personal data, so the seal
--- is ignored if that data has been erased.
+-- The stored links of the hash chain, except those for rows whose partition has been dropped.
+-- `seal` is a hash of personal data, so it is ignored once that data has been erased.
 stored as (
 	select job_no, batch, table_name, digest, case when seal is not null
 		and not exists (select from erasure e where e.job_no = l.job_no)
@@ -61,7 +59,7 @@ stored as (
 			where relnamespace = 'draftmill'::regnamespace and relkind = 'p')
 		or exists (select from job j where j.job_no = l.job_no)),
 -- The differences between the stored hash chain and the recomputed one. The hash of personal data
--- (`seal`) needs the job's salt, so it is not compared if the job's partition has been dropped.
+-- (`seal`) cannot be recomputed without the job's row, so it is ignored if that row is gone.
 unmatched as (
 	select job_no, batch, table_name, sum(sign) as surplus
 	from (select *, 1 as sign from expected_links($1, $2, $3, $4, $5)

@@ -1,9 +1,8 @@
 -- The queries that tell a waiting command what it is waiting for.
 
 -- name: wait_causes
--- What the jobs of batch $1 are waiting for, such as a missing API key. $2 lists the stages to
--- include, such as `intake`. For a paused batch, `cause` also says why it is paused.
--- `provider_waits` lists the waits for a provider's batch API, with those caused by problems first.
+-- What the jobs of batch $1 are waiting for, such as a missing API key. Only jobs in the processing
+-- stages $2, such as `intake`, are counted.
 select coalesce(json_agg(x order by cause), '[]') from (
 	select batch, waiting_for, n_jobs, concat_ws(' ', waiting_for, case waiting_for
 			when 'paused' then coalesce(b.reason, 'lost_commits') end) as cause,

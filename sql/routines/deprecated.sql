@@ -7,9 +7,9 @@ drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], 
 drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
 	boolean[], bigint[]);
 
--- The old signature of place_jobs(), for workers of 0.3.0 and 0.4.0, which pass one array for each
--- column. It must return only verdicts that those workers understand. A null @need_holds means a
--- 0.3.0 worker, for which the newer reasons to refuse a job are reported as `reserved`.
+-- The old signature of place_jobs(), for workers of 0.3.0 and 0.4.0. Workers of 0.3.0, which omit
+-- @need_holds, do not know the newer reasons for refusing a job. They get the older verdict
+-- `reserved` instead.
 create or replace function place_jobs(keys uuid[], shas bytea[], numbers bigint[],
 	revisions bigint[], first_keys uuid[], batches text[], holds boolean[],
 	have_ended boolean[], kept_from bigint[] default null, need_holds boolean[] default null,
@@ -45,7 +45,7 @@ language sql as $$
 	from draftmill.load_outputs(array[number], array[action])
 $$;
 
--- For the workers of 0.2.0. A null result tells them to skip a duplicate job.
+-- Workers of 0.2.0 call this for a duplicate job. It always returns null, so they skip the job.
 create or replace function canceled_in(number bigint) returns text language sql return null::text;
 
 -- ---- removed or renamed ----

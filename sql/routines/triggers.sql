@@ -1,4 +1,4 @@
--- All triggers. Their functions are in the files of their subjects.
+-- All triggers. Each trigger function is defined in the file of the feature that it belongs to.
 --
 -- Replacing a trigger blocks writes to its table, so this file is applied last, and only when it
 -- has changed or a migration has run.
@@ -60,9 +60,9 @@ create or replace trigger enqueue_rollup after insert on review_end referencing 
 create or replace trigger enqueue_rollup after insert on replacement referencing new table as added
 	for each statement execute function enqueue_rollup();
 
--- Adds the hash chain trigger (see base/chain.sql) to the tables that record people's actions.
--- Review decisions and their undos are hashed elsewhere. Some tables are listed with a column, such
--- as ('judgment', 'verdict'). Their rows are hashed only once that column is filled in.
+-- Adds the hash chain trigger (see base/chain.sql) to the tables that record people's actions. An
+-- entry such as ('judgment', 'verdict') means that a row of `judgment` is not hashed until its
+-- column `verdict` is set.
 do $$
 declare
 	template constant text := 'create or replace trigger %I after %s on %I '

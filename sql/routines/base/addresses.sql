@@ -75,9 +75,9 @@ begin
 		local_part, literal, label) then
 		return true;
 	end if;
-	-- Binary formats put a length byte before a string, and that byte can look like a letter of
-	-- a longer address. So also accept the address if it follows its own length. Avro doubles
-	-- that length, and MessagePack adds 160.
+	-- Binary formats put a length byte before a string. If that byte looks like a letter, the
+	-- address seems to be part of a longer one. So also look for the address preceded by its
+	-- length n, encoded as n, 2n (Avro) or 160 + n (MessagePack).
 	return words ~ '[\x01-\x08\x0b\x0c\x0e-\x1f]' and exists (
 		select from unnest(array[n_bytes, 2 * n_bytes, 160 + n_bytes]) as prefix
 		where strpos(words, draftmill.fold_case(chr(prefix)) || address) > 0);

@@ -28,8 +28,8 @@ create or replace function link_hash(l chain_link) returns bytea language sql st
 	return hash_of('chain_link', l.previous, hash_field(l.link_no), hash_field(l.job_no),
 		hash_field(l.batch), hash_field(l.table_name), l.digest, l.seal);
 
--- Appends link @l to a hash chain after the link @earlier, and returns @l with its hash filled in.
--- If @earlier is null, the caller must have set l.previous to the hash of the last stored link.
+-- Computes the hash of the new chain link @l, and returns the completed link. The hash covers that
+-- of the preceding link, @earlier. If @earlier is null, l.previous supplies the preceding hash.
 create or replace function follow_link(earlier chain_link, l chain_link) returns chain_link
 language plpgsql immutable as $$
 begin

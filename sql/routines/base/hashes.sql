@@ -1,7 +1,7 @@
 -- The hashes of the audit trail that the database computes or checks itself.
 
 -- ---- hashes, as include/record/row.h defines them ----
--- Each function is a single expression, so the planner inlines it.
+-- The hash functions below are single expressions, so that the planner inlines them.
 
 create or replace function hash_field(text) returns bytea language sql stable
 	return convert_to($1, 'UTF8');
@@ -38,9 +38,9 @@ language sql stable
 
 -- ---- checking an output ----
 
--- Detects tampering with an output before it is delivered. There is one row for each job that is
--- not erased. is_intact is true if the job has an output, and the job, the text, the approval and
--- the release all match their stored hashes. A seal is the salted hash of a row's personal data.
+-- Detects tampering with an output before it is delivered. is_intact is true if the job has an
+-- output, and the job, its output, its approval and its release all match their stored hashes.
+-- Erased jobs are left out.
 create or replace view v_output_integrity as
 select job_no, (
 	j.seal = hash_of('seal', variadic j.salt::bytea || personal_id || array[

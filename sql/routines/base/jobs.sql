@@ -35,9 +35,9 @@ create or replace function is_erased(salt personal_bytea) returns boolean
 language sql immutable parallel safe
 return salt is null;
 
--- Returns the job's JSON from a stored Kafka message, removing any byte order mark or CloudEvents
--- envelope. Two choices keep calls fast: PL/pgSQL caches the plan, and `immutable` keeps `migrate`
--- from attaching planner settings to the function.
+-- Returns the job's JSON from a stored Kafka message, without any byte order mark or CloudEvents
+-- envelope. It is PL/pgSQL so that its plan is cached. Keep it `immutable`, or `migrate` will add
+-- `set` clauses, which slow down every call.
 create or replace function message_of(payload bytea) returns json
 language plpgsql immutable strict as $$
 declare
@@ -64,8 +64,8 @@ returns json language sql stable strict as $$
 	from json_each(offsets::json)
 $$;
 
--- Converts @j, a row of `job` or of the reviewers' view of `job`, to the JSON that query_load_job()
--- reads in C. The web UI and the sender share this function, so a preview matches the sent email.
+-- Converts the job row @j to the JSON that query_load_job() reads in C. The web UI and the sender
+-- share this function, so that a preview matches the sent email.
 create or replace function job_json(j anyelement) returns jsonb language sql stable as $$
 	select jsonb_build_object('source', j.source, 'id', j.id, 'revision', j.revision,
 		'round', j.round, 'stakes', j.stakes, 'standard', j.standard, 'today', j.today,
@@ -96,9 +96,8 @@ language sql stable as $$
 	select * from draftmill.job_key where first_key = identity and (revision > 0 or round > 0)
 $$;
 
--- Returns the revisions of an id that are newer than revision @than, with one row for each round.
--- @identity is the id's first_key. The result includes submitted revisions that no worker has
--- stored yet. For those, job_no is null and `expected_in` names their batch.
+-- Lists the jobs of the id @identity whose revision is higher than @than. If a job was submitted
+-- but no worker has stored it yet, its job_no is null, and `expected_in` names its batch.
 create or replace function newer_revisions(identity uuid, than bigint)
 returns table (key uuid, revision bigint, round int, job_no bigint, expected_in text)
 language sql stable as $$
@@ -110,7 +109,7 @@ language sql stable as $$
 	where first_key = identity and revision > 0 and revision > than offset 0
 $$;
 
--- Returns all revisions and rounds of an id. One that is submitted but not stored has no job_no.
+-- Lists all jobs of an id. A submitted job that no worker has stored yet has a null job_no.
 create or replace function known_revisions(identity uuid)
 returns table (key uuid, revision bigint, round int, job_no bigint) language sql stable as $$
 	select key, revision, round, job_no from draftmill.jobs_of_id(identity)

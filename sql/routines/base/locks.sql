@@ -4,8 +4,8 @@
 -- review or batch that the call touched, so we follow two rules:
 --   * People and workers coordinate only through row locks. Other locks are unsafe, because any
 --     login can take an advisory lock, or take a ROW EXCLUSIVE table lock through PREPARE.
---   * A function that takes a lock in a person's transaction calls limit_idle_time(), unless that
---     lock can delay nothing but an export.
+--   * A function that takes a lock in a person's transaction calls limit_idle_time(), which ends
+--     a forgotten transaction. Locks that can only delay an export are exempt.
 
 -- Sets a one-minute idle timeout for the current transaction, unless the session already has one. A
 -- timeout on draftmill's roles is not enough, because their members do not inherit role settings.
@@ -47,10 +47,8 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 $$;
 
 -- Describes what the backend with pid @waiter is waiting for, such as "a row of table job, which is
--- locked by database process 123 (ana, psql)". Returns null if the backend is not waiting.
---
--- The waiting client cannot commit until this call returns, so lock_timeout keeps the call itself
--- from getting stuck on a lock.
+-- locked by database process 123 (ana, psql)". Returns null if the backend is not waiting. The
+-- short lock_timeout keeps this diagnostic query from getting stuck on a lock too.
 create or replace function describe_wait(waiter int) returns text language sql stable
 security definer set search_path = draftmill, pg_temp set lock_timeout = '100ms' as $$
 	select format('%s, which is locked by database process %s (%s)', coalesce((

@@ -30,7 +30,7 @@ begin
 	end if;
 end $$;
 
--- Formats a person as "name (login)", because only the database login is authenticated.
+-- Formats a person as "name (login)". Anyone can claim a name, so the database login is shown too.
 create or replace function with_login(name text, login text) returns text language sql immutable
 	return name || coalesce(' (' || login || ')', '');
 

@@ -49,7 +49,7 @@ begin
 	if ahead not between 0 and 24 then
 		raise exception 'ahead must be between 0 and 24, not %', ahead;
 	end if;
-	-- Serialize callers with a table lock, because any login could hold an advisory lock.
+	-- Let one caller in at a time. We avoid advisory locks, which any user could take and keep.
 	lock table migration in share update exclusive mode;
 	for i in 0..ahead loop
 		month := date_trunc('month', now() at time zone 'UTC') + make_interval(months => i);

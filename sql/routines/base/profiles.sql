@@ -1,4 +1,4 @@
--- Stores and retires profile versions, and records the initial size of their critic's prompts.
+-- Stores and retires profile versions, and records baselines for detecting prompt growth.
 
 -- Raises an error that says who retired the profile version, if it is retired.
 create or replace function require_active_profile(version bytea) returns void
@@ -47,8 +47,8 @@ begin
 end $$;
 
 -- Stores a profile version for a command such as `draftmill submit`, or raises an error if that
--- version is retired. Views cast some of the profile's JSON values to integers, so those values are
--- validated here. One bad profile would otherwise break the views.
+-- version is retired. It checks that settings such as pass_score are integers, because views cast
+-- them, and would fail on a single bad profile.
 create or replace function store_profile(body text, actor text default null) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare

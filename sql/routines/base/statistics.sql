@@ -1,5 +1,5 @@
--- The statistics of reports, alerts, evaluations and spot checks. None of these reads a table.
--- A parameter @z is the width of an interval in standard deviations.
+-- Statistical functions for reports, alerts, evaluations and spot checks. None reads a table. The
+-- parameter @z is always a z-score, such as 1.96 for 95% confidence.
 
 -- ---- proportions ----
 

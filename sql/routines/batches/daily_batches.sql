@@ -30,9 +30,8 @@ begin
 	end loop;
 end $$;
 
--- Returns the batch that daily_batch() chooses, after storing its budget and hold if they are
--- missing. If a person's transaction has locked the batch, they cannot be stored, and `name` is
--- returned as null.
+-- Returns today's batch for a mapping (see daily_batch()), and sets up the batch's budget and hold
+-- if needed. `name` is null if that setup is blocked by another transaction's lock on the batch.
 create or replace function open_daily_batch(mapping text, day_budget bigint, holds boolean,
 	out name text, out is_held boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -43,8 +42,8 @@ begin
 	select * into b from batch where batch = daily.name;
 	if (daily.budget is not null and b.budget is null)
 		or (daily.is_held and b.hold is null) then
-		-- Workers take turns here, so they cannot make each other's try_lock_batch() fail.
-		-- It fails only if a person's transaction has locked the batch.
+		-- Workers queue on lock_budgets() first, so try_lock_batch() can fail only if a
+		-- person's command has locked the batch.
 		perform lock_budgets();
 		daily := daily_batch(mapping, day_budget, holds);
 		b := try_lock_batch(daily.name);

@@ -9,12 +9,9 @@
 -- An event is postponed while its job is locked, so events may be applied out of order. That is
 -- harmless, because each event contains the whole row, and the newest one wins.
 
--- Whether change event @e is stale, compared with the newest event seen for source row @r. It is
--- stale in either of these cases:
---   * Its Kafka offset is lower, or its partition differs. An event with a newer timestamp is
---     exempt, because the topic must have been recreated or repartitioned.
---   * Its LSN is lower, as when Debezium repeats changes after a crash. An event with a newer
---     commit time is exempt, because it must come from a new database server.
+-- Whether change event @e is older than the newest event already seen for source row @r, judging by
+-- Kafka offset and by LSN. Both can start over, on a new topic or database server, so an event with
+-- later timestamps is never considered old.
 create or replace function is_old_event(e row_event, r followed_row) returns boolean
 language sql immutable as $$
 	select (e.timestamp_ms <= r.timestamp_ms
@@ -65,11 +62,10 @@ begin
 	return r;
 end $$;
 
--- Handles a stale change event, and usually returns `ignored`.
+-- Handles a change event that is older than one already seen, and usually returns `ignored`.
 --
--- The exception is a replayed event that created a job before change data capture was turned on. If
--- no source row has that job's id any more, the job is obsolete. This function then cancels the job
--- and returns `canceled`, or returns `later` if the job is locked.
+-- The event may have created a job before change data capture was turned on. If no row of the
+-- source table has that job's id any more, the job is canceled.
 create or replace function follow_old_event(e row_event) returns text language plpgsql as $$
 declare
 	identity constant uuid := delivery_key(e.source, e.id, 0);
@@ -128,8 +124,8 @@ begin
 		nextval('submission_no'));
 	j.key := delivery_key(e.source, e.id, p.revision);
 	j.first_key := delivery_key(e.source, e.id, 0);
-	-- Dead letters are matched to expected jobs by message_sha. That is not needed here,
-	-- because the worker cancels an invalid job itself, so store a dummy value.
+	-- A dummy value is enough. message_sha serves to find the job of a dead letter, which is
+	-- not needed here, because the worker cancels an invalid job itself.
 	j.message_sha := uuid_send(j.key);
 	select p.revision, p.batch, e.sha, e.source, e.id, e.profile_sha
 		into j.revision, j.batch, j.sha, j.source, j.id, j.profile_sha;
@@ -173,8 +169,8 @@ begin
 	for p in select * from apply_rows(inputs, false, 'mapping ' || e.mapping, false)
 		where inputs <> '{}'
 	loop
-		-- `escapes_budget` means that the job can be held only by leaving its batch's
-		-- budget. There is no user to ask, so it stays in that batch, without a hold.
+		-- `escapes_budget` warns that holding the job would move it to another batch and
+		-- budget. There is no user to ask, so leave it in its batch, without a hold.
 		if p.action in ('write', 'replace', 'resend', 'escapes_budget') then
 			p.action := case when expect_event(e, p, daily.name)
 				then 'repeat' else 'later' end;

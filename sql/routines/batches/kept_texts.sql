@@ -9,11 +9,9 @@
 -- decision needs the job's lock, and is refused once there is a newer revision. `rerun` takes that
 -- lock before it reads the text, and at intake place_jobs() checks again which job has the text.
 
--- For each new revision, finds the earlier job whose text it can reuse (`source_no`). That is
--- normally the id's newest job with a text. Nothing is returned for a revision that must be written
--- from scratch.
---
--- The arguments are parallel arrays with one element for each new revision, and `n` is its index.
+-- For each new revision, finds the earlier job whose text it can reuse (`source_no`), if any. That
+-- is normally the id's newest job with a text. The arguments are parallel arrays, and the result
+-- column `n` is an index into them.
 create or replace function text_sources(identities uuid[], new_revisions bigint[],
 	new_shas bytea[] default null) returns table (n bigint, source_no bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -50,8 +48,8 @@ begin
 					where body is not null or (ended).stop_reason = 'referred'
 					offset 0
 				) with_text),
-				-- A revision that a person made, such as an edit, can be reused
-				-- even if no worker has run it yet.
+				-- If a person created this revision, for example by editing, it
+				-- already contains a text before any worker has run it.
 				case when kept::json ->> 'cause' not in ('rerun', 'row')
 					then first_round(job_no) end)
 			end as source_no
@@ -75,9 +73,8 @@ create or replace function text_source(identity uuid, new_revision bigint,
 	new_sha bytea default null) returns bigint language sql stable
 return (select source_no from text_sources(array[identity], array[new_revision], array[new_sha]));
 
--- Returns the last reviewer who objected to job @number, and their note. To object is to report a
--- defect, request changes or reject the job. Earlier rounds of the job count too. `reviewer` is
--- null if nobody has objected.
+-- Returns the last reviewer who rejected job @number, requested changes or reported a defect, and
+-- their note. Earlier rounds of the job count too. `reviewer` is null if there is none.
 create or replace function review_request(number bigint, out reviewer text, out note text)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -93,15 +90,15 @@ begin
 	end if;
 end $$;
 
--- Counts the refiner's objections (disputes and questions) in job @number that the critic has not
--- cleared. This is for jobs whose loop was cut short. For others, read outcome.open_objections.
+-- Counts the refiner's unresolved objections in job @number. Use this for a job that was
+-- interrupted, because a finished job has the count in outcome.open_objections.
 create or replace function count_open_objections(number bigint) returns bigint language sql stable
 set search_path = draftmill, pg_temp
 return (select sum(n_disputes + n_questions) from step where job_no = number)
 	- (select coalesce(sum(n_cleared), 0) from critique where job_no = number);
 
--- Finds the later revisions that reused the text of job @number, but did not finish, and left an
--- objection open. An objection is a dispute or question that the refiner puts to the critic.
+-- Finds the later revisions that reused the text of job @number, and were interrupted while an
+-- objection from the refiner was still unresolved.
 create or replace function interrupted_objections(number bigint) returns table (job_no bigint)
 language sql stable as $$
 	select later.job_no
@@ -115,9 +112,8 @@ $$;
 drop function if exists is_text_of_output, job_to_load(bigint, bytea),
 	revisions_to_load(bigint, bytea), current_text(bigint, bytea);
 
--- Returns job @first_no, which must be a first round, as JSON for revision_read() in C. The JSON
--- key `version` holds the job's whole profile, or null if the profile's hash is in @known_versions.
--- An erased job has no payload.
+-- Returns job @first_no, a first round, as JSON for revision_read() in C. The JSON includes the
+-- job's profile, unless the caller already has it and lists its hash in @known_versions.
 create or replace function stored_job(first_no bigint, known_versions bytea[])
 returns table (job json) language sql stable as $$
 	select to_json(draftmill.job_json(j) || jsonb_build_object(
@@ -163,9 +159,8 @@ begin
 		from final_text(number)), '{}');
 end $$;
 
--- Checks that nobody has tampered with the stored output of job @number. Its hashes must be valid,
--- and its text (@output_body) must contain every field of the job's final text. @body and @fields
--- come from final_text(). Returns no row if there is nothing to compare.
+-- Checks that nobody has tampered with @output_body, the stored output of job @number. The output
+-- must have valid hashes, and must contain the job's final text (@body and @fields).
 create or replace function output_matches_text(number bigint, output_body text,
 	body text, fields text)
 returns table (matches boolean) language sql stable as $$
@@ -340,7 +335,7 @@ begin
 				or (plan = 'critique' and (ended).stop_reason <> 'needs_approval'))
 		limit 1
 	) approval (job_no, reviewer, login, override, unread) on true
-	-- If the job has not run yet, fall back on the approval recorded in `job.kept`.
+	-- If no approval was found above, use an earlier revision's, as recorded in `job.kept`.
 	cross join lateral (
 		select coalesce(approval.job_no, kept.approval_no) as approved_no
 	) approved;
@@ -354,11 +349,9 @@ return (select t.text from current_texts(array[number]) t);
 
 drop function if exists source_to_keep(uuid, bigint, bytea, boolean);
 
--- Returns the job whose text an incoming revision must reuse, or null to write a new text.
--- @corrected_no is the job that the revision corrects, if any. A text is reused if:
---   * the revision is a correction that comes from `draftmill submit` (@is_row);
---   * the revision is a correction from another producer, and the text needs a review; or
---   * a person has decided on the text, or a person or the generator has asked for its review.
+-- Returns the earlier job whose text an incoming revision must reuse, or null to write a new text.
+-- A correction from `draftmill submit` (@is_row) always reuses the text of the job it corrects
+-- (@corrected_no). Other revisions reuse a text only if it was reviewed or needs a review.
 create or replace function source_to_keep(identity uuid, new_revision bigint, corrected_no bigint,
 	is_row boolean) returns bigint
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -372,14 +365,11 @@ begin
 			or source_no = corrected_no and text -> 'review_reason' is not null);
 end $$;
 
--- Checks incoming revisions (@jobs) for place_jobs(), and returns a verdict for each one that
--- cannot be stored as it is:
---   keeps              The worker must rebuild the job from the earlier text returned in `kept`,
---                      or from scratch if `kept` is null.
---   follows_rejection  The job needs a review, because of the rejection returned in `kept`.
---   later              The earlier job with the text is locked, so the worker must try again.
--- @are_rows says which jobs come from `submit`. @versions are the hashes of the profiles that the
--- worker already has, which need not be returned.
+-- At intake, finds the new revisions among @jobs that must inherit a text or a rejection from an
+-- earlier revision. The `verdict` tells the worker what to do before it can store the job:
+--   keeps              Rebuild the job from the text in `kept`, or from scratch if that is null.
+--   follows_rejection  Mark the job for review, because of the earlier rejection in `kept`.
+--   later              Try again, because the earlier job is locked.
 create or replace function texts_to_keep(jobs new_job[], are_rows boolean[], versions bytea[])
 returns table (number bigint, verdict text, kept json)
 language plpgsql set search_path = draftmill, pg_temp set enable_nestloop = off as $$

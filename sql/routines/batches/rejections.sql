@@ -5,9 +5,8 @@
 -- A revision that reuses an earlier text inherits the rejection along with the text; see
 -- kept_texts.sql. For a revision written from scratch, rejection_to_keep() looks the rejection up.
 
--- Returns who rejected or withdrew job @number, if anyone did. A job that is still in Kafka has no
--- job_no, so it is found by its idempotency key, @own_key. A rejection counts even if a newer
--- revision arrived during the reviewer's undo period.
+-- Returns who rejected or withdrew job @number, if anyone did. A job can be withdrawn while it is
+-- still in Kafka and has no job_no, so it is also looked up by its idempotency key, @own_key.
 create or replace function rejection_of(number bigint, own_key uuid)
 returns table (action text, actor text, login text, note text, at timestamptz)
 language sql stable as $$
@@ -61,15 +60,15 @@ begin
 	end loop;
 end $$;
 
--- The earlier rejection that forces a new revision into review, or null. It is JSON in the format
--- of current_text(), without a text.
+-- If a new revision needs a review because an earlier one was rejected, returns who rejected it and
+-- why. The JSON has the format of current_text().
 create or replace function rejection_to_keep(identity uuid, new_revision bigint) returns json
 language sql stable
 return (select json_build_object('from_no', job_no::text, 'sent_by', actor, 'note', note)
 	from standing_rejection(identity, new_revision));
 
--- Describes the earlier rejection that sent job @number to review, for display, or returns null. It
--- leaves out the note, so reviewers may call it for any job.
+-- For display: if job @number is in review because an earlier revision was rejected, describes that
+-- rejection. It omits the note, which may be private, because reviewers can call this for any job.
 create or replace function earlier_rejection(number bigint) returns json
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select json_build_object('job_no', r.job_no::text, 'revision', r.revision, 'action', action,

@@ -129,7 +129,7 @@ begin
 			union all
 			select job_no, case when printed = '{}' then send_sha
 				else sha256(send_sha || hash_field(array(
-					-- Computed variables are only in formatted_values.
+					-- formatted_values supplies the computed variables.
 					select value from unnest(array[variables_of(payload),
 						formatted_values::json]) v, json_each_text(v)
 					where lower(key) = any(printed)

@@ -70,9 +70,8 @@ returns table (last_no bigint, place text, blocker text) language sql stable as 
 		limit 1) p (place)
 $$;
 
--- For each job, returns the text that its next revision can reuse, as JSON from current_texts(). If
--- there is no text but an earlier rejection still requires a review, the JSON describes that
--- rejection instead. Jobs with neither are left out.
+-- For each job, returns JSON with what its next revision inherits: the text to reuse, or else an
+-- earlier rejection that forces a review. Jobs with neither are left out.
 create or replace function texts_to_revise(numbers bigint[], known_versions bytea[] default '{}')
 returns table (number bigint, text json)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -157,12 +156,10 @@ begin
 end $$;
 
 -- Replaces the jobs @numbers, all from one batch, with their next revisions (@jobs), and queues the
--- new jobs. @content_shas and @ranks give each new job's content hash and scheduling priority. An
--- old job and its replacement can never both be released.
+-- new jobs. An old job and its replacement can never both be released.
 --
--- Raises an error if an old job is no longer pending, so lock the jobs before reading their texts.
--- It also refuses a held output that may be on its way out: one whose batch was released, or is
--- affected by lost commits.
+-- Raises an error if an old job is no longer pending, or if its release may already be under way.
+-- Callers should therefore lock the old jobs before reading their texts.
 create or replace function rerun_jobs(numbers bigint[], jobs job[], content_shas bytea[],
 	ranks int[]) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -184,8 +181,8 @@ begin
 		raise object_in_use using message = 'a job is no longer pending';
 	end if;
 
-	-- Close the old reviews and withdraw the held outputs. Running jobs and pending decisions
-	-- need no action, because a newer revision stops them.
+	-- Close the old jobs' reviews and withdraw their held outputs. An old job that is still
+	-- running needs no action, because the newer revision blocks its release.
 	perform close_review(number, why) from unnest(pending.reviews) number;
 	with ended as (
 		delete from output_queue q where job_no = any(pending.held)
@@ -374,10 +371,9 @@ begin
 	return r.rerun_no;
 end $$;
 
--- Whether rerun @p must examine job @number, which must be a first round. A rerun examines:
---   * every job that existed when the rerun was requested;
---   * revisions that people have made since, such as edits, unless their profile version
---     (@version) is already one that the rerun applies.
+-- Whether rerun @p must examine job @number (a first round). It examines all jobs that existed when
+-- it was requested. It also examines revisions that people have made since, such as edits, if they
+-- still use an old profile @version.
 create or replace function rerun_covers(p rerun_progress, number bigint, version bytea, kept text)
 returns boolean language sql immutable
 return case when number <= p.last_no then true when version = any(p.shas) then false
@@ -442,8 +438,8 @@ begin
 end $$;
 
 -- Saves a rerun's progress after a chunk: the jobs to retry later (@postponed), and the @totals so
--- far. Workers then leave the rerun alone for three seconds in two cases: the caller will process
--- the next chunk itself (@goes_on), or only postponed jobs remain.
+-- far. If the caller will process the next chunk itself (@goes_on), workers leave the rerun alone
+-- for three seconds.
 create or replace function end_rerun_chunk(number bigint, is_last boolean, postponed bigint[],
 	totals json, goes_on boolean) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
@@ -471,9 +467,8 @@ begin
 			or job_no > done_no and rerun_covers(p, job_no, profile_sha, kept)));
 end $$;
 
--- Whether job @number must wait for a rerun to examine it before it can pass or be approved. This
--- applies only to jobs that are not on hold, whose outputs would be released at once and so escape
--- the rerun.
+-- Whether job @number may not pass or be approved yet, because a rerun has still to examine it.
+-- This is always false for a job on hold, because the hold already prevents its release.
 create or replace function rerun_holds_back(number bigint) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin

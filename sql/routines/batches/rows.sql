@@ -50,8 +50,8 @@ language sql stable as $$
 		left join known on known.first_key = (input).first_key
 	)
 	select distinct on (n) n, input, job_no, revision, batch, profile,
-		-- If any revision was erased, report the id as erased. The exception is an id whose
-		-- current job is pending, and is already stored or waiting in Kafka.
+		-- An id counts as erased if any of its revisions was erased, unless it now has a
+		-- pending job in the database or in Kafka.
 		case
 			when live_state = 'pending' and coalesce(arrival, 'unread') = 'unread'
 				then 'pending'
@@ -128,8 +128,7 @@ end $$;
 -- ---- the rules ----
 
 -- Whether `submit --again` would create a new job for an input row whose job is already settled,
--- for example released or rejected. @predates_again is true if that job was settled before
--- `--again` was first used on the batch that the row is being submitted to.
+-- for example released or rejected.
 create or replace function may_write_again(input input_row, job_state text, job_batch text,
 	is_changed boolean, batch_is_held boolean, predates_again boolean)
 returns boolean language sql immutable
@@ -138,9 +137,8 @@ return case
 	-- Running `submit --again` twice must not produce two new outputs, so skip jobs that were
 	-- settled after the command was first run.
 	when job_batch is distinct from (input).batch then predates_again
-	-- Within the same batch, only a rejected or withdrawn job is redone. If its data is
-	-- unchanged, the new text could have the same fault, so a person must ask for this
-	-- particular job, and the batch must be on hold.
+	-- In the same batch, redo only a rejected or withdrawn job. Unchanged data could repeat the
+	-- fault, so in that case the user must name the job's id, and the batch must be on hold.
 	else job_state in ('rejected', 'withdrawn')
 		and (is_changed or ((input).asks_again and batch_is_held))
 end;
@@ -169,10 +167,10 @@ return case
 	else 'skip'
 end;
 
--- Adjusts the @action for an input row whose job was submitted earlier, but has not been stored by
--- a worker. @arrival is the job's state in v_expected_job. Returns an action of row_action(), or:
---   repeat  The job's message is in Kafka, but no worker has read it yet.
---   resend  The job's Kafka message may be lost or invalid, so send the same revision again.
+-- Handles an input row whose job was submitted earlier, but is not in table `job` yet. Usually
+-- returns the @action that row_action() chose. Depending on the job's Kafka message, it may return:
+--   repeat  The message is still waiting in Kafka for a worker to read it.
+--   resend  The message may be lost or invalid, so send the same revision again.
 create or replace function unstored_row_action(action text, arrival text, job_state text,
 	is_same boolean, stays_in_batch boolean)
 returns text language sql immutable
@@ -181,7 +179,7 @@ return case
 	when action = 'keep' and is_same and stays_in_batch then 'resend'
 	when action = 'keep' and is_same then 'write'
 	when action = 'replace' and arrival = 'dead_letter' and stays_in_batch then 'resend'
-	-- After lost commits, revisions_of() assumes that a job may have been released. This job's
+	-- After lost commits, a job is reported as `released` if it might have been. This job's
 	-- message is still unread in Kafka, so treat it like any other unread job.
 	when action = 'skip' and is_same and arrival = 'unread' and job_state = 'released'
 		then 'repeat'
@@ -387,9 +385,9 @@ begin
 	return query select * from unnest(plans);
 end $$;
 
--- Lists the ids that may have a pending job, so that `submit` can cancel the jobs whose input rows
--- are no longer in the file. The arguments filter on the job's columns, and a null batch or profile
--- means all. Jobs are found through the queue tables, so settled ones are never read.
+-- Lists the ids in campaign @of_source that may have a pending job, so that `submit` can cancel the
+-- jobs whose input rows are no longer in the file. @of_batch and @of_profile are optional filters.
+-- Jobs are found through the queue tables, so settled ones are never read.
 create or replace function unsettled_ids(of_source text, of_batch text, of_profile text)
 returns setof text language plpgsql stable security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$

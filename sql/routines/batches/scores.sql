@@ -1,8 +1,7 @@
 -- The scores from 1 to 5 that people give to outputs.
 
--- A later revision or round may have taken over the text of job @number. If the id's newest text is
--- identical, this returns the job that has it. If not, it returns @number. A reviewer's edit does
--- not count as a difference until its undo period is over.
+-- A later revision or round can reuse the text of job @number. Returns the job with the id's newest
+-- text if that text is still the same, and @number if it is not.
 create or replace function current_job_of(number bigint) returns bigint language plpgsql stable
 set search_path = draftmill, pg_temp as $$
 begin
@@ -16,7 +15,8 @@ begin
 		order by k.revision desc, k.round desc limit 1), number);
 end $$;
 
--- The job whose output is shown to the people who score job @number.
+-- A sampled job can be replaced by a revision with the same text before people score it. Returns
+-- the job whose output to show them: that revision, or else the sampled job, @number.
 create or replace function current_output_of(number bigint) returns bigint
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -27,9 +27,9 @@ begin
 		then current_no else number end;
 end $$;
 
--- Locks and returns the latest job with the same text as job @number, so that no new revision can
--- copy the text while a defect is being recorded. If the text is unreleased and a newer revision is
--- still in progress, a copy may already exist, so this raises object_in_use.
+-- Before a defect is recorded for job @number, locks and returns the latest job with the same text,
+-- so that no new revision can copy the defective text. Raises object_in_use if an unfinished
+-- revision may already have copied it.
 create or replace function lock_current_job(number bigint) returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -64,12 +64,11 @@ from (select distinct on (job_no, reviewer) * from score order by job_no, review
 join job j using (job_no)
 where s.score is not null;
 
--- Scores an output of the daily sample or of a spot check. A null @score retracts the reviewer's
--- score. Repeating a call with the same @score_id changes nothing.
+-- Records a reviewer's @score for a sampled output, or retracts it if @score is null. @score_id
+-- makes the call idempotent.
 --
--- A score of 1 or 2 reports a defect, and cannot be retracted. It withdraws the output, and also
--- the newest revision if that has the same text. An output that was sampled as an example of a
--- standard text is exempt from these rules, because the defect is in the template.
+-- A score of 1 or 2 reports a defect: it is final, and withdraws the output. Neither applies to an
+-- output sampled as an example of a standard text, because the defect is then in the template.
 --
 -- Returns false, and stores nothing, if:
 --   * the output was erased, or is in no current sample;

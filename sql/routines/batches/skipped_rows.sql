@@ -20,15 +20,12 @@ select case when reason = 'filtered' then reason else 'invalid' end as state,
 	invalid_row_message(r) as detail, ctid as place, *
 from invalid_row r;
 
--- Records the input rows of batch @name that were skipped as invalid or filtered out (@added).
--- Their data subjects are stored only as hashes.
+-- Records the input rows of batch @name that were skipped as invalid or filtered out (@added). The
+-- person that a row is about is stored only as a hash.
 --
--- First it deletes the batch's outdated entries from earlier submissions:
---   * all entries, if @files is null;
---   * entries whose id is in @corrected;
---   * entries without an id that came from one of @files;
---   * entries without an id whose row number and reason recur in @added, as in a renamed file.
--- Entries from the current transaction stay, so a large input can be stored in chunks.
+-- It first deletes outdated entries from the batch's earlier submissions, such as those for the ids
+-- in @corrected. If @files is null, it deletes them all. Entries from the current transaction stay,
+-- so a large input can be stored in several calls.
 create or replace function store_invalid_rows(name text, added invalid_row[], corrected uuid[],
 	files text[]) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$

@@ -87,11 +87,11 @@ begin
 		order by job_no);
 end $$;
 
--- Returns the first @max_rows outputs of batch @name that a model wrote and nobody has approved. If
--- the job_no @after is given, it starts after that job, and also skips outputs that people have
--- already scored as acceptable.
+-- Returns the first @max_rows outputs of batch @name that a model wrote and nobody has approved. To
+-- find the next outputs for a person to read, pass the previous job_no as @after. Outputs that were
+-- already scored as acceptable are then skipped.
 --
--- It scans the batch in chunks, so that it can stop early and discard withdrawn outputs in bulk.
+-- It scans the batch in chunks, so that it can stop early.
 create or replace function model_outputs(name text, max_rows int,
 	after bigint default null)
 returns setof bigint language plpgsql stable security definer
@@ -152,10 +152,9 @@ returns jsonb language sql immutable as $$
 	) own_language
 $$;
 
--- Returns an identifier for each change that people have made to the text of job @number, oldest
--- first, or null if there are none. standard_texts() uses them to group texts that were changed in
--- the same way. A find-and-replace has the same identifier in all jobs of a profile version,
--- whereas an individual edit is identified by its job_no.
+-- Returns an identifier for each manual change to the text of job @number, or null if there are
+-- none. A bulk find-and-replace gives many jobs the same identifier, which lets standard_texts()
+-- group the texts that were changed in the same way.
 create or replace function manual_changes(number bigint) returns text[]
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -234,9 +233,9 @@ begin
 	group by hash;
 end $$;
 
--- Returns the jobs that were added to a batch after its spot check began, and possibly later rounds
--- of older jobs. @number is the spot check's draw_no. Looking only for higher job numbers would
--- miss some, because a job can be stored long after its job_no was assigned.
+-- Returns the jobs that were added to a batch after its spot check (draw_no @number) began. Looking
+-- only for higher job numbers would miss some, because a job can be stored long after its job_no
+-- was assigned.
 create or replace function jobs_since_check(number bigint) returns bigint[]
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 declare
@@ -256,7 +255,7 @@ begin
 end $$;
 
 -- A spot check includes one example output for each standard text in its batch. Returns whether the
--- examples must be picked again, as when a standard text has changed. @number is the draw_no.
+-- spot check with draw_no @number needs new examples, as when a standard text has changed.
 create or replace function needs_other_examples(number bigint) returns boolean
 language plpgsql stable security definer
 set search_path = draftmill, pg_temp as $$
@@ -289,8 +288,8 @@ begin
 	where draw_no = number
 		and wording is not null;
 
-	-- An example had a defect, and its job has since been replaced. Pick a new example even if
-	-- the standard text is the same, because the fix may be in the input row or the footer.
+	-- People found a defect in a standard text's example output, and that job was replaced.
+	-- Pick a new example even if the template is unchanged, as the fix may be in the data.
 	if is_defect_replaced then
 		return true;
 	end if;
@@ -308,8 +307,8 @@ begin
 		end if;
 	end if;
 
-	-- New examples are needed if a standard text in use has no example, or if the batch no
-	-- longer uses a standard text whose example had a defect.
+	-- The spot check needs new example outputs if a standard text in use has none, or if a
+	-- standard text that was found defective is no longer in use.
 	in_use := array(
 		select wording
 		from standard_texts(name, array(select live_outputs(name))));

@@ -36,8 +36,8 @@ select c.batch, c.check_no, d.position, d.job_no, j.id, s.score, s.reviewer, s.n
 	(select variables_of(payload) from job where job_no = current_job_no) as variables,
 	current_job_no, s.login, d.wording is not null as is_standard, d.n_jobs
 from spot_check c
--- `sample` also has the daily quality sample, which this view must not reveal. `offset 0` ensures
--- that those rows are filtered out before any condition in a reviewer's query can see them.
+-- Table `sample` also lists outputs sampled outside spot checks, which this view must not reveal.
+-- `offset 0` filters those rows out before any condition in a reviewer's query can see them.
 cross join lateral (select * from sample where draw_no = c.draw_no and (position is not null
 	or wording is not null and draw_no = (
 		select max(draw_no) from spot_check where batch = c.batch)) offset 0) d
@@ -96,9 +96,8 @@ begin
 		from_no bigint, approval_no bigint, unread boolean);
 end $$;
 
--- Whether any of @jobs has a held or released output that the spot check of batch @name could not
--- have sampled. @population lists the jobs that were eligible for the sample. Other revisions of
--- those jobs also count as eligible.
+-- Whether any of @jobs has a held or released output that had no chance to be in the spot check of
+-- batch @name, because no revision of its id was among the eligible jobs (@population).
 create or replace function has_undrawn_output(name text, population bigint[],
 	jobs bigint[])
 returns boolean language sql stable
@@ -147,8 +146,8 @@ begin
 			in ('running', 'needs_review', 'held', 'released')));
 end $$;
 
--- Whether a batch's drafts have changed so much that it needs a new spot check. @number is the
--- draw_no of the existing spot check. The rules are stricter if that spot check has @passed.
+-- Whether a batch's drafts have changed so much that its spot check (draw_no @number) must be
+-- redone. If that spot check has @passed, a single new draft is enough.
 create or replace function is_outdated(number bigint, passed boolean)
 returns boolean language plpgsql stable security definer
 set search_path = draftmill, pg_temp as $$
@@ -287,9 +286,8 @@ $$;
 -- enough for the target. It shuffles with gen_random_uuid(), because a caller could rig the sample
 -- by seeding random().
 --
--- It also picks one example of each standard text from @live, the batch's held and released
--- outputs. An example that already has a score is reused, to save people from scoring the same text
--- twice. A defective example is not reused once its job has been replaced.
+-- It also samples one example of each standard text from @live, the batch's held and released
+-- outputs. Where possible, it reuses an example that people have already scored.
 drop function if exists draw_spot_check(spot_check, bigint[], text);
 create or replace function draw_spot_check(d spot_check, candidates bigint[], live bigint[],
 	person text)
@@ -347,8 +345,8 @@ begin
 	draw.other_outputs := array(
 		select unnest(live) except select unnest(population));
 
-	-- If the batch is so small that every output is sampled, reuse earlier scores: where people
-	-- have already accepted the same text in an earlier revision, sample that revision.
+	-- In a small batch, people must score every output. To save them from scoring a text twice,
+	-- sample the earlier revision if they have already accepted the same text there.
 	if cardinality(population) <= spot_check_size(draw.target_percent) then
 		population := array(
 			select coalesce(spot_checked_job(job_no), job_no)
@@ -468,8 +466,8 @@ begin
 	end if;
 	perform require_read_committed(), lock_batch(name);
 
-	-- A running job can make a spot check look outdated temporarily. Count such jobs before
-	-- querying v_spot_check, so that a job that ends in between cannot cause a new sample.
+	-- While a job runs, v_spot_check may briefly say `outdated`, which must not trigger a new
+	-- sample. Count running jobs first, so that one that ends in between is still noticed.
 	select count(*) into n_running
 	from v_unfinished_job
 	where batch = name and canceled_for is null;

@@ -1,5 +1,4 @@
--- Records the jobs that `submit` is about to send to Kafka. core/expected_jobs.sql has their
--- states.
+-- Records the jobs that `submit` is about to send to Kafka; see also core/expected_jobs.sql.
 
 -- Tests the locks on these ids and batches, by taking them and releasing them at once. If @may_wait
 -- is true, it waits until they are free. If false, it returns the locked ids in `busy`.
@@ -31,8 +30,8 @@ drop function if exists begin_submission();
 
 -- Locks the id and the batch of each input row, and returns a new submission_no.
 --
--- It also takes a lock that all submissions need. Holding that lock while waiting for a busy batch
--- or id would block them all, so it releases its locks, waits, and then tries again.
+-- It also takes a global lock that every submission needs. If an id or a batch is busy, it gives up
+-- all its locks while it waits, so that other submissions are not blocked.
 create or replace function begin_submission(rows input_row[] default '{}') returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -113,8 +112,8 @@ begin
 	return n_missing;
 end $$;
 
--- Records when `submit --again` was first used on a batch, so that repeating the command does not
--- redo jobs settled since then. The command began reading its input @reading_ms milliseconds ago.
+-- Records when `submit --again` was first run on a batch, so that running it twice does not redo
+-- the same jobs twice. The time stored is the command's start, @reading_ms milliseconds ago.
 create or replace function record_submit_again(name text, reading_ms bigint) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	select lock_batch(name);
@@ -134,14 +133,12 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	from revisions_of(identities) k where state is not null group by 1
 $$;
 
--- Lets `submit` warn about writing to someone twice. @ids are about to get jobs, and this looks for
--- earlier jobs with the same ids that deduplication would miss. `n` is the position in @ids, and
--- `cause` says what was found:
---   campaign  A job from a version of this profile that had another campaign (@other_versions).
---             With `once_per: batch`, that job must be in the same batch.
---   batch     A job with the same content in batch `job_batch`. Only with `once_per: batch`.
---   output    An output from the other campaign, or from another batch of the same campaign.
---   declined  A person rejected or withdrew the newest of the id's earlier jobs.
+-- Lets `submit` warn about writing to someone twice. Ids are deduplicated only within a campaign or
+-- batch, so this looks for earlier jobs of @ids elsewhere. `cause` says what was found for @ids[n]:
+--   campaign  A job from when this profile had a different campaign.
+--   batch     A job with the same content in another batch, `job_batch`.
+--   output    An earlier job that already has an output.
+--   declined  An earlier job that a person rejected or withdrew.
 create or replace function earlier_jobs(ids text[], shas bytea[], sources text[], batches text[],
 	other_versions bytea[], is_once_per_batch boolean)
 returns table (n bigint, cause text, job_batch text)

@@ -7,12 +7,12 @@
 --   plan               What to do with the text: `write` a new one, or send it to `review`, to the
 --                      critic (`critique`), or through the checks (`check`).
 --   from_no            The job that the text comes from.
---   verdict_no         The job in which the text passed, under rules that still apply.
+--   verdict_no         The job in which the text passed, if that pass is still valid.
 --   edit_no            The job in which a person last edited the text.
 --   approval_no        The job in which a person approved it. Any change voids the approval.
 --   unread             The approval was part of a bulk search and replace, which is not enough
 --                      for a high-stakes job.
---   seen_no            The job in which it was last approved or edited, if it needs a new review.
+--   seen_no            If the text needs a new review, the job of its last approval or edit.
 --   sent_by            The person who sent the text to review, which also forces a new review.
 --   fixed_text_reruns  The reruns that have changed fixed text, such as a footer, since approval.
 create or replace view v_kept as
@@ -22,9 +22,9 @@ select job_no, k.* from job, json_to_record(kept::json) as k (cause text, actor 
 	sent_by text, has_private boolean, fixed_text_reruns bigint[])
 where kept is not null and round = 0;
 
--- Returns the final text of job @number: a reviewer's edit, or else the final draft. An edit is
--- used even if a newer revision, a cancellation or the deadline revoked it, so that the reviewer's
--- work is not lost. Returns no row if the job has not ended, or has failed.
+-- Returns the final text of job @number: a reviewer's edit, or else the final draft. So that no
+-- work is lost, an edit counts even if the job was replaced, was canceled or expired before the
+-- edit took effect. Returns no row for an unfinished or failed job.
 create or replace function final_text(number bigint)
 returns table (body text, fields text, final_draft draft, ended outcome, decided decision)
 language sql stable as $$
@@ -41,8 +41,7 @@ language sql stable as $$
 $$;
 
 -- If a person has marked the text of job @number as defective (a score of 1 or 2), returns that
--- person and their note. If the score was given before the job had an output, and a reviewer then
--- edited the text, the score no longer counts.
+-- person and their note. A score no longer counts once the text is edited in the job's review.
 create or replace function defect_of(number bigint) returns table (reviewer text, note text)
 language sql stable as $$
 	select actor, note from draftmill.withdrawal where job_no = number and reason = 'defect'
@@ -64,10 +63,9 @@ from v_kept join outcome using (job_no)
 where approval_no is not null and outcome in ('passed', 'direct') and draft_no = 0;
 
 -- ---- approvals that 0.3.0 or 0.4.0 has carried over to a new revision ----
--- draftmill 0.3.0 and 0.4.0 could let a new revision inherit an approval although something
--- relevant had changed. These functions check such an approval again before the output is released.
--- They are stricter than today's check in src/revision/approval.c: a changed template or rule can
--- void the approval even if it gives the same result.
+-- draftmill 0.3.0 and 0.4.0 could let a new revision inherit an approval even though its variables
+-- or profile had changed. The functions below check such an approval again before the output is
+-- released. They are stricter than src/revision/approval.c, which checks new jobs.
 
 -- Returns the variables of job @j that its profile uses as {{placeholders}}. `place` says where:
 --   output  In the profile's `template` for the job's language.

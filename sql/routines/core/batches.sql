@@ -1,8 +1,7 @@
 -- Locks, pauses, resumes and cancels batches, and tells the workers about these changes.
 
--- Locks the row of a batch until commit, creating the row if necessary. The insert is skipped if
--- the row exists, so that any wait for the lock happens in `select for update`. Only there can
--- describe_wait() tell the user which batch is locked.
+-- Locks the row of a batch until commit, creating the row if necessary. It avoids waiting for the
+-- lock in the `insert`, because describe_wait() could not then tell the user which batch is locked.
 create or replace function lock_batch(name text) returns batch
 language sql set search_path = draftmill, pg_temp as $$
 	select limit_idle_time();
@@ -20,8 +19,8 @@ exception when lock_not_available then
 	return null;
 end $$;
 
--- Keeps a rerun or a release of the batch from starting until commit. Returns false if another
--- transaction has locked the batch.
+-- Takes a shared lock on a batch, so that nobody can rerun or release the batch during the caller's
+-- transaction. Returns false instead of waiting if another transaction has locked it.
 create or replace function try_share_batch(name text) returns boolean language plpgsql as $$
 begin
 	perform from batch where batch = name for key share skip locked;
@@ -78,10 +77,9 @@ begin
 end $$;
 
 -- Pauses a batch automatically, and returns whether anything changed. @reason is `budget`,
--- `escalations`, `failing` or `lost_commits`. A batch that is already paused keeps its old reason,
--- except in two cases:
---   - The old reason is `budget`. If that stayed, raising the budget would resume the batch.
---   - The new reason is `lost_commits`, which has the highest priority.
+-- `escalations`, `failing` or `lost_commits`. If the batch is already paused, only a reason of
+-- higher priority replaces the stored one. `lost_commits` is the highest. `budget` is the lowest,
+-- so that raising the budget cannot resume a batch that also has another problem.
 create or replace function pause_batch(name text, reason text, detail text default null)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -98,8 +96,8 @@ begin
 	return true;
 end $$;
 
--- Pauses a batch whose requests keep failing with the response class @class. Returns whether it
--- did. It does not wait for a lock, because the worker asks again after the next failure.
+-- Pauses a batch whose model calls keep failing with errors of type @class, and returns whether it
+-- did. A locked batch is skipped, because the worker tries again after the next failure.
 create or replace function pause_failing_batch(name text, class text) returns boolean
 language sql security definer set search_path = draftmill, pg_temp as $$
 	select case when (try_lock_batch(name)).batch is null then false
@@ -179,8 +177,8 @@ begin
 				and stop_reason <> 'high_stakes';
 		continue when percent <= 30;
 		if (try_lock_batch(name)).batch is null then
-			-- The batch is locked, so it cannot be paused now. Make the sample one job
-			-- short, so that the next job to finish repeats this check.
+			-- The batch is locked, so it cannot be paused now. Remove one job from the
+			-- sample, so that the next job to finish refills it and retries the pause.
 			update batch_sample set jobs = trim_array(jobs, 1)
 				where batch = name and profile_sha = version;
 		elsif pause_batch(name, 'escalations', reason) then
@@ -189,13 +187,13 @@ begin
 	end loop;
 end $$;
 
--- Workers poll this to learn of paused, canceled and held batches. If no batch has changed since
--- the session's last call, it returns nothing. If one has, or on the first call, it returns a
--- marker row of nulls, and then all batches that are paused, canceled, held or released.
+-- Workers poll this to learn which batches are paused, canceled, held or released. It returns
+-- nothing if no batch has changed since the session's last poll. Otherwise it returns a row of
+-- nulls, which marks the start of a new list, and then all such batches.
 --
--- The last call is remembered as a snapshot, not a time, because changes may commit out of order. A
--- batch that was paused and resumed between two calls is reported as paused once, so that the
--- worker resets its count of the batch's failures.
+-- Changes can commit out of order, so they are detected with a snapshot instead of a timestamp. A
+-- worker resets a batch's failure count when it sees a pause, so a pause that began and ended
+-- between two polls is still reported once.
 create or replace function changed_batches()
 returns table (name text, batch_state text, batch_hold text) language plpgsql stable as $$
 declare
@@ -226,11 +224,11 @@ begin
 	end if;
 end $$;
 
--- Wakes the parked jobs of one canceled batch so that workers end them. Returns how many it woke. A
--- job whose call is in a provider batch stays parked until the result shows what was billed.
+-- Wakes the parked jobs of one canceled batch so that workers end them, and returns their count. A
+-- job that is waiting for a provider batch stays parked, because its cost is not known yet.
 --
--- A worker may park a job before it learns of the cancellation. Later calls therefore check the
--- same batch again, until a minute has passed and the batch has no open reviews.
+-- A worker that has not yet seen the cancellation may park more jobs, so later calls keep checking
+-- the same batch for at least a minute.
 create or replace function wake_canceled() returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off as $$

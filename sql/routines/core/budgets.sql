@@ -13,8 +13,8 @@ begin
 end $$;
 
 -- Stores a worker's time_zone setting at startup, so that all workers and commands agree on today's
--- date. Returns false if PostgreSQL does not know the zone. A change of zone never moves that date
--- backward, because switching zones could otherwise reset the daily cap again and again.
+-- date. Returns false if PostgreSQL does not know the zone. Changing the zone never moves the date
+-- backward, so nobody can keep resetting the daily spending cap by switching back and forth.
 create or replace function set_time_zone(new_name text) returns boolean
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -107,10 +107,10 @@ language sql set search_path = draftmill, pg_temp as $$
 	from merged order by worker_id limit 1
 $$;
 
--- Stores what a worker has spent and reserved under the budget of batch @name, or under the daily
--- cap if @name is null. It resizes the worker's grant on request, or if the grant is too small.
--- This is the last statement of a worker's commit, and is idempotent because the totals are
--- absolute. `struct grant_row` in include/db/trail.h describes the arguments and results.
+-- Records a worker's spending, and resizes its grant (its share of a spending cap) if needed. The
+-- cap is the budget of batch @name, or the daily cap if @name is null. A worker calls this last in
+-- its transaction. Retries are safe, because the amounts are running totals. `struct grant_row` in
+-- include/db/trail.h describes the arguments and results.
 create or replace function acquire_budget_grant(worker bigint, number bigint, commit_no bigint,
 	name text, spent bigint, reserved bigint, sent bigint, refused bigint, must_resize boolean,
 	prefetches boolean, out granted bigint, out was_resized boolean, out cap bigint,
@@ -169,7 +169,7 @@ begin
 		granted := greatest(granted, spent + sent);
 
 		-- Pause the batch if no call is in progress and its budget cannot pay for any
-		-- waiting call. If the batch is locked, a later commit pauses it.
+		-- waiting call. If the batch is locked, leave that to a later transaction.
 		if state = 'running' and refused > unspent and reserved + others.reserved = 0 then
 			if (try_lock_batch(name)).budget = cap then
 				perform pause_batch(name, 'budget');
@@ -201,13 +201,12 @@ language sql set search_path = draftmill, pg_temp as $$
 		> least(daily_cap(), own_cap)) is not true
 $$;
 
--- Counts the cost of a model call against the daily cap, when a command makes the call instead of
--- a worker. Returns false, and charges nothing, if the cap would be exceeded. A negative amount is
--- a refund.
+-- Charges a model call to the daily cap in advance, for CLI commands that call a model themselves.
+-- Returns false, and charges nothing, if the cap would be exceeded. A negative amount is a refund.
 --
--- A command might leave its transaction open and block the workers, so this takes no budget lock,
--- and writes to a separate row for each session. The caller must therefore commit, and then call
--- confirm_charge() before it spends the money.
+-- This does not take the budget lock, because a stalled command would then block all workers. A
+-- worker could thus reserve the same money, so the caller must commit and then check with
+-- confirm_charge() before it calls the model.
 create or replace function charge_day(micro_usd bigint, on_day date default local_day(),
 	own_cap bigint default null) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
@@ -225,9 +224,9 @@ begin
 	return true;
 end $$;
 
--- Whether spending is still within the daily cap, after the caller has committed charge_day(). It
--- briefly takes the budget lock, to wait for any worker that is acquiring a grant without having
--- seen that charge.
+-- Whether spending is still within the daily cap, after the caller has committed charge_day(). A
+-- worker may be reserving the same money concurrently, so this first waits for that worker by
+-- briefly taking the budget lock.
 create or replace function confirm_charge(on_day date, own_cap bigint) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin

@@ -62,9 +62,6 @@ end $$;
 
 -- Returns the job_no of each new job whose id is already stored with an empty `source`, the default
 -- up to draftmill 0.4.0. Such a job must use the empty source too, or it would count as a new id.
---
--- intake.sql describes the type new_job. For an input row from `submit`, the caller need only set
--- `job_no`, `first_key`, `sourceless_key` and `sha`.
 create or replace function keeping_empty_source(jobs new_job[]) returns setof bigint
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -85,8 +82,8 @@ begin
 		-- The earlier job was erased and then pruned, so its campaign is unknown. Assume
 		-- that it was the new job's campaign, so that the erasure also blocks the new job.
 		when earlier.profile is null and earlier.sha is null then true
-		-- The new job specifies its source. Treat it as the same id only if the earlier job
-		-- had the same content and was pruned, which leaves its campaign unknown.
+		-- The new job names its own source. Match it to the earlier job only if the content
+		-- is the same and `prune` has deleted that job, so we cannot compare campaigns.
 		when j.default_source is null then earlier.profile is null and earlier.sha = j.sha
 		-- With `once_per: batch`, the same id in another batch is a different job,
 		-- unless the new one has a higher revision.

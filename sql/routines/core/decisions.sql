@@ -1,8 +1,8 @@
--- Reviewers' decisions. core/reviews.sql shows the states of a review, and its rule of locking.
+-- Records and applies reviewers' decisions. See core/reviews.sql for review states and locking.
 --
 -- decide() validates a decision and stores it as pending. During the undo period, undo() can revoke
--- it. A worker then runs the checks, and calls settle_decision() or refuse_decision(). A decision
--- that is not valid is stored in `refusal` and returned, so the caller gets no SQL error.
+-- it. A worker then runs the checks, and calls settle_decision() or refuse_decision(). An invalid
+-- decision raises no SQL error: the reason is stored in `refusal` and returned to the caller.
 
 -- One row for each decision id. state: pending, final, undone or refused.
 create or replace view v_decision as
@@ -65,9 +65,8 @@ begin
 	offsets := '{' || offsets || '}';
 end $$;
 
--- Returns the names of a job's checks that a reviewer may not override. Checks are defined in the
--- profile or in the job's Kafka message. A check in the message may have no name, so its generated
--- name is read from the draft's check results.
+-- Returns the names of the checks that a reviewer may not override for job @number. These checks
+-- can be defined in the profile or in the job's Kafka message.
 create or replace function checks_without_override(number bigint) returns setof text
 language sql stable as $$
 	select c ->> 'name'
@@ -210,8 +209,8 @@ begin
 	end if;
 
 	perform lock_job(new.job_no);
-	-- No unique index covers decision_id, so lock the id against concurrent calls. A random id
-	-- generated above needs no lock, which keeps bulk decisions from filling the lock table.
+	-- decision_id has no unique index, so a lock prevents concurrent duplicates. Lock only ids
+	-- that the caller supplied: generated ones cannot collide, and could fill the lock table.
 	if decide.decision_id is not null then
 		perform pg_advisory_xact_lock(uuid_hash_extended(new.decision_id, 0));
 	end if;
@@ -302,8 +301,8 @@ begin
 		array(select jsonb_array_elements_text(m -> 'override')), id);
 end $$;
 
--- Makes a decision final. The caller has run the checks, and adds the output and the events in this
--- transaction.
+-- Makes a reviewer's pending decision final. The calling worker must have run the checks on the
+-- text, and must store the output and the Kafka events in the same transaction.
 create or replace function settle_decision(number bigint, decision_n int) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -319,8 +318,8 @@ begin
 	perform add_review_end(number, d.verdict, d.n);
 	if d.verdict in ('approve', 'edit') then
 		perform release_or_hold(number);
-		-- Withdraw the output if a person has scored the same text 1 or 2 in an earlier
-		-- revision, because this reviewer did not see that score.
+		-- During the review, someone may have scored an earlier revision with the same text
+		-- as defective. The reviewer did not see that score, so withdraw the output.
 		perform add_withdrawal(number, 'defect', reviewer, note) from defect_of(number);
 	end if;
 end $$;

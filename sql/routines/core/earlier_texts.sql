@@ -5,9 +5,9 @@
 -- never return its text. ui/reviewer_views.sql uses them to decide which earlier revisions a
 -- reviewer is allowed to read.
 
--- Walks back from job @number through its earlier revisions, and returns the first job_no that has
--- a final text, which may be @number itself. If @must_be_read is true, a text that was produced by
--- search and replace counts only if a reviewer has approved it.
+-- Returns @number if that job has a final text, or else the job_no of the nearest earlier revision
+-- that has one. With @must_be_read, it skips texts that a bulk search and replace has produced and
+-- that no reviewer has approved.
 create or replace function nearest_text(number bigint, must_be_read boolean) returns bigint
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -79,10 +79,10 @@ end $$;
 -- the latest by each checking tool. A reused text may have been critiqued in an earlier round or
 -- revision, so those jobs are searched too.
 --   critique_no       The job_no of the job that has the critique.
---   critique_step_no  The critique's step_no. Null marks an extra row, which tells the caller to
---                     show the refiner's objections from that job as well.
+--   critique_step_no  The critique's step_no. If null, the row stands for the refiner's objections
+--                     in that job instead of a critique.
 --   age               0 for job @number, 1 for the job before it, and so on.
---   is_moved          The text has changed since, so the offsets of the issues may be wrong.
+--   is_moved          The text changed after the critique, so the issues' offsets may be wrong.
 create or replace function standing_critiques(number bigint)
 returns table (critique_no bigint, critique_step_no int, age int, is_moved boolean)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -141,10 +141,10 @@ language sql immutable as $$
 		order by abs(at - old_at) limit 1), '{"at": -1, "length": 0}')
 $$;
 
--- Returns the refiner's objections to the critiques of job @number, for display with the text
--- @body. Pass @is_moved if the text has changed since, so that the passages are located again.
---   is_cleared  True if the critic has cleared the passage, and false if the objection is open.
---   link        Finds the issues that refer to the objection: `shown -> 'objections' @> link`.
+-- Returns the refiner's objections in job @number, for display next to the text @body.
+--   @is_moved   The text changed after the objections, so their passages must be located again.
+--   is_cleared  True if the critic has ruled that the passage is fine. False if it is still open.
+--   link        A JSON pattern for `@>` that finds the issues that refer to this objection.
 --   placed      The objection as JSON. If it is open, this includes its position in @body.
 create or replace function placed_objections(number bigint, body text, is_moved boolean)
 returns table (objection int, is_cleared boolean, link jsonb, placed jsonb)
@@ -189,8 +189,8 @@ begin
 		cross join placed_objections(critique_no, final_body, is_moved)
 		where critique_step_no is null
 	),
-	-- The critic's ruling on an objection from the refiner can also be stored as an issue. Skip
-	-- such an issue if the objection is listed, so that the ruling is not shown twice.
+	-- The critic's ruling on a refiner's objection can also be stored as an issue. To avoid
+	-- showing the ruling twice, skip that issue if `objections` above already has the ruling.
 	issues as materialized (
 		select critique_no, severity,
 			row_number() over (order by age, step_no, n) as issue_no,

@@ -62,9 +62,8 @@ create or replace function durability_warnings() returns setof text language sql
 	) as warnings (applies, warning) where applies
 $$;
 
--- Whether this server was a standby of the primary that epoch @e records. We assume so if both were
--- running at the same time. A restored backup or a restarted primary would have started only after
--- the old primary was last seen.
+-- Tells a failover from a restore or a restart. Returns true if this server was already running
+-- when the old primary (recorded in @e) was last seen, which suggests that it was a standby.
 create or replace function was_standby(e epoch) returns boolean language sql stable as $$
 	select pg_postmaster_start_time() <> e.server_started_at
 		and pg_postmaster_start_time() < e.seen_at
@@ -85,10 +84,10 @@ begin
 	return null;
 end $$;
 
--- Raises DM001 if worker @id was declared dead, the database has failed over or was restored, or
--- fewer than @n_acknowledged of the worker's commits are stored. This is the first statement of
--- every worker transaction, and its share lock keeps the worker from being declared dead until
--- commit. If @n_acknowledged is given, the transaction is added to the worker's count of commits.
+-- Fences worker @id at the start of each of its transactions. Raises DM001 if the worker was
+-- declared dead, or if the database has failed over, was restored or has lost the worker's commits.
+-- To detect a loss, it counts those commits and compares with the worker's count, @n_acknowledged.
+-- It also takes a shared lock, so the worker cannot be declared dead during the transaction.
 create or replace function fence(id bigint, n_acknowledged bigint default null) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -109,8 +108,8 @@ begin
 	end if;
 end $$;
 
--- Pauses the batches in pending_pause, which lost commits may have affected. A locked batch is left
--- for a later call. Returns the batches that it has paused.
+-- Pauses the batches that were queued in pending_pause after the database lost commits, and returns
+-- their names. A locked batch is left for a later call.
 create or replace function apply_pending_pauses() returns setof text
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -125,17 +124,17 @@ begin
 	end loop;
 end $$;
 
--- Records a failover or a restore by starting the epoch after @e.
+-- Records a failover or a restore by inserting the row of `epoch` that follows @e.
 --   @why_lost  Why commits may have been lost. Null if none were.
---   @awaited   If a loss is only suspected, the workers and senders that can rule it out by all
---              confirming that their commits are still there. Null in other cases.
+--   @awaited   The workers and senders that must confirm that their commits survived. It is set
+--              only if a loss is suspected but not certain.
 create or replace function begin_epoch(e epoch, why_lost text, awaited bigint[]) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	insert into epoch (epoch_no, loss, needs_pause, unconfirmed, kafka_checked_for)
 	values (e.epoch_no + 1, why_lost, why_lost is not null or e.needs_pause, awaited,
 		case when why_lost is not null and awaited is null
 			then pg_postmaster_start_time() else e.kafka_checked_for end)
-	-- Another worker has started the epoch first. Update it only if we are sure of a loss.
+	-- If another worker has already inserted this row, update it only to record a certain loss.
 	on conflict (epoch_no) do update set loss = excluded.loss, needs_pause = true,
 		unconfirmed = null, kafka_checked_for = excluded.kafka_checked_for
 	where (epoch.loss is null or epoch.unconfirmed is not null)
@@ -146,9 +145,9 @@ language sql set search_path = draftmill, pg_temp as $$
 		where why_lost is not null;
 $$;
 
--- Whether the current epoch @e already records lost commits, and began after a worker or sender
--- registered (in @own_epoch). If so, any commits that this process finds missing belong to the
--- known loss, and must not be reported as a new one.
+-- Whether @e, the record of the latest failover or restore, already reports a loss of commits that
+-- happened after the calling worker or sender started. Many processes can notice the same loss, and
+-- this keeps each of them from reporting it as a new one.
 create or replace function is_loss_recorded(e epoch, own_epoch int) returns boolean
 language sql stable as $$
 	select e.loss is not null and e.unconfirmed is null
@@ -157,9 +156,7 @@ language sql stable as $$
 $$;
 
 -- Looks for proof that the database has lost commits, and returns it as a sentence. Returns null if
--- there is no proof, or if epoch @e already records the loss. @own_epoch is the epoch in which
--- worker @id registered, and is null if the table `worker` has lost that worker's row.
--- check_epoch() describes the other arguments.
+-- there is no proof, or if the loss is already recorded in @e.
 create or replace function proven_loss(e epoch, id bigint, own_epoch int, n_acknowledged bigint,
 	n_beats bigint, is_behind_kafka boolean) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -177,8 +174,8 @@ begin
 			then 'commits that a worker made are missing' end;
 end $$;
 
--- Stores what epoch_break() and was_standby() need to know about this server, at most twice a
--- second. It does not wait for another worker that is doing the same.
+-- Saves this server's current state in `epoch`, so that a later failover or restore can be
+-- detected. It writes at most twice a second, and skips the row if another worker has locked it.
 create or replace function record_server(number int) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -231,10 +228,10 @@ language sql set search_path = draftmill, pg_temp as $$
 		where epoch_no = number and unconfirmed = '{}';
 $$;
 
--- Checks for a failover, a restore or lost commits, and starts a new epoch if it finds one. Returns
--- null if worker @id may continue, and otherwise the reason. Workers call it at startup (without an
--- @id), every second, and when they are fenced. @n_acknowledged and @n_beats are the worker's own
--- counts of its commits and heartbeats, which are compared with the stored counts.
+-- Detects a failover, a restore or lost commits, and records it in `epoch`. Returns why worker @id
+-- must stop, or null if it may continue. Workers call this every second with their own counts of
+-- commits (@n_acknowledged) and heartbeats (@n_beats). If the stored counts are lower, the database
+-- has lost commits. @id is null while a worker starts up.
 create or replace function check_epoch(id bigint, n_acknowledged bigint, n_beats bigint default 0,
 	is_behind_kafka boolean default false) returns text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -257,10 +254,9 @@ begin
 		coalesce(e.loss, 'a standby was promoted') end;
 end $$;
 
--- After the database has lost commits, pauses every batch that might repeat work: those with
--- unfinished jobs, held outputs, emails in review, or unread Kafka records. Returns their names. A
--- locked batch is returned too, but waits in pending_pause to be paused later.
---   @number  The new epoch. Workers cannot register in it before this call.
+-- After the database has lost commits, pauses every batch that might repeat work, and returns their
+-- names. A locked batch is queued in pending_pause to be paused later.
+--   @number  The row of `epoch` that records the loss. No worker can register before this call.
 --   @unread  A JSON array of the batches that have unread Kafka records.
 --   @ends    The end offsets of the Kafka topics.
 drop function if exists pause_after_loss(int, json);

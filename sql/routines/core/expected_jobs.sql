@@ -15,7 +15,6 @@
 --   sending, unread                The job is on its way through Kafka.
 --   interrupted, dead_letter       `submit` did not finish, or a worker rejected the job.
 --   replaced, canceled, abandoned  The job's batch no longer waits for it.
--- Unlike the table expected_job, this omits jobs that were submitted again after being stored.
 create or replace view v_expected_job as
 select key, first_key, revision, sha, batch, submission_no, message_sha, dead_letter_no, corrects,
 	is_replaced, case

@@ -7,8 +7,8 @@
 --           +--> withdrawn: by a person, by `rerun`, or for a review_blocker()
 --           +--> withdrawn for a score of 1 or 2; the job's next round takes the text to review
 --
--- A worker leaves a held job's text out of its Kafka events. It needs no query to decide that,
--- because job.held never changes. output_queue lists the outputs that still need a worker.
+-- The Kafka events of a held job omit its text, so that no consumer can deliver it too early.
+-- job.held never changes, even after the release. Outputs wait for a worker in output_queue.
 --
 -- An existing output is released or withdrawn only under its job's lock, so that a withdrawn output
 -- can never be released.
@@ -39,10 +39,10 @@ begin
 	perform store_batch(b, actor);
 end $$;
 
--- Ends the hold of a batch for good. Workers then release its outputs, including those that are
--- stored later. Repeating the call changes nothing. It fails while a rerun has not ended, or a
--- submitted job is not stored; see require_stored_jobs(). It needs @override if a spot check was
--- begun and its target is not met; see record_release().
+-- Ends the hold of a batch for good. Workers then release its outputs, including future ones.
+-- Repeating the call changes nothing. It fails if:
+--   - A rerun is in progress, or a submitted job has not yet been stored by a worker.
+--   - The batch has a spot check that has not met its target, and @override is false.
 create or replace function release_batch(name text, actor text default null,
 	override boolean default false) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -73,11 +73,9 @@ end $$;
 
 -- ---- outputs ----
 
--- Returns the job_no of each held output in a batch that can never be released. It does not check
--- whether the whole batch is canceled. Calling review_blocker() for a million outputs would be
--- slow, so this looks directly for:
---   - Outputs that have expired, or were withdrawn or erased. Their `due_at` has passed.
---   - Jobs that were replaced or canceled.
+-- Returns the job_no of a batch's held outputs that can no longer be released, because they have
+-- expired or were withdrawn, erased, replaced or canceled. It does not check whether the whole
+-- batch is canceled. It avoids review_blocker(), which is too slow for a million outputs.
 create or replace function blocked_outputs(name text) returns setof bigint language plpgsql stable
 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 declare
@@ -114,8 +112,7 @@ begin
 end $$;
 
 -- Returns the dates and the ages in days of a batch's oldest and newest held outputs, as JSON, or
--- null if it has none. An output's date is the one that the model was given as `today`. Jobs from
--- draftmill 0.2.0 use their date of intake instead. Dates are in the workers' time zone.
+-- null if it has none. Age is counted from the date that the model was given as `today`.
 create or replace function held_text_ages(name text) returns json language plpgsql stable
 security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set enable_nestloop = off set enable_seqscan = on as $$
@@ -158,8 +155,7 @@ begin
 end $$;
 
 -- For claim_outputs(): releases or withdraws the outputs of the jobs @numbers, and returns the
--- `action` that the worker must take for each. @is_releasing is false for outputs that have
--- expired, or were withdrawn or erased. Those are never released.
+-- `action` that the worker must take for each. If @is_releasing is false, it only withdraws.
 create or replace function settle_outputs(numbers bigint[], is_releasing boolean)
 returns table (number bigint, action text) language plpgsql as $$
 declare
@@ -215,8 +211,8 @@ begin
 	perform release_output(variadic released);
 end $$;
 
--- Locks and returns up to @max_rows jobs from output_queue, skipping locked ones. It takes those of
--- the batch @name if @is_releasing, and otherwise those whose `due_at` has passed.
+-- Locks and returns up to @max_rows jobs from output_queue, skipping locked ones. If @is_releasing
+-- is true, it takes jobs of batch @name. If false, it takes any jobs whose `due_at` has passed.
 create or replace function lock_queued_outputs(name text, is_releasing boolean, max_rows int)
 returns bigint[] language plpgsql set search_path = draftmill, pg_temp
 set enable_bitmapscan = off set enable_sort = off as $$
@@ -235,11 +231,11 @@ begin
 		)
 		select n from queued
 		where case
-			-- Wait until the job's earlier events are published.
+			-- Skip a job that still has Kafka events to publish, to keep their order.
 			when (select true from queue where job_no = n limit 1) then false
 			when (select true from job where job_no = n for update skip locked)
 				then true
-			-- A job that `prune` has dropped has no row to lock.
+			-- If `prune` has deleted the job, take its queue entry without a lock.
 			else (select true from job where job_no = n) is null
 		end
 		-- Apply the limit after skipping locked jobs, so they cannot block the queue.
@@ -300,9 +296,8 @@ begin
 	end loop;
 end $$;
 
--- Loads what a worker needs to complete the @actions that claim_outputs() returned. `people` is
--- JSON for the event, and says who released, approved or withdrew the output. For the action
--- `review`, `body` and `fields` are the draft, without the fixed text that templates add around it.
+-- Loads the jobs and texts that a worker needs to carry out the @actions from claim_outputs(). The
+-- result `people` is JSON that says who released, approved or withdrew the output.
 create or replace function load_outputs(numbers bigint[], actions text[])
 returns table (stored job, outcome_head bytea, output_hash bytea, body text, fields text,
 	people text, remark text, round_no bigint, is_withdrawal boolean, format text,

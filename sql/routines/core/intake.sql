@@ -23,7 +23,7 @@
 -- These verdicts refuse the job:
 --   invalid_source  Its id is new, and its `default_source` is invalid.
 --   reserved        This revision was submitted with different content.
---   later_day       Its id already has a job with the data of a later day.
+--   later_day       Its data is out of date: the id already has a job for a later date.
 --   any other       See id_refusal() and batch_refusal() in revisions.sql.
 --
 -- Besides columns of job_key and `job`, the type new_job has what the worker knows or assumes:
@@ -142,8 +142,8 @@ begin
 		or (needs_hold and batch = any(released));
 end $$;
 
--- Whether @job must wait until an earlier revision of its id, also among @jobs, is stored. It must
--- wait if the two differ in `batch` or `held`, because @job may have to inherit those values.
+-- Whether @jobs contains an earlier revision of @job that is not stored yet and differs in `batch`
+-- or `held`. If so, @job must wait for that revision, because it may inherit those two values.
 create or replace function follows_unstored_revision(job new_job, jobs new_job[])
 returns boolean language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -157,8 +157,8 @@ begin
 				select from job_key where key = earlier.key offset 0));
 end $$;
 
--- Takes a shared lock on the newest job of an id, so that a concurrent erasure or decision either
--- commits first or sees the new revision. Returns false if another transaction has locked that job.
+-- Takes a shared lock on an id's newest job, so that storing a new revision cannot race with an
+-- erasure or a review decision. Returns false if another transaction has locked that job.
 create or replace function try_share_newest_job(identity uuid) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -172,8 +172,8 @@ end $$;
 
 -- ---- the rules ----
 
--- Places a job that was produced directly to Kafka. It applies the same rules as `submit`, so that
--- such a job cannot bypass a hold, a budget or a pause.
+-- Chooses the batch for a job that was produced directly to Kafka. It applies the same rules as
+-- `submit`, so that such a job cannot bypass a hold, a budget or a pause.
 --   @is_obsolete  The job was superseded or canceled, and will not run.
 --   verdict       Why the job cannot be stored now, or null if it can.
 --   home          The batch that the job belongs in.
@@ -210,8 +210,8 @@ begin
 				select from paused_batches(array[previous.name])));
 	end if;
 
-	-- A job cannot be held in a batch that is already released. Fall back to the batch named in
-	-- the job's Kafka message, which must be unreleased and have a budget.
+	-- The job must be held, which is impossible if the batch chosen above is already released.
+	-- In that case, try the batch that the job's Kafka message names.
 	if job.needs_hold and (home is null or hold_of(home) = 'released') then
 		home := job.batch;
 		lacks_hold := home is null or hold_of(home) = 'released';
@@ -223,8 +223,8 @@ begin
 		return;
 	end if;
 
-	-- Find the id's latest revision, or an erased one if there is any. Treat an expired job as
-	-- pending, so that id_refusal() keeps another profile from replacing it.
+	-- Find the revision that could block this job: an erased one, or else the latest. Another
+	-- profile may not replace a pending job, and an expired job gets the same protection.
 	select profile, case state when 'expired' then 'pending' else state end as state
 	into existing
 	from revisions_of(array[job.first_key]) known
@@ -272,7 +272,7 @@ begin
 		is_obsolete := facts.is_superseded or facts.is_canceled;
 
 		-- 1. The job must have the right source and an unused idempotency key. Duplicates
-		-- need no verdict, because the caller detects them itself.
+		-- are not reported, because the caller detects them itself.
 		verdict := case
 			when facts.is_sourceless then 'sourceless'
 			when job.default_source = 'invalid' then 'invalid_source'
@@ -295,8 +295,8 @@ begin
 			end if;
 		end if;
 
-		-- 3. The worker prepared the job without asking the database. Return a verdict if
-		-- it has missed something, such as a cancellation or a paused batch.
+		-- 3. The worker prepared the job without asking the database. Tell the worker if it
+		-- has missed something, such as a cancellation or a paused batch.
 		predecessor := greatest(facts.previous_in_commit,
 			previous_revision(job.first_key, job.revision));
 		verdict := coalesce(verdict, case

@@ -13,8 +13,8 @@ select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no,
 from step s join job j using (job_no)
 where s.call_no is not null;
 
--- One row for each step that starts or restarts a model call. 0.1.0 recorded the call only as text
--- in `action`, such as `call critic 1`. Use this view instead of parsing that column elsewhere.
+-- One row for each step that starts or restarts a model call. The view also covers steps written by
+-- draftmill 0.1.0, which recorded the call only as text in `action`, such as `call critic 1`.
 create or replace view v_opened_call as
 select job_no, step_no, coalesce(next_call_no, split_part(action, ' ', 3)::int) as call_no,
 	coalesce(next_role, split_part(action, ' ', 2)) as role, intents > 0 as has_intent,
@@ -152,11 +152,10 @@ end $$;
 --   draft_no               Null for a reviewer's edit.
 --   at, length             The figure's position in bytes.
 --   source                 Where in the job's data the figure was copied from.
---   figure                 A serial number, if the figure was not copied. Equal figures share one.
+--   figure                 A serial number for each distinct figure that was not copied.
 --   formula                How the figure was computed, if it was.
---   derivation, supported  The critic's explanation and verdict. An edited or reused text
---                          inherits them from the draft that the critic read.
--- config/manual/database.md explains `origin`, and figure_origin() in C has the same rules.
+--   derivation, supported  The critic's explanation of the figure, and whether it accepts it.
+--   origin                 See config/manual/database.md. Keep in sync with figure_origin() in C.
 create or replace view v_figure as
 select d.job_no, d.draft_no, f.at, f.length, f.text, f.source, f.figure, a.derivation, a.supported,
 	case when f.failed or (d.draft_no is not null and f.source is null and f.figure is null)
@@ -175,8 +174,8 @@ from (select job_no, draft_no, figures, origin from draft
 cross join json_to_recordset(d.figures::json) as f (text text, at int, length int, source text,
 	figure int, formula text, failed boolean, proposed boolean, draft_text text,
 	confirmed boolean)
--- For an edited or reused text, find the same figure in the original draft, which the critic read.
--- draft_text is the figure as written in that draft; draftmill 0.1.0 did not record it.
+-- If a text was edited by a reviewer or reused from an earlier revision, the critic may have read
+-- only the original draft. Find the same figure there, to get the critic's verdict on it.
 left join lateral (
 	select t.job_no, t.draft_no, k.text, k.figure
 	from outcome o join draft t using (job_no, draft_no),
@@ -196,9 +195,8 @@ left join lateral (
 ) a on a.figure = case when d.draft_no is null or kept.job_no is not null then kept.figure
 	else f.figure end;
 
--- One row for each profile version. Versions with the same checks_sha run the same checks on the
--- same fields, so their results are comparable. issue_names has the names of the checks, the
--- critic's categories, and the built-in categories.
+-- One row for each profile version. Versions with the same checks_sha run the same checks, so their
+-- results are comparable. issue_names lists the profile's check names and issue categories.
 create or replace view v_profile as
 select profile_sha, name, body::json ->> 'mode' as mode,
 	sha256(convert_to(concat(body::json ->> 'checks', body::json ->> 'fields'), 'UTF8'))
@@ -247,9 +245,9 @@ end $$;
 -- Returns the failed checks and the issues of all jobs with a job_no from @low to @high. Issues
 -- that were erased, or that the critic has retracted, are left out.
 --   source        `check`, `critic` or `tool`.
---   name          The check's name or the issue's category. It may contain personal data, unless
---                 the profile defines it (see v_profile.issue_names).
---   generic_name  A safe substitute, which reports use if the profile does not define `name`.
+--   name          The check's name or the issue's category. A category that the critic made up
+--                 may contain personal data.
+--   generic_name  A safe label, such as `other`, that reports show instead of a made-up name.
 --   at, length    The position in the draft, in bytes.
 create or replace function job_issues(low bigint, high bigint)
 returns table (job_no bigint, draft_no smallint, source text, name text, generic_name text,
@@ -270,9 +268,9 @@ returns table (job_no bigint, draft_no smallint, source text, name text, generic
 			where (x.job_no, x.step_no, x.n) = (i.job_no, i.step_no, i.n))
 $$;
 
--- Returns the drafts of a job, each with the critic's last valid critique, for v_trail. It is a
--- function so that the planner cannot merge it into the caller's query. Ids have no statistics, so
--- the planner would expect thousands of jobs for one id, and scan whole tables.
+-- Returns the drafts of a job, each with the critic's last valid critique, for v_trail. Keep this a
+-- function. As a plain join, it would scan whole tables, because the planner greatly overestimates
+-- how many jobs match `where id = ...`.
 create or replace function drafts_of(number bigint)
 returns table (draft_no smallint, origin text, body text, failed_checks text[], score smallint,
 	verdict text, issues jsonb, is_final boolean, stop_reason text)

@@ -3,10 +3,9 @@
 -- 0030_objections.sql describes the columns. An erased job has no objections.
 
 -- Returns the objections that the refiner has raised against the critiques of job @number.
---   shown            The objection as JSON, with the critic's latest ruling on it. If the critic
---                    has ever ruled the passage `wrong`, that ruling is shown instead.
---   open_place       The passage's {draft_no, at, length} in the final draft, if still unresolved.
---   disputed_issues  The `n` of each disputed issue in the critique at step `disputed_step_no`.
+--   shown            The objection and the critic's ruling on it, as JSON for display.
+--   open_place       For an unresolved objection, the position of its passage in the final draft.
+--   disputed_issues  The numbers (issue.n) of the issues that the objection disputes.
 create or replace function objections_of(number bigint)
 returns table (objection int, step_no int, draft_no int, kind text, shown jsonb, open_place jsonb,
 	disputed_step_no int, disputed_issues int[], cleared_issues int[])
@@ -51,12 +50,10 @@ language sql immutable as $$
 	end
 $$;
 
--- Returns the issues that the critic and the tools have raised in job @number.
---   shown             The row of `issue` as JSON, with the refiner's related `objections`, and the
---                     flags `is_disputed` and `is_cleared`.
+-- Returns the issues that the critic and external tools have raised in job @number.
+--   shown             The issue and the refiner's objections to it, as JSON for display.
 --   is_ruling         The issue only restates the critic's ruling that a passage is wrong.
---   standing_step_no  The step_no of the critique under which to display the issue, or null to hide
---                     the issue. If a draft has several critiques, this is the last one.
+--   standing_step_no  The critique under which to display the issue. Null hides the issue.
 create or replace function issues_of(number bigint)
 returns table (step_no int, n smallint, severity smallint, shown jsonb, is_ruling boolean,
 	standing_step_no int)

@@ -3,8 +3,8 @@
 -- horizon is the time before which no new row can appear, so adjacent windows neither share nor
 -- miss an output.
 
--- Returns the timestamp for a new release, normally the current time. If the clock was set back, it
--- returns the last output_horizon() instead, because exports would miss an earlier timestamp.
+-- Returns the timestamp for a new release, normally the current time. Even if the clock is set
+-- back, it is never before the last export's cutoff, or the next export would miss the release.
 create or replace function release_time() returns timestamptz language plpgsql as $$
 begin
 	return greatest(date_trunc('milliseconds', clock_timestamp()),
@@ -44,11 +44,10 @@ begin
 end $$;
 
 -- Locks the jobs @numbers while a worker stores their outcomes, so that none is canceled or
--- replaced meanwhile. @passed is the subset that has passed. Returns the jobs that cannot end
--- as planned:
---   is_locked = true   The worker must try again later.
+-- replaced meanwhile. @passed lists those that have passed. Returns only the jobs with a problem:
+--   is_locked = true   The job is busy, so the worker must try again later.
 --   is_locked = false  The job has passed, but must not be released. The worker must mark the
---                      outcome as `withheld`, and leave the delivery key out of the event.
+--                      outcome as `withheld`, and publish its Kafka event without a delivery_key.
 create or replace function ending_obstacles(numbers bigint[], passed bigint[])
 returns table (number bigint, is_locked boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -69,9 +68,9 @@ begin
 	where exists (select from rerun_progress where ended is null)
 		and rerun_holds_back(job_no);
 
-	-- 3. The job has a blocker or an outdated approval. The conditions are copied from
-	-- v_review_blocker. If every commit read that view, `migrate` could not get the lock that
-	-- it needs to replace the view.
+	-- 3. The job has a blocker or an outdated approval. This repeats conditions from
+	-- v_review_blocker on purpose: if workers read that view in every commit, their locks would
+	-- keep `migrate` from replacing it.
 	return query
 	select job_no, false
 	from job
@@ -87,9 +86,9 @@ begin
 			or (kept is not null and has_stale_approval(job.job_no)));
 end $$;
 
--- Runs when a worker stores outcomes, and releases or holds the outputs of the jobs that passed. It
--- fails the commit if any job has one of the ending_obstacles(): with DM004 for a locked job, and
--- with 23DM5 otherwise. The worker then calls that function itself to find the job, and retries.
+-- Runs when a worker stores outcomes, and releases or holds the outputs of the jobs that passed.
+-- Raises DM004 if a job is locked, or 23DM5 if a job that passed may no longer be released. The
+-- worker then calls ending_obstacles() to learn which job caused the error, and retries.
 create or replace function release_passed() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -179,10 +178,9 @@ returns void language sql security definer set search_path = draftmill, pg_temp 
 	on conflict (name) do update set exported_until = until
 $$;
 
--- One row for each finished job, with its variables. It has only the last round of a job, and no
--- evaluation jobs. `text`, `fields`, `ready_at` and `delivery_key` are null unless the output is
--- released and not withdrawn. If draftmill sends the email itself, `sender` is 'draftmill', and
--- `delivery_key` is null so that nobody else sends it too.
+-- One row for each finished job, except evaluation jobs and earlier rounds. The output's text is
+-- shown only if it is released and not withdrawn. If draftmill sends the email itself,
+-- `delivery_key` is null, so that the user's own systems do not send it too.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	coalesce(p.verdict, k.verdict) as verdict, coalesce(p.reviewer, k.reviewer) as reviewer,

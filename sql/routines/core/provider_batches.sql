@@ -67,8 +67,8 @@ begin
 	perform wake_batch_calls(jobs);
 end $$;
 
--- Returns the batch API call of a job that a worker is loading. If the call is not in a provider
--- batch yet, it is deleted instead, so that the job is free to use the ordinary API or to end.
+-- When a worker resumes job @number, this returns the job's batch API call. A call that has not
+-- joined a provider batch yet is deleted instead, so that the worker can decide anew what to do.
 create or replace function take_batch_call(worker bigint, number bigint) returns setof batch_call
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -108,12 +108,11 @@ begin
 	end loop;
 end $$;
 
--- Returns how much more money may be reserved for provider batches, or null if there is no limit.
--- The limit is the budget of batch @of_batch, or the daily cap if @of_batch is null.
+-- Returns how much more money provider batches may reserve from the budget of batch @of_batch, or
+-- from the daily cap if @of_batch is null. A null result means no limit.
 --
 -- Provider batches tie up money for hours, so 10% of the unspent money is kept for ordinary calls.
--- That could block the last calls forever, so when no provider batch is open, a single call may use
--- the 10% too. @first_call is the maximum cost of that call.
+-- If no provider batch is open, one call (costing @first_call) may use that 10%, to avoid a stall.
 create or replace function batch_api_budget(of_batch text, first_call bigint) returns numeric
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -152,9 +151,8 @@ create or replace function is_time_to_assemble_batch(oldest batch_call) returns 
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	return batch_is_running(oldest.batch)
-		-- Wait while the model is in backoff. After a provider batch of maximum size, also
-		-- wait until the provider has validated it, because only then does OpenAI tell us
-		-- whether its queue is full.
+		-- Wait while the model is in backoff. Also wait while the provider is validating a
+		-- maximum-size batch, because OpenAI may still answer "queue full".
 		and not exists (
 			select from last_provider_batch(oldest.model_key)
 			where retry_at > now()
@@ -187,11 +185,9 @@ begin
 				and ended_at > now() - interval '10 minutes');
 end $$;
 
--- Returns the maximum number of requests for a model's next provider batch. We do not know how many
--- the provider's queue can take, so the limit adapts:
---   * After a "queue full" error, it is halved, but not below the size of a provider batch that is
---     running now, because that size is known to fit.
---   * After a provider batch that reached the limit without that error, it is doubled.
+-- Returns the maximum number of requests for a model's next provider batch. The capacity of the
+-- provider's queue is unknown, so the limit shrinks by up to half after a "queue full" error, and
+-- doubles after the provider accepts a batch that was at the limit.
 create or replace function provider_row_limit(key bigint, max_rows int) returns int
 language sql stable set search_path = draftmill, pg_temp as $$
 	select least(max_rows, case when l.is_queue_full then least(l.n_rows, greatest(1,
@@ -201,8 +197,8 @@ language sql stable set search_path = draftmill, pg_temp as $$
 	from last_provider_batch(key) l
 $$;
 
--- Pauses a batch if the rest of its budget is less than @micro_usd. It does nothing while calls are
--- open, because they may cost less than they have reserved.
+-- Pauses a batch if less than @micro_usd of its budget is left. It does nothing while unfinished
+-- model calls have money reserved, because their actual cost is not known yet.
 create or replace function pause_if_spent(name text, micro_usd bigint) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -248,8 +244,8 @@ begin
 		where job_no = any(jobs) and provider_batch_no is null
 		order by job_no for update skip locked);
 	-- If the response to a create request is lost, we must find our batch in the provider's
-	-- list. Anthropic's batches have no label, so we can recognize ours only by its size. Leave
-	-- out calls until no other provider batch with an unconfirmed id has the same size.
+	-- list. At Anthropic, we can recognize it only by its number of requests. So leave out
+	-- calls until that number is unique among the batches that we may have to search for.
 	while jobs <> '{}' and cardinality(jobs) + n_probes in (select n_rows from provider_batch
 		where state in ('gathered', 'creating', 'running') and provider = oldest.provider
 			and (state <> 'running' or is_guess) and not has_uploaded_file(files))
@@ -276,8 +272,8 @@ declare
 	number bigint;
 	n_earlier_failures int;
 begin
-	-- After a failure, we add a probe (a test request). It copies the token limit of one of the
-	-- waiting calls, so reserve as much for it as for the most expensive call.
+	-- If the previous provider batch failed, this one includes a test request (a probe) to see
+	-- whether the model works. Reserve as much for the probe as for the most expensive call.
 	if prior.needs_probe then
 		select max(reserved) into probe_cost
 		from batch_call
@@ -386,9 +382,9 @@ begin
 		where provider_batch_no = number returning *;
 end $$;
 
--- Whether to ask the provider to cancel provider batch @p, because it is no longer needed or has
--- run for over a day (Azure's batches never expire on their own). Always false if we had to guess
--- the batch's id from the provider's list, because we might cancel someone else's batch.
+-- Whether to ask the provider to cancel @p, because it is no longer needed or is over a day old
+-- (Azure's batches never expire). If the create response was lost and we had to guess the
+-- provider's id for @p, we never cancel, because that id might be someone else's batch.
 create or replace function must_cancel(p provider_batch) returns boolean
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select not p.is_guess and (p.sent_at < now() - interval '24 hours 10 minutes'
@@ -409,9 +405,9 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 			and not is_guess), ' ') end
 $$;
 
--- Returns the next page of requests to upload for provider batch @number: about 2 MB, starting
--- after job_no @after. A probe (a test request) has no stored body, so its row carries the first
--- job's request, from which the worker builds the probe.
+-- Returns the next 2 MB or so of requests to upload for provider batch @number, starting after
+-- job_no @after. If the batch includes a test request (a probe), a copy of the first job's request
+-- is returned in its place, for the worker to use as a template.
 create or replace function batch_requests(number bigint, after bigint)
 returns table (job_no bigint, request text)
 language sql stable security definer set search_path = draftmill, pg_temp as $$
@@ -534,8 +530,8 @@ begin
 	end if;
 end $$;
 
--- Handles a provider batch in which no request succeeded. Either the requests or the model may be
--- at fault, so the calls wait again, and the next provider batch includes a probe to find out.
+-- Handles a provider batch in which no request succeeded, by requeuing its calls. The retry will
+-- include a test request (a probe), to show whether the requests or the model are at fault.
 create or replace function fail_provider_batch(inout p provider_batch, n_failed bigint, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -565,7 +561,7 @@ begin
 	elsif row_no = 0 then
 		p := fail_provider_batch(p, 1, why);
 	elsif has_uploaded_file(p.files) and p.created_at > now() - interval '30 minutes' then
-		-- Retry with the same file, because a new upload can take a while to become usable.
+		-- The provider may have rejected the file only because it is too new, so retry it.
 		p := count_provider_failure(p, why);
 		p.state := 'gathered';
 		p.due_at := least(p.retry_at, now() + interval '1 minute');
@@ -637,9 +633,9 @@ begin
 	p.due_at := now();
 end $$;
 
--- Whether we are still missing results of provider batch @p, which the provider says has ended.
--- @n_billed is the provider's count of successful requests. Also true while the batch's id is only
--- a guess (`is_guess`), because we may have been polling someone else's batch.
+-- Whether results are still missing after provider batch @p has ended. @n_billed is the provider's
+-- count of successful requests. If the create response was lost, we had to guess which of the
+-- provider's batches is ours, and the results count as missing until that guess is confirmed.
 create or replace function batch_lacks_results(p provider_batch, n_billed bigint) returns boolean
 language sql stable set search_path = draftmill, pg_temp as $$
 	select p.is_guess or (n_billed > p.n_succeeded and exists (select from batch_call
@@ -774,9 +770,9 @@ $$;
 
 -- ---- what people see ----
 
--- For the alert on parked jobs: counts the jobs that are stuck waiting for the batch API, because
--- the provider keeps failing or their batch is paused. It does not use v_provider_wait, which reads
--- every waiting call, and which can stop showing an error during each retry.
+-- For an alert: counts the jobs that are stuck waiting for the batch API, because the provider
+-- keeps failing or their batch is paused. Do not use v_provider_wait here: it reads every waiting
+-- call, and its errors can disappear during retries, which would make the alert flap.
 create or replace function count_blocked_batch_calls() returns bigint
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select (select coalesce(sum(n_rows - n_stored), 0) from provider_batch

@@ -8,9 +8,9 @@
 -- Functions that need only the first rows of an index disable bitmap scans. With stale statistics,
 -- the planner would otherwise expect few rows, and fetch and sort the whole backlog.
 
--- Parked jobs are grouped by what they wait for: (parked_for, parked_batch, parked_name,
--- parked_variant). This returns the first job of up to 1,000 groups that may resume now. It skips:
---   * the groups that the worker knows are still blocked, which it passes in the four arrays;
+-- Parked jobs are grouped by what they wait for, such as a model or a budget. This finds up to
+-- 1,000 groups that may resume now, and returns the first job of each. It skips:
+--   * the groups listed in the arguments, which the worker knows are still blocked;
 --   * the groups of paused batches;
 --   * the groups whose first job is about to be replaced by a rerun.
 -- This is a loose index scan, so its cost does not depend on the number of parked jobs.
@@ -89,9 +89,8 @@ $$;
 create or replace function sample_percent(of_table regclass) returns float8 language sql
 return 100 / greatest(1, pg_relation_size(of_table) / 8192 / 100.0);
 
--- Estimates how many submitted jobs are still in Kafka, and when the oldest was submitted. Only
--- running batches count. It samples expected_job, and checks up to 20 jobs of each submission.
--- `offset 0` prevents a lookup by batch, which would read all of that batch's rows.
+-- Estimates from a sample how many submitted jobs of running batches are still in Kafka, and when
+-- the oldest was submitted. `offset 0` keeps the planner from reading all the jobs of a batch.
 create or replace function kafka_backlog(out n_jobs bigint, out since timestamptz)
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -108,10 +107,9 @@ begin
 		where e.submission_no = g.submission_no and state in ('sending', 'unread'));
 end $$;
 
--- For the workers' metrics: counts the jobs that are running or are waiting only for a worker, and
--- returns the age of the oldest. The arguments are those of due_keys(). Above 10,000 waiting jobs,
--- the count is estimated from a sample. `reltuples` would not do, because it includes jobs that are
--- paused or are waiting for a provider.
+-- For the workers' metrics: returns the number of jobs that are running or ready to run, and the
+-- age of the oldest. If more than 10,000 jobs are waiting, their number is estimated from a sample.
+-- See due_keys() for the arguments.
 create or replace function job_backlog(reasons text[], batches text[], names text[],
 	variants bigint[], out n_jobs bigint, out oldest_ms bigint)
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -160,12 +158,10 @@ begin
 		order by worker_id, kind = 'run', job_no limit max_rows for update skip locked);
 end $$;
 
--- Locks and returns up to @max_rows parked jobs for a worker to resume. due_keys() groups the jobs
--- by what they wait for. Groups with a lower parked_rank go first, and groups of equal rank get
--- equal shares. A group without a rank (-1) gets the lowest priority in use.
+-- Locks and returns up to @max_rows parked jobs for a worker to resume, highest priority first.
+-- Jobs are grouped by what they wait for, and groups of equal priority share @max_rows equally.
 --
--- It also returns up to 64 jobs that are past their deadline. These do not count toward @max_rows,
--- because they end immediately.
+-- On top of that, it returns up to 64 jobs that are past their deadline, for the worker to end.
 create or replace function lock_due_jobs(reasons text[], batches text[], names text[],
 	variants bigint[], max_rows bigint) returns bigint[]
 language plpgsql set enable_bitmapscan = off as $$

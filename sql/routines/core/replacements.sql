@@ -58,8 +58,8 @@ language sql stable as $$
 	where older.job_no is not null
 $$;
 
--- The jobs in @numbers have a newer revision, so this marks them as due for a worker to end them.
--- It skips jobs that are locked, because intake must not wait for a person's transaction.
+-- Wakes the jobs @numbers, which a newer revision has made obsolete, so that a worker ends them. It
+-- skips locked jobs, because intake must not wait for a person's transaction.
 create or replace function wake_superseded_jobs(numbers bigint[]) returns void
 language plpgsql strict set search_path = draftmill, pg_temp as $$
 declare
@@ -72,8 +72,8 @@ begin
 		for update skip locked
 	) locked;
 
-	-- Do not block on a queue row that an erasure has locked. An erasure also locks the row in
-	-- `job`, so skipping locked jobs avoids that wait.
+	-- `erase` locks a job's rows in both `job` and `queue`. Skip the jobs that are locked in
+	-- `job`, so that this update does not wait for `erase`.
 	update queue set not_after = date_trunc('second', now())
 	where kind = 'run' and worker_id is null and job_no = any(array(
 		select job_no from job where job_no = any(numbers) and round = 0
@@ -170,8 +170,8 @@ begin
 	return null;
 end $$;
 
--- A released output is never replaced, but a withdrawn one can be. So after withdrawing a released
--- output, check whether its id already has a newer revision.
+-- A newer revision cannot replace a job while the job's output is released. When the output is
+-- withdrawn, this trigger checks again whether a newer revision replaces the job.
 create or replace function on_withdrawal() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -208,9 +208,8 @@ begin
 	return null;
 end $$;
 
--- For the workers' metrics: the number of open reviews (estimated above 10,000), and the age of the
--- oldest. If a correction has replaced a job in review, that review still counts for the age while
--- the correction is being processed.
+-- For the workers' metrics: returns the number of open reviews, and the age of the oldest. If there
+-- are more than 10,000, the number is an estimate.
 create or replace function review_backlog(out n_open bigint, out oldest_ms bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off set enable_sort = off as $$

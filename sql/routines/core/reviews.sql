@@ -29,8 +29,7 @@ begin
 end $$;
 
 -- One row for each job. `blocker` says why the job can no longer be released, and is null if
--- nothing prevents a release. For a running job, the blocker `expired` is not acted on, because the
--- job's worker enforces the deadline itself.
+-- nothing prevents a release.
 create or replace view v_review_blocker as
 select job_no, batch, language, not_after, round, parent_no, case
 	when baseline_no is not null then 'evaluation'
@@ -64,9 +63,9 @@ create or replace function closed_message(reason text) returns text language sql
 		else 'a newer revision exists.' end
 $$;
 
--- Returns when a worker should next check whether an open review has become obsolete. This is a
--- safety net, because a newer revision that commits just as the review opens can go unnoticed. The
--- wait equals the review's age, so the checks become rarer over time.
+-- Returns when a worker should next check whether an open review is obsolete. These checks catch a
+-- race, in which a newer revision commits just as the review opens, and so fails to close it. The
+-- older the review, the less often it is checked.
 create or replace function next_check_at(opened_at timestamptz)
 returns timestamptz language sql stable as
 $$ select now() + greatest(now() - opened_at, '1 minute') $$;
@@ -232,9 +231,9 @@ begin
 	(select job_no from draftmill.open_review where state = 'open' and wake_at <= now()
 		order by wake_at limit max_rows)
 	union all
-	-- The reviews of canceled batches are closed without waiting for wake_at. `wake_at > now()`
-	-- is written as a subtraction, so that the planner uses the index on batch instead of the
-	-- one on wake_at.
+	-- Add the reviews of canceled batches, so that they are closed right away. Do not simplify
+	-- the subtraction to `wake_at > now()`, or the planner may use the index on wake_at instead
+	-- of the one on batch.
 	(select job_no from draftmill.open_review
 		where batch = any(array(
 				select batch from draftmill.batch where sweep_at is not null))
@@ -242,9 +241,9 @@ begin
 		limit max_rows);
 end $$;
 
--- Locks and returns up to @max_rows reviews that need a worker now. If a job can no longer be
--- released, its review is ended here. For each row with `is_due`, the caller must finalize the
--- review and create its Kafka events in the same transaction.
+-- Locks and returns up to @max_rows reviews for a worker to check, and ends those whose job can no
+-- longer be released. `is_due` is true if a review is ready to be finalized. The caller must then
+-- finalize it and create its Kafka events in the same transaction.
 create or replace function claim_reviews(max_rows int) returns table (number bigint, is_due boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin

@@ -69,11 +69,9 @@ language sql stable as $$
 	from expected
 $$;
 
--- Returns how and when job @number ended, always as one row.
---   @own_key    The job's idempotency key. A job that was canceled before it was stored had no
---               job_no yet, so its cancellation is found by this key.
---   end_reason  The first that exists of the withdrawal's reason, the reason why the review ended,
---               and the stop reason. Null for a released job.
+-- Returns how and when job @number ended, always as one row. `end_reason` is null if it was
+-- released. @own_key is the job's idempotency key, which is needed to find a cancellation that was
+-- recorded before the job had a job_no.
 create or replace function ending_of(number bigint, own_key uuid)
 returns table (is_released boolean, withdrawal_reason text, end_reason text,
 	is_canceled boolean, is_canceled_by_person boolean, settled_at timestamptz)
@@ -229,9 +227,9 @@ begin
 	return exists (
 		select from known_revisions(identity) known
 		cross join lateral (
-			-- job.today is normally the submission day. But a correction that reuses an
-			-- earlier text inherits that text's `today`, so its own day must be read
-			-- from its Kafka payload.
+			-- job.today normally holds the submission day. A correction that reuses an
+			-- earlier revision's text has that revision's date there instead, so read
+			-- the correction's submission day from its Kafka message.
 			select batch, coalesce(
 				case when kept::json ->> 'cause' = 'row'
 					then message_of(payload) ->> 'submission_day'
@@ -265,9 +263,8 @@ return case
 	when job_state = 'pending' and job_profile <> new_profile then 'other_profile'
 end;
 
--- Chooses the batch for a new revision, which is normally the @requested one. But a correction must
--- not bypass the hold, budget or pause of the previous revision's batch. If it would, it goes into
--- that batch (@previous) instead.
+-- Chooses the batch for a new revision: normally @requested. If changing batches would bypass a
+-- hold, a budget or a pause, the revision stays in @previous, the previous revision's batch.
 create or replace function revision_batch(requested text, previous text,
 	leaves_hold boolean, leaves_budget boolean, leaves_pause boolean default false)
 returns text language sql immutable

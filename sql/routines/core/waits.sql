@@ -94,8 +94,8 @@ end $$;
 -- The jobs that were submitted, but that no worker has stored yet. `canceled_for` is the reason if
 -- the job was canceled.
 --
--- A job with a newer revision is left out, except that a canceled job stays listed if the newer
--- revision went to another batch. Do not use newer_revisions() here: reviewers may not call it.
+-- Jobs that a newer revision has replaced are normally left out. Do not use newer_revisions() to
+-- find them, because reviewers read this view and may not call that function.
 create or replace view v_unstored_job as
 select source, id, revision, batch, submission_no, dead_letter_no, state,
 	case when state in ('canceled', 'replaced') then (select reason from cancellation c

@@ -18,9 +18,8 @@ drop function if exists email_blocker, try_lock_email, refresh_email,
 
 -- ---- the state ----
 
--- Each database failover or restore begins a new epoch (see core/epochs.sql). Returns the epoch_no
--- of the latest one that lost commits, or 0 if none did. An epoch does not count while workers and
--- senders are still checking whether commits were lost.
+-- Returns the epoch_no of the latest database failover or restore that lost commits, or 0 if none
+-- did. One that is still being checked for losses does not count. See core/epochs.sql.
 create or replace function lost_epoch() returns int language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -82,8 +81,8 @@ left join lateral (select message_id, reply_code, reply, refused from email_even
 	where v.job_no = s.job_no and num_nonnulls(message_id, reply_code, reply) > 0
 	order by n desc limit 1) attempt on true;
 
--- Counts the emails of a batch by state. The states sent, unknown and canceled are counted directly
--- in an index, and only the others need v_email_state.
+-- Counts the emails of a batch by state. For speed, it uses v_email_state only for the emails whose
+-- stored state can be out of date.
 create or replace function count_emails(name text, out queued bigint, out sent bigint,
 	out failed bigint, out unknown bigint, out canceled bigint) language plpgsql stable
 security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
@@ -152,15 +151,13 @@ create or replace function emails_of(numbers bigint[]) returns setof email langu
 $$;
 
 -- ---- changing the state ----
--- One statement can change a million emails, so no plan may rely on a table being small.
+-- These functions can change a million emails at once, so their plans must suit large tables.
 
 -- Queues the emails of outputs that are being released.
 --
 -- After a failover or restore loses commits, a job may run again although its email was already
--- sent. To avoid a duplicate, an email at risk gets epoch_no 0, which makes its state `unknown`.
---
--- Once a person resumes the batch, new emails are queued normally. The exception is a job from
--- before the loss that needed no model call, review or hold, because its email probably went out.
+-- sent. An email that may be such a duplicate gets epoch_no 0. That makes its state `unknown`, so
+-- it is sent only if a person retries it.
 create or replace function queue_emails(jobs bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -264,8 +261,8 @@ begin
 		where blocker is not null or is_overdue));
 end $$;
 
--- Cancels unsent emails that a newer revision has made obsolete. @first_keys identifies the ids to
--- check. Locked emails can safely be skipped, because senders and retry_emails() also check for a
+-- Cancels unsent emails that a newer revision has made obsolete, for the ids with these
+-- @first_keys. Skipping locked emails is safe, because senders and retry_emails() also check for a
 -- newer revision.
 create or replace function cancel_overtaken_emails(first_keys uuid[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
@@ -372,7 +369,7 @@ end $$;
 
 -- ---- the queue ----
 
--- Returns one row with a batch's state. A running batch listed in pending_pause counts as paused.
+-- Returns one row with a batch's state. A batch that is about to be paused counts as paused.
 create or replace function lane_state(name text) returns table (batch_state text)
 language sql stable as $$
 	select coalesce(nullif((select state from draftmill.batch where batch = name), 'running'),
@@ -398,9 +395,8 @@ end $$;
 
 -- Returns the metrics of the email queue, ignoring paused batches. Workers export these metrics, so
 -- they are available even when no sender is running.
---   n_queued    How many emails are waiting. Above 10,000, this is an estimate.
---   stalled_ms  How long emails have been waiting without any being sent. Retry delays count
---               only if at least five emails are queued, or no sender is active.
+--   n_queued    How many emails are waiting. The count is exact only below 10,000.
+--   stalled_ms  How long emails have been waiting without any being sent.
 --   n_senders   How many senders are alive.
 --   n_paused    How many of those senders are paused.
 create or replace function email_backlog(out n_queued bigint, out stalled_ms bigint,

@@ -47,9 +47,9 @@ begin
 		order by sender_id desc limit 1 for update);
 end $$;
 
--- Renews a sender's lease, and returns whether it may send emails. After a database failover or
--- restore, it may not until we know whether commits were lost. To detect such a loss, the sender's
--- own count of its commits is compared with the stored count. See core/epochs.sql.
+-- Renews a sender's lease, and returns whether the sender may send emails. After a database
+-- failover or restore, sending must wait until we know whether commits were lost. They were if the
+-- sender has counted more of its own commits than the database has. See core/epochs.sql.
 create or replace function renew_sender(id bigint, request jsonb) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -121,11 +121,10 @@ language sql stable as $$
 $$;
 
 -- Stores the SMTP @results of sender @id, and is idempotent. A result with a null state means that
--- the sender did not try the email, which goes back to the queue.
+-- the sender did not try the email, which goes back to the queue. Returns:
 --   stored         The array positions of the results that were handled. The sender must report
 --                  the others again, for example because their email was locked.
---   doubted_since  A cursor that saves rescanning old values of email.doubted_at. That column marks
---                  emails that may have been refused only because of an SMTP server outage.
+--   doubted_since  A scan cursor, to be passed to the next call.
 create or replace function store_results(id bigint, results email_result[],
 	inout doubted_since timestamptz, out stored int[])
 language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off as $$
@@ -168,8 +167,8 @@ begin
 		place := lock_sender(id);
 		update sender set sent_at = clock_timestamp() where ctid = place;
 	end if;
-	-- List the results that the sender need not report again. That includes an email that the
-	-- sender gave back untried but that we could not lock, because sweep_emails() will free it.
+	-- List the results that the sender need not report again, because they were just stored,
+	-- are stale, or can be left to sweep_emails().
 	stored := array(select ordinality from unnest(results) with ordinality r
 		where ordinality <> all(valid) or ordinality = any(taken)
 			or not exists (select from email join job using (job_no)
@@ -177,7 +176,8 @@ begin
 					and (r.state is not null or state <> 'queued') offset 0));
 end $$;
 
--- Requeues the recently refused emails, once it is clear that the relay is refusing every email.
+-- Called when the SMTP server turns out to be refusing every email. Requeues the emails that it
+-- refused recently, because the fault was probably the server's.
 create or replace function requeue_doubted_emails() returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -260,10 +260,11 @@ begin
 end $$;
 
 -- Locks up to @n_wanted emails that are due, and returns their job numbers. Batches are visited in
--- random order, so that a large one does not delay the others.
---   @lanes          A cursor for each batch, as {batch: due_at}. The updated cursors are returned.
---   @is_last_first  Take the newest emails first, to test a failing SMTP server with other emails.
---   @refused        The job_no of an email that the server refused. Its batch is visited last.
+-- random order, so that a large one does not delay the others. @lanes has a cursor for each batch,
+-- and is returned updated.
+--
+-- When the SMTP server keeps refusing emails, the sender tries different ones: @is_last_first takes
+-- the newest first, and the batch of job @refused is visited last.
 create or replace function lock_due_emails(inout lanes jsonb, n_wanted int, is_last_first boolean,
 	refused bigint, out numbers bigint[])
 language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off

@@ -1,8 +1,7 @@
--- Records the test emails that operators send from the web UI.
+-- Records the test emails that operators send from the web UI, usually to a colleague.
 --
--- The test recipient's address is removed when the job is erased or pruned. If the test recipient,
--- usually a colleague, asks to be erased, only that address is removed. The job remains, so that
--- the customer's email is not withdrawn.
+-- The colleague's address is removed when the job is erased or pruned. Erasing the colleague's data
+-- removes only that address, and does not affect the job or its real email.
 
 -- Records that a test copy of a job's email goes to @address. The caller must commit before it
 -- sends the copy. Returns false if the job is erased, or is about to be.

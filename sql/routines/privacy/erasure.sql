@@ -37,7 +37,7 @@ returns setof bigint language sql stable as $$
 		from draftmill.job where job_no = any(jobs))
 	select dead_letter_no from draftmill.dead_letter where first_job_no = any(jobs)
 	union
-	-- Match by id and source. An empty source may just be unknown, so it can match any other.
+	-- Find dead letters with a job's id and source. An empty source can act as a wildcard.
 	select dead_letter_no from draftmill.dead_letter l join theirs t using (id)
 	where l.id = any(array(select id from theirs))
 		and (l.source = t.source or data_subject is null and '' in (l.source, t.source))
@@ -194,14 +194,14 @@ end $$;
 create or replace function end_erased_jobs(numbers bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
-	-- The budget reserved for a deleted call stays reserved until its provider batch ends.
+	-- Delete the jobs' batch API calls. Their budget is freed when the provider batch ends.
 	delete from batch_call where job_no = any(numbers);
-	-- Erasure has cleared the payload of any unpublished `withdrawn` event. Delete the event,
-	-- so that a worker creates it again.
+	-- Consumers must still learn of a withdrawal, but erasure has emptied the events in the
+	-- outbox. Delete any unpublished `withdrawn` event, so that a worker creates it again.
 	delete from outbox where kind = 'withdrawn' and job_no = any(array(
 		select job_no from queue where job_no = any(numbers) and kind = 'withdrawn'));
-	-- Discard unpublished events. Unfinished jobs stay queued so that a worker reports their
-	-- outcome, except for evaluation jobs, whose outcome no consumer waits for.
+	-- Remove the jobs' unpublished events from the queue. An unfinished job stays queued, so
+	-- that a worker reports its outcome, unless the job is only part of an evaluation.
 	delete from queue where job_no = any(numbers) and (kind <> 'run' or job_no = any(array(
 		select job_no from job where job_no = any(numbers) and baseline_no is not null)));
 	update queue set worker_id = null, parked_for = null, not_after = null, job_batch = null
@@ -211,9 +211,9 @@ begin
 	from output_queue where job_no = any(numbers);
 end $$;
 
--- Finishes an erasure once the output's `withdrawn` event is published to Kafka. It clears the
--- event in `outbox` and deletes the row in erased_output, because both may contain the job's id,
--- which can be a hash of the erased content.
+-- Finishes an erasure. A job's id can be a hash of personal data, but the output's `withdrawn`
+-- event needs that id. Once the event is published, this trigger removes the remaining copies of
+-- the id from `outbox` and erased_output.
 create or replace function forget_erased_output() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -241,7 +241,7 @@ begin
 	numbers := numbers || array(select dead_letters_of(numbers));
 	-- Wait for any transaction that is storing a decision or its events.
 	perform from job where job_no = any(numbers) order by job_no for update;
-	-- Look again, because a decision or an evaluation may have added a job while we waited.
+	-- A review decision or an evaluation may have added a related job during the lock wait.
 	numbers := with_related_jobs(numbers);
 	-- Skip jobs that are already erased. A worker may still be publishing events for them, but
 	-- those events have no personal data, so they need not block this erasure.
@@ -258,8 +258,8 @@ begin
 		union select dead_letter_no from dead_letter where dead_letter_no = any(numbers)
 		on conflict do nothing;
 	get diagnostics n_erased = row_count;
-	-- Note the released outputs whose withdrawal must be published. That includes pruned jobs,
-	-- because their outputs may still be on the results topic.
+	-- Record which outputs were already released, so that workers publish `withdrawn` events
+	-- for them. Include pruned jobs, whose outputs may still be on the results topic.
 	insert into erased_output
 	select job_no, case when id ~ content_id then id end from job j join release using (job_no)
 	where job_no = any(numbers) and id is not null and case when job_no = any(fresh)
@@ -267,8 +267,8 @@ begin
 			where s.job_no = j.job_no and kind = 'withdrawn')
 		else not exists (select from withdrawal w where w.job_no = j.job_no) end;
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
-	-- Delete the erased jobs from expected_job. If we erase only the dead letter of an invalid
-	-- correction, keep its row, which prevents the release of the uncorrected text.
+	-- Delete the erased jobs from expected_job. A row for an invalid correction blocks the
+	-- release of the outdated text, so keep that row unless the outdated job is erased too.
 	delete from expected_job e where (dead_letter_no = any(numbers) and revision = 0)
 		or (first_key in (select first_key from job_key where job_no = any(numbers))
 			and (dead_letter_no is not null
@@ -342,8 +342,8 @@ begin
 end $$;
 
 -- Erases the recipient's address from each test email that went to @person, and returns how many
--- rows changed. Each row's digest is recorded, so that `verify` can tell the erasure from
--- tampering. The time zone must be UTC, or the digest would differ from the one in the hash chain.
+-- rows changed. It logs the hash of each changed row, so that `verify` does not report tampering.
+-- That hash covers a timestamp, so the time zone must be UTC, as in append_links().
 create or replace function erase_test_copies(person text) returns bigint
 language sql set search_path = draftmill, pg_temp set timezone = 'UTC' set enable_seqscan = on as $$
 	with erased as (
@@ -552,18 +552,16 @@ set enable_seqscan = on set enable_nestloop = off as $$
 			where other.first_key = k.first_key and other.data_subject is not null)
 $$;
 
--- Whether every revision of a job id was erased, or null if none is stored. @identity is the id's
--- job_key.first_key.
+-- Whether all revisions of the id @identity were erased. Returns null if the id has no stored job.
 create or replace function is_erased_key(identity uuid) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	return (select bool_and(sha is null) from jobs_of_id(identity) where round = 0);
 end $$;
 
--- Whether the job with this source and id was erased. If so, workers must not store a dead
--- letter for it, which would bring the personal data back. The source usually names a campaign.
--- An empty source matches every campaign, because the campaign of an old job or invalid message
--- may be unknown.
+-- Whether the job with this source and id was erased. If so, workers must not store a dead letter
+-- for it, because that would bring the personal data back. An empty source is treated as unknown,
+-- and matches every campaign.
 create or replace function is_erased_id(source text, id text) returns boolean
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 declare

@@ -233,8 +233,8 @@ begin
 	from pg_class c
 	where relnamespace = 'draftmill'::regnamespace and relkind = 'r' and relispartition
 		and right(relname, 8) = to_char(m.month, '_YYYY_MM');
-	-- Block writes to this month's partitions only. The function's lock_timeout gives
-	-- PostgreSQL enough time to cancel an autovacuum that is in the way.
+	-- Block writes to this month's partitions only. If autovacuum holds a lock, PostgreSQL
+	-- cancels it after deadlock_timeout, so our lock_timeout must be longer than that.
 	execute 'lock table ' || partitions || ' in share row exclusive mode';
 	perform require_droppable(m);
 	n_jobs := (select count(*) from job where job_no >= m.low and job_no < m.high);

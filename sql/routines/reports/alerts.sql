@@ -1,10 +1,9 @@
 -- The quality alerts and the advice that `draftmill report` prints. Each profile is evaluated
 -- separately.
 
--- Quality alerts compare a recent period with an earlier one. Returns both periods for each profile
--- with jobs in the last 7 days:
---   since   The recent period's first day. It goes back far enough to cover @n_wanted jobs, but at
---           most 7 days.
+-- Quality alerts compare a recent period with an earlier one. Returns both for each profile:
+--   since   The recent period's first day. This period covers about the latest @n_wanted jobs,
+--           but no more than 7 days.
 --   before  The earlier period: the calendar week before `since`. If that week had under 50 jobs,
 --           the 35 days before `since` are used instead.
 create or replace function quality_alert_period(n_wanted int)
@@ -32,12 +31,12 @@ $$;
 create or replace view v_quality_alert_period as select * from quality_alert_period(200);
 
 -- ---- findings ----
--- The *_findings() functions return possible alerts. An alert fires if its `level` reaches the
--- threshold in quality_alert_rule. To avoid false alarms, a proportion must exceed the threshold
--- with 95% confidence, and an increase must be at least three standard deviations.
+-- The *_findings() functions return possible alerts, each with a measured value (`level`). An alert
+-- fires if that value reaches its threshold in quality_alert_rule. To avoid false alarms, most of
+-- the functions also test for statistical significance.
 
--- The rollups of one measure, summed separately over each profile's recent and earlier period.
--- Profiles with too few recent jobs are left out.
+-- Alerts compare each profile's recent period with an earlier one. This sums a measure over each of
+-- the two @periods. Profiles with too few recent jobs are left out.
 create or replace function period_rollups(periods v_quality_alert_period[], of_measure text)
 returns table (profile text, is_recent boolean, kind text, item text, profile_sha bytea,
 	n numeric, total numeric, squares float8, largest bigint) language sql stable as $$
@@ -182,12 +181,11 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	group by profile, item
 $$;
 
--- Findings for two alerts that are based on the verdicts of `draftmill judge`:
+-- Findings for two alerts that are based on the newest verdicts of `draftmill judge`:
 --   refinement_worse  The judge prefers the drafts from before refinement.
 --   missed_issues     The judge finds flaws in outputs that the critic passed.
 --
--- It looks at batch @of_batch, or at the last 35 days if that is null. It uses only as many of the
--- newest verdicts as it needs for a conclusion, so good verdicts after a fix end the alert.
+-- It looks at batch @of_batch, or at the last 35 days if no batch is given.
 create or replace function judge_findings(of_batch text)
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with runs as (
@@ -213,8 +211,7 @@ $$;
 
 -- ---- alerts ----
 
--- One row for each firing alert, based on about the latest @n_wanted jobs of each profile. The
--- query report_alerts adds `model_retiring`, which needs dates from the program's settings.
+-- One row for each firing alert, based on about the latest @n_wanted jobs of each profile.
 create or replace function quality_alerts(n_wanted int)
 returns table (alert text, profile text, finding text)
 language plpgsql stable set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
@@ -243,10 +240,9 @@ select * from wide
 union all
 select * from quality_alerts(50) where (alert, profile) not in (select alert, profile from wide);
 
--- Lists the profiles whose critic may be too lenient, because it passed over 80% of at least 50
--- recent first drafts. The report advises running `draftmill judge --passed` on them. A profile is
--- no longer listed once the judge has checked some of those outputs. A null @of_batch means the
--- jobs of the last 7 days.
+-- Lists the profiles whose critic may be too lenient, because it passed over 80% of recent first
+-- drafts. The report advises getting a second opinion with `draftmill judge --passed`, so profiles
+-- that already have one are left out.
 create or replace function quality_advice(of_batch text)
 returns table (profile text, n_passed numeric, n numeric, batch text) language sql stable as $$
 	select profile, sum(k), sum(n), of_batch

@@ -1,7 +1,7 @@
 -- The totals and the status of each batch, and the cost of each day, computed from the rollups.
 
--- The number of jobs that a batch has ever had, not counting later rounds. Unlike v_batch.n_jobs,
--- it includes replaced jobs, so it grows with each correction or rerun.
+-- The number of jobs that a batch has ever had, counting one for each revision. Unlike
+-- v_batch.n_jobs, it includes replaced jobs, so it grows with each correction or rerun.
 create or replace function count_batch_jobs(name text) returns bigint language plpgsql stable
 set plan_cache_mode = force_custom_plan as $$
 begin
@@ -9,7 +9,7 @@ begin
 		+ (select count(*) from draftmill.v_running where batch = name and round = 0);
 end $$;
 
--- The withdrawn outputs that reports must subtract from the passed and approved jobs. Replaced and
+-- The withdrawn outputs, which reports subtract when they count released jobs. Replaced and
 -- canceled jobs are left out, because counted_rollups() has already subtracted them.
 create or replace view v_withdrawn_output as
 select job_no, reason, profile, day from withdrawal w
@@ -29,8 +29,8 @@ language sql stable set search_path = draftmill, pg_temp as $$
 			order by batch desc, job_no desc limit 1)
 $$;
 
--- The rows of v_withdrawn_output for a batch. A rerun withdraws every output that it replaces, so
--- replaced jobs are excluded in bulk before the rest are looked up one by one.
+-- The rows of v_withdrawn_output for a batch. That view omits replaced jobs, but tests them one by
+-- one. A rerun can leave very many, so for speed this removes them in bulk first.
 create or replace function withdrawn_outputs(name text) returns setof v_withdrawn_output
 language sql stable set search_path = draftmill, pg_temp as $$
 	with around as materialized (select job_no from withdrawals_around(name))
@@ -107,9 +107,8 @@ left join (select batch, sum(n_jobs) as n_missing from v_batch_wait
 	where stage = 'intake' and waiting_for in ('interrupted', 'dead_letter')
 	group by batch) missing using (batch), hold_of(batch) as hold;
 
--- The cost of model calls by day, batch, model and purpose; reports/spending.sql lists the
--- purposes. Jobs without a batch have no rollups of their own, so their cost is the total minus all
--- batches.
+-- The cost of model calls by day, batch, model and purpose (see reports/spending.sql). The cost of
+-- jobs without a batch is computed as the overall cost minus the cost of all batches.
 create or replace view v_daily_cost as
 select day, batch, model, purpose, trim_scale(sum(cost) / 1e6) as cost_usd
 from (select day, scope collate "default", item collate "default", kind collate "default", cost

@@ -38,9 +38,9 @@ join side c using (job_no)
 left join side b on b.job_no = e.baseline_no
 where e.baseline_no is not null;
 
--- Draws and stores a repeatable sample of up to @max_rows evaluation jobs (null means all), which
--- `draftmill judge` compares with their baseline jobs. Both jobs must have a draft. In the result,
--- the draft number -1 stands for the baseline job's final draft.
+-- Draws and stores a repeatable sample of up to @max_rows evaluation jobs, which `draftmill judge`
+-- compares with their baseline jobs. Each row names the two drafts to compare, and draft number -1
+-- stands for the baseline job's final draft.
 create or replace function draw_evaluation_pairs(of_batch text, max_rows int)
 returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp
 set enable_seqscan = on as $$
@@ -96,8 +96,8 @@ set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 			array_agg(c_cost order by place) as c_cost,
 			array_agg(c_passed order by place) as c_passed
 		from groups),
-	-- Precompute the powers of the random number generator's multiplier. Random number i is
-	-- then just seed * multiplier[i] mod (2^31 - 1), for any seed.
+	-- Precompute 48271^i mod (2^31 - 1). Multiplying a seed by these values gives a sequence of
+	-- pseudorandom numbers, so each resample needs only its own seed.
 	multipliers (i, multiplier) as (
 		select 1, 48271::bigint from totals where n > 0
 		union all
@@ -134,12 +134,12 @@ returns table (baseline_low float8, baseline_high float8,
 	cross join lateral draftmill.percentile_bounds(differences) difference
 $$;
 
--- Compares a rate, such as the pass rate, between the baseline and the candidate of an evaluation.
--- Returns both rates and their difference, each with its 95% interval.
---   @n                         the number of pairs of jobs
---   @n_baseline, @n_candidate  how many jobs on each side count toward the rate
---   @n_both                    the number of pairs in which both jobs count
---   @are_complements           the two rates always add up to 1, as wins and losses do
+-- Compares a rate, such as the pass rate, between an evaluation (the candidate) and its baseline.
+-- Returns both rates and their difference, each with its 95% interval. For the pass rate:
+--   @n                         the number of pairs of a baseline job and a candidate job
+--   @n_baseline, @n_candidate  how many jobs passed on each side
+--   @n_both                    the number of pairs in which both jobs passed
+-- Set @are_complements for two rates that always add up to 1, such as wins and losses.
 create or replace function compare_rates(n bigint, n_baseline bigint, n_candidate bigint,
 	n_both bigint, are_complements boolean)
 returns table (baseline float8, baseline_low float8, baseline_high float8,
@@ -240,8 +240,7 @@ language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on
 	order by place
 $$;
 
--- The one-argument signature, which has been public since 0.1.0. It is an overload, because
--- replacing it with a default argument would mean dropping a function that users may depend on.
+-- The original one-argument form, kept because users' own views may depend on it.
 create or replace function compare_evaluation(of_batch text)
 returns table (metric text, n bigint, n_baseline bigint, n_candidate bigint,
 	baseline float8, baseline_low float8, baseline_high float8,
@@ -249,8 +248,8 @@ returns table (metric text, n bigint, n_baseline bigint, n_candidate bigint,
 	difference float8, difference_low float8, difference_high float8, result text)
 language sql stable as $$ select * from draftmill.compare_evaluation(of_batch, false) $$;
 
--- What 1,000 jobs cost with the baseline and with the candidate, in dollars. The difference has a
--- 95% paired t-interval. The t quantile is approximated, so the interval is null below 10 pairs.
+-- The cost per 1,000 jobs, in dollars, of an evaluation (the candidate) and of its baseline. With
+-- at least 10 pairs of jobs, it also returns a 95% confidence interval for the difference.
 create or replace function compare_job_costs(of_batch text)
 returns table (n bigint, baseline float8, candidate float8, difference float8,
 	difference_low float8, difference_high float8) language sql stable as $$

@@ -1,11 +1,10 @@
 -- Draws samples for `draftmill judge`, and records its requests and verdicts.
 
--- Draws and stores a sample of up to @max_rows jobs of a batch or, if the batch is null, of today
--- and the previous 7 days. Jobs are ordered by a hash of their number, so the sample is repeatable
--- and a larger one contains a smaller one.
+-- Draws and stores a repeatable sample of up to @max_rows jobs for `draftmill judge`. They come
+-- from @of_batch, or from the past week if no batch is given.
 --
--- Rounds that a reviewer requested are excluded, because a person guided them. So are jobs that
--- reused an earlier text or the profile's standard text, because they wrote no first draft.
+-- The judge rates the models' own work, so the sample excludes rounds that a reviewer requested,
+-- and jobs that reused an earlier text or the profile's standard text.
 create or replace function draw_judge_sample(of_kind text, of_batch text, max_rows int)
 returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp
 set enable_seqscan = on as $$
@@ -40,8 +39,8 @@ set enable_seqscan = on as $$
 				max(draft_no) as last_no, max(step_no) as last_step_no
 			from draft where job_no = s.job_no) d
 		where case of_kind when 'loop' then s.draft_no <> d.first_no
-			-- If the last refinement only disputed the critique, it wrote no draft to
-			-- compare.
+			-- Skip a job whose last refinement only disputed the critique, because that
+			-- left no new draft for the judge to rate.
 			when 'last_round' then d.before_last_no is not null and not exists (
 				select from step where job_no = s.job_no
 					and step_no > d.last_step_no and n_disputes > 0)
@@ -51,10 +50,9 @@ set enable_seqscan = on as $$
 	select * from drawn
 $$;
 
--- Reserves the worst-case cost of a judge's model call against the daily spending cap. Returns the
--- new judgment_no, or null if the cap would be exceeded. @daily_cap_micro_usd comes from the
--- setting spend.daily_cap_usd, and is 0 if that is not set.
--- Commit, and then call confirm_judgment() before sending the request.
+-- Reserves the worst-case cost of a judge's model call against the daily spending cap (0 means no
+-- cap). Returns the new judgment_no, or null if the cap would be exceeded. The caller must commit,
+-- and then call confirm_judgment(), before sending the request.
 create or replace function begin_judgment(job bigint, first_draft int, second_draft int,
 	model_id text, worst_micro_usd bigint, daily_cap_micro_usd bigint, out number bigint)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -68,7 +66,8 @@ begin
 	end if;
 end $$;
 
--- Stores the result of a call, once, and refunds the unused part of its charge.
+-- Stores the verdict and actual cost of a judge's model call. begin_judgment() reserved the
+-- worst-case cost, so the unused amount is returned to the daily budget.
 create or replace function end_judgment(number bigint, new_verdict text, micro_usd bigint)
 returns void language plpgsql strict
 security definer set search_path = draftmill, pg_temp as $$
@@ -82,8 +81,8 @@ begin
 	perform charge_day(micro_usd - request.cost_micro_usd, local_day(request.at));
 end $$;
 
--- Whether the judge may send call @number. If workers have used up the daily spending cap since
--- begin_judgment(), the call ends as `failed` and is refunded.
+-- Rechecks the daily spending cap just before the judge sends call @number. If the cap is now
+-- exceeded, marks the call as failed, frees the money reserved for it, and returns false.
 create or replace function confirm_judgment(number bigint, daily_cap_micro_usd bigint)
 returns boolean language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
 begin

@@ -37,11 +37,11 @@ create or replace function time_bin(ms bigint) returns int language sql immutabl
 $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 
 -- ---- reading the audit trail ----
--- These functions take `runs`, which are ranges of consecutive job numbers. `offset 0` forces one
--- index scan for each range, even if the table was small when the query was planned.
+-- In the functions below, @runs is a set of job_no ranges. `offset 0` forces one index scan for
+-- each range, even if the table was small when the query was planned.
 
 -- The finished jobs in the job_no ranges @runs, with their outcomes. Evaluation jobs are left out.
--- A null batch or profile means all.
+-- @of_batch and @of_profile are optional filters.
 create or replace function finished_jobs_in(runs int8multirange, of_batch text, of_profile text)
 returns setof finished_job language sql stable as $$
 	select dense_rank() over (order by profile_sha, profile collate "C", batch collate "C",
@@ -124,8 +124,8 @@ returns table (job_no bigint, step_no int, severity smallint, category text,
 		from issue where job_no >= lower(run) and job_no < upper(run) offset 0) i offset 0
 $$;
 
--- Looks up the profile settings that are needed to count issues. Jobs with the same group_no share
--- a profile version, so there is one result for each group_no in @jobs.
+-- Looks up the profile settings that are needed to count the issues of @jobs. Returns one row for
+-- each group of jobs (group_no), because the jobs in a group share a profile version.
 create or replace function profiles_of(jobs finished_job[])
 returns table (group_no bigint, severity_threshold int, categories text[], issue_names text[])
 language sql stable as $$
@@ -135,7 +135,7 @@ language sql stable as $$
 		where profile_sha = g.profile_sha offset 0) p offset 0
 $$;
 
--- The critic's first valid critique of each job: its draft, and the number of its serious issues.
+-- For each job's first valid critique: which draft it rated, and how many serious issues it found.
 drop function if exists first_critiques;
 create or replace function first_critiques(jobs finished_job[], runs int8multirange)
 returns table (group_no bigint, job_no bigint, step_no int, draft_no int, n_serious bigint)
@@ -160,7 +160,7 @@ language sql stable as $$
 $$;
 
 -- Counts jobs by language and by the result that the web UI shows, such as `first` (the first draft
--- passed), `refined` or `review`. A later round is counted only if it needs another review.
+-- passed), `refined` or `review`.
 --
 -- A high-stakes job goes to review even if it passes. For such jobs, the column `bin` records which
 -- draft passed: 1 for the first, and 2 for a later one.
@@ -183,8 +183,8 @@ returns setof measurement language sql stable as $$
 		and not ((is_kept or is_standard) and outcome = 'failed') group by 1, 2, 3, 4
 $$;
 
--- Records when the oldest job of each rollup was received, so that v_batch can show when a batch
--- started. The time is stored as milliseconds before the start of the rollup's day.
+-- Records when the oldest of these jobs was received, so that v_batch can show when a batch
+-- started. The stored value is the rollup's day at 00:00 minus that time, in milliseconds.
 create or replace function measure_age(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, '', '', 0, count(*), 0, null::float8,
@@ -207,9 +207,8 @@ language sql stable as $$
 			('output_tokens', output_tokens), ('cost', cost)) v (kind, total)
 $$;
 
--- The cost of jobs (`job`), of their first drafts alone (`one_shot`) and of rounds after a review
--- (`later_round`). Jobs that never called the generator are left out, because they have no first
--- draft to price.
+-- Sums three costs: of whole jobs (`job`), of their first drafts alone (`one_shot`), and of the
+-- changes that reviewers requested (`later_round`).
 create or replace function measure_cost(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, kind, '', 0, n, total, v.squares, null::bigint
@@ -224,11 +223,10 @@ language sql stable as $$
 	where applies
 $$;
 
--- For loop_comparison(): sums the jobs' cost, releases and reviews, both as they were and as they
+-- For loop_comparison(): sums the jobs' actual cost, releases and reviews, and estimates what these
 -- would have been without the critic-refiner loop (one-shot mode).
 --
--- n_defects counts the serious issues that only the critic caught: those in the first critique of a
--- draft that had passed its checks. Issues that the critic later took back are not counted.
+-- n_defects counts the serious issues that the critic caught but the checks missed.
 create or replace function measure_loop(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, coalesce(total, 0), null::float8, null::bigint
@@ -301,12 +299,10 @@ returns setof measurement language sql stable as $$
 	where kind is not null and value is not null
 $$;
 
--- Counts the critic's issues by severity and by category, and those with a wrong quote or citation.
--- A category that is not in the profile is stored as '', because it might contain personal data.
+-- Counts the critic's issues by severity and by category. Severities that the program assigned
+-- automatically are left out. Also counts the issues that have a wrong quote or citation.
 --
--- The counts by severity and category should show the critic's own choices, so they leave out:
---   * issues that come from a tool, or from a ruling on the refiner's objection;
---   * severity 5 in a critique with an unsupported figure, because that severity is automatic.
+-- A category that is not in the profile is stored as '', because it might contain personal data.
 create or replace function measure_issue(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, 0, null::float8, null::bigint
@@ -328,9 +324,10 @@ returns setof measurement language sql stable as $$
 	where applies
 $$;
 
--- Counts the jobs that had each issue, for top_issues(). Each rollup also stores its newest job_no
--- as an example. That job may be erased later, so each count is split into 8 rollups (`bin` 0 to
--- 7), which gives up to 8 examples. Jobs with the stop reason `high_stakes` use bins 8 to 15.
+-- For top_issues(): counts the jobs that had each issue, and remembers some of them as examples.
+--
+-- A rollup has room for only one example, and that job may be erased later. To keep spares, jobs
+-- are spread over 8 rollups (`bin` 0 to 7, or 8 to 15 for the stop reason `high_stakes`).
 create or replace function measure_top_issue(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, source, name,
@@ -391,8 +388,8 @@ returns setof measurement language sql stable as $$
 	group by 1, 2, 3
 $$;
 
--- The latency of calls, and the active time of jobs. The hours that a provider batch takes say
--- nothing about the model's latency, so they are left out.
+-- Histograms of call latency, and of the time that each job spent running. Provider batches are
+-- left out, because they can take hours however fast the model is.
 create or replace function measure_time(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, stage, '', time_bin(ms), count(*), sum(ms), null::float8, max(ms)
@@ -421,9 +418,8 @@ $$;
 
 -- ---- all measures ----
 
--- Computes the rollups for the finished jobs @numbers. The other arguments are filters, where null
--- means all. Measures that are filtered out are not computed. The `set` clauses restrict the plan
--- to index scans and hash joins.
+-- Computes the rollups for the finished jobs @numbers. The other arguments are optional filters.
+-- The `set` clauses restrict the plan to index scans and hash joins.
 create or replace function job_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable security definer
@@ -471,7 +467,7 @@ begin
 	where n > 0 and (of_measure is null or measure = of_measure);
 end $$;
 
--- The rollups that count how the reviews of these jobs ended. A null batch or profile means all.
+-- The rollups that count how the reviews of the jobs @numbers ended.
 create or replace function review_rollups(numbers bigint[], of_batch text, of_profile text)
 returns setof daily_rollup language sql stable security definer
 set search_path = draftmill, pg_temp as $$
@@ -489,12 +485,9 @@ set search_path = draftmill, pg_temp as $$
 	group by 1, 3, 4, 5, 6, 7, 8, 9
 $$;
 
--- Why a job went to review, as a JSON object without personal data. It has the `stop_reason`, and
--- adds details for two of them:
---   high_stakes    why the job counts as high-stakes
---   checks_failed  which hard checks failed, in `name`
--- Erasing a job removes the check names, so enqueue_rollup() saves this result when the
--- review ends.
+-- Why a job went to review, as JSON without personal data: the stop reason, plus the names of the
+-- failed checks or the cause of the high stakes. A later erasure would delete the check results, so
+-- enqueue_rollup() saves this JSON as soon as the review ends.
 create or replace function review_cause(number bigint) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin

@@ -123,12 +123,12 @@ create or replace view v_panel_cost as select * from panel_cost();
 
 -- ---- counts ----
 
--- Counts the jobs of a batch (null means all) in each state.
+-- Counts the jobs in each state. If @of_batch is set, only its jobs count.
 --   n_jobs         the total of all states
 --   n_canceled     jobs whose input row was filtered out, invalid, absent or deleted
 --   cancellations  n_canceled, broken down by reason
 --   n_withdrawn    jobs that were withdrawn, expired, erased or canceled with their batch
--- If @reads_backlog is false, it saves time by not counting jobs whose first round is unfinished.
+-- Counting a large backlog of unfinished jobs is slow. Set @reads_backlog to false to skip it.
 drop function if exists job_counts(text);
 create or replace function job_counts(of_batch text, reads_backlog boolean default true)
 returns table (n_jobs numeric, n_released numeric, n_held numeric, n_needs_review numeric,
@@ -166,7 +166,7 @@ begin
 				select job_no from job where parent_no is not null)))
 		group by round, canceled_for
 	),
-	-- Canceled and unfinished jobs, which n_ended omits. Only canceled jobs have a reason.
+	-- Counts the canceled jobs by reason, and the unfinished jobs under a null reason.
 	other_jobs (reason, n) as (
 		select kind, n from rollups('canceled', of_batch, null)
 		union all
@@ -186,7 +186,7 @@ begin
 	into n_jobs, n_running, n_canceled, cancellations
 	from canceled;
 
-	-- `draftmill prune` deletes old withdrawals, so their count comes from the rollups.
+	-- The last term adds the withdrawals whose rows `draftmill prune` has deleted.
 	n_withdrawn_outputs :=
 		(select count(*) from v_withdrawn_output where of_batch is null)
 		+ (select count(*) from withdrawn_outputs(of_batch))
@@ -206,15 +206,14 @@ end $$;
 -- Drops the signatures that these functions had until 0.2.0.
 drop function if exists pass_counts(text), loop_worth(numeric, text, text, date);
 
--- Counts the jobs of @of_batch that ended on or after @since. Either filter may be null. The total,
--- n_ended, is the sum of:
+-- Counts finished jobs. @of_batch and @since are optional filters. n_ended is the sum of:
 --   n_first    the first draft passed
 --   n_changed  a later draft passed
 --   n_stopped  the checks or the critic accepted no draft
 --   n_other    the job ended for another reason
 --
--- A job that went to review only for its high stakes counts as passed. draftmill 0.1.0 did not
--- record which draft of such a job passed, so n_first is null if any of them ran under 0.1.0.
+-- A job that went to review only for its high stakes counts as passed. n_first is null if it is
+-- unknown, which can happen with data from draftmill 0.1.0.
 create or replace function pass_counts(of_batch text, since date default null)
 returns table (n_ended numeric, n_passed numeric, n_first numeric, n_changed numeric,
 	n_stopped numeric, n_other numeric, n_high_stakes numeric, first_rate numeric)
@@ -306,11 +305,9 @@ end $$;
 
 -- ---- top issues ----
 
--- The @n_wanted most common issues, for a batch and a profile (null means all). Each comes with an
--- example from a recent job: the flagged `passage`, and a `note` with the check's error message or
--- the critic's suggested fix. Both are untrusted text, and may be null.
---
--- The counts and example job numbers come from the rollups, so more jobs do not slow it down.
+-- The @n_wanted most common issues, optionally for one batch or profile. Each comes with an example
+-- from a recent job: the flagged `passage`, and a `note` with the check's error message or the
+-- critic's suggested fix. These two columns are untrusted text, and may be null.
 create or replace function top_issues(of_batch text default null, of_profile text default null,
 	n_wanted int default 10)
 returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
@@ -354,9 +351,8 @@ $$;
 
 -- ---- reviews ----
 
--- Counts the reviewers' decisions in a batch (null means all), grouped by why the job went to
--- review; see review_cause(). Decisions on jobs that were later replaced count too. The causes are
--- sorted by how many texts were approved without an edit, highest first.
+-- Counts the reviewers' decisions for each cause of review, such as a failed check. The cause with
+-- the most unedited approvals comes first. If @of_batch is set, only its jobs count.
 create or replace function review_causes(of_batch text)
 returns table (stop_reason text, code text, rule_no int, name text, n_approved bigint,
 	n_edited bigint, n_changes_requested bigint, n_rejected bigint)
@@ -370,8 +366,8 @@ $$;
 
 -- ---- comparing profile versions ----
 
--- The results of each arm of the A/B tests in a batch (null means all), by profile version. Rates
--- are in permille, with 95% intervals. Finished jobs that reused an earlier text are left out.
+-- The results of each A/B test arm, by profile version. Rates are in permille, with 95% intervals.
+-- If @of_batch is set, only its jobs count.
 drop function if exists arms(text);
 create or replace function arms(of_batch text)
 returns table (profile text, arm text, profile_sha bytea,

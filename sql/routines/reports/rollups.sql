@@ -11,8 +11,8 @@ create or replace function enqueue_rollup() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	if tg_table_name = 'replacement' then
-		-- cancellation_reason() is slow and few jobs have a cancellation, so
-		-- index lookups first test whether any round of the job has one.
+		-- If a replaced job was canceled earlier, record why. cancellation_reason() is
+		-- slow, so it is called only after index lookups have found a cancellation.
 		insert into rollup_queue (jobs, ended, reason)
 		select array_agg(job_no), tg_table_name, case when (
 			select true
@@ -75,9 +75,9 @@ begin
 	return null;
 end $$;
 
--- A job can be canceled while it is still in Kafka and has no job_no. When a worker later stores
--- the job, this trigger finishes the work: it adds the cancellation to rollup_queue, and marks the
--- id's older revisions as replaced.
+-- A job can be canceled while it is still in Kafka. When a worker later stores the job, this
+-- trigger queues the cancellation for the rollups. If the job is a new revision, it still replaces
+-- the older ones, although it is canceled.
 create or replace function on_canceled_arrival() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -90,14 +90,13 @@ begin
 	return null;
 end $$;
 
--- Replaced and canceled jobs are tallied under a second measure, which counted_rollups() subtracts
--- from @measure. Returns the second measure's name, such as `replaced_checks` for `checks`.
+-- The name of the measure that holds the share of @measure that came from replaced or canceled
+-- jobs, such as `replaced_checks` for `checks`. counted_rollups() subtracts that share.
 create or replace function replaced_measure(measure text) returns text language sql immutable as
 $$ select case measure when 'end' then 'replaced' else 'replaced_' || measure end $$;
 
--- Job @number reuses an earlier text. Returns the job that originally wrote that text, so that its
--- quality metrics can be added back to the rollups. Returns null if the text came from a released
--- job, because a released job's metrics are never subtracted and would be counted twice.
+-- For kept_rollups(): returns the job that wrote the text that job @number reuses. Returns null if
+-- an earlier job released that text, because the rollups then already count it.
 create or replace function counted_writer_of(number bigint) returns bigint
 language plpgsql stable as $$
 declare
@@ -115,9 +114,9 @@ begin
 	return draftmill.writer_of(number);
 end $$;
 
--- When a job is replaced, its quality metrics are subtracted from the rollups. If the new revision
--- reuses the text, they should count again. Given new revisions (@numbers), this returns the
--- rollups that add those metrics back, and that stop counting the text's cost as `replaced`.
+-- When a job is replaced, its quality metrics are subtracted from the rollups, and its cost is
+-- reported as `replaced`. If the new revision reuses the job's text, both changes must be undone.
+-- This returns the rollups that undo them, given the new revisions' job numbers (@numbers).
 --
 -- The metrics keep their original day and profile version, so a rerun does not distort trends.
 create or replace function kept_rollups(numbers bigint[], of_measure text, of_batch text,
@@ -131,8 +130,8 @@ begin
 	then
 		return;
 	end if;
-	-- If several revisions reuse one text, the job that wrote it must be counted once for each.
-	-- job_rollups() ignores duplicate job numbers, so each duplicate gets its own iteration.
+	-- If three revisions reuse one text, the job that wrote it must be counted three times.
+	-- job_rollups() counts a job only once per call, so this loop then runs three times.
 	for new_batch, writers in
 		with copies as (
 			select batch, writer_no,
@@ -194,8 +193,8 @@ returns setof daily_rollup language sql stable set search_path = draftmill, pg_t
 	from kept_rollups(numbers, of_measure, of_batch, of_profile)
 $$;
 
--- Computes what these entries of rollup_queue add to `daily_rollup`. A null measure, batch or
--- profile means all. The result is not fully aggregated, so the caller must sum it.
+-- Computes what these entries of rollup_queue add to `daily_rollup`. The other arguments are
+-- optional filters. The result is not fully aggregated, so the caller must sum it.
 create or replace function queued_rollups(queued rollup_queue[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -213,7 +212,7 @@ begin
 		select * from job_rollups(finished, of_measure, of_batch, of_profile);
 	end if;
 	if wants_all or of_measure = 'spend' then
-		-- Migration 0017 queued older jobs as `spend`, to backfill this measure.
+		-- Also include the old jobs that migration 0017 queued to backfill their costs.
 		return query
 		select * from job_spending(finished || array(
 			select unnest(jobs) from unnest(queued)
@@ -234,7 +233,7 @@ begin
 	return query
 	select * from kept_rollups(finished, of_measure, of_batch, of_profile);
 
-	-- Then subtract canceled and replaced jobs, which affects only these measures.
+	-- The rest subtracts canceled and replaced jobs. Skip it if @of_measure is unaffected.
 	if of_measure !~ '^(replaced|canceled|kept|loop|top_issue|spend)' then
 		return;
 	end if;
@@ -273,8 +272,8 @@ begin
 	end loop;
 end $$;
 
--- The rollups of all jobs that are still in rollup_queue. Unlike queued_rollups(), it takes no job
--- numbers, so reviewers can call it without being able to inspect a job of their choice.
+-- The rollups of all jobs that are still in rollup_queue. Reviewers may call this function, so it
+-- must not accept job numbers, which would let them inspect jobs that they may not see.
 create or replace function pending_rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
@@ -283,7 +282,7 @@ begin
 		where ended <> 'spend' or of_measure = 'spend'), of_measure, of_batch, of_profile);
 end $$;
 
--- The rollups of one measure, for a batch and a profile (null means all). Jobs that are still in
+-- The rollups of one measure, optionally for one batch or profile. Jobs that are still in
 -- rollup_queue are included as extra rows, so the caller must sum the result.
 create or replace function rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language sql stable as $$
@@ -305,11 +304,10 @@ returns setof daily_rollup language sql stable as $$
 	from draftmill.rollups(draftmill.replaced_measure(of_measure), of_batch, of_profile)
 $$;
 
--- Like counted_rollups(), but for metrics of text quality. If a job reused an earlier text, the job
--- that wrote the text is counted in its place. Jobs with a standard text are left out.
+-- The rollups for a measure of text quality, without replaced or canceled jobs and standard texts.
+-- If a job reused an earlier text, the metrics of the job that wrote the text are used.
 --
--- For the measures `loop` and `top_issue`, call rollups() instead, because they are stored with
--- these corrections already applied.
+-- The measures `loop` and `top_issue` are already stored this way, so read them with rollups().
 create or replace function quality_rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language sql stable as $$
 	select * from (select * from draftmill.counted_rollups(of_measure, of_batch, of_profile)
@@ -320,8 +318,8 @@ returns setof daily_rollup language sql stable as $$
 		else true end
 $$;
 
--- How many finished jobs of a batch (null means all) have the profile's standard text, and how many
--- have a model's text. Replaced and canceled jobs are left out.
+-- How many finished jobs have the profile's standard text, and how many have a model's text.
+-- Replaced and canceled jobs are left out. If @of_batch is set, only its jobs count.
 create or replace function text_counts(of_batch text)
 returns table (n_standard numeric, n_model numeric) language sql stable as $$
 	select coalesce(sum(n) filter (where bin = 2), 0),

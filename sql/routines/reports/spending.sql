@@ -15,8 +15,8 @@
 -- The cost of finished jobs is stored in the rollups as the measure `spend`, with the purpose in
 -- the column `kind` and the model in `item`.
 
--- When a model call is interrupted, its cost is charged to a later step that does not record the
--- model. This finds that model, from the last call that job @number started before @before_step.
+-- After a crash during a model call, step @before_step records the call's possible cost, but not
+-- its model. This returns the model of the last call that job @number started before that step.
 create or replace function interrupted_model(number bigint, before_step int) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
@@ -47,8 +47,8 @@ returns table (job_no bigint, day date, model text, cost bigint, so_far numeric,
 		offset 0) s offset 0
 $$;
 
--- The cost of these jobs by day, model and purpose, as rollups. A null batch means all.
--- replaced_spending() adjusts the result for jobs that are replaced later.
+-- The cost of the jobs @numbers by day, model and purpose, as rollups. If @of_batch is set, jobs of
+-- other batches are left out.
 create or replace function job_spending(numbers bigint[], of_batch text)
 returns setof daily_rollup language plpgsql stable security definer
 set search_path = draftmill, pg_temp set work_mem = '32MB' set enable_bitmapscan = off

@@ -1,5 +1,4 @@
 -- The web UI's quality page: the alerts, and daily charts of five metrics from reports/reports.sql.
--- Each chart reads a single measure, so a rate's numerator and denominator cover the same jobs.
 -- Reviewers may call ui_quality(), so it must return only totals, and nothing about a single job.
 
 -- Returns a chart's y-axis as JSON, for values from 0 to @largest. The axis has @n_steps equal
@@ -20,7 +19,7 @@ returns json language sql immutable as $$
 $$;
 
 -- The points of the quality charts: one row for each series and day from @first_day on. A row with
--- a null day has the value for the whole period. A null profile means all.
+-- a null day covers the whole period. If @of_profile is set, only that profile's jobs count.
 create or replace function quality_values(of_profile text, first_day date)
 returns table (series text, day date, value numeric) language sql stable as $$
 	select ending, day, sum(n)
@@ -52,9 +51,8 @@ returns table (series text, day date, value numeric) language sql stable as $$
 	where day >= first_day group by part, rollup (day) having bool_or(kind = 'job')
 $$;
 
--- The charts of the quality page, as a JSON object by panel name. Panels without data are omitted.
--- Counts are stacked bars, and other units are lines. The x-axis counts days from the first one
--- with data, and covers at least a week.
+-- The charts of the quality page, as a JSON object keyed by chart name. Charts without data are
+-- omitted. Counts are drawn as stacked bars, and other metrics as lines.
 create or replace function quality_panels(of_profile text, first_day date)
 returns json language sql stable set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
@@ -87,7 +85,7 @@ set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 		from lines group by panel, unit, start) p
 $$;
 
--- The stop reasons of the jobs in the panel `outcomes`, the most frequent first.
+-- For the quality page: how many jobs ended with each stop reason, the most frequent first.
 create or replace function quality_reasons(of_profile text, first_day date)
 returns table (reason text, n numeric, share numeric, has_passed boolean)
 language sql stable as $$

@@ -75,8 +75,8 @@ returns table (writer_no bigint, result text, day date) language sql stable as $
 			or exists (select from draftmill.release where job_no = number))
 $$;
 
--- Whether job @number had an issue named @wanted, as top_issues() names them. With @is_check it
--- looks at failed checks, and otherwise at the issues from the critic and from tools.
+-- Whether job @number had an issue of the kind @wanted. If @is_check is true, @wanted is the name
+-- of a failed check. If not, it is the category of an issue from the critic or a tool.
 create or replace function has_issue(number bigint, is_check boolean, wanted text) returns boolean
 language plpgsql stable cost 1000 set search_path = draftmill, pg_temp as $$
 begin
@@ -158,9 +158,9 @@ language sql immutable strict as $$
 		where found is not null) spans
 $$;
 
--- The jobs of v_job_list in batch @name that are held, released or in review, and whose text has
--- these words. Looking up each job's state would take many times as long as reading the texts, so
--- this joins whole tables instead. tests/bench/search measures it.
+-- Searches the texts of batch @name for the phrase @words, and returns the matching jobs that are
+-- held, released or in review. It joins whole tables, because looking up each job's state
+-- separately would be many times slower. tests/bench/search measures it.
 create or replace function text_matches(name text, words text)
 returns table (job_no bigint, status text) language plpgsql stable strict
 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan set work_mem = '32MB'
@@ -317,12 +317,12 @@ return case
 		select 0::bigint, false $$
 end;
 
--- Returns the SQL text of a query for the jobs that may match one filter condition, such as @member
--- = 'language' and @value = 'de'. In the templates below, %1$L stands for @value.
+-- Returns the SQL text of a query for the jobs that may match one filter condition, such as
+-- @member = 'language' and @value = 'de'. In the templates below, %1$L stands for @value.
 --
--- Each query returns (job_no, may_match), and can use an index that is ordered by job_no. Tests
--- that the index cannot answer go into may_match instead of `where`, so that the `limit` in
--- find_jobs() bounds the number of rows scanned.
+-- Each query scans an index in job_no order, and returns (job_no, may_match). Put any test that the
+-- index cannot answer into may_match. In `where`, such a test could make the scan read any number
+-- of rows before it reaches the caller's `limit`.
 create or replace function candidates_query(member text, value text)
 returns text language sql stable
 return format(case
@@ -396,9 +396,9 @@ return format(case
 		select job_no, true from job $$
 end, value);
 
--- Like candidates_query(), but also covers jobs that can match a filter through an earlier job, as
--- when a kept text had an issue in the revision that wrote it. Each part of the union is sorted
--- separately, so that a limit can stop its scan early.
+-- Extends candidates_query() with the jobs that reuse an earlier job's text. Those can match a
+-- search because of that earlier job, for example because it had the wanted issue. Each part of the
+-- union is sorted separately, so that a limit can stop its scan early.
 create or replace function candidates_with_kept(member text, value text, direction text)
 returns text language sql stable
 	return format(case when member in ('check', 'category', 'passed', 'decision') then
@@ -438,8 +438,8 @@ declare
 			direction, furthest)
 		from jsonb_each_text(members));
 begin
-	-- A job can have several rows in a scan, and the scan's limit may cut off the one that
-	-- matches. So the last job scanned is always included as a candidate.
+	-- A scan can return several rows for one job, and may reach its limit before the job's
+	-- matching row. To avoid missing that job, always make the last job scanned a candidate.
 	return format($q$
 		select candidates || array_remove(array[last_read], null), n_read, last_read
 		from (%s) scans
@@ -506,8 +506,8 @@ begin
 			greatest(wanted - cardinality(jobs), 1000));
 		tested := candidates[:n_tested];
 		if filter ? 'q' then
-			-- Intersect the candidates with the jobs that match `q` here. Given both
-			-- arrays as conditions, an index scan would try every pair of elements.
+			-- Keep only the jobs that match the search term. Doing this in the query
+			-- below would make its index scan try every pair from the two arrays.
 			tested := array(select unnest(tested) intersect select unnest(named));
 		end if;
 		jobs := jobs || array(

@@ -52,8 +52,8 @@ drop function if exists offered_reviews(text[], text),
 	reviews_between(text, text[], text, bigint, bigint, int),
 	has_higher_priority_review(text, text[], text, bigint, timestamptz);
 
--- The open reviews that match a reviewer's filters, where null matches everything. @of_reason is a
--- stop reason or `not_high_stakes`.
+-- The open reviews that match a reviewer's filters. A filter that is null is ignored. @of_reason is
+-- either one stop reason, or `not_high_stakes` for all stop reasons except `high_stakes`.
 create or replace function offered_reviews(languages text[], of_batch text, of_reason text)
 returns setof v_review language sql stable as $$
 	select * from draftmill.v_review where (languages is null or language = any(languages))
@@ -130,13 +130,13 @@ end $$;
 
 -- ---- the daily sample ----
 
--- Fills today's random sample of released outputs for people to score, up to @wanted. It draws
--- from the last 24 hours, or from the last week if those have too few. To avoid sorting
--- millions of outputs, it first tries a 0.1% subset. It skips standard texts and outputs that a
--- person approved.
+-- Draws today's random sample of up to @wanted recently released outputs, for people to score. It
+-- skips standard texts and outputs that a person approved. To avoid sorting millions of outputs, it
+-- first tries to draw from just 0.1% of them.
 --
--- The random seed is secret, and fixed for the day. If each call drew a different sample, a
--- reviewer could read every output by repeatedly drawing a sample and rolling back.
+-- Reviewers may read any sampled output, so the random seed is secret, and fixed for the day. If
+-- each call drew a different sample, a reviewer could read every output by repeatedly drawing a
+-- sample and rolling back.
 create or replace function draw_sample(today date, wanted int) returns void
 language plpgsql set lock_timeout = '1s' set plan_cache_mode = force_custom_plan
 set enable_seqscan = on as $$
