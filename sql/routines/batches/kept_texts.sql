@@ -91,7 +91,7 @@ begin
 end $$;
 
 -- Counts the refiner's unresolved objections in job @number. Use this for a job that was
--- interrupted, because a finished job has the count in outcome.open_objections.
+-- interrupted, because a finished job lists them in outcome.open_objections.
 create or replace function count_open_objections(number bigint) returns bigint language sql stable
 set search_path = draftmill, pg_temp
 return (select sum(n_disputes + n_questions) from step where job_no = number)

@@ -68,22 +68,22 @@ begin
 		) withdrawn);
 end $$;
 
--- Returns @jobs, sorted, without those that ended with the profile's standard text.
+-- Returns, sorted, those of @jobs whose text a model may have written or refined.
 create or replace function without_standard_texts(jobs bigint[]) returns bigint[]
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	return array(
-		select unnest(jobs) as job_no
-		except
-		select job_no
+		select distinct job_no
 		from job_ranges(jobs)
 		cross join lateral (
 			select job_no from job
-			where job_no between low and high and standard = 'used'
-			intersect
+			where job_no between low and high and standard is distinct from 'used'
+			union all
 			select job_no from outcome
-			where job_no between low and high and draft_no = 0
-		) standard
+			where job_no between low and high and draft_no is distinct from 0
+			offset 0
+		) written
+		where job_no = any(jobs)
 		order by job_no);
 end $$;
 

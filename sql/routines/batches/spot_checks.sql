@@ -96,8 +96,9 @@ begin
 		from_no bigint, approval_no bigint, unread boolean);
 end $$;
 
--- Whether any of @jobs has a held or released output that had no chance to be in the spot check of
--- batch @name, because no revision of its id was among the eligible jobs (@population).
+-- Whether batch @name has gained an output since its spot check was drawn from the jobs
+-- @population. It looks among @jobs for a held or released output whose id is new to that
+-- population.
 create or replace function has_undrawn_output(name text, population bigint[],
 	jobs bigint[])
 returns boolean language sql stable

@@ -25,11 +25,10 @@ exception when invalid_parameter_value then
 	return false;
 end $$;
 
--- One row for each grant: a part of a spending cap that is set aside for one worker or one provider
--- batch. The cap is the budget of `batch`, or the daily cap if `batch` is null.
---   - If a worker has died, its unfinished calls count as spent, and its unused money is freed.
---   - A provider batch counts against both caps: the budget, and the daily cap of the day on which
---     it was created. Its rows have `is_durable` set.
+-- One row for each grant: money that is set aside for a worker or for a provider batch. A grant
+-- comes from the budget of the batch named in `batch`, or from the daily cap if that is null. A
+-- provider batch has one grant of each kind, marked `is_durable`. When a worker dies, its
+-- unfinished calls count as spent, and the rest of its grant is freed.
 create or replace view v_budget_grant as
 select worker_id, grant_no, batch, day, spent_earlier,
 	case when is_alive then spent else spent + reserved end as spent,

@@ -85,8 +85,8 @@ begin
 		-- The new job names its own source. Match it to the earlier job only if the content
 		-- is the same and `prune` has deleted that job, so we cannot compare campaigns.
 		when j.default_source is null then earlier.profile is null and earlier.sha = j.sha
-		-- With `once_per: batch`, the same id in another batch is a different job,
-		-- unless the new one has a higher revision.
+		-- With `once_per: batch`, each batch has its own ids. A job of another batch
+		-- matches only if the new job corrects it, with a higher revision.
 		when j.default_source = 'batch' and j.revision <= earlier.revision
 			and earlier.batch is distinct from j.batch then false
 		-- In all other cases, treat the two jobs as the same id if they have the same

@@ -132,8 +132,9 @@ begin
 	return 'canceled';
 end $$;
 
--- Like withdraw(), for a submitted job that no worker has stored yet. Returns null if the job has
--- been stored or replaced in the meantime. The caller must then look the job up again.
+-- Like withdraw(), for a submitted job that no worker has stored yet. Here, @identity is the job's
+-- own idempotency key. Returns null if the job has been stored or replaced in the meantime, and the
+-- caller must then look the job up again.
 create or replace function withdraw_expected(identity uuid, actor text default null) returns text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
