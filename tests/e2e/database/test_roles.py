@@ -156,7 +156,13 @@ def test_the_sender_can_read_no_job(stack):
         "SELECT proname FROM pg_proc WHERE pronamespace::regnamespace::text LIKE 'draftmill%'"
         " AND has_function_privilege('draftmill_sender', oid, 'execute') ORDER BY 1"
     )
-    assert callable == [("register_sender",), ("sender_step",), ("sending_profile",)]
+    # Every role may call is_erased(), which only tests its argument.
+    assert callable == [
+        ("is_erased",),
+        ("register_sender",),
+        ("sender_step",),
+        ("sending_profile",),
+    ]
     refused(stack, "draftmill_sender", "SELECT payload FROM draftmill.job")
     for role in ("operator", "reader", "reviewer", "privacy"):
         refused(stack, f"draftmill_{role}", "SELECT draftmill.sender_step(1, '{}')")
