@@ -18,7 +18,9 @@ with recursive candidate (n, name) as (
 	union all
 	select n + 1, $1 || '-' || n + 1 from candidate c
 	where (select true from draftmill.batch b where b.batch = c.name)
-		or (select true from draftmill.job j where j.batch = c.name limit 1))
+		-- With `where batch = c.name`, PostgreSQL 17 may scan all jobs to find no match.
+		or c.name = (select j.batch from draftmill.job j where j.batch >= c.name
+			order by j.batch limit 1))
 select to_json(name) from candidate order by n desc limit 1;
 
 -- name: ui_new_batch_profile
