@@ -71,6 +71,10 @@ select 'I3', job_no, step_no, 'model_set', 'the models of the step were changed 
 from step where model_set is not null and model_set not in (
 	select sha from model_set where sha = sha256(convert_to(body, 'UTF8')))
 union all
+select 'I3', job_no, step_no, 'request_template', 'the request''s template was changed or deleted'
+from request r where not exists (select from request_template t
+	where t.sha = r.template_sha and t.sha = sha256(convert_to(body, 'UTF8')))
+union all
 select 'I3', null, null, 'critic_input_baseline', 'a baseline belongs to no profile version'
 from critic_input_baseline b
 where not exists (select from profile p where p.profile_sha = b.profile_sha)

@@ -43,8 +43,11 @@ struct park_key {
 	int rank; /* of a lane's topic; it is stored as NOT_A_LANE for other keys */
 };
 
-/* The call of a job that is parked for `batch_api`. Its members are columns of `batch_call`. */
+/* The call of a job that is parked for `batch_api`. */
 struct batch_request {
+	const struct request_rows *rows; /* for the audit trail; NULL: it has the request already */
+
+	/* The columns of `batch_call`. */
 	int64_t step_no, attempt_no;
 	struct str provider, model;
 	struct str body; /* absent: the call is already stored */

@@ -160,10 +160,12 @@ void trail_follow(struct trail *, const struct row_event *, stored_fn *, void *o
  * queued. */
 void trail_step(struct trail *, const struct step_rows *, stored_fn *, void *owner);
 
-/* Stores an intent that is not part of a step, or any intent's end. */
-void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void *owner);
+/* Stores an intent that is not part of a step, or any intent's end. An intent comes with its
+ * request, unless that is NULL. */
+void trail_attempt(struct trail *, const struct attempt_row *, const struct request_rows *,
+		   stored_fn *, void *owner);
 
-/* Releases the job from this worker. Only its queue row changes, not the audit trail. */
+/* Releases the job from this worker. The audit trail gets only the request of a batch call. */
 void trail_park(struct trail *, const struct parking *, stored_fn *, void *owner);
 
 /* The state of a cap when a worker acquired a grant, in micro-USD. */

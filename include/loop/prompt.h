@@ -1,13 +1,14 @@
 /*
- * loop/prompt.h - renders the system and user messages of a call. Prompts are not stored, because
- * they follow from the job's history, which a replay restores.
+ * loop/prompt.h - renders the system and user messages of a call. The audit trail stores each
+ * request as it was sent; see record/request.h.
  *
  * A role's template (config/prompts/LANGUAGE/ROLE.txt) has two parts, separated by the line
  * "--- user ---". Each message is its part, followed by a built-in template that no profile can
  * change. config/manual/prompts.md lists the files and the placeholders.
  *
  * The system message is the same for all jobs of a profile and language, so providers can cache it.
- * The critic's has a second variant, for drafts with derived figures.
+ * The critic's has a second variant, for drafts with derived figures. It must never have a job's
+ * data, and neither must the schema, because the audit trail stores both where nothing is erased.
  *
  * Untrusted text from a job, source or model is enclosed in the fence lines "<<<NONCE" and
  * "NONCE>>>". It cannot break out of its fence, because its author cannot predict the nonce.

@@ -3,7 +3,7 @@
  *
  *	job -> step 0 -> ... -> [output] -> outcome -> events        dead letter -> event
  *	         ^                            +-> decision 0 -> revocation 0 -> ... -> review_end
- *	         attempts, draft, critique, issues                                 +-> [output]
+ *	         requests, attempts, draft, critique, issues                       +-> [output]
  *
  * The output precedes the outcome if the job passed. Otherwise it follows the final decision.
  *
@@ -20,6 +20,7 @@
 	X(job, "job_no", "job_no")                                                                 \
 	X(key, "job_no", "key")                                                                    \
 	X(step, "job_no", "step_no")                                                               \
+	X(request, "job_no", "request_no")                                                         \
 	X(attempt, "job_no", "call_no, attempt_no")                                                \
 	X(draft, "job_no", "draft_no")                                                             \
 	X(critique, "job_no", "step_no")                                                           \

@@ -137,7 +137,15 @@ struct table {
 	A(TEXT, next_role) A(SMALLINT, next_call_no) /* of the call that the action opens */ \
 	A(BYTES, model_set)  /* the hash of the models from here on */ \
 	P(TEXT, referral)    /* in a job's last step; see history_referral() */ \
-	A(SMALLINT, n_disputes) A(SMALLINT, n_questions) P(TEXT, objections)
+	A(SMALLINT, n_disputes) A(SMALLINT, n_questions) P(TEXT, objections) \
+	A(BYTES, request_sha) /* like attempt_sha */
+
+/* A request to a model; see record/request.h. */
+#define REQUEST_ROW(H, P, I, U, T, A) \
+	H(BIGINT, job_no) H(INTEGER, request_no) H(SMALLINT, call_no) \
+	H(INTEGER, step_no) /* the next step, which adds the row to the chain */ \
+	T(at) H(TEXT, role) H(TEXT, model) H(SHA, template_sha) \
+	P(TEXT, ranges) P(BYTES, additions) H(SHA, seal)
 
 /* What happened to a call between two steps. A row is an intent, or it closes the intent before it:
  * `reason` is one of these words, or the class of a failure. */
@@ -256,6 +264,7 @@ struct table {
 struct job_row ROW(JOB_ROW);
 struct key_row ROW(KEY_ROW);
 struct step_row ROW(STEP_ROW);
+struct request_row ROW(REQUEST_ROW);
 struct attempt_row ROW(ATTEMPT_ROW);
 struct draft_row ROW(DRAFT_ROW);
 struct critique_row ROW(CRITIQUE_ROW);
@@ -272,9 +281,10 @@ struct erasure_row ROW(ERASURE_ROW);
 #undef ROW
 /* clang-format on */
 
-extern const struct table job_table, key_table, step_table, attempt_table, draft_table,
-	critique_table, issue_table, outcome_table, output_table, outbox_table, sent_table,
-	dead_letter_table, decision_table, revocation_table, review_end_table, erasure_table;
+extern const struct table job_table, key_table, step_table, request_table, attempt_table,
+	draft_table, critique_table, issue_table, outcome_table, output_table, outbox_table,
+	sent_table, dead_letter_table, decision_table, revocation_table, review_end_table,
+	erasure_table;
 
 /* Calls job_restore() with the columns of a row. */
 bool job_load(struct arena *a, const struct job_row *, const struct profile *, struct job *out,

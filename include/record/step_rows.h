@@ -7,16 +7,23 @@
 #include "loop/history.h"
 #include "record/output.h"
 
-/* The model of each role, as role_models_json(). All steps with these models share the row. */
-struct model_set_row {
+/* A text that many jobs share, and refer to by its hash: a model set or a request template. */
+struct shared_row {
 	uint8_t sha[SHA_BYTES]; /* of the body */
 	struct str body;
+};
+
+/* The rows that record a request; see record/request.h. */
+struct request_rows {
+	struct arena *arena; /* owns the struct */
+	struct request_row row;
+	struct shared_row template; /* that row.template_sha refers to */
 };
 
 /* The rows of one step, in the job's arena. A pointer is NULL if the step has no such row. */
 struct step_rows {
 	struct step_row step;
-	const struct model_set_row *model_set; /* that step.model_set refers to */
+	const struct shared_row *model_set; /* that step.model_set refers to: role_models_json() */
 	const struct draft_row *draft;
 	const struct critique_row *critique;
 	const struct issue_row *issue;
@@ -25,13 +32,16 @@ struct step_rows {
 	const struct outcome_row *outcome;
 	const struct outbox_row *event; /* record/event.h builds them */
 	int n_event;
-	bool ends_batch_call; /* the worker sets this; see struct batch_call */
+
+	/* The worker sets these two. */
+	const struct request_rows *request; /* of the intent that the step includes */
+	bool ends_batch_call;		    /* see struct batch_call */
 };
 
 /* The current state of a job's hash chain. */
 struct chain {
 	uint8_t hash[SHA_BYTES]; /* of the last step; before the first step, of the job's row */
-	struct fold attempts;	 /* the attempt rows since then */
+	struct fold attempts, requests; /* their rows since then */
 };
 struct chain chain_from(const uint8_t hash[SHA_BYTES]);
 

@@ -39,7 +39,8 @@ enum { ROUTINES_VERSION = 5 };
 	X(migrations, 0027_replica_identity) \
 	X(migrations, 0028_fuller_trail) \
 	X(migrations, 0029_approval_rules) \
-	X(migrations, 0030_objections)
+	X(migrations, 0030_objections) \
+	X(migrations, 0031_requests)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -72,6 +73,7 @@ enum { ROUTINES_VERSION = 5 };
 	X(routines/core, epochs) \
 	X(routines/core, provider_batches) \
 	X(routines/core, objections) \
+	X(routines/core, calls) \
 	X(routines/core, job_views) \
 	X(routines/core, earlier_texts) \
 	X(routines/email, emails) \

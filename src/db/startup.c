@@ -42,8 +42,9 @@ enum status startup_check_simulation(struct pg *pg, bool is_simulated, struct er
 enum status startup_check_privileges(struct pg *pg, struct err *err)
 {
 	static const struct table *const trail[] = {
-		&job_table,   &step_table,    &attempt_table, &draft_table, &critique_table,
-		&issue_table, &outcome_table, &outbox_table,  &sent_table,  &dead_letter_table,
+		&job_table,    &step_table,	&request_table,	    &attempt_table,
+		&draft_table,  &critique_table, &issue_table,	    &outcome_table,
+		&outbox_table, &sent_table,	&dead_letter_table,
 	};
 	struct buf names = BUF(TABLE_NAMES_BYTES_MAX);
 	struct pg_rows *rows;

@@ -60,7 +60,7 @@ static void check_hash(const struct audit *audit, int64_t step_no, const struct 
 
 /* ---- the rows that belong to a step ---- */
 
-/* The rows of one of the four child tables whose digest is stored in the step's row. */
+/* The rows of one of the child tables whose digest is stored in the step's row. */
 struct children {
 	const struct table *table;
 	const char *rows;
@@ -96,11 +96,13 @@ static void check_children(const struct audit *audit, const struct children *chi
 {
 	const struct audit_rows *rows = audit->rows;
 	const char *end = children->rows + (size_t)children->n * children->row_bytes;
+	const bool precedes_step =
+		children->table == &request_table || children->table == &attempt_table;
 
 	for (const char *row = children->rows; row < end; row += children->row_bytes) {
 		const int64_t step_no = step_no_of(children, row);
-		const bool awaits_step = children->table == &attempt_table && !rows->n_outcome &&
-					 step_no == rows->n_step;
+		const bool awaits_step =
+			precedes_step && !rows->n_outcome && step_no == rows->n_step;
 
 		check_seal(audit, step_no, children->table, row,
 			   (const uint8_t *)row + children->seal_at);
@@ -355,6 +357,7 @@ void audit_job(const struct audit_rows *rows, audit_error_fn *error, void *owner
 	check_hash(&audit, ROW_NULL, &job_table, rows->job, NULL, rows->job->hash);
 	check_key(&audit);
 	check_steps(&audit);
+	check_children(&audit, CHILDREN(rows, request));
 	check_children(&audit, CHILDREN(rows, attempt));
 	check_children(&audit, CHILDREN(rows, draft));
 	check_children(&audit, CHILDREN(rows, critique));

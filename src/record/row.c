@@ -30,6 +30,10 @@ const struct table key_table = TABLE("job_key", KEY_ROW(H, P, I, U, T, A));
 const struct table step_table = TABLE("step", STEP_ROW(H, P, I, U, T, A));
 #undef ROW
 
+#define ROW struct request_row
+const struct table request_table = TABLE("request", REQUEST_ROW(H, P, I, U, T, A));
+#undef ROW
+
 #define ROW struct attempt_row
 const struct table attempt_table = TABLE("attempt", ATTEMPT_ROW(H, P, I, U, T, A));
 #undef ROW

@@ -369,7 +369,7 @@ void step_rows(const struct history *history, const struct loop_input *input,
 	row->next_role = str_c(out->call ? role_names[out->call->role] : NULL);
 	row->next_call_no = out->call ? out->call->no : ROW_NULL;
 	if (input->models) {
-		struct model_set_row *set = arena_alloc(history->arena, sizeof(*set));
+		struct shared_row *set = arena_alloc(history->arena, sizeof(*set));
 
 		set->body = input->models_json;
 		sha256(set->body, set->sha);
@@ -383,6 +383,7 @@ void step_rows(const struct history *history, const struct loop_input *input,
 	if (out->finished)
 		row->referral = history_referral(history);
 	row->attempt_sha = arena_str(history->arena, fold_view(&chain->attempts));
+	row->request_sha = arena_str(history->arena, fold_view(&chain->requests));
 	row_seal(&step_table, row, history->job->salt, row->seal);
 	row_digest(&step_table, row, chain->hash, row->hash);
 	if (!out->finished)

@@ -114,7 +114,7 @@ static void test_a_job_goes_from_intake_to_sent(void **state)
 				       .reason = STR_OF("rate_limited"),
 				       .http_status = 429,
 				       .latency_ms = 12};
-	trail_attempt(w.trail, &attempt, stored, &slot[1]);
+	trail_attempt(w.trail, &attempt, NULL, stored, &slot[1]);
 	run(&w, 2);
 	make_ending(&end, &w, w.base, 1);
 	trail_step(w.trail, &end.step, stored, &slot[2]);

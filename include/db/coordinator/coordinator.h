@@ -61,6 +61,8 @@ struct orphan_job {
 	int64_t profile_stored_ms;   /* Unix time */
 	const struct step_row *step; /* by number; `models` has the body of their model set */
 	int n_step;
+	const struct request_row *request; /* by number */
+	int n_request;
 	const struct attempt_row *attempt; /* by call, then number */
 	int n_attempt;
 	struct step_children children;

@@ -1,58 +1,6 @@
--- Views of individual jobs and model calls. Anything that can be computed from the audit trail is a
--- view rather than a column. Views run as draftmill_owner, so a role needs no privilege on the
--- underlying tables.
-
--- One row for each call that has a stored response or has failed permanently.
-create or replace view v_call as
-select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.input, s.role,
-	s.requested_model, s.model, s.class, s.finish_reason, s.http_status, s.request_id,
-	s.latency_ms, s.input_tokens, s.cached_tokens, s.output_tokens,
-	trim_scale(s.cost_micro_usd / 1e6) as cost_usd, s.n_maybe_billed, s.worker_id,
-	s.at, s.n_spans, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by,
-	s.provider_batch, trim_scale(s.saved_micro_usd / 1e6) as saved_usd
-from step s join job j using (job_no)
-where s.call_no is not null;
-
--- One row for each step that starts or restarts a model call. The view also covers steps written by
--- draftmill 0.1.0, which recorded the call only as text in `action`, such as `call critic 1`.
-create or replace view v_opened_call as
-select job_no, step_no, coalesce(next_call_no, split_part(action, ' ', 3)::int) as call_no,
-	coalesce(next_role, split_part(action, ' ', 2)) as role, intents > 0 as has_intent,
-	worker_id, at
-from step
-where next_role is not null or starts_with(action, 'call ');
-
--- One row for each step at which a job switches to other models. The models are in model_set, or in
--- step.models for steps that draftmill 0.1.0 wrote.
-create or replace view v_model_change as
-select s.job_no, s.step_no, coalesce(m.body, s.models)::json as models
-from step s left join model_set m on m.sha = s.model_set
-where s.model_set is not null or s.models is not null;
-
--- One row for each failed attempt at a model call. `requested_model` comes from the job's profile,
--- unless the job had switched models before the attempt.
-create or replace view v_failure as
-select a.job_no, j.batch, a.call_no, c.role,
-	coalesce((select m.models from v_model_change m
-		where m.job_no = a.job_no and m.step_no < a.step_no
-		order by m.step_no desc limit 1), p.body::json -> 'models') #>> array[c.role, 'id']
-		as requested_model,
-	a.reason as class, a.http_status, a.at
-from attempt a join job j using (job_no)
-left join profile p using (profile_sha)
-left join lateral (
-	select o.role from v_opened_call o where o.job_no = a.job_no and o.call_no = a.call_no
-	limit 1) c on true
-where a.reason not in ('intent', 'withdrawn');
-
--- One row for each intent, the record that a worker commits before it sends a model request.
--- attempt_no is 0 if the intent is stored in the step that starts the call.
-create or replace view v_intent as
-select job_no, step_no, call_no, 0 as attempt_no, role, worker_id, at
-from v_opened_call where has_intent
-union all
-select a.job_no, null, a.call_no, a.attempt_no, null, a.worker_id, a.at
-from attempt a where a.reason = 'intent';
+-- Views of individual jobs. Anything that can be computed from the audit trail is a view rather
+-- than a column. Views run as draftmill_owner, so a role needs no privilege on the underlying
+-- tables.
 
 -- One row for each job, with its outcome if it has one. elapsed_ms is the time from intake to the
 -- outcome, model_ms is the part spent in model calls, and overhead_ms is the rest: rate limiting,
@@ -345,8 +293,7 @@ grant execute on routine event_may_have_batch, failed_checks, cleared_issues, jo
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_call, v_failure, v_figure, v_intent, v_job, v_job_label, v_model_change,
-	v_opened_call, v_trail
+grant select on v_figure, v_job, v_job_label, v_trail
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine drafts_of, lacks_fixed_subject
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -285,8 +285,8 @@ end $$;
 
 -- Searches the tables for the email @address, and returns the column and the job_no or
 -- dead_letter_no of each match. It searches the personal columns if @is_personal is true, and the
--- other text columns if it is false. The outbox is skipped, because it only repeats other tables.
--- Progress is reported in notices; see pg_on_progress().
+-- other text columns if it is false. Events and requests are skipped, because they only repeat
+-- other tables. Progress is reported in notices; see pg_on_progress().
 create or replace function find_address(address text, is_personal boolean)
 returns table (column_name text, number bigint)
 language plpgsql stable strict set search_path = draftmill, pg_temp
@@ -309,7 +309,8 @@ begin
 			from pg_class t join pg_attribute on attrelid = t.oid
 			where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
 				and relowner = 'draftmill_owner'::regrole and not relispartition
-				and relname <> 'outbox' and attname !~ '^salt$|(^|_)sha$'
+				and relname not in ('outbox', 'request')
+				and attname !~ '^salt$|(^|_)sha$'
 				and atttypid = any(case when is_personal
 					then '{personal_text, personal_bytea}'::regtype[]
 					else '{text}' end))

@@ -50,6 +50,7 @@ enum {
 	JOB,
 	JOB_STATE,
 	JOB_STEPS,
+	JOB_REQUESTS,
 	JOB_ATTEMPTS,
 	JOB_DRAFTS,
 	JOB_CRITIQUES,
@@ -155,6 +156,9 @@ static struct orphan_job *read_job(struct coordinator *f, const struct op *op)
 		.profile_stored_ms = pg_int(op->rows[JOB], 0, job_table.n_column + 1),
 		.step = read_steps(a, op),
 		.n_step = pg_n(answer(op, JOB_STEPS)),
+		.request =
+			read_rows(a, op, JOB_REQUESTS, &request_table, sizeof(struct request_row)),
+		.n_request = pg_n(answer(op, JOB_REQUESTS)),
 		.attempt =
 			read_rows(a, op, JOB_ATTEMPTS, &attempt_table, sizeof(struct attempt_row)),
 		.n_attempt = pg_n(answer(op, JOB_ATTEMPTS)),
@@ -233,6 +237,8 @@ static const char job_sql[] =
 static const char steps_sql[] =
 	"select @, coalesce(models, (select body from draftmill.model_set where sha = model_set))"
 	" from draftmill.step where job_no = $2 order by step_no";
+static const char requests_sql[] =
+	"select @ from draftmill.request where job_no = $2 order by request_no";
 static const char attempts_sql[] =
 	"select @ from draftmill.attempt where job_no = $2 order by call_no, attempt_no";
 static const char drafts_sql[] =
@@ -270,6 +276,7 @@ static const struct op_kind load_job = {
 			[JOB] = {"coordinator_job", job_sql, &job_table},
 			[JOB_STATE] = {"coordinator_job_state", state_sql, NULL},
 			[JOB_STEPS] = {"coordinator_steps", steps_sql, &step_table},
+			[JOB_REQUESTS] = {"coordinator_requests", requests_sql, &request_table},
 			[JOB_ATTEMPTS] = {"coordinator_attempts", attempts_sql, &attempt_table},
 			[JOB_DRAFTS] = {"coordinator_drafts", drafts_sql, &draft_table},
 			[JOB_CRITIQUES] = {"coordinator_critiques", critiques_sql, &critique_table},

@@ -18,7 +18,7 @@
 
 #include <sys/queue.h>
 
-enum { OP_STATEMENTS_MAX = 9, OP_PARAMS_MAX = 12 };
+enum { OP_STATEMENTS_MAX = 10, OP_PARAMS_MAX = 12 };
 
 struct op;
 typedef void op_fn(struct coordinator *, struct op *);

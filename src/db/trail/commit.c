@@ -47,7 +47,7 @@ void commit_profile_retired(struct commit *c, const char *version)
 
 /* ---- rows ---- */
 
-/* Notes that the commit stores a profile version or a model set. Returns false if this worker has
+/* Notes that the commit stores a profile version or a shared row. Returns false if this worker has
  * stored it before. */
 static bool note_as_stored(struct commit *c, const uint8_t sha[SHA_BYTES])
 {
@@ -62,6 +62,15 @@ static void add_model_set(struct commit *c, const struct step_rows *rows)
 {
 	if (rows->model_set && note_as_stored(c, rows->model_set->sha))
 		statements_add(c->sql, MODEL_SET, rows->model_set);
+}
+
+static void add_request(struct commit *c, enum statement which, const struct request_rows *request)
+{
+	if (!request)
+		return;
+	if (note_as_stored(c, request->template.sha))
+		statements_add(c->sql, TEMPLATE, &request->template);
+	statements_add(c->sql, which, &request->row);
 }
 
 static void add_profile(struct commit *c, const struct profile *p)
@@ -155,6 +164,7 @@ static void add_first_step(struct commit *c, const struct step_rows *first)
 		BUG("a first step that makes a critique");
 	add_model_set(c, first);
 	statements_add(c->sql, NEW_STEP, &first->step);
+	add_request(c, NEW_REQUEST, first->request);
 	if (first->draft)
 		statements_add(c->sql, NEW_DRAFT, first->draft);
 	if (first->output)
@@ -193,6 +203,7 @@ static void add_step(struct commit *c, const struct step_rows *rows)
 	add_model_set(c, rows);
 	statements_add(c->sql, STEP, &rows->step);
 	statements_add(c->sql, STEP_DIFFERS, &rows->step);
+	add_request(c, REQUEST, rows->request);
 	if (rows->ends_batch_call)
 		statements_add(c->sql, BATCH_CALL_GONE, &rows->step);
 	if (rows->draft)
@@ -248,11 +259,13 @@ static void add_write(struct commit *c, struct write *w)
 		break;
 	case WRITE_ATTEMPT:
 		statements_add(c->sql, ATTEMPT, w->attempt);
+		add_request(c, REQUEST, w->request);
 		break;
 	case WRITE_PARK:
 		statements_add(c->sql, PARK, &w->parking);
 		if (str_is(w->parking.reason, park_reason_names[PARK_batch_api]))
 			statements_add(c->sql, BATCH_CALL, &w->parking);
+		add_request(c, REQUEST, w->parking.call.rows);
 		break;
 	case WRITE_DEAD_LETTER:
 		add_dead_letter(c, w);

@@ -14,7 +14,9 @@ static const struct table profile_table = TABLE("profile",
 	COLUMN(SHA, struct profile_row, profile_sha), COLUMN(TEXT, struct profile_row, name),
 	COLUMN(TEXT, struct profile_row, body));
 static const struct table model_set_table = TABLE("model_set",
-	COLUMN(SHA, struct model_set_row, sha), COLUMN(TEXT, struct model_set_row, body));
+	COLUMN(SHA, struct shared_row, sha), COLUMN(TEXT, struct shared_row, body));
+static const struct table template_table = TABLE("request_template",
+	COLUMN(SHA, struct shared_row, sha), COLUMN(TEXT, struct shared_row, body));
 static const struct table queue_table = TABLE("queue",
 	COLUMN(BIGINT, struct queue_row, job_no), COLUMN(TEXT, struct queue_row, kind),
 	COLUMN(BIGINT, struct queue_row, worker_id));
@@ -226,6 +228,8 @@ static const struct spec specs[N_STATEMENTS] = {
 		.sql = profile_found_sql, .n_param = 1},
 	[MODEL_SET] = {.name = "model_set", .table = &model_set_table, .order = "sha",
 		.conflict = or_nothing},
+	[TEMPLATE] = {.name = "template", .table = &template_table, .order = "sha",
+		.conflict = or_nothing},
 	[DEAD_LETTER] = {.name = "dead_letter", .table = &dead_letter_table,
 		.where = is_new_dead_letter,
 		.order = "cluster, topic, partition, \"offset\", value_sha",
@@ -235,6 +239,7 @@ static const struct spec specs[N_STATEMENTS] = {
 
 	[NEW_JOB] = {.name = "new_job", .table = &job_table, .where = has_key},
 	[NEW_STEP] = {.name = "new_step", .table = &step_table, .where = has_key},
+	[NEW_REQUEST] = {.name = "new_request", .table = &request_table, .where = has_key},
 	[NEW_DRAFT] = {.name = "new_draft", .table = &draft_table, .where = has_key},
 	[NEW_OUTPUT] = {.name = "new_output", .table = &output_table, .where = has_key},
 	[OBSTACLES] = {.name = "obstacles", .table = &ending_table, .sql = obstacles_sql,
@@ -251,6 +256,7 @@ static const struct spec specs[N_STATEMENTS] = {
 		.where = has_dead_letter},
 
 	[STEP] = {.name = "step", .table = &step_table},
+	[REQUEST] = {.name = "request", .table = &request_table},
 	[ATTEMPT] = {.name = "attempt", .table = &attempt_table},
 	[DRAFT] = {.name = "draft", .table = &draft_table},
 	[CRITIQUE] = {.name = "critique", .table = &critique_table},
@@ -280,7 +286,7 @@ static const struct spec specs[N_STATEMENTS] = {
 };
 /* clang-format on */
 
-enum { COLUMNS_MAX = 56, ARRAY_BYTES_MAX = 256 << 20, NAME_BYTES_MAX = 64, SQL_BYTES_MAX = 8192 };
+enum { COLUMNS_MAX = 64, ARRAY_BYTES_MAX = 256 << 20, NAME_BYTES_MAX = 64, SQL_BYTES_MAX = 8192 };
 
 struct rows {
 	const void **row;

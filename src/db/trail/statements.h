@@ -23,13 +23,15 @@ enum statement {
 	KEY,	 /* new_key_row; skips duplicates, and returns the jobs that cannot be stored */
 	PROFILE,
 	PROFILE_FOUND, /* profile_row; it returns the hash, body and time of those that exist */
-	MODEL_SET,
+	MODEL_SET,     /* shared_row */
+	TEMPLATE,      /* shared_row */
 	DEAD_LETTER,
 	DEAD_LETTER_FOUND, /* dead_letter_row; returns the positions of the stored ones */
 
 	/* These rows are stored only if their job got its key. */
 	NEW_JOB,
 	NEW_STEP,
+	NEW_REQUEST,
 	NEW_DRAFT,
 	NEW_OUTPUT,
 	OBSTACLES, /* ending_row of any job; on a retry it returns its ending_obstacles() */
@@ -45,6 +47,7 @@ enum statement {
 	DEAD_LETTER_QUEUE,
 
 	STEP,
+	REQUEST,
 	ATTEMPT,
 	DRAFT,
 	CRITIQUE,

@@ -3,10 +3,15 @@
  */
 #include "write.h"
 
+static size_t request_bytes(const struct request_rows *request)
+{
+	return request ? request->row.additions.n + request->row.ranges.n : 0;
+}
+
 /* A critique and its issues are left out, because they are parts of the response. */
 static size_t step_bytes(const struct step_rows *rows)
 {
-	size_t n = rows->step.response.n;
+	size_t n = rows->step.response.n + request_bytes(rows->request);
 
 	if (rows->draft)
 		n += rows->draft->body.n + rows->draft->checks.n + rows->draft->figures.n;
@@ -58,12 +63,15 @@ void trail_step(struct trail *t, const struct step_rows *rows, stored_fn *fn, vo
 	trail_queue(t, &w, fn, owner);
 }
 
-void trail_attempt(struct trail *t, const struct attempt_row *row, stored_fn *fn, void *owner)
+void trail_attempt(struct trail *t, const struct attempt_row *row,
+		   const struct request_rows *request, stored_fn *fn, void *owner)
 {
 	const struct write w = {.kind = WRITE_ATTEMPT,
 				.job_no = row->job_no,
 				.call_no = row->call_no,
-				.attempt = row};
+				.bytes = request_bytes(request),
+				.attempt = row,
+				.request = request};
 
 	trail_queue(t, &w, fn, owner);
 }
@@ -72,7 +80,8 @@ void trail_park(struct trail *t, const struct parking *parking, stored_fn *fn, v
 {
 	const struct write w = {.kind = WRITE_PARK,
 				.job_no = parking->job_no,
-				.bytes = parking->call.body.n + parking->call.model.n,
+				.bytes = parking->call.body.n + parking->call.model.n +
+					 request_bytes(parking->call.rows),
 				.parking = park_row_of(parking)};
 
 	trail_queue(t, &w, fn, owner);

@@ -33,7 +33,10 @@ struct write {
 			struct key_row key;
 		};
 		const struct step_rows *step;
-		const struct attempt_row *attempt;
+		struct {
+			const struct attempt_row *attempt;
+			const struct request_rows *request;
+		};
 		struct park_row parking;
 		struct {
 			const struct dead_letter_row *dead_letter;

@@ -117,6 +117,7 @@ enum run_state act_on_step(struct run *r, const struct run_event *event)
 	if (event->stored == STORED_BLOCKED)
 		return step_withhold(r);
 	r->chain = chain_from(r->rows.step.hash);
+	run_request_stored(r);
 	r->has_batch_call = false;
 	buf_release(&r->response);
 	if (!r->job->is_evaluation) /* alerts are based on these metrics */

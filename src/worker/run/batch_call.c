@@ -64,20 +64,18 @@ enum run_state batch_call_send(struct run *r)
 {
 	const struct call *call = r->request.call;
 	struct model *model = arena_array(r->arena, struct model, N_ROLES);
-	struct buf body = BUF(REQUEST_BYTES_MAX);
 
 	*model = model_for_batch(call->model, r->permit.service->model->batch_id);
-	loop_prompt(r->loop, call, &r->prompt);
-	model->api->request(model, &r->prompt, call->max_output_tokens, &body);
-	prompt_release(&r->prompt);
+	run_prepare_request(r, model);
 
 	const enum run_state state = batch_call_wait(r);
 	r->parking.call = (struct batch_request){
+		.rows = r->request_rows,
 		.step_no = r->out.step_no + 1,
 		.attempt_no = r->call.attempt_no + 1,
 		.provider = model->provider,
 		.model = role_models_json(r->arena, model),
-		.body = arena_take(r->arena, &body),
+		.body = buf_view(&r->body),
 		.bound_micro_usd = cost_at_batch_price(r->permit.bill.micro_usd),
 		.live_at_ms = live_at_ms(r)};
 	return state;

@@ -3,8 +3,8 @@
  *
  * The happy path of an attempt:
  *
- *  1. call_admit() gets a permit, and has a row announce the request. Usually the step that opened
- *     the call has done both.
+ *  1. call_admit() gets a permit, and stores the request with an intent to send it. Usually the
+ *     step that opened the call has done both.
  *  2. call_send() sends the request once that intent is committed.
  *  3. call_replied() closes the permit and feeds the response to the loop.
  *
@@ -63,6 +63,7 @@ static enum stop_reason attempt_stored(struct run *r, const struct run_event *ev
 		return STOP_poison;
 	}
 	fold_add(&r->chain.attempts, &attempt_table, &r->call.attempt);
+	run_request_stored(r);
 	return admit_stop_reason(&r->request);
 }
 
@@ -84,6 +85,7 @@ enum run_state call_admit(struct run *r, const struct run_event *event)
 		return batch_call_send(r);
 	if (verdict.kind != VERDICT_GO)
 		return apply_verdict(r, verdict, RUN_ADMITTING);
+	run_prepare_live_request(r);
 	set_attempt(r, attempt_of(ATTEMPT_INTENT));
 	return RUN_STORING_INTENT;
 }
@@ -116,23 +118,6 @@ enum run_state call_withdrawn(struct run *r, const struct run_event *event)
 
 /* ---- sending ---- */
 
-static void write_request(struct run *r, struct buf *body)
-{
-	const struct call *call = r->request.call;
-
-	if (call->role == ROLE_TOOL) {
-		buf_str(body, loop_history(r->loop)->draft[call->draft_no].text);
-		return;
-	}
-	struct model model = *call->model;
-
-	model.stream = r->permit.service->model->stream; /* a profile's version does not store it */
-	if (r->prompt.user.n == 0)
-		loop_prompt(r->loop, call, &r->prompt);
-	model.api->request(&model, &r->prompt, call->max_output_tokens, body);
-	prompt_release(&r->prompt);
-}
-
 static int64_t timeout_ms(const struct run *r)
 {
 	const struct call *call = r->request.call;
@@ -145,17 +130,14 @@ static int64_t timeout_ms(const struct run *r)
 
 enum run_state call_send(struct run *r, const struct run_event *event)
 {
-	struct buf body = BUF(REQUEST_BYTES_MAX);
-
 	if (!permit_confirm(&r->permit)) {
-		prompt_release(&r->prompt);
+		run_drop_request(r);
 		set_attempt(r, attempt_of(ATTEMPT_WITHDRAWN));
 		return RUN_WITHDRAWING;
 	}
 	r->call.sent_mono_ms = clock_mono_ms();
 	r->call.active_before_ms = r->active_ms;
-	write_request(r, &body);
-	permit_send(&r->permit, &body, timeout_ms(r));
+	permit_send(&r->permit, &r->body, timeout_ms(r));
 	return RUN_CALLING;
 }
 

@@ -271,6 +271,7 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 	fill_job_row(r);
 	run_join_lane(r, r->message->topic, &capacity);
 	r->chain = chain_from(r->row.hash);
+	request_log_init(&r->requests, r->arena, &r->row, r->profile);
 	r->loop = loop_new(r->arena, r->job, r->profile);
 	loop_use_memo(r->loop, r->runs->memo);
 	/* A job with an initial draft could pass without a call, and so without meeting a gate. */

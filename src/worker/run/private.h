@@ -8,6 +8,7 @@
 #define WORKER_RUN_PRIVATE_H
 
 #include "llm/retry.h"
+#include "record/request.h"
 #include "revision/revision.h"
 #include "worker/admit/admit.h"
 #include "worker/admit/health.h"
@@ -141,11 +142,14 @@ struct run {
 	struct loop_output out;
 	const struct history *history;
 	struct step_rows rows;
-	struct buf response; /* the bytes behind input.http */
-	/* Of the open call, while the step with its intent is being stored; otherwise empty. */
-	struct prompt prompt;
-	struct chain chain; /* as far as it is stored */
-	int64_t active_ms;  /* without the attempt in flight */
+	struct buf response;  /* the bytes behind input.http */
+	struct prompt prompt; /* of the open call, until its step has become rows */
+	struct chain chain;   /* as far as it is stored */
+	int64_t active_ms;    /* without the attempt in flight */
+
+	struct request_log requests; /* those that are stored */
+	struct buf body;	     /* of the next request, while its intent is being stored */
+	struct request_rows *request_rows; /* that record the body; owned; NULL: it needs none */
 
 	struct run_call call;
 	struct request request;
@@ -185,6 +189,16 @@ void run_set_models(struct run *, struct loop_input *, const struct model *model
 /* Sets the input of the first step, with this worker's models. */
 void run_set_started(struct run *, const struct profile_binding *);
 void bindings_blocked_keys(const struct runs *, struct park_keys *);
+
+/* ---- request.c ---- */
+/* Sets r->body and r->request_rows for an attempt of the open call, which goes to this model. */
+void run_prepare_request(struct run *, const struct model *);
+/* The same for the model or tool of the call's permit. */
+void run_prepare_live_request(struct run *);
+/* Adds the rows, if there are any, to the hash chain, once they are committed. */
+void run_request_stored(struct run *);
+/* Frees a request that will not be sent. */
+void run_drop_request(struct run *);
 
 /* ---- batch_call.c ---- */
 /* Whether the next attempt of the open call is to go through a provider batch. */

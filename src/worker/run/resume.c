@@ -143,6 +143,9 @@ static enum status read_job(struct run *r, const struct orphan_job *o, struct er
 		return err_set(err, ST_DIVERGED, JOB_UNREADABLE);
 	r->job = job;
 	r->request.not_after_ms = job->not_after_ms;
+	request_log_init(&r->requests, r->arena, row, profile);
+	for (int i = 0; i < o->n_request; i++)
+		request_log_add(&r->requests, &o->request[i]);
 	return ST_OK;
 }
 
@@ -362,6 +365,9 @@ enum run_state resume_begin(struct run *r, struct orphan_job *o)
 	for (int i = 0; i < o->n_attempt; i++)
 		if (o->attempt[i].step_no == o->n_step)
 			fold_add(&r->chain.attempts, &attempt_table, &o->attempt[i]);
+	for (int i = 0; i < o->n_request; i++)
+		if (o->request[i].step_no == o->n_step)
+			fold_add(&r->chain.requests, &request_table, &o->request[i]);
 	if (o->is_erased)
 		return end_outside(r, STOP_canceled);
 	return o->n_crash < CRASHES_MAX ? RUN_REPLAYING : end_outside(r, STOP_poison);

@@ -246,7 +246,7 @@ static void write_step(struct run *r)
 
 static void write_attempt(struct run *r)
 {
-	trail_attempt(r->runs->config.trail, &r->call.attempt, on_commit, r);
+	trail_attempt(r->runs->config.trail, &r->call.attempt, r->request_rows, on_commit, r);
 }
 
 static void write_parking(struct run *r)
@@ -300,6 +300,7 @@ static void run_free(struct run *r)
 	r->runs->n_runs--;
 	buf_release(&r->response);
 	prompt_release(&r->prompt);
+	run_drop_request(r);
 	if (r->orphan)
 		orphan_free(r->orphan);
 	arena_free(r->arena);
@@ -336,6 +337,7 @@ struct run *run_new(struct runs *runs)
 	r->runs = runs;
 	r->arena = a;
 	buf_init(&r->response, RESPONSE_BYTES_MAX);
+	buf_init(&r->body, REQUEST_BYTES_MAX);
 	r->prompt = PROMPT;
 	permit_init(&r->permit, &runs->gates, &r->request, &events, r);
 	LIST_INSERT_HEAD(&runs->all, r, link);

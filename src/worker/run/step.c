@@ -25,11 +25,14 @@ static enum run_state make_rows(struct run *r, const struct history *h)
 {
 	const bool has_intent = r->out.call && admit_if_free(&r->permit);
 
-	if (!has_intent) /* only a permit accounts for its memory */
-		prompt_release(&r->prompt);
+	run_drop_request(r);
+	if (has_intent) /* only a permit accounts for the memory of a request */
+		run_prepare_live_request(r);
+	prompt_release(&r->prompt);
 	r->history = h;
 	step_rows(h, &r->input, &r->out, r->job_no, trail_worker_id(r->runs->config.trail),
 		  has_intent, &r->chain, &r->rows);
+	r->rows.request = r->request_rows;
 	r->rows.ends_batch_call = r->has_batch_call;
 	return r->out.finished ? RUN_ENDING : ready_to_store(r);
 }

@@ -1,0 +1,31 @@
+/*
+ * base/format/delta.h - delta encoding: describes bytes by what they repeat of other bytes.
+ *
+ * A delta has `additions`, the bytes that no source has, and `ranges`, a JSON array of
+ * [offset, length] in bytes. To decode it, concatenate all sources and then the additions, and copy
+ * each range from the result. With the source "Dear Ann, " and the additions "hello", the ranges
+ * [[0,10],[10,5]] give "Dear Ann, hello".
+ *
+ * These are the ADD and COPY instructions of VCDIFF (RFC 3284). The format is our own, because
+ * PostgreSQL must decode it without an extension.
+ */
+#ifndef BASE_DELTA_H
+#define BASE_DELTA_H
+
+#include "base/core/arena.h"
+
+struct delta_source {
+	struct str bytes;
+	size_t min_match; /* shorter matches are not copied from it */
+};
+
+struct delta {
+	struct str additions, ranges; /* never absent */
+};
+
+/* Encodes @target in @a, in linear time. The same arguments always give the same delta. It finds
+ * nearly every repeat of a few hundred bytes, and none below 32. A range may split a character. */
+struct delta delta_encode(struct arena *a, const struct delta_source *, int n_sources,
+			  struct str target);
+
+#endif

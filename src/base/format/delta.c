@@ -1,0 +1,178 @@
+/*
+ * base/format/delta.c - finds what a text repeats of its sources, in the way of rsync.
+ *
+ * The sources are cut into blocks, which go into a hash table. A window of the same size slides
+ * over the target, and where it equals a block, the match is extended in both directions. So a
+ * repeat is found whole through any one of its blocks, and the table may drop those that collide.
+ */
+#include "base/format/delta.h"
+
+#include "base/json/json.h"
+
+#include <sys/param.h>
+
+enum { BLOCK_BYTES = 32, SLOTS_PER_BLOCK = 2, HASH_BITS = 64, CHECK_SHIFT = 16 };
+
+struct slot {
+	uint32_t source_no; /* from 1; 0: the slot is empty */
+	uint32_t at;	    /* of the block in that source */
+	uint32_t check;	    /* more bits of its hash, which save most comparisons */
+};
+
+struct encoder {
+	const struct delta_source *source;
+	size_t *start; /* the offset of each source in their concatenation */
+	size_t n_source_bytes;
+	struct slot *slot;
+	int slot_bits;
+
+	struct str target;
+	size_t n_done; /* bytes of the target that the ranges cover so far */
+	struct buf additions;
+	struct json_out ranges;
+};
+
+/* ---- the table of blocks ---- */
+
+/* Multiplicative hashing, whose high bits are the best (Knuth, TAOCP volume 3, section 6.4). */
+static uint64_t hash_block(const char *block)
+{
+	static const uint64_t factor[] = {0x9e3779b97f4a7c15, 0xbf58476d1ce4e5b9,
+					  0x94d049bb133111eb, 0xd6e8feb86659fd93};
+	uint64_t word[BLOCK_BYTES / sizeof(uint64_t)];
+
+	memcpy(word, block, BLOCK_BYTES);
+	return word[0] * factor[0] + word[1] * factor[1] + word[2] * factor[2] +
+	       word[3] * factor[3];
+}
+
+static struct slot *slot_of(const struct encoder *e, uint64_t hash)
+{
+	return &e->slot[hash >> (HASH_BITS - e->slot_bits)];
+}
+
+static uint32_t check_of(uint64_t hash)
+{
+	return (uint32_t)(hash >> CHECK_SHIFT);
+}
+
+/* Blocks are added backward, so the first of equal blocks stays. It has the longest match ahead. */
+static void index_source(struct encoder *e, int i)
+{
+	const struct str bytes = e->source[i].bytes;
+
+	if (bytes.n < e->source[i].min_match)
+		return;
+	for (size_t block = bytes.n / BLOCK_BYTES; block-- > 0;) {
+		const size_t at = block * BLOCK_BYTES;
+		const uint64_t hash = hash_block(bytes.p + at);
+
+		*slot_of(e, hash) = (struct slot){(uint32_t)i + 1, (uint32_t)at, check_of(hash)};
+	}
+}
+
+static void index_sources(struct encoder *e, struct arena *scratch, int n_sources)
+{
+	e->start = arena_array(scratch, size_t, n_sources);
+	for (int i = 0; i < n_sources; i++) {
+		e->start[i] = e->n_source_bytes;
+		e->n_source_bytes += e->source[i].bytes.n;
+	}
+	e->slot_bits = 1;
+	while ((size_t)1 << e->slot_bits < e->n_source_bytes / BLOCK_BYTES * SLOTS_PER_BLOCK)
+		e->slot_bits++;
+	e->slot = arena_array(scratch, struct slot, (size_t)1 << e->slot_bits);
+
+	/* A block of a source with a minimum must not hide an equal one that has none. */
+	for (int i = n_sources; i-- > 0;)
+		if (e->source[i].min_match > 0)
+			index_source(e, i);
+	for (int i = n_sources; i-- > 0;)
+		if (e->source[i].min_match == 0)
+			index_source(e, i);
+}
+
+/* ---- encoding ---- */
+
+static void put_range(struct encoder *e, size_t offset, size_t length)
+{
+	json_open(&e->ranges, NULL, '[');
+	json_put_int(&e->ranges, NULL, (int64_t)offset);
+	json_put_int(&e->ranges, NULL, (int64_t)length);
+	json_close(&e->ranges, ']');
+	e->n_done += length;
+}
+
+/* Adds the bytes of the target up to @end, which no source has. */
+static void add_until(struct encoder *e, size_t end)
+{
+	const struct str added = str_sub(e->target, e->n_done, end - e->n_done);
+
+	if (added.n == 0)
+		return;
+	put_range(e, e->n_source_bytes + e->additions.n, added.n);
+	buf_str(&e->additions, added);
+}
+
+static size_t equal_after(const char *a, const char *b, size_t max)
+{
+	size_t n = 0;
+
+	while (n + BLOCK_BYTES <= max && memcmp(a + n, b + n, BLOCK_BYTES) == 0)
+		n += BLOCK_BYTES;
+	while (n < max && a[n] == b[n])
+		n++;
+	return n;
+}
+
+static size_t equal_before(const char *a, const char *b, size_t max)
+{
+	size_t n = 0;
+
+	while (n + BLOCK_BYTES <= max &&
+	       memcmp(a - n - BLOCK_BYTES, b - n - BLOCK_BYTES, BLOCK_BYTES) == 0)
+		n += BLOCK_BYTES;
+	while (n < max && *(a - n - 1) == *(b - n - 1))
+		n++;
+	return n;
+}
+
+/* Copies the match around the window at @at, if the slot's block gives one that is long enough. */
+static void copy_match(struct encoder *e, size_t at, const struct slot *slot)
+{
+	const struct delta_source *source = &e->source[slot->source_no - 1];
+	const char *window = e->target.p + at, *block = source->bytes.p + slot->at;
+	const size_t after =
+		equal_after(window, block, MIN(e->target.n - at, source->bytes.n - slot->at));
+	const size_t before = equal_before(window, block, MIN(at - e->n_done, slot->at));
+
+	if (before + after < MAX(source->min_match, BLOCK_BYTES))
+		return;
+	add_until(e, at - before);
+	put_range(e, e->start[slot->source_no - 1] + slot->at - before, before + after);
+}
+
+struct delta delta_encode(struct arena *a, const struct delta_source *source, int n_sources,
+			  struct str target)
+{
+	struct arena *scratch = arena_new();
+	struct buf ranges = BUF(PTRDIFF_MAX); /* the size of the target bounds both buffers */
+	struct encoder e = {.source = source,
+			    .target = target,
+			    .additions = BUF(PTRDIFF_MAX),
+			    .ranges = {.buf = &ranges}};
+
+	index_sources(&e, scratch, n_sources);
+	json_open(&e.ranges, NULL, '[');
+	for (size_t at = 0; at + BLOCK_BYTES <= target.n; at = MAX(at + 1, e.n_done)) {
+		const uint64_t hash = hash_block(target.p + at);
+		const struct slot *slot = slot_of(&e, hash);
+
+		if (slot->check == check_of(hash) && slot->source_no)
+			copy_match(&e, at, slot);
+	}
+	add_until(&e, target.n);
+	json_close(&e.ranges, ']');
+	arena_free(scratch);
+	return (struct delta){arena_take(a, &e.additions), arena_take(a, &ranges)};
+}

@@ -1,0 +1,57 @@
+/*
+ * worker/run/request.c - prepares the request of an attempt, so that the audit trail has it first.
+ *
+ * A request is written once, when its attempt is allowed. Its row joins the commit that precedes
+ * the attempt: that of the step or the attempt row with the intent, or that which parks the job for
+ * a provider batch. The same bytes are then sent, so the trail cannot differ from what a model got.
+ */
+#include "private.h"
+
+#include "base/os/clock.h"
+
+void run_prepare_request(struct run *r, const struct model *model)
+{
+	const struct outgoing_request request = {.call = r->request.call,
+						 .model = model,
+						 .prompt = &r->prompt,
+						 .step_no = r->out.step_no + 1,
+						 .at_ms = clock_unix_ms()};
+
+	run_drop_request(r);
+	if (r->prompt.user.n == 0) /* the call has had to wait since its step */
+		loop_prompt(r->loop, request.call, &r->prompt);
+	r->request_rows = request_write(&r->requests, &request, &r->body);
+	prompt_release(&r->prompt);
+}
+
+void run_prepare_live_request(struct run *r)
+{
+	const struct call *call = r->request.call;
+
+	if (call->role == ROLE_TOOL) { /* it gets only the draft, which the trail has already */
+		run_drop_request(r);
+		buf_str(&r->body, loop_history(r->loop)->draft[call->draft_no].text);
+		return;
+	}
+	struct model model = *call->model;
+
+	model.stream = r->permit.service->model->stream; /* a profile's version does not store it */
+	run_prepare_request(r, &model);
+}
+
+void run_request_stored(struct run *r)
+{
+	if (!r->request_rows)
+		return;
+	fold_add(&r->chain.requests, &request_table, &r->request_rows->row);
+	request_log_add(&r->requests, &r->request_rows->row);
+	request_rows_free(r->request_rows);
+	r->rows.request = r->request_rows = NULL;
+}
+
+void run_drop_request(struct run *r)
+{
+	request_rows_free(r->request_rows);
+	r->rows.request = r->request_rows = NULL;
+	buf_release(&r->body);
+}
