@@ -56,4 +56,8 @@ bool credential_rejected(struct credential *, int key_no);
  * a key that it rejects. Keys shorter than 8 bytes are not treated as secrets. */
 bool credential_is_quoted(const struct credential *, struct str text);
 
+/* Appends @text to @out, with asterisks in place of a key that it quotes. The credential may be
+ * NULL. */
+void credential_put_masked(const struct credential *, struct str text, struct buf *out);
+
 #endif

@@ -369,3 +369,23 @@ bool credential_is_quoted(const struct credential *credential, struct str text)
 {
 	return quotes(text, &credential->key.value) || quotes(text, &credential->key.before);
 }
+
+/* Overwrites in @masked each part of @text that is a piece of the key. */
+static void mask_pieces(struct str text, const struct buf *key, char *masked)
+{
+	for (size_t i = 0; i + SECRET_BYTES_MIN <= key->n; i++) {
+		const struct str piece = str_sub(buf_view(key), i, SECRET_BYTES_MIN);
+
+		for (int64_t at = 0; (at = str_find(text, piece, (size_t)at)) >= 0; at++)
+			memset(masked + at, '*', piece.n);
+	}
+}
+
+void credential_put_masked(const struct credential *credential, struct str text, struct buf *out)
+{
+	buf_str(out, text);
+	if (out->full || !credential || !credential_is_quoted(credential, text))
+		return;
+	mask_pieces(text, &credential->key.value, out->p + out->n - text.n);
+	mask_pieces(text, &credential->key.before, out->p + out->n - text.n);
+}

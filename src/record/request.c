@@ -10,7 +10,7 @@ enum { SOURCE_TEMPLATE, SOURCE_PROFILE, SOURCE_MESSAGE, SOURCE_FIRST_REQUEST };
 /* A producer may escape characters that we do not, so its message may match in many short pieces.
  * Each request would then store the gaps between them again, whereas a text that is added whole
  * serves all later requests. */
-enum { MESSAGE_MATCH_BYTES_MIN = 1024 };
+enum { MESSAGE_MATCH_BYTES_MIN = 512 };
 
 /* ---- the log ---- */
 

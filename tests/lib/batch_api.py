@@ -10,7 +10,7 @@ import shutil
 
 import money
 import verify
-from batch_sim import ANTHROPIC, AZURE, KEY, OPENAI
+from batch_sim import ANTHROPIC, AZURE, KEY, OPENAI, fingerprint
 from jobs import job, n_left, unfinished
 from manuals import blocks
 from stack import BACKING_OFF, replace_in, wait_until
@@ -288,9 +288,23 @@ class Rig:
             assert not is_exact or cost <= billed + len(
                 charges
             ), f"job {job_no} accounts for more than it was billed"
+        self.check_requests(batch)
         self.check_budget(batch, budget_usd)
         assert not self.sim.violations and not self.sim.leftovers(), self.describe()
         assert not self.count("batch_call WHERE batch = %s", batch)
+
+    def check_requests(self, batch):
+        """Checks that the audit trail has each request for which the provider billed a job."""
+        recorded = {
+            (job_no, fingerprint(json.loads(request)))
+            for job_no, request in self.sql(
+                "SELECT job_no, request FROM v_request JOIN job USING (job_no)"
+                " WHERE batch = %s AND request IS NOT NULL",
+                batch,
+            )
+        }
+        for job_no, charges in self.charges(batch).items():
+            assert {(job_no, charge.request) for charge in charges} <= recorded
 
     def verify(self):
         wait_until(lambda: not n_left(self.stack), every_s=BACKING_OFF, what="an empty queue")

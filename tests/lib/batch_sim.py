@@ -64,7 +64,7 @@ ANTHROPIC_ERRORS = {
 
 # A billed response. `batch` is None for a live call. `prompt` is a hash that covers the nonce, and
 # `order` is the position of the request or of the batch's creation among all orders.
-Charge = collections.namedtuple("Charge", "response_id batch model prompt order micro_usd")
+Charge = collections.namedtuple("Charge", "response_id batch model prompt request order micro_usd")
 # The result of a row. `status` is None if the row did not run.
 Row = collections.namedtuple("Row", "id status body")
 
@@ -150,6 +150,10 @@ def parse(data):
 
 def encode(value):
     return json.dumps(value, ensure_ascii=False).encode()
+
+
+def fingerprint(value):
+    return hashlib.sha256(encode(value)).digest()
 
 
 def new_id(prefix):
@@ -718,13 +722,14 @@ class BatchSim(http.server.ThreadingHTTPServer):
         response = json.load(reply)
         if reply.status == 200:
             request = json.loads(body)
-            prompt = hashlib.sha256(encode([request.get("system"), request["messages"]])).digest()
+            prompt = fingerprint([request.get("system"), request["messages"]])
             self.ledger.append(
                 Charge(
                     response["id"],
                     batch_id,
                     response["model"],
                     prompt,
+                    fingerprint(request),
                     order,
                     list_price(response) / (2 if batch_id else 1),
                 )

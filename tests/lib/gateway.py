@@ -70,13 +70,16 @@ def text_of(message):
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         gateway = self.server
-        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        received = self.rfile.read(int(self.headers["Content-Length"]))
+        request = json.loads(received)
         path = self.path.replace(":streamGenerateContent?alt=sse", ":generateContent")
         streams = request.pop("stream", False) or path != self.path
         wants_usage = request.pop("stream_options", {}).get("include_usage")
         headers = {name: value for name, value in self.headers.items() if name != "Content-Length"}
         body = json.dumps(request, ensure_ascii=False).encode()
         is_probe = b"This is a connection test." in body
+        if not is_probe:
+            gateway.log.append(received.decode())
         if status := gateway.refuse(body, is_probe):
             return self.send_error(status) if isinstance(status, int) else self.fail(*status)
         if request.pop("chat_template_kwargs", None):  # vLLM's own, which the model would reject
@@ -136,7 +139,7 @@ class Gateway(http.server.ThreadingHTTPServer):
 
     Each call but a probe takes `call_s`. The next `n_cut` streams lose their last event.
     `rewrite(request, response)` may change a response, and `refuse(body, is_probe)` may return an
-    error status, or a tuple of status, headers and body."""
+    error status, or a tuple of status, headers and body. `log` has the body of each call."""
 
     request_queue_size = 512
 
@@ -157,7 +160,7 @@ class Gateway(http.server.ThreadingHTTPServer):
             n_cut,
             rewrite,
         )
-        self.refuse = refuse
+        self.refuse, self.log = refuse, []
         self.url = f"http://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

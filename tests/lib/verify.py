@@ -53,6 +53,7 @@ PLAIN = {
         " chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha"
         " provider_batch saved_micro_usd"
     ),
+    "request": "job_no request_no call_no step_no at role model template_sha seal",
     "attempt": "job_no call_no attempt_no worker_id at reason http_status latency_ms step_no seal",
     "draft": (
         "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille"
@@ -69,13 +70,14 @@ PLAIN = {
 }
 ADDED = {  # follow with their names, unless null or false
     "job": "stakes_cause kept standard today",
-    "step": "next_role next_call_no model_set n_disputes n_questions",
+    "step": "next_role next_call_no model_set n_disputes n_questions request_sha",
     "critique": "is_list_full is_rulings_only n_rulings n_cleared",
     "outcome": "stakes_cause open_objections withheld",
 }
 PERSONAL = {
     "job": "data_subject tags attributes payload formatted_values contacts",
     "step": "request_id finish_reason headers better_reasons response journal",
+    "request": "ranges additions",
     "attempt": "detail",
     "draft": "body checks figures",
     "critique": "invalid_reason reasons figures",
@@ -169,6 +171,8 @@ class Trail:
         self.steps, self.attempts = by_job("step", "step_no"), by_job(
             "attempt", "call_no, attempt_no"
         )
+        self.requests = by_job("request", "request_no")
+        self.templates = {row["sha"]: row["body"] for row in rows(stack, "request_template", "sha")}
         self.drafts, self.critiques, self.issues = (
             by_job("draft", "draft_no"),
             by_job("critique", "step_no"),
@@ -203,6 +207,7 @@ class Errors(list):
 
 def children(trail, job_no):
     return {
+        "request": trail.requests[job_no],
         "attempt": trail.attempts[job_no],
         "draft": trail.drafts[job_no],
         "critique": trail.critiques[job_no],
@@ -260,6 +265,24 @@ def check_chain(trail, job, errors):
         errors.expect(
             outcome["head"] == row_digest("outcome", outcome, previous),
             f"{job_no}: head of the outcome",
+        )
+
+
+def request_bodies(trail, job):
+    """Yields the body of each of the job's requests, as include/record/request.h defines it."""
+    stored = trail.profiles[job["profile_sha"]]["body"].encode() + job["payload"]
+    for row in trail.requests[job["job_no"]]:
+        stored += row["additions"]
+        sources = trail.templates[row["template_sha"]].encode() + stored
+        yield b"".join(sources[at : at + n] for at, n in json.loads(row["ranges"]))
+
+
+def check_requests(trail, job, errors):
+    """Each request is JSON that ends its prompt with a nonce, which any wrong offset would break."""
+    for body in request_bodies(trail, job):
+        errors.expect(
+            re.search(rb'[0-9a-f]{12}>?\\n"', body) and json.loads(body),
+            f"{job['job_no']}: a request is damaged: {body[-300:]}",
         )
 
 
@@ -356,6 +379,7 @@ def check_trail(stack, trail, errors):
         )
     for job in trail.jobs:
         check_chain(trail, job, errors)
+        check_requests(trail, job, errors)
         check_texts(trail, job, errors)
         check_output(trail, job, errors)
         check_money(trail, job, errors)

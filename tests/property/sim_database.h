@@ -10,6 +10,7 @@
 #ifndef TESTS_PROPERTY_SIM_DATABASE_H
 #define TESTS_PROPERTY_SIM_DATABASE_H
 
+#include "../lib/delta.h"
 #include "db/coordinator/coordinator.h"
 #include "db/trail.h"
 #include "sim_process.h"
@@ -24,11 +25,13 @@ struct sim_job {
 	struct key_row key;
 	const struct profile *profile;
 	struct step_row step[ROWS_MAX];
+	struct request_row request[ROWS_MAX];
+	struct str template; /* of the last request */
 	struct attempt_row attempt[ROWS_MAX];
 	struct draft_row draft[ROWS_MAX];
 	struct critique_row critique[ROWS_MAX];
 	struct issue_row issue[ROWS_MAX];
-	int n_step, n_attempt, n_draft, n_critique, n_issue;
+	int n_step, n_request, n_attempt, n_draft, n_critique, n_issue;
 	bool has_intent; /* its last row is an intent that no request has used */
 	bool is_parked, has_ended;
 	bool is_blocked; /* it was canceled or replaced while a worker had it */
@@ -52,6 +55,7 @@ struct write {
 	const struct step_rows *step;
 	const struct attempt_row *attempt;
 	const struct parking *parking;
+	const struct request_rows *request; /* of the attempt */
 
 	stored_fn *fn;
 	void *owner;
@@ -145,9 +149,10 @@ void trail_step(struct trail *t, const struct step_rows *rows, stored_fn *fn, vo
 	queue_write((struct write){.step = rows}, fn, owner);
 }
 
-void trail_attempt(struct trail *t, const struct attempt_row *row, stored_fn *fn, void *owner)
+void trail_attempt(struct trail *t, const struct attempt_row *row,
+		   const struct request_rows *request, stored_fn *fn, void *owner)
 {
-	queue_write((struct write){.attempt = row}, fn, owner);
+	queue_write((struct write){.attempt = row, .request = request}, fn, owner);
 }
 
 void trail_park(struct trail *t, const struct parking *parking, stored_fn *fn, void *owner)
@@ -211,6 +216,42 @@ static struct sim_job *held_job(int64_t job_no)
 	return job;
 }
 
+static void store_request(struct sim_job *job, const struct request_rows *rows)
+{
+	if (!rows)
+		return;
+	REQUIRE(rows->row.request_no == job->n_request && rows->row.step_no == job->n_step);
+	job->template = arena_str(process.arena, rows->template.body);
+	job->request[job->n_request] = rows->row;
+	keep_strings(&request_table, &job->request[job->n_request++]);
+}
+
+/* Follows request_body() in sql/routines/core/calls.sql. */
+static void require_last_request(const struct sim_job *job, struct str body)
+{
+	struct buf sources = BUF(REQUEST_BYTES_MAX);
+
+	REQUIRE(job->n_request > 0);
+	buf_str(&sources, job->template);
+	buf_str(&sources, job->profile->json);
+	buf_str(&sources, job->row.payload);
+	for (int i = 0; i < job->n_request; i++)
+		buf_str(&sources, job->request[i].additions);
+	REQUIRE(delta_decodes_to(buf_view(&sources), job->request[job->n_request - 1].ranges,
+				 body));
+	buf_release(&sources);
+}
+
+static void require_chained_requests(const struct sim_job *job, const struct step_row *step)
+{
+	struct fold fold = {0};
+
+	for (int i = 0; i < job->n_request; i++)
+		if (job->request[i].step_no == step->step_no)
+			fold_add(&fold, &request_table, &job->request[i]);
+	REQUIRE(str_eq(fold_view(&fold), step->request_sha));
+}
+
 static void store_step(const struct step_rows *rows)
 {
 	struct sim_job *job = held_job(rows->step.job_no);
@@ -220,6 +261,8 @@ static void store_step(const struct step_rows *rows)
 	if (rows->model_set) /* as db/coordinator/load.c will join it */
 		job->step[job->n_step].models = rows->model_set->body;
 	keep_strings(&step_table, &job->step[job->n_step++]);
+	require_chained_requests(job, &rows->step);
+	store_request(job, rows->request);
 	if (rows->draft) {
 		job->draft[job->n_draft] = *rows->draft;
 		keep_strings(&draft_table, &job->draft[job->n_draft++]);
@@ -243,7 +286,7 @@ static void store_step(const struct step_rows *rows)
 	REQUIRE(job->is_corrupt || !str_is(rows->outcome->stop_reason, "diverged"));
 }
 
-static void store_attempt(const struct attempt_row *row)
+static void store_attempt(const struct attempt_row *row, const struct request_rows *request)
 {
 	struct sim_job *job = held_job(row->job_no);
 
@@ -253,6 +296,7 @@ static void store_attempt(const struct attempt_row *row)
 	REQUIRE(row->step_no == job->n_step);
 	job->attempt[job->n_attempt] = *row;
 	keep_strings(&attempt_table, &job->attempt[job->n_attempt++]);
+	store_request(job, request);
 	job->has_intent = str_is(row->reason, ATTEMPT_INTENT);
 	was_class_stored[response_class_read(row->reason)] = true;
 }
@@ -275,6 +319,8 @@ static void store_batch_call(struct sim_job *job, const struct run *r)
 	REQUIRE(job->batch_state == NO_CALL || job->batch_state == CALL_HAS_ENDED);
 	REQUIRE(job->batch_state == NO_CALL || request->attempt_no > job->batch_call.attempt_no);
 	REQUIRE(request->step_no == job->n_step && request->bound_micro_usd > 0);
+	store_request(job, request->rows);
+	require_last_request(job, request->body);
 	job->batch_state = CALL_WAITS;
 	job->batch_call = (struct batch_call){.step_no = request->step_no,
 					      .attempt_no = request->attempt_no,
@@ -400,7 +446,7 @@ static void commit_apply(void)
 		else if (w->step)
 			store_step(w->step);
 		else if (w->attempt)
-			store_attempt(w->attempt);
+			store_attempt(w->attempt, w->request);
 		else if (w->parking)
 			store_parking(w->parking, w->owner);
 		else
@@ -452,6 +498,8 @@ static struct orphan_job *take_over(struct sim_job *job)
 				 .profile_stored_ms = job->row.at_ms,
 				 .step = job->step,
 				 .n_step = job->n_step,
+				 .request = job->request,
+				 .n_request = job->n_request,
 				 .attempt = job->attempt,
 				 .n_attempt = job->n_attempt,
 				 .children = {job->draft, job->critique, job->issue, job->n_draft,

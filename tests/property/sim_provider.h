@@ -93,8 +93,11 @@ struct transfer *client_post(struct client *client, const struct endpoint *endpo
 			     struct buf *body, int64_t timeout_ms, client_done *ended, void *owner)
 {
 	REQUIRE(!provider.is_renewing_key);
+
+	struct transfer *t = transfer_begin((struct transfer){.http_ended = ended, .owner = owner});
+
 	buf_release(body);
-	return transfer_begin((struct transfer){.http_ended = ended, .owner = owner});
+	return t;
 }
 
 void client_drop(struct transfer *t)

@@ -205,6 +205,8 @@ static void check_request(const struct permit *p)
 	REQUIRE(job->has_intent && !n_writes_of(r));
 	REQUIRE(job->batch_state == NO_CALL || job->batch_state == CALL_HAS_ENDED);
 	job->has_intent = false;
+	if (request->call->role != ROLE_TOOL)
+		require_last_request(job, buf_view(&r->body));
 	has_sent_trial |= request->health.is_trial;
 	REQUIRE(world.batch[batch_no(job->row.batch)] == BATCH_RUNNING);
 	REQUIRE(job->row.not_after_ms == ROW_NULL || clock_unix_ms() < job->row.not_after_ms);

@@ -273,8 +273,12 @@ static bool note_reply(struct run *r, const struct reply *reply, const struct re
 				      .latency_ms = reply->latency_ms,
 				      .n_maybe_billed = c->n_maybe_billed};
 	if (reply->sent == SENT_WHOLE) { /* the bytes are kept until a step has stored them */
+		const struct service *service =
+			service_of(r->runs->gates.services, r->request.call->model);
+
 		buf_clear(&r->response);
-		buf_str(&r->response, reply->http.body);
+		credential_put_masked(service ? service->credential : NULL, reply->http.body,
+				      &r->response);
 		c->last.http = reply->http;
 		c->last.http.headers = arena_str(r->arena, reply->http.headers);
 		c->last.http.body = buf_view(&r->response);

@@ -135,7 +135,7 @@ def test_no_text_and_no_hash_is_left(own_stack):
     stack = own_stack
     hashes = populate(stack)
     assert tables_with(stack, NAME) == set(
-        "job step attempt draft critique issue output outbox decision dead_letter".split()
+        "job step request attempt draft critique issue output outbox decision dead_letter".split()
     )
     assert tables_with(stack, *hashes) == {"job", "job_key", "outbox", "dead_letter"}
     assert [

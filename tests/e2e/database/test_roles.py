@@ -9,7 +9,7 @@ from stack import Stack
 TRAIL = (
     "job_key profile profile_retirement critic_input_baseline job step model_set attempt draft"
     " critique issue outcome output outbox outbox_sent decision revocation review_end refusal"
-    " erasure dead_letter email_event test_copy test_copy_erasure".split()
+    " request request_template erasure dead_letter email_event test_copy test_copy_erasure".split()
 )
 BOOKKEEPING = (
     "worker worker_lease queue crash open_review undo_window intake_offset email sender".split()

@@ -68,6 +68,17 @@ def test_a_user_who_may_not_create_the_senders_role_can_upgrade():
         stack.sql("SELECT draftmill.register_sender()", role="draftmill_sender")
 
 
+def assert_only_new_calls_have_requests(stack, old_steps):
+    calls = stack.sql(
+        "SELECT job_no, step_no, request_status, request IS NOT NULL FROM draftmill.v_call"
+        " WHERE provider_batch IS NULL"  # the old release may have sent what the new one collects
+    )
+    assert {(call[:2] in old_steps, *call[2:]) for call in calls} == {
+        (True, "not recorded", False),
+        (False, "recorded", True),
+    }
+
+
 def assert_all_spending_is_shown(stack):
     shown = "SELECT purpose, sum(cost_usd) * 1e6 FROM draftmill.v_daily_cost GROUP BY 1"
     purposes = dict(stack.sql(shown))
@@ -106,6 +117,7 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
         assert_all_spending_is_shown(stack)
 
         assert set(stack.sql(HASHES)) > hashes
+        assert_only_new_calls_have_requests(stack, old_steps={row[:2] for row in hashes})
         trail, errors = verify.Trail(stack), verify.Errors()
         for job in trail.jobs:
             verify.check_chain(trail, job, errors)

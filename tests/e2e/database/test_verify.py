@@ -15,7 +15,7 @@ from tampering import SHIFT, other_value, rounds
 
 TABLES = (
     "job job_key step attempt draft critique issue outcome output outbox outbox_sent decision"
-    " revocation review_end".split()
+    " request revocation review_end".split()
 )
 # The more jobs and dead letters there are, the more changes one run of `verify` can judge.
 REVIEWED = ["victim", *(f"reviewed-{i}" for i in range(4))]
@@ -27,6 +27,7 @@ RESTORED = (
     *TABLES,
     "dead_letter",
     "profile",
+    "request_template",
     "erasure",
     "release",
     "chain_link",
@@ -205,6 +206,14 @@ def test_deleted_rows_name_their_job_and_table(stack):
     assert_each_is_named(stack, changes, "--batch", "may")
 
 
+@pytest.mark.parametrize(
+    "statement", ["DELETE FROM request_template", "UPDATE request_template SET body = lower(body)"]
+)
+def test_a_changed_system_message_is_named(stack, statement):
+    with tampered(stack, statement):
+        assert {table for _, _, table in named(stack, "victim")} == {"request_template"}
+
+
 def test_a_deleted_profile_is_named(stack):
     with tampered(stack, "DELETE FROM profile"):
         assert "profile" in {table for _, _, table in named(stack, "--batch", "may")}
@@ -218,6 +227,7 @@ def test_a_deleted_profile_is_named(stack):
         ("UPDATE critique SET score = 99 WHERE step_no = 2", 2, "critique"),
         ("UPDATE step SET at = 'infinity' WHERE step_no = 2", 2, "step"),
         ("UPDATE job SET batch = 'june' WHERE true", None, "job"),
+        ("DELETE FROM request WHERE request_no = 1", 2, "request"),
         ("DELETE FROM attempt WHERE attempt_no = 1", 1, "attempt"),
         ("DELETE FROM issue WHERE step_no = 4", 4, "issue"),
         (
