@@ -24,7 +24,8 @@ struct delta {
 };
 
 /* Encodes @target in @a, in linear time. The same arguments always give the same delta. It finds
- * nearly every repeat of a few hundred bytes, and none below 32. A range may split a character. */
+ * most repeats of a hundred bytes, but after a long stretch of new text, only those of a thousand.
+ * A range may split a character. */
 struct delta delta_encode(struct arena *a, const struct delta_source *, int n_sources,
 			  struct str target);
 

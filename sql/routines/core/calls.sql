@@ -63,8 +63,9 @@ join job j using (job_no)
 left join step s using (job_no, call_no)
 cross join lateral (select (select max(r.request_no) from request r
 	where r.job_no = c.job_no and r.call_no = c.call_no) as request_no) last_request
-where c.call_no is not null
-	and (c.request_no is null or s.job_no is null and c.request_no = last_request.request_no);
+-- A call's row comes from the step that ended it, or else from its last request.
+where c.call_no is not null and case when s.job_no is not null then c.request_no is null
+	else c.request_no = last_request.request_no end;
 
 comment on view v_call is 'One row for each call to a model or a tool. '
 	'Select by job_no or batch, because request is assembled for each row that is read.';

@@ -12,6 +12,7 @@
 #include <sys/param.h>
 
 enum { BLOCK_BYTES = 32, SLOTS_PER_BLOCK = 2, HASH_BITS = 64, CHECK_SHIFT = 16 };
+enum { BYTES_PER_STRIDE = 256, STRIDE_MAX = 31 };
 
 struct slot {
 	uint32_t source_no; /* from 1; 0: the slot is empty */
@@ -152,6 +153,15 @@ static void copy_match(struct encoder *e, size_t at, const struct slot *slot)
 	put_range(e, e->start[slot->source_no - 1] + slot->at - before, before + after);
 }
 
+/* The longer nothing has matched, the faster the window moves, as in LZ4. The stride is odd, so the
+ * window still meets the start of a block once in every BLOCK_BYTES moves. */
+static size_t next_window(const struct encoder *e, size_t at)
+{
+	if (at < e->n_done)
+		return e->n_done;
+	return at + MIN((at - e->n_done) / BYTES_PER_STRIDE | 1, STRIDE_MAX);
+}
+
 struct delta delta_encode(struct arena *a, const struct delta_source *source, int n_sources,
 			  struct str target)
 {
@@ -164,7 +174,7 @@ struct delta delta_encode(struct arena *a, const struct delta_source *source, in
 
 	index_sources(&e, scratch, n_sources);
 	json_open(&e.ranges, NULL, '[');
-	for (size_t at = 0; at + BLOCK_BYTES <= target.n; at = MAX(at + 1, e.n_done)) {
+	for (size_t at = 0; at + BLOCK_BYTES <= target.n; at = next_window(&e, at)) {
 		const uint64_t hash = hash_block(target.p + at);
 		const struct slot *slot = slot_of(&e, hash);
 
