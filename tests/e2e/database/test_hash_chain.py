@@ -231,7 +231,8 @@ def test_each_table_is_chained_or_hashed_or_bookkeeping(stack):
         "job_key",
         "critic_input_baseline",
         "model_set",
-    }  # a step has the hash of its model set
+        "request_template",
+    }  # a step has the hash of its model set, and a request that of its template
     assert tables_where(stack, "true") - bookkeeping - hashed - derived == chained_tables(stack)
 
 

@@ -8,6 +8,7 @@ import pytest
 import verify
 from gateway import Gateway
 from jobs import count, drain, ends, job, send
+from manuals import runs
 from stack import HELD_MS, own_config, replace_in, wait_until
 
 AWKWARD = 'Zoë "Z" O\'Neil \\ 山田 🙂 a/b\ttab'
@@ -165,6 +166,15 @@ def test_sources_and_shared_texts_are_not_stored_for_each_call(stack):
     ]:
         assert sizes[id][0] == n_calls and sizes[id][1] < limit, sizes
     verify.with_command(stack)
+
+
+@runs("config/manual/database.md", "Requests and responses")
+def test_the_query_of_the_manual(page, stack):
+    send(stack, job("m-1"))
+    drain(stack)
+    generator, critic = page.run(stack.sql, role="draftmill_reader")
+    assert "Baker" in json.loads(generator[3])["messages"][1]["content"]
+    assert "verdict" in critic[4]
 
 
 def test_an_erased_call_says_so(stack):
