@@ -278,7 +278,7 @@ def request_bodies(trail, job):
 
 
 def check_requests(trail, job, errors):
-    """Each request is JSON that ends its prompt with a nonce, which any wrong offset would break."""
+    """Each request is JSON whose prompt ends with a nonce, which a wrong offset would break."""
     for body in request_bodies(trail, job):
         errors.expect(
             re.search(rb'[0-9a-f]{12}>?\\n"', body) and json.loads(body),

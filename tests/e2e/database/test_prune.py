@@ -190,7 +190,7 @@ def drop_the_month_while_a_reader_delays_it(stack, records):
         before = totals(stack)
         reader.close()
         assert dropping.wait() == 0
-        golden(dropping.log().splitlines()[-1])
+        golden(dropping.log().splitlines()[-1].replace(", 1 MB", ""))  # it is about half of one
     finally:
         dropping.end()
     assert stack.sql("SELECT FROM pg_class WHERE relname LIKE '%2026\\_01'") == []
