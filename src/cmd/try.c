@@ -72,6 +72,7 @@ static struct str title_of(struct arena *a, const struct job_line *line, int64_t
 static struct trial_job job_of_line(struct arena *a, const struct job_line *line, int64_t row_no)
 {
 	return (struct trial_job){.title = arena_str(a, title_of(a, line, row_no)),
+				  .id = arena_str(a, line->job.id),
 				  .message = arena_str(a, line->value),
 				  .profile = line->profile,
 				  .is_standard = standard_is_used(&line->job),
@@ -457,6 +458,20 @@ static int dry_run(struct trial *trial)
 	return trial->n_invalid ? EXIT_DATA : EXIT_DONE;
 }
 
+static void open_calls(struct trial *trial, const char *out_path)
+{
+	struct invocation *cmd = trial->cmd;
+	const char *path = command_value(cmd, "calls");
+
+	if (!path)
+		return;
+	if (is_same_file(path, trial->path) || (out_path && is_same_file(path, out_path)))
+		command_die(cmd, EXIT_USAGE, "--calls: this is the input or --out; choose another");
+	trial->calls = fopen(path, "we");
+	if (!trial->calls)
+		command_die(cmd, EXIT_IO, "%s: %s", path, strerror(errno));
+}
+
 static int real_run(struct trial *trial, const char *out_path)
 {
 	struct invocation *cmd = trial->cmd;
@@ -470,6 +485,7 @@ static int real_run(struct trial *trial, const char *out_path)
 	read_input(trial);
 	if (trial->send_to.p)
 		try_check_copies(trial);
+	open_calls(trial, out_path);
 
 	const int exit_status = try_run_jobs(trial);
 	const int copies_status =
@@ -479,6 +495,8 @@ static int real_run(struct trial *trial, const char *out_path)
 		print_summary(trial);
 	if (out_path && !results_close(&trial->results) && exit_status != EXIT_IO)
 		command_die(cmd, EXIT_IO, "%s: %s", out_path, strerror(errno));
+	if (!calls_close(trial))
+		return EXIT_IO;
 	if (exit_status != EXIT_DONE)
 		return exit_status;
 	if (copies_status != EXIT_DONE)
@@ -507,6 +525,7 @@ static const struct option options[] = {
 	{"dry-run", NULL, "validate all rows; print a few, a prompt and the cost"},
 	{"verbose", NULL, "also print each call, check and critique"},
 	{"out", "FILE", "save the results: CSV for *.csv, otherwise JSON lines"},
+	{"calls", "FILE", "save each request and response as a line of JSON"},
 	{"send-to", "ADDRESS", "send test copies of up to 10 emails to this address"},
 	{"arm", "NAME", "run all jobs with this A/B arm of their profile"},
 	INPUT_OPTIONS,

@@ -77,6 +77,9 @@ struct run_hooks {
 	/* Replaces the log line about an unavailable model. May be NULL. */
 	void (*model_unavailable)(void *owner, const struct model *, enum response_class,
 				  struct str setting);
+	/* A live attempt begins, and ends. Both may be NULL, and everything is borrowed. */
+	void (*attempt_began)(void *owner, int64_t job_no, const struct call *, struct str request);
+	void (*attempt_ended)(void *owner, int64_t job_no, const struct loop_input *);
 	/* A model fails the batch's requests and serves others, so pause the batch. May be NULL. */
 	void (*batch_fails)(void *owner, struct str batch, enum response_class);
 	/* A probe has cost money, from the budget of @batch unless that is absent. May be NULL. */

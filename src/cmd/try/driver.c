@@ -163,6 +163,20 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	trial->is_self_critiqued |= rows->outcome->self_critiqued;
 }
 
+static void attempt_began(void *owner, int64_t job_no, const struct call *call, struct str request)
+{
+	struct driver *d = owner;
+
+	calls_begin(d->trial, job_of(d, job_no), call, request);
+}
+
+static void attempt_ended(void *owner, int64_t job_no, const struct loop_input *ending)
+{
+	struct driver *d = owner;
+
+	calls_end(d->trial, job_of(d, job_no), ending);
+}
+
 static bool is_configuration_error(enum response_class class)
 {
 	return class == RESPONSE_credentials || class == RESPONSE_rejected ||
@@ -306,6 +320,8 @@ static const struct run_hooks hooks = {
 	.ended = ended,
 	.bad_message = bad_message,
 	.stepped = stepped,
+	.attempt_began = attempt_began,
+	.attempt_ended = attempt_ended,
 	.attempt_failed = attempt_failed,
 	.model_unavailable = model_unavailable,
 	.parked = parked,
@@ -341,6 +357,9 @@ static void run_to_end(struct driver *d)
 	reactor_run(d->reactor);
 	timer_close(progress_timer);
 	progress_clear(&d->progress);
+
+	for (int64_t i = 0; i < d->n_started; i++)
+		calls_end(d->trial, &d->trial->job[i], NULL);
 
 	/* After an error or Ctrl-C, finished jobs may be waiting behind an unfinished one. */
 	for (; d->n_printed < d->n_started; d->n_printed++)

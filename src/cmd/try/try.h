@@ -3,7 +3,7 @@
  *
  * try.c reads the jobs, and passes them to dry_run.c or to driver.c. The driver runs them, has
  * steps.c and outcome.c describe each one, and has results.c save it. copies.c emails it.
- * critic.c notices a critic that fails nearly every draft.
+ * critic.c notices a critic that fails nearly every draft. calls.c saves requests and responses.
  */
 #ifndef CMD_TRY_TRY_H
 #define CMD_TRY_TRY_H
@@ -29,9 +29,10 @@ struct results {
 /* Jobs end in any order, so each keeps its text and its result until those before it are out. */
 struct trial_job {
 	struct str title; /* its id or its row, and its arm */
-	struct str message;
+	struct str id, message;
 	const struct profile *profile;
 	bool is_standard;
+	struct buf call_line; /* for --calls: the start of the line of the attempt in flight */
 
 	struct terminal text;
 	struct str result;	  /* for results_add() */
@@ -55,6 +56,7 @@ struct trial {
 	bool is_verbose, is_dry_run;
 	struct str send_to; /* the address for test copies; may be absent */
 	struct results results;
+	FILE *calls; /* the file of --calls, or NULL */
 
 	/* The input. */
 	struct trial_job *job; /* the valid ones; a dry run only counts them */
@@ -106,6 +108,12 @@ void try_check_copies(const struct trial *);
 void try_keep_copy(struct trial *, struct trial_job *, const struct history *,
 		   const struct draft *);
 int try_send_copies(const struct trial *);
+
+/* These three do nothing without --calls. @ending is NULL if the run ends first. The last returns
+ * whether the file is complete. */
+void calls_begin(const struct trial *, struct trial_job *, const struct call *, struct str request);
+void calls_end(const struct trial *, struct trial_job *, const struct loop_input *ending);
+bool calls_close(const struct trial *);
 
 /* Opens the file without truncating it yet. Sets errno on failure. */
 bool results_open(struct results *, const char *path);

@@ -130,11 +130,16 @@ static int64_t timeout_ms(const struct run *r)
 
 enum run_state call_send(struct run *r, const struct run_event *event)
 {
+	const struct runs_config *config = &r->runs->config;
+
 	if (!permit_confirm(&r->permit)) {
 		run_drop_request(r);
 		set_attempt(r, attempt_of(ATTEMPT_WITHDRAWN));
 		return RUN_WITHDRAWING;
 	}
+	if (config->hooks->attempt_began)
+		config->hooks->attempt_began(config->owner, r->job_no, r->request.call,
+					     buf_view(&r->body));
 	r->call.sent_mono_ms = clock_mono_ms();
 	r->call.active_before_ms = r->active_ms;
 	permit_send(&r->permit, &r->body, timeout_ms(r));
@@ -300,6 +305,7 @@ static struct response read_live(struct run *r, struct reply *reply)
 
 enum run_state call_replied(struct run *r, const struct run_event *event)
 {
+	const struct runs_config *config = &r->runs->config;
 	struct reply reply = *event->reply;
 
 	r->active_ms = run_active_ms(r);
@@ -308,7 +314,12 @@ enum run_state call_replied(struct run *r, const struct run_event *event)
 	const struct response response = read_live(r, &reply);
 	run_end_processing(r);
 	permit_close(&r->permit, &response);
-	if (!note_reply(r, &reply, &response))
+
+	const bool is_answer = note_reply(r, &reply, &response);
+
+	if (config->hooks->attempt_ended)
+		config->hooks->attempt_ended(config->owner, r->job_no, &r->call.last);
+	if (!is_answer)
 		return failed(r, &reply);
 	if (r->request.call->role != ROLE_TOOL) {
 		warn_model_mismatch(r->permit.service, &response);

@@ -1,0 +1,64 @@
+/*
+ * cmd/try/calls.c - saves the request and the response of each attempt to the file of --calls.
+ *
+ * A line is written when its attempt ends. If an error or Ctrl-C ends the run first, the attempts
+ * that are in flight are written without a response.
+ */
+#include "try.h"
+
+#include <errno.h>
+
+enum { LINE_BYTES_MAX = 4 * REQUEST_BYTES_MAX }; /* for both bodies, escaped */
+
+void calls_begin(const struct trial *trial, struct trial_job *job, const struct call *call,
+		 struct str request)
+{
+	struct json_out o = {.buf = &job->call_line};
+
+	if (!trial->calls)
+		return;
+	buf_init(o.buf, LINE_BYTES_MAX);
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "id", job->id);
+	json_put_int(&o, "call_no", call->no);
+	json_put_str(&o, "role", str_c(role_names[call->role]));
+	json_put_str(&o, "model", call->model->id);
+	json_put_str(&o, "request", request);
+}
+
+static void put_ending(struct json_out *o, const struct loop_input *ending)
+{
+	const struct http_response *http = ending ? &ending->http : &(struct http_response){0};
+
+	json_put_str(o, "class",
+		     str_c(ending ? response_class_names[ending->response.class] : NULL));
+	if (http->status)
+		json_put_int(o, "http_status", http->status);
+	else
+		json_put_null(o, "http_status");
+	json_put_str(o, "response", http->body);
+}
+
+void calls_end(const struct trial *trial, struct trial_job *job, const struct loop_input *ending)
+{
+	struct json_out o = {.buf = &job->call_line, .comma = true};
+
+	if (o.buf->n == 0)
+		return;
+	put_ending(&o, ending);
+	json_close(&o, '}');
+	if (!ferror(trial->calls) &&
+	    (fprintf(trial->calls, "%s\n", o.buf->p) < 0 || fflush(trial->calls) != 0))
+		terminal_error(NULL, 0, "--calls: the file is incomplete", strerror(errno));
+	buf_release(o.buf);
+}
+
+bool calls_close(const struct trial *trial)
+{
+	if (!trial->calls)
+		return true;
+
+	const bool is_complete = !ferror(trial->calls);
+
+	return fclose(trial->calls) == 0 && is_complete;
+}
