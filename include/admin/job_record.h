@@ -23,9 +23,13 @@
 #include "base/json/json.h"
 #include "db/pg/pg.h"
 
+/* With bodies, each call also has `request`, `request_status` and `response` as in v_call, and
+ * `earlier_requests`, the {at, request} of attempts that differed. They can take many megabytes. */
+enum job_record_extent { WITHOUT_BODIES, WITH_BODIES };
+
 /* `job` is null if there is no such job. The caller frees *out with json_free(). Blocks, and fails
  * like pg_query(). */
-enum status job_record_read(struct pg *, const char *job_no, struct json **out,
-			    struct err *err) MUST_CHECK;
+enum status job_record_read(struct pg *, const char *job_no, enum job_record_extent,
+			    struct json **out, struct err *err) MUST_CHECK;
 
 #endif

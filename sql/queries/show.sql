@@ -349,6 +349,36 @@ takeovers as (
 	where job_no = $1::bigint and input = 'resumed'
 ),
 
+-- fragment: call_bodies
+-- The HTTP bodies of each call. v_call lacks an open call that has no stored request. Such a call
+-- either waits for its first attempt, or was sent before requests were recorded.
+with stored as materialized ( -- so that each request is assembled only once
+	select call_no, request, request_status, response
+	from draftmill.v_call where job_no = $1::bigint
+)
+select call_no, request, response,
+	coalesce(request_status, (
+		select 'not recorded' from draftmill.v_intent
+		where job_no = $1::bigint and call_no = opened.call_no and opened.role <> 'tool'
+		limit 1)) as request_status,
+	(select coalesce(json_agg(json_build_object('at', at, 'request', request)
+			order by request_no), '[]')
+		from draftmill.v_request
+		where job_no = $1::bigint and call_no = opened.call_no
+			and request_status = 'recorded'
+			and request_no < (
+				select max(request_no) from draftmill.request
+				where job_no = $1::bigint and call_no = opened.call_no)
+	) as earlier_requests
+from (select distinct call_no, role from draftmill.v_opened_call where job_no = $1::bigint) opened
+left join stored using (call_no)
+
+-- name: show_bodies
+-- For the job page, which passes the record to many queries and so reads it without the bodies.
+select json_agg(bodies) from (
+	:call_bodies
+) bodies;
+
 -- fragment: record_result
 -- The job's outcome, its reviewers' decisions and its output.
 ending as (
@@ -424,11 +454,20 @@ waits as (
 	where job_no = $1::bigint and kind = 'run'
 ),
 
+-- fragment: record_call_list
+case when $5::boolean then (
+	select coalesce(json_agg(whole order by call_no), '[]')
+	from (select * from calls left join (
+		:call_bodies
+	) bodies using (call_no)) whole)
+else (select coalesce(json_agg(calls order by call_no), '[]') from calls) end,
+
 -- name: show_record
 -- Everything that is recorded about job $1, as one JSON object.
 --   $2  a JSON map from each stop reason to a sentence that explains it
 --   $3  the job's input, which is copied into the result as `input`
 --   $4  a second such map, whose sentences the query completes with the limit that the job reached
+--   $5  whether the calls have their requests and responses
 with
 :record_status
 :record_kept
@@ -478,9 +517,8 @@ select json_build_object(
 	'comparisons', (
 		select coalesce(json_agg(comparisons order by step_no), '[]')
 		from comparisons),
-	'calls', (
-		select coalesce(json_agg(calls order by call_no), '[]')
-		from calls),
+	'calls',
+		:record_call_list
 	'takeovers', (
 		select coalesce(json_agg(takeovers order by step_no), '[]')
 		from takeovers),

@@ -95,6 +95,7 @@ entries (kind, x) as (
 	group by x, reason, http_status
 	union all
 	select 'call', jsonb_build_object('step_no', x -> 'step_no', 'role', x -> 'role',
+		'call_no', x -> 'call_no',
 		'is_open', is_open, 'has_ended', r -> 'outcome' <> 'null',
 		'class', nullif(x ->> 'class', 'complete'),
 		'rejected', split_part(x ->> 'rejected', ':', 1),

@@ -79,16 +79,18 @@ static enum status load_input(struct pg *pg, const char *job_no, struct buf *out
 	return status;
 }
 
-enum status job_record_read(struct pg *pg, const char *job_no, struct json **out, struct err *err)
+enum status job_record_read(struct pg *pg, const char *job_no, enum job_record_extent extent,
+			    struct json **out, struct err *err)
 {
 	struct arena *a = arena_new();
 	struct buf input = BUF(INPUT_BYTES_MAX);
 	enum status status = load_input(pg, job_no, &input, err);
 	const char *param[] = {job_no, explanations(a, str_c(NULL)), input.p,
-			       explanations(a, STR_OF(""))};
+			       explanations(a, STR_OF("")),
+			       extent == WITH_BODIES ? "true" : "false"};
 
 	if (status == ST_OK)
-		status = query_json(pg, SQL(show_record), param, 4, out, err);
+		status = query_json(pg, SQL(show_record), param, 5, out, err);
 	buf_release(&input);
 	arena_free(a);
 	return status;

@@ -17,11 +17,12 @@ static void put_skipped_rows(const struct json *found, struct terminal *term)
 /* Returns an exit status instead of dying, because a failed verification takes precedence. */
 static int print_record(struct invocation *cmd, struct err *err)
 {
-	command_text_fn *put = command_value(cmd, "full") ? job_record_full_text : job_record_text;
+	const bool is_full = command_value(cmd, "full") != NULL;
+	command_text_fn *put = is_full ? job_record_full_text : job_record_text;
 	struct json *record;
 
-	if (job_record_load(cmd->pg, cmd->operand[0], command_value(cmd, "source"), &record, err) !=
-	    ST_OK)
+	if (job_record_load(cmd->pg, cmd->operand[0], command_value(cmd, "source"),
+			    is_full ? WITH_BODIES : WITHOUT_BODIES, &record, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
 
 	const enum job_record kind = job_record_kind(command_keep(cmd, record));
@@ -78,7 +79,7 @@ static int run(struct invocation *cmd)
 
 static const struct option options[] = {
 	{"source", "SOURCE", "only match jobs from this source"},
-	{"full", NULL, "add full drafts, the task, model calls and events"},
+	{"full", NULL, "add drafts, the task, events, requests and responses"},
 	{"json", NULL, "print the result as JSON"},
 	{.name = NULL},
 };
@@ -96,5 +97,8 @@ const struct command show_command = {
 		 "its email address, one column of its id, or any word of a name in it. Several\n"
 		 "matches are listed with their batch, date and state, up to the newest 100.\n"
 		 "Invalid and filtered rows are listed first.\n"
-		 "A warning is printed if the job's audit trail fails verification.",
+		 "A warning is printed if the job's audit trail fails verification.\n"
+		 "\n"
+		 "--full ends with each call's request and response, laid out for reading.\n"
+		 "With --json, each of `calls` has their exact bodies.",
 };

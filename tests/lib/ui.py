@@ -102,6 +102,7 @@ class Page(html.parser.HTMLParser):
         self.status, self.headers, self.html = answer.status, answer.headers, answer.read().decode()
         self.form, self.box, self.links, self._words = {}, None, {}, []
         self._elements, self._spaced = [], []  # unlike _words, with a space between blocks
+        self._body = None  # the latest request or response of a model
         self.feed(self.html)
         self.text = " ".join("".join(self._words).split())
         self.job_no = int(self.form.get("job_no") or 0)
@@ -111,6 +112,8 @@ class Page(html.parser.HTMLParser):
         given = dict(attributes)
         self._elements.append(Element(tag, given, len(self._spaced)))
         self._spaced.append("" if tag in INLINE_TAGS else " ")
+        if "data-body" in given:
+            self._body = self._elements[-1]
         if given.get("type") == "hidden":
             self.form[given["name"]] = given["value"]
         elif given.get("type") == "checkbox":
@@ -125,7 +128,9 @@ class Page(html.parser.HTMLParser):
                 return
 
     def handle_data(self, data):
-        self._words.append(data)
+        # `text` omits a call's bodies, because they repeat nearly all that a test looks for.
+        if not self._body or self._body.end is not None:
+            self._words.append(data)
         self._spaced.append(data)
 
     def texts_of(self, *selectors):

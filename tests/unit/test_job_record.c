@@ -187,7 +187,7 @@ static struct json *load(const char *name, const char *source)
 	const char *conninfo = arena_printf(a, "%s user=draftmill_reader", database_conninfo()).p;
 
 	if (pg_connect(conninfo, "test", &pg, &err) != ST_OK ||
-	    job_record_load(pg, name, source, &record, &err) != ST_OK)
+	    job_record_load(pg, name, source, WITH_BODIES, &record, &err) != ST_OK)
 		fail_msg("%s", err.text);
 	pg_free(pg);
 	return record;

@@ -177,4 +177,5 @@ void show_details(const struct page *p)
 	put_request(p->term, p->record);
 	put_calls(p->term, p->record);
 	put_events(p->term, json_get(p->record, "events"));
+	show_bodies(p);
 }

@@ -3,11 +3,10 @@
  */
 #include "job_record.h"
 
-#include "admin/job_record.h"
 #include "page.h"
 
-enum status job_record_load(struct pg *pg, const char *name, const char *source, struct json **out,
-			    struct err *err)
+enum status job_record_load(struct pg *pg, const char *name, const char *source,
+			    enum job_record_extent extent, struct json **out, struct err *err)
 {
 	int64_t number;
 	bool is_number = str_to_int(str_c(name), 0, INT64_MAX, &number);
@@ -22,7 +21,7 @@ enum status job_record_load(struct pg *pg, const char *name, const char *source,
 	*out = found;
 	if (json_size(jobs) != 1 || !json_get_str(json_item(jobs, 0), "job_no", &job_no))
 		return ST_OK;
-	status = job_record_read(pg, job_no.p, out, err);
+	status = job_record_read(pg, job_no.p, extent, out, err);
 	json_free(found);
 	return status;
 }

@@ -6,22 +6,21 @@
 #ifndef CMD_SHOW_JOB_RECORD_H
 #define CMD_SHOW_JOB_RECORD_H
 
-#include "base/json/json.h"
+#include "admin/job_record.h"
 #include "cmd/shared/terminal.h"
-#include "db/pg/pg.h"
 
 enum job_record { JOB_RECORD_JOB, JOB_RECORD_DEAD_LETTER, JOB_RECORD_NONE, JOB_RECORD_SEVERAL };
 
 /* @name is the number or the id of a job or a dead letter. @source may be NULL. The caller frees
  * *out with json_free(). Errors are those of pg_query(). */
-enum status job_record_load(struct pg *, const char *name, const char *source, struct json **out,
-			    struct err *err) MUST_CHECK;
+enum status job_record_load(struct pg *, const char *name, const char *source,
+			    enum job_record_extent, struct json **out, struct err *err) MUST_CHECK;
 
 enum job_record job_record_kind(const struct json *record);
 
 /* Prints the status, the output and a compact history. */
 void job_record_text(const struct json *record, struct terminal *);
-/* Also prints each draft in full, the task, the model calls and the events. */
+/* Also prints each draft in full, the task, the calls with their bodies, and the events. */
 void job_record_full_text(const struct json *record, struct terminal *);
 
 #endif

@@ -31,6 +31,7 @@ void show_figures(const struct page *);
 void show_history(const struct page *);
 void show_job(const struct page *);
 void show_details(const struct page *);
+void show_bodies(const struct page *);
 
 /* Lists the jobs and dead letters of show_candidates, instead of those parts. */
 void show_matches(const struct page *);

@@ -18,6 +18,8 @@
 #include "ui/passages.h"
 #include "ui/stakes.h"
 
+enum { RECORD_BYTES_MAX = 256 << 20 }; /* as for `draftmill show` */
+
 /* request_fail() unless @status is ST_OK. Returns whether it is. */
 static bool succeeds(struct ui_request *req, enum status status, const struct err *err)
 {
@@ -98,7 +100,8 @@ static void put_unfinished_variables(struct ui_request *req, const struct json *
 		job_view_put_variables(req, NULL, shown, n);
 }
 
-static void put_entry(struct ui_request *req, enum output_format format, const struct json *entry)
+static void put_entry(struct ui_request *req, enum output_format format, const struct json *entry,
+		      struct job_bodies *bodies)
 {
 	const struct str text = member_str(entry, "text");
 	const struct str stop_reason = member_str(entry, "stop_reason");
@@ -106,6 +109,7 @@ static void put_entry(struct ui_request *req, enum output_format format, const s
 
 	json_open(&req->data, NULL, '{');
 	request_put_json(req, "entry", entry);
+	job_bodies_put(req, bodies, entry);
 	json_put_bool(&req->data, "has_marks", json_size(marks) > 0);
 	json_put_bool(&req->data, "has_remarks", json_size(json_get(entry, "remarks")) > 0);
 	if (stop_reason.p)
@@ -153,12 +157,15 @@ static enum status put_record(struct ui_request *req, const char *job_no, const 
 {
 	const char *param[] = {job_no, request_json_text(req, record).p};
 	struct json *page = NULL, *email = NULL, *timeline = NULL;
+	struct job_bodies bodies = {0};
 	enum status status = query_json(req->pg, SQL(ui_job_page), param, 2, &page, err);
 
 	if (status == ST_OK)
 		status = query_json(req->pg, SQL(ui_job_email), param, 1, &email, err);
 	if (status == ST_OK)
 		status = read_timeline(req, job_no, param[1], &timeline, err);
+	if (status == ST_OK)
+		status = job_bodies_read(req, job_no, &bodies, err);
 	if (status == ST_OK) {
 		const struct json *entries = json_get(timeline, "entries");
 
@@ -171,12 +178,13 @@ static enum status put_record(struct ui_request *req, const char *job_no, const 
 		json_put_bool(&req->data, "is_one_day", member_bool(timeline, "is_one_day"));
 		json_open(&req->data, "timeline", '[');
 		for (size_t i = 0; i < json_size(entries); i++)
-			put_entry(req, format, json_item(entries, i));
+			put_entry(req, format, json_item(entries, i), &bodies);
 		json_close(&req->data, ']');
 	}
 	json_free(page);
 	json_free(email);
 	json_free(timeline);
+	json_free(bodies.calls);
 	return status;
 }
 
@@ -197,7 +205,7 @@ static void show_verified(struct ui_request *req, const char *job_no, const stru
 	const bool is_intact = member_int(verified, "n_errors") == 0;
 	struct json *record = NULL;
 	struct err err;
-	enum status status = job_record_read(req->pg, job_no, &record, &err);
+	enum status status = job_record_read(req->pg, job_no, WITHOUT_BODIES, &record, &err);
 	const struct json *job = json_get(record, "job");
 	const char *id = member_str(job, "id").p;
 
@@ -236,19 +244,30 @@ static void job_get(struct ui_request *req)
 	job_show(req, HTTP_OK, request_field(req, "no"), NULL);
 }
 
+static void respond_with_record(struct ui_request *req, const struct json *record)
+{
+	struct buf text = BUF(RECORD_BYTES_MAX);
+
+	json_print(record, &text);
+	if (text.full)
+		request_fail(req, &(struct err){.text = "the job is too large; read v_call"});
+	req->exchange->status = HTTP_OK;
+	req->exchange->type = "application/json";
+	req->exchange->body = arena_take(req->a, &text);
+}
+
 static void download_get(struct ui_request *req)
 {
 	const char *job_no = request_number(req, "no", INT64_MAX);
 	struct json *record = NULL;
 	struct err err;
 
-	if (job_no && !succeeds(req, job_record_read(req->pg, job_no, &record, &err), &err))
+	if (job_no &&
+	    !succeeds(req, job_record_read(req->pg, job_no, WITH_BODIES, &record, &err), &err))
 		return;
 	if (json_kind(json_get(record, "job")) == JSON_OBJECT) {
 		download_log(req, member_str(json_get(record, "job"), "batch").p, job_no);
-		req->exchange->status = HTTP_OK;
-		req->exchange->type = "application/json";
-		req->exchange->body = request_json_text(req, record);
+		respond_with_record(req, record);
 	} else {
 		respond_not_found(req);
 	}

@@ -22,4 +22,17 @@ const char *job_edit(struct ui_request *, job_show_fn *show,
 void job_edit_post(struct ui_request *);
 void job_check_post(struct ui_request *);
 
+/* The requests and responses of a job's calls. It starts zeroed, and its owner frees `calls`. */
+struct job_bodies {
+	struct json *calls;
+	bool *is_shown; /* for each call */
+	size_t n_bytes; /* that the page has so far */
+};
+
+/* Also tells the page whether they were erased. Fails like pg_query(). */
+enum status job_bodies_read(struct ui_request *, const char *job_no, struct job_bodies *out,
+			    struct err *err) MUST_CHECK;
+/* Adds the data of job_bodies.html, if @entry is the first in the timeline for its call. */
+void job_bodies_put(struct ui_request *, struct job_bodies *, const struct json *entry);
+
 #endif

@@ -68,6 +68,25 @@ def story(page):
     return page.text_of(".badge").splitlines()[0] + "\n" + page.text_of(".notice", "h3")
 
 
+def bodies(page):
+    """Whether each collapsed body is a request or a response."""
+    return re.findall(r'<details data-body="(\w+)">', page.html)
+
+
+def stored_bodies(stack, no):
+    return stack.sql(
+        "SELECT request, request_status, response FROM draftmill.v_call "
+        "WHERE job_no = %s ORDER BY call_no",
+        [no],
+    )
+
+
+def tamper(stack, statement):
+    stack.sql(
+        f"SET session_replication_role = replica; {statement}; RESET session_replication_role"
+    )
+
+
 def is_verified(page):
     return 'class="badge good">✓' in page.html
 
@@ -128,6 +147,7 @@ def test_failed_calls_and_a_running_job(stack, olga):
             "SELECT job_no FROM draftmill.job JOIN draftmill.step USING (job_no) WHERE id = 'slow'"
         )
     )
+    wait_until(lambda: bodies(page_of(olga, no)) == ["request"])
     page = page_of(olga, no)
     stack.model.control(latency_ms=-1)
     golden(story(page))
@@ -268,6 +288,9 @@ def test_an_erased_job_keeps_its_timeline_without_text(stack, olga):
     assert is_verified(page)
     golden(story(page))
     assert len(steps(page)) == len(steps(before)) + 2
+    assert bodies(before) and not bodies(page)
+    golden(lines_with(page.text_of("p"), "responses"))
+    golden(lines_with(stack.draftmill("show", "--full", str(no)).stdout, "responses"))
     assert "Baker" not in page.html and "cus" not in page.text.replace("customer", "")
 
 
@@ -277,16 +300,15 @@ def test_an_erased_job_keeps_its_timeline_without_text(stack, olga):
         "UPDATE draftmill.step SET latency_ms = 1234567 WHERE step_no = 1 AND",
         "UPDATE draftmill.output SET body = 'Pay us twice.' WHERE",
         "UPDATE draftmill.draft SET checks = 'not JSON' WHERE",
+        "UPDATE draftmill.request SET ranges = 'not JSON' WHERE",
         "DELETE FROM draftmill.job WHERE",
     ],
 )
 def test_an_altered_record_fails_verification(stack, olga, change):
     no, other = run_jobs(stack, "altered", {}, {})
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue WHERE job_no = %s", [no]))
-    stack.sql(
-        f"SET session_replication_role = replica; {change} job_no = {no}; "
-        "RESET session_replication_role"
-    )
+    tamper(stack, f"{change} job_no = {no}")
+    assert stack.draftmill("show", "--full", str(no), check=False).returncode == 1
     page = page_of(olga, no)
     assert not is_verified(page)
     golden(page.text_of("[role=alert]").partition(":")[0])
@@ -298,13 +320,44 @@ def test_the_download_is_the_document_of_show(stack, olga):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue WHERE job_no = %s", [no]))
     answer = olga.get(f"/job.json?no={no}")
     assert answer.headers["Content-Type"] == "application/json"
-    assert json.loads(answer.html) == json.loads(stack.draftmill("show", "--json", str(no)).stdout)
+    record = json.loads(answer.html)
+    assert record == json.loads(stack.draftmill("show", "--full", "--json", str(no)).stdout)
+    assert stored_bodies(stack, no) == [
+        (call["request"], call["request_status"], call["response"]) for call in record["calls"]
+    ]
+    assert "request_status" not in stack.draftmill("show", "--json", str(no)).stdout
+
+
+def test_each_call_has_its_request_and_response_once(stack, olga):
+    jobs = [{"scenario": name} for name in ("stubborn", "nonsense", "rejected")]
+    for no in run_jobs(stack, "bodies", *jobs, {"profile": "two", "task": HOSTILE}):
+        page = page_of(olga, no)
+        assert bodies(page) == ["request", "response"] * len(stored_bodies(stack, no))
+    assert HOSTILE in page.text_of(".http-body") and "<img" not in page.html
+
+
+def test_earlier_unrecorded_and_oversized_bodies(stack, olga):
+    no, _ = run(stack, "unusual")
+    tamper(stack, f"UPDATE draftmill.request SET call_no = 1 WHERE job_no = {no}")
+    tamper(
+        stack,
+        "UPDATE draftmill.step SET response = repeat('\"', 5000000 * call_no)::bytea "
+        f"WHERE job_no = {no}",
+    )
+    page = page_of(olga, no)
+    assert bodies(page) == ["response", "request", "request", "response"]
+    golden(lines_with(page.text_of("small"), "0.5.0"))
+    golden(page.text_of("[data-body=response]"))
 
 
 def test_only_operators_see_or_withdraw_a_job(stack, ui, olga):
     no, _ = run(stack, "roles")
     ana = ui.person("ana")
     assert [ana.get(f"{path}?no={no}").status for path in ("/job", "/job.json")] == [403, 403]
+    (escalated,) = run_jobs(stack, "roles", {"stakes": "high"})
+    review = ana.get(f"/review/{escalated}")
+    assert review.status == 200 and "nonce" not in review.html
+    assert "nonce" in page_of(olga, escalated).html
     assert ana.post("/withdraw", page_of(olga, no), no=no, note="Mine.").status == 403
     assert olga.post("/withdraw", page_of(olga, no), token="0", note="Forged.").status == 403
     assert not stack.sql("SELECT FROM draftmill.withdrawal WHERE job_no = %s", [no])
