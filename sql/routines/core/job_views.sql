@@ -216,9 +216,9 @@ returns table (job_no bigint, draft_no smallint, source text, name text, generic
 			where (x.job_no, x.step_no, x.n) = (i.job_no, i.step_no, i.n))
 $$;
 
--- Returns the drafts of a job, each with the critic's last valid critique, for v_trail. Keep this a
--- function. As a plain join, it would scan whole tables, because the planner greatly overestimates
--- how many jobs match `where id = ...`.
+-- Returns the drafts of a job, each with the critic's last valid critique, for v_trail. A job
+-- without a draft gets one row. Keep this a function. As a plain join, it would scan whole tables,
+-- because the planner greatly overestimates how many jobs match `where id = ...`.
 create or replace function drafts_of(number bigint)
 returns table (draft_no smallint, origin text, body text, failed_checks text[], score smallint,
 	verdict text, issues jsonb, is_final boolean, stop_reason text)
@@ -228,7 +228,8 @@ language sql stable security definer rows 2 set search_path = draftmill, pg_temp
 		case when d.n_failed = 0 then '{}'
 			else (select array_agg(name) from failed_checks(d.checks)) end,
 		c.score, c.verdict, c.issues, (d.draft_no = o.draft_no) is true, o.stop_reason
-	from draft d
+	from (select) one
+	left join draft d on d.job_no = number
 	left join outcome o on o.job_no = number
 	left join lateral (
 		select score, verdict, to_jsonb(array(
@@ -241,7 +242,6 @@ language sql stable security definer rows 2 set search_path = draftmill, pg_temp
 		from critique
 		where job_no = number and draft_no = d.draft_no and verdict is not null
 		order by step_no desc limit 1) c on true
-	where d.job_no = number
 	order by d.draft_no
 $$;
 
@@ -255,14 +255,16 @@ select j.job_no, j.source, j.id, j.revision, j.batch, d.draft_no + 1 as draft, d
 from job j, drafts_of(j.job_no) d;
 
 comment on view v_trail is 'One row for each draft of a job. Select by id, job_no or batch. '
-	'A job without a draft is only in v_job, and a reviewer''s edit is only in v_output.';
+	'A job without a draft has one row, with its stop_reason. '
+	'A reviewer''s edit is only in v_output.';
 comment on column v_trail.job_no is
 	'The job. Each revision is a new job, and so is each round after a request for changes.';
 comment on column v_trail.source is 'The namespace of the id.';
 comment on column v_trail.id is 'The job''s id. Null if it was a content hash and has been erased.';
 comment on column v_trail.revision is 'The revision of the id, from 0.';
 comment on column v_trail.batch is 'The job''s batch, or null.';
-comment on column v_trail.draft is 'The number in `draftmill show` and the web UI, from 1.';
+comment on column v_trail.draft is 'The number in `draftmill show` and the web UI, from 1. '
+	'Null if the job has no draft, like the other columns that describe one.';
 comment on column v_trail.origin is
 	'generated, supplied, standard, kept, repaired, regenerated or refined.';
 comment on column v_trail.text is 'The draft, without the profile''s template. '
