@@ -30,6 +30,16 @@ bool event_is_early(struct str kind);
 #define DEAD_LETTER_TOPIC "jobs.dlq"
 #define DEAD_LETTER_KIND "dead_letter"
 
+/* Why a call to a model or a tool failed. */
+struct call_error {
+	struct str class; /* of the response; absent: there is no error */
+	int call_no;
+	enum role role;
+	struct str model;    /* its id, or the name of a tool */
+	int64_t http_status; /* or ROW_NULL */
+	struct str message;  /* may be absent, and may quote the job */
+};
+
 /* The data for a job's final events. Everything is borrowed. */
 struct ending {
 	const struct history *history;
@@ -38,6 +48,8 @@ struct ending {
 	const struct output *output; /* NULL unless the job passed */
 	int64_t previous_revision;   /* of its id; -1: none */
 	bool is_erased;		     /* or about to be, so its events omit their content */
+
+	struct call_error last_error; /* of the last call, unless that succeeded */
 };
 
 /* Writes a time in RFC 3339, in UTC. */

@@ -135,7 +135,13 @@ select r.id, case when is_erased(j.salt) then 'erased' else r.state end,
 	r.source, r.revision, r.batch,
 	coalesce(variables_of(j.payload), '{}'),
 	exists (select from job e join release using (job_no)
-		where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision), r.job_no
+		where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision),
+	(select concat(role, ' (' || coalesce(model, tool) || ')', ', ', class,
+			', HTTP ' || http_status, ': ' || message)
+		from json_to_record(last_error(r.job_no)) as error (
+			role text, model text, tool text, class text, http_status int, message text)
+		where r.state in ('needs_review', 'closed') and class is not null),
+	r.job_no
 from v_job_status r join job j using (job_no)
 	left join queue t on t.job_no = r.job_no and t.kind = 'run',
 	lateral (select is_erased(j.salt) and not exists (select from erasure z
@@ -147,7 +153,7 @@ where ($1::text is null or r.batch = $1) and j.at >= $2 and j.at < $3
 			and (ready_at is not null or (($1 is null or n.batch = $1) and n.at < $3)))
 union all (
 	select distinct on (source, id) id, 'dead_letter', reason, detail, source,
-		coalesce(revision, 0), $1, '{}'::json, false, dead_letter_no
+		coalesce(revision, 0), $1, '{}'::json, false, null, dead_letter_no
 	from dead_letter d where id is not null and at >= $2 and at < $3
 		and not exists (select from job j where (j.source, j.id) = (d.source, d.id))
 		and ($1 is null or strpos(regexp_replace(encode(value, 'escape'),
@@ -163,13 +169,13 @@ select id, case when canceled_for = 'withdrawn' then 'withdrawn'
 		else 'canceled, because ' || withdrawal_message(canceled_for) end,
 	source, revision, nullif(batch, ''), '{}'::json,
 	exists (select from job j join release using (job_no)
-		where (j.source, j.id) = (e.source, e.id)), null
+		where (j.source, j.id) = (e.source, e.id)), null, null
 from v_unstored_job e join submission s using (submission_no, batch)
 where id is not null and ($1 is null or batch = $1) and s.at >= $2 and s.at < $3
 	and (revision > 0 or dead_letter_no is null)
 union all
 -- The input rows that never became jobs. Each gets a huge dummy job_no, to sort after real jobs.
-select id, state, reason, detail, null, null, batch, '{}', false,
+select id, state, reason, detail, null, null, batch, '{}', false, null,
 	(1::bigint << 62) + row_number() over (order by batch, file, row_no)
 :skipped_rows
 	and ($1 is null or batch = $1) and at >= $2 and at < $3

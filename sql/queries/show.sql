@@ -385,6 +385,7 @@ ending as (
 	select outcome, stop_reason,
 		coalesce(($4::json ->> stop_reason) || cap, $2::json ->> stop_reason)
 			as reason,
+		draftmill.last_error(job_no),
 		stakes_rule,
 		(select referral from draftmill.v_referral where job_no = $1::bigint),
 		self_critiqued, draft_no, score, n_iterations, n_calls,

@@ -34,7 +34,7 @@ struct outputs_query {
 /* ---- the database ---- */
 
 /* The columns of export_missing. */
-enum { ID, STATE, REASON, DETAIL, SOURCE, REVISION, BATCH, VARIABLES, HAS_EARLIER_OUTPUT };
+enum { ID, STATE, REASON, DETAIL, SOURCE, REVISION, BATCH, VARIABLES, HAS_EARLIER_OUTPUT, ERROR };
 
 static struct str missing_reason(struct arena *a, const struct pg_rows *rows, int i)
 {
@@ -64,6 +64,8 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 
 	if (pg_bool(rows, i, HAS_EARLIER_OUTPUT))
 		why = arena_printf(a, "%s; an earlier revision has an output", why.p);
+	if (pg_text(rows, i, ERROR).p)
+		why = arena_printf(a, "%s; last error: %s", why.p, pg_text(rows, i, ERROR).p);
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "id", pg_text(rows, i, ID));
 	json_put_str(&o, "state", pg_text(rows, i, STATE));

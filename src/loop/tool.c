@@ -4,6 +4,7 @@
  */
 #include "loop/tool.h"
 
+#include "base/text/text.h"
 #include "job/anchor.h"
 #include "job/llm_api.h"
 
@@ -16,6 +17,8 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 				 .text = arena_str(a, http->body),
 				 .usage = {.in = -1, .out = -1},
 				 .retry_after_ms = -1};
+	if (!http->whole) /* the body says how the command ended */
+		out->detail = text_to_utf8(a, out->text);
 }
 
 const struct llm_api llm_api_tool = {.name = "tool", .response = read_response};

@@ -102,13 +102,55 @@ select a.job_no, j.batch, a.call_no, c.role,
 		where m.job_no = a.job_no and m.step_no < a.step_no
 		order by m.step_no desc limit 1), p.body::json -> 'models') #>> array[c.role, 'id']
 		as requested_model,
-	a.reason as class, a.http_status, a.at
+	a.reason as class, a.http_status, a.at, a.attempt_no, a.detail::text as message
 from attempt a join job j using (job_no)
 left join profile p using (profile_sha)
 left join lateral (
 	select o.role from v_opened_call o where o.job_no = a.job_no and o.call_no = a.call_no
 	limit 1) c on true
 where a.reason not in ('intent', 'withdrawn');
+
+-- Returns the error that led to the escalation of job @number, or null. That is the last failure of
+-- its last call, unless the call then succeeded. The JSON is the `last_error` of the job's events,
+-- so keep it in sync with put_last_error() in C.
+create or replace function last_error(number bigint) returns json
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	last_call_no int;
+	ended record;
+	failure record;
+begin
+	if not exists (select from outcome where job_no = number and stop_reason in (
+		'request_failed', 'request_too_large', 'budget', 'timeout', 'expired'))
+	then
+		return null;
+	end if;
+	last_call_no := (select max(call_no) from v_opened_call where job_no = number);
+	select step_no, input, role, requested_model into ended
+	from step where job_no = number and call_no = last_call_no;
+
+	if ended.input = 'responded' then -- a tool also fails if it prints invalid findings
+		return (select json_strip_nulls(json_build_object(
+				'role', ended.role, 'tool', ended.requested_model,
+				'class', 'unreadable', 'message', invalid_reason))
+			from critique
+			where job_no = number and step_no = ended.step_no
+				and ended.role = 'tool' and not valid);
+	end if;
+
+	select * into failure from v_failure where job_no = number and call_no = last_call_no
+	order by attempt_no desc limit 1;
+	if not found then
+		return null;
+	end if;
+	return json_strip_nulls(json_build_object(
+		'role', failure.role,
+		case failure.role when 'tool' then 'tool' else 'model' end,
+			coalesce(ended.requested_model, failure.requested_model),
+		'class', failure.class,
+		'http_status', failure.http_status,
+		'message', nullif(failure.message, '')));
+end $$;
 
 -- One row for each intent, the record that a worker commits before it sends a model request.
 -- attempt_no is 0 if the intent is stored in the step that starts the call.
@@ -125,3 +167,4 @@ grant execute on routine request_body, body_text
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_call, v_failure, v_intent, v_model_change, v_opened_call, v_request
 	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine last_error to draftmill_worker, draftmill_operator, draftmill_reader;

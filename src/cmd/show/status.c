@@ -98,12 +98,29 @@ static void put_progress(const struct page *p)
 	}
 }
 
+/* Returns NULL unless a failed call or tool has escalated the job. */
+static const struct json *last_error(const struct page *p)
+{
+	const struct json *error = json_get(json_get(p->record, "outcome"), "last_error");
+
+	return json_kind(error) == JSON_OBJECT ? error : NULL;
+}
+
 void show_outcome(const struct page *p, const char *prefix)
 {
 	terminal_printf(p->term, "%s", prefix);
 	terminal_fill(p->term, json_get(p->record, "outcome"),
 		      "Outcome: {outcome} ({stop_reason})[, because {reason}]\n"
 		      "[The draft raised the stakes, by {stakes_rule}.\n]");
+
+	const struct json *error = last_error(p);
+
+	if (!error)
+		return;
+	terminal_printf(p->term, "%s", prefix);
+	terminal_fill(p->term, error,
+		      "*Last error:* {role}[ ({model})][ ({tool})], {class}"
+		      "[, HTTP {http_status}][: {message}]\n");
 }
 
 /* @job is the record's `status`, or a row of show_candidates. */

@@ -40,6 +40,25 @@ static void put_result(struct json_out *o, const struct ending *ending)
 					 job->spec.language == LANG_JA));
 }
 
+/* Keep these stop reasons and the members in sync with last_error() in SQL. */
+static void put_last_error(struct json_out *o, const struct ending *ending, bool with_content)
+{
+	static const char *const explained[] = {"request_failed", "request_too_large", "budget",
+						"timeout",	  "expired",	       NULL};
+	const struct call_error *error = &ending->last_error;
+
+	if (!error->class.p || str_among(ending->outcome->stop_reason, explained) < 0)
+		return;
+	json_open(o, "last_error", '{');
+	json_put_str(o, "role", str_c(role_names[error->role]));
+	json_put_str(o, error->role == ROLE_TOOL ? "tool" : "model", error->model);
+	json_put_str(o, "class", error->class);
+	event_put_optional_int(o, "http_status", error->http_status);
+	if (with_content && error->message.n)
+		json_put_str(o, "message", error->message);
+	json_close(o, '}');
+}
+
 static void put_totals(struct json_out *o, const struct ending *ending)
 {
 	const struct outcome_row *end = ending->outcome;
@@ -92,6 +111,7 @@ static void put_outcome(struct arena *a, struct json_out *o, const void *source,
 	const struct ending *ending = source;
 
 	put_result(o, ending);
+	put_last_error(o, ending, with_content);
 	event_put_optional_int(o, "draft_no", ending->outcome->draft_no);
 	put_skipped_checks(o, ending_draft(ending));
 	if (ending->history->job->is_held || ending->outcome->withheld)
@@ -106,6 +126,7 @@ static void put_outcome(struct arena *a, struct json_out *o, const void *source,
 static void put_opened(struct arena *a, struct json_out *o, const void *source, bool with_content)
 {
 	put_result(o, source);
+	put_last_error(o, source, with_content);
 	event_put_review(o, source, with_content);
 	put_totals(o, source);
 }

@@ -83,7 +83,9 @@ enum run_state batch_call_send(struct run *r)
 
 static struct response read_reply(struct run *r, const struct reply *reply)
 {
-	return client_read_response(r->arena, r->request.call, NULL,
+	const struct service *service = service_of(r->runs->gates.services, r->request.call->model);
+
+	return client_read_response(r->arena, r->request.call, service ? service->credential : NULL,
 				    &(struct endpoint){.url = "batch"}, reply->sent, &reply->http,
 				    reply->why);
 }

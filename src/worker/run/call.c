@@ -183,6 +183,18 @@ static bool may_be_request_error(const struct run *r, const struct response *res
 		!health_explains_rate_limit(r->runs->gates.health, r->permit.service, &r->request));
 }
 
+void call_note_error(struct run *r, const struct attempt_row *failure)
+{
+	const struct call *call = loop_open(r->loop);
+
+	r->last_error = (struct call_error){.class = arena_str(r->arena, failure->reason),
+					    .call_no = call->no,
+					    .role = call->role,
+					    .model = call->model->id,
+					    .http_status = failure->http_status,
+					    .message = arena_str(r->arena, failure->detail)};
+}
+
 /* Counts the failure, and makes the row that closes the attempt's intent. */
 static enum run_state store_failure(struct run *r, int status)
 {
@@ -196,6 +208,7 @@ static enum run_state store_failure(struct run *r, int status)
 	if (response->detail.p)
 		failure.detail = str_cut(response->detail, FAILURE_DETAIL_BYTES);
 	set_attempt(r, failure);
+	call_note_error(r, &failure);
 	return RUN_STORING_FAILURE;
 }
 

@@ -151,6 +151,7 @@ struct run {
 	struct buf body;	     /* of the next request, while its intent is being stored */
 	struct request_rows *request_rows; /* that record the body; owned; NULL: it needs none */
 
+	struct call_error last_error; /* for the final events, so it outlasts `call` */
 	struct run_call call;
 	struct request request;
 	struct permit permit;
@@ -227,6 +228,8 @@ enum run_state step_end_outside(struct run *, const struct loop_output *end,
 				const struct history *);
 
 /* ---- call.c ---- */
+/* Sets r->last_error from a failed attempt of the loop's open call. */
+void call_note_error(struct run *, const struct attempt_row *);
 run_handler call_admit, call_send, call_replied, call_diagnose;
 run_handler call_intent_stored, call_withdrawn, call_failure_stored;
 /* Continues as if the open call had just received this result from a provider batch. */

@@ -160,6 +160,21 @@ static enum status replay_next(struct run *r, struct err *err)
 	return replay_step(r->loop, s, &r->orphan->children, models, &r->out, err);
 }
 
+/* Finds the last failure after the step that was just replayed. A later step may switch models, so
+ * this cannot wait until the end of the replay. */
+static void restore_last_error(struct run *r)
+{
+	for (int i = r->orphan->n_attempt - 1; i >= 0; i--) {
+		const struct attempt_row *t = &r->orphan->attempt[i];
+
+		if (t->step_no == r->n_replayed &&
+		    response_class_read(t->reason) < N_RESPONSE_CLASSES) {
+			call_note_error(r, t);
+			return;
+		}
+	}
+}
+
 static void count_attempts(struct run *r, int call_no)
 {
 	const struct orphan_job *o = r->orphan;
@@ -209,6 +224,7 @@ static enum run_state diverged(struct run *r, const struct err *err)
 
 	log_error("job_diverged", L_INT("job_no", r->job_no), L_STR("reason", err->text));
 	r->loop = NULL;
+	r->last_error = (struct call_error){0};
 	return end_outside(r, stop == STOP_NONE ? STOP_diverged : stop);
 }
 
@@ -337,6 +353,8 @@ enum run_state resume_replay(struct run *r, const struct run_event *event)
 	} else if (r->n_replayed < o->n_step) {
 		failpoint("replay", o->job->id);
 		status = replay_next(r, &err);
+		if (status == ST_OK && loop_open(r->loop))
+			restore_last_error(r);
 	}
 	run_end_processing(r);
 	if (status != ST_OK)

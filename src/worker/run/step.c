@@ -37,14 +37,36 @@ static enum run_state make_rows(struct run *r, const struct history *h)
 	return r->out.finished ? RUN_ENDING : ready_to_store(r);
 }
 
+/* Keeps an error only if it is of the call @open_no, which was open before this step, and that call
+ * has not succeeded. A tool that prints invalid findings has failed without a failed attempt. */
+static void update_last_error(struct run *r, int open_no)
+{
+	const struct critique *findings = r->out.role == ROLE_TOOL ? r->out.critique : NULL;
+	const bool has_responded = r->input.type == INPUT_responded;
+
+	if (has_responded && findings && !findings->valid)
+		r->last_error = (struct call_error){
+			.class = str_c(response_class_names[RESPONSE_unreadable]),
+			.call_no = open_no,
+			.role = ROLE_TOOL,
+			.model = r->out.model->id,
+			.http_status = ROW_NULL,
+			.message = findings->invalid_reason};
+	else if (has_responded || r->last_error.call_no != open_no)
+		r->last_error = (struct call_error){0};
+}
+
 void step_run_loop(struct run *r, const char *failpoint_name)
 {
+	const int open_no = loop_open(r->loop) ? loop_open(r->loop)->no : -1;
+
 	run_begin_processing(r);
 	failpoint(failpoint_name, r->job->id);
 	r->input.prompt = &r->prompt;
 	if (loop_step(r->loop, &r->input, &r->out) != ST_OK)
 		BUG("job %lld: the input matches no open call", (long long)r->job_no);
 	run_end_processing(r);
+	update_last_error(r, open_no);
 	r->request.call = r->out.call;
 	r->request.profile = loop_history(r->loop)->profile;
 	r->request.is_batched = batch_call_is_possible(r);
@@ -71,7 +93,8 @@ enum run_state step_add_final_events(struct run *r, const struct run_event *even
 				      .arm = r->arm,
 				      .output = r->rows.output,
 				      .previous_revision = r->placement.previous_revision,
-				      .is_erased = r->request.is_erased};
+				      .is_erased = r->request.is_erased,
+				      .last_error = r->last_error};
 
 	run_begin_processing(r);
 	if (!r->job->is_evaluation)
