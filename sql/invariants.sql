@@ -498,7 +498,8 @@ where approval_no is not null and outcome in ('passed', 'direct')
 	and j.at > (select approvals_at from rules_start)
 	and j.profile_sha <> (select profile_sha from job where job_no = k.from_no)
 	and not (k.cause = 'rerun' and exists (select from rerun r
-		where r.batch = j.batch and strpos(versions, encode(j.profile_sha, 'hex')) > 0))
+		where r.batch in (j.batch, '')
+			and strpos(versions, encode(j.profile_sha, 'hex')) > 0))
 union all
 select 'I18', job_no, step_no, 'draft', 'a job begins with a kept draft if it says so, else not'
 from draft d left join v_kept k using (job_no)

@@ -15,7 +15,7 @@
 #include "record/row.h"
 
 struct rerun_request {
-	const char *batch;
+	const char *batch;     /* NULL: the reviews with `reason`, with or without a batch */
 	const char *reason;    /* only the reviews with this stop reason; NULL: all */
 	bool includes_started; /* also the unfinished jobs that have a response */
 	bool from_scratch;

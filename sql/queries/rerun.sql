@@ -9,21 +9,42 @@ from (select) one left join draftmill.batch on batch = $1;
 -- Returns a row if a rerun keeps batch $1 from being released.
 select from draftmill.unfinished_rerun($1) where draftmill.hold_of($1) = 'held';
 
+-- name: rerun_skipped_batches
+-- The batches with open reviews for stop reason $1 that a rerun must name, as a JSON array.
+select coalesce(json_agg(counted order by batch), '[]')
+from (select batch, stop_reason as reason, count(*) as reviews from draftmill.v_review
+	where stop_reason = $1 group by 1, 2 offset 0) counted
+where draftmill.needs_own_rerun(batch);
+
+-- fragment: rerun_candidates
+-- The pending jobs of batch $1, or if that is null, the open reviews with stop reason $2. The fence
+-- ensures that each batch is tested only once.
+select number, profile_name from draftmill.queued_jobs($1) where $1 is not null
+union all
+select unnest(numbers), profile
+from (select batch, profile, array_agg(job_no) as numbers from draftmill.v_review
+	where $1 is null and stop_reason = $2 group by 1, 2 offset 0) reviews
+where not draftmill.needs_own_rerun(batch)
+
 -- name: rerun_profiles
--- The profiles of the pending jobs of batch $1, and the number of jobs of each.
-select profile_name, count(*) from draftmill.queued_jobs($1) group by 1 order by 1;
+-- The profiles of the rerun_candidates, and the number of jobs of each.
+select profile_name, count(*) from (
+	:rerun_candidates
+) queued group by 1 order by 1;
 
 -- name: rerun_request
 -- Requests a rerun of a batch that has $2 pending jobs. $1 is the row for table `rerun`, as JSON.
 select draftmill.request_rerun(json_populate_record(null::draftmill.rerun, $1), $2);
 
 -- name: rerun_sample
--- For the preview of a rerun: a repeatable sample of up to $2 pending jobs of batch $1, as arrays
+-- For the preview of a rerun: a repeatable sample of up to $3 of the rerun_candidates, as arrays
 -- of up to 200 job numbers. The other columns serve to estimate the cost of the whole rerun.
-with queued as materialized (select number from draftmill.queued_jobs($1)),
+with queued as materialized (
+	:rerun_candidates
+),
 sample as (
 	select draftmill.first_round(number) as number, (row_number() over () - 1) / 200 as part
-	from (select number from queued order by hashint8(number) limit $2) drawn)
+	from (select number from queued order by hashint8(number) limit $3) drawn)
 select array_agg(number), (select count(*) from sample), (select count(*) from queued),
 	(select draftmill.usual_calls($1))
 from sample group by part;

@@ -1,5 +1,6 @@
 /*
  * cmd/rerun.c - `draftmill rerun` runs a batch's unreleased jobs with the current profile.
+ * Without a batch, it runs the jobs that are in review for one stop reason.
  *
  * It waits until the submitted jobs are stored, records the request, and then does its chunks while
  * it shows the progress; see rerun/rerun.h. If it is interrupted, the workers do the rest. Running
@@ -14,7 +15,7 @@
 #include <poll.h>
 #include <stdio.h>
 
-enum { COUNTS_BYTES_MAX = 4096, POLL_MS = 500 };
+enum { RESULT_BYTES_MAX = 64 << 20, POLL_MS = 500 };
 
 /* The columns of rerun_batch_state. */
 enum { HAS_JOBS, IS_PAUSED, HOLD };
@@ -34,6 +35,14 @@ static void await_intake(struct invocation *cmd, const char *batch)
 	wait_explain(&wait);
 	if (wait_count(&wait, "no_worker"))
 		command_die_with(cmd, EXIT_TEMPORARY, &in_kafka);
+}
+
+static void require_jobs(struct invocation *cmd, const char *batch)
+{
+	if (!pg_bool(command_rows(cmd, SQL(rerun_batch_state), batch), 0, HAS_JOBS))
+		command_die_with(cmd, EXIT_DATA,
+				 &(struct err){.code = "batch_has_no_jobs",
+					       .text = "--batch: no jobs found in this batch"});
 }
 
 static void report_rejected(struct str id, const char *why)
@@ -120,18 +129,34 @@ static void put_forecast(const struct json *counts, struct terminal *term)
 		terminal_fill(term, counts, "Cost: about {estimated_cost_usd$}\n");
 }
 
+static void put_skipped_batches(const struct json *batches, struct terminal *term)
+{
+	if (json_size(batches))
+		terminal_printf(term, "Batches with a hold, a pause or an unfinished rerun are "
+				      "rerun only by name:\n");
+	for (size_t i = 0; i < json_size(batches); i++)
+		terminal_fill(term, json_item(batches, i),
+			      "  draftmill rerun --reason {reason} --batch '{batch}'"
+			      "  # {reviews#open review}\n");
+}
+
 static void put_text(const struct json *counts, struct terminal *term)
 {
+	const bool has_batch = member_str(counts, "batch").p;
+
 	terminal_fill(term, counts,
 		      "[These counts are estimates, from a sample of {sampled,} jobs.\n]");
 	terminal_printf(term, "%s with the current profile: ",
 			member_bool(counts, "dry_run") ? "Would requeue" : "Requeued");
-	terminal_fill(
-		term, counts,
-		member_int(counts, "held")
-			? "{held#held output}[, {reviews#open review}][, {waiting#waiting job}]. "
-			  "The batch stays on hold.\n"
-			: "{reviews#open review}, {waiting#waiting job}.\n");
+	if (!has_batch)
+		terminal_fill(term, counts, "{reviews#open review}.\n");
+	else if (member_int(counts, "held"))
+		terminal_fill(
+			term, counts,
+			"{held#held output}[, {reviews#open review}][, {waiting#waiting job}]. "
+			"The batch stays on hold.\n");
+	else
+		terminal_fill(term, counts, "{reviews#open review}, {waiting#waiting job}.\n");
 	put_forecast(counts, term);
 	terminal_fill(term, counts,
 		      "[Skipped because a reviewer got there first: {overtaken}.\n]"
@@ -144,29 +169,40 @@ static void put_text(const struct json *counts, struct terminal *term)
 		terminal_printf(term, "A job that was just decided keeps its old profile. Run this "
 				      "command again before you release the batch.\n");
 	if (member_bool(counts, "unfinished"))
-		terminal_printf(term, "The rerun has not ended, and workers will go on with it. "
-				      "`draftmill batch` shows the progress.\n");
+		terminal_printf(term,
+				"The rerun has not ended, and workers will go on with it.%s\n",
+				has_batch ? " `draftmill batch` shows the progress." : "");
 	if (member_bool(counts, "superseded"))
 		terminal_printf(term, "A later rerun has taken over the other jobs.\n");
 	if (member_bool(counts, "paused"))
 		terminal_fill(term, counts,
 			      "The batch is still paused. To continue: draftmill batch resume "
 			      "'{batch}'\n");
+	put_skipped_batches(json_get(counts, "skipped_batches"), term);
 }
 
-static struct str result_json(struct invocation *cmd, const char *batch,
+static struct str result_json(struct invocation *cmd, const struct rerun_request *request,
 			      const struct rerun_status *status)
 {
-	const struct pg_rows *state = command_rows(cmd, SQL(rerun_batch_state), batch);
 	const bool is_dry_run = command_value(cmd, "dry-run");
-	struct buf text = BUF(COUNTS_BYTES_MAX);
+	struct buf text = BUF(RESULT_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
 	json_open(&o, NULL, '{');
-	json_put_str(&o, "batch", str_c(batch));
-	json_put_bool(&o, "paused", pg_bool(state, 0, IS_PAUSED));
-	if (str_is(pg_text(state, 0, HOLD), "held"))
-		json_put_bool(&o, "on_hold", true);
+	if (request->batch) {
+		const struct pg_rows *state =
+			command_rows(cmd, SQL(rerun_batch_state), request->batch);
+
+		json_put_str(&o, "batch", str_c(request->batch));
+		json_put_bool(&o, "paused", pg_bool(state, 0, IS_PAUSED));
+		if (str_is(pg_text(state, 0, HOLD), "held"))
+			json_put_bool(&o, "on_hold", true);
+	} else {
+		const struct pg_rows *skipped =
+			command_rows(cmd, SQL(rerun_skipped_batches), request->reason);
+
+		json_put_raw(&o, "skipped_batches", pg_text(skipped, 0, 0));
+	}
 	if (is_dry_run)
 		json_put_bool(&o, "dry_run", true);
 	if (is_dry_run && status->n_examined < status->n_jobs)
@@ -200,8 +236,10 @@ static int run(struct invocation *cmd)
 	const bool is_dry_run = command_value(cmd, "dry-run");
 	struct rerun_status status;
 
-	if (!request.batch)
-		command_die(cmd, EXIT_USAGE, "--batch is required");
+	if (!request.batch && !request.reason)
+		command_die(cmd, EXIT_USAGE, "--batch or --reason is required");
+	if (!request.batch && request.includes_started)
+		command_die(cmd, EXIT_USAGE, "--started needs --batch");
 	command_refuse_evaluation(cmd, request.batch);
 	if (request.reason && !opens_review(request.reason))
 		command_die(cmd, EXIT_USAGE,
@@ -210,12 +248,10 @@ static int run(struct invocation *cmd)
 	command_profiles(cmd, NULL);
 	command_connect(cmd);
 	cmd->activity = ACTIVITY_REPEATABLE;
-	if (!is_dry_run)
+	if (request.batch && !is_dry_run)
 		await_intake(cmd, request.batch);
-	if (!pg_bool(command_rows(cmd, SQL(rerun_batch_state), request.batch), 0, HAS_JOBS))
-		command_die_with(cmd, EXIT_DATA,
-				 &(struct err){.code = "batch_has_no_jobs",
-					       .text = "--batch: no jobs found in this batch"});
+	if (request.batch)
+		require_jobs(cmd, request.batch);
 
 	const struct rerun_client client = {cmd->pg, &cmd->settings, report_rejected,
 					    .goes_on = !command_value(cmd, "no-wait")};
@@ -230,7 +266,7 @@ static int run(struct invocation *cmd)
 	}
 	if (status.state == RERUN_CANCELED)
 		command_die(cmd, EXIT_DATA, "the batch was canceled during the rerun");
-	command_print_json(cmd, result_json(cmd, request.batch, &status), put_text);
+	command_print_json(cmd, result_json(cmd, &request, &status), put_text);
 	if (status.state == RERUN_BLOCKED && client.goes_on)
 		return EXIT_TEMPORARY;
 	return status.count[COUNT_invalid] ? EXIT_DATA : EXIT_DONE;
@@ -249,8 +285,8 @@ static const struct option options[] = {
 
 const struct command rerun_command = {
 	.name = "rerun",
-	.usage = "--batch BATCH [--dry-run] [--from-scratch] [OPTION...]",
-	.summary = "Rerun a batch's unreleased jobs with the current profile",
+	.usage = "[--batch BATCH] [--reason REASON] [OPTION...]",
+	.summary = "Rerun unreleased jobs with the current profile",
 	.option = options,
 	.reports_codes = true,
 	.run = run,
@@ -261,6 +297,9 @@ const struct command rerun_command = {
 		 "if only the fixed text around the body changes. Released, withdrawn and\n"
 		 "rejected jobs are left alone, so no job produces a second output. A paused\n"
 		 "batch stays paused.\n"
+		 "With --reason alone, such as request_failed, it reruns all open reviews with\n"
+		 "that stop reason, including those without a batch. It skips and lists the\n"
+		 "batches that have a hold, even a released one, or are paused.\n"
 		 "If this command is interrupted, workers finish the rerun, and the batch cannot\n"
 		 "be released until then. A later rerun takes over from an unfinished one.",
 };

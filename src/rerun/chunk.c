@@ -42,6 +42,16 @@ static struct str next_message(struct arena *a, const struct job_row *old)
 	return message_with_members(a, old->payload, keys, values);
 }
 
+/* Returns false if the rerun's profile rejects the job, or needs a batch in which to hold it. */
+static bool reread_job(const struct chunk *c, struct arena *a, const struct job_row *old,
+		       struct job_line *line, struct err *why)
+{
+	if (!job_line_reread(a, c->profiles, old, str_c(NULL), next_message(a, old), str_c(NULL),
+			     line, why))
+		return false;
+	return old->batch.p || job_settle_hold(&line->job, line->profile, why) == DEAD_NONE;
+}
+
 static void add_revision(struct chunk *c, struct arena *a, const struct job_row *old,
 			 const struct job_line *line)
 {
@@ -63,8 +73,7 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 	struct job_line line;
 	struct err why;
 
-	if (!job_line_reread(a, c->profiles, &t->old, str_c(NULL), next_message(a, &t->old),
-			     str_c(NULL), &line, &why)) {
+	if (!reread_job(c, a, &t->old, &line, &why)) {
 		if (c->client->rejected)
 			c->client->rejected(t->old.id, why.text);
 		count[COUNT_invalid]++;
@@ -98,7 +107,9 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 	if (c->next_no)
 		add_revision(c, a, &t->old, &line);
 	count[is_held ? COUNT_held : str_is(t->state, "review") ? COUNT_reviews : COUNT_waiting]++;
-	forecast_add(&c->forecast, &before, &line, &first, is_held);
+	/* A waiting job without a text would have made its calls anyway. */
+	if (before.text.text.p || str_is(t->state, "review"))
+		forecast_add(&c->forecast, &before, &line, &first, is_held);
 }
 
 /* These come first, because a job's text may have the version of a later row. If one cannot be

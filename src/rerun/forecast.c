@@ -73,8 +73,6 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 	const bool needs_decision =
 		(job->kept && job->kept->review_reason.p) || job->stakes == STAKES_HIGH;
 
-	if (!before->text.text.p)
-		return;
 	if (!job->kept || !kept_has_text(job)) {
 		f->count[COUNT_standard_text] += standard_is_used(job);
 		f->count[COUNT_rewritten] += !standard_is_used(job);

@@ -32,7 +32,7 @@ static const char *request_json(struct arena *a, const struct rerun_request *req
 	struct json_out o = {.buf = &text};
 
 	json_open(&o, NULL, '{');
-	json_put_str(&o, "batch", str_c(request->batch));
+	json_put_str(&o, "batch", str_c(request->batch ? request->batch : ""));
 	json_put_str(&o, "cause", str_c(request->from_scratch ? "from_scratch" : "rerun"));
 	json_put_str(&o, "reason", str_c(request->reason));
 	json_put_bool(&o, "includes_started", request->includes_started);
@@ -74,7 +74,8 @@ enum status rerun_record(struct pg *pg, const struct profiles *profiles,
 	struct json_out versions = {.buf = &text};
 	struct pg_rows *used, *recorded = NULL;
 	int64_t n_jobs = 0;
-	enum status status = pg_query(pg, SQL(rerun_profiles), &request->batch, 1, &used, err);
+	enum status status = pg_query(pg, SQL(rerun_profiles),
+				      QUERY_PARAMS(request->batch, request->reason), &used, err);
 
 	/* Each version is committed at once, because workers postpone its jobs until then. */
 	json_open(&versions, NULL, '[');
@@ -243,8 +244,9 @@ enum status rerun_forecast(const struct rerun_client *client, struct profiles *p
 			      .cause =
 				      request->from_scratch ? KEPT_BY_from_scratch : KEPT_BY_rerun};
 	struct pg_rows *parts;
-	enum status status = pg_query(client->pg, SQL(rerun_sample),
-				      QUERY_PARAMS(request->batch, SAMPLE_JOBS_MAX), &parts, err);
+	enum status status = pg_query(
+		client->pg, SQL(rerun_sample),
+		QUERY_PARAMS(request->batch, request->reason, SAMPLE_JOBS_MAX), &parts, err);
 
 	*out = (struct rerun_status){.state = RERUN_FINISHED};
 	if (pg_n(parts)) {

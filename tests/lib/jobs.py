@@ -217,6 +217,19 @@ def number_of(stack, id):
     return stack.sql("SELECT min(job_no) FROM draftmill.job WHERE id = %s", [id])[0][0]
 
 
+def last_error(stack, id):
+    """Returns the last error of an escalated job, on which its events and `show` must agree."""
+    number = number_of(stack, id)
+    record = json.loads(stack.draftmill("show", "--json", str(number)).stdout)
+    error = record["outcome"]["last_error"]
+    query = (
+        "SELECT convert_from(payload, 'UTF8')::json -> 'last_error' FROM draftmill.outbox"
+        " WHERE job_no = %s AND kind IN ('outcome', 'opened')"
+    )
+    assert stack.sql(query, [number]) == [(error,)] * 2
+    return error
+
+
 def count(stack, rows):
     """Counts the rows of a table or view, which may be followed by joins and conditions."""
     return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]

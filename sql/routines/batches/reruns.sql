@@ -18,6 +18,10 @@
 --   * If a person edits a text during the rerun, the edited revision is rerun too, because it
 --     still has the old profile version.
 --
+-- A rerun whose `batch` is empty takes the open reviews with one stop reason instead. Each of its
+-- chunks has jobs of one batch, or jobs without a batch. It leaves a job alone once a reviewer has
+-- decided on it, so it needs none of those rules.
+--
 -- Functions that read only the next few jobs disable bitmap scans, which would fetch the
 -- whole batch.
 
@@ -36,7 +40,7 @@ begin
 end $$;
 
 -- Locks all rounds of these jobs, so that none is decided, ended or erased until commit. The caller
--- must hold the lock of their batch.
+-- must hold the lock of their batch, if they have one.
 create or replace function lock_rounds(numbers bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp set enable_hashjoin = off as $$
 declare
@@ -140,7 +144,7 @@ begin
 	where (j.source, j.id, j.revision - 1, j.round, j.batch, j.batch, j.profile)
 			is distinct from (old.source, old.id, old.revision, 0::smallint, old.batch,
 				name, old.profile)
-		or (is_on_hold and not j.held)
+		or (is_on_hold and not j.held) or (name is null and j.held)
 		or (is_by_person and (is_name(k.actor) and k.login = session_user) is not true)
 		or (k.approval_no = j.job_no and (is_by_person
 			and (k.approved_by, k.approved_login) = (k.actor, session_user::text))
@@ -155,8 +159,8 @@ begin
 	end if;
 end $$;
 
--- Replaces the jobs @numbers, all from one batch, with their next revisions (@jobs), and queues the
--- new jobs. An old job and its replacement can never both be released.
+-- Replaces the jobs @numbers, all from one batch or none, with their next revisions (@jobs), and
+-- queues the new jobs. An old job and its replacement can never both be released.
 --
 -- Raises an error if an old job is no longer pending, or if its release may already be under way.
 -- Callers should therefore lock the old jobs before reading their texts.
@@ -170,7 +174,9 @@ declare
 		in ('edit', 'replace', 'review') then 'superseded' else 'rerun' end;
 	pending record;
 begin
-	perform lock_batch(name), lock_rounds(numbers), require_next_revisions(name, numbers, jobs);
+	perform lock_batch(name) where name is not null;
+	perform limit_idle_time(), lock_rounds(numbers);
+	perform require_next_revisions(name, numbers, jobs);
 	select count(*) as n, array_agg(last_no) filter (where place = 'review') as reviews,
 		array_agg(last_no) filter (where place = 'held') as held into pending
 	from unnest(numbers) number, pending_round(number)
@@ -199,7 +205,8 @@ begin
 	insert into job select * from unnest(jobs);
 	insert into queue (job_no, kind, parked_for, parked_batch, parked_name, parked_variant,
 		parked_rank, parked_until, not_after, job_batch)
-	select job_no, 'run', 'turn', batch, '', 0, ranks[ordinality], now(), not_after, batch
+	select job_no, 'run', 'turn', coalesce(batch, ''), '', 0, ranks[ordinality], now(),
+		not_after, batch
 	from unnest(jobs) with ordinality;
 end $$;
 
@@ -226,11 +233,35 @@ begin
 	where batch = name;
 end $$;
 
+-- Whether only a rerun that names batch @name may touch it: it has or had a hold, is paused, or is
+-- being rerun. In each case, a person means to decide what the batch sends, and when.
+create or replace function needs_own_rerun(name text) returns boolean
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return coalesce(name, '') <> '' and (hold_of(name) is not null
+		or exists (select from paused_batches(array[name]))
+		or exists (select from rerun_progress where batch = name and ended is null));
+end $$;
+
+-- Whether a person has edited the text of job @j, a first round, after the time @since.
+create or replace function was_edited_after(j job, since timestamptz) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return (j.at > since and j.kept::json ->> 'cause' in ('edit', 'replace'))
+		or exists (
+			select from rounds_of(array[j.job_no]) as round_no
+			cross join final_text(round_no)
+			where (decided).verdict = 'edit' and (decided).at > since offset 0);
+end $$;
+
 -- Returns those of the jobs @numbers (first rounds only) that rerun @r applies to, with:
 --   text          The text to reuse, from texts_to_revise().
 --   version       The JSON of the job's profile. Each profile version is returned only once.
 --   has_new_edit  The rerun is from scratch, and a person edited the text after it was requested.
 --   state         `held`, `review` or `waiting` if the job can be replaced now.
+--
+-- A job with `is_first_review` is rerun even if its profile is unchanged. That also goes for a
+-- later round that a failed call has cut short.
 --
 -- A job that cannot be replaced now has one of these states:
 --   started   It was already under way when the rerun was requested.
@@ -257,7 +288,7 @@ begin
 		cross join lateral (
 			select job as old, profile_sha as version_sha,
 				is_batch_held and held as is_on_hold
-			from job where job_no = number and batch = r.batch offset 0
+			from job where job_no = number and r.batch in (batch, '') offset 0
 		) stored
 		left join lateral (
 			select at, verdict from current_decision(last_no)
@@ -268,9 +299,12 @@ begin
 	-- The first rule that matches decides. A null state leaves the job out of the rerun.
 	examined as materialized (
 		select old, number, version_sha,
-			place = 'review' and not is_later_round and decided_at is null
+			place = 'review' and decided_at is null
+				and (not is_later_round or last_error(last_no) is not null)
 				as is_first_review,
 			case
+			when r.batch = '' and (place <> 'review' or decided_at is not null)
+				then null
 			when place = 'held' then
 				case when is_on_hold and r.reason is null then 'held' end
 			when is_later_round and not is_on_hold and r.cause = 'from_scratch'
@@ -303,13 +337,7 @@ begin
 			array(select distinct version_sha from examined where state is not null))
 	)
 	select old, state, is_first_review,
-		r.cause = 'from_scratch' and (
-			((old).at > r.at and (old).kept::json ->> 'cause' in ('edit', 'replace'))
-			or exists (
-				select from rounds_of(array[number]) as round_no
-				cross join final_text(round_no)
-				where (decided).verdict = 'edit' and (decided).at > r.at offset 0)
-		) as has_new_edit,
+		r.cause = 'from_scratch' and was_edited_after(old, r.at) as has_new_edit,
 		case when number = min(number) over (partition by version_sha)
 			then (select body from profile where profile_sha = version_sha) end,
 		texts.text
@@ -347,14 +375,26 @@ set enable_bitmapscan = off as $$
 declare
 	calls constant json := usual_calls(r.batch);
 	earlier rerun;
+	newest_no bigint;
 begin
 	r.actor := coalesce(r.actor, session_user);
-	perform require_name_and_note(r.actor, null), lock_for_rerun(r.batch);
+	perform require_name_and_note(r.actor, null);
+	if r.batch = '' then
+		perform require_read_committed(), limit_idle_time();
+		newest_no := (select max(job_no) from open_review);
+	else
+		perform lock_for_rerun(r.batch);
+		newest_no := (select job_no from job where batch between r.batch and r.batch
+			order by batch desc, job_no desc limit 1);
+	end if;
 	select * into earlier from rerun where rerun_no = (
 		select rerun_no from rerun_progress where batch = r.batch and ended is null);
 	if found and r.reason is not null and r.reason is distinct from earlier.reason then
-		raise object_in_use using message =
-			'another rerun of this batch has not ended; wait for it, or omit --reason';
+		raise object_in_use using message = case r.batch
+			when '' then format('the rerun for %s has not ended; wait for it',
+				earlier.reason)
+			else 'another rerun of this batch has not ended; '
+				'wait for it, or omit --reason' end;
 	end if;
 	update rerun_progress set ended = 'superseded' where rerun_no = earlier.rerun_no;
 	insert into rerun (batch, cause, reason, includes_started, versions, since, actor)
@@ -365,9 +405,11 @@ begin
 	values (r.rerun_no, r.batch,
 		array(select decode(v ->> 'sha', 'hex')
 			from json_array_elements(r.versions::json) v),
-		coalesce((select job_no from job where batch between r.batch and r.batch
-			order by batch desc, job_no desc limit 1), 0),
-		n_jobs, calls, clock_timestamp() + '3 seconds');
+		coalesce(newest_no, 0), n_jobs, calls, clock_timestamp() + '3 seconds')
+	on conflict do nothing;
+	if not found then -- without a batch, no lock keeps two requests apart
+		raise object_in_use using message = 'another rerun has just begun; wait for it';
+	end if;
 	return r.rerun_no;
 end $$;
 
@@ -379,12 +421,71 @@ returns boolean language sql immutable
 return case when number <= p.last_no then true when version = any(p.shas) then false
 	else coalesce(kept::json ->> 'cause' in ('edit', 'replace', 'review'), false) end;
 
--- Begins the next chunk of rerun @number: locks the batch and up to 200 of its jobs, and returns
--- their job numbers. The chunk size is halved after each failed attempt. Returns no row if the
--- rerun has ended, or if it must wait because the database has lost commits.
-create or replace function begin_rerun_chunk(number bigint)
+-- The maximum number of jobs in the next chunk. It is halved after each failed attempt.
+create or replace function rerun_chunk_size(p rerun_progress) returns int language sql immutable
+return 200 >> least(greatest(p.n_tries - 1, 0), 7);
+
+-- The next @n_max reviews for rerun @p, which names no batch. Its own jobs are newer than last_no,
+-- so one that fails again is not rerun again.
+create or replace function next_reviews_to_rerun(p rerun_progress, n_max int)
+returns table (name text, number bigint)
+language sql stable set search_path = draftmill, pg_temp
+set enable_bitmapscan = off set enable_sort = off as $$
+	select coalesce(batch, ''), job_no from open_review
+	where stop_reason = (select reason from rerun where rerun_no = p.rerun_no)
+		and (coalesce(batch, ''), job_no) > (p.done_batch, p.done_no)
+		and job_no <= p.last_no and state = 'open'
+	order by 1, 2 limit n_max
+$$;
+
+-- begin_rerun_chunk() for a rerun that names no batch. The lock on its progress keeps other chunks
+-- out, because the jobs may have no batch to lock.
+create or replace function begin_review_chunk(number bigint)
 returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
-language plpgsql security definer set search_path = draftmill, pg_temp
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	p rerun_progress;
+	chunk_batch text;
+	review record;
+	n_bytes bigint := 0;
+begin
+	perform limit_idle_time();
+	select * into p from rerun_progress where rerun_no = number and ended is null for update;
+	if not found then
+		return;
+	end if;
+	perform require_active_profile(sha) from unnest(p.shas) sha;
+	chunk_batch := coalesce((select name from next_reviews_to_rerun(p, 1)), p.done_batch);
+	perform lock_batch(chunk_batch) where chunk_batch <> '';
+
+	numbers := '{}';
+	if needs_own_rerun(chunk_batch) then
+		p.done_batch := chunk_batch;
+		p.done_no := p.last_no;
+	end if;
+	for review in select * from next_reviews_to_rerun(p, rerun_chunk_size(p)) loop
+		exit when review.name <> chunk_batch or n_bytes >= 4 << 20;
+		p.done_batch := chunk_batch;
+		p.done_no := review.number;
+		numbers := numbers || first_round(review.number);
+		n_bytes := n_bytes + coalesce(
+			(select octet_length(payload) from job where job_no = review.number), 0);
+	end loop;
+
+	perform lock_rounds(numbers);
+	update rerun_progress set done_batch = p.done_batch, done_no = p.done_no,
+		n_examined = least(n_examined + cardinality(numbers), n_jobs)
+	where rerun_no = number;
+	is_last := not exists (select from next_reviews_to_rerun(p, 1));
+	first_new_no := allocate_job_numbers();
+	hold := null;
+	return next;
+end $$;
+
+-- begin_rerun_chunk() for the rerun of a batch.
+create or replace function begin_batch_chunk(number bigint)
+returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
+language plpgsql set search_path = draftmill, pg_temp
 set enable_bitmapscan = off set enable_sort = off as $$
 declare
 	b constant batch := lock_batch((select batch from rerun where rerun_no = number));
@@ -404,7 +505,7 @@ begin
 		return;
 	end if;
 	perform require_active_profile(sha) from unnest(p.shas) sha;
-	n_max := 200 >> least(greatest(p.n_tries - 1, 0), 7);
+	n_max := rerun_chunk_size(p);
 	numbers := '{}';
 	is_last := true;
 	for j in
@@ -435,6 +536,20 @@ begin
 	first_new_no := allocate_job_numbers();
 	hold := hold_of(b.batch);
 	return next;
+end $$;
+
+-- Begins the next chunk of rerun @number: locks its next jobs and their batch, and returns their
+-- job numbers. Returns no row if the rerun has ended, or if it must wait because the database has
+-- lost commits.
+create or replace function begin_rerun_chunk(number bigint)
+returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	if (select batch from rerun where rerun_no = number) = '' then
+		return query select * from begin_review_chunk(number);
+	else
+		return query select * from begin_batch_chunk(number);
+	end if;
 end $$;
 
 -- Saves a rerun's progress after a chunk: the jobs to retry later (@postponed), and the @totals so
@@ -520,5 +635,5 @@ $$;
 grant execute on routine replace_job, awaits_rerun, open_reruns, claim_rerun to draftmill_worker;
 grant execute on routine unfinished_rerun to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine lock_for_rerun, pending_text, rerun_jobs, queued_jobs, rerun_targets,
-	usual_calls, request_rerun, begin_rerun_chunk, end_rerun_chunk
+	needs_own_rerun, usual_calls, request_rerun, begin_rerun_chunk, end_rerun_chunk
 	to draftmill_worker, draftmill_operator;

@@ -64,7 +64,7 @@ from (
 	union all
 	select batch, 'run', 'rerun', greatest(n_jobs - n_examined, 1), null
 	from rerun_progress
-	where ended is null
+	where ended is null and batch <> ''
 
 	union all
 	select batch, 'release', 'releasing', count(*), null

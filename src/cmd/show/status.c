@@ -204,6 +204,14 @@ static void put_withdrawal(const struct page *p, const struct json *status)
 			      "It was released at {released_at@}, so it may have been sent.\n");
 }
 
+static void put_rerun_command(const struct page *p)
+{
+	terminal_fill(p->term, json_get(p->record, "outcome"),
+		      "Once the cause is fixed, rerun all such jobs: "
+		      "draftmill rerun --reason {stop_reason}");
+	terminal_fill(p->term, json_get(p->record, "job"), "[ --batch '{batch}']\n");
+}
+
 void show_status(const struct page *p)
 {
 	const struct json *job = json_get(p->record, "job");
@@ -226,6 +234,8 @@ void show_status(const struct page *p)
 	if (str_is(exact, "needs_review") && member_bool(p->record, "is_list_full"))
 		terminal_printf(p->term, "The critic's list of issues was full, "
 					 "so the draft may have more errors.\n");
+	if (str_is(exact, "needs_review") && last_error(p))
+		put_rerun_command(p);
 	if (str_is(exact, "needs_review"))
 		terminal_printf(p->term,
 				"A reviewer can approve, edit or reject it in `draftmill ui`.\n");

@@ -428,6 +428,19 @@ static enum run_state reject_retired(struct run *r)
 					  STR_ARG(r->profile->name), retired_hint(r)));
 }
 
+static enum run_state reject_conflict(const struct run *r, const struct stored_detail *first)
+{
+	const char *hint = "; if a rerun or an edit made that job, use a higher revision";
+
+	return reject(r, DEAD_conflict,
+		      arena_printf(r->arena,
+				   "this source, id and revision came before with different "
+				   "content, as job %lld%s",
+				   (long long)first->first_job_no,
+				   r->job->revision > 0 ? hint : ""),
+		      first);
+}
+
 static enum run_state refuse(struct run *r, const struct stored_detail *why)
 {
 	static const char *const details[] = {
@@ -524,13 +537,7 @@ static enum run_state handle_not_stored(struct run *r, const struct run_event *e
 	}
 	/* Change data capture sends many updates of one row, and only the first becomes a job. */
 	if (event->stored == STORED_CONFLICT && !r->mapping)
-		return reject(
-			r, DEAD_conflict,
-			arena_printf(r->arena,
-				     "this source, id and revision came before with different "
-				     "content, as job %lld",
-				     (long long)why->first_job_no),
-			why);
+		return reject_conflict(r, why);
 	return settle(r, SETTLED_DUPLICATE);
 }
 

@@ -258,6 +258,7 @@ def test_a_higher_budget_lifts_only_a_budget_pause(stack):
         "batch stop a",
         "batch budget a lots",
         "rerun",
+        "rerun --reason request_failed --started",
         "rerun --batch a --reason no_issues",
     ],
 )

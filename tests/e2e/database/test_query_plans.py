@@ -267,6 +267,19 @@ def test_v_trail_reads_only_the_selected_job(stack, copied_database):
     plans.assert_bounded()
 
 
+def test_a_rerun_by_reason_reads_only_those_reviews(stack, copied_database):
+    stack.sql(
+        "UPDATE draftmill.open_review SET stop_reason = 'request_failed'"
+        " WHERE batch IN ('old-30', 'old-31')"
+    )
+    with Plans(stack) as plans:
+        for options in (["--dry-run"], []):
+            words = ("rerun", "--json", "--reason", "request_failed", *options)
+            counts = json.loads(stack.draftmill(*words, check=False).stdout)
+            assert counts["invalid"] == 1, "a planted job has no message"
+    plans.assert_bounded()
+
+
 def test_erase_does_not_read_the_history(stack, copied_database):
     with Plans(stack) as plans:
         assert stack.sql("SET ROLE draftmill_owner; SELECT draftmill.erase('somebody')")[0][0] >= 1

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 from golden import golden, lines_with
-from jobs import drain, ends, events, job, send, wait_ended
+from jobs import drain, ends, events, job, last_error, send, wait_ended
 from jsonschema import Draft202012Validator
 from manuals import runs
 from patience import Stalled, with_limits
@@ -189,6 +189,22 @@ def test_a_tool_without_a_result_passes_nothing(
     assert not tool_result["valid"] and words in tool_result["reasons"]
     assert words not in worker.log(), "what a tool says may quote the draft"
     assert [line["class"] for line in events(worker, "call_failed")] == ["rejected"]
+    error = last_error(stack, f"ground-{name}")
+    assert name in error["tool"] and words in error["message"]
+
+
+@needs_bubblewrap
+def test_a_job_is_rerun_once_its_tool_prints_valid_findings(stack, tools, tmp_path):
+    env = tools(("chatty", 'import sys; print("fine" if sys.stdin.read() else "[]")'))
+    send(stack, job("ground-chatty", batch="chatty"))
+    drain(stack, env=env)
+    error = last_error(stack, "ground-chatty")
+    assert (error["role"], error["class"]) == ("tool", "unreadable") and error["message"]
+    (tmp_path / "config/tools/chatty.py").write_text(TONE)
+    stack.draftmill("rerun", "--reason", "request_failed", "--batch", "chatty", env=env)
+    drain(stack, env=env)
+    calls = "SELECT role FROM draftmill.v_call WHERE batch = 'chatty' ORDER BY job_no, call_no"
+    assert stack.sql(calls) == [("generator",), ("tool",), ("tool",), ("critic",)]
 
 
 @needs_bubblewrap

@@ -23,7 +23,7 @@ from batch_sim import (
     Plan,
 )
 from golden import golden, lines_with
-from jobs import ENDS, ends, events, expected_end, job, send
+from jobs import ENDS, ends, events, expected_end, job, last_error, send
 from patience import avoid_midnight
 from stack import BUILD, ROOT, own_config
 
@@ -311,6 +311,14 @@ def test_a_failed_row_is_sent_again_and_a_rejected_one_goes_live(rig, form):
     rig.start(batch, jobs, form=form)
     finish(rig, batch, jobs)
     assert rig.transports(batch) == {"generator batch": 3, "generator live": 1, "critic live": 4}
+
+
+def test_a_row_that_is_also_rejected_live_is_escalated_with_its_error(rig):
+    (one,) = jobs = letters("hopeless", "rejected")
+    rig.start("hopeless", jobs)
+    finish(rig, "hopeless", jobs)
+    error = last_error(rig.stack, one["id"])
+    assert error["http_status"] == 400 and error["message"]
 
 
 def test_a_row_that_fails_validation_does_not_block_the_others(rig):
