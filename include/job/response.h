@@ -11,7 +11,7 @@
 #include "base/core/str.h"
 
 /*
- * Response classes. The first four are answers, which complete the call. For the others, the worker
+ * Response classes. The first five are answers, which complete the call. For the others, the worker
  * either retries (llm/retry.h) or gives up on the call.
  *
  * The error code in the body takes precedence over the HTTP status, because a 429 can mean either a
@@ -21,7 +21,8 @@
 #define RESPONSE_CLASSES(X) \
 	X(complete,     true)  /* the model finished; the text may be empty */ \
 	X(truncated,    true)  /* the text reached its length limit */ \
-	X(refused,      true)  /* the model declined, or the finish reason is unknown */ \
+	X(refused,      true)  /* the model declined */ \
+	X(unfinished,   true)  /* the finish reason is absent or unknown, as for a tool call */ \
 	X(blocked,      true)  /* a content filter blocked the prompt or the text */ \
 	X(rate_limited, false) /* 429 */ \
 	X(overloaded,   false) /* 503, 529 */ \
@@ -70,7 +71,8 @@ struct response {
 	struct str provider_batch; /* the id of the batch that served it; absent: it was live */
 	int64_t retry_after_ms;	   /* minimum delay requested by the provider, or -1 */
 	int64_t reset_ms;	   /* if positive, the time until an exhausted rate limit resets */
-	struct str detail;	   /* the provider's error message, at most 300 bytes */
+	struct str detail;	   /* the provider's error, or why there is no text; <= 300 bytes */
+	bool is_for_another_call;  /* so the worker has discarded its text */
 };
 
 /* An HTTP response as received. */

@@ -17,9 +17,9 @@ struct str redact_text(struct arena *a, struct str body);
 /* Keeps nothing. With the status 200, the result is an unreadable response. */
 struct str redact_all(struct arena *a, struct str body);
 
-/* Returns the body of an error for display, as UTF-8 of about 3,000 bytes at most, in @a. It may
- * quote the job, so it must not be logged, and must be escaped for a terminal. Absent if @http is
- * not an error, or if it quotes the key. The credential may be NULL. */
+/* Returns the body of an unusable response for display, as UTF-8 of about 3,000 bytes at most. It
+ * may quote the job, so it must not be logged, and must be escaped for a terminal. Absent if it is
+ * empty or quotes the key. The credential may be NULL. */
 struct str redact_error_body(struct arena *a, const struct credential *,
 			     const struct http_response *http);
 

@@ -13,6 +13,7 @@
 #define LOOP_ANSWER_H
 
 #include "job/fields.h"
+#include "loop/rejection.h"
 
 struct call;	/* loop/step.h */
 struct history; /* loop/history.h */
@@ -20,20 +21,10 @@ struct history; /* loop/history.h */
 /* How a refiner confirms that it dropped most of the text on request; see loop/refinement.h. */
 #define ANSWER_SHORTENED "SHORTENED "
 
-/* Parses a draft into the history's arena. Returns false if a part is missing, blank or
- * ambiguous. */
+/* Parses a draft into the history's arena. Returns false and sets *why if a part is missing, blank
+ * or ambiguous. */
 bool answer_read(const struct history *, const struct call *, struct str response,
-		 struct answer *out);
-
-/* Begins the reason for rejecting a response whose JSON object lacks the member that follows. */
-#define ANSWER_MISSING "missing:"
-
-/* Returns such a reason for a response with a draft or edits, in the history's arena. It is absent
- * if the response has every member, or no JSON object. */
-struct str answer_find_missing(const struct history *, const struct call *, struct str response);
-
-/* Returns "NAME is missing" for such a reason, in @a, and the absent string for any other. */
-struct str answer_explain_missing(struct arena *a, struct str rejected);
+		 struct answer *out, struct rejection *why);
 
 enum { REFERRAL_BYTES_MAX = 500 };
 
@@ -42,9 +33,9 @@ enum { REFERRAL_BYTES_MAX = 500 };
 struct str answer_read_referral(const struct history *, const struct call *, struct str response);
 
 /* Parses the edits for spans 1 to @n into edit[0] to edit[n - 1], in the history's arena. A missing
- * or conflicting edit is left absent. Returns false if the response has the wrong format. */
+ * or conflicting edit is left absent. Returns false and sets *why if the format is wrong. */
 bool answer_read_edits(const struct history *, const struct call *, struct str response,
-		       struct str *edit, int n, struct calculations *);
+		       struct str *edit, int n, struct calculations *, struct rejection *why);
 
 /* Returns the JSON object that has the `disputes` and `questions` of a response with edits, or
  * NULL. The caller frees it. */

@@ -51,6 +51,7 @@ struct draft;
 struct critique {
 	bool valid;
 	struct str invalid_reason; /* absent if valid */
+	bool breaks_schema;	   /* see loop/rejection.h */
 	struct str tool;	   /* the tool's name; absent for the critic */
 	int draft_no;
 	bool pass;

@@ -23,6 +23,7 @@
 #define LOOP_FORMAT_H
 
 #include "job/job.h"
+#include "loop/rejection.h"
 
 enum { FORMAT_ISSUES_USUAL = 5, FORMAT_ISSUES_MAX = 20, NONCE_DIGITS = 12 };
 enum { SCORE_SCALE = 100 }; /* scores are stored as 0..100, whatever the critic's scale */
@@ -36,6 +37,10 @@ struct nonce {
 
 /* Derives the nonce from the job's random salt, so a resumed call keeps its nonce. */
 struct nonce format_nonce(const struct job *, int call_no);
+
+/* Sets *err to say that the member @key is missing, or is not what it @must_be. Returns false. */
+bool format_wrong_type(const struct json *object, const char *key, const char *must_be,
+		       struct err *err);
 
 /* Whether the member "nonce" of @object equals @nonce. Sets *err if it does not. */
 bool format_has_nonce(const struct json *object, const struct nonce *nonce, struct err *err);

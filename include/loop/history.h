@@ -44,6 +44,8 @@ struct history {
 	struct refinement *refinement; /* the latest repair or refinement, or NULL */
 	struct str rejected[LOOP_CRITIQUES + REPAIRS_MAX]; /* each refinement.rejected so far */
 	int n_rejected;
+	struct rejection rejection; /* of the latest step, if that was live */
+	enum role rejected_role;
 	const struct objection *objection; /* by number; see loop/objection.h */
 	int n_objection;
 	struct str referral; /* of this job's own generator; see history_referral() */

@@ -25,7 +25,7 @@ struct parsed_response {
 	 * far. Unless there are defects, it is the job's next draft. */
 	const struct draft *draft;
 	struct defects defects;
-	struct str missing; /* see answer_find_missing(); absent in a replay */
+	struct rejection rejection; /* a replay restores only the defects */
 	const struct refinement_result *refinement;
 	const struct edit *edit; /* those of `draft`, unless it was rewritten */
 	int n_edit;

@@ -105,7 +105,4 @@ const struct check_result *refinement_broken_check(const struct draft *before,
 /* Whether any issue is in someone's own words, so that it could be a request to shorten. */
 bool refinement_has_request(const struct refinement *);
 
-/* Returns a description of refinement_result.rejected for users, or NULL if it is unknown. */
-const char *refinement_explain(struct str rejected);
-
 #endif

@@ -118,11 +118,10 @@ struct span draft_map_span(const struct draft *, struct span);
 
 /* The result of applying a refiner's response; see loop/refinement.h. */
 struct refinement_result {
-	int n_spans; /* requested; 0 for a rewrite */
-	int n_edits; /* accepted */
-	/* Why it was rejected: "format", "unchanged", "shortened", "no_closer", "formula" or
-	 * "check:NAME"; or absent. */
-	struct str rejected;
+	int n_spans;	     /* requested; 0 for a rewrite */
+	int n_edits;	     /* accepted */
+	struct str rejected; /* a code of loop/rejection.h, or absent */
+	bool breaks_schema;
 	const struct objection *objection; /* they count even if the edits are rejected */
 	int n_objection;
 };
@@ -145,6 +144,8 @@ struct defects {
 	struct str detail[N_DEFECTS]; /* may be absent */
 };
 #define DEFECT(kind) ((struct defects){.kinds = 1u << (kind)})
+#define FORMAT_DEFECT(reason)                                                                      \
+	((struct defects){.kinds = 1u << DEFECT_FORMAT, .detail[DEFECT_FORMAT] = (reason)})
 
 /* Which of two drafts the critic prefers, by the order in which they were shown. */
 enum better { BETTER_invalid, BETTER_first, BETTER_second, BETTER_tie };
@@ -155,6 +156,7 @@ struct comparison {
 	enum better better;
 	struct str reasons;	   /* absent if none */
 	struct str invalid_reason; /* why it is invalid, or absent */
+	bool breaks_schema;
 };
 
 /* The candidate that the loop continues with; see loop/compare.h. */

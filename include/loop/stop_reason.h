@@ -100,8 +100,14 @@
 	  "the response was truncated at its output token limit, or the server cut the prompt", \
 	  "返答が長さの上限で途切れたか、サーバーがプロンプトを切り詰めました") \
 	X(model_refusal, escalated, \
-	  "the model refused, a content filter intervened, or two responses had no usable text", \
-	  "プロバイダーが本文を拒否または遮断したか、本文がありませんでした") \
+	  "the model refused or, in a job from 0.4.0 or earlier, gave no usable response", \
+	  "モデルが拒否しました (0.4.0 以前のジョブでは、使える返答がなかった場合を含みます)") \
+	X(content_filter, escalated, \
+	  "the provider's content filter blocked the prompt or the response", \
+	  "プロバイダーのコンテンツフィルターが、プロンプトまたは返答を遮断しました") \
+	X(response_invalid, escalated, \
+	  "a response was still unusable after a retry, or did not end normally", \
+	  "再試行しても使える返答がなかったか、返答が正常に終了しませんでした") \
 	X(request_failed, escalated, \
 	  "the provider rejected the request, the request kept failing, or a tool failed", \
 	  "プロバイダーがこの要求を受け付けないか、通信が繰り返し途切れたか、ツールが答えませんでした") \

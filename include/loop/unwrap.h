@@ -27,6 +27,9 @@ extern const char *const shape_names[]; /* NULL at the end */
 /* Whether @response is valid UTF-8 without null bytes. Sets *err if it is not. */
 bool unwrap_is_text(struct str response, struct err *err);
 
+/* Whether @response has anything besides whitespace and reasoning. Sets *err if it has not. */
+bool unwrap_has_answer(struct str response, struct err *err);
+
 /* On success, *object is the parsed object, which the caller frees, and *text is its source within
  * @response. On failure, returns false and sets *err. */
 bool unwrap_object(struct str response, struct json **object, struct str *text, enum shape *shape,

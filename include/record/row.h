@@ -123,7 +123,7 @@ struct table {
 	H(SMALLINT, http_status) P(TEXT, headers) H(BOOLEAN, whole) \
 	H(BIGINT, input_tokens) H(BIGINT, cached_tokens) H(BIGINT, output_tokens) \
 	H(BIGINT, cost_micro_usd) H(BIGINT, latency_ms) \
-	/* A refinement. */ \
+	/* A refinement. A response of any role can be rejected. */ \
 	H(INTEGER, n_spans) H(INTEGER, n_edits) H(TEXT, rejected) \
 	/* A comparison and a choice. The reasons of an invalid comparison are the parse error. */ \
 	H(TEXT, better) P(TEXT, better_reasons) H(SMALLINT, chosen_draft_no) H(TEXT, chosen_by) \
@@ -138,7 +138,8 @@ struct table {
 	A(BYTES, model_set)  /* the hash of the models from here on */ \
 	P(TEXT, referral)    /* in a job's last step; see history_referral() */ \
 	A(SMALLINT, n_disputes) A(SMALLINT, n_questions) P(TEXT, objections) \
-	A(BYTES, request_sha) /* like attempt_sha */
+	A(BYTES, request_sha) /* like attempt_sha */ \
+	P(TEXT, rejected_reason) /* explains `rejected`; see loop/rejection.h */
 
 /* A request to a model; see record/request.h. */
 #define REQUEST_ROW(H, P, I, U, T, A) \

@@ -326,7 +326,7 @@ calls as (
 		requested_model, model, class, http_status, finish_reason, request_id,
 		provider_batch, input_tokens, cached_tokens, output_tokens,
 		trim_scale(cost_micro_usd / 1e6) as cost_usd,
-		latency_ms, n_spans, n_edits, rejected, n_disputes, n_questions,
+		latency_ms, n_spans, n_edits, rejected, rejected_reason, n_disputes, n_questions,
 		(select coalesce(json_agg(shown order by objection), '[]') from objections
 			where step_no = step.step_no) as objections,
 		(select count(*) from draftmill.v_intent

@@ -97,12 +97,17 @@ entries (kind, x) as (
 	select 'call', jsonb_build_object('step_no', x -> 'step_no', 'role', x -> 'role',
 		'call_no', x -> 'call_no',
 		'is_open', is_open, 'has_ended', r -> 'outcome' <> 'null',
-		'class', nullif(x ->> 'class', 'complete'),
+		'class', case when x ->> 'rejected' is null
+			then nullif(x ->> 'class', 'complete') end,
+		'shares_call', x ->> 'rejected' = 'unactionable',
+		'rejected_reason', x -> 'rejected_reason',
 		'rejected', split_part(x ->> 'rejected', ':', 1),
 		'check', split_part(x ->> 'rejected', ':', 2),
 		'at', case when is_open then x -> 'opened_at' end)
 	from this, calls, lateral (select x ->> 'step_no' is null as is_open) o
-	where x ->> 'rejected' is not null or x ->> 'class' is distinct from 'complete'
+	where x ->> 'class' is distinct from 'complete' or x ->> 'rejected' <> 'format'
+		-- An invalid critique, comparison or tool result has an entry of its own.
+		or (x ->> 'rejected' = 'format' and x ->> 'role' in ('generator', 'refiner'))
 	union all
 	select 'objections', jsonb_build_object('step_no', x -> 'step_no',
 		'n_disputes', x -> 'n_disputes', 'n_questions', x -> 'n_questions',

@@ -76,7 +76,8 @@ static struct trial_job job_of_line(struct arena *a, const struct job_line *line
 				  .message = arena_str(a, line->value),
 				  .profile = line->profile,
 				  .is_standard = standard_is_used(&line->job),
-				  .text = TERMINAL(false)};
+				  .text = TERMINAL(false),
+				  .draft_text = TERMINAL(false)};
 }
 
 /* Adds a missing profile or id as `submit` would. */

@@ -41,7 +41,8 @@ enum { ROUTINES_VERSION = 5 };
 	X(migrations, 0029_approval_rules) \
 	X(migrations, 0030_objections) \
 	X(migrations, 0031_requests) \
-	X(migrations, 0032_rerun_by_reason)
+	X(migrations, 0032_rerun_by_reason) \
+	X(migrations, 0033_rejected_reason)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \

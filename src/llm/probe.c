@@ -101,6 +101,10 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 				    "the server of providers.%.*s or, after a timeout, "
 				    "models.%.*s.timeout_ms and the profile's limits.max_active_ms",
 				    STR_ARG(model->provider), STR_ARG(model->name));
+	if (class == RESPONSE_unreadable)
+		return arena_printf(
+			a, "providers.%.*s.base_url, and whether its server has the %s API",
+			STR_ARG(model->provider), model->api->name);
 	if (class != RESPONSE_rejected)
 		return arena_printf(a, "providers.%.*s and whether its server is up",
 				    STR_ARG(model->provider));

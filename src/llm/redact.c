@@ -7,7 +7,6 @@
 #include "base/core/digest.h"
 #include "base/json/json.h"
 #include "base/text/text.h"
-#include "llm/api/api.h"
 
 enum { ERROR_BODY_BYTES_MAX = 3000 };
 
@@ -114,8 +113,7 @@ struct str redact_error_body(struct arena *a, const struct credential *credentia
 			text.p[i] = ' ';
 	const struct str all = buf_view(&text), part = str_cut(all, ERROR_BODY_BYTES_MAX);
 
-	if ((http->status != HTTP_OK || json_kind(json_get(root, "error")) != JSON_NULL) &&
-	    !(credential && credential_is_quoted(credential, all)))
+	if (!(credential && credential_is_quoted(credential, all)))
 		shown = arena_printf(a, "%.*s%s", STR_ARG(part), part.n < all.n ? "..." : "");
 	json_free(root);
 	buf_release(&text);

@@ -26,11 +26,13 @@ static bool read_comparison(struct arena *a, const struct json *object, const st
 	static const char *const keys[] = {"nonce", "reasons", "better", NULL};
 	struct str better, reasons = {NULL, 0};
 
-	if (!json_get_str(object, "better", &better) || str_among(better, better_names) <= 0)
-		return ERR_SET(err, false,
-			       "better is neither \"first\" nor \"second\" nor \"tie\"");
+	if (!json_get_str(object, "better", &better))
+		return format_wrong_type(object, "better", "a string", err);
+	if (str_among(better, better_names) <= 0)
+		return ERR_CODE(err, false, BREAKS_SCHEMA,
+				"better is neither \"first\" nor \"second\" nor \"tie\"");
 	if (json_get(object, "reasons") && !json_get_str(object, "reasons", &reasons))
-		return ERR_SET(err, false, "reasons is not a string");
+		return format_wrong_type(object, "reasons", "a string", err);
 	if (!format_has_nonce(object, nonce, err) || !format_has_only(object, keys, err))
 		return false;
 	out->better = (enum better)str_among(better, better_names);
@@ -48,13 +50,17 @@ bool compare_read(struct arena *a, struct str response, const struct nonce *nonc
 	bool is_valid = unwrap_verdict(response, &object, &around, &shape, &err);
 
 	if (is_valid) {
-		is_valid = around.after.n ? ERR_SET(&err, false, UNWRAP_TEXT_FOLLOWS)
-					  : read_comparison(a, object, nonce, out, &err);
+		is_valid = around.after.n
+				   ? ERR_CODE(&err, false, BREAKS_SCHEMA, UNWRAP_TEXT_FOLLOWS)
+				   : read_comparison(a, object, nonce, out, &err);
 		json_free(object);
 	}
 	if (!is_valid) {
+		const struct rejection why = rejection_of_error(a, &err);
+
 		out->better = BETTER_invalid;
-		out->invalid_reason = arena_str(a, str_c(err.text));
+		out->invalid_reason = why.reason;
+		out->breaks_schema = why.breaks_schema;
 	}
 	return is_valid;
 }

@@ -49,7 +49,6 @@ static bool is_sound_standard_text(const struct history *, const struct draft *)
 static bool passes_gate(const struct loop *, const struct draft *);
 static void next_candidate(struct loop *, const struct call *, enum stop_reason);
 static void repeat_call(struct loop *, const struct call *, struct defects, enum stop_reason);
-static void repeat_critic_call(struct loop *, const struct call *, struct str invalid_reason);
 
 /* ---- the loop ---- */
 
@@ -64,7 +63,7 @@ static void on_started(struct loop *loop)
 static void on_draft(struct loop *loop, const struct call *call)
 {
 	if (!loop->parsed.draft) {
-		repeat_call(loop, call, loop->parsed.defects, STOP_model_refusal);
+		repeat_call(loop, call, loop->parsed.defects, STOP_response_invalid);
 		return;
 	}
 	loop->out->draft = history_add_draft(&loop->history, loop->parsed.draft);
@@ -195,7 +194,8 @@ static void on_critique(struct loop *loop, const struct call *call)
 
 	loop->out->critique = critique;
 	if (!critique->valid) {
-		repeat_critic_call(loop, call, critique->invalid_reason);
+		repeat_call(loop, call, FORMAT_DEFECT(critique->invalid_reason),
+			    STOP_critique_invalid);
 		return;
 	}
 	draft->score = critique->score;
@@ -213,6 +213,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 		if (call->is_repeat)
 			history->n_iterations++;
 		draft->is_rulings_only = false; /* so that the critic can say what is wrong */
+		loop->parsed.rejection = rejection_of_code(history->arena, STR_OF("unactionable"));
 		repeat_call(loop, call, DEFECT(DEFECT_UNACTIONABLE), STOP_unactionable);
 		return;
 	}
@@ -273,7 +274,7 @@ static void on_refinement(struct loop *loop, const struct call *call)
 	/* The refiner first gets a chance to keep the checks within the flagged spans. If its
 	 * second response breaks one too, a repair can still save the edits. */
 	history->refinement->may_break_checks = may_repair(history);
-	repeat_call(loop, call, defects, is_only_format ? STOP_model_refusal : STOP_no_progress);
+	repeat_call(loop, call, defects, is_only_format ? STOP_response_invalid : STOP_no_progress);
 }
 
 /* Whether the critic has read the whole draft, and its anchored issues are all that it found. */
@@ -436,7 +437,8 @@ static void on_comparison(struct loop *loop, const struct call *call)
 
 	loop->out->comparison = comparison;
 	if (comparison->better == BETTER_invalid) {
-		repeat_critic_call(loop, call, comparison->invalid_reason);
+		repeat_call(loop, call, FORMAT_DEFECT(comparison->invalid_reason),
+			    STOP_critique_invalid);
 		return;
 	}
 	loop->history.comparison[loop->history.n_comparison++] = *comparison;
@@ -485,15 +487,6 @@ static void repeat_call(struct loop *loop, const struct call *call, struct defec
 	}
 	if (reason != STOP_NONE)
 		skip_or_give_up(loop, call, reason);
-}
-
-static void repeat_critic_call(struct loop *loop, const struct call *call,
-			       struct str invalid_reason)
-{
-	struct defects defects = DEFECT(DEFECT_FORMAT);
-
-	defects.detail[DEFECT_FORMAT] = invalid_reason;
-	repeat_call(loop, call, defects, STOP_critique_invalid);
 }
 
 /* A repeat needs a higher output cap, or the response would be truncated again. */
@@ -581,8 +574,12 @@ static void on_call_ended(struct loop *loop)
 		skip_or_give_up(loop, &call, STOP_truncated);
 	else if (input->response.class == RESPONSE_truncated)
 		on_truncated(loop, &call);
-	else if (input->response.class != RESPONSE_complete)
+	else if (input->response.class == RESPONSE_refused)
 		skip_or_give_up(loop, &call, STOP_model_refusal);
+	else if (input->response.class == RESPONSE_blocked)
+		skip_or_give_up(loop, &call, STOP_content_filter);
+	else if (input->response.class != RESPONSE_complete)
+		skip_or_give_up(loop, &call, STOP_response_invalid);
 	else if (loop->parsed.referral.p)
 		on_referral(loop);
 	else if (call.is_repair)
@@ -655,6 +652,8 @@ enum status loop_step(struct loop *loop, const struct loop_input *input, struct 
 	else
 		on_call_ended(loop);
 
+	history->rejection = loop->parsed.rejection;
+	history->rejected_role = out->role;
 	if (input->stored) /* at the prices of that time */
 		history->cost_micro_usd = spent_before + input->stored->cost_micro_usd;
 	out->cost_micro_usd = history->cost_micro_usd - spent_before;

@@ -117,7 +117,9 @@ static struct defects restore_defects(const struct replay *r)
 	if (r->journal->is_incomplete)
 		defects.kinds |= DEFECT(DEFECT_UNCHANGED).kinds;
 	defects.detail[DEFECT_CHECK] = defects.detail[DEFECT_FORMULA] = r->journal->defect;
-	defects.detail[DEFECT_FORMAT] = answer_explain_missing(r->a, rejected);
+	defects.detail[DEFECT_FORMAT] = arena_str(r->a, r->row->rejected_reason);
+	if (!r->row->rejected_reason.p) /* 0.4.0 stored at most the code */
+		defects.detail[DEFECT_FORMAT] = rejection_of_code(r->a, rejected).reason;
 	return defects;
 }
 

@@ -250,9 +250,10 @@ static void fill_response(const struct loop_input *input, const struct loop_outp
 	row->cost_micro_usd = out->cost_micro_usd;
 	row->n_spans = out->refinement ? out->refinement->n_spans : ROW_NULL;
 	row->n_edits = out->refinement ? out->refinement->n_edits : ROW_NULL;
-	row->rejected = out->refinement ? out->refinement->rejected : str_c(NULL);
-	if (out->parsed && out->parsed->missing.p) /* also of a draft */
-		row->rejected = out->parsed->missing;
+	if (out->parsed) {
+		row->rejected = out->parsed->rejection.code;
+		row->rejected_reason = out->parsed->rejection.reason;
+	}
 	row->better = better_of(out);
 	if (out->comparison)
 		row->better_reasons = out->comparison->invalid_reason.p

@@ -185,6 +185,8 @@ static bool loop_gave_up(const struct change *c)
 	case STOP_timeout:
 	case STOP_truncated:
 	case STOP_model_refusal:
+	case STOP_content_filter:
+	case STOP_response_invalid:
 	case STOP_request_failed:
 	case STOP_expired:
 	case STOP_diverged:

@@ -388,12 +388,13 @@ static void no_text_holds_the_nonce(struct fuzz *f)
 	p.n_field = fuzz_draw(f, 3);
 	if (fuzz_chance(f, 50))
 		model->schema_mode = SCHEMA_MODE_NONE;
-	if (answer_read_edits(&h, &c, response, edit, SPANS, &(struct calculations){0}))
+	if (answer_read_edits(&h, &c, response, edit, SPANS, &(struct calculations){0},
+			      &(struct rejection){0}))
 		for (int i = 0; i < SPANS; i++)
 			check_text(f, &c, response, edit[i]);
 
 	c.want = WANT_DRAFT;
-	if (!answer_read(&h, &c, response, &answer))
+	if (!answer_read(&h, &c, response, &answer, &(struct rejection){0}))
 		return;
 	FUZZ_TRUE(f, answer.n_field == p.n_field && text_trim(answer.text).n > 0);
 	if (answer.n_field == 0)

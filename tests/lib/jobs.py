@@ -28,7 +28,7 @@ ENDS = {
     "nonsense": ("escalated", "critique_invalid"),
     "parrot": ("escalated", "critique_invalid"),
     "contradiction": ("escalated", "unactionable"),
-    "refused": ("escalated", "model_refusal"),
+    "refused": ("escalated", "content_filter"),
     "truncated": ("escalated", "truncated"),
     "rejected": ("escalated", "request_failed"),
 }

@@ -36,16 +36,24 @@ def text_of(content):
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
-        project = self.server.project
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         prompt = "\n".join(text_of(message["content"]) for message in request["messages"])
         schema = request["response_format"]["json_schema"]["schema"]
+        status, body = self.respond(request, prompt, schema)
+        self.send_response(status)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(body.encode())))
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+    def respond(self, request, prompt, schema):
+        project = self.server.project
         role = "critic" if "score" in schema["properties"] else "writer"
         role = "seeder" if "replace" in schema["properties"] else role
         members = getattr(project, role)(prompt, schema)
         response = json.dumps({"nonce": prompt.split()[-1], **members}, ensure_ascii=False)
         project.calls.append(Call(role, request["model"], prompt, schema, response))
-        body = json.dumps(
+        return 200, json.dumps(
             {
                 "model": request["model"],
                 "choices": [{"message": {"content": response}, "finish_reason": "stop"}],
@@ -54,12 +62,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                     "completion_tokens": len(response) // 4,
                 },
             }
-        ).encode()
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
+        )
 
     def log_message(self, *_):
         pass

@@ -105,7 +105,7 @@ def row_seal(table, row, salt):
     names = (["id"] if has_content_id(row) else []) + PERSONAL[table].split()
     added = [
         part
-        for name in ("referral", "objections", "rulings")
+        for name in ("referral", "objections", "rejected_reason", "rulings")
         if row.get(name) is not None
         for part in (name, row[name])
     ]
@@ -447,7 +447,8 @@ def parts_of(draft):
 def check_opened(trail, event, job_no, what, errors):
     """Checks the drafts and the rejected refinements in an `opened` event."""
     rows = sorted(trail.drafts[job_no], key=lambda row: row["draft_no"])
-    rejected = [step["rejected"] for step in trail.steps[job_no] if step["rejected"]]
+    refinements = [step for step in trail.steps[job_no] if step["n_spans"] is not None]
+    rejected = [step["rejected"] for step in refinements if step["rejected"]]
     errors.expect(
         event.get("rejected_refinements", []) == rejected, f"{what}: rejected refinements"
     )

@@ -156,7 +156,8 @@ static struct str answer_text(const struct request *request)
 
 static struct http_response answer(const struct request *request)
 {
-	static const char *const odd_endings[] = {"length", "content_filter", "unheard_of"};
+	static const char *const odd_endings[] = {"length", "content_filter", "refusal",
+						  "unheard_of"};
 	struct completion completion = {.text = answer_text(request),
 					.finish_reason = STR_OF("stop"),
 					.model = request->call->model->id,

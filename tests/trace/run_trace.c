@@ -375,6 +375,7 @@ static bool replays_old_journals(const struct play *stored)
 	for (int i = 0; ok && i < stored->n_row - 1; i++) {
 		struct step_rows rows = stored->rows[i];
 
+		rows.step.rejected_reason = str_c(NULL);
 		rows.step.journal = case_patch(
 			p.a, rows.step.journal,
 			STR_OF("{\"edits\":null,\"incomplete\":null,\"reasoning\":null}"));

@@ -19,12 +19,14 @@ struct row {
 	const char *text; /* bars separate fields or edits; "?" is no edit; NULL: rejected */
 };
 
+static struct rejection why;
+
 static const char *read_draft(enum schema_mode mode, struct str response)
 {
 	const struct call call = call_of(ROLE_GENERATOR, WANT_DRAFT, mode);
 	struct answer answer;
 
-	if (!answer_read(&history, &call, response, &answer))
+	if (!answer_read(&history, &call, response, &answer, &why))
 		return NULL;
 	return with_bars(answer.text, answer.field, answer.n_field);
 }
@@ -35,7 +37,7 @@ static const char *read_two_edits(enum schema_mode mode, struct str response)
 	struct str edit[2];
 
 	if (!answer_read_edits(&history, &call, response, edit, COUNT(edit),
-			       &(struct calculations){0}))
+			       &(struct calculations){0}, &why))
 		return NULL;
 	for (size_t i = 0; i < COUNT(edit); i++)
 		edit[i] = edit[i].p ? edit[i] : STR_OF("?");
@@ -51,6 +53,8 @@ static void check(const char *(*read)(enum schema_mode, struct str), enum schema
 	for (const struct row *r = rows; r < rows + n; r++) {
 		const char *got = read(mode, double_quoted(r->response));
 
+		if (!got && (mode == SCHEMA_MODE_JSON_SCHEMA || mode == SCHEMA_MODE_NONE))
+			golden_add_str(str_c(r->response), why.reason);
 		if (got && r->text ? strcmp(got, r->text) == 0 : got == r->text)
 			continue;
 		print_error("%s\n  gives: %s\n", r->response, got ? got : "(nothing)");
@@ -228,7 +232,8 @@ static int64_t confidence_of(enum schema_mode mode, const char *number)
 
 	if (mode == SCHEMA_MODE_NONE)
 		response = arena_printf(arena, TEXT("Hi.") MARKED("confidence", "%s"), number);
-	assert_true(answer_read(&history, &call, double_quoted(response.p), &answer));
+	assert_true(answer_read(&history, &call, double_quoted(response.p), &answer,
+				&(struct rejection){0}));
 	assert_string_equal(answer.text.p, "Hi.");
 	return answer.confidence_permille;
 }
@@ -275,7 +280,8 @@ static void a_calculation_is_read_in_each_form(void **state)
 		struct answer answer;
 		const char *found = "";
 
-		assert_true(answer_read(&history, &call, double_quoted(response.p), &answer));
+		assert_true(answer_read(&history, &call, double_quoted(response.p), &answer,
+					&(struct rejection){0}));
 		for (int k = 0; k < answer.calculations.n; k++) {
 			const struct calculation *c = &answer.calculations.item[k];
 

@@ -261,7 +261,7 @@ static void the_finish_reason_decides(void **state)
 	assert_int_equal(read_choice(*state, text, "\"stop\"").class, RESPONSE_complete);
 	for (size_t i = 0; i < sizeof(unknown) / sizeof(unknown[0]); i++) {
 		r = read_choice(*state, text, unknown[i]);
-		assert_int_equal(r.class, RESPONSE_refused);
+		assert_int_equal(r.class, RESPONSE_unfinished);
 		assert_null(r.text.p);
 		golden_add_str(str_c(unknown[i]), r.detail);
 	}
@@ -270,7 +270,7 @@ static void the_finish_reason_decides(void **state)
 	assert_null(r.text.p);
 	assert_int_equal(
 		read_ok(*state, "{\"choices\":[{\"message\":{\"content\":\"Dear\"}}]}").class,
-		RESPONSE_refused);
+		RESPONSE_unfinished);
 }
 
 static void no_text_has_the_class_of_its_finish_reason(void **state)

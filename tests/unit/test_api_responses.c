@@ -49,7 +49,7 @@ static const struct expected table[] = {
 	{"gemini/continuation", RESPONSE_truncated, .text = "Dear", .usage = UNKNOWN},
 	{"gemini/stop-with-empty-text", RESPONSE_complete, .text = "", .usage = {900, 0, 80, 0, 0}},
 	{"gemini/stop-without-parts", RESPONSE_complete, .text = "", .usage = {900, 0, 80, 0, 0}},
-	{"gemini/without-content", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"gemini/without-content", RESPONSE_unfinished, .usage = {900, 0, 80, 0, 0}},
 	{"gemini/safety", RESPONSE_blocked, .usage = {900, 0, 80, 0, 0}},
 	{"gemini/recitation-with-text", RESPONSE_blocked, .usage = {900, 0, 80, 0, 0}},
 	{"gemini/prompt-blocked", RESPONSE_blocked, .usage = {900, 0, 0, 0, 0}},
@@ -95,11 +95,11 @@ static const struct expected table[] = {
 	{"anthropic/context-full", RESPONSE_truncated, .text = "Dear", .usage = {900, 0, 80, 0, 0}},
 	{"anthropic/refusal", RESPONSE_refused, .finish = "refusal", .usage = {900, 0, 80, 0, 0}},
 	{"anthropic/refusal-with-text", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/tool-use", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/paused", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/stop-sequence", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/unknown-stop", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/no-stop", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/tool-use", RESPONSE_unfinished, .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/paused", RESPONSE_unfinished, .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/stop-sequence", RESPONSE_unfinished, .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/unknown-stop", RESPONSE_unfinished, .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/no-stop", RESPONSE_unfinished, .usage = {900, 0, 80, 0, 0}},
 	{"anthropic/empty-end-turn", RESPONSE_complete, .text = "", .usage = {900, 0, 80, 0, 0}},
 	{"anthropic/blank-end-turn", RESPONSE_complete, .text = " \n", .usage = {900, 0, 80, 0, 0}},
 	{"anthropic/content-is-text", RESPONSE_unreadable, .usage = {900, 0, 80, 0, 0}},
@@ -138,14 +138,14 @@ static const struct expected table[] = {
 	{"openai/truncated", RESPONSE_truncated, .text = "Dear Ms", .usage = {900, 0, 80, 0, 0}},
 	{"openai/refusal", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
 	{"openai/empty-stop", RESPONSE_complete, .text = "", .usage = {900, 0, 80, 0, 0}},
-	{"openai/tool-calls", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
-	{"openai/function-call", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"openai/tool-calls", RESPONSE_unfinished, .usage = {900, 0, 80, 0, 0}},
+	{"openai/function-call", RESPONSE_unfinished, .usage = {900, 0, 80, 0, 0}},
 	{"openai/finish-error", RESPONSE_broken_off, .usage = {900, 0, 80, 0, 0}},
 	{"openai/finish-abort", RESPONSE_broken_off, .usage = {900, 0, 80, 0, 0}},
 	{"openai/finish-no-resource", RESPONSE_broken_off, .usage = {900, 0, 80, 0, 0}},
 	{"openai/finish-eos", RESPONSE_complete, .text = "Dear Ms Sato", .usage = {900, 0, 80, 0, 0}},
-	{"openai/finish-repetition", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
-	{"openai/finish-null", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"openai/finish-repetition", RESPONSE_unfinished, .usage = {900, 0, 80, 0, 0}},
+	{"openai/finish-null", RESPONSE_unfinished, .usage = {900, 0, 80, 0, 0}},
 	{"openai/content-filter", RESPONSE_blocked, .usage = {900, 0, 80, 0, 0}},
 	{"openai/no-choices", RESPONSE_unreadable, .usage = {900, 0, 80, 0, 0}},
 	{"openai/error-with-200", RESPONSE_rate_limited, .usage = UNKNOWN},
@@ -339,7 +339,7 @@ static void only_a_stop_of_gemini_is_complete(void **state)
 				 RESPONSE_blocked);
 	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
 		assert_int_equal(class_of(*state, "gemini", CANDIDATE, refused[i]),
-				 RESPONSE_refused);
+				 RESPONSE_unfinished);
 }
 
 static void a_prompt_is_blocked_for_whatever_reason(void **state)

@@ -86,6 +86,8 @@ static void test_failures_are_named(void **state)
 		shell("echo half; echo no login >&2; echo more >&2; exit 3", PATIENCE_MS);
 
 	golden_add("exit 3 after two lines on stderr", w.why);
+	w = shell("yes | head -c 1000000 >&2; echo cause >&2; echo >&2; exit 1", PATIENCE_MS);
+	golden_add("exit 1 after a long traceback", w.why);
 	assert_string_equal(w.output, "");
 	assert_int_equal(w.status, ST_INVALID);
 	w = shell("kill -15 $$", PATIENCE_MS);

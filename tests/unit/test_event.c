@@ -338,7 +338,7 @@ static void an_event_says_why_refinements_were_rejected(void **state)
 
 	play(f, JOB "}", responses);
 	validate("review-opened", f->event[1]);
-	assert_member(f->event[1], "stop_reason", "model_refusal");
+	assert_member(f->event[1], "stop_reason", "response_invalid");
 	const struct json *why = json_get(f->event[1], "rejected_refinements");
 	assert_int_equal(json_size(why), 2);
 	assert_true(str_is(json_str(json_item(why, 0)), "unchanged"));

@@ -433,8 +433,7 @@ static void a_repeated_call_names_each_defect(void **state)
 		assert_golden_file(golden_path(lang, "defects"), user);
 		assert_true(str_has(user, FENCED("49 EUR")));
 		assert_true(str_has(user, ANSWER_SHORTENED NONCE));
-		/* That reason is in English. */
-		assert_int_equal(str_has(user, "the parser's reason"), lang == LANG_EN);
+		assert_true(str_has(user, FENCED("the parser's reason")));
 	}
 }
 

@@ -41,9 +41,9 @@ void __wrap_critique_read(struct arena *a, const struct profile *profile, const 
 
 /* A draft loses its final period. */
 bool __wrap_answer_read(const struct history *history, const struct call *call, struct str response,
-			struct answer *out)
+			struct answer *out, struct rejection *why)
 {
-	if (!__real_answer_read(history, call, response, out))
+	if (!__real_answer_read(history, call, response, out, why))
 		return false;
 	out->text.n -= !out->n_field && str_ends(out->text, STR_OF("."));
 	return true;

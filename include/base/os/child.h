@@ -3,7 +3,7 @@
  * the findings of a tool.
  *
  * The child inherits no open files. On timeout, its whole process group is killed. The output may
- * be a secret, so it is wiped after the callback. If the command fails, the first line of its
+ * be a secret, so it is wiped after the callback. If the command fails, the last line of its
  * standard error becomes part of the error message.
  */
 #ifndef BASE_OS_CHILD_H

@@ -70,6 +70,9 @@ struct run_hooks {
 	/* A step is committed, and the owner must publish its events. Borrowed. May be NULL. */
 	void (*stepped)(void *owner, const struct step_rows *, const struct loop_output *,
 			const struct history *);
+	/* A live attempt has ended, and its response is not redacted yet. May be NULL. Both are
+	 * borrowed, and @body comes from redact_error_body(). */
+	void (*replied)(void *owner, int64_t job_no, const struct response *, struct str body);
 	/* Replaces the log line about a failed attempt. May be NULL. @body is borrowed, and comes
 	 * from redact_error_body(). */
 	void (*attempt_failed)(void *owner, int64_t job_no, const struct model *,

@@ -54,7 +54,7 @@ select c.job_no, j.batch, j.profile, j.profile_sha, j.arm, c.call_no, s.step_no,
 		when last_request.request_no is null then 'not recorded'
 		when is_erased(j.salt) then 'erased'
 		else 'recorded' end as request_status,
-	body_text(s.response) as response
+	body_text(s.response) as response, s.rejected_reason::text
 -- The two branches have no conditions, because only then can a join look a job up in their indexes.
 from (select job_no, call_no, role, requested_model, null::int as request_no from step
 	union all
@@ -77,6 +77,8 @@ comment on column v_call.request_status is 'recorded, erased (also by prune), or
 	'a call made before version 0.5.0. Null for a tool, which gets only the draft.';
 comment on column v_call.response is 'The HTTP body as received, or a tool''s output. A stream is '
 	'joined into one response. Null if none arrived, and once it is erased or pruned.';
+comment on column v_call.rejected_reason is 'Why the response was rejected. Null once it is erased '
+	'or pruned, whereas the code in rejected stays.';
 
 -- One row for each step that starts or restarts a model call. The view also covers steps written by
 -- draftmill 0.1.0, which recorded the call only as text in `action`, such as `call critic 1`.

@@ -196,6 +196,14 @@ select j.job_no, r.referral from job j, lateral (
 		where job_no = rounds.job_no and referral is not null offset 0) s
 	order by rounds.job_no desc limit 1) r;
 
+-- One row for each escalated job that ended on a rejected response. Always filter it by job_no.
+create or replace view v_rejected_response as
+select o.job_no, s.role, s.rejected, s.rejected_reason::text
+from outcome o, lateral (
+	select role, rejected, rejected_reason from step
+	where job_no = o.job_no order by step_no desc limit 1) s
+where o.outcome = 'escalated' and s.rejected is not null;
+
 -- One row for each open review. The subqueries run only for the columns that a query selects.
 create or replace view v_review as
 select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
@@ -281,4 +289,5 @@ grant execute on routine closed_message
 grant select on v_review_blocker to draftmill_reader;
 grant select on v_review
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_referral to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_referral, v_rejected_response
+	to draftmill_worker, draftmill_operator, draftmill_reader;

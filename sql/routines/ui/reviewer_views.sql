@@ -115,6 +115,12 @@ select j.job_no, visible.* from job j, lateral (
 	from v_referral
 	where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 
+create or replace view draftmill_reviewer.v_rejected_response as
+select j.job_no, visible.* from job j, lateral (
+	select role, rejected, rejected_reason
+	from v_rejected_response
+	where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
 create or replace function draftmill_reviewer.final_text(number bigint)
 returns table (body text, fields text, decided decision)
 language sql stable security definer set search_path = draftmill, pg_temp as $$

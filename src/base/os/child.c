@@ -22,7 +22,11 @@
 
 #include "base/core/memory.h"
 
-enum { ERROR_MAX = 200 }; /* bytes of standard error that are kept */
+enum {
+	ERROR_MAX = 16 << 10, /* bytes from the end of standard error that are kept */
+	ERROR_LINE_MAX = 200,
+	DROPS_MAX = 16, /* in one turn of the event loop; enough to empty a pipe */
+};
 
 /* The child's output on one descriptor. */
 struct stream {
@@ -31,7 +35,7 @@ struct stream {
 	struct watch *watch;
 	char *bytes;
 	size_t n, max;
-	bool drops_excess; /* output beyond max is dropped instead of being an error */
+	bool keeps_end; /* beyond max, the oldest output is dropped instead of being an error */
 };
 
 struct child {
@@ -105,8 +109,16 @@ static void fail(struct child *c, const char *format, ...)
 /* Reads what is available. Returns false if the child has written too much. */
 static bool stream_read(struct stream *s)
 {
-	char excess[16 << 10];
+	char excess[1];
+	int n_drops = 0;
+
 	while (s->fd >= 0) {
+		if (s->keeps_end && s->n == s->max) {
+			if (n_drops++ == DROPS_MAX) /* an endless writer must not stall the loop */
+				return true;
+			s->n = s->max / 2;
+			memmove(s->bytes, s->bytes + s->max - s->n, s->n);
+		}
 		bool full = s->n == s->max;
 		ssize_t n = read(s->fd, full ? excess : s->bytes + s->n,
 				 full ? sizeof excess : s->max - s->n);
@@ -118,8 +130,8 @@ static bool stream_read(struct stream *s)
 			stream_close(s);
 			return true;
 		}
-		if (full) /* an endless writer must not stall the event loop */
-			return s->drops_excess;
+		if (full)
+			return false;
 		s->n += (size_t)n;
 	}
 	return true;
@@ -134,6 +146,16 @@ static void on_readable(void *owner, int events)
 	finish(s->child);
 }
 
+/* A traceback ends with its cause. */
+static struct str last_line(const struct stream *s)
+{
+	struct str rest = str_trim((struct str){s->bytes, s->n}), line = rest;
+
+	while (rest.p)
+		(void)str_part(&rest, "\n", &line);
+	return str_cut(str_trim(line), ERROR_LINE_MAX);
+}
+
 /* We do not wait for the pipes to close, because a grandchild may hold them open forever.
  * Everything the child itself wrote is in them by now. */
 static void on_exited(void *owner, int events)
@@ -143,15 +165,12 @@ static void on_exited(void *owner, int events)
 	waitpid(c->pid, &status, 0);
 	c->pid = 0;
 	stream_read(&c->error);
-	struct str all = str_cut((struct str){c->error_bytes, c->error.n}, ERROR_MAX), first_line;
-	(void)str_part(&all, "\n", &first_line);
-	const char *colon = first_line.n ? ": " : "";
+	const struct str line = last_line(&c->error);
+	const char *colon = line.n ? ": " : "";
 	if (WIFSIGNALED(status))
-		fail(c, "was ended by signal %d%s%.*s", WTERMSIG(status), colon,
-		     STR_ARG(first_line));
+		fail(c, "was ended by signal %d%s%.*s", WTERMSIG(status), colon, STR_ARG(line));
 	else if (WEXITSTATUS(status) != 0)
-		fail(c, "ended with status %d%s%.*s", WEXITSTATUS(status), colon,
-		     STR_ARG(first_line));
+		fail(c, "ended with status %d%s%.*s", WEXITSTATUS(status), colon, STR_ARG(line));
 	else if (!stream_read(&c->out))
 		fail(c, "printed more than %zu bytes; fix it", c->out.max);
 	finish(c);
@@ -249,7 +268,7 @@ struct child *child_start(struct reactor *reactor, const struct child_options *o
 	signal(SIGCHLD, SIG_DFL);
 	int out = stream_open(&c->out, c, c->out_bytes, sizeof c->out_bytes);
 	int error = stream_open(&c->error, c, c->error_bytes, sizeof c->error_bytes);
-	c->error.drops_excess = true;
+	c->error.keeps_end = true;
 	int in = out < 0 || error < 0 ? -1 : input_open(options->input);
 	int error_no = in < 0 ? errno : spawn(c, options, in, out, error);
 	if (in >= 0)

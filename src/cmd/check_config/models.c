@@ -66,7 +66,8 @@ static void probe_ended(void *owner, const struct reply *reply)
 			STR_ARG(model->name), STR_ARG(model->id),
 			STR_ARG(response.detail.p ? response.detail
 						  : STR_OF("another tier answered")));
-		print_error_body(prober, reply);
+		if (!response_is_answer(response.class))
+			print_error_body(prober, reply);
 		return;
 	}
 	prober->has_failed = !response_is_answer(response.class);

@@ -152,14 +152,14 @@ static struct str read_response(struct slot *slot, const struct response *respon
 }
 
 /* Prepares a retry. Returns the backoff in milliseconds, or -1 to give up. */
-static int64_t plan_retry(struct slot *slot, const struct response *response)
+static int64_t plan_retry(struct slot *slot, const struct response *response, struct str error)
 {
 	struct call *call = &slot->question.call;
 
 	if (response_is_answer(response->class)) {
 		const bool was_cut = response->class == RESPONSE_truncated;
 
-		call->defects.kinds = 1u << (was_cut ? DEFECT_TRUNCATED : DEFECT_FORMAT);
+		call->defects = was_cut ? DEFECT(DEFECT_TRUNCATED) : FORMAT_DEFECT(error);
 		if (was_cut)
 			call->max_output_tokens = call->model->max_output_tokens;
 		return ++slot->n_unreadable < UNREADABLE_MAX ? 0 : -1;
@@ -212,7 +212,7 @@ static void request_ended(void *owner, const struct reply *reply)
 		s->n_given_up = 0;
 		drop_question(slot);
 	} else if (slot->question.state != QUESTION_CONTINUES &&
-		   (wait_ms = plan_retry(slot, &response)) < 0) {
+		   (wait_ms = plan_retry(slot, &response, error)) < 0) {
 		give_up(slot, response.class, error);
 	}
 	timer_start(slot->timer, MAX(wait_ms, 0), 0);

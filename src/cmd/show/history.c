@@ -6,7 +6,7 @@
 #include "base/core/array.h"
 #include "check/check.h"
 #include "loop/compare.h"
-#include "loop/refinement.h"
+#include "loop/rejection.h"
 #include "loop/unwrap.h"
 #include "record/decision.h"
 
@@ -222,12 +222,20 @@ static void put_questions(const struct page *p, const struct json *call)
 
 static void put_rejected_response(const struct page *p, const struct json *call)
 {
-	const struct str reason = member_str(call, "rejected");
+	const struct str code = member_str(call, "rejected"), role = member_str(call, "role");
+	struct str reason = member_str(call, "rejected_reason");
 
-	if (!reason.p)
+	/* An invalid critique, comparison or tool result has a line of its own. */
+	if (!code.p || (str_is(code, "format") && (str_is(role, "critic") || str_is(role, "tool"))))
 		return;
-	terminal_fill(p->term, call, "  *Response rejected* ({rejected})");
-	terminal_say(p->term, ": {}\n", str_c(refinement_explain(reason)));
+
+	struct arena *a = arena_new();
+
+	if (!reason.p) /* it was erased, or 0.4.0 stored the step */
+		reason = rejection_of_code(a, code).reason;
+	terminal_fill(p->term, call, "  *Response rejected* ({role}, {rejected})");
+	terminal_say(p->term, ": {}\n", reason);
+	arena_free(a);
 }
 
 static void put_decision(const struct page *p, const struct json *decision)

@@ -35,7 +35,7 @@ struct driver {
 	int64_t limited_mono_ms;   /* the first rate limit since the last answer, or 0 */
 	int64_t announced_mono_ms; /* the end of the last wait that was announced */
 	bool has_reported[N_RESPONSE_CLASSES];
-	bool is_interrupted;
+	bool is_interrupted, is_over;
 	int exit_status;
 };
 
@@ -84,9 +84,14 @@ static void interrupt(void *owner, int signal_no)
 
 static void print_job(struct driver *d, struct trial_job *job)
 {
+	if (!job->has_ended && d->is_over && job->rejected)
+		terminal_say(&job->text, "{}  unfinished\n", job->title);
+	if (job->has_ended || d->is_over)
+		try_put_rejections(d->trial, job);
 	if (job->text.text.n)
 		progress_clear(&d->progress);
 	terminal_print(&job->text);
+	terminal_print(&job->draft_text);
 	if (job->has_ended && d->exit_status != EXIT_IO &&
 	    !results_add(&d->trial->results, job->result))
 		stop(d, EXIT_IO);
@@ -126,6 +131,13 @@ static void show_progress(void *owner)
 
 /* ---- the hooks ---- */
 
+static void replied(void *owner, int64_t job_no, const struct response *response, struct str body)
+{
+	struct driver *d = owner;
+
+	try_keep_response(d->trial, job_of(d, job_no), response, body);
+}
+
 static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,
 		    const struct history *h)
 {
@@ -135,10 +147,11 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 
 	trial->spent_micro_usd += out->cost_micro_usd;
 	if (input_read(rows->step.input) == INPUT_responded) {
-		job->failure = answer_explain_missing(trial->cmd->a, rows->step.rejected);
-		job->error_body = str_c(NULL);
+		job->failure = job->error_body = str_c(NULL);
 		d->limited_mono_ms = 0;
 	}
+	if (rows->step.rejected.p)
+		try_add_rejection(trial, job, out);
 	if (trial->is_verbose && out->step_no == 0)
 		terminal_say(&job->text, "--- {}\n", job->title);
 	if (trial->is_verbose)
@@ -188,8 +201,9 @@ static struct str describe_failure(struct arena *a, const struct model *m,
 {
 	struct buf text = BUF(RESPONSE_BYTES_MAX);
 
-	buf_printf(&text, "a call to %.*s failed: %s", STR_ARG(m->id),
-		   response_class_names[response->class]);
+	buf_printf(&text, "a call to %.*s failed", STR_ARG(m->id));
+	if (!model_is_tool(m))
+		buf_printf(&text, ": %s", response_class_names[response->class]);
 	if (http_status)
 		buf_printf(&text, " (HTTP %d)", http_status);
 	if (response->detail.n)
@@ -254,7 +268,10 @@ static void attempt_failed(void *owner, int64_t job_no, const struct model *m,
 		print_error(d, job->failure, STR_OF("retrying"));
 	d->body = str_c(NULL);
 	d->has_reported[response->class] = true;
-	d->cause = arena_printf(a, "%.*s is unavailable", STR_ARG(m->id));
+	d->cause =
+		arena_printf(a, "%.*s %s", STR_ARG(m->id),
+			     response->class == RESPONSE_unreadable ? "gives no readable response"
+								    : "is unavailable");
 }
 
 /* An interactive run fails rather than wait for a corrected API key or the end of an outage. */
@@ -319,6 +336,7 @@ static const struct run_hooks hooks = {
 	.settled = settled,
 	.ended = ended,
 	.bad_message = bad_message,
+	.replied = replied,
 	.stepped = stepped,
 	.attempt_began = attempt_began,
 	.attempt_ended = attempt_ended,
@@ -355,6 +373,7 @@ static void run_to_end(struct driver *d)
 	reactor_turn(d->reactor, advance, d);
 	reactor_wake(d->reactor);
 	reactor_run(d->reactor);
+	d->is_over = true;
 	timer_close(progress_timer);
 	progress_clear(&d->progress);
 

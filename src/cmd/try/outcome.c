@@ -36,6 +36,28 @@ static void put_note(const struct page *p, const char *label, struct str text)
 	terminal_say(p->term, "{}\n", text);
 }
 
+static int label_columns(const struct profile *profile)
+{
+	int n, columns = LABEL_COLUMNS;
+	const struct str *name = profile_output_parts(profile, &n);
+
+	for (int i = 0; i < n; i++)
+		columns = MAX(columns, (int)name[i].n + 2);
+	return columns;
+}
+
+void try_put_note(struct trial_job *job, const char *label, struct str text)
+{
+	const struct page page = {.term = &job->text, .label_columns = label_columns(job->profile)};
+
+	if (!str_has(text, "\n")) {
+		put_note(&page, label, text);
+		return;
+	}
+	put_label(&page, str_c(label));
+	terminal_block_at(page.term, page.label_columns, text);
+}
+
 /* A figure such as "5%" says little without its sentence. */
 static void put_issue(const struct page *p, const char *label, const struct draft *draft,
 		      const struct issue *issue)
@@ -126,28 +148,23 @@ static void put_cleared(const struct page *p, const struct draft *draft)
 
 /* ---- why it did not pass ---- */
 
-static void put_if_last_is_invalid(const struct page *p, const struct critique *list, int n)
-{
-	if (n > 0 && !list[n - 1].valid)
-		put_note(p, "Error", list[n - 1].invalid_reason);
-}
-
 static void put_reason(const struct page *p, const struct outcome_row *o,
 		       const struct trial_job *job)
 {
 	const struct history *h = p->history;
+	const enum stop_reason reason = stop_reason_read(o->stop_reason);
+	const bool is_explained_below =
+		job->rejected && (reason == STOP_model_refusal || reason == STOP_content_filter ||
+				  reason == STOP_response_invalid);
 
-	put_note(p, "Reason",
-		 stop_reason_explain(h->arena, stop_reason_read(o->stop_reason), o->cap, false));
+	if (!is_explained_below)
+		put_note(p, "Reason", stop_reason_explain(h->arena, reason, o->cap, false));
 	if (history_referral(h).p)
 		put_note(p, "Advice", history_referral(h));
 	if (job->failure.p) {
 		put_note(p, "Error", job->failure);
 		if (job->error_body.n)
 			put_note(p, "Response", job->error_body);
-	} else {
-		put_if_last_is_invalid(p, h->critique, h->n_critique);
-		put_if_last_is_invalid(p, h->tool_result, h->n_tool_result);
 	}
 }
 
@@ -280,18 +297,15 @@ void try_put_outcome(struct trial_job *job, const struct step_rows *last, const 
 {
 	const struct outcome_row *o = last->outcome;
 	const struct draft *draft = o->draft_no == ROW_NULL ? NULL : &h->draft[o->draft_no];
-	struct page page = {.term = &job->text, .history = h, .label_columns = LABEL_COLUMNS};
-	int n;
-	const struct str *name = profile_output_parts(h->profile, &n);
-
-	for (int i = 0; i < n; i++)
-		page.label_columns = MAX(page.label_columns, (int)name[i].n + 2);
+	struct page page = {
+		.term = &job->text, .history = h, .label_columns = label_columns(h->profile)};
 
 	put_headline(job, last, count_edits(h, draft));
 	if (h->job->standard.p)
 		put_note(&page, "Written", kinds_explain(h->arena, h->job->standard));
 	if (!last->output)
 		put_reason(&page, o, job);
+	page.term = &job->draft_text;
 	if (draft) {
 		/* Only a pass shows that an edit has fixed its issue. */
 		put_fixes(&page, last->output ? "Fixed" : "Edited", draft);

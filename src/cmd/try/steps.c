@@ -131,9 +131,9 @@ void try_put_step(struct terminal *term, const struct step_rows *rows,
 		put_response(term, &rows->step);
 	if (out->refinement && out->refinement->n_spans)
 		put_refinement(term, h, out->refinement, rows->step.n_disputes);
-	if (rows->step.rejected.p)
-		terminal_printf(term, "  rejected (%.*s): %s\n", STR_ARG(rows->step.rejected),
-				refinement_explain(rows->step.rejected));
+	if (rows->step.rejected.p && !out->comparison && (!out->critique || out->critique->valid))
+		terminal_say(term, "  rejected ({}): {}\n", rows->step.rejected,
+			     rows->step.rejected_reason);
 	if (out->draft)
 		put_checks(term, out->draft);
 	put_comparison(term, out);

@@ -4,6 +4,7 @@
  * try.c reads the jobs, and passes them to dry_run.c or to driver.c. The driver runs them, has
  * steps.c and outcome.c describe each one, and has results.c save it. copies.c emails it.
  * critic.c notices a critic that fails nearly every draft. calls.c saves requests and responses.
+ * rejections.c explains the responses that were rejected.
  */
 #ifndef CMD_TRY_TRY_H
 #define CMD_TRY_TRY_H
@@ -34,9 +35,14 @@ struct trial_job {
 	bool is_standard;
 	struct buf call_line; /* for --calls: the start of the line of the attempt in flight */
 
+	/* These three are printed in this order. */
 	struct terminal text;
+	struct rejected_response *rejected;
+	struct terminal draft_text;
+
+	struct str response;	  /* the start of the latest one */
 	struct str result;	  /* for results_add() */
-	struct str failure;	  /* why its latest attempt or response failed; may be absent */
+	struct str failure;	  /* why its latest attempt failed; may be absent */
 	struct str error_body;	  /* of that attempt; may be absent */
 	struct email *email;	  /* for --send-to, if it has passed; otherwise NULL */
 	int n_judged, n_rejected; /* drafts that the critic has answered for, and has not passed */
@@ -79,6 +85,7 @@ struct trial {
 	int64_t n_high_stakes;	  /* these passed too, but need review and so have no output */
 	int64_t ended_micro_usd, spent_micro_usd; /* the latter includes unfinished jobs */
 	bool is_self_critiqued;
+	struct printed_note *printed; /* see rejections.c */
 };
 
 /* Whether the profile of any job uses the model. Not for a dry run. */
@@ -94,8 +101,18 @@ void try_dry_run(struct trial *, struct arena *a, struct str title, struct job_l
 
 void try_put_step(struct terminal *, const struct step_rows *, const struct loop_output *,
 		  const struct history *);
-/* Writes to job->text how the job ended, what was fixed, and the output or the best draft. */
+/* Writes to job->text how the job ended, and to job->draft_text what was fixed, and the output or
+ * the best draft. */
 void try_put_outcome(struct trial_job *, const struct step_rows *last, const struct history *);
+/* Appends a labeled line, or several, to job->text. */
+void try_put_note(struct trial_job *, const char *label, struct str text);
+
+/* The first keeps the start of a response, and the second notes that its step has rejected it. */
+void try_keep_response(struct trial *, struct trial_job *, const struct response *,
+		       struct str body);
+void try_add_rejection(struct trial *, struct trial_job *, const struct loop_output *);
+/* Appends them to job->text. Call it in the order of the jobs, because it leaves out repeats. */
+void try_put_rejections(struct trial *, struct trial_job *);
 
 /* Sets job->n_judged and job->n_rejected for a job that has ended. */
 void try_count_verdicts(struct trial_job *, const struct history *);

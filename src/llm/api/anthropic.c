@@ -104,6 +104,7 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 	static const struct class_mapping endings[] = {
 		{"end_turn", RESPONSE_complete},
 		{"schema_enforcement_failed", RESPONSE_complete},
+		{"refusal", RESPONSE_refused},
 		{"max_tokens", RESPONSE_truncated},
 		{"model_context_window_exceeded", RESPONSE_truncated},
 		{0}};
@@ -119,8 +120,10 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 	}
 	response_end(a, endings, response_join(a, content, response_part_is_text), out);
 	/* This text must be discarded. The loop retries an empty response as malformed. */
-	if (str_is(out->finish_reason, "schema_enforcement_failed"))
+	if (str_is(out->finish_reason, "schema_enforcement_failed")) {
 		out->text = STR_OF("");
+		out->detail = STR_OF("the server could not enforce the schema");
+	}
 	if (out->class == RESPONSE_refused &&
 	    json_get_str(json_get(root, "stop_details"), "explanation", &why))
 		response_fail(a, RESPONSE_refused, why, out);

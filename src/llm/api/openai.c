@@ -116,12 +116,26 @@ static struct usage usage_of(const struct json *root)
 	return u;
 }
 
+/* Says what a message has instead of content. Absent if it has nothing. */
+static struct str explain_no_content(const struct json *message)
+{
+	struct str reasoning;
+
+	if (response_first(json_get(message, "tool_calls")))
+		return STR_OF("the response has a tool call instead of content");
+	if ((json_get_str(message, "reasoning_content", &reasoning) && reasoning.n) ||
+	    (json_get_str(message, "reasoning", &reasoning) && reasoning.n))
+		return STR_OF("the response has only reasoning, and no content");
+	return str_c(NULL);
+}
+
 static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
 	static const struct class_mapping endings[] = {
 		{"stop", RESPONSE_complete},
 		{"eos", RESPONSE_complete}, /* Together */
 		{"length", RESPONSE_truncated},
+		{"refusal", RESPONSE_refused}, /* gateways to Anthropic */
 		{"content_filter", RESPONSE_blocked},
 		{"error", RESPONSE_broken_off}, /* OpenRouter: upstream failed mid-response */
 		{"abort", RESPONSE_broken_off}, /* vLLM, SGLang */
@@ -148,6 +162,8 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 		response_fail(a, RESPONSE_refused, refusal, out);
 	else
 		response_end(a, endings, content, out);
+	if (out->text.p && str_trim(out->text).n == 0)
+		out->detail = explain_no_content(message);
 }
 
 static void read_response(const struct http_response *http, int64_t received_ms, struct arena *a,

@@ -114,7 +114,7 @@ void response_end(struct arena *a, const struct class_mapping *ending, struct st
 
 	while (ending->word && !str_is(why, ending->word))
 		ending++;
-	out->class = ending->word ? ending->class : RESPONSE_refused;
+	out->class = ending->word ? ending->class : RESPONSE_unfinished;
 	if (out->class == RESPONSE_complete || out->class == RESPONSE_truncated)
 		out->text = arena_str(a, text);
 	else

@@ -21,7 +21,7 @@
 
 #define SHARED_FILES(X) \
 	X(task, "task", ".txt") X(variables, "variables", ".txt") X(sources, "sources", ".txt") \
-	X(draft, "draft", ".txt") X(example, "critique-example", ".txt") X(probe, "probe", ".txt") \
+	X(draft, "draft", ".txt") X(shape, "shape", ".txt") X(probe, "probe", ".txt") \
 	X(draft_schema, "schemas/draft", ".json") X(edits_schema, "schemas/edits", ".json") \
 	X(calculations_schema, "schemas/calculations", ".json") \
 	X(critique_schema, "schemas/critique", ".json") \

@@ -24,12 +24,23 @@ struct nonce format_nonce(const struct job *job, int call_no)
 	return nonce;
 }
 
+bool format_wrong_type(const struct json *object, const char *key, const char *must_be,
+		       struct err *err)
+{
+	const struct json *value = json_get(object, key);
+
+	if (!value)
+		return ERR_CODE(err, false, BREAKS_SCHEMA, "%s is missing", key);
+	return ERR_CODE(err, false, BREAKS_SCHEMA, "%s is %s, must be %s", key,
+			json_kind_names[json_kind(value)], must_be);
+}
+
 bool format_has_nonce(const struct json *object, const struct nonce *nonce, struct err *err)
 {
 	struct str given;
 
 	if (!json_get_str(object, "nonce", &given))
-		return ERR_SET(err, false, "nonce is missing");
+		return format_wrong_type(object, "nonce", "a string", err);
 	return str_is(given, nonce->text) ||
 	       ERR_SET(err, false, "nonce is not the nonce of this call");
 }
@@ -99,8 +110,9 @@ bool format_has_only(const struct json *object, const char *const *known, struct
 
 	for (size_t i = 0; json_member(object, i, &key, &value); i++)
 		if (str_among(key, known) < 0)
-			return ERR_SET(err, false, "unknown member \"%.*s\"; leave it out",
-				       STR_ARG(str_cut(key, QUOTED_BYTES_MAX)));
+			return ERR_CODE(err, false, BREAKS_SCHEMA,
+					"unknown member \"%.*s\"; leave it out",
+					STR_ARG(str_cut(key, QUOTED_BYTES_MAX)));
 	return true;
 }
 

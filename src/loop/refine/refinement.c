@@ -29,17 +29,17 @@ static bool changes_nothing(struct arena *a, struct str old, struct str edit)
 }
 
 /* Sets edit[i] to the text for span i: a new edit, else the one that an earlier response gave it,
- * else absent. Even for edits, *rewrite gets the calculations. Returns false if the response has
- * the wrong format. */
+ * else absent. Even for edits, *rewrite gets the calculations. Returns false and sets *why if the
+ * response has the wrong format. */
 static bool read_edits(const struct history *history, const struct refinement *refinement,
 		       const struct call *call, struct str response, struct str *edit,
-		       struct answer *rewrite)
+		       struct answer *rewrite, struct rejection *why)
 {
 	const struct draft *draft = refinement->draft;
 
-	if (refinement->whole ? !answer_read(history, call, response, rewrite)
+	if (refinement->whole ? !answer_read(history, call, response, rewrite, why)
 			      : !answer_read_edits(history, call, response, edit,
-						   refinement->n_span, &rewrite->calculations))
+						   refinement->n_span, &rewrite->calculations, why))
 		return false;
 	for (int i = 0; i < refinement->n_span; i++) {
 		const struct edit_span *span = &refinement->span[i];
@@ -167,7 +167,8 @@ static struct defects find_defects(const struct history *history,
 {
 	const struct answer text = answer_of_draft(next);
 	const struct defects defects =
-		has_blank_part(next) ? DEFECT(DEFECT_FORMAT) : history_find_defects(history, &text);
+		has_blank_part(next) ? FORMAT_DEFECT(STR_OF("the edits leave a field empty"))
+				     : history_find_defects(history, &text);
 	const bool may_shorten = is_shortened && refinement_has_request(refinement);
 
 	if (defects.kinds) {
@@ -207,14 +208,16 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	struct defects defects = {0};
 	struct str edit[FLAGS_MAX];
 	struct answer rewrite = {0};
+	struct rejection why;
 
 	*out = (struct refinement_result){0};
 	for (int i = 0; !refinement->whole && i < refinement->n_span; i++)
 		out->n_spans += refinement->span[i].is_open;
 
-	if (!read_edits(history, refinement, call, response, edit, &rewrite)) {
-		out->rejected = STR_OF("format");
-		return DEFECT(DEFECT_FORMAT);
+	if (!read_edits(history, refinement, call, response, edit, &rewrite, &why)) {
+		out->rejected = why.code;
+		out->breaks_schema = why.breaks_schema;
+		return FORMAT_DEFECT(why.reason);
 	}
 	if (refinement_may_dispute(refinement) || refinement_may_question(history, refinement)) {
 		struct json *objections = answer_read_objections(history, call, response);
@@ -321,21 +324,4 @@ void refinement_restore(const struct history *history, struct refinement *refine
 		draft->n_change = refinement->result->n_change;
 	}
 	refinement->result = draft;
-}
-
-const char *refinement_explain(struct str rejected)
-{
-	if (str_is(rejected, "format"))
-		return "the response has no text in the required format";
-	if (str_is(rejected, "unchanged"))
-		return "the edit is missing or changes nothing";
-	if (str_is(rejected, "shortened"))
-		return "the rewrite drops most of the text";
-	if (str_is(rejected, "no_closer"))
-		return "the result is no closer to passing its checks";
-	if (str_is(rejected, "formula"))
-		return "the new formula does not prove the figure";
-	if (str_starts(rejected, ANSWER_MISSING))
-		return "that member of the JSON object is missing";
-	return str_starts(rejected, "check:") ? "the edit breaks a hard check" : NULL;
 }

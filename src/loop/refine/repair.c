@@ -33,6 +33,15 @@ bool repair_was_about_formula(const struct history *history)
 	       history->refinement->defects.kinds & DEFECT(DEFECT_FORMULA).kinds;
 }
 
+/* A fresh draft does not see the discarded text, so only a wrong format concerns it. The reason
+ * would mislead if it is about edits. */
+static struct defects defects_for_fresh_draft(const struct refinement *discarded)
+{
+	if (discarded->defects.kinds != DEFECT(DEFECT_FORMAT).kinds)
+		return (struct defects){0};
+	return discarded->whole ? discarded->defects : DEFECT(DEFECT_FORMAT);
+}
+
 struct refinement *repair_plan(const struct history *history, const struct draft *draft)
 {
 	const bool was_discarded = history->refinement && history->refinement->draft == draft;
@@ -51,7 +60,9 @@ struct refinement *repair_plan(const struct history *history, const struct draft
 	struct refinement *repair = refinement_plan(history, draft->no, issue, n);
 
 	repair->origin = is_fresh ? ORIGIN_regenerated : ORIGIN_repaired;
-	if (was_discarded)
+	if (is_fresh)
+		repair->defects = defects_for_fresh_draft(history->refinement);
+	else if (was_discarded)
 		repair->defects = history->refinement->defects;
 	repair->may_break_checks = true;
 	return repair;
@@ -60,7 +71,10 @@ struct refinement *repair_plan(const struct history *history, const struct draft
 struct call repair_call(const struct refinement *repair)
 {
 	if (repair->origin == ORIGIN_regenerated)
-		return (struct call){.role = ROLE_GENERATOR, .draft_no = -1, .is_repair = true};
+		return (struct call){.role = ROLE_GENERATOR,
+				     .draft_no = -1,
+				     .is_repair = true,
+				     .defects = repair->defects};
 	return (struct call){.role = ROLE_REFINER,
 			     .want = repair->whole ? WANT_DRAFT : WANT_EDITS,
 			     .draft_no = repair->draft->no,

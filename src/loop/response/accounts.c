@@ -29,7 +29,8 @@ static bool read_account(struct arena *a, const struct json *item, struct accoun
 	if (!json_get_str(item, "derivation", &derivation) || text_trim(derivation).n == 0)
 		return ERR_SET(err, false, "figure %d has no derivation", (int)no);
 	if (!json_get_bool(item, "supported", &out->supported))
-		return ERR_SET(err, false, "figure %d: supported must be true or false", (int)no);
+		return ERR_CODE(err, false, BREAKS_SCHEMA,
+				"figure %d: supported must be true or false", (int)no);
 	out->derivation = arena_str(a, str_cut(text_trim(derivation), DERIVATION_BYTES_MAX));
 	return format_has_only(item, keys, err);
 }
@@ -39,7 +40,8 @@ static bool read_accounts(struct arena *a, const struct json *array,
 			  const struct draft_figures *all, struct account *account, struct err *err)
 {
 	if (array && json_kind(array) != JSON_ARRAY)
-		return ERR_SET(err, false, "must be an array with one entry for each figure");
+		return ERR_CODE(err, false, BREAKS_SCHEMA,
+				"must be an array with one entry for each figure");
 	for (size_t i = 0; i < json_size(array); i++)
 		if (!read_account(a, json_item(array, i), account, all->n_derived, err))
 			return false;

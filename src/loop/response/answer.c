@@ -12,6 +12,8 @@
 #include "loop/response/reasoning.h"
 #include "loop/unwrap.h"
 
+#define ONLY_PLACEHOLDER "is only the placeholder \"" FORMAT_PLACEHOLDER "\""
+
 static const struct str NO_TEXT = {NULL, 0};
 
 struct parser {
@@ -21,7 +23,41 @@ struct parser {
 	const char *nonce;
 	struct str name; /* of the part or span being extracted */
 	bool is_edit;
+	struct rejection *why; /* NULL for an optional part */
 };
+
+/* ---- errors ---- */
+
+/* The first error is kept, because later ones follow from it. Returns false. */
+static bool reject(const struct parser *r, const struct err *err)
+{
+	if (r->why && !r->why->code.p)
+		*r->why = rejection_of_error(r->a, err);
+	return false;
+}
+
+/* Rejects the part or span being extracted. Returns the absent string. */
+static struct str reject_part(const struct parser *r, const char *problem)
+{
+	struct err err;
+
+	err_set(&err, ST_INVALID, "%s%s %s", r->is_edit ? "span " : "", r->name.p, problem);
+	reject(r, &err);
+	return NO_TEXT;
+}
+
+/* For a member of the response's own object. Returns false. */
+static bool reject_member(const struct parser *r, const struct json *object, const char *key,
+			  const char *must_be)
+{
+	struct err err;
+
+	format_wrong_type(object, key, must_be, &err);
+	reject(r, &err);
+	if (r->why && !json_get(object, key))
+		r->why->code = arena_printf(r->a, "missing:%s", key);
+	return false;
+}
 
 /* ---- delimiters and fences ---- */
 
@@ -59,30 +95,45 @@ static bool is_mid_line(struct str s, size_t from, size_t to)
 	return from > 0 && !strchr("\n>", s.p[from - 1]) && to < s.n && !strchr("\r\n<", s.p[to]);
 }
 
-/* Returns the text between the named delimiters; absent if it is missing or ambiguous. */
+/* Returns the text between the named delimiters; absent if it is missing or ambiguous. Only an
+ * attempt to use them is an error here, because a span may be left out. */
 static struct str between_delimiters(const struct parser *r, struct str response)
 {
 	const struct str open = arena_printf(r->a, "<%s-%s>", r->name.p, r->nonce);
 	const struct str close = arena_printf(r->a, "</%s-%s>", r->name.p, r->nonce);
 	struct str found = NO_TEXT, rest = response, piece;
+	const char *problem = "lacks its opening or closing delimiter";
 
 	while (str_part(&rest, close.p, &piece) && rest.p) {
 		struct str text = NO_TEXT, skipped;
 
 		while (str_part(&piece, open.p, &skipped) && piece.p)
 			text = piece;
-		if (!text.p || str_is(str_trim(text), FORMAT_PLACEHOLDER))
+		if (!text.p)
 			continue;
+		if (str_is(str_trim(text), FORMAT_PLACEHOLDER)) {
+			problem = ONLY_PLACEHOLDER;
+			continue;
+		}
 		/* "I write between <a> and </a>." mentions the delimiters. A span may be
 		 * mid-line. */
 		if (!r->is_edit && is_mid_line(response, (size_t)(text.p - response.p) - open.n,
-					       (size_t)(rest.p - response.p)))
+					       (size_t)(rest.p - response.p))) {
+			problem = "has its delimiters in the middle of a line";
 			continue;
+		}
 		if (found.p && !str_eq(found, str_trim(text)))
-			return NO_TEXT;
+			return reject_part(r, "occurs twice, with different texts");
 		found = str_trim(text);
 	}
-	return found;
+	if (found.p || !r->why)
+		return found;
+	if (str_has(response, open.p) || str_has(response, close.p))
+		return reject_part(r, problem);
+	if (str_has(response, arena_printf(r->a, "<%s-", r->name.p).p) ||
+	    str_has(response, arena_printf(r->a, "<%s>", r->name.p).p))
+		return reject_part(r, "has delimiters without the nonce of this call");
+	return NO_TEXT;
 }
 
 /* Strips delimiters and fences that contain @nonce. Absent if @text is a copy of the job's
@@ -92,6 +143,7 @@ static struct str unwrapped(struct parser r, const char *nonce, struct str text)
 	if (!str_has(text, nonce))
 		return text;
 	r.nonce = nonce;
+	r.why = NULL;
 	const struct str delimited = between_delimiters(&r, text);
 	text = delimited.p ? delimited : without_backticks(text);
 	if (str_has(text, r.call->nonce.text) && prompt_has_input(r.history, r.call, text))
@@ -112,12 +164,22 @@ static struct str without_reasoning(struct str text)
  * remains. */
 static struct str clean_text(const struct parser *r, struct str text)
 {
-	text = unwrapped(*r, r->nonce, without_reasoning(text));
-	text = unwrapped(*r, "NONCE", text); /* the system message's placeholder */
-	text = without_reasoning(text);
-	if (!text.p || format_has_trace_of(text, &r->call->nonce) ||
-	    str_is(text, FORMAT_PLACEHOLDER))
+	if (!text.p)
 		return NO_TEXT;
+	text = without_reasoning(text);
+	if (!text.p)
+		return reject_part(r, "has only reasoning");
+	text = unwrapped(*r, r->nonce, text);
+	text = unwrapped(*r, "NONCE", text); /* the system message's placeholder */
+	if (!text.p)
+		return reject_part(r, "is a copy of the prompt's data");
+	text = without_reasoning(text);
+	if (!text.p)
+		return reject_part(r, "has only reasoning");
+	if (format_has_trace_of(text, &r->call->nonce))
+		return reject_part(r, "contains the nonce, which must not be part of the text");
+	if (str_is(text, FORMAT_PLACEHOLDER))
+		return reject_part(r, ONLY_PLACEHOLDER);
 	return r->is_edit ? text : without_backticks(text);
 }
 
@@ -202,6 +264,7 @@ static struct calculations read_calculations(struct parser r, const struct json 
 		return (struct calculations){0};
 	r.name = format_calculations_name(r.history->profile);
 	r.is_edit = true;
+	r.why = NULL;
 
 	const struct json *list = json_get(object, r.name.p);
 
@@ -240,6 +303,7 @@ static int64_t delimited_confidence(struct parser r, struct str response)
 	struct err err;
 
 	r.name = STR_OF("confidence");
+	r.why = NULL;
 	const struct str text = between_delimiters(&r, response);
 	if (!text.n || json_read_untrusted(text, &number, &err) != JSON_OK)
 		return -1;
@@ -248,97 +312,113 @@ static int64_t delimited_confidence(struct parser r, struct str response)
 	return confidence;
 }
 
-/* Returns the response's JSON object, which the caller frees; NULL unless it repeats @nonce. */
-static struct json *object_of(struct str response, const struct nonce *nonce)
+/* Returns the response's JSON object, which the caller frees; NULL unless it repeats the nonce. */
+static struct json *object_of(const struct parser *r, struct str response)
 {
 	struct json *object;
 	struct str text;
 	enum shape shape;
 	struct err err;
 
-	if (!unwrap_object(response, &object, &text, &shape, &err))
+	if (!unwrap_object(response, &object, &text, &shape, &err)) {
+		reject(r, &err);
 		return NULL;
-	if (format_has_nonce(object, nonce, &err))
+	}
+	if (format_has_nonce(object, &r->call->nonce, &err))
 		return object;
+	if (json_get(object, "nonce"))
+		reject(r, &err);
+	else
+		reject_member(r, object, "nonce", "a string");
 	json_free(object);
 	return NULL;
 }
 
-bool answer_read(const struct history *history, const struct call *call, struct str response,
-		 struct answer *out)
+static bool has_answer(const struct parser *r, struct str response)
 {
-	const bool uses_delimiters = format_uses_delimiters(call->want, call->model);
-	const struct str body = uses_delimiters ? reasoning_cut(response) : NO_TEXT;
-	struct json *object = uses_delimiters ? NULL : object_of(response, &call->nonce);
-	struct parser r = {
-		.history = history, .call = call, .a = history->arena, .nonce = call->nonce.text};
-	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = body;
-	const struct str shortened = arena_printf(r.a, ANSWER_SHORTENED "%s", r.nonce);
-	bool is_whole = true;
+	struct err err;
+
+	return unwrap_has_answer(response, &err) || reject(r, &err);
+}
+
+/* Finds a part in @object, or else in @body. *rest is what take_fenced() has left of that. */
+static struct str find_part(const struct parser *r, const struct json *object, struct str body,
+			    struct str *rest)
+{
+	struct str text = NO_TEXT;
+
+	if (object) {
+		if (!json_get_str(object, r->name.p, &text))
+			reject_member(r, object, r->name.p, "a string");
+		return text;
+	}
+	text = between_delimiters(r, body);
+	if (!text.p)
+		text = take_fenced(r, rest);
+	if (!text.p)
+		return reject_part(r, "is not between the required delimiters");
+	*r->why = (struct rejection){0}; /* a fence makes up for faulty delimiters */
+	return text;
+}
+
+/* Sets text[i] for each part, without the marker @shortened. */
+static bool read_parts(struct parser r, const struct json *object, struct str body,
+		       struct str shortened, struct str *text)
+{
+	struct str rest = body;
 	int n;
-	const struct str *part = profile_parts(history->profile, &n);
+	const struct str *part = profile_parts(r.history->profile, &n);
 
 	for (int i = 0; i < n; i++) {
 		r.name = part[i];
-		if (uses_delimiters)
-			text[i] = between_delimiters(&r, body);
-		else
-			(void)json_get_str(object, part[i].p, &text[i]);
-		if (uses_delimiters && !text[i].p)
-			text[i] = take_fenced(&r, &rest);
+		text[i] = find_part(&r, object, body, &rest);
 		if (str_starts(str_trim(text[i]), shortened.p))
 			text[i] = str_trim(str_sub(str_trim(text[i]), shortened.n, text[i].n));
 		text[i] = clean_text(&r, text[i]);
-		is_whole = is_whole && text_trim(text[i]).n > 0;
+		if (text_trim(text[i]).n == 0) {
+			reject_part(&r, "is empty");
+			return false;
+		}
 	}
-	/* With more fences than parts, the response is ambiguous. */
-	if (rest.p != body.p && take_fenced(&r, &rest).p)
-		is_whole = false;
-	if (is_whole) {
-		answer_join(history->arena, history->profile, text, out);
-		out->is_shortened = str_has(reasoning_cut(response), shortened.p);
-		out->calculations = read_calculations(r, object, body);
+	if (rest.p != body.p && take_fenced(&r, &rest).p) {
+		reject_part(&r, "is ambiguous, because another fenced text follows it");
+		return false;
 	}
-	if (is_whole && format_has_confidence(history->profile, call->role))
+	return true;
+}
+
+bool answer_read(const struct history *history, const struct call *call, struct str response,
+		 struct answer *out, struct rejection *why)
+{
+	const struct parser r = {.history = history,
+				 .call = call,
+				 .a = history->arena,
+				 .nonce = call->nonce.text,
+				 .why = why};
+	const bool uses_delimiters = format_uses_delimiters(call->want, call->model);
+	const struct str body = reasoning_cut(response);
+	const struct str shortened = arena_printf(r.a, ANSWER_SHORTENED "%s", r.nonce);
+	struct str text[FIELDS_MAX] = {{NULL, 0}};
+
+	*why = (struct rejection){0};
+
+	struct json *object = uses_delimiters ? NULL : object_of(&r, response);
+
+	if (uses_delimiters ? !has_answer(&r, response) : !object)
+		return false;
+	if (!read_parts(r, object, body, shortened, text)) {
+		json_free(object);
+		return false;
+	}
+	answer_join(history->arena, history->profile, text, out);
+	out->is_shortened = str_has(body, shortened.p);
+	out->calculations = read_calculations(r, object, body);
+	if (format_has_confidence(history->profile, call->role))
 		out->confidence_permille = uses_delimiters
 						   ? delimited_confidence(r, body)
 						   : permille(json_get(object, "confidence"));
 	json_free(object);
-	return is_whole;
-}
-
-/* ---- a missing member ---- */
-
-struct str answer_find_missing(const struct history *history, const struct call *call,
-			       struct str response)
-{
-	struct json *object;
-	struct str text, name = NO_TEXT;
-	enum shape shape;
-	struct err err;
-	int n = 1;
-	const struct str *member =
-		call->want == WANT_EDITS ? &STR_OF("edits") : profile_parts(history->profile, &n);
-
-	if (format_uses_delimiters(call->want, call->model) ||
-	    !unwrap_object(response, &object, &text, &shape, &err))
-		return NO_TEXT;
-	if (!json_get(object, "nonce"))
-		name = STR_OF("nonce");
-	for (int i = 0; i < n && !name.p; i++)
-		if (!json_get(object, member[i].p))
-			name = member[i];
-	json_free(object);
-	return name.p ? arena_printf(history->arena, ANSWER_MISSING "%s", name.p) : NO_TEXT;
-}
-
-struct str answer_explain_missing(struct arena *a, struct str rejected)
-{
-	const struct str name = str_sub(rejected, strlen(ANSWER_MISSING), rejected.n);
-
-	return str_starts(rejected, ANSWER_MISSING)
-		       ? arena_printf(a, "%.*s is missing", STR_ARG(name))
-		       : NO_TEXT;
+	return true;
 }
 
 /* ---- a request for a person ---- */
@@ -413,7 +493,7 @@ struct str answer_read_referral(const struct history *history, const struct call
 			       : delimited_reason(a, name, "NONCE", body);
 	}
 
-	struct json *object = object_of(response, &call->nonce);
+	struct json *object = object_of(&(struct parser){.call = call}, response);
 	const struct json *member = json_get(object, name.p);
 	struct buf text = BUF(SIZE_MAX / 2);
 
@@ -427,32 +507,50 @@ struct str answer_read_referral(const struct history *history, const struct call
 
 /* ---- edits ---- */
 
-static bool read_json_edits(struct arena *a, const struct json *list, struct str *edit, int n)
+static bool read_json_edit(const struct json *item, int64_t *no, struct str *text, struct err *err)
 {
-	bool *answered = arena_array(a, bool, n), has_stray = false;
+	if (json_kind(item) != JSON_OBJECT)
+		return ERR_CODE(err, false, BREAKS_SCHEMA, "is %s, must be an object",
+				json_kind_names[json_kind(item)]);
+	if (!json_get_int(item, "span", INT64_MIN, INT64_MAX, no))
+		return format_wrong_type(item, "span", "an integer", err);
+	return json_get_str(item, "text", text) || format_wrong_type(item, "text", "a string", err);
+}
+
+static bool read_json_edits(const struct parser *r, const struct json *object, struct str *edit,
+			    int n)
+{
+	const struct json *list = json_get(object, "edits");
+	bool *answered = arena_array(r->a, bool, n), has_stray = false;
+	struct err err;
 
 	if (json_kind(list) != JSON_ARRAY)
-		return false;
+		return reject_member(r, object, "edits", "an array");
 	for (size_t i = 0; i < json_size(list); i++) {
-		struct str text;
-		int64_t no;
+		struct str text = NO_TEXT;
+		int64_t no = 0;
 
-		if (!json_get_int(json_item(list, i), "span", INT64_MIN, INT64_MAX, &no) ||
-		    !json_get_str(json_item(list, i), "text", &text))
-			return false;
+		if (!read_json_edit(json_item(list, i), &no, &text, &err)) {
+			err_at(&err, "edit %zu: ", i + 1);
+			return reject(r, &err);
+		}
 		if (no < 1 || no > n) {
 			has_stray = true;
 		} else if (!answered[no - 1]) {
 			answered[no - 1] = true;
-			edit[no - 1] = arena_str(a, text);
+			edit[no - 1] = arena_str(r->a, text);
 		} else if (!str_eq(edit[no - 1], text)) {
 			edit[no - 1] = NO_TEXT;
 		}
 	}
 	/* An unknown span number plus a missing one suggests misnumbering, so reject all edits. */
-	for (int i = 0; has_stray && i < n; i++)
-		if (!answered[i])
-			return false;
+	for (int i = 0; has_stray && i < n; i++) {
+		if (answered[i])
+			continue;
+		err_set(&err, ST_INVALID,
+			"an edit has an unknown span number, and span %d has no edit", i + 1);
+		return reject(r, &err);
+	}
 	return true;
 }
 
@@ -471,7 +569,7 @@ struct json *answer_read_objections(const struct history *history, const struct 
 				    struct str response)
 {
 	if (!format_uses_delimiters(call->want, call->model))
-		return object_of(response, &call->nonce);
+		return object_of(&(struct parser){.call = call}, response);
 
 	struct str text = delimited_objections(history, call, response);
 	struct json *object;
@@ -482,26 +580,32 @@ struct json *answer_read_objections(const struct history *history, const struct 
 }
 
 bool answer_read_edits(const struct history *history, const struct call *call, struct str response,
-		       struct str *edit, int n, struct calculations *calculations)
+		       struct str *edit, int n, struct calculations *calculations,
+		       struct rejection *why)
 {
 	const bool uses_delimiters = format_uses_delimiters(call->want, call->model);
 	struct parser r = {.history = history,
 			   .call = call,
 			   .a = history->arena,
 			   .nonce = call->nonce.text,
-			   .is_edit = true};
+			   .is_edit = true,
+			   .why = why};
 	bool has_format = false;
+	struct err err;
 
+	*why = (struct rejection){0};
 	memset(edit, 0, (size_t)n * sizeof(*edit));
 	if (uses_delimiters) {
+		if (!has_answer(&r, response))
+			return false;
 		response = reasoning_cut(response);
 		*calculations = read_calculations(r, NULL, response);
 		has_format =
 			calculations->n > 0 || delimited_objections(history, call, response).n > 0;
 	} else {
-		struct json *object = object_of(response, &call->nonce);
+		struct json *object = object_of(&r, response);
 
-		has_format = read_json_edits(history->arena, json_get(object, "edits"), edit, n);
+		has_format = object && read_json_edits(&r, object, edit, n);
 		*calculations = read_calculations(r, object, NO_TEXT);
 		json_free(object);
 	}
@@ -512,5 +616,8 @@ bool answer_read_edits(const struct history *history, const struct call *call, s
 		if (uses_delimiters && edit[i].p)
 			has_format = true;
 	}
-	return has_format;
+	if (has_format)
+		return true;
+	err_set(&err, ST_INVALID, "no edit is between the required delimiters");
+	return reject(&r, &err);
 }

@@ -29,20 +29,11 @@ struct parser {
 	struct err *err;
 };
 
-static bool wrong_type(const struct parser *r, const struct json *object, const char *key,
-		       const char *must_be)
-{
-	const struct json *value = json_get(object, key);
-
-	return ERR_SET(r->err, false, "%s is %s, must be %s", key,
-		       value ? json_kind_names[json_kind(value)] : "absent", must_be);
-}
-
 static bool read_str(const struct parser *r, const struct json *object, const char *key,
 		     struct str *out)
 {
 	if (!json_get_str(object, key, out))
-		return wrong_type(r, object, key, "a string");
+		return format_wrong_type(object, key, "a string", r->err);
 	*out = arena_str(r->a, *out);
 	return true;
 }
@@ -66,7 +57,7 @@ static bool read_citation(const struct parser *r, const struct json *object, str
 	if (!value || json_kind(value) == JSON_NULL)
 		return true;
 	if (json_kind(value) != JSON_STRING)
-		return wrong_type(r, object, "source", "a string or absent");
+		return format_wrong_type(object, "source", "a string or absent", r->err);
 	id = text_trim(json_str(value));
 	source = str_row(id, r->job->spec.sources, r->job->spec.n_source);
 	if (source)
@@ -79,16 +70,17 @@ static bool read_citation(const struct parser *r, const struct json *object, str
 static bool read_issue(const struct parser *r, const struct json *object, struct issue *out)
 {
 	if (json_kind(object) != JSON_OBJECT)
-		return ERR_SET(r->err, false, "is %s, must be an object",
-			       json_kind_names[json_kind(object)]);
+		return ERR_CODE(r->err, false, BREAKS_SCHEMA, "is %s, must be an object",
+				json_kind_names[json_kind(object)]);
 	if (!read_str(r, object, "category", &out->category) ||
 	    !read_str(r, object, "snippet", &out->snippet) ||
 	    !read_str(r, object, "suggestion", &out->suggestion))
 		return false;
 	if (!json_get_int(object, "severity", ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX,
 			  &out->severity))
-		return ERR_SET(r->err, false, "severity must be an integer, %d to %d",
-			       ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX);
+		return ERR_CODE(r->err, false, BREAKS_SCHEMA,
+				"severity must be an integer, %d to %d", ISSUE_SEVERITY_MIN,
+				ISSUE_SEVERITY_MAX);
 	return format_has_only(object, r->profile->cite_sources ? issue_keys : issue_keys + 1,
 			       r->err) &&
 	       read_citation(r, object, out);
@@ -124,7 +116,7 @@ static bool read_issues(const struct parser *r, const struct json *object)
 	struct issue *issue = arena_array(r->a, struct issue, n);
 
 	if (json_kind(array) != JSON_ARRAY && (array || !r->draft->is_rulings_only))
-		return wrong_type(r, object, "issues", "an array");
+		return format_wrong_type(object, "issues", "an array", r->err);
 	for (int i = 0; i < n; i++) {
 		const struct json *item = json_item(array, (size_t)i);
 		if (plain && json_kind(item) == JSON_STRING) {
@@ -146,7 +138,7 @@ static bool read_score(const struct parser *r, const struct json *object)
 	enum json_kind kind = json_kind(value);
 
 	if (kind != JSON_INT && kind != JSON_DOUBLE)
-		return wrong_type(r, object, "score", "a number");
+		return format_wrong_type(object, "score", "a number", r->err);
 	double score = json_double(value);
 	if (!(score >= 0 && score <= (double)max))
 		return ERR_SET(r->err, false, "score is %g, must be 0 to %lld", score,
@@ -160,10 +152,10 @@ static bool read_verdict(const struct parser *r, const struct json *object)
 	struct str verdict;
 
 	if (!json_get_str(object, "verdict", &verdict))
-		return wrong_type(r, object, "verdict", "a string");
+		return format_wrong_type(object, "verdict", "a string", r->err);
 	r->out->pass = str_is(verdict, "pass");
 	return r->out->pass || str_is(verdict, "fail") ||
-	       ERR_SET(r->err, false, "verdict is neither \"pass\" nor \"fail\"");
+	       ERR_CODE(r->err, false, BREAKS_SCHEMA, "verdict is neither \"pass\" nor \"fail\"");
 }
 
 /* Whether an issue has this category. A plain string has none, so it matches any. */
@@ -187,18 +179,19 @@ static bool read_ratings(const struct parser *r, const struct json *object)
 	if (!ratings && r->draft->is_rulings_only)
 		return true;
 	if (json_kind(ratings) != JSON_OBJECT)
-		return wrong_type(r, object, "ratings", "an object");
+		return format_wrong_type(object, "ratings", "an object", r->err);
 	for (int i = 0; i < p->n_category; i++) {
 		if (!json_get_str(ratings, p->category[i].p, &rating) ||
 		    !(str_is(rating, "ok") || str_is(rating, "issue")))
-			return ERR_SET(r->err, false, "ratings: %s must be \"ok\" or \"issue\"",
-				       p->category[i].p);
+			return ERR_CODE(r->err, false, BREAKS_SCHEMA,
+					"ratings: %s must be \"ok\" or \"issue\"",
+					p->category[i].p);
 		if (str_is(rating, "issue") &&
 		    !is_listed(json_get(object, "issues"), p->category[i]))
 			r->out->n_unlisted++;
 	}
 	return json_size(ratings) == (size_t)p->n_category ||
-	       ERR_SET(r->err, false, "ratings has an unknown category");
+	       ERR_CODE(r->err, false, BREAKS_SCHEMA, "ratings has an unknown category");
 }
 
 static bool has_only_known_members(const struct parser *r, const struct json *object)
@@ -224,7 +217,7 @@ static bool read_object(const struct parser *r, const struct json *object)
 	    !read_score(r, object) || !read_verdict(r, object) || !read_ratings(r, object))
 		return false;
 	if (json_get(object, "reasons") && !read_str(r, object, "reasons", &out->reasons))
-		return wrong_type(r, object, "reasons", "a string or absent");
+		return format_wrong_type(object, "reasons", "a string or absent", r->err);
 	if (!has_only_known_members(r, object))
 		return false;
 	if (draft->figures.n_derived > 0 &&
@@ -279,12 +272,12 @@ static bool read_json(const struct parser *r, struct str response)
 		return false;
 	if (!r->out->pass)
 		return !names_verdict(r->a, around.after) ||
-		       ERR_SET(r->err, false, UNWRAP_TEXT_FOLLOWS);
+		       ERR_CODE(r->err, false, BREAKS_SCHEMA, UNWRAP_TEXT_FOLLOWS);
 	/* Any other text could retract a pass, in any wording and any language. */
 	if (!around.is_bare)
-		return ERR_SET(r->err, false,
-			       "there is text outside the JSON object; nothing may come before or "
-			       "after it");
+		return ERR_CODE(r->err, false, BREAKS_SCHEMA,
+				"there is text outside the JSON object; nothing may come before or "
+				"after it");
 	return !says_fail(r->a, r->out->reasons) ||
 	       ERR_SET(r->err, false, "the verdict is \"pass\", but the text says \"fail\"");
 }
@@ -303,8 +296,8 @@ static bool read_text(const struct parser *r, struct str response)
 			      arena_printf(r->a, FORMAT_NO_DEFECTS " %s", r->nonce->text));
 	if (r->out->pass)
 		return true;
-	if (text.n == 0)
-		return ERR_SET(r->err, false, "the response is empty");
+	if (!unwrap_has_answer(response, r->err))
+		return false;
 	if (str_has(text_lower(r->a, text), "no_defects"))
 		return ERR_SET(r->err, false,
 			       FORMAT_NO_DEFECTS
@@ -324,10 +317,14 @@ void critique_read(struct arena *a, const struct profile *profile, const struct 
 	const struct parser r = {a, profile, job, nonce, draft, out, &err};
 
 	*out = (struct critique){.valid = true, .score = -1, .shape = N_SHAPES};
-	if (!(profile->critique == CRITIQUE_TEXT ? read_text : read_json)(&r, response))
-		*out = (struct critique){.invalid_reason = arena_str(a, str_c(err.text)),
+	if (!(profile->critique == CRITIQUE_TEXT ? read_text : read_json)(&r, response)) {
+		const struct rejection why = rejection_of_error(a, &err);
+
+		*out = (struct critique){.invalid_reason = why.reason,
+					 .breaks_schema = why.breaks_schema,
 					 .score = -1,
 					 .shape = N_SHAPES};
+	}
 	out->is_rulings_only = draft->is_rulings_only;
 }
 

@@ -39,53 +39,106 @@ static void read_supplied_draft(const struct history *history, struct parsed_res
 	}
 }
 
-/* Tells the repeated call, and the user, which member a response in the wrong format lacks. */
-static void name_missing_member(const struct history *history, const struct call *call,
-				struct str text, struct parsed_response *out)
+/* ---- rejections ---- */
+
+static struct rejection with_detail(struct arena *a, struct str code, struct str detail)
 {
-	if (out->defects.kinds != DEFECT(DEFECT_FORMAT).kinds)
-		return;
-	out->missing = answer_find_missing(history, call, text);
-	out->defects.detail[DEFECT_FORMAT] = answer_explain_missing(history->arena, out->missing);
+	struct rejection rejection = rejection_of_code(a, code);
+
+	if (detail.n)
+		rejection.reason =
+			arena_printf(a, "%.*s: %.*s", STR_ARG(rejection.reason), STR_ARG(detail));
+	return rejection;
 }
 
-static void read_draft(const struct history *history, const struct call *call, struct str text,
-		       struct parsed_response *out)
+/* If a parser got no text, the worker or the API adapter may know why. */
+static struct rejection unparsable(const struct response *response, struct str reason,
+				   bool breaks_schema)
+{
+	if (response->is_for_another_call)
+		reason = STR_OF("nonce is not the nonce of this call; a cache or gateway may have "
+				"returned another job's text, so it is not stored");
+	else if (response->detail.n)
+		reason = response->detail;
+	return (struct rejection){STR("format"), reason, breaks_schema};
+}
+
+/* Explains out->defects, so that the repeated call and the audit trail get the same reason. */
+static void reject_text(struct arena *a, const struct response *response, struct str code,
+			bool breaks_schema, struct parsed_response *out)
+{
+	struct str *detail = out->defects.detail;
+
+	if (detail[DEFECT_FORMAT].p) {
+		out->rejection = unparsable(response, detail[DEFECT_FORMAT], breaks_schema);
+		out->rejection.code = code;
+		detail[DEFECT_FORMAT] = out->rejection.reason;
+	} else {
+		out->rejection = with_detail(a, code,
+					     detail[DEFECT_CHECK].p ? detail[DEFECT_CHECK]
+								    : detail[DEFECT_FORMULA]);
+	}
+}
+
+/* The words of a refusal or of a filter's error are a raw response, so they are left out. */
+static struct rejection incomplete(struct arena *a, const struct response *response)
+{
+	const bool is_raw = response->class == RESPONSE_refused ||
+			    (response->class == RESPONSE_blocked && !response->finish_reason.p);
+
+	return with_detail(a, str_c(response_class_names[response->class]),
+			   is_raw ? str_c(NULL) : response->detail);
+}
+
+/* ---- the parsers ---- */
+
+static void read_draft(const struct history *history, const struct call *call,
+		       const struct response *response, struct parsed_response *out)
 {
 	struct answer answer;
+	struct rejection why;
 
-	out->defects = answer_read(history, call, text, &answer)
-			       ? history_find_defects(history, &answer)
-			       : DEFECT(DEFECT_FORMAT);
-	if (!out->defects.kinds)
+	if (!answer_read(history, call, response->text, &answer, &why)) {
+		out->defects = FORMAT_DEFECT(why.reason);
+		reject_text(history->arena, response, why.code, why.breaks_schema, out);
+		return;
+	}
+	out->defects = history_find_defects(history, &answer);
+	if (out->defects.kinds)
+		reject_text(history->arena, response, STR_OF("format"), false, out);
+	else
 		out->draft = first_draft(history, &answer, ORIGIN_generated);
-	name_missing_member(history, call, text, out);
 }
 
-static void read_edits(const struct history *history, const struct call *call, struct str text,
-		       struct parsed_response *out)
+static void read_edits(const struct history *history, const struct call *call,
+		       const struct response *response, struct parsed_response *out)
 {
+	const struct str text = response->text;
 	struct refinement *refinement = history->refinement;
 	struct refinement_result *result = arena_alloc(history->arena, sizeof(*result));
 
 	out->defects = call->is_repair ? repair_apply(history, refinement, call, text, result)
 				       : refinement_apply(history, refinement, call, text, result);
-	name_missing_member(history, call, text, out);
-	if (out->missing.p)
-		result->rejected = out->missing;
+	if (result->rejected.p)
+		reject_text(history->arena, response, result->rejected, result->breaks_schema, out);
 	out->refinement = result;
 	out->draft = refinement->result;
 	if (!call->is_repair || !out->defects.kinds) /* a discarded repair keeps none */
 		out->edit = refinement_edits(history->arena, refinement, &out->n_edit);
 }
 
-static void read_critique(const struct history *history, const struct call *call, struct str text,
-			  struct parsed_response *out)
+static void read_critique(const struct history *history, const struct call *call,
+			  const struct response *response, struct parsed_response *out)
 {
 	struct critique *critique = arena_alloc(history->arena, sizeof(*critique));
 
-	critique_read(history->arena, history->profile, history->job, &call->nonce, text,
+	critique_read(history->arena, history->profile, history->job, &call->nonce, response->text,
 		      &history->draft[call->draft_no], critique);
+	if (!critique->valid) {
+		out->rejection =
+			unparsable(response, critique->invalid_reason, critique->breaks_schema);
+		critique->invalid_reason = out->rejection.reason;
+	}
 	critique->draft_no = call->draft_no;
 	out->critique = critique;
 }
@@ -106,17 +159,23 @@ static void read_findings(const struct history *history, const struct call *call
 			.reasons = text_to_utf8(history->arena, response->text),
 			.tool = tool->name,
 			.score = -1};
+	if (response->class == RESPONSE_complete && !findings->valid)
+		out->rejection = unparsable(response, findings->invalid_reason, false);
 	findings->draft_no = call->draft_no;
 	out->critique = findings;
 }
 
-static void read_comparison(const struct history *history, const struct call *call, struct str text,
-			    struct parsed_response *out)
+static void read_comparison(const struct history *history, const struct call *call,
+			    const struct response *response, struct parsed_response *out)
 {
 	struct comparison *comparison = arena_alloc(history->arena, sizeof(*comparison));
 
 	comparison->first_no = call->draft_no;
-	(void)compare_read(history->arena, text, &call->nonce, comparison);
+	if (!compare_read(history->arena, response->text, &call->nonce, comparison)) {
+		out->rejection =
+			unparsable(response, comparison->invalid_reason, comparison->breaks_schema);
+		comparison->invalid_reason = out->rejection.reason;
+	}
 	out->comparison = comparison;
 }
 
@@ -125,18 +184,22 @@ static void read_response(const struct history *history, const struct call *call
 {
 	out->reasoning_tokens = cap_reasoning_tokens(history, call, response);
 	out->was_prompt_truncated = prompt_was_truncated(history, call, response);
-	if (out->was_prompt_truncated || response->class != RESPONSE_complete)
+	if (out->was_prompt_truncated)
+		out->rejection = rejection_of_code(history->arena, STR_OF("prompt_truncated"));
+	else if (response->class != RESPONSE_complete)
+		out->rejection = incomplete(history->arena, response);
+	if (out->rejection.code.p)
 		return;
 	if (call->role == ROLE_GENERATOR)
 		out->referral = answer_read_referral(history, call, response->text);
 	if (call->role == ROLE_REFINER || call->is_repair)
-		read_edits(history, call, response->text, out);
+		read_edits(history, call, response, out);
 	else if (call->role == ROLE_GENERATOR)
-		read_draft(history, call, response->text, out);
+		read_draft(history, call, response, out);
 	else if (call->want == WANT_COMPARISON)
-		read_comparison(history, call, response->text, out);
+		read_comparison(history, call, response, out);
 	else
-		read_critique(history, call, response->text, out);
+		read_critique(history, call, response, out);
 }
 
 struct parsed_response parsed_response_of(struct history *history, const struct call *open,

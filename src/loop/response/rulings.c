@@ -22,7 +22,8 @@ static bool read_ruling(struct arena *a, const struct json *item, struct passage
 	if (!json_get_str(item, "reason", &reason) || text_trim(reason).n == 0)
 		return ERR_SET(err, false, "passage %d has no reason", (int)no);
 	if (!json_get_bool(item, "can_stand", &can_stand))
-		return ERR_SET(err, false, "passage %d: can_stand must be true or false", (int)no);
+		return ERR_CODE(err, false, BREAKS_SCHEMA,
+				"passage %d: can_stand must be true or false", (int)no);
 	ruling[no - 1] = (struct ruling){
 		.passage = asked.item[no - 1],
 		.kind = can_stand ? RULING_cleared : RULING_wrong,
@@ -34,7 +35,8 @@ static bool read_rulings(struct arena *a, const struct json *array, struct passa
 			 struct ruling *ruling, struct err *err)
 {
 	if (json_kind(array) != JSON_ARRAY)
-		return ERR_SET(err, false, "must be an array with one entry for each passage");
+		return ERR_CODE(err, false, BREAKS_SCHEMA,
+				"must be an array with one entry for each passage");
 	for (size_t i = 0; i < json_size(array); i++)
 		if (!read_ruling(a, json_item(array, i), asked, ruling, err))
 			return false;

@@ -5,6 +5,7 @@
 #include "loop/unwrap.h"
 
 #include "base/text/text.h"
+#include "loop/rejection.h"
 #include "loop/response/reasoning.h"
 
 #include <strings.h>
@@ -107,6 +108,14 @@ bool unwrap_is_text(struct str response, struct err *err)
 	       ERR_SET(err, false, "the response is not UTF-8 text");
 }
 
+bool unwrap_has_answer(struct str response, struct err *err)
+{
+	if (text_trim(response).n == 0)
+		return ERR_SET(err, false, "the response is empty");
+	return text_trim(reasoning_cut(response)).n > 0 ||
+	       ERR_SET(err, false, "the response has only reasoning, and no answer after it");
+}
+
 bool unwrap_object(struct str response, struct json **object, struct str *text, enum shape *shape,
 		   struct err *err)
 {
@@ -122,6 +131,10 @@ bool unwrap_object(struct str response, struct json **object, struct str *text, 
 	*object = NULL;
 	if (!find_object(response, object, text, &has_reasoning, err)) {
 		json_free(*object);
+		if (str_starts(str_trim(response), "\"{"))
+			err_set(err, ST_INVALID, "the JSON object is encoded twice, as a string");
+		if (unwrap_has_answer(response, err))
+			err_set_code(err, BREAKS_SCHEMA);
 		return false;
 	}
 
@@ -132,7 +145,8 @@ bool unwrap_object(struct str response, struct json **object, struct str *text, 
 	*shape = shape_of(before, after, has_reasoning);
 	if (is_nested(before, after)) {
 		json_free(*object);
-		return ERR_SET(err, false, "the JSON object stands in an array or in quotes");
+		return ERR_CODE(err, false, BREAKS_SCHEMA,
+				"the JSON object stands in an array or in quotes");
 	}
 	return true;
 }

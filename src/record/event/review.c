@@ -259,6 +259,17 @@ static void put_preview(struct json_out *o, const struct history *history, const
 	answer_put(o, "preview", "preview_fields", &preview);
 }
 
+static void put_rejected_response(struct json_out *o, const struct history *history,
+				  bool with_content)
+{
+	json_open(o, "rejected_response", '{');
+	json_put_str(o, "role", str_c(role_names[history->rejected_role]));
+	json_put_str(o, "code", history->rejection.code);
+	if (with_content)
+		json_put_str(o, "reason", history->rejection.reason);
+	json_close(o, '}');
+}
+
 void event_put_review(struct json_out *o, const struct ending *ending, bool with_content)
 {
 	const struct history *history = ending->history;
@@ -284,6 +295,8 @@ void event_put_review(struct json_out *o, const struct ending *ending, bool with
 		      with_content);
 	if (history->n_rejected)
 		json_put_strs(o, "rejected_refinements", history->rejected, history->n_rejected);
+	if (history->rejection.code.p)
+		put_rejected_response(o, history, with_content);
 	if (history->n_tool_result)
 		put_critiques(o, history, "tools", history->tool_result, history->n_tool_result,
 			      with_content);

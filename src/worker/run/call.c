@@ -308,12 +308,20 @@ static bool note_reply(struct run *r, const struct reply *reply, const struct re
  * But a gateway can mix up responses, and then another call's nonce gives that away. */
 static struct response read_live(struct run *r, struct reply *reply)
 {
-	const struct response response = permit_read(&r->permit, r->arena, reply);
+	const struct runs_config *config = &r->runs->config;
+	struct response response = permit_read(&r->permit, r->arena, reply);
 
+	if (config->hooks->replied)
+		config->hooks->replied(
+			config->owner, r->job_no, &response,
+			redact_error_body(r->arena, r->permit.service->credential, &reply->http));
 	if (r->request.call->role == ROLE_TOOL || !loop_is_for_another_call(r->loop, &response))
 		return response;
 	reply->http.body = redact_text(r->arena, reply->http.body);
-	return permit_read(&r->permit, r->arena, reply);
+	response = permit_read(&r->permit, r->arena, reply);
+	response.text = STR_OF(""); /* or the note in its place could pass for a critique */
+	response.is_for_another_call = true;
+	return response;
 }
 
 enum run_state call_replied(struct run *r, const struct run_event *event)

@@ -225,4 +225,4 @@ def test_stop_reasons_are_in_the_database(stack):
         and found["max_iterations"] == "escalated"
         and found["poison"] == "failed"
     )
-    assert len(found) == 32
+    assert len(found) == 34

@@ -41,7 +41,7 @@ TRAILS = {
     "nonsense_once": ("no_issues", FIRST_PASSES),
     "nonsense": ("critique_invalid", [(1, "generated", [], None, None, None, True)]),
     "contradiction": ("unactionable", [(1, "generated", [], 40, "pass", 0, True)]),
-    "refused": ("model_refusal", [(None, None, None, None, None, None, False)]),
+    "refused": ("content_filter", [(None, None, None, None, None, None, False)]),
 }
 
 

@@ -215,6 +215,24 @@ def run_try(stack, ids, *options):
     return done.stdout
 
 
+@pytest.mark.parametrize(
+    "id, role, code, reason",
+    [
+        ("full", "refiner", "missing:edits", "edits is missing"),
+        ("unruled", "critic", "format", "issues is missing"),
+    ],
+)
+def test_a_rejected_response_has_one_reason_everywhere(stack, ui, events, id, role, code, reason):
+    query = """SELECT role, rejected, rejected_reason FROM draftmill.v_call
+        WHERE job_no = %s AND rejected IS NOT NULL"""
+    assert stack.sql(query, [number_of(stack, id)]) == [(role, code, reason)] * 2
+    assert events[id]["rejected_response"] == dict(role=role, code=code, reason=reason)
+    assert "rejected_response" not in events["wrong"]
+    assert reason in review_page(ui, id).text
+    assert job_page(ui, id).text.count(reason) == 2
+    assert stack.draftmill("show", id).stdout.count(reason) == 2
+
+
 @pytest.mark.parametrize("id", SCRIPTS)
 def test_every_reader_has_each_open_objection_once(stack, ui, events, id):
     marked, expected = SHOWN[id]

@@ -468,7 +468,7 @@ def test_fencing_against_a_swapped_draft(stack):
     """The jobs are identical, and so is all of their requests that a provider can cache."""
     own, _ = run(stack, draft(RIGHT), PASS).calls
     swapped = run(stack, *[draft(RIGHT)(own)] * 2)
-    assert swapped.end == ("escalated", "model_refusal") and swapped.text is None
+    assert swapped.end == ("escalated", "response_invalid") and swapped.text is None
     calls = own, *swapped.calls
     assert len({call.nonce for call in calls}) == 3
     assert len({(call.system, json.dumps(call.request["response_format"])) for call in calls}) == 1

@@ -179,7 +179,7 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
         "Evaluate the draft.",
         "Evaluate the draft with care.",
     )
-    # The model refuses every request with the new prompt.
+    # A filter blocks every request with the new prompt.
     stack.model.control(fail="filter", of="with care", latency_ms=-1)
     worker = stack.start_worker()
     assert set(wait_ended(stack, *ids).values()) == {("passed", "no_issues")}
@@ -187,7 +187,7 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     send(stack, *(job(id, batch="moved") for id in ids))
     new = next(f"new-{i}" for i in range(20) if arm_of(f"new-{i}") == "plain")
     send(stack, job(new, batch="moved"))
-    assert wait_ended(stack, new)[new] == ("escalated", "model_refusal")
+    assert wait_ended(stack, new)[new] == ("escalated", "content_filter")
     assert (
         stack.sql(
             "SELECT id, arm, profile_sha FROM draftmill.job WHERE id LIKE 'moved-%%' ORDER BY id"
@@ -205,7 +205,7 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
 
 
 def test_try_uses_the_requested_arm(own_stack):
-    """The model refuses the prompt of the strict arm's critic."""
+    """A filter blocks the prompt of the strict arm's critic."""
     stack = add_arms(own_stack)
     stack.model.control(fail="filter", of="into individual claims")
     words = ["try", "--config", stack.config]
@@ -215,7 +215,7 @@ def test_try_uses_the_requested_arm(own_stack):
         )
         assert arm in done.stdout.splitlines()[0]
         assert done.returncode == status, done.stdout + done.stderr
-        assert ("model_refusal" in done.stdout) == (arm == "strict")
+        assert ("content_filter" in done.stdout) == (arm == "strict")
     done = stack.draftmill(*words, "--arm", "strikt", input=json.dumps(job("tried")), check=False)
     assert done.returncode == 64
     golden(done.stderr)

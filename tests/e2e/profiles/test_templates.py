@@ -188,7 +188,7 @@ def test_each_language_has_its_template(stack):
 
 def test_a_response_with_a_placeholder_is_never_a_draft(stack):
     send(stack, message("echoed", {"plan": "{{pay_url}}"}))  # the model copies the plan
-    assert wait_outcome(stack, "echoed") == {"echoed": ("escalated", "model_refusal")}
+    assert wait_outcome(stack, "echoed") == {"echoed": ("escalated", "response_invalid")}
     event = last_event(stack, "echoed", "opened")
     assert (event["n_calls"], event["drafts"], "preview" in event) == (2, [], False)
 

@@ -213,7 +213,7 @@ def test_a_rerun_keeps_it_and_a_round_does_not(stack, worker):
         "--batch",
         "review",
         "--reason",
-        "model_refusal",
+        "content_filter",
         env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")},
     )
     wait_outcomes(stack, "redone", 2)

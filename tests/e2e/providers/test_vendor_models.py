@@ -59,7 +59,8 @@ def write(stack, *flags, scenario="clean", **fields):
     assert done.returncode in (0, 1), done.stdout + done.stderr
     with open(out, encoding="utf-8") as file:
         event = json.load(file)
-    assert done.returncode == 0 or event["reason"] in done.stdout
+    reason = "Rejected " if event["stop_reason"] == "response_invalid" else event.get("reason")
+    assert done.returncode == 0 or reason in done.stdout
     return event, event["n_calls"]
 
 
@@ -125,8 +126,8 @@ def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
             for provider in PROVIDERS
             for slip in ("empty", "broken")
         ),
-        ("openai", "empty", 2, ("model_refusal", 2)),
-        ("gemini", "broken", 2, ("model_refusal", 2)),
+        ("openai", "empty", 2, ("response_invalid", 2)),
+        ("gemini", "broken", 2, ("response_invalid", 2)),
     ],
 )
 def test_a_malformed_response_is_retried_once(provider, slip, count, end):
@@ -138,7 +139,7 @@ def test_a_malformed_response_is_retried_once(provider, slip, count, end):
 
 @pytest.mark.parametrize(
     "failing, end",
-    [({0}, ("no_issues", 3)), ({1}, ("no_issues", 3)), ({0, 1}, ("model_refusal", 2))],
+    [({0}, ("no_issues", 3)), ({1}, ("no_issues", 3)), ({0, 1}, ("response_invalid", 2))],
 )
 def test_a_response_that_violates_the_schema_is_discarded_and_retried_once(failing, end):
     numbers = itertools.count()

@@ -124,7 +124,7 @@ def test_fields_and_the_envelope_stay(stack):
     "script, limits, reason",
     [
         ("echo", {}, "no_progress"),
-        ("refused", {}, "model_refusal"),
+        ("refused", {}, "content_filter"),
         ("clean", {"max_total_tokens": 1}, "budget"),
     ],
 )

@@ -169,7 +169,7 @@ def test_a_possibly_billed_attempt_is_charged_and_retried(stack, fault, class_):
 def test_a_content_filter_ends_only_its_own_job(stack):
     before = stack.model.stats()["requests"]
     stack.model.control("filter", count=1)
-    assert run(stack, "filtered") == ("escalated", "model_refusal")
+    assert run(stack, "filtered") == ("escalated", "content_filter")
     assert stack.model.stats()["requests"] - before == 1
     rows = stack.sql(
         "SELECT class, http_status FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id ="

@@ -1,0 +1,139 @@
+/*
+ * cmd/try/rejections.c - explains each rejected response of a job, even if its retry succeeded.
+ *
+ *	Rejected generator (llama3), 2 times: no JSON object in the response
+ *	Response Sure! Here is the email: ...
+ *	Hint     the server seems to ignore the JSON schema; ...
+ *
+ * A faulty server fails every job alike, so a reason comes with its response only the first few
+ * times, and a hint is printed once.
+ */
+#include "try.h"
+
+#include <ctype.h>
+
+enum { TEXT_BYTES_MAX = 300, BODY_BYTES_MAX = 600, LINES_MAX = 8, RESPONSES_PER_REASON = 3 };
+
+/* Consecutive responses of one role that were rejected for the same reason. */
+struct rejected_response {
+	struct rejected_response *next;
+	struct str caller, reason;
+	struct str start, hint; /* of the first one; either may be absent */
+	int n;
+};
+
+struct printed_note {
+	struct printed_note *next;
+	struct str text;
+	int n;
+};
+
+static struct str start_of(struct arena *a, struct str text, size_t max)
+{
+	struct str start = str_cut(text, max);
+
+	for (size_t i = 0, n_lines = 0; i < start.n; i++)
+		if (start.p[i] == '\n' && ++n_lines == LINES_MAX)
+			start.n = i;
+	return arena_printf(a, "%.*s%s", STR_ARG(start), start.n < text.n ? "..." : "");
+}
+
+void try_keep_response(struct trial *trial, struct trial_job *job, const struct response *response,
+		       struct str body)
+{
+	const struct str text =
+		str_trim(response->class == RESPONSE_refused ? response->detail : response->text);
+
+	if (!body.p)
+		job->response = str_c(text.n ? "(it quotes the key)" : NULL);
+	else if (text.n)
+		job->response = start_of(trial->cmd->a, text, TEXT_BYTES_MAX);
+	else /* the body shows what came instead of a text */
+		job->response = start_of(trial->cmd->a, body, BODY_BYTES_MAX);
+}
+
+static struct str schema_hint(struct arena *a, const struct model *model)
+{
+	const bool has_json_mode = model->api->schema_modes & 1 << SCHEMA_MODE_JSON_OBJECT;
+
+	if (model->schema_mode == SCHEMA_MODE_NONE)
+		return str_c(NULL);
+	if (model->schema_mode == SCHEMA_MODE_JSON_OBJECT)
+		return arena_printf(a,
+				    "json_object does not enforce the format; try setting "
+				    "models.%.*s.schema_mode to json_schema or none",
+				    STR_ARG(model->name));
+	return arena_printf(a,
+			    "the server seems to ignore the JSON schema; set "
+			    "models.%.*s.schema_mode to %s, which puts the format into the prompt",
+			    STR_ARG(model->name), has_json_mode ? "json_object or none" : "none");
+}
+
+void try_add_rejection(struct trial *trial, struct trial_job *job, const struct loop_output *out)
+{
+	struct arena *a = trial->cmd->a;
+	const struct rejection *why = &out->parsed->rejection;
+	const struct str caller = out->role == ROLE_TOOL
+					  ? arena_str(a, out->model->id)
+					  : arena_printf(a, "%s (%.*s)", role_names[out->role],
+							 STR_ARG(out->model->id));
+	struct rejected_response **end = &job->rejected, *last = NULL;
+
+	for (; *end; end = &last->next)
+		last = *end;
+	if (last && str_eq(last->caller, caller) && str_eq(last->reason, why->reason)) {
+		last->n++;
+		return;
+	}
+	*end = arena_alloc(a, sizeof(**end));
+	**end = (struct rejected_response){.caller = caller,
+					   .reason = arena_str(a, why->reason),
+					   .start = job->response,
+					   .hint = why->breaks_schema ? schema_hint(a, out->model)
+								      : str_c(NULL),
+					   .n = 1};
+}
+
+/* Returns how often it has been called with this text, including now. Borrows the text. */
+static int count_note(struct trial *trial, struct str text)
+{
+	struct printed_note *note = trial->printed;
+
+	while (note && !str_eq(note->text, text))
+		note = note->next;
+	if (!note) {
+		note = arena_alloc(trial->cmd->a, sizeof(*note));
+		*note = (struct printed_note){.next = trial->printed, .text = text};
+		trial->printed = note;
+	}
+	return ++note->n;
+}
+
+/* Reasons that differ only in a number, such as a byte offset, are of one kind. */
+static struct str kind_of(struct arena *a, const struct rejected_response *r)
+{
+	struct buf kind = BUF(SIZE_MAX / 2);
+
+	buf_str(&kind, r->caller);
+	for (size_t i = 0; i < r->reason.n; i++)
+		if (!isdigit((unsigned char)r->reason.p[i]))
+			buf_putc(&kind, r->reason.p[i]);
+	return arena_take(a, &kind);
+}
+
+void try_put_rejections(struct trial *trial, struct trial_job *job)
+{
+	struct arena *a = trial->cmd->a;
+
+	for (const struct rejected_response *r = job->rejected; r; r = r->next) {
+		const char *times = r->n > 1 ? arena_printf(a, ", %d times", r->n).p : "";
+
+		try_put_note(job, "Rejected",
+			     arena_printf(a, "%s%s: %s", r->caller.p, times, r->reason.p));
+		if (r->start.n &&
+		    (trial->is_verbose || count_note(trial, kind_of(a, r)) <= RESPONSES_PER_REASON))
+			try_put_note(job, "Response", r->start);
+		if (r->hint.p && count_note(trial, r->hint) == 1)
+			try_put_note(job, "Hint", r->hint);
+	}
+}

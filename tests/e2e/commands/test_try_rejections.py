@@ -1,0 +1,163 @@
+"""The output of `try` alone leads to the cause when a server misbehaves toward any role."""
+import json
+import re
+
+import pytest
+import stand_in
+from stack import REGULAR_BUILD
+
+OTHER_NONCE = "d41c07be92a5"
+TOOL_CALLS = [{"type": "function", "function": {"name": "write"}}]
+USAGE = {"prompt_tokens": 900, "completion_tokens": 50}
+MEMBER = {"generator": "body", "critic": "issues", "refiner": "edits"}
+
+
+def chat(content, finish="stop", **members):
+    text = json.dumps(content) if isinstance(content, dict) else content
+    choice = {"message": {"content": text, **members}, "finish_reason": finish}
+    return 200, json.dumps({"choices": [choice], "usage": USAGE})
+
+
+def error(status, message):
+    return status, json.dumps({"error": {"message": message}})
+
+
+# Each fault turns a good object and its main member into a response. The reason follows, then
+# a part of the response as it is printed, and whether the server has ignored the schema.
+RETRIED = {
+    "prose": (lambda o, m: chat("Sure!\n\x1b[2J"), "no JSON object", "Sure!", True),
+    "own shape": (lambda o, m: chat({"email": "Hi"}), "nonce is missing", '"email"', True),
+    "missing": (
+        lambda o, m: chat({key: o[key] for key in o if key != m}),
+        "MEMBER is missing",
+        '{"nonce"',
+        True,
+    ),
+    "wrong type": (lambda o, m: chat({**o, m: 7}), "MEMBER is integer, must be", ": 7", True),
+    "chatter": (
+        lambda o, m: chat(f"Here:\n```json\n{json.dumps(o)}\n```\nFill in {{name}}."),
+        "not exactly one JSON object",
+        "Here:",
+        True,
+    ),
+    "cut": (lambda o, m: chat(json.dumps(o)[:30]), "not a valid JSON object", '{"nonce"', True),
+    "double": (lambda o, m: chat(json.dumps(json.dumps(o))), "encoded twice", '"{', True),
+    "placeholder": (lambda o, m: chat({**o, "nonce": "NONCE"}), "not the nonce", "NONCE", False),
+    "mixed up": (lambda o, m: chat({**o, "nonce": OTHER_NONCE}), "not stored", OTHER_NONCE, False),
+    "think": (lambda o, m: chat("<think>Hmm.</think>"), "only reasoning", "<think>Hmm", False),
+    "empty": (lambda o, m: chat(""), "the response is empty", '"content":""', False),
+    "reasoning": (lambda o, m: chat(None, reasoning_content="Hm"), "only reasoning", "Hm", False),
+    "tool": (lambda o, m: chat(None, tool_calls=TOOL_CALLS), "a tool call", '"write"', False),
+}
+
+# A response, and what `try` prints for it.
+FINAL = {
+    "refusal": (chat(None, refusal="I cannot."), "(model_refusal)", "Response I cannot."),
+    "filter": (chat("", "content_filter"), "(content_filter)", "a content filter blocked"),
+    "odd end": (chat("Hi", "odd"), "(response_invalid)", "finish_reason odd"),
+    "tool end": (chat(None, "tool_calls", tool_calls=TOOL_CALLS), "finish_reason tool_calls"),
+    "length": (chat('{"nonce', "length"), "(truncated)", "cut off at the length limit"),
+    "no schemas": (error(400, "response_format is unknown"), "response_format is", "schema_mode"),
+    "bad key": (error(401, "Wrong key"), "Wrong key", "providers.openai.key"),
+    "no model": (error(404, "No such model"), "No such model", "base_url"),
+}
+
+# These wait for a probe, and never reach the parser of a role.
+UNREADABLE = {
+    "html": ((200, "<html>Sign in</html>"), "not JSON", "Sign in", "base_url"),
+    "stream": ((200, "data: {}\n\n"), "stream: true"),
+    "other api": ((200, '{"content":[],"stop_reason":"end_turn"}'), "end_turn", "openai API"),
+}
+
+
+def good_response(prompt, schema):
+    """Returns the role and its members. The critic flags one word, which the refiner replaces."""
+    if "edits" in schema["properties"]:
+        return "refiner", {"edits": [{"span": 1, "text": "kindly"}]}
+    if "score" not in schema["properties"]:
+        body = "Dear Ann, thank you for your order. We gruffly ask you to confirm it. "
+        body += "Your parcel is packed and will leave our warehouse as soon as we hear from you."
+        return "generator", {"subject": "Your order", "body": body}
+    critique = stand_in.critique(prompt, schema)
+    if "gruffly" in prompt:
+        issue = {"category": "tone", "snippet": "gruffly", "suggestion": "Rude.", "severity": 5}
+        critique.update(issues=[issue], score=40, verdict="fail")
+    return "critic", critique
+
+
+class Handler(stand_in.Handler):
+    def respond(self, request, prompt, schema):
+        project = self.server.project
+        role, members = good_response(prompt, schema)
+        good = {"nonce": prompt.split()[-1], **members}
+        if role != project.role:
+            return chat(good)
+        user = request["messages"][-1]["content"]
+        if "Your last response" in user:
+            project.calls.append((user[user.index("Your last response") :], schema))
+            if project.recovers:
+                return chat(good)
+        return project.fault(good, MEMBER[role])
+
+
+@pytest.fixture(scope="module")
+def project(tmp_path_factory):
+    with stand_in.Project(REGULAR_BUILD, tmp_path_factory.mktemp("project"), None) as made:
+        made.server.RequestHandlerClass = Handler
+        rows = "".join(f"A-{no},Ann\n" for no in range(8))
+        made.init(
+            f"id,name\n{rows}",
+            "--id=id",
+            "--to=none",
+            "--columns=name",
+            "--require=name",
+            "--keep=all",
+            "--task=Ask the customer to confirm the order.",
+        )
+        yield made
+
+
+def try_with(project, role, fault, recovers=False, n_jobs=1):
+    project.role, project.fault, project.recovers = role, fault, recovers
+    done = project.run("try", f"--first={n_jobs}", "rows.csv")
+    return done.stderr + done.stdout
+
+
+@pytest.mark.parametrize("role", MEMBER)
+def test_the_user_and_the_retry_get_the_same_reason(project, role):
+    for name, (fault, expected, start, ignores_schema) in RETRIED.items():
+        output = try_with(project, role, fault)
+        found = re.search(rf"Rejected {role} \S+, 2 times: (.*)\n  Response (.*)", output)
+        assert found, (name, output)
+        assert expected.replace("MEMBER", MEMBER[role]) in found[1] and start in found[2], output
+        assert ("schema_mode" in output) == ignores_schema, output
+        assert "refus" not in output and "\x1b" not in output
+        [(retry, schema)] = project.calls
+        assert re.search(rf"<<<(\w+)\n{re.escape(found[1])}\n\1>>>", retry), retry
+        assert all(f'"{member}":' in retry for member in schema["properties"]), retry
+
+
+@pytest.mark.parametrize("role", MEMBER)
+def test_only_a_refusal_is_described_as_one(project, role):
+    for name, (response, *expected) in (FINAL | (UNREADABLE if role == "critic" else {})).items():
+        output = try_with(project, role, lambda o, m: response)
+        assert all(words in output for words in expected), output
+        assert ("refus" in output) == (name == "refusal"), output
+
+
+def test_a_successful_retry_is_reported_without_a_flood(project):
+    output = try_with(project, "generator", RETRIED["prose"][0], recovers=True, n_jobs=8)
+    assert "8 of 8 passed" in output
+    labels = re.findall(r"^  (Rejected|Response|Hint) ", output, re.M)
+    assert (
+        labels == ["Rejected", "Response", "Hint", *["Rejected", "Response"] * 2] + ["Rejected"] * 5
+    )
+
+
+def test_a_failed_tool_is_explained_by_its_last_line(project):
+    profile = project.profile.read_text()
+    tool = {"name": "schema", "command": ["/usr/bin/python3", "-c", "import findings"]}
+    project.profile.write_text(f"{profile}\ntools: {json.dumps([tool])}\n")
+    output = try_with(project, None, None)
+    project.profile.write_text(profile)
+    assert re.search(r"Error .*tool:schema failed: .*No module named 'findings'\n", output), output
