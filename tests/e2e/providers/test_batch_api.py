@@ -139,7 +139,10 @@ def test_a_refusal_counts_once_a_live_call_confirms_it(rig, form):
     batch = f"declined-{form}"
     jobs = letters(batch, "refused")
     rig.start(batch, jobs, "--budget", "1", form=form)
-    finish(rig, batch, jobs, budget_usd=1)
+    rig.finish(batch, jobs)
+    reason = "model_refusal" if form == ANTHROPIC else "content_filter"
+    assert ends(rig.stack, f"{batch}-") == {f"{batch}-0": ("escalated", reason)}
+    rig.check(batch, budget_usd=1)
     assert sizes(rig) == [1] and rig.transports(batch) == {"generator live": 1}
 
 
