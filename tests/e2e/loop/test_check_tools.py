@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 from golden import golden, lines_with
-from jobs import drain, ends, events, job, last_error, send, wait_ended
+from jobs import drain, ends, events, job, last_error, send
 from jsonschema import Draft202012Validator
 from manuals import runs
 from patience import Stalled, with_limits
@@ -250,7 +250,7 @@ def test_many_jobs_share_few_tools(stack, tools):
     ids = [f"ground-many-{i}" for i in range(30)]
     send(stack, *(job(id) for id in ids))
     drain(stack, env=env)
-    assert set(wait_ended(stack, *ids).values()) == {("passed", "no_issues")}
+    assert ends(stack, "ground-many-") == dict.fromkeys(ids, ("passed", "no_issues"))
 
 
 @needs_bubblewrap
