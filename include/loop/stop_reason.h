@@ -88,7 +88,7 @@
 	  "the draft did not pass within the allowed number of refinements", \
 	  "許された最後の回でも、批評者またはチェックにより合格しませんでした") \
 	X(request_too_large, escalated, \
-	  "too large: shorten the job, lower max_output_tokens or raise the account's limit", \
+	  "the job and its max_output_tokens are too large for the model or the account", \
 	  "大きすぎます。ジョブの短縮、max_output_tokens の削減、アカウント上限の引き上げのいずれかが必要です") \
 	X(budget, escalated, \
 	  "the next call could exceed the job's token or cost limit", \
