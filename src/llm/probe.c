@@ -102,9 +102,10 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 				    "models.%.*s.timeout_ms and the profile's limits.max_active_ms",
 				    STR_ARG(model->provider), STR_ARG(model->name));
 	if (class == RESPONSE_unreadable)
-		return arena_printf(
-			a, "providers.%.*s.base_url, and whether its server has the %s API",
-			STR_ARG(model->provider), model->api->name);
+		return arena_printf(a,
+				    "providers.%.*s.base_url, any proxy in between, and "
+				    "whether the server has the %s API",
+				    STR_ARG(model->provider), model->api->name);
 	if (class != RESPONSE_rejected)
 		return arena_printf(a, "providers.%.*s and whether its server is up",
 				    STR_ARG(model->provider));

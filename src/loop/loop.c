@@ -25,6 +25,7 @@
  */
 #include "action.h"
 
+#include "base/number/decimal.h"
 #include "charge.h"
 #include "job/kept.h"
 #include "job/stakes.h"
@@ -49,6 +50,7 @@ static bool is_sound_standard_text(const struct history *, const struct draft *)
 static bool passes_gate(const struct loop *, const struct draft *);
 static void next_candidate(struct loop *, const struct call *, enum stop_reason);
 static void repeat_call(struct loop *, const struct call *, struct defects, enum stop_reason);
+static void repeat_unactionable(struct loop *, const struct call *, const struct critique *);
 
 /* ---- the loop ---- */
 
@@ -213,8 +215,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 		if (call->is_repeat)
 			history->n_iterations++;
 		draft->is_rulings_only = false; /* so that the critic can say what is wrong */
-		loop->parsed.rejection = rejection_of_code(history->arena, STR_OF("unactionable"));
-		repeat_call(loop, call, DEFECT(DEFECT_UNACTIONABLE), STOP_unactionable);
+		repeat_unactionable(loop, call, critique);
 		return;
 	}
 	history->n_iterations++;
@@ -487,6 +488,29 @@ static void repeat_call(struct loop *loop, const struct call *call, struct defec
 	}
 	if (reason != STOP_NONE)
 		skip_or_give_up(loop, call, reason);
+}
+
+/* The general reason would puzzle anyone who sees the verdict "pass" from a critic that scores on
+ * another scale. */
+static void repeat_unactionable(struct loop *loop, const struct call *call,
+				const struct critique *critique)
+{
+	const struct profile *profile = loop->history.profile;
+	struct arena *a = loop->history.arena;
+	struct rejection *why = &loop->parsed.rejection;
+	struct defects defects = DEFECT(DEFECT_UNACTIONABLE);
+
+	*why = rejection_of_code(a, STR_OF("unactionable"));
+	if (critique->pass && critique->score >= 0 && critique->score < profile->pass_score) {
+		why->reason = arena_printf(
+			a,
+			"the verdict is \"pass\", but the score is %s of %lld, and passing takes %s",
+			decimal_format(critique->score * profile->score_max, SCORE_SCALE).text,
+			(long long)profile->score_max,
+			decimal_format(profile->pass_score * profile->score_max, SCORE_SCALE).text);
+		defects.detail[DEFECT_UNACTIONABLE] = why->reason;
+	}
+	repeat_call(loop, call, defects, STOP_unactionable);
 }
 
 /* A repeat needs a higher output cap, or the response would be truncated again. */

@@ -20,6 +20,7 @@
 
 enum {
 	PROGRESS_MS = 250,
+	SLOW_CALL_MS = 20 * SECOND_MS,
 	RATE_LIMIT_PATIENCE_MS = 5 * MINUTE_MS, /* without an answer to any call */
 };
 
@@ -35,6 +36,7 @@ struct driver {
 	int64_t limited_mono_ms;   /* the first rate limit since the last answer, or 0 */
 	int64_t announced_mono_ms; /* the end of the last wait that was announced */
 	bool has_reported[N_RESPONSE_CLASSES];
+	bool has_reported_slow_call;
 	bool is_interrupted, is_over;
 	int exit_status;
 };
@@ -122,10 +124,27 @@ static void advance(void *owner)
 		reactor_stop(d->reactor);
 }
 
+/* A server that hangs would otherwise leave the user without a word for minutes. */
+static void report_slow_call(struct driver *d, const struct trial_job *job)
+{
+	if (d->has_reported_slow_call || !job->sent_mono_ms ||
+	    clock_mono_ms() - job->sent_mono_ms < SLOW_CALL_MS)
+		return;
+	d->has_reported_slow_call = true;
+	progress_clear(&d->progress);
+	terminal_error(NULL, 0, "draftmill try",
+		       arena_printf(d->trial->cmd->a, "still waiting for the %s (%.*s) after %d s",
+				    role_names[job->call.role], STR_ARG(job->call.model->id),
+				    (int)(SLOW_CALL_MS / SECOND_MS))
+			       .p);
+}
+
 static void show_progress(void *owner)
 {
 	struct driver *d = owner;
 
+	for (int64_t i = d->n_printed; i < d->n_started; i++)
+		report_slow_call(d, &d->trial->job[i]);
 	progress_show_count(&d->progress, d->trial->n_ended, d->trial->n_job, "jobs");
 }
 
@@ -145,6 +164,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	struct trial *trial = d->trial;
 	struct trial_job *job = job_of(d, rows->step.job_no);
 
+	job->sent_mono_ms = 0; /* a deadline may have stopped the job during its call */
 	trial->spent_micro_usd += out->cost_micro_usd;
 	if (input_read(rows->step.input) == INPUT_responded) {
 		job->failure = job->error_body = str_c(NULL);
@@ -179,15 +199,20 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 static void attempt_began(void *owner, int64_t job_no, const struct call *call, struct str request)
 {
 	struct driver *d = owner;
+	struct trial_job *job = job_of(d, job_no);
 
-	calls_begin(d->trial, job_of(d, job_no), call, request);
+	job->call = *call;
+	job->sent_mono_ms = clock_mono_ms();
+	calls_begin(d->trial, job, call, request);
 }
 
 static void attempt_ended(void *owner, int64_t job_no, const struct loop_input *ending)
 {
 	struct driver *d = owner;
+	struct trial_job *job = job_of(d, job_no);
 
-	calls_end(d->trial, job_of(d, job_no), ending);
+	job->sent_mono_ms = 0;
+	calls_end(d->trial, job, ending);
 }
 
 static bool is_configuration_error(enum response_class class)
@@ -196,14 +221,16 @@ static bool is_configuration_error(enum response_class class)
 	       class == RESPONSE_too_large;
 }
 
-static struct str describe_failure(struct arena *a, const struct model *m,
+static struct str describe_failure(struct arena *a, const struct call *call,
 				   const struct response *response, int http_status)
 {
 	struct buf text = BUF(RESPONSE_BYTES_MAX);
 
-	buf_printf(&text, "a call to %.*s failed", STR_ARG(m->id));
-	if (!model_is_tool(m))
-		buf_printf(&text, ": %s", response_class_names[response->class]);
+	if (call->role == ROLE_TOOL)
+		buf_printf(&text, "a call to %.*s failed", STR_ARG(call->model->id));
+	else
+		buf_printf(&text, "the %s's call to %.*s failed: %s", role_names[call->role],
+			   STR_ARG(call->model->id), response_class_names[response->class]);
 	if (http_status)
 		buf_printf(&text, " (HTTP %d)", http_status);
 	if (response->detail.n)
@@ -252,7 +279,7 @@ static void attempt_failed(void *owner, int64_t job_no, const struct model *m,
 	struct arena *a = d->trial->cmd->a;
 	struct trial_job *job = job_of(d, job_no);
 
-	job->failure = describe_failure(a, m, response, http_status);
+	job->failure = describe_failure(a, &job->call, response, http_status);
 	if (d->trial->is_verbose)
 		terminal_say(&job->text, "  {}\n", job->failure);
 	if (model_is_tool(m) || d->exit_status != EXIT_DONE)

@@ -6,13 +6,14 @@
  *	Hint     the server seems to ignore the JSON schema; ...
  *
  * A faulty server fails every job alike, so a reason comes with its response only the first few
- * times, and a hint is printed once.
+ * times, and a hint is printed once for each role.
  */
 #include "try.h"
 
 #include <ctype.h>
 
 enum { TEXT_BYTES_MAX = 300, BODY_BYTES_MAX = 600, LINES_MAX = 8, RESPONSES_PER_REASON = 3 };
+enum { BYTES_PER_TOKEN_MAX = 12 }; /* three times the usual number */
 
 /* Consecutive responses of one role that were rejected for the same reason. */
 struct rejected_response {
@@ -38,12 +39,42 @@ static struct str start_of(struct arena *a, struct str text, size_t max)
 	return arena_printf(a, "%.*s%s", STR_ARG(start), start.n < text.n ? "..." : "");
 }
 
+/* These faults of a server look like a model that needs more tokens, or that ignores its prompt. */
+static struct str size_hint(struct arena *a, const struct call *call,
+			    const struct response *response)
+{
+	const bool is_truncated = response->class == RESPONSE_truncated;
+	const struct usage *usage = &response->usage;
+
+	if (is_truncated && str_trim(response->text).n < response->text.n / 2)
+		return arena_printf(a,
+				    "the response is mostly whitespace, so a higher limit will not "
+				    "help; try another models.%.*s.schema_mode",
+				    STR_ARG(call->model->name));
+	if (is_truncated && usage->out > 0 && usage->out < call->max_output_tokens / 2)
+		return arena_printf(a,
+				    "the server stopped after %lld of the %lld tokens that were "
+				    "allowed; check its own limit and context window, and "
+				    "models.%.*s.max_tokens_field",
+				    (long long)usage->out, (long long)call->max_output_tokens,
+				    STR_ARG(call->model->name));
+	if (response->class == RESPONSE_complete && usage->in > 0 &&
+	    usage->in < call->prompt_bytes / BYTES_PER_TOKEN_MAX)
+		return arena_printf(
+			a,
+			"the server counted only %lld tokens for a prompt of %lld bytes, "
+			"so it may have cut the prompt; check its context window",
+			(long long)usage->in, (long long)call->prompt_bytes);
+	return str_c(NULL);
+}
+
 void try_keep_response(struct trial *trial, struct trial_job *job, const struct response *response,
 		       struct str body)
 {
 	const struct str text =
 		str_trim(response->class == RESPONSE_refused ? response->detail : response->text);
 
+	job->size_hint = size_hint(trial->cmd->a, &job->call, response);
 	if (!body.p)
 		job->response = str_c(text.n ? "(it quotes the key)" : NULL);
 	else if (text.n)
@@ -90,7 +121,7 @@ void try_add_rejection(struct trial *trial, struct trial_job *job, const struct 
 					   .reason = arena_str(a, why->reason),
 					   .start = job->response,
 					   .hint = why->breaks_schema ? schema_hint(a, out->model)
-								      : str_c(NULL),
+								      : job->size_hint,
 					   .n = 1};
 }
 
@@ -109,15 +140,15 @@ static int count_note(struct trial *trial, struct str text)
 	return ++note->n;
 }
 
-/* Reasons that differ only in a number, such as a byte offset, are of one kind. */
-static struct str kind_of(struct arena *a, const struct rejected_response *r)
+/* Notes that differ only in a number, such as a byte offset, are of one kind. */
+static struct str kind_of(struct arena *a, struct str caller, struct str note)
 {
 	struct buf kind = BUF(SIZE_MAX / 2);
 
-	buf_str(&kind, r->caller);
-	for (size_t i = 0; i < r->reason.n; i++)
-		if (!isdigit((unsigned char)r->reason.p[i]))
-			buf_putc(&kind, r->reason.p[i]);
+	buf_str(&kind, caller);
+	for (size_t i = 0; i < note.n; i++)
+		if (!isdigit((unsigned char)note.p[i]))
+			buf_putc(&kind, note.p[i]);
 	return arena_take(a, &kind);
 }
 
@@ -131,9 +162,10 @@ void try_put_rejections(struct trial *trial, struct trial_job *job)
 		try_put_note(job, "Rejected",
 			     arena_printf(a, "%s%s: %s", r->caller.p, times, r->reason.p));
 		if (r->start.n &&
-		    (trial->is_verbose || count_note(trial, kind_of(a, r)) <= RESPONSES_PER_REASON))
+		    (trial->is_verbose ||
+		     count_note(trial, kind_of(a, r->caller, r->reason)) <= RESPONSES_PER_REASON))
 			try_put_note(job, "Response", r->start);
-		if (r->hint.p && count_note(trial, r->hint) == 1)
+		if (r->hint.p && count_note(trial, kind_of(a, r->caller, r->hint)) == 1)
 			try_put_note(job, "Hint", r->hint);
 	}
 }

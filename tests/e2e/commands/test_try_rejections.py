@@ -8,14 +8,14 @@ from stack import REGULAR_BUILD
 
 OTHER_NONCE = "d41c07be92a5"
 TOOL_CALLS = [{"type": "function", "function": {"name": "write"}}]
-USAGE = {"prompt_tokens": 900, "completion_tokens": 50}
 MEMBER = {"generator": "body", "critic": "issues", "refiner": "edits"}
 
 
-def chat(content, finish="stop", **members):
+def chat(content, finish="stop", n_read=900, **members):
     text = json.dumps(content) if isinstance(content, dict) else content
     choice = {"message": {"content": text, **members}, "finish_reason": finish}
-    return 200, json.dumps({"choices": [choice], "usage": USAGE})
+    usage = {"prompt_tokens": n_read, "completion_tokens": 50}
+    return 200, json.dumps({"choices": [choice], "usage": usage})
 
 
 def error(status, message):
@@ -56,7 +56,9 @@ FINAL = {
     "filter": (chat("", "content_filter"), "(content_filter)", "a content filter blocked"),
     "odd end": (chat("Hi", "odd"), "(response_invalid)", "finish_reason odd"),
     "tool end": (chat(None, "tool_calls", tool_calls=TOOL_CALLS), "finish_reason tool_calls"),
-    "length": (chat('{"nonce', "length"), "(truncated)", "cut off at the length limit"),
+    "length": (chat('{"nonce', "length"), "(truncated)", "cut off", "stopped after 50 of the"),
+    "blanks": (chat('{"nonce"' + " " * 99, "length"), "(truncated)", "mostly whitespace"),
+    "short context": (chat({"nonce": "1"}, n_read=30), "counted only 30 tokens", "context window"),
     "no schemas": (error(400, "response_format is unknown"), "response_format is", "schema_mode"),
     "bad key": (error(401, "Wrong key"), "Wrong key", "providers.openai.key"),
     "no model": (error(404, "No such model"), "No such model", "base_url"),
@@ -143,6 +145,16 @@ def test_only_a_refusal_is_described_as_one(project, role):
         output = try_with(project, role, lambda o, m: response)
         assert all(words in output for words in expected), output
         assert ("refus" in output) == (name == "refusal"), output
+
+
+def test_a_score_on_another_scale_is_explained(project):
+    def out_of_ten(critique, _):
+        return chat({**critique, "issues": [], "score": 9, "verdict": "pass"})
+
+    reason = "the score is 9 of 100, and passing takes 80"
+    assert reason in try_with(project, "critic", out_of_ten)
+    [(retry, _)] = project.calls
+    assert reason in retry
 
 
 def test_a_successful_retry_is_reported_without_a_flood(project):
