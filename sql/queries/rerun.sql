@@ -63,7 +63,7 @@ select * from draftmill.begin_rerun_chunk($1);
 -- name: rerun_read
 -- The options and the progress of rerun $1, as JSON. rerun/rerun.h explains the values of `state`.
 select json_build_object('request', to_json(r)::text, 'from_scratch', cause = 'from_scratch',
-	'n_examined', n_examined, 'n_jobs', n_jobs, 'counts', counts,
+	'names_batch', r.batch <> '', 'n_examined', n_examined, 'n_jobs', n_jobs, 'counts', counts,
 	'usual_calls', usual_calls::text, 'state', case
 		when ended is not null then ended
 		when draftmill.has_lost_commits(r.batch) then 'blocked'

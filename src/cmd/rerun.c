@@ -158,9 +158,11 @@ static void put_text(const struct json *counts, struct terminal *term)
 	else
 		terminal_fill(term, counts, "{reviews#open review}, {waiting#waiting job}.\n");
 	put_forecast(counts, term);
+	terminal_fill(term, counts, "[Skipped because a reviewer got there first: {overtaken}.\n]");
 	terminal_fill(term, counts,
-		      "[Skipped because a reviewer got there first: {overtaken}.\n]"
-		      "[Skipped because the current profile rejects them: {invalid}.\n]"
+		      has_batch ? "[Skipped because the current profile rejects them: {invalid}.\n]"
+				: "[Left in review, for the reasons above: {invalid}.\n]");
+	terminal_fill(term, counts,
 		      "[Already started with an older profile: {started}. To restart them too, add "
 		      "--started.\n]");
 	if (member_int(counts, "started") && member_bool(counts, "on_hold"))

@@ -7,6 +7,7 @@
  */
 #include "private.h"
 
+#include "base/os/clock.h"
 #include "db/query.h"
 
 /* The columns of rerun_targets that follow those of the job. */
@@ -42,13 +43,24 @@ static struct str next_message(struct arena *a, const struct job_row *old)
 	return message_with_members(a, old->payload, keys, values);
 }
 
-/* Returns false if the rerun's profile rejects the job, or needs a batch in which to hold it. */
+/* Returns false if the rerun's profile rejects the job, or needs a batch in which to hold it. The
+ * same goes for a late email, unless a person has chosen it by naming its batch. */
 static bool reread_job(const struct chunk *c, struct arena *a, const struct job_row *old,
 		       struct job_line *line, struct err *why)
 {
 	if (!job_line_reread(a, c->profiles, old, str_c(NULL), next_message(a, old), str_c(NULL),
 			     line, why))
 		return false;
+
+	const struct str today = job_day(a, clock_unix_ms(), c->client->settings->time_zone);
+	const struct str day =
+		old->today.p ? old->today : job_day(a, old->at_ms, c->client->settings->time_zone);
+
+	if (!c->names_batch && line->profile->send && job_line_is_late(day, today))
+		return ERR_SET(why, false, "this email is for %.*s, so it may be out of date; %s",
+			       STR_ARG(day),
+			       old->batch.p ? "to send it anyway, rerun it with --batch"
+					    : "review it, or submit a new revision");
 	return old->batch.p || job_settle_hold(&line->job, line->profile, why) == DEAD_NONE;
 }
 

@@ -18,6 +18,7 @@ struct chunk {
 	const struct rerun_client *client;
 	struct profiles *profiles; /* what its profiles' names mean to this rerun */
 	const char *request;	   /* its row of the table `rerun`, as JSON */
+	bool names_batch;
 	enum kept_cause cause;
 	struct forecast forecast;
 

@@ -122,6 +122,7 @@ static enum status read_rerun(struct arena *a, struct chunk *c, const char *no,
 		(void)json_get_int(json_get(row, "counts"), rerun_count_names[i], 0, INT64_MAX,
 				   &out->count[i]);
 	c->request = arena_str(a, member_str(row, "request")).p;
+	c->names_batch = member_bool(row, "names_batch");
 	c->cause = member_bool(row, "from_scratch") ? KEPT_BY_from_scratch : KEPT_BY_rerun;
 	c->forecast = forecast_begin(member_str(row, "usual_calls"), out->count);
 	json_free(row);
@@ -241,6 +242,7 @@ enum status rerun_forecast(const struct rerun_client *client, struct profiles *p
 	struct chunk chunk = {.client = client,
 			      .profiles = profiles,
 			      .request = request_json(a, request, str_c(NULL)),
+			      .names_batch = request->batch,
 			      .cause =
 				      request->from_scratch ? KEPT_BY_from_scratch : KEPT_BY_rerun};
 	struct pg_rows *parts;

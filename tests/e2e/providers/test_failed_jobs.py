@@ -4,6 +4,7 @@ import pathlib
 
 import pytest
 import yaml
+from emails import Emails, reminder
 from fixes import Month, letter
 from golden import golden
 from invoices import decide, mailing_stack
@@ -169,3 +170,17 @@ def test_a_job_without_a_batch_does_not_escape_a_new_hold(stack):
     refused = as_operator(stack, *RERUN, check=False)
     assert refused.returncode == 65 and "holds the output" in refused.stderr
     assert review_of(stack, "strict")
+
+
+def test_a_late_email_is_rerun_only_if_its_batch_is_named(stack):
+    Emails(stack, "late")
+    one = reminder("late") | {"profile": "late", "batch": "late", "task": "Remind them of R-1."}
+    del one["draft"]
+    fail(stack, one, job("late-unsent"))
+    assert rerun(stack, "--dry-run")["reviews"] == 2
+    with stack.copied_database():
+        stack.sql("UPDATE draftmill.job SET today = draftmill.local_day() - 2")
+        refused = as_operator(stack, *RERUN, check=False)
+        assert refused.returncode == 65 and "late: this email is for" in refused.stderr
+        assert review_of(stack, "late") and not review_of(stack, "late-unsent")
+        assert rerun(stack, "--batch", "late")["reviews"] == 1
