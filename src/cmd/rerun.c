@@ -242,6 +242,11 @@ static int run(struct invocation *cmd)
 		command_die(cmd, EXIT_USAGE, "--batch or --reason is required");
 	if (!request.batch && request.includes_started)
 		command_die(cmd, EXIT_USAGE, "--started needs --batch");
+	/* A draft that is written again loses its referral, its objections and its edits. */
+	if (!request.batch && request.from_scratch)
+		command_die(cmd, EXIT_USAGE, "--from-scratch needs --batch");
+	if (!request.batch && stop_reason_read(str_c(request.reason)) == STOP_referred)
+		command_die(cmd, EXIT_USAGE, "--reason referred needs --batch");
 	command_refuse_evaluation(cmd, request.batch);
 	if (request.reason && !opens_review(request.reason))
 		command_die(cmd, EXIT_USAGE,

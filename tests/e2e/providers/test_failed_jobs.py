@@ -184,3 +184,9 @@ def test_a_late_email_is_rerun_only_if_its_batch_is_named(stack):
         assert refused.returncode == 65 and "late: this email is for" in refused.stderr
         assert review_of(stack, "late") and not review_of(stack, "late-unsent")
         assert rerun(stack, "--batch", "late")["reviews"] == 1
+
+
+@pytest.mark.parametrize("words", [("referred",), ("needs_approval", "--from-scratch")])
+def test_a_rerun_that_could_bypass_a_person_needs_a_batch(stack, words):
+    refused = as_operator(stack, "rerun", "--reason", *words, check=False)
+    assert refused.returncode == 64 and "needs --batch" in refused.stderr
