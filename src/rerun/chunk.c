@@ -78,6 +78,13 @@ static void add_revision(struct chunk *c, struct arena *a, const struct job_row 
 			   settings_topic_rank(c->client->settings, old->topic));
 }
 
+static void reject_job(struct chunk *c, const struct job_row *old, const char *why)
+{
+	if (c->client->rejected)
+		c->client->rejected(old->id, why);
+	c->forecast.count[COUNT_invalid]++;
+}
+
 /* Replaces a job, unless it should be left alone. */
 static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 {
@@ -86,9 +93,7 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 	struct err why;
 
 	if (!reread_job(c, a, &t->old, &line, &why)) {
-		if (c->client->rejected)
-			c->client->rejected(t->old.id, why.text);
-		count[COUNT_invalid]++;
+		reject_job(c, &t->old, why.text);
 		return;
 	}
 	const bool is_current = memcmp(t->old.profile_sha, line.profile->sha, SHA_BYTES) == 0;
@@ -114,8 +119,13 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 	const struct loop_output first = forecast_first_step(a, &line);
 	const bool is_held = str_is(t->state, "held");
 
-	if (is_current && forecast_opens_review(&first))
-		return; /* it would only return to its review */
+	if (is_current && forecast_opens_review(&first)) { /* it would only return to its review */
+		if (!c->names_batch && before.standing.has_open_objection)
+			reject_job(c, &t->old,
+				   "the refiner has disputed or questioned a passage, "
+				   "so a reviewer must decide");
+		return;
+	}
 	if (c->next_no)
 		add_revision(c, a, &t->old, &line);
 	count[is_held ? COUNT_held : str_is(t->state, "review") ? COUNT_reviews : COUNT_waiting]++;

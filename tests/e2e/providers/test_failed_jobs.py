@@ -6,6 +6,7 @@ import pytest
 import yaml
 from emails import Emails, reminder
 from fixes import Month, letter
+from gateway import Gateway
 from golden import golden
 from invoices import decide, mailing_stack
 from jobs import count, drain, ends, from_now, job, last_error, number_of, send
@@ -190,3 +191,14 @@ def test_a_late_email_is_rerun_only_if_its_batch_is_named(stack):
 def test_a_rerun_that_could_bypass_a_person_needs_a_batch(stack, words):
     refused = as_operator(stack, "rerun", "--reason", *words, check=False)
     assert refused.returncode == 64 and "needs --batch" in refused.stderr
+
+
+def test_a_job_that_failed_before_a_ruling_is_not_skipped_silently(stack):
+    def refuse_ruling(body, is_probe):
+        return 400 if len(server.log) > 3 and not is_probe else None
+
+    send(stack, job("disputed", "false_alarm"))
+    with Gateway(stack.model.url, refuse=refuse_ruling) as server:
+        drain(stack, env={"DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{server.url}/v1"})
+    refused = as_operator(stack, *RERUN, check=False)
+    assert refused.returncode == 65 and "a reviewer must decide" in refused.stderr
