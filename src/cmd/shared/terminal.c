@@ -88,18 +88,27 @@ void terminal_line(struct terminal *term, struct str s)
 		put_code_point(term, str_sub(s, from, at - from), c);
 }
 
+/* Writes @text for a shell to read between single quotes. */
+static void put_within_quotes(struct terminal *term, struct str text)
+{
+	struct str part;
+
+	while (str_part(&text, "'", &part)) {
+		terminal_line(term, part);
+		if (text.p)
+			terminal_printf(term, "'\\''");
+	}
+}
+
 void terminal_shell_word(struct terminal *term, const char *word)
 {
 	static const char safe[] =
 		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=,./:@";
-	struct str rest = str_c(word), part;
-	const char *quote = rest.n && str_only(rest, safe) ? "" : "'";
+	const char *quote = *word && str_only(str_c(word), safe) ? "" : "'";
 
 	terminal_printf(term, " %s", quote);
-	while (str_part(&rest, "'", &part)) {
-		terminal_line(term, part);
-		terminal_printf(term, "%s", rest.p ? "'\\''" : quote);
-	}
+	put_within_quotes(term, str_c(word));
+	terminal_printf(term, "%s", quote);
 }
 
 void terminal_put(struct terminal *term, const char *template, const struct str *text, size_t n)
@@ -295,7 +304,12 @@ void terminal_fill(struct terminal *term, const struct json *object, const char 
 	for (const char *at = template; *at; at++) {
 		if (*at == '{') {
 			struct slot slot = read_slot(object, at);
-			put_slot(term, &slot);
+			const bool is_quoted = at > template && at[-1] == '\'' && *slot.end == '\'';
+
+			if (is_quoted && json_kind(slot.value) == JSON_STRING)
+				put_within_quotes(term, json_str(slot.value));
+			else
+				put_slot(term, &slot);
 			at = slot.end - 1;
 		} else if (*at == '*') {
 			is_bold = !is_bold;

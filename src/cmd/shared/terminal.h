@@ -90,6 +90,7 @@ void terminal_block_at(struct terminal *, int indent, struct str);
  *	{key~}      milliseconds as seconds: "0.25 s"
  *	{key#call}  "1 call" or "2 calls"
  *	{key@}      a PostgreSQL timestamp, written as "2026-11-30 12:00:00 UTC"
+ *	'{key}'     a string in quotes, as one word for a shell
  *	[...]       left out if a member in it is null, 0, "" or absent
  *	*...*       bold
  */

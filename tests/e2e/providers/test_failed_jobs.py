@@ -110,7 +110,7 @@ def test_one_command_reruns_the_failed_jobs_with_or_without_a_batch(stack):
         job("a-letter"),
         job("a-critic", profile="customer-email", **email(passing, limits={})),
         job("a-batch", batch="plain"),
-        job("a-held", batch="held", hold=True),
+        job("a-held", batch="it's held", hold=True),
         job("a-paused", batch="paused"),
         job("a-rejected"),
         job("a-again", "rejected"),
