@@ -57,7 +57,9 @@ bool credential_rejected(struct credential *, int key_no);
 bool credential_is_quoted(const struct credential *, struct str text);
 
 /* Appends @text to @out, with asterisks in place of a key that it quotes. The credential may be
- * NULL. */
-void credential_put_masked(const struct credential *, struct str text, struct buf *out);
+ * NULL. If @is_answer, a key that is a plain word is not masked: local servers get placeholders
+ * such as "anything", which a model also writes. */
+void credential_put_masked(const struct credential *, struct str text, bool is_answer,
+			   struct buf *out);
 
 #endif

@@ -381,10 +381,18 @@ static void mask_pieces(struct str text, const struct buf *key, char *masked)
 	}
 }
 
-void credential_put_masked(const struct credential *credential, struct str text, struct buf *out)
+static bool is_plain_word(struct str key)
+{
+	return key.n < SECRET_PIECE_BYTES && str_only(key, "abcdefghijklmnopqrstuvwxyz");
+}
+
+void credential_put_masked(const struct credential *credential, struct str text, bool is_answer,
+			   struct buf *out)
 {
 	buf_str(out, text);
 	if (out->full || !credential || !credential_is_quoted(credential, text))
+		return;
+	if (is_answer && is_plain_word(buf_view(&credential->key.value)))
 		return;
 	mask_pieces(text, &credential->key.value, out->p + out->n - text.n);
 	mask_pieces(text, &credential->key.before, out->p + out->n - text.n);

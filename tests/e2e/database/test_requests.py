@@ -54,7 +54,8 @@ def test_v_call_equals_the_log_of_the_server(stack, api):
         for scenario in ("clean", "tone", "forbidden", "nonsense", "truncated_once"):
             send(stack, job(f"{api}-{scenario}", scenario, constraints=[AWKWARD]))
         send(stack, job(f"{api}-failing"))
-        drain(stack, env=through(server, api, TEST_SPEEDUP="20"))
+        placeholder = "reference"  # a word of every letter
+        drain(stack, env=through(server, api, OPENAI_API_KEY=placeholder, TEST_SPEEDUP="20"))
 
     assert len(server.log) > len(set(server.log)), "a retry sends the same bytes"
     assert sorted(requests(stack, api)) == sorted(set(server.log))
