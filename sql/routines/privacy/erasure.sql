@@ -483,9 +483,10 @@ language sql stable set search_path = draftmill, pg_temp as $$
 				and round = 0 and baseline_no is null
 			union select topic from dead_letter where dead_letter_no = any(numbers)
 			union select topic from outbox where job_no = any(numbers) order by 1),
-		'models', array(select distinct requested_model from step
+		'models', array(select requested_model from step
 			where job_no = any(numbers) and requested_model is not null
-				and role is distinct from 'tool' order by 1))
+				and role is distinct from 'tool'
+			union select model from request where job_no = any(numbers) order by 1))
 	-- Use a full join, because a job may be in only one of these tables. For example, its
 	-- job_key row remains after its partition of `job` is dropped.
 	from (select job_no, round, baseline_no from job where job_no = any(numbers)) j
