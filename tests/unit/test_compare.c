@@ -89,7 +89,7 @@ static void the_choice_follows_both_orders(void **state)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		for (int k = 0; k < 2; k++)
 			h.comparison[k] =
-				(struct comparison){k, cases[i].in_order[k], {NULL, 0}, {NULL, 0}};
+				(struct comparison){.first_no = k, .better = cases[i].in_order[k]};
 		assert_true(compare_choose(&h, true, &choice));
 		if (choice.draft_no != cases[i].draft_no || !str_is(choice.reason, cases[i].why))
 			fail_msg("case %zu: draft %d, %s", i, choice.draft_no, choice.reason.p);
