@@ -10,7 +10,7 @@ import shutil
 
 import money
 import verify
-from batch_sim import ANTHROPIC, AZURE, KEY, OPENAI, fingerprint
+from batch_sim import ANTHROPIC, AZURE, KEY, OPENAI, as_served, fingerprint
 from jobs import job, n_left, unfinished
 from manuals import blocks
 from stack import BACKING_OFF, replace_in, wait_until
@@ -296,7 +296,7 @@ class Rig:
     def check_requests(self, batch):
         """Checks that the audit trail has each request for which the provider billed a job."""
         recorded = {
-            (job_no, fingerprint(json.loads(request)))
+            (job_no, fingerprint(as_served(json.loads(request))))
             for job_no, request in self.sql(
                 "SELECT job_no, request FROM v_request JOIN job USING (job_no)"
                 " WHERE batch = %s AND request IS NOT NULL",

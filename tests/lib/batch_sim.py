@@ -152,6 +152,12 @@ def encode(value):
     return json.dumps(value, ensure_ascii=False).encode()
 
 
+def as_served(request):
+    """Returns the request with the model in place of the name of its deployment."""
+    name = request["model"]
+    return {**request, "model": (LIVE_DEPLOYMENTS | BATCH_DEPLOYMENTS).get(name, name)}
+
+
 def fingerprint(value):
     return hashlib.sha256(encode(value)).digest()
 
@@ -635,8 +641,7 @@ class BatchSim(http.server.ThreadingHTTPServer):
         for id, body in requests:
             require(re.fullmatch(r"[A-Za-z0-9_-]{1,64}", id), f"custom_id {id}")
             require(not {"stream", "stream_options", "service_tier"} & set(body), "a live option")
-            body["model"] = BATCH_DEPLOYMENTS.get(body["model"], body["model"])
-        requests = [(id, encode(body)) for id, body in requests]
+        requests = [(id, encode(as_served(body))) for id, body in requests]
         return Batch(self._batch_id(form), form, requests, Plan(), self._order())
 
     def _with_plan(self, batch):
