@@ -184,6 +184,10 @@ def say(text):
 
 def show(review):
     say(f"\n== {review['job']['id']}: {review['reason']}")
+    if error := review.get("last_error"):
+        say(f"Last error ({error['role']}): {error.get('message', error['class'])}")
+    elif rejected := review.get("rejected_response"):
+        say(f"Rejected response ({rejected['role']}): {rejected.get('reason', rejected['code'])}")
     say(review.get("referral", ""))
     say(review.get("preview", "There is no preview. Try `draftmill show --full`.") + "\n")
     for part in review["drafts"] + review["critiques"]:

@@ -57,7 +57,10 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 	(select referral from v_referral where job_no = $1),
 	(select json_build_object('role', role, 'rejected', split_part(rejected, ':', 1),
 			'check', split_part(rejected, ':', 2), 'rejected_reason', rejected_reason)
-		from v_rejected_response where job_no = $1) as rejected_response,
+		from v_rejected_response where job_no = $1
+			-- The page's sentence for this stop reason says the same.
+			and (o.stop_reason, rejected) <> ('no_progress', 'unchanged')
+	) as rejected_response,
 	case o.stop_reason when 'high_stakes' then coalesce(o.stakes_rule, j.stakes_source) end
 		as stakes_source,
 	(case when o.stakes_rule is null then j.stakes_cause else o.stakes_cause end)::json

@@ -504,7 +504,8 @@ static void repeat_unactionable(struct loop *loop, const struct call *call,
 	if (critique->pass && critique->score >= 0 && critique->score < profile->pass_score) {
 		why->reason = arena_printf(
 			a,
-			"the verdict is \"pass\", but the score is %s of %lld, and passing takes %s",
+			"the verdict is \"pass\", but the score is %s of %lld, "
+			"and passing takes %s",
 			decimal_format(critique->score * profile->score_max, SCORE_SCALE).text,
 			(long long)profile->score_max,
 			decimal_format(profile->pass_score * profile->score_max, SCORE_SCALE).text);
