@@ -102,9 +102,10 @@ class Page(html.parser.HTMLParser):
         self.status, self.headers, self.html = answer.status, answer.headers, answer.read().decode()
         self.form, self.box, self.links, self._words = {}, None, {}, []
         self._elements, self._spaced = [], []  # unlike _words, with a space between blocks
-        self._body = None  # the latest request or response of a model
+        self.bodies, self._body = [], None  # of models' requests and responses; the last element
         self.feed(self.html)
         self.text = " ".join("".join(self._words).split())
+        self.bodies = [" ".join(body.split()) for body in self.bodies]
         self.job_no = int(self.form.get("job_no") or 0)
         self.consent = self.form.pop("override", None)
 
@@ -114,6 +115,7 @@ class Page(html.parser.HTMLParser):
         self._spaced.append("" if tag in INLINE_TAGS else " ")
         if "data-body" in given:
             self._body = self._elements[-1]
+            self.bodies.append("")
         if given.get("type") == "hidden":
             self.form[given["name"]] = given["value"]
         elif given.get("type") == "checkbox":
@@ -128,10 +130,12 @@ class Page(html.parser.HTMLParser):
                 return
 
     def handle_data(self, data):
-        # `text` omits a call's bodies, because they repeat nearly all that a test looks for.
-        if not self._body or self._body.end is not None:
+        # A call's bodies are kept apart, because they repeat nearly all that a test looks for.
+        if self._body and self._body.end is None:
+            self.bodies[-1] += f" {data}"
+        else:
             self._words.append(data)
-        self._spaced.append(data)
+            self._spaced.append(data)
 
     def texts_of(self, *selectors):
         """Returns the text of each visible element that matches one of the selectors."""

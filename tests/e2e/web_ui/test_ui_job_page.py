@@ -333,7 +333,7 @@ def test_each_call_has_its_request_and_response_once(stack, olga):
     for no in run_jobs(stack, "bodies", *jobs, {"profile": "two", "task": HOSTILE}):
         page = page_of(olga, no)
         assert bodies(page) == ["request", "response"] * len(stored_bodies(stack, no))
-    assert HOSTILE in page.text_of(".http-body") and "<img" not in page.html
+    assert HOSTILE in "".join(page.bodies) and "<img" not in page.html
 
 
 def test_earlier_unrecorded_and_oversized_bodies(stack, olga):
@@ -347,7 +347,7 @@ def test_earlier_unrecorded_and_oversized_bodies(stack, olga):
     page = page_of(olga, no)
     assert bodies(page) == ["response", "request", "request", "response"]
     golden(lines_with(page.text_of("small"), "0.5.0"))
-    golden(page.text_of("[data-body=response]"))
+    golden("\n".join(body for body in page.bodies if body.startswith("Response")))
 
 
 def test_only_operators_see_or_withdraw_a_job(stack, ui, olga):
