@@ -71,8 +71,8 @@ static void a_long_text_is_not_stored_again_however_repetitive_it_is(void **stat
 {
 	static const char *const lines[] = {
 		"", "\n", ",yes\n", " was shipped to the customer without any damage. Order ",
-		" is a number, and this sentence about it is so long that several whole blocks of it "
-		"are the same in every line, which a generated report does all the time. The next: "};
+		(" is a number, and this sentence about it is so long that several whole blocks of it "
+		 "are the same in every line, which a generated report does all the time. The next: ")};
 
 	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++) {
 		for (int n_kinds = 1; n_kinds <= 10000; n_kinds *= 10) {
