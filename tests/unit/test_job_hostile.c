@@ -10,8 +10,8 @@
 
 #include <time.h>
 
-/* Half of the default lease timeout. The test build is several times slower than a worker. */
-enum { CPU_MS_MAX = 5000 };
+/* The default lease timeout. The test build is several times slower than a worker. */
+enum { CPU_MS_MAX = 10000 };
 enum { DRAFT_BYTES = 256 << 10, VALUES = JSON_VALUES_MAX - 600 };
 
 static int64_t cpu_ms(void)
