@@ -89,6 +89,7 @@ pairs as (select kind, n, n_win, n_tie, n_loss, w.*,
 	case when n_win > n_loss then round(cost_micro_usd / 1e6 / (n_win - n_loss), 6) end
 		as cost_usd_per_gain,
 	(draftmill.wilson_interval(n_win, n)).high as wins_at_most,
+	draftmill.judge_answer(n_win, n_tie, n_loss) as answer,
 	n_loss > n_win and n_more = 0 as warns
 	from counted, draftmill.win_rate(n_win, n_tie, n_loss) w),
 passed as (select n, n_flawed, flawed, round(1000.0 * n_flawed / n) as rate, i.*,

@@ -312,10 +312,9 @@ select json_build_object(
 		select to_json(issue) from draftmill.top_issues_shown($1) issue),
 	'spending', (select json_build_object('usd', usd, 'purposes', purposes)
 		from spending),
-	-- How many faulty drafts the critic-refiner loop caught, and at what cost. If no batch is
-	-- given, this covers the last 30 days.
-	'worth', draftmill.loop_worth($1,
-		case when $1::text is null then current_date - 29 end),
+	'critic', draftmill.critic_figures($1, null,
+		case when $1::text is null then current_date - 29 end, $2::bigint / 1e6),
+	'worth', array(select to_json(judged) from draftmill.judge_answers($1) judged),
 	'worse', array(select to_json(found) from draftmill.judge_findings($1) found
 		where alert = 'refinement_worse'),
 	'advice', array(

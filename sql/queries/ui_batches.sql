@@ -354,7 +354,8 @@ from pass_counts($1);
 -- The most common issues in batch $1, each with one flagged passage as an example. `before` and
 -- `after` are the rest of the passage's sentence, up to 60 characters each.
 select json_build_object('rows', json_agg(x order by n_jobs desc, n_reviews desc, source, name))
-from (select source, name, n_jobs, n_reviews, n_not_passed,
+from (select source, name, n_jobs, n_reviews, n_not_passed, n_overruled, overruled_by,
+		left(overruling_note, 300) as overruling_note,
 		left(passage, 200) as passage, left(note, 200) as note,
 		upper(left(name, 1)) || translate(substr(name, 2), '_-', '  ') as label,
 		case source when 'check' then 'check' else 'category' end as filter,

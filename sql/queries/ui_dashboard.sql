@@ -90,7 +90,7 @@ months as (
 	where day >= date_trunc('month', now()) - interval '1 month'
 	group by start
 ),
-top_issues as (
+most_common as (
 	select kind as source, item as name, sum(n) as n_jobs,
 		case kind when 'check' then 'check' else 'category' end as filter,
 		upper(left(item, 1)) || translate(substr(item, 2), '_-', '  ') as label
@@ -100,6 +100,15 @@ top_issues as (
 	having sum(n) > 0
 	order by n_jobs desc, source, name
 	limit 3
+),
+overruled as materialized (select * from overruled_counts(null, current_date - 29)),
+top_issues as (
+	select most_common.*, n_overruled, reviewer as overruled_by,
+		left(note, 300) as overruling_note
+	from most_common
+	left join overruled using (source, name)
+	left join latest_overruling(times_ms, source, name, '') on true
+	order by n_jobs desc, source, name
 )
 
 -- name: ui_dashboard
@@ -174,7 +183,7 @@ select json_build_object(
 			where day >= current_date - 29),
 		current_date - 29, current_date),
 	'months', (select json_agg(months order by is_current desc) from months),
-	'caught', loop_worth(null, current_date - 29),
+	'figures', critic_figures(null, null, current_date - 29, null),
 	'issues', (select json_agg(top_issues) from top_issues))
 from (select count(*) as n_batches from batches) counted
 cross join open_reviews
@@ -300,5 +309,6 @@ with
 select to_json(costs) from costs order by day, batch, model, purpose;
 
 -- name: ui_quality
--- The data for the quality page. If $1 is set, it covers only that profile.
-select ui_quality($1);
+-- The data for the quality page. If $1 is set, it covers only that profile. $2 is the price of a
+-- review in micro-USD.
+select ui_quality($1, $2::bigint / 1e6);

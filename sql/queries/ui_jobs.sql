@@ -13,7 +13,13 @@ listed as (
 	from found, words_pattern($1::jsonb ->> 'text') pattern, unnest(page) as job_no
 	left join lateral shown_text(job_no) on true, lateral (
 		select id, batch, state, reason, language, canceled_for
-		from v_job_list l where l.job_no = job_no.job_no offset 0) l, lateral (
+		from v_job_list l where l.job_no = job_no.job_no
+		union all -- a replaced job, in the list of a figure
+		select id, batch, state,
+			(select stop_reason from outcome o where o.job_no = s.job_no),
+			(select coalesce(language, 'en') from job j where j.job_no = s.job_no), null
+		from v_job_state s where s.job_no = job_no.job_no and $1::jsonb ? 'figure'
+		limit 1) l, lateral (
 		select customer, email,
 			exists (select from erasure z where z.job_no = j.job_no) as is_erased,
 			cost_micro_usd / 1e6 as cost_usd, o.at as finished_at

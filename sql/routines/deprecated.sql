@@ -36,6 +36,11 @@ language sql as $$
 	select draftmill.add_to_spot_check(number)
 $$;
 
+-- For the dashboard and `report` of 0.4.0, which then leave out what checking caught.
+drop function if exists loop_worth(numeric, text, text, date);
+create or replace function loop_worth(of_batch text, since date) returns json
+language sql return null::json;
+
 -- For the workers of 0.3.0: load_outputs() for one output.
 create or replace function load_output(number bigint, action text, out outcome_head bytea,
 	out output_hash bytea, out body text, out fields text, out people text, out remark text,
@@ -73,7 +78,7 @@ drop function if exists apply_report, count_failure, discard_guess, family_of,
 	first_event, fits_day, gather, has_job, has_upload, is_gone, is_out,
 	is_time_to_gather, lacks_results, may_send, may_write, moved_place,
 	n_uncleared, numbers_of, read_job_of, release_claim, row_limit, tier_of,
-	valid_results, waiting_groups;
+	valid_results, waiting_groups, is_stopped_by_checking;
 
 -- ---- privileges ----
 
@@ -81,4 +86,5 @@ grant execute on routine place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[],
 	boolean[], bigint[], boolean[], text[]) to draftmill_worker;
 grant execute on routine load_output, canceled_in to draftmill_worker;
 grant execute on routine begin_again to draftmill_worker, draftmill_operator;
+grant execute on routine loop_worth to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine add_to_reading to draftmill_operator;

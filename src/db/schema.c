@@ -42,7 +42,8 @@ enum { ROUTINES_VERSION = 5 };
 	X(migrations, 0030_objections) \
 	X(migrations, 0031_requests) \
 	X(migrations, 0032_rerun_by_reason) \
-	X(migrations, 0033_rejected_reason)
+	X(migrations, 0033_rejected_reason) \
+	X(migrations, 0034_critic_figures)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -96,6 +97,7 @@ enum { ROUTINES_VERSION = 5 };
 	X(routines/batches, release_outlook) \
 	X(routines/reports, measures) \
 	X(routines/reports, spending) \
+	X(routines/reports, flags) \
 	X(routines/reports, rollups) \
 	X(routines/reports, batch_totals) \
 	X(routines/reports, judge) \

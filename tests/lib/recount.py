@@ -56,27 +56,17 @@ def n_high_stakes(jobs):
     return sum(job["stop_reason"] == "high_stakes" for job in jobs)
 
 
-STOPPED = "checks_failed unactionable repeated_critique no_progress loop_detected max_iterations"
-
-
-def assert_worth(shown, jobs):
-    """Checks every number of "Is the loop worth it?"."""
+def assert_passed(shown, jobs):
+    """Checks the member `passed` of a report."""
     counts = results(jobs)
-    n_stopped = sum(job["stop_reason"] in STOPPED.split() for job in jobs)
-    n_caught = counts["n_refined"] + n_stopped
-    usd = sum(job["cost_micro_usd"] - job["one_shot_micro_usd"] for job in jobs) / 1e6
     expected = dict(
         n_ended=len(jobs),
+        n_passed=counts["n_first"] + counts["n_refined"],
         n_first=counts["n_first"],
-        n_changed=counts["n_refined"],
-        n_stopped=n_stopped,
-        n_caught=n_caught,
-        n_other=len(jobs) - counts["n_first"] - n_caught,
+        n_high_stakes=n_high_stakes(jobs),
         first_rate=counts["n_first"] / len(jobs),
-        checking_usd=usd,
-        each_usd=usd / n_caught if n_caught else None,
     )
-    assert {key: shown[key] for key in expected} == pytest.approx(expected)
+    assert shown == pytest.approx(expected)
 
 
 COSTLY = """

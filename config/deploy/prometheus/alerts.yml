@@ -214,7 +214,7 @@ groups:
           > 0.04 + 1.5 * sum by (stop_reason) (increase(draftmill_jobs_ended_total[7d] offset 1d))
             / scalar(draftmill:jobs:before)
           or sum by (stop_reason) (increase(
-            draftmill_jobs_ended_total{stop_reason=~"budget|timeout"}[6h]))
+            draftmill_jobs_ended_total{stop_reason=~"budget|timeout|max_iterations"}[6h]))
             / scalar(draftmill:jobs:recent) >= 0.25
         for: 30m
         annotations:

@@ -191,16 +191,19 @@ begin
 end $$;
 
 -- Returns the failed checks and the issues of all jobs with a job_no from @low to @high. Issues
--- that were erased, or that the critic has retracted, are left out.
+-- that were erased, or that the critic has retracted, are left out. So is a ruling that only
+-- repeats the issue that was disputed.
 --   source        `check`, `critic` or `tool`.
 --   name          The check's name or the issue's category. A category that the critic made up
 --                 may contain personal data.
 --   generic_name  A safe label, such as `other`, that reports show instead of a made-up name.
 --   at, length    The position in the draft, in bytes.
+--   severity      Null for a check.
+drop function if exists job_issues;
 create or replace function job_issues(low bigint, high bigint)
 returns table (job_no bigint, draft_no smallint, source text, name text, generic_name text,
-	at int, length int, note text) language sql stable as $$
-	select job_no, draft_no, 'check', c.name, c.type, nullif(c.at, -1), c.n, c.detail
+	at int, length int, note text, severity smallint) language sql stable as $$
+	select job_no, draft_no, 'check', c.name, c.type, nullif(c.at, -1), c.n, c.detail, null
 	from draftmill.draft, draftmill.failed_checks(checks) c
 	where job_no between low and high and n_failed > 0
 	union all
@@ -208,12 +211,19 @@ returns table (job_no bigint, draft_no smallint, source text, name text, generic
 		case when verdict is not null then category end,
 		case when verdict is null then substring(category from '^tool:([^/]*)')
 			else 'other' end,
-		at, length, suggestion
+		at, length, suggestion, severity
 	from draftmill.issue i join draftmill.critique c using (job_no, step_no)
 	where i.job_no between low and high and c.job_no between low and high
 		and category is not null
 		and not exists (select from draftmill.cleared_issues(low, high) x
 			where (x.job_no, x.step_no, x.n) = (i.job_no, i.step_no, i.n))
+		and (category <> 'ruling' or not exists (
+			select from draftmill.issue disputed
+			where job_no = i.job_no and step_no < i.step_no
+				and category in ('fact', 'source')
+				and at < i.at + i.length and i.at < at + length
+				and c.draft_no = (select draft_no from draftmill.critique
+					where job_no = i.job_no and step_no = disputed.step_no)))
 $$;
 
 -- Returns the drafts of a job, each with the critic's last valid critique, for v_trail. A job

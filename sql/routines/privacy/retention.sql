@@ -168,7 +168,11 @@ language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 		union all
 		select job_no, 'score', case when score < 3 then 'defect' else 'acceptable' end,
 			(at at time zone 'UTC')::date, score
-		from v_score where not is_standard) action (job_no, measure, kind, day, total)
+		from v_score where not is_standard
+		union all
+		select job_no, 'flags', figure, day, 0
+		from read_outputs(null, null), unnest('{read, defective}'::text[]) figure
+		where is_defective or figure = 'read') action (job_no, measure, kind, day, total)
 	join job using (job_no), unnest(array['', nullif(batch, '')]) as scope
 	where job_no >= m.low and job_no < m.high and scope is not null
 	group by 1, 2, 3, 5, 6, 7, 8

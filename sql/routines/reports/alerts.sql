@@ -71,7 +71,7 @@ $$;
 
 -- Findings for the alerts that are based on proportions:
 --   cap_reached                 More jobs than before stop at a budget, time or iteration limit.
---                               It also fires if budgets and timeouts stop a quarter of all jobs.
+--                               It also fires if those limits stop a quarter of all jobs.
 --   one_severity, one_category  The critic gives nearly all issues the same severity or category.
 --                               Only critiques in JSON format have these labels.
 -- In the query, a proportion is k / n in the recent period, and k0 / n0 in the earlier one.
@@ -79,9 +79,10 @@ create or replace function share_findings(periods v_quality_alert_period[])
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with shares as (
 		select *, sum(k) over whole as n, sum(k0) over whole as n0,
-			sum(k) filter (where item in ('budget', 'timeout')) over whole as n_capped
+			sum(k) filter (where is_cap) over whole as n_capped
 		from (select profile, topic, item, sum(n * is_recent::int) as k,
-				sum(n * (not is_recent)::int) as k0
+				sum(n * (not is_recent)::int) as k0,
+				item in ('budget', 'timeout', 'max_iterations') as is_cap
 			from (select 'end' as topic, * from period_rollups(periods, 'end')
 				union all
 				select kind, r.* from period_rollups(periods, 'issue') r
@@ -92,7 +93,7 @@ returns table (alert text, profile text, level float8, finding text) language sq
 		window whole as (partition by profile, topic)),
 	tested as (
 		select *, k * n0 > k0 * n and proportions_differ(k, n, k0, n0, 3) as has_risen,
-			item in ('budget', 'timeout') and 4 * n_capped >= n as dominates,
+			is_cap and 4 * n_capped >= n as dominates,
 			format('%s %% of %s', round(100 * k / n), n) as now_text,
 			coalesce(', against ' || round(100 * k0 / nullif(n0, 0)) || ' % before', '')
 				as before_text
@@ -100,14 +101,35 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	select 'cap_reached', profile,
 		k / n / greatest(case when not dominates then k0 / nullif(n0, 0) end, 0.01),
 		now_text || ' jobs ended as ' || item || before_text
-	from tested where topic = 'end' and item in ('budget', 'timeout', 'max_iterations')
-		and (has_risen or dominates) and k >= 5
+	from tested where topic = 'end' and is_cap and (has_risen or dominates) and k >= 5
 	union all
 	select 'one_' || topic, profile, k / n - margin_below(k, n, 1.96),
 		format('%s issues have %s%s', now_text,
 			case item when '' then 'no listed category' else topic || ' ' || item end,
 			before_text)
 	from tested where topic <> 'end' and (has_risen or (n0 < 50 and item <> ''))
+$$;
+
+-- A further finding for `cap_reached`: half of all jobs end because the loop cannot satisfy the
+-- critic. When it flags everything, the loop often gets stuck before it reaches its limit.
+create or replace function stuck_findings(periods v_quality_alert_period[])
+returns table (alert text, profile text, level float8, finding text) language sql stable as $$
+	select 'cap_reached', profile, 100 * k / n,
+		format('%s %% of %s jobs ended as %s', round(100 * k / n), n, reasons)
+	from (
+		select profile, sum(n) as n, sum(n) filter (where is_stuck) as k,
+			string_agg(distinct item, ' or ') filter (where is_stuck) as reasons
+		from period_rollups(periods, 'end')
+		cross join lateral (
+			select item in ('no_progress', 'repeated_critique', 'loop_detected',
+				'unactionable', 'max_iterations') as is_stuck
+		) reason
+		where is_recent
+		group by profile
+		-- From a quarter on, share_findings() reports max_iterations.
+		having 4 * sum(n * (item = 'max_iterations')::int) < sum(n)
+	) ends
+	where 2 * k >= n
 $$;
 
 -- Findings for the alert `cost_up`: the mean cost of a job has risen.
@@ -181,21 +203,59 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	group by profile, item
 $$;
 
--- Findings for two alerts that are based on the newest verdicts of `draftmill judge`:
+-- Findings for the alert `missed_issues`: people have found at least five defects in outputs that
+-- the critic passed. It covers each profile's latest batches and days, until they have 50 outputs.
+create or replace function reader_findings()
+returns table (alert text, profile text, level float8, finding text) language sql stable as $$
+	with readings as (
+		select profile, count(*) as n, count(*) filter (where is_defective) as k,
+			sum(count(*)) over (partition by profile
+				order by day desc, max(read_at) desc) as n_since
+		from read_outputs(null, current_date - 34)
+		where is_critiqued
+		group by profile, batch, day
+	)
+	select 'missed_issues', profile, sum(k) / sum(n),
+		format('people found defects in %s of %s passed outputs', sum(k), sum(n))
+	from readings
+	where n_since - n < 50
+	group by profile
+	having sum(k) >= 5
+$$;
+
+-- The runs of `draftmill judge` on batch @of_batch, or in the last 35 days if no batch is given.
+-- A run has n_run results. The other counts include all newer runs of the same profile and kind.
+create or replace function judge_runs(of_batch text)
+returns table (profile text, kind text, n_run bigint, n numeric, n_win numeric, n_bad numeric)
+language sql stable as $$
+	select profile, kind, count(*), sum(count(*)) over w,
+		sum(sum((result = 'win')::int)) over w,
+		sum(sum((result in ('loss', 'flawed'))::int)) over w
+	from draftmill.v_judged
+	where batch = of_batch or of_batch is null and judged_at > now() - interval '35 d'
+	group by profile, kind, batch, (judged_at at time zone 'UTC')::date
+	window w as (partition by profile, kind order by max(judged_at) desc)
+$$;
+
+-- Whether each profile's final drafts are better than its first ones, as judge_answer() puts it.
+-- It uses as few of the newest runs as give an answer, or else all of them.
+create or replace function judge_answers(of_batch text)
+returns table (profile text, answer text, n bigint, n_win bigint, n_tie bigint, n_loss bigint)
+language sql stable as $$
+	select distinct on (profile) profile, answer, n, n_win, n_tie, n_loss
+	from (select profile, n::bigint, n_win::bigint, (n - n_win - n_bad)::bigint as n_tie,
+			n_bad::bigint as n_loss
+		from draftmill.judge_runs(of_batch) where kind = 'loop') runs
+	cross join lateral draftmill.judge_answer(n_win, n_tie, n_loss) as answer
+	order by profile, case when answer <> 'inconclusive' then n end, n desc
+$$;
+
+-- Findings for two alerts that are based on the newest judge_runs():
 --   refinement_worse  The judge prefers the drafts from before refinement.
 --   missed_issues     The judge finds flaws in outputs that the critic passed.
---
--- It looks at batch @of_batch, or at the last 35 days if no batch is given.
 create or replace function judge_findings(of_batch text)
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
-	with runs as (
-		select profile, kind, count(*) as n_run, sum(count(*)) over w as n,
-			sum(sum((result = 'win')::int)) over w as n_win,
-			sum(sum((result in ('loss', 'flawed'))::int)) over w as n_bad
-		from draftmill.v_judged
-		where batch = of_batch or of_batch is null and judged_at > now() - interval '35 d'
-		group by profile, kind, batch, (judged_at at time zone 'UTC')::date
-		window w as (partition by profile, kind order by max(judged_at) desc))
+	with runs as (select * from draftmill.judge_runs(of_batch))
 	(select distinct on (profile) 'refinement_worse', profile, n_bad / (n_win + n_bad),
 		format('the judge preferred the %s draft in %s of %s untied pairs',
 			case kind when 'loop' then 'first' else 'earlier' end, n_bad, n_bad + n_win)
@@ -212,6 +272,7 @@ $$;
 -- ---- alerts ----
 
 -- One row for each firing alert, based on about the latest @n_wanted jobs of each profile.
+-- reader_findings() does not depend on that number, so the smaller window below skips it.
 create or replace function quality_alerts(n_wanted int)
 returns table (alert text, profile text, finding text)
 language plpgsql stable set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
@@ -224,10 +285,12 @@ begin
 	return query select f.alert, f.profile, f.finding
 	from (select * from loop_findings(periods)
 		union all select * from share_findings(periods)
+		union all select * from stuck_findings(periods)
 		union all select * from cost_findings(periods)
 		union all select * from critic_input_findings(periods)
 		union all select * from latency_findings(periods)
 		union all select * from review_findings()
+		union all select * from reader_findings() where n_wanted > 50
 		union all select * from judge_findings(null)) f
 	join quality_alert_rule r on r.alert = f.alert where level >= threshold;
 end $$;
@@ -240,29 +303,49 @@ select * from wide
 union all
 select * from quality_alerts(50) where (alert, profile) not in (select alert, profile from wide);
 
--- Lists the profiles whose critic may be too lenient, because it passed over 80% of recent first
--- drafts. The report advises getting a second opinion with `draftmill judge --passed`, so profiles
--- that already have one are left out.
+-- Lists the profiles whose critic needs a second opinion, judging by its recent first critiques:
+--   * It may be too lenient if over 80% passed, until `draftmill judge --passed` has been run.
+--   * It may be too strict (is_strict) if under 60% passed, until `draftmill judge` has found
+--     that refinement improves the drafts.
+drop function if exists quality_advice;
 create or replace function quality_advice(of_batch text)
-returns table (profile text, n_passed numeric, n numeric, batch text) language sql stable as $$
-	select profile, sum(k), sum(n), of_batch
-	from (select profile, sum(total) as k, sum(n) as n, timezone('UTC', day::timestamp) as t0,
+returns table (profile text, n_passed numeric, n numeric, batch text, is_strict boolean)
+language sql stable as $$
+	with days as (
+		select profile, day, sum(total) as k, sum(n) as n,
 			sum(sum(n)) over (partition by profile order by day desc) as n_since
 		from draftmill.quality_rollups('first_critique', of_batch, null)
 		where of_batch is not null or day > (now() at time zone 'UTC')::date - 7
-		group by profile, day) d
-	where n_since - n < 50 group by 1
-	having sum(n) >= 50 and sum(k) > 0.8 * sum(n) and not exists (
-		select from draftmill.v_judged v
-		where kind = 'passed' and v.profile = d.profile and judged_at >= min(t0)
-			and at >= min(t0) and (of_batch is null or batch = of_batch))
-	order by 1
+		group by profile, day
+	),
+	recent as (
+		select profile, sum(k) as k, sum(n) as n,
+			timezone('UTC', min(day)::timestamp) as start
+		from days
+		where n_since - n < 50
+		group by profile
+		having sum(n) >= 50
+	)
+	select profile, k, n, of_batch, k < 0.6 * n
+	from recent
+	where case
+		when k > 0.8 * n then not exists (
+			select from draftmill.v_judged
+			where kind = 'passed' and profile = recent.profile
+				and judged_at >= start and at >= start
+				and (of_batch is null or batch = of_batch))
+		when k < 0.6 * n then profile not in (
+			select profile from draftmill.judge_answers(of_batch)
+			where answer = 'better')
+	end
+	order by profile
 $$;
 
 -- ---- privileges ----
 
 grant execute on routine quality_alert_period, period_rollups, loop_findings, share_findings,
 	cost_findings, critic_input_findings, latency_findings, review_findings, judge_findings,
-	quality_alerts, quality_advice to draftmill_worker, draftmill_operator, draftmill_reader;
+	stuck_findings, reader_findings, judge_runs, judge_answers, quality_alerts, quality_advice
+	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_quality_alert_period, v_quality_alert to draftmill_worker, draftmill_operator,
 	draftmill_reader;

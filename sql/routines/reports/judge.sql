@@ -109,8 +109,23 @@ join judgment one on one.counts
 join judgment other on other.counts
 	and (other.job_no, other.first_no, other.second_no) = (s.job_no, s.earlier_no, s.later_no);
 
+-- Sums up the judge's results for pairs of drafts. The later drafts are `better` or `worse` if the
+-- win rate is significant. Ties give no win rate, but they can show that under 10% of the drafts
+-- improve, which is `no_better`. Any other result is `inconclusive`.
+create or replace function judge_answer(n_win bigint, n_tie bigint, n_loss bigint) returns text
+language sql immutable as $$
+	select case
+		when n_more = 0 and n_win > n_loss then 'better'
+		when n_more = 0 then 'worse'
+		when wins.high < 100 then 'no_better'
+		else 'inconclusive' end
+	from draftmill.win_rate(n_win, n_tie, n_loss),
+		draftmill.wilson_interval(n_win, n_win + n_tie + n_loss) wins
+$$;
+
 -- ---- privileges ----
 
+grant execute on routine judge_answer to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine draw_judge_sample, begin_judgment, confirm_judgment, end_judgment
 	to draftmill_worker, draftmill_operator;
 grant select on v_judged to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -19,13 +19,6 @@
 create or replace function week_of(day date) returns date language sql immutable parallel safe as
 $$ select day - (day - date '1970-01-05') % 7 $$;
 
--- Whether the checks or the critic sent a job to review, because they did not accept any draft.
-create or replace function is_stopped_by_checking(stop_reason text) returns boolean
-language sql immutable parallel safe as $$
-	select stop_reason in ('checks_failed', 'unactionable', 'repeated_critique', 'no_progress',
-		'loop_detected', 'max_iterations', 'contradiction', 'not_converging')
-$$;
-
 -- Where a job's text came from, as the `bin` of a rollup: 0 if the job wrote it, 1 if it was kept
 -- from an earlier revision, and 2 if it is the profile's standard text.
 create or replace function text_bin(is_kept boolean, is_standard boolean) returns int
@@ -39,6 +32,11 @@ $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 -- ---- reading the audit trail ----
 -- In the functions below, @runs is a set of job_no ranges. `offset 0` forces one index scan for
 -- each range, even if the table was small when the query was planned.
+
+-- Merges the job numbers @numbers into ranges. Returns null if there are none.
+create or replace function runs_of(numbers bigint[]) returns int8multirange
+language sql immutable as
+$$ select range_agg(int8range(number, number + 1)) from unnest(numbers) number $$;
 
 -- The finished jobs in the job_no ranges @runs, with their outcomes. Evaluation jobs are left out.
 -- @of_batch and @of_profile are optional filters.
@@ -226,7 +224,7 @@ $$;
 -- For loop_comparison(): sums the jobs' actual cost, releases and reviews, and estimates what these
 -- would have been without the critic-refiner loop (one-shot mode).
 --
--- n_defects counts the serious issues that the critic caught but the checks missed.
+-- n_defects counts the serious issues that the critic raised in drafts without a failed check.
 create or replace function measure_loop(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, coalesce(total, 0), null::float8, null::bigint
@@ -249,19 +247,27 @@ $$;
 
 -- ---- drafts, critiques and issues ----
 
--- Whether the first draft and the final one failed a check.
-create or replace function measure_checks(jobs finished_job[], runs int8multirange)
-returns setof measurement language sql stable as $$
-	select group_no, case when chosen_no = any(failed_nos) then 'failing' else 'passing' end,
-		case when final_no = any(failed_nos) then 'failing' else 'passing' end,
-		0, count(*), count(*) filter (where final_no >= first_refined_no),
-		null::float8, null::bigint
-	from (select group_no, first_no, first_refined_no, failed_nos,
+-- For each of @jobs that has a first draft, whether that draft and the final one failed a check.
+create or replace function checked_drafts(jobs finished_job[], runs int8multirange)
+returns table (group_no bigint, job_no bigint, first_fails boolean, final_fails boolean,
+	is_refined boolean) language sql stable as $$
+	select group_no, job_no, chosen_no = any(failed_nos), final_no = any(failed_nos),
+		final_no >= first_refined_no
+	from (select group_no, job_no, first_no, first_refined_no, failed_nos,
 			coalesce(chosen_no, 0) as chosen_no, coalesce(draft_no, last_no) as final_no
 		from unnest(jobs) join drafts_in(runs) using (job_no)
 			left join choices_in(runs) using (job_no)
 		where round = 0 and not is_excluded) drafted
-	where first_no <= chosen_no group by 1, 2, 3
+	where first_no <= chosen_no
+$$;
+
+-- Counts the results of checked_drafts().
+create or replace function measure_checks(jobs finished_job[], runs int8multirange)
+returns setof measurement language sql stable as $$
+	select group_no, case when first_fails then 'failing' else 'passing' end,
+		case when final_fails then 'failing' else 'passing' end,
+		0, count(*), count(*) filter (where is_refined), null::float8, null::bigint
+	from checked_drafts(jobs, runs) group by 1, 2, 3
 $$;
 
 -- How much of a job's text its edits have changed. An edit is measured from its first to its last
@@ -433,7 +439,7 @@ begin
 	if numbers = '{}' then
 		return;
 	end if;
-	runs := (select range_agg(int8range(number, number + 1)) from unnest(numbers) number);
+	runs := runs_of(numbers);
 	jobs := array(select j from finished_jobs_in(runs, of_batch, of_profile) j);
 	writers := array(select j from unnest(jobs) j where not is_kept and not is_standard);
 
@@ -526,5 +532,5 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine week_of, is_stopped_by_checking
+grant execute on routine week_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -203,55 +203,137 @@ end $$;
 
 -- ---- is the loop worth it? ----
 
--- Drops the signatures that these functions had until 0.2.0.
-drop function if exists pass_counts(text), loop_worth(numeric, text, text, date);
+-- Drops the functions of earlier releases, whose results differ.
+drop function if exists pass_counts(text), pass_counts(text, date), top_issues_shown(text);
 
--- Counts finished jobs. @of_batch and @since are optional filters. n_ended is the sum of:
---   n_first    the first draft passed
---   n_changed  a later draft passed
---   n_stopped  the checks or the critic accepted no draft
---   n_other    the job ended for another reason
+-- Counts the finished jobs of a batch or (if null) of all batches, those that passed, and those
+-- whose first draft passed (n_first).
 --
 -- A job that went to review only for its high stakes counts as passed. n_first is null if it is
 -- unknown, which can happen with data from draftmill 0.1.0.
-create or replace function pass_counts(of_batch text, since date default null)
-returns table (n_ended numeric, n_passed numeric, n_first numeric, n_changed numeric,
-	n_stopped numeric, n_other numeric, n_high_stakes numeric, first_rate numeric)
+create or replace function pass_counts(of_batch text)
+returns table (n_ended numeric, n_passed numeric, n_first numeric, n_high_stakes numeric,
+	first_rate numeric)
 language sql stable set search_path = draftmill as $$
-	select n_ended, n_passed, n_first, n_passed - n_first, n_stopped,
-		n_ended - n_passed - n_stopped, n_high_stakes, n_first / nullif(n_ended, 0)
+	select n_ended, n_passed, n_first, n_high_stakes, n_first / nullif(n_ended, 0)
 	from (select coalesce(sum(n), 0) as n_ended,
 			coalesce(sum(n) filter (where has_passed(kind, item)), 0) as n_passed,
-			coalesce(sum(n) filter (where is_stopped_by_checking(item)), 0)
-				as n_stopped,
 			coalesce(sum(n) filter (where item = 'high_stakes'), 0) as n_high_stakes
 		from quality_rollups('end', of_batch, null)
-		where day >= coalesce(since, '-infinity') and not is_canceled_or_superseded(item)
-		) ends, lateral (
+		where not is_canceled_or_superseded(item)) ends, lateral (
 		select case when coalesce(sum(n) filter (where bin > 0), 0) = n_high_stakes
 			then coalesce(sum(n) filter (where kind = 'first' or bin = 1), 0) end
 			as n_first
-		from quality_rollups('result', of_batch, null)
-		where day >= coalesce(since, '-infinity')) results
+		from quality_rollups('result', of_batch, null)) results
 $$;
 
--- Shows whether the critic-refiner loop is worth its cost. Returns pass_counts() as JSON, plus the
--- total cost of checking and fixing drafts (checking_usd), and that cost per faulty first draft
--- (each_usd). Returns null if no job has ended.
-create or replace function loop_worth(of_batch text, since date)
-returns json language sql stable set search_path = draftmill set enable_seqscan = on as $$
-	select to_json(x) from (
-		select *, since, n_changed + n_stopped as n_caught,
-			checking_usd / nullif(n_changed + n_stopped, 0) as each_usd,
-			n_first is null as is_old,
-			n_passed / n_ended as passed_rate,
-			(n_passed + n_stopped) / n_ended as checked_rate
-		from pass_counts(of_batch, since), (
-			select trim_scale(coalesce(sum(total), 0) / 1e6) as checking_usd
-			from rollups('spend', of_batch, null)
-			where kind = 'checking' and day >= coalesce(since, '-infinity')) costs
-		where n_ended > 0) x
+-- Counts the jobs in each figure of reports/flags.sql, by profile version. `cost` is what they cost
+-- after their first flag, in micro-USD. The arguments are optional filters, and the caller must sum
+-- the result.
+create or replace function figure_counts(of_batch text, of_profile text, since date)
+returns table (profile text, profile_sha bytea, figure text, n bigint, cost bigint)
+language sql stable as $$
+	select profile, profile_sha, unnest(figures), n, cost
+	from (
+		select profile, profile_sha, day, array[kind], n, total
+		from rollups('flags', of_batch, of_profile)
+		union all
+		select profile, profile_sha, day,
+			array['drafted', case kind when 'failing' then 'failed_check' end], n, 0
+		from rollups('checks', of_batch, of_profile)
+		union all
+		select profile, profile_sha, day,
+			array['read', case when is_defective then 'defective' end], 1, 0
+		from read_outputs(of_batch, since)
+		where of_profile is null or profile = of_profile
+	) counts (profile, profile_sha, day, figures, n, cost)
+	where since is null or day >= since
 $$;
+
+-- Turns the @counts of one critic's figures into the JSON that reports show. Each figure becomes
+-- {figure, n, whole, total, rate}, where `total` counts the figure `whole` that it is a part of.
+--
+-- A flag has proved false if it was cleared or overruled. `false_flags` is set if that is true of
+-- at least ten, and of most that are settled. The calls after those flags cost @false_flags_usd.
+-- `misses_defects` applies the rule of the alert `missed_issues` to the whole period.
+create or replace function critic_summary(counts jsonb, false_flags_usd numeric,
+	review_price_usd numeric)
+returns jsonb language sql stable set search_path = draftmill, pg_temp as $$
+	with sums as (
+		select critiqued, read, defective, coalesce(overruled, 0) as overruled,
+			coalesce(cleared, 0) + coalesce(overruled, 0) as n_false,
+			undecided, flagged - undecided as n_settled
+		from jsonb_to_record(counts) as n (critiqued bigint, flagged bigint, cleared bigint,
+			standing bigint, overruled bigint, upheld bigint, read bigint,
+			defective bigint)
+		cross join lateral coalesce(
+			standing - coalesce(overruled, 0) - coalesce(upheld, 0), 0) as undecided
+	),
+	parts as (
+		select figure, n, whole, total, round(n / nullif(total, 0), 4) as rate
+		from sums
+		cross join (values ('flagged', 'critiqued'), ('changed', 'flagged'),
+			('cleared', 'flagged'), ('overruled', 'flagged'), ('upheld', 'flagged'),
+			('undecided', 'flagged'), ('defective', 'read'), ('corrected', 'reviewed'),
+			('failed_check', 'drafted')) shown (figure, whole)
+		cross join lateral (
+			select case figure when 'undecided' then undecided
+					else coalesce((counts -> figure)::numeric, 0) end as n,
+				coalesce((counts -> whole)::numeric, 0) as total
+		) counted
+	)
+	select (select jsonb_object_agg(figure, parts) from parts) || jsonb_build_object(
+		'false_flags', case when n_false >= 10 and 2 * n_false > n_settled
+			then jsonb_build_object('n', n_false, 'n_settled', n_settled,
+				'model_usd', trim_scale(false_flags_usd), 'n_reviews', overruled,
+				'review_usd', trim_scale(overruled * review_price_usd)) end,
+		'misses_defects', (critiqued > 0 and defective >= 5
+			and defective::float8 / read >= (select threshold from quality_alert_rule
+				where alert = 'missed_issues')) is true)
+	from sums
+$$;
+
+-- The figures that the dashboard, the quality page and `report` show, as JSON. `critics` has the
+-- critic_summary() of each profile and critic model. The first three arguments are optional
+-- filters, and each review costs @review_price_usd. Returns null if no job matches.
+create or replace function critic_figures(of_batch text, of_profile text, since date,
+	review_price_usd numeric)
+returns json language plpgsql stable set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
+begin
+	if is_recounting_flags() then
+		return json_build_object('since', since, 'is_recounting', true);
+	end if;
+	return (
+		with counts as materialized (
+			select * from figure_counts(of_batch, of_profile, since)
+			where figure is not null
+		),
+		versions as materialized (
+			select profile_sha, critic_of(profile_sha) as critic
+			from counts group by profile_sha
+		),
+		figures as (
+			select profile, critic, figure, sum(n) as n, sum(cost) / 1e6 as usd
+			from counts join versions using (profile_sha)
+			group by profile, critic, figure
+		),
+		critics as (
+			select profile, critic, bool_or(figure = 'reviewed') as has_high_stakes,
+				critic_summary(jsonb_object_agg(figure, n),
+					sum(usd) filter (where figure in ('cleared', 'overruled')),
+					review_price_usd) as summary
+			from figures
+			group by profile, critic
+		)
+		select json_build_object('since', since,
+			'has_high_stakes', bool_or(has_high_stakes),
+			'critics', json_agg(
+				summary || jsonb_build_object('profile', profile, 'critic', critic)
+				order by profile, critic))
+		from critics
+		having count(*) > 0);
+end $$;
 
 -- Compares the critic-refiner loop with one-shot mode, which has no critic. Returns the releases,
 -- reviews and cost of each mode, pricing a human review at @review_price_usd. The one-shot values
@@ -331,21 +413,73 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 		where source = kind
 			and item = case when name = any(issue_names) then name else generic_name end
 		order by exists (select from replacement where job_no = number),
+			-- A passage that a person has approved is a poor example.
+			exists (select from review_end join outcome using (job_no)
+				where job_no = number and reason = 'approve'
+					and draft_no = i.draft_no),
 			(i.at >= 0 and i.length > 0) is not true, number desc, i.draft_no, i.at
 		limit 1) example on true
 	order by 3 desc, 4 desc, 1, 2
 $$;
 
--- top_issues() for `report` and the batch page. The extra column n_not_passed counts the jobs with
--- the issue that went to review because they did not pass, rather than for their high stakes.
+-- How often people overruled each issue. `times_ms` is for latest_overruling(). The arguments are
+-- optional filters.
+create or replace function overruled_counts(of_batch text, since date)
+returns table (source text, name text, n_overruled numeric, times_ms bigint[])
+language sql stable as $$
+	select kind, item, sum(n), (array_agg(distinct largest order by largest desc)
+		filter (where largest is not null))[:16]
+	from draftmill.rollups('overruled', of_batch, null)
+	where since is null or day >= since
+	group by kind, item
+$$;
+
+-- The latest note with which a person overruled an issue, among the decisions made at @times_ms,
+-- which are Unix milliseconds, latest first. @of_batch is '' for all batches. Returns no row if
+-- all of those notes are erased.
+create or replace function latest_overruling(times_ms bigint[], of_source text, of_name text,
+	of_batch text)
+returns table (reviewer text, note text)
+language plpgsql stable strict set search_path = draftmill, pg_temp as $$
+declare
+	ms bigint;
+begin
+	foreach ms in array times_ms loop
+		return query
+		select issue.reviewer, issue.note
+		from overruled_issues(array(
+			select job_no from decision d
+			where d.at = to_timestamp(ms / 1e3)::timestamptz(3)
+				and d.note is not null)) issue
+		where (source, name) = (of_source, of_name) and issue.note is not null
+			and of_batch in ('', (select batch from job where job_no = issue.job_no))
+		limit 1;
+		exit when found;
+	end loop;
+end $$;
+
+-- top_issues() for `report` and the batch page, with these extra columns:
+--   n_not_passed     the jobs with the issue that went to review because they did not pass, rather
+--                    than for their high stakes
+--   n_overruled      how often a person approved a draft unchanged in spite of the issue
+--   overruling_note  the latest note of such a person, who is `overruled_by`; untrusted text
 create or replace function top_issues_shown(of_batch text)
 returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
-	draft_no smallint, at int, length int, passage text, note text, n_not_passed bigint)
+	draft_no smallint, at int, length int, passage text, note text, n_not_passed bigint,
+	n_overruled bigint, overruled_by text, overruling_note text)
 language sql stable set search_path = draftmill set enable_seqscan = on as $$
-	select t.*, n_reviews - coalesce(n, 0)
+	with high_stakes as (
+		select kind as source, item as name, sum(n) as n_high_stakes
+		from rollups('top_issue', of_batch, null)
+		where bin >= 8
+		group by 1, 2
+	),
+	overruled as materialized (select * from overruled_counts(of_batch, null))
+	select t.*, n_reviews - coalesce(n_high_stakes, 0), coalesce(n_overruled, 0), latest.*
 	from top_issues(of_batch) t
-	left join (select kind, item, sum(n) as n from rollups('top_issue', of_batch, null)
-		where bin >= 8 group by 1, 2) stakes on (kind, item) = (source, name)
+	left join high_stakes using (source, name)
+	left join overruled using (source, name)
+	left join latest_overruling(times_ms, source, name, coalesce(of_batch, '')) latest on true
 	order by 3 desc, 4 desc, 1, 2
 $$;
 
@@ -467,8 +601,9 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine report_panels, job_counts, pass_counts, loop_worth, top_issues,
-	top_issues_shown, review_causes, arms, critic_input
+grant execute on routine report_panels, job_counts, pass_counts, figure_counts, critic_summary,
+	critic_figures, top_issues, latest_overruling, top_issues_shown, review_causes, arms,
+	overruled_counts, critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost,
 	loop_comparison

@@ -193,50 +193,13 @@ returns setof daily_rollup language sql stable set search_path = draftmill, pg_t
 	from kept_rollups(numbers, of_measure, of_batch, of_profile)
 $$;
 
--- Computes what these entries of rollup_queue add to `daily_rollup`. The other arguments are
--- optional filters. The result is not fully aggregated, so the caller must sum it.
-create or replace function queued_rollups(queued rollup_queue[], of_measure text, of_batch text,
+-- The part of queued_rollups() that subtracts canceled and replaced jobs.
+create or replace function queued_removals(queued rollup_queue[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp as $$
 declare
-	finished constant bigint[] :=
-		array(select unnest(jobs) from unnest(queued) where ended = 'outcome');
-	reviewed constant bigint[] :=
-		array(select unnest(jobs) from unnest(queued) where ended = 'review_end');
-	wants_all constant boolean := of_measure is null;
 	change record;
 begin
-	-- First add the jobs and reviews that have ended.
-	if wants_all or of_measure !~ '^(review|replaced|canceled|kept|spend)' then
-		return query
-		select * from job_rollups(finished, of_measure, of_batch, of_profile);
-	end if;
-	if wants_all or of_measure = 'spend' then
-		-- Also include the old jobs that migration 0017 queued to backfill their costs.
-		return query
-		select * from job_spending(finished || array(
-			select unnest(jobs) from unnest(queued)
-			where ended = 'spend' and reason is null), of_batch)
-		union all
-		select * from replaced_spending(array(
-			select unnest(jobs) from unnest(queued)
-			where ended = 'spend' and reason = 'replaced'), of_batch, 1);
-	end if;
-	if wants_all or of_measure = 'review' then
-		return query
-		select * from review_rollups(reviewed, of_batch, of_profile);
-	end if;
-	if wants_all or of_measure = 'review_cause' then
-		return query
-		select * from review_cause_rollups(queued, of_batch, of_profile);
-	end if;
-	return query
-	select * from kept_rollups(finished, of_measure, of_batch, of_profile);
-
-	-- The rest subtracts canceled and replaced jobs. Skip it if @of_measure is unaffected.
-	if of_measure !~ '^(replaced|canceled|kept|loop|top_issue|spend)' then
-		return;
-	end if;
 	for change in
 		select array_agg(number) as jobs, leaves_totals, canceled_for, sign
 		from unnest(queued) entry
@@ -260,7 +223,7 @@ begin
 				of_batch, of_profile);
 		end if;
 		if change.canceled_for is not null
-			and (wants_all or of_measure = 'canceled')
+			and coalesce(of_measure, 'canceled') = 'canceled'
 		then
 			return query
 			select batch, 'canceled' collate "C",
@@ -272,6 +235,70 @@ begin
 	end loop;
 end $$;
 
+-- Computes what these entries of rollup_queue add to `daily_rollup`. The other arguments are
+-- optional filters. The result is not fully aggregated, so the caller must sum it.
+create or replace function queued_rollups(queued rollup_queue[], of_measure text, of_batch text,
+	of_profile text)
+returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	finished constant bigint[] :=
+		array(select unnest(jobs) from unnest(queued) where ended = 'outcome');
+	reviewed constant bigint[] :=
+		array(select unnest(jobs) from unnest(queued) where ended = 'review_end');
+	-- Migration 0034 has queued these for the measures `flags` and `overruled` alone.
+	old_finished constant bigint[] := array(select unnest(jobs) from unnest(queued)
+		where ended = 'flags' and reason = 'outcome');
+	old_reviewed constant bigint[] := array(select unnest(jobs) from unnest(queued)
+		where ended = 'flags' and reason = 'review_end');
+	wants_all constant boolean := of_measure is null;
+begin
+	if wants_all or of_measure !~ '^(review|replaced|canceled|kept|spend|flags|overruled)' then
+		return query
+		select * from job_rollups(finished, of_measure, of_batch, of_profile);
+	end if;
+	if wants_all or of_measure = 'spend' then
+		-- Also include the old jobs that migration 0017 queued to backfill their costs.
+		return query
+		select * from job_spending(finished || array(
+			select unnest(jobs) from unnest(queued)
+			where ended = 'spend' and reason is null), of_batch)
+		union all
+		select * from replaced_spending(array(
+			select unnest(jobs) from unnest(queued)
+			where ended = 'spend' and reason = 'replaced'), of_batch, 1);
+	end if;
+	if wants_all or of_measure = 'review' then
+		return query
+		select * from review_rollups(reviewed, of_batch, of_profile);
+	end if;
+	if wants_all or of_measure = 'review_cause' then
+		return query
+		select * from review_cause_rollups(queued, of_batch, of_profile);
+	end if;
+	if wants_all or of_measure = 'flags' then
+		return query
+		select * from flag_rollups(finished || old_finished, reviewed || old_reviewed,
+			of_batch, of_profile);
+	end if;
+	if (wants_all or of_measure = 'overruled') and reviewed || old_reviewed <> '{}' then
+		return query
+		select * from overruled_rollups(reviewed || old_reviewed, of_batch, of_profile);
+	end if;
+	return query
+	select * from kept_rollups(finished, of_measure, of_batch, of_profile);
+
+	if wants_all or of_measure ~ '^(replaced|canceled|kept|loop|top_issue|spend)' then
+		return query
+		select * from queued_removals(queued, of_measure, of_batch, of_profile);
+	end if;
+end $$;
+
+-- Whether workers have yet to add more old jobs to the measures `flags` and `overruled` than a
+-- report can count by itself. That happens after an upgrade; see migration 0034.
+create or replace function is_recounting_flags() returns boolean
+language sql stable security definer set search_path = draftmill, pg_temp as
+$$ select count(*) > 10 from (select from rollup_queue where ended = 'flags' limit 11) entries $$;
+
 -- The rollups of all jobs that are still in rollup_queue. Reviewers may call this function, so it
 -- must not accept job numbers, which would let them inspect jobs that they may not see.
 create or replace function pending_rollups(of_measure text, of_batch text, of_profile text)
@@ -279,7 +306,11 @@ returns setof daily_rollup language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 begin
 	return query select * from queued_rollups(array(select q from rollup_queue q
-		where ended <> 'spend' or of_measure = 'spend'), of_measure, of_batch, of_profile);
+		where case ended
+			when 'spend' then of_measure = 'spend'
+			when 'flags' then of_measure in ('flags', 'overruled')
+				and not (select is_recounting_flags())
+			else true end), of_measure, of_batch, of_profile);
 end $$;
 
 -- The rollups of one measure, optionally for one batch or profile. Jobs that are still in
@@ -373,7 +404,7 @@ begin
 		delete from rollup_queue where current of entries;
 		-- A canceled or replaced job can be subtracted only after it and its review have
 		-- ended. Until then, it goes back into the queue.
-		if entry.ended not in ('outcome', 'review_end', 'spend') then
+		if entry.ended not in ('outcome', 'review_end', 'spend', 'flags') then
 			unfinished := array(select number from unnest(entry.jobs) number
 				where (select true from queue
 						where job_no = number and kind = 'run')
@@ -452,7 +483,7 @@ grant execute on routine try_process_rollup_queue to draftmill_worker;
 grant execute on routine pending_rollups, rollups, counted_rollups, quality_rollups,
 	replaced_measure, batch_rollups, text_counts
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine counted_writer_of
+grant execute on routine counted_writer_of, is_recounting_flags
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_cancellation to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine process_rollup_queue to draftmill_privacy;

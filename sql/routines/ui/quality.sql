@@ -107,7 +107,8 @@ $$;
 -- Returns everything that the quality page shows, from one snapshot. Alerts about reviews, cost and
 -- latency are listed first. The remaining alerts are meant for engineers, so each includes a
 -- command to investigate it.
-create or replace function ui_quality(of_profile text)
+drop function if exists ui_quality(text);
+create or replace function ui_quality(of_profile text, review_price_usd numeric default null)
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
 set timezone = 'UTC' set plan_cache_mode = force_custom_plan set work_mem = '32MB'
 set enable_seqscan = on as $$
@@ -120,6 +121,7 @@ declare
 begin
 	return (select json_build_object('first_day', first_day, 'last_day', current_date,
 		'profiles', quality_profiles(of_profile), 'panels', panels,
+		'figures', critic_figures(null, of_profile, first_day, review_price_usd),
 		'reasons', json_agg(r), 'pass_rate', coalesce(sum(share * has_passed::int), 0),
 		'win_rate', (select json_build_object('rate', 1.0 * n_wins / nullif(n_untied, 0),
 				'n', n_untied, 'low', low / 1e3, 'high', high / 1e3)

@@ -9,10 +9,10 @@
 --               dropped     withdrawn, canceled or closed, or its email was canceled
 --   check     the name of a failed check, as top_issues() reports it
 --   category  the category of an issue, as top_issues() reports it
---   passed    how the loop ended: a `result` of first_draft_of(), or one of:
---               caught      the result is `refined` or `stopped`
---               escalated   the job went to review because no draft passed
---               any         any result
+--   passed    how the loop ended: a `result` of first_draft_of()
+--   figure    a figure of reports/flags.sql; see matching_figure()
+--   profile   the name of the job's profile
+--   critic    with `figure`, the model id of that profile's critic, or `none`
 --   since     a date; the job's text was written on or after it
 --   decision  one of:
 --               approved    a person approved the text, with or without an edit
@@ -36,15 +36,14 @@ from v_current_job s;
 -- Tells how the critic-refiner loop ended for the text of job @number:
 --   writer_no  the job that wrote the text, which is an earlier revision if the text was kept
 --   day        the UTC date on which that job ended
---   result     `first` if the first draft passed, `refined` if a later one did, `stopped` if the
---              checks or the critic accepted no draft, or `other`
+--   result     `first` if the first draft passed, `refined` if a later one did, or else the
+--              outcome, such as `escalated`
 -- Returns no row for a job that the quality metrics leave out, such as a canceled one.
 create or replace function first_draft_of(number bigint)
 returns table (writer_no bigint, result text, day date) language sql stable as $$
 	select writer.job_no,
 		case
-			when draftmill.is_stopped_by_checking(stop_reason) then 'stopped'
-			when not draftmill.has_passed(outcome, stop_reason) then 'other'
+			when not draftmill.has_passed(outcome, stop_reason) then outcome
 			when draft_no = (
 				select coalesce(max(chosen_draft_no), 0) from draftmill.step
 				where job_no = writer.job_no) then 'first'
@@ -196,6 +195,34 @@ end $$;
 
 -- ---- filters ----
 
+-- Returns those of the jobs @numbers that match the keys `figure`, `profile`, `critic`, `batch` and
+-- `since` of @filter. They may have been replaced, because the figures still count such jobs.
+create or replace function matching_figure(numbers bigint[], filter jsonb) returns bigint[]
+language plpgsql stable set search_path = draftmill, pg_temp set timezone = 'UTC' as $$
+declare
+	of_batch constant text := filter ->> 'batch';
+	since constant date := filter ->> 'since';
+begin
+	numbers := array(
+		with versions as materialized (
+			select profile_sha, array_agg(number) as jobs
+			from unnest(numbers) number
+			cross join lateral (
+				select profile_sha from job join outcome o using (job_no)
+				where job_no = number and (since is null or o.at >= since)
+					and (of_batch is null or batch = of_batch)
+					and profile = coalesce(filter ->> 'profile', profile)
+				offset 0
+			) own
+			group by profile_sha
+		)
+		select unnest(jobs) from versions
+		where not filter ? 'critic'
+			or filter ->> 'critic' = coalesce(critic_of(profile_sha), 'none'));
+	return array(select jobs_in_figure(numbers, filter ->> 'figure', of_batch, since)
+		where numbers <> '{}');
+end $$;
+
 -- Returns all jobs that match @filter, a JSON object that is described at the top of this file. The
 -- planner inlines this function, and removes the conditions for JSON keys that @filter lacks.
 create or replace function matching_jobs(filter jsonb) returns setof v_job_list
@@ -204,6 +231,8 @@ language sql stable as $$
 	where (not filter ? 'q'
 		or job_no = any(array(select draftmill.jobs_named(filter ->> 'q'))))
 	and (not filter ? 'batch' or batch = filter ->> 'batch')
+	and (not filter ? 'profile' or filter ->> 'profile' = (
+		select profile from draftmill.job where job_no = listed.job_no))
 	and (not filter ? 'status' or case filter ->> 'status'
 		when 'unfinished' then status in ('parked', 'running')
 		when 'dropped' then coalesce(
@@ -214,14 +243,9 @@ language sql stable as $$
 	and (not filter ? 'reason' or reason = filter ->> 'reason')
 	and (not filter ? 'language' or language = filter ->> 'language')
 
+	and not filter ? 'figure' -- only matching_among() can test it
 	and (not filter ?| '{passed, since}' or (
-		select coalesce(filter ->> 'passed', 'any') in (
-				'any',
-				result,
-				case when result in ('refined', 'stopped') then 'caught' end,
-				case when result in ('stopped', 'other') then (
-					select outcome from draftmill.outcome
-					where job_no = writer_no) end)
+		select result = coalesce(filter ->> 'passed', result)
 			and day >= coalesce(filter ->> 'since', '-infinity')::date
 		from draftmill.first_draft_of(listed.job_no)))
 
@@ -258,6 +282,22 @@ language sql stable as $$
 		select job_no
 		from draftmill.text_matches(filter ->> 'batch', filter ->> 'text')))
 $$;
+
+-- Returns those of the jobs @numbers that match @filter. A figure's list includes replaced jobs,
+-- unless it is narrowed by a key that only matching_jobs() knows.
+create or replace function matching_among(numbers bigint[], filter jsonb) returns bigint[]
+language plpgsql stable set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_hashjoin = off as $$
+begin
+	if filter ? 'figure' then
+		numbers := matching_figure(numbers, filter);
+		filter := filter - '{figure, profile, critic, batch, since}'::text[];
+		if filter = '{}' then
+			return numbers;
+		end if;
+	end if;
+	return array(select job_no from matching_jobs(filter) where job_no = any(numbers));
+end $$;
 
 -- Returns the jobs that match @filter, which must include a text search (the JSON key `text`).
 -- Unlike matching_jobs(), this is fast enough for counting all the matches.
@@ -317,6 +357,32 @@ return case
 		select 0::bigint, false $$
 end;
 
+-- The same for the jobs that may count in @figure.
+create or replace function figure_candidates_query(figure text) returns text
+language sql immutable
+return case
+	when figure in ('read', 'defective') then $$
+		select job_no, score <= 2 or %1$L = 'read' from score $$
+	when figure = 'failed_check' then $$
+		select job_no, true from draft where n_failed > 0 $$
+	when figure = 'cleared' then $$
+		select job_no, n_cleared > 0 from critique $$
+	when figure in ('flagged', 'changed') then $$
+		select job_no, n_calls > 2 or outcome = 'escalated' from outcome $$
+	-- A review that ended without a decision may have been decided in a later revision.
+	when figure in ('overruled', 'reviewed') then $$
+		select job_no, n is null or reason = 'approve' or %1$L = 'reviewed'
+		from review_end $$
+	when figure in ('upheld', 'corrected') then $$
+		select job_no, reason <> 'approve' from review_end $$
+	when figure = 'undecided' then $$
+		select job_no, true from open_review
+		union all
+		select job_no, n is null from review_end where reason not in ('approve', 'edit') $$
+	else $$
+		select job_no, stop_reason <> 'standard_text' from outcome $$
+end;
+
 -- Returns the SQL text of a query for the jobs that may match one filter condition, such as
 -- @member = 'language' and @value = 'de'. In the templates below, %1$L stands for @value.
 --
@@ -327,6 +393,9 @@ create or replace function candidates_query(member text, value text)
 returns text language sql stable
 return format(case
 	when member = 'status' then status_candidates_query(value)
+	when member = 'figure' then figure_candidates_query(value)
+	when member = 'profile' then $$
+		select job_no, profile = %1$L from job $$
 	when member = 'q' then -- find_jobs() passes the jobs with that name
 		$$ select unnest($6), true $$
 	when member = 'batch' then $$
@@ -344,21 +413,13 @@ return format(case
 	when member = 'reason' then $$
 		select job_no, true from outcome where stop_reason = %1$L $$
 
-	when member = 'passed' and value in ('stopped', 'other') then $$
-		select job_no,
-			is_stopped_by_checking(stop_reason) = (%1$L = 'stopped')
-			and not has_passed(outcome, stop_reason)
-		from outcome
-		where stop_reason <> 'no_issues' $$
 	when member = 'passed' and value = 'escalated' then $$
 		select job_no, not has_passed(outcome, stop_reason)
 		from outcome
 		where stop_reason <> 'no_issues' $$
 	when member = 'passed' then $$
 		select job_no, stop_reason <> 'standard_text'
-			and (draft_no > 0
-				or %1$L in ('first', 'any')
-				or is_stopped_by_checking(stop_reason))
+			and (draft_no > 0 or %1$L = 'first')
 		from outcome $$
 
 	when member = 'decision' and value = 'not_needed' then $$
@@ -511,8 +572,7 @@ begin
 			tested := array(select unnest(tested) intersect select unnest(named));
 		end if;
 		jobs := jobs || array(
-			select job_no from matching_jobs(filter - 'q')
-			where job_no = any(tested)
+			select job_no from unnest(matching_among(tested, filter - 'q')) job_no
 			order by case when is_ascending then job_no else -job_no end);
 
 		stopped_at := case
@@ -576,5 +636,6 @@ grant execute on routine first_draft_of, has_issue, matching_jobs, candidates_qu
 	matching_texts, search_step_query to draftmill_operator, draftmill_reader;
 grant execute on routine skipped_rows_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine status_candidates_query to draftmill_operator, draftmill_reader;
+grant execute on routine status_candidates_query, figure_candidates_query, matching_figure,
+	matching_among to draftmill_operator, draftmill_reader;
 grant select on v_job_list to draftmill_operator, draftmill_reader;

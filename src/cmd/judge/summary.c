@@ -6,9 +6,6 @@
 #include "db/query.h"
 #include "record/row.h"
 
-/* Ties alone give no win rate, but they do show that an iteration rarely helps. */
-enum { SELDOM_PERMILLE = 100 };
-
 static void put_win_rate(struct terminal *term, const struct json *pairs)
 {
 	terminal_fill(term, pairs, "  {n#pair}: {n_win} better, {n_tie} tied, {n_loss} worse\n");
@@ -19,24 +16,24 @@ static void put_win_rate(struct terminal *term, const struct json *pairs)
 
 static void put_pairs(struct terminal *term, const struct json *pairs, const char *heading)
 {
-	const int64_t n_more = member_int(pairs, "n_more");
+	const struct str answer = member_str(pairs, "answer");
 
 	if (json_kind(pairs) != JSON_OBJECT)
 		return;
 	terminal_fill(term, pairs, heading);
 	put_win_rate(term, pairs);
-	if (member_bool(pairs, "warns"))
+	if (str_is(answer, "worse"))
 		terminal_fill(term, pairs,
 			      "  No. These outputs got worse, at a cost of {cost_usd$}.\n");
-	else if (n_more == 0)
+	else if (str_is(answer, "better"))
 		terminal_fill(term, pairs,
 			      "  Yes. Each improved output cost {cost_usd_per_gain$}, "
 			      "net of the worse ones.\n");
-	else if (member_int(pairs, "wins_at_most") < SELDOM_PERMILLE)
+	else if (str_is(answer, "no_better"))
 		terminal_fill(term, pairs,
 			      "  No. At most {wins_at_most%} get better; "
 			      "these cost {cost_usd$}.\n");
-	else if (n_more == ROW_NULL)
+	else if (member_int(pairs, "n_more") == ROW_NULL)
 		terminal_printf(term, "  Inconclusive: neither side leads.\n");
 	else
 		terminal_fill(term, pairs,

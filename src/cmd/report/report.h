@@ -7,8 +7,8 @@
 #include "cmd/shared/command.h"
 
 /* Prints the result of the query report_metrics: the summary, which takes at most 24 lines of 80
- * columns, then the top issues, the review decisions, spending, what checking caught, and the
- * comparison of A/B arms. */
+ * columns, then the top issues, the review decisions, spending, the critic's figures, the judge's
+ * answer, and the comparison of A/B arms. */
 void report_text(const struct json *report, struct terminal *);
 
 /* ---- the parts of a report ---- */
@@ -18,6 +18,8 @@ void report_text(const struct json *report, struct terminal *);
 /* Prints nothing if nothing was spent. */
 void report_spending(struct terminal *, const struct json *spending);
 /* Prints nothing unless a job has gone through the loop. */
+void report_flags(struct terminal *, struct arena *, const struct json *report);
+/* Prints nothing unless the critic has flagged a draft, or the judge has compared some. */
 void report_worth(struct terminal *, struct arena *, const struct json *report);
 /* Prints the rows of the SQL function quality_advice(), if there are any. */
 void report_advice(struct terminal *, const struct json *advice);

@@ -8,7 +8,13 @@
 
 #include <math.h>
 
-enum { BATCH_NAME_BYTES = 48, TOP_REASONS = 3, TOP_ISSUES = 5, EXAMPLE_INDENT = 4 };
+enum {
+	BATCH_NAME_BYTES = 48,
+	NOTE_BYTES = 300,
+	TOP_REASONS = 3,
+	TOP_ISSUES = 5,
+	EXAMPLE_INDENT = 4
+};
 
 /* ---- the summary ---- */
 
@@ -126,18 +132,33 @@ static void put_example(struct terminal *term, struct arena *a, const struct jso
 				shown.n < text.n ? "..." : "", quote);
 }
 
+static void put_overruling(struct terminal *term, struct arena *a, const struct json *issue)
+{
+	const struct str text = str_c(
+		terminal_filled(a, issue, "[Latest note, by {overruled_by}: {overruling_note}]"));
+	const struct str shown = str_cut(text, NOTE_BYTES);
+
+	if (!text.n)
+		return;
+	terminal_printf(term, "%*s", EXAMPLE_INDENT, "");
+	terminal_wrap(term, EXAMPLE_INDENT, SCREEN_COLUMNS,
+		      arena_printf(a, "%.*s%s", STR_ARG(shown), shown.n < text.n ? "..." : "").p);
+}
+
 static void put_top_issues(struct terminal *term, struct arena *a, const struct json *issues)
 {
 	if (!json_size(issues))
 		return;
 	terminal_fill(term, issues, "\n*Top issues* (in any draft)");
-	terminal_printf(term, "%36s  %14s\n", "Jobs", "Not passed");
+	terminal_printf(term, "%30s%12s%11s\n", "Jobs", "Not passed", "Overruled");
 	for (size_t i = 0; i < json_size(issues) && i < TOP_ISSUES; i++) {
 		const struct json *issue = json_item(issues, i);
 
 		terminal_fill(term, issue,
-			      "  {source:-6}  {name.40:-40}{n_jobs,:11}{n_not_passed,:16}\n");
+			      "  {source:-6}  {name.34:-34}{n_jobs,:11}{n_not_passed,:12}"
+			      "{n_overruled,:11}\n");
 		put_example(term, a, issue);
+		put_overruling(term, a, issue);
 	}
 }
 
@@ -189,6 +210,7 @@ void report_text(const struct json *report, struct terminal *term)
 	put_top_issues(term, a, json_get(report, "top_issues"));
 	put_review_causes(term, a, json_get(report, "review_causes"));
 	report_spending(term, json_get(report, "spending"));
+	report_flags(term, a, report);
 	report_worth(term, a, report);
 	report_advice(term, json_get(report, "advice"));
 	report_arms(term, a, json_get(report, "arms"));

@@ -1,12 +1,10 @@
 /*
- * cmd/report/worth.c - prints where the money went, and answers "Is the loop worth it?" with what
- * checking cost and caught. The SQL function loop_worth() computes those numbers.
+ * cmd/report/worth.c - prints where the money went, what became of the critic's flags, and whether
+ * the loop is worth it. sql/routines/reports/flags.sql defines the figures.
  */
 #include "report.h"
 
 #include "base/core/array.h"
-
-#include <math.h>
 
 void report_spending(struct terminal *term, const struct json *spending)
 {
@@ -36,34 +34,164 @@ void report_spending(struct terminal *term, const struct json *spending)
 	}
 }
 
+static void put_figures(struct terminal *term, const struct json *critic)
+{
+	static const struct {
+		const char *figure, *label;
+		bool shows_zero;
+	} rows[] = {
+		{"flagged", "Drafts flagged by the critic", true},
+		{"changed", "  Changed by the refiner", true},
+		{"cleared", "  Cleared after a dispute", true},
+		{"overruled", "  Approved unchanged", true},
+		{"upheld", "  Changed or rejected in review", false},
+		{"undecided", "  No decision", false},
+		{"defective", "Defects in passed outputs read", true},
+		{"corrected", "High stakes, changed or rejected", true},
+		{"failed_check", "First drafts with a failed check", true},
+	};
+
+	terminal_fill(term, critic, "  Profile {profile}[, critic {critic}]\n");
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const struct json *figure = json_get(critic, rows[i].figure);
+
+		if (member_int(figure, rows[i].shows_zero ? "total" : "n") <= 0)
+			continue;
+		terminal_printf(term, "    %-33s", rows[i].label);
+		terminal_fill(term, figure, "{n,:11} of {total,:-11}");
+		terminal_printf(term, "%6.1f%%\n", 100 * member_double(figure, "rate"));
+	}
+}
+
+static void put_false_flags(struct terminal *term, struct arena *a, const struct json *report,
+			    const struct json *critic)
+{
+	const struct json *flags = json_get(critic, "false_flags");
+
+	if (json_kind(flags) != JSON_OBJECT)
+		return;
+	terminal_printf(term, "\n");
+	report_note(term,
+		    terminal_filled(a, flags,
+				    "Most flags are false: of {n_settled,} flagged drafts with a "
+				    "result, {n,} were cleared or approved unchanged. They cost "
+				    "{model_usd$} in extra model calls[, and {n_reviews,#review}]"
+				    "[ (about {review_usd$})]. Try another critic model, a clearer "
+				    "prompt or a higher severity_threshold, and test it against "
+				    "your reviewers' decisions:"));
+	terminal_fill(term, critic, "    draftmill profile test {profile} --batch ");
+	terminal_fill(term, report, member_str(report, "batch").n ? "'{batch}'\n" : "NAME\n");
+}
+
+void report_flags(struct terminal *term, struct arena *a, const struct json *report)
+{
+	const struct json *figures = json_get(report, "critic");
+	const struct json *critics = json_get(figures, "critics");
+
+	if (json_kind(figures) != JSON_OBJECT)
+		return;
+	report_heading(term, terminal_filled(a, figures, "Flags and defects[ (since {since})]"));
+	if (member_bool(figures, "is_recounting"))
+		report_note(term, "These figures will appear once the workers have counted the "
+				  "jobs from before the upgrade.");
+	for (size_t i = 0; i < json_size(critics); i++) {
+		if (i > 0)
+			terminal_printf(term, "\n");
+		put_figures(term, json_item(critics, i));
+		put_false_flags(term, a, report, json_item(critics, i));
+	}
+}
+
+/* Returns the first item that has this profile, or NULL. */
+static const struct json *find_profile(const struct json *list, struct str profile)
+{
+	for (size_t i = 0; i < json_size(list); i++)
+		if (str_eq(member_str(json_item(list, i), "profile"), profile))
+			return json_item(list, i);
+	return NULL;
+}
+
+static void put_answer(struct terminal *term, const struct json *judged)
+{
+	/* The results of the SQL function judge_answer(). */
+	static const char *const answers[][2] = {
+		{"better", "  Yes. Refinement makes the drafts of {profile} better:\n"},
+		{"no_better", "  No. Refinement rarely makes the drafts of {profile} better:\n"},
+		{"worse", "  No. Refinement makes the drafts of {profile} worse:\n"},
+		{"inconclusive", "  The result for {profile} is inconclusive:\n"},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(answers); i++)
+		if (str_is(member_str(judged, "answer"), answers[i][0]))
+			terminal_fill(term, judged, answers[i][1]);
+	terminal_fill(term, judged,
+		      "  the judge found {n_win,} better, {n_tie,} tied and {n_loss,} worse.\n");
+}
+
+/* Lists the profiles with flagged drafts that the judge has not compared, or returns "". */
+static const char *unmeasured_profiles(struct arena *a, const struct json *report)
+{
+	const struct json *critics = json_get(json_get(report, "critic"), "critics");
+	const char *list = "";
+	struct str last = {0};
+
+	for (size_t i = 0; i < json_size(critics); i++) { /* sorted by profile */
+		const struct json *critic = json_item(critics, i);
+		const struct str profile = member_str(critic, "profile");
+
+		if (member_int(json_get(critic, "flagged"), "n") <= 0 || str_eq(profile, last) ||
+		    find_profile(json_get(report, "worth"), profile))
+			continue;
+		list = arena_printf(a, "%s%s%s", list, *list ? ", " : "",
+				    terminal_filled(a, critic, "{profile}"))
+			       .p;
+		last = profile;
+	}
+	return list;
+}
+
 void report_worth(struct terminal *term, struct arena *a, const struct json *report)
 {
-	const struct json *worth = json_get(report, "worth");
+	const struct json *judged = json_get(report, "worth"), *worse = json_get(report, "worse");
+	const char *unmeasured = unmeasured_profiles(a, report);
 
-	/* Without n_first, the summary has already said how to recount. */
-	if (json_kind(worth) != JSON_OBJECT || isnan(member_double(worth, "n_first")))
+	if (!json_size(judged) && !json_size(worse) && !*unmeasured)
 		return;
-	report_heading(term, terminal_filled(a, worth, "Is the loop worth it?[ (since {since})]"));
-	terminal_fill_each(term, json_get(report, "worse"),
+	report_heading(term, "Is the loop worth it?");
+
+	/* The alert also covers a last refinement that does harm, so it takes precedence. */
+	terminal_fill_each(term, worse,
 			   "  No. Refinement makes the drafts of {profile} worse:\n  {finding}.\n");
-	terminal_fill(term, worth,
-		      "  Checking changed or stopped {n_caught,} of {n_ended,#first draft}.\n");
-	if (member_double(worth, "checking_usd") > 0)
-		terminal_fill(term, worth,
-			      "  It added {checking_usd$} to the cost"
-			      "[, or {each_usd$} for each of them].\n");
-	terminal_fill(term, worth, "  Passed on the first draft   {n_first,:12}");
-	terminal_printf(term, "  (%.1f%%)\n", 100 * member_double(worth, "first_rate"));
-	terminal_fill(term, worth,
-		      "[  Changed, and then passed    {n_changed,:12}\n]"
-		      "[  Stopped, and sent to review {n_stopped,:12}\n]"
-		      "[  Did not pass, other reasons {n_other,:12}\n]");
+	for (size_t i = 0; i < json_size(judged); i++)
+		if (!find_profile(worse, member_str(json_item(judged, i), "profile")))
+			put_answer(term, json_item(judged, i));
+	if (!*unmeasured)
+		return;
+	report_note(term, arena_printf(a,
+				       "Nobody has measured that for %s. To have another model "
+				       "compare final drafts with first drafts, run:",
+				       unmeasured)
+				  .p);
+	terminal_fill(term, report, "    draftmill judge[ --batch '{batch}']\n");
 }
 
 void report_advice(struct terminal *term, const struct json *advice)
 {
-	terminal_fill_each(term, advice,
-			   "\n*Advice* for profile {profile}: {n_passed,} of {n,} first critiques "
-			   "passed.\n  To see whether the critic misses issues, run:\n"
-			   "  draftmill judge --passed 50[ --batch {batch}]\n");
+	for (size_t i = 0; i < json_size(advice); i++) {
+		const struct json *one = json_item(advice, i);
+
+		terminal_fill(term, one, "\n*Advice* for profile {profile}: ");
+		if (member_bool(one, "is_strict"))
+			terminal_fill(term, one,
+				      "only {n_passed,} of {n,} first critiques passed.\n"
+				      "  To see whether the critic flags correct drafts, and "
+				      "whether edits help, run:\n"
+				      "  draftmill profile test {profile}\n"
+				      "  draftmill judge[ --batch '{batch}']\n");
+		else
+			terminal_fill(term, one,
+				      "{n_passed,} of {n,} first critiques passed.\n"
+				      "  To see whether the critic misses issues, run:\n"
+				      "  draftmill judge --passed 50[ --batch {batch}]\n");
+	}
 }

@@ -233,7 +233,7 @@ void show_status(const struct page *p)
 		      "[*The generator advised against sending it:* {referral}\n]");
 	if (str_is(exact, "needs_review") && member_bool(p->record, "is_list_full"))
 		terminal_printf(p->term, "The critic's list of issues was full, "
-					 "so the draft may have more errors.\n");
+					 "so the draft may have more issues.\n");
 	if (str_is(exact, "needs_review") && last_error(p))
 		put_rerun_command(p);
 	if (str_is(exact, "needs_review"))

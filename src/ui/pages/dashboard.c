@@ -1,6 +1,6 @@
 /*
  * ui/pages/dashboard.c - an operator's first page: what needs a person, how far the batches have
- * come, what they cost, and what checking caught.
+ * come, what they cost, and how well the critic did.
  */
 #include "ui/pages.h"
 

@@ -12,9 +12,10 @@
 enum { SKIPPED_MAX = 1000000000, WORDS_BYTES_MAX = 800 };
 
 /* The query parameters that make up a filter; see sql/routines/ui/search.sql. */
-static const char *const filter_names[] = {"q",	    "batch",	"status", "reason",   "language",
-					   "check", "category", "passed", "decision", "email",
-					   "text",  "kind",	"since",  NULL};
+static const char *const filter_names[] = {"q",	     "batch",	 "status", "reason",   "language",
+					   "check",  "category", "passed", "decision", "email",
+					   "text",   "kind",	 "since",  "figure",   "profile",
+					   "critic", NULL};
 
 struct filter jobs_filter(struct ui_request *req)
 {

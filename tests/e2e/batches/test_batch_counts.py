@@ -126,8 +126,7 @@ def assert_counts(stack, olga):
     n_ended = sum(totals)
     assert sum(reason["n"] for reason in quality["reasons"] or []) == n_ended
     assert not count(stack, "v_quality_alert")
-    shown = dashboard.assert_links(olga)
-    assert sum(n for query, n in shown.items() if query.endswith("passed=any")) == n_ended
+    dashboard.assert_links(olga)
     dashboard.assert_costs(stack)
 
 

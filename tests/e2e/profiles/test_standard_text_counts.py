@@ -135,7 +135,8 @@ def test_quality_counts_only_what_a_model_wrote(stack):
             assert (report["n_jobs"], report["n_held"], report["n_needs_review"]) == (5, 4, 1)
             assert report["texts"] == dict(n_standard=3, n_model=2)
             assert report["passed"].items() >= dict(n_ended=2, n_passed=2, n_first=1).items()
-            assert report["violations"]["n_jobs"] == report["worth"]["n_ended"] == 2
+            (critic,) = report["critic"]["critics"]
+            assert report["violations"]["n_jobs"] == critic["flagged"]["total"] == 2
             assert stack.sql("SELECT n_jobs FROM draftmill.v_quality_alert_period") == [(2,)]
             assert "100.0% of 2 jobs passed" in olga.get("/quality").text_of("#outcomes")
 

@@ -45,6 +45,7 @@ class Models:
     reasons: str = "A word is wrong."
     rejects_figures: bool = False
     prefers_first: typing.Callable = share(20)  # the judge, for each flawed job
+    is_tie: bool = False  # the judge, for all jobs
     was_missed: typing.Callable = share(0)  # the stricter critic finds an issue
     latency_s: float = 0
     calls: list = dataclasses.field(default_factory=list)
@@ -59,7 +60,7 @@ class Models:
         if "better" in members:
             is_first_shown_first = FLAW not in prompt.split("Second draft:")[-1]
             better = "first" if is_first_shown_first == self.prefers_first(no // 2) else "second"
-            return {"reasons": "It reads better.", "better": better}
+            return {"reasons": "It reads better.", "better": "tie" if self.is_tie else better}
         time.sleep(self.latency_s if no >= 0 else 0)
         word = self.fix(no) if FLAW in prompt else self.is_flawed(no) and self.flaw
         given = {"edits": [{"span": 1, "text": self.fix(no)}], "calculations": []}
@@ -157,11 +158,13 @@ def stop_reasons(stack, batch):
 
 
 def signals(stack):
-    """The names of the alerts, and "advice" if there is any. Only an alert is exit status 1."""
+    """The names of the alerts, and "advice" for a high pass rate. Only an alert is exit status 1.
+    Half of these drafts are flawed by default, so the advice for a low rate has its own test."""
     done = stack.draftmill("report", "--alerts", "--json", check=False)
     told = json.loads(done.stdout)
     assert done.returncode == bool(told["alerts"]), done.stderr
-    return {alert["alert"] for alert in told["alerts"]} | {"advice" for _ in told["advice"]}
+    advice = {"advice" for one in told["advice"] if not one["is_strict"]}
+    return {alert["alert"] for alert in told["alerts"]} | advice
 
 
 def alerts_text(stack):
@@ -173,9 +176,9 @@ def judge(stack, batch, *words):
 
 
 def answer(stack, *words):
-    """What `report` says to "Is the loop worth it?" before its figures."""
+    """What `report` says to "Is the loop worth it?", without any advice."""
     told = stack.draftmill("report", *words).stdout
-    return " ".join(re.search(r"worth it\?.*?\n(.*?)  Checking", told, re.S)[1].split())
+    return " ".join(re.search(r"worth it\?.*?\n(.*?)(\n\n|$)", told, re.S)[1].split())
 
 
 # --- healthy traffic
@@ -185,7 +188,7 @@ def answer(stack, *words):
 def test_every_shipped_profile_is_quiet(stack, profile):
     """The 50 plain issues of `security-finding` all get the same severity from draftmill."""
     assert stop_reasons(stack, run(stack, 60, profile, is_flawed=share(84))) == {"no_issues": 60}
-    assert stack.draftmill("report", "--alerts").stdout == "No alerts.\n"
+    assert signals(stack) == set()
 
 
 def test_the_severity_of_unsupported_figures_is_not_held_against_the_critic(stack):
@@ -204,7 +207,7 @@ def test_the_severity_of_unsupported_figures_is_not_held_against_the_critic(stac
 def test_refinement_makes_texts_worse(stack):
     good = run(stack, 16, prefers_first=share(0))
     assert judge(stack, good).returncode == 0
-    assert signals(stack) == set() and not answer(stack)
+    assert signals(stack) == set() and answer(stack).startswith("Yes.")
 
     bad = run(stack, 100, prefers_first=share(66))
     done = judge(stack, bad)
@@ -212,7 +215,8 @@ def test_refinement_makes_texts_worse(stack):
     golden(done.stdout)
     golden(alerts_text(stack))
     golden(answer(stack))
-    assert answer(stack, "--batch", bad) == answer(stack) and not answer(stack, "--batch", good)
+    assert answer(stack, "--batch", bad) == answer(stack)
+    assert answer(stack, "--batch", good).startswith("Yes.")
 
     assert judge(stack, run(stack, 16, prefers_first=share(0))).returncode == 0
     assert signals(stack) == set()
@@ -223,6 +227,7 @@ def test_weekly_runs_of_the_judge_that_are_each_inconclusive_add_up(stack):
         move_back(stack, {"%": 7})
         assert judge(stack, run(stack, 30, prefers_first=share(67))).returncode == 0
         assert signals(stack) == ({"refinement_worse"} if week >= 2 else set())
+        assert ("inconclusive" in answer(stack)) == (week < 2)
 
 
 def test_the_stricter_critic_finds_issues_in_a_tenth_of_what_passed(stack):
@@ -273,10 +278,41 @@ def test_a_high_pass_rate_gets_advice_until_it_is_followed(stack):
     assert not stack.sql("SELECT FROM draftmill.v_quality_alert")
     golden(alerts_text(stack))
     told = stack.draftmill("report", "--batch", batch).stdout
-    command = re.search(r"  draftmill (judge .*)", told)[1].split()
+    command = re.search(r"  draftmill (judge --passed .*)", told)[1].split()
     assert command == ["judge", "--passed", "50", "--batch", batch]
     stack.draftmill(*command)
     assert signals(stack) == set()
+
+
+def test_a_low_pass_rate_gets_advice_until_the_judge_finds_that_refinement_helps(stack):
+    run(stack, 50, is_flawed=share(30))
+    assert alerts_text(stack) == "No alerts.\n"
+    move_back(stack, {"%": 60})
+    batch = run(stack, 80, is_flawed=share(48), is_tie=True)
+    advice = alerts_text(stack)
+    golden(advice)
+    golden(answer(stack))
+    with WebUI(stack) as ui:
+        golden(lines_with(ui.person("ana").get("/quality").text_of("p"), "Advice"))
+
+    judge(stack, batch)
+    golden(answer(stack))
+    assert alerts_text(stack) == advice
+    judge(stack, run(stack, 16, prefers_first=share(0)))
+    assert alerts_text(stack) == "No alerts.\n"
+
+
+@pytest.mark.parametrize(
+    "reason, fix, percent", [("max_iterations", "indeed", 26), ("no_progress", FLAW, 50)]
+)
+def test_a_critic_that_nothing_satisfies_is_reported_on_the_first_day(stack, reason, fix, percent):
+    keys = dict(job={"limits": {"max_refinements": 1}}, fix=lambda no: fix, was_missed=share(100))
+    run(stack, 50 - percent // 2 + 1)
+    batch = run(stack, percent // 2 - 1, is_flawed=share(100), **keys)
+    assert set(stop_reasons(stack, batch)) == {reason} and signals(stack) == set()
+    run(stack, 2, is_flawed=share(100), **keys)
+    assert signals(stack) == {"cap_reached"}
+    golden(lines_with(alerts_text(stack), "Alert", "Evidence", "Fix"))
 
 
 def test_nearly_every_first_critique_passes(stack):

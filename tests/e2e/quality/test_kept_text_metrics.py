@@ -32,7 +32,7 @@ def quality(m):
     report = report_of(m)
     return {key: report[key] for key in QUALITY} | {
         "panels": {key: report["panels"][key] for key in PANELS},
-        "worth": report["worth"],
+        "flags": [one["flagged"] for one in report["critic"]["critics"]],
         "alerts": m.stack.sql(
             "SELECT * FROM draftmill.quality_alert_period(1), unnest('{end, checks, first_critique,"
             " issue, cost, critic_input, day_time}'::text[]) m, LATERAL (SELECT kind, item, sum(n)"
@@ -79,7 +79,8 @@ def test_approvals_that_a_rerun_carries_over_are_not_counted_again(stack):
     assert [row["n_approved"] for row in report_of(m)["review_causes"]] == [1]
     with WebUI(stack, operators=["olga"]) as ui:
         quality, dashboard = (ui.person("olga").get(path) for path in ("/quality", "/dashboard"))
-    assert "100.0% of 2 jobs passed" in quality.text and "of 2 first drafts" in dashboard.text
+    assert "100.0% of 2 jobs passed" in quality.text
+    assert dashboard.text_of(".critics").count("0 of 2") == 3  # flags, decisions and checks
     assert quality.texts_of(".legend")[0] == "Passed without review 1 Passed, but high stakes 1"
 
 

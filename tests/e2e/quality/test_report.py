@@ -11,7 +11,7 @@ import pytest
 import verify
 from golden import golden, without_numbers
 from jobs import ENDS, drain, job, send
-from recount import assert_worth, finished_jobs, has_passed, n_high_stakes, results
+from recount import assert_passed, finished_jobs, has_passed, n_high_stakes, results
 from stack import own_config
 from loop.test_check_tools import FAILS, NO_SANDBOX, TONE
 
@@ -236,9 +236,7 @@ def test_the_control_follows_the_rules_that_apply_only_without_a_critic(stack, r
 @pytest.mark.parametrize("batch", VARIANTS)
 def test_the_answer_and_the_pass_rates_agree_with_the_tables(stack, reports, batch):
     told, jobs = reports[batch], finished_jobs(stack, batch=batch)
-    assert_worth(told["worth"], jobs)
-    assert told["passed"].items() <= told["worth"].items()
-    assert told["passed"]["n_high_stakes"] == n_high_stakes(jobs)
+    assert_passed(told["passed"], jobs)
 
 
 def test_the_quality_of_the_first_day_agrees_with_the_tables(stack):
@@ -247,7 +245,7 @@ def test_the_quality_of_the_first_day_agrees_with_the_tables(stack):
     counts = dict(escalated=results(jobs)["n_review"], high_stakes=n_high_stakes(jobs))
     assert shown["panels"]["outcomes"]["totals"].items() >= counts.items()
     assert shown["panels"]["outcomes"]["n"] == len(jobs)
-    assert_worth(json.loads(stack.draftmill("report", "--json").stdout)["worth"], jobs)
+    assert_passed(json.loads(stack.draftmill("report", "--json").stdout)["passed"], jobs)
 
 
 def test_the_public_comparison_uses_the_price_of_a_review(stack):
@@ -255,10 +253,10 @@ def test_the_public_comparison_uses_the_price_of_a_review(stack):
     assert loop == pytest.approx(totals(jobs_of(stack, "plain"), price=40))
 
 
-def test_the_answer_says_what_checking_cost_and_caught(stack):
+def test_each_mode_has_only_the_figures_that_apply(stack):
     for batch in ("plain", "repair", "plain-once"):
         text = stack.draftmill("report", "--batch", batch).stdout
-        golden(without_numbers(text[text.index("Is the loop") :]))
+        golden(without_numbers(text[text.index("Flags and defects") :]))
 
 
 def test_a_repair_is_not_a_refinement(stack, reports):
@@ -318,8 +316,8 @@ def test_the_top_issues_agree_with_the_tables(stack, reports, batch):
 
 def test_the_report_quotes_the_flagged_passage(stack):
     text = stack.draftmill("report", "--batch", "plain").stdout
-    assert re.search(r'^  check +promises +\d+ +\d+\n    "guarantee"$', text, re.M)
-    assert re.search(r'^  critic +tone +\d+ +\d+\n    "You should have read', text, re.M)
+    assert re.search(r'^  check +promises +\d+ +\d+ +0\n    "guarantee"$', text, re.M)
+    assert re.search(r'^  critic +tone +\d+ +\d+ +0\n    "You should have read', text, re.M)
 
 
 def test_rollups_change_neither(stack, reports, copied_database):
@@ -356,7 +354,7 @@ def test_a_replaced_job_counts_only_with_its_cost(stack, reports, copied_databas
             expected["n_defects"],
         ]
         assert_top_issues(stack, "plain", told)
-        assert told["worth"]["n_ended"] == told["passed"]["n_ended"] == len(kept)
+        assert told["passed"]["n_ended"] == len(kept)
         assert told["passed"]["n_passed"] == sum(map(has_passed, kept))
 
 

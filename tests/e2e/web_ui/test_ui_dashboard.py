@@ -58,15 +58,13 @@ def test_the_dashboard_agrees_with_the_tables_and_with_report(planted):
     counts = assert_links(planted)
     jobs = recount.finished_jobs(stack)
     recent = [one for one in jobs if one["age"] < 30]
-    worth = json.loads(stack.draftmill("report", "--json").stdout)["worth"]
-    recount.assert_worth(worth, recent)
-    for result in ("first", "stopped", "other", "caught"):
-        assert counts[f"since={day(29)}&passed={result}"] == worth[f"n_{result}"] > 0
-    assert amounts(page.text_of("#caught")) == [worth["checking_usd"], worth["each_usd"]]
-    rate = f"{100 * recount.results(recent)['n_first'] / len(recent):.1f}%"
-    assert rate in page.text_of("#caught")
+    (critic,) = json.loads(stack.draftmill("report", "--json").stdout)["critic"]["critics"]
+    for figure in ("flagged", "changed", "upheld", "failed_check"):
+        query = f"figure={figure}&profile=emails&critic=none&since={day(29)}"
+        assert counts[query] == critic[figure]["n"]
+    assert critic["flagged"]["total"] == len(recent)
+    assert critic["failed_check"]["n"] == sum(one["drafts"][0]["n_failed"] for one in recent)
     assert f" of {len(recent)} jobs passed" in planted.get("/quality").text_of("#outcomes")
-    assert f"({rate})" in stack.draftmill("report").stdout
 
     waiting = [one for one in jobs if one["outcome"] == "escalated" and not one["verdict"]]
     assert counts["status=needs_review"] == len(waiting) and "120 days" in page.text_of("#needs")
@@ -240,7 +238,6 @@ def test_spending_adds_up_to_the_providers_bill(billed):
     total = sum(final.values()) / 1e6
     told = json.loads(stack.draftmill("report", "--json").stdout)
     assert told["spending"]["usd"] == pytest.approx(total)
-    assert told["worth"]["checking_usd"] == pytest.approx(final["checking"] / 1e6)
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
         assert_links(olga)
@@ -267,7 +264,7 @@ def test_a_text_that_is_kept_for_a_corrected_address_counts_once(billed):
     assert count(stack, "v_kept") == 1 and assert_costs(stack) == costs
     with WebUI(stack, operators=["olga"]) as ui:
         counts = assert_links(ui.person("olga"))
-    assert counts[f"since={day(29)}&passed=any"] == 1
+    assert [n for query, n in counts.items() if "figure=drafted" in query] == [1]
     assert counts["batch=a&status=dropped"] == counts["batch=a&email=queued"] == 1
 
 

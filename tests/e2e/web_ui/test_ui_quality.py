@@ -180,7 +180,6 @@ def test_what_the_first_release_did_not_count_is_not_guessed():
             without_numbers(own.draftmill("report", "--batch", "old").stdout.split("Top issues")[0])
         )
         with WebUI(own, operators=["olga"]) as ui:
-            golden(ui.person("olga").get("/dashboard").text_of("#caught").split(" Most common")[0])
             golden(without_numbers(ui.person("olga").get("/batch?name=old").text_of(".stats")))
 
         sql(own, "select reset_rollups()")
