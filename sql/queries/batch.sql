@@ -10,11 +10,13 @@
 
 -- name: batch_list
 -- The status of batch $1, or of all batches if $1 is null, with the newest last.
---   actor, since  Who last changed the batch's state, and when.
---   may_resend    The database lost commits, so the batch's emails might be sent a second time.
+--   actor, since        Who last changed the batch's state, and when.
+--   may_resend          The database lost commits, so the batch's emails might be sent again.
+--   n_escalated_before  Jobs that keep a text which was escalated, and then approved.
 select coalesce(json_agg(b order by started_at, batch), '[]') from (
 	select batch, status, state, reason, detail as commonest_reason, n_jobs, n_done,
 		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.login, c.since, hold,
+		greatest(kept.n, 0) as n_escalated_before,
 		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned,
 				is_out_of_reach, n_total_checked, n_total_planned, n_total_defects
 			from draftmill.v_spot_check s
@@ -46,6 +48,9 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 				and waiting_for not in ('interrupted', 'dead_letter')) as n_unread,
 			max(missing_keys) filter (where waiting_for = 'api_key') as missing_keys
 		from draftmill.v_batch_wait group by batch) i using (batch)
+	left join (select batch collate "default", sum(n) as n
+		from draftmill.batch_rollups('kept_outcome')
+		where kind = 'escalated' group by 1) kept using (batch)
 	where $1::text is null or batch = $1) b;
 
 -- name: batch_lost_commits

@@ -251,7 +251,7 @@ first_job as (
 			select from v_approval
 			where job_no = defective.job_no offset 0
 		) then 'approved'
-		when has_kept_text(kept, round) then 'kept'
+		when has_kept_text(kept, round) then coalesce(kept_outcome(job_no), 'kept')
 		when standard = 'used' then 'standard'
 		when draft_no = (
 			select coalesce(max(chosen_draft_no), 0) from step
@@ -273,6 +273,12 @@ select case kind
 	when 'kept_approved' then 'approved'
 end, n
 from counted_rollups('result', $1, null)
+union all
+-- Move each unchanged text from `kept` to the outcome that it had before.
+select moved.*
+from (select kind, greatest(sum(n), 0) as n from rollups('kept_outcome', $1, null)
+	where kind <> 'escalated' group by kind) unchanged
+cross join lateral (values (kind, n), ('kept', -n)) moved
 union all
 select case
 	when item in ('approve', 'edit') then 'approved'

@@ -22,7 +22,8 @@ listed as (
 		limit 1) l, lateral (
 		select customer, email,
 			exists (select from erasure z where z.job_no = j.job_no) as is_erased,
-			cost_micro_usd / 1e6 as cost_usd, o.at as finished_at
+			(cost_micro_usd + kept_cost(j.job_no)) / 1e6 as cost_usd,
+			o.at as finished_at
 		from v_job_label j left join outcome o using (job_no)
 		where j.job_no = job_no.job_no offset 0) more)
 

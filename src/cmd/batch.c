@@ -30,12 +30,13 @@ static const char *shown_state(const struct json *batch)
 static void put_row(struct terminal *term, const struct json *batch)
 {
 	const int64_t n_done = member_int(batch, "n_done");
+	const int64_t n_escalated =
+		member_int(batch, "n_escalated") + member_int(batch, "n_escalated_before");
 
 	terminal_printf(term, "%-10s", shown_state(batch));
 	terminal_fill(term, batch, " {n_done:8} {n_jobs:8}");
 	if (n_done > 0)
-		terminal_printf(term, " %9.1f%%",
-				100.0 * (double)member_int(batch, "n_escalated") / (double)n_done);
+		terminal_printf(term, " %9.1f%%", 100.0 * (double)n_escalated / (double)n_done);
 	else
 		terminal_printf(term, " %10s", "-");
 	terminal_fill(term, batch, " {spent_usd$:10} {budget_usd$:10}  {batch}\n");

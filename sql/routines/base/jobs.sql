@@ -208,6 +208,41 @@ create or replace function has_passed(outcome text, stop_reason text) returns bo
 language sql immutable parallel safe as
 $$ select outcome in ('passed', 'direct') or stop_reason = 'high_stakes' $$;
 
+-- Returns the job whose stop reason lists show for job @number. That is @number itself, unless it
+-- ended as `kept`. It is then the last revision in which the loop judged the text.
+create or replace function judged_job_of(number bigint) returns bigint
+language plpgsql stable as $$
+declare
+	earlier_no bigint := number;
+	reason text := (select stop_reason from draftmill.outcome where job_no = number);
+begin
+	if reason is distinct from 'kept' then
+		return number;
+	end if;
+	while reason is null or reason = 'kept' or draftmill.is_canceled_or_superseded(reason) loop
+		earlier_no := (select (kept::json ->> 'from_no')::bigint from draftmill.job
+			where job_no = earlier_no);
+		if earlier_no is null then -- an old partition was dropped
+			return number;
+		end if;
+		reason := (select stop_reason from draftmill.outcome where job_no = earlier_no);
+	end loop;
+	return earlier_no;
+end $$;
+
+-- The cost, in micro-USD, of the earlier jobs from which job @number has kept its text.
+create or replace function kept_cost(number bigint) returns bigint language plpgsql stable as $$
+declare
+	from_no constant bigint := (select (kept::json ->> 'from_no')::bigint from draftmill.job
+		where job_no = number and draftmill.has_kept_text(kept, round));
+begin
+	if from_no is null then
+		return 0;
+	end if;
+	return draftmill.kept_cost(from_no) + coalesce(
+		(select cost_micro_usd from draftmill.outcome where job_no = from_no), 0);
+end $$;
+
 -- ---- privileges ----
 
 grant execute on routine allocate_job_numbers, previous_revision to draftmill_worker;
@@ -217,6 +252,8 @@ grant execute on routine message_of, variables_of
 grant execute on routine job_ranges to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine job_no_at, job_time, first_round, last_round, has_kept_text, writer_of,
 	newer_revisions, delivery_key to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine judged_job_of, kept_cost
+	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine job_json to draftmill_worker, draftmill_operator, draftmill_reviewer;
 grant execute on routine split_fields, cancellation_reason, is_canceled_or_superseded, has_passed
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

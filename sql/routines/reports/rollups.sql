@@ -114,6 +114,62 @@ begin
 	return draftmill.writer_of(number);
 end $$;
 
+-- If job @number has passed with an unchanged kept text, tells how that text fared before:
+--   escalated    it went to review, and a person's approval still stands
+--   standard     it is the standard text, and needed no review
+--   first_draft  a model's first draft passed without a review
+--   refined      a later draft did
+-- Returns null in any other case, for example if a rerun has repaired the text.
+create or replace function kept_outcome(number bigint) returns text
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	own record;
+	judged_no bigint;
+	first_nos bigint[];
+begin
+	select standard, (kept::json ->> 'approval_no')::bigint as approval_no into own
+	from job join outcome using (job_no)
+	where job_no = number and has_kept_text(kept, round)
+		and outcome in ('passed', 'direct') and draft_no = 0;
+	if not found then
+		return null;
+	elsif own.approval_no is null and own.standard = 'used' then
+		return 'standard';
+	end if;
+
+	judged_no := judged_job_of(number);
+	if own.approval_no is not null then
+		first_nos := array[first_round(own.approval_no), first_round(judged_no)];
+		return (select outcome from outcome
+			where job_no = any(first_nos) and outcome = 'escalated' limit 1);
+	end if;
+	return (select case when draft_no = (
+				select coalesce(max(chosen_draft_no), 0) from step
+				where job_no = judged_no) then 'first_draft'
+			else 'refined' end
+		from job join outcome using (job_no)
+		where job_no = judged_no and outcome in ('passed', 'direct')
+			and not has_kept_text(kept, round) and standard is distinct from 'used'
+			and not exists (select from release where job_no = judged_no));
+end $$;
+
+-- The rollups that count the jobs @numbers by kept_outcome(). They are missing for jobs that
+-- draftmill 0.4.0 rolled up, so a sum can be negative once such a job is replaced or canceled.
+create or replace function kept_outcome_rollups(numbers bigint[], of_batch text, of_profile text)
+returns setof daily_rollup language sql stable set search_path = draftmill, pg_temp as $$
+	select batch, 'kept_outcome', kind, '', (at at time zone 'UTC')::date, profile, profile_sha,
+		coalesce(arm, ''), 0, count(*), 0, null::float8, null::bigint
+	from (select distinct unnest(numbers) as number) listed
+	cross join lateral (
+		select batch, at, profile, profile_sha, arm, kept_outcome(job_no) as kind
+		from job where job_no = number and kept is not null offset 0
+	) kept_job
+	where kind is not null
+		and (of_batch is null or batch = of_batch)
+		and (of_profile is null or profile = of_profile)
+	group by 1, 3, 5, 6, 7, 8
+$$;
+
 -- When a job is replaced, its quality metrics are subtracted from the rollups, and its cost is
 -- reported as `replaced`. If the new revision reuses the job's text, both changes must be undone.
 -- This returns the rollups that undo them, given the new revisions' job numbers (@numbers).
@@ -126,6 +182,10 @@ declare
 	new_batch text;
 	writers bigint[];
 begin
+	if numbers <> '{}' and coalesce(of_measure, 'kept_outcome') = 'kept_outcome' then
+		return query
+		select * from kept_outcome_rollups(numbers, of_batch, of_profile);
+	end if;
 	if numbers = '{}' or of_measure !~ '^(kept_(end|result|checks|first|issue)|loop|top|spend)'
 	then
 		return;
@@ -483,7 +543,7 @@ grant execute on routine try_process_rollup_queue to draftmill_worker;
 grant execute on routine pending_rollups, rollups, counted_rollups, quality_rollups,
 	replaced_measure, batch_rollups, text_counts
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine counted_writer_of, is_recounting_flags
+grant execute on routine counted_writer_of, is_recounting_flags, kept_outcome
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_cancellation to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine process_rollup_queue to draftmill_privacy;

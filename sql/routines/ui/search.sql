@@ -2,7 +2,8 @@
 -- key adds one condition:
 --   q         an id, a data subject or a person's name; see jobs_named()
 --   batch     the name of the job's batch
---   reason    the job's stop reason
+--   reason    the job's stop reason, as in v_job_list
+--   reviewed  the stop reason of a decided review; see reviewed_jobs(), which also needs `batch`
 --   language  the job's language
 --   status    a status in v_job_list, or one of:
 --               unfinished  running or parked
@@ -16,19 +17,23 @@
 --   since     a date; the job's text was written on or after it
 --   decision  one of:
 --               approved    a person approved the text, with or without an edit
---               not_needed  a new text passed without a review
---               kept        a kept text passed without a review
+--               not_needed  a text passed without a review, and is new or has a kept_outcome()
+--               kept        any other kept text passed without a review
 --               pending     a person has decided, but the decision is not final yet
 --   kind      `standard` for jobs that got the standard text, or `model` for the others
 --   email     the state of the job's email in v_email_state, or `none`
 --   text      a phrase to find in the job's text; the filter must also have `batch`
 
 -- The rows of the web UI's list of jobs. `status` equals `state`, and is cheaper to filter by.
--- `reason` is the loop's stop reason, and `canceled_for` says why a job was canceled.
+-- `reason` is the loop's stop reason, which a kept text inherits; see judged_job_of().
+-- `canceled_for` says why a job was canceled.
 create or replace view v_job_list as
 select job_no, s.id, s.batch,
 	case when public_state in ('running', 'failed') then state else public_state end as status,
-	(select stop_reason from outcome o where o.job_no = s.job_no) as reason,
+	(select case when stop_reason <> 'kept' then stop_reason else (
+			select stop_reason from outcome
+			where job_no = (select judged_job_of(o.job_no))) end
+		from outcome o where o.job_no = s.job_no) as reason,
 	(select coalesce(language, 'en') from job j where j.job_no = s.job_no) as language, state,
 	case public_state when 'canceled' then s.reason end as canceled_for
 from v_current_job s;
@@ -85,6 +90,27 @@ begin
 			when generic_name = wanted then name is null or (
 				select i.name <> all(issue_names) from v_profile where profile_sha =
 					(select profile_sha from job where job_no = number)) end);
+end $$;
+
+-- Finds the reviews in batch @name that had the stop reason @wanted, and that a person has decided.
+-- Returns the job that now stands for each in the batch, which may be a later round or revision.
+create or replace function reviewed_jobs(name text, wanted text) returns setof bigint
+language plpgsql stable strict security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan as $$
+declare
+	low bigint;
+	high bigint;
+begin
+	select min(job_no), max(job_no) into low, high from job where batch = name;
+	return query
+	select (select later.job_no from job_key own, jobs_of_id(own.first_key) later
+		where own.job_no = o.job_no
+			and (select batch from job where job_no = later.job_no) = name
+		order by later.revision desc, later.round desc limit 1)
+	from outcome o
+	where stop_reason = wanted and outcome = 'escalated' and job_no between low and high
+		and (select n is not null from review_end where job_no = o.job_no)
+		and (select batch from job where job_no = o.job_no) = name;
 end $$;
 
 -- ---- texts ----
@@ -241,6 +267,8 @@ language sql stable as $$
 			status in ('withdrawn', 'canceled', 'closed'))
 		else status = filter ->> 'status' end)
 	and (not filter ? 'reason' or reason = filter ->> 'reason')
+	and (not filter ? 'reviewed' or job_no in (
+		select draftmill.reviewed_jobs(filter ->> 'batch', filter ->> 'reviewed')))
 	and (not filter ? 'language' or language = filter ->> 'language')
 
 	and not filter ? 'figure' -- only matching_among() can test it
@@ -263,6 +291,7 @@ language sql stable as $$
 				select from draftmill.v_approval
 				where job_no = listed.job_no offset 0)
 				then 'approved'
+			when draftmill.kept_outcome(job_no) is not null then 'not_needed'
 			else 'kept' end
 		from draftmill.job join draftmill.outcome using (job_no)
 		where job_no = listed.job_no))
@@ -396,7 +425,7 @@ return format(case
 	when member = 'figure' then figure_candidates_query(value)
 	when member = 'profile' then $$
 		select job_no, profile = %1$L from job $$
-	when member = 'q' then -- find_jobs() passes the jobs with that name
+	when member in ('q', 'reviewed') then -- find_jobs() passes their jobs
 		$$ select unnest($6), true $$
 	when member = 'batch' then $$
 		select job_no, true from job where batch = %1$L $$
@@ -467,7 +496,13 @@ returns text language sql stable
 		(select job_no, true from job where kept is not null order by 1 %2$s) union all
 		(select * from (select job_no, true from job where parent_no is not null offset 0) r
 			order by 1 %2$s)'
-	else '%1$s' end, candidates_query(member, value), direction);
+	-- A text that the loop did not pass can end as `kept` only with an approval.
+	when member = 'reason' then $$
+		(%1$s order by 1 %2$s) union all
+		(select job_no, strpos(kept, 'approval_no') > 0
+			or (select has_passed(outcome, name) from stop_reason where name = %3$L)
+		from job where kept is not null order by 1 %2$s) $$
+	else '%1$s' end, candidates_query(member, value), direction, value);
 
 -- Builds the query that gives find_jobs() its next candidate jobs. The query tries a short index
 -- scan for each condition in @filter, and uses the most selective one. Its parameters are:
@@ -475,7 +510,7 @@ returns text language sql stable
 --   $3      the maximum number of rows for each scan
 --   $4      the cost of testing one candidate against the whole filter
 --   $5      the job_no at which the scans start, which is $1 or $2
---   $6      the jobs that match the search term `q`
+--   $6      the jobs that match the search term `q`, or else the condition `reviewed`
 -- It returns the candidates, the number of rows scanned, and the last job_no scanned. That job_no
 -- is null if the scan reached the end of the range.
 create or replace function search_step_query(filter jsonb, is_ascending boolean)
@@ -533,7 +568,9 @@ declare
 		else 15 end;
 
 	rows_per_step constant int := least(10000, 50000 / read_cost);
-	named constant bigint[] := array(select jobs_named(filter ->> 'q'));
+	named constant bigint[] := case
+		when filter ? 'q' then array(select jobs_named(filter ->> 'q'))
+		else array(select reviewed_jobs(filter ->> 'batch', filter ->> 'reviewed')) end;
 	step_query constant text := search_step_query(filter, is_ascending);
 	low bigint;
 	high bigint;
@@ -625,7 +662,7 @@ language sql stable set search_path = draftmill, pg_temp as $$
 	select 'language', code, (code <> 'en')::int from languages where code is not null
 	union all
 	select 'reason', name, rank from stop_reason
-	where name = 'no_issues' or name = (select min(stop_reason) from outcome
+	where name = 'no_issues' or name <> 'kept' and name = (select min(stop_reason) from outcome
 		where stop_reason >= name and stop_reason <> 'no_issues')
 $$;
 
@@ -637,5 +674,5 @@ grant execute on routine first_draft_of, has_issue, matching_jobs, candidates_qu
 grant execute on routine skipped_rows_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine status_candidates_query, figure_candidates_query, matching_figure,
-	matching_among to draftmill_operator, draftmill_reader;
+	matching_among, reviewed_jobs to draftmill_operator, draftmill_reader;
 grant select on v_job_list to draftmill_operator, draftmill_reader;

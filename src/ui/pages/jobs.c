@@ -15,7 +15,7 @@ enum { SKIPPED_MAX = 1000000000, WORDS_BYTES_MAX = 800 };
 static const char *const filter_names[] = {"q",	     "batch",	 "status", "reason",   "language",
 					   "check",  "category", "passed", "decision", "email",
 					   "text",   "kind",	 "since",  "figure",   "profile",
-					   "critic", NULL};
+					   "critic", "reviewed", NULL};
 
 struct filter jobs_filter(struct ui_request *req)
 {

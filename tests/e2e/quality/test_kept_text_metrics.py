@@ -1,11 +1,12 @@
 """A kept text is no first draft: the quality metrics count the job that wrote it, and only once."""
+import html
 import json
 import re
 import urllib.request
 
 import pytest
-from fixes import FORBID, Month, letter
-from invoices import working
+from fixes import FORBID, Month, bare_letter, letter
+from invoices import decide, working
 from jobs import count, n_left
 from patience import avoid_midnight
 from stack import free_port, own_config, wait_until
@@ -84,6 +85,57 @@ def test_approvals_that_a_rerun_carries_over_are_not_counted_again(stack):
     assert quality.texts_of(".legend")[0] == "Passed without review 1 Passed, but high stakes 1"
 
 
+def history(m, olga):
+    """What the lists show of the batch. Each outcome must open as many jobs as it counts."""
+    page = html.unescape(olga.get("/batch?name=a").html)
+    outcomes = re.findall(r'class="num push" href="[^"]*?&([^"]*)">(\d+)<', page)
+    assert outcomes == [(query, str(listed(olga, query))) for query, _ in outcomes]
+    queries = [*re.findall(r"reviewed=\w+", page), "reason=max_iterations", "reason=no_issues"]
+    rows = olga.get("/jobs?batch=a").texts_of("tr")[1:]
+    return {
+        "escalated": re.search(r"\S+%", m.run("batch").stdout)[0],
+        "outcomes": dict(outcomes),
+        "found": {query: listed(olga, query) for query in queries},
+        "rows": sorted(re.match(r".*\$[\d.]+", row)[0] for row in rows),  # without the time
+    }
+
+
+def test_a_new_footer_does_not_change_the_history_of_a_batch(stack):
+    text = (
+        "Dear {{customer}},\n\nThank you for choosing the {{plan}} plan. Your reference is"
+        " {{reference}}. As of {{today}}, everything is ready for you."
+    )
+    m = Month(stack, "a", standard_text={"draft": {"text": text}})
+    rows = [bare_letter("standard"), letter("first", phrase=True), letter("refined", "tone")]
+    rows += [letter("stuck", "stubborn"), letter("round", review=True), letter("open", review=True)]
+    m.send(*rows)
+    m.work()
+    m.approve("stuck")
+    decide(stack, "round", "revise", note="Be warmer.")
+    m.work()
+    m.approve("round")
+    m.work()
+    with WebUI(stack, operators=["olga"]) as ui:
+        olga = ui.person("olga")
+        before = history(m, olga)
+        assert before["escalated"] == "50.0%" and len(before["outcomes"]) == 5
+        assert all(before["found"].values()) and before["found"]["reviewed=high_stakes"] == 1
+
+        for footers in (["Acme GmbH"], ["Replaced before it runs", "Acme SA"]):
+            for footer in footers:
+                m.set_footer(footer)
+                m.rerun()
+            assert m.work() == []
+            assert history(m, olga) == before
+            roll_up(stack)
+        assert stack.sql("SELECT n_escalated FROM draftmill.v_batch") == [(1,)]
+
+        m.add_check(FORBID)
+        m.rerun()
+        m.work()
+        assert history(m, olga)["outcomes"]["decision=kept"] == "1"
+
+
 def test_a_rerun_changes_no_quality_metric(stack):
     m = Month(stack, "a")
     rows = [letter("clean"), letter("phrase", phrase=True), letter("tone", "tone")]
@@ -111,12 +163,8 @@ def test_a_rerun_changes_no_quality_metric(stack):
 
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
-        page = olga.get("/batch?name=a")
-        parts = re.findall(r'class="num push" href="[^"]*?&amp;([^"]*)">(\d+)<', page.html)
-        parts = {link: int(n) for link, n in parts}
-        assert parts == {"decision=kept": 4, "decision=approved": 2, "status=needs_review": 1}
         issues = {"passed=first": 4, "passed=refined": 3, "category=tone": 2}
-        for query, n in (parts | issues | {"decision=not_needed": 0}).items():
+        for query, n in (issues | {"decision=not_needed": 4}).items():
             assert listed(olga, query) == n, query
 
     # A repair costs money, but it does not make a first draft worse.
