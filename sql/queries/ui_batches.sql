@@ -144,6 +144,7 @@ select to_json(x) from (
 		state = 'running' and n_done = n_jobs and n_jobs > 0 and rerun is null
 			as is_complete,
 		hold = 'held' and state <> 'canceled' as is_on_hold,
+		status = 'held' and is_fully_approved($1) as is_fully_approved,
 		can_rerun or has_revisions as has_fixes,
 		status = 'held' or exists (select from spot_check where batch = $1)
 			as has_panel_actions,
@@ -453,6 +454,10 @@ select null::json from abandon_submissions($1, $2, only_failed => true);
 
 -- name: ui_batch_release
 select null::json from release_batch($1, $2, $3);
+
+-- name: ui_batch_pass_approved
+-- If people have approved every output of batch $1, records its empty spot check on behalf of $2.
+select to_json(start_spot_check($1, null, $2)::text) where is_fully_approved($1);
 
 -- name: ui_batch_start_spot_check
 select null::json from start_spot_check($1, $2, $3);

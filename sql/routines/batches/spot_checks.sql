@@ -519,6 +519,41 @@ begin
 	end if;
 end $$;
 
+-- Whether the held batch @name is due for a new spot check that would have nothing to read, because
+-- people have approved all of its outputs. It stops at the first output that lacks an approval.
+create or replace function is_fully_approved(name text) returns boolean
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	number bigint;
+	job_state text;
+	has_output boolean := false;
+begin
+	if hold_of(name) is distinct from 'held' then
+		return false;
+	end if;
+	for number in
+		select job_no from output_queue where batch between name and name
+		order by batch desc, job_no desc
+	loop
+		job_state := (select state from v_job_state where job_no = number);
+		continue when job_state in ('withdrawn', 'canceled', 'replaced');
+		if job_state <> 'held'
+			or (select author <> 'person' from v_output_author where job_no = number)
+		then
+			return false;
+		end if;
+		has_output := true;
+	end loop;
+	if not has_output then
+		return false;
+	end if;
+	return not exists (select from open_review where batch = name and state = 'open')
+		and not exists (select from v_unfinished_job
+			where batch = name and canceled_for is null)
+		and not exists (select from v_spot_check where batch = name and state <> 'outdated')
+		and not exists (select from unfixed_defects(name));
+end $$;
+
 -- Records the release of a batch, together with the result of its spot check. If the batch has a
 -- spot check that has not passed, this raises an error unless @override is true. The caller,
 -- release_batch(), has already locked the batch.
@@ -555,6 +590,7 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine start_spot_check to draftmill_worker, draftmill_operator;
+grant execute on routine is_fully_approved to draftmill_operator;
 grant execute on routine is_outdated, stricter_spot_check
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_spot_check, v_spot_check_sample

@@ -48,6 +48,7 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 		{"rerun", n_changed > 0},
 		{"review", member_int(batch, "n_reviews") > 0},
 		{"release", is_held && member_bool(check, "is_target_met")},
+		{"release", member_bool(batch, "is_fully_approved")},
 		{undrawn || !member_bool(check, "is_complete") ? "fix" : "override",
 		 is_held && member_bool(check, "is_out_of_reach")},
 		{"read", is_held},
@@ -325,6 +326,10 @@ static void release_post(struct ui_request *req)
 		return;
 	const char *refusal = await_topic(req);
 
+	/* An empty spot check passes at once, and stops the release if another output arrives. */
+	if (!refusal && !has_override)
+		request_try(req, &refusal, SQL(ui_batch_pass_approved), request_batch(req, "name"),
+			    req->reviewer);
 	/* A correction that was read meanwhile may have outdated the spot check. */
 	if (!refusal && !has_override && member_bool(find_target(req), "needs_override"))
 		refusal =

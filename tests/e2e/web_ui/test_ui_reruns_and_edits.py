@@ -112,7 +112,8 @@ def test_a_rerun_says_what_will_happen_and_then_what_has_changed(stack, ui, olga
     assert 'data-label="Model, edited"' in review.html
     assert (readable(stack, "aedited1"), readable(stack, "aedited0")) == ([0, 1], [0])
 
-    for filter, ids in {"approved": ["aedited0"], "kept": ["aplain0", "aplain1"]}.items():
+    decisions = {"approved": ["aedited0"], "not_needed": ["aplain0"], "kept": ["aplain1"]}
+    for filter, ids in decisions.items():
         found = job_links(olga.get(f"/jobs?batch=a&decision={filter}"))
         assert set(found) == {now[id] for id in ids}
 
@@ -343,3 +344,28 @@ def test_a_job_says_where_its_text_verdict_and_approval_came_from(stack, olga):
     review = olga.get(f"/review/{m.numbers()['jreturned']}")
     assert "Ben (draftmill_reviewer)" in review.text_of("#sent-by")
     assert review.text_of("#sent-note") == "Be warmer."
+
+
+def test_a_batch_needs_no_reading_only_if_people_have_approved_every_output(stack, olga):
+    m = month(stack, "signed", letter("signed-a", review=True))
+    m.approve("signed-a")
+    m.work()
+    assert "Release 1 output" in olga.get("/batch?name=signed").text_of("#next")
+    form = olga.get("/batch/release?name=signed")
+    assert 'name="override"' not in form.html
+
+    m.send(letter("signed-unread"))
+    assert olga.post("/batch/release", form).status == 409
+    m.work()
+    assert olga.post("/batch/release", form).status == 409
+    assert "Release" not in olga.get("/batch?name=signed").text_of("#next")
+
+    m.run("withdraw", "signed-unread")
+    m.set_footer("Acme GmbH")
+    m.rerun()
+    m.work()
+    assert olga.post("/batch/release", form).status == 303
+    assert stack.sql(
+        "SELECT check_state, is_override FROM draftmill.batch_release WHERE batch = 'signed'"
+    ) == [("met", False)]
+    m.work()
