@@ -8,6 +8,11 @@ listed as (
 		headline, case when pattern is not null then body end as body,
 		find_words(body, pattern) as marks, lacks_fixed_subject(job_no),
 		(select state from v_email_state e where e.job_no = job_no.job_no) as email_state,
+		(select json_build_object('reason', reason,
+				'reply', coalesce(reply, reply_code::text))
+			from v_email e
+			where e.job_no = job_no.job_no and e.state in ('failed', 'unknown')
+		) as email_failure,
 		(select referral from v_referral r
 			where r.job_no = job_no.job_no and l.state = 'needs_review')
 	from found, words_pattern($1::jsonb ->> 'text') pattern, unnest(page) as job_no

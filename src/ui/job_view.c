@@ -329,6 +329,28 @@ void job_view_put_variables(struct ui_request *req, const struct job_view *view,
 	json_put_bool(&req->data, "has_private_variables", n_private > 0);
 }
 
+/* If a variable kept the job from the standard text, moves it to the front. Adds its value as
+ * `deciding_value`, unless it is private. */
+static void promote_deciding_variable(struct ui_request *req, const struct job_view *view,
+				      struct shown_variable *shown, int n)
+{
+	const struct json *written = json_get(view->row, "written");
+	const struct str code = member_str(written, "code");
+
+	if (!str_is(code, "condition") && !str_is(code, "value"))
+		return;
+	for (int i = 0; i < n; i++) {
+		const struct shown_variable one = shown[i];
+
+		if (!str_eq(one.name, member_str(written, "name")) || list_path_of(one.name).list.p)
+			continue;
+		memmove(shown + 1, shown, (size_t)i * sizeof(*shown));
+		shown[0] = one;
+		if (!one.is_private)
+			json_put_str(&req->data, "deciding_value", one.value);
+	}
+}
+
 void job_view_put_request(struct ui_request *req, const struct job_view *view)
 {
 	const struct job *job = &view->job;
@@ -352,6 +374,7 @@ void job_view_put_request(struct ui_request *req, const struct job_view *view)
 				one->typed.name, one->typed.value, variable_is_private(one),
 				variable_formula(one)};
 	}
+	promote_deciding_variable(req, view, shown, n_shown);
 	job_view_put_variables(req, view, shown, n_shown);
 }
 

@@ -199,6 +199,19 @@ def test_a_review_does_not_call_a_changed_text_the_standard_text(stack):
             assert words in ui.person("olga").get(f"/job?no={no}").text_of("#written")
 
 
+def test_a_review_begins_with_the_variable_that_made_a_model_write(stack):
+    when = [*STANDARD["when"], {"variable": "tier", "one_of": ["basic"]}]
+    m = Month(stack, "a", standard_text=STANDARD | {"when": when})
+    m.send(noted("note", review=True), fixes.letter("private", review=True))
+    m.work()
+    with WebUI(stack) as ui:
+        pages = {id: ui.person("ana").get(f"/review/{no}") for id, no in m.numbers().items()}
+    assert pages["note"].text_of("#deciding-value") == "Wants a call"
+    assert pages["note"].texts_of(".variables")[-1].startswith("note Wants a call")
+    assert "tier" in pages["private"].text_of("#written")
+    assert not pages["private"].texts_of("#deciding-value")
+
+
 def test_standard_texts_do_not_hide_a_failing_model(stack):
     m = Month(stack, "a", standard_text=STANDARD)
     m.add_check({"name": "ready", "type": "regex", "pattern": "everything is ready for you\\."})

@@ -417,14 +417,18 @@ def test_a_batch_shows_its_invalid_rows_until_they_are_corrected(stack, olga):
         return [(one["state"], one.get("detail")) for one in csv.DictReader(io.StringIO(text))]
 
     page = submit([row("a"), row("b", customer=""), row("")], "x/May.csv", budget="5", hold="on")
-    golden(page.text_of("#invalid-rows"))
+    assert row_counts(page)["invalid"] == 2 and "status=invalid" in page.html
+    assert not page.texts_of("#invalid-rows")
+    golden(olga.get("/batch?name=invalid-1").text_of("#invalid-rows"))
     drain(stack)
     held, *invalid = missing()
     assert held == ("held", "") and invalid == missing("&status=invalid")
     assert [detail.split(":")[0] for _, detail in invalid] == ["May.csv, row 3", "May.csv, row 4"]
     assert missing("&status=held") == [("held", None)]
 
-    again = submit([row("a"), row("b", customer=""), row("")], "May (1).csv")
-    assert again.text_of("#invalid-rows").startswith("2 ")
+    rows = [row("a"), row("b", customer=""), row(""), row("c", status="Paid")]
+    again = submit(rows, "May (1).csv")
+    assert row_counts(again)["filtered"] == 1 and not again.texts_of("#filtered-rows")
+    assert olga.get("/batch?name=invalid-1").text_of("#invalid-rows").startswith("2 ")
     assert submit([row("b")], "other.csv").text_of("#invalid-rows").startswith("1 ")
     assert not submit([row("a"), row("b")], "May (1).csv").texts_of("#invalid-rows")

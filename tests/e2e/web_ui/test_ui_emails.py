@@ -133,6 +133,8 @@ def test_states_are_shown_and_people_can_retry(stack, relay, held, olga, rita):
     for state, ids in dict(sent="ok", failed="worse bad", unknown="cut", canceled="gone").items():
         listed = olga.get(link_of(batch, f"email={state}"))
         assert set(re.findall(r">may-(\w+)</a>", listed.html)) == set(ids.split())
+    failures = olga.get(link_of(batch, "email=failed")).text_of(".email-failure")
+    assert failures.count(f"550 5.1.1 {MARKUP} is unknown") == 2
     assert "Email failed" in olga.get(f"/jobs?q={address('may-bad')}").text_of("tbody")
 
     def stages():
