@@ -46,7 +46,7 @@ sample as (
 	select draftmill.first_round(number) as number, (row_number() over () - 1) / 200 as part
 	from (select number from queued order by hashint8(number) limit $3) drawn)
 select array_agg(number), (select count(*) from sample), (select count(*) from queued),
-	(select draftmill.usual_calls($1))
+	(select draftmill.usual_calls($1)), (select draftmill.hold_of($1))
 from sample group by part;
 
 -- name: rerun_worker_session

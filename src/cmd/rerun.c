@@ -160,7 +160,8 @@ static void put_text(const struct json *counts, struct terminal *term)
 	put_forecast(counts, term);
 	terminal_fill(term, counts, "[Skipped because a reviewer got there first: {overtaken}.\n]");
 	terminal_fill(term, counts,
-		      has_batch ? "[Skipped because the current profile rejects them: {invalid}.\n]"
+		      has_batch ? "[Skipped as invalid under the current profile, or too "
+				  "old to send: {invalid}.\n]"
 				: "[Left in review, for the reasons above: {invalid}.\n]");
 	terminal_fill(term, counts,
 		      "[Already started with an older profile: {started}. To restart them too, add "

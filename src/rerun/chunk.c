@@ -43,25 +43,35 @@ static struct str next_message(struct arena *a, const struct job_row *old)
 	return message_with_members(a, old->payload, keys, values);
 }
 
-/* Returns false if the rerun's profile rejects the job, or needs a batch in which to hold it. The
- * same goes for a late email, unless a person has chosen it by naming its batch. */
+/* Returns false if the rerun's profile rejects the job, or needs a batch in which to hold it. */
 static bool reread_job(const struct chunk *c, struct arena *a, const struct job_row *old,
 		       struct job_line *line, struct err *why)
 {
 	if (!job_line_reread(a, c->profiles, old, str_c(NULL), next_message(a, old), str_c(NULL),
 			     line, why))
 		return false;
+	return old->batch.p || job_settle_hold(&line->job, line->profile, why) == DEAD_NONE;
+}
 
+static bool will_be_held(const struct chunk *c, const struct job_line *line)
+{
+	return !c->is_released && (c->is_on_hold || line->profile->hold);
+}
+
+/* Returns false for a late email without a hold, which would be sent unseen with its old dates. */
+static bool may_leave_review(const struct chunk *c, struct arena *a, const struct job_row *old,
+			     const struct job_line *line, struct err *why)
+{
 	const struct str today = job_day(a, clock_unix_ms(), c->client->settings->time_zone);
 	const struct str day =
 		old->today.p ? old->today : job_day(a, old->at_ms, c->client->settings->time_zone);
 
-	if (!c->names_batch && line->profile->send && job_line_is_late(day, today))
-		return ERR_SET(why, false, "this email is for %.*s, so it may be out of date; %s",
-			       STR_ARG(day),
-			       old->batch.p ? "to send it anyway, rerun it with --batch"
-					    : "review it, or submit a new revision");
-	return old->batch.p || job_settle_hold(&line->job, line->profile, why) == DEAD_NONE;
+	if (!line->profile->send || will_be_held(c, line) || !job_line_is_late(day, today))
+		return true;
+	return ERR_SET(why, false,
+		       "this email is for %.*s, so it may be out of date; review it, or reject it "
+		       "and write it for today with `submit --again` in a new batch",
+		       STR_ARG(day));
 }
 
 static void add_revision(struct chunk *c, struct arena *a, const struct job_row *old,
@@ -72,7 +82,7 @@ static void add_revision(struct chunk *c, struct arena *a, const struct job_row 
 	row.source = old->source; /* a CloudEvent's envelope may name another */
 	row.attributes = old->attributes;
 	row.traceparent = old->traceparent;
-	row.held = !c->is_released && (c->is_on_hold || line->profile->hold);
+	row.held = will_be_held(c, line);
 	job_row_seal(&row);
 	rerun_put_revision(a, &c->revisions, old->job_no, &row, line->sha,
 			   settings_topic_rank(c->client->settings, old->topic));
@@ -124,6 +134,11 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 			reject_job(c, &t->old,
 				   "the refiner has disputed or questioned a passage, "
 				   "so a reviewer must decide");
+		return;
+	}
+	if (str_is(t->state, "review") && !forecast_opens_review(&first) &&
+	    !may_leave_review(c, a, &t->old, &line, &why)) {
+		reject_job(c, &t->old, why.text);
 		return;
 	}
 	if (c->next_no)

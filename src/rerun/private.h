@@ -19,13 +19,13 @@ struct chunk {
 	struct profiles *profiles; /* what its profiles' names mean to this rerun */
 	const char *request;	   /* its row of the table `rerun`, as JSON */
 	bool names_batch;
+	bool is_on_hold, is_released;
 	enum kept_cause cause;
 	struct forecast forecast;
 
 	/* These are not set for a forecast. */
 	int64_t rerun_no;
-	int64_t next_no; /* for a new job */
-	bool is_on_hold, is_released;
+	int64_t next_no;	   /* for a new job */
 	struct json_out revisions; /* an open array for rerun_put_revision() */
 	struct json_out deferred;  /* an open array of job numbers */
 };

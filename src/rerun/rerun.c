@@ -237,7 +237,7 @@ enum status rerun_forecast(const struct rerun_client *client, struct profiles *p
 			   const struct rerun_request *request, struct rerun_status *out,
 			   struct err *err)
 {
-	enum { NUMBERS, N_SAMPLED, N_JOBS, USUAL_CALLS };
+	enum { NUMBERS, N_SAMPLED, N_JOBS, USUAL_CALLS, HOLD };
 	struct arena *a = arena_new();
 	struct chunk chunk = {.client = client,
 			      .profiles = profiles,
@@ -254,6 +254,8 @@ enum status rerun_forecast(const struct rerun_client *client, struct profiles *p
 	if (pg_n(parts)) {
 		out->n_examined = pg_int(parts, 0, N_SAMPLED);
 		out->n_jobs = pg_int(parts, 0, N_JOBS);
+		chunk.is_on_hold = str_is(pg_text(parts, 0, HOLD), "held");
+		chunk.is_released = str_is(pg_text(parts, 0, HOLD), "released");
 		chunk.forecast = forecast_begin(pg_text(parts, 0, USUAL_CALLS), out->count);
 	}
 	for (int i = 0; i < pg_n(parts) && status == ST_OK; i++)

@@ -173,18 +173,22 @@ def test_a_job_without_a_batch_does_not_escape_a_new_hold(stack):
     assert review_of(stack, "strict")
 
 
-def test_a_late_email_is_rerun_only_if_its_batch_is_named(stack):
+def test_a_late_email_is_rerun_only_if_its_batch_is_on_hold(stack):
     Emails(stack, "late")
     one = reminder("late") | {"profile": "late", "batch": "late", "task": "Remind them of R-1."}
     del one["draft"]
-    fail(stack, one, job("late-unsent"))
+    held = [one | {"id": id, "batch": id, "hold": True} for id in ("late-held", "late-released")]
+    fail(stack, one, *held, job("late-unsent"))
+    stack.sql("SELECT draftmill.release_batch('late-released')")
     assert rerun(stack, "--dry-run")["reviews"] == 2
     with stack.copied_database():
         stack.sql("UPDATE draftmill.job SET today = draftmill.local_day() - 2")
-        refused = as_operator(stack, *RERUN, check=False)
-        assert refused.returncode == 65 and "late: this email is for" in refused.stderr
+        for options in ((), ("--batch", "late"), ("--batch", "late-released")):
+            refused = as_operator(stack, *RERUN, *options, check=False)
+            assert refused.returncode == 65 and ": this email is for" in refused.stderr
         assert review_of(stack, "late") and not review_of(stack, "late-unsent")
-        assert rerun(stack, "--batch", "late")["reviews"] == 1
+        for options in (["--dry-run"], []):
+            assert rerun(stack, "--batch", "late-held", *options)["reviews"] == 1
 
 
 @pytest.mark.parametrize("words", [("referred",), ("needs_approval", "--from-scratch")])
