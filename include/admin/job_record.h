@@ -13,6 +13,7 @@
  * the `verdict`, `edit` and `approval` that stand. The last two also say `by` whom.
  * A refiner's call has its `objections`, which are also beside their issues, and a critique has its
  * `rulings`. `open_issues` and `is_list_full` are about the draft that was escalated, if any.
+ * `overrulings` are the earlier approvals despite some of those issues; see earlier_overrulings().
  * `email` is the row of v_email, or null, and `email_events` are those of email_event.
  * `test_copies` are the rows of test_copy. Each name of a person comes with its database login.
  * Money is in dollars, and durations are in milliseconds.

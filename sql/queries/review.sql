@@ -57,13 +57,19 @@ where reviewer = $1 and at >= current_date and state in ('pending', 'final');
 -- name: review_issues
 -- The issues in job $1's draft: those still open, and those that the critic has since cleared.
 -- `is_list_full` means that the critic listed as many issues as it may, so there could be more.
+with overrulings as (select * from earlier_overrulings($1)),
+issues as (
+	select rank, is_cleared, shown || jsonb_build_object('is_overruled',
+		exists (select from overrulings where rank = any(ranks))) as shown
+	from standing_issues($1))
 select json_build_object('open', json_agg(shown order by rank) filter (where not is_cleared),
 	'cleared', json_agg(shown order by rank) filter (where is_cleared),
 	'n_cleared', count(*) filter (where is_cleared),
+	'overrulings', (select json_agg(shown order by at desc) from overrulings),
 	'is_list_full', exists (select from standing_critiques($1), lateral (
 		select from critique where job_no = critique_no and step_no = critique_step_no
 			and (is_list_full or n_cut > 0) offset 0) c))
-from standing_issues($1);
+from issues;
 
 -- name: review_earlier
 -- When job $1 is reviewed, the page may show an earlier job's text for comparison. This returns the
@@ -87,13 +93,6 @@ select to_json(requester) from (select case
 	end as requester from job where job_no = $1) t
 where requester is not null;
 
--- name: review_first_draft
--- The first draft of job $1, to compare with draft $2, which is under review. Returns no row if
--- draft $2 was not derived from an earlier draft.
-select to_json(body) from draft where job_no = $1
-	and (select from_draft_no from draft where job_no = $1 and draft_no = $2) is not null
-	and draft_no = (select coalesce(max(chosen_draft_no), 0) from step where job_no = $1);
-
 -- name: review_rejection
 select earlier_rejection($1);
 
@@ -103,16 +102,17 @@ select to_json(with_login($2, sent_by_login($1)));
 
 -- name: review_change_request
 -- If job $1 exists because an earlier job's text was sent back, this returns who sent it back and
--- why: a request for changes, a low score, or an approval that is out of date.
+-- why: a request for changes, a low score, or an approval that is out of date. For a request,
+-- `revised_no` is that earlier job.
 with own as (select parent_no, failed_spot_check from job where job_no = $1)
 select to_json(t) from (
 	select with_login(reviewer, login) as reviewer, note, null as score,
-		false as is_stale_approval
+		false as is_stale_approval, parent_no::text as revised_no
 	from own, decision join review_end using (job_no, n)
 	where job_no = parent_no and not failed_spot_check
 	union all
 	select with_login(actor, login), note, (select min(score) from v_score s
-		where s.job_no = w.job_no and s.reviewer = w.actor), actor = 'draftmill'
+		where s.job_no = w.job_no and s.reviewer = w.actor), actor = 'draftmill', null
 	from own, withdrawal w where job_no = parent_no and failed_spot_check) t;
 
 -- name: review_decide

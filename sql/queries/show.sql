@@ -511,9 +511,9 @@ select json_build_object(
 	'critiques', (
 		select coalesce(json_agg(critiques order by step_no), '[]')
 		from critiques),
-	'open_issues', (
-		select coalesce(json_agg(shown order by rank), '[]')
-		from open_issues),
+	'open_issues', (select coalesce(json_agg(shown order by rank), '[]') from open_issues),
+	'overrulings', array(
+		select shown from draftmill.earlier_overrulings($1::bigint) order by at desc),
 	'is_list_full', exists (select from full_critiques),
 	'comparisons', (
 		select coalesce(json_agg(comparisons order by step_no), '[]')

@@ -96,6 +96,12 @@ select to_json(t) from (select job_json(j) as to_load, f.body, f.fields::json as
 	(select body from profile where profile_sha = j.profile_sha) as version
 from job j left join final_text($1) f on true where job_no = $1) t;
 
+-- name: ui_loop_changes
+-- What the loop changed in the text of job $1, oldest first. If $2 is true, the page already shows
+-- the change that a reviewer requested of this job.
+select json_agg(change order by age desc) from loop_changes($1) change
+where before <> after and not ($2 and from_no = $1 and request is not null);
+
 -- name: ui_job_caption
 -- Identifies job $1 to a reviewer, by its recipient and the start of its draft.
 select to_json(concat_ws(' · ', left(coalesce(variables ->> 'customer',

@@ -1,5 +1,5 @@
 /*
- * ui/earlier.c - finds the values and passages that differ between two revisions of a job.
+ * ui/earlier.c - finds the values and passages that differ between revisions or drafts of a job.
  */
 #include "earlier.h"
 
@@ -237,4 +237,24 @@ void earlier_put(struct ui_request *req, const struct job_view *view)
 		put_difference(req, &values.item[i]);
 	json_close(&req->data, ']');
 	json_close(&req->data, '}');
+}
+
+void earlier_put_loop_changes(struct ui_request *req, const struct job_view *view,
+			      bool shows_request)
+{
+	const struct json *changes = request_query(req, SQL(ui_loop_changes), view->job_no,
+						   shows_request ? "true" : "false");
+
+	json_open(&req->data, "loop_changes", '[');
+	for (size_t i = 0; i < json_size(changes); i++) {
+		const struct json *one = json_item(changes, i);
+
+		json_open(&req->data, NULL, '{');
+		passages_put_brief_changes(req, "changes", view->profile->format,
+					   member_str(one, "before"), member_str(one, "after"));
+		request_put_json(req, "reasons", json_get(one, "reasons"));
+		request_put_json(req, "request", json_get(one, "request"));
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
 }

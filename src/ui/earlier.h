@@ -1,5 +1,5 @@
 /*
- * ui/earlier.h - compares a job in review with the earlier revision that a person saw.
+ * ui/earlier.h - compares a job with its earlier drafts, and with the revision that a person saw.
  */
 #ifndef UI_EARLIER_H
 #define UI_EARLIER_H
@@ -9,5 +9,9 @@
 /* Adds `earlier`, the data of earlier.html. Adds nothing if the job follows no other revision, if
  * the user may not read that, or if nothing has changed and no person had a part in it. */
 void earlier_put(struct ui_request *, const struct job_view *);
+
+/* Adds `loop_changes`, the data of loop_changes.html. If the page @shows_request, the change that a
+ * reviewer requested of this job is left out. */
+void earlier_put_loop_changes(struct ui_request *, const struct job_view *, bool shows_request);
 
 #endif

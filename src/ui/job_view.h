@@ -61,13 +61,15 @@ void job_view_put_context(struct ui_request *, const struct job_view *);
 /*
  * Adds `output`, the data of output.html and figures.html. The failed checks and @issues become its
  * `remarks`, which are flagged in the text. @issues is an array from standing_issues(), or NULL.
- * An editor's fields are filled from @typed, unless it is NULL.
+ * Departures from the text @known are marked, and an editor's fields are filled from @typed. Both
+ * may be NULL.
  *
  * A page that sets `has_figure_table` lists every figure in figures.html. On other pages, a figure
  * that is copied from a variable links to variables.html instead.
  */
 void job_view_put_output(struct ui_request *, const struct job_view *, struct failed_checks,
-			 const struct json *issues, const struct answer *typed);
+			 const struct json *issues, const struct answer *known,
+			 const struct answer *typed);
 
 struct shown_variable {
 	struct str name, value;

@@ -2,9 +2,11 @@
  * ui/output.c - lays out an output: its fields inside their templates, split into paragraphs, and
  * these into runs of plain, flagged and linked text. Flags can overlap each other and the figures,
  * and can extend from one field into the next. rendering.c splits a Markdown field instead.
+ * Departures from a known text are marked on top of all that, with a run for each omission.
  */
 #include "job_view.h"
 
+#include "departures.h"
 #include "job/anchor.h"
 #include "job/email.h"
 #include "job/kept.h"
@@ -49,7 +51,9 @@ struct layout {
 	int next_figure;
 	struct citation *citation;
 	int n_citation, next_citation;
-	struct span part; /* the field that is being laid out */
+	struct departures departures;
+	struct span part;	       /* the field that is being laid out */
+	struct placed_changes changes; /* its departures that are still to come */
 };
 
 /* ---- remarks ---- */
@@ -387,8 +391,22 @@ static void put_pins(struct layout *l, int64_t at)
 	json_close(&l->req->data, ']');
 }
 
-/* Adds the run that begins at @at, and returns its end: the next edge of a flag, a citation or a
- * figure. If there is a text to be @shown in place of the source, the run ends at @end. */
+/* Moves past the changes that end by byte @at, and adds a run for each omission among them. */
+static void put_omissions(struct layout *l, int64_t at)
+{
+	struct placed_changes *rest = &l->changes;
+
+	for (; rest->n && span_end(rest->change->span) <= at; rest->n--, rest->change++) {
+		if (!rest->change->deleted.p)
+			continue;
+		json_open(&l->req->data, NULL, '{');
+		json_put_str(&l->req->data, "omitted", rest->change->deleted);
+		json_close(&l->req->data, '}');
+	}
+}
+
+/* Adds the run that begins at @at, and returns its end: the next edge of a change, flag, citation
+ * or figure. If there is a text to be @shown in place of the source, the run ends at @end. */
 static int64_t put_run(struct layout *l, int64_t at, int64_t end, struct str shown)
 {
 	const struct draft_figure *figure = l->figures.figure;
@@ -397,7 +415,10 @@ static int64_t put_run(struct layout *l, int64_t at, int64_t end, struct str sho
 
 	if (shown.p && end > at)
 		at = end - 1;
+	put_omissions(l, at);
 	json_open(&l->req->data, NULL, '{');
+	json_put_bool(&l->req->data, "is_added",
+		      l->changes.n && covers(l->changes.change->span, at, &end));
 	json_open(&l->req->data, "flagged_by", '[');
 	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++) {
 		if (!covers(flag->span, at, &end))
@@ -435,6 +456,7 @@ static void put_runs_of(void *layout, struct span span, struct str shown)
 		put_run(layout, span.at, span_end(span), shown);
 	for (int64_t at = span.at; !shown.p && at < span_end(span);)
 		at = put_run(layout, at, span_end(span), shown);
+	put_omissions(layout, span_end(span));
 }
 
 static void put_runs(struct layout *l, struct span span)
@@ -458,12 +480,23 @@ static void quote_markdown(struct layout *l)
 	}
 }
 
+static int by_place(const void *left, const void *right)
+{
+	const struct span *x = left, *y = right;
+
+	return (int)(x->at != y->at ? x->at - y->at : x->n - y->n);
+}
+
 static bool put_markdown(struct layout *l, struct frame frame)
 {
-	struct span *mark = arena_array(l->req->a, struct span, l->n_flag);
+	const int n_mark = l->n_flag + l->changes.n;
+	struct span *mark = arena_array(l->req->a, struct span, n_mark);
 
 	for (int i = 0; i < l->n_flag; i++)
 		mark[i] = l->flag[i].span;
+	for (int i = 0; i < l->changes.n; i++)
+		mark[l->n_flag + i] = l->changes.change[i].span;
+	qsort(mark, (size_t)n_mark, sizeof(*mark), by_place);
 	if (l->n_flag)
 		quote_markdown(l);
 	return rendering_put(&(struct rendering){.req = l->req,
@@ -471,7 +504,7 @@ static bool put_markdown(struct layout *l, struct frame frame)
 						 .field = l->part,
 						 .frame = frame,
 						 .mark = mark,
-						 .n_mark = l->n_flag,
+						 .n_mark = n_mark,
 						 .put_runs = put_runs_of,
 						 .context = l});
 }
@@ -526,6 +559,11 @@ static void put_paragraphs(struct layout *l, struct span part)
 		put_runs(l, span_of(l->view->text.text, paragraph));
 		json_close(&l->req->data, '}');
 	}
+	if (l->changes.n) { /* the field is empty, or an omission follows its last paragraph */
+		json_open(&l->req->data, NULL, '{');
+		put_runs(l, (struct span){.at = span_end(part)});
+		json_close(&l->req->data, '}');
+	}
 	json_close(&l->req->data, ']');
 }
 
@@ -578,6 +616,7 @@ static bool put_part(struct layout *l, int i, const struct answer *typed)
 		(job_view_is_subject(name) || is_short) && !str_has(value, "\n") && !has_markup;
 
 	l->part = span;
+	l->changes = l->departures.part[i];
 	json_open(out, NULL, '{');
 	json_put_str(out, "field", name);
 	request_put(l->req, "label", job_view_label(l->req, view, name));
@@ -641,9 +680,21 @@ static bool put_recipient(struct ui_request *req, const struct job_view *view)
 	return to.p || name.p;
 }
 
+static void put_departures(struct layout *l, const struct answer *known)
+{
+	struct json_out *out = &l->req->data;
+
+	l->departures = departures_find(l->req->a, l->view, &l->figures, known);
+	json_open(out, "departures", '{');
+	json_put_bool(out, "is_from_standard", known == l->view->job.standard_text);
+	json_put_bool(out, "is_rewritten", l->departures.is_rewritten);
+	json_put_int(out, "n_marked", l->departures.n);
+	json_close(out, '}');
+}
+
 void job_view_put_output(struct ui_request *req, const struct job_view *view,
 			 struct failed_checks checks, const struct json *issues,
-			 const struct answer *typed)
+			 const struct answer *known, const struct answer *typed)
 {
 	struct layout l = {.req = req, .view = view, .figures = checks.figures};
 	int n_part;
@@ -652,6 +703,8 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 	find_remarks(&l, checks, issues);
 	find_citations(&l);
 	json_open(&req->data, "output", '{');
+	if (known && known->text.p && view->text.text.p)
+		put_departures(&l, known);
 	json_put_bool(&req->data, "is_standard",
 		      str_is(member_str(json_get(view->row, "written"), "code"), "used"));
 	bool has_header = put_recipient(req, view);

@@ -165,11 +165,12 @@ static size_t slack_in(const struct diff *run, int n, int i)
 	return i == 0 || i == n - 1 ? run[i].text.n : run[i].text.n / 2;
 }
 
-static struct passages find_changes(struct ui_request *req, struct str before, struct str after,
-				    const struct diff *run, int n)
+struct placed_changes passages_place_changes(struct arena *a, enum output_format format,
+					     struct str before, const struct diff *run, int n)
 {
-	struct passages p = passages_new(req, after, (size_t)n);
-	struct markdown_pieces old = markdown_walk(req->a, before);
+	struct placed_changes all = {arena_array(a, struct placed_change, n), 0};
+	struct markdown_pieces old =
+		format == OUTPUT_MARKDOWN ? markdown_walk(a, before) : (struct markdown_pieces){0};
 	int64_t at_before = 0, at_after = 0;
 
 	for (int i = 0; i < n; i++) {
@@ -184,13 +185,27 @@ static struct passages find_changes(struct ui_request *req, struct str before, s
 									   slack_in(run, n, i + 1));
 
 			deleted.at += shift;
-			p.passage[p.n].deleted = rendering_quote(req->a, &old, before, deleted);
-			p.span[p.n++] = (struct span){at_after + shift, 0};
+			all.change[all.n++] = (struct placed_change){
+				{at_after + shift, 0}, rendering_quote(a, &old, before, deleted)};
 		} else if (run[i].kind == DIFF_INSERTED) {
-			p.span[p.n++] = (struct span){at_after, n_bytes};
+			all.change[all.n++] = (struct placed_change){.span = {at_after, n_bytes}};
 		}
 		at_before += run[i].kind == DIFF_INSERTED ? 0 : n_bytes;
 		at_after += run[i].kind == DIFF_DELETED ? 0 : n_bytes;
+	}
+	return all;
+}
+
+static struct passages find_changes(struct ui_request *req, struct str before, struct str after,
+				    const struct diff *run, int n)
+{
+	const struct placed_changes all =
+		passages_place_changes(req->a, OUTPUT_MARKDOWN, before, run, n);
+	struct passages p = passages_new(req, after, (size_t)n);
+
+	for (; p.n < all.n; p.n++) {
+		p.span[p.n] = all.change[p.n].span;
+		p.passage[p.n].deleted = all.change[p.n].deleted;
 	}
 	return p;
 }
@@ -241,6 +256,27 @@ void passages_put_changes(struct ui_request *req, const char *key, enum output_f
 				run[i].text, NULL);
 	}
 	close_quote(&q);
+}
+
+static struct str without_markup(struct arena *a, enum output_format format, struct str text)
+{
+	if (format != OUTPUT_MARKDOWN || !text.p)
+		return text;
+	struct markdown_pieces pieces = markdown_walk(a, text);
+
+	return rendering_quote(a, &pieces, text, (struct span){.n = (int64_t)text.n});
+}
+
+void passages_put_brief_changes(struct ui_request *req, const char *key, enum output_format format,
+				struct str before, struct str after)
+{
+	const struct str old = without_markup(req->a, format, before);
+	const struct str new = without_markup(req->a, format, after);
+
+	if (str_eq(old, new)) /* only the markup has changed */
+		passages_put_changes(req, key, OUTPUT_TEXT, before, after);
+	else
+		passages_put_changes(req, key, OUTPUT_TEXT, old, new);
 }
 
 /* Takes up to @n bytes from *rest, without splitting a character. */

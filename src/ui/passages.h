@@ -4,6 +4,7 @@
 #ifndef UI_PASSAGES_H
 #define UI_PASSAGES_H
 
+#include "check/text/similarity.h"
 #include "job/profile.h"
 #include "request.h"
 
@@ -14,9 +15,28 @@
 /* Adds null if a text is absent, or if they are equal. */
 void passages_put_changes(struct ui_request *, const char *key, enum output_format,
 			  struct str before, struct str after);
+/* The same for a narrow column. A block of Markdown can be higher than the screen, so this quotes
+ * only the words around each change. */
+void passages_put_brief_changes(struct ui_request *, const char *key, enum output_format,
+				struct str before, struct str after);
 /* @marks is an array of {at, length} in bytes, sorted by `at`. Without marks, an abridged text is
  * its beginning. */
 void passages_put_marks(struct ui_request *, const char *key, enum output_format, struct str text,
 			const struct json *marks, bool may_abridge);
+
+/* An insertion, or the empty place of a deletion. */
+struct placed_change {
+	struct span span;
+	struct str deleted;
+};
+
+struct placed_changes {
+	struct placed_change *change; /* ascending, without overlaps */
+	int n;
+};
+
+/* Places the @n runs of a diff with @before in the later text. The result is in @a. */
+struct placed_changes passages_place_changes(struct arena *a, enum output_format, struct str before,
+					     const struct diff *run, int n);
 
 #endif

@@ -1,5 +1,5 @@
--- The history of a text that was kept across revisions, for display: who edited it, and which
--- issues still apply. See batches/kept_texts.sql.
+-- The history of a text that was kept across revisions, for display: who edited it, what the loop
+-- changed, which issues still apply, and who has overruled them. See batches/kept_texts.sql.
 --
 -- The functions here that are granted to reviewers do not check access to the job, so they must
 -- never return its text. ui/reviewer_views.sql uses them to decide which earlier revisions a
@@ -163,6 +163,12 @@ language sql stable as $$
 		or (shown ->> 'ruling' = 'cleared' and strpos(body, shown ->> 'text') > 0)
 $$;
 
+-- The severity from which an issue of job @number is serious.
+create or replace function serious_severity(number bigint) returns int
+language sql stable set search_path = draftmill, pg_temp
+return (select (body::json ->> 'severity_threshold')::int from profile
+	where profile_sha = (select profile_sha from job where job_no = number));
+
 -- Lists the open issues in the final draft of job @number, most severe first. `shown` is the issue
 -- as JSON (see issues_of()), and `from_no` is the job in which it was raised.
 --
@@ -174,8 +180,7 @@ language plpgsql stable security definer rows 5 set search_path = draftmill, pg_
 #variable_conflict use_column
 declare
 	final_body constant text := (select (final_draft).body from final_text(number));
-	threshold constant int := (select (body::json ->> 'severity_threshold')::int from profile
-		where profile_sha = (select profile_sha from job where job_no = number));
+	threshold constant int := serious_severity(number);
 begin
 	return query
 	with critiques as materialized (select * from standing_critiques(number)),
@@ -249,8 +254,172 @@ begin
 	from listed;
 end $$;
 
+-- ---- what the loop changed ----
+
+-- Lists why the loop turned the draft @earlier into @later: the checks that no longer fail, and the
+-- issues that the refiner was given. An issue whose passage is still there may have been fixed by
+-- an addition, so it is left out only if it was minor or disputed.
+create or replace function reasons_for_change(earlier draft, later draft) returns setof jsonb
+language sql stable as $$
+	select jsonb_build_object('check', result -> 'name', 'detail', result -> 'detail')
+	from jsonb_array_elements(earlier.checks::jsonb) result
+	where result ->> 'status' = 'failed' and not later.checks::jsonb @> jsonb_build_array(
+		result - '{at, n, calculations}'::text[])
+	union all
+	select jsonb_build_object('category', shown -> 'category',
+		'suggestion', shown -> 'suggestion')
+	from draftmill.issues_of(earlier.job_no)
+	where standing_step_no in (select step_no from draftmill.critique
+			where job_no = earlier.job_no and draft_no = earlier.draft_no)
+		and step_no < later.step_no and shown -> 'is_cleared' = 'false'
+		and (strpos(later.body, shown ->> 'snippet') = 0
+			or shown -> 'is_disputed' = 'false'
+				and severity >= draftmill.serious_severity(earlier.job_no))
+	union all
+	-- A job can bring its own draft with issues, each of which is an object or a string.
+	select jsonb_build_object('suggestion', coalesce(supplied -> 'suggestion', supplied))
+	from draftmill.job, jsonb_path_query((draftmill.message_of(payload) -> 'issues')::jsonb,
+		'$[*] ? (@.type() != "null")') supplied
+	where job_no = earlier.job_no and round = 0 and earlier.origin = 'supplied'
+$$;
+
+-- Lists the repairs and refinements that led to the final draft of job @number, in any round or
+-- revision. The list goes back to where a model wrote the text anew, or a person edited it.
+--   age      0 for the last change, 1 for the one before it, and so on.
+--   from_no  The job in which the change was made.
+--   request  The {reviewer, note} of the person who asked for the change, if any.
+create or replace function loop_changes(number bigint)
+returns table (age int, from_no bigint, before text, after text, reasons jsonb, request jsonb)
+language plpgsql stable security definer rows 2 set search_path = draftmill, pg_temp as $$
+declare
+	earlier draft;
+	later draft;
+	parent bigint;
+begin
+	age := 0;
+	from_no := number;
+	while from_no is not null loop
+		parent := (select parent_no from job where job_no = from_no);
+		later := (select final_draft from final_text(from_no));
+		while later.origin in ('repaired', 'refined') and later.body is not null loop
+			select * into earlier from draft
+			where job_no = from_no and draft_no = later.from_draft_no;
+			before := earlier.body;
+			after := later.body;
+			reasons := to_jsonb(array(
+				select * from reasons_for_change(earlier, later)));
+			request := (
+				select jsonb_build_object('note', (decided).note,
+					'reviewer', with_login((decided).reviewer, (decided).login))
+				from final_text(parent)
+				where (decided).verdict = 'revise' and later.draft_no = (
+					select min(draft_no) from draft
+					where job_no = from_no and origin = 'refined'));
+			return next;
+			age := age + 1;
+			later := earlier;
+		end loop;
+		exit when later.origin not in ('kept', 'supplied');
+		from_no := coalesce(parent, (select k.from_no from v_kept k
+			where job_no = loop_changes.from_no
+				and plan <> 'write' and cause <> 'edit'));
+		exit when (select (decided).verdict = 'edit' from final_text(from_no));
+	end loop;
+end $$;
+
+-- ---- issues that a person has overruled ----
+
+-- The open issues in the final draft of job @number, in a form that can be compared across jobs.
+-- `paragraph` is the line in which an issue's passage begins, and `place` is the passage's byte
+-- range from the start of that line. Both are null if the issue has no single place.
+create or replace function comparable_issues(number bigint)
+returns table (rank bigint, category text, snippet text, suggestion text, is_serious boolean,
+	body text, paragraph text, place int8range)
+language sql stable as $$
+	select rank, category, coalesce(snippet, ''), suggestion,
+		severity >= draftmill.serious_severity(number) or objections <> '[]',
+		(final_draft).body, line, place
+	from draftmill.final_text(number)
+	cross join draftmill.standing_issues(number)
+	cross join jsonb_to_record(shown) as issue (category text, snippet text, suggestion text,
+		severity int, at int, length int, objections jsonb)
+	left join lateral (
+		select line, int8range(at - start, at - start + length) as place
+		from (select line, sum(octet_length(line) + 1) over (order by n)
+				- octet_length(line) - 1 as start
+			from string_to_table((final_draft).body, E'\n')
+				with ordinality as l (line, n)) lines
+		where start <= at and length > 0 and snippet <> ''
+		order by start desc limit 1) found on true
+	where not is_cleared
+$$;
+
+-- Pairs each serious issue of job @earlier_no with the same issue in job @number, and returns its
+-- rank there and its earlier wording. Critics reword their issues and quote more or less, so two
+-- are the same if they have one category, and overlap in a paragraph that has not changed. Only
+-- the closest match counts, because a second issue on that passage is a new one.
+create or replace function repeated_issues(earlier_no bigint, number bigint)
+returns table (rank bigint, is_same_text boolean, wording jsonb)
+language sql stable as $$
+	select distinct on (old.rank) new.rank, old.body = new.body,
+		jsonb_build_object('snippet', old.snippet, 'suggestion', old.suggestion,
+			'is_reworded', old.suggestion is distinct from new.suggestion)
+	from draftmill.comparable_issues(earlier_no) old
+	join draftmill.comparable_issues(number) new using (category)
+	where old.is_serious and case
+		when old.place is not null then
+			old.paragraph = new.paragraph and old.place && new.place
+		when old.snippet <> '' then (old.body, old.snippet) = (new.body, new.snippet)
+		else (old.body, old.suggestion) = (new.body, new.suggestion) end
+	order by old.rank, old.suggestion is distinct from new.suggestion,
+		abs(lower(old.place) - lower(new.place)) + abs(upper(old.place) - upper(new.place)),
+		new.rank
+$$;
+
+-- The data against which a person judges the text of job @number.
+create or replace function judged_data(number bigint) returns jsonb
+language sql stable set search_path = draftmill, pg_temp
+return (select jsonb_build_array(message -> 'variables', message -> 'sources', message -> 'task')
+	from job, message_of(payload) message where job_no = number);
+
+-- Lists the final approvals of earlier rounds and revisions that overruled an issue which is open
+-- again in the review of job @number. Each issue gets the last one, but approvals on the same data,
+-- and then those with a note, are preferred. `ranks` refers to standing_issues().
+create or replace function earlier_overrulings(number bigint)
+returns table (at timestamptz, ranks bigint[], shown jsonb)
+language plpgsql stable security definer rows 1 set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+begin
+	return query
+	with approvals as materialized (
+		select earlier.job_no, approval.*
+		from job_key own
+		cross join lateral (select * from jobs_of_id(own.first_key) offset 0) earlier
+		cross join lateral (
+			select reviewer, login, decision.at, nullif(note, '') as note
+			from review_end join decision using (job_no, n)
+			where job_no = earlier.job_no and reason = 'approve' offset 0) approval
+		where own.job_no = number
+			and (earlier.revision, earlier.round) < (own.revision, own.round)
+			and (select outcome from outcome where job_no = number) = 'escalated'
+	),
+	overruled as (
+		select distinct on (rank) *,
+			judged_data(job_no) = judged_data(number) as is_same_data
+		from approvals cross join repeated_issues(job_no, number)
+		order by rank, is_same_data desc, note is null, at desc
+	)
+	select at::timestamptz, array_agg(rank), jsonb_build_object(
+		'job_no', job_no::text, 'reviewer', reviewer, 'login', login, 'at', at,
+		'note', note, 'issues', jsonb_agg(wording order by rank), 'n_issues', count(*),
+		'is_same_text', is_same_text, 'is_same_data', is_same_data)
+	from overruled
+	group by job_no, reviewer, login, at, note, is_same_text, is_same_data;
+end $$;
+
 -- ---- privileges ----
 
 grant execute on routine nearest_text, compared_job, last_edit, sent_by_login, standing_critiques
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine standing_issues to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine standing_issues, loop_changes, earlier_overrulings
+	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -134,6 +134,19 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	where is_open_to_reviewers(number) and (from_no = number or is_open_to_reviewers(from_no))
 $$;
 
+-- These two show the history of a text that reviewers may read, without opening the earlier jobs.
+create or replace function draftmill_reviewer.loop_changes(number bigint)
+returns table (age int, from_no bigint, before text, after text, reasons jsonb, request jsonb)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select * from loop_changes(number) where is_open_to_reviewers(number)
+$$;
+
+create or replace function draftmill_reviewer.earlier_overrulings(number bigint)
+returns table (at timestamptz, ranks bigint[], shown jsonb)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select * from earlier_overrulings(number) where is_open_to_reviewers(number)
+$$;
+
 -- Reviewers can see who decided or scored any job. They see the edited text and the notes only if
 -- is_open_to_reviewers() allows it.
 create or replace view draftmill_reviewer.decision as
@@ -155,6 +168,7 @@ from spot_check;
 -- ---- privileges ----
 
 grant execute on routine is_open_to_reviewers, draftmill_reviewer.final_text,
-	draftmill_reviewer.standing_issues
+	draftmill_reviewer.standing_issues, draftmill_reviewer.loop_changes,
+	draftmill_reviewer.earlier_overrulings
 	to draftmill_reviewer;
 grant select on all tables in schema draftmill_reviewer to draftmill_reviewer;

@@ -212,6 +212,31 @@ static void put_rerun_command(const struct page *p)
 	terminal_fill(p->term, json_get(p->record, "job"), "[ --batch '{batch}']\n");
 }
 
+static void put_overrulings(struct terminal *term, const struct json *record)
+{
+	const struct json *overrulings = json_get(record, "overrulings");
+	int64_t n_other = (int64_t)json_size(json_get(record, "open_issues"));
+
+	for (size_t i = 0; i < json_size(overrulings); i++) {
+		const struct json *one = json_item(overrulings, i);
+
+		terminal_fill(term, one,
+			      "*{reviewer} ({login}) overruled {n_issues#issue} of this review* "
+			      "at {at@}\n");
+		terminal_fill_each(term, json_get(one, "issues"),
+				   "  Issue[ on \"{snippet}\"][: {suggestion}]\n");
+		terminal_fill(term, one, "[  Note: {note}\n]");
+		if (!member_bool(one, "is_same_data"))
+			terminal_printf(term, "  The job's data has changed since, "
+					      "so that may no longer hold.\n");
+		if (!member_bool(one, "is_same_text"))
+			terminal_printf(term, "  Other paragraphs have changed since.\n");
+		n_other -= member_int(one, "n_issues");
+	}
+	if (json_size(overrulings) && n_other > 0)
+		terminal_printf(term, "The draft also has issues that nobody has overruled.\n");
+}
+
 void show_status(const struct page *p)
 {
 	const struct json *job = json_get(p->record, "job");
@@ -227,6 +252,8 @@ void show_status(const struct page *p)
 		terminal_fill(p->term, status, why->template);
 	if (str_is(exact, "withdrawn"))
 		put_withdrawal(p, status);
+	if (str_is(exact, "needs_review"))
+		put_overrulings(p->term, p->record);
 	if (show_status_has_outcome(p))
 		show_outcome(p, "");
 	terminal_fill(p->term, json_get(p->record, "outcome"),

@@ -80,7 +80,7 @@ static enum output_format put_output(struct ui_request *req, const char *job_no,
 	json_put_bool(&req->data, "has_figure_table", true);
 	email_put_preview_link(req, &view, request_link(req, "/job", "no", job_no));
 	job_view_put_request(req, &view);
-	job_view_put_output(req, &view, stored, NULL, typed);
+	job_view_put_output(req, &view, stored, NULL, NULL, typed);
 	return view.profile->format;
 }
 

@@ -4,7 +4,6 @@
  */
 #include "review.h"
 
-#include "check/text/similarity.h"
 #include "email.h"
 #include "job/kept.h"
 #include "ui/earlier.h"
@@ -47,6 +46,15 @@ static bool has_serious_issue(const struct job_view *view, const struct json *is
 	       str_is(member_str(view->row, "stop_reason"), "spot_check_failed");
 }
 
+static bool has_new_issue(const struct job_view *view, const struct json *issues)
+{
+	for (size_t i = 0; i < json_size(issues); i++)
+		if (job_view_is_serious(view, json_item(issues, i)) &&
+		    !member_bool(json_item(issues, i), "is_overruled"))
+			return true;
+	return false;
+}
+
 bool review_has_serious_issue(struct ui_request *req, const struct job_view *view)
 {
 	return has_serious_issue(view, json_get(load_issues(req, view), "open"));
@@ -79,7 +87,7 @@ static bool put_last(struct ui_request *req)
 
 /* Adds the output with its remarks, and the ways in which it can be approved. */
 static void put_output(struct ui_request *req, const struct job_view *view,
-		       const struct answer *typed)
+		       const struct answer *known, const struct answer *typed)
 {
 	const struct json *standing = load_issues(req, view);
 	const struct json *issues = json_get(standing, "open");
@@ -89,10 +97,11 @@ static void put_output(struct ui_request *req, const struct job_view *view,
 	const bool needs_override = is_serious || checks.n > 0;
 	const bool may_approve = view->text.text.p && !refusal;
 
-	job_view_put_output(req, view, checks, issues, typed);
+	job_view_put_output(req, view, checks, issues, known, typed);
 	request_put_json(req, "standing", standing);
 	request_put(req, "skipped", checks.skipped.p);
 	request_put(req, "override_refusal", refusal);
+	json_put_bool(&req->data, "has_new_issue", has_new_issue(view, issues));
 	json_put_bool(&req->data, "has_failed", checks.n > 0);
 	json_put_bool(&req->data, "is_clean", may_approve && !needs_override);
 	json_put_bool(&req->data, "may_override", may_approve && needs_override);
@@ -102,31 +111,18 @@ static void put_output(struct ui_request *req, const struct job_view *view,
 					   is_serious ? SERIOUS_ISSUES : "")));
 }
 
-static void put_changes(struct ui_request *req, const struct job_view *view)
+/* Adds what the loop and a @request have changed. Returns the text that was sent back, if any. */
+static struct answer put_changes(struct ui_request *req, const struct job_view *view,
+				 const struct json *request)
 {
-	static const char *const kind[] = {
-		[DIFF_KEPT] = "kept", [DIFF_DELETED] = "deleted", [DIFF_INSERTED] = "inserted"};
-	const struct json *first = request_query(req, SQL(review_first_draft), view->job_no,
-						 member_str(view->row, "draft_no").p);
-	int n;
+	const char *revised_no = member_str(request, "revised_no").p;
+	struct job_view revised = {0};
 
-	if (!first || !view->text.text.p)
-		return;
-	if (view->profile->format == OUTPUT_MARKDOWN) {
-		passages_put_changes(req, "rendered_changes", OUTPUT_MARKDOWN, json_str(first),
-				     view->text.text);
-		return;
-	}
-	const struct diff *run = diff_words(req->a, json_str(first), view->text.text, &n);
-
-	json_put_bool(&req->data, "has_changes", true);
-	json_open(&req->data, "changes", '[');
-	for (int i = 0; i < n; i++) {
-		json_open(&req->data, NULL, '{');
-		json_put_str(&req->data, kind[run[i].kind], run[i].text);
-		json_close(&req->data, '}');
-	}
-	json_close(&req->data, ']');
+	if (revised_no && job_view_load_revision(req, revised_no, &revised))
+		passages_put_brief_changes(req, "requested_changes", view->profile->format,
+					   revised.text.text, view->draft.text);
+	earlier_put_loop_changes(req, view, revised.text.text.p != NULL);
+	return revised.text;
 }
 
 static const char *reason_text(struct ui_request *req, const struct job_view *view)
@@ -146,12 +142,10 @@ static const char *reason_text(struct ui_request *req, const struct job_view *vi
 }
 
 /* Adds why the job was escalated, who sent it to review, and who started a later round. */
-static void put_reason(struct ui_request *req, const struct job_view *view)
+static void put_reason(struct ui_request *req, const struct job_view *view,
+		       const struct json *request)
 {
 	const struct kept *kept = view->job.kept;
-	const struct json *request =
-		view->job.round > 0 ? request_query(req, SQL(review_change_request), view->job_no)
-				    : NULL;
 	const bool is_stale = member_bool(request, "is_stale_approval");
 
 	request_put(req, "reason",
@@ -217,9 +211,15 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	if (!closed)
 		put_open(req, view, typed != NULL);
 	put_last(req);
-	put_reason(req, view);
-	put_output(req, view, typed);
-	put_changes(req, view);
+
+	const struct json *request =
+		view->job.round > 0 ? request_query(req, SQL(review_change_request), view->job_no)
+				    : NULL;
+	const struct answer sent_back = put_changes(req, view, request);
+
+	put_reason(req, view, request);
+	put_output(req, view, view->job.standard_text ? view->job.standard_text : &sent_back,
+		   typed);
 	earlier_put(req, view);
 	email_put_preview_link(req, view, queue_link_to(req, view->job_no));
 	job_view_put_request(req, view);

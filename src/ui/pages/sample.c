@@ -1,12 +1,13 @@
 /*
  * ui/pages/sample.c - the page on which people score the daily sample from 1 to 5, and the list of
- * open spot checks. It never shows the critic's opinion, because that would bias the score, and it
- * offers no way to skip an output.
+ * open spot checks. It never shows the critic's opinion of the final text, because that would bias
+ * the score, and it offers no way to skip an output.
  */
 #include "sample.h"
 
 #include "base/text/text.h"
 #include "email.h"
+#include "ui/earlier.h"
 #include "ui/pages.h"
 
 enum { SCORE_MAX = 5, NOTE_CHARACTERS_MAX = 10000 };
@@ -36,7 +37,8 @@ void sample_put_output(struct ui_request *req, const struct job_view *view, cons
 	email_put_preview_link(req, view, here);
 	job_view_put_request(req, view);
 	job_view_put_context(req, view);
-	job_view_put_output(req, view, none, NULL, typed);
+	job_view_put_output(req, view, none, NULL, view->job.standard_text, typed);
+	earlier_put_loop_changes(req, view, false);
 }
 
 static void sample_get(struct ui_request *req)

@@ -71,7 +71,7 @@ def test_a_review_shows_the_reason_the_draft_the_issues_and_the_variables(stack,
     for words in (advice, "Baker", "Confirm the change of plan."):
         assert words in page.text
     assert "1 of 1" in page.text and "<ins>" in page.html
-    golden(page.text_of(".first"))
+    golden(page.text_of(".first").removesuffix(" " + page.text_of("#loop-changes")))
     assert f'class="bad">{snippet}</mark>' in page.html
     assert "/job?" not in page.html and "/batch?" not in page.html, "these are for operators"
     golden(
