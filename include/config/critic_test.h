@@ -22,6 +22,7 @@ struct critic_test_case {
 	struct str category;
 	struct str reason;   /* why it is one; may be absent */
 	bool is_generated;   /* no person has vouched for it */
+	bool is_extra;	     /* seeded on top of an even spread over the categories */
 	struct str old, new; /* its edit, unless the case was read from the file */
 };
 

@@ -17,8 +17,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-enum { ROWS_DEFAULT = 20, ROWS_MAX = 1000 };
-
 #define DATA_WARNING "holds your customers' data, except for private variables."
 #define DATA_ADVICE "Keep it out of version control. `draftmill erase` does not reach it."
 
@@ -266,7 +264,7 @@ const struct command profile_test_command = {
 	.operands_max = 1,
 	.operands = "expected at most one profile",
 	.run = run,
-	.notes = "With --from, the generator drafts some rows and seeds a defect into a copy of\n"
+	.notes = "With --from, the generator drafts some rows and seeds defects into copies of\n"
 		 "each. Otherwise the cases are those in profiles/PROFILE/critic-test.yaml, and\n"
 		 "without PROFILE, all profiles are tested. The providers bill the calls.\n"
 		 "\n"

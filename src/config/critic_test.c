@@ -15,7 +15,7 @@ enum { ENTRY_BYTES_MAX = 64 * MESSAGE_BYTES_MAX };
 struct seeded_defect {
 	struct str category, reason;
 	const struct node *old, *new;
-	bool is_generated;
+	bool is_generated, is_extra;
 };
 
 struct item {
@@ -37,6 +37,8 @@ static const struct field_row defect_rows[] = {
 	{"reason", &as_text, "Why it is a defect.", MEMBER(struct seeded_defect, reason)},
 	{"generated", &as_bool, "Missing this defect does not fail the test by itself.",
 	 MEMBER(struct seeded_defect, is_generated), .fallback = "false"},
+	{"extra", &as_bool, "Catching this defect does not make up for missing most of the others.",
+	 MEMBER(struct seeded_defect, is_extra), .fallback = "false"},
 	{0},
 };
 
@@ -127,6 +129,7 @@ static void add_defect(struct critic_test *test, const struct seeded_defect *def
 	text.category = defect->category;
 	text.reason = defect->reason;
 	text.is_generated = defect->is_generated;
+	text.is_extra = defect->is_extra;
 	add_text(test, defect->old->parent, text);
 }
 
@@ -252,6 +255,8 @@ struct str critic_test_entry(struct arena *a, const struct profile *profile,
 		json_put_str(&o, "with", t->new);
 		json_put_optional(&o, "reason", t->reason);
 		json_put_bool(&o, "generated", true);
+		if (t->is_extra)
+			json_put_bool(&o, "extra", true);
 		json_close(&o, '}');
 	}
 	buf_puts(&json, "]}]");

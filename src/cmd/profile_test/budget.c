@@ -35,10 +35,10 @@ static void estimate_prices(struct profile_test *test)
 }
 
 /* Returns the cost of all stages up to @last. Seeding a defect is about as much as a refinement,
- * and each row yields a draft, a copy with swapped values, and at least one other copy. */
+ * and each row yields a draft, a copy with swapped values, and at least two other copies. */
 static int64_t cost_until(const struct profile_test *test, enum test_stage last)
 {
-	const int64_t n_seeded = MAX(test->n_row, test_n_targets(test));
+	const int64_t n_seeded = MAX(test->n_row, test_n_targets(test)) + test->n_row;
 	const int64_t *price = test->price;
 	int64_t cost =
 		test->n_row * (price[ROLE_GENERATOR] + price[ROLE_REFINER] / ESTIMATE_FIXED_ONE_IN);
@@ -57,8 +57,10 @@ int64_t test_plan(struct profile_test *test)
 	estimate_prices(test);
 	if (test->n_text)
 		return test->n_text * test->price[ROLE_CRITIC];
-	while (test->n_row > 1 && cost_until(test, STAGE_CRITIQUE) > planned)
+	while (test->n_row > 1 && cost_until(test, STAGE_CRITIQUE) > planned) {
 		test->n_row--;
+		test->is_trimmed = true;
+	}
 	return cost_until(test, STAGE_CRITIQUE);
 }
 

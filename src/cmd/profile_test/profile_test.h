@@ -2,7 +2,8 @@
  * cmd/profile_test/profile_test.h - the state of one test of a critic, and its parts.
  *
  * With --from, rows.c samples the rows, and seed.c turns them into cases. critique.c has the critic
- * read all cases, and summary.c says what that means. Every request goes through budget.c.
+ * read all cases, verdict.c decides what that means, and summary.c prints it. Every request goes
+ * through budget.c.
  */
 #ifndef CMD_PROFILE_TEST_H
 #define CMD_PROFILE_TEST_H
@@ -13,6 +14,8 @@
 #include "config/job_line.h"
 
 #define SWAP_CATEGORY "swapped values"
+
+enum { ROWS_DEFAULT = 20, ROWS_MAX = 1000 };
 
 struct sampled_row {
 	struct job_line line;
@@ -40,12 +43,15 @@ struct profile_test {
 	bool is_verbose;
 
 	struct sampled_row *row;
-	int n_row; /* 0 without --from */
+	int n_row;	 /* 0 without --from */
+	bool has_more;	 /* a larger --sample would find more */
+	bool is_trimmed; /* the budget does not cover the whole sample */
 	struct critic_test_case *text;
 	struct finding *finding; /* of each text */
 	int *order;		 /* in which the critic reads them */
 	int n_text;
-	int n_clean; /* with --from: the unchanged drafts, which come first */
+	int n_clean;	   /* with --from: the unchanged drafts, which come first */
+	bool seeds_extras; /* seed.c is at its third step */
 
 	/* In micro-USD. */
 	int64_t budget, spent;
@@ -85,6 +91,9 @@ void test_make_cases(struct profile_test *);
 
 /* Returns the category under which the defects of a target are reported. */
 struct str test_target_name(const struct profile_test *, int target);
+
+/* Whether a defect of this category is in what a text says, rather than in its wording. */
+bool test_is_content(struct str category);
 
 /* ---- critique.c ---- */
 

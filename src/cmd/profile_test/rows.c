@@ -157,7 +157,7 @@ static void offer(struct profile_test *test, const struct jobfile_line *line,
 void test_sample_rows(struct profile_test *test, const char *path, int n)
 {
 	struct invocation *cmd = test->cmd;
-	struct candidate *sample = arena_array(cmd->a, struct candidate, n);
+	struct candidate *sample = arena_array(cmd->a, struct candidate, n + 1);
 	struct jobfile *file =
 		jobfile_open(&path, 1, FORMAT_DETECTED, &test->profile,
 			     job_day(cmd->a, clock_unix_ms(), cmd->settings.time_zone));
@@ -167,7 +167,8 @@ void test_sample_rows(struct profile_test *test, const char *path, int n)
 
 	while ((got = jobfile_next(file, &line)) != JOBFILE_END) {
 		if (got == JOBFILE_JOB)
-			offer(test, &line, sample, n, &why);
+			offer(test, &line, sample, n + 1,
+			      &why); /* one more, to see if there is one */
 		else if (got == JOBFILE_REFUSED || got == JOBFILE_IO_ERROR)
 			command_die(cmd, EXIT_DATA, "%s: %s", path, line.why.text);
 		else if (got != JOBFILE_NOTE)
@@ -178,6 +179,8 @@ void test_sample_rows(struct profile_test *test, const char *path, int n)
 	if (test->n_row == 0)
 		command_die(cmd, EXIT_DATA, "%s has nothing for a model to write (%s)", path,
 			    why.text);
+	test->has_more = test->n_row > n;
+	test->n_row -= test->has_more;
 	test->row = arena_array(cmd->a, struct sampled_row, test->n_row);
 	for (int i = 0; i < test->n_row; i++) {
 		if (!read_row(cmd->a, test, sample[i].message, &test->row[i], &why))

@@ -5,7 +5,9 @@
  *     its hard checks, and becomes the unchanged case.
  *  2. The generator's model edits a copy of each draft. Its targets take turns: each of the
  *     profile's categories, and then each of its constraints.
- *  3. The program swaps two values in another copy, if the row has two of a kind.
+ *  3. It edits an extra copy, this time only for facts, constraints and the like, because those
+ *     defects do the most harm.
+ *  4. The program swaps two values in another copy, if the row has two of a kind.
  *
  * A copy that fails a further check is dropped, because no critic would ever get to see it.
  */
@@ -104,6 +106,15 @@ static struct defects rejection(enum defect kind, struct str detail)
 	return defects;
 }
 
+/* The same defect twice would make the sample look larger than it is. */
+static bool is_known(const struct profile_test *test, const struct critic_test_case *copy)
+{
+	for (const struct critic_test_case *t = test->text; t < test->text + test->n_text; t++)
+		if (t->clean == copy->clean && str_eq(t->draft.text, copy->draft.text))
+			return true;
+	return false;
+}
+
 /* Adds the copy of a clean case that has the edit in @copy, or returns what is wrong with it. */
 static struct defects add_copy(struct profile_test *test, struct arena *scratch,
 			       struct critic_test_case copy)
@@ -118,6 +129,8 @@ static struct defects add_copy(struct profile_test *test, struct arena *scratch,
 				 STR_OF("replace must occur exactly once in the draft"));
 	if (draft_repeats(&copy.draft, &before))
 		return rejection(DEFECT_FORMAT, STR_OF("with must differ from replace"));
+	if (copy.is_extra && is_known(test, &copy))
+		return (struct defects){0};
 
 	const struct answer answer = answer_of_draft(&copy.draft);
 	const struct defects defects = history_find_defects(&h, &answer);
@@ -150,15 +163,52 @@ struct str test_target_name(const struct profile_test *test, int target)
 	return arena_printf(test->cmd->a, "constraint %d", target - profile->n_category + 1);
 }
 
+bool test_is_content(struct str category)
+{
+	static const char *const wording[] = {"grammar", "spelling", "punctuation", "tone",
+					      "style",	 "clarity",  "structure",   NULL};
+
+	for (const char *const *name = wording; *name; name++)
+		if (str_is(category, *name))
+			return false;
+	return true;
+}
+
+/* A constraint may be for other languages. */
+static bool applies(const struct profile *profile, int target, const struct job *job)
+{
+	const int no = target - profile->n_category;
+
+	return no < 0 || localized_text(&profile->constraint[no], job->spec.locale).p;
+}
+
+/* Returns the target of a draft's extra defect, or -1. Every other draft gets the first one that is
+ * about content, which is usually `fact`. None gets the target that it has had. */
+static int extra_target(const struct profile_test *test, struct arena *scratch, int clean)
+{
+	const int n_all = test_n_targets(test);
+	int *target = arena_array(scratch, int, n_all);
+	int n = 0;
+
+	for (int i = 0; i < n_all; i++)
+		if (i != clean % n_all && test_is_content(test_target_name(test, i)) &&
+		    applies(&test->profile, i, test->text[clean].job))
+			target[n++] = i;
+	if (n == 0)
+		return -1;
+	return target[clean % 2 ? 0 : clean / 2 % n];
+}
+
 static enum status ask_for_defect(void *owner, struct question *q, struct err *err)
 {
 	const struct profile_test *test = owner;
 	const struct critic_test_case *clean = &test->text[q->no % test->n_clean];
 	const struct model *model = &test->profile.model[ROLE_GENERATOR];
-	const int target = q->no % test_n_targets(test), no = target - test->profile.n_category;
+	const int target = test->seeds_extras ? extra_target(test, q->history.arena, q->no)
+					      : q->no % test_n_targets(test);
 
-	if (no >= 0 && !localized_text(&test->profile.constraint[no], clean->job->spec.locale).p)
-		return ST_OK; /* the constraint is for other languages */
+	if (target < 0 || !applies(&test->profile, target, clean->job))
+		return ST_OK;
 	q->history.profile = &test->profile;
 	q->history.job = clean->job;
 	history_add_draft(&q->history, &clean->draft);
@@ -201,6 +251,7 @@ static struct defects add_defect(struct profile_test *test, const struct questio
 	if (json_get_str(object, "reason", &copy.reason))
 		copy.reason = str_cut(str_trim(copy.reason), REASON_BYTES_MAX);
 	copy.category = test_target_name(test, q->call.target);
+	copy.is_extra = test->seeds_extras;
 	return add_copy(test, q->history.arena, copy);
 }
 
@@ -310,7 +361,7 @@ void test_make_cases(struct profile_test *test)
 	static const struct grader_hooks seeding = {.prepare = ask_for_defect, .read = read_defect};
 
 	test->text = arena_array(test->cmd->a, struct critic_test_case,
-				 3 * test->n_row + test_n_targets(test));
+				 4 * test->n_row + test_n_targets(test));
 	test_run_stage(test, STAGE_DRAFT, test->n_row, &drafting);
 	for (struct sampled_row *row = test->row; row < test->row + test->n_row; row++) {
 		row->text.clean = test->n_text;
@@ -318,9 +369,11 @@ void test_make_cases(struct profile_test *test)
 			test->text[test->n_text++] = row->text;
 	}
 	test->n_clean = test->n_text;
-	if (test->n_clean)
-		test_run_stage(test, STAGE_SEED, MAX(test->n_clean, test_n_targets(test)),
-			       &seeding);
+	if (test->n_clean == 0)
+		return;
+	test_run_stage(test, STAGE_SEED, MAX(test->n_clean, test_n_targets(test)), &seeding);
+	test->seeds_extras = true;
+	test_run_stage(test, STAGE_SEED, test->n_clean, &seeding);
 	for (int i = 0; i < test->n_clean; i++)
 		swap_values(test, i);
 }

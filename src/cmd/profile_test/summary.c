@@ -3,15 +3,16 @@
  * that a person should read.
  *
  * Two unreadable responses send a job to review. So they count as flagging an unchanged draft, but
- * never as catching a defect. Swapped values are easier than a model's defects, so a critic has to
- * catch most of the latter by themselves.
+ * never as catching a defect.
  */
 #include "profile_test.h"
 
 #include "base/number/decimal.h"
 #include "check/text/excerpt.h"
+#include "verdict.h"
 
 #include <math.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 enum {
@@ -22,16 +23,13 @@ enum {
 	INDENT = 4,
 	EXCERPT_BYTES = 84,
 	CONTEXT_BYTES = 24,
+	SAMPLE_GROWTH = 3, /* of the --sample that is suggested */
 	N_JOBS = 1000,
 };
 
-struct rate {
-	int k, n;
-};
-
 struct tally {
-	struct rate caught, caught_unswapped, flagged;
-	int n_handwritten, n_handwritten_missed, n_silent;
+	struct critic_rates rates;
+	int n_defects, n_handwritten, n_handwritten_missed, n_silent;
 };
 
 static void count(struct rate *rate, bool holds)
@@ -40,105 +38,190 @@ static void count(struct rate *rate, bool holds)
 	rate->n++;
 }
 
-/* An absent @category means all cases. */
-static struct tally tally_of(const struct profile_test *test, struct str category)
+static void count_defect(struct tally *t, const struct critic_test_case *text, bool is_caught)
+{
+	t->n_defects++;
+	t->n_handwritten += !text->is_generated;
+	t->n_handwritten_missed += !text->is_generated && !is_caught;
+	if (str_is(text->category, SWAP_CATEGORY)) {
+		count(&t->rates.swaps, is_caught);
+		return;
+	}
+	count(&t->rates.caught, is_caught);
+	if (!text->is_extra)
+		count(&t->rates.even, is_caught);
+	if (test_is_content(text->category))
+		count(&t->rates.content, is_caught);
+}
+
+static struct tally tally_of(const struct profile_test *test)
 {
 	struct tally t = {0};
 
+	for (int i = 0; i < test_n_targets(test); i++)
+		t.rates.needs_content |= test_is_content(test_target_name(test, i));
 	for (int i = 0; i < test->n_text; i++) {
 		const struct critic_test_case *text = &test->text[i];
 		const enum critic_verdict verdict = test->finding[i].verdict;
 
-		if (category.p && !str_eq(text->category, category))
-			continue;
-		if (verdict == CRITIC_SILENT) {
+		if (verdict == CRITIC_SILENT)
 			t.n_silent++;
-		} else if (!text->category.p) {
-			count(&t.flagged, verdict != CRITIC_PASSED);
-		} else {
-			count(&t.caught, verdict == CRITIC_CAUGHT);
-			if (!str_is(text->category, SWAP_CATEGORY))
-				count(&t.caught_unswapped, verdict == CRITIC_CAUGHT);
-			t.n_handwritten += !text->is_generated;
-			t.n_handwritten_missed += !text->is_generated && verdict != CRITIC_CAUGHT;
-		}
+		else if (text->category.p)
+			count_defect(&t, text, verdict == CRITIC_CAUGHT);
+		else
+			count(&t.rates.flagged, verdict != CRITIC_PASSED);
 	}
 	return t;
 }
 
-/* A bound of the 95% Wilson score interval (Wilson 1927), in percent. @side is -1 or 1. */
-static int bound_percent(struct rate r, int side)
+static int percent(struct rate r)
 {
-	const double z = 1.959964;
-	const double spread = z * sqrt((double)r.k * (r.n - r.k) / r.n + z * z / 4);
-
-	return (int)lround(100 * (r.k + z * z / 2 + side * spread) / (r.n + z * z));
+	return (200 * r.k + r.n) / (2 * r.n);
 }
 
 /* ---- the answer ---- */
 
-static int put_answer(struct terminal *term, const struct profile_test *test, const struct tally *t)
-{
-	const bool is_cut_short = t->n_silent && t->caught.n + t->flagged.n < ANSWERS_MIN;
-	const bool misses_most =
-		2 * t->caught.k < t->caught.n || 2 * t->caught_unswapped.k < t->caught_unswapped.n;
-	const char *answer = "The critic catches most defects and passes most drafts.";
-	int exit_status = EXIT_NO;
+#define FLAGS_ADVICE                                                                               \
+	"Read its issues below. If they are wrong, choose another critic, and "                    \
+	"otherwise improve the task or the generator."
+#define MISSES_ADVICE "Compare another model with --critic."
 
-	if (!is_cut_short && 2 * t->flagged.k > t->flagged.n) {
-		answer = "The critic flags most drafts, which would fill your review queue. "
-			 "Read its issues below. If they are wrong, choose another critic, and "
-			 "otherwise improve the task or the generator.";
-	} else if (!is_cut_short && misses_most) {
-		answer = "The critic misses most defects. Compare another model with --critic.";
-	} else if (t->n_handwritten_missed) {
-		answer = "The critic missed a handwritten defect.";
-	} else if (test->is_out_of_money && (t->n_silent || t->caught.n < DEFECTS_MIN)) {
-		answer = "The budget ran out before the test ended. Raise --budget.";
-		exit_status = EXIT_PAUSED;
-	} else if (t->n_silent || test->exit_status != EXIT_DONE) {
-		answer = "The test is incomplete, because requests failed. Try again.";
-		exit_status = EXIT_TEMPORARY;
-	} else if (!t->n_handwritten && t->caught_unswapped.n < DEFECTS_MIN) {
-		answer = "Too few defects could be seeded to judge the critic. Use more rows, and "
-			 "check with `draftmill try` that their drafts pass the checks.";
-		exit_status = EXIT_DATA;
-	} else {
-		if (!t->n_handwritten && bound_percent(t->caught, -1) <= 50)
-			answer = "The critic may work, but it would take more rows to be sure.";
-		exit_status = EXIT_DONE;
-	}
-	terminal_style(term, TERMINAL_BOLD);
-	terminal_wrap(term, 0, COLUMNS, answer);
-	terminal_style(term, TERMINAL_PLAIN);
-	return exit_status;
+struct headline {
+	int exit_status;
+	const char *text;
+};
+
+static const struct headline headlines[] = {
+	[TEST_FLAGS_MOST] =
+		{EXIT_NO,
+		 "The critic flags most drafts, which would fill your review queue. " FLAGS_ADVICE},
+	[TEST_MISSES_MOST] = {EXIT_NO, "The critic misses most defects. " MISSES_ADVICE},
+	[TEST_MISSES_CATEGORIES] =
+		{EXIT_NO, "The critic misses most defects of some categories. " MISSES_ADVICE},
+	[TEST_FLAGS_TOO_MANY] = {EXIT_DONE, "The critic flags too many drafts. " FLAGS_ADVICE},
+	[TEST_CATCHES_TOO_FEW] = {EXIT_DONE, "The critic misses too many defects. " MISSES_ADVICE},
+	[TEST_UNDECIDED] = {EXIT_DONE,
+			    "This sample cannot tell whether the critic is good enough."},
+	[TEST_APPROVED] = {EXIT_DONE, "The critic catches most defects and passes most drafts."},
+};
+
+/* Says what would decide an undecided test. */
+static const char *advice(const struct profile_test *test, const struct critic_rates *rates)
+{
+	const int n_larger = MIN(MAX(SAMPLE_GROWTH * test->n_row, ROWS_DEFAULT), ROWS_MAX);
+
+	if (!test->n_row)
+		return "Test it on more rows with --from FILE.";
+	if (test->is_trimmed || test->is_out_of_money)
+		return "Raise --budget to test more rows.";
+	if (rates->needs_content && rates->content.n == 0)
+		return "Only defects of wording could be seeded.";
+	if (!test->has_more)
+		return "The file has no more rows to test.";
+	if (n_larger == test->n_row)
+		return MISSES_ADVICE;
+	return arena_printf(test->cmd->a, "Try --sample %d.", n_larger).p;
 }
+
+static struct headline headline_of(const struct profile_test *test, const struct tally *t)
+{
+	const enum test_verdict verdict = test_verdict_of(&t->rates);
+	const bool is_cut_short = t->n_silent && t->n_defects + t->rates.flagged.n < ANSWERS_MIN;
+	struct headline headline = headlines[verdict];
+
+	if (headline.exit_status == EXIT_NO && !is_cut_short)
+		return headline;
+	if (t->n_handwritten_missed)
+		return (struct headline){EXIT_NO, "The critic missed a handwritten defect."};
+	if (test->is_out_of_money && (t->n_silent || t->n_defects < DEFECTS_MIN))
+		return (struct headline){
+			EXIT_PAUSED, "The budget ran out before the test ended. Raise --budget."};
+	if (t->n_silent || test->exit_status != EXIT_DONE)
+		return (struct headline){
+			EXIT_TEMPORARY,
+			"The test is incomplete, because requests failed. Try again."};
+	if (!t->n_handwritten && t->rates.caught.n < DEFECTS_MIN)
+		return (struct headline){
+			EXIT_DATA,
+			"Too few defects could be seeded to judge the critic. Use more rows, and "
+			"check with `draftmill try` that their drafts pass the checks."};
+	if (verdict == TEST_UNDECIDED)
+		headline.text =
+			arena_printf(test->cmd->a, "%s %s", headline.text, advice(test, &t->rates))
+				.p;
+	return headline;
+}
+
+/* ---- the figures ---- */
 
 static void put_rate(struct terminal *term, const char *label, struct rate r)
 {
 	if (r.n)
-		terminal_printf(term, "  %-26s%d of %d, %d%% (95%% interval: %d%% to %d%%)\n",
-				label, r.k, r.n, (200 * r.k + r.n) / (2 * r.n),
-				bound_percent(r, -1), bound_percent(r, 1));
+		terminal_printf(term, "  %-26s%d of %d, %d%% (95%% interval: %ld%% to %ld%%)\n",
+				label, r.k, r.n, percent(r), lround(100 * rate_low(r)),
+				lround(100 * rate_high(r)));
 }
 
-/* Assumes one refinement and a second critique for each flagged draft. */
-static void put_cost(struct terminal *term, const struct profile_test *test, struct rate flagged)
+/* For N_JOBS jobs. The costs are in micro-USD. */
+struct forecast {
+	long n_flagged, n_reviews;
+	int64_t drafts, refinements, reviews, total;
+};
+
+/* See flag_load_of(). A ruling is priced like a critique. */
+static struct forecast forecast_of(const struct profile_test *test, double first, double again)
 {
 	const int64_t *price = test->price;
-	const int64_t n_refined = (int64_t)N_JOBS * flagged.k / flagged.n;
-	const int64_t critic = (N_JOBS + n_refined) * price[ROLE_CRITIC];
-	const int64_t writers = N_JOBS * price[ROLE_GENERATOR] + n_refined * price[ROLE_REFINER];
+	const struct flag_load load =
+		flag_load_of(first, again, (int)test->profile.limits.max_refinements);
+	struct forecast f = {.n_flagged = lround(N_JOBS * first),
+			     .n_reviews = lround(N_JOBS * load.reviews)};
 
-	terminal_printf(term, "  %-26sabout %s without reviews, of which %s is for the critic\n",
-			"Cost of 1,000 jobs", usd_format(writers + critic).text,
-			usd_format(critic).text);
+	f.drafts = N_JOBS * (price[ROLE_GENERATOR] + price[ROLE_CRITIC]);
+	f.refinements =
+		lround(N_JOBS * load.refinements) * (price[ROLE_REFINER] + price[ROLE_CRITIC]);
+	f.reviews = f.n_reviews * test->cmd->settings.review_cost_micro_usd;
+	f.total = f.drafts + f.refinements + f.reviews;
+	return f;
+}
+
+/* The test sees only first critiques, so it cannot know how often a flag returns. */
+static void put_cost(struct terminal *term, const struct profile_test *test, struct rate flagged)
+{
+	const double share = (double)flagged.k / flagged.n;
+	const struct forecast low = forecast_of(test, rate_low(flagged), 0);
+	const struct forecast high = forecast_of(test, rate_high(flagged), 1);
+	const struct forecast random = forecast_of(test, share, share);
+	const bool refines = test->profile.limits.max_refinements > 0;
+
+	terminal_printf(term, "\n%-28s%s to %s, and about %s if the flags are random\n",
+			"Cost of 1,000 jobs", usd_format(low.total).text,
+			usd_format(high.total).text, usd_format(random.total).text);
+	terminal_printf(term, "  %-26s%s, of which %s is for the critic\n", "First drafts",
+			usd_format(low.drafts).text,
+			usd_format(N_JOBS * test->price[ROLE_CRITIC]).text);
+	if (refines)
+		terminal_printf(term,
+				"  %-26s%s to %s, for %ld to %ld drafts that would be changed\n",
+				"Refinements", usd_format(low.refinements).text,
+				usd_format(high.refinements).text, low.n_flagged, high.n_flagged);
+	terminal_printf(term, "  %-26s%s to %s, for %ld to %ld reviews at %s (reviews.cost_usd)\n",
+			"Reviews of flagged drafts", usd_format(low.reviews).text,
+			usd_format(high.reviews).text, low.n_reviews, high.n_reviews,
+			usd_format(test->cmd->settings.review_cost_micro_usd).text);
+	if (refines)
+		terminal_printf(term, "  At the low end, one edit or dispute settles each flag. "
+				      "At the high end, every flag stands.\n");
 }
 
 static void put_category(struct buf *line, const struct profile_test *test, struct str category)
 {
-	const struct rate r = tally_of(test, category).caught;
+	struct rate r = {0};
 
+	for (int i = 0; i < test->n_text; i++)
+		if (str_eq(test->text[i].category, category) &&
+		    test->finding[i].verdict != CRITIC_SILENT)
+			count(&r, test->finding[i].verdict == CRITIC_CAUGHT);
 	buf_printf(line, "%s%.*s ", line->n ? ", " : "Caught by category: ", STR_ARG(category));
 	if (r.n)
 		buf_printf(line, "%d/%d", r.k, r.n);
@@ -163,6 +246,22 @@ static void put_categories(struct terminal *term, const struct profile_test *tes
 		put_category(&line, test, listed[i]);
 	terminal_printf(term, "  ");
 	terminal_wrap(term, 2, COLUMNS, arena_take(test->cmd->a, &line).p);
+}
+
+static void put_sample(struct terminal *term, const struct profile_test *test,
+		       const struct tally *t)
+{
+	put_rate(term, "Defects caught", t->rates.caught);
+	put_rate(term, "Unchanged drafts flagged", t->rates.flagged);
+	if (t->n_defects == 0)
+		return;
+	put_categories(term, test);
+	terminal_printf(term,
+			"  The bar is at least %d%% caught and at most %d%% flagged, "
+			"with both intervals clear of 50%%.\n",
+			CAUGHT_PERCENT_MIN, FLAGGED_PERCENT_MAX);
+	terminal_printf(term, "  Real errors are harder to catch than seeded ones.%s\n",
+			t->rates.swaps.n ? " Swaps are easiest, so they are counted apart." : "");
 }
 
 /* ---- cases to read ---- */
@@ -250,19 +349,15 @@ static void put_cases(struct terminal *term, const struct profile_test *test, bo
 
 int test_summarize(const struct profile_test *test)
 {
-	const struct tally t = tally_of(test, str_c(NULL));
+	const struct tally t = tally_of(test);
+	const struct headline headline = headline_of(test, &t);
 	struct terminal term = TERMINAL(terminal_wants_color(STDOUT_FILENO));
 
 	terminal_printf(&term, "\n");
-
-	const int exit_status = put_answer(&term, test, &t);
-
-	put_rate(&term, "Defects caught", t.caught);
-	put_rate(&term, "Unchanged drafts flagged", t.flagged);
-	if (t.flagged.n)
-		put_cost(&term, test, t.flagged);
-	if (t.caught.n)
-		put_categories(&term, test);
+	terminal_style(&term, TERMINAL_BOLD);
+	terminal_wrap(&term, 0, COLUMNS, headline.text);
+	terminal_style(&term, TERMINAL_PLAIN);
+	put_sample(&term, test, &t);
 	if (test->n_clean < test->n_row)
 		terminal_printf(&term, "  %d of the %d rows got no usable draft%s.\n",
 				test->n_row - test->n_clean, test->n_row,
@@ -270,8 +365,10 @@ int test_summarize(const struct profile_test *test)
 	if (t.n_silent)
 		terminal_printf(&term, "  %d of the %d drafts got no verdict.\n", t.n_silent,
 				test->n_text);
+	if (t.rates.flagged.n)
+		put_cost(&term, test, t.rates.flagged);
 	put_cases(&term, test, true);
 	put_cases(&term, test, false);
 	terminal_print(&term);
-	return exit_status;
+	return headline.exit_status;
 }

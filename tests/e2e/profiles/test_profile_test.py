@@ -125,7 +125,7 @@ def prompts(project, role):
 
 
 def without_prices(text):
-    return re.sub(r"(about|which|cost) \$[\d.]*\d", r"\1 $X", text)
+    return re.sub(r"(?m)^(?!    ).*", lambda line: re.sub(r"\$[\d.,]*\d", "$X", line[0]), text)
 
 
 # ---- on the user's rows ----
@@ -138,14 +138,16 @@ def without_prices(text):
         (critique, 0, 0, 1),
         (raising(lambda draft: "Your price rises"), 0, 6, 1),
         (raising(lambda draft: first_of(SWAPPED, *DEFECTS.values())(draft) or "Dear"), 12, 6, 1),
-        # That is half, but none of the model's.
-        (raising(first_of(SWAPPED)), 6, 0, 1),
+        (raising(first_of(SWAPPED)), 0, 0, 1),
+        (raising(first_of(SWAPPED, DEFECTS["category: tone"])), 2, 0, 1),
+        # It misses most of the defects that are not extra.
+        (raising(first_of("You asked for this", "never rise again")), 10, 0, 1),
         (raising(if_defective("Dear")), 0, 0, 1),
         (raising(if_defective("")), 0, 0, 1),
         (raising(lambda draft: re.search(r"Dear .*\n\n.*", draft)[0]), 0, 6, 1),
         (lambda prompt, schema: {"verdict": "maybe"}, None, None, 1),
     ],
-    ids="capable lenient harsh harsh-but-right swaps elsewhere vague quotes-all unreadable".split(),
+    ids="capable lenient harsh noisy swaps tone content elsewhere vague quotes-all invalid".split(),
 )
 def test_it_tells_critics_apart(project, critic, caught, flagged, status):
     project.critic = critic
@@ -155,7 +157,7 @@ def test_it_tells_critics_apart(project, critic, caught, flagged, status):
         assert shares(done) == (f"{caught} of 12", f"{flagged} of 6")
 
 
-@pytest.mark.parametrize("remark, caught", [("“never rise again” is a promise.", 2), ("Bad.", 0)])
+@pytest.mark.parametrize("remark, caught", [("“never rise again” is a promise.", 4), ("Bad.", 0)])
 def test_an_issue_in_plain_words_must_mention_the_defect(project, remark, caught):
     def critic(prompt, schema):
         response = capable(prompt, schema)
@@ -170,13 +172,13 @@ def test_an_issue_in_plain_words_must_mention_the_defect(project, remark, caught
 def test_a_short_word_counts_only_with_its_neighbors(project, remark, caught):
     project.seeder = lambda *_: {"reason": "", "replace": "for staying", "with": "for not staying"}
     project.critic = raising(lambda draft: "" if "not staying" in draft else None, remark)
-    assert shares(on_rows(project))[0] == f"{caught} of 12"
+    assert shares(on_rows(project))[0] == f"{caught} of 6"  # a repeated defect counts once
 
 
 def test_an_omission_is_caught_by_the_sentence_before_it(project):
     project.seeder = lambda *_: {"reason": "No thanks.", "replace": f" {THANKS}", "with": ""}
     project.critic = raising(lambda draft: None if THANKS in draft else "Your price rises")
-    assert shares(on_rows(project))[0] == "6 of 12"
+    assert shares(on_rows(project))[0] == "6 of 6"
 
 
 def test_the_screen(project):
@@ -191,12 +193,26 @@ def test_the_screen(project):
     golden(without_prices(screen.replace(project.calls[-1].model, "MODEL")))
 
 
+@pytest.mark.parametrize("sample, has_more", [(3, True), (5, True), (6, False)])
+def test_a_larger_sample_is_suggested_only_if_there_are_more_rows(project, sample, has_more):
+    project.critic = raising(first_of(SWAPPED, "You asked for this change", "Take it or leave it"))
+    done = on_rows(project, f"--sample={sample}")
+    assert done.returncode == 0 and ("--sample 20" in done.stdout) == has_more, done.stdout
+    golden(lines_with(done.stdout, "cannot tell"))
+
+
+def test_a_capable_critic_is_approved_and_reviews_have_their_price(project):
+    screen = on_rows(project, "--reviews.cost_usd=2").stdout
+    assert "$780.00" in screen  # 0 of 6 may be 39%
+    golden(lines_with(screen, "The critic"))
+
+
 def test_a_copy_differs_from_its_original_only_in_the_edit(project):
     on_rows(project)
     asked = [prompt for prompt in prompts(project, "critic") if SWAPPED not in prompt]
     for words in DEFECTS.values():
         asked = [prompt.replace(words, THANKS) for prompt in asked]
-    assert len(asked) == 12 and len({re.sub(r"(?m)^- .*\$2\.00.*", "", one) for one in asked}) == 6
+    assert len(asked) == 18 and len({re.sub(r"(?m)^- .*\$2\.00.*", "", one) for one in asked}) == 6
 
 
 @pytest.mark.parametrize(
@@ -214,8 +230,9 @@ def test_an_unusable_defect_gets_one_retry(project, replace, words, feedback):
     project.seeder = lambda *_: {"reason": "", "replace": replace, "with": words}
     done = on_rows(project)
     assert done.returncode == 65 and "fact untested" in done.stdout, done.stdout
-    assert shares(done)[0] == "6 of 6"
-    assert sorted(feedback in one for one in prompts(project, "seeder")) == [False] * 6 + [True] * 6
+    assert "swapped values 6/6" in done.stdout and "Defects caught" not in done.stdout
+    retries = [feedback in one for one in prompts(project, "seeder")]
+    assert sorted(retries) == [False] * 12 + [True] * 12
 
 
 def test_a_draft_is_repaired_first_and_few_rows_cover_all_targets(project):
@@ -237,13 +254,14 @@ def test_saved_cases_are_the_same_for_another_critic_and_have_nothing_private(pr
     asked, saved = prompts(project, "critic"), (project.folder / CASES).read_text()
     for secret in ("example.com", "4711", "4,711", "undeclared", "Gus"):
         assert secret not in saved + "".join(call.prompt for call in project.calls)
+    assert saved.count("extra: true") == 6
     assert "customers' data" in first.stdout and "customers' data" in saved
     assert (project.folder / CASES).stat().st_mode & 0o777 == 0o600
 
     second = project.run("profile", "test", "--critic=drafting")
     assert prompts(project, "critic") == asked and len(project.calls) == len(asked)
     assert len({call.model for call in project.calls} | {first.stdout.split()[4]}) == 2
-    assert shares(first) == shares(second) == ("10 of 12", "0 of 6")
+    assert shares(first) == shares(second) == ("8 of 12", "0 of 6")
     assert first.returncode == second.returncode == 0
 
     again = on_rows(project, "--save")
@@ -258,7 +276,7 @@ def test_the_budget_is_never_exceeded(project, budget, status):
     assert re.match(r"reminder: .* at most \$", done.stdout)
     assert float(spent[1]) <= float(budget) if spent else not project.calls
     assert status in (None, done.returncode), done.stdout
-    assert (len(project.calls) == 30) == (status == 0)
+    assert (len(project.calls) == 42) == (status == 0)
 
 
 def test_each_arm_is_tested_with_its_own_task(project):
@@ -266,7 +284,7 @@ def test_each_arm_is_tested_with_its_own_task(project):
     write_profile(project, arms=[{"name": name, **arm} for name, arm in arms.items()])
     done = on_rows(project)
     assert done.returncode == 0 and shares(done) == ("12 of 12", "0 of 6") * 2, done.stderr
-    assert ["Apologize." in call.prompt for call in project.calls] == [False] * 30 + [True] * 30
+    assert ["Apologize." in call.prompt for call in project.calls] == [False] * 42 + [True] * 42
 
 
 def test_the_critic_is_connected_before_anything_is_paid_for(project):

@@ -1,0 +1,73 @@
+/*
+ * cmd/profile_test/verdict.c - approves only what the sample supports.
+ *
+ * Both rates must meet their bars, and both intervals must rule out a coin toss. The intervals keep
+ * a small sample from approving by luck, and the bars keep a large one from approving a critic that
+ * is barely better than a coin. tests/unit/test_critic_verdict.c computes the error rates.
+ *
+ * Swapped values are easy to catch, so they can fail a critic, but never help to approve it.
+ */
+#include "verdict.h"
+
+#include <math.h>
+
+static double bound(struct rate r, int side)
+{
+	const double z = 1.959964;
+	const double variance = r.n ? (double)r.k * (r.n - r.k) / r.n : 0;
+
+	return (r.k + z * z / 2 + side * z * sqrt(variance + z * z / 4)) / (r.n + z * z);
+}
+
+double rate_low(struct rate r)
+{
+	return bound(r, -1);
+}
+
+double rate_high(struct rate r)
+{
+	return bound(r, 1);
+}
+
+static bool is_under_half(struct rate r)
+{
+	return 2 * r.k < r.n;
+}
+
+static bool is_over_half(struct rate r)
+{
+	return 2 * r.k > r.n;
+}
+
+enum test_verdict test_verdict_of(const struct critic_rates *r)
+{
+	const struct rate with_swaps = {r->even.k + r->swaps.k, r->even.n + r->swaps.n};
+	const bool meets_bars = 100 * r->caught.k >= CAUGHT_PERCENT_MIN * r->caught.n &&
+				100 * r->flagged.k <= FLAGGED_PERCENT_MAX * r->flagged.n;
+	const bool beats_coin = rate_low(r->caught) > 0.5 && rate_high(r->flagged) < 0.5;
+	const bool sees_content = !r->needs_content || is_over_half(r->content);
+
+	if (is_over_half(r->flagged))
+		return TEST_FLAGS_MOST;
+	if (is_under_half(r->caught))
+		return TEST_MISSES_MOST;
+	if (is_under_half(r->even) || is_under_half(with_swaps))
+		return TEST_MISSES_CATEGORIES;
+	if (100 * rate_low(r->flagged) > FLAGGED_PERCENT_MAX)
+		return TEST_FLAGS_TOO_MANY;
+	if (100 * rate_high(r->caught) < CAUGHT_PERCENT_MIN)
+		return TEST_CATCHES_TOO_FEW;
+	return meets_bars && beats_coin && sees_content ? TEST_APPROVED : TEST_UNDECIDED;
+}
+
+/* As in loop/loop.c, a dispute uses up a refinement, and a flag after the last one escalates. */
+struct flag_load flag_load_of(double first, double again, int max_refinements)
+{
+	double flagged = first, refinements = 0;
+
+	for (int i = 0; i < max_refinements; i++) {
+		refinements += flagged;
+		flagged *= again;
+	}
+	return (struct flag_load){refinements, .reviews = flagged};
+}
