@@ -11,17 +11,22 @@
 
 #define CRITIC_TEST_FILE "critic-test.yaml"
 
+/* What a person did with a text of a batch. */
+enum case_decision { CASE_NONE, CASE_APPROVED, CASE_READ, CASE_CORRECTED };
+extern const char *const case_decision_names[];
+
 struct critic_test_case {
 	const char *location; /* "FILE:LINE" */
 	struct str message;   /* of the job */
 	const struct job *job;
 	struct draft draft; /* not checked yet */
 	int clean;	    /* index of the clean case, which may be this one */
+	enum case_decision decision;
 
 	/* The defect. All are absent for a clean draft. */
 	struct str category;
 	struct str reason;   /* why it is one; may be absent */
-	bool is_generated;   /* no person has vouched for it */
+	bool is_generated;   /* no person has asked that it must be caught */
 	bool is_extra;	     /* seeded on top of an even spread over the categories */
 	struct str old, new; /* its edit, unless the case was read from the file */
 };

@@ -3,8 +3,8 @@
  * and how many unchanged drafts it flags.
  *
  * A case is a draft, or a copy of it with a few words replaced, so that the defect is the only
- * difference. The cases come from the profile's critic-test.yaml, or are made from the user's rows.
- * The critic gets its usual prompt, but no results of checks or tools.
+ * difference. The cases come from the profile's critic-test.yaml, or are made from the user's rows
+ * or from people's decisions. The critic gets its usual prompt, but no results of checks or tools.
  */
 #include "cmd/profile_test/profile_test.h"
 
@@ -51,13 +51,13 @@ static bool read_cases(struct profile_test *test)
 					      &test->text, &test->n_text, &errors);
 
 	for (int i = 0; is_read && i < test->n_text; i++)
-		if (!test->text[i].category.p)
+		if (!test->text[i].category.p && test->text[i].decision == CASE_NONE)
 			warn_of_failed_checks(&term, test, &test->text[i]);
 	terminal_print(&term);
 	return is_read;
 }
 
-/* ---- cases from rows ---- */
+/* ---- saving the cases ---- */
 
 /* Runs before anything is paid for. An existing file may hold cases that a person wrote. */
 static void check_saving(struct invocation *cmd, const char *path)
@@ -78,9 +78,11 @@ static void save_cases(const struct profile_test *test, const char *path)
 	int n = 0;
 
 	buf_puts(&text, "# This file " DATA_WARNING "\n# " DATA_ADVICE "\n");
-	for (int i = 0; i < test->n_clean; i++) {
+	for (int i = 0; i < test->n_text; i++) {
 		const size_t n_before = text.n;
 
+		if (test->text[i].category.p)
+			continue;
 		buf_str(&text,
 			critic_test_entry(cmd->a, &test->profile, test->text, test->n_text, i));
 		n += text.n > n_before;
@@ -108,7 +110,7 @@ static void print_plan(struct profile_test *test, struct str name)
 
 	terminal_say(&term, "{}: testing the critic {} on ", name,
 		     test->profile.model[ROLE_CRITIC].id);
-	terminal_count(&term, test->n_text ? test->n_text : test->n_row,
+	terminal_count(&term, test->n_text ? test_n_asked(test) : test->n_row,
 		       test->n_text ? "text" : "row");
 	terminal_printf(&term, ", for about %s and at most %s.\n",
 			usd_format(MIN(cost, test->budget)).text, usd_format(test->budget).text);
@@ -125,6 +127,8 @@ static int test_profile(struct profile_test *test, struct str name, bool saves)
 
 	if (from) {
 		test_sample_rows(test, from, (int)test->n_wanted);
+	} else if (test->judged) {
+		test_load_decisions(test);
 	} else if (access(path, F_OK) != 0) {
 		const struct str error = arena_printf(cmd->a,
 						      "%s has no " CRITIC_TEST_FILE
@@ -141,7 +145,7 @@ static int test_profile(struct profile_test *test, struct str name, bool saves)
 	print_plan(test, name);
 	if (from)
 		test_make_cases(test);
-	if (saves && test->n_text > test->n_clean)
+	if (saves && (test->judged || test->n_text > test->n_clean))
 		save_cases(test, path);
 	test_critique(test);
 	return test->exit_status == EXIT_CONFIG ? EXIT_CONFIG : test_summarize(test);
@@ -150,13 +154,17 @@ static int test_profile(struct profile_test *test, struct str name, bool saves)
 static void read_options(struct invocation *cmd, struct profile_test *test)
 {
 	const char *sample = command_value(cmd, "sample"), *budget = command_value(cmd, "budget");
+	const char *from = command_value(cmd, "from"), *batch = command_value(cmd, "batch");
 
 	*test = (struct profile_test){.cmd = cmd,
-				      .n_wanted = ROWS_DEFAULT,
+				      .n_wanted = batch ? DECISIONS_DEFAULT : ROWS_DEFAULT,
 				      .budget = ONE_USD,
 				      .is_verbose = command_value(cmd, "verbose") != NULL};
-	if (!command_value(cmd, "from") && (sample || command_value(cmd, "save")))
-		command_die(cmd, EXIT_USAGE, "--%s: needs --from FILE", sample ? "sample" : "save");
+	if (from && batch)
+		command_die(cmd, EXIT_USAGE, "--batch: cannot be combined with --from");
+	if (!from && !batch && (sample || command_value(cmd, "save")))
+		command_die(cmd, EXIT_USAGE, "--%s: needs --from FILE or --batch BATCH",
+			    sample ? "sample" : "save");
 	if (sample && !str_to_int(str_c(sample), 1, ROWS_MAX, &test->n_wanted))
 		command_die(cmd, EXIT_USAGE, "--sample: expected an integer from 1 to %d",
 			    ROWS_MAX);
@@ -165,10 +173,12 @@ static void read_options(struct invocation *cmd, struct profile_test *test)
 }
 
 /* Returns the name of the profile to test, or the absent string for all. */
-static struct str choose_profile(struct invocation *cmd)
+static struct str choose_profile(struct invocation *cmd, const struct json *judged)
 {
 	const char *name = cmd->operand[0];
 
+	if (!name && judged)
+		name = member_str(judged, "name").p;
 	if (!name && command_value(cmd, "from") && !(name = command_profile_name(cmd)))
 		command_die(cmd, EXIT_USAGE, "--from: name the profile that the rows are for");
 	command_profiles(cmd, name);
@@ -214,8 +224,10 @@ static int run(struct invocation *cmd)
 	bool has_failed = false;
 
 	read_options(cmd, &given);
+	if (command_value(cmd, "batch"))
+		given.judged = test_find_decisions(cmd, cmd->operand[0]);
 
-	const struct str wanted = choose_profile(cmd);
+	const struct str wanted = choose_profile(cmd, given.judged);
 
 	for (int i = 0; profiles_at(cmd->profiles, i); i++)
 		n_all += is_tested(profiles_at(cmd->profiles, i), wanted);
@@ -247,7 +259,8 @@ static int run(struct invocation *cmd)
 
 static const struct option options[] = {
 	{"from", "FILE", "make the cases from the rows of this export"},
-	{"sample", "N", "number of rows to draft (default: 20)"},
+	{"batch", "BATCH", "take the cases from people's decisions in this batch"},
+	{"sample", "N", "rows to draft (default: 20), or texts of BATCH (100)"},
 	{"save", NULL, "save the cases as the profile's " CRITIC_TEST_FILE},
 	{"critic", "MODEL", "test this model of the settings instead"},
 	{"budget", "DOLLARS", "maximum cost (default: 1)"},
@@ -259,15 +272,17 @@ static const struct option options[] = {
 const struct command profile_test_command = {
 	.name = "profile test",
 	.usage = "[OPTION...] [PROFILE]",
-	.summary = "Test a profile's critic on drafts with seeded defects",
+	.summary = "Test a critic on seeded defects or people's decisions",
 	.option = options,
 	.operands_max = 1,
 	.operands = "expected at most one profile",
 	.run = run,
 	.notes = "With --from, the generator drafts some rows and seeds defects into copies of\n"
-		 "each. Otherwise the cases are those in profiles/PROFILE/critic-test.yaml, and\n"
-		 "without PROFILE, all profiles are tested. The providers bill the calls.\n"
+		 "each. With --batch, a text that a person approved unchanged or read as fine is\n"
+		 "clean, and a passage that they corrected is a defect. Otherwise the cases are\n"
+		 "those in profiles/PROFILE/critic-test.yaml, and without PROFILE, all profiles\n"
+		 "are tested. The providers bill the calls.\n"
 		 "\n"
-		 "To compare critics on the same cases, run it once with --from and --save, and\n"
-		 "then with --critic alone.",
+		 "To compare critics on the same cases, run it once with --save, and then with\n"
+		 "--critic alone.",
 };

@@ -12,6 +12,8 @@
 
 enum { ENTRY_BYTES_MAX = 64 * MESSAGE_BYTES_MAX };
 
+const char *const case_decision_names[] = {"none", "approved", "read", "corrected", NULL};
+
 struct seeded_defect {
 	struct str category, reason;
 	const struct node *old, *new;
@@ -20,6 +22,7 @@ struct seeded_defect {
 
 struct item {
 	struct str job;
+	enum case_decision decision;
 	const struct node *clean;
 	const struct str *calculation;
 	const struct seeded_defect *defect;
@@ -45,6 +48,10 @@ static const struct field_row defect_rows[] = {
 const struct field_row critic_test_rows[] = {
 	{"job", &as_text, "Job as a JSON string, which needs no private values.",
 	 MEMBER(struct item, job), .required = true},
+	{"decision", &as_choice,
+	 "What a person did with this text of a batch. With `corrected`, only its defects are "
+	 "tested.",
+	 MEMBER(struct item, decision), .choices = case_decision_names, .fallback = "none"},
 	{"clean", &as_node,
 	 "Draft that must pass, as a map of its fields or with the single key `text`.",
 	 MEMBER(struct item, clean), .required = true},
@@ -179,7 +186,8 @@ static void add_item(struct critic_test *test, const struct item *item)
 		 (struct critic_test_case){.message = item->job,
 					   .job = &line->job,
 					   .draft = draft_of_answer(&answer),
-					   .clean = clean});
+					   .clean = clean,
+					   .decision = item->decision});
 	for (int i = 0; i < item->n_defect; i++)
 		add_defect(test, &item->defect[i], test->text[clean]);
 }
@@ -244,6 +252,8 @@ struct str critic_test_entry(struct arena *a, const struct profile *profile,
 	json_open(&o, NULL, '[');
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "job", text[clean].message);
+	if (text[clean].decision != CASE_NONE)
+		json_put_str(&o, "decision", str_c(case_decision_names[text[clean].decision]));
 	put_clean(a, &o, profile, &text[clean].draft);
 	json_open(&o, "defects", '[');
 	for (const struct critic_test_case *t = text; t < text + n; t++) {

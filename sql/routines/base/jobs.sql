@@ -254,6 +254,7 @@ grant execute on routine job_no_at, job_time, first_round, last_round, has_kept_
 	newer_revisions, delivery_key to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine judged_job_of, kept_cost
 	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine jobs_of_id to draftmill_worker, draftmill_operator;
 grant execute on routine job_json to draftmill_worker, draftmill_operator, draftmill_reviewer;
 grant execute on routine split_fields, cancellation_reason, is_canceled_or_superseded, has_passed
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

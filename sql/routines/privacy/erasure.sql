@@ -587,3 +587,4 @@ grant execute on routine is_erased_id to draftmill_worker;
 grant execute on routine skipped_rows_of to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine request_erasure, count_jobs_without_subject, columns_with_address,
 	unannounced_withdrawals to draftmill_privacy;
+grant select on erasure_request to draftmill_operator; -- `profile test` leaves these jobs out

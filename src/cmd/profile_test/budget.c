@@ -56,7 +56,7 @@ int64_t test_plan(struct profile_test *test)
 
 	estimate_prices(test);
 	if (test->n_text)
-		return test->n_text * test->price[ROLE_CRITIC];
+		return test_n_asked(test) * test->price[ROLE_CRITIC];
 	while (test->n_row > 1 && cost_until(test, STAGE_CRITIQUE) > planned) {
 		test->n_row--;
 		test->is_trimmed = true;

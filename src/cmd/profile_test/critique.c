@@ -135,14 +135,18 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 void test_critique(struct profile_test *test)
 {
 	static const struct grader_hooks hooks = {.prepare = prepare, .end = end};
+	int n = 0;
 
 	test->finding = arena_array(test->cmd->a, struct finding, test->n_text);
 	test->order = arena_array(test->cmd->a, int, test->n_text);
 	for (int i = 0; i < test->n_text; i++) { /* Fisher and Yates */
-		const uint32_t other = arc4random_uniform((uint32_t)i + 1);
+		if (!test_asks_about(&test->text[i]))
+			continue;
 
-		test->order[i] = test->order[other];
+		const uint32_t other = arc4random_uniform((uint32_t)n + 1);
+
+		test->order[n++] = test->order[other];
 		test->order[other] = i;
 	}
-	test_run_stage(test, STAGE_CRITIQUE, test->n_text, &hooks);
+	test_run_stage(test, STAGE_CRITIQUE, n, &hooks);
 }

@@ -1,9 +1,9 @@
 /*
  * cmd/profile_test/profile_test.h - the state of one test of a critic, and its parts.
  *
- * With --from, rows.c samples the rows, and seed.c turns them into cases. critique.c has the critic
- * read all cases, verdict.c decides what that means, and summary.c prints it. Every request goes
- * through budget.c.
+ * With --from, rows.c samples the rows, and seed.c turns them into cases. With --batch,
+ * decisions.c makes them. critique.c has the critic read all cases, verdict.c decides what that
+ * means, and summary.c prints it. Every request goes through budget.c.
  */
 #ifndef CMD_PROFILE_TEST_H
 #define CMD_PROFILE_TEST_H
@@ -15,7 +15,7 @@
 
 #define SWAP_CATEGORY "swapped values"
 
-enum { ROWS_DEFAULT = 20, ROWS_MAX = 1000 };
+enum { ROWS_DEFAULT = 20, DECISIONS_DEFAULT = 100, ROWS_MAX = 1000 };
 
 struct sampled_row {
 	struct job_line line;
@@ -39,7 +39,7 @@ struct finding {
 struct profile_test {
 	struct invocation *cmd;
 	struct profile profile; /* a copy, which has the critic under test */
-	int64_t n_wanted;	/* rows */
+	int64_t n_wanted;	/* rows, or texts of the batch */
 	bool is_verbose;
 
 	struct sampled_row *row;
@@ -50,8 +50,13 @@ struct profile_test {
 	struct finding *finding; /* of each text */
 	int *order;		 /* in which the critic reads them */
 	int n_text;
-	int n_clean;	   /* with --from: the unchanged drafts, which come first */
+	int n_clean;	   /* the texts that are no copies; with --from, they come first */
 	bool seeds_extras; /* seed.c is at its third step */
+
+	/* With --batch. */
+	const struct json *judged; /* see test_find_decisions() */
+	int n_left_out;
+	struct str left_out; /* the id of the first such text, and the reason */
 
 	/* In micro-USD. */
 	int64_t budget, spent;
@@ -66,10 +71,38 @@ static inline int test_n_targets(const struct profile_test *test)
 	return test->profile.n_category + test->profile.n_constraint;
 }
 
+/* Whether the critic gets this case. A corrected text is only the base of its copies. */
+static inline bool test_asks_about(const struct critic_test_case *text)
+{
+	return text->category.p || text->decision != CASE_CORRECTED;
+}
+
+static inline int test_n_asked(const struct profile_test *test)
+{
+	int n = 0;
+
+	for (int i = 0; i < test->n_text; i++)
+		n += test_asks_about(&test->text[i]);
+	return n;
+}
+
 /* ---- rows.c ---- */
 
 /* Draws up to @n valid rows that do not get the standard text. Dies if there is none. */
 void test_sample_rows(struct profile_test *, const char *path, int n);
+
+/* Sets the message and the job of *out to those of @line without private values, in @a. */
+bool test_strip_job(struct arena *a, const struct profile_test *, const struct job_line *line,
+		    struct critic_test_case *out, struct err *err) MUST_CHECK;
+
+/* ---- decisions.c ---- */
+
+/* Returns the `name` of a profile of --batch, and the `ids` that people have judged under it. If
+ * there are several, @profile must name one. Otherwise it may be any, such as an edited copy. */
+const struct json *test_find_decisions(struct invocation *, const char *profile);
+
+/* Makes the cases from those ids. Dies if there is none. */
+void test_load_decisions(struct profile_test *);
 
 /* ---- budget.c ---- */
 

@@ -106,13 +106,24 @@ static struct str public_message(struct arena *a, const struct job_line *line)
 	return arena_take(a, &text);
 }
 
+bool test_strip_job(struct arena *a, const struct profile_test *test, const struct job_line *line,
+		    struct critic_test_case *out, struct err *err)
+{
+	const struct job_defaults defaults = {.profile = test->profile.name, .is_test_case = true};
+	struct job_line *stripped = arena_alloc(a, sizeof(*stripped));
+
+	out->message = public_message(a, line);
+	out->job = &stripped->job;
+	return job_line_read(a, test->cmd->profiles, &defaults, out->message, stripped, err) ==
+	       DEAD_NONE;
+}
+
 /* Returns false, and sets *err, if no critic of this profile would ever see the row. */
 static bool read_row(struct arena *a, const struct profile_test *test, struct str message,
 		     struct sampled_row *row, struct err *err)
 {
 	const struct profiles *profiles = test->cmd->profiles;
-	struct job_defaults defaults = {.profile = test->profile.name};
-	struct job_line *stripped = arena_alloc(a, sizeof(*stripped));
+	const struct job_defaults defaults = {.profile = test->profile.name};
 
 	if (job_line_read(a, profiles, &defaults, message, &row->line, err) != DEAD_NONE)
 		return false;
@@ -120,10 +131,7 @@ static bool read_row(struct arena *a, const struct profile_test *test, struct st
 		return ERR_SET(err, false, "it is for the profile %s", row->line.profile->name.p);
 	if (standard_is_used(&row->line.job))
 		return ERR_SET(err, false, "it gets the standard text, which no critic reads");
-	row->text.message = public_message(a, &row->line);
-	row->text.job = &stripped->job;
-	defaults.is_test_case = true;
-	return job_line_read(a, profiles, &defaults, row->text.message, stripped, err) == DEAD_NONE;
+	return test_strip_job(a, test, &row->line, &row->text, err);
 }
 
 /* ---- the sample ---- */

@@ -30,6 +30,8 @@ enum {
 struct tally {
 	struct critic_rates rates;
 	int n_defects, n_handwritten, n_handwritten_missed, n_silent;
+	bool has_decisions; /* so the cases are no random sample */
+	struct rate flagged_approved, flagged_read;
 };
 
 static void count(struct rate *rate, bool holds)
@@ -54,6 +56,15 @@ static void count_defect(struct tally *t, const struct critic_test_case *text, b
 		count(&t->rates.content, is_caught);
 }
 
+static void count_clean(struct tally *t, const struct critic_test_case *text, bool is_flagged)
+{
+	count(&t->rates.flagged, is_flagged);
+	if (text->decision == CASE_APPROVED)
+		count(&t->flagged_approved, is_flagged);
+	if (text->decision == CASE_READ)
+		count(&t->flagged_read, is_flagged);
+}
+
 static struct tally tally_of(const struct profile_test *test)
 {
 	struct tally t = {0};
@@ -64,12 +75,13 @@ static struct tally tally_of(const struct profile_test *test)
 		const struct critic_test_case *text = &test->text[i];
 		const enum critic_verdict verdict = test->finding[i].verdict;
 
+		t.has_decisions |= text->decision != CASE_NONE;
 		if (verdict == CRITIC_SILENT)
-			t.n_silent++;
+			t.n_silent += test_asks_about(text);
 		else if (text->category.p)
 			count_defect(&t, text, verdict == CRITIC_CAUGHT);
 		else
-			count(&t.rates.flagged, verdict != CRITIC_PASSED);
+			count_clean(&t, text, verdict != CRITIC_PASSED);
 	}
 	return t;
 }
@@ -123,13 +135,23 @@ static const char *advice(const struct profile_test *test, const struct critic_r
 	return arena_printf(test->cmd->a, "Try --sample %d.", n_larger).p;
 }
 
+static const char *agreement(struct arena *a, const struct critic_rates *r)
+{
+	const int n = r->caught.n + r->flagged.n;
+	const int n_agreed = r->caught.k + r->flagged.n - r->flagged.k;
+
+	return arena_printf(a, "The critic agrees with your reviewers in %d of %d case%s.",
+			    n_agreed, n, plural(n))
+		.p;
+}
+
 static struct headline headline_of(const struct profile_test *test, const struct tally *t)
 {
 	const enum test_verdict verdict = test_verdict_of(&t->rates);
 	const bool is_cut_short = t->n_silent && t->n_defects + t->rates.flagged.n < ANSWERS_MIN;
 	struct headline headline = headlines[verdict];
 
-	if (headline.exit_status == EXIT_NO && !is_cut_short)
+	if (headline.exit_status == EXIT_NO && !is_cut_short && !t->has_decisions)
 		return headline;
 	if (t->n_handwritten_missed)
 		return (struct headline){EXIT_NO, "The critic missed a handwritten defect."};
@@ -140,6 +162,8 @@ static struct headline headline_of(const struct profile_test *test, const struct
 		return (struct headline){
 			EXIT_TEMPORARY,
 			"The test is incomplete, because requests failed. Try again."};
+	if (t->has_decisions)
+		return (struct headline){EXIT_DONE, agreement(test->cmd->a, &t->rates)};
 	if (!t->n_handwritten && t->rates.caught.n < DEFECTS_MIN)
 		return (struct headline){
 			EXIT_DATA,
@@ -252,6 +276,8 @@ static void put_sample(struct terminal *term, const struct profile_test *test,
 		       const struct tally *t)
 {
 	put_rate(term, "Defects caught", t->rates.caught);
+	if (t->n_defects && t->rates.caught.n == 0)
+		terminal_printf(term, "  %-26suntested, apart from swaps\n", "Defects caught");
 	put_rate(term, "Unchanged drafts flagged", t->rates.flagged);
 	if (t->n_defects == 0)
 		return;
@@ -262,6 +288,53 @@ static void put_sample(struct terminal *term, const struct profile_test *test,
 			CAUGHT_PERCENT_MIN, FLAGGED_PERCENT_MAX);
 	terminal_printf(term, "  Real errors are harder to catch than seeded ones.%s\n",
 			t->rates.swaps.n ? " Swaps are easiest, so they are counted apart." : "");
+}
+
+static void put_share(struct terminal *term, const char *label, struct rate r)
+{
+	if (r.n)
+		terminal_printf(term, "  %-26s%d of %d, %d%%\n", label, r.k, r.n, percent(r));
+}
+
+/* People may decide more between two runs. This shows whether both had the same cases. */
+static uint32_t checksum(const struct profile_test *test)
+{
+	uint32_t sum = 0;
+
+	for (int i = 0; i < test->n_text; i++)
+		sum += str_hash(test->text[i].draft.text);
+	return sum;
+}
+
+/* Intervals and a forecast would be true only of a random sample. */
+static void put_decisions(struct terminal *term, const struct profile_test *test,
+			  const struct tally *t)
+{
+	put_share(term, "Defects caught", t->rates.caught);
+	put_share(term, "Clean texts flagged", t->rates.flagged);
+	put_share(term, "  approved unchanged", t->flagged_approved);
+	put_share(term, "  read as fine", t->flagged_read);
+	terminal_printf(term, "  %-26s%08x\n", "Checksum of the cases", checksum(test));
+	if (t->n_defects)
+		put_categories(term, test);
+	else if (!t->n_silent)
+		terminal_printf(term, "  No case has a defect, so a critic that passes everything "
+				      "would agree in all.\n");
+	if (test->has_more && test->n_wanted < ROWS_MAX)
+		terminal_printf(
+			term,
+			"  People have judged more texts, which a larger --sample would add.\n");
+	if (test->n_left_out) {
+		terminal_printf(term, "  Left out ");
+		terminal_count(term, test->n_left_out, "text");
+		terminal_say(term, " ({}{}).\n", str_c(test->n_left_out > 1 ? "such as " : ""),
+			     test->left_out);
+	}
+	terminal_printf(term, "  ");
+	terminal_wrap(term, 2, COLUMNS,
+		      "These cases are no random sample, because the batch's own critic chose "
+		      "which texts went to review. They cannot approve a critic or predict its "
+		      "cost. To compare, run this again with --critic MODEL or a changed prompt.");
 }
 
 /* ---- cases to read ---- */
@@ -294,9 +367,16 @@ static void put_edit(struct terminal *term, const struct profile_test *test,
 	const size_t from = head - excerpt_end(str_sub(old, 0, head), CONTEXT_BYTES).n;
 	const size_t n_cut =
 		tail - excerpt_start(str_sub(old, old.n - tail, tail), CONTEXT_BYTES).n;
+	const struct str right = str_sub(old, from, old.n - n_cut - from);
+	const struct str wrong = str_sub(new, from, new.n - n_cut - from);
 
-	put_detail(term, test, "- ", str_sub(old, from, old.n - n_cut - from));
-	put_detail(term, test, "+ ", str_sub(new, from, new.n - n_cut - from));
+	if (copy->decision == CASE_CORRECTED) {
+		put_detail(term, test, "Before:    ", wrong);
+		put_detail(term, test, "Corrected: ", right);
+	} else {
+		put_detail(term, test, "- ", right);
+		put_detail(term, test, "+ ", wrong);
+	}
 }
 
 static void put_case(struct terminal *term, const struct profile_test *test, int i)
@@ -357,15 +437,18 @@ int test_summarize(const struct profile_test *test)
 	terminal_style(&term, TERMINAL_BOLD);
 	terminal_wrap(&term, 0, COLUMNS, headline.text);
 	terminal_style(&term, TERMINAL_PLAIN);
-	put_sample(&term, test, &t);
+	if (t.has_decisions)
+		put_decisions(&term, test, &t);
+	else
+		put_sample(&term, test, &t);
 	if (test->n_clean < test->n_row)
 		terminal_printf(&term, "  %d of the %d rows got no usable draft%s.\n",
 				test->n_row - test->n_clean, test->n_row,
 				test->is_out_of_money ? " within the budget" : "");
 	if (t.n_silent)
 		terminal_printf(&term, "  %d of the %d drafts got no verdict.\n", t.n_silent,
-				test->n_text);
-	if (t.rates.flagged.n)
+				test_n_asked(test));
+	if (t.rates.flagged.n && !t.has_decisions)
 		put_cost(&term, test, t.rates.flagged);
 	put_cases(&term, test, true);
 	put_cases(&term, test, false);

@@ -230,7 +230,7 @@ def test_an_unusable_defect_gets_one_retry(project, replace, words, feedback):
     project.seeder = lambda *_: {"reason": "", "replace": replace, "with": words}
     done = on_rows(project)
     assert done.returncode == 65 and "fact untested" in done.stdout, done.stdout
-    assert "swapped values 6/6" in done.stdout and "Defects caught" not in done.stdout
+    assert "swapped values 6/6" in done.stdout and shares(done) == ("0 of 6",)
     retries = [feedback in one for one in prompts(project, "seeder")]
     assert sorted(retries) == [False] * 12 + [True] * 12
 

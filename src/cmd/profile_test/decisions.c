@@ -1,0 +1,410 @@
+/*
+ * cmd/profile_test/decisions.c - makes test cases from what people have decided in a batch.
+ *
+ * sql/queries/profile_test.sql finds the decisions that stand. Each one's job is bound to the
+ * current profile, on the job's own day. A text that was approved or read as fine is a clean case.
+ * A corrected text gets one copy for each corrected passage, in which only that passage is as it
+ * was. The corrected text itself is no case, because after Replace nobody has read it.
+ *
+ * A text with a private value is left out, because a critic would be right to flag a mask.
+ */
+#include "profile_test.h"
+
+#include "base/text/text.h"
+#include "check/text/excerpt.h"
+#include "db/snapshot.h"
+#include "job/variables.h"
+#include "revision/revision.h"
+
+#include <sys/param.h>
+
+enum {
+	IDS_MAX = 5 * ROWS_MAX, /* that are examined; some yield no case */
+	PASSAGES_MAX = 10,	/* of one text; each costs a critique */
+};
+
+/* The columns of profile_test_decisions. */
+enum { ID, OPINION, IS_REPLACEMENT, CURRENT_TEXT, EDITED_TEXT, DRAFT_BODY, DRAFT_FIELDS, REQUESTS };
+
+struct judged_text {
+	struct current_text stored;
+	struct str payload;  /* the job's message */
+	struct str requests; /* JSON: the changes that reviewers requested in earlier rounds */
+	struct answer before, after; /* the same unless it was corrected */
+	struct str category;	     /* of its defects; absent unless it was corrected */
+};
+
+/* ---- private values ---- */
+
+static void add_secrets(struct job *secrets, const struct job *job, const struct job *now)
+{
+	for (int i = 0; i < job->n_variable; i++) {
+		struct job_variable v = job->variable[i];
+		const struct job_variable *same =
+			str_row(v.typed.name, now->variable, now->n_variable);
+
+		if (same && !variable_is_private(&v))
+			v.declaration = same->declaration;
+		if (variable_is_private(&v) && !variable_is_implied(&v))
+			secrets->variable[secrets->n_variable++] = v;
+	}
+}
+
+/* Returns a job that only has variables: all that any revision or the current profile hides. */
+static struct job secrets_of(struct arena *a, const struct current_text *stored,
+			     const struct job *now)
+{
+	struct job secrets = {0};
+	int n = now->n_variable + stored->job.n_variable;
+
+	for (int i = 0; i < stored->n_earlier; i++)
+		n += stored->earlier[i].job->n_variable;
+	secrets.variable = arena_array(a, struct job_variable, n);
+	add_secrets(&secrets, now, now);
+	add_secrets(&secrets, &stored->job, now);
+	for (int i = 0; i < stored->n_earlier; i++)
+		add_secrets(&secrets, stored->earlier[i].job, now);
+	return secrets;
+}
+
+/* A short value is usually taken for a coincidence, but not if the text was written from it. */
+static bool has_secret(const struct job *secrets, const struct job *writer, struct str text)
+{
+	for (int i = 0; i < secrets->n_variable; i++) {
+		const struct job_variable *v = &secrets->variable[i];
+
+		if (job_spec_variable(&writer->spec, v->typed.name).p &&
+		    anchor_has_words(text, v->typed.value))
+			return true;
+	}
+	return variables_occur_in(secrets, text);
+}
+
+static bool is_private(const struct judged_text *text, const struct job *secrets)
+{
+	const struct job *job = &text->stored.job;
+	const struct calculations *all = &text->stored.text.calculations;
+
+	for (int i = 0; i < all->n; i++)
+		if (has_secret(secrets, job, all->item[i].figure) ||
+		    has_secret(secrets, job, all->item[i].formula))
+			return true;
+	return text->stored.standing.has_private_value ||
+	       has_secret(secrets, job, text->before.text) ||
+	       has_secret(secrets, job, text->after.text);
+}
+
+/* ---- the job ---- */
+
+/* A text may rely on a change that a reviewer has requested, so the critic gets those as
+ * constraints, as it did in the job. Returns the JSON array. */
+static struct str constraints_of(struct arena *a, const struct judged_text *text,
+				 const struct job *secrets)
+{
+	const struct job *job = &text->stored.job;
+	struct json *requests = json_or_null(text->requests);
+	struct buf json = BUF(4 * MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &json};
+
+	json_open(&o, NULL, '[');
+	for (int i = 0; i < job->spec.n_constraint; i++)
+		json_put_str(&o, NULL, variables_mask(a, secrets, job->spec.constraint[i]));
+	for (int i = 0; job->kept && i < job->kept->change_requests.n; i++)
+		json_put_str(&o, NULL,
+			     variables_mask(a, secrets, job->kept->change_requests.text[i]));
+	for (size_t i = 0; i < json_size(requests); i++)
+		json_put_str(&o, NULL,
+			     variables_mask(a, secrets, json_str(json_item(requests, i))));
+	json_close(&o, ']');
+	json_free(requests);
+	return arena_take(a, &json);
+}
+
+static bool is_readable(const struct judged_text *text)
+{
+	for (int i = 0; i < text->stored.n_earlier; i++)
+		if (!text->stored.earlier[i].job) /* it may have had any private value */
+			return false;
+	return text->stored.profile && text->before.text.p && text->after.text.p;
+}
+
+/* Sets the job of *out under the profile that is being tested. */
+static bool bind_job(struct arena *a, const struct profile_test *test,
+		     const struct judged_text *text, struct critic_test_case *out, struct err *err)
+{
+	static const char *const keys[] = {"profile", "limits", KEPT_MEMBER, NULL};
+	const struct str values[] = {json_quote(a, test->profile.name), str_c(NULL), str_c(NULL)};
+	const struct job_defaults defaults = {
+		.today = text->stored.job.today, .is_reread = true, .is_test_case = true};
+	const struct str message = message_with_members(a, text->payload, keys, values);
+	struct job_line line;
+
+	if (job_line_read(a, test->cmd->profiles, &defaults, message, &line, err) != DEAD_NONE)
+		return false;
+
+	const struct str exposed = variables_exposed(&text->stored.job, &line.job);
+	const struct job secrets = secrets_of(a, &text->stored, &line.job);
+	const struct str constraints = constraints_of(a, text, &secrets);
+
+	if (exposed.p)
+		return ERR_SET(err, false,
+			       "%s was submitted as private, but the critic would now see it",
+			       exposed.p);
+	if (is_private(text, &secrets))
+		return ERR_SET(err, false, "its text has a private value");
+	line.job.payload = message_with_members(
+		a, line.job.payload, (const char *const[]){"constraints", NULL}, &constraints);
+	return test_strip_job(test->cmd->a, test, &line, out, err);
+}
+
+/* ---- the texts ---- */
+
+static bool has_fields_of(const struct profile *profile, const struct answer *text)
+{
+	int n;
+	const struct str *name = profile_parts(profile, &n);
+
+	for (int i = 0; i < n; i++)
+		if (answer_part(text, name[i]).n == 0)
+			return false;
+	return (profile->n_field > 0) == (text->n_field > 0);
+}
+
+/* Returns the text as people left it, with its formulas as critic-test.yaml would have them. */
+static struct draft draft_of(const struct profile_test *test, const struct judged_text *text)
+{
+	struct arena *a = test->cmd->a;
+	const struct calculations *stored = &text->stored.text.calculations;
+	struct calculation *item = arena_array(a, struct calculation, stored->n);
+	struct str part[FIELDS_MAX];
+	struct answer answer;
+	int n;
+	const struct str *name = profile_parts(&test->profile, &n);
+
+	for (int i = 0; i < n; i++)
+		part[i] = arena_str(a, answer_part(&text->after, name[i]));
+	for (int i = 0; i < stored->n; i++)
+		item[i] = (struct calculation){arena_str(a, stored->item[i].figure),
+					       arena_str(a, stored->item[i].formula), .age = 1};
+	answer_join(a, &test->profile, part, &answer);
+	answer.calculations = (struct calculations){stored->n > 0, item, .n = stored->n};
+	return draft_of_answer(&answer);
+}
+
+/* The place of a correction in the two versions of a field. */
+struct correction {
+	struct span before, after;
+};
+
+/* Changes of spacing are none, and those in one sentence are one. Returns *n of them in @a. */
+static struct correction *find_corrections(struct arena *a, struct str before, struct str after,
+					   int *n)
+{
+	int n_run;
+	const struct diff *run = diff_phrases(a, before, after, &n_run);
+	struct correction *found = arena_array(a, struct correction, n_run);
+	struct span old = {0}, new = {0};
+	int64_t sentence_end = 0;
+
+	*n = 0;
+	for (int i = 0; i < n_run; i++) {
+		old.n += run[i].kind == DIFF_INSERTED ? 0 : (int64_t)run[i].text.n;
+		new.n += run[i].kind == DIFF_DELETED ? 0 : (int64_t)run[i].text.n;
+		if (run[i].kind == DIFF_DELETED && i + 1 < n_run &&
+		    run[i + 1].kind == DIFF_INSERTED)
+			continue;
+		if (!str_eq(text_normalize(a, span_text(before, old)),
+			    text_normalize(a, span_text(after, new)))) {
+			if (old.at >= sentence_end)
+				found[(*n)++] = (struct correction){old, new};
+
+			struct correction *last = &found[*n - 1];
+
+			last->before = span_between(last->before.at, span_end(old));
+			last->after = span_between(last->after.at, span_end(new));
+			sentence_end = span_end(anchor_sentence(before, old));
+		}
+		old = (struct span){span_end(old), 0};
+		new = (struct span){span_end(new), 0};
+	}
+	return found;
+}
+
+/* Puts the words @wrong back at @place in a field of *copy. An edit applies to the first occurrence
+ * of its quote, so the quote is the whole field if the sentence also occurs earlier. */
+static bool undo_correction(const struct profile_test *test, struct critic_test_case *copy,
+			    struct span field, struct span place, struct str wrong)
+{
+	const struct str text = span_text(copy->draft.text, field);
+	const struct span sentence = anchor_sentence(text, place);
+	struct span quote =
+		span_between(MIN(sentence.at, place.at), MAX(span_end(sentence), span_end(place)));
+
+	if (!sentence.n ||
+	    str_find(copy->draft.text, span_text(text, quote), 0) != field.at + quote.at)
+		quote = span_of(text, text);
+
+	const struct str head = span_text(text, span_between(quote.at, place.at));
+	const struct str tail = span_text(text, span_between(span_end(place), span_end(quote)));
+
+	copy->old = span_text(text, quote);
+	copy->new = arena_printf(test->cmd->a, "%.*s%.*s%.*s", STR_ARG(head), STR_ARG(wrong),
+				 STR_ARG(tail));
+	return critic_test_seed(test->cmd->a, &test->profile, &copy->draft, copy->old, copy->new);
+}
+
+/* Writes up to PASSAGES_MAX copies of @corrected to @copy, and returns their number. */
+static int make_copies(struct arena *a, const struct profile_test *test,
+		       const struct judged_text *text, const struct critic_test_case *corrected,
+		       struct critic_test_case *copy)
+{
+	int n_part, n_found, n = 0;
+	const struct str *name = profile_parts(&test->profile, &n_part);
+
+	for (int i = 0; i < n_part; i++) {
+		const struct span field = draft_part(&corrected->draft, i);
+		const struct str before = answer_part(&text->before, name[i]);
+		const struct correction *found = find_corrections(
+			a, before, span_text(corrected->draft.text, field), &n_found);
+
+		for (int k = 0; k < n_found && n < PASSAGES_MAX; k++) {
+			copy[n] = *corrected;
+			copy[n].category = text->category;
+			copy[n].is_generated = true;
+			if (undo_correction(test, &copy[n], field, found[k].after,
+					    span_text(before, found[k].before)))
+				n++;
+		}
+	}
+	return n;
+}
+
+/* ---- the decisions ---- */
+
+/* An edit in a review is stored with its decision. Any other makes a revision that keeps it. */
+static struct judged_text read_text(struct arena *a, struct profiles *profiles,
+				    const struct pg_rows *rows, int i)
+{
+	const struct str current = pg_text(rows, i, CURRENT_TEXT),
+			 edited = pg_text(rows, i, EDITED_TEXT);
+	struct json *json = json_or_null(current);
+	struct judged_text text = {
+		.stored = current_text_read(a, profiles, current),
+		.payload = arena_str(a, member_str(json_get(json, "job"), "payload")),
+		.requests = pg_text(rows, i, REQUESTS)};
+
+	json_free(json);
+	text.before = text.after = text.stored.text;
+	if (!text.stored.profile || !str_is(pg_text(rows, i, OPINION), "corrected"))
+		return text;
+	text.category = str_c(pg_bool(rows, i, IS_REPLACEMENT) ? "replaced" : "edited");
+	if (edited.p) {
+		text.before = current_text_read(a, profiles, edited).text;
+		text.after = kept_text(a, text.stored.job.kept, text.stored.profile);
+	} else {
+		text.before = decision_stored_text(a, pg_text(rows, i, DRAFT_BODY),
+						   pg_text(rows, i, DRAFT_FIELDS));
+	}
+	return text;
+}
+
+/* Adds the cases of row @i, or says why it has none. @a is scratch. */
+static bool add_cases(struct arena *a, struct profile_test *test, const struct pg_rows *rows, int i,
+		      struct err *err)
+{
+	const struct judged_text text = read_text(a, test->cmd->profiles, rows, i);
+	struct critic_test_case *clean = &test->text[test->n_text];
+
+	*clean = (struct critic_test_case){
+		.location = arena_str(test->cmd->a, pg_text(rows, i, ID)).p, .clean = test->n_text};
+	while (!str_is(pg_text(rows, i, OPINION), case_decision_names[clean->decision]))
+		clean->decision++;
+	if (!is_readable(&text))
+		return ERR_SET(err, false, "one of its revisions was pruned or cannot be read");
+	if (!has_fields_of(&test->profile, &text.after))
+		return ERR_SET(err, false, "the profile now has other fields");
+	if (!bind_job(a, test, &text, clean, err))
+		return false;
+	clean->draft = draft_of(test, &text);
+
+	const int n_copies = text.category.p ? make_copies(a, test, &text, clean, clean + 1) : 0;
+
+	if (text.category.p && n_copies == 0)
+		return ERR_SET(err, false, "its edit changed only spacing or fixed text");
+	test->n_text += 1 + n_copies;
+	test->n_clean++;
+	return true;
+}
+
+static void add_id(struct profile_test *test, struct str first_key)
+{
+	const struct pg_rows *rows = command_loop_rows(
+		test->cmd, SQL(profile_test_decisions), first_key.p,
+		command_value(test->cmd, "batch"), member_str(test->judged, "name").p);
+
+	for (int i = 0; i < pg_n(rows); i++) {
+		test->has_more = test->n_clean == test->n_wanted;
+		if (test->has_more)
+			return;
+
+		struct arena *scratch = arena_new();
+		struct err why;
+
+		if (!add_cases(scratch, test, rows, i, &why) && test->n_left_out++ == 0)
+			test->left_out = arena_printf(test->cmd->a, "%s: %s",
+						      pg_text(rows, i, ID).p, why.text);
+		arena_free(scratch);
+	}
+}
+
+static _Noreturn void die_without_cases(struct invocation *cmd)
+{
+	command_die(cmd, EXIT_DATA,
+		    "--batch: nobody has approved, corrected or read as fine a text of this batch, "
+		    "apart from standard texts and erased jobs; use --from FILE until then");
+}
+
+void test_load_decisions(struct profile_test *test)
+{
+	struct invocation *cmd = test->cmd;
+	const struct json *ids = json_get(test->judged, "ids");
+
+	test->text =
+		arena_array(cmd->a, struct critic_test_case, (1 + PASSAGES_MAX) * test->n_wanted);
+	command_check(cmd, snapshot_begin(cmd->pg, &cmd->err));
+	for (size_t i = 0; i < json_size(ids) && !test->has_more; i++)
+		add_id(test, json_str(json_item(ids, i)));
+	command_check(cmd, snapshot_end(cmd->pg, &cmd->err));
+	if (test->n_text == 0 && test->n_left_out)
+		command_die(cmd, EXIT_DATA, "--batch: no text can be used (%s)", test->left_out.p);
+	if (test->n_text == 0)
+		die_without_cases(cmd);
+}
+
+const struct json *test_find_decisions(struct invocation *cmd, const char *profile)
+{
+	struct buf names = BUF(TERMINAL_BYTES_MAX);
+
+	cmd->activity = ACTIVITY_READ;
+	command_check(cmd, snapshot_begin(command_connect(cmd), &cmd->err));
+
+	const struct json *found =
+		command_query(cmd, SQL(profile_test_ids), command_value(cmd, "batch"),
+			      arena_int(cmd->a, IDS_MAX).p);
+	const struct json *all = json_get(found, "profiles");
+
+	command_check(cmd, snapshot_end(cmd->pg, &cmd->err));
+	if (!member_bool(found, "is_known"))
+		command_die(cmd, EXIT_DATA,
+			    "--batch: no batch has this name; see `draftmill batch`");
+	if (json_size(all) == 0)
+		die_without_cases(cmd);
+	for (size_t i = 0; i < json_size(all); i++)
+		if (json_size(all) == 1 ||
+		    str_eq(member_str(json_item(all, i), "name"), str_c(profile)))
+			return json_item(all, i);
+	for (size_t i = 0; i < json_size(all); i++)
+		buf_printf(&names, "%s%s", i ? ", " : "", member_str(json_item(all, i), "name").p);
+	command_die(cmd, EXIT_USAGE, "--batch: name one of the batch's profiles: %s",
+		    arena_take(cmd->a, &names).p);
+}
