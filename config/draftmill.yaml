@@ -86,8 +86,8 @@ spend:
 
 # Human reviews.
 reviews:
-  # What one review costs you. Only `report --json` uses it, for the estimate of
-  # `loop_comparison()`. Type: decimal (0 to 1000 USD). Default: `1.50`.
+  # What one review costs you. Reports and `profile test` use it in their estimates. Type: decimal
+  # (0 to 1000 USD). Default: `1.50`.
   cost_usd: 1.50
 
 # The web UI.

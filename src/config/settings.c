@@ -122,8 +122,7 @@ static const struct field_row ui_rows[] = {
 
 static const struct field_row reviews_rows[] = {
 	{"cost_usd", &as_decimal,
-	 "What one review costs you. Only `report --json` uses it, for the estimate of "
-	 "`loop_comparison()`.",
+	 "What one review costs you. Reports and `profile test` use it in their estimates.",
 	 SETTING(review_cost_micro_usd), .fallback = "1.50", .scale = ONE_USD,
 	 RANGE(0, 1000 * ONE_USD), .unit = "USD"},
 	{0},
