@@ -8,10 +8,10 @@
 #include "passages.h"
 
 struct departures {
-	struct placed_changes
-		part[FIELDS_MAX]; /* as in profile_parts(), with spans in the whole text */
-	int n;			  /* in all parts */
-	bool is_rewritten;	  /* most of the text differs, so none are listed */
+	/* As in profile_parts(), with spans in the whole text. */
+	struct placed_changes part[FIELDS_MAX];
+	int n;		   /* in all parts */
+	bool is_rewritten; /* most of the text differs, so none are listed */
 };
 
 /* Compares the view's text, which has the @figures, with @known. The result is in @a. */

@@ -165,6 +165,7 @@ static void offer(struct profile_test *test, const struct jobfile_line *line,
 void test_sample_rows(struct profile_test *test, const char *path, int n)
 {
 	struct invocation *cmd = test->cmd;
+	/* One extra row shows whether the file has more. */
 	struct candidate *sample = arena_array(cmd->a, struct candidate, n + 1);
 	struct jobfile *file =
 		jobfile_open(&path, 1, FORMAT_DETECTED, &test->profile,
@@ -175,8 +176,7 @@ void test_sample_rows(struct profile_test *test, const char *path, int n)
 
 	while ((got = jobfile_next(file, &line)) != JOBFILE_END) {
 		if (got == JOBFILE_JOB)
-			offer(test, &line, sample, n + 1,
-			      &why); /* one more, to see if there is one */
+			offer(test, &line, sample, n + 1, &why);
 		else if (got == JOBFILE_REFUSED || got == JOBFILE_IO_ERROR)
 			command_die(cmd, EXIT_DATA, "%s: %s", path, line.why.text);
 		else if (got != JOBFILE_NOTE)
