@@ -36,9 +36,10 @@ $$;
 --   counted_no    The job that stands for the text in the figures: the first one with a verdict
 --                 from that critic model, or else the one that wrote it.
 --   was_decided   Whether a person decided on it in counted_no or later, but before job @number.
+--   is_rewritten  Whether a model or a reviewer has changed it since critiqued_no ended.
 -- Returns no row for a standard text, or if an earlier job's partition has been dropped.
 create or replace function text_history(number bigint)
-returns table (critiqued_no bigint, counted_no bigint, was_decided boolean)
+returns table (critiqued_no bigint, counted_no bigint, was_decided boolean, is_rewritten boolean)
 language plpgsql stable rows 1 set search_path = draftmill, pg_temp as $$
 declare
 	next_no bigint := number;
@@ -46,6 +47,7 @@ declare
 	has_seen_decision boolean := false;
 	one record;
 begin
+	is_rewritten := false;
 	while next_no is not null loop
 		select job_no, profile_sha, standard,
 			case when has_kept_text(kept, round)
@@ -60,6 +62,13 @@ begin
 			return;
 		end if;
 
+		if critiqued_no is null and (one.has_decision or not one.has_verdict) then
+			is_rewritten := is_rewritten
+				or one.has_decision and exists (select from review_end
+					where job_no = next_no and reason = 'edit')
+				or not one.has_verdict and exists (select from outcome
+					where job_no = next_no and draft_no > 0);
+		end if;
 		if one.has_verdict and critiqued_no is null then
 			critiqued_no := one.job_no;
 			critiqued_sha := one.profile_sha;
@@ -179,7 +188,7 @@ returns table (job finished_job, figure text, cost bigint)
 language sql stable set search_path = draftmill, pg_temp
 set enable_nestloop = off as $$ -- The planner cannot know the sizes of the two sets.
 	with decided as materialized (
-		select counted_no, critiqued_no,
+		select counted_no, critiqued_no, is_rewritten,
 			reason = 'approve' and not is_edited_since(number, counted_no)
 				as is_unchanged
 		from unnest(numbers) number
@@ -205,7 +214,7 @@ set enable_nestloop = off as $$ -- The planner cannot know the sizes of the two 
 			when counted.result is distinct from 'standing' then '{}'
 			when not is_unchanged then '{upheld}'
 			-- A rerun may have resolved the flag before the person saw the text.
-			when latest.result = 'standing' then '{overruled}'
+			when latest.result = 'standing' and not is_rewritten then '{overruled}'
 		end::text[]),
 		counted.cost
 	from decided
@@ -267,7 +276,7 @@ create or replace function overruled_issues(numbers bigint[])
 returns table (job_no bigint, source text, name text, at timestamptz, reviewer text, note text)
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	with approved as materialized (
-		select approval.*, critiqued_no
+		select approval.*, critiqued_no, is_rewritten
 		from unnest(numbers) number
 		cross join lateral (
 			select job_no, profile_sha, d.at, reviewer, nullif(note::text, '') as note
@@ -294,7 +303,7 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 		where draft_no = (select draft_no from outcome where job_no = raised_no) offset 0
 	) issue
 	where coalesce(severity >= severity_threshold, true)
-		and (raised_no = approved.job_no or source = 'critic'
+		and (raised_no = approved.job_no or source = 'critic' and not is_rewritten
 			and not is_edited_since(approved.job_no, raised_no))
 $$;
 

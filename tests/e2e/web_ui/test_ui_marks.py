@@ -227,6 +227,28 @@ def test_which_issues_count_as_overruled(stack, ui):
     assert not any(NOTE in call.prompt for call in stack.models.calls)
 
 
+def test_approving_a_text_that_was_fixed_after_its_last_critique_overrules_nothing(stack):
+    m = Renewals(stack, "fixed")
+    flag = critique(issue(ANSWER))
+    m.send(m.row("revised", ANSWERED, flag), m.row("repaired", ANSWERED, flag))
+    drain(stack)
+    stack.models.left["revised"] = iter([refinement(edit=(1, TEXT)) | {"text": TEXT}])
+    decide(stack, "revised", "revise", note="Remove the answer.")
+    drain(stack)
+    m.approve("revised")
+    drain(stack)
+
+    stack.models.left["repaired"] = iter([refinement(edit=(1, "Ask us."))])
+    m.add_check({"name": "calls", "type": "forbidden", "terms": ["phone"]})
+    m.rerun()
+    drain(stack)
+    m.approve("repaired")
+    drain(stack)
+    report = json.loads(m.run("report", "--batch", m.name, "--json").stdout)
+    assert [one["n_overruled"] for one in report["top_issues"]] == [0]
+    assert report["critic"]["critics"][0]["overruled"]["n"] == 0
+
+
 def test_an_overruling_is_remembered_until_its_job_is_erased(stack, ui):
     def overrulings():
         found = json.loads(m.run("show", "--json", str(number_of(stack, "again"))).stdout)
