@@ -262,9 +262,10 @@ end $$;
 create or replace function reasons_for_change(earlier draft, later draft) returns setof jsonb
 language sql stable as $$
 	select jsonb_build_object('check', result -> 'name', 'detail', result -> 'detail')
-	from jsonb_array_elements(earlier.checks::jsonb) result
-	where result ->> 'status' = 'failed' and not later.checks::jsonb @> jsonb_build_array(
-		result - '{at, n, calculations}'::text[])
+	from jsonb_array_elements(replace(earlier.checks, '\u0000', '\ufffd')::jsonb) result
+	where result ->> 'status' = 'failed'
+		and not replace(later.checks, '\u0000', '\ufffd')::jsonb
+			@> jsonb_build_array(result - '{at, n, calculations}'::text[])
 	union all
 	select jsonb_build_object('category', shown -> 'category',
 		'suggestion', shown -> 'suggestion')

@@ -19,9 +19,10 @@
 --   drafted          The job has a first draft.
 --     failed_check   That draft failed a check.
 --
--- A text counts once for each critic model, however often it is rerun. Unlike in other metrics, it
--- still counts after it is replaced or canceled, because fixing a text does not make the critic
--- any better. Standard texts and evaluations do not count.
+-- A text counts once for each critic model, however often it is rerun, and with the result of
+-- the first job that flagged it. Unlike in other metrics, it still counts after it is replaced or
+-- canceled, because fixing a text does not make the critic any better. Standard texts and
+-- evaluations do not count.
 
 -- The model id of a profile version's critic, or null if its mode has no critic.
 create or replace function critic_of(sha bytea) returns text
@@ -31,20 +32,33 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	where profile_sha = sha and mode not in ('oneshot', 'repair')
 $$;
 
+-- Whether the critic flagged a draft of job @number. flag_results() does this for many jobs.
+create or replace function has_flag(number bigint) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return exists (select from outcome where job_no = number and stop_reason = 'unactionable')
+		or exists (select from issue join critique using (job_no, step_no)
+			where job_no = number and verdict is not null
+				and severity >= (select serious_severity(number)));
+end $$;
+
 -- Follows the text of job @number back through earlier rounds and revisions.
 --   critiqued_no  The latest job in which the critic gave a verdict on it, or null.
---   counted_no    The job that stands for the text in the figures: the first one with a verdict
---                 from that critic model, or else the one that wrote it.
+--   first_no      The first job with a verdict from that critic model, or else the text's writer.
+--   counted_no    The first job in which that model flagged the text, or else first_no.
 --   was_decided   Whether a person decided on it in counted_no or later, but before job @number.
 --   is_rewritten  Whether a model or a reviewer has changed it since critiqued_no ended.
 -- Returns no row for a standard text, or if an earlier job's partition has been dropped.
 create or replace function text_history(number bigint)
-returns table (critiqued_no bigint, counted_no bigint, was_decided boolean, is_rewritten boolean)
+returns table (critiqued_no bigint, first_no bigint, counted_no bigint, was_decided boolean,
+	is_rewritten boolean)
 language plpgsql stable rows 1 set search_path = draftmill, pg_temp as $$
 declare
 	next_no bigint := number;
 	critiqued_sha bytea;
 	has_seen_decision boolean := false;
+	has_seen_flag boolean := false;
+	is_flagged boolean;
 	one record;
 begin
 	is_rewritten := false;
@@ -78,8 +92,15 @@ begin
 
 		has_seen_decision := has_seen_decision or one.has_decision;
 		if one.has_verdict or critiqued_no is null then
-			counted_no := one.job_no;
-			was_decided := has_seen_decision;
+			first_no := one.job_no;
+			-- The flags matter only if there are several jobs to choose from.
+			is_flagged := (one.job_no <> number or one.earlier_no is not null)
+				and has_flag(one.job_no);
+			if is_flagged or not has_seen_flag then
+				counted_no := one.job_no;
+				was_decided := has_seen_decision;
+				has_seen_flag := is_flagged;
+			end if;
 		end if;
 		next_no := one.earlier_no;
 	end loop;
@@ -132,11 +153,11 @@ returns table (job_no bigint, result text, cost bigint) language sql stable as $
 	) afterward
 $$;
 
--- The jobs @numbers that ended with a draft of a model, each with its flag_results(). `is_counted`
--- is true if the job has a verdict and stands for its text. The other arguments are optional
--- filters. As in job_rollups(), the `set` clauses leave only index scans and hash joins.
+-- The jobs @numbers that ended with a draft of a model, each with its flag_results(). The other
+-- arguments are optional filters. As in job_rollups(), the `set` clauses leave only index scans and
+-- hash joins.
 create or replace function critiqued_jobs(numbers bigint[], of_batch text, of_profile text)
-returns table (job finished_job, is_counted boolean, result text, cost bigint)
+returns table (job finished_job, has_verdict boolean, result text, cost bigint)
 language plpgsql stable set search_path = draftmill, pg_temp set timezone = 'UTC'
 set work_mem = '32MB' set enable_bitmapscan = off set enable_nestloop = off
 set enable_sort = off as $$
@@ -150,13 +171,7 @@ begin
 	jobs := array(select j from finished_jobs_in(runs, of_batch, of_profile) j
 		where outcome <> 'failed' and not is_standard);
 	return query
-	select j,
-		case
-			when f.job_no is null then false
-			when round = 0 and not is_kept then true
-			else exists (select from text_history(j.job_no) where counted_no = j.job_no)
-		end,
-		f.result, coalesce(f.cost, 0)
+	select j, f.job_no is not null, f.result, coalesce(f.cost, 0)
 	from unnest(jobs) j
 	left join flag_results(jobs, runs) f using (job_no);
 end $$;
@@ -164,10 +179,21 @@ end $$;
 -- The figures that are known as soon as the jobs @numbers have ended, except for those of checks.
 create or replace function loop_figures(numbers bigint[], of_batch text, of_profile text)
 returns table (job finished_job, figure text, cost bigint) language sql stable as $$
-	select job, unnest(case when result is null then '{critiqued}'
-		else array['critiqued', 'flagged', result] end), cost
+	select job, figure, cost
 	from critiqued_jobs(numbers, of_batch, of_profile)
-	where is_counted
+	cross join lateral (
+		select true, true where (job).round = 0 and not (job).is_kept
+		union all
+		select first_no = (job).job_no, counted_no = (job).job_no
+		from text_history((job).job_no)
+		where has_verdict and ((job).round > 0 or (job).is_kept)
+	) history (is_first, is_counted)
+	cross join lateral (values
+		('critiqued', is_first),
+		('flagged', is_counted and result is not null),
+		(result, is_counted and result is not null)
+	) figures (figure, applies)
+	where has_verdict and applies
 $$;
 
 -- ---- by people ----
@@ -245,7 +271,7 @@ begin
 		select job_no as number, min(score) as lowest, max(at) as scored_at
 		from latest where score is not null group by job_no
 	)
-	select distinct on (counted_no) number, batch, profile, profile_sha, ended_at::date,
+	select distinct on (first_no) number, batch, profile, profile_sha, ended_at::date,
 		scored_at, lowest <= 2, is_critiqued
 	from scored
 	cross join lateral (
@@ -261,12 +287,12 @@ begin
 	cross join lateral (
 		select number, true where is_plain -- the usual case needs no more lookups
 		union all
-		select counted_no, critiqued_no is not null from text_history(number)
+		select first_no, critiqued_no is not null from text_history(number)
 		where not is_plain
-	) history (counted_no, is_critiqued)
+	) history (first_no, is_critiqued)
 	where has_passed
-		or (select has_passed(outcome, stop_reason) from outcome where job_no = counted_no)
-	order by counted_no, lowest, number desc;
+		or (select has_passed(outcome, stop_reason) from outcome where job_no = first_no)
+	order by first_no, lowest, number desc;
 end $$;
 
 -- The issues that a person overruled by approving one of the jobs @numbers unchanged: the serious

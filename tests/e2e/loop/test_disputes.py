@@ -259,7 +259,7 @@ def test_verify_finds_what_was_removed(stack, table, column):
 
 def test_a_cleared_issue_is_no_defect(stack):
     query = "SELECT name FROM draftmill.job_issues(%(no)s, %(no)s) ORDER BY 1"
-    for id, names in ("cleared", []), ("told", [("fact",), ("ruling",)]):
+    for id, names in ("cleared", []), ("told", [("fact",)]):  # not also as a ruling
         assert stack.sql(query, {"no": number_of(stack, id)}, role="draftmill_reader") == names
     report = json.loads(stack.draftmill("report", "--batch", "cleared", "--json").stdout)
     assert report["top_issues"] == []

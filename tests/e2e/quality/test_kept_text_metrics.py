@@ -81,7 +81,7 @@ def test_approvals_that_a_rerun_carries_over_are_not_counted_again(stack):
     with WebUI(stack, operators=["olga"]) as ui:
         quality, dashboard = (ui.person("olga").get(path) for path in ("/quality", "/dashboard"))
     assert "100.0% of 2 jobs passed" in quality.text
-    assert dashboard.text_of(".critics").count("0 of 2") == 3  # flags, decisions and checks
+    assert dashboard.text_of(".critics").count("0 of 2") == 2  # flags and failed checks
     assert quality.texts_of(".legend")[0] == "Passed without review 1 Passed, but high stakes 1"
 
 

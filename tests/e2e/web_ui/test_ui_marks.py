@@ -249,6 +249,19 @@ def test_approving_a_text_that_was_fixed_after_its_last_critique_overrules_nothi
     assert report["critic"]["critics"][0]["overruled"]["n"] == 0
 
 
+def test_a_flag_that_first_appears_in_a_rerun_counts_once(stack):
+    m = Renewals(stack, "late")
+    m.send(m.row("late", ANSWERED, critique()))
+    drain(stack)
+    for _ in range(2):
+        m.rerun_with(late=[issue(ANSWER)])
+        m.approve("late")
+        drain(stack)
+    (critic,) = json.loads(m.run("report", "--batch", m.name, "--json").stdout)["critic"]["critics"]
+    for figure in ("flagged", "overruled"):
+        assert (critic[figure]["n"], critic[figure]["total"]) == (1, 1)
+
+
 def test_an_overruling_is_remembered_until_its_job_is_erased(stack, ui):
     def overrulings():
         found = json.loads(m.run("show", "--json", str(number_of(stack, "again"))).stdout)
