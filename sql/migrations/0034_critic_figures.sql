@@ -23,6 +23,6 @@ update quality_alert_rule set meaning = 'Too many jobs reach a limit or get stuc
 		'first test the critic for false alarms with `draftmill profile test`.'
 	where alert = 'cap_reached';
 update quality_alert_rule
-	set fix = 'Lower severity_threshold, or use a stronger critic. '
+	set fix = 'Use a stronger critic, or lower severity_threshold if it flags few drafts. '
 		'Then read or judge a new batch.'
 	where alert = 'missed_issues';

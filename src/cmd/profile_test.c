@@ -130,10 +130,11 @@ static int test_profile(struct profile_test *test, struct str name, bool saves)
 	} else if (test->judged) {
 		test_load_decisions(test);
 	} else if (access(path, F_OK) != 0) {
-		const struct str error = arena_printf(cmd->a,
-						      "%s has no " CRITIC_TEST_FILE
-						      "; test it on your rows with --from FILE",
-						      name.p);
+		const struct str error =
+			arena_printf(cmd->a,
+				     "%s has no " CRITIC_TEST_FILE
+				     "; make cases with --from FILE or --batch BATCH",
+				     name.p);
 
 		command_error(cmd, error.p);
 		return cmd->n_operand ? EXIT_DATA : EXIT_DONE;

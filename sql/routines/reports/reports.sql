@@ -253,24 +253,26 @@ $$;
 -- Turns the @counts of one critic's figures into the JSON that reports show. Each figure becomes
 -- {figure, n, whole, total, rate}, where `total` counts the figure `whole` that it is a part of.
 --
--- A flag has proved false if it was cleared or overruled. `false_flags` is set if that is true of
--- at least ten, and of most that are settled. The calls after those flags cost @false_flags_usd.
--- `misses_defects` applies the rule of the alert `missed_issues` to the whole period.
+-- A flag has proved false if it was cleared or overruled, and the calls after those flags cost
+-- @false_flags_usd. Even a good critic's tested flags are often false, because the refiner fixes
+-- the true ones. So `false_flags` is set only if they are also most of all settled flags, or a
+-- tenth of those of a critic that flags over 40% of the drafts.
+--
+-- `misses_defects` applies the threshold of the alert `missed_issues` to the whole period. It is
+-- also true if people find defects more often than the critic flags a draft.
 create or replace function critic_summary(counts jsonb, false_flags_usd numeric,
 	review_price_usd numeric)
 returns jsonb language sql stable set search_path = draftmill, pg_temp as $$
 	with sums as (
-		select critiqued, read, defective, coalesce(overruled, 0) as overruled,
-			coalesce(cleared, 0) + coalesce(overruled, 0) as n_false,
-			undecided, flagged - undecided as n_settled
-		from jsonb_to_record(counts) as n (critiqued bigint, flagged bigint, cleared bigint,
-			standing bigint, overruled bigint, upheld bigint, read bigint,
-			defective bigint)
-		cross join lateral coalesce(
-			standing - coalesce(overruled, 0) - coalesce(upheld, 0), 0) as undecided
+		select *, cleared + overruled as n_false, standing - overruled - upheld as undecided
+		from jsonb_to_record('{"flagged": 0, "changed": 0, "cleared": 0, "standing": 0,
+				"overruled": 0, "upheld": 0}' || counts)
+			as n (critiqued numeric, flagged numeric, changed numeric, cleared numeric,
+				standing numeric, overruled numeric, upheld numeric, read numeric,
+				defective numeric)
 	),
 	parts as (
-		select figure, n, whole, total, round(n / nullif(total, 0), 4) as rate
+		select figure, n, whole, total, (n / nullif(total, 0))::float8 as rate
 		from sums
 		cross join (values ('flagged', 'critiqued'), ('changed', 'flagged'),
 			('cleared', 'flagged'), ('overruled', 'flagged'), ('upheld', 'flagged'),
@@ -283,13 +285,16 @@ returns jsonb language sql stable set search_path = draftmill, pg_temp as $$
 		) counted
 	)
 	select (select jsonb_object_agg(figure, parts) from parts) || jsonb_build_object(
-		'false_flags', case when n_false >= 10 and 2 * n_false > n_settled
-			then jsonb_build_object('n', n_false, 'n_settled', n_settled,
+		'false_flags', case
+			when n_false < 10 or n_false <= upheld then null
+			when n_false > upheld + changed
+				or flagged > 0.4 * critiqued and n_false >= 0.1 * flagged
+			then jsonb_build_object('n', n_false, 'n_tested', n_false + upheld,
 				'model_usd', trim_scale(false_flags_usd), 'n_reviews', overruled,
 				'review_usd', trim_scale(overruled * review_price_usd)) end,
 		'misses_defects', (critiqued > 0 and defective >= 5
-			and defective::float8 / read >= (select threshold from quality_alert_rule
-				where alert = 'missed_issues')) is true)
+			and defective / read >= least(flagged / critiqued, (select threshold
+				from quality_alert_rule where alert = 'missed_issues'))) is true)
 	from sums
 $$;
 

@@ -134,8 +134,9 @@ static void put_example(struct terminal *term, struct arena *a, const struct jso
 
 static void put_overruling(struct terminal *term, struct arena *a, const struct json *issue)
 {
-	const struct str text = str_c(
-		terminal_filled(a, issue, "[Latest note, by {overruled_by}: {overruling_note}]"));
+	const struct str text = str_c(terminal_filled(
+		a, issue,
+		"[Latest note on an overruled job, by {overruled_by}: {overruling_note}]"));
 	const struct str shown = str_cut(text, NOTE_BYTES);
 
 	if (!text.n)

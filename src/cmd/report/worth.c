@@ -73,9 +73,10 @@ static void put_false_flags(struct terminal *term, struct arena *a, const struct
 	terminal_printf(term, "\n");
 	report_note(term,
 		    terminal_filled(a, flags,
-				    "Most flags are false: of {n_settled,} flagged drafts with a "
-				    "result, {n,} were cleared or approved unchanged. They cost "
-				    "{model_usd$} in extra model calls[, and {n_reviews,#review}]"
+				    "Most flags prove false: {n,} drafts were cleared or approved "
+				    "unchanged, of {n_tested,} that a ruling or a person settled. "
+				    "They cost {model_usd$} in extra model calls"
+				    "[, and {n_reviews,#review}]"
 				    "[ (about {review_usd$})]. Try another critic model, a clearer "
 				    "prompt or a higher severity_threshold, and test it against "
 				    "your reviewers' decisions:"));

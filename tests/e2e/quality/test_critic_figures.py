@@ -159,6 +159,22 @@ def test_the_report_says_what_false_flags_cost(stack, critics):
     assert shown["false_flags"]["model_usd"] == pytest.approx(extra_usd)
 
 
+def test_the_warnings_spare_a_good_critic(stack):
+    def warnings(changed, overruled, upheld, defective):
+        counts = dict(changed=changed, overruled=overruled, upheld=upheld, defective=defective)
+        counts |= dict(standing=overruled + upheld, flagged=changed + overruled + upheld)
+        query = "SELECT draftmill.critic_summary(%s, 1, 1)"
+        ((shown,),) = stack.sql(query, [json.dumps(counts | dict(critiqued=1000, read=200))])
+        return [key for key in ("false_flags", "misses_defects") if shown[key]]
+
+    assert warnings(180, 40, 5, defective=6) == []
+    assert warnings(500, 25, 5, defective=12) == []  # with a poor generator
+    assert warnings(300, 60, 140, defective=12) == []  # and a poor refiner
+    assert warnings(370, 100, 10, defective=12) == ["false_flags"]  # the refiner obeys
+    assert warnings(20, 60, 10, defective=6) == ["false_flags"]
+    assert warnings(0, 0, 0, defective=12) == ["misses_defects"]
+
+
 def test_the_defects_that_readers_find_raise_an_alert(stack, critics):
     assert stack.sql("TABLE draftmill.v_quality_alert") == [
         ("missed_issues", "blind", "people found defects in 5 of 15 passed outputs")
