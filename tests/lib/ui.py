@@ -137,6 +137,12 @@ class Page(html.parser.HTMLParser):
             self._words.append(data)
             self._spaced.append(data)
 
+    def omit(self, selector):
+        """Leaves the text of these elements out of texts_of() from now on."""
+        for element in self._elements:
+            if element.matches(selector):
+                self._spaced[element.start : element.end] = [""] * (element.end - element.start)
+
     def texts_of(self, *selectors):
         """Returns the text of each visible element that matches one of the selectors."""
         return [

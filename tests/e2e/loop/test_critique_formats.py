@@ -156,7 +156,7 @@ def test_the_limits_of_self_critique_are_reported(stack):
     golden(stack.draftmill("show", "reflect-tone").stdout.split("\n\n")[-1])
     golden(stack.draftmill("show", "of-ten-tone").stdout.split("\n\n")[-1])
     report = stack.draftmill("report").stdout
-    golden(lines_with(report, "reflect"))
+    golden(lines_with(report, "mode reflect"))
 
 
 def test_a_bare_no_defects_is_explained_to_the_reviewer(stack, own_stack):

@@ -215,6 +215,7 @@ class Story:
         if self.page.job_no:
             query = "SELECT id FROM draftmill.job WHERE job_no = %s"
             ((id,),) = self.stack.sql(query, [self.page.job_no])
+            self.page.omit("del")  # struck words of the standard text are not in the output
             self.shown = id, form_of(id, self.page.texts_of(".written")[0])
             assert self.shown[1] not in self.rules.fine, "it is read twice"
 
