@@ -72,8 +72,8 @@ order by ready_at, job_no;
 -- fragment: output_files
 -- The outputs to export as files, each as the JSON that admin/output_file.h describes. The language
 -- is read from the job's payload, which has the full tag (`pt-BR`), unlike `job.language` (`pt`).
-select case when is_intact then json_build_object('id', id, 'source', source, 'revision', revision,
-	'delivery_key', delivery_key(source, id, revision), 'format', format, 'text', text,
+select case when is_intact then json_build_object('id', id,
+	'first_key', delivery_key(source, id, 0), 'format', format, 'text', text,
 	'fields', fields, 'batch', batch,
 	'sources', (select json_agg(json_build_object('id', s ->> 'id', 'title', s ->> 'title'))
 		from job j, lateral (select message_of(payload) -> 'sources' offset 0) m (list),
@@ -84,17 +84,51 @@ select case when is_intact then json_build_object('id', id, 'source', source, 'r
 from v_output o join v_output_integrity using (job_no)
 
 -- name: export_files
--- The files to export for the outputs released in the period [$2, $3). $1 is a batch, or null for
--- the outputs of all batches.
+-- The files to export for the current outputs that were released in the period [$2, $3). $1 is a
+-- batch, or null for the outputs of all batches.
 :output_files
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
+	and exists (select from v_latest_release where job_no = o.job_no offset 0)
 order by ready_at, job_no;
+
+-- name: export_count_outdated
+-- Counts the outputs that export_files leaves out, because a newer revision was released.
+select count(*) from v_output o
+where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3 and text is not null
+	and not exists (select from v_latest_release where job_no = o.job_no offset 0);
+
+-- name: export_withdrawn_files
+-- Finds the jobs in the array $1 whose exported file must go, because the output or a later release
+-- of its id was withdrawn or erased. Returns their zero-based positions.
+select n - 1 from unnest($1::bigint[]) with ordinality as exported (number, n)
+where exists (select from withdrawal where job_no = number offset 0)
+	or exists (select from erasure where job_no = number and not is_pruned offset 0)
+	or exists (
+		select from job_key own, newer_revisions(own.first_key, own.revision) newer
+		where own.job_no = number
+			and exists (select from withdrawal where job_no = newer.job_no offset 0)
+			and exists (select from release where job_no = newer.job_no offset 0)
+		offset 0);
 
 -- name: export_file
 -- The file for the output of job $1. Returns no row unless the output is released.
 select file from (
 	:output_files
 	where job_no = $1::bigint and ready_at is not null) f (file);
+
+-- name: export_earlier_files
+-- The files for the released revisions that came before job $1.
+select file
+from job_key own
+cross join lateral (
+	select job_no as earlier_no from job_key where key = own.first_key
+	union all
+	select job_no from job_key where first_key = own.first_key and (revision > 0 or round > 0)
+	offset 0) earlier
+cross join lateral (
+	:output_files
+	where job_no = earlier_no and ready_at is not null offset 0) f (file)
+where own.job_no = $1::bigint and earlier_no <> own.job_no and file is not null;
 
 -- name: export_count_pruned
 -- Counts the outputs of batch $1 that were released in the period [$2, $3), but cannot be exported

@@ -1,7 +1,7 @@
 /*
  * admin/output_file.c - names an output's file, and writes its content.
  *
- * A name is ID[~rREVISION][~KEY].EXTENSION. The key is needed if the id had to be changed, or if
+ * A name is ID[~KEY].EXTENSION. The key is needed if the id had to be changed, or if
  * the name is taken, as by that id in another campaign. An unchanged id has no "~".
  */
 #include "admin/output_file.h"
@@ -67,17 +67,14 @@ static struct str words_of(struct arena *a, struct str id)
 static void set_names(struct arena *a, const struct json *output, const char *extension,
 		      struct output_file *file)
 {
-	const struct str id = member_str(output, "id"), key = member_str(output, "delivery_key");
-	const long long revision = member_int(output, "revision");
+	const struct str id = member_str(output, "id"), key = member_str(output, "first_key");
 	const bool keeps_id = is_portable(a, id);
-	struct str stem = keeps_id ? arena_str(a, id) : words_of(a, id);
+	const struct str stem = keeps_id ? arena_str(a, id) : words_of(a, id);
 	char digits[KEY_DIGITS + 1] = {0};
 
 	for (size_t i = 0, n = 0; i < key.n && n < KEY_DIGITS; i++)
 		if (key.p[i] != '-')
 			digits[n++] = key.p[i];
-	if (revision)
-		stem = arena_printf(a, "%s~r%lld", stem.p, revision);
 	file->unique_name = arena_printf(a, "%s~%s.%s", stem.p, digits, extension).p;
 	file->name = keeps_id ? arena_printf(a, "%s.%s", stem.p, extension).p : file->unique_name;
 }

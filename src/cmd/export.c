@@ -31,6 +31,14 @@ struct outputs_query {
 	bool wants_missing;	    /* the window then applies to intake time */
 };
 
+/* If `--since yesterday` ran until now, two nightly exports would both include this morning's
+ * outputs. */
+static bool is_only_yesterday(const struct invocation *cmd)
+{
+	return str_is(str_c(command_value(cmd, "since")), "yesterday") &&
+	       !command_value(cmd, "until");
+}
+
 /* ---- the database ---- */
 
 /* The columns of export_missing. */
@@ -95,7 +103,7 @@ static bool add_output(struct invocation *cmd, struct export *export, struct dir
 		fprintf(stderr, "draftmill export: job %s (%s) was altered, so it is left out\n",
 			pg_text(rows, i, OUTPUT_JOB_NO).p, id.p ? id.p : "no id");
 	} else if (directory) {
-		directory_add(directory, json);
+		directory_add(directory, pg_int(rows, i, OUTPUT_JOB_NO), json);
 	} else {
 		export_add(export, json);
 	}
@@ -126,6 +134,17 @@ static void mention_pruned(struct invocation *cmd, const char *const *param)
 
 	if (n > 0)
 		fprintf(stderr, "Left out %lld output%s that `draftmill prune` has erased.\n", n,
+			plural(n));
+}
+
+/* @param is that of export_files. */
+static void mention_outdated(struct invocation *cmd, const char *const *param)
+{
+	const long long n =
+		pg_int(command_rows_params(cmd, SQL(export_count_outdated), param, 3), 0, 0);
+
+	if (n > 0)
+		fprintf(stderr, "Left out %lld output%s that a newer release has replaced.\n", n,
 			plural(n));
 }
 
@@ -167,6 +186,8 @@ static long long read_rows(struct invocation *cmd, const struct outputs_query *q
 	cursor_release(&c);
 	if (!query->wants_missing)
 		mention_pruned(cmd, param);
+	if (directory && (query->batch || command_value(cmd, "until") || is_only_yesterday(cmd)))
+		mention_outdated(cmd, param);
 	command_check(cmd, cursor_close_all(cmd->pg, &cmd->err));
 	return n_altered;
 }
@@ -202,14 +223,6 @@ static bool read_time(const struct invocation *cmd, const char *text, int64_t no
 	else
 		return timestamp_read(str_c(text), ms);
 	return true;
-}
-
-/* If `--since yesterday` ran until now, two nightly exports would both include this morning's
- * outputs. */
-static bool is_only_yesterday(const struct invocation *cmd)
-{
-	return str_is(str_c(command_value(cmd, "since")), "yesterday") &&
-	       !command_value(cmd, "until");
 }
 
 static void read_window(struct invocation *cmd, struct outputs_query *query)
@@ -366,7 +379,7 @@ static const struct option options[] = {
 	{"until", "TIME", "export outputs released before this time"},
 	{"missing", NULL, "list the jobs and rows without an output, and why"},
 	{"json", NULL, "write JSON lines instead of CSV"},
-	{"dir", "DIR", "write one file per output, named after the job's id"},
+	{"dir", "DIR", "keep the current output of each id in a file of that name"},
 	{"format", "html", "with --dir, write HTML pages instead of text or Markdown"},
 	{.name = NULL},
 };

@@ -205,10 +205,35 @@ left join (select * from release r
 left join output t on t.job_no = r.job_no
 where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null;
 
+-- ---- current outputs ----
+
+-- One row for each id that has had an output, with its newest released revision. An erasure counts
+-- as a withdrawal.
+create or replace view v_latest_release as
+select job_no, source, id, revision, batch, profile, ready_at,
+	exists (select from withdrawal where job_no = j.job_no)
+		or is_erased(salt) and exists (
+			select from erasure where job_no = j.job_no and not is_pruned
+		) as is_withdrawn
+from job j
+join release using (job_no)
+where not exists (
+	select from job_key newer join release using (job_no)
+	where first_key = delivery_key(j.source, j.id, 0)
+		and newer.revision > 0 -- for the partial index
+		and newer.revision > j.revision);
+
+-- The output to use for each id: the newest released one. If that was withdrawn, erased or pruned,
+-- the id has no row, because an older output would be out of date.
+create or replace view v_current_output as
+select * from v_output
+where text is not null and job_no in (select job_no from v_latest_release);
+
 -- ---- privileges ----
 
 grant execute on routine ending_obstacles to draftmill_worker;
 grant execute on routine output_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine lock_export_cursor, advance_export_cursor
 	to draftmill_worker, draftmill_operator;
-grant select on v_output to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_output, v_latest_release, v_current_output
+	to draftmill_worker, draftmill_operator, draftmill_reader;

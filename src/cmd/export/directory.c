@@ -1,13 +1,22 @@
 /*
- * cmd/export/directory.c - writes one file for each output.
+ * cmd/export/directory.c - keeps one file for the current output of each id.
  *
- * Producers choose the ids, so a file that is merely named after an id is never replaced. If that
- * name is taken, in any letter case, the output gets its unique name instead. A file is written
- * under a hidden name and then renamed, so it is never incomplete, and no link is followed.
+ * Producers choose the ids, so a file that is merely named after an id is never replaced or
+ * removed. A hidden manifest says which files an export has written, with one line for each:
+ *
+ *	NAME SHA-256 JOB_NO UNIQUE_NAME
+ *
+ * A file belongs to an id only while it has that hash. If the name is taken by any other file, in
+ * any letter case, the output gets its unique name instead.
+ *
+ * A line is appended before its file is written, so an export that is killed leaves a line for both
+ * the old and the new content. The manifest is compacted at the end. A file is written under a
+ * hidden name and then renamed, so it is never incomplete, and no link is followed.
  */
 #include "directory.h"
 
 #include "admin/output_file.h"
+#include "base/core/digest.h"
 #include "base/core/memory.h"
 #include "base/os/file.h"
 
@@ -19,15 +28,38 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define MANIFEST ".draftmill-manifest"
+
+enum { CONTENT_BYTES_MAX = 64 << 20, JOBS_AT_ONCE = 1000, LIST_BYTES_MAX = 32 * JOBS_AT_ONCE };
+
+/* What an export has written to a file. */
+struct origin {
+	struct str sha;		/* in hex */
+	int64_t job_no;		/* 0: no export has written the file */
+	struct str unique_name; /* identifies the id */
+};
+
+/* A file in the directory. */
+struct file_entry {
+	const char *name;
+	struct origin origin;
+	struct file_entry *next;
+};
+
 struct directory {
 	struct invocation *cmd;
 	const char *path;
 	DIR *stream;
 	int fd;
+	int manifest_fd; /* -1 until a line is appended */
 	bool as_html;
-	void *names; /* a tsearch() tree of its files, which ignores case */
-	void *given; /* another, of the names that this export has given to outputs */
-	long long n_output;
+	bool needs_compacting;
+	struct file_entry *entries;
+	void *by_name;	      /* the same as a tsearch() tree */
+	void *by_folded_name; /* another, which ignores case */
+	long long n_output, n_removed;
+	long long n_displaced;	    /* outputs whose name was taken */
+	const char *displaced_name; /* what the first of them got */
 };
 
 static void require(const struct directory *d, bool has_succeeded, const char *name)
@@ -38,71 +70,58 @@ static void require(const struct directory *d, bool has_succeeded, const char *n
 			    name, strerror(errno));
 }
 
-static int by_name(const void *a, const void *b)
+/* ---- files ---- */
+
+static int compare_names(const void *a, const void *b)
 {
-	return strcasecmp(a, b);
+	return strcmp(((const struct file_entry *)a)->name, ((const struct file_entry *)b)->name);
 }
 
-/* Adds @name unless it is there in some letter case. Returns it as it is there. */
-static const char *claim(void **names, const char *name)
+static int compare_folded_names(const void *a, const void *b)
 {
-	char *copy = mem_must(strdup(name));
-	char *const *found = mem_must(tsearch(copy, names, by_name));
-
-	if (*found != copy)
-		free(copy);
-	return *found;
+	return strcasecmp(((const struct file_entry *)a)->name,
+			  ((const struct file_entry *)b)->name);
 }
 
-struct directory *directory_open(struct invocation *cmd, const char *path, bool as_html)
+static struct file_entry *find_entry(const struct directory *d, const char *name)
 {
-	struct directory *d = arena_alloc(cmd->a, sizeof(*d));
+	struct file_entry *const *found =
+		tfind(&(struct file_entry){.name = name}, &d->by_name, compare_names);
 
-	if (file_make_directory(path, &cmd->err) != ST_OK)
-		command_die(cmd, EXIT_IO, "--dir: %s", cmd->err.text);
-	*d = (struct directory){
-		.cmd = cmd, .path = path, .stream = opendir(path), .as_html = as_html};
-	if (!d->stream)
-		command_die(cmd, EXIT_IO, "--dir: %s: cannot be opened (%s)", path,
-			    strerror(errno));
-	d->fd = dirfd(d->stream);
-	(void)flock(d->fd, LOCK_EX); /* some network file systems cannot lock a directory */
-	for (const struct dirent *entry; (entry = readdir(d->stream));)
-		claim(&d->names, entry->d_name);
-	return d;
+	return found ? *found : NULL;
 }
 
-static bool exists(const struct directory *d, const char *name)
+static struct file_entry *add_entry(struct directory *d, const char *name)
 {
-	struct stat info;
+	struct file_entry *entry = arena_alloc(d->cmd->a, sizeof(*entry));
 
-	return fstatat(d->fd, name, &info, AT_SYMLINK_NOFOLLOW) == 0;
+	*entry = (struct file_entry){.name = arena_str(d->cmd->a, str_c(name)).p,
+				     .next = d->entries};
+	d->entries = entry;
+	mem_must(tsearch(entry, &d->by_name, compare_names));
+	mem_must(tsearch(entry, &d->by_folded_name, compare_folded_names));
+	return entry;
 }
 
-static bool has_content(const struct directory *d, struct arena *a, const char *name,
-			struct str content)
+/* Returns the content of a regular file of at most @max_bytes, and is absent for anything else. */
+static struct str read_whole(const struct directory *d, struct arena *a, const char *name,
+			     off_t max_bytes)
 {
 	const int fd = openat(d->fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	char *found = arena_alloc(a, content.n + 1);
+	struct str content = str_c(NULL);
 	struct stat info;
 
 	if (fd < 0)
-		return false;
-	const bool is_same = fstat(fd, &info) == 0 && S_ISREG(info.st_mode) &&
-			     read(fd, found, content.n + 1) == (ssize_t)content.n &&
-			     memcmp(found, content.p, content.n) == 0;
+		return content;
+	if (fstat(fd, &info) == 0 && S_ISREG(info.st_mode) && info.st_size <= max_bytes) {
+		const size_t size = (size_t)info.st_size;
+		char *bytes = arena_alloc(a, size + 1);
 
+		if (read(fd, bytes, size + 1) == (ssize_t)size)
+			content = (struct str){bytes, size};
+	}
 	(void)close(fd);
-	return is_same;
-}
-
-static const char *choose_name(struct directory *d, struct arena *a, const struct output_file *file)
-{
-	if (exists(d, file->unique_name) || tfind(file->name, &d->given, by_name) ||
-	    strcmp(claim(&d->names, file->name), file->name) != 0 ||
-	    (exists(d, file->name) && !has_content(d, a, file->name, file->content)))
-		return file->unique_name;
-	return claim(&d->given, file->name);
+	return content;
 }
 
 static void write_whole(const struct directory *d, struct arena *a, const char *name,
@@ -126,28 +145,265 @@ static void write_whole(const struct directory *d, struct arena *a, const char *
 	require(d, is_written, name);
 }
 
-void directory_add(struct directory *d, struct str output)
+static struct str sha_of(struct arena *a, struct str content)
+{
+	uint8_t sha[SHA_BYTES];
+
+	sha256(content, sha);
+	return arena_hex(a, sha, SHA_BYTES);
+}
+
+static bool file_has_sha(const struct directory *d, const char *name, struct str sha)
+{
+	struct arena *a = arena_new();
+	const struct str content = read_whole(d, a, name, CONTENT_BYTES_MAX);
+	const bool has_sha = content.p && str_eq(sha_of(a, content), sha);
+
+	arena_free(a);
+	return has_sha;
+}
+
+/* ---- the manifest ---- */
+
+static bool read_line(struct str line, struct str *name, struct origin *origin)
+{
+	struct str job_no;
+
+	return str_part(&line, " ", name) && str_part(&line, " ", &origin->sha) &&
+	       str_part(&line, " ", &job_no) && str_part(&line, " ", &origin->unique_name) &&
+	       str_to_int(job_no, 1, INT64_MAX, &origin->job_no);
+}
+
+/* Skips a line that is damaged, or whose file is gone or was never written. */
+static void read_manifest(struct directory *d)
+{
+	struct arena *a = d->cmd->a;
+	struct str rest = read_whole(d, a, MANIFEST, INT32_MAX), line, name;
+	struct origin origin;
+
+	if (!rest.p && find_entry(d, MANIFEST))
+		command_die(d->cmd, EXIT_IO, "%s/" MANIFEST ": expected a file that you may read",
+			    d->path);
+	while (str_part(&rest, "\n", &line)) {
+		if (!read_line(line, &name, &origin))
+			continue;
+		struct file_entry *entry = find_entry(d, arena_str(a, name).p);
+
+		if (entry && (!entry->origin.job_no || file_has_sha(d, entry->name, origin.sha)))
+			entry->origin = origin;
+	}
+}
+
+static void put_line(struct buf *out, const struct file_entry *entry)
+{
+	buf_printf(out, "%s %.*s %lld %.*s\n", entry->name, STR_ARG(entry->origin.sha),
+		   (long long)entry->origin.job_no, STR_ARG(entry->origin.unique_name));
+}
+
+static void append_line(struct directory *d, struct arena *a, const struct file_entry *entry)
+{
+	struct buf text = BUF(LIST_BYTES_MAX);
+
+	if (d->manifest_fd < 0) {
+		d->manifest_fd =
+			openat(d->fd, MANIFEST,
+			       O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC, DEFFILEMODE);
+		require(d, d->manifest_fd >= 0, MANIFEST);
+		buf_putc(&text, '\n'); /* a full disk may have cut the last line short */
+	}
+	put_line(&text, entry);
+	const struct str line = arena_take(a, &text);
+
+	errno = ENOSPC; /* the cause of a short write */
+	require(d, write(d->manifest_fd, line.p, line.n) == (ssize_t)line.n, MANIFEST);
+	d->needs_compacting = true;
+}
+
+static void compact_manifest(const struct directory *d)
+{
+	struct buf text = BUF(SIZE_MAX / 2);
+
+	for (const struct file_entry *entry = d->entries; entry; entry = entry->next)
+		if (entry->origin.job_no)
+			put_line(&text, entry);
+	if (text.n)
+		write_whole(d, d->cmd->a, MANIFEST, buf_view(&text));
+	else
+		require(d, unlinkat(d->fd, MANIFEST, 0) == 0, MANIFEST);
+	buf_release(&text);
+}
+
+/* ---- writing outputs ---- */
+
+struct directory *directory_open(struct invocation *cmd, const char *path, bool as_html)
+{
+	struct directory *d = arena_alloc(cmd->a, sizeof(*d));
+
+	if (file_make_directory(path, &cmd->err) != ST_OK)
+		command_die(cmd, EXIT_IO, "--dir: %s", cmd->err.text);
+	*d = (struct directory){.cmd = cmd,
+				.path = path,
+				.stream = opendir(path),
+				.manifest_fd = -1,
+				.as_html = as_html};
+	if (!d->stream)
+		command_die(cmd, EXIT_IO, "--dir: %s: cannot be opened (%s)", path,
+			    strerror(errno));
+	d->fd = dirfd(d->stream);
+	(void)flock(d->fd, LOCK_EX); /* some network file systems cannot lock a directory */
+	for (const struct dirent *found; (found = readdir(d->stream));)
+		add_entry(d, found->d_name);
+	read_manifest(d);
+	return d;
+}
+
+static struct output_file file_of(const struct directory *d, struct arena *a, struct str output)
 {
 	struct json *json;
 
 	if (json_read_exact(output, &json, &d->cmd->err) != JSON_OK)
 		command_die(d->cmd, EXIT_DATA, "cannot read an output: %s", d->cmd->err.text);
-	struct arena *a = arena_new();
 	const struct output_file file = output_file_of(a, json, d->as_html);
-	const char *name = choose_name(d, a, &file);
 
 	json_free(json);
-	if (!has_content(d, a, name, file.content))
-		write_whole(d, a, name, file.content);
+	return file;
+}
+
+/* Recognizes a file without the manifest, which a copy may have lost and 0.4.0 did not write. */
+static bool has_earlier_output(const struct directory *d, struct arena *a, const char *name,
+			       int64_t job_no)
+{
+	const struct pg_rows *rows =
+		command_loop_rows(d->cmd, SQL(export_earlier_files), arena_int(a, job_no).p);
+
+	for (int i = 0; i < pg_n(rows); i++)
+		if (file_has_sha(d, name, sha_of(a, file_of(d, a, pg_text(rows, i, 0)).content)))
+			return true;
+	return false;
+}
+
+/* Whether the file @name is missing, or belongs to the id of the output @wanted. */
+static bool may_write(const struct directory *d, struct arena *a, const char *name,
+		      const struct origin *wanted)
+{
+	const struct file_entry *entry = find_entry(d, name);
+
+	if (!entry)
+		return !tfind(&(struct file_entry){.name = name}, &d->by_folded_name,
+			      compare_folded_names);
+	if (entry->origin.job_no && file_has_sha(d, name, entry->origin.sha))
+		return str_eq(entry->origin.unique_name, wanted->unique_name);
+	return file_has_sha(d, name, wanted->sha) || has_earlier_output(d, a, name, wanted->job_no);
+}
+
+void directory_add(struct directory *d, int64_t job_no, struct str output)
+{
+	struct arena *a = arena_new();
+	const struct output_file file = file_of(d, a, output);
+	const struct origin origin = {sha_of(d->cmd->a, file.content), job_no,
+				      arena_str(d->cmd->a, str_c(file.unique_name))};
+	struct file_entry *entry = find_entry(d, file.unique_name);
+
+	if (!entry && !may_write(d, a, file.name, &origin)) {
+		entry = add_entry(d, file.unique_name);
+		if (d->n_displaced++ == 0)
+			d->displaced_name = entry->name;
+	}
+	if (!entry)
+		entry = find_entry(d, file.name);
+	if (!entry)
+		entry = add_entry(d, file.name);
+
+	if (entry->origin.job_no != job_no || !str_eq(entry->origin.sha, origin.sha)) {
+		entry->origin = origin;
+		append_line(d, a, entry);
+	}
+	if (!file_has_sha(d, entry->name, origin.sha))
+		write_whole(d, a, entry->name, file.content);
 	d->n_output++;
 	arena_free(a);
 }
 
+/* ---- removing outputs ---- */
+
+static void remove_file(struct directory *d, struct file_entry *entry)
+{
+	if (file_has_sha(d, entry->name, entry->origin.sha)) {
+		require(d, unlinkat(d->fd, entry->name, 0) == 0, entry->name);
+		d->n_removed++;
+	} else {
+		progress_clear(&d->cmd->progress);
+		fprintf(stderr,
+			"warning: the output in %s/%s was withdrawn or erased, but the file "
+			"stays because someone has changed it\n",
+			d->path, entry->name);
+	}
+	entry->origin.job_no = 0;
+	d->needs_compacting = true;
+}
+
+static void remove_if_withdrawn(struct directory *d, struct file_entry *const *entry, int n)
+{
+	struct buf list = BUF(LIST_BYTES_MAX);
+	struct arena *a = arena_new();
+
+	for (int i = 0; i < n; i++)
+		buf_printf(&list, "%c%lld", i ? ',' : '{', (long long)entry[i]->origin.job_no);
+	buf_putc(&list, '}');
+	const struct pg_rows *rows =
+		command_loop_rows(d->cmd, SQL(export_withdrawn_files), arena_take(a, &list).p);
+
+	for (int i = 0; i < pg_n(rows); i++)
+		remove_file(d, entry[pg_int(rows, i, 0)]);
+	arena_free(a);
+}
+
+/* Checks every file, because a withdrawal belongs to no batch or period of the export. */
+static void remove_withdrawn(struct directory *d)
+{
+	struct file_entry *chunk[JOBS_AT_ONCE];
+	long long n_checked = 0;
+	int n = 0;
+
+	for (struct file_entry *entry = d->entries; entry; entry = entry->next) {
+		if (entry->origin.job_no)
+			chunk[n++] = entry;
+		if (n < JOBS_AT_ONCE)
+			continue;
+		remove_if_withdrawn(d, chunk, n);
+		n_checked += n;
+		n = 0;
+		progress_show(&d->cmd->progress, 0, 0, "%lld files checked", n_checked);
+	}
+	if (n)
+		remove_if_withdrawn(d, chunk, n);
+	progress_clear(&d->cmd->progress);
+}
+
+static void keep_node(void *node)
+{
+	/* It belongs to the command's arena, not to the tree. */
+}
+
 long long directory_close(struct directory *d)
 {
+	remove_withdrawn(d);
+	if (d->manifest_fd >= 0)
+		(void)close(d->manifest_fd);
+	if (d->needs_compacting)
+		compact_manifest(d);
 	require(d, fsync(d->fd) == 0 || errno == EINVAL, "");
 	(void)closedir(d->stream);
-	tdestroy(d->names, free);
-	tdestroy(d->given, free);
+	tdestroy(d->by_name, keep_node);
+	tdestroy(d->by_folded_name, keep_node);
+
+	if (d->n_displaced)
+		fprintf(stderr,
+			"Gave %lld output%s a longer name, such as %s, because the plain one "
+			"is taken.\n",
+			d->n_displaced, plural(d->n_displaced), d->displaced_name);
+	if (d->n_removed)
+		fprintf(stderr, "Removed %lld file%s whose output was withdrawn or erased.\n",
+			d->n_removed, plural(d->n_removed));
 	return d->n_output;
 }

@@ -11,8 +11,9 @@ struct directory;
 /* Creates the directory if necessary, and waits for other exports to it. */
 struct directory *directory_open(struct invocation *, const char *path, bool as_html);
 /* Writes the file of an output, which is JSON as admin/output_file.h describes it. */
-void directory_add(struct directory *, struct str output);
-/* Makes the files durable. Returns how many outputs were added. */
+void directory_add(struct directory *, int64_t job_no, struct str output);
+/* Removes the files of withdrawn and erased outputs, and makes all changes durable. Call it in the
+ * export's transaction. Returns how many outputs were added. */
 long long directory_close(struct directory *);
 
 #endif
