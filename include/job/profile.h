@@ -37,7 +37,7 @@ enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES, CRITIQUE_TEXT };
 enum events { EVENTS_OUTCOME, EVENTS_DRAFTS };
 
 /* An id gets one output ever, or one in each batch. */
-enum once_per { ONCE_PER_CAMPAIGN, ONCE_PER_BATCH };
+enum once_per { ONCE_PER_CAMPAIGN, ONCE_PER_BATCH, ONCE_PER_CHANGE };
 
 /* NULL-terminated lists of the names of the enum values. */
 extern const char *const role_names[], *const stakes_names[], *const want_names[];

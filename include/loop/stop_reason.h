@@ -52,8 +52,8 @@
 	  "a person scored the held output 1 or 2 in a spot check", \
 	  "抜き取り検査で、保留中の出力に 1 または 2 の評価が付きました") \
 	X(sent_to_review, escalated, \
-	  "a person sent the output to review, or rejected or withdrew an earlier revision", \
-	  "担当者がレビューに回したか、以前の版を却下または取り下げました") \
+	  "a person sent it to review, or edited, rejected or withdrew an earlier revision", \
+	  "担当者がレビューに回したか、以前の版を編集、却下または取り下げました") \
 	X(needs_approval, escalated, \
 	  "a person approved or edited an earlier version, but no approval covers this one", \
 	  "以前の内容は人が承認または編集しましたが、現在の内容は承認されていません") \

@@ -4,12 +4,16 @@
 -- Selects the newest job (the last round) of each revision. `is_live` means that there is something
 -- to withdraw, which is true in two cases:
 --   * the job may still be released;
---   * the job has been released, and its email, if any, was not canceled.
+--   * the job has been released, and its email, if any, was not canceled. Under
+--     `once_per: change`, it must also be the id's current output.
 select job.job_no, job.source, job.id, job.revision, job.batch,
 	coalesce(status.state, 'replaced') as state,
 	case
 		when status.state = 'released'
 			then draftmill.email_fate(job.job_no) is distinct from 'canceled'
+				and (exists (select from draftmill.v_latest_release
+						where job_no = job.job_no offset 0)
+					or not draftmill.follows_changes(job.profile))
 		when status.state in ('running', 'needs_review', 'held') then exists (
 			select from draftmill.revisions_of(
 				array[draftmill.delivery_key(job.source, job.id, 0)]) own

@@ -118,25 +118,34 @@ static void ask_id(struct init *init)
 	}
 }
 
-/* The default is the answer that cannot write to anyone twice. */
+/* For emails, the default is the answer that cannot write to anyone twice. */
 static void ask_once_per(struct init *init)
 {
-	const struct str text = arena_printf(
-		init->a, "Does an id get one %s ever, or one in each batch, such as monthly?",
-		kind_of(init));
-	const struct question question = {"once-per", text.p, "ever", .is_assumed = true};
+	const struct question of_emails = {
+		"once-per", "Does an id get one email ever, or one in each batch, such as monthly?",
+		"ever", .is_assumed = true};
+	const struct question of_documents = {
+		"once-per",
+		"Does an id get a new document after each change, one in each batch, or one ever?",
+		"change", .is_assumed = true};
+	const struct question *question = init->is_email ? &of_emails : &of_documents;
 
 	for (;;) {
-		const struct str answer = ask(init, &question);
+		const struct str answer = ask(init, question);
 
 		if (answer_is(answer, "batch") || answer_is(answer, "monthly") ||
 		    (answer.n > 1 && answer_is(answer, "each batch"))) {
 			init->once_per = ONCE_PER_BATCH;
 			return;
 		}
+		if (!init->is_email && answer_is(answer, "change")) {
+			init->once_per = ONCE_PER_CHANGE;
+			return;
+		}
 		if (answer_is(answer, "ever") || answer_is(answer, "campaign"))
 			return;
-		ask_reject(init, &question, "expected ever or batch");
+		ask_reject(init, question, "expected %sever or batch",
+			   init->is_email ? "" : "change, ");
 	}
 }
 
@@ -577,7 +586,7 @@ static const struct option options[] = {
 	{"kind", "KIND", "emails (the default) or documents"},
 	{"task", "TEXT", "what each one should say"},
 	{"id", "COLUMNS", "what identifies one, so that it is written once"},
-	{"once-per", "WHAT", "campaign (the default), or batch for one in each batch"},
+	{"once-per", "WHAT", "campaign (for emails), change (for documents) or batch"},
 	{"keep", "COLUMN=VALUES", "which rows to keep, or all; may be repeated"},
 	{"to", "COLUMN", "the address of an email's recipient"},
 	{"signature", "TEXT", "how an email ends, with \\n between lines (default: none)"},

@@ -54,7 +54,7 @@ struct str job_line_source(struct arena *a, const struct profile *profile, struc
 {
 	const struct str name = profile->campaign.p ? profile->campaign : source;
 
-	if (profile->once_per == ONCE_PER_CAMPAIGN)
+	if (profile->once_per != ONCE_PER_BATCH)
 		return name;
 	batch = job_line_corrected_batch(batch);
 	return arena_printf(a, "%.*s/%.*s", STR_ARG(name.p ? name : STR_OF("")),

@@ -25,7 +25,7 @@ enum { NAME_BYTES_MAX = 40, HOLIDAYS_MAX = 1000 };
 /* In the order of their enums. */
 static const char *const mode_names[] = {"oneshot", "repair", "critic_refiner", "reflect", NULL};
 static const char *const critique_names[] = {"json", "plain_issues", "text", NULL};
-static const char *const once_per_names[] = {"campaign", "batch", NULL};
+static const char *const once_per_names[] = {"campaign", "batch", "change", NULL};
 static const char *const events_names[] = {"outcome", "drafts", NULL};
 
 static const struct field_type as_stakes_rule, as_tool, as_arm, as_language, as_holiday;
@@ -202,7 +202,8 @@ const struct field_row profile_rows[] = {
 	 "unset, they are shared with all other profiles that have none.",
 	 PROFILE(campaign), .max = PROFILE_NAME_BYTES_MAX},
 	{"once_per", &as_added_choice,
-	 "Whether an id gets one output ever, or one in each batch, as for a monthly statement.",
+	 "Whether an id gets one output ever (`campaign`), one in each batch, as for a monthly "
+"statement, or a new one whenever its row changes, as for a product description.",
 	 PROFILE(once_per), .choices = once_per_names, .fallback = "campaign"},
 	{"input", &as_input,
 	 "How to read an export. With this key, only the columns that the profile names are read.",

@@ -181,6 +181,11 @@ bool profile_check_rules(struct field_reader *r, const struct node *root, const 
 		field_reject(r, root, "campaign",
 			     "is stored as the source of each job, so it cannot be used with "
 			     "input.source; remove one of the two keys");
+	if (p->once_per == ONCE_PER_CHANGE && p->send)
+		field_reject(
+			r, root, "once_per",
+			"`change` cannot be used with `send`, because every corrected row would "
+			"get another email; use `campaign` or `batch`");
 	if (p->score_max != 10 && p->score_max != 100)
 		field_reject(r, root, "score_max", "%d is not valid; expected one of: 10, 100",
 			     (int)p->score_max);

@@ -43,7 +43,8 @@ enum { ROUTINES_VERSION = 5 };
 	X(migrations, 0031_requests) \
 	X(migrations, 0032_rerun_by_reason) \
 	X(migrations, 0033_rejected_reason) \
-	X(migrations, 0034_critic_figures)
+	X(migrations, 0034_critic_figures) \
+	X(migrations, 0035_changed_rows)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \

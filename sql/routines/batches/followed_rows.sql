@@ -81,7 +81,8 @@ begin
 	return (select case action when 'cancel' then 'canceled' when 'later' then action
 			else 'ignored' end
 		from apply_rows(array[row(identity, 'deleted', null, null, false, false, null, true,
-			null, null, null)::input_row], false, 'mapping ' || e.mapping, false));
+			null, null, null, null)::input_row],
+			false, 'mapping ' || e.mapping, false));
 end $$;
 
 -- After lost commits, it may be unknown whether a job was released. If the job's source row then
@@ -156,13 +157,14 @@ begin
 	if r.first_key is not null and r.first_key is distinct from identity then
 		inputs := inputs || row(r.first_key, case e.kind when 'valid' then 'deleted'
 			else e.kind end, null, null, false, false, null, true, null,
-			null, null)::input_row;
+			null, null, null)::input_row;
 	end if;
 	if identity is not null then
 		daily := daily_batch(e.mapping, e.day_budget, e.holds);
 		inputs := inputs || row(identity, 'valid', e.sha, daily.name, daily.is_held,
-			daily.budget is not null, null, e.has_time, null, e.recipients,
-			null)::input_row;
+			daily.budget is not null, null, e.has_time, null, e.recipients, null,
+			(select once_per = 'change' from campaigns_of(array[e.profile_sha]))
+		)::input_row;
 	end if;
 
 	result.action := 'unchanged';

@@ -2,6 +2,9 @@
 -- later revisions of its id go to review, until one is approved or a person asks for a new output
 -- with `submit --again`. If that output is canceled, the rejection applies again.
 --
+-- Under `once_per: change`, a new output takes the place of the last one. An edit of that one
+-- therefore counts as a rejection too, so that a model's text never silently replaces a person's.
+--
 -- A revision that reuses an earlier text inherits the rejection along with the text; see
 -- kept_texts.sql. For a revision written from scratch, rejection_to_keep() looks the rejection up.
 
@@ -28,6 +31,29 @@ language sql stable as $$
 	limit 1
 $$;
 
+-- Returns who edited the released output of job @number, if its profile has `once_per: change`.
+create or replace function protected_edit(number bigint)
+returns table (action text, actor text, login text, note text, at timestamptz)
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+begin
+	select reviewer, login, decision.at into actor, login, at
+	from rounds_of(array[number]) round_no
+	cross join lateral (select (decided).* from final_text(round_no) offset 0) decision
+	where verdict = 'edit'
+	order by decision.at desc;
+	if not found then
+		select editor, editor_login, (select at from job where job_no = edit_no)
+		into actor, login, at
+		from last_edit(number);
+	end if;
+	if found and follows_changes((select profile from job where job_no = number)) then
+		action := 'edited';
+		actor := coalesce(actor, 'unknown'); -- `prune` has dropped the job with the edit
+		return next;
+	end if;
+end $$;
+
 -- After a person rejects or withdraws a job, later revisions of its id need a review. Returns the
 -- rejection or withdrawal that has this effect on @new_revision, if any. The effect ends when a
 -- later revision is released, or when someone runs `submit --again`.
@@ -51,7 +77,12 @@ begin
 		exit when earlier.revision < requested;
 		return query select earlier.job_no, earlier.revision, *
 			from rejection_of(earlier.job_no, earlier.key);
-		exit when found or exists (select from release where job_no = earlier.job_no);
+		exit when found;
+		if exists (select from release where job_no = earlier.job_no) then
+			return query select earlier.job_no, earlier.revision, *
+				from protected_edit(earlier.job_no);
+			exit;
+		end if;
 		if exists (select from cancellation
 			where job_no = earlier.job_no or key = earlier.key)
 		then
@@ -61,10 +92,11 @@ begin
 end $$;
 
 -- If a new revision needs a review because an earlier one was rejected, returns who rejected it and
--- why. The JSON has the format of current_text().
+-- why. The JSON has the format of current_text(). `seen_no` makes the review page show an edit.
 create or replace function rejection_to_keep(identity uuid, new_revision bigint) returns json
 language sql stable
-return (select json_build_object('from_no', job_no::text, 'sent_by', actor, 'note', note)
+return (select json_build_object('from_no', job_no::text, 'sent_by', actor, 'note', note,
+		'seen_no', case action when 'edited' then job_no::text end)
 	from standing_rejection(identity, new_revision));
 
 -- For display: if job @number is in review because an earlier revision was rejected, describes that
@@ -72,7 +104,7 @@ return (select json_build_object('from_no', job_no::text, 'sent_by', actor, 'not
 create or replace function earlier_rejection(number bigint) returns json
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select json_build_object('job_no', r.job_no::text, 'revision', r.revision, 'action', action,
-		'is_withdrawal', action = 'withdrawn', 'by', actor, 'login', login, 'at', at)
+		'by', actor, 'login', login, 'at', at)
 	from job_key own, standing_rejection(own.first_key, own.revision) r
 	where own.job_no = number
 		and actor = (select kept::json ->> 'sent_by' from job where job_no = number)

@@ -1,6 +1,7 @@
 -- Decides whether an input row, from a file or a Kafka topic, creates, replaces or cancels a job.
 -- Until an id's output is released, the newest data wins. After that, the id gets another output
--- only if a person asks. plan_rows() applies the rules, and apply_rows() does so under locks.
+-- only if a person asks, or if its row changes under `once_per: change`. plan_rows() applies the
+-- rules, and apply_rows() does so under locks.
 --
 -- A job is replaced by adding its next revision to expected_job, and canceled by an insert into
 -- `cancellation`. Both happen under the job's lock. Every path to a release checks for both under
@@ -18,6 +19,7 @@
 --   revision    Null, unless the row is a job message that names its revision.
 --   recipients  The addresses of its email, if it has one.
 --   asks_again  A person asks for a new output for this row, as with `submit --again`.
+--   follows_changes  Its profile has `once_per: change`.
 
 -- ---- the facts ----
 
@@ -143,6 +145,18 @@ return case
 		and (is_changed or ((input).asks_again and batch_is_held))
 end;
 
+-- Whether `once_per: change` gives an input row a new job, although its current one is settled.
+create or replace function needs_update(input input_row, job_state text, job_profile text,
+	is_changed boolean)
+returns boolean language sql immutable
+return (input).follows_changes
+	and is_changed
+	and job_state <> 'expired'
+	-- A row that names its revision is newer only if that number is higher.
+	and (input).revision is null
+	-- Two unrelated profiles with the same ids would otherwise take turns every night.
+	and ((input).profile <> job_profile) is not true;
+
 -- Returns the action to take for an input row, given the current job of its id. @is_asked_for means
 -- that a person wants another output although that job is settled.
 --   write    Create a job.
@@ -164,6 +178,7 @@ return case
 	when job_state = 'pending' then
 		case when is_changed then 'replace' else 'keep' end
 	when job_state is null or is_asked_for then 'write'
+	when needs_update(input, job_state, job_profile, is_changed) then 'write'
 	else 'skip'
 end;
 
@@ -375,11 +390,13 @@ begin
 		where p.action = 'cancel' having count(*) > 0;
 
 	-- An earlier rejection normally forces a new revision into review. Record the revisions
-	-- that are exempt because a person asked for them, as with `submit --again`.
+	-- that are exempt because a person asked for them, as with `submit --again`. Under
+	-- `once_per: change`, none is, because rewriting a catalog must not undo people's work.
 	insert into rewrite_request
 		select r.first_key, p.revision, p.batch
 		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
 		where p.action = 'write' and (again or r.asks_again)
+			and r.follows_changes is not true
 			and rejection_to_keep(r.first_key, p.revision) is not null
 		on conflict do nothing;
 	return query select * from unnest(plans);

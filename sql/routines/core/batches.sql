@@ -162,8 +162,8 @@ begin
 		insert into batch_sample values (name, version, '{}') on conflict do nothing;
 		update batch_sample set jobs = array(select job_no from outcome o
 				where job_no = any(jobs || sample) and stakes_rule is null
-					and stop_reason not in
-						('canceled', 'superseded', 'expired', 'referred')
+					and stop_reason not in ('canceled', 'superseded', 'expired',
+						'referred', 'sent_to_review')
 					and cancellation_reason(last_round(job_no)) is null
 					and (select true from replacement x
 						where x.job_no = o.job_no) is null

@@ -26,6 +26,15 @@ returns table (profile_sha bytea, campaign text, once_per text) language sql sta
 	where profile_sha = any(versions)
 $$;
 
+-- Whether the profile named @of_profile has `once_per: change`. Any of its versions counts, so that
+-- the outputs from before that setting are treated like the later ones.
+create or replace function follows_changes(of_profile text) returns boolean
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return exists (select from profile
+		where name = of_profile and body::json ->> 'once_per' = 'change');
+end $$;
+
 -- Whether @source is the default namespace for job ids in any profile version. This has to parse
 -- the JSON of every stored profile version.
 create or replace function is_campaign_source(source text) returns boolean
@@ -97,3 +106,4 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine keeping_empty_source to draftmill_worker, draftmill_operator;
+grant execute on routine follows_changes to draftmill_worker, draftmill_operator, draftmill_reader;

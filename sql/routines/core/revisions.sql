@@ -238,6 +238,11 @@ begin
 				local_day(at)) as submission_day
 			from job where job_no = known.job_no and known.round = 0
 			union all
+			-- If `prune` has dropped the job, go by the day on which it was stored.
+			select null, local_day(job_time(known.job_no))
+			where known.job_no is not null
+				and not exists (select from job where job_no = known.job_no)
+			union all
 			select batch, submission_day from expected_job where key = known.key
 			union all
 			select batch, submission_day from cancellation where key = known.key

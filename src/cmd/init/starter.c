@@ -449,6 +449,9 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 	if (init->once_per == ONCE_PER_BATCH)
 		buf_printf(&out, "once_per: batch  # an id gets one %s in each batch\n",
 			   kind_of(init));
+	else if (init->once_per == ONCE_PER_CHANGE)
+		buf_puts(&out,
+			 "once_per: change  # an id gets a new document when its row changes\n");
 	else
 		buf_printf(&out, "once_per: campaign  # an id gets one %s ever\n", kind_of(init));
 	put_input(init, &out);

@@ -100,6 +100,11 @@ void notices_add_new(struct submit *s, const struct job_line *line)
 
 /* ---- what has changed ---- */
 
+static bool change_is_paid_for(const struct item *item)
+{
+	return item->action == ACTION_replace || item_is_update(item);
+}
+
 static struct str normal_json(struct arena *a, const struct json *value)
 {
 	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
@@ -140,7 +145,7 @@ static void compare(const struct chunk *chunk, struct item *item, struct str nam
 
 	if (str_eq(was, is))
 		return;
-	if (item->action == ACTION_replace)
+	if (change_is_paid_for(item))
 		count_change(chunk->submit, column);
 	item->detail = arena_printf(chunk->submit->arena, "%s%.*s: %.*s → %.*s\n",
 				    item->detail ? item->detail : "", STR_ARG(column),
@@ -162,7 +167,7 @@ static void compare_messages(struct submit *s, const struct chunk *chunk, struct
 		const struct json *before = json_get(old.body, "variables"),
 				  *after = json_get(new.body, "variables");
 
-		s->notices.n_compared += item->action == ACTION_replace;
+		s->notices.n_compared += change_is_paid_for(item);
 		for (const char *const *key = members; *key; key++)
 			compare(chunk, item, str_c(*key), false, old.body, new.body);
 		for (size_t i = 0; after && json_member(after, i, &name, &value); i++)
@@ -185,7 +190,7 @@ void notices_add_changes(struct submit *s, const struct chunk *chunk)
 	for (int i = 0; i < chunk->n; i++) {
 		const struct item *item = chunk->item[i];
 		const bool is_wanted =
-			s->config->preview ? item->is_changed : item->action == ACTION_replace;
+			s->config->preview ? item->is_changed : change_is_paid_for(item);
 		const bool is_compared = is_wanted && item->job_no != ROW_NULL;
 
 		buf_printf(&numbers, "%c%lld", i ? ',' : '{',

@@ -137,7 +137,7 @@ static void find_sources(struct submit *s, struct arena *a, struct item *const *
 		json_put_int(&o, "job_no", i);
 		rows_put_key(&o, "first_key", item[i]->first_key);
 		rows_put_key(&o, "sourceless_key", item[i]->sourceless_key);
-		if (item[i]->profile->once_per == ONCE_PER_CAMPAIGN) /* or equal rows are new */
+		if (item[i]->profile->once_per != ONCE_PER_BATCH) /* or equal rows are new */
 			rows_put_sha(&o, "sha", item[i]->sha);
 		json_close(&o, '}');
 	}
@@ -165,6 +165,8 @@ static void put_row(const struct submit *s, struct json_out *o, const struct ite
 		json_put_bool(o, "has_time", item->has_time);
 		if (item->asks_again)
 			json_put_bool(o, "asks_again", true);
+		if (item_follows_changes(item))
+			json_put_bool(o, "follows_changes", true);
 		if (item->profile->send)
 			json_put_optional(o, "recipients", str_c(item->recipients));
 	}

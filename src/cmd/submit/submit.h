@@ -85,6 +85,7 @@ struct forecast {
 #define TALLIES(X)                                                                                 \
 	X(new)                                                                                     \
 	X(replacing)                                                                               \
+	X(updated) /* see item_is_update() */                                                      \
 	X(again)                                                                                   \
 	X(unchanged) /* and pending */                                                             \
 	X(released)                                                                                \
@@ -99,6 +100,8 @@ struct forecast {
 	X(filtered)                                                                                \
 	X(invalid)                                                                                 \
 	X(changed)	      /* and skipped */                                                    \
+	X(outdated)	      /* those of them that `once_per: change` would suit */               \
+	X(up_to_date)	      /* it is skipped under `once_per: change`, as intended */            \
 	X(filtered_in_groups) /* rows whose group still became a job */                            \
 	X(released_email_failed)                                                                   \
 	X(filtered_email_unsent)                                                                   \
@@ -137,7 +140,7 @@ struct submit_counts {
 	int64_t n_sent, n_undelivered; /* new jobs */
 	int64_t n_unread;	       /* files that could not be read completely */
 	struct str other_profile;      /* it has the jobs of some skipped rows; may be absent */
-	struct str changed_column;     /* in most of the replaced rows; may be absent */
+	struct str changed_column;     /* in most replaced or updated rows; may be absent */
 	struct str replacement_batch;  /* one in which some stay, if not the submitted one */
 	struct str filtered_by;	       /* see jobfile_filtered_by() */
 	struct str declined_id[DECLINED_NAMED_MAX]; /* the first of declined_last_time */
@@ -244,6 +247,18 @@ static inline bool item_is_new_job(const struct item *item)
 	return item->action >= ACTION_write;
 }
 
+static inline bool item_follows_changes(const struct item *item)
+{
+	return item->profile->once_per == ONCE_PER_CHANGE;
+}
+
+/* Whether it gets a new output under `once_per: change`, because it differs from a settled job. */
+static inline bool item_is_update(const struct item *item)
+{
+	return item_follows_changes(item) && item->action == ACTION_write && item->is_changed &&
+	       item->job_state > JOB_pending;
+}
+
 /* Whether its id has given the recipient an output. */
 static inline bool item_has_output(const struct item *item)
 {
@@ -275,7 +290,7 @@ struct notices {
 	bool has_more_ignored;
 	struct skip_notice *skips; /* those printed so far */
 	struct changed_column *changes;
-	int64_t n_compared; /* replaced rows whose changes are counted there */
+	int64_t n_compared; /* rows whose changes are counted there */
 };
 
 struct submit {

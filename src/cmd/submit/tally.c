@@ -35,6 +35,8 @@ void tally_add(struct submit *s, enum tally tally, const struct item *item)
 /* An output in each batch is what `once_per: batch` asks for, unless the file is an old one. */
 static bool is_second(const struct submit *s, const struct item *item)
 {
+	if (item_is_update(item))
+		return false;
 	return item_has_output(item) || (item->has_other_output && s->repeats_mailing);
 }
 
@@ -47,8 +49,11 @@ static void count_skipped(struct submit *s, const struct item *item)
 	n[TALLY_needs_again] += item->needs_again;
 	n[TALLY_needs_again_released] += item->needs_again && is_second(s, item);
 	n[TALLY_released_email_failed] += item->has_unsent_email;
+	n[TALLY_up_to_date] += item_follows_changes(item) && !item->is_changed;
 	if (!item->is_changed)
 		return;
+	n[TALLY_outdated] += item->job_state == JOB_released && !item->has_revision &&
+			     item->profile->once_per == ONCE_PER_CAMPAIGN && !item->profile->send;
 	if (item->job_state == JOB_released)
 		tally_add(s, TALLY_released_changed, item);
 	if (n[TALLY_changed]++ >= CHANGED_NAMED_MAX)
@@ -68,6 +73,8 @@ static void count_valid(struct submit *s, const struct item *item)
 		tally_add(s, TALLY_unchanged, item);
 	else if (item->action == ACTION_replace)
 		tally_add(s, TALLY_replacing, item);
+	else if (item_is_update(item))
+		tally_add(s, TALLY_updated, item);
 	else
 		tally_add(s, item->job_state > JOB_pending ? TALLY_again : TALLY_new, item);
 	if (s->config->is_dry_run && item->action != ACTION_skip)
@@ -242,16 +249,18 @@ static void put_recipients(const struct json *counts, bool is_forecast, struct t
 
 static void put_advice(const struct json *counts, struct terminal *term)
 {
-	const int64_t n_replacing = member_int(counts, "replacing");
+	const int64_t n_changed = member_int(counts, "replacing") + member_int(counts, "updated");
+	const int64_t n_unchanged =
+		member_int(counts, "unchanged") + member_int(counts, "up_to_date");
 
 	terminal_fill(term, counts, "[Replacements stay in batch {replacement_batch}.\n]");
-	if (n_replacing)
+	if (n_changed)
 		terminal_fill(
 			term, counts,
-			n_replacing > 1 && n_replacing > member_int(counts, "unchanged")
-				? "[Most replaced rows have a new \"{changed_column}\". If "
+			n_changed > 1 && n_changed > n_unchanged
+				? "[Most changed rows have a new \"{changed_column}\". If "
 				  "that changes in every export, each one is paid for again.\n]"
-				: "[Most replaced rows have a new \"{changed_column}\".\n]");
+				: "[Most changed rows have a new \"{changed_column}\".\n]");
 	terminal_fill(term, counts,
 		      "[Some rows are skipped because the profile {other_profile} wrote them. If "
 		      "this is another mailing, give this profile a `campaign` of its own.\n]");
@@ -261,15 +270,20 @@ static void put_advice(const struct json *counts, struct terminal *term)
 	terminal_fill(term, counts,
 		      "[Filtered out, but the email is queued or can be retried: "
 		      "{filtered_email_unsent,#row}.\n]");
-	if (member_int(counts, "needs_again") && !member_int(counts, "new") && !n_replacing &&
-	    !member_int(counts, "again") && !member_int(counts, "not_again"))
-		terminal_printf(term, "To write to the same people again, add --again.\n");
+	if (member_int(counts, "outdated"))
+		terminal_printf(term, "To write a new output whenever a row changes, set "
+				      "`once_per: change` in the profile.\n");
+	else if (member_int(counts, "needs_again") && !member_int(counts, "up_to_date") &&
+		 !member_int(counts, "new") && !n_changed && !member_int(counts, "again") &&
+		 !member_int(counts, "not_again"))
+		terminal_printf(term, "To write the same rows again, add --again.\n");
 }
 
 void tally_put_text(const struct json *counts, bool is_forecast, struct terminal *term)
 {
 	const struct part rows[] = {
 		{"new", "new"},
+		{"updated", "changed"},
 		{"replacing", member_int(counts, "replacing") == 1 ? "replaces a pending output"
 								   : "replace a pending output"},
 		{"again", "written again[ ({again_email_failed,} whose email failed)]"},

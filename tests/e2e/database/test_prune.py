@@ -197,6 +197,8 @@ def drop_the_month_while_a_reader_delays_it(stack, records):
     assert totals(stack) == before
     golden(lines_with(stack.draftmill("verify", "--results").stdout, "draftmill_privacy"))
     stack.draftmill("verify", "--month", MONTH)
+    is_later = "SELECT draftmill.has_later_job(draftmill.delivery_key('', 'withdrawn', 0), %s)"
+    assert [stack.sql(is_later, [f"{MONTH}-{day}"])[0][0] for day in (13, 16)] == [True, False]
     stack.draftmill("show", "--full", "review")  # its first round is gone
     ((number,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'review'")
     with WebUI(stack, operators=["Ana"]) as ui:

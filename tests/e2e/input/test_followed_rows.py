@@ -581,3 +581,15 @@ def test_random_nights_agree_with_a_model(stack, table):
         assert release(table) == sorted(sent.items()), f"night {night}, {fault}"
     assert sent
     verify.everything(stack, lost=True)
+
+
+def test_once_per_change_follows_a_row_after_its_release(stack, table):
+    replace_in(stack.profile, "\ntask:", "\nonce_per: change\ntask:")
+    stack.start_worker()
+    table.make_overdue(1, 2)
+    table.settle()
+    release(table)
+    table.update(1, amount_cents=20000)
+    table.update(2)
+    table.settle()
+    assert release(table) == [email(1), email(1, 200), email(2)]
