@@ -220,6 +220,8 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	if (is_report(prompt)) {
 		if (find_claim(prompt))
 			add_issue(issues, "source", advice[find_claim(prompt)], CLAIM_ADVICE, 4);
+	} else if (is_product(prompt)) {
+		/* A description has no defects. */
 	} else if (c->reminder) {
 		if (ending == E_REPROACH)
 			add_issue(issues, "tone", c->reminder->ending[ending], REPROACH_ADVICE, 4);
@@ -444,6 +446,8 @@ static const char *read_job(const struct sim_request *q, struct sim_job *c)
 	char *name = q->echoes ? strdup("echo") : line_value(q->user, "scenario");
 	int scenario = 0;
 
+	if (!name && is_product(q->user))
+		name = strdup("clean");
 	c->role = OTHER;
 	c->language = ENGLISH;
 	for (size_t i = 0; i < sizeof first_lines / sizeof *first_lines; i++)
@@ -589,6 +593,10 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 		if (is_report(q->user)) {
 			parts = parts_of(c, f,
 					 write_report(c, first_ending(c->scenario) != E_POLITE));
+			break;
+		}
+		if (is_product(q->user)) {
+			parts = parts_of(c, f, write_description(q->user));
 			break;
 		}
 		text = c->reminder ? write_reminder(c, first_ending(c->scenario))

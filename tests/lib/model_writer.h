@@ -1,6 +1,6 @@
 /*
  * tests/lib/model_writer.h - the simulated generator, which reads the job from the prompt and
- * writes a letter or an email. Only model_script.h includes it.
+ * writes a letter, an email or a product description. Only model_script.h includes it.
  */
 #ifndef MODEL_WRITER_H
 #define MODEL_WRITER_H
@@ -199,6 +199,26 @@ static void put_email(const struct sim_job *c, FILE *out, enum flaw flaw)
 	if (c->scenario == STUBBORN) /* an issue for the critique after the second refinement */
 		put_sentence(c, out, F_PEDANTIC + 2, flaw, gap);
 	put_sentence(c, out, F_MISSING, flaw, "\n\n");
+}
+
+/* Whether the job is one of config/examples/products. */
+static bool is_product(const char *prompt)
+{
+	return strstr(prompt, "product: ") && strstr(prompt, "material: ") &&
+	       strstr(prompt, "price: ");
+}
+
+static char *write_description(const char *prompt)
+{
+	char *product = stated_value(prompt, "product"), *price = stated_value(prompt, "price");
+	char *material = stated_value(prompt, "material"), *text;
+
+	if (asprintf(&text, "%s, made of %s. It is yours for %s.", product, material, price) < 0)
+		abort();
+	free(product);
+	free(material);
+	free(price);
+	return text;
 }
 
 static char *write_letter(const struct sim_job *c, enum flaw flaw, uint64_t seed)

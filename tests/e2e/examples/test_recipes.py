@@ -12,6 +12,7 @@ import pytest
 import yaml
 from jobs import ends, job, send, wait_ended
 from manuals import runs
+from reviews import set_undo_seconds, wait_settled
 from shell import Shell
 from stack import DRAFTMILL, PATIENCE_S, ROOT, own_config, replace_in, wait_until
 
@@ -93,17 +94,36 @@ def test_a_night_without_rows_is_done(stack):
     assert run(stack, f"{NIGHTLY} --batch quiet", SOURCE_CONNINFO=source) == 0
 
 
-@runs(MANUAL, "Scheduled backfills")
-def test_the_second_run_of_a_backfill_is_free(page, own_stack):
+@runs(
+    MANUAL,
+    "Keep a table's descriptions current",
+    "The first night",
+    "The second night",
+    "The third night",
+    "Get the current outputs",
+)
+def test_three_nights_keep_a_table_current(page, own_stack):
+    manual = pathlib.Path(ROOT, MANUAL).read_text()
+    assert pathlib.Path(ROOT, "config/examples/products/products.yaml").read_text() in manual
+    shown = re.findall(r"^    \$ (.*)\n((?:    [^$].*\n)*)", manual, re.M)
+
+    def as_shown(command):
+        printed = shell(command).splitlines()
+        if shown and shown[0][0] == command:
+            lines = {line.strip() for line in shown.pop(0)[1].splitlines()}
+            assert lines - {"..."} <= set(printed)
+        wait_settled(own_stack)
+
     with Shell(own_stack) as shell:
+        (shell.folder / ".draftmill").mkdir()
+        shell.write(".draftmill/environment", f"DRAFTMILL_DATABASE_CONNINFO='{own_stack.conninfo}'")
+        shell("unset DRAFTMILL_DATABASE_CONNINFO")
+        set_undo_seconds(own_stack, 0)
         own_stack.start_worker()
-        page.run(shell, "monday")
-        n_calls = len(own_stack.model.ledger())
-        page.run(shell)
-        assert len(own_stack.model.ledger()) == n_calls
-        outcomes = [outcome for outcome, _ in ends(own_stack).values()]
-        assert len(outcomes) == 6
-        assert len(list(shell.folder.glob("reports/*.md"))) == outcomes.count("passed") > 0
+        page.run(as_shown)
+        assert not shown and "wool" in shell.read("descriptions/B-2.txt")
+    assert own_stack.sql("SELECT sku FROM product WHERE description IS NULL") == [("B-2",)]
+    assert len(own_stack.model.ledger()) == 2 * (3 + 3 + 1)
 
 
 @runs(MANUAL, "Submit on a schedule")

@@ -1,0 +1,1 @@
+select sku, name, material, price from product;

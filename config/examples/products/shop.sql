@@ -1,0 +1,13 @@
+-- The sample table of config/manual/backfills.md.
+create table product (
+	sku         text primary key,
+	name        text not null,
+	material    text not null,
+	price       numeric(10, 2) not null,
+	description text
+);
+
+insert into product (sku, name, material, price) values
+	('A-1', 'Desk lamp', 'brass', 89.00),
+	('B-2', 'Throw blanket', 'wool', 120.00),
+	('C-3', 'Side table', 'oak', 240.00);
