@@ -69,8 +69,9 @@ struct doubt;
 enum dead_reason output_validate_job(const struct profile *, const struct job *,
 				     struct doubt *doubt, struct err *err) MUST_CHECK;
 
-/* Checks the job's values again, now around @draft. This stops a draft that completes a link with a
- * value, and a job that an earlier version accepted. *err names the variable but not its value. */
+/* Every release passes this. It refuses raw HTML, and checks the job's values again, now around
+ * @draft. That stops a draft that completes a link with a value, and a job that an earlier version
+ * accepted. *err names the variable but not its value. */
 bool output_may_release(const struct profile *, const struct job *, const struct answer *draft,
 			struct err *err) MUST_CHECK;
 
@@ -88,10 +89,15 @@ struct draft_defect {
 struct draft_defect output_find_defect(struct arena *a, const struct profile *, const struct job *,
 				       const struct answer *draft);
 
-/* Finds raw HTML, Markdown that cannot be checked, or Markdown that changes how a template or
- * another field is displayed. */
+/* Finds Markdown that cannot be checked, or that changes how a template or another field is
+ * displayed. */
 struct draft_defect output_find_markdown_defect(const struct profile *, const struct job *,
 						const struct answer *draft);
+
+/* Raw HTML is not a defect, because it can be repaired. It fails this check, which runs after the
+ * listed ones. The check is allocated in @a, and is NULL unless the format is Markdown. */
+const struct check *output_html_check(struct arena *a, const struct profile *, const struct job *);
+bool output_has_raw_html(const struct profile *, const struct answer *draft);
 
 /* Returns the parts of @draft that are Markdown, in @a. If @field is not NULL, the result is for
  * the text of that field alone. */

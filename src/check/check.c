@@ -6,6 +6,7 @@
 
 #include "base/locale/locale.h"
 #include "base/text/text.h"
+#include "check/raw_html.h"
 
 enum { WHOLE_TEXT_DISTANCE = 10000 };
 enum { WORDING_BYTES_MAX = INT32_MAX }; /* the size of a job is the real limit */
@@ -335,7 +336,7 @@ void check_run(struct arena *a, const struct check *check, const struct job_spec
 		.check = check, .at = -1, .needs_data = check->type->needs_data};
 	if (check->is_from_job && !limit_allows_check(checked, check, spec))
 		result_fail(out, (struct check_message){.id = MSG_too_many_checks});
-	else if (checked->markdown.n > 0)
+	else if (checked->markdown.n > 0 && check->type != raw_html_check.type)
 		run_on_markdown(scratch, spec, checked, out);
 	else
 		check->type->run(scratch, check->args, spec, checked, out);

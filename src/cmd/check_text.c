@@ -98,13 +98,17 @@ static enum status read_checklist(const struct invocation *cmd, const char *prof
 		return status;
 
 	const int n_of_profile = list->profile ? list->profile->n_check : 0;
+	const struct check *html =
+		list->profile ? output_html_check(cmd->a, list->profile, &list->job) : NULL;
 
 	list->check = arena_array(cmd->a, const struct check *,
-				  n_of_profile + list->job.spec.n_check + n_listed);
+				  n_of_profile + list->job.spec.n_check + n_listed + 1);
 	if (list->profile)
 		add_checks(list, list->profile->check, n_of_profile);
 	add_checks(list, list->job.spec.check, list->job.spec.n_check);
 	add_checks(list, listed, n_listed);
+	if (html)
+		add_checks(list, html, 1);
 	return ST_OK;
 }
 

@@ -54,7 +54,9 @@ struct check_result *history_new_results(const struct history *history, int *n)
 	const struct profile *profile = history->profile;
 	const struct job_spec *spec = &history->job->spec;
 	const int n_check = profile->n_check + spec->n_check;
-	struct check_result *result = arena_array(history->arena, struct check_result, n_check);
+	const struct check *html = output_html_check(history->arena, profile, history->job);
+	struct check_result *result =
+		arena_array(history->arena, struct check_result, n_check + (html != NULL));
 
 	*n = 0;
 	for (int i = 0; i < n_check; i++) {
@@ -65,6 +67,8 @@ struct check_result *history_new_results(const struct history *history, int *n)
 		if (check_applies(check, spec))
 			result[(*n)++] = (struct check_result){.check = check, .at = -1};
 	}
+	if (html)
+		result[(*n)++] = (struct check_result){.check = html, .at = -1};
 	return result;
 }
 

@@ -83,7 +83,9 @@ static void a_draft_stays_inside_its_field(void **state)
 	} cases[] = {
 		{"{{a}}", "gua<!-- -->rantee", MSG_raw_html},
 		{"{{a}}", "<script>x</script>", MSG_raw_html},
-		{"{{a}}", "|a|\n|-|\n|b|<script>x</script>|", MSG_raw_html},
+		{"{{a}}\\n\\nFooter", "<!-- A", MSG_raw_html},
+		{"{{a}}", "[a](#a '&lt;b>')", MSG_raw_html},
+		{"{{a}}", "|a|\n|-|\n|b|<script>x</script>|", MSG_surplus_cell},
 		{"{{a}}", "A\n\n[x]: # '<img src=x>'", MSG_raw_html},
 		{"{{a}}", "A\n\n[x]: # '<img\rsrc=x>'", MSG_raw_html},
 		{"{{a}}", "A\n\n[x]: # '<x-y a=b>'", MSG_raw_html},
@@ -118,13 +120,36 @@ static void a_draft_stays_inside_its_field(void **state)
 				   "'checks': [], 'fields': ['a', 'b'], 'template': {'a': '%s'}",
 				   cases[i].template));
 		const struct answer draft = draft_of(cases[i].draft, "The [next] field");
+		enum message_id found =
+			output_find_defect(arena, &profile, &job, &draft).message.id;
 		struct err err;
 
-		if (output_find_defect(arena, &profile, &job, &draft).message.id != cases[i].defect)
+		if (!found && failed_checks_of(arena, &profile, &job, &draft).n)
+			found = MSG_raw_html;
+		if (found != cases[i].defect)
 			fail_msg("%s in %s", cases[i].draft, cases[i].template);
 		assert_int_equal(output_may_release(&profile, &job, &draft, &err),
 				 !cases[i].defect);
 	}
+}
+
+static void the_spans_of_raw_html_reach_every_tag(void **state)
+{
+	struct str table = STR("|a|\n|-|\n");
+
+	for (int i = 0; i < 3 * CHECK_SPANS_MAX + 1; i++)
+		table = arena_printf(arena, "%s|b<br>c|\n", table.p);
+	start(STR_OF(
+		"'fields': ['subject', 'body'], 'checks': [{'name': 'raw_html', 'type': 'markdown'}]"));
+	const struct answer draft = draft_of("Plain <text>", table.p);
+	const struct failed_checks all = failed_checks_of(arena, &profile, &job, &draft);
+	size_t n_tag = 0;
+
+	assert_int_equal(all.n, 1);
+	assert_string_equal(all.failed->check->name.p, "raw_html-2");
+	for (int i = 0; i < all.failed->n_span; i++)
+		n_tag += str_count(span_text(draft.text, all.failed->span[i]), '<');
+	assert_int_equal(n_tag, str_count(table, '<'));
 }
 
 static void an_encoded_amount_in_an_edit_needs_confirmation(void **state)
@@ -145,6 +170,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(checks_read_the_parsed_text_and_mark_its_source),
 		cmocka_unit_test(a_draft_stays_inside_its_field),
+		cmocka_unit_test(the_spans_of_raw_html_reach_every_tag),
 		cmocka_unit_test(an_encoded_amount_in_an_edit_needs_confirmation),
 	};
 

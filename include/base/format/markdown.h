@@ -48,6 +48,7 @@ struct markdown_piece {
 	const struct markdown_link *link; /* at the start of a "u" or a "small" */
 	int depth;			  /* how many elements enclose it */
 	struct str text;
+	bool is_html; /* the text is raw HTML */
 	/* Where it is in the source; the spans ascend. If text.n equals span.n, the bytes
 	 * correspond one to one. An element has the empty span at its start. */
 	struct span span;
@@ -56,7 +57,6 @@ struct markdown_piece {
 struct markdown_pieces {
 	const struct markdown_piece *piece; /* NULL: show the source as plain text instead */
 	int n;
-	bool has_html;
 };
 
 /*

@@ -167,7 +167,7 @@ struct walk {
 	int n_line;
 	struct buf pieces;
 	int depth, column;
-	bool is_in_autolink, is_lost, has_html;
+	bool is_in_autolink, is_in_html, is_lost;
 };
 
 static struct str rest_of(const struct walk *w)
@@ -220,6 +220,7 @@ static void add_text(struct walk *w, struct str text, size_t n)
 	const struct markdown_piece piece = {.kind = MARKDOWN_TEXT,
 					     .depth = w->depth,
 					     .text = arena_str(w->a, text),
+					     .is_html = w->is_in_html,
 					     .span = {(int64_t)w->at, (int64_t)n}};
 
 	buf_put(&w->pieces, &piece, sizeof(piece));
@@ -506,7 +507,7 @@ static void visit(struct walk *w, cmark_node *node, bool is_start)
 	int n_fence, fence_offset;
 	char fence;
 
-	w->has_html |= is_html(node);
+	w->is_in_html = is_html(node);
 	if (str_starts(str_c(cmark_node_get_type_string(node)), "table")) {
 		visit_table_part(w, node, is_start);
 		return;
@@ -586,7 +587,6 @@ struct markdown_pieces markdown_walk(struct arena *a, struct str text)
 		out.piece = memcpy(arena_alloc(a, w.pieces.n), buf_view(&w.pieces).p, w.pieces.n);
 		out.n = (int)(w.pieces.n / sizeof(*out.piece));
 	}
-	out.has_html = w.has_html;
 	buf_release(&w.pieces);
 	cmark_iter_free(iter);
 	cmark_node_free(root);

@@ -7,10 +7,9 @@
 #include "base/format/markdown.h"
 
 #include "base/text/text.h"
+#include "check/raw_html.h"
 #include "printed.h"
 #include "render.h"
-
-#include <ctype.h>
 
 static bool is_markdown(struct arena *a, const struct profile *profile, struct str field)
 {
@@ -31,37 +30,6 @@ struct markdown_parts output_markdown_parts(struct arena *a, const struct profil
 		if (is_markdown(a, profile, part[i].name))
 			span[n++] = (struct span){part[i].at, part[i].n};
 	return (struct markdown_parts){span, n};
-}
-
-static bool has_tag(struct str source)
-{
-	for (int64_t at = 0; (at = str_find(source, STR_OF("<"), (size_t)at) + 1) > 0;) {
-		size_t end = (size_t)at;
-
-		while (end < source.n && (isalnum((unsigned char)source.p[end]) ||
-					  (source.p[end] == '-' && end > (size_t)at)))
-			end++;
-		if (text_is_among(text_at(source, end), end > (size_t)at ? " \t\r\n\f/>" : "!?"))
-			return true;
-	}
-	return false;
-}
-
-/* The parser drops definitions, but an exported Markdown file has them. */
-static bool has_dropped_html(struct str text, struct markdown_pieces all)
-{
-	int64_t at = 0;
-
-	for (const struct markdown_piece *p = all.piece; p < all.piece + all.n; p++) {
-		if (p->link && has_tag(p->link->title))
-			return true;
-		if (p->kind != MARKDOWN_TEXT || p->span.at < at)
-			continue;
-		if (has_tag(span_text(text, span_between(at, p->span.at))))
-			return true;
-		at = span_end(p->span);
-	}
-	return has_tag(str_sub(text, (size_t)at, text.n));
 }
 
 /* The parser drops the cells that a table's header has no column for. Another parser may not take
@@ -114,14 +82,15 @@ static enum message_id defect_of(struct arena *a, struct frame frame, struct str
 	const struct str before =
 		earlier->n ? arena_printf(a, "%s\n\n***\n\n", earlier->p) : *earlier;
 
-	if (pieces.has_html || (pieces.piece && has_dropped_html(text, pieces)))
-		return MSG_raw_html;
 	if (!pieces.piece)
 		return MSG_complex_markdown;
 	if (has_surplus_cell(text, pieces))
 		return MSG_surplus_cell;
 	if (reorders_text(pieces))
 		return MSG_reordered_text;
+	/* An open tag swallows what follows it, so the rest is judged after the repair. */
+	if (raw_html_occurs_in(a, text))
+		return MSG_NONE;
 	if (!markdown_is_contained(frame.before, text, frame.after) ||
 	    (earlier->n && !markdown_is_contained(STR_OF(""), *earlier, STR_OF("\n\nText"))) ||
 	    !markdown_is_contained(before, output, STR_OF("")))
@@ -158,4 +127,32 @@ struct draft_defect output_find_markdown_defect(const struct profile *profile,
 	}
 	arena_free(a);
 	return defect;
+}
+
+bool output_has_raw_html(const struct profile *profile, const struct answer *draft)
+{
+	struct arena *a = arena_new();
+	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, NULL);
+	bool is_found = false;
+
+	for (int i = 0; i < parts.n && !is_found; i++)
+		is_found = raw_html_occurs_in(a, span_text(draft->text, parts.span[i]));
+	arena_free(a);
+	return is_found;
+}
+
+const struct check *output_html_check(struct arena *a, const struct profile *profile,
+				      const struct job *job)
+{
+	if (profile->format != OUTPUT_MARKDOWN)
+		return NULL;
+	struct check *check = arena_alloc(a, sizeof(*check));
+
+	*check = raw_html_check;
+	/* Results are stored by name, and a listed check may have this one. */
+	for (int no = 2; str_row(check->name, profile->check, profile->n_check) ||
+			 str_row(check->name, job->spec.check, job->spec.n_check);
+	     no++)
+		check->name = arena_printf(a, "%s-%d", raw_html_check.name.p, no);
+	return check;
 }

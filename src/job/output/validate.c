@@ -172,12 +172,14 @@ enum dead_reason output_validate_job(const struct profile *profile, const struct
 bool output_may_release(const struct profile *profile, const struct job *job,
 			const struct answer *draft, struct err *err)
 {
-	const struct draft_defect defect = output_find_markdown_defect(profile, job, draft);
+	/* An earlier version may have stored a draft with a defect. */
+	enum message_id refusal = output_find_markdown_defect(profile, job, draft).message.id;
 
-	if (defect.field.p) /* in a draft that an earlier version stored */
-		return ERR_SET(
-			err, false, "%.*s",
-			STR_ARG(catalog_entry(LANG_EN, message_id_names[defect.message.id], "")));
+	if (output_has_raw_html(profile, draft))
+		refusal = MSG_raw_html;
+	if (refusal != MSG_NONE)
+		return ERR_SET(err, false, "%.*s",
+			       STR_ARG(catalog_entry(LANG_EN, message_id_names[refusal], "")));
 	struct doubt doubt = {0};
 
 	stakes_doubt_names(job, &doubt);

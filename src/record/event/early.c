@@ -4,6 +4,8 @@
  */
 #include "private.h"
 
+#include "job/output.h"
+
 const char *const early_kinds[] = {"draft",   "edits.1", "edits.2", "edits.3", "edits.4", "edits.5",
 				   "edits.6", "edits.7", "edits.8", "edits.9", NULL};
 _Static_assert(LOOP_DRAFTS == 10, "one early kind for each draft");
@@ -73,6 +75,15 @@ static const struct draft *early_draft(const struct history *history, const stru
 	return out->draft;
 }
 
+/* Consumers display early drafts, so they get neither raw HTML nor edits that build on it. */
+static bool stems_from_raw_html(const struct history *history, const struct draft *draft)
+{
+	const struct answer text = answer_of_draft(draft);
+
+	return output_has_raw_html(history->profile, &text) ||
+	       (draft->from >= 0 && stems_from_raw_html(history, &history->draft[draft->from]));
+}
+
 void event_add_early(const struct history *history, const struct loop_output *out,
 		     struct str topic_prefix, struct step_rows *rows)
 {
@@ -84,6 +95,7 @@ void event_add_early(const struct history *history, const struct loop_output *ou
 	const struct event event = {.job = &job,
 				    .kind = early_kinds[draft->from < 0 ? 0 : draft->no],
 				    .topic = RESULTS_TOPIC,
+				    .omits_content = stems_from_raw_html(history, draft),
 				    .put_members = put_early,
 				    .source = &(struct early){history, draft}};
 	struct outbox_row *row = arena_array(history->arena, struct outbox_row, 1 + rows->n_event);
