@@ -31,6 +31,12 @@ enum word_kind {
 	WORD_NUMERAL,	/* a small number in words, in any case or gender */
 	WORD_PERIOD,	/* as WORD_DURATION, plus PERIOD_FACTOR for each: 2 for "fortnight" */
 	WORD_QUALIFIER, /* of a period: the bits below */
+
+	/* The parts of any number in words. They have no hyphens. */
+	WORD_CARDINAL,	    /* up to 100, the hundreds, and years such as "nineteen ten" */
+	WORD_ORDINAL,	    /* likewise */
+	WORD_NUMBER_JOINT,  /* the "and" of "two hundred and two" */
+	WORD_DECIMAL_POINT, /* the "point" of "two point two" */
 	N_WORD_KINDS
 };
 

@@ -17,7 +17,7 @@
 #include <unicode/unumberformatter.h>
 #include <unicode/ures.h>
 
-enum { CURRENCIES_MAX = 400, STEM_LETTERS_MIN = 4, NUMERAL_MAX = 100 };
+enum { CURRENCIES_MAX = 400, STEM_LETTERS_MIN = 4 };
 
 struct str loader_result(struct loader *l, int32_t n)
 {
@@ -99,38 +99,6 @@ static void add_affixes(struct loader *l, enum word_kind kind, const char *skele
 	}
 	unumf_closeResult(number);
 	unumf_close(f);
-}
-
-static struct str spell(struct loader *l, const UNumberFormat *f, int number)
-{
-	return loader_result(l, unum_format(f, number, l->text, UTF16_MAX, NULL, IGNORE_ERROR));
-}
-
-static void add_numerals(struct loader *l)
-{
-	UNumberFormat *f = unum_open(UNUM_SPELLOUT, NULL, 0, l->id, NULL, IGNORE_ERROR);
-	UChar rule_sets[16 * UTF16_MAX] = {0}, *rest;
-
-	if (!f)
-		return;
-	/* Compact numbers do not use 百 and 千, which follow the digit in "three hundred". */
-	for (int exponent = 2, number = 300; exponent <= 3; exponent++, number *= 10) {
-		const struct str digit = spell(l, f, 3), all = spell(l, f, number);
-
-		if (str_starts(all, digit.p) && !locale_is_spaced_letter(text_at(all, 0)))
-			loader_add(l, WORD_MULTIPLIER, str_sub(all, digit.n, all.n),
-				   (struct word){.value = exponent});
-	}
-	unum_getTextAttribute(f, UNUM_PUBLIC_RULESETS, rule_sets, ARRAY_LEN(rule_sets) - 1,
-			      IGNORE_ERROR);
-	for (UChar *set = u_strtok_r(rule_sets, u";", &rest); set;
-	     set = u_strtok_r(NULL, u";", &rest)) {
-		unum_setTextAttribute(f, UNUM_DEFAULT_RULESET, set, -1, IGNORE_ERROR);
-		for (int number = 0; number <= NUMERAL_MAX; number++)
-			loader_add(l, WORD_NUMERAL, spell(l, f, number),
-				   (struct word){.value = number});
-	}
-	unum_close(f);
 }
 
 static void add_numbers(struct loader *l)
@@ -329,7 +297,7 @@ void vocabulary_load(struct arena *a, struct vocabulary *v, const char *id)
 	load_conventions(&l);
 	loader_add_patterns(&l);
 	loader_add_eras(&l);
-	add_numerals(&l);
+	loader_add_numerals(&l);
 	loader_add_relative_dates(&l);
 	load_words(&l);
 	if (!v->english)

@@ -37,6 +37,11 @@ void loader_add(struct loader *, enum word_kind kind, struct str spelling, struc
 /* Splits a sample such as "US$ 12 Mio." at its digits, and returns their value. */
 int sample_split(struct str sample, struct str *before, struct str *after);
 
+/* ---- locale_words_numerals.c ---- */
+
+/* Adds the numbers in words, and the parts that larger ones are made of. */
+void loader_add_numerals(struct loader *);
+
 /* ---- locale_words_time.c ---- */
 
 /* Sets the order of a date's fields, and adds the words between them. */

@@ -265,6 +265,20 @@ static bool scan_year_first(const struct scanner *s, size_t at, struct scanned *
 	       set_date(f, (struct day){year, month.value, day.value}, era.at, day.end);
 }
 
+struct day scan_leading_year(const struct scanner *s, size_t at)
+{
+	const struct digits d = digits_at(s, at);
+
+	if (d.n != 4 || year_of(s, d) != d.value)
+		return (struct day){0};
+	const struct part month = month_at(s, skip_over(s, d.end, " ,"));
+	const struct part day = day_after(s, month.end);
+
+	if (year_after(s, day.end, false).value)
+		return (struct day){0};
+	return (struct day){d.value, month.value, day.value};
+}
+
 /* Whether a word of two letters may join a day to its month: "4th of March", "4 من مارس". In cased
  * scripts it needs an ordinal, because "4 in March" is not a date. */
 static bool is_preposition(const struct scanner *s, size_t at, bool follows_ordinal)

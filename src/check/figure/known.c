@@ -21,6 +21,7 @@
 
 enum { ENTRIES_MAX = 400000 /* enough for a message full of numbers */, SAME_KEY_MAX = 32 };
 enum { SERIES_DIGITS_MIN = 3, LEAP_YEAR = 2000 };
+enum { EVERYDAY_NUMBER_MAX = 12 }; /* any prose has these in words, so they need their unit */
 enum { DURATION_YEAR = DURATION_DAY << 3 };
 enum { NO_DURATION = 1 << 30 }; /* in interpretation.durations; it matches no unit of time */
 
@@ -48,6 +49,7 @@ struct entry {
 	struct interpretation interpretation;
 	int weekdays; /* written beside a date */
 	bool is_cell;
+	bool has_leading_year; /* which may be another number, so it dates nothing else */
 	const struct evidence_text *text;
 	source_set sources; /* that have it; all of them if another text of the job has it */
 };
@@ -56,6 +58,7 @@ struct known_figures {
 	const struct entry *entry;
 	size_t n;
 	const struct periods *periods; /* made on demand */
+	struct evidence *in_words;     /* likewise */
 };
 
 static bool is_typed(const struct entry *e)
@@ -194,6 +197,29 @@ static void put_named(struct scanner s, struct buf *all, const struct scanned *f
 		    (struct key){KEY_UNIT, 0, e.interpretation.value, scan_unit(&s, start)});
 }
 
+/* "2015, April" is a date in addition to its parts, because "room 2015, April 3" looks the same. */
+static void put_leading_year(const struct scanner *s, struct buf *all, const struct scanned *f,
+			     const struct evidence_text *text)
+{
+	if (f->interpretation[0].kind != INTERPRETATION_NUMBER)
+		return;
+	const struct interpretation r = {INTERPRETATION_DATE, .date = scan_leading_year(s, f->at)};
+
+	if (r.date.month)
+		put_interpretation(all, (struct entry){.interpretation = r,
+						       .has_leading_year = true,
+						       .text = text});
+}
+
+static bool counts_business_days(const struct scanner *s, const struct scanned *f)
+{
+	const struct word_match qualifier = word_after(s, WORD_QUALIFIER, f->end);
+	const struct word_match unit = word_after(s, WORD_DURATION, qualifier.end);
+
+	return qualifier.word && qualifier.word->value & QUALIFIER_BUSINESS && unit.word &&
+	       unit.word->value == DURATION_DAY;
+}
+
 static void put_text(struct arena *a, const struct vocabulary *vocabulary, struct buf *all,
 		     const struct evidence_text *text)
 {
@@ -213,10 +239,13 @@ static void put_text(struct arena *a, const struct vocabulary *vocabulary, struc
 	s.is_foreign = true;
 	for (struct scanned f; !all->full && scan_next(&s, &f);) {
 		put_named(s, all, &f, text);
+		put_leading_year(&s, all, &f, text);
 		/* In prose, a number that no word follows is a name, as in "Room 4." */
 		if (!f.interpretation[0].unit.n && f.span.n < (int64_t)text->text.n &&
 		    !has_key(s, &f))
 			f.interpretation[0].durations = NO_DURATION;
+		else if (counts_business_days(&s, &f))
+			f.interpretation[0].durations = DURATION_DAY;
 		for (int i = 0; i < f.n_interpretation; i++) {
 			put_interpretation(all,
 					   (struct entry){.interpretation = f.interpretation[i],
@@ -243,7 +272,7 @@ static bool repeats(const struct entry *e, const struct entry *earlier)
 	       a->currencies.p == b->currencies.p && str_eq(a->zone, b->zone) &&
 	       a->has_offset == b->has_offset && a->offset_minutes == b->offset_minutes &&
 	       a->order_is_assumed == b->order_is_assumed && e->weekdays == earlier->weekdays &&
-	       e->is_cell == earlier->is_cell &&
+	       e->is_cell == earlier->is_cell && e->has_leading_year == earlier->has_leading_year &&
 	       (a->durations == DURATION_YEAR) == (b->durations == DURATION_YEAR) &&
 	       (!interpretation_is_small(a) ||
 		(a->durations == b->durations && is_typed(e) == is_typed(earlier) &&
@@ -492,6 +521,49 @@ const struct periods *known_periods(struct evidence *e)
 	return e->figures->periods;
 }
 
+static void add_with_digits(struct evidence *e, const struct vocabulary *vocabulary,
+			    const struct evidence_text *t)
+{
+	evidence_add(e, words_to_digits(e->arena, vocabulary, t->text), t->source, UNTRUSTED);
+	e->last->variable = t->variable;
+	e->last->needs_words = t->needs_words;
+}
+
+/* A job's texts are often in English, whatever the language of its output. */
+static struct evidence *with_digits(struct evidence *e)
+{
+	if (index_of(e)->in_words)
+		return e->figures->in_words;
+
+	struct evidence *digits = arena_array(e->arena, struct evidence, 1);
+	const struct vocabulary *own = known_vocabulary(e);
+
+	*digits = (struct evidence){.arena = e->arena, .spec = e->spec};
+	for (const struct evidence_text *t = e->first; t; t = t->next) {
+		add_with_digits(digits, own, t);
+		if (!str_is(job_spec_language_code(e->spec), "en") && own->english)
+			add_with_digits(digits, own->english, t);
+	}
+	return e->figures->in_words = digits;
+}
+
+bool known_has_in_words(struct arena *a, struct evidence *e, const struct interpretation *wanted)
+{
+	struct scanned f = {.interpretation = {*wanted}, .n_interpretation = 1};
+	struct interpretation *r = f.interpretation;
+	struct evidence *digits = with_digits(e);
+	int64_t unused;
+
+	if (r->kind == INTERPRETATION_DATE)
+		return known_may_have(digits, r->date);
+	r->value = interpretation_magnitude(wanted);
+	if (r->kind == INTERPRETATION_NUMBER)
+		return known_figure(digits, r, 0, &(struct known_figure){0});
+	return known_source(a, digits, &f, 0).p ||
+	       (!str_to_int(r->value, 0, EVERYDAY_NUMBER_MAX, &unused) &&
+		known_has_bare(digits, r));
+}
+
 /* Texts look ahead more often than back, so a month before a job's date counts as two. */
 int known_year(struct evidence *e, struct day date)
 {
@@ -501,7 +573,8 @@ int known_year(struct evidence *e, struct day date)
 	for (int month = 1; month <= 12; month++) {
 		for (const struct entry *entry = find(e, date_key(month, 0), &n); n-- > 0;
 		     entry++) {
-			const int known = entry->interpretation.date.year;
+			const int known =
+				entry->has_leading_year ? 0 : entry->interpretation.date.year;
 
 			for (int year = known - 1; known && year <= known + 1; year++) {
 				const int ahead = 12 * (year - known) + date.month - month;

@@ -42,6 +42,10 @@ bool known_has_bare(struct evidence *, const struct interpretation *amount);
 
 const struct periods *known_periods(struct evidence *);
 
+/* Whether the job may have a date, or an amount with either sign, once its numbers in words are
+ * read too. That never makes a copy. The first call reads all texts again, so ask this last. */
+bool known_has_in_words(struct arena *a, struct evidence *, const struct interpretation *);
+
 /* Returns the year that puts a date closest to the job's dates, or 0 if it has none. A date's own
  * year is returned only if it is close to them. */
 int known_year(struct evidence *, struct day);
@@ -69,6 +73,9 @@ struct str cells_separated(struct arena *, struct str text);
 
 /* Whether @span is all that a cell of a table has. */
 bool is_whole_cell(struct str text, struct span span);
+
+/* For known.c, in in_words.c. Returns @text with digits for its numbers in words. */
+struct str words_to_digits(struct arena *, const struct vocabulary *, struct str text);
 
 /* For known.c, in spelling.c. Whether the letters and digits of @value occur in a text of the job,
  * whatever separates them there. With @are_whole, they must not be part of a longer token. */

@@ -459,6 +459,15 @@ static bool is_spelled_out(struct calculator *c, int number)
 	       (own->english && mentions_have_numeral(&c->numerals[1], number));
 }
 
+/* A value that the job has in digits has been judged already, with its unit. */
+static bool is_only_in_words(struct calculator *c, const struct interpretation *r)
+{
+	struct evidence *evidence = c->checked->evidence;
+
+	return !known_figure(evidence, r, 0, &(struct known_figure){0}) &&
+	       known_has_in_words(c->a, evidence, r);
+}
+
 static bool is_list_length(struct calculator *c, int length)
 {
 	const char *last = arena_printf(c->a, "[%d]", length - 1).p;
@@ -512,7 +521,9 @@ static enum fault find_value(struct calculator *c, const struct interpretation *
 		return FAULT_NONE;
 	}
 	if (r->kind == INTERPRETATION_DATE)
-		return known_may_have(c->checked->evidence, r->date) ? FAULT_NONE : FAULT_OPERAND;
+		return known_may_have(c->checked->evidence, r->date) || is_only_in_words(c, r)
+			       ? FAULT_NONE
+			       : FAULT_OPERAND;
 	if (l.has_other_currency && !is_constant)
 		return FAULT_CURRENCY;
 	if (is_bare && !str_to_int(r->value, 1, COUNT_LIMIT, &count))
@@ -527,7 +538,7 @@ static enum fault find_value(struct calculator *c, const struct interpretation *
 		return FAULT_NONE;
 	out->is_small_factor = context->is_in_product && count && count <= FACTOR_MAX;
 	out->quantity.is_constant = out->is_small_factor;
-	return out->is_small_factor ? FAULT_NONE : FAULT_OPERAND;
+	return out->is_small_factor || is_only_in_words(c, r) ? FAULT_NONE : FAULT_OPERAND;
 }
 
 /* ---- an operand ---- */

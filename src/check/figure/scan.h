@@ -77,6 +77,10 @@ bool scan_digits(const struct scanner *, size_t at, struct scanned *f);
 /* Reads a date that is only a day and a month in digits, which could also be something else. */
 bool scan_short_date(const struct scanner *, size_t at, struct scanned *f);
 
+/* Reads "2015, April" or "2015 April 12", which scan_date() leaves alone unless the locale puts the
+ * year first. The month is 0 if there is no such date. */
+struct day scan_leading_year(const struct scanner *, size_t at);
+
 /* Looks for a weekday beside a date. */
 void scan_weekday(const struct scanner *, struct scanned *date);
 

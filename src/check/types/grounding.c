@@ -10,8 +10,10 @@
  *
  * If the writer was asked for formulas, a figure also fails when it contradicts its formula, and a
  * derived amount, percentage or date fails unless it is computed, or proposed where the check
- * allows that.
+ * allows that. One that the job has in words needs no formula, but is still derived.
  */
+#include "check/grounding.h"
+
 #include "check/citations.h"
 #include "check/figure/computed.h"
 #include "check/figure/known.h"
@@ -435,6 +437,13 @@ static void accept_computed(struct search *s, const struct claim *claim, const s
 		fail_date(s, figure->span, date.day, day_weekday(date));
 }
 
+static bool is_in_words(struct search *s, const struct claim *claim, const struct candidate *c)
+{
+	const struct interpretation date = {INTERPRETATION_DATE, .date = claim->date};
+
+	return known_has_in_words(s->scratch, s->evidence, c->is_date ? &date : &claim->amount);
+}
+
 static void judge(struct search *s, const struct claim *claim, const struct candidate *c,
 		  struct figure *figure)
 {
@@ -447,7 +456,7 @@ static void judge(struct search *s, const struct claim *claim, const struct cand
 		accept_computed(s, claim, c, figure);
 	else if (!is_wrong && c->opposite.p)
 		figure->exact = c->opposite;
-	else if (is_wrong || claim->needs_formula)
+	else if (is_wrong || (claim->needs_formula && !is_in_words(s, claim, c)))
 		fail_figure(s, claim, figure);
 }
 

@@ -1,0 +1,171 @@
+/*
+ * check/figure/in_words.c - rewrites the numbers that a text has in words with digits.
+ *
+ * "Forty five dollars on March third" becomes "45 dollars on March 3°", which the scanner reads
+ * like any other text. The words are ICU's, and the arithmetic is the same in every language: a
+ * power of ten multiplies the smaller terms before it, and the terms add up.
+ *
+ * The result is a guess, as "no one" shows, so nothing is ever called a copy of it.
+ */
+#include "known.h"
+
+#include "base/core/array.h"
+#include "base/text/text.h"
+
+enum { PARTS_MAX = 24, HUNDRED = 100 };
+#define VALUE_MAX INT64_C(1000000000000000)
+
+/* A number, or a part of one. */
+struct numeral {
+	int64_t value;
+	int64_t scale; /* what is added to it must be less: 1000 for "two thousand", 0 for "two" */
+	size_t end;    /* 0 if there is no such number */
+	bool is_ordinal;
+};
+
+/* Returns the longest word of a kind. It may be the start of a compound, as in "zweitausend". */
+static struct word_match longest_at(const struct scanner *s, enum word_kind kind, size_t at)
+{
+	struct word_match match[WORD_MATCHES_MAX];
+	const size_t from = skip_over(s, at, " ");
+
+	for (int n = locale_words_at(s->vocabulary, kind, s->plain, from, match); n-- > 0;) {
+		const struct str written = plain_between(s, from, match[n].end);
+		const bool must_be_whole = kind == WORD_ORDINAL || str_has(written, " ");
+
+		if (match[n].word->form == FORM_FULL && !str_has(written, ".") &&
+		    !(must_be_whole && is_inside_word(s, match[n].end)))
+			return match[n];
+	}
+	return (struct word_match){NULL, at, at};
+}
+
+static struct numeral part_at(const struct scanner *s, size_t at)
+{
+	static const enum word_kind kinds[] = {WORD_CARDINAL, WORD_ORDINAL, WORD_MULTIPLIER};
+	struct numeral part = {0};
+
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+		const struct word_match m = longest_at(s, kinds[i], at);
+
+		if (!m.word || m.end <= part.end)
+			continue;
+		part = (struct numeral){m.word->value, .end = m.end,
+					.is_ordinal = kinds[i] == WORD_ORDINAL};
+		if (kinds[i] == WORD_MULTIPLIER) {
+			part.value = 1;
+			for (int k = 0; k < m.word->value; k++)
+				part.value *= 10;
+		}
+	}
+	for (int64_t scale = HUNDRED; part.value > 0 && part.value % scale == 0; scale *= 10)
+		part.scale = scale;
+	return part;
+}
+
+static bool is_multiplier(struct numeral part)
+{
+	return part.scale > 0 && part.value == part.scale;
+}
+
+/* Adds @part to the *n terms of a sum. Returns false if it belongs to another number, as the second
+ * "million" of "two million and three million" does. That also takes the "three" away. */
+static bool add_term(struct numeral *term, int *n, struct numeral part)
+{
+	int64_t factor = 0;
+
+	while (is_multiplier(part) && *n > 0 && term[*n - 1].value < part.value)
+		factor += term[--*n].value;
+	if (factor > 0 && factor > VALUE_MAX / part.value)
+		return false;
+	if (factor > 0)
+		part.value *= factor;
+	if (*n > 0 && part.value >= term[*n - 1].scale)
+		return false;
+	term[(*n)++] = part;
+	return true;
+}
+
+static struct numeral integer_at(const struct scanner *s, size_t at)
+{
+	struct numeral term[PARTS_MAX], sum = {0};
+	int n = 0;
+
+	for (int i = 0; i < PARTS_MAX; i++) {
+		struct numeral part = part_at(s, at);
+
+		if (!part.end && n > 0 && term[n - 1].scale)
+			part = part_at(s, longest_at(s, WORD_NUMBER_JOINT, at).end);
+		/* The "ten" of "tenants" is no part. */
+		if (is_inside_word(s, part.end) && !part_at(s, part.end).end &&
+		    !longest_at(s, WORD_NUMBER_JOINT, part.end).word)
+			break;
+		if (!part.end || !add_term(term, &n, part) || part.is_ordinal)
+			break;
+		at = part.end;
+	}
+	for (int i = 0; i < n; i++) {
+		term[i].value += sum.value;
+		sum = term[i];
+	}
+	return is_inside_word(s, sum.end) ? (struct numeral){0} : sum;
+}
+
+/* Writes the decimals in "point two five", if they follow @end, and returns their end. */
+static size_t put_decimals(const struct scanner *s, size_t end, struct buf *out)
+{
+	const struct word_match point = longest_at(s, WORD_DECIMAL_POINT, end);
+
+	for (size_t at = point.end; point.word; at = end) {
+		const struct numeral part = part_at(s, at);
+
+		if (!part.end || part.scale || part.is_ordinal || is_inside_word(s, part.end))
+			break;
+		if (at == point.end)
+			buf_putc(out, s->vocabulary->decimal_mark);
+		buf_printf(out, "%lld", (long long)part.value);
+		end = part.end;
+	}
+	return end;
+}
+
+/* Skips the words after digits that the scanner reads by itself: "million", "pour cent". */
+static size_t skip_suffixes(const struct scanner *s, size_t end)
+{
+	return word_after(s, WORD_PERCENT, word_after(s, WORD_MULTIPLIER, end).end).end;
+}
+
+struct str words_to_digits(struct arena *a, const struct vocabulary *vocabulary, struct str text)
+{
+	struct arena *scratch = arena_new();
+	const struct scanner s = scanner_of(scratch, vocabulary, text);
+	struct buf out = BUF(INT32_MAX); /* the size of a job is the real limit */
+	size_t copied = 0;		 /* bytes of @text */
+
+	/* A number goes on after a hyphen, and on the next line. */
+	for (size_t at = 0; at < s.plain.n; at++)
+		if (among_at(&s, at, "-\n"))
+			((char *)s.plain.p)[at] = ' '; /* the scanner's own copy */
+	for (size_t at = 0; at < s.plain.n;) {
+		const bool begins_word = peek(&s, at) != ' ' && !is_inside_word(&s, at);
+		const struct numeral number =
+			begins_word ? integer_at(&s, at) : (struct numeral){0};
+
+		if (digit_at(&s, at)) {
+			at = skip_suffixes(&s, digits_at(&s, at).end);
+		} else if (!number.end) {
+			text_next(s.plain, &at);
+		} else {
+			buf_str(&out, str_sub(text, copied, s.origin[at] - copied));
+			buf_printf(&out, "%lld%s", (long long)number.value,
+				   number.is_ordinal ? "°" : "");
+			at = put_decimals(&s, number.end, &out);
+			buf_puts(&out, peek(&s, at) == ' ' ? " " : "");
+			copied = s.origin[skip_over(&s, at, " ")];
+			at = skip_suffixes(&s, at);
+		}
+	}
+	buf_str(&out, str_sub(text, copied, text.n));
+	arena_free(scratch);
+	return arena_take(a, &out);
+}
