@@ -81,6 +81,11 @@ void stakes_stored(struct arena *, struct job *, struct str name, struct str sou
 const struct stakes_rule *stakes_raised_by(const struct job *, const struct profile *,
 					   const struct answer *draft);
 
+/* Returns the first few terms of @draft that match `copied_domain`, in @a. They are personal data,
+ * so no cause has them. */
+struct texts stakes_copied_domains(struct arena *a, const struct job *, const struct profile *,
+				   const struct answer *draft);
+
 /* Returns the job's stakes, as raised by the fields of @draft. */
 enum stakes stakes_of_draft(const struct job *, const struct profile *, const struct answer *draft);
 

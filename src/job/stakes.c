@@ -4,13 +4,14 @@
 #include "job/stakes.h"
 
 #include "bind.h"
+#include "check/grounding.h"
 #include "check/long_number.h"
 #include "condition.h"
 #include "job/email.h"
 #include "job/output.h"
 #include "job/variables.h"
 
-enum { CAUSE_BYTES_MAX = 1 << 16 };
+enum { CAUSE_BYTES_MAX = 1 << 16, DOMAINS_MAX = 10 };
 
 /* ---- causes ---- */
 
@@ -192,42 +193,61 @@ static bool judges_links(const struct check *check, int n)
 	return false;
 }
 
-/* Whether @text has a domain that the checks accept only because a variable has it. */
-static bool has_unvouched_domain(struct arena *a, const struct job *job,
-				 const struct profile *profile, struct evidence **evidence,
-				 struct str text)
+static void trust_allowed_terms(struct evidence *evidence, const struct check *check, int n)
 {
-	struct link_finder finder = {.arena = a, .text = text};
+	for (int i = 0; i < n; i++) {
+		const struct texts terms = grounding_allowed_terms(&check[i]);
 
-	for (struct link link; link_next(&finder, &link);) {
-		if (!link_is_bare_domain(&link))
-			continue;
-		*evidence = *evidence ? *evidence : job_evidence(a, job, profile);
-		if (evidence_name_source(*evidence, &link).p)
-			return true;
+		for (int k = 0; k < terms.n && check_applies(&check[i], evidence->spec); k++)
+			evidence_add(evidence, terms.text[k], STR_OF("profile"), TRUSTED);
+	}
+}
+
+static bool offers_domain(struct arena *a, const struct job_spec *spec)
+{
+	for (int i = 0; i < spec->n_variable; i++) {
+		struct link_finder finder = {.arena = a, .text = spec->variable[i].value};
+
+		for (struct link link; link_next(&finder, &link);)
+			if (link_is_bare_domain(&link))
+				return true;
 	}
 	return false;
 }
 
-static bool copies_domain(struct arena *a, const struct job *job, const struct profile *profile,
-			  const struct answer *draft)
+/* Adds the domains of @text that the checks accept only because a variable has them. */
+static void add_unvouched_domains(struct evidence *evidence, struct str text,
+				  struct str domain[DOMAINS_MAX], int *n)
 {
-	struct evidence *evidence = NULL;
-	bool is_offered = false;
+	struct link_finder finder = {.arena = evidence->arena, .text = text};
 
-	if (!judges_links(profile->check, profile->n_check) &&
-	    !judges_links(job->spec.check, job->spec.n_check))
-		return false;
-	for (int i = 0; i < job->spec.n_variable && !is_offered; i++)
-		is_offered = has_unvouched_domain(a, job, profile, &evidence,
-						  job->spec.variable[i].value);
-	if (!is_offered)
-		return false;
+	for (struct link link; *n < DOMAINS_MAX && link_next(&finder, &link);) {
+		const struct str written = span_text(text, link.span);
+
+		if (evidence_name_source(evidence, &link).p && !str_row(written, domain, *n))
+			domain[(*n)++] = written;
+	}
+}
+
+struct texts stakes_copied_domains(struct arena *a, const struct job *job,
+				   const struct profile *profile, const struct answer *draft)
+{
+	const bool has_check = judges_links(profile->check, profile->n_check) ||
+			       judges_links(job->spec.check, job->spec.n_check);
+
+	if (!has_check || !offers_domain(a, &job->spec))
+		return (struct texts){0};
+
 	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, NULL);
-	const struct str parsed = view_of(a, draft->text, parts, VIEW_ALL).text;
+	struct evidence *evidence = job_evidence(a, job, profile);
+	struct str *domain = arena_array(a, struct str, DOMAINS_MAX);
+	int n = 0;
 
-	return has_unvouched_domain(a, job, profile, &evidence, draft->text) ||
-	       has_unvouched_domain(a, job, profile, &evidence, parsed);
+	trust_allowed_terms(evidence, profile->check, profile->n_check);
+	trust_allowed_terms(evidence, job->spec.check, job->spec.n_check);
+	add_unvouched_domains(evidence, draft->text, domain, &n);
+	add_unvouched_domains(evidence, view_of(a, draft->text, parts, VIEW_ALL).text, domain, &n);
+	return (struct texts){domain, n};
 }
 
 static const struct stakes_rule copied_domain = {.stakes = STAKES_HIGH,
@@ -247,7 +267,7 @@ const struct stakes_rule *stakes_raised_by(const struct job *job, const struct p
 			highest = rule;
 	}
 	if ((highest ? highest->stakes : job->stakes) < STAKES_HIGH &&
-	    copies_domain(scratch, job, profile, draft))
+	    stakes_copied_domains(scratch, job, profile, draft).n > 0)
 		highest = &copied_domain;
 	arena_free(scratch);
 	return highest;
@@ -286,7 +306,7 @@ const struct stakes_cause *stakes_high_causes(struct arena *a, const struct job 
 		if (match.code && rule->stakes == STAKES_HIGH)
 			add_cause(&all, match);
 	}
-	if (copies_domain(a, job, profile, draft))
+	if (stakes_copied_domains(a, job, profile, draft).n > 0)
 		add_cause(&all, copied_domain.cause);
 	stakes_doubt_names(job, &doubt);
 	/* A job that fails these is never released, so its other doubts do not matter. */

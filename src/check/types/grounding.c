@@ -598,8 +598,10 @@ static const struct field_row grounding_rows[] = {
 	 "and the critic must account for it, or it fails the check. Defaults to `never` in a "
 	 "profile that computes variables, and otherwise to `critic`.",
 	 MEMBER(struct grounding, derived), .choices = derived_rules},
-	{"allow", &as_text, "Terms whose figures need no support.", TEXTS(struct grounding, allow),
-	 .max_items = ALLOW_MAX},
+	{"allow", &as_text,
+	 "Terms whose figures need no support. A term that looks like a domain, "
+	 "such as Socket.IO, also needs no review.",
+	 TEXTS(struct grounding, allow), .max_items = ALLOW_MAX},
 	{"proposals", &as_flag, "Whether the model may propose figures of its own.",
 	 MEMBER(struct grounding, proposals), .fallback = "false"},
 	{0},
@@ -631,4 +633,11 @@ void checks_prefer_copying(const struct check *check, int n)
 		if (check[i].type == &check_type_grounding && !args->sets_derived)
 			args->derived = RULE_NEVER;
 	}
+}
+
+struct texts grounding_allowed_terms(const struct check *check)
+{
+	const struct grounding *args = check->args;
+
+	return check->type == &check_type_grounding ? args->allow : (struct texts){0};
 }

@@ -10,6 +10,7 @@
 #include "try.h"
 
 #include "base/number/decimal.h"
+#include "job/stakes.h"
 #include "loop/disputed.h"
 #include "loop/refinement.h"
 
@@ -148,6 +149,28 @@ static void put_cleared(const struct page *p, const struct draft *draft)
 
 /* ---- why it did not pass ---- */
 
+static void put_stakes(const struct page *p, const struct outcome_row *o)
+{
+	const struct history *h = p->history;
+	const struct answer draft = answer_of_draft(&h->draft[o->draft_no]);
+	const struct stakes_rule *rule = stakes_raised_by(h->job, h->profile, &draft);
+
+	put_label(p, STR_OF("Stakes"));
+	terminal_say(p->term, "set by {}", rule ? o->stakes_rule : h->job->stakes_source);
+	if (rule && rule->cause.code == STAKES_BY_copied_domain) {
+		const struct texts terms =
+			stakes_copied_domains(h->arena, h->job, h->profile, &draft);
+
+		for (int i = 0; i < terms.n; i++)
+			terminal_say(p->term, "{} \"{}\"", str_c(i ? "," : ":"), terms.text[i]);
+		terminal_printf(p->term, "\n");
+		put_note(p, "Hint",
+			 STR_OF("list harmless terms under `allow` in the grounding check"));
+	} else {
+		terminal_printf(p->term, "\n");
+	}
+}
+
 static void put_reason(const struct page *p, const struct outcome_row *o,
 		       const struct trial_job *job)
 {
@@ -159,6 +182,8 @@ static void put_reason(const struct page *p, const struct outcome_row *o,
 
 	if (!is_explained_below)
 		put_note(p, "Reason", stop_reason_explain(h->arena, reason, o->cap, false));
+	if (reason == STOP_high_stakes)
+		put_stakes(p, o);
 	if (history_referral(h).p)
 		put_note(p, "Advice", history_referral(h));
 	if (job->failure.p) {

@@ -10,6 +10,7 @@ import pytest
 from golden import golden, lines_with, without_progress
 from jobs import QUICK_MODEL, job, try_totals
 from stack import DRAFTMILL, HELD_MS, PATIENCE_S, ROOT, Process, Stack, wait_until
+from stand_in import Project
 from test_command_line import EVIL_DRAFT, PLAIN_DRAFT, PROFILE, bare, lines
 
 
@@ -42,6 +43,30 @@ def job_file(tmp_path, *jobs):
 def titles(output):
     """The ids of the jobs that `try` has printed, in order."""
     return re.findall(r"^(\S+)  ", output, re.M)
+
+
+def test_try_names_the_terms_that_raise_the_stakes(tmp_path):
+    text = "Please install Socket.IO again, and then run setup.sh as before."
+    with Project(DRAFTMILL, tmp_path, lambda *_: {"text": text}) as project:
+        rows = "id,ticket\n1,Socket.IO fails in setup.sh\n"
+        project.init(
+            rows,
+            "--kind=documents",
+            "--task=Reply.",
+            "--id=id",
+            "--sources=none",
+            "--columns=ticket",
+        )
+        profile = project.profile.read_text()
+
+        def try_allowing(terms):
+            allow = f"type: grounding, allow: [{terms}]"
+            project.profile.write_text(profile.replace("type: grounding", allow))
+            return project.run("try", "rows.csv").stdout
+
+        golden(lines_with(try_allowing("README.md"), "Stakes", "Hint"))
+        assert ': "setup.sh"\n' in try_allowing("Socket.IO")
+        assert "1  passed" in try_allowing("socket.io, setup.sh")
 
 
 def test_try_prints_the_result_of_each_job(only_model, tmp_path):

@@ -1,0 +1,12 @@
+/*
+ * check/grounding.h - what other modules need to know about a `grounding` check.
+ */
+#ifndef CHECK_GROUNDING_H
+#define CHECK_GROUNDING_H
+
+#include "check/check.h"
+
+/* Returns the terms in `allow`. A check of another type has none. */
+struct texts grounding_allowed_terms(const struct check *);
+
+#endif
