@@ -26,6 +26,7 @@ struct formula_result {
 	struct str exact;    /* as in struct variable; absent if an operand has no value */
 	struct str currency; /* of money; absent if neither the caller nor an operand names one */
 	const bool *is_used; /* for each variable of the scope */
+	struct str periods;  /* a line for each that it states, such as "14 days"; or absent */
 };
 
 /*

@@ -64,6 +64,9 @@ bool computed_evaluate(struct arena *a, const struct job *, const struct profile
 		       struct value_spec *spec, struct str currency, struct str *exact,
 		       struct err *err) MUST_CHECK;
 
+/* Adds the periods in the formulas of the job's public dates, so that a draft may state them. */
+void computed_add_evidence(struct evidence *, const struct job *, const struct profile *);
+
 /* ---- privacy.c ---- */
 
 /* Rejects a job that repeats a private value in a place where it cannot be masked. */

@@ -86,3 +86,25 @@ bool computed_evaluate(struct arena *a, const struct job *job, const struct prof
 		spec->format = STR_OF("percent");
 	return true;
 }
+
+void computed_add_evidence(struct evidence *e, const struct job *job, const struct profile *profile)
+{
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct declaration *d = job->variable[i].declaration;
+
+		if (!d || !d->value.formula.p || d->value.is_private ||
+		    d->value.type != VARIABLE_DATE)
+			continue;
+
+		struct arena *scratch = arena_new();
+		const struct formula_scope scope = scope_of(scratch, profile, NULL);
+		struct formula_result result;
+		struct err unused;
+
+		if (formula_compute(scratch, &scope, &d->value, str_c(NULL), &result, &unused) &&
+		    result.periods.p)
+			evidence_add(e, arena_str(e->arena, result.periods), STR_OF("profile"),
+				     TRUSTED);
+		arena_free(scratch);
+	}
+}

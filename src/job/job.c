@@ -290,6 +290,7 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 		e->last->needs_words = true;
 	}
 	standard_add_evidence(e, job, profile);
+	computed_add_evidence(e, job, profile);
 	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
 	return e;
 }

@@ -6,6 +6,7 @@
 #include "golden.h"
 #include "job/output.h"
 #include "job/variables.h"
+#include "loop/failed_checks.h"
 #include "profile_fixture.h"
 #include "record/row.h"
 
@@ -101,6 +102,7 @@ static void a_formula_has_its_exact_result(void **state)
 		{"money, currency: jpy", "seats * 333.5", "¥1,001"},
 		{"money, currency: KWD", "seats / 7", "KWD\u00A00.429"},
 		{"percent", "(price - 15) / price ~ 0.1", "25%"},
+		{"percent", "seats / 7 ~ 0.1%", "42.9%"},
 		{"percent", "vat + 2%", "21%"},
 		{"percent", "vat * 0.01", "0.19%"},
 	};
@@ -290,6 +292,40 @@ static void the_model_only_copies_unless_the_check_says_otherwise(void **state)
 	assert_true(check_takes_formulas(profile->check, &job.spec));
 }
 
+static void a_stakes_rule_can_catch_a_deadline_in_the_past(void **state)
+{
+	assert_string_equal(
+		declare("arrival: {type: date}, "
+			"cancel_by: {type: date, formula: arrival - 14 days}, "
+			"days_left: {type: number, formula: cancel_by - today, private: true}",
+			"stakes_rules: [{variable: days_left, at_most: -1, stakes: high}]"),
+		"");
+	assert_int_equal(bind_row(",'arrival':'2027-01-13'", ""), DEAD_NONE);
+	assert_int_equal(job.stakes, STAKES_NORMAL);
+	assert_int_equal(bind_row(",'arrival':'2027-01-12'", ""), DEAD_NONE);
+	assert_int_equal(job.stakes, STAKES_HIGH);
+}
+
+static bool passes(const char *text)
+{
+	return failed_checks_of(a, profile, &job, &(struct answer){.text = str_c(text)}).n == 0;
+}
+
+static void a_draft_may_state_the_period_of_a_public_formula(void **state)
+{
+	assert_string_equal(declare("x: {type: date, formula: today + 5 business days}, "
+				    "y: {type: date, formula: due - 14 days, private: true}",
+				    "checks: [{type: grounding}]"),
+			    "");
+	assert_int_equal(bind_row("", ""), DEAD_NONE);
+	assert_true(passes("That is within 5 business days."));
+	assert_true(passes("That is within 5 working days."));
+	assert_false(passes("That is within 6 business days."));
+	assert_false(passes("That is within 14 days."));
+	assert_false(passes("The fee is 5%."));
+	assert_false(passes("That is within 5 weeks."));
+}
+
 static int set_up(void **state)
 {
 	a = arena_new();
@@ -313,6 +349,8 @@ int main(void)
 		TEST(a_job_cannot_supply_a_computed_value),
 		TEST(a_value_from_a_private_one_is_private),
 		TEST(values_and_stakes_follow_the_day),
+		TEST(a_stakes_rule_can_catch_a_deadline_in_the_past),
+		TEST(a_draft_may_state_the_period_of_a_public_formula),
 		TEST(the_model_only_copies_unless_the_check_says_otherwise),
 	};
 

@@ -24,6 +24,7 @@ struct computation {
 	const struct formula_scope *scope;
 	struct str currency;
 	bool *is_used;
+	struct str periods;
 	bool lacks_value, has_percent, has_hundred, adds_one, divides;
 	struct err problem; /* the first */
 };
@@ -117,6 +118,9 @@ enum fault declared_operand(struct calculator *c, struct str text, struct operan
 		if (!unit.n || !read_name_or_literal(c, count, &out->quantity))
 			return FAULT_OPERAND;
 		out->quantity.unit = unit_named(unit);
+		if (out->quantity.is_constant)
+			c->declared->periods = arena_printf(
+				c->a, "%.*s%.*s\n", STR_ARG(c->declared->periods), STR_ARG(text));
 	}
 	out->kind = out->quantity.is_money ? INTERPRETATION_MONEY : INTERPRETATION_NUMBER;
 	out->has_percent_sign = out->quantity.is_percent;
@@ -294,11 +298,14 @@ bool formula_compute(struct arena *a, const struct formula_scope *scope,
 	d.currency = found.code;
 	str_part(&step, "~", &sum);
 	step = step.p ? str_trim(step) : step;
+	if (spec->type == VARIABLE_PERCENT && step.p && str_ends(step, STR_OF("%")))
+		step = str_trim(str_sub(step, 0, step.n - 1));
 
 	const struct evaluation e = formula_evaluate_declared(&c, sum);
 	const char *mismatch = find_mismatch(&d, spec, e.result, step);
 
-	*out = (struct formula_result){.currency = d.currency, .is_used = d.is_used};
+	*out = (struct formula_result){
+		.currency = d.currency, .is_used = d.is_used, .periods = d.periods};
 	if (e.fault == FAULT_OPERAND)
 		return reject_operand(scope, e.unknown, err);
 	if (e.fault)

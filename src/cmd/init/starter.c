@@ -268,12 +268,19 @@ static void put_others(const struct init *init, struct buf *out, const char *tit
 	buf_puts(out, *separator == ',' ? "\n" : "");
 }
 
+static bool has_formula_example(const struct init *init)
+{
+	return init->is_email && column_with(init, VISIBLE | RECIPIENT);
+}
+
 /* The example uses only `today`, so it suits any file. */
 static void put_formula_example(const struct init *init, struct buf *out)
 {
 	buf_printf(out,
-		   "  # Compute each deadline or total, and name it in the task. Models then only "
-		   "copy figures.\n"
+		   "  # Compute each deadline or total, so that models only copy figures. "
+		   "Name it in the task,\n"
+		   "  # and require it with must_include below, or another date "
+		   "could pass in its place.\n"
 		   "  # %s: {type: date, formula: today + 5 business days}\n"
 		   "# holidays: [2027-01-01]  # not business days\n",
 		   new_name(init, STR_OF("deadline"), NULL).p);
@@ -299,7 +306,7 @@ static void put_variables(const struct init *init, struct buf *out)
 	}
 	if (recipient)
 		put_recipient(init, out, recipient);
-	if (init->is_email && column_with(init, VISIBLE | RECIPIENT))
+	if (has_formula_example(init))
 		put_formula_example(init, out);
 	if (recipient) {
 		buf_printf(out, "data_subject: %s  # identifies the person, for erasure requests\n",
@@ -467,6 +474,9 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 	if (column_with(init, REQUIRED))
 		buf_printf(&out, "  - {type: must_include, variables: [%s]}\n",
 			   joined(init, REQUIRED, variable_name));
+	if (has_formula_example(init))
+		buf_printf(&out, "  # - {name: computed, type: must_include, variables: [%s]}\n",
+			   new_name(init, STR_OF("deadline"), NULL).p);
 	put_name_check(init, &out);
 	buf_printf(&out,
 		   "  - {type: grounding%s}  # every figure must follow from the data\n"

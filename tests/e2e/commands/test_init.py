@@ -154,7 +154,7 @@ def test_the_recipients_name_is_required(stack, profile, export, header, cells, 
     assert passes(right) and not passes("Alex Morgan")
     profile.unlink()
     init(stack, path, require="none", **answers)
-    assert "must_include" not in profile.read_text()
+    assert not re.search(r"^ *- .*must_include", profile.read_text(), re.M)
 
 
 @pytest.mark.parametrize(
