@@ -62,9 +62,9 @@ checks:
     pattern: '\A(?:true positive|false positive|needs a person)\z'
     describe: 「true positive」「false positive」「needs a person」のいずれかを、翻訳せずにそのまま書くこと。
     languages: [ja]
-  - type: must_include
+  - type: must_include          # not the location, which has many wordings and is in the event
     field: assessment
-    variables: [rule, location]
+    variables: [rule]
   - type: words
     field: assessment
     max: 250

@@ -7,7 +7,7 @@
   stop_reason: no_issues
   score: 92
   responses:
-    - generator: '{"verdict": "false positive", "assessment": "sql-injection at app/db.py:12 is a false positive. The query text is a constant, and the value of name is handed over apart from it, in execute(query, (name,)): the driver binds it, so it cannot become SQL. No change is needed."}'
+    - generator: '{"verdict": "false positive", "assessment": "sql-injection in line 12 of app/db.py is a false positive. The query text is a constant, and the value of name is handed over apart from it, in execute(query, (name,)): the driver binds it, so it cannot become SQL. No change is needed."}'
     - critic: '{"issues": [], "score": 9.2, "verdict": "pass"}'
 
 # The match is in a comment. The first assessment misses that, and the critic finds it.
