@@ -16,6 +16,7 @@ struct selection {
 	struct arena *a;
 	struct json_out out;
 	bool has_changed, drops_computed;
+	struct str data_subject; /* the name of that variable; may be absent */
 	struct str ignored[IGNORED_MAX];
 	int n_ignored;
 };
@@ -137,6 +138,28 @@ static void put_list(struct selection *s, const struct declaration *list, const 
 	json_free(parsed);
 }
 
+/* A data subject must be a single value, or an erasure would not find the job. */
+static bool takes_json_text(const struct selection *s, const struct declaration *declaration)
+{
+	return declaration->value.type == VARIABLE_STRING && !declaration->is_implied &&
+	       !str_eq(declaration->name, s->data_subject);
+}
+
+/* An object or an array becomes its JSON text, which is what a CSV cell would have. */
+static void put_string(struct selection *s, const char *key, const struct json *value)
+{
+	if (json_kind(value) != JSON_OBJECT && json_kind(value) != JSON_ARRAY) {
+		put_unchanged(s, key, value);
+		return;
+	}
+	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+
+	json_print(value, &text);
+	json_put_str(&s->out, key, buf_view(&text));
+	buf_release(&text);
+	s->has_changed = true;
+}
+
 static void put_object(struct selection *s, const struct scope *scope, const struct json *object)
 {
 	match_members(s, scope, STR_OF(""), object);
@@ -154,6 +177,8 @@ static void put_object(struct selection *s, const struct scope *scope, const str
 		s->has_changed |= !str_eq(match->name, declaration->name);
 		if (declaration->n_member)
 			put_list(s, declaration, match->value);
+		else if (takes_json_text(s, declaration))
+			put_string(s, declaration->name.p, match->value);
 		else
 			put_unchanged(s, declaration->name.p, match->value);
 	}
@@ -216,7 +241,10 @@ void variables_select(struct arena *a, struct job *job, const struct profile *pr
 		return;
 
 	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
-	struct selection s = {.a = arena_new(), .out.buf = &text, .drops_computed = job->is_reread};
+	struct selection s = {.a = arena_new(),
+			      .out.buf = &text,
+			      .drops_computed = job->is_reread,
+			      .data_subject = profile->data_subject};
 	const struct scope scope = {STR(""), profile->variable, profile->n_variable,
 				    arena_array(s.a, struct match, profile->n_variable)};
 

@@ -153,6 +153,25 @@ static void the_task_and_the_language_have_defaults(void **state)
 	assert_bound("'draft':'Hello.'", "");
 }
 
+static void a_string_takes_an_object_as_its_json_text(void **state)
+{
+	uint8_t of_object[SHA_BYTES], of_text[SHA_BYTES];
+
+	use("variables: {spec: {type: string}}");
+	assert_int_equal(bind_members("'variables':{'spec':{'kg':[1.50],'nuts':'None'}}"),
+			 DEAD_NONE);
+	assert_string_equal(public_values(&job), "spec={\"kg\":[1.50],\"nuts\":\"None\"}");
+	content_sha(job.payload, of_object);
+	assert_int_equal(
+		bind_members("'variables':{'spec':'{\\'kg\\':[1.50],\\'nuts\\':\\'None\\'}'}"),
+		DEAD_NONE);
+	content_sha(job.payload, of_text);
+	assert_memory_equal(of_object, of_text, SHA_BYTES);
+
+	use("variables: {who: {type: string}}, data_subject: who");
+	assert_int_equal(bind_members("'variables':{'who':{'no':7}}"), DEAD_wrong_type);
+}
+
 static void without_declarations_every_leaf_is_a_string(void **state)
 {
 	use("mode: critic_refiner");
@@ -832,6 +851,7 @@ int main(void)
 		TEST(an_invalid_declaration_names_its_key),
 		TEST(categories_and_check_names_have_defaults),
 		TEST(the_task_and_the_language_have_defaults),
+		TEST(a_string_takes_an_object_as_its_json_text),
 		TEST(without_declarations_every_leaf_is_a_string),
 		TEST(declared_values_are_formatted_in_the_declared_order),
 		TEST(a_list_is_an_array_or_json_text),

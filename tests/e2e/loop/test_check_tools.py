@@ -2,15 +2,16 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
 from golden import golden, lines_with
 from jobs import drain, ends, events, job, last_error, send
 from jsonschema import Draft202012Validator
-from manuals import runs
+from manuals import blocks, runs
 from patience import Stalled, with_limits
-from stack import BUILD, ROOT, own_config, replace_in, wait_until
+from stack import BUILD, ROOT, own_config, program_for, replace_in, wait_until
 
 NO_SANDBOX = subprocess.run(
     ["bwrap", "--unshare-all", "--ro-bind", "/", "/", "true"], capture_output=True, text=True
@@ -381,3 +382,38 @@ def test_the_manuals_tool_runs_a_draft(page, stack, tmp_path):
         assert (done.returncode, "must print 42" in done.stdout) == (status, status == 1), (
             done.stdout + done.stderr
         )
+
+
+@needs_bubblewrap
+@runs("config/manual/tools.md", "Example: JSON output")
+def test_the_manuals_json_example_works_in_a_project(page, stack, tmp_path):
+    def run(command):
+        return subprocess.run(
+            command.replace("draftmill try", f"{program_for(stack.settings)} try"),
+            shell=True,
+            cwd=tmp_path,
+            env=stack.environment(DRAFTMILL_CONFIG=str(tmp_path / "draftmill.yaml")),
+            capture_output=True,
+            text=True,
+        )
+
+    def try_draft(**draft):
+        return run(command.replace("'{", f'\'{{"draft": {json.dumps(json.dumps(draft))}, '))
+
+    shutil.copy(own_config(tmp_path), tmp_path / "draftmill.yaml")
+    page.run(run, "cp ")
+    command = page.run(str).replace("echo", "printf %s")
+    text = {
+        block.language: block.text
+        for block in blocks("config/manual/tools.md", "Example: JSON output")
+    }
+    (tmp_path / "tools/listing.schema.json").write_text(text["json"])
+    (tmp_path / "profiles").mkdir()
+    # The simulated critic would ask for a letter.
+    (tmp_path / "profiles/listing.yaml").write_text(text["yaml"] + "mode: oneshot\n")
+
+    done = try_draft(title="Mug", bullets=["Blue"])
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "$.bullets" in try_draft(title="Mug", bullets="Blue").stdout
+    (tmp_path / "tools/findings.py").unlink()
+    assert "No module named 'findings'" in " ".join(try_draft(title="Mug").stdout.split())
