@@ -115,4 +115,8 @@ struct str input_sort_items(struct arena *a, const struct input *, struct str me
 struct str input_identity(struct arena *a, const struct input *, const struct input_row *,
 			  int n_row);
 
+/* Returns a note if a list of sources in @row has members that no model will see, such as the
+ * speakers of a transcript. Otherwise it returns the absent string. */
+struct str input_sources_note(struct arena *, const struct input *, const struct json *row);
+
 #endif

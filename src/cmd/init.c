@@ -11,6 +11,7 @@
 #include "base/text/decode.h"
 #include "base/text/text.h"
 #include "job/email.h"
+#include "job/recipes.h"
 
 #include <errno.h>
 #include <strings.h>
@@ -111,7 +112,8 @@ static void ask_id(struct init *init)
 			ask_reject(init, &question, "%s is empty", id->label);
 		else if (id->list && id->path.n && id->list->n_item > init->n_row)
 			ask_reject(init, &question,
-				   "%s is in a list; if that has the rows, extract them with jq",
+				   "%s is in a list; if that has the rows, "
+				   "extract them with jq; " SEE_OTHER_JSON,
 				   id->label);
 		else
 			return;

@@ -58,6 +58,54 @@ static void name_ignored(struct trial *trial, const struct job *job)
 	trial->has_named_ignored = true;
 }
 
+/* Returns the entry of `literal` that keeps a marker. Without an index, it covers a whole list. */
+static struct str literal_for(struct arena *a, const struct variable *null)
+{
+	struct buf out = BUF(MESSAGE_BYTES_MAX);
+
+	for (struct str rest = null->name, part; str_part(&rest, "[", &part);) {
+		buf_str(&out, part);
+		str_part(&rest, "]", &part);
+	}
+	buf_printf(&out, "=%.*s", STR_ARG(null->value));
+	return arena_take(a, &out);
+}
+
+/* "None" may be a product's allergens, and "NA" its region. Each is reported for its first row. */
+static void name_dropped(struct trial *trial, struct arena *a, const struct job *job,
+			 int64_t row_no)
+{
+	for (int i = 0; i < job->n_null && trial->n_dropped < TRIAL_DROPPED_MAX; i++) {
+		const struct variable *null = &job->null[i];
+		const struct str pair = literal_for(a, null);
+
+		if (str_row(pair, trial->dropped, trial->n_dropped))
+			continue;
+		trial->dropped[trial->n_dropped++] = arena_str(trial->cmd->a, pair);
+		const struct str note = arena_printf(
+			a,
+			"%.*s is \"%.*s\" and is treated as empty; to keep it, "
+			"add \"%s\" to the job's `literal` or the profile's input.literal",
+			STR_ARG(null->name), STR_ARG(null->value), pair.p);
+
+		terminal_error(input_name(trial), row_no, "no value", note.p);
+	}
+}
+
+/* If all variables are optional, the rows of any file are valid. */
+static void warn_if_empty(struct trial *trial, const struct job_line *line, int64_t row_no)
+{
+	const struct job *job = &line->job;
+
+	if (trial->has_named_empty_job || job->n_variable || job->spec.n_source ||
+	    job->n_draft_part || !str_eq(job->spec.task, line->profile->task))
+		return;
+	terminal_error(input_name(trial), row_no, "warning",
+		       "the profile reads no variable and no source from this row; "
+		       "to create a profile for the file, run `draftmill init`");
+	trial->has_named_empty_job = true;
+}
+
 /* An id that is derived from the content would mean nothing to the reader. */
 static struct str title_of(struct arena *a, const struct job_line *line, int64_t row_no)
 {
@@ -105,6 +153,9 @@ static void add_job(struct trial *trial, struct arena *a, const struct jobfile_l
 		reject(trial, row_no, dead_names[why], &err);
 		return;
 	}
+	name_dropped(trial, a, &line.job, row_no);
+	if (row->input)
+		warn_if_empty(trial, &line, row_no);
 	kinds_add(&trial->kinds, &line, row_no);
 	if (trial->is_dry_run)
 		try_dry_run(trial, a, title_of(a, &line, row_no), &line);

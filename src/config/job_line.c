@@ -9,6 +9,7 @@
 #include "base/time/duration.h"
 #include "base/time/timestamp.h"
 #include "job/content.h"
+#include "job/recipes.h"
 #include "job/variables.h"
 #include "loop/standard.h"
 
@@ -153,6 +154,23 @@ static void derive_id_from_declared(struct arena *a, const struct profile *profi
 	job->payload = message_with_members(a, job->payload, KEYS("id"), &quoted);
 }
 
+/* An unknown key beside one of these is probably a typo in a job message. */
+static bool resembles_message(const struct json *body)
+{
+	return json_get(body, "profile") || json_get(body, "task") || json_get(body, "variables") ||
+	       json_get(body, "sources");
+}
+
+static void explain_export(struct arena *a, struct err *err)
+{
+	const struct str key = arena_str(a, err_place(err));
+
+	err_set(err, ST_INVALID,
+		"is not a member of a job message; to read an export, "
+		"give the profile an `input`, or " SEE_CONVERTING);
+	err_in(err, "%.*s", STR_ARG(key));
+}
+
 enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 			       const struct job_defaults *defaults, struct str line,
 			       struct job_line *out, struct err *err)
@@ -164,6 +182,7 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	if (reason != DEAD_NONE)
 		return reason;
 	const bool is_event = m.body != m.doc;
+	const bool is_message = is_event || resembles_message(m.body);
 	struct str name = defaults->profile;
 
 	if (message_has(m.body, "profile"))
@@ -178,6 +197,8 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	out->arm = str_c(NULL);
 	json_free(m.doc);
 	reason = job_read(a, &(struct record){.value = out->value}, job, err);
+	if (reason == DEAD_unknown_field && !is_message && err)
+		explain_export(a, err);
 	const enum dead_reason of_source =
 		job->source.p ? check_source(a, &d, out, reason == DEAD_NONE ? err : NULL) : reason;
 

@@ -9,6 +9,7 @@
 #include "base/core/memory.h"
 #include "base/text/text.h"
 #include "job/input.h"
+#include "job/recipes.h"
 
 #include <strings.h>
 
@@ -264,7 +265,7 @@ enum status array_find(FILE *file, const struct rowfile_options *options, off_t 
 	if (finding == SEVERAL_ARRAYS)
 		return ERR_CODE(err, ST_INVALID, "several_arrays",
 				"it has more than one JSON array; extract the rows, for example "
-				"with jq -c '%s'",
+				"with jq -c '%s', or " SEE_OTHER_JSON,
 				s.n_filled + s.n_empty > 1 ? ".NAME[]" : ".[]");
 	return ST_OK;
 }

@@ -29,6 +29,9 @@ struct jobfile {
 	bool has_id, lacks_id; /* some of its rows, if it is JSON */
 	int64_t done_bytes;    /* of the files before it */
 	bool is_partial;       /* see jobfile_is_whole() */
+
+	struct str sources_note; /* the first of input_sources_note() */
+	bool has_noted_sources;
 };
 
 struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_format format,
@@ -197,6 +200,9 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 				    .p;
 		j->lacks_id = !j->has_id;
 	}
+	if (line->input && !j->sources_note.p)
+		j->sources_note =
+			arena_str(j->arena, input_sources_note(j->line_arena, line->input, object));
 	if (line->input && j->groups) {
 		groups_add(j->groups, j->file, row, object);
 		result = JOBFILE_END;
@@ -231,6 +237,10 @@ static void identify_unreadable(struct jobfile *j, const struct file_row *row,
 
 static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line)
 {
+	if (j->sources_note.p && !j->has_noted_sources) {
+		j->has_noted_sources = true;
+		return ERR_SET(&line->why, JOBFILE_NOTE, "%s", j->sources_note.p);
+	}
 	struct file_row row;
 	const enum row_result got = j->is_refused ? ROW_END : rowfile_next(j->rows, &row);
 

@@ -30,6 +30,7 @@ struct sample {
 	int n_row;
 	int header;    /* an index of `row` */
 	int n_fitting; /* rows with the header's columns; 0 if it has only one */
+	bool has_broken_quotes;
 };
 
 static bool is_expected(const struct rowfile_options *options, struct str cell)
@@ -118,29 +119,43 @@ static void read_sample(FILE *file, off_t start, const char *encoding,
 		return;
 	struct csv *csv = csv_new(file, encoding, s->delimiter, MESSAGE_BYTES_MAX);
 	struct csv_row row;
+	struct err why = {0};
 
-	while (s->n_row < SAMPLE_ROWS && csv_next(csv, &row, NULL) == ST_OK && row.n_field) {
+	while (s->n_row < SAMPLE_ROWS && csv_next(csv, &row, &why) == ST_OK && row.n_field) {
+		s->has_broken_quotes |= row.has_stray_quote;
 		if (declared_delimiter(&row, s->delimiter))
 			s->declared = declared_delimiter(&row, s->delimiter);
 		else if ((s->row[s->n_row] = shape_of(&row, options)).n_filled)
 			s->n_row++;
 	}
 	csv_free(csv);
+	/* A wrong encoding says nothing about the delimiter. */
+	s->has_broken_quotes |= *why.text && strcmp(why.code, "wrong_encoding") != 0;
 	s->header = find_header(s);
 	for (int i = s->header; i < s->n_row && s->row[s->header].width > 1; i++)
 		s->n_fitting += fits(&s->row[i], &s->row[s->header]);
+}
+
+/* A wrong delimiter reads the lines of a quoted cell as rows, which may outnumber the real ones. */
+static bool is_well_formed(const struct sample *s)
+{
+	return !s->has_broken_quotes && s->n_fitting > 1;
 }
 
 static bool is_better(const struct sample *a, const struct sample *b)
 {
 	const struct shape *x = &a->row[a->header], *y = &b->row[b->header];
 
+	if (is_well_formed(a) && b->has_broken_quotes)
+		return true;
+	if (is_well_formed(b) && a->has_broken_quotes)
+		return false;
 	if (x->n_expected != y->n_expected)
 		return x->n_expected > y->n_expected;
 	return a->n_fitting != b->n_fitting ? a->n_fitting > b->n_fitting : x->width > y->width;
 }
 
-void layout_detect(FILE *file, off_t start, const char *encoding,
+bool layout_detect(FILE *file, off_t start, const char *encoding,
 		   const struct rowfile_options *options, struct layout *layout)
 {
 	struct sample best = {0};
@@ -159,6 +174,7 @@ void layout_detect(FILE *file, off_t start, const char *encoding,
 	layout->delimiter = best.delimiter;
 	layout->header_no = best.row[best.header].row_no;
 	layout->has_title = best.header > 0;
+	return best.row[best.header].n_expected || 2 * best.n_fitting > best.n_row;
 }
 
 /* ---- the columns ---- */

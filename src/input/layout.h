@@ -9,8 +9,9 @@
 #include "input/rowfile.h"
 
 /* Sets the delimiter, header_no and has_title from the rows that follow the offset @start. It
- * cannot fail: reading the file with that layout reports the errors. */
-void layout_detect(FILE *, off_t start, const char *encoding, const struct rowfile_options *,
+ * cannot fail: reading the file with that layout reports the errors. Returns whether the file
+ * looks like a table: its header has an expected name, or most rows have the same columns. */
+bool layout_detect(FILE *, off_t start, const char *encoding, const struct rowfile_options *,
 		   struct layout *);
 
 /* Sets the columns, in @a. ST_INVALID: there is no header, or it is malformed. */

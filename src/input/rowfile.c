@@ -12,6 +12,7 @@
 #include "base/text/text.h"
 #include "input/totals.h"
 #include "job/message.h"
+#include "job/recipes.h"
 #include "layout.h"
 
 #include <ctype.h>
@@ -116,8 +117,10 @@ static enum status open_binary(struct rowfile *f)
 	} formats[] = {
 		{GZIP_MAGIC, NULL, NULL},
 		{"PK\3\4", "workbook",
-		 "it is a zip archive or a workbook; extract it, or save it as CSV"},
+		 "it is a zip archive, a workbook or a Word file; "
+		 "extract it, save it as CSV, or " SEE_CONVERTING},
 		{"\xD0\xCF\x11\xE0", "workbook", "it is an Excel workbook; save it as CSV"},
+		{"%PDF-", "not_a_table", "it is a PDF file; " SEE_DOCUMENTS},
 		{"\x28\xB5\x2F\xFD", "", "it is compressed with zstd; decompress it, or use gzip"},
 		{"\3757zXZ", "", "it is compressed with xz; decompress it, or use gzip"},
 		{"BZh91AY", "", "it is compressed with bzip2; decompress it, or use gzip"},
@@ -156,6 +159,19 @@ static bool ends_with(const char *name, const char *ending)
 	return n >= n_ending && strncasecmp(name + n - n_ending, ending, n_ending) == 0;
 }
 
+/* Such a name alone proves nothing, because spreadsheets save tables as .txt. */
+static bool is_named_like_text(const char *path)
+{
+	static const char *const endings[] = {".txt",	   ".md",     ".markdown", ".rst", ".adoc",
+					      ".vtt",	   ".srt",    ".html",	   ".xml", ".eml",
+					      "changelog", "changes", "news"};
+
+	for (size_t i = 0; i < ARRAY_LEN(endings); i++)
+		if (ends_with(path, endings[i]))
+			return true;
+	return false;
+}
+
 static struct str without_padding(struct str text)
 {
 	return str_trim(str_starts(text, UTF8_BOM) ? str_sub(text, strlen(UTF8_BOM), text.n)
@@ -171,12 +187,17 @@ static enum status detect_format(struct rowfile *f, const char *path)
 	const bool is_named_json =
 		ends_with(path, ".jsonl") || ends_with(path, ".ndjson") || ends_with(path, ".json");
 	struct json *object = NULL;
+	struct err why = {.text = "over 1 MiB"};
 
 	if (ferror(f->file) || fseeko(f->file, -(off_t)n, SEEK_CUR) != 0)
 		return io_error(f);
 	if (n < MESSAGE_BYTES_MAX && str_has(head, "\n") &&
-	    json_read_exact(head, &object, NULL) == JSON_OK)
+	    json_read_exact(head, &object, &why) == JSON_OK)
 		f->layout.format = FORMAT_ONE_OBJECT;
+	else if (str_starts(head, "{\n") || str_starts(head, "{\r\n"))
+		return ERR_CODE(&f->why, ST_INVALID, "not_a_table",
+				"it is neither JSON Lines nor a single row (%s); " SEE_OTHER_JSON,
+				why.text);
 	else
 		f->layout.format =
 			is_named_json || str_starts(head, "{") ? FORMAT_JSON_LINES : FORMAT_CSV;
@@ -310,13 +331,19 @@ static bool is_blank(const struct csv_row *cells)
 	return cells->text.n == (size_t)cells->n_field;
 }
 
-static enum status open_csv(struct rowfile *f, const struct rowfile_options *options)
+static enum status open_csv(struct rowfile *f, const char *path,
+			    const struct rowfile_options *options)
 {
 	struct csv_row cells = {0};
 
 	f->encoding = decode_detect(f->file, options->encoding);
 	f->ends_well = true;
-	layout_detect(f->file, f->start, f->encoding, options, &f->layout);
+	const bool is_table = layout_detect(f->file, f->start, f->encoding, options, &f->layout);
+
+	if (!is_table && options->format == FORMAT_DETECTED && is_named_like_text(path))
+		return ERR_CODE(&f->why, ST_INVALID, "not_a_table",
+				"it looks like a document, not a table; " SEE_DOCUMENTS
+				", or rename it to .csv if it is a table");
 	enum status status = read_header(f, &cells);
 
 	if (status == ST_OK)
@@ -396,6 +423,10 @@ static enum status open_file(struct rowfile *f, const char *path,
 	f->file = f->given = is_stdin ? stdin : fopen(path, "re");
 	if (!f->file)
 		return io_error(f);
+	if (options->format == FORMAT_DETECTED && ends_with(path, ".sarif"))
+		return ERR_CODE(
+			&f->why, ST_INVALID, "not_a_table",
+			"it is a scanner's report; to make a job of each finding, " SEE_SARIF);
 	if (is_stdin && f->layout.format == FORMAT_DETECTED)
 		f->layout.format = FORMAT_JSON_LINES;
 	enum status status = open_binary(f);
@@ -408,7 +439,8 @@ static enum status open_file(struct rowfile *f, const char *path,
 	f->start = ftello(f->file);
 	if (status == ST_OK && f->layout.format == FORMAT_DETECTED)
 		status = detect_format(f, path);
-	return status == ST_OK && f->layout.format == FORMAT_CSV ? open_csv(f, options) : status;
+	return status == ST_OK && f->layout.format == FORMAT_CSV ? open_csv(f, path, options)
+								 : status;
 }
 
 struct rowfile *rowfile_open(const char *path, const struct rowfile_options *options)

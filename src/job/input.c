@@ -9,10 +9,11 @@
 #include "base/text/text.h"
 #include "bind.h"
 #include "job/content.h"
+#include "job/recipes.h"
 
 #include <stdlib.h>
 
-enum { QUOTED_BYTES_MAX = 60 };
+enum { QUOTED_BYTES_MAX = 60, KEYS_BYTES_MAX = 200 };
 
 #define EACH_BINDING(b, input)                                                                     \
 	for (const struct binding *b = (input)->binding;                                           \
@@ -80,9 +81,11 @@ static bool find_among(struct mapper *m, const struct binding *b, bool is_droppe
 			return ERR_CODE(
 				why, false, "rows_disagree",
 				"is \"%.*s\" in row %lld, but \"%.*s\" in row %lld; make "
-				"the rows with this id agree, or move it into the list",
+				"the rows with this id agree, or %s",
 				STR_ARG(str_cut(first, QUOTED_BYTES_MAX)), (long long)first_no,
-				STR_ARG(str_cut(content, QUOTED_BYTES_MAX)), (long long)row->no);
+				STR_ARG(str_cut(content, QUOTED_BYTES_MAX)), (long long)row->no,
+				binding_is_source(b) ? "join them; " SEE_CONVERSATIONS
+						     : "move it into the list");
 		if (first.p || (*out && !content.p))
 			continue;
 		*out = value;
@@ -203,8 +206,8 @@ static const struct json *list_in(struct mapper *m, const struct json *value)
 }
 
 /* @value is a text, or an object with `text` and perhaps `id` and `title`. Any other object is its
- * own text. */
-static void put_source(struct mapper *m, const struct binding *b, struct str id,
+ * own text. Returns false if it is empty. */
+static bool put_source(struct mapper *m, const struct binding *b, struct str id,
 		       const struct json *value)
 {
 	const struct json *text = json_get(value, "text");
@@ -213,24 +216,33 @@ static void put_source(struct mapper *m, const struct binding *b, struct str id,
 	const struct str content = mapper_content(m, b, text ? text : value);
 
 	if (!content.p)
-		return;
+		return false;
 	json_open(&m->job, NULL, '{');
 	json_put_str(&m->job, "id", own_id.n ? own_id : id);
 	json_put_str(&m->job, "text", content);
 	if (!content_is_null(title))
 		json_put_str(&m->job, "title", title);
 	json_close(&m->job, '}');
+	return true;
 }
 
 static void put_sources(struct mapper *m, const struct binding *b)
 {
 	const struct json *value = find(m, b), *list = list_in(m, value);
+	struct err why;
+	int n = 0;
 
 	if (!list)
 		put_source(m, b, b->from, value);
 	for (size_t i = 0; i < json_size(list); i++)
-		put_source(m, b, arena_printf(m->a, "%s-%zu", b->from.p, i + 1),
-			   json_item(list, i));
+		n += put_source(m, b, arena_printf(m->a, "%s-%zu", b->from.p, i + 1),
+				json_item(list, i));
+	if (n <= SOURCES_MAX)
+		return;
+	err_set(&why, ST_INVALID,
+		"has %d items, but a job can have %d sources; to join them, " SEE_CONVERSATIONS, n,
+		SOURCES_MAX);
+	mapper_reject(m, DEAD_out_of_range, b, &why);
 }
 
 static void put_members(struct mapper *m)
@@ -412,6 +424,42 @@ enum dead_reason input_job(struct arena *a, const struct input *input, const str
 	*message = mapper_write(&m);
 	mapper_release(&m);
 	return m.reason;
+}
+
+/* Appends the keys that put_source() leaves out of @item. */
+static void put_unread_keys(struct buf *out, const struct json *item)
+{
+	static const char *const read[] = {"id", "text", "title", NULL};
+	const struct json *value;
+	struct str key;
+
+	for (size_t i = 0; json_get(item, "text") && json_member(item, i, &key, &value); i++)
+		if (str_among(key, read) < 0)
+			buf_printf(out, "%s%.*s", out->n ? ", " : "", STR_ARG(key));
+}
+
+struct str input_sources_note(struct arena *a, const struct input *input, const struct json *row)
+{
+	struct mapper m = {a, input, &(struct input_row){.object = row}, 1, .reason = DEAD_NONE};
+	struct buf keys = BUF(MESSAGE_BYTES_MAX);
+	struct str note = {0};
+
+	EACH_BINDING(b, input) {
+		const struct json *list = binding_is_source(b) ? list_in(&m, find(&m, b)) : NULL;
+
+		if (json_size(list) > 1)
+			put_unread_keys(&keys, json_item(list, 0));
+		if (!keys.n)
+			continue;
+		note = arena_printf(a,
+				    "models see the text of each item of %s, but not its %.*s; "
+				    "to keep who said what, " SEE_CONVERSATIONS,
+				    b->from.p, STR_ARG(str_cut(buf_view(&keys), KEYS_BYTES_MAX)));
+		break;
+	}
+	buf_release(&keys);
+	mapper_release(&m);
+	return note;
 }
 
 struct str input_row_id(struct arena *a, const struct input *input, const struct json *row,

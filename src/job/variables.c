@@ -11,8 +11,11 @@
 #include "base/text/suggest.h"
 #include "base/text/text.h"
 #include "job/content.h"
+#include "job/recipes.h"
 
 #include <ctype.h>
+
+#define OR_JOIN ", or join the items into a source; " SEE_CONVERSATIONS
 
 struct collector {
 	struct arena *a;
@@ -226,8 +229,8 @@ static enum dead_reason add_list(struct collector *c, const struct declaration *
 							      : "[\"a\", \"b\"]");
 	if (json_size(value) > JOB_VARIABLES_MAX)
 		return ERR_IN_VARIABLE(c->err, DEAD_out_of_range, list->name,
-				       "has %zu items; the maximum is %d", json_size(value),
-				       JOB_VARIABLES_MAX);
+				       "has %zu items; the maximum is %d, so shorten it" OR_JOIN,
+				       json_size(value), JOB_VARIABLES_MAX);
 	if (json_size(value) == 0)
 		note_missing(c, list->name, list);
 	for (size_t i = 0; i < json_size(value) && reason == DEAD_NONE; i++)
@@ -256,11 +259,12 @@ static enum dead_reason add_all(struct collector *c, const struct profile *profi
 		add_labels(c, profile->variable, profile->n_variable, declaration, first, 0);
 	}
 	if (reason == DEAD_NONE && c->n_value > JOB_VARIABLES_MAX)
-		return ERR_IN(
-			c->err, DEAD_out_of_range, "variables",
-			"%d have a value; the maximum is %d, so %s", c->n_value, JOB_VARIABLES_MAX,
-			profile->n_variable ? "shorten the lists"
-					    : "declare the ones that you need in the profile");
+		return ERR_IN(c->err, DEAD_out_of_range, "variables",
+			      "%d have a value; the maximum is %d, so %s" OR_JOIN, c->n_value,
+			      JOB_VARIABLES_MAX,
+			      profile->n_variable
+				      ? "shorten the lists"
+				      : "declare the ones that you need in the profile");
 	return reason;
 }
 

@@ -79,6 +79,15 @@ static void the_delimiter_is_detected(void **state)
 	ASSERT_READ("a\nx;y\nz\n", "2|{'variables':{'a':'x;y'}}\n3|{'variables':{'a':'z'}}\n");
 }
 
+static void a_table_in_a_quoted_cell_does_not_set_the_delimiter(void **state)
+{
+	ASSERT_READ("k,n\n1,\"R:\n|a|b|\n|-|-|\n|1|2|\n|3|4|\n|5|6|\"\n",
+		    "2|{'variables':{'k':'1','n':'R:\\n|a|b|\\n|-|-|\\n|1|2|\\n|3|4|\\n|5|6|'}}\n");
+	ASSERT_READ("k,n\n1,\"a;b\nid;task\nc;d\"\n",
+		    "2|{'variables':{'k':'1','n':'a;b\\nid;task\\nc;d'}}\n");
+	ASSERT_READ("k,n\n1,a;\"b\"\n", "2!stray_quote\n");
+}
+
 static void a_title_is_skipped(void **state)
 {
 	static const char want[] = "4|{'variables':{'a':'1','b':'2','c':'3'}}\n";
@@ -182,6 +191,7 @@ static void from_alone_leaves_the_members_to_their_names(void **state)
 		    "2|{'id':'1','task':'t','variables':{'name':'Dana'}}\n");
 	assert_json("{'id':1,'Customer Name':'Dana'}",
 		    "1|{'id':'1','variables':{'name':'Dana'}}\n");
+	assert_json("{'id':1,'Customer Name':'Dana','draft':false}", "1!out_of_range\n");
 }
 
 static void a_profile_that_cites_sources_reads_that_column(void **state)
@@ -668,6 +678,7 @@ int main(void)
 		T(a_pipe_is_read_like_a_file),
 		T(a_read_error_is_not_an_empty_file),
 		T(the_delimiter_is_detected),
+		T(a_table_in_a_quoted_cell_does_not_set_the_delimiter),
 		T(a_title_is_skipped),
 		T(a_header_is_not_taken_for_a_title),
 		T(unicode_needs_no_setting_and_overrides_it),

@@ -4,6 +4,7 @@
 #include "cmd/init/init.h"
 
 #include "base/text/text.h"
+#include "job/recipes.h"
 
 #include <limits.h>
 #include <strings.h>
@@ -273,6 +274,47 @@ int columns_choose(struct init *init, struct str answer, enum trait trait, struc
 	return n;
 }
 
+/* Returns the first column within the object or list @name, or NULL. */
+static const struct column *column_within(const struct init *init, struct str name)
+{
+	for_columns(c, init, ANY)
+		if (strncasecmp(c->label, name.p, name.n) == 0 &&
+		    (c->label[name.n] == '.' || c->label[name.n] == '['))
+			return c;
+	return NULL;
+}
+
+static void reject_source(struct init *init, const struct question *question, struct str name)
+{
+	ask_reject(
+		init, question,
+		"%.*s is not a single text; to join its parts into one source, " SEE_CONVERSATIONS,
+		STR_ARG(name));
+}
+
+static void reject_unknown(struct init *init, const struct question *question, struct str name,
+			   enum trait trait)
+{
+	const struct column *part = column_within(init, name);
+
+	if (trait == SOURCE && (part || str_row(name, init->list, init->n_list))) {
+		reject_source(init, question, name);
+		return;
+	}
+	if (!init->is_interactive) /* a terminal already shows them */
+		show_columns(init);
+	fflush(stdout);
+	if (part)
+		ask_reject(init, question,
+			   "%.*s has several parts; name those that you need, such as %s",
+			   STR_ARG(name), part->label);
+	else
+		ask_reject(init, question,
+			   "\"%.*s\" names no column; expected numbers from 1 to %d, names "
+			   "separated by commas, or none",
+			   STR_ARG(name), init->n_column);
+}
+
 int columns_accept(struct init *init, const struct question *question, struct str answer,
 		   enum trait trait, enum trait among)
 {
@@ -280,18 +322,21 @@ int columns_accept(struct init *init, const struct question *question, struct st
 	const int n = columns_choose(init, answer, trait, &unknown);
 
 	if (n < 0) {
-		ask_reject(init, question,
-			   "\"%.*s\" names no column; expected numbers from 1 to %d, names "
-			   "separated by commas, or none",
-			   STR_ARG(unknown), init->n_column);
+		reject_unknown(init, question, unknown, trait);
 		return -1;
 	}
 	for_columns(c, init, trait) {
-		if (!(c->traits & among)) {
+		if (c->traits & among)
+			continue;
+		if (trait == SOURCE && c->list)
+			reject_source(init, question, str_c(c->label));
+		else if (!column_with(init, among))
+			ask_reject(init, question, "neither %s nor any other column fits here",
+				   c->label);
+		else
 			ask_reject(init, question, "%s is not among %s", c->label,
 				   columns_named(init, among));
-			return -1;
-		}
+		return -1;
 	}
 	return n;
 }

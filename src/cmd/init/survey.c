@@ -12,6 +12,7 @@
 #include "input/rowfile.h"
 #include "input/totals.h"
 #include "job/content.h"
+#include "job/recipes.h"
 
 #include <ctype.h>
 #include <strings.h>
@@ -256,7 +257,8 @@ bool survey_columns(struct init *init)
 		init->n_row++;
 	end_pass(&pass);
 	if (!pass.has_wrong_encoding && (!init->n_row || !init->n_column))
-		command_die(init->cmd, EXIT_DATA, "%s: no row can be read: %s", init->path,
+		command_die(init->cmd, EXIT_DATA, "%s: no row can be read: %s; " SEE_CONVERTING,
+			    init->path,
 			    *pass.row_error.text ? printable(init->a, str_c(pass.row_error.text))
 						 : "expected CSV with a header, or JSON Lines");
 	return !pass.has_wrong_encoding;

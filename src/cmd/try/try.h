@@ -19,7 +19,7 @@
 
 #include <stdio.h>
 
-enum { TRIAL_COPIES_MAX = 10 };
+enum { TRIAL_COPIES_MAX = 10, TRIAL_DROPPED_MAX = 20 };
 
 /* The file of --out. */
 struct results {
@@ -73,7 +73,9 @@ struct trial {
 	int64_t n_filtered; /* rows */
 	int64_t n_untried;  /* the rest of the file; 0 if that is unknown */
 	struct kinds kinds; /* with a standard text, it includes the rest of the file */
-	bool has_named_ignored;
+	bool has_named_ignored, has_named_empty_job;
+	struct str dropped[TRIAL_DROPPED_MAX]; /* null markers that were reported, as NAME=VALUE */
+	int n_dropped;
 
 	/* What a dry run finds. */
 	struct terminal first_prompt;
