@@ -4,10 +4,41 @@
 #ifndef CHECK_CITATIONS_H
 #define CHECK_CITATIONS_H
 
+#include "base/core/arena.h"
 #include "check/job_spec.h"
 
 /* Returns those of the @n sources that @text cites. Only their ids are read. With @is_next_only,
  * it stops after the first bracket or row of brackets with an id, or at the end of the line. */
 source_set citations_find(struct str text, const struct source *, int n, bool is_next_only);
+
+/* One id in a bracket. */
+struct citation {
+	struct span span; /* of the id, or of a bracket that has nothing else */
+	struct span bracket, sentence;
+	source_set sources; /* several, if the id ends a range such as [S1-S3] */
+	int source;	    /* the id's index in the job */
+	bool is_leading;    /* its sentence names a source first, and then what that says */
+};
+
+struct citations {
+	struct str text;
+	const struct citation *item; /* in reading order */
+	int n;
+};
+
+/* Returns up to 5,000 citations of the job's sources, in @a. */
+struct citations citations_list(struct arena *a, struct str text, const struct job_spec *);
+
+/* For citations_list(). Sets `sentence` and `is_leading`. */
+void citations_place(struct arena *, struct str text, struct citation *, int n);
+
+/* Returns the sources that the sentence of @claim cites for that part of it, if any. */
+source_set citations_of_claim(const struct citations *, struct span claim);
+
+enum citation_reach { REACH_SENTENCE, REACH_LINE, REACH_TEXT };
+
+/* Returns the index of the source @among these that is cited most directly for @claim, or -1. */
+int citations_choose(const struct citations *, struct span claim, source_set among,
+		     enum citation_reach);
 
 #endif

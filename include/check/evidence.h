@@ -57,6 +57,9 @@ void evidence_add_checks(struct evidence *, const struct check *, int n, struct 
  * in a trusted text, or be the bare host of a link there. An email address may be in any text. */
 struct str evidence_link_source(struct evidence *, const struct link *);
 
+/* Returns all of the job's sources that have a link. */
+source_set evidence_link_sources(struct evidence *, const struct link *);
+
 /* Returns the source of a bare domain that only a variable has, or an absent string. A draft may
  * repeat it, because that makes the stakes high and so a person decides (job/stakes.h). */
 struct str evidence_name_source(struct evidence *, const struct link *);

@@ -16,6 +16,7 @@ struct known_link {
 	bool vouched;
 	size_t order;
 	struct str name_source; /* of a variable that has this key as a bare domain; or absent */
+	source_set sources;	/* that have this key */
 };
 
 void evidence_add(struct evidence *e, struct str text, struct str source, enum trust trust)
@@ -76,7 +77,9 @@ struct evidence *evidence_new(struct arena *a, const struct job_spec *spec)
 static void put_link(struct buf *all, struct str key, const struct evidence_text *text,
 		     bool vouched, struct str name_source)
 {
-	const struct known_link known = {key, text, vouched, all->n, name_source};
+	const struct known_link known = {
+		key,	text,	     vouched,
+		all->n, name_source, text->source_no ? (source_set)1 << (text->source_no - 1) : 0};
 
 	buf_put(all, &known, sizeof(known));
 }
@@ -124,6 +127,7 @@ static void index_links(struct evidence *e)
 	for (size_t i = 0; i < n; i++) {
 		if (i == 0 || !str_eq(sorted[i].key, sorted[i - 1].key))
 			distinct[e->n_link++] = sorted[i];
+		distinct[e->n_link - 1].sources |= sorted[i].sources;
 		/* What the job vouches for needs no review, but a `name` gets one anyway. */
 		if (sorted[i].name_source.p && (!distinct[e->n_link - 1].vouched ||
 						sorted[i].text->variable->type == VARIABLE_NAME))
@@ -145,6 +149,13 @@ struct str evidence_link_source(struct evidence *e, const struct link *link)
 	const struct known_link *known = find_link(e, link->key);
 
 	return known && known->vouched ? known->text->source : str_c(NULL);
+}
+
+source_set evidence_link_sources(struct evidence *e, const struct link *link)
+{
+	const struct known_link *known = find_link(e, link->key);
+
+	return known ? known->sources : 0;
 }
 
 struct str evidence_name_source(struct evidence *e, const struct link *link)

@@ -221,6 +221,54 @@ static void a_figure_may_be_copied_from_a_title(void **state)
 		"sources.S1");
 }
 
+static void a_figure_is_attributed_to_the_source_that_is_cited(void **state)
+{
+	static const struct source source[] = {
+		{STR("S1"), .text = STR("It cost $1,931 and $70. See https://example.com/a")},
+		{STR("S2"), .text = STR("We paid $1931.00 and $70. See https://example.com/a")},
+		{STR("S3"), .text = STR("Nothing.")},
+		{STR("S4"), .text = STR("item,cost\nrent,1931.00")},
+	};
+	/* A text, and the last letter of each figure's source. */
+	static const char *const cases[][2] = {
+		{"It cost $1,931.", "1"},
+		{"It cost $1,931 [S2], or $1,931 [S1].", "21"},
+		{"It cost $1,931. [S2] We paid $1,931. [S1]", "21"},
+		{"It rose [S1]. It cost $1,931. That is much [S2].", "2"},
+		{"It rose [S1], to $1,931 [S2] last year.", "2"},
+		{"It cost $1,931 [S3, S2], or $1,931 [S3][S2], or $1,931 [S2-S3].", "222"},
+		{"[S2] says $1,931, and [S1] says $1,931 too.", "21"},
+		{"According to [S2], it cost $1,931. That is much [S3].", "2"},
+		{"| $1,931 | [S2] |\n| [S1] | $1,931 |\n| [S2] | $1,931 |\n| 1,931 | [S4] |",
+		 "2124"},
+		{"- Rent [S2]: $1,931\n- Tax: $1,931 [S1]", "21"},
+		{"From [S2]:\n\n- The rent for the office was $1,931\n\nSee [S1].", "2"},
+		{"It rose [S1].\n\n| The rent for the office | $1,931 |\n\nSource: [S2]", "2"},
+		{"費用は$1,931です。【S2】税は$1,931です［S1］。", "21"},
+		{"See https://example.com/a [S2].", "2"},
+		{"It cost $70 [S2].\nIt cost $70.", "2k"},
+	};
+	const struct job_spec spec = {STR("Explain the $70."), .sources = source,
+				      .n_source = COUNT(source)};
+
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		for (enum derived_policy policy = 0; policy <= DERIVED_RECORDED; policy++) {
+			const struct figures all =
+				run(GROUNDING, &spec, str_c(cases[i][0]), policy).figures;
+			char *found = arena_array(arena, char, all.n + 1);
+
+			for (int k = 0; k < all.n; k++) {
+				const struct str name = all.figure[k].source;
+
+				if (name.n)
+					found[k] = name.p[name.n - 1];
+			}
+			if (strcmp(found, cases[i][1]) != 0)
+				fail_msg("%s: %s", cases[i][0], found);
+		}
+	}
+}
+
 static struct str table(int n_row)
 {
 	struct buf out = BUF(TEXT_BYTES_MAX);
@@ -278,6 +326,7 @@ int main(void)
 		T(a_small_integer_needs_its_word_only_in_a_source),
 		T(a_citation_and_the_one_of_per_seat_are_not_figures),
 		T(a_figure_may_be_copied_from_a_title),
+		T(a_figure_is_attributed_to_the_source_that_is_cited),
 		T(a_long_document_fits_the_budget),
 		T(a_rewrite_loses_figures_and_values),
 	};

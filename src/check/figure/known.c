@@ -50,8 +50,9 @@ struct entry {
 	int weekdays; /* written beside a date */
 	bool is_cell;
 	bool has_leading_year; /* which may be another number, so it dates nothing else */
+	bool is_elsewhere;     /* a text that is no source has it, so it holds whatever is cited */
 	const struct evidence_text *text;
-	source_set sources; /* that have it; all of them if another text of the job has it */
+	source_set sources; /* that have it */
 };
 
 struct known_figures {
@@ -133,7 +134,8 @@ static void put(struct buf *all, struct entry *e, struct key key)
 {
 	e->key = key;
 	e->order = all->n;
-	e->sources = e->text->source_no ? (source_set)1 << (e->text->source_no - 1) : ALL_SOURCES;
+	e->sources = e->text->source_no ? (source_set)1 << (e->text->source_no - 1) : 0;
+	e->is_elsewhere = !e->sources;
 	buf_put(all, e, sizeof(*e));
 }
 
@@ -291,10 +293,12 @@ static size_t keep_distinct(struct entry *entry, size_t n_all)
 
 		while (k < n && !repeats(&entry[i], &entry[k]))
 			k++;
-		if (k < n)
+		if (k < n) {
 			entry[k].sources |= entry[i].sources;
-		else if (n - first < SAME_KEY_MAX)
+			entry[k].is_elsewhere |= entry[i].is_elsewhere;
+		} else if (n - first < SAME_KEY_MAX) {
 			entry[n++] = entry[i];
+		}
 	}
 	return n;
 }
@@ -431,7 +435,7 @@ static const struct entry *original_of(struct arena *a, struct evidence *e, cons
 		size_t n;
 
 		for (const struct entry *entry = find(e, key[k], &n); n-- > 0; entry++) {
-			if ((cited && !(cited & entry->sources)) ||
+			if ((cited && !entry->is_elsewhere && !(cited & entry->sources)) ||
 			    !is_copy(a, r, f->weekdays, entry, cited && entry->text->source_no))
 				continue;
 			if (!interpretation_is_small(r) || k > 0 || is_typed(entry))
@@ -455,6 +459,25 @@ struct str known_source(struct arena *a, struct evidence *e, const struct scanne
 			return original->text->source;
 	}
 	return str_c(NULL);
+}
+
+source_set known_sources(struct arena *a, struct evidence *e, const struct scanned *f)
+{
+	source_set sources = 0;
+
+	for (int i = 0; i < f->n_interpretation; i++) {
+		const struct interpretation *r = &f->interpretation[i];
+		struct key key[KEYS_MAX];
+		size_t n;
+
+		for (int k = r->is_guess ? 0 : keys_of(r, key); k-- > 0;)
+			for (const struct entry *entry = find(e, key[k], &n); n-- > 0; entry++)
+				if (is_copy(a, r, f->weekdays, entry, true) ||
+				    (entry->is_cell &&
+				     entry->interpretation.kind == INTERPRETATION_NUMBER))
+					sources |= entry->sources;
+	}
+	return sources;
 }
 
 struct str known_cell_source(struct evidence *e, struct str value)

@@ -19,6 +19,9 @@ struct str known_source(struct arena *a, struct evidence *, const struct scanned
 /* Likewise, if a table of the job has a cell with this number and nothing else. */
 struct str known_cell_source(struct evidence *, struct str value);
 
+/* Returns all sources that have a figure in either of these ways. */
+source_set known_sources(struct arena *a, struct evidence *, const struct scanned *);
+
 /* Returns the job's @i-th amount that is written as @mantissa and a multiplier, or NULL. */
 const struct interpretation *known_with_mantissa(struct evidence *, struct str mantissa, size_t i);
 

@@ -18,14 +18,15 @@
 #include <stdlib.h>
 
 enum { BRACKET_BYTES_MAX = 600, QUOTATION_WORDS_MIN = 3, UNSPACED_LETTERS_PER_WORD = 4 };
+enum { LISTED_MAX = 5000 };
 
-struct citations {
+struct citations_args {
 	bool code; /* code spans and code blocks are quotations */
 };
 
 struct search {
 	struct arena *scratch;
-	const struct citations *args;
+	const struct citations_args *args;
 	const struct job_spec *spec;
 	struct checked *checked;
 	struct str text;
@@ -41,6 +42,8 @@ struct search {
 
 	source_set cited;
 	bool is_silent, is_next_only; /* for citations_find() */
+	struct buf *listed;	      /* struct citation, for citations_list(); or NULL */
+	struct span bracket;	      /* the one that is being read */
 	struct check_result *out;
 	struct quotes ids, quotations; /* those that the job lacks */
 	bool has_unchecked_quotation;
@@ -225,10 +228,20 @@ static void mark_cited(struct search *s, struct str first, struct str last)
 	const struct source *from = str_row(first, all, s->spec->n_source);
 	const struct source *to = str_row(last, all, s->spec->n_source);
 
-	if (to)
-		s->cited |= (source_set)1 << (to - all);
-	for (; from && to && from < to; from++)
-		s->cited |= (source_set)1 << (from - all);
+	if (!to)
+		return;
+	struct citation citation = {.span = span_of(s->text, last),
+				    .bracket = s->bracket,
+				    .sources = (source_set)1 << (to - all),
+				    .source = (int)(to - all)};
+
+	for (; from && from < to; from++)
+		citation.sources |= (source_set)1 << (from - all);
+	if (last.n + strlen("[]") == (size_t)s->bracket.n)
+		citation.span = s->bracket;
+	s->cited |= citation.sources;
+	if (s->listed && last.n)
+		buf_put(s->listed, &citation, sizeof(citation));
 }
 
 /* @id is part of a bracket, so it has at most BRACKET_BYTES_MAX. */
@@ -297,6 +310,7 @@ static size_t read_bracket(struct search *s, size_t at, size_t from, struct str 
 	const bool is_subscript =
 		text_is_spaced(before) || before == ')' || (before == ']' && at != s->citation_end);
 
+	s->bracket = span_between((int64_t)at, (int64_t)end);
 	mark_cited(s, content, content);
 	if (exists(s, content) || check_ids(s, content, !is_subscript && !s->closers)) {
 		s->citation_end = end;
@@ -351,26 +365,46 @@ static void run_citations(struct arena *scratch, const void *args, const struct 
 		result_skip(out, MSG_too_many_quotations);
 }
 
-source_set citations_find(struct str text, const struct source *source, int n, bool is_next_only)
+/* Reads a text without checking it, and returns the sources that it cites. */
+static source_set read_silently(struct search s)
 {
-	struct search s = {.scratch = arena_new(),
-			   .args = &(struct citations){0},
-			   .spec = &(struct job_spec){.sources = source, .n_source = n},
-			   .text = text,
-			   .is_silent = true,
-			   .is_next_only = is_next_only,
-			   .out = &(struct check_result){0}};
-
+	s.scratch = arena_new();
+	s.args = &(struct citations_args){0};
+	s.out = &(struct check_result){0};
+	s.is_silent = true;
 	index_ids(&s);
 	read_text(&s);
 	arena_free(s.scratch);
 	return s.cited;
 }
 
+source_set citations_find(struct str text, const struct source *source, int n, bool is_next_only)
+{
+	const struct job_spec spec = {.sources = source, .n_source = n};
+
+	return read_silently(
+		(struct search){.spec = &spec, .text = text, .is_next_only = is_next_only});
+}
+
+struct citations citations_list(struct arena *a, struct str text, const struct job_spec *spec)
+{
+	struct buf all = BUF(LISTED_MAX * sizeof(struct citation));
+
+	if (spec->n_source)
+		read_silently((struct search){.spec = spec, .text = text, .listed = &all});
+
+	const int n = (int)(all.n / sizeof(struct citation));
+	struct citation *item = (void *)arena_take(a, &all).p;
+
+	if (n)
+		citations_place(a, text, item, n);
+	return (struct citations){text, item, n};
+}
+
 static struct check_message rule_citations(struct arena *a, const void *args,
 					   const struct rule_context *context)
 {
-	const struct citations *citations = args;
+	const struct citations_args *citations = args;
 
 	/* A critic that did not know these forms would object to them. */
 	return CHECK_MESSAGE(a, MSG_rule_citations, {"code", .number = citations->code},
@@ -381,7 +415,7 @@ static const struct field_row citations_rows[] = {
 	{"code", &as_bool,
 	 "Also treat code spans and code blocks as quotations, except for plain names and "
 	 "`suggestion` blocks.",
-	 MEMBER(struct citations, code), .fallback = "false"},
+	 MEMBER(struct citations_args, code), .fallback = "false"},
 	{0},
 };
 
@@ -390,7 +424,7 @@ const struct check_type check_type_citations = {
 	.about = "Requires every source id cited in brackets to exist, and every quotation of "
 		 "three or more words that such an id follows to be in the job.",
 	.arg = citations_rows,
-	DEFAULTS(struct citations, .code = false),
+	DEFAULTS(struct citations_args, .code = false),
 	.run = run_citations,
 	.view = VIEW_CODE,
 	.rule = rule_citations,

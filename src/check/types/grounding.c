@@ -61,6 +61,7 @@ struct search {
 	struct evidence *evidence;
 	struct check_result *out;
 	struct scanner scanner;
+	struct citations citations;
 	struct copy *copy; /* for each byte of the plain text; made on demand */
 	/* Of the last cell that the critic is asked about. */
 	struct interpretation column_unit[COLUMNS_MAX];
@@ -197,6 +198,22 @@ static void record(struct search *s, struct figure figure)
 		reject(s, figure.span);
 }
 
+/* Returns the cited one of the @sources that have a copied figure, or else the text that it was
+ * @found in first. Only a citation in the figure's own sentence outranks a variable or the task. */
+static struct str attribute(struct search *s, struct span figure, struct str found,
+			    source_set sources)
+{
+	const enum citation_reach reach =
+		str_starts(found, "sources.") ? REACH_TEXT : REACH_SENTENCE;
+	const int i = s->n_copied < RECORDED_MAX
+			      ? citations_choose(&s->citations, figure, sources, reach)
+			      : -1;
+
+	if (i < 0)
+		return found;
+	return arena_printf(s->scratch, "sources.%.*s", STR_ARG(s->evidence->spec->sources[i].id));
+}
+
 static struct str link_source(struct search *s, const struct link *link)
 {
 	const struct str written = span_text(s->checked->text, link->span);
@@ -205,7 +222,9 @@ static struct str link_source(struct search *s, const struct link *link)
 		return STR_OF("profile");
 	const struct str source = evidence_link_source(s->evidence, link);
 
-	return source.p ? source : evidence_name_source(s->evidence, link);
+	if (!source.p)
+		return evidence_name_source(s->evidence, link);
+	return attribute(s, link->span, source, evidence_link_sources(s->evidence, link));
 }
 
 /* Two short words such as "reg.nr" look like a host, but are more often an abbreviation. */
@@ -266,7 +285,8 @@ static bool is_date(const struct scanned *f)
 	       (!f->may_be_no_date || f->weekday_is_certain);
 }
 
-/* Returns the sources of the next citation after a figure, or all if its line has none. */
+/* Returns the sources of the next citation after a figure, and of one that leads it. Returns all if
+ * none follows in its line. */
 static source_set cited_for(const struct search *s, struct span figure)
 {
 	const struct job_spec *spec = s->evidence->spec;
@@ -275,7 +295,7 @@ static source_set cited_for(const struct search *s, struct span figure)
 
 	if (spec->n_source > 1 && s->n_copied + s->n_derived < RECORDED_MAX)
 		cited = citations_find(rest, spec->sources, spec->n_source, true);
-	return cited ? cited : ALL_SOURCES;
+	return cited ? cited | citations_of_claim(&s->citations, figure) : ALL_SOURCES;
 }
 
 static void ground_figure(struct search *s, const struct scanned *f)
@@ -303,6 +323,8 @@ static void ground_figure(struct search *s, const struct scanned *f)
 	if (s->checked->derived != DERIVED_FAILS && s->args->derived == RULE_CRITIC &&
 	    (is_known || !is_given))
 		source = known_source(s->scratch, s->evidence, f, cited_for(s, f->span));
+	if (source.p && s->citations.n && !str_is(source, CONFIRMED_SOURCE))
+		source = attribute(s, f->span, source, known_sources(s->scratch, s->evidence, f));
 
 	struct figure figure = {f->span, scanned_value(&s->scanner, f), .source = source,
 				.is_loose = source.p && !is_given};
@@ -535,6 +557,7 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 		.evidence = evidence,
 		.out = out,
 		.scanner = scanner_of(scratch, known_vocabulary(evidence), checked->text),
+		.citations = citations_list(scratch, checked->text, spec),
 		.figures = BUF(INT32_MAX), /* RECORDED_MAX is the real limit */
 		.has_formulas = checked->calculations.are_required && takes_formulas(args),
 		.claims = BUF(INT32_MAX),
