@@ -251,7 +251,6 @@ static int put_item(struct json_out *out, const struct list_table *t, int first)
 		const struct str value = i < end ? t->value[i]->value : str_c(NULL);
 
 		json_open(out, NULL, '{');
-		json_put_str(out, "variable", i < end ? t->value[i]->name : str_c(NULL));
 		json_put_str(out, "value", value);
 		json_put_bool(out, "is_word", value.n <= WORD_BYTES_MAX && !str_has(value, " "));
 		json_close(out, '}');
@@ -316,7 +315,6 @@ void job_view_put_variables(struct ui_request *req, const struct job_view *view,
 		if (list_path_of(variable[i].name).list.p)
 			continue;
 		json_open(&req->data, NULL, '{');
-		json_put_str(&req->data, "variable", variable[i].name);
 		json_put_str(&req->data, "label", label_of(req, view, variable[i].name));
 		json_put_str(&req->data, "value", variable[i].value);
 		json_put_bool(&req->data, "is_private", variable[i].is_private);

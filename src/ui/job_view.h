@@ -59,16 +59,14 @@ void job_view_put_context(struct ui_request *, const struct job_view *);
 /* ---- output.c ---- */
 
 /*
- * Adds `output`, the data of output.html and figures.html. The failed checks and @issues become its
- * `remarks`, which are flagged in the text. @issues is an array from standing_issues(), or NULL.
- * Departures from the text @known are marked, and an editor's fields are filled from @typed. Both
- * may be NULL.
- *
- * A page that sets `has_figure_table` lists every figure in figures.html. On other pages, a figure
- * that is copied from a variable links to variables.html instead.
+ * Adds `output`, the data of output.html and figures.html. @findings is the result of
+ * standing_issues(), or a job's timeline. Its `open` issues and the failed checks become `remarks`,
+ * which are flagged in the text, and the quotes of its disputes get passages to link to.
+ * Departures from the text @known are marked, and an editor's fields are filled from @typed. All
+ * three may be NULL.
  */
 void job_view_put_output(struct ui_request *, const struct job_view *, struct failed_checks,
-			 const struct json *issues, const struct answer *known,
+			 const struct json *findings, const struct answer *known,
 			 const struct answer *typed);
 
 struct shown_variable {

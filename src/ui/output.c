@@ -13,13 +13,14 @@
 #include "job/output.h"
 #include "loop/format.h"
 #include "rendering.h"
+#include "sources.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
 enum { LINE_BYTES_MAX = 60, LONG_BYTES = 2500, LONG_LINES = 20, QUOTE_BYTES_MAX = 300 };
 enum { ROW_BYTES = 70, ROWS_MIN = 3, ROWS_MAX = 60 };
-enum { CITATIONS_MAX = 5000, SELECTION_BYTES_MAX = 4000 };
+enum { REMARK_LINKS_MAX = 8, SELECTION_BYTES_MAX = 4000 };
 
 /* A failed check, or an issue that the critic or a tool raised. */
 struct remark {
@@ -36,11 +37,6 @@ struct flag {
 	struct remark *remark;
 };
 
-struct citation {
-	struct span span;
-	int source; /* its index in the job */
-};
-
 struct layout {
 	struct ui_request *req;
 	const struct job_view *view;
@@ -49,8 +45,11 @@ struct layout {
 	int n_remark, n_flag, next_flag;
 	struct draft_figures figures;
 	int next_figure;
-	struct citation *citation;
-	int n_citation, next_citation;
+	struct citations citations;
+	int next_citation;
+	struct sources *sources;
+	int *figure_passage, *citation_passage; /* where each of them leads; see sources.h */
+	int64_t n_counted, n_units; /* the bytes of the part that offset_in_editor() has read */
 	struct departures departures;
 	struct span part;	       /* the field that is being laid out */
 	struct placed_changes changes; /* its departures that are still to come */
@@ -163,6 +162,50 @@ static void put_deletion(struct layout *l, struct span span)
 	}
 }
 
+static void put_link(struct layout *l, struct str text, int passage_no)
+{
+	json_open(&l->req->data, NULL, '{');
+	json_put_str(&l->req->data, "text", text);
+	json_put_int(&l->req->data, "passage_no", passage_no);
+	json_close(&l->req->data, '}');
+}
+
+/* Repeats the links of a flagged claim, because an editor has none. The claim may also rest on a
+ * citation elsewhere in its paragraph, and the critic may name yet another source. */
+static void put_links(struct layout *l, const struct remark *remark)
+{
+	const struct job_spec *spec = &l->view->job.spec;
+	const struct str text = l->view->text.text, named = member_str(remark->issue, "source");
+	const int nearest = citations_choose(&l->citations, remark->span, ALL_SOURCES, REACH_LINE);
+	source_set linked = 0;
+
+	json_open(&l->req->data, "source_links", '[');
+	for (int i = 0, n = 0; i < l->citations.n && n < REMARK_LINKS_MAX; i++) {
+		const struct citation *citation = &l->citations.item[i];
+
+		if (!span_overlap(citation->sentence, remark->span).n)
+			continue;
+		put_link(l, spec->sources[citation->source].id, l->citation_passage[i]);
+		linked |= (source_set)1 << citation->source;
+		n++;
+	}
+	for (int i = 0; i < spec->n_source; i++)
+		if (!(linked >> i & 1) &&
+		    (i == nearest || spec->n_source == 1 || str_eq(named, spec->sources[i].id)))
+			put_link(l, spec->sources[i].id,
+				 sources_find_claim(l->sources, i,
+						    anchor_sentence(text, remark->span)));
+	for (int i = 0, n = 0; i < l->figures.n && n < REMARK_LINKS_MAX; i++) {
+		const struct span figure = l->figures.figure[i].span;
+
+		if (!l->figure_passage[i] || !span_overlap(figure, remark->span).n)
+			continue;
+		put_link(l, span_text(text, figure), l->figure_passage[i]);
+		n++;
+	}
+	json_close(&l->req->data, ']');
+}
+
 static void put_remark(struct layout *l, const struct remark *remark)
 {
 	struct json_out *out = &l->req->data;
@@ -183,6 +226,8 @@ static void put_remark(struct layout *l, const struct remark *remark)
 	}
 	if (quote.n)
 		put_deletion(l, remark->span);
+	if (quote.n && l->view->job.spec.n_source)
+		put_links(l, remark);
 	json_close(out, '}');
 }
 
@@ -211,7 +256,8 @@ static int first_figure(const struct layout *l, int i)
 
 	for (int k = 0; k < i && k < DERIVED_FIGURES_MAX; k++)
 		if (str_eq(span_text(text, figure[k].span), span_text(text, figure[i].span)) &&
-		    str_eq(figure[k].source, figure[i].source))
+		    str_eq(figure[k].source, figure[i].source) &&
+		    figure[k].has_failed == figure[i].has_failed)
 			return k;
 	return i;
 }
@@ -251,12 +297,16 @@ static struct str source_of(const struct layout *l, int i)
 		       : source;
 }
 
+static bool is_copied(const struct draft_figure *figure)
+{
+	return figure->source.p && !figure->has_failed && !str_is(figure->source, CONFIRMED_SOURCE);
+}
+
 static void put_figure(struct layout *l, const char *key, int i)
 {
 	struct json_out *out = &l->req->data;
 	const struct draft_figure *figure = &l->figures.figure[i];
-	const bool is_copied = !figure->has_failed && !str_is(figure->source, CONFIRMED_SOURCE);
-	const struct str place = is_copied ? source_of(l, i) : str_c(NULL);
+	const struct str place = is_copied(figure) ? source_of(l, i) : str_c(NULL);
 	const struct str variable = without_prefix(place, "variables.");
 	const struct str source = without_prefix(place, "sources.");
 
@@ -265,7 +315,6 @@ static void put_figure(struct layout *l, const char *key, int i)
 	json_put_str(out, "text", span_text(l->view->text.text, figure->span));
 	request_put(l->req, "origin", origin_of(l, i));
 	json_put_str(out, "formula", figure->formula);
-	json_put_str(out, "variable", variable);
 	json_put_str(out, "variable_label", job_view_variable_label(l->req, l->view, variable));
 	json_put_str(out, "source", source);
 	json_put_str(out, "place", variable.p || source.p ? str_c(NULL) : place);
@@ -274,78 +323,29 @@ static void put_figure(struct layout *l, const char *key, int i)
 	json_close(out, '}');
 }
 
+/* A copied figure needs no row, because it links to its passage. */
 static void put_figures(struct layout *l)
 {
-	bool has_other = false;
-
 	json_open(&l->req->data, "figures", '[');
-	for (int i = 0; i < l->figures.n; i++) {
-		has_other |= l->figures.figure[i].has_failed ||
-			     !str_starts(source_of(l, i), "variables.");
-		if (first_figure(l, i) == i)
+	for (int i = 0; i < l->figures.n; i++)
+		if (!is_copied(&l->figures.figure[i]) && first_figure(l, i) == i)
 			put_figure(l, NULL, i);
-	}
 	json_close(&l->req->data, ']');
-	json_put_bool(&l->req->data, "has_figures", l->figures.n > 0);
-	json_put_bool(&l->req->data, "has_other_figures", has_other);
 }
 
-/* ---- citations ---- */
+/* ---- links to the job's data ---- */
 
-/* Adds the ids of sources that the brackets at @span hold, as in [S1] or [S1, S2]. */
-static void find_ids(struct layout *l, struct span span)
+static void find_passages(struct layout *l, const struct json *findings)
 {
-	const struct job_spec *spec = &l->view->job.spec;
-	const struct str text = l->view->text.text;
-
-	for (int64_t at = span.at + 1, end; at < span_end(span) - 1; at = end + 1) {
-		for (end = at; !strchr(",;]", text.p[end]);)
-			end++;
-		const struct str id = str_trim(span_text(text, span_between(at, end)));
-		const struct source *source = str_row(id, spec->sources, spec->n_source);
-
-		if (source && id.n && l->n_citation < CITATIONS_MAX)
-			l->citation[l->n_citation++] = (struct citation){
-				(int64_t)id.n + 2 == span.n ? span : span_of(text, id),
-				(int)(source - spec->sources)};
-	}
-}
-
-static void find_citations(struct layout *l)
-{
-	const struct str text = l->view->text.text;
-	int64_t open = -1;
-
-	if (!l->view->job.spec.n_source)
-		return;
-	l->citation = arena_array(l->req->a, struct citation, CITATIONS_MAX);
-	for (int64_t at = 0; at < (int64_t)text.n; at++) {
-		if (text.p[at] == ']' && open >= 0)
-			find_ids(l, span_between(open, at + 1));
-		if (strchr("[]\n", text.p[at]))
-			open = text.p[at] == '[' ? at : -1;
-	}
-}
-
-static void put_cited_sources(struct layout *l)
-{
-	const struct job_spec *spec = &l->view->job.spec;
-	bool *is_cited = arena_array(l->req->a, bool, spec->n_source);
-
-	for (int i = 0; i < l->n_citation; i++)
-		is_cited[l->citation[i].source] = true;
-	json_open(&l->req->data, "cited", '[');
-	for (int i = 0; i < spec->n_source; i++) {
-		if (!is_cited[i])
-			continue;
-		json_open(&l->req->data, NULL, '{');
-		json_put_int(&l->req->data, "no", i + 1);
-		json_put_str(&l->req->data, "id", spec->sources[i].id);
-		json_put_str(&l->req->data, "title", spec->sources[i].title);
-		json_put_str(&l->req->data, "text", spec->sources[i].text);
-		json_close(&l->req->data, '}');
-	}
-	json_close(&l->req->data, ']');
+	l->citations = citations_list(l->req->a, l->view->text.text, &l->view->job.spec);
+	l->sources = sources_new(l->req, l->view, &l->citations);
+	l->citation_passage = arena_array(l->req->a, int, l->citations.n);
+	l->figure_passage = arena_array(l->req->a, int, l->figures.n);
+	sources_find_quotes(l->sources, findings);
+	for (int i = 0; i < l->citations.n; i++)
+		l->citation_passage[i] = sources_find_citation(l->sources, &l->citations.item[i]);
+	for (int i = 0; i < l->figures.n; i++)
+		l->figure_passage[i] = sources_find_figure(l->sources, &l->figures.figure[i]);
 }
 
 /* ---- text ---- */
@@ -360,16 +360,26 @@ static bool covers(struct span span, int64_t at, int64_t *end)
 	return span.at <= at && edge > at;
 }
 
-/* Adds what the editor selects for a flag: its source, and its offset as JavaScript counts it. */
+/* Returns the offset of byte @at in the current part, in the UTF-16 units of JavaScript. */
+static int64_t offset_in_editor(struct layout *l, int64_t at)
+{
+	if (at < l->part.at + l->n_counted)
+		l->n_counted = l->n_units = 0;
+	for (; l->part.at + l->n_counted < at; l->n_counted++) {
+		const uint8_t byte = (uint8_t)l->view->text.text.p[l->part.at + l->n_counted];
+
+		l->n_units += ((byte & 0xC0) != 0x80) + (byte >= 0xF0);
+	}
+	return l->n_units;
+}
+
+/* Adds what the editor selects for a flag: its source and its offset. */
 static void put_selection(struct layout *l, struct span flag)
 {
 	const struct span span = span_overlap(flag, l->part);
 	const struct str text = l->view->text.text;
-	int64_t n_units = 0;
 
-	for (int64_t at = l->part.at; at < span.at; at++)
-		n_units += (((uint8_t)text.p[at] & 0xC0) != 0x80) + ((uint8_t)text.p[at] >= 0xF0);
-	json_put_int(&l->req->data, "selection_at", n_units);
+	json_put_int(&l->req->data, "selection_at", offset_in_editor(l, span.at));
 	json_put_str(&l->req->data, "selection",
 		     str_cut(span_text(text, span), SELECTION_BYTES_MAX));
 }
@@ -411,7 +421,8 @@ static int64_t put_run(struct layout *l, int64_t at, int64_t end, struct str sho
 {
 	const struct draft_figure *figure = l->figures.figure;
 	const struct remark *worst = NULL;
-	int source_no = 0;
+	const struct citation *citation = l->citations.item;
+	int passage_no = 0;
 
 	if (shown.p && end > at)
 		at = end - 1;
@@ -428,21 +439,24 @@ static int64_t put_run(struct layout *l, int64_t at, int64_t end, struct str sho
 			worst = flag->remark;
 	}
 	json_close(&l->req->data, ']');
-	while (l->next_citation < l->n_citation &&
-	       span_end(l->citation[l->next_citation].span) <= at)
+	while (l->next_citation < l->citations.n && span_end(citation[l->next_citation].span) <= at)
 		l->next_citation++;
-	if (l->next_citation < l->n_citation &&
-	    covers(l->citation[l->next_citation].span, at, &end))
-		source_no = l->citation[l->next_citation].source + 1;
-	json_put_int(&l->req->data, "source_no", source_no);
+	if (l->next_citation < l->citations.n && covers(citation[l->next_citation].span, at, &end))
+		passage_no = l->citation_passage[l->next_citation];
 	while (l->next_figure < l->figures.n && span_end(figure[l->next_figure].span) <= at)
 		l->next_figure++;
-	if (!worst && !source_no && l->next_figure < l->figures.n &&
-	    covers(figure[l->next_figure].span, at, &end))
+	if (!passage_no && l->next_figure < l->figures.n &&
+	    (!worst || l->figure_passage[l->next_figure]) &&
+	    covers(figure[l->next_figure].span, at, &end)) {
 		put_figure(l, "figure", l->next_figure);
-	else
+		passage_no = l->figure_passage[l->next_figure];
+	} else {
 		json_put_null(&l->req->data, "figure");
+	}
+	json_put_int(&l->req->data, "passage_no", passage_no);
 	put_pins(l, at);
+	if (passage_no)
+		json_put_int(&l->req->data, "link_end", offset_in_editor(l, end));
 	request_put(l->req, "tone", worst ? tone_of(worst) : NULL);
 	json_put_str(&l->req->data, "run",
 		     shown.p ? shown : span_text(l->view->text.text, span_between(at, end)));
@@ -616,6 +630,7 @@ static bool put_part(struct layout *l, int i, const struct answer *typed)
 		(job_view_is_subject(name) || is_short) && !str_has(value, "\n") && !has_markup;
 
 	l->part = span;
+	l->n_counted = l->n_units = 0;
 	l->changes = l->departures.part[i];
 	json_open(out, NULL, '{');
 	json_put_str(out, "field", name);
@@ -693,15 +708,15 @@ static void put_departures(struct layout *l, const struct answer *known)
 }
 
 void job_view_put_output(struct ui_request *req, const struct job_view *view,
-			 struct failed_checks checks, const struct json *issues,
+			 struct failed_checks checks, const struct json *findings,
 			 const struct answer *known, const struct answer *typed)
 {
 	struct layout l = {.req = req, .view = view, .figures = checks.figures};
 	int n_part;
 	const struct str *name = profile_output_parts(view->profile, &n_part);
 
-	find_remarks(&l, checks, issues);
-	find_citations(&l);
+	find_remarks(&l, checks, json_get(findings, "open"));
+	find_passages(&l, findings);
 	json_open(&req->data, "output", '{');
 	if (known && known->text.p && view->text.text.p)
 		put_departures(&l, known);
@@ -724,7 +739,7 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 	json_put_int(&req->data, "n_remarks", l.n_remark);
 	json_put_bool(&req->data, "has_several_remarks", l.n_remark > 1);
 	put_remarks(&l);
-	put_cited_sources(&l);
+	sources_put(l.sources);
 	put_figures(&l);
 	json_close(&req->data, '}');
 }

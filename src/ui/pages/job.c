@@ -46,7 +46,8 @@ static void put_editor(struct ui_request *req, const char *job_no, const struct 
 /* The figures are those that were stored, which a newer version might not find again. Returns
  * the format of the job's drafts. */
 static enum output_format put_output(struct ui_request *req, const char *job_no,
-				     const struct json *page, const struct answer *typed)
+				     const struct json *page, const struct json *timeline,
+				     const struct answer *typed)
 {
 	const struct json *figures = json_get(page, "figures");
 	struct draft_figure *figure = arena_array(req->a, struct draft_figure, json_size(figures));
@@ -77,10 +78,9 @@ static enum output_format put_output(struct ui_request *req, const char *job_no,
 	}
 	view.figure_row = figure_row;
 	request_put(req, "stakes_cause", stakes_cause(req, &view));
-	json_put_bool(&req->data, "has_figure_table", true);
 	email_put_preview_link(req, &view, request_link(req, "/job", "no", job_no));
 	job_view_put_request(req, &view);
-	job_view_put_output(req, &view, stored, NULL, NULL, typed);
+	job_view_put_output(req, &view, stored, timeline, NULL, typed);
 	return view.profile->format;
 }
 
@@ -172,7 +172,7 @@ static enum status put_record(struct ui_request *req, const char *job_no, const 
 		request_put_json(req, "record", record);
 		request_put_json(req, "page", page);
 		request_put_json(req, "sending", email);
-		const enum output_format format = put_output(req, job_no, page, typed);
+		const enum output_format format = put_output(req, job_no, page, timeline, typed);
 
 		put_unfinished_variables(req, json_get(page, "unfinished_variables"));
 		json_put_bool(&req->data, "is_one_day", member_bool(timeline, "is_one_day"));

@@ -97,7 +97,7 @@ static void put_output(struct ui_request *req, const struct job_view *view,
 	const bool needs_override = is_serious || checks.n > 0;
 	const bool may_approve = view->text.text.p && !refusal;
 
-	job_view_put_output(req, view, checks, issues, known, typed);
+	job_view_put_output(req, view, checks, standing, known, typed);
 	request_put_json(req, "standing", standing);
 	request_put(req, "skipped", checks.skipped.p);
 	request_put(req, "override_refusal", refusal);

@@ -187,10 +187,10 @@ def origins(ui, id, review):
     """Returns the origins of the final text, on which `show` and the web UI must agree."""
     reviews.wait_settled(ui.stack)
     shown = {f["text"]: f["origin"] for f in json.loads(show(ui.stack, id, "--json"))["figures"]}
-    assert page_origins(ui.person("olga").get(f"/job?no={review.job_no}")) == shown
-    # This page runs the checks again, and leaves the copied figures to its table of variables.
-    rechecked = page_origins(ui.person("ana").get(f"/review/{review.job_no}"))
-    assert rechecked == {text: origin for text, origin in shown.items() if origin != "copied"}
+    listed = {text: origin for text, origin in shown.items() if origin != "copied"}
+    assert page_origins(ui.person("olga").get(f"/job?no={review.job_no}")) == listed
+    # This page runs the checks again.
+    assert page_origins(ui.person("ana").get(f"/review/{review.job_no}")) == listed
     return shown
 
 
@@ -251,11 +251,8 @@ def test_each_figure_has_one_origin(stack, ui, case, expected):
         assert figures[1]["formula"] == "price - paid"
     golden(show(stack, case).partition("FIGURES\n")[2].partition("\n\n")[0])
     for language in "en", "ja":
-        golden(
-            lines_with(
-                ui.person("olga", language).get(f"/job?no={review.job_no}").text_of("tr"), *expected
-            )
-        )
+        page = ui.person("olga", language).get(f"/job?no={review.job_no}")
+        golden(page.text_of(*(f"[data-origin={origin}]" for origin in expected.values())))
 
 
 @pytest.mark.parametrize("case", ["wrong", "misdated", "miscopied"])

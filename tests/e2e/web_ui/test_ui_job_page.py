@@ -125,7 +125,7 @@ def test_each_figure_links_to_its_source(stack, olga):
     no, _ = run(stack, "figures", scenario="derived", profile="customer-letter")
     page = page_of(olga, no)
     links = re.findall(r'class="figure[^"]*"[^>]*href="#([^"]+)"', page.html)
-    assert links and all(f'<tr id="{row}" ' in page.html for row in links)
+    assert links and all(f'id="{target}" ' in page.html for target in links)
     golden(lines_with(page.text_of("tr"), "4,200"))
     golden(lines_with(page.text_of("p"), "4,200").splitlines()[-1])
 

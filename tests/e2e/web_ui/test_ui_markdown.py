@@ -296,7 +296,7 @@ def test_a_list_is_a_table(ui, number):
         "invoices # number total note 1 A-17 $1,200.00 2 A-19 $15.00 3 A-18 $80.00 by card",
     ]
     assert "invoices[" not in page.html
-    links = re.findall(r'href="#(v-[^"]+)"', page.html)
+    links = re.findall(r'href="#(passage-[^"]+)"', page.html)
     assert links and all(f'id="{link}"' in page.html for link in links)
 
 
@@ -343,14 +343,13 @@ def test_a_citation_opens_its_source_in_place(ui, browser, number, is_phone, scr
     tab = open_tab(browser, ui, f"/review/{number}", is_phone, script=script)
     assert is_in_view(tab, "#flag-1")
     assert texts(tab, ".citation")[:3] == ["S1", "S2", "[S1]"]
-    position = tab.value("scrollY")
     tab.click("mark ~ .citation")
-    tab.wait("location.hash == '#source-2'")
+    tab.wait("document.querySelector('#source-2').checkVisibility()")
     picture(tab, f"citation-{is_phone}")
     assert is_in_view(tab, "#source-2") and "it rose" in tab.text("#source-2")
     tab.click("#source-2 .button")
     tab.wait("!document.querySelector('#source-2').checkVisibility()")
-    assert tab.value("scrollY") == position
+    assert is_in_view(tab, "mark ~ .citation")
 
 
 def test_the_job_page_marks_an_edit_in_place(stack, ui, browser):
