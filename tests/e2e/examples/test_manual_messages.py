@@ -1,0 +1,65 @@
+"""The producer and the consumer of config/manual/messages.md, exactly as they are printed."""
+import contextlib
+import json
+import sqlite3
+import sys
+
+from confluent_kafka import Producer
+from jobs import drain, job, send
+from manuals import blocks, runs
+from stack import PATIENCE_S, wait_until
+
+MANUAL = "config/manual/messages.md"
+RESULTS = "draftmill.results"
+
+
+def stored(shell):
+    with contextlib.closing(sqlite3.connect(shell.folder / "catalog.db", PATIENCE_S)) as database:
+        if not database.execute("select * from sqlite_master").fetchall():
+            return {}
+        return {id: rest for id, *rest in database.execute("select * from document")}
+
+
+def repeat_outputs(stack):
+    """Publishes all outputs again, the oldest last. Returns the last id of each partition."""
+    producer, ends = Producer({"bootstrap.servers": stack.brokers}), {}
+    for record in reversed(stack.consume(RESULTS)):
+        if "delivery_key" in json.loads(record.value):
+            producer.produce(RESULTS, record.value, partition=record.partition)
+        ends[record.partition] = f"end-{record.partition}"
+    for partition, id in ends.items():
+        event = {"kind": "withdrawn", "job": {"source": "catalog", "id": id, "revision": 0}}
+        producer.produce(RESULTS, json.dumps(event), partition=partition)
+    assert producer.flush(PATIENCE_S) == 0
+    return set(ends.values())
+
+
+@runs("config/manual/messages.md", "A producer to copy", "A consumer to copy")
+def test_the_table_has_only_current_outputs(page, stack, shell):
+    for name in "producer", "consumer":
+        found = {block.language: block.text for block in blocks(MANUAL, f"A {name} to copy")}
+        shell.write(f"{name}.py", found["python"])
+    shell.write("config/profiles/product.yaml", blocks(MANUAL, "A producer to copy")[0].text)
+    shell.write("kcat.conf", f"bootstrap.servers={stack.brokers}\n")
+    here = {".draftmill/": "", "python3": sys.executable}
+    page.run(shell, "producer.py", here)
+    send(stack, job("of-another-source"))
+    drain(stack)
+    shell(f"sed 's/, 10,/, 20,/' producer.py | {sys.executable} - kcat.conf")
+    drain(stack)
+
+    query = "SELECT job_no FROM draftmill.v_output WHERE id = %s AND revision = %s"
+    for output in ("kettle", 10), ("lamp", 20):
+        [(job_no,)] = stack.sql(query, output)
+        shell(f"draftmill withdraw {job_no}")
+    drain(stack)
+    ends = repeat_outputs(stack)
+
+    consumer = page.run(shell.start, replace=here)
+    wait_until(lambda: ends <= set(stored(shell)), what=consumer.log)
+    consumer.kill()
+    [(text,)] = stack.sql(
+        "SELECT text FROM draftmill.v_output WHERE id = 'kettle' AND revision = 20"
+    )
+    table = {id: row for id, row in stored(shell).items() if id not in ends}
+    assert text and table == {"kettle": [20, text], "lamp": [20, None]}
