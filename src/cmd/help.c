@@ -215,7 +215,7 @@ static void put_man(struct arena *a)
 	const struct command *command;
 
 	puts(".TH DRAFTMILL 1 \"\" \"draftmill " DRAFTMILL_VERSION "\" \"User commands\"\n"
-	     ".SH NAME\ndraftmill \\- generate and check emails and documents in bulk with LLMs\n"
+	     ".SH NAME\ndraftmill \\- a Kafka worker that drafts emails and documents with LLMs\n"
 	     ".SH SYNOPSIS\n\\fBdraftmill\\fR \\fICOMMAND\\fR ...\n.SH COMMANDS");
 	for (int i = 0; (command = command_at(i)); i++)
 		put_command(a, command);

@@ -26,6 +26,11 @@
 	X(init)                                                                                    \
 	X(try)                                                                                     \
 	X(local)                                                                                   \
+	X(worker)                                                                                  \
+	X(migrate)                                                                                 \
+	X(topics)                                                                                  \
+	X(ui)                                                                                      \
+	X(send)                                                                                    \
 	X(submit)                                                                                  \
 	X(batch)                                                                                   \
 	X(batch_spot_check)                                                                        \
@@ -43,11 +48,6 @@
 	X(profile_test)                                                                            \
 	X(profile_list)                                                                            \
 	X(profile_retire)                                                                          \
-	X(migrate)                                                                                 \
-	X(topics)                                                                                  \
-	X(worker)                                                                                  \
-	X(send)                                                                                    \
-	X(ui)                                                                                      \
 	X(erase)                                                                                   \
 	X(prune)                                                                                   \
 	X(verify)                                                                                  \
@@ -67,10 +67,10 @@ static const struct {
 	const char *text;
 } headings[] = {
 	{&init_command, "Get started, in a directory of your own"},
+	{&worker_command, "Run in production"},
 	{&submit_command, "Run batches"},
 	{&show_command, "Inspect results"},
 	{&check_config_command, "Work on profiles"},
-	{&migrate_command, "Run in production"},
 	{&erase_command, "Manage the audit trail"},
 	{&help_command, "Learn more"},
 };
@@ -108,8 +108,9 @@ static bool print_group_help(const char *word)
 static void print_help(FILE *out)
 {
 	fputs("usage: draftmill COMMAND ...\n\n"
-	      "Generate emails and documents in bulk with LLMs. Checks and a critic model\n"
-	      "review every draft, and anything that still fails is escalated to a human.\n",
+	      "draftmill is a Kafka worker, written in C, that drafts emails and documents with\n"
+	      "LLMs. It runs each job through a capped critic-refiner loop, keeps an audit\n"
+	      "trail in PostgreSQL, and escalates a job that does not pass for human review.\n",
 	      out);
 	for (size_t i = 0, h = 0; i < N_COMMANDS; i++) {
 		if (h < ARRAY_LEN(headings) && headings[h].first == commands[i])

@@ -97,6 +97,14 @@ def test_help_is_everywhere(alone, command):
     assert [line for line in done.stdout.splitlines() if len(line) > 80] == []
 
 
+def test_the_help_begins_like_the_readme(alone):
+    with open(f"{ROOT}/README.md") as readme:
+        sentence = readme.read().split("\n\n")[1].partition(". ")[0]
+    text = alone.draftmill("--help").stdout
+    assert " ".join(sentence.split()) in " ".join(text.split())
+    assert text.index("\n  worker ") < text.index("\n  submit ")
+
+
 @pytest.mark.parametrize("command", ["submit", "check config", "profile test"])
 def test_help_explains_a_command(alone, command):
     assert (
