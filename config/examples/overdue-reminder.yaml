@@ -22,6 +22,7 @@ fields: [subject, body]
 constraints:
   - Begin the body with a formal greeting.
   - Mention no fee, deadline or consequence that the task does not state, and never blame the customer.
+  - do_not_send if the recipient died or says they paid.    # a reviewer then decides
 
 template:                       # payment-reminder.yaml has more languages
   body:

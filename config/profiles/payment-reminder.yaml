@@ -29,6 +29,9 @@ constraints:
     ja: 本文は宛名（様）で始め、敬体で書くこと。
   - default: Set no deadline other than pay_by, mention no fee or consequence that the task does not state, and never blame the customer.
     ja: pay_by 以外の期限を設けず、依頼にない手数料や措置には触れず、お客様を責めないこと。
+  # The generator refers such a job to a reviewer.
+  - default: do_not_send if the recipient died or says they paid.
+    ja: do_not_send は、受取人の死亡や支払済みの申告がある場合に使うこと。
 
 # The greeting is left to the model because many languages inflect names, as in "pane Nováku" for
 # Novák. A job in a language that has no template is refused.

@@ -82,6 +82,10 @@ const struct job_variable *variables_find(const struct job *, struct str name, i
 const struct declaration *declarations_find(const struct profile *, struct str name,
 					    const struct declaration **list);
 
+/* Whether the profile's jobs concern a person, because it has a data subject, or declares a name,
+ * an email address or a private value. */
+bool declarations_have_person(const struct profile *);
+
 /* Validates the formula of @own, one of the profile's declarations, and lets it inherit privacy and
  * depends_on_today from its operands. Call it in the order of the declarations. @a is scratch. */
 bool computed_declare(struct arena *a, const struct profile *, struct declaration *own,

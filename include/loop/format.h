@@ -80,6 +80,13 @@ struct str format_calculations_name(const struct profile *);
 /* The same for the part in which the generator can ask for a person. */
 struct str format_referral_name(const struct profile *);
 
+/* Whether a constraint begins with that name, and so tells the generator when to refer a job. No
+ * draft can satisfy or violate it, so the other roles must not see it. */
+bool format_is_referral_rule(const struct profile *, const struct localized *constraint);
+
+/* Whether nothing suggests that the text goes to a person, to whom it could be wrong to write. */
+bool format_is_document(const struct profile *);
+
 /* Writes the response's JSON Schema, or nothing if no JSON is wanted or the model has no schema
  * mode. It has no job data, and no bounds on lengths or numbers, which some servers reject. */
 void format_schema(const struct profile *, enum role, enum want, bool with_figures,

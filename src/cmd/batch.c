@@ -58,7 +58,7 @@ static void put_loss(struct terminal *term, const struct json *batch)
 	terminal_printf(term, member_bool(batch, "may_resend")
 				      ? RESEND_WARNING
 				      "Check its budget and the relay's log. Then:\n"
-				      : "Check its budget, and that your sender deduplicates on "
+				      : "Check its budget, and that your consumer deduplicates on "
 					"delivery_key. Then:\n");
 	terminal_fill(term, batch,
 		      "  draftmill verify --results --batch '{batch}'\n"

@@ -72,7 +72,7 @@ static void put_emails(const struct json *emails, struct terminal *term)
 		terminal_fill(term, emails, "[ will be sent from {sole_sender}].\n");
 	}
 	if (!json_size(senders) && !member_int(emails, "n_later")) {
-		if (member_int(emails, "n_unsent"))
+		if (member_int(addresses, "n_emails"))
 			terminal_printf(term, "draftmill will send no emails for it.\n");
 		return;
 	}

@@ -121,7 +121,7 @@ static void put_status(const struct json *status, struct terminal *term)
 		else if (member_str(output, "email").p)
 			terminal_fill(term, output, "It is withdrawn, and its email is {email}.\n");
 		else if (member_bool(output, "was_released"))
-			terminal_printf(term, "It is withdrawn, but may have been sent.\n");
+			terminal_printf(term, "It is withdrawn, but may have been used.\n");
 		else
 			terminal_printf(term, "It was taken to review.\n");
 	}

@@ -331,7 +331,7 @@ static int run(struct invocation *cmd)
 	check_file_options(cmd, &query);
 	command_refuse_evaluation(cmd, query.batch);
 	if (query.cursor && !*query.cursor)
-		command_die(cmd, EXIT_USAGE, "--since-last: expected a name, such as mailer");
+		command_die(cmd, EXIT_USAGE, "--since-last: expected a name, such as nightly");
 	if (query.cursor && query.wants_missing)
 		command_die(cmd, EXIT_USAGE, "--since-last: cannot be used with --missing");
 

@@ -462,7 +462,7 @@ static void print_warnings(const struct init *init, struct terminal *term)
 					"Warning: %s has personal data, which `erase` "
 					"cannot remove from an id.\n"
 					"Before you submit, set input.id to "
-					"a column such as a customer number.\n",
+					"a column with a number or a code.\n",
 					c->label);
 }
 
@@ -544,7 +544,7 @@ static void check_arguments(struct invocation *cmd, const char *from)
 	    !str_only(name, "abcdefghijklmnopqrstuvwxyz0123456789_-"))
 		command_die(cmd, EXIT_USAGE,
 			    "NAME: expected at most %d lowercase letters, digits, hyphens and "
-			    "underscores, such as payment-reminder",
+			    "underscores, such as spring-2027",
 			    PROFILE_NAME_BYTES_MAX);
 }
 

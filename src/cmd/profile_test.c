@@ -17,7 +17,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#define DATA_WARNING "holds your customers' data, except for private variables."
+#define DATA_WARNING "holds your jobs' data, except for private variables."
 #define DATA_ADVICE "Keep it out of version control. `draftmill erase` does not reach it."
 
 /* ---- cases from the file ---- */

@@ -326,7 +326,7 @@ static void read_options(struct invocation *cmd, struct submit_config *config)
 		command_die(
 			cmd, EXIT_USAGE,
 			"--changed was removed. A changed row now replaces its job until that is "
-			"released, so omit the option. To write to people again after that, use "
+			"released, so omit the option. To write it again after that, use "
 			"--again with a new --batch");
 	if (!config->defaults.profile.p)
 		command_die(cmd, EXIT_USAGE,
@@ -435,7 +435,7 @@ static const struct option options[] = {
 	{"wait", NULL, "wait until the batch has finished or is paused"},
 	{"timeout", "SECONDS", "stop waiting after this time, with exit status 75"},
 	{"complete", NULL, "cancel the pending jobs whose rows are not in the input"},
-	{"again", NULL, "also write to people who got an output in another batch"},
+	{"again", NULL, "also write rows that got an output in another batch"},
 	{"again-id", "ID", "the same for only this row; may be repeated"},
 	{"source", "SOURCE", "namespace of the ids, for a profile without a campaign"},
 	{"topic", "TOPIC", "full topic name (default: last of kafka.job_topics)"},

@@ -11,7 +11,7 @@ static const char *describe_release(struct str email)
 #define RELEASED "It was released at {released_at@}, "
 	if (!email.p)
 		return RELEASED
-			"so *it may have been sent already.*\n"
+			"so *it may have been used already.*\n"
 			"A `withdrawn` event tells consumers, and later exports leave it out.\n";
 	if (str_is(email, "canceled"))
 		return RELEASED "but its email is canceled, and will never be sent.\n";

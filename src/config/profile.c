@@ -220,7 +220,8 @@ const struct field_row profile_rows[] = {
 	 PROFILE(data_subject)},
 	{"constraints", &as_localized,
 	 "Requirements included in the prompts of all roles. Each is a string, or a map by "
-	 "language.",
+	 "language. One that begins with `do_not_send` tells only the generator when to refer "
+	 "a job.",
 	 PROFILE_LIST(constraint)},
 	{"fields", &as_name, "Named parts of an output, such as subject and body.",
 	 PROFILE_LIST(field), .max = NAME_BYTES_MAX, .min_items = 1, .max_items = FIELDS_MAX,

@@ -102,3 +102,23 @@ bool declarations_allow(const struct profile *profile, struct str name, enum var
 			       found->name.p);
 	return true;
 }
+
+static bool is_any_personal(const struct declaration *declaration, int n)
+{
+	for (int i = 0; i < n; i++) {
+		const struct declaration *d = &declaration[i];
+
+		if (d->value.type == VARIABLE_NAME || d->value.type == VARIABLE_EMAIL)
+			return true;
+		if (d->value.is_private && !d->is_implied)
+			return true;
+		if (is_any_personal(d->member, d->n_member))
+			return true;
+	}
+	return false;
+}
+
+bool declarations_have_person(const struct profile *profile)
+{
+	return profile->data_subject.p || is_any_personal(profile->variable, profile->n_variable);
+}

@@ -683,6 +683,9 @@ static bool is_long(const struct job_view *view)
 /* Returns whether there is one. With `send`, the email may go to others than the job's customer. */
 static bool put_recipient(struct ui_request *req, const struct job_view *view)
 {
+	if (format_is_document(view->profile))
+		return false;
+
 	const struct str own = job_view_variable(view, VARIABLE_EMAIL);
 	const struct str to =
 		view->profile->send ? email_recipients(req->a, view->profile, &view->job) : own;

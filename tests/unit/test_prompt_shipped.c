@@ -213,6 +213,38 @@ static void a_document_has_no_recipient(void **state)
 	for_each_prompt(has_no_recipient_if_a_document);
 }
 
+/* The files cover every role, and also the retries and failed checks that no sample reaches. */
+static void no_template_assumes_an_email_or_a_payment(void **state)
+{
+	static const char *const words[] = {"recipient", "mail",   "customer", "pay",	 "paid",
+					    "invoice",	 "受取人", "宛",       "メール", "顧客",
+					    "お客様",	 "支払",   "請求",     "返金"};
+	glob_t files;
+
+	assert_int_equal(glob("config/prompts/*/*.txt", 0, NULL, &files), 0);
+	assert_int_equal(glob("config/prompts/builtin/*/*", GLOB_APPEND, NULL, &files), 0);
+	assert_int_equal(glob("src/check/catalog/*.txt", GLOB_APPEND, NULL, &files), 0);
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		const struct str text = text_lower(arena, case_file(arena, files.gl_pathv[i]));
+
+		for (size_t k = 0; k < COUNT(words); k++)
+			if (str_has(text, words[k]))
+				fail_msg("\"%s\" in %s", words[k], files.gl_pathv[i]);
+	}
+	globfree(&files);
+}
+
+static void has_examples_if_it_drafts_a_reminder(struct str prompt, enum request request)
+{
+	assert_int_equal(str_has(prompt, job.spec.language == LANG_JA ? "死亡" : "recipient died"),
+			 request == DRAFT && str_is(profile.name, "payment-reminder"));
+}
+
+static void only_the_generator_sees_a_referral_rule(void **state)
+{
+	for_each_prompt(has_examples_if_it_drafts_a_reminder);
+}
+
 static void a_writer_hears_of_proposals_only_in_a_document(void **state)
 {
 	const struct profile *shipped;
@@ -277,6 +309,8 @@ int main(void)
 		cmocka_unit_test(no_japanese_template_has_english),
 		cmocka_unit_test(a_reminder_is_sent_as_its_golden_text),
 		cmocka_unit_test(a_document_has_no_recipient),
+		cmocka_unit_test(no_template_assumes_an_email_or_a_payment),
+		cmocka_unit_test(only_the_generator_sees_a_referral_rule),
 		cmocka_unit_test(a_writer_hears_of_proposals_only_in_a_document),
 		cmocka_unit_test(a_profile_that_computes_has_no_word_about_formulas),
 		cmocka_unit_test(no_section_is_empty),

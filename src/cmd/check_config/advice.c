@@ -183,7 +183,8 @@ static void note_mapping(const struct mapping *mapping, const struct profiles *p
 				"kafka.mappings.%s.id: %s is also the data subject, but ids are "
 				"logged and remain after an erasure; prefer another member",
 				mapping->name.p, mapping->data_subject.p);
-	if (!mapping->data_subject.p && profile && !profile->data_subject.p &&
+	if (!mapping->data_subject.p && profile && declarations_have_person(profile) &&
+	    !profile->data_subject.p &&
 	    !(profile->input && input_member(profile->input, "data_subject")))
 		diagnostics_add(
 			notes, NULL,

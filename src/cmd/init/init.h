@@ -282,7 +282,7 @@ struct str starter_settings(const struct init *, const struct node *shipped,
 /* Marks the columns with the recipient's name as ADDRESSEE. Types need not be proposed yet. */
 void letter_find_name(struct init *);
 /* These append to a profile whose variables have been named. */
-void letter_put_signature(const struct init *, struct buf *out);
+void letter_put_rules(const struct init *, struct buf *out);
 void letter_put_standard_text(const struct init *, struct buf *out);
 
 /* ---- project.c ---- */

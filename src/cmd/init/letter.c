@@ -39,7 +39,7 @@ void letter_find_name(struct init *init)
 			c->traits &= ~ADDRESSEE;
 }
 
-/* ---- the signature ---- */
+/* ---- the constraints and the signature ---- */
 
 static void put_lines(struct buf *out, const char *prefix, struct str text)
 {
@@ -50,10 +50,13 @@ static void put_lines(struct buf *out, const char *prefix, struct str text)
 	}
 }
 
-void letter_put_signature(const struct init *init, struct buf *out)
+void letter_put_rules(const struct init *init, struct buf *out)
 {
+	buf_puts(out, "constraints:\n"
+		      "  - do_not_send if the recipient died or says they paid."
+		      "  # a reviewer then decides\n");
 	if (!init->signature.p) {
-		buf_puts(out, "constraints:  # to sign the emails, replace this with a `template`\n"
+		buf_puts(out, "  # To sign the emails, replace the next line with a `template`.\n"
 			      "  - Sign only with a name that the task or the data gives for the "
 			      "sender.\n");
 		return;

@@ -697,6 +697,11 @@ void propose_types(struct init *init)
 {
 	for_columns(c, init, ANY)
 		*c = c->traits & VISIBLE ? column_guessed(init->a, c) : without_type(*c);
+	/* In the data of documents, a mere "Name" is usually that of a product or a place. */
+	for_columns(c, init, init->is_email ? 0 : VISIBLE)
+		if (c->spec.type == VARIABLE_NAME && !(c->traits & RETYPED) &&
+		    str_is(snake_case(init->a, c->path), "name"))
+			c->spec.type = VARIABLE_STRING;
 	ask_which_are_money(init);
 	ask_currency(init);
 	for_columns(c, init, VISIBLE)

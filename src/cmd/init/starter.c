@@ -466,7 +466,7 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 	buf_printf(&out, "%s%s", init->is_email ? email_rules : document_rules,
 		   has_sources ? source_rules : "");
 	if (init->is_email)
-		letter_put_signature(init, &out);
+		letter_put_rules(init, &out);
 	if (init->send_from.p)
 		put_send(init, &out);
 	buf_puts(&out, "\n# Every draft must pass these. `draftmill help checks` lists the types.\n"

@@ -65,11 +65,9 @@ struct profile_test {
 	int exit_status; /* of a model's failure, which has been printed; otherwise EXIT_DONE */
 };
 
-/* The kinds of defects that a model is asked for: see struct call. */
-static inline int test_n_targets(const struct profile_test *test)
-{
-	return test->profile.n_category + test->profile.n_constraint;
-}
+/* The kinds of defects that a model is asked for: the categories, and then the constraints that a
+ * draft can violate. */
+int test_n_targets(const struct profile_test *);
 
 /* Whether the critic gets this case. A corrected text is only the base of its copies. */
 static inline bool test_asks_about(const struct critic_test_case *text)

@@ -17,6 +17,7 @@
 #include "base/text/text.h"
 #include "job/variables.h"
 #include "loop/cap.h"
+#include "loop/format.h"
 #include "loop/loop.h"
 
 #include <stdlib.h>
@@ -154,13 +155,36 @@ static struct defects add_copy(struct profile_test *test, struct arena *scratch,
 
 /* ---- defects from the model ---- */
 
-struct str test_target_name(const struct profile_test *test, int target)
+int test_n_targets(const struct profile_test *test)
+{
+	const struct profile *profile = &test->profile;
+	int n = profile->n_category;
+
+	for (int i = 0; i < profile->n_constraint; i++)
+		n += !format_is_referral_rule(profile, &profile->constraint[i]);
+	return n;
+}
+
+/* Returns a target's number in struct call, which counts all constraints. */
+static int call_target(const struct profile *profile, int target)
+{
+	for (int i = 0; profile->n_category + i <= target; i++)
+		target += format_is_referral_rule(profile, &profile->constraint[i]);
+	return target;
+}
+
+static struct str call_target_name(const struct profile_test *test, int target)
 {
 	const struct profile *profile = &test->profile;
 
 	if (target < profile->n_category)
 		return profile->category[target];
 	return arena_printf(test->cmd->a, "constraint %d", target - profile->n_category + 1);
+}
+
+struct str test_target_name(const struct profile_test *test, int target)
+{
+	return call_target_name(test, call_target(&test->profile, target));
 }
 
 bool test_is_content(struct str category)
@@ -177,7 +201,7 @@ bool test_is_content(struct str category)
 /* A constraint may be for other languages. */
 static bool applies(const struct profile *profile, int target, const struct job *job)
 {
-	const int no = target - profile->n_category;
+	const int no = call_target(profile, target) - profile->n_category;
 
 	return no < 0 || localized_text(&profile->constraint[no], job->spec.locale).p;
 }
@@ -215,7 +239,7 @@ static enum status ask_for_defect(void *owner, struct question *q, struct err *e
 	/* It reads a finished draft, so it needs the rules as the critic gets them. */
 	q->call = (struct call){.role = ROLE_CRITIC,
 				.want = WANT_DEFECT,
-				.target = target,
+				.target = call_target(&test->profile, target),
 				.nonce = grader_nonce(),
 				.model = model,
 				.max_output_tokens = cap_first(&test->profile, ROLE_CRITIC, model)};
@@ -250,7 +274,7 @@ static struct defects add_defect(struct profile_test *test, const struct questio
 				 STR_OF("the edit is too large; change fewer words"));
 	if (json_get_str(object, "reason", &copy.reason))
 		copy.reason = str_cut(str_trim(copy.reason), REASON_BYTES_MAX);
-	copy.category = test_target_name(test, q->call.target);
+	copy.category = call_target_name(test, q->call.target);
 	copy.is_extra = test->seeds_extras;
 	return add_copy(test, q->history.arena, copy);
 }

@@ -300,7 +300,7 @@ void command_read_settings(struct invocation *cmd, const char *path)
 	if (log_level_read(str_c(cmd->settings.log_level), &level))
 		log_set_level(level);
 	if (cmd->settings.simulator_url && level <= LOG_INFO)
-		fprintf(stderr, "note: the model is simulated, so nothing is billed or emailed\n");
+		fprintf(stderr, "note: the model is simulated, so nothing is billed or sent\n");
 	pg_password_command(cmd->settings.password_command);
 	kafka_token_command(cmd->settings.token_command);
 }

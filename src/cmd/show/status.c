@@ -201,7 +201,7 @@ static void put_withdrawal(const struct page *p, const struct json *status)
 		terminal_fill(term, status, "It was released at {released_at@}.\n");
 	else
 		terminal_fill(term, status,
-			      "It was released at {released_at@}, so it may have been sent.\n");
+			      "It was released at {released_at@}, so it may have been used.\n");
 }
 
 static void put_rerun_command(const struct page *p)
@@ -257,7 +257,7 @@ void show_status(const struct page *p)
 	if (show_status_has_outcome(p))
 		show_outcome(p, "");
 	terminal_fill(p->term, json_get(p->record, "outcome"),
-		      "[*The generator advised against sending it:* {referral}\n]");
+		      "[*The generator advised against releasing it:* {referral}\n]");
 	if (str_is(exact, "needs_review") && member_bool(p->record, "is_list_full"))
 		terminal_printf(p->term, "The critic's list of issues was full, "
 					 "so the draft may have more issues.\n");
@@ -286,7 +286,7 @@ void show_output(const struct page *p)
 		version = json_get(p->record, "output");
 	} else if (json_kind(json_get(p->record, "withheld_output")) == JSON_OBJECT) {
 		heading = str_is(exact, "held") ? "\n*OUTPUT (on hold)*\n"
-						: "\n*OUTPUT (do not send)*\n";
+						: "\n*OUTPUT (do not use)*\n";
 		version = json_get(p->record, "withheld_output");
 	}
 	if (!member_str(version, "text").p)

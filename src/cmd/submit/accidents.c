@@ -213,14 +213,14 @@ static void describe(struct accident *out, const struct accidents *of, const str
 			&out->why, false, "same_as_earlier_batch",
 			"%lld of the %lld rows are the same as in batch %s, so this may be an "
 			"old file; to correct that batch, use --batch %.*s" CORRECTIONS_SUFFIX "; "
-			"to write again to everyone in it, add --again",
+			"to write all of its rows again, add --again",
 			(long long)e->n_rows, (long long)of->n_valid, e->batch.p,
 			STR_ARG(job_line_corrected_batch(e->batch)));
 	else
 		(void)ERR_CODE(&out->why, false, "campaign_changed",
 			       "the profile %s has already written %lld of these ids, before its "
 			       "`campaign` or `once_per` was changed; undo that change, or add "
-			       "--again to write to these people again",
+			       "--again to write them again",
 			       of->profile.p, (long long)e->n_rows);
 }
 

@@ -4,6 +4,8 @@
  */
 #include "submit.h"
 
+#include "job/variables.h"
+
 enum { NULL_ROWS_NAMED_MAX = 10, NOTICE_BYTES_MAX = 1000, COMPARED_MAX = 2000 };
 
 struct changed_column {
@@ -95,7 +97,8 @@ void notices_add_new(struct submit *s, const struct job_line *line)
 	report_skipped_checks(s, line);
 	s->notices.n_without_source +=
 		input && input_member(input, "sources") && !line->job.spec.n_source;
-	s->notices.n_without_subject += !line->job.data_subject.p;
+	s->notices.n_without_subject +=
+		!line->job.data_subject.p && declarations_have_person(line->profile);
 }
 
 /* ---- what has changed ---- */

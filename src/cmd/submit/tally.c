@@ -263,7 +263,7 @@ static void put_advice(const struct json *counts, struct terminal *term)
 				: "[Most changed rows have a new \"{changed_column}\".\n]");
 	terminal_fill(term, counts,
 		      "[Some rows are skipped because the profile {other_profile} wrote them. If "
-		      "this is another mailing, give this profile a `campaign` of its own.\n]");
+		      "these are different outputs, give this profile a `campaign` of its own.\n]");
 	terminal_fill(term, counts,
 		      "[Skipped although their email failed: {released_email_failed,#row}. Correct "
 		      "the address, or use `draftmill send retry`.\n]");

@@ -158,6 +158,14 @@ struct str format_referral_name(const struct profile *profile)
 	return str_row(usual, profile->field, profile->n_field) ? STR_OF("do-not-send") : usual;
 }
 
+bool format_is_referral_rule(const struct profile *profile, const struct localized *constraint)
+{
+	for (int i = 0; i < constraint->n; i++)
+		if (str_starts(constraint->translation[i].text, format_referral_name(profile).p))
+			return true;
+	return false;
+}
+
 /* ---- describing a response ---- */
 
 struct str format_pass_score(struct arena *a, const struct profile *profile)
@@ -184,8 +192,7 @@ static void add_critique_format(struct arena *a, const struct profile *profile, 
 	template_add_str(data, "pass_score", format_pass_score(a, profile));
 }
 
-/* Whether nothing suggests that the text goes to a person, to whom it could be wrong to write. */
-static bool is_document(const struct profile *p)
+bool format_is_document(const struct profile *p)
 {
 	return p->format == OUTPUT_MARKDOWN && !p->send && !p->data_subject.p &&
 	       !str_row(STR_OF("subject"), p->field, p->n_field);
@@ -205,7 +212,7 @@ struct template_data *format_data(struct arena *a, const struct profile *profile
 	template_add_str(data, "want", str_c(want_names[call->want]));
 	template_add_bool(data, "delimiters", format_uses_delimiters(call->want, call->model));
 	template_add_bool(data, "confidence", format_has_confidence(profile, call->role));
-	if (call->role == ROLE_GENERATOR && !is_document(profile))
+	if (call->role == ROLE_GENERATOR && !format_is_document(profile))
 		template_add_str(data, "referral", format_referral_name(profile));
 	/* OpenAPI 3.0 has no additionalProperties, and its enums must be strings. */
 	template_add_bool(data, "openapi", call->model->schema_mode == SCHEMA_MODE_OPENAPI);

@@ -111,8 +111,10 @@ void add_general_rules(const struct rendering *r, struct template_data *data)
 	struct rules rules = {.list = template_add_list(data, "rules")};
 
 	for (int i = 0; i < p->n_constraint; i++)
-		add_rule(&rules, str_c(NULL),
-			 localized_text(&p->constraint[i], r->job->spec.locale));
+		if (r->call->role == ROLE_GENERATOR ||
+		    !format_is_referral_rule(p, &p->constraint[i]))
+			add_rule(&rules, str_c(NULL),
+				 localized_text(&p->constraint[i], r->job->spec.locale));
 	for (int i = 0; i < p->n_check; i++)
 		if (!p->check[i].type->quotes_job)
 			add_check_rule(r, &rules, &p->check[i]);

@@ -248,14 +248,25 @@ def test_a_draft_is_repaired_first_and_few_rows_cover_all_targets(project):
     assert not any("$5.00" in prompt for prompt in prompts(project, "critic"))
 
 
+def test_a_referral_rule_is_no_target(project):
+    profile = yaml.safe_load(project.profile.read_text())
+    profile["constraints"].insert(0, "do_not_send if they have left.")
+    project.profile.write_text(yaml.safe_dump(profile, sort_keys=False))
+    screen = " ".join(on_rows(project, "--sample=2").stdout.split())
+    assert "constraint 2" in screen and "constraint 1" not in screen
+    seeding = "".join(call.prompt for call in project.calls if call.role == "seeder")
+    assert "this constraint: Promise nothing." in seeding and "do_not_send" not in seeding
+
+
 def test_saved_cases_are_the_same_for_another_critic_and_have_nothing_private(project):
     project.critic = raising(first_of(SWAPPED, "You asked for this change", "Take it or leave it"))
     first = on_rows(project, "--save")
     asked, saved = prompts(project, "critic"), (project.folder / CASES).read_text()
+    everything = saved + "".join(call.prompt for call in project.calls)
     for secret in ("example.com", "4711", "4,711", "undeclared", "Gus"):
-        assert secret not in saved + "".join(call.prompt for call in project.calls)
+        assert not re.search(rf"\b{secret}\b", everything)  # A nonce can contain the digits.
     assert saved.count("extra: true") == 6
-    assert "customers' data" in first.stdout and "customers' data" in saved
+    assert "jobs' data" in first.stdout and "jobs' data" in saved
     assert (project.folder / CASES).stat().st_mode & 0o777 == 0o600
 
     second = project.run("profile", "test", "--critic=drafting")

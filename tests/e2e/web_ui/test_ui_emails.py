@@ -113,7 +113,7 @@ def test_states_are_shown_and_people_can_retry(stack, relay, held, olga, rita):
     assert "Its email is canceled" in gone.text_of("#withdraw")
     gone = olga.follow(olga.post("/withdraw", gone, note="paid"))
     assert "Canceled" in gone.text_of("#email") and "A person withdrew it" in gone.text_of("#email")
-    assert "may have been sent" not in gone.text
+    assert "may have been" not in gone.text
 
     def script(step, session):
         if step == "rcpt" and session.recipient in (address("may-bad"), address("may-worse")):
