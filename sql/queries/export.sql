@@ -88,14 +88,14 @@ from v_output o join v_output_integrity using (job_no)
 -- batch, or null for the outputs of all batches.
 :output_files
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
-	and exists (select from v_latest_release where job_no = o.job_no offset 0)
+	and not has_newer_release(source, id, revision)
 order by ready_at, job_no;
 
 -- name: export_count_outdated
 -- Counts the outputs that export_files leaves out, because a newer revision was released.
-select count(*) from v_output o
+select count(*) from v_output
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3 and text is not null
-	and not exists (select from v_latest_release where job_no = o.job_no offset 0);
+	and has_newer_release(source, id, revision);
 
 -- name: export_withdrawn_files
 -- Finds the jobs in the array $1 whose exported file must go, because the output or a later release

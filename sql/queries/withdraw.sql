@@ -11,9 +11,8 @@ select job.job_no, job.source, job.id, job.revision, job.batch,
 	case
 		when status.state = 'released'
 			then draftmill.email_fate(job.job_no) is distinct from 'canceled'
-				and (exists (select from draftmill.v_latest_release
-						where job_no = job.job_no offset 0)
-					or not draftmill.follows_changes(job.profile))
+				and not (draftmill.follows_changes(job.profile)
+					and draftmill.has_newer_release(source, id, revision))
 		when status.state in ('running', 'needs_review', 'held') then exists (
 			select from draftmill.revisions_of(
 				array[draftmill.delivery_key(job.source, job.id, 0)]) own

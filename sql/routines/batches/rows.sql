@@ -37,9 +37,13 @@ language sql stable as $$
 	with numbered as (
 		select generate_subscripts(rows, 1) as n, unnest(rows) as input
 	),
+	-- Under `once_per: change`, revisions pile up for years, and only the last ones matter.
 	known as materialized (
 		select * from draftmill.revisions_of(
-			array(select distinct first_key from unnest(rows)))
+			array(select distinct first_key from unnest(rows)),
+			skips_history => (
+				select every(follows_changes is true and revision is null)
+				from unnest(rows)))
 	),
 	-- If a job missed its deadline and the input row now allows more time, ignore that job, so
 	-- that the row gets a new one.

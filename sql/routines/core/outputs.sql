@@ -207,6 +207,20 @@ where not exists (select from job n where n.parent_no = j.job_no) and j.baseline
 
 -- ---- current outputs ----
 
+-- Whether a revision of the id that is higher than @than was released. Keep this a function. After
+-- a backfill's first run, the statistics say that there are no revisions, so a join would compare
+-- each job with all of them.
+create or replace function has_newer_release(source text, id text, than bigint) returns boolean
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	identity constant uuid := delivery_key(source, id, 0);
+begin
+	return exists (
+		select from job_key newer
+		where first_key = identity and revision > 0 and revision > than
+			and (select true from release where job_no = newer.job_no));
+end $$;
+
 -- One row for each id that has had an output, with its newest released revision. An erasure counts
 -- as a withdrawal.
 create or replace view v_latest_release as
@@ -217,22 +231,19 @@ select job_no, source, id, revision, batch, profile, ready_at,
 		) as is_withdrawn
 from job j
 join release using (job_no)
-where not exists (
-	select from job_key newer join release using (job_no)
-	where first_key = delivery_key(j.source, j.id, 0)
-		and newer.revision > 0 -- for the partial index
-		and newer.revision > j.revision);
+where not has_newer_release(source, id, revision);
 
 -- The output to use for each id: the newest released one. If that was withdrawn, erased or pruned,
 -- the id has no row, because an older output would be out of date.
 create or replace view v_current_output as
 select * from v_output
-where text is not null and job_no in (select job_no from v_latest_release);
+where text is not null and not has_newer_release(source, id, revision);
 
 -- ---- privileges ----
 
 grant execute on routine ending_obstacles to draftmill_worker;
-grant execute on routine output_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine output_horizon, has_newer_release
+	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine lock_export_cursor, advance_export_cursor
 	to draftmill_worker, draftmill_operator;
 grant select on v_output, v_latest_release, v_current_output

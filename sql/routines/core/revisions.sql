@@ -5,8 +5,9 @@
 -- ---- the revisions of an id ----
 
 -- One row for each stored revision of the ids in @identities. If a revision has several rounds,
--- `key` and `sha` come from the first round, and `job_no` from the last.
-create or replace function stored_revisions(identities uuid[])
+-- `key` and `sha` come from the first round, and `job_no` from the last. With @skips_history,
+-- the revisions before an id's newest release are left out, unless they were erased.
+create or replace function stored_revisions(identities uuid[], skips_history boolean)
 returns table (first_key uuid, revision bigint, key uuid, sha bytea, job_no bigint)
 language sql stable as $$
 	select distinct on (first_key, revision)
@@ -16,7 +17,18 @@ language sql stable as $$
 		(first_value(sha) over rounds)::bytea,
 		job_no
 	from unnest(identities) as identity
+	left join lateral (
+		select revision as released_revision
+		from (
+			select revision, job_no from draftmill.job_key
+			where skips_history and first_key = identity and revision > 0
+			order by revision desc offset 0
+		) revised
+		where (select true from draftmill.release where job_no = revised.job_no)
+		limit 1
+	) newest on true
 	cross join lateral (select * from draftmill.jobs_of_id(identity) offset 0) stored
+	where (revision < released_revision) is not true or sha is null
 	window rounds as (partition by first_key, revision order by round)
 	order by first_key, revision, round desc
 $$;
@@ -25,7 +37,7 @@ $$;
 -- that no worker has stored yet.
 --   arrival     The state in v_expected_job, or null once the job is stored.
 --   is_dropped  `prune` has dropped the job's partition, so only its job_key row is left.
-create or replace function revision_facts(identities uuid[])
+create or replace function revision_facts(identities uuid[], skips_history boolean)
 returns table (first_key uuid, revision bigint, key uuid, sha bytea, job_no bigint,
 	batch text, profile text, not_after timestamptz, arrival text, is_dropped boolean)
 language sql stable as $$
@@ -52,7 +64,7 @@ language sql stable as $$
 	select stored.*, batch, profile, not_after,
 		null as arrival,
 		profile is null as is_dropped
-	from draftmill.stored_revisions(identities) stored
+	from draftmill.stored_revisions(identities, skips_history) stored
 	left join lateral (
 		select batch, profile, not_after::timestamptz from draftmill.job
 		where job_no = stored.job_no offset 0
@@ -112,13 +124,15 @@ language sql stable as $$
 	) canceled on true
 $$;
 
+drop function if exists revisions_of(uuid[]);
+
 -- Returns each revision of the ids in @identities, with its `state`:
 --   pending   Its output may still be released.
 --   released  Its output was released. This is also assumed if the audit trail is incomplete.
 --   null      It was canceled or replaced, so it does not prevent a new job for the id.
 -- The remaining states are rejected, withdrawn, failed, expired and erased. For the other columns,
--- see revision_facts().
-create or replace function revisions_of(identities uuid[])
+-- see revision_facts(), and for @skips_history, stored_revisions().
+create or replace function revisions_of(identities uuid[], skips_history boolean default false)
 returns table (first_key uuid, revision bigint, sha bytea, job_no bigint, batch text, profile text,
 	state text, settled_at timestamptz, arrival text)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -137,7 +151,7 @@ begin
 		select *,
 			not exists (select from newer_revisions(first_key, revision))
 				as is_newest
-		from revision_facts(identities)
+		from revision_facts(identities, skips_history)
 		offset 0
 	),
 	-- This CTE is inlined, so each subquery runs only when the CASE below needs its value.

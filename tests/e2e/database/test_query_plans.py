@@ -329,3 +329,20 @@ def test_old_grants_of_a_batch_are_merged_and_still_count(stack):
         )
         assert stack.sql(grant, [900000 + no]) == [(1000000 - 300 * no,)]
         assert count(stack, "budget_grant WHERE batch = 'long'") == 1 + no
+
+
+def test_an_unchanged_row_costs_little_more_for_its_old_revisions(stack, copied_database):
+    def n_buffers():
+        row = "json_build_object('first_key', draftmill.delivery_key('', 'first', 0),"
+        row += " 'kind', 'valid', 'follows_changes', true)"
+        explain = "EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) SELECT * FROM draftmill.plan_rows("
+        explain += f"ARRAY[json_populate_record(NULL::draftmill.input_row, {row})], false);"
+        return stack.sql(2 * explain)[0][0][0]["Plan"]["Shared Hit Blocks"]
+
+    before = n_buffers()
+    stack.sql(
+        "INSERT INTO draftmill.job_key (key, sha, job_no, revision, first_key)"
+        " SELECT gen_random_uuid(), sha, job_no, n, key FROM draftmill.job_key,"
+        " generate_series(101, 200) n WHERE key = draftmill.delivery_key('', 'first', 0)"
+    )
+    assert n_buffers() - before < 100
