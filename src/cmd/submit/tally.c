@@ -3,6 +3,8 @@
  */
 #include "submit.h"
 
+#include "job/variables.h"
+
 #include <sys/param.h>
 
 enum { CHANGED_NAMED_MAX = 100 };
@@ -40,6 +42,15 @@ static bool is_second(const struct submit *s, const struct item *item)
 	return item_has_output(item) || (item->has_other_output && s->repeats_mailing);
 }
 
+/* Whether to suggest `once_per: change`. Users may email a letter themselves, without `send`. */
+static bool could_follow_changes(const struct item *item)
+{
+	const struct profile *p = item->profile;
+
+	return p->once_per == ONCE_PER_CAMPAIGN && !p->send && !item->has_revision &&
+	       (p->format == OUTPUT_MARKDOWN || !declarations_have_person(p));
+}
+
 static void count_skipped(struct submit *s, const struct item *item)
 {
 	int64_t *n = s->counts->n;
@@ -52,8 +63,7 @@ static void count_skipped(struct submit *s, const struct item *item)
 	n[TALLY_up_to_date] += item_follows_changes(item) && !item->is_changed;
 	if (!item->is_changed)
 		return;
-	n[TALLY_outdated] += item->job_state == JOB_released && !item->has_revision &&
-			     item->profile->once_per == ONCE_PER_CAMPAIGN && !item->profile->send;
+	n[TALLY_outdated] += item->job_state == JOB_released && could_follow_changes(item);
 	if (item->job_state == JOB_released)
 		tally_add(s, TALLY_released_changed, item);
 	if (n[TALLY_changed]++ >= CHANGED_NAMED_MAX)

@@ -94,7 +94,8 @@ def as_privacy(stack, *words):
 
 
 def test_only_a_changed_row_is_paid_for(stack):
-    m, rows = Catalog(stack, "paid", once_per=None), dict(A="cotton", B="wool", C="silk")
+    m = Catalog(stack, "paid", once_per=None, data_subject=None)
+    rows = dict(A="cotton", B="wool", C="silk")
     m.night(rows, "--today 2026-11-01")
     rows["B"] = "linen"
     printed = [said(m.export_rows(rows))]
