@@ -58,15 +58,19 @@ else (select json_build_object(
 		on true)
 end
 
+-- fragment: selected_outputs
+-- The outputs released in the period [$2, $3), from batch $1 and source $4 unless those are null.
+where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
+	and ($4::text is null or source = $4)
+
 -- name: export_outputs
--- The outputs released in the period [$2, $3), from batch $1 or, if $1 is null, from all batches.
 -- An output that fails its integrity check may be malformed, and parsing it could abort the whole
 -- export, so its JSON column is null.
 select case when is_intact then
 	:output_json
 	end, job_no, to_json(id), count(*) over ()
 from v_output o join v_output_integrity using (job_no)
-where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
+:selected_outputs
 order by ready_at, job_no;
 
 -- fragment: output_files
@@ -84,17 +88,17 @@ select case when is_intact then json_build_object('id', id,
 from v_output o join v_output_integrity using (job_no)
 
 -- name: export_files
--- The files to export for the current outputs that were released in the period [$2, $3). $1 is a
--- batch, or null for the outputs of all batches.
+-- The files to export for those of the selected outputs that are current.
 :output_files
-where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
+:selected_outputs
 	and not has_newer_release(source, id, revision)
 order by ready_at, job_no;
 
 -- name: export_count_outdated
 -- Counts the outputs that export_files leaves out, because a newer revision was released.
 select count(*) from v_output
-where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3 and text is not null
+:selected_outputs
+	and text is not null
 	and has_newer_release(source, id, revision);
 
 -- name: export_withdrawn_files
@@ -131,11 +135,11 @@ cross join lateral (
 where own.job_no = $1::bigint and earlier_no <> own.job_no and file is not null;
 
 -- name: export_count_pruned
--- Counts the outputs of batch $1 that were released in the period [$2, $3), but cannot be exported
--- because `draftmill prune` has removed their text.
+-- Counts the selected outputs that cannot be exported, because `prune` has removed their text.
 select count(*) from release r join erasure z using (job_no)
 where is_pruned and ready_at >= $2 and ready_at < $3
 	and ($1::text is null or (select batch from job where job_no = r.job_no) = $1)
+	and ($4::text is null or (select source from job where job_no = r.job_no) = $4)
 	and not exists (select from withdrawal where job_no = r.job_no);
 
 -- fragment: skipped_rows
@@ -168,8 +172,8 @@ select r.id, case when is_erased(j.salt) then 'erased' else r.state end,
 		else 'the job is parked: ' || t.parked_for end,
 	r.source, r.revision, r.batch,
 	coalesce(variables_of(j.payload), '{}'),
-	exists (select from job e join release using (job_no)
-		where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision),
+	exists (select from v_latest_release e where not is_withdrawn
+		and (e.source, e.id) = (r.source, r.id) and e.revision < r.revision),
 	(select concat(role, ' (' || coalesce(model, tool) || ')', ', ', class,
 			', HTTP ' || http_status, ': ' || message)
 		from json_to_record(last_error(r.job_no)) as error (

@@ -76,6 +76,7 @@ jobs as (
 				where next_round.parent_no = job.job_no
 			) then false
 			-- Skip an older revision if it was replaced or its email was canceled.
+			-- Under `once_per: change`, a newer release replaces it too.
 			when job.id = $2 and exists (
 				select from matches newer
 				where newer.rank = 1
@@ -87,6 +88,8 @@ jobs as (
 					where job_no = job.job_no
 					offset 0) -- prevents hashing the whole table
 				and draftmill.email_fate(job.job_no) is distinct from 'canceled'
+				and not (draftmill.follows_changes(job.profile)
+					and draftmill.has_newer_release(source, id, revision))
 			else true
 		end
 	order by job.job_no desc

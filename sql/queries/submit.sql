@@ -101,6 +101,9 @@ select draftmill.store_invalid_rows($1,
 -- name: submit_again
 select draftmill.record_submit_again($1, $2);
 
+-- name: submit_unchanged
+select draftmill.record_unchanged_rows($1, $2);
+
 -- name: submit_probable_cost
 -- Estimates what $3 new jobs of profile $1 will cost, from recently finished jobs. It prefers jobs
 -- that used the same profile version, whose hash is $2. Returns:

@@ -23,8 +23,10 @@
 
 enum { TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20, PROGRESS_ROWS = 1000 };
 
+enum { N_PARAMS = 4 }; /* of selected_outputs in sql/queries/export.sql */
+
 struct outputs_query {
-	const char *batch;	    /* NULL: all */
+	const char *batch, *source; /* NULL: all */
 	const char *cursor;	    /* the NAME of --since-last, or NULL */
 	const char *dir;	    /* NULL: rows go to standard output */
 	int64_t since_ms, until_ms; /* Unix time; the window is [since, until) */
@@ -130,7 +132,7 @@ static const char *describe_held(struct invocation *cmd, const char *batch)
 static void mention_pruned(struct invocation *cmd, const char *const *param)
 {
 	const long long n =
-		pg_int(command_rows_params(cmd, SQL(export_count_pruned), param, 3), 0, 0);
+		pg_int(command_rows_params(cmd, SQL(export_count_pruned), param, N_PARAMS), 0, 0);
 
 	if (n > 0)
 		fprintf(stderr, "Left out %lld output%s that `draftmill prune` has erased.\n", n,
@@ -141,7 +143,7 @@ static void mention_pruned(struct invocation *cmd, const char *const *param)
 static void mention_outdated(struct invocation *cmd, const char *const *param)
 {
 	const long long n =
-		pg_int(command_rows_params(cmd, SQL(export_count_outdated), param, 3), 0, 0);
+		pg_int(command_rows_params(cmd, SQL(export_count_outdated), param, N_PARAMS), 0, 0);
 
 	if (n > 0)
 		fprintf(stderr, "Left out %lld output%s that a newer release has replaced.\n", n,
@@ -165,11 +167,12 @@ static long long read_rows(struct invocation *cmd, const struct outputs_query *q
 			  : directory	       ? SQL(export_files)
 					       : SQL(export_outputs);
 	const char *param[] = {query->batch, time_text(cmd->a, query->since_ms),
-			       time_text(cmd->a, query->until_ms)};
+			       time_text(cmd->a, query->until_ms), query->source};
+	const int n_param = query->wants_missing ? N_PARAMS - 1 : N_PARAMS;
 	struct cursor c = {0};
 	long long n_altered = 0;
 
-	command_check(cmd, cursor_open(&c, cmd->pg, "export", sql, param, 3, &cmd->err));
+	command_check(cmd, cursor_open(&c, cmd->pg, "export", sql, param, n_param, &cmd->err));
 	for (long long n = 1; cursor_has_row(&c); n++) {
 		if (query->wants_missing)
 			add_missing(export, c.rows, c.at);
@@ -324,6 +327,7 @@ static void check_file_options(struct invocation *cmd, const struct outputs_quer
 static int run(struct invocation *cmd)
 {
 	struct outputs_query query = {.batch = command_value(cmd, "batch"),
+				      .source = command_value(cmd, "source"),
 				      .cursor = command_value(cmd, "since-last"),
 				      .dir = command_value(cmd, "dir"),
 				      .wants_missing = command_value(cmd, "missing")};
@@ -334,6 +338,10 @@ static int run(struct invocation *cmd)
 		command_die(cmd, EXIT_USAGE, "--since-last: expected a name, such as nightly");
 	if (query.cursor && query.wants_missing)
 		command_die(cmd, EXIT_USAGE, "--since-last: cannot be used with --missing");
+	if (query.source && query.wants_missing)
+		command_die(cmd, EXIT_USAGE, "--source: cannot be used with --missing");
+	if (query.source && query.cursor) /* or it would move past the outputs of other sources */
+		query.cursor = arena_printf(cmd->a, "%s (%s)", query.cursor, query.source).p;
 
 	cmd->activity = ACTIVITY_READ;
 	const char *held_notice =
@@ -374,12 +382,13 @@ static int run(struct invocation *cmd)
 
 static const struct option options[] = {
 	{"batch", "BATCH", "export only this batch"},
+	{"source", "SOURCE", "export only this source or campaign"},
 	{"since", "TIME", "export outputs released at or after this time"},
 	{"since-last", "NAME", "export what is new since the last export with this name"},
 	{"until", "TIME", "export outputs released before this time"},
 	{"missing", NULL, "list the jobs and rows without an output, and why"},
 	{"json", NULL, "write JSON lines instead of CSV"},
-	{"dir", "DIR", "keep the current output of each id in a file of that name"},
+	{"dir", "DIR", "keep each id's current output in a file of that name"},
 	{"format", "html", "with --dir, write HTML pages instead of text or Markdown"},
 	{.name = NULL},
 };
@@ -394,7 +403,8 @@ const struct command export_command = {
 		 "as 2027-05-01T06:00:00+09:00. The setting time_zone says when days begin.\n"
 		 "--since yesterday without --until covers only that day.\n"
 		 "--since-last keeps a cursor in the database, and advances it once the output is\n"
-		 "written. A new NAME starts with the oldest output, or at --since.\n"
+		 "written. A new NAME starts with the oldest output, or at --since. Each --source\n"
+		 "has cursors of its own.\n"
 		 "With --missing, the times refer to when the jobs were received.\n"
 		 "Outputs that are on hold or withdrawn are left out; --missing lists them.\n"
 		 "An output that does not match its seal is left out, and the exit status is 1.",

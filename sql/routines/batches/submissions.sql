@@ -121,6 +121,14 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	where batch = name and again_at is null;
 $$;
 
+-- Records that the rows of these ids were unchanged on @day. Sorting them avoids deadlocks.
+create or replace function record_unchanged_rows(identities uuid[], day date) returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	insert into unchanged_row as old
+	select distinct unnest(identities), day order by 1
+	on conflict (first_key) do update set submission_day = day where old.submission_day < day
+$$;
+
 -- For each of these ids, returns the state of its current job. `has_output` is true if the
 -- recipient has received an output from any revision, or is about to. An email that failed or was
 -- canceled does not count.
@@ -192,5 +200,5 @@ end $$;
 
 grant execute on routine begin_submission, expect_jobs, update_submission, abandon_submissions
 	to draftmill_worker, draftmill_operator;
-grant execute on routine record_submit_again, earlier_jobs, outputs_of
+grant execute on routine record_submit_again, record_unchanged_rows, earlier_jobs, outputs_of
 	to draftmill_worker, draftmill_operator;

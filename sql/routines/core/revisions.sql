@@ -233,11 +233,14 @@ end $$;
 -- ---- the rules for a new revision ----
 
 -- Keeps a backfill for an earlier day from overwriting newer data. Returns whether the id already
--- has a job or a cancellation whose submission day is after @day. Canceled batches are ignored.
--- Returns null if @day is null.
+-- has a job, a cancellation or an unchanged row whose submission day is after @day. The jobs of
+-- canceled batches are ignored. Returns null if @day is null.
 create or replace function has_later_job(identity uuid, day date) returns boolean
 language plpgsql stable strict set search_path = draftmill, pg_temp as $$
 begin
+	if (select submission_day from unchanged_row where first_key = identity) > day then
+		return true;
+	end if;
 	return exists (
 		select from known_revisions(identity) known
 		cross join lateral (

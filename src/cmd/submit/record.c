@@ -2,7 +2,7 @@
  * cmd/submit/record.c - records the submission in PostgreSQL before any of its jobs is sent.
  *
  * The cancellations, the holds, the budget and the expected jobs are committed together, so a run
- * that is refused or killed before that leaves nothing behind. Jobs may have been released while
+ * that is refused or killed before that has changed no job. Jobs may have been released while
  * the input was read, so the rows that change anything are planned again, under their jobs' locks.
  * It takes those at the start, because it must not wait while it keeps other submissions waiting.
  */
@@ -152,8 +152,39 @@ static void record_submit_again(struct submit *s)
 			arena_printf(s->arena, "%lld", reading_ms).p);
 }
 
+static bool confirms_its_job(const struct item *item)
+{
+	return item->kind == KIND_valid && item_follows_changes(item) && !item->has_revision &&
+	       !item->is_changed && !item_is_new_job(item) && item->job_state != JOB_none &&
+	       item->job_state != JOB_erased;
+}
+
+/* This holds even if the submission fails, so it need not prolong that transaction. */
+static void record_unchanged_rows(struct submit *s)
+{
+	struct buf keys = BUF(LIST_BYTES_MAX);
+	char key[2 * UUID_BYTES + 1];
+	int n = 0;
+
+	for (const struct item *item = s->first; item; item = item->next) {
+		if (confirms_its_job(item)) {
+			hex_text(item_key(item), UUID_BYTES, key);
+			buf_printf(&keys, "%c%s", n++ ? ',' : '{', key);
+		}
+		if (n == JOBS_AT_ONCE || (n && !item->next)) {
+			buf_putc(&keys, '}');
+			command_execute(s->cmd, SQL(submit_unchanged), keys.p, s->day.p);
+			buf_clear(&keys);
+			n = 0;
+		}
+	}
+	buf_release(&keys);
+}
+
 void record_submission(struct submit *s)
 {
+	if (!s->config->is_dry_run)
+		record_unchanged_rows(s);
 	absent_add(s);
 	command_script(s->cmd, SQL(begin));
 	if (s->config->is_dry_run) {

@@ -37,7 +37,7 @@ void tally_add(struct submit *s, enum tally tally, const struct item *item)
 /* An output in each batch is what `once_per: batch` asks for, unless the file is an old one. */
 static bool is_second(const struct submit *s, const struct item *item)
 {
-	if (item_is_update(item))
+	if (item_follows_changes(item) && !item->has_other_output) /* it replaces the first */
 		return false;
 	return item_has_output(item) || (item->has_other_output && s->repeats_mailing);
 }

@@ -107,6 +107,8 @@ def test_only_a_changed_row_is_paid_for(stack):
     until = {"until": {"type": "date", "formula": "today + 7 days"}}
     m.change(task="Praise it.", language="en-GB", variables=PROFILE["variables"] | until)
     printed.append(said(m.export_rows(rows)))
+    assert m.night(dict(A="jute"), "--today 2026-11-03") == {}  # It is cotton again today.
+    assert "linen" in m.run("show", "B").stdout
     assert m.current() == rows and len(stack.model.ledger()) == n_calls + 1
     golden("\n\n".join(printed))
 
@@ -171,6 +173,8 @@ def test_a_directory_loses_no_file_that_is_not_an_old_output(stack, tmp_path):
         m.files(tmp_path)
         rival.night(dict(shared=material))
         rival.files(tmp_path)
+    for one, ids in ((m, {"mine", "shared"}), (rival, {"shared"})):
+        assert set(one.files(tmp_path / one.name, "--source", one.name, "--since-last=x")) == ids
     files = m.files(tmp_path, "--batch", m.batch(1))
     assert "Left out 1 output that a newer release has replaced." in m.notices
     assert sorted((name.split("~")[0], "~" in name, text) for name, text in files.items()) == [
@@ -194,6 +198,7 @@ def test_a_directory_survives_a_lost_manifest_and_an_interrupted_export(stack, t
     (tmp_path / ".K.txt.part").mkdir()
     m.run("export", "--dir", tmp_path, "--batch", m.batch(3), status=IO_ERROR)
     m.run("withdraw", "K")
+    assert "earlier revision" not in m.run("export", "--batch", m.batch(3), "--missing").stdout
     assert m.files(tmp_path) == {} and not (tmp_path / MANIFEST).exists()
 
 
@@ -202,7 +207,7 @@ class Product:
     """The rules for one id, without any knowledge of jobs or revisions."""
 
     written: str = None  # the material of the last draft
-    day: int = 0  # of that draft
+    day: int = 0  # the latest on which it was submitted
     current: str = None
     in_review: bool = False
     needs_person: bool = False
@@ -210,9 +215,12 @@ class Product:
 
     def submit(self, material, day):
         """Returns whether the row is paid for."""
-        if self.is_erased or material == self.written or day < self.day:
+        if self.is_erased or day < self.day:
             return False
-        self.written, self.day = material, day
+        self.day = day
+        if material == self.written:
+            return False
+        self.written = material
         self.in_review = self.needs_person or material == "gold"
         if not self.in_review:
             self.current = material
@@ -245,8 +253,7 @@ def test_random_nights_follow_the_rules(stack, tmp_path):
     print(f"SEED={SEED}")
     dice, m = random.Random(SEED), Catalog(stack, "random")
     products, exports = collections.defaultdict(Product), [{}]
-    window = ("--since-last", "random")
-    m.files(tmp_path, *window, "--since", "now")
+    window = ("--source", m.name, "--since-last", "nightly")
     for night in range(1, 11):
         changed = [f"p{n}" for n in dice.sample(range(30), 15)]
         exports.append(exports[-1] | {id: dice.choice(["wool", "silk", "gold"]) for id in changed})
