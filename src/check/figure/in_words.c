@@ -12,7 +12,7 @@
 #include "base/core/array.h"
 #include "base/text/text.h"
 
-enum { PARTS_MAX = 24, HUNDRED = 100 };
+enum { PARTS_MAX = 24, HUNDRED = 100, WORDS_BEFORE_CENTS_MAX = 2 };
 #define VALUE_MAX INT64_C(1000000000000000)
 
 /* A number, or a part of one. */
@@ -135,12 +135,50 @@ static size_t skip_suffixes(const struct scanner *s, size_t end)
 	return word_after(s, WORD_PERCENT, word_after(s, WORD_MULTIPLIER, end).end).end;
 }
 
+static bool could_be_cents(struct numeral number)
+{
+	return number.end && !number.is_ordinal && number.value > 0 && number.value < HUNDRED;
+}
+
+/* Finds the "fifty" of "twelve fifty" or "twelve dollars and fifty cents", after the "twelve". */
+static struct numeral cents_after(const struct scanner *s, size_t at)
+{
+	for (int n = 0; n < WORDS_BEFORE_CENTS_MAX && !integer_at(s, at).end; n++)
+		for (at = skip_over(s, at, " "); text_is_word(text_at(s->plain, at));)
+			text_next(s->plain, &at);
+	return integer_at(s, at);
+}
+
+static void put_amount(const struct scanner *s, int64_t whole, int64_t hundredths, struct buf *out)
+{
+	buf_printf(out, "\n(%lld%c%02lld)", (long long)whole, s->vocabulary->decimal_mark,
+		   (long long)hundredths);
+}
+
+/* Speakers say "twelve cents" or "eight and a half", and ICU has no such words. So this lists the
+ * decimals that a number may stand for, judging by what follows it. */
+static void put_spoken_decimals(const struct scanner *s, struct numeral number, struct buf *out)
+{
+	if (number.is_ordinal || word_after(s, WORD_PERCENT, number.end).word)
+		return;
+	const struct numeral cents = cents_after(s, number.end);
+
+	if (could_be_cents(cents))
+		put_amount(s, number.value, cents.value, out);
+	if (could_be_cents(number) && !word_after(s, WORD_CURRENCY, number.end).word)
+		put_amount(s, 0, number.value, out);
+	if (longest_at(s, WORD_NUMBER_JOINT, number.end).word)
+		for (int quarters = 1; quarters < 4; quarters++)
+			put_amount(s, number.value, quarters * HUNDRED / 4, out);
+}
+
 struct str words_to_digits(struct arena *a, const struct vocabulary *vocabulary, struct str text)
 {
 	struct arena *scratch = arena_new();
 	const struct scanner s = scanner_of(scratch, vocabulary, text);
 	struct buf out = BUF(INT32_MAX); /* the size of a job is the real limit */
-	size_t copied = 0;		 /* bytes of @text */
+	struct buf decimals = BUF(INT32_MAX);
+	size_t copied = 0; /* bytes of @text */
 
 	/* A number goes on after a hyphen, and on the next line. */
 	for (size_t at = 0; at < s.plain.n; at++)
@@ -160,12 +198,15 @@ struct str words_to_digits(struct arena *a, const struct vocabulary *vocabulary,
 			buf_printf(&out, "%lld%s", (long long)number.value,
 				   number.is_ordinal ? "°" : "");
 			at = put_decimals(&s, number.end, &out);
+			if (at == number.end)
+				put_spoken_decimals(&s, number, &decimals);
 			buf_puts(&out, peek(&s, at) == ' ' ? " " : "");
 			copied = s.origin[skip_over(&s, at, " ")];
 			at = skip_suffixes(&s, at);
 		}
 	}
 	buf_str(&out, str_sub(text, copied, text.n));
+	buf_str(&out, arena_take(scratch, &decimals));
 	arena_free(scratch);
 	return arena_take(a, &out);
 }
