@@ -249,7 +249,7 @@ def test_the_columns_are_reported(stack, lenient):
         "-",
         input="id,langauge\nC-1,ja\n",
     )
-    columns, _no_data_subject, cost, _estimate = without_progress(done.stderr).splitlines()
+    columns, cost, _estimate = without_progress(done.stderr).splitlines()
     golden(columns)
     assert "$0.40" in cost
 
