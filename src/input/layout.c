@@ -30,7 +30,7 @@ struct sample {
 	int n_row;
 	int header;    /* an index of `row` */
 	int n_fitting; /* rows with the header's columns; 0 if it has only one */
-	bool has_broken_quotes;
+	bool has_broken_quotes, has_multiline_cell;
 };
 
 static bool is_expected(const struct rowfile_options *options, struct str cell)
@@ -123,6 +123,7 @@ static void read_sample(FILE *file, off_t start, const char *encoding,
 
 	while (s->n_row < SAMPLE_ROWS && csv_next(csv, &row, &why) == ST_OK && row.n_field) {
 		s->has_broken_quotes |= row.has_stray_quote;
+		s->has_multiline_cell |= str_has(row.text, "\n") || str_has(row.text, "\r");
 		if (declared_delimiter(&row, s->delimiter))
 			s->declared = declared_delimiter(&row, s->delimiter);
 		else if ((s->row[s->n_row] = shape_of(&row, options)).n_filled)
@@ -137,18 +138,18 @@ static void read_sample(FILE *file, off_t start, const char *encoding,
 }
 
 /* A wrong delimiter reads the lines of a quoted cell as rows, which may outnumber the real ones. */
-static bool is_well_formed(const struct sample *s)
+static bool explains_lines(const struct sample *s)
 {
-	return !s->has_broken_quotes && s->n_fitting > 1;
+	return s->has_multiline_cell && !s->has_broken_quotes && s->n_fitting > 1;
 }
 
 static bool is_better(const struct sample *a, const struct sample *b)
 {
 	const struct shape *x = &a->row[a->header], *y = &b->row[b->header];
 
-	if (is_well_formed(a) && b->has_broken_quotes)
+	if (explains_lines(a) && b->has_broken_quotes)
 		return true;
-	if (is_well_formed(b) && a->has_broken_quotes)
+	if (explains_lines(b) && a->has_broken_quotes)
 		return false;
 	if (x->n_expected != y->n_expected)
 		return x->n_expected > y->n_expected;

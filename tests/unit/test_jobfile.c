@@ -86,6 +86,8 @@ static void a_table_in_a_quoted_cell_does_not_set_the_delimiter(void **state)
 	ASSERT_READ("k,n\n1,\"a;b\nid;task\nc;d\"\n",
 		    "2|{'variables':{'k':'1','n':'a;b\\nid;task\\nc;d'}}\n");
 	ASSERT_READ("k,n\n1,a;\"b\"\n", "2!stray_quote\n");
+	ASSERT_READ("k,n\n1,a;b\n2,c;\"d\"\n",
+		    "2|{'variables':{'k':'1','n':'a;b'}}\n3!stray_quote\n");
 }
 
 static void a_title_is_skipped(void **state)
