@@ -29,6 +29,7 @@
 #include <unistd.h>
 
 #define MANIFEST ".draftmill-manifest"
+#define PARTIAL_NAME ".%s.part"
 
 enum { CONTENT_BYTES_MAX = 64 << 20, JOBS_AT_ONCE = 1000, LIST_BYTES_MAX = 32 * JOBS_AT_ONCE };
 
@@ -127,7 +128,7 @@ static struct str read_whole(const struct directory *d, struct arena *a, const c
 static void write_whole(const struct directory *d, struct arena *a, const char *name,
 			struct str content)
 {
-	const char *hidden = arena_printf(a, ".%s.part", name).p;
+	const char *hidden = arena_printf(a, PARTIAL_NAME, name).p;
 
 	(void)unlinkat(d->fd, hidden, 0); /* left by an export that was killed */
 	const int fd = openat(d->fd, hidden, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, DEFFILEMODE);
@@ -143,6 +144,15 @@ static void write_whole(const struct directory *d, struct arena *a, const char *
 		(void)unlinkat(d->fd, hidden, 0);
 	errno = error;
 	require(d, is_written, name);
+}
+
+/* An export that was killed may have left one, and its text would outlive an erasure. */
+static void remove_partial_file(const struct directory *d, const char *name)
+{
+	const char *hidden = arena_printf(d->cmd->a, PARTIAL_NAME, name).p;
+
+	if (find_entry(d, hidden))
+		(void)unlinkat(d->fd, hidden, 0);
 }
 
 static struct str sha_of(struct arena *a, struct str content)
@@ -187,7 +197,10 @@ static void read_manifest(struct directory *d)
 	while (str_part(&rest, "\n", &line)) {
 		if (!read_line(line, &name, &origin))
 			continue;
-		struct file_entry *entry = find_entry(d, arena_str(a, name).p);
+		name = arena_str(a, name);
+		remove_partial_file(d, name.p);
+
+		struct file_entry *entry = find_entry(d, name.p);
 
 		if (entry && (!entry->origin.job_no || file_has_sha(d, entry->name, origin.sha)))
 			entry->origin = origin;
@@ -296,6 +309,40 @@ static bool may_write(const struct directory *d, struct arena *a, const char *na
 	return file_has_sha(d, name, wanted->sha) || has_earlier_output(d, a, name, wanted->job_no);
 }
 
+/* Whether an export wrote this file, and someone has changed it since. */
+static bool was_changed(const struct directory *d, struct arena *a, const struct file_entry *entry,
+			const struct origin *wanted)
+{
+	return entry->origin.job_no && !may_write(d, a, entry->name, wanted) &&
+	       read_whole(d, a, entry->name, CONTENT_BYTES_MAX).p;
+}
+
+/* Turns NAME.txt into NAME.md, and the reverse. */
+static const char *in_other_format(struct arena *a, const char *name)
+{
+	const char *extension = strrchr(name, '.');
+	const char *other = strcmp(extension, ".md") == 0 ? ".txt" : ".md";
+
+	return arena_printf(a, "%.*s%s", (int)(extension - name), name, other).p;
+}
+
+/* Removes the file that the id had before its profile's format was changed. */
+static void remove_other_format(struct directory *d, struct arena *a,
+				const struct output_file *file)
+{
+	const char *unique_name = in_other_format(a, file->unique_name);
+	struct file_entry *entry = find_entry(d, unique_name);
+
+	if (!entry)
+		entry = find_entry(d, in_other_format(a, file->name));
+	if (!entry || !entry->origin.job_no || !str_is(entry->origin.unique_name, unique_name) ||
+	    !file_has_sha(d, entry->name, entry->origin.sha))
+		return;
+	require(d, unlinkat(d->fd, entry->name, 0) == 0, entry->name);
+	entry->origin.job_no = 0;
+	d->needs_compacting = true;
+}
+
 void directory_add(struct directory *d, int64_t job_no, struct str output)
 {
 	struct arena *a = arena_new();
@@ -304,6 +351,15 @@ void directory_add(struct directory *d, int64_t job_no, struct str output)
 				      arena_str(d->cmd->a, str_c(file.unique_name))};
 	struct file_entry *entry = find_entry(d, file.unique_name);
 
+	if (entry && was_changed(d, a, entry, &origin)) { /* there is no third name */
+		progress_clear(&d->cmd->progress);
+		fprintf(stderr,
+			"warning: %s/%s is not updated because someone has changed it; "
+			"rename it, and export its output again\n",
+			d->path, entry->name);
+		arena_free(a);
+		return;
+	}
 	if (!entry && !may_write(d, a, file.name, &origin)) {
 		entry = add_entry(d, file.unique_name);
 		if (d->n_displaced++ == 0)
@@ -320,6 +376,8 @@ void directory_add(struct directory *d, int64_t job_no, struct str output)
 	}
 	if (!file_has_sha(d, entry->name, origin.sha))
 		write_whole(d, a, entry->name, file.content);
+	if (!d->as_html)
+		remove_other_format(d, a, &file);
 	d->n_output++;
 	arena_free(a);
 }

@@ -197,9 +197,27 @@ def test_a_directory_survives_a_lost_manifest_and_an_interrupted_export(stack, t
     m.night(dict(K="jute"))
     (tmp_path / ".K.txt.part").mkdir()
     m.run("export", "--dir", tmp_path, "--batch", m.batch(3), status=IO_ERROR)
+    (tmp_path / ".K.txt.part").rmdir()
+    (tmp_path / ".K.txt.part").write_text("jute")
     m.run("withdraw", "K")
     assert "earlier revision" not in m.run("export", "--batch", m.batch(3), "--missing").stdout
-    assert m.files(tmp_path) == {} and not (tmp_path / MANIFEST).exists()
+    m.files(tmp_path)
+    assert os.listdir(tmp_path) == []
+
+
+def test_a_long_name_keeps_its_edit_and_a_new_format_replaces_the_old(stack, tmp_path):
+    m = Catalog(stack, "renamed")
+    m.night({"L": "wool", "L 2": "wool"})
+    m.files(tmp_path)
+    (edited,) = tmp_path.glob("L-2~*")
+    edited.write_text("handwritten")
+    assert m.files(tmp_path)[edited.stem] == "handwritten"
+    assert f"{edited} is not updated" in m.notices
+
+    m.change(format="markdown")
+    m.night({"L": "silk", "L 2": "silk"})
+    m.files(tmp_path)
+    assert set(os.listdir(tmp_path)) == {MANIFEST, "L.md", f"{edited.stem}.md", edited.name}
 
 
 @dataclasses.dataclass
