@@ -12,7 +12,7 @@
 #include "base/core/array.h"
 #include "base/text/text.h"
 
-enum { PARTS_MAX = 24, HUNDRED = 100, WORDS_BEFORE_CENTS_MAX = 2 };
+enum { PARTS_MAX = 24, HUNDRED = 100, WORDS_BEFORE_CENTS_MAX = 2, BYTES_BEFORE_CENTS_MAX = 60 };
 #define VALUE_MAX INT64_C(1000000000000000)
 
 /* A number, or a part of one. */
@@ -143,8 +143,10 @@ static bool could_be_cents(struct numeral number)
 /* Finds the "fifty" of "twelve fifty" or "twelve dollars and fifty cents", after the "twelve". */
 static struct numeral cents_after(const struct scanner *s, size_t at)
 {
+	const size_t limit = at + BYTES_BEFORE_CENTS_MAX; /* some scripts have no spaces */
+
 	for (int n = 0; n < WORDS_BEFORE_CENTS_MAX && !integer_at(s, at).end; n++)
-		for (at = skip_over(s, at, " "); text_is_word(text_at(s->plain, at));)
+		for (at = skip_over(s, at, " "); at < limit && text_is_word(text_at(s->plain, at));)
 			text_next(s->plain, &at);
 	return integer_at(s, at);
 }
