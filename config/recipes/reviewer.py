@@ -182,8 +182,18 @@ def say(text):
     print(CONTROLS.sub("\ufffd", text), flush=True)
 
 
+def show_data(review):
+    """Shows what the draft was written from. Indenting keeps a value from posing as the draft."""
+    parts = [("Task", review["task"])] if "task" in review else []
+    parts += review.get("formatted_variables", {}).items()
+    parts += [(f"Source {source['id']}", source["text"]) for source in review.get("sources", [])]
+    for name, text in parts:
+        say(f"  {name}: {text}".replace("\n", "\n    "))
+
+
 def show(review):
     say(f"\n== {review['job']['id']}: {review['reason']}")
+    show_data(review)
     if error := review.get("last_error"):
         say(f"Last error ({error['role']}): {error.get('message', error['class'])}")
     elif rejected := review.get("rejected_response"):
