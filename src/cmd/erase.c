@@ -41,7 +41,7 @@ static void put_released(const struct json *result, struct terminal *term)
 		term, result,
 		count_unemailed(result) > 0
 			? "[  Withdrew {n_released_withdrawn#released output}, which may have "
-			  "been sent already.\n]"
+			  "been used already.\n]"
 			: "[  Withdrew {n_released_withdrawn#released output}.\n]");
 	terminal_fill(term, json_get(result, "emails"),
 		      "[  Canceled, and never sent: {canceled#email}\n]"
@@ -173,7 +173,8 @@ static int run(struct invocation *cmd)
 			    "--data-subject: give only the address, as in ana@example.com");
 	if (job && !str_to_int(str_c(job), 0, INT64_MAX, &number))
 		command_die(cmd, EXIT_USAGE,
-			    "--job: expected a number; `draftmill show ID` prints it");
+			    "--job: expected a job's number, not its id; `draftmill show ID` "
+			    "gives the number");
 	if (timeout && !str_to_int(str_c(timeout), 0, TIMEOUT_S_MAX, &timeout_s))
 		command_die(cmd, EXIT_USAGE, "--timeout: expected 0 to 86400 seconds");
 

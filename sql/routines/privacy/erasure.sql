@@ -544,13 +544,14 @@ end $$;
 
 -- Counts the jobs that erasing a person might miss, because they have no data_subject to compare
 -- with the person's identifier, @key. Returns 0 if @key is an email address, because erasure then
--- searches the jobs' content too. The count scans all of job_key.
+-- searches the jobs' content too, or if it is null, because no person was searched for. The count
+-- scans all of job_key.
 drop function if exists count_jobs_without_subject();
 create or replace function count_jobs_without_subject(key text) returns bigint
 language sql stable security definer set search_path = draftmill, pg_temp
 set enable_seqscan = on set enable_nestloop = off as $$
 	select count(*) from job_key k join job j using (job_no)
-	where is_address($1) is not true
+	where $1 is not null and not is_address($1)
 		and not is_erased(j.salt) and j.baseline_no is null and k.round = 0
 		and k.data_subject is null and not exists (select from job_key other
 			where other.first_key = k.first_key and other.data_subject is not null)

@@ -252,6 +252,7 @@ def test_the_command_line(stack):
     text = erase(stack, "--data-subject", KEY).stdout
     golden(text)
     golden(erase(stack, "--data-subject", KEY).stdout)
+    assert "Not searched" not in erase(stack, "--job", str(number_of(stack, "theirs"))).stdout
     golden(erase(stack, "--job", str(number_of(stack, "nobody's"))).stdout)
     assert not traces(stack)
     assert worker.terminate() == 0
