@@ -310,12 +310,16 @@ static bool ask_grouping(struct init *init)
 	ask_continuation(init);
 	if (init->n_id == init->n_job_row && !command_value(init->cmd, question.option))
 		return true;
+	const char *example =
+		init->repeated_id ? arena_printf(init->a, " (\"%s\" repeats)", init->repeated_id).p
+				  : "";
+
 	for (;;) {
 		propose_listed(init);
 		question.text =
-			arena_printf(init->a, "%s share %s. Write one %s per id%s%s?%s",
+			arena_printf(init->a, "%s share %s%s. Write one %s per id%s%s?%s",
 				     counted(init->a, init->n_job_row, "row"),
-				     counted(init->a, init->n_id, "id"), kind_of(init),
+				     counted(init->a, init->n_id, "id"), example, kind_of(init),
 				     column_with(init, LISTED) ? ", and list " : "",
 				     columns_named(init, LISTED),
 				     column_with(init, LISTED) ? " Or name the columns to list."
@@ -332,11 +336,14 @@ static bool ask_grouping(struct init *init)
 			continue;
 		}
 		columns_clear(init, LISTED);
-		if (!init->has_repeated_ids)
+		if (!init->repeated_id)
 			return true;
 		if (!command_value(init->cmd, "id") && !command_value(init->cmd, "group"))
 			return false;
-		ask_reject(init, &question, "ids repeat; answer yes, or give another --id");
+		ask_reject(init, &question,
+			   "the id \"%s\" repeats; answer yes, remove the duplicate, "
+			   "or give another --id",
+			   init->repeated_id);
 	}
 }
 
@@ -348,7 +355,7 @@ static void ask_repeats(struct init *init)
 	for_columns(c, init, LISTED)
 		c->traits |= ID;
 	survey_jobs(init);
-	const bool has_repeats = init->has_repeated_ids;
+	const bool has_repeats = init->repeated_id != NULL;
 
 	for_columns(c, init, LISTED)
 		c->traits &= ~ID;
@@ -516,6 +523,12 @@ static void finish(struct init *init)
 				counted(init->a, census.n_invalid, "row"));
 	for (int i = 0; i < census.n_reason; i++)
 		terminal_say(&term, "  {}\n", census.reason[i]);
+	if (census.n_own_task)
+		terminal_printf(
+			&term,
+			"Warning: the file has its own task for %s, which overrides yours.\n"
+			"To use the profile's task, remove `task` from the rows.\n",
+			counted(init->a, census.n_own_task, kind_of(init)));
 	print_warnings(init, &term);
 	warn_of_few_addresses(init, &census, &term);
 	filter_warn(init, &term);
@@ -540,6 +553,8 @@ static void check_arguments(struct invocation *cmd, const char *from)
 		command_die(cmd, EXIT_USAGE, "--from: missing; name a CSV or JSON file");
 	if (strcmp(from, "-") == 0 || (stat(from, &file) == 0 && !S_ISREG(file.st_mode)))
 		command_die(cmd, EXIT_USAGE, "--from: expected a file, because it is read twice");
+	if (stat(from, &file) == 0 && file.st_size == 0)
+		command_die(cmd, EXIT_DATA, "%s: the file is empty", from);
 	if (!name.n || name.n > PROFILE_NAME_BYTES_MAX || name.p[0] == '-' ||
 	    !str_only(name, "abcdefghijklmnopqrstuvwxyz0123456789_-"))
 		command_die(cmd, EXIT_USAGE,

@@ -15,6 +15,7 @@
 
 #include <ctype.h>
 
+#define AS_JSON_TEXT "; to take the whole list as JSON text, declare it as {type: string}"
 #define OR_JOIN ", or join the items into a source; " SEE_CONVERSATIONS
 
 struct collector {
@@ -154,12 +155,14 @@ static enum dead_reason add_scalar(struct collector *c, struct str name, const s
 		.declaration = declaration,
 		.item = item,
 	};
+	const bool is_text_item = item >= 0 && declaration->value.type == VARIABLE_STRING;
 
 	if (!is_scalar(value))
 		return ERR_IN_VARIABLE(c->err, DEAD_wrong_type, name,
-				       "is %s; expected a single value of type %s",
+				       "is %s; expected a single value of type %s%s",
 				       json_kind(value) == JSON_ARRAY ? "a list" : "a map",
-				       variable_type_names[declaration->value.type]);
+				       variable_type_names[declaration->value.type],
+				       is_text_item ? AS_JSON_TEXT : "");
 	if (!has_value(c, name, variable.original))
 		variable.original = declaration->value.default_value;
 	if (variable.original.p && declaration->value.formula.p)

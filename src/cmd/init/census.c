@@ -72,6 +72,7 @@ struct census census_take(struct arena *a, const struct profiles *profiles, cons
 			   job_line_read(scratch, profiles, &defaults, line.text, &job,
 					 &line.why) == DEAD_NONE) {
 			census.has_messages |= !line.input;
+			census.n_own_task += !str_eq(job.job.spec.task, profile->task);
 			found[n].addresses = addresses_of_job(a, job.profile, &job.job);
 			memcpy(found[n++].key, job.key, UUID_BYTES);
 			/* The first job is read again, so that it outlives its row. */

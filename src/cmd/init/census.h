@@ -12,6 +12,7 @@ enum { CENSUS_REASONS_MAX = 3 };
 struct census {
 	int64_t n_job, n_filtered, n_invalid;  /* the last two are rows */
 	int64_t n_address;		       /* that the jobs write to, ignoring case */
+	int64_t n_own_task;		       /* jobs whose task is not the profile's */
 	struct str reason[CENSUS_REASONS_MAX]; /* the first different errors, with their rows */
 	int n_reason;
 	struct job_spec first; /* what the models see of the first valid job, or all zero */

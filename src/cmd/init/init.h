@@ -131,7 +131,7 @@ struct init {
 	int64_t n_job_row; /* the rows that have an id, or continue a row that has one */
 	int64_t n_id;	   /* the different ids */
 	int64_t n_continuation_row;
-	bool has_repeated_ids;
+	const char *repeated_id; /* one that several rows have, safe to print; or NULL */
 
 	bool is_email, groups_rows, has_continuation_rows, has_unique_items;
 	enum once_per once_per;

@@ -123,8 +123,7 @@ static struct str example_text(const struct init *init, bool is_english)
 		buf_printf(&out, "%s{{%s}}", out.n ? " " : is_english ? "Dear " : "", c->name.p);
 	buf_puts(&out, out.n ? ",\n\n" : "");
 	if (is_english)
-		buf_puts(&out, "Here are the details that we have. Please tell us if anything is "
-			       "wrong.\n\n");
+		buf_puts(&out, "Here are the details:\n\n");
 	put_values(init, &out, is_english);
 	return str_trim(arena_take(init->a, &out));
 }

@@ -398,6 +398,15 @@ static void compare_with_address(struct arena *a, struct column *c, struct str a
 		}
 }
 
+static const char *current_id(const struct init *init)
+{
+	struct str id = STR_OF("");
+
+	for_columns(c, init, ID)
+		id = arena_printf(init->a, "%s%s%.*s", id.p, id.n ? ", " : "", STR_ARG(c->current));
+	return printable(init->a, str_cut(id, VALUE_BYTES_MAX));
+}
+
 static void add_to_group(struct init *init, struct groups *groups, uint64_t key, bool has_id)
 {
 	const struct column *recipient = column_with(init, RECIPIENT);
@@ -405,7 +414,8 @@ static void add_to_group(struct init *init, struct groups *groups, uint64_t key,
 
 	while (groups->key[slot] && groups->key[slot] != key)
 		slot = (slot + 1) % groups->n_slot;
-	init->has_repeated_ids |= has_id && groups->key[slot];
+	if (has_id && groups->key[slot] && !init->repeated_id)
+		init->repeated_id = current_id(init);
 	groups->key[slot] = key;
 	for_columns(c, init, ANY) {
 		uint32_t *first =
@@ -450,7 +460,7 @@ void survey_jobs(struct init *init)
 	const size_t n_pass = 1 + n_slot * (sizeof(uint64_t) + values_bytes) / GROUPS_BYTES_MAX;
 
 	init->n_id = init->n_job_row = init->n_continuation_row = 0;
-	init->has_repeated_ids = false;
+	init->repeated_id = NULL;
 	columns_clear(init, VARIES);
 	for_columns(c, init, ANY) {
 		c->n_row_gap = c->n_job_gap = 0;

@@ -453,6 +453,29 @@ def test_a_document_cites_its_sources(stack, profile, export):
     )
 
 
+def test_a_task_in_the_rows_is_pointed_out(stack, export):
+    tasks = [{"task": "Translate."}, {"task": USUAL["task"]}, {}]
+    sources = [{"id": "memo", "text": "It is off."}]
+    rows = [{"id": f"d{n}", "sources": sources, **task} for n, task in enumerate(tasks)]
+    path = export("\n".join(map(json.dumps, rows)))
+    done = init(stack, path, kind="documents", id="id", sources="sources[].text", columns="none")
+    assert "its own task for 1 document," in done.stdout
+
+
+def test_a_list_of_texts_and_objects_gets_a_remedy_that_works(stack, profile, export):
+    path = export('{"id": "a", "via": ["lodash"]}\n{"id": "b", "via": [{"title": "ReDoS"}]}\n')
+    done = init(stack, path, **DOCUMENTS, id="id", columns="via")
+    assert "declare it as {type: string}" in done.stdout
+    settings = yaml.safe_load(profile.read_text())
+    profile.write_text(json.dumps({**settings, "variables": {"via": {"type": "string"}}}))
+    assert_sent(sent_by_next_command(stack, done.stdout, 2), ["lodash", "ReDoS"])
+
+
+def test_an_empty_file_is_called_empty(stack, export):
+    done = init(stack, export(""), check=False)
+    assert done.returncode == 65 and "the file is empty" in done.stderr
+
+
 def test_a_repeated_column_is_one_source(stack, profile, export):
     path = export("Key,Comment,Comment,Note,Note\nT-1,Asked.,Replied.,Public.,Internal.\n")
     init(stack, path, kind="documents", to=None, id="Key", sources="Comment,4", columns="none")
