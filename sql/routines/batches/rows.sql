@@ -230,8 +230,6 @@ begin
 		goes_on_hold := input.is_held is true or facts.batch_is_held;
 		may_again := may_write_again(input, facts.job_state, facts.job_batch,
 			facts.is_changed, facts.batch_is_held, facts.predates_again);
-		has_old_data := facts.job_revision is not null
-			and has_later_job(input.first_key, past_day) is true;
 
 		-- 1. Decide what the row does, and which batch a new job would go to.
 		plan.action := row_action(input, facts.job_state, facts.job_profile,
@@ -244,6 +242,9 @@ begin
 
 		-- 2. A backfill must not override data from a later day. For all other input rows,
 		-- check whether the job's Kafka message was lost and must be resent.
+		has_old_data := facts.job_revision is not null
+			and (plan.action <> 'skip' or input.follows_changes is not true)
+			and has_later_job(input.first_key, past_day) is true;
 		if has_old_data and plan.action not in ('none', 'skip') then
 			if plan.action <> 'keep' or facts.arrival <> 'unread' then
 				plan.action := 'later_day';
