@@ -182,7 +182,7 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	if (reason != DEAD_NONE)
 		return reason;
 	const bool is_event = m.body != m.doc;
-	const bool is_message = is_event || resembles_message(m.body);
+	const bool is_message = is_event || defaults->is_test_case || resembles_message(m.body);
 	struct str name = defaults->profile;
 
 	if (message_has(m.body, "profile"))
