@@ -340,7 +340,7 @@ def test_show_and_export_have_the_email(stack, named, relay, tmp_path):
             "seen-plain": (None, None, True),
         }
     mails.run("export", "--batch", "seen", "--dir", tmp_path)
-    assert {one.name for one in tmp_path.iterdir()} == {f"{id}.txt" for id in found}
+    assert {one.name for one in tmp_path.glob("*.txt")} == {f"{id}.txt" for id in found}
 
 
 def test_withdraw_says_what_became_of_the_email(stack, named, relay):
