@@ -50,7 +50,7 @@ def store():
 def images(store):
     """Builds both images with the manual's commands, which test_image.py claims."""
     (block,) = claimed("config/manual/containers.md", "podman build")
-    for command in commands(block):
+    for command, _ in commands(block):
         podman(command.replace("podman build", f"build {HOST_NETWORK}"), timeout_s=BUILD_S)
 
 

@@ -1,6 +1,6 @@
 """manuals - extracts the code blocks of the manuals, so that tests run what people will paste.
 
-    @runs("config/manual/batches.md", "Withdraw an output")
+    @runs("config/manual/batch-reference.md", "Withdraw an output")
     def test_withdraw(page, shell):
         page.run(shell, replace={"reminder-4105": "email-1"})
 
@@ -26,6 +26,7 @@ INIT_ANSWERS = {
 }
 
 Block = collections.namedtuple("Block", "line heading language text is_untested")
+Example = collections.namedtuple("Example", "command output")  # `output` is a list of lines
 
 PART = re.compile(
     r"""
@@ -85,31 +86,55 @@ def has_commands(block):
     return block.language in ("sh", "sql") if block.language else not NOT_COMMANDS.match(block.text)
 
 
+def is_complete(command):
+    syntax = subprocess.run(["bash", "-n"], input=command, text=True, capture_output=True)
+    return not syntax.stderr and not command.endswith("\\\n")
+
+
 def commands(block):
-    """Splits a block into shell commands or SQL statements. Drops the output after a `$
-    ` prompt."""
+    """Splits a block into shell commands or SQL statements, and returns each as an Example. Only a
+    block whose commands have a `$` prompt shows their output."""
     text = block.text
-    if text.startswith("$ "):
-        text = "".join(re.findall(r"^\$ (.*\n)", text, re.M))
     if block.language == "sql" or text.startswith("select "):
-        return [found.strip() for found in re.findall(r".*?;(?: *--[^\n]*)?$", text, re.M | re.S)]
+        statements = re.findall(r".*?;(?: *--[^\n]*)?$", text, re.M | re.S)
+        return [Example(statement.strip(), []) for statement in statements]
     found, command = [], ""
     for line in text.splitlines(keepends=True):
-        command += line
-        syntax = subprocess.run(["bash", "-n"], input=command, text=True, capture_output=True)
-        if command.strip() and not syntax.stderr and not line.endswith("\\\n"):
-            found.append(command.strip())
+        if text.startswith("$ ") and not command and not line.startswith("$ "):
+            found[-1].output.append(line)
+            continue
+        command += line.removeprefix("$ ")
+        if command.strip() and is_complete(command):
+            found.append(Example(command.strip(), []))
             command = ""
     assert not command, f"line {block.line}: bash cannot parse {command}"
     return found
 
 
+def missing_lines(example, printed):
+    """Returns the lines of the manual's output that were not printed. `...` matches any text, and
+    a cost below a dollar matches any other, because it depends on the length of today's date."""
+
+    def normalized(line):
+        line = line.replace("(simulated)", "")  # In tests, the simulator labels nothing.
+        return re.sub(r"\$0\.\d+", "COST", " ".join(line.split()))
+
+    lines = ["", *map(normalized, printed.splitlines())]
+
+    def was_printed(shown):
+        pattern = ".*".join(map(re.escape, normalized(shown).split("...")))
+        return any(re.fullmatch(pattern, line) for line in lines)
+
+    return [shown for shown in example.output if not was_printed(shown)]
+
+
 def claimed(manual, *places):
     """Returns blocks of commands, in the order of the manual. A place is a heading, which stands
     for the blocks directly under it that UNTESTED does not list, or else the beginning of a block.
+    Without places, it returns all of the manual's blocks of commands.
     """
     found = set()
-    for place in places:
+    for place in places or [""]:
         here = [
             block
             for block in blocks(manual)
@@ -126,21 +151,30 @@ class Page:
     """The commands that a test has yet to run, in the order of the manual."""
 
     def __init__(self, manual, *places):
-        self.left = [command for block in claimed(manual, *places) for command in commands(block)]
+        self.left = [example for block in claimed(manual, *places) for example in commands(block)]
 
-    def run(self, execute, through=None, replace=None, **options):
-        """Passes each command to `execute`, through the first that contains `through`, or else to
-        the end. `replace` maps placeholders to values. Returns the last command's result."""
-        ends = [
-            n for n, command in enumerate(self.left, 1) if through is None or through in command
-        ]
+    def take(self, through, replace):
+        ends = [n for n, one in enumerate(self.left, 1) if not through or through in one.command]
         assert ends, f"no command is left that contains {through}"
         n = ends[0] if through else ends[-1]
         now, self.left = self.left[:n], self.left[n:]
         for placeholder, value in (replace or {}).items():
-            assert placeholder in "\n".join(now), f"{placeholder} is not in {now}"
-            now = [command.replace(placeholder, str(value)) for command in now]
-        return [execute(command, **options) for command in now][-1]
+            assert any(placeholder in one.command for one in now), f"{placeholder} is not in {now}"
+            now = [Example(one.command.replace(placeholder, str(value)), one.output) for one in now]
+        return now
+
+    def run(self, execute, through=None, replace=None, **options):
+        """Passes each command to `execute`, through the first that contains `through`, or else to
+        the end. `replace` maps placeholders to values. Returns the last command's result."""
+        return [execute(one.command, **options) for one in self.take(through, replace)][-1]
+
+    def follow(self, execute, through=None, replace=None, **options):
+        """Like run(), but each command must also print the output that the manual shows."""
+        for example in self.take(through, replace):
+            printed = execute(example.command, **options)
+            missing = missing_lines(example, printed)
+            assert not missing, f"{example.command}\ndid not print {missing}, but:\n{printed}"
+        return printed
 
 
 def runs(manual, *places):

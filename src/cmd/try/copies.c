@@ -20,7 +20,7 @@ static enum status validate_copy(const struct trial *trial, const struct profile
 	if (!profile->send)
 		return err_set(&cmd->err, ST_INVALID,
 			       "the profile %s has no key `send`; add it, as "
-			       "config/manual/profiles.md explains",
+			       "config/manual/sending.md explains",
 			       profile->name.p);
 	email_read_from(cmd->a, profile->send->from, &email);
 	return test_copy_validate(cmd->a, &cmd->settings.smtp, email.from_address, trial->send_to,

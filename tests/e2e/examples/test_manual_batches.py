@@ -1,4 +1,4 @@
-"""The commands of config/manual/batches.md, and those that start the web UI."""
+"""The commands of the guide to batches and its reference, and those that start the web UI."""
 import re
 import zipfile
 
@@ -10,7 +10,7 @@ from patience import avoid_midnight
 from reviews import pass_spot_check, wait_settled
 from stack import replace_in, wait_until
 
-MANUAL = "config/manual/batches.md"
+MANUAL = "config/manual/batch-reference.md"
 TASK = "Confirm the change of plan."
 
 
@@ -51,9 +51,12 @@ def n_revisions(stack, id):
     return len(stack.sql("SELECT FROM draftmill.job WHERE id = %s", [id]))
 
 
-@runs(MANUAL, "Running batches")
+@runs("config/manual/batches.md")
 def test_a_typical_batch(page, stack, shell):
-    page.run(shell)
+    as_if_simulated = {"--dry-run": "--dry-run --models.drafting.batch_api=false"}
+    page.follow(shell, "show", as_if_simulated)
+    assert shell("draftmill export --batch may --json 2>/dev/null") == ""
+    page.follow(shell)
     outcomes = {id: outcome for id, (outcome, _) in ends(stack, "reminder-").items()}
     assert len(outcomes) == 72 and outcomes["reminder-4105"] == "passed"
     assert exported(shell.read("may.csv")) == {
@@ -84,16 +87,6 @@ def test_rerun_and_resume(page, stack, shell):
     assert n_revisions(stack, "july-1") == 1
 
 
-@runs(MANUAL, "Hold, inspect and release")
-def test_hold_and_release(page, stack, shell):
-    page.run(shell, "submit")
-    assert shell("draftmill export --batch jan --json 2>/dev/null") == ""
-    page.run(shell, "spot-check")
-    pass_spot_check(stack, "jan")
-    page.run(shell, "release")
-    assert '"en-new"' in shell("draftmill export --batch jan --json")
-
-
 @runs(MANUAL, "Spot checks")
 def test_spot_checks(page, stack, shell):
     submit(shell, "aug", "aug-1", "aug-2", "review-4")
@@ -112,7 +105,7 @@ def test_withdraw(page, shell):
     assert exported(shell("draftmill export --batch mar")) == {"mar-2"}
 
 
-@runs(MANUAL, "Export outputs")
+@runs(MANUAL, "Export options")
 def test_export_leaves_out_the_withdrawn_output(page, shell):
     submit(shell, "sep", "sep-1", "sep-2", "review-5")
     submit(shell, "oct", "oct-1")

@@ -9,7 +9,7 @@ from manuals import INIT_ANSWERS, blocks, runs
 from shell import Shell
 from stack import free_port, replace_in
 
-MANUAL = "config/manual/profiles.md"
+MANUAL = "config/manual/evaluation.md"
 N_ROWS = 8
 METRICS = f"127.0.0.1:{free_port()}"
 
@@ -66,13 +66,15 @@ def n_judged(stack, kind):
     )[0][0]
 
 
-@runs(MANUAL, "Create a profile")
-def test_create_a_profile(page, shell):
+@runs("config/manual/profiles.md")
+def test_write_a_profile_by_hand_and_with_init(page, shell):
+    page.follow(shell, "stakes_rules")
+    page.follow(shell, "try", status=1)
     output = page.run(lambda command: in_project(shell, command), replace=INIT_ANSWERS)
     assert try_totals(output)[0] == N_ROWS
 
 
-@runs(MANUAL, "Profile versions")
+@runs("config/manual/profile-reference.md", "Profile versions")
 def test_retire_a_version(page, stack, shell):
     stack.start_worker()
     shell(

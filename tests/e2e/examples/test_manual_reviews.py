@@ -118,13 +118,20 @@ def reviewed(stack, id):
     return event
 
 
-@runs("config/manual/reviews.md", "Review queues")
-def test_an_escalation_is_answered(page, stack, shell):
-    page.run(shell, "kcat")
-    shown = page.run(lambda line: answer(stack, shell, "review-1", "approve\n", line), REVIEWER)
-    event = reviewed(stack, "review-1")
+@runs("config/manual/reviews.md")
+def test_reviews_are_decided_by_hand_and_with_the_consumer(page, stack, shell):
+    page.follow(shell, "submit")
+    wait_settled(stack)
+    page.follow(shell, "draftmill.decisions")
+    wait_until(lambda: records_of(stack, "S-1", "draftmill.jobs.dlq"), every_s=0.2)
+    page.follow(shell, "draftmill.decisions")
+    wait_until(lambda: not review_of(stack, "S-1"))
+    wait_settled(stack)
+    page.follow(shell, "draftmill.results")
+
+    shown = page.run(lambda line: answer(stack, shell, "S-2", "approve\n", line))
+    event = reviewed(stack, "S-2")
     assert event["delivery_key"] and event["reviewer"] == "Ana" and event["text"] in shown
-    assert "Ana" in page.run(shell)
 
 
 def test_only_an_open_review_is_shown_and_only_a_verdict_is_sent(stack, shell):

@@ -18,7 +18,8 @@ from stack import DRAFTMILL, PATIENCE_S, ROOT, own_config, replace_in, wait_unti
 
 RECIPES = pathlib.Path(ROOT, "config/recipes")
 PATH = f"{os.path.dirname(DRAFTMILL)}:{RECIPES}:{os.environ['PATH']}"
-MANUAL = "config/manual/backfills.md"
+GUIDE = "config/manual/backfills.md"
+MANUAL = "config/manual/backfill-reference.md"
 INSTALLED = {"/usr/share/draftmill/config/recipes": RECIPES}
 CAMPAIGN = "\ncampaign: renewals\nmode:"
 NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"
@@ -95,24 +96,22 @@ def test_a_night_without_rows_is_done(stack):
 
 
 @runs(
-    MANUAL,
-    "Keep a table's descriptions current",
+    GUIDE,
+    "Before you begin",
     "The first night",
     "The second night",
     "The third night",
     "Get the current outputs",
+    "Submit on a schedule",
 )
 def test_three_nights_keep_a_table_current(page, own_stack):
-    manual = pathlib.Path(ROOT, MANUAL).read_text()
+    manual = pathlib.Path(ROOT, GUIDE).read_text()
     assert pathlib.Path(ROOT, "config/examples/products/products.yaml").read_text() in manual
-    shown = re.findall(r"^    \$ (.*)\n((?:    [^$].*\n)*)", manual, re.M)
 
-    def as_shown(command):
-        printed = shell(command).splitlines()
-        if shown and shown[0][0] == command:
-            lines = {line.strip() for line in shown.pop(0)[1].splitlines()}
-            assert lines - {"..."} <= set(printed)
+    def run_and_settle(command):
+        printed = shell(command)
         wait_settled(own_stack)
+        return printed
 
     with Shell(own_stack) as shell:
         (shell.folder / ".draftmill").mkdir()
@@ -120,13 +119,19 @@ def test_three_nights_keep_a_table_current(page, own_stack):
         shell("unset DRAFTMILL_DATABASE_CONNINFO")
         set_undo_seconds(own_stack, 0)
         own_stack.start_worker()
-        page.run(as_shown)
-        assert not shown and "wool" in shell.read("descriptions/B-2.txt")
+        page.follow(run_and_settle, "withdraw")
+        page.follow(shell, "write-back")
+        assert "wool" in shell.read("descriptions/B-2.txt")
+
+        own_stack.sql("INSERT INTO product VALUES ('E-5', 'Stool', 'pine', 40)")
+        page.run(shell, "PATH=", INSTALLED | {"/usr/local/bin": "$PWD/build"})
+        paths = {"/etc/draftmill/operator": "/dev/null", "/etc/draftmill": "$example"}
+        page.run(shell.cron, replace=paths)
     assert own_stack.sql("SELECT sku FROM product WHERE description IS NULL") == [("B-2",)]
-    assert len(own_stack.model.ledger()) == 2 * (3 + 3 + 1)
+    assert len(own_stack.model.ledger()) == 2 * (3 + 3 + 1 + 1)
 
 
-@runs(MANUAL, "Submit on a schedule")
+@runs(MANUAL, "Scheduler recipes")
 def test_by_hand(page, stack, tmp_path):
     commands = []
     page.run(
