@@ -120,14 +120,17 @@ def reviewed(stack, id):
 
 @runs("config/manual/reviews.md")
 def test_reviews_are_decided_by_hand_and_with_the_consumer(page, stack, shell):
+    def is_refused():
+        return any(b"oak bed" in (one.value or b"") for one in stack.consume("draftmill.jobs.dlq"))
+
     page.follow(shell, "submit")
     wait_settled(stack)
     page.follow(shell, "draftmill.decisions")
-    wait_until(lambda: records_of(stack, "S-1", "draftmill.jobs.dlq"), every_s=0.2)
-    page.follow(shell, "draftmill.decisions")
     wait_until(lambda: not review_of(stack, "S-1"))
     wait_settled(stack)
-    page.follow(shell, "draftmill.results")
+    page.follow(shell, "draftmill.decisions")
+    wait_until(is_refused, every_s=0.2)
+    page.follow(shell, "draftmill.jobs.dlq")
 
     shown = page.run(lambda line: answer(stack, shell, "S-2", "approve\n", line))
     event = reviewed(stack, "S-2")
