@@ -87,6 +87,10 @@ select address from draftmill.recipients_of($1);
 -- name: submit_name
 select max(customer) from draftmill.v_job_label where job_no = $1;
 
+-- name: submit_paused_batches
+-- The paused batches other than $1, which may be null.
+select batch from draftmill.batch where state = 'paused' and batch is distinct from $1 order by 1;
+
 -- name: submit_has_invalid
 select from draftmill.invalid_row where batch = $1 limit 1;
 

@@ -201,7 +201,8 @@ static void put_text(const struct json *counts, struct terminal *term)
 	const struct json *ended = json_get(counts, "ended");
 	const long long n_passed = member_int(ended, "passed") + member_int(ended, "direct");
 
-	terminal_printf(term, "finished: %lld passed", n_passed);
+	terminal_printf(term, "%s: %lld passed", member_int(counts, "open") ? "so far" : "finished",
+			n_passed);
 	terminal_fill(term, counts, "[ ({passed_standard} with the standard text)]");
 	terminal_fill(term, ended,
 		      "[, {escalated} escalated for review][, {failed} failed]"

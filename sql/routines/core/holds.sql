@@ -28,7 +28,9 @@ begin
 	end if;
 	b := lock_batch(name);
 	if b.hold = 'released' then
-		raise exception 'batch % was already released; choose another name', name
+		raise exception 'batch % was already released; choose another name, which for '
+			'a corrected file is %-corrections (then -corrections-2, and so on)',
+			name, corrected_batch(name)
 			using constraint = 'batch_released';
 	elsif hold_of(name) is null and exists (select from job where batch = name) then
 		raise exception 'batch % already has jobs that are not held; choose another name',

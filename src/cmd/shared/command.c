@@ -3,6 +3,7 @@
  */
 #include "command.h"
 
+#include "base/os/file.h"
 #include "base/os/log.h"
 #include "base/text/suggest.h"
 #include "job/content.h"
@@ -322,8 +323,22 @@ const char *command_profile_name(const struct invocation *cmd)
 	return name ? name : profiles_sole_name(cmd->a, &cmd->settings);
 }
 
+/* Someone who writes a profile by hand may not know that a project also needs settings. */
+static void warn_of_ignored_profiles(const struct invocation *cmd)
+{
+	const bool is_chosen = cmd->config || getenv("DRAFTMILL_CONFIG");
+
+	if (is_chosen || access("profiles/", F_OK) != 0 || access(SETTINGS_PROJECT, F_OK) == 0)
+		return;
+	fprintf(stderr,
+		"warning: profiles/ is ignored, because this directory has no " SETTINGS_PROJECT
+		"; to make it a project, copy %s here\n",
+		file_path(cmd->a, settings_data_directory(cmd->a), SETTINGS_SHIPPED));
+}
+
 bool command_try_profiles(struct invocation *cmd, const char *only)
 {
+	warn_of_ignored_profiles(cmd);
 	cmd->profiles =
 		profiles_open(&cmd->settings, only, &(struct diagnostics){.report = print_error});
 	return cmd->profiles != NULL;

@@ -213,7 +213,7 @@ static void describe(struct accident *out, const struct accidents *of, const str
 			&out->why, false, "same_as_earlier_batch",
 			"%lld of the %lld rows are the same as in batch %s, so this may be an "
 			"old file; to correct that batch, use --batch %.*s" CORRECTIONS_SUFFIX "; "
-			"to write all of its rows again, add --again",
+			"if the file is current, add --again to write all of its rows",
 			(long long)e->n_rows, (long long)of->n_valid, e->batch.p,
 			STR_ARG(job_line_corrected_batch(e->batch)));
 	else

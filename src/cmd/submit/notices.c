@@ -6,6 +6,8 @@
 
 #include "job/variables.h"
 
+#include <search.h>
+
 enum { NULL_ROWS_NAMED_MAX = 10, NOTICE_BYTES_MAX = 1000, COMPARED_MAX = 2000 };
 
 struct changed_column {
@@ -243,6 +245,27 @@ static void log_count(struct submit *s, const char *what, int64_t n, const char 
 			   arena_printf(s->arena, "%lld; %s", (long long)n, advice).p);
 }
 
+/* An unchanged row stays with its pending job. If that is in an earlier night's paused batch, this
+ * run succeeds although the row gets no output. */
+static void warn_of_paused_batches(struct submit *s)
+{
+	const struct pg_rows *paused =
+		command_rows(s->cmd, SQL(submit_paused_batches), s->config->defaults.batch.p);
+
+	for (int i = 0; i < pg_n(paused); i++) {
+		const struct str batch = pg_text(paused, i, 0);
+		int64_t n = 0;
+
+		if (!tfind(&batch, &s->names, str_order))
+			continue; /* no row has a job there */
+		for (const struct item *item = s->first; item; item = item->next)
+			n += item->action == ACTION_keep && str_eq(str_c(item->job_batch), batch);
+		log_count(s,
+			  arena_printf(s->arena, "rows pending in the paused batch %s", batch.p).p,
+			  n, "`draftmill batch` says how to continue it");
+	}
+}
+
 void notices_print(struct submit *s)
 {
 	const int64_t n = s->notices.n_without_subject;
@@ -259,6 +282,7 @@ void notices_print(struct submit *s)
 	log_count(s, "jobs without a source", s->notices.n_without_source,
 		  "their columns in input.sources are empty; to leave such rows out, add an "
 		  "input.filter with `empty: false`");
+	warn_of_paused_batches(s);
 	if (!n)
 		return;
 	fprintf(stderr,

@@ -223,6 +223,7 @@ static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struc
 	item->is_in_given_batch =
 		item->given_batch && str_is(pg_text(plan, i, JOB_BATCH), item->given_batch);
 	item->job_no = pg_int(plan, i, JOB_NO);
+	item->job_batch = rows_batch_name(s, pg_text(plan, i, JOB_BATCH));
 	item->revision = pg_int(plan, i, REVISION);
 	item->batch = rows_batch_name(s, pg_text(plan, i, BATCH));
 	if (item->is_foreign && item->kind == KIND_valid && !item_is_new_job(item) &&

@@ -229,6 +229,7 @@ struct item {
 	enum row_action action;
 	enum job_state job_state;
 	int64_t job_no; /* ROW_NULL: the id's job is not stored, or there is none */
+	const char *job_batch;
 	int64_t revision;
 	const char *batch;
 

@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import resource
 import shlex
 import shutil
@@ -363,3 +364,12 @@ def test_the_servers_see_new_and_edited_profiles_without_a_restart(stack, projec
     wait_ended(stack, "late")
     assert ends(stack, "late")["late"][0] == "passed"
     assert worker.terminate() == 0
+
+
+def test_a_handwritten_profile_is_told_which_settings_to_copy(empty):
+    (empty.path / "profiles").mkdir()
+    shutil.copy(f"{ROOT}/config/profiles/payment-reminder.yaml", empty.path / "profiles/own.yaml")
+    command = f"try --profile own --dry-run {ROOT}/config/profiles/payment-reminder/invoices.csv"
+    advice = re.search(r"copy (.*) here", empty(command, status=64).stderr)
+    shutil.copy(advice[1], empty.path)
+    assert "profiles/ is ignored" not in empty(command).stderr

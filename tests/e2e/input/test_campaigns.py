@@ -59,6 +59,19 @@ def test_a_released_batch_gets_no_more_jobs_under_a_hold(stack):
     assert m.emails() == [("a", "Team")]
 
 
+def test_rows_that_stay_in_a_paused_batch_are_pointed_out(stack):
+    m = Mailing(stack, "behind")
+    m.submit("1", [row("a"), row("b"), row("c")])
+    m.run("batch", "pause", m.batch("1"))
+    worker = stack.start_worker()
+    wait_until(lambda: len(m.jobs()) == 3)
+    assert worker.terminate() == 0
+    assert "paused batch behind-1: 2;" in m.say("2", [row("a"), row("b")]).stderr
+    assert "paused batch" not in m.say("2", [row("d")], "--dry-run").stderr
+    m.run("batch", "cancel", m.batch("1"))
+    drain(stack)
+
+
 def test_a_wait_covers_the_replacements_in_other_batches(stack):
     m = Mailing(stack, "waiting", hold=True)
     m.submit("1", [row("a")])
