@@ -272,6 +272,8 @@ models:
   #  batch_api: true
   #  prices:
   #    - {valid_from: 2026-11-17, input_usd_per_mtok: 8.00, cached_usd_per_mtok: 0.40, output_usd_per_mtok: 40.00}
+  #    - {valid_from: 2026-11-17, over_prompt_tokens: 272000,
+  #       input_usd_per_mtok: 16.00, cached_usd_per_mtok: 0.80, output_usd_per_mtok: 60.00}
 
   # A lightweight model, used as the critic.
   critiquing:
@@ -286,6 +288,11 @@ models:
         input_usd_per_mtok: 0.10
         cached_usd_per_mtok: 0.01
         output_usd_per_mtok: 0.50
+      - valid_from: 2026-09-22
+        over_prompt_tokens: 272000
+        input_usd_per_mtok: 0.20
+        cached_usd_per_mtok: 0.02
+        output_usd_per_mtok: 0.75
 
   # The same two tiers from Google and from Anthropic. To use them, name them in a profile:
   # `models: {generator: drafting-gemini, critic: critiquing-gemini}`.
