@@ -417,7 +417,7 @@ static void print_summary(const struct trial *trial)
 	terminal_printf(&term, ".");
 	if (trial->n_untried && trial->n_ended)
 		put_estimate(&term, trial);
-	if (trial->n_passed && settings->is_project && settings->servers != SERVERS_NAMED) {
+	if (trial->n_passed && settings->is_project && settings->servers == SERVERS_DEFAULT) {
 		terminal_printf(&term, " Next:");
 		terminal_shell_word(&term, program_invocation_name);
 		terminal_printf(&term, " local");

@@ -93,6 +93,9 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 	if (http_status == HTTP_PAYMENT_REQUIRED || http_status == HTTP_TOO_MANY_REQUESTS)
 		return arena_printf(a, "the credit and the quota of providers.%.*s.key",
 				    STR_ARG(model->provider));
+	if (class == RESPONSE_credentials && http_status == HTTP_BAD_REQUEST)
+		return arena_printf(a, "providers.%.*s.key and its credit",
+				    STR_ARG(model->provider));
 	if (http_status == HTTP_NOT_FOUND)
 		return arena_printf(a, "models.%.*s.id and providers.%.*s.base_url",
 				    STR_ARG(model->name), STR_ARG(model->provider));

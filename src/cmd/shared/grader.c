@@ -184,10 +184,10 @@ static void give_up(struct slot *slot, enum response_class class, struct str why
 	    class == RESPONSE_credentials)
 		record_status(s,
 			      err_set(&err, is_setup ? ST_INVALID : ST_DOWN,
-				      "the model returned no verdict (%.*s); "
+				      "%.*s gave no usable response (%.*s); "
 				      "check models.%.*s and providers.%.*s",
-				      STR_ARG(str_cut(why, WHY_BYTES_MAX)), STR_ARG(model->name),
-				      STR_ARG(model->provider)),
+				      STR_ARG(model->id), STR_ARG(str_cut(why, WHY_BYTES_MAX)),
+				      STR_ARG(model->name), STR_ARG(model->provider)),
 			      &err);
 	drop_question(slot);
 }

@@ -19,6 +19,7 @@ static const struct class_mapping error_codes[] = {
 	{"DEADLINE_EXCEEDED", RESPONSE_broken_off},
 	{"timeout_error", RESPONSE_broken_off},
 	{"stream_interrupted", RESPONSE_broken_off}, /* from stream.c */
+	{"API_KEY_INVALID", RESPONSE_credentials},   /* Gemini, with 400 */
 	/* These come with 429, but mean that the account is out of credit. */
 	{"insufficient_quota", RESPONSE_credentials},
 	{"credit_balance_exhausted", RESPONSE_credentials},
@@ -42,6 +43,7 @@ static const struct class_mapping error_messages[] = {
 	{"input length and `max_tokens` exceed", RESPONSE_too_large}, /* Anthropic */
 	{"The input token count", RESPONSE_too_large},		      /* Gemini */
 	{"This model's maximum context length", RESPONSE_too_large},  /* vLLM */
+	{"Your credit balance is too low", RESPONSE_credentials},     /* Anthropic, with 400 */
 	{0},
 };
 

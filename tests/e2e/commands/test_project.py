@@ -102,6 +102,12 @@ def test_init_starts_a_project_that_try_runs_without_options(empty):
         assert empty(f"try --first 1 {options} invoices.csv").stdout.split()[-1] != "local"
 
 
+def test_try_suggests_local_only_until_it_has_run(project):
+    (project.path / ".draftmill").mkdir()
+    (project.path / ".draftmill/environment").touch()
+    assert project("try invoices.csv").stdout.split()[-1] != "local"
+
+
 @pytest.mark.parametrize(
     "keys, suffix",
     [("", ""), ("GEMINI", "-gemini"), ("ANTHROPIC", "-anthropic"), ("ANTHROPIC GEMINI", "-gemini")],

@@ -61,6 +61,7 @@ FINAL = {
     "short context": (chat({"nonce": "1"}, n_read=30), "counted only 30 tokens", "context window"),
     "no schemas": (error(400, "response_format is unknown"), "response_format is", "schema_mode"),
     "bad key": (error(401, "Wrong key"), "Wrong key", "providers.openai.key"),
+    "no credit": (error(400, "Your credit balance is too low"), "key and its credit"),
     "no model": (error(404, "No such model"), "No such model", "base_url"),
 }
 
