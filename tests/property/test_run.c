@@ -349,6 +349,9 @@ static const char *missing_case(void)
 			if (from == RUN_OPENING_BATCH || to == RUN_OPENING_BATCH ||
 			    from == RUN_FOLLOWING || to == RUN_FOLLOWING)
 				continue;
+			/* No file changes here; see e2e/profiles/test_profile_versions.py. */
+			if (from == RUN_LOADING_PROFILE || to == RUN_LOADING_PROFILE)
+				continue;
 			/* No job passes in its first step here; see e2e/input/test_row_races.py. */
 			if (from == RUN_STORING_JOB && to == RUN_ENDING)
 				continue;

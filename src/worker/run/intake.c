@@ -13,6 +13,7 @@
  *
  *  - The message names a profile version that this worker has not loaded. Intake waits for the
  *    database.
+ *  - The message names a profile whose file is new. Intake waits for the next reload.
  *  - The message names no source, so it gets its profile's campaign. If its id is stored under the
  *    empty source, it is read again with that; see sql/routines/core/campaigns.sql.
  *  - The job would leave a hold or a budget; see sql/routines/core/intake.sql. The message is read
@@ -300,6 +301,8 @@ enum run_state intake_start(struct run *r, const struct run_event *event)
 	else if (reason == DEAD_unknown_profile)
 		select_variables(r);
 	run_end_processing(r);
+	if (reason == DEAD_unknown_profile && run_await_profile_file(r, &err))
+		return RUN_LOADING_PROFILE;
 	if (reason != DEAD_NONE)
 		return intake_reject(r, reason, str_c(err.text));
 	if (lacks_batch)
@@ -310,6 +313,11 @@ enum run_state intake_start(struct run *r, const struct run_event *event)
 		accept_job(r, run_binding(r, event->detail->profile_stored_ms));
 	run_end_processing(r);
 	return state;
+}
+
+enum run_state intake_after_reload(struct run *r, const struct run_event *event)
+{
+	return r->runs->n_polls_left > 0 ? RUN_LOADING_PROFILE : intake_read(r, event);
 }
 
 /* ---- an ordinary message: after the commit ---- */

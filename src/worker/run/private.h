@@ -20,6 +20,7 @@
 #define RUN_STATES(X)                                                                              \
 	X(NEW)                                                                                     \
 	X(FINDING_PROFILE)                                                                         \
+	X(LOADING_PROFILE)                                                                         \
 	X(OPENING_BATCH)                                                                           \
 	X(FOLLOWING)                                                                               \
 	X(REREADING)                                                                               \
@@ -76,6 +77,8 @@ struct runs {
 	struct prober *prober;
 	struct prompt_memo *memo;
 	struct profile_binding *bindings;
+	int64_t awaited_file_ms; /* the mtime of the newest file that a message has waited for */
+	int n_polls_left;	 /* of the profile files, until that wait ends */
 	LIST_HEAD(, run) all;
 	TAILQ_HEAD(, run) due; /* those that wait for a turn, in order */
 	void *by_number;       /* jobs that have a number, in a tsearch() tree */
@@ -190,6 +193,9 @@ void run_set_models(struct run *, struct loop_input *, const struct model *model
 /* Sets the input of the first step, with this worker's models. */
 void run_set_started(struct run *, const struct profile_binding *);
 void bindings_blocked_keys(const struct runs *, struct park_keys *);
+/* For a message whose profile is unknown. Returns true if it should wait for the next reload.
+ * Otherwise, if the profile has a file, *err says so. */
+bool run_await_profile_file(struct run *, struct err *err);
 
 /* ---- request.c ---- */
 /* Sets r->body and r->request_rows for an attempt of the open call, which goes to this model. */
@@ -241,7 +247,8 @@ run_handler call_screen, call_stop_if_unwanted;
 run_handler act_on_step;
 
 /* ---- intake.c ---- */
-run_handler intake_read, intake_start, intake_join_batch, intake_followed, intake_stored;
+run_handler intake_read, intake_after_reload, intake_start, intake_join_batch, intake_followed,
+	intake_stored;
 /* The batch that the run's mapping gives to new jobs. */
 struct daily_batch intake_daily_batch(const struct run *);
 /* Takes a borrowed record that has crashed a worker @n_crash times. */

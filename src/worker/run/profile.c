@@ -7,9 +7,12 @@
 #include "private.h"
 
 #include "base/os/clock.h"
+#include "base/os/file.h"
 #include "base/os/log.h"
 #include "config/model.h"
 #include "loop/tool.h"
+
+enum { RELOAD_POLLS_MAX = 4 }; /* a reload takes two, and more while files keep changing */
 
 /* Returns this worker's model with the model's name, or else with its id and provider, or NULL. */
 static const struct model *current_model(const struct settings *s, const struct model *m)
@@ -152,6 +155,8 @@ void runs_reload_profiles(struct runs *runs)
 {
 	struct diagnostics errors = {.report = log_profile_error};
 
+	if (runs->n_polls_left > 0)
+		runs->n_polls_left--;
 	if (!profiles_refresh(runs->config.profiles, &errors))
 		return;
 	metrics_set(runs->config.metrics, profile_errors, errors.n, 0);
@@ -160,6 +165,41 @@ void runs_reload_profiles(struct runs *runs)
 	log_info("profiles_reloaded", L_STR("directory", runs->config.settings->directory));
 	for (struct profile_binding *binding = runs->bindings; binding; binding = binding->next)
 		binding->is_current = false;
+	runs->awaited_file_ms = 0;
+	runs->n_polls_left = 0;
+}
+
+/* Returns when the file of the job's profile was modified, or 0 if there is none. */
+static int64_t profile_file_ms(const struct run *r)
+{
+	const struct str name = r->job->profile_name;
+
+	if (memchr(name.p, '/', name.n))
+		return 0;
+	const char *path = settings_profile_path(r->arena, r->runs->config.settings, name);
+
+	return file_modified_ms(arena_printf(r->arena, "%s.yaml", path).p);
+}
+
+/* Loading the file now could load half of it. Intake stops during the wait, so only one message
+ * waits each time that the file is saved, however many name an invalid profile. */
+bool run_await_profile_file(struct run *r, struct err *err)
+{
+	struct runs *runs = r->runs;
+
+	if (r->job->profile_version || r->mapping || runs->config.is_trial)
+		return false;
+	const int64_t file_ms = profile_file_ms(r);
+
+	if (!file_ms)
+		return false;
+	if (r->state != RUN_NEW || file_ms <= runs->awaited_file_ms)
+		return ERR_IN(err, false, "profile",
+			      "the worker could not load %.*s.yaml; run `draftmill check config`",
+			      STR_ARG(r->job->profile_name));
+	runs->awaited_file_ms = file_ms;
+	runs->n_polls_left = RELOAD_POLLS_MAX;
+	return true;
 }
 
 void run_set_models(struct run *r, struct loop_input *input, const struct model *models)

@@ -31,10 +31,11 @@ void runs_orphan(struct runs *runs, struct orphan_job *o)
 static void recheck_all(void *owner)
 {
 	struct runs *runs = owner;
-	struct run *r;
 
-	LIST_FOREACH(r, &runs->all, link)
+	for (struct run *r = LIST_FIRST(&runs->all), *next; r; r = next) {
+		next = LIST_NEXT(r, link); /* a message that becomes a dead letter is freed */
 		run_recheck(r);
+	}
 }
 
 void runs_set_batches(struct runs *runs, const struct watched_batch *watched, int n)
@@ -114,7 +115,7 @@ bool runs_may_keep_reading(const struct runs *runs)
 
 bool runs_wait_for_profile(const struct runs *runs)
 {
-	return runs->n_in_state[RUN_FINDING_PROFILE] > 0;
+	return runs->n_in_state[RUN_FINDING_PROFILE] + runs->n_in_state[RUN_LOADING_PROFILE] > 0;
 }
 
 bool runs_wait_for_batch(const struct runs *runs)
@@ -125,8 +126,8 @@ bool runs_wait_for_batch(const struct runs *runs)
 
 int runs_n_unnumbered(const struct runs *runs)
 {
-	return runs->n_in_state[RUN_FINDING_PROFILE] + runs->n_in_state[RUN_OPENING_BATCH] +
-	       runs->n_in_state[RUN_FOLLOWING];
+	return runs->n_in_state[RUN_FINDING_PROFILE] + runs->n_in_state[RUN_LOADING_PROFILE] +
+	       runs->n_in_state[RUN_OPENING_BATCH] + runs->n_in_state[RUN_FOLLOWING];
 }
 
 void runs_alerts(const struct runs *runs, struct buf *lines)

@@ -46,6 +46,7 @@ enum wait {
 	FOR_GATE,   /* a slot, budget, or the worker's lease, database or API key */
 	FOR_REPLY,  /* of a model or a tool, or its timeout */
 	FOR_PROBE,  /* the result of a probe, which `recheck` finds */
+	FOR_RELOAD, /* of the profile files, which `recheck` finds too */
 	FOR_TIMER,
 };
 
@@ -77,10 +78,15 @@ static const char *const state_names[] = {RUN_STATES(NAME) NULL};
 static const struct state states[N_RUN_STATES] = {
 	/* A message or an orphan has just arrived. */
 	[RUN_NEW] = {FOR_NOTHING, .next = AFTER_FIRST_STEP | TO(FINDING_PROFILE) |
-					  TO(OPENING_BATCH) | TO(FOLLOWING) | TO(REPLAYING)},
+					  TO(LOADING_PROFILE) | TO(OPENING_BATCH) |
+					  TO(FOLLOWING) | TO(REPLAYING)},
 
 	/* The message pins a profile version that this worker has not loaded. */
 	[RUN_FINDING_PROFILE] = {FOR_COMMIT, find_profile, intake_start, .next = AFTER_FIRST_STEP},
+
+	/* The message names a profile whose file was saved a moment ago. */
+	[RUN_LOADING_PROFILE] = {FOR_RELOAD, .recheck = intake_after_reload,
+				 .next = AFTER_FIRST_STEP},
 
 	/* The message is an event of a mapped topic, and the database chooses its batch. It
 	 * chooses again if that batch has been released or canceled meanwhile. */

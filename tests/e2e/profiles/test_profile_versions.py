@@ -11,7 +11,7 @@ import pytest
 import verify
 from golden import golden
 from jobs import events, job, send, started_stack, wait_ended
-from stack import HELD_MS, own_config, replace_in, wait_until, widen_caps
+from stack import HELD_MS, PATIENCE_S, own_config, replace_in, wait_until, widen_caps
 
 PROFILE = "profiles/customer-letter.yaml"
 ONESHOT = (PROFILE, "mode: critic_refiner", "mode: oneshot")
@@ -207,3 +207,25 @@ def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(own_s
     stack.worker = stack.start_worker()
     assert wait_ended(stack, "new", "retired") == {"new": PASSED, "retired": PASSED}
     assert generator_of(stack, "new")[0] == generator_of(stack, "retired")[0] == "gpt-7"
+
+
+def test_a_message_waits_for_a_new_profile_but_a_flood_does_not(stack):
+    directory = pathlib.Path(stack.config).parent
+    new = directory / "profiles/new.yaml"
+    n_flood = int(PATIENCE_S)  # too many to wait for one by one
+
+    def details():
+        return stack.sql("SELECT detail FROM draftmill.dead_letter WHERE id LIKE 'flood-%%'")
+
+    new.write_text("tusk: Say hello.\n")
+    send(stack, *(job(f"flood-{i}", profile="new") for i in range(n_flood)))
+    wait_until(lambda: len(details()) == n_flood)
+    assert all("check config" in detail for (detail,) in details())
+
+    new.write_text((directory / PROFILE).read_text())
+    send(stack, job("early-1", profile="new"), job("early-2", profile="new"))
+    assert end_of(stack, "early-1") == end_of(stack, "early-2") == PASSED
+
+    n_reloads = len(events(stack.worker, "profiles_reloaded"))
+    new.unlink()
+    wait_until(lambda: events(stack.worker, "profiles_reloaded")[n_reloads:])
