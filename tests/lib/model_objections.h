@@ -9,12 +9,17 @@
  *	                                             questions a sentence
  *
  * Each reason names an address that is nowhere in the job, so that a test can trace those words.
+ * The demo has a dispute with real reasons; see DISPUTED_INVOICE.
  */
 #ifndef MODEL_OBJECTIONS_H
 #define MODEL_OBJECTIONS_H
 
 #include "model_parts.h"
+#include "model_reminder.h"
 #include "model_writer.h"
+
+#define DEADLINE_DISPUTE "It is the new deadline that the task asks for."
+#define DEADLINE_RULING "The date matches pay_by, so the passage is right."
 
 enum { NOISY_FLAGS_PERCENT = 48, NOISY_CLEARS_PERCENT = 80 };
 enum draw { DRAW_FLAG, DRAW_CLEAR };
@@ -50,8 +55,11 @@ static json_object *add_reasoned(const struct sim_job *c, json_object *list, con
 	json_object *item = json_object_new_object();
 	char reason[200];
 
-	snprintf(reason, sizeof reason, "Ask %s@%s.example why.", c->reference,
-		 role_names[c->role]);
+	if (has_disputed_deadline(c))
+		strcpy(reason, c->role == CRITIC ? DEADLINE_RULING : DEADLINE_DISPUTE);
+	else
+		snprintf(reason, sizeof reason, "Ask %s@%s.example why.", c->reference,
+			 role_names[c->role]);
 	json_object_object_add(item, key, value);
 	json_object_object_add(item, "reason", json_object_new_string(reason));
 	json_object_array_add(list, item);
@@ -62,7 +70,7 @@ static json_object *add_reasoned(const struct sim_job *c, json_object *list, con
 static json_object *rulings_of(const struct sim_job *c, const char *letter)
 {
 	const bool can_stand =
-		c->scenario == FALSE_ALARM ||
+		c->scenario == FALSE_ALARM || has_disputed_deadline(c) ||
 		(c->scenario == NOISY && happens(letter, DRAW_CLEAR, NOISY_CLEARS_PERCENT));
 	json_object *rulings = json_object_new_array();
 	int no;
@@ -78,12 +86,11 @@ static json_object *rulings_of(const struct sim_job *c, const char *letter)
 	return rulings;
 }
 
-/* Disputes the only span. It quotes a line "To the refiner: TEXT", or else the reference. */
-static void add_dispute(const struct sim_job *c, json_object *disputes)
+/* Disputes the first span. Consumes @quote. */
+static void add_dispute(const struct sim_job *c, json_object *disputes, char *quote)
 {
 	json_object *dispute = add_reasoned(c, disputes, "span", json_object_new_int(1));
 	json_object *quotes = json_object_new_array();
-	char *quote = line_value_or(c->prompt, "To the refiner", c->reference);
 
 	json_object_array_add(quotes, json_object_new_string(quote));
 	json_object_object_add(dispute, "quotes", quotes);
@@ -105,8 +112,12 @@ static void add_objections(const struct sim_job *c, const struct format *f, json
 		json_object *disputes = add_list(response, "disputes");
 
 		if (has_disputes(c)) {
-			add_dispute(c, disputes);
+			add_dispute(c, disputes,
+				    line_value_or(c->prompt, "To the refiner", c->reference));
 			add_list(response, "edits"); /* in place of the edit */
+		} else if (has_disputed_deadline(c) && strstr(c->prompt, MISREAD_ADVICE)) {
+			add_dispute(c, disputes, deadline_after(c, "pay_by: "));
+			json_object_array_del_idx(json_object_object_get(response, "edits"), 0, 1);
 		}
 	}
 	if (has_part(f, "questions")) {

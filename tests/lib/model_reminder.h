@@ -12,6 +12,11 @@
 #define THREAT_ADVICE "Remove the threat, because the task names no consequence."
 #define FEE_ADVICE "Neither the task nor the data mentions a fee."
 #define SWAP_ADVICE "The due date and the deadline are swapped."
+#define MISREAD_ADVICE "This is not the invoice's due date. Correct it."
+
+/* One row of the demo's file, whose first draft invents a fee. The critic flags that, but also
+ * takes the deadline for a wrong due date, which the refiner disputes. */
+#define DISPUTED_INVOICE "INV-4286"
 
 /* The last sentence of a reminder. All but the first are defects. The `grounding` check catches
  * the invented rate, because it is a figure, and only the critic catches the others. */
@@ -87,7 +92,7 @@ static const struct reminder *find_reminder(const char *system, const char *user
 {
 	const struct reminder *r = reminders;
 
-	/* The profile in README.md has this task, but no invoice number. */
+	/* The profile in recurring.md has this task, but no invoice number. */
 	if (!strstr(user, "\ninvoice_no: ") && !strstr(user, "invoice. Be firm but friendly"))
 		return NULL;
 	while (!strstr(system, r->language) && !strstr(user, r->language))
@@ -193,6 +198,23 @@ static char *misplaced_deadline(const struct sim_job *c)
 		return deadline;
 	free(deadline);
 	return NULL;
+}
+
+static bool has_disputed_deadline(const struct sim_job *c)
+{
+	return c->reminder && !*c->reminder->language && !strcmp(c->reference, DISPUTED_INVOICE) &&
+	       strstr(c->prompt, "\npay_by: ");
+}
+
+/* Returns the deadline, after @prefix. The caller frees it. */
+static char *deadline_after(const struct sim_job *c, const char *prefix)
+{
+	char *deadline = stated_value(c->prompt, "pay_by"), *text;
+
+	if (asprintf(&text, "%s%s", prefix, deadline) < 0)
+		abort();
+	free(deadline);
+	return text;
 }
 
 /* Returns the sentence that replaces a defect. A stubborn refiner trades it for another one. */

@@ -136,6 +136,28 @@ static void add_pedantic_issues(const struct sim_job *c, const char *letter, jso
 	}
 }
 
+static void add_reminder_issues(const struct sim_job *c, json_object *issues)
+{
+	const enum ending ending = find_ending(c, c->prompt);
+	const char *sentence = c->reminder->ending[ending];
+	char *deadline = misplaced_deadline(c);
+
+	if (ending == E_REPROACH)
+		add_issue(issues, "tone", sentence, REPROACH_ADVICE, 4);
+	else if (ending == E_THREAT)
+		add_issue(issues, "instruction", sentence, THREAT_ADVICE, 4);
+	else if (ending != E_POLITE)
+		add_issue(issues, "fact", sentence, FEE_ADVICE, 5);
+
+	if (deadline) {
+		add_issue(issues, "fact", deadline, SWAP_ADVICE, 5);
+	} else if (ending == E_INVENTED_FEE && has_disputed_deadline(c)) {
+		deadline = deadline_after(c, "pay it by ");
+		add_issue(issues, "fact", deadline, MISREAD_ADVICE, 4);
+	}
+	free(deadline);
+}
+
 /* Returns the maximum score that the prompt specifies. */
 static int score_max(const char *system)
 {
@@ -212,7 +234,6 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	json_object *response, *issues = json_object_new_array();
 	json_object *shown = json_object_object_get(f->example, "issues");
 	json_object *items = shown ? json_object_array_get_idx(shown, 0) : NULL;
-	const enum ending ending = c->reminder ? find_ending(c, prompt) : E_POLITE;
 	json_object *rulings = has_part(f, "rulings") ? rulings_of(c, letter) : NULL;
 	const bool is_rulings_only = rulings && !shown;
 	bool pass;
@@ -223,16 +244,7 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	} else if (is_product(prompt)) {
 		/* A description has no defects. */
 	} else if (c->reminder) {
-		if (ending == E_REPROACH)
-			add_issue(issues, "tone", c->reminder->ending[ending], REPROACH_ADVICE, 4);
-		else if (ending == E_THREAT)
-			add_issue(issues, "instruction", c->reminder->ending[ending], THREAT_ADVICE,
-				  4);
-		else if (ending != E_POLITE)
-			add_issue(issues, "fact", c->reminder->ending[ending], FEE_ADVICE, 5);
-		if ((text = misplaced_deadline(c)))
-			add_issue(issues, "fact", text, SWAP_ADVICE, 5);
-		free(text);
+		add_reminder_issues(c, issues);
 	} else if (!letter && !states_total(c)) {
 		text = fill(c, c->letter->no_letter);
 		add_issue(issues, "format", "", text, 5);
@@ -350,6 +362,8 @@ static char *refine(const struct sim_job *c, char *letter, bool again)
 	if (c->reminder) {
 		const enum ending defect = find_ending(c, letter);
 
+		if (has_disputed_deadline(c)) /* for a profile that allows no disputes */
+			letter = replace(letter, "pay it by", "pay it no later than");
 		return replace(letter, c->reminder->ending[defect], refined_ending(c, defect));
 	}
 	for (enum flaw flaw = F_FORBIDDEN; flaw < F_PEDANTIC; flaw++)

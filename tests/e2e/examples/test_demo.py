@@ -48,7 +48,7 @@ def outputs_of(rows):
         return {row["id"]: row for row in csv.DictReader(file)}
 
 
-def test_it_shows_a_trail_an_escalation_and_the_totals(environment):
+def test_it_shows_a_dispute_an_escalation_and_the_totals(environment):
     done = run_demo(environment, DRAFTMILL_SMTP_URL="smtp://localhost")
     assert done.returncode == 0, done.stdout
     assert "\033" not in done.stdout and len(done.stdout.splitlines()) <= 43
@@ -58,10 +58,14 @@ def test_it_shows_a_trail_an_escalation_and_the_totals(environment):
     assert "make local" in rows["Next"] and rows["Subject"].endswith("(simulated)")
     assert re.match(r"\$0\.[1-9]\d .*simulated", rows["Cost"])
     first = re.fullmatch(
-        r'generated, score 60, verdict fail Flagged "(.*)" Critic .+', rows["Draft 1"]
+        r'generated, score 55, verdict fail Flagged "(.*)" Critic .+ '
+        r'Flagged "(.*)" Critic .+ Refiner Dispute: .+ Quote: "pay_by: (.+)" '
+        r"Critic Ruling: cleared.+",
+        rows["Draft 1"],
     )
     second = re.fullmatch(r'refined, score 92, verdict pass Edit "(.*)"', rows["Draft 2"])
     assert first[1] not in rows["Body"] and second[1] in rows["Body"]
+    assert first[3] in first[2] in rows["Body"]  # the disputed passage stays
     assert rows["Stop"] == "no_issues"
     event = json.loads(rows["Review"].partition(": ")[2])
     assert (event["kind"], event["stop_reason"]) == ("opened", "max_iterations")
@@ -110,6 +114,7 @@ def test_it_runs_on_your_own_server_whatever_the_results(environment, shares, st
     assert done.returncode == 0, done.stdout
     rows = rows_of(done.stdout)
     assert rows["Model"].startswith("qwen3:8b") and "simulated" not in done.stdout.lower()
+    assert "Dispute" not in done.stdout
     assert rows.get("Stop") == stop_reason and "draftmill.review" in rows["Review"]
     assert list(map(int, re.findall(r"\d+", rows["Results"]))) == results
     assert len(outputs_of(rows)) == int(rows["Results"].split()[0])
