@@ -155,8 +155,8 @@ def test_the_first_use_builds_the_image_and_runs_the_demo(project):
 def test_the_quick_start_works_in_the_container(page, project):
     del project.env["OPENAI_API_KEY"], project.env["OPENAI_BASE_URL"]
     (project.path / "scripts").symlink_to(f"{ROOT}/scripts")
-    readme = pathlib.Path(ROOT, "README.md").read_text()
-    start, shell = re.findall(r"`(scripts/container/draftmill .*?)`", readme)
+    manual = pathlib.Path(ROOT, "config/manual/containers.md").read_text()
+    start, shell = re.findall(r"`(scripts/container/draftmill .*?)`", manual)
     local = project.start(start)
     take_a_job_all_the_way(page, lambda command: project(f"{shell} <<'END'\n{command}\nEND"))
     assert interrupt(local) == 0

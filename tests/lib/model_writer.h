@@ -201,7 +201,7 @@ static void put_email(const struct sim_job *c, FILE *out, enum flaw flaw)
 	put_sentence(c, out, F_MISSING, flaw, "\n\n");
 }
 
-/* Whether the job is one of config/examples/products. */
+/* Whether the job is one of config/examples/products, or the README's. */
 static bool is_product(const char *prompt)
 {
 	return strstr(prompt, "product: ") && strstr(prompt, "material: ") &&

@@ -26,7 +26,7 @@ def take_a_job_all_the_way(page, shell):
     assert (escalation["kind"], escalation["stop_reason"]) == ("opened", "max_iterations")
     assert "(simulated)" in escalation["preview"]
 
-    page.run(shell)
+    page.run(shell, "draftmill.decisions")
     wait_until(lambda: "delivery_key" in shell(READ_RESULTS))
     outcome, result = json_values(shell(READ_RESULTS))
     assert (outcome["outcome"], result["verdict"]) == ("escalated", "approve")

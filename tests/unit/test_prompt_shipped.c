@@ -2,6 +2,7 @@
  * tests/unit/test_prompt_shipped.c - the prompts of every shipped profile, for each role and in
  * several languages. Run it with PRINT=1 to read them.
  */
+#include "base/os/file.h"
 #include "base/text/text.h"
 #include "config/profiles.h"
 #include "loop/prompt.h"
@@ -53,11 +54,26 @@ static struct call reach(enum request request)
 	return call;
 }
 
+static const char *samples_path(const struct profile *shipped)
+{
+	return arena_printf(arena, "config/profiles/%s/jobs.jsonl", shipped->name.p).p;
+}
+
+/* Skips profiles without sample jobs, such as the one that a reader of the README adds. */
+static const struct profile *shipped_at(int no)
+{
+	const struct profile *found;
+
+	for (int i = 0; (found = profiles_at(profiles, i)); i++)
+		if (file_modified_ms(samples_path(found)) && no-- == 0)
+			break;
+	return found;
+}
+
 /* Starts the profile's first sample job, and returns the prompt of @request as one text. */
 static struct str render(const struct profile *shipped, const char *language, enum request request)
 {
-	const char *path = arena_printf(arena, "config/profiles/%s/jobs.jsonl", shipped->name.p).p;
-	struct str lines = case_file(arena, path), sample;
+	struct str lines = case_file(arena, samples_path(shipped)), sample;
 
 	assert_true(str_part(&lines, "\n", &sample));
 	sample = case_patch(arena, sample,
@@ -79,8 +95,8 @@ static void for_each_prompt(void (*test)(struct str, enum request))
 {
 	const struct profile *shipped;
 
-	assert_non_null(profiles_at(profiles, 0));
-	for (int i = 0; (shipped = profiles_at(profiles, i)); i++)
+	assert_non_null(shipped_at(0));
+	for (int i = 0; (shipped = shipped_at(i)); i++)
 		for (size_t l = 0; l < COUNT(languages); l++)
 			for (enum request request = 0; request < N_REQUESTS; request++)
 				test(render(shipped, languages[l], request), request);
@@ -182,7 +198,7 @@ static void a_reminder_is_sent_as_its_golden_text(void **state)
 {
 	const struct profile *shipped;
 
-	for (int i = 0; (shipped = profiles_at(profiles, i)); i++)
+	for (int i = 0; (shipped = shipped_at(i)); i++)
 		if (str_is(shipped->name, "payment-reminder"))
 			break;
 	assert_non_null(shipped);
@@ -249,7 +265,7 @@ static void a_writer_hears_of_proposals_only_in_a_document(void **state)
 {
 	const struct profile *shipped;
 
-	for (int i = 0; (shipped = profiles_at(profiles, i)); i++) {
+	for (int i = 0; (shipped = shipped_at(i)); i++) {
 		const bool is_document = str_is(shipped->name, "document");
 
 		assert_int_equal(str_has(render(shipped, "en", DRAFT), "= proposed"), is_document);

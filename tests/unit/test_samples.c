@@ -182,9 +182,10 @@ static void every_sample_job_ends_as_expected(void **state)
 
 	for (int i = 0; profiles_at(profiles, i); i++) {
 		const struct profile *profile = profiles_at(profiles, i);
+		const char *directory = settings_profile_path(a, &settings, profile->name);
 
-		/* It takes rows, not job messages; see tests/e2e/input/test_followed_rows.py. */
-		if (profile->input && profile->input->n_filter)
+		/* The README has its reader add a profile, and some examples take only rows. */
+		if (!file_modified_ms(file_path(a, directory, SAMPLE_JOBS)))
 			continue;
 		play_profile(a, profiles, profile->name);
 		n_played++;

@@ -1,4 +1,4 @@
-"""The commands of README.md, of the guide to recurring mailings, and of the settings."""
+"""The commands of the guide to recurring mailings, and of the settings."""
 import re
 
 import pytest
@@ -11,7 +11,6 @@ from shell import Shell
 from stack import wait_until
 
 GUIDE = "config/manual/recurring.md"
-(PROFILE,) = (block.text for block in blocks("README.md") if block.language == "yaml")
 
 
 @pytest.fixture
@@ -24,22 +23,6 @@ def stack(own_stack):
 def shell(stack):
     with Shell(stack) as shell:
         yield shell
-
-
-@runs("README.md", "Your own jobs")
-def test_your_own_jobs(page, stack, shell):
-    shell.write("config/profiles/reminders.yaml", PROFILE)
-    shell.log_in("postgres")
-    page.run(shell, "migrate")
-    shell.log_in("draftmill_worker")
-    page.run(shell, "topics")
-    worker = page.run(shell.start, "worker")
-
-    variables = dict(customer="Ms. Baker", invoice_no="A-7", amount="12.50", due_date="2026-11-02")
-    send(stack, {"id": "own", "profile": "reminders", "variables": variables})
-    wait_ended(stack, "own")
-    assert ends(stack) == {"own": ("passed", "no_issues")}
-    assert worker.terminate() == 0
 
 
 @runs(GUIDE, "From a terminal or cron")

@@ -1,9 +1,10 @@
-"""The README's five commands on Apache Kafka, and the limits of the simulated model."""
+"""The README's commands on Apache Kafka, and the limits of the simulated model."""
 import os
 import pathlib
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 import urllib.request
 
@@ -18,14 +19,23 @@ START_S = 600  # including the download of Kafka, on a busy machine
 PSQL = 'psql "$(cat .draftmill/conninfo)" -XAtc'
 
 
+def link_missing(directory, entries):
+    for entry in entries:
+        if not (directory / entry.name).exists():
+            (directory / entry.name).symlink_to(entry)
+
+
 class Clone:
-    """Has links to the files of the real clone, so nothing is built again."""
+    """Has links to the files of the real clone, so nothing is built again. The README writes to
+    config/, so that is a copy, and so is the program, which finds config/ from its own path."""
 
     def __init__(self, stack):
         self.stack, self.path = stack, pathlib.Path(stack.folder, "clone")
-        self.path.mkdir()
-        for entry in pathlib.Path(ROOT).glob("[!.]*"):
-            (self.path / entry.name).symlink_to(entry)
+        shutil.copytree(f"{ROOT}/config", self.path / "config", symlinks=True)
+        (self.path / "build").mkdir()
+        shutil.copy2(f"{BUILD}/draftmill", self.path / "build")
+        link_missing(self.path / "build", pathlib.Path(BUILD).iterdir())
+        link_missing(self.path, pathlib.Path(ROOT).glob("[!.]*"))
         self.env = stack.environment(
             GIT_DIR=f"{ROOT}/.git", GIT_WORK_TREE=ROOT, XDG_CACHE_HOME=f"{BUILD}/kafka/cache"
         )
@@ -53,6 +63,17 @@ class Clone:
         assert local.alive, local.log()
         return local
 
+    def first_line(self, command):
+        """Runs a consumer until it has printed a line, which is not buffered on a terminal."""
+        words, log = ["stdbuf", "-oL", "bash", "-c", command], f"{self.stack.folder}/consumer.log"
+        consumer = Process(words, log, self.env, cwd=self.path)
+        try:
+            wait_until(lambda: consumer.log().endswith("\n"))
+            return consumer.log()
+        finally:
+            os.killpg(consumer.pid, signal.SIGKILL)
+            consumer.wait()
+
 
 @pytest.fixture
 def clone():
@@ -64,12 +85,16 @@ def clone():
         shutil.rmtree(os.path.realpath(clone.path / ".draftmill/postgres"), ignore_errors=True)
 
 
-@runs("README.md", "make local", "# 2.")
+@runs("README.md", "make local", "# 2.", "Your own job")
 def test_five_commands_take_a_job_all_the_way(page, clone):
     local = page.run(clone.start, "make local")
     assert "SIMULATED" in local.log()
     take_a_job_all_the_way(page, clone.run)
     assert clone.run(f"{PSQL} 'table draftmill.undo_window'") == "0\n"
+
+    # The job follows its handwritten profile at once.
+    page.run(clone.run, "draftmill.jobs")
+    assert page.run(clone.first_line) == blocks("README.md", "Your own job")[-1].text
 
     # The manual's job can be piped to kcat, and one with several lines is told why it failed.
     job = blocks("config/manual/messages.md", "Submit a job")[0].text
@@ -77,7 +102,7 @@ def test_five_commands_take_a_job_all_the_way(page, clone):
     for text in (job, job.replace(', "task"', ',\n"task"')):
         clone.run(f"printf %s {shlex.quote(text)} | {kcat} -P -t draftmill.jobs")
     assert "on one line" in clone.run(f"{kcat} -C -t draftmill.jobs.dlq -c 2 -f %h")
-    wait_until(lambda: clone.run(f"{PSQL} 'select count(*) from draftmill.outcome'") == "2\n")
+    wait_until(lambda: clone.run(f"{PSQL} 'select count(*) from draftmill.outcome'") == "3\n")
 
     # The broker keeps its login.
     clone.run("kcat -F <(grep bootstrap .draftmill/kcat.conf) -L -m 2", status=1)
