@@ -44,7 +44,6 @@ VARYING = [  # a pattern and its replacement, applied in order
         r"The outputs were written as of (different days, from [^.]+|[^.]+, 1 day ago)\.",
         "The outputs were written today.",
     ),
-    (r"(?m)^waiting for .*, which is locked by database process .*\n?", ""),  # after two seconds
     (r"(?m)^.* has future dates too\..*\n?", ""),  # while today lies among a sample's dates
     (r"(?m)^( *today: ).+", r"\1<time>"),  # in a prompt
     (r"\b\d\d:\d\d(:\d\d)? UTC", "<time>"),
@@ -57,6 +56,16 @@ VARYING = [  # a pattern and its replacement, applied in order
         for number, name in errno.errorcode.items()
     ),
     (r"(?<=\S) {2,}", " "),  # the width of a column depends on its values
+]
+
+PROGRESS = [  # whole lines; each caller of progress_show() needs its own here
+    r"\d+ (read|rows read|files checked|submitted, \d+ in flight)",
+    r"\d+ of \d+ (jobs( checked| examined| finished)?|submitted jobs stored)",
+    r"\d+ of \d+ (events read|outputs read|outputs released|drafts|defects|critiques)",
+    r"\d+ of \d+ MB (searched|checked for copies)",
+    r"\d+ of \d+, waiting for .*",
+    r"Waiting: .*",
+    r"waiting for (decisions that can still be undone|.*, which is locked by .*)",
 ]
 
 _texts = None  # what the running test has passed to golden()
@@ -84,10 +93,9 @@ def without_numbers(text):
 
 
 def without_progress(stderr):
-    """Leaves out the progress that `submit` and `try` report once they have run for two seconds,
-    which any run does on a busy machine. The progress of `--wait` stays."""
-    stderr = re.sub(r"(?m)^waiting for .*, which is locked by .*\n", "", stderr)
-    return re.sub(r"(?m)^\d+ (read|submitted, \d+ in flight|of \d+ jobs)\n", "", stderr)
+    """Leaves out the progress that a command reports once it has run for two seconds, which any
+    run does on a busy machine."""
+    return re.sub(rf"(?m)^({'|'.join(PROGRESS)})$\n?", "", stderr)
 
 
 def golden(text):

@@ -339,9 +339,10 @@ def test_progress_is_reported(stack, tmp_path):
         text=True,
         capture_output=True,
     )
-    cost, _estimate, *progress = without_progress(plain.stderr).splitlines()
+    cost, _estimate, reason = without_progress(plain.stderr).splitlines()
     assert plain.returncode == 75 and "$" in cost
-    golden("\n".join(progress))
+    (progress,) = (line for line in plain.stderr.splitlines() if line.startswith("0 of 1 "))
+    golden(f"progress: {progress}\n{reason}")  # golden() would drop the bare line
     terminal, its_end = pty.openpty()
     with subprocess.Popen(
         words, cwd=ROOT, env=stack.environment(), stdout=subprocess.PIPE, stderr=its_end, text=True
@@ -350,7 +351,4 @@ def test_progress_is_reported(stack, tmp_path):
         golden(child.stdout.read())
     said = os.read(terminal, 65536).decode()
     os.close(terminal)
-    assert (
-        "[.........................]   0%  " + progress[0] in said
-        and "\r\033[K" + progress[1] in said
-    )
+    assert "[.........................]   0%  " + progress in said and "\r\033[K" + reason in said
