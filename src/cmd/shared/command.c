@@ -480,6 +480,16 @@ static void put_matches(const struct json *jobs, struct terminal *term)
 	terminal_fill_each(term, jobs, "{id}, " JOB_REVISION "\n");
 }
 
+static bool have_one_source(const struct json *jobs)
+{
+	const struct str first = member_str(json_item(jobs, 0), "source");
+
+	for (size_t i = 1; i < json_size(jobs); i++)
+		if (!str_eq(member_str(json_item(jobs, i), "source"), first))
+			return false;
+	return true;
+}
+
 const struct json *command_find_job(struct invocation *cmd, const char *consequence)
 {
 	const char *name = cmd->operand[0];
@@ -493,8 +503,8 @@ const struct json *command_find_job(struct invocation *cmd, const char *conseque
 		command_print(cmd, jobs, put_matches);
 		command_die(cmd, EXIT_DATA,
 			    "%s, because this id has several matches; pass a job number from the "
-			    "list, or add --source",
-			    consequence);
+			    "list instead of the id%s",
+			    consequence, have_one_source(jobs) ? "" : ", or add --source");
 	}
 	return json_item(jobs, 0);
 }

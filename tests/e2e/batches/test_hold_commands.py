@@ -350,12 +350,14 @@ def test_withdrawing_a_released_output(stack):
     golden(operator(stack, "withdraw", "g-unknown", status=65).stderr)
 
     submit(stack, "g-again", [job("g-2", variables={"plan": "Basic"})], "--again", "--wait")
-    first, second = re.findall(r"\d{12,}", operator(stack, "withdraw", "g-2", status=65).stdout)
+    refused = operator(stack, "withdraw", "g-2", status=65)
+    golden(refused.stderr)
+    first, second = re.findall(r"\d{12,}", refused.stdout)
     golden(operator(stack, "withdraw", second).stdout.replace(first, "FIRST"))
     assert exported(stack, "g")["g-2"]["revision"] == 0
 
     submit(stack, "g", [job("g-2")], "--source", "crm", "--wait")
-    operator(stack, "withdraw", "g-2", status=65)
+    assert "--source" in operator(stack, "withdraw", "g-2", status=65).stderr
     operator(stack, "withdraw", "g-2", "--source", "crm")
     assert exported(stack, "g")["g-2"]["source"] == ""
 
