@@ -101,13 +101,28 @@ static struct str read_answer(struct init *init, const struct question *question
 	return arena_take(init->a, &line);
 }
 
+/* Also names the missing options that every file needs. The rest depend on their answers. */
+static _Noreturn void die_unanswered(const struct init *init, const struct question *question)
+{
+	const char *kind = command_value(init->cmd, "kind");
+	const bool is_email = !kind || answer_is(str_c(kind), "emails");
+	const char *const needed[] = {"task",	 "id",	     is_email ? "to" : "sources",
+				      "columns", "language", NULL};
+	struct buf others = BUF(ANSWER_BYTES_MAX);
+
+	for (const char *const *option = needed; *option; option++)
+		if (!command_value(init->cmd, *option) && strcmp(*option, question->option) != 0)
+			buf_printf(&others, "%s--%s", others.n ? ", " : " Also missing: ", *option);
+	command_die(init->cmd, EXIT_USAGE, "--%s: missing; it answers: %s%s", question->option,
+		    question->text, arena_take(init->a, &others).p);
+}
+
 static struct str new_answer(struct init *init, const struct question *question)
 {
 	const char *given = command_value(init->cmd, question->option);
 
 	if (!given && !init->is_interactive && !question->is_assumed)
-		command_die(init->cmd, EXIT_USAGE, "--%s: missing; it answers: %s",
-			    question->option, question->text);
+		die_unanswered(init, question);
 	if (!given && !init->is_interactive)
 		printf("%s Assumed %s; see --%s.\n", question->text, question->proposal,
 		       question->option);

@@ -8,10 +8,12 @@
 
 #include "base/os/file.h"
 #include "base/text/text.h"
+#include "job/input.h"
 
 #include <sys/param.h>
 
 enum { COMMENT_COLUMNS = 100, NAME_BYTES_MAX = 60 };
+enum { CHOSEN = ID | RECIPIENT | SOURCE | VISIBLE | LANGUAGE | CURRENCY | ZONE | FILTERS };
 
 static const char email_rules[] = "\nfields: [subject, body]\n"
 				  "limits: {max_cost_usd: 0.10}  # for each email\n";
@@ -117,10 +119,53 @@ static struct str new_name(const struct init *init, struct str words, const stru
 	return name;
 }
 
+/* Whether the rows will be taken for job messages with variables; see input_is_message(). */
+static bool reads_messages(const struct init *init)
+{
+	bool has_variables = false;
+
+	for_columns(c, init, ANY) {
+		struct str path = column_path(init->a, c), key;
+
+		str_part(&path, ".", &key);
+		if (c->traits & CHOSEN && !job_has_member(key))
+			return false;
+		has_variables |= str_is(key, "variables");
+	}
+	return has_variables && !init->delimiter;
+}
+
+/* Returns the key in a message's `variables` that has the column or its list. */
+static struct str message_key(const struct init *init, const struct column *column)
+{
+	struct str key = column->list ? column->list->path : column->path, member;
+
+	str_part(&key, ".", &member);
+	if (!str_is(member, "variables") || !key.n || str_has(key, "."))
+		command_die(init->cmd, EXIT_USAGE,
+			    "%s cannot be a variable, because the rows are job messages; choose "
+			    "columns of the form variables.NAME",
+			    column->label);
+	return key;
+}
+
+/* `from` does not apply to a job message, so its variables must keep their names. */
+static void keep_names(struct init *init)
+{
+	for_columns(c, init, VISIBLE | RECIPIENT) {
+		c->name = is_member(c) ? c->path : message_key(init, c);
+		c->list_name = is_member(c) ? message_key(init, c) : str_c(NULL);
+	}
+}
+
 static void name_variables(struct init *init)
 {
 	for_columns(c, init, ANY)
 		c->name = c->list_name = str_c(NULL);
+	if (reads_messages(init)) {
+		keep_names(init);
+		return;
+	}
 	/* A consumer can then find the address without knowing the export. */
 	for_columns(c, init, RECIPIENT)
 		c->name = STR_OF("email");
@@ -153,14 +198,16 @@ struct str variable_name(struct arena *a, const struct column *column)
 
 /* ---- variables ---- */
 
-static struct str reference_of(struct arena *a, const struct column *column)
+static struct str reference_of(const struct init *init, const struct column *column)
 {
 	const struct column *source = column->reference;
 	const bool is_in_reach = are_in_one_list(source, column) || !is_member(source);
 
 	if (source->traits & VISIBLE && is_in_reach)
 		return source->name;
-	return source->list == column->list ? source->path : column_path(a, source);
+	if (!source->list && reads_messages(init))
+		return message_key(init, source);
+	return source->list == column->list ? source->path : column_path(init->a, source);
 }
 
 /* What must appear in every output is never optional, so a row without it is rejected. */
@@ -173,8 +220,9 @@ bool is_optional(const struct column *column)
 	return column->traits & LISTED ? column->n_row_gap : column->n_job_gap;
 }
 
-static void put_declaration(struct arena *a, struct buf *out, const struct column *column)
+static void put_declaration(const struct init *init, struct buf *out, const struct column *column)
 {
+	struct arena *a = init->a;
 	const struct value_spec *spec = &column->spec;
 
 	buf_printf(out, "{type: %s", variable_type_names[spec->type]);
@@ -184,7 +232,7 @@ static void put_declaration(struct arena *a, struct buf *out, const struct colum
 	put_key(a, out, "zone", spec->zone);
 	if (column->reference)
 		put_key(a, out, spec->type == VARIABLE_MONEY ? "currency_from" : "zone_from",
-			reference_of(a, column));
+			reference_of(init, column));
 	put_key(a, out, "input_zone", spec->input_zone);
 	put_key(a, out, "format", spec->format);
 	buf_printf(out, "%s%s}\n", spec->is_minor_units ? ", minor_units: true" : "",
@@ -221,7 +269,7 @@ static void put_list(const struct init *init, struct buf *out, const struct colu
 			continue;
 		if (c->name.n)
 			put_name(init, out, c);
-		put_declaration(init->a, out, c);
+		put_declaration(init, out, c);
 	}
 }
 
@@ -249,11 +297,9 @@ static void put_others(const struct init *init, struct buf *out, const char *tit
 {
 	size_t line_at = out->n;
 	const char *separator = title;
-	const unsigned chosen =
-		ID | RECIPIENT | SOURCE | VISIBLE | LANGUAGE | CURRENCY | ZONE | FILTERS;
 
 	for_columns(c, init, with) {
-		if (c->traits & (chosen | without))
+		if (c->traits & (CHOSEN | without))
 			continue;
 		const char *name = scalar(init->a, str_c(c->label));
 
@@ -296,7 +342,7 @@ static void put_variables(const struct init *init, struct buf *out)
 
 		if (!is_member(c)) {
 			put_name(init, out, c);
-			put_declaration(init->a, out, c);
+			put_declaration(init, out, c);
 			continue;
 		}
 		while (!are_in_one_list(first, c))

@@ -494,6 +494,19 @@ def test_only_what_is_never_read_is_called_unused(stack, profile, export, is_mes
     golden("\n".join(re.findall("# .* stored.*", profile.read_text())))
 
 
+def test_the_variables_of_job_messages_keep_their_names(stack, profile, export):
+    variables = {"note": "Moved.", "amountDue": 12.5, "lineItems": [{"itemName": "Tea"}]}
+    variables |= {"currency": "EUR", "contact": "kim@example.com", "owner": {"name": "Ali Khan"}}
+    path = export(json.dumps({"id": "a", "variables": variables}))
+    refused = init(stack, path, id="id", columns="variables.owner.name", check=False)
+    assert refused.returncode == 64 and not profile.exists()
+    golden(refused.stderr)
+
+    done = init(stack, path, id="id", to="6", columns="2-4", money="3", currency="5")
+    sent = sent_by_next_command(stack, done.stdout, 1)
+    assert_sent(sent, ["note: Moved.", "amountDue: €12.50", "Tea"], ["kim@", "Ali Khan"])
+
+
 def test_an_email_is_written_from_its_sources(stack, profile, export):
     path = export(
         "Case,Email,Question,Policy\nC-1,kim@example.com,A refund?,Refunds take a week.\n"
