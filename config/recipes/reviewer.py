@@ -193,6 +193,8 @@ def show_data(review):
 
 def show(review):
     say(f"\n== {review['job']['id']}: {review['reason']}")
+    if review.get("stakes") == "high" and "stakes_source" in review:
+        say(f"High stakes, set by: {review['stakes_source']}")
     show_data(review)
     if error := review.get("last_error"):
         say(f"Last error ({error['role']}): {error.get('message', error['class'])}")

@@ -160,12 +160,14 @@ def test_no_text_can_control_the_terminal(stack, shell):
     hostile = "\x1b[2K\x9b1A\r\u202e"
     event.update(preview=f"preview{hostile}", referral=f"referral{hostile}")
     event.update(task=f"task{hostile}", sources=[{"id": "memo", "text": f"source{hostile}"}])
+    event.update(stakes="high", stakes_source=f"rule{hostile}")
     event["formatted_variables"]["ticket"] = f"first\nsecond{hostile}"
     event["drafts"][event["best_draft_no"]]["checks"][0]["detail"] = f"check{hostile}"
     (record,) = records_of(stack, "hostile")
     stack.produce(record.topic, json.dumps(event), key=record.key, partition=record.partition)
     shown = answer(stack, shell, "hostile", "reject\n")
-    for part in "preview", "referral", "check", "task", "memo: source", "ticket: first\n    second":
+    data = "task", "memo: source", "ticket: first\n    second"
+    for part in "rule", "preview", "referral", "check", *data:
         assert f"{part}\ufffd[2K\ufffd1A\ufffd\ufffd" in shown
 
 
