@@ -36,8 +36,9 @@ void prompt_release(struct prompt *);
  * prompt. If a buffer is `full` afterward, the prompt is incomplete and must not be sent. */
 void prompt_write(const struct history *, const struct call *, struct prompt *out);
 
-/* Returns a job's variables as its prompts show them, in @a. */
-struct str prompt_variables(struct arena *a, const struct job *);
+/* Returns a job's variables as its prompts show them, in @a. Without @delimits, a value of several
+ * lines lacks the quotation marks around it, which a model may leave out when it quotes. */
+struct str prompt_variables(struct arena *a, const struct job *, bool delimits);
 
 /* Returns the fixed messages of a probe, which are static. The user message has the word JSON,
  * because some servers accept json_object mode only then. */

@@ -9,6 +9,8 @@
 
 #include "base/locale/locale.h"
 
+#include <sys/param.h>
+
 /* ---- plain values, which come from the profile ---- */
 
 static void put_rubric(const struct rendering *r)
@@ -154,7 +156,31 @@ static void add_task(const struct rendering *r, struct template_data *data)
 	template_add_str(data, "task", r->job->spec.task);
 }
 
-static void add_variables(const struct rendering *r, struct template_data *data)
+static bool has_line_break(struct str text)
+{
+	return str_has_any(text, "\n\v\f\r") || str_has(text, "\xC2\x85") ||
+	       str_has(text, "\u2028") || str_has(text, "\u2029");
+}
+
+/* Puts a value of several lines between more quotation marks than it has in a row, so that none of
+ * its lines can pose as a variable. Indenting would change the text that checks search for. */
+static struct str delimited(struct arena *a, struct str value)
+{
+	size_t n_marks = 3;
+
+	if (!has_line_break(value))
+		return value;
+	for (size_t i = 0, n_in_row = 0; i < value.n; i++) {
+		n_in_row = value.p[i] == '"' ? n_in_row + 1 : 0;
+		n_marks = MAX(n_marks, n_in_row + 1);
+	}
+
+	const char *marks = memset(arena_alloc(a, n_marks + 1), '"', n_marks);
+
+	return arena_printf(a, "%s\n%.*s\n%s", marks, STR_ARG(value), marks);
+}
+
+static void add_variable_list(const struct rendering *r, struct template_data *data, bool delimits)
 {
 	struct template_data *list = template_add_list(data, "variables");
 
@@ -163,20 +189,25 @@ static void add_variables(const struct rendering *r, struct template_data *data)
 		struct template_data *item = template_add_object(list, NULL);
 
 		template_add_str(item, "name", variable_label(v));
-		template_add_str(item, "value", v->value);
+		template_add_str(item, "value", delimits ? delimited(r->a, v->value) : v->value);
 		if (v->type == VARIABLE_DATE) /* a datetime has it in its value */
 			template_add_str(item, "weekday",
 					 locale_weekday(r->a, r->job->spec.locale, v->exact));
 	}
 }
 
-struct str prompt_variables(struct arena *a, const struct job *job)
+static void add_variables(const struct rendering *r, struct template_data *data)
+{
+	add_variable_list(r, data, true);
+}
+
+struct str prompt_variables(struct arena *a, const struct job *job, bool delimits)
 {
 	struct template_data *data = template_data_new(a);
 	struct buf text = BUF(PROMPT_BYTES_MAX);
 
 	template_add_str(data, "nonce", STR_OF(""));
-	add_variables(&(struct rendering){.a = a, .job = job}, data);
+	add_variable_list(&(struct rendering){.a = a, .job = job}, data, delimits);
 	builtin_render(job->spec.language, "variables", data, &text);
 	return arena_take(a, &text);
 }

@@ -138,7 +138,8 @@ static struct str quotable_text(const struct parser *r)
 	struct buf lines = BUF(SIZE_MAX / 2);
 
 	put_line(r, &lines, spec->task);
-	put_line(r, &lines, prompt_variables(r->scratch, r->history->job));
+	put_line(r, &lines, prompt_variables(r->scratch, r->history->job, true));
+	put_line(r, &lines, prompt_variables(r->scratch, r->history->job, false));
 	for (int i = 0; i < profile->n_constraint; i++)
 		put_line(r, &lines, localized_text(&profile->constraint[i], spec->locale));
 	for (int i = 0; i < spec->n_constraint; i++)
