@@ -128,26 +128,14 @@ static const char *describe_held(struct invocation *cmd, const char *batch)
 		.p;
 }
 
-/* @param is that of export_outputs. */
-static void mention_pruned(struct invocation *cmd, const char *const *param)
+/* @count_sql takes the same @param as the export's own query. */
+static void mention_left_out(struct invocation *cmd, const char *count_sql,
+			     const char *const *param, const char *why)
 {
-	const long long n =
-		pg_int(command_rows_params(cmd, SQL(export_count_pruned), param, N_PARAMS), 0, 0);
+	const long long n = pg_int(command_rows_params(cmd, count_sql, param, N_PARAMS), 0, 0);
 
 	if (n > 0)
-		fprintf(stderr, "Left out %lld output%s that `draftmill prune` has erased.\n", n,
-			plural(n));
-}
-
-/* @param is that of export_files. */
-static void mention_outdated(struct invocation *cmd, const char *const *param)
-{
-	const long long n =
-		pg_int(command_rows_params(cmd, SQL(export_count_outdated), param, N_PARAMS), 0, 0);
-
-	if (n > 0)
-		fprintf(stderr, "Left out %lld output%s that a newer release has replaced.\n", n,
-			plural(n));
+		fprintf(stderr, "Left out %lld output%s that %s.\n", n, plural(n), why);
 }
 
 static const char *time_text(struct arena *a, int64_t ms)
@@ -188,9 +176,11 @@ static long long read_rows(struct invocation *cmd, const struct outputs_query *q
 	progress_clear(&cmd->progress);
 	cursor_release(&c);
 	if (!query->wants_missing)
-		mention_pruned(cmd, param);
+		mention_left_out(cmd, SQL(export_count_pruned), param,
+				 "`draftmill prune` has erased");
 	if (directory && (query->batch || command_value(cmd, "until") || is_only_yesterday(cmd)))
-		mention_outdated(cmd, param);
+		mention_left_out(cmd, SQL(export_count_outdated), param,
+				 "a newer release has replaced");
 	command_check(cmd, cursor_close_all(cmd->pg, &cmd->err));
 	return n_altered;
 }
