@@ -2,6 +2,7 @@
 
     database.sql.gz   pg_dumpall's roles and pg_dump of a database with the jobs in JOBS
     interface.txt     the lines of interface(), each of which a later version must still have
+    project/          optional: what its `init` wrote for a file, and the messages of its `submit`
 """
 import json
 import pathlib
@@ -20,6 +21,8 @@ JOBS = {
     # finished
     "passed": ("released", None, ("released", "no_issues")),
     "refined": ("released", None, ("released", "no_issues")),
+    "disputed": ("released", None, ("released", "no_issues")),
+    "changed": ("released", None, ("released", "no_issues")),  # twice, under `once_per: change`
     "direct": ("released", None, ("released", "oneshot")),
     "approved": ("released", None, ("released", "approve")),
     "edited": ("released", None, ("released", "edit")),
@@ -40,6 +43,7 @@ JOBS = {
     "generating": ("running", "run", ("released", "no_issues")),
     "critiquing": ("running", "run", ("released", "no_issues")),
     "refining": ("running", "run", ("released", "no_issues")),
+    "ruling": ("running", "run", ("released", "no_issues")),
     "sent-back": ("running", "run", ("needs_review", "changes_requested")),
     # parked
     "paused": ("running", "pause", ("released", "no_issues")),
@@ -54,18 +58,21 @@ JOBS = {
     "gathering": ("running", "batch_api", ("released", "no_issues")),
     "at-provider": ("running", "batch_api", ("released", "no_issues")),
 }
-ADDED_IN = {"no-key": "0.2.0"}  # earlier releases lack these jobs
+# Earlier releases lack these jobs.
+ADDED_IN = {"no-key": "0.2.0", "disputed": "0.5.0", "changed": "0.5.0", "ruling": "0.5.0"}
 BEFORE_0_3_0 = {"erased": ("released", None, ("released", "no_issues"))}
 
 
-def jobs_of(release):
-    def number(version):
-        return [int(part) for part in version.split(".")]
+def predates(release, version):
+    def number(name):
+        return [int(part) for part in name.split(".")]
 
-    jobs = JOBS | BEFORE_0_3_0 if number(release.name) < number("0.3.0") else JOBS
-    return {
-        id: row for id, row in jobs.items() if number(ADDED_IN.get(id, "0")) <= number(release.name)
-    }
+    return number(release.name) < number(version)
+
+
+def jobs_of(release):
+    jobs = JOBS | BEFORE_0_3_0 if predates(release, "0.3.0") else JOBS
+    return {id: row for id, row in jobs.items() if not predates(release, ADDED_IN.get(id, "0"))}
 
 
 def add_other_provider(stack, config):

@@ -68,15 +68,18 @@ def test_a_user_who_may_not_create_the_senders_role_can_upgrade():
         stack.sql("SELECT draftmill.register_sender()", role="draftmill_sender")
 
 
-def assert_only_new_calls_have_requests(stack, old_steps):
+def assert_requests_are_stored(stack, release, old_steps):
     calls = stack.sql(
         "SELECT job_no, step_no, request_status, request IS NOT NULL FROM draftmill.v_call"
         " WHERE provider_batch IS NULL"  # the old release may have sent what the new one collects
     )
-    assert {(call[:2] in old_steps, *call[2:]) for call in calls} == {
-        (True, "not recorded", False),
-        (False, "recorded", True),
-    }
+    old = {call[2:] for call in calls if call[:2] in old_steps}
+    new = {call[2:] for call in calls if call[:2] not in old_steps}
+    assert new == {("recorded", True)}
+    if released.predates(release, "0.5.0"):
+        assert old == {("not recorded", False)}
+    else:
+        assert old == {("recorded", True), ("erased", False)}
 
 
 def assert_all_spending_is_shown(stack):
@@ -117,7 +120,7 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
         assert_all_spending_is_shown(stack)
 
         assert set(stack.sql(HASHES)) > hashes
-        assert_only_new_calls_have_requests(stack, old_steps={row[:2] for row in hashes})
+        assert_requests_are_stored(stack, release, old_steps={row[:2] for row in hashes})
         trail, errors = verify.Trail(stack), verify.Errors()
         for job in trail.jobs:
             verify.check_chain(trail, job, errors)
@@ -138,11 +141,12 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
         }
 
 
-def test_a_project_of_0_2_0_recognizes_its_rows(own_stack, tmp_path):
+@pytest.mark.parametrize("version", ["0.2.0", "0.4.0"])
+def test_its_project_recognizes_its_rows(version, own_stack, tmp_path):
     """The project has what `init` wrote, and the messages that `submit` made of its export. Those
     lack `profile_version`, because this database has not stored that version."""
     stack, project = own_stack, tmp_path / "project"
-    shutil.copytree(f"{ROOT}/tests/upgrade/0.2.0/project", project)
+    shutil.copytree(f"{ROOT}/tests/upgrade/{version}/project", project)
     stack.config = str(project / "draftmill.yaml")
     stack.produce("draftmill.jobs", *(project / "messages.jsonl").read_text().splitlines())
 
