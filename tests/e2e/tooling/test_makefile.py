@@ -135,6 +135,13 @@ def test_install_copies_the_shipped_files_and_no_others(make, tmp_path):
     assert git("check-ignore", *secrets[:5], "smtp.env") == [*secrets[:5], "smtp.env"]
 
 
+def test_the_list_of_shipped_files_has_no_wildcard_for_a_directory():
+    """make would expand it, but Podman would leave those files out of the image's build."""
+    with open(f"{ROOT}/.dockerignore") as file:
+        directories = [os.path.dirname(line) for line in file if line.startswith("!")]
+    assert directories and [name for name in directories if glob.escape(name) != name] == []
+
+
 def test_the_compilation_database_lists_every_source(tmp_path):
     for name in ("Makefile", "include", "src", "tests"):
         (tmp_path / name).symlink_to(f"{ROOT}/{name}")
