@@ -2,7 +2,7 @@
  * loop/stop_reason.h - the list of all reasons for which a job can end.
  *
  * `migrate` fills the SQL table stop_reason from it. `scripts/checks/outcomes --write` copies it
- * into src/loop/README.md and the schemas of the events.
+ * into the review reference and the schemas of the events.
  */
 #ifndef LOOP_STOP_REASON_H
 #define LOOP_STOP_REASON_H
