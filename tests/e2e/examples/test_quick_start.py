@@ -96,6 +96,11 @@ def test_five_commands_take_a_job_all_the_way(page, clone):
     page.run(clone.run, "draftmill.jobs")
     assert page.run(clone.first_line) == blocks("README.md", "Your own job")[-1].text
 
+    # A typo in that profile is reported where the user is looking.
+    clone.run("echo 'constrants: []' >>config/profiles/description.yaml")
+    wait_until(lambda: "constrants" in local.log(), what=local.log)
+    clone.run("rm config/profiles/description.yaml")
+
     # The manual's job can be piped to kcat, and one with several lines is told why it failed.
     job = blocks("config/manual/messages.md", "Submit a job")[0].text
     kcat = "kcat -qF .draftmill/kcat.conf"
