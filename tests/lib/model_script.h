@@ -514,6 +514,19 @@ static void add_subject_and_body(json_object *o, const char *text)
 	json_object_object_add(o, "body", json_object_new_string(text + n + 2));
 }
 
+/* A user's profile can have any fields, and not only those for which there is a canned text. */
+static void fill_other_fields(json_object *o, const struct format *f)
+{
+	for (int i = 0; f->example && i < f->n_part; i++) {
+		const char *name = f->part[i];
+
+		if (json_object_is_type(json_object_object_get(f->example, name),
+					json_type_string) &&
+		    !json_object_get_string_len(json_object_object_get(o, name)))
+			json_object_object_add(o, name, json_object_new_string("Sample text"));
+	}
+}
+
 /* Splits a complete draft into named parts. Consumes @text. */
 static json_object *parts_of(const struct sim_job *c, const struct format *f, char *text)
 {
@@ -535,6 +548,7 @@ static json_object *parts_of(const struct sim_job *c, const struct format *f, ch
 	}
 	if ((c->reminder || c->writes_email) && !has_part(f, "subject")) /* the template fixes it */
 		json_object_object_del(o, "subject");
+	fill_other_fields(o, f);
 	if (has_part(f, "confidence"))
 		json_object_object_add(o, "confidence", json_object_new_double(confidence));
 	free(text);

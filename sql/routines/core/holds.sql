@@ -56,7 +56,8 @@ begin
 		raise exception 'batch % is an evaluation, whose outputs are never released', name
 			using constraint = 'batch_is_evaluation';
 	elsif hold_of(name) is null then
-		raise exception 'batch % is not on hold; `draftmill batch` lists the batches', name
+		raise exception 'no batch named % is on hold; `draftmill batch` lists the batches',
+			name
 			using constraint = 'batch_not_held';
 	end if;
 	perform require_read_committed();

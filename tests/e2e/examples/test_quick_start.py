@@ -96,6 +96,12 @@ def test_five_commands_take_a_job_all_the_way(page, clone):
     page.run(clone.run, "draftmill.jobs")
     assert page.run(clone.first_line) == blocks("README.md", "Your own job")[-1].text
 
+    # The simulator fills any fields.
+    for fields in "headline, body", "subject, teaser", "title, summary, details":
+        clone.run(f"sed -i '/^fields/d; 1a fields: [{fields}]' config/profiles/description.yaml")
+        rows = "printf 'product,material,price\\nLamp,oak,49\\n'"
+        clone.run(f"{rows} | build/draftmill try --profile description --format csv")
+
     # A typo in that profile is reported where the user is looking.
     clone.run("echo 'constrants: []' >>config/profiles/description.yaml")
     wait_until(lambda: "constrants" in local.log(), what=local.log)

@@ -229,6 +229,16 @@ def test_last_months_file_is_refused_under_once_per_batch(stack):
     assert m.submit("feb", january)["new"] == 3
 
 
+def test_open_reviews_that_an_input_leaves_alone_are_pointed_out(stack):
+    m = Mailing(stack, "left", once_per="batch")
+    january = [row("a", review=True), row("b")]
+    m.submit("jan", january)
+    drain(stack)
+    assert "in batch left-jan: 1;" in m.say("feb", [row("a", status="Paid")], "--dry-run").stderr
+    again = m.say("jan-corrections", january, "--dry-run --again").stderr
+    assert "in batch left-jan" not in again and "leaves alone: 1;" in again
+
+
 def test_only_corrections_share_the_ids_of_a_batch(stack):
     m = Mailing(stack, "shares", once_per="batch", hold=True)
     january = [row(id) for id in "abc"]
