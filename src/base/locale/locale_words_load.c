@@ -212,12 +212,17 @@ static struct str family_of(struct arena *a, const struct currency *all, int n, 
 	return arena_take(a, &codes);
 }
 
+/* Folded, because ICU may capitalize only some of a language's currency names. */
+static struct str first_word(struct loader *l, const char *code)
+{
+	return text_fold(l->scratch, noun_of(currency_name(l, code, l->id, "other"), true));
+}
+
 static void add_currencies(struct loader *l)
 {
 	UEnumeration *codes =
 		ucurr_openISOCurrencies(UCURR_COMMON | UCURR_NON_DEPRECATED, IGNORE_ERROR);
-	const bool noun_is_first = str_eq(noun_of(currency_name(l, "CAD", l->id, "other"), true),
-					  noun_of(currency_name(l, "AUD", l->id, "other"), true));
+	const bool noun_is_first = str_eq(first_word(l, "CAD"), first_word(l, "AUD"));
 	struct currency all[CURRENCIES_MAX];
 	int n = 0;
 
