@@ -5,7 +5,7 @@
 #include "../lib/loop_case.h"
 #include "history_fixture.h"
 
-#include <time.h>
+#include "cpu_time.h"
 
 #define PROFILE                                                                                    \
 	"{'checks': [{'name': 'g', 'type': 'grounding'}], 'variables': ["                          \

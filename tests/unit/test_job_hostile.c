@@ -8,7 +8,7 @@
 
 #include "check_fixture.h"
 
-#include <time.h>
+#include "cpu_time.h"
 
 /* The default lease timeout. The test build is several times slower than a worker. */
 enum { CPU_MS_MAX = 10000 };
