@@ -32,6 +32,7 @@
 	  "spending cap was reached (`judge`, `eval`, `profile test`).") \
 	X(USAGE, 64, "Invalid command line.") \
 	X(DATA, 65, "Some input was invalid or became a dead letter, and the rest was processed; " \
+	  "or the whole input was refused, as the message then says; " \
 	  "or a name matches no job, batch or profile, or matches several jobs.") \
 	X(UNAVAILABLE, 69, "The database or the broker is unreachable, or the schema is missing.") \
 	X(SOFTWARE, 70, "Internal error (a bug).") \
