@@ -10,6 +10,7 @@ from stack import DRAFTMILL, ROOT
 RESULTS = pathlib.Path(ROOT, "config/manual/results.md")
 MODELS = pathlib.Path(ROOT, "config/manual/models.md")
 OVERHEAD_OF_0_2_0 = 2013 / 1357  # in plain prompts, by the same benchmark
+OVERHEAD_MAX = 0.67 * OVERHEAD_OF_0_2_0
 
 
 def test_the_overhead_stays_low_and_the_manual_has_the_ratios():
@@ -21,7 +22,7 @@ def test_the_overhead_stays_low_and_the_manual_has_the_ratios():
         return float(re.search(pattern, output, re.M)[1].replace(",", ""))
 
     overhead = number(r"overhead: (\S+)") / number(r"^plain prompt .* (\S+)$")
-    assert 0 < overhead <= OVERHEAD_OF_0_2_0 * 2 / 3, output
+    assert 0 < overhead <= OVERHEAD_MAX, output
     ratios = [
         number(r"computed variables: (\S+)"),
         number(r"computed variables: .*\n.*80% of the rows: (\S+)"),
