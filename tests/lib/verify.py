@@ -277,11 +277,19 @@ def request_bodies(trail, job):
         yield b"".join(sources[at : at + n] for at, n in json.loads(row["ranges"]))
 
 
+def is_json(data):
+    try:
+        json.loads(data)
+    except ValueError:  # also for invalid UTF-8
+        return False
+    return True
+
+
 def check_requests(trail, job, errors):
     """Each request is JSON whose prompt ends with a nonce, which a wrong offset would break."""
     for body in request_bodies(trail, job):
         errors.expect(
-            re.search(rb'[0-9a-f]{12}>?\\n"', body) and json.loads(body),
+            re.search(rb'[0-9a-f]{12}>?\\n"', body) and is_json(body),
             f"{job['job_no']}: a request is damaged: {body[-300:]}",
         )
 

@@ -120,9 +120,11 @@ def test_a_row_changed_by_the_owner_is_found(stack, job_no, table, column, value
         f"UPDATE draftmill.{table} SET {column} = {value} WHERE {one} RETURNING ctid::text"
     )[0]
     errors = verify.Errors()
-    verify.check_trail(stack, verify.Trail(stack), errors)
-    stack.sql(
-        f"UPDATE draftmill.{table} SET {column} = %s WHERE ctid = %s AND job_no = {job_no}",
-        [before, key],
-    )
+    try:
+        verify.check_trail(stack, verify.Trail(stack), errors)
+    finally:
+        stack.sql(
+            f"UPDATE draftmill.{table} SET {column} = %s WHERE ctid = %s AND job_no = {job_no}",
+            [before, key],
+        )
     assert any(str(job_no) in str(error) for error in errors)
