@@ -14,6 +14,7 @@ from ui import WebUI
 
 NOTE = "It is in the <b>contract</b>.\x1b[2J"
 FLAGGED = ("changed", "cleared", "overruled", "upheld", "undecided")
+N_BINS = 8  # as in overruled_rollups()
 
 
 class Critic(Month):
@@ -196,9 +197,9 @@ def test_an_upgrade_counts_the_jobs_that_are_already_in_the_rollups(stack, criti
     assert ([critic.figures() for critic in critics], critics[1].overruling()) == before
 
 
-def test_a_top_issue_has_the_latest_note_that_is_not_erased(stack, critics, olga):
+def test_a_top_issue_has_the_latest_note_or_a_spare_if_that_is_erased(stack, critics, olga):
     good, noisy, _ = critics
-    latest, earlier, *_ = noisy.of("overruled")
+    latest, *earlier = noisy.of("overruled")
     assert noisy.overruling() == (4, f"{latest}: {NOTE}")
     golden(lines_with(noisy.report(), "Overruled", " fact ", "Latest note"))
     for page in map(olga.get, ("/batch?name=noisy", "/dashboard")):
@@ -207,8 +208,12 @@ def test_a_top_issue_has_the_latest_note_that_is_not_erased(stack, critics, olga
     assert good.overruling() == (0, None)
 
     sum_all(stack)
-    stack.sql("SELECT draftmill.erase_jobs(%s)", [noisy.numbers()[latest]])
-    assert noisy.overruling() == (4, f"{earlier}: {NOTE}")
+    numbers = noisy.numbers()
+    stack.sql("SELECT draftmill.erase_jobs(%s)", [numbers[latest]])
+    # A bin remembers only its latest note. Which jobs share one depends on their order of arrival.
+    bins = {id: number % N_BINS for id, number in numbers.items()}
+    spares = (f"{id}: {NOTE}" for id in earlier if bins[id] != bins[latest])
+    assert noisy.overruling() == (4, next(spares, None))
     noisy.assert_ledger(olga)
 
 
