@@ -657,6 +657,12 @@ class Stack:
                 lines += [f"worker {worker.pid}:", *(f"  {line}" for line in worker.last_lines())]
         return "\n".join(lines)
 
+    def has_lock(self, condition):
+        """Whether a session of this database has a row in pg_locks that meets the condition. The
+        view also shows other tests' databases, whose tables have the same OIDs."""
+        own = "SELECT pid FROM pg_stat_activity WHERE datname = current_database()"
+        return bool(self.sql(f"SELECT FROM pg_locks WHERE pid IN ({own}) AND ({condition})"))
+
     def freeze(self, worker):
         """Stops the only worker between two transactions, so that commands do not wait for its
         locks. Only another worker could end its sessions. `worker.sigcont()` continues it."""

@@ -128,11 +128,7 @@ def test_an_open_transaction_delays_migrate_but_not_the_worker(stack):
     ) as person:
         person.cursor().execute("BEGIN; SELECT FROM draftmill.v_job LIMIT 1")
         migrate = start_edited_migrate(stack)
-        wait_until(
-            lambda: stack.sql(
-                "SELECT FROM pg_locks WHERE relation = 'draftmill.v_job'::regclass AND NOT granted"
-            )
-        )
+        wait_until(lambda: stack.has_lock("relation = 'draftmill.v_job'::regclass AND NOT granted"))
         wait_for_more_jobs(stack)
         assert migrate.alive and not edits_are_applied(stack)
         person.cursor().execute("COMMIT")

@@ -198,13 +198,8 @@ def test_a_killed_judge_repeats_only_the_lost_requests(stack, unjudged, server):
     finally:
         first.kill()
         held.set()
-    wait_until(
-        lambda: not stack.sql(
-            "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' "
-            "AND objid = 'draftmill.judgment'::regclass"
-        ),
-        what="its lock to go",
-    )
+    its_lock = "locktype = 'advisory' AND objid = 'draftmill.judgment'::regclass"
+    wait_until(lambda: not stack.has_lock(its_lock), what="its lock to go")
     summary = judge(stack, "kill", "--json")
     assert results(summary["loop"]) == (N, 0, 0) and len(server.asked) == 2 * N + 4
     assert round(summary["cost_usd"] * 1e6) > len(server.asked) * MICRO_USD_A_CALL

@@ -286,10 +286,7 @@ def test_a_command_ends_when_the_ui_is_killed(stack, worker):
         holder.cursor().execute("BEGIN; LOCK draftmill.submission IN EXCLUSIVE MODE")
         clicks.submit(own.person("olga").post, "/new-batch/start", page, budget="7")
         wait_until(
-            lambda: stack.sql(
-                "SELECT FROM pg_locks WHERE NOT granted AND "
-                "relation = 'draftmill.submission'::regclass"
-            )
+            lambda: stack.has_lock("relation = 'draftmill.submission'::regclass AND NOT granted")
         )
         (command,) = "".join(
             open(path).read() for path in glob.glob(f"/proc/{own.process.pid}/task/*/children")

@@ -225,7 +225,7 @@ def test_an_edit_that_loses_the_race_with_a_release_saves_nothing(stack, olga):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             late = pool.submit(save, olga, pages["f2"], texts["f2"] + " Too late.")
             try:
-                wait_until(lambda: stack.sql("SELECT FROM pg_locks WHERE NOT granted"))
+                wait_until(lambda: stack.has_lock("NOT granted"))
             finally:
                 releasing.cursor().execute("COMMIT")
     page = late.result()
