@@ -61,7 +61,8 @@ def test_a_project_from_init(tmp_path):
     assert_close(float(re.search(r"\$(\S+)", summary)[1]), sum(r["cost_usd"] for r in results))
 
 
-def test_a_batch_on_the_simulator(stack):
+def test_a_batch_on_the_simulator(own_stack):
+    stack = own_stack  # What other tests have spent would count against the daily cap.
     jobs = [job(f"a{i}", "tone" if i % 4 == 0 else "clean") for i in range(20)]
 
     def forecast(*words, jobs=jobs):

@@ -182,7 +182,7 @@ def test_an_address_that_cannot_be_erased_is_a_failure(stack):
     ]
     connection = stack.connect()
     connection.cursor().execute("SELECT draftmill.erase('bo@example.org')")
-    assert "decision.reviewer, job.id" in connection.notices[0]
+    assert "decision.reviewer, job.id" in connection.notices[-1]  # after any progress
     connection.close()
 
 

@@ -99,7 +99,7 @@ def test_a_preview_lists_its_rows_and_writes_again_to_the_chosen_ones(stack, olg
     assert "sent" not in m.submit("2", rows[:3], "--again-id ann")
     written = stack.sql(
         "SELECT id, count(*) FROM draftmill.email JOIN draftmill.job USING (job_no) "
-        "GROUP BY 1 ORDER BY 1"
+        "WHERE job.profile = 'chosen' GROUP BY 1 ORDER BY 1"
     )
     assert written == [("ann", 3), ("bob", 1), ("cy", 2)]
 

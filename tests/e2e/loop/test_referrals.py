@@ -9,6 +9,7 @@ from fixes import DIED, FORBID, PHRASE, REWORDED, Month, letter
 from golden import golden, lines_with
 from invoices import decide, mailing_stack
 from jobs import drain, ends, job, send
+from stack import own_config
 from ui import WebUI
 
 HOSTILE = f"{DIED} <script>alert(1)</script>"
@@ -42,7 +43,9 @@ def published(stack, topic, id):
     return list({one["event_id"]: one for one in found if one["job"]["id"] == id}.values())
 
 
-def test_the_job_goes_to_review_with_its_draft_and_the_reason(stack):
+def test_the_job_goes_to_review_with_its_draft_and_the_reason(own_stack):
+    stack = own_stack  # verify.everything() allows neither erased jobs nor the calls of `try`.
+    stack.config = own_config(stack.folder)
     long = DIED + " あ" * 150
     rows = letter("a1", "forbidden", note=DIED), letter("a2"), letter("a3", note=long)
     m = month(stack, "a", *rows, hold=False, events="drafts")

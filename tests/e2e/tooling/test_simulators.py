@@ -349,6 +349,11 @@ def test_the_proxy_forwards_and_counts(database):
 )
 @pytest.mark.parametrize("strike", ["kill", "cut"])
 def test_the_proxy_strikes_at_each_edge(database, strike, edge, is_stored, is_heard):
+    def sessions():
+        query = "SELECT pid FROM pg_stat_activity WHERE application_name = 'draftmill-trail'"
+        return set(database.sql(query))
+
+    others = sessions()  # The proxy may still hold those of other tests.
     writer, name = Writer(database), f"{strike} {edge}"
     writer.insert("first, before it is armed")
     assert writer.hear() == "1"
@@ -362,11 +367,7 @@ def test_the_proxy_strikes_at_each_edge(database, strike, edge, is_stored, is_he
         writer.end()
     else:
         assert writer.wait() == -9
-    wait_until(
-        lambda: not database.sql(
-            "SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-trail'"
-        )
-    )
+    wait_until(lambda: sessions() <= others)
     assert stored(database, name) == is_stored
 
 

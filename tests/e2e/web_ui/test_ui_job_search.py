@@ -207,9 +207,10 @@ def test_each_column_of_an_id_finds_its_jobs(stack, olga, numbers):
         "strpos(id, ':') > 0 AND id_parts(id)",
     ],
 )
-def test_the_search_can_use_its_indexes(stack, condition):
-    """A migration and a function each have a copy of the expression."""
-    plan = stack.sql(
+def test_the_search_can_use_its_indexes(own_stack, condition):
+    """A migration and a function each have a copy of the expression. The table must not have been
+    analyzed, because any index will do for one that is known to be tiny."""
+    plan = own_stack.sql(
         "SET search_path = draftmill; SET enable_seqscan = off;"
         f" EXPLAIN SELECT FROM job WHERE {condition} @> '{{TOM}}'"
     )
