@@ -264,12 +264,11 @@ def test_an_invalid_export_writes_nothing(stack, words, status):
 def test_a_long_export_shows_its_progress_apart_from_its_rows(own_stack):
     own_stack.config = own_config(own_stack.folder)
     Emails(own_stack, "long").write(*(reminder(f"long-{i}") for i in range(1000)))
-    waited = "SELECT FROM pg_locks WHERE database = %s AND waitstart < now() - interval '2 seconds'"
-    database = own_stack.sql("SELECT oid FROM pg_database WHERE datname = current_database()")[0]
+    waited = "waitstart < now() - interval '2 seconds'"
     with ThreadPoolExecutor() as pool, contextlib.closing(own_stack.connect()) as blocker:
         blocker.cursor().execute("BEGIN; LOCK draftmill.output")
         done = pool.submit(own_stack.draftmill, "export", "--json")
-        wait_until(lambda: own_stack.sql(waited, database))  # A shorter run would log nothing.
+        wait_until(lambda: own_stack.has_lock(waited))  # A shorter run would log nothing.
     assert done.result().stderr.splitlines()[-2:] == ["1000 of 1000 outputs read", "1000 outputs."]
     assert len([json.loads(line) for line in done.result().stdout.splitlines()]) == 1000
 
