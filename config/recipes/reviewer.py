@@ -191,6 +191,43 @@ def show_data(review):
         say(f"  {name}: {text}".replace("\n", "\n    "))
 
 
+def of_best_draft(review, member):
+    return [one for one in review.get(member, []) if one["draft_no"] == review.get("best_draft_no")]
+
+
+def standing_critiques(review):
+    """The critic's last full reading of the best draft, and any rulings that followed it."""
+    standing = []
+    for critique in of_best_draft(review, "critiques"):
+        if critique["valid"]:
+            standing = [*standing, critique] if critique.get("rulings_only") else [critique]
+    return standing
+
+
+def show_issues(review):
+    for draft in of_best_draft(review, "drafts"):
+        for check in draft["checks"]:
+            if "detail" in check:
+                say(f"* {check['name']}: {check['detail']}")
+
+    objections = review.get("open_objections", [])
+    rulings = {(one["text"], one.get("ruling_reason")) for one in objections}  # shown below
+    for critique in of_best_draft(review, "tools") + standing_critiques(review):
+        for issue in critique["issues"]:
+            if not issue.get("cleared") and (issue["snippet"], issue["suggestion"]) not in rulings:
+                say(f"* {issue['snippet']}: {issue['suggestion']}")
+        if critique.get("list_full"):
+            say("The critic's list was full, so the draft may have more issues.")
+
+    for objection in objections:
+        say(f"* {objection['text']}: open {objection['kind']}")
+        say(f"    Refiner: {objection['reason']}")
+        if "ruling" in objection:
+            say(f"    Critic's ruling ({objection['ruling']}): {objection['ruling_reason']}")
+        else:
+            say("    The critic has not ruled on it.")
+
+
 def show(review):
     say(f"\n== {review['job']['id']}: {review['reason']}")
     if review.get("stakes") == "high" and "stakes_source" in review:
@@ -202,14 +239,7 @@ def show(review):
         say(f"Rejected response ({rejected['role']}): {rejected.get('reason', rejected['code'])}")
     say(review.get("referral", ""))
     say(review.get("preview", "There is no preview. Try `draftmill show --full`.") + "\n")
-    for part in review["drafts"] + review["critiques"]:
-        if part["draft_no"] != review.get("best_draft_no"):
-            continue
-        for check in part.get("checks", []):
-            if "detail" in check:
-                say(f"* {check['name']}: {check['detail']}")
-        for issue in part.get("issues", []):
-            say(f"* {issue['snippet']}: {issue['suggestion']}")
+    show_issues(review)
 
 
 def ask():

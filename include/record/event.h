@@ -50,6 +50,9 @@ struct ending {
 	bool is_erased;		     /* or about to be, so its events omit their content */
 
 	struct call_error last_error; /* of the last call, unless that succeeded */
+	/* What was open in the text of the previous round or revision, as JSON from
+	 * issues_to_inherit() in sql/routines/core/earlier_texts.sql. May be absent. */
+	struct str inherited_issues;
 };
 
 /* Writes a time in RFC 3339, in UTC. */

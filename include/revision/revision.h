@@ -18,6 +18,7 @@ struct current_text {
 	struct job job;		       /* its first round */
 	struct answer text;	       /* absent if it has none */
 	bool is_standard;	       /* no model has had a part in the text */
+	struct str issues;	       /* only at intake: issues_to_inherit() in SQL */
 	/* All that a next revision could keep. Its `review_reason` is the reason why the text is in
 	 * review, if it is. Its cause and its plan are not set. */
 	struct kept standing;

@@ -296,7 +296,7 @@ escalation as (
 	where job_no = $1::bigint and outcome = 'escalated'
 ),
 open_issues as (
-	select shown, rank
+	select rank, shown || jsonb_build_object('is_inherited', from_no <> job_no) as shown
 	from escalation
 	cross join lateral draftmill.standing_issues(job_no)
 	where not is_cleared

@@ -78,8 +78,8 @@ enum { ROUTINES_VERSION = 6 };
 	X(routines/core, provider_batches) \
 	X(routines/core, objections) \
 	X(routines/core, calls) \
-	X(routines/core, job_views) \
 	X(routines/core, earlier_texts) \
+	X(routines/core, job_views) \
 	X(routines/email, emails) \
 	X(routines/email, sending) \
 	X(routines/email, test_copies) \

@@ -59,6 +59,7 @@ struct orphan_job {
 	const struct job_row *job;
 	struct str profile_json;
 	int64_t profile_stored_ms;   /* Unix time */
+	struct str inherited_issues; /* as in struct ending */
 	const struct step_row *step; /* by number; `models` has the body of their model set */
 	int n_step;
 	const struct request_row *request; /* by number */

@@ -368,6 +368,7 @@ end $$;
 -- At intake, finds the new revisions among @jobs that must inherit a text or a rejection from an
 -- earlier revision. The `verdict` tells the worker what to do before it can store the job:
 --   keeps              Rebuild the job from the text in `kept`, or from scratch if that is null.
+--                      It comes with its open `issues`, from issues_to_inherit().
 --   follows_rejection  Mark the job for review, because of the earlier rejection in `kept`.
 --   later              Try again, because the earlier job is locked.
 create or replace function texts_to_keep(jobs new_job[], are_rows boolean[], versions bytea[])
@@ -409,7 +410,8 @@ begin
 		end if;
 	end loop;
 	if keeping <> '{}' then
-		return query select k.job_no, 'keeps', t.text
+		return query select k.job_no, 'keeps', to_json(t.text::jsonb
+			|| jsonb_build_object('issues', issues_to_inherit(from_no)::text))
 		from unnest(keeping, sources) as k (job_no, from_no)
 		left join current_texts(sources, versions) t on t.number = from_no;
 	end if;

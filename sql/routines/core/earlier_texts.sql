@@ -75,6 +75,28 @@ begin
 		where actor = (select sent_by from v_kept where job_no = first_no));
 end $$;
 
+-- Returns the earlier round or revision whose final draft job @number started from. Returns null if
+-- the job started from nothing, or from a person's edit.
+create or replace function text_predecessor(number bigint) returns bigint
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	earlier_no constant bigint := coalesce(
+		(select parent_no from job where job_no = number),
+		(select from_no from v_kept
+			where job_no = number and plan <> 'write' and cause <> 'edit'));
+begin
+	if (select (decided).verdict = 'edit' from final_text(earlier_no)) then
+		return null;
+	end if;
+	return earlier_no;
+end $$;
+
+-- The tool whose findings a step of job @number has, or null if a model answered.
+create or replace function tool_of(number bigint, step_number int) returns text
+language sql stable set search_path = draftmill, pg_temp
+return (select substring(requested_model from '^tool:(.*)') from step
+	where job_no = number and step_no = step_number and role = 'tool');
+
 -- Finds the critiques that apply to the final draft of job @number: the latest by the critic, and
 -- the latest by each checking tool. A reused text may have been critiqued in an earlier round or
 -- revision, so those jobs are searched too.
@@ -104,9 +126,8 @@ begin
 			return next;
 		end if;
 		for reader, critique_step_no in
-			select case when role = 'tool' then requested_model else '' end, c.step_no
-			from critique c join step using (job_no, step_no)
-				join draft d using (job_no, draft_no)
+			select coalesce(tool_of(job_no, c.step_no), ''), c.step_no
+			from critique c join draft d using (job_no, draft_no)
 			where job_no = critique_no and valid and d.body = wanted
 			order by c.step_no desc
 		loop
@@ -114,17 +135,11 @@ begin
 			seen := seen || reader;
 			return next;
 		end loop;
+		exit when '' = any(seen) or exists (select from draft
+			where job_no = critique_no and draft_no = 0 and body <> wanted);
 		age := age + 1;
-		number := (select parent_no from job where job_no = critique_no);
-		if number is null then
-			exit when '' = any(seen) or exists (select from draft
-				where job_no = critique_no and draft_no = 0 and body <> wanted);
-			number := (select from_no from v_kept
-				where job_no = critique_no and plan <> 'write' and cause <> 'edit');
-			exit when (select (decided).verdict = 'edit' from final_text(number));
-			wanted := (select body from final_text(number));
-		end if;
-		critique_no := number;
+		critique_no := text_predecessor(critique_no);
+		wanted := (select body from final_text(critique_no));
 	end loop;
 end $$;
 
@@ -140,6 +155,13 @@ language sql immutable as $$
 		where at < octet_length(body)
 		order by abs(at - old_at) limit 1), '{"at": -1, "length": 0}')
 $$;
+
+-- Returns the issue @shown with its position in @body, which has changed if @is_moved.
+create or replace function placed_issue(shown jsonb, body text, is_moved boolean) returns jsonb
+language sql immutable
+return case when is_moved and (shown ->> 'length')::int > 0
+	then shown || moved_span(body, shown ->> 'snippet', (shown ->> 'at')::int)
+	else shown end;
 
 -- Returns the refiner's objections in job @number, for display next to the text @body.
 --   @is_moved   The text changed after the objections, so their passages must be located again.
@@ -170,7 +192,8 @@ return (select (body::json ->> 'severity_threshold')::int from profile
 	where profile_sha = (select profile_sha from job where job_no = number));
 
 -- Lists the open issues in the final draft of job @number, most severe first. `shown` is the issue
--- as JSON (see issues_of()), and `from_no` is the job in which it was raised.
+-- as JSON (see issues_of()), and `from_no` is the job in which it was raised. A tool's finding also
+-- names its `tool`.
 --
 -- The refiner's objections to the critiques are included. If a serious issue concerns the same
 -- passage, the objection is nested in that issue. Any other objection gets its own row.
@@ -199,10 +222,8 @@ begin
 	issues as materialized (
 		select critique_no, severity,
 			row_number() over (order by age, step_no, n) as issue_no,
-			shown || case when is_moved and (shown ->> 'length')::int > 0
-				then moved_span(final_body, shown ->> 'snippet',
-					(shown ->> 'at')::int)
-				else '{}' end as shown
+			placed_issue(shown, final_body, is_moved) || jsonb_strip_nulls(
+				jsonb_build_object('tool', tool_of(critique_no, step_no))) as shown
 		from critiques join raised using (critique_no)
 		where standing_step_no = critique_step_no
 			and shown -> 'is_cleared' = 'false'
@@ -253,6 +274,78 @@ begin
 		is_cleared, shown
 	from listed;
 end $$;
+
+-- ---- what a job inherits, for its `opened` event ----
+
+-- Converts an issue from standing_issues() to the form of config/schema/review-opened.schema.json.
+create or replace function event_issue(shown jsonb) returns jsonb language sql stable
+return jsonb_build_object(
+	'category', shown -> 'category',
+	'severity', shown -> 'severity',
+	'snippet', shown -> 'snippet',
+	'suggestion', shown -> 'suggestion',
+	'source', shown -> 'source',
+	'invalid_citation', shown -> 'invalid_citation',
+	'anchored', (shown ->> 'at')::int >= 0 or shown @> '{"is_ambiguous": true}',
+	'objections', shown -> 'objections');
+
+-- Returns what is still open in the text of job @number, for a later job that starts from this
+-- text. A worker writes a job's events before it stores the outcome, so it needs this in advance.
+-- The result is JSON for src/record/event/inherited.c, or null if nothing is open:
+--   body        the text that the positions of the objections refer to
+--   critiques   those of standing_critiques(), each with its open issues
+--   objections  the open ones
+create or replace function issues_to_inherit(number bigint) returns jsonb
+language plpgsql stable strict set search_path = draftmill, pg_temp as $$
+begin
+	-- Most texts of a large rerun have never had an issue, which is much cheaper to find out.
+	perform from jobs_of_id((select first_key from job_key where job_no = number)) k
+	where exists (select from issue where job_no = k.job_no offset 0)
+		or (select open_objections from outcome where job_no = k.job_no) is not null;
+	if not found or (select (decided).verdict = 'edit' from final_text(number)) then
+		return null;
+	end if;
+	return (
+		with issues as materialized (
+			select * from standing_issues(number) where not is_cleared
+		),
+		critiques as (
+			select age, step_no, jsonb_build_object(
+				'from_job_no', critique_no::text,
+				'tool', tool,
+				'valid', valid,
+				'verdict', verdict,
+				'score', score,
+				'reasons', reasons,
+				'list_full', case when tool is null
+					then nullif(is_list_full or n_cut > 0, false) end,
+				'issues', array(
+					select event_issue(shown) from issues
+					where shown ->> 'tool' is not distinct from tool
+						and shown ->> 'suggestion' is not null
+					order by rank)) as critique
+			from standing_critiques(number)
+			cross join tool_of(critique_no, critique_step_no) as tool
+			cross join lateral (
+				select * from critique
+				where job_no = critique_no and step_no = critique_step_no offset 0
+			) stored
+		)
+		select jsonb_strip_nulls(jsonb_build_object(
+			'body', (select body from final_text(number)),
+			'critiques', array(
+				select critique from critiques order by age desc, step_no),
+			'objections', array(
+				select placed || jsonb_build_object('from_job_no', from_no::text)
+				from issues, jsonb_array_elements(shown -> 'objections') as placed
+				order by from_no, placed -> 'objection')))
+		where exists (select from issues));
+end $$;
+
+-- What the stored job @number inherits; see issues_to_inherit().
+create or replace function inherited_issues(number bigint) returns jsonb
+language sql stable security definer set search_path = draftmill, pg_temp
+return issues_to_inherit(text_predecessor(number));
 
 -- ---- what the loop changed ----
 
@@ -321,10 +414,7 @@ begin
 			later := earlier;
 		end loop;
 		exit when later.origin not in ('kept', 'supplied');
-		from_no := coalesce(parent, (select k.from_no from v_kept k
-			where job_no = loop_changes.from_no
-				and plan <> 'write' and cause <> 'edit'));
-		exit when (select (decided).verdict = 'edit' from final_text(from_no));
+		from_no := text_predecessor(from_no);
 	end loop;
 end $$;
 
@@ -422,5 +512,6 @@ end $$;
 
 grant execute on routine nearest_text, compared_job, last_edit, sent_by_login, standing_critiques
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine inherited_issues to draftmill_worker;
 grant execute on routine standing_issues, loop_changes, earlier_overrulings
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -226,6 +226,27 @@ returns table (job_no bigint, draft_no smallint, source text, name text, generic
 					where job_no = i.job_no and step_no = disputed.step_no)))
 $$;
 
+-- The members of an issue that v_trail shows.
+create or replace function trail_issue(shown jsonb) returns jsonb language sql stable
+return (select jsonb_object_agg(key, value) from jsonb_each(shown)
+	where key in ('category', 'severity', 'snippet', 'suggestion', 'tool')
+		or key in ('objections', 'is_cleared') and shown -> 'objections' <> '[]');
+
+-- The open issues with which job @number went to review, as its review page lists them.
+create or replace function escalated_issues(number bigint)
+returns table (is_inherited boolean, rank bigint, issue jsonb)
+language sql stable security definer rows 2 set search_path = draftmill, pg_temp as $$
+	select from_no <> number, rank, trail_issue(shown || jsonb_build_object(
+		'is_cleared', false,
+		'objections', array(
+			select placed || jsonb_build_object('draft_no', draft_no)
+			from jsonb_array_elements(shown -> 'objections') as placed)))
+	from (select job_no, draft_no from outcome
+		where job_no = number and outcome = 'escalated' offset 0) escalation
+	cross join standing_issues(job_no)
+	where not is_cleared
+$$;
+
 -- Returns the drafts of a job, each with the critic's last valid critique, for v_trail. A job
 -- without a draft gets one row. Keep this a function. As a plain join, it would scan whole tables,
 -- because the planner greatly overestimates how many jobs match `where id = ...`.
@@ -243,10 +264,7 @@ language sql stable security definer rows 2 set search_path = draftmill, pg_temp
 	left join outcome o on o.job_no = number
 	left join lateral (
 		select score, verdict, to_jsonb(array(
-			select (select jsonb_object_agg(key, value) from jsonb_each(shown)
-				where key in ('category', 'severity', 'snippet', 'suggestion')
-					or key in ('objections', 'is_cleared')
-						and shown -> 'objections' <> '[]')
+			select trail_issue(shown)
 			from raised where standing_step_no = critique.step_no
 			order by severity desc, raised.step_no, n)) as issues
 		from critique
@@ -257,11 +275,23 @@ $$;
 
 create or replace view v_trail as
 select j.job_no, j.source, j.id, j.revision, j.batch, d.draft_no + 1 as draft, d.draft_no, d.origin,
-	d.body as text, d.failed_checks, d.score, d.verdict, d.issues, d.is_final, d.stop_reason,
+	d.body as text, d.failed_checks, d.score, d.verdict,
+	coalesce(d.issues, (select jsonb_agg(issue order by rank) from escalated_issues(j.job_no)
+		where d.is_final and is_inherited and issue -> 'tool' is null
+			and issue -> 'severity' <> 'null')) as issues,
+	d.is_final, d.stop_reason,
 	(select jsonb_agg(shown order by objection) from objections_of(j.job_no) o
 		where o.draft_no = d.draft_no and kind = 'question') as questions,
-	(select jsonb_agg(shown || open_place order by objection) from objections_of(j.job_no)
-		where d.is_final and open_place is not null) as open_objections
+	(select jsonb_agg(placed order by placed -> 'objection') from (
+			select shown || open_place from objections_of(j.job_no)
+			where open_place is not null
+			union all
+			select jsonb_array_elements(issue -> 'objections')
+			from escalated_issues(j.job_no) where is_inherited
+		) objections (placed)
+		where d.is_final) as open_objections,
+	(select jsonb_agg(issue order by rank) from escalated_issues(j.job_no)
+		where d.is_final) as open_issues
 from job j, drafts_of(j.job_no) d;
 
 comment on view v_trail is 'One row for each draft of a job. Select by id, job_no or batch. '
@@ -288,7 +318,8 @@ comment on column v_trail.verdict is 'pass or fail, from this job''s last valid 
 comment on column v_trail.issues is 'The critic''s issues, most severe first, each with '
 	'category, severity, snippet and suggestion. Erasure leaves only the severity. '
 	'One that was disputed, or comes with a ruling, also has objections and is_cleared. '
-	'Null without a verdict. The findings of tools are only in the table issue.';
+	'Null without a verdict, unless the draft went to review with the open issues of an '
+	'earlier round or revision. For the findings of tools, see open_issues.';
 comment on column v_trail.is_final is
 	'Whether the job ended with this draft, which passed or else was the best one.';
 comment on column v_trail.stop_reason is 'Why the job ended. Null while it is running.';
@@ -296,7 +327,10 @@ comment on column v_trail.questions is 'The passages of the draft that the refin
 	'or null. Like any objection, each has kind, text, reason, quotes, ruling and '
 	'ruling_reason. The ruling is cleared, wrong, outweighed by a new issue, or null.';
 comment on column v_trail.open_objections is 'The disputed and questioned passages of the final '
-	'draft that no ruling has cleared, whichever draft they were raised on, or null.';
+	'draft that no ruling has cleared, whichever draft they were raised on, or null. '
+	'In an escalated job, that may be a draft of an earlier round or revision.';
+comment on column v_trail.open_issues is 'For the final draft of an escalated job, all that its '
+	'review page lists as open, or null: issues, objections, and findings with their tool.';
 
 -- ---- privileges ----
 
@@ -307,5 +341,5 @@ grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_figure, v_job, v_job_label, v_trail
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine drafts_of, lacks_fixed_subject
+grant execute on routine drafts_of, escalated_issues, lacks_fixed_subject
 	to draftmill_worker, draftmill_operator, draftmill_reader;

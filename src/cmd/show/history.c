@@ -119,14 +119,11 @@ static void put_issue(struct terminal *term, const struct json *issue)
 	terminal_fill(term, issue, "[      -> {suggestion}\n]");
 }
 
-void show_open_objections(const struct page *p)
+static void put_open_objections(const struct page *p, const struct json *issues)
 {
-	const struct json *issues = json_get(p->record, "open_issues");
 	const struct json *draft = show_draft_of(p, json_get(p->record, "outcome"), "draft_no");
 	int n = 0;
 
-	if (!str_is(member_str(json_get(p->record, "status"), "state"), "needs_review"))
-		return;
 	for (size_t i = 0; i < json_size(issues); i++) {
 		const struct json *issue = json_item(issues, i);
 
@@ -138,6 +135,32 @@ void show_open_objections(const struct page *p)
 			      "  \"{snippet}\"\n[      Issue ({category}): {suggestion}\n]");
 		put_objections(p->term, draft, issue);
 	}
+}
+
+/* The job's own issues are in its history. */
+static void put_inherited_issues(struct terminal *term, const struct json *issues)
+{
+	int n = 0;
+
+	for (size_t i = 0; i < json_size(issues); i++) {
+		const struct json *issue = json_item(issues, i);
+
+		if (!member_bool(issue, "is_inherited") || json_size(json_get(issue, "objections")))
+			continue;
+		if (n++ == 0)
+			terminal_fill(term, NULL, "\n*OPEN ISSUES FROM EARLIER CRITIQUES*\n");
+		put_issue(term, issue);
+	}
+}
+
+void show_open_issues(const struct page *p)
+{
+	const struct json *issues = json_get(p->record, "open_issues");
+
+	if (!str_is(member_str(json_get(p->record, "status"), "state"), "needs_review"))
+		return;
+	put_open_objections(p, issues);
+	put_inherited_issues(p->term, issues);
 }
 
 /* The reason for a ruling is beside its dispute or question, so it is not repeated here. */

@@ -67,7 +67,7 @@ static void put_record(const struct page *p)
 	case JOB_RECORD_JOB:
 		show_status(p);
 		show_output(p);
-		show_open_objections(p);
+		show_open_issues(p);
 		show_figures(p);
 		show_history(p);
 		show_job(p);

@@ -26,7 +26,7 @@ void show_status(const struct page *);
 /* Prints the output, or else the draft that is closest to becoming one. */
 void show_output(const struct page *);
 /* Prints the open disputes and questions of a draft that waits for its review. */
-void show_open_objections(const struct page *);
+void show_open_issues(const struct page *);
 void show_figures(const struct page *);
 void show_history(const struct page *);
 void show_job(const struct page *);

@@ -154,6 +154,7 @@ static struct orphan_job *read_job(struct coordinator *f, const struct op *op)
 		.job = read_rows(a, op, JOB, &job_table, sizeof(struct job_row)),
 		.profile_json = arena_str(a, pg_text(op->rows[JOB], 0, job_table.n_column)),
 		.profile_stored_ms = pg_int(op->rows[JOB], 0, job_table.n_column + 1),
+		.inherited_issues = arena_str(a, pg_text(op->rows[JOB], 0, job_table.n_column + 2)),
 		.step = read_steps(a, op),
 		.n_step = pg_n(answer(op, JOB_STEPS)),
 		.request =
@@ -232,7 +233,9 @@ static const char job_sql[] =
 	"select @,"
 	"       (select p.body from draftmill.profile p where p.profile_sha = j.profile_sha),"
 	"       (select (extract(epoch from p.at) * 1000)::bigint from draftmill.profile p"
-	"        where p.profile_sha = j.profile_sha)"
+	"        where p.profile_sha = j.profile_sha),"
+	"       case when j.kept is not null or j.round > 0"
+	"            then draftmill.inherited_issues(j.job_no)::text end"
 	" from draftmill.job j where j.job_no = $2 and " IS_OURS;
 static const char steps_sql[] =
 	"select @, coalesce(models, (select body from draftmill.model_set where sha = model_set))"

@@ -51,6 +51,20 @@ void event_put_delivery(struct json_out *, bool is_emailed, struct str source, s
 /* Returns the outcome's draft, or NULL if it has none. */
 const struct draft *ending_draft(const struct ending *);
 
+/* What the draft under review inherits from an earlier round or revision. */
+struct inherited {
+	const struct history *history;
+	const struct draft *draft;
+	struct json *json; /* the caller frees it; NULL: the draft inherits nothing */
+	int n_tool_result, n_objection;
+};
+
+struct inherited inherited_read(const struct ending *);
+
+/* Each of these adds items to an open array. @reader is ROLE_CRITIC or ROLE_TOOL. */
+void inherited_put_critiques(struct json_out *, const struct inherited *, enum role reader);
+void inherited_put_objections(struct json_out *, const struct inherited *);
+
 /* Writes the members of `opened` that `outcome` lacks: what a reviewer needs to decide. */
 void event_put_review(struct json_out *, const struct ending *, bool with_content);
 

@@ -132,16 +132,18 @@ static void put_objection(struct json_out *o, const struct history *history,
 }
 
 static void put_objections(struct json_out *o, const struct history *history,
-			   const struct draft *best)
+			   const struct inherited *inherited, const struct draft *best)
 {
 	const struct passage_list open = passages_open(history, best->no);
 
 	json_open(o, "objections", '[');
+	inherited_put_objections(o, inherited);
 	for (int i = 0; i < history->n_objection; i++)
 		put_objection(o, history, &history->objection[i],
 			      (int)history->objection[i].draft_no);
 	json_close(o, ']');
 	json_open(o, "open_objections", '[');
+	inherited_put_objections(o, inherited);
 	for (int i = 0; i < open.n; i++)
 		put_objection(o, history, open.item[i].objection, best->no);
 	json_close(o, ']');
@@ -197,10 +199,15 @@ static void put_critique(struct json_out *o, const struct history *history,
 	json_close(o, '}');
 }
 
-static void put_critiques(struct json_out *o, const struct history *history, const char *key,
-			  const struct critique *c, int n, bool with_content)
+static void put_critiques(struct json_out *o, const struct history *history,
+			  const struct inherited *inherited, enum role reader, bool with_content)
 {
-	json_open(o, key, '[');
+	const bool is_tool = reader == ROLE_TOOL;
+	const struct critique *c = is_tool ? history->tool_result : history->critique;
+	const int n = is_tool ? history->n_tool_result : history->n_critique;
+
+	json_open(o, is_tool ? "tools" : "critiques", '[');
+	inherited_put_critiques(o, inherited, reader);
 	for (int i = 0; i < n; i++)
 		put_critique(o, history, &c[i], with_content);
 	json_close(o, ']');
@@ -276,6 +283,8 @@ void event_put_review(struct json_out *o, const struct ending *ending, bool with
 	const struct job *job = history->job;
 	const struct draft *best = ending_draft(ending);
 	const struct str rule = ending->outcome->stakes_rule;
+	const struct inherited inherited =
+		with_content ? inherited_read(ending) : (struct inherited){0};
 	uint8_t sha[SHA_BYTES];
 
 	json_put_str(o, "language", job->spec.locale.p ? job->spec.locale : STR_OF("en"));
@@ -291,18 +300,17 @@ void event_put_review(struct json_out *o, const struct ending *ending, bool with
 	put_drafts(o, history, with_content);
 	if (history->profile->candidates > 1)
 		put_comparisons(o, history, with_content);
-	put_critiques(o, history, "critiques", history->critique, history->n_critique,
-		      with_content);
+	put_critiques(o, history, &inherited, ROLE_CRITIC, with_content);
 	if (history->n_rejected)
 		json_put_strs(o, "rejected_refinements", history->rejected, history->n_rejected);
 	if (history->rejection.code.p)
 		put_rejected_response(o, history, with_content);
-	if (history->n_tool_result)
-		put_critiques(o, history, "tools", history->tool_result, history->n_tool_result,
-			      with_content);
+	if (history->n_tool_result + inherited.n_tool_result > 0)
+		put_critiques(o, history, &inherited, ROLE_TOOL, with_content);
 
-	if (with_content && best && history->n_objection > 0)
-		put_objections(o, history, best);
+	if (with_content && best && history->n_objection + inherited.n_objection > 0)
+		put_objections(o, history, &inherited, best);
+	json_free(inherited.json);
 	if (with_content && best && best->from >= 0)
 		put_diff(o, history, best);
 	if (with_content && best)

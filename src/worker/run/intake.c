@@ -502,6 +502,7 @@ static enum run_state keep_text(struct run *r, struct str json)
 	*before = current_text_read(r->arena, r->runs->config.profiles, json);
 	run_end_processing(r);
 	r->before = json.p ? before : NULL;
+	r->inherited_issues = before->issues;
 	return RUN_REREADING;
 }
 

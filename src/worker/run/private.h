@@ -155,6 +155,7 @@ struct run {
 	struct request_rows *request_rows; /* that record the body; owned; NULL: it needs none */
 
 	struct call_error last_error; /* for the final events, so it outlasts `call` */
+	struct str inherited_issues;  /* for the final events too; see struct ending */
 	struct run_call call;
 	struct request request;
 	struct permit permit;

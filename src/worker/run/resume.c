@@ -372,6 +372,7 @@ enum run_state resume_begin(struct run *r, struct orphan_job *o)
 	run_set_number(r, o->job->job_no);
 	job_of_row(r, o->job);
 	run_join_lane(r, o->job->topic, NULL);
+	r->inherited_issues = arena_str(r->arena, o->inherited_issues);
 	r->has_batch_call = o->batch_call != NULL;
 	r->placement.previous_revision = o->previous_revision;
 	r->request.is_replaced = o->is_replaced;

@@ -94,7 +94,8 @@ enum run_state step_add_final_events(struct run *r, const struct run_event *even
 				      .output = r->rows.output,
 				      .previous_revision = r->placement.previous_revision,
 				      .is_erased = r->request.is_erased,
-				      .last_error = r->last_error};
+				      .last_error = r->last_error,
+				      .inherited_issues = r->inherited_issues};
 
 	run_begin_processing(r);
 	if (!r->job->is_evaluation)

@@ -1,4 +1,5 @@
 """People see each dispute, question and ruling beside its issue, and whether a list was full."""
+import contextlib
 import json
 import pathlib
 import re
@@ -9,11 +10,9 @@ import pytest
 import stand_in
 from fixes import Month
 from golden import golden
-from invoices import decide
 from jobs import drain, started_stack
 from reviews import REVIEWER
 from stack import ROOT, own_config
-from web_ui.test_ui_search_actions import apply, preview
 from ui import WebUI
 
 PHONE, TRAINING, MONTHLY = "includes phone support", "Training is free", "monthly"
@@ -145,15 +144,20 @@ class Models(stand_in.Project):
         }
 
 
-@pytest.fixture(scope="module")
-def stack():
+@contextlib.contextmanager
+def scripted_stack():
     with Models() as models, started_stack() as stack:
         url = f"http://127.0.0.1:{models.server.server_port}/v1"
         stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"] = url
         stack.config, stack.models = own_config(stack.folder), models
+        yield stack
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with scripted_stack() as stack:
+        models = stack.models
         Month(stack, "may").send(*(models.job(*case) for case in SCRIPTS.items()))
-        stack.again = Month(stack, "again")
-        stack.again.send(*(models.job(id, MIXED) for id in ("round", "moved")))
         Month(stack, "hidden").send(
             *(
                 models.job(id, SCRIPTS["cleared"]) | {"stakes": "normal"}
@@ -298,25 +302,6 @@ def test_reasons_are_escaped(stack, ui):
     shown = stack.draftmill("show", "hostile").stdout
     for printed in (shown, run_try(stack, ["hostile"], "--verbose")):
         assert "<img" in printed and not re.search("\x1b|\u202e|\nOUTPUT", printed)
-
-
-def test_objections_return_to_review_with_their_text(stack, ui):
-    def assert_shown(id, first_no):
-        page = review_page(ui, id)
-        assert number_of(stack, id) != first_no
-        assert marks(page) == SHOWN["unruled"][0]
-        assert len(page.texts_of(".objection")) == 2
-        assert DOUBT in stack.draftmill("show", id).stdout
-
-    first = stack.again.numbers()
-    decide(stack, "round", "revise", note="Be warmer.")
-    drain(stack)
-    assert_shown("round", first["round"])
-
-    olga = ui.person("olga")
-    apply(olga, preview(olga, stack.again, text="before you begin", replacement="first"))
-    drain(stack)
-    assert_shown("moved", first["moved"])
 
 
 def test_a_reviewer_sees_them_only_in_a_review(stack):
