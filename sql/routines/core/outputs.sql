@@ -94,12 +94,16 @@ language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	passed constant bigint[] := array(select job_no from ended
 		where outcome in ('passed', 'direct') and withheld is not true);
-	is_any_locked constant boolean := (select bool_or(is_locked)
-		from ending_obstacles(array(select job_no from ended), passed));
+	is_any_locked boolean;
+	is_any_blocked boolean;
 begin
+	select count(*) filter (where is_locked) > 0, count(*) filter (where not is_locked) > 0
+	into is_any_locked, is_any_blocked
+	from ending_obstacles(array(select job_no from ended), passed);
+
 	if is_any_locked then
 		raise sqlstate 'DM004' using message = 'a job that ends is locked';
-	elsif not is_any_locked then
+	elsif is_any_blocked then
 		raise sqlstate '23DM5' using message = 'a job that passed was canceled or replaced';
 	end if;
 	perform release_or_hold(variadic passed);
