@@ -98,10 +98,6 @@ static void print_result(struct invocation *cmd, const struct json *result)
 {
 	progress_clear(&cmd->progress);
 	command_print(cmd, result, put_result);
-	if (member_int(result, "n_unread_revisions"))
-		command_die(cmd, EXIT_TEMPORARY,
-			    "a newer revision of an erased job is still in Kafka; run this "
-			    "command again when a worker has read it");
 	if (json_size(json_get(result, "not_erased")))
 		command_die(cmd, EXIT_NO,
 			    "the address remains in columns that cannot be changed, because hashes "

@@ -56,14 +56,8 @@ language sql stable as $$
 		left join known on known.first_key = (input).first_key
 	)
 	select distinct on (n) n, input, job_no, revision, batch, profile,
-		-- An id counts as erased if any of its revisions was erased, unless it now has a
-		-- pending job in the database or in Kafka.
-		case
-			when live_state = 'pending' and coalesce(arrival, 'unread') = 'unread'
-				then 'pending'
-			when bool_or(state = 'erased') over id then 'erased'
-			else live_state
-		end,
+		-- An id counts as erased if any of its revisions was erased.
+		case when bool_or(state = 'erased') over id then 'erased' else live_state end,
 		settled_at, arrival,
 		max(revision) over id,
 		sha = (input).sha,
@@ -308,9 +302,9 @@ returns table (key uuid, job_no bigint, batch text) language sql stable as $$
 			and draftmill.unsent_state(job_no) = 'failed')
 $$;
 
--- Locks @batches and the lock_targets() of these ids. Batches are locked before jobs, as in
--- `rerun`, to avoid deadlocks. If @may_wait is false, it skips what another transaction has locked,
--- and returns the ids that it could not lock.
+-- Locks @batches and the lock_targets() of these ids, and delays their erasure. Batches are locked
+-- before jobs, as in `rerun`, to avoid deadlocks. If @may_wait is false, it skips what another
+-- transaction has locked, and returns the ids that it could not lock.
 create or replace function lock_ids(identities uuid[], batches text[], may_wait boolean)
 returns uuid[] language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -340,7 +334,7 @@ begin
 			or (job_no not in (select unnest(own_jobs)) and job_no is not null);
 
 		if wanted.identities is null or is_last then
-			return coalesce(wanted.identities, '{}');
+			return wanted.identities || delay_erasure(identities, may_wait);
 		elsif may_wait then
 			perform lock_batch(name) from unnest(wanted.batches) as name
 				where name is not null;

@@ -9,7 +9,7 @@
 --      +--`submit` fails or is killed--> interrupted
 --
 -- A job that is submitted again goes back to `sending`. A batch cannot be released while it has
--- jobs in any of these states, unless an operator abandons those jobs.
+-- jobs in any of these states, unless an operator abandons those jobs or their ids are erased.
 
 -- The jobs that were submitted but that no worker has stored, each with its `state`:
 --   sending, unread                The job is on its way through Kafka.
@@ -49,6 +49,20 @@ begin
 		select ctid from expected_job where message_sha = new.value_sha
 		for update skip locked));
 	return null;
+end $$;
+
+-- Forgets the submitted jobs of erased ids, which no worker will store, so that neither a batch nor
+-- a review waits for them. It skips locked rows, because a worker must not wait.
+create or replace function stop_expecting(identities uuid[]) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	delete from expected_job where ctid = any(array(
+		select ctid from expected_job
+		where key = any(array(select key from unnest(identities) id, known_revisions(id)))
+		for update skip locked));
+	delete from replaced_review where ctid = any(array(
+		select ctid from replaced_review where first_key = any(identities)
+		for update skip locked));
 end $$;
 
 -- ---- privileges ----

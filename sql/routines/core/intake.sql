@@ -7,7 +7,7 @@
 --
 -- A job is *submitted* if `submit` or a mapped topic has recorded it in expected_job. plan_rows()
 -- has then applied the rules in revisions.sql already. Any other job is a *direct message*, and
--- place_message() applies those rules now.
+-- place_message() applies those rules now. An erasure can overtake either kind of job.
 --
 -- After these verdicts, the worker prepares the job again:
 --   sourceless         Set `source` to '', as the id's earlier jobs have it; see campaigns.sql.
@@ -22,6 +22,7 @@
 --
 -- These verdicts refuse the job:
 --   invalid_source  Its id is new, and its `default_source` is invalid.
+--   erased          Its id was erased, or is about to be.
 --   reserved        This revision was submitted with different content.
 --   later_day       Its data is out of date: the id already has a job for a later date.
 --   any other       See id_refusal() and batch_refusal() in revisions.sql.
@@ -157,8 +158,8 @@ begin
 				select from job_key where key = earlier.key offset 0));
 end $$;
 
--- Takes a shared lock on an id's newest job, so that storing a new revision cannot race with an
--- erasure or a review decision. Returns false if another transaction has locked that job.
+-- Takes a shared lock on an id's newest job, so that storing a new revision cannot race with a
+-- review decision. Returns false if another transaction has locked that job.
 create or replace function try_share_newest_job(identity uuid) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -171,6 +172,25 @@ begin
 end $$;
 
 -- ---- the rules ----
+
+-- Returns the verdict `erased` or `later` if an erasure keeps the id @identity from getting another
+-- job. Otherwise it returns null, and any erasure will wait for the new job and include it.
+create or replace function refuse_erased_id(identity uuid) returns text
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	if delay_erasure(array[identity], may_wait => false) <> '{}' then
+		return 'later';
+	end if;
+	if exists (
+		select from jobs_of_id(identity) stored
+		where round = 0 and (sha is null
+			or (select true from erasure_request where job_no = stored.job_no)))
+	then
+		perform stop_expecting(array[identity]);
+		return 'erased';
+	end if;
+	return null;
+end $$;
 
 -- Chooses the batch for a job that was produced directly to Kafka. It applies the same rules as
 -- `submit`, so that such a job cannot bypass a hold, a budget or a pause.
@@ -223,13 +243,13 @@ begin
 		return;
 	end if;
 
-	-- Find the revision that could block this job: an erased one, or else the latest. Another
-	-- profile may not replace a pending job, and an expired job gets the same protection.
+	-- Find the latest revision, which could block this job. Another profile may not replace a
+	-- pending job, and an expired job gets the same protection.
 	select profile, case state when 'expired' then 'pending' else state end as state
 	into existing
 	from revisions_of(array[job.first_key]) known
 	where known.state is not null
-	order by known.state = 'erased' desc, revision desc
+	order by revision desc
 	limit 1;
 
 	verdict := coalesce(
@@ -271,14 +291,16 @@ begin
 			or (job.needs_hold and not facts.is_submitted);
 		is_obsolete := facts.is_superseded or facts.is_canceled;
 
-		-- 1. The job must have the right source and an unused idempotency key. Duplicates
-		-- are not reported, because the caller detects them itself.
+		-- 1. The job must have the right source, an unused idempotency key and an id that
+		-- was not erased. Duplicates are not reported, because the caller detects them.
 		verdict := case
 			when facts.is_sourceless then 'sourceless'
 			when job.default_source = 'invalid' then 'invalid_source'
 			when exists (select from job_key where key = job.key) then 'duplicate'
 			when facts.is_locked then 'later'
 			when facts.is_reserved then 'reserved'
+			when job.revision > 0 or facts.is_superseded
+				then refuse_erased_id(job.first_key)
 		end;
 		continue when verdict = 'duplicate';
 

@@ -232,6 +232,29 @@ end $$;
 
 -- ---- the rules for a new revision ----
 
+-- Keeps these ids from being erased until commit. If @may_wait is false, it returns the ids that
+-- are being erased right now. An erasure locks all job_key rows of an id, so sharing any one of
+-- them is enough. Unlike a row of `job`, it still exists after `prune` has dropped its month.
+create or replace function delay_erasure(identities uuid[], may_wait boolean) returns uuid[]
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	keys constant uuid[] := array(
+		select key from unnest(identities) as identity
+		cross join lateral (select key from jobs_of_id(identity) limit 1) one);
+begin
+	if may_wait then
+		perform from job_key where key = any(keys) order by job_no for key share;
+		return '{}';
+	end if;
+	return array(
+		select first_key from job_key where key = any(keys)
+		except
+		select first_key from (
+			select first_key from job_key where key = any(keys)
+			for key share skip locked
+		) locked);
+end $$;
+
 -- Keeps a backfill for an earlier day from overwriting newer data. Returns whether the id already
 -- has a job, a cancellation or an unchanged row whose submission day is after @day. The jobs of
 -- canceled batches are ignored. Returns null if @day is null.

@@ -13,6 +13,9 @@
 --
 -- Afterward, workers store an outcome for each unfinished job. They also publish a `withdrawn`
 -- event for each released output, which is listed in erased_output until then.
+--
+-- A new revision cannot slip past an erasure, because `submit`, mapped topics and intake all call
+-- delay_erasure(). If its message is already on its way, refuse_erased_id() drops it.
 
 -- Builds a regex that finds @word in a Kafka message that may not be valid JSON. Match the regex
 -- against encode(message, 'escape'). It accepts each character as UTF-8 or as a JSON \u escape.
@@ -134,6 +137,31 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		select job_no from draftmill.job where baseline_no = any(array(table related)))
 $$;
 
+-- Locks the jobs @numbers and their related jobs, and returns the numbers of all of them. It waits
+-- for any transaction that is adding a revision, or storing a decision or its events. The tables
+-- are locked in the same order as in lock_ids(), to avoid deadlocks.
+create or replace function lock_related_jobs(numbers bigint[]) returns bigint[]
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+	locked bigint[] := '{}';
+	wanted bigint[];
+begin
+	loop -- until no job was added while it waited
+		wanted := array(
+			select unnest(with_related_jobs(numbers)) except select unnest(locked));
+		exit when wanted = '{}';
+		perform from expected_job where key = any(array(
+			select key
+			from (select distinct first_key from job_key where job_no = any(wanted)) ids
+			cross join known_revisions(first_key)))
+		for update;
+		perform from job where job_no = any(wanted) order by job_no for update;
+		perform from job_key where job_no = any(wanted) order by job_no for update;
+		locked := locked || wanted;
+	end loop;
+	return locked;
+end $$;
+
 -- Whether worker @id can still commit, meaning that it has neither shut down nor been fenced.
 -- Returns false if @id is null.
 create or replace function worker_can_commit(id bigint) returns boolean language sql stable
@@ -237,12 +265,8 @@ declare
 	n_erased bigint;
 begin
 	perform require_read_committed(), limit_idle_time();
-	numbers := with_related_jobs(numbers);
+	numbers := lock_related_jobs(numbers);
 	numbers := numbers || array(select dead_letters_of(numbers));
-	-- Wait for any transaction that is storing a decision or its events.
-	perform from job where job_no = any(numbers) order by job_no for update;
-	-- A review decision or an evaluation may have added a related job during the lock wait.
-	numbers := with_related_jobs(numbers);
 	-- Skip jobs that are already erased. A worker may still be publishing events for them, but
 	-- those events have no personal data, so they need not block this erasure.
 	fresh := array(select unnest(numbers)
@@ -267,8 +291,12 @@ begin
 			where s.job_no = j.job_no and kind = 'withdrawn')
 		else not exists (select from withdrawal w where w.job_no = j.job_no) end;
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
-	-- Delete the erased jobs from expected_job. A row for an invalid correction blocks the
-	-- release of the outdated text, so keep that row unless the outdated job is erased too.
+	-- A generated id is forgotten below, so its submitted job will be stored like a new row.
+	perform stop_expecting(array(
+		select distinct first_key from job_key
+		where job_no = any(numbers) and round = 0 and not is_content_id));
+	-- Delete the other erased jobs from expected_job. A row for an invalid correction blocks
+	-- the release of the outdated text, so keep that row unless the outdated job is erased too.
 	delete from expected_job e where (dead_letter_no = any(numbers) and revision = 0)
 		or (first_key in (select first_key from job_key where job_no = any(numbers))
 			and (dead_letter_no is not null
@@ -468,11 +496,7 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		'n_released', (select count(*) from release where job_no = any(numbers)),
 		'n_released_withdrawn', (select count(*) from release r where job_no = any(numbers)
 			and not exists (select from withdrawal w where w.job_no = r.job_no)),
-		'n_unread_revisions', (select count(distinct key) from v_expected_job
-			where state in ('sending', 'unread', 'interrupted') and first_key in (
-				select first_key from job_key where job_no = any(numbers))),
-		'n_unread', (select count(distinct key) from v_expected_job
-			where state in ('sending', 'unread', 'interrupted')),
+		'n_unread_revisions', 0, -- `erase` of 0.5.0 exits with 75 unless this is 0
 		'n_content_ids', count(*) filter (where is_content_id and round = 0),
 		'not_erased', array(select jsonb_build_object('column_name', 'job.id',
 				'n_rows', count(*), 'job_no', min(job_no)::text)
@@ -533,9 +557,12 @@ begin
 		perform erase_jobs(variadic numbers);
 		summary := summary || jsonb_build_object('n_test_copies',
 			erase_test_copies(trim(data_subject)));
-	exception when raise_exception or lock_not_available then
+	exception when raise_exception or lock_not_available or deadlock_detected then
 		return null;
 	end;
+	summary := summary || jsonb_build_object('n_unread', (
+		select count(distinct key) from v_expected_job
+		where state in ('sending', 'unread', 'interrupted')));
 	return summary || jsonb_build_object('emails', (
 		select coalesce(jsonb_object_agg(fate, n), '{}') from (
 			select email_fate(job_no), count(*) from email

@@ -194,6 +194,23 @@ def test_a_settled_id_is_never_written_again(stack, table):
     assert release(table) == [email(1), email(6, 600)]
 
 
+def test_a_change_during_an_erasure_is_dropped(stack, table):
+    replace_in(stack.profile, "\ntask:", "\ncampaign: reminders\nonce_per: change\ntask:")
+    table.make_overdue(1)
+    worker = stack.start_worker()
+    table.settle()
+    release(table)
+    with closing(stack.connect()) as eraser:
+        eraser.cursor().execute("BEGIN; SELECT draftmill.erase('customer-1')")
+        table.update(1, amount_cents=20000)
+        table.make_overdue(2)
+        wait_until(lambda: events(worker, "intake_postponed") and count(stack, "output") == 2)
+        eraser.cursor().execute("COMMIT")
+    table.settle()
+    assert email(2) in release(table)
+    assert count(stack, "job") == 2 and not count(stack, "expected_job")
+
+
 def test_a_corrected_address_is_written_again_if_its_email_failed(stack, table):
     def release_and_send():
         table.settle()

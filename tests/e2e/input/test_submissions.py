@@ -577,25 +577,3 @@ def test_the_audit_trail_covers_an_abandonment(stack):
             "WHERE abandoned_by = 'ana' AND batch = 'v'"
         )
         assert "submission" in run(stack, "verify --batch v", 1).stdout
-
-
-def test_erase_says_that_a_correction_is_still_on_its_way(own_stack):
-    stack = own_stack
-
-    def erase(status):
-        return run(
-            stack, f"erase --data-subject person --database.conninfo {privacy}", status
-        ).stdout
-
-    privacy = "postgresql:///?" + "&".join(stack.conninfo_of("draftmill_privacy").split())
-    submit(stack, "q", [job("q-0", data_subject="person")], "--hold")
-    drain(stack)
-    submit(
-        stack,
-        "q",
-        [job("q-0", data_subject="person", variables={"plan": "Pro"})],
-    )
-    golden(erase(AGAIN).splitlines()[-1])
-    drain(stack)
-    golden(erase(0).splitlines()[0])
-    assert not stack.sql("SELECT FROM draftmill.expected_job WHERE batch = 'q'")
