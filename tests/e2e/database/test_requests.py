@@ -107,6 +107,24 @@ def test_a_request_is_committed_first_and_survives_a_kill_and_any_change(own_sta
     verify.everything(stack, lost=True)
 
 
+def test_a_resumed_call_records_a_change_that_keeps_its_length(own_stack):
+    stack = own_stack
+    with Gateway(stack.model.url) as server:
+        stack.model.control(latency_ms=HELD_MS)
+        send(stack, job("resumed"))
+        worker = stack.start_worker(env=through(server, DRAFTMILL_MODELS_DRAFTING_ID="gpt-6.2-sol"))
+        wait_until(lambda: server.log)
+        worker.kill()
+        stack.bury(worker)
+        stack.model.control(latency_ms=-1)
+        drain(stack, env=through(server, DRAFTMILL_MODELS_DRAFTING_ID="gpt-6.3-sol"))
+
+    lost, resumed = server.log[:2]
+    assert lost != resumed and len(lost) == len(resumed)
+    assert requests(stack, "") == server.log[1:]
+    assert requests(stack, "", "v_request") == server.log
+
+
 def test_any_response_can_be_read_but_never_the_key_in_it(stack):
     bodies = {
         "odd-binary": "a\0b\udcff",

@@ -11,7 +11,6 @@ from stack import free_port, replace_in
 
 MANUAL = "config/manual/evaluation.md"
 N_ROWS = 8
-METRICS = f"127.0.0.1:{free_port()}"
 
 
 @pytest.fixture
@@ -42,7 +41,8 @@ def may(stack, shell):
     """A running worker has finished the batch `may` with the new profile `reminders`."""
     in_project(shell, f"draftmill {INIT_ANSWERS['init reminders']} --from invoices.csv")
     shell("cp project/profiles/*.yaml config/profiles")
-    stack.start_worker(env={"DRAFTMILL_METRICS_LISTEN": METRICS})
+    stack.address = f"127.0.0.1:{free_port()}"
+    stack.start_worker(env={"DRAFTMILL_METRICS_LISTEN": stack.address})
     shell("draftmill submit --profile reminders --batch may --wait invoices.csv")
 
 
@@ -113,8 +113,8 @@ def test_the_critic(page, shell):
 
 
 @runs("config/manual/monitoring.md", "Monitoring", "Alerts")
-def test_monitoring(page, shell, may):
-    assert "database" in page.run(shell, "curl", {"127.0.0.1:9464": METRICS})
+def test_monitoring(page, stack, shell, may):
+    assert "database" in page.run(shell, "curl", {"127.0.0.1:9464": stack.address})
     page.run(shell, "LOGIN=", {"/etc/draftmill/operator": "/dev/null"})
     page.run(shell.cron, "judge")
     assert "flags most drafts" in page.run(shell.cron, "profile test", status=1)  # the simulator

@@ -19,7 +19,6 @@ pytestmark = pytest.mark.usefixtures("sanitized_commands")
 
 PROFILE = "payment-reminder"
 HEADER = "id,invoice_no,customer,email,language,amount_cents,currency,due_date,pay_url,crm_owner\n"
-METRICS_PORT = free_port()
 
 
 def row(id, amount="124900", address="jonas@example.net"):
@@ -45,7 +44,8 @@ def ui(stack):
 
 @pytest.fixture(scope="module")
 def worker(stack):
-    return stack.start_worker("--metrics.listen", f"127.0.0.1:{METRICS_PORT}")
+    stack.metrics_port = free_port()
+    return stack.start_worker("--metrics.listen", f"127.0.0.1:{stack.metrics_port}")
 
 
 @pytest.fixture
@@ -373,9 +373,9 @@ def test_huge_endless_and_truncated_bodies_are_refused(ui, olga):
         "Connection: keep-alive",
     ],
 )
-def test_a_body_never_becomes_a_second_request(ui, worker, lengths):
+def test_a_body_never_becomes_a_second_request(stack, ui, worker, lengths):
     wait_until(lambda: "metrics_listening" in worker.log())
-    for port in (ui.port, METRICS_PORT):
+    for port in (ui.port, stack.metrics_port):
         get = (
             f"GET /style.css HTTP/1.1\r\nHost: x\r\nX-Draftmill-Secret: {SECRET}\r\nX-Reviewer:"
             " a\r\n"
