@@ -69,6 +69,16 @@ void job_view_put_output(struct ui_request *, const struct job_view *, struct fa
 			 const struct json *findings, const struct answer *known,
 			 const struct answer *typed);
 
+/* The numbers that the page gives to some of its issues, in ascending order. */
+struct issue_numbers {
+	int *no;
+	int n;
+};
+
+/* Returns the serious ones among the open @issues that have a passage which @edit still has. */
+struct issue_numbers job_view_unchanged_issues(struct ui_request *, const struct job_view *,
+					       const struct json *issues, struct str edit);
+
 struct shown_variable {
 	struct str name, value;
 	bool is_private;

@@ -6,6 +6,7 @@
  */
 #include "job_view.h"
 
+#include "base/text/text.h"
 #include "departures.h"
 #include "job/anchor.h"
 #include "job/email.h"
@@ -239,6 +240,66 @@ static void put_remarks(struct layout *l)
 			if (l->remark[i].no == no)
 				put_remark(l, &l->remark[i]);
 	json_close(&l->req->data, ']');
+}
+
+/* ---- issues that an edit leaves ---- */
+
+/* Both texts are in the form of text_normalize(), so a passage may be moved or wrapped anew. */
+struct comparison {
+	struct str draft, edit;
+};
+
+static bool keeps_passage(struct arena *a, struct comparison texts, struct str passage)
+{
+	const struct str words = text_normalize(a, passage);
+
+	if (words.n && anchor_has_words(texts.draft, words)) /* "15 days" does not keep "5 days" */
+		return anchor_has_words(texts.edit, words);
+	return words.n && str_find(texts.edit, words, 0) >= 0;
+}
+
+/* Any of the snippet's matches may be the wrong one. */
+static bool keeps_any_match(const struct layout *l, struct comparison texts, struct str snippet)
+{
+	const struct str text = l->view->text.text;
+	struct issue issue = {.snippet = snippet};
+
+	anchor_issues(l->req->a, text, &issue, 1);
+	for (int i = 0; i < issue.n_match; i++)
+		if (keeps_passage(l->req->a, texts, span_text(text, issue.match[i])))
+			return true;
+	return keeps_passage(l->req->a, texts, snippet); /* there may be too many to list */
+}
+
+static bool is_unchanged(const struct layout *l, struct comparison texts,
+			 const struct remark *remark)
+{
+	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++)
+		if (flag->remark == remark &&
+		    keeps_passage(l->req->a, texts, span_text(l->view->text.text, flag->span)))
+			return true;
+	if (!remark->span.n && member_bool(remark->issue, "is_ambiguous"))
+		return keeps_any_match(l, texts, member_str(remark->issue, "snippet"));
+	return str_eq(texts.draft, texts.edit); /* an issue without a passage is about all of it */
+}
+
+struct issue_numbers job_view_unchanged_issues(struct ui_request *req, const struct job_view *view,
+					       const struct json *issues, struct str edit)
+{
+	if (!json_size(issues) || !view->text.text.p)
+		return (struct issue_numbers){.n = 0};
+
+	const struct comparison texts = {text_normalize(req->a, view->text.text),
+					 text_normalize(req->a, edit)};
+	struct layout l = {.req = req, .view = view};
+	struct issue_numbers unchanged = {.no = arena_array(req->a, int, json_size(issues))};
+
+	find_remarks(&l, job_view_check(req, view), issues);
+	for (int no = 1; no <= l.n_remark; no++)
+		for (const struct remark *r = l.remark; r < l.remark + l.n_remark; r++)
+			if (r->no == no && r->issue && r->is_serious && is_unchanged(&l, texts, r))
+				unchanged.no[unchanged.n++] = no;
+	return unchanged;
 }
 
 /* ---- figures ---- */

@@ -76,6 +76,16 @@ static const char *confirmation_token(struct ui_request *req, const struct propo
 	return arena_take(req->a, &words).p;
 }
 
+/* Returns the value of the `unchanged` field, which proves that the page named these issues. */
+static const char *unchanged_token(struct ui_request *req, const struct proposal *edit)
+{
+	struct buf words = BUF(PAGE_BYTES_MAX);
+
+	for (int i = 0; i < edit->unchanged.n; i++)
+		buf_printf(&words, "%s(%d)", words.n ? " " : "", edit->unchanged.no[i]);
+	return arena_take(req->a, &words).p;
+}
+
 /* Whether the form's @field has each word of @token. */
 static bool has_token(struct ui_request *req, const char *field, const char *token)
 {
@@ -156,6 +166,19 @@ static void put_question(struct ui_request *req, const struct proposal *edit)
 	json_close(&req->data, '}');
 }
 
+static void put_unchanged(struct ui_request *req, const struct proposal *edit)
+{
+	struct buf numbers = BUF(PAGE_BYTES_MAX);
+
+	for (int i = 0; i < edit->unchanged.n; i++)
+		buf_printf(&numbers, "%s%d", numbers.n ? ", " : "", edit->unchanged.no[i]);
+	json_open(&req->data, "unchanged", '{');
+	request_put(req, "shown", unchanged_token(req, edit));
+	json_put_int(&req->data, "n", edit->unchanged.n);
+	json_put_str(&req->data, "numbers", arena_take(req->a, &numbers));
+	json_close(&req->data, '}');
+}
+
 void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 			  const struct proposal *edit)
 {
@@ -171,6 +194,8 @@ void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 	json_put_bool(&req->data, "is_overridden", has_override(req, edit));
 	if (!edit->fatal_error && edit->n_added > 0)
 		put_question(req, edit);
+	if (edit->unchanged.n > 0)
+		put_unchanged(req, edit);
 	json_open(&req->data, "errors", '[');
 	for (int i = 0; i < edit->checks.n; i++)
 		request_put(req, NULL, job_view_check_message(req, view, &edit->checks.failed[i]));
@@ -186,6 +211,8 @@ const char *proposal_refusal(struct ui_request *req, const struct proposal *p)
 
 	if (refusal || p->fatal_error || !has_override(req, p))
 		return refusal ? refusal : translate_name(req, "refusals", "failed_check");
+	if (!has_token(req, "unchanged", unchanged_token(req, p)))
+		return translate_name(req, "refusals", "unchanged_issue");
 	return has_confirmation(req, p) ? NULL
 					: translate_name(req, "refusals", "unconfirmed_figures");
 }
@@ -196,7 +223,7 @@ struct str proposal_override_json(struct ui_request *req, const struct proposal 
 	struct json_out out = {.buf = &json};
 
 	json_open(&out, NULL, '[');
-	if (p->has_serious_issue)
+	if (p->has_serious_issue || p->unchanged.n > 0)
 		json_put_str(&out, NULL, STR_OF(SERIOUS_ISSUES));
 	for (int i = 0; i < p->checks.n; i++)
 		if (p->checks.failed[i].hard)

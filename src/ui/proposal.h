@@ -18,8 +18,9 @@ struct proposal {
 	struct failed_checks checks;
 	const struct str *added; /* the distinct figures that need confirmation, as written */
 	int n_added;
-	bool has_serious_issue;
-	const char *fatal_error; /* an error that cannot be overridden, or NULL */
+	bool has_serious_issue;		/* of a draft that is approved without an edit */
+	struct issue_numbers unchanged; /* the serious issues that a review's edit leaves */
+	const char *fatal_error;	/* an error that cannot be overridden, or NULL */
 };
 
 /* Checks an edit of view->draft. @value has the text of each field, and is trimmed in place. */

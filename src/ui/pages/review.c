@@ -60,6 +60,12 @@ bool review_has_serious_issue(struct ui_request *req, const struct job_view *vie
 	return has_serious_issue(view, json_get(load_issues(req, view), "open"));
 }
 
+struct issue_numbers review_unchanged_issues(struct ui_request *req, const struct job_view *view,
+					     struct str edit)
+{
+	return job_view_unchanged_issues(req, view, json_get(load_issues(req, view), "open"), edit);
+}
+
 /* Adds the reviewer's last decision of today, if there is one, and whether it can be undone. */
 static bool put_last(struct ui_request *req)
 {

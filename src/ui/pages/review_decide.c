@@ -26,6 +26,14 @@ static struct str without(struct arena *a, struct str text, struct span cut)
 	return arena_printf(a, "%.*s%.*s%.*s", STR_ARG(before), STR_ARG(gap), STR_ARG(after));
 }
 
+static struct proposal with_issues(struct ui_request *req, const struct job_view *view,
+				   struct proposal edit)
+{
+	if (!edit.fatal_error)
+		edit.unchanged = review_unchanged_issues(req, view, edit.text.text);
+	return edit;
+}
+
 void review_delete_sentence(struct ui_request *req, const struct job_view *view, struct span span)
 {
 	const struct span sentence = anchor_sentence(view->text.text, span);
@@ -42,7 +50,7 @@ void review_delete_sentence(struct ui_request *req, const struct job_view *view,
 			value[i] =
 				without(req->a, value[i], (struct span){cut.at - part.at, cut.n});
 	}
-	const struct proposal edit = proposal_of_edit(req, view, value);
+	const struct proposal edit = with_issues(req, view, proposal_of_edit(req, view, value));
 
 	proposal_put_verdict(req, view, &edit);
 	review_show(req, HTTP_OK, view, &edit.text, NULL);
@@ -59,7 +67,7 @@ void review_check_post(struct ui_request *req)
 		return;
 	}
 	if (is_readable) {
-		const struct proposal edit = proposal_read(req, &view);
+		const struct proposal edit = with_issues(req, &view, proposal_read(req, &view));
 
 		proposal_put_verdict(req, &view, &edit);
 	}
@@ -153,7 +161,7 @@ void review_decide_post(struct ui_request *req)
 	const struct proposal *edit = verdict == EDIT || verdict == CHECK ? &p : NULL;
 
 	if (edit) {
-		p = proposal_read(req, &view);
+		p = with_issues(req, &view, proposal_read(req, &view));
 	} else if (verdict == APPROVE) {
 		p.checks = job_view_check(req, &view);
 		p.has_serious_issue = review_has_serious_issue(req, &view);

@@ -158,6 +158,17 @@ def test_an_edit_is_checked_as_it_is_typed_and_an_override_does_not_carry_over(s
     assert decisions(stack, number) == [("edit",)]
 
 
+def test_one_key_saves_an_edit_once_its_unchanged_issue_is_named(stack, sit):
+    (number,) = run_jobs(stack, "unchanged", {"scenario": "stubborn"})
+    tab = sit("/review?batch=unchanged")
+    tab.press("e")
+    tab.press("Ctrl+End")
+    tab.type(" Thanks.")
+    tab.wait_text("#checks", "Issue 1 is unchanged")
+    tab.submit("Ctrl+Enter")
+    assert decisions(stack, number, columns="verdict, override") == [("edit", '["serious-issues"]')]
+
+
 def test_a_key_deletes_the_flagged_sentence_and_keeps_other_changes(stack, sit):
     (number,) = run_jobs(stack, "delete", email(BODY.replace("asked.", "asked. It is guaranteed.")))
     tab = sit("/review?batch=delete")
