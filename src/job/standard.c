@@ -3,6 +3,7 @@
  */
 #include "job/standard.h"
 
+#include "base/format/markdown.h"
 #include "base/text/text.h"
 #include "bind.h"
 #include "condition.h"
@@ -178,6 +179,8 @@ void standard_add_evidence(struct evidence *e, const struct job *job, const stru
 
 	struct link_finder finder = {.arena = e->arena, .text = job->standard_text->text};
 
+	if (profile->format == OUTPUT_MARKDOWN)
+		finder.text = markdown_restore_less_than(e->arena, finder.text);
 	evidence_add(e, finder.text, source, UNTRUSTED);
 	for (struct link link; link_next(&finder, &link);)
 		if (link.kind == LINK_URL && !link_is_bare_domain(&link))

@@ -213,6 +213,41 @@ static void values_are_escaped_only_in_markdown(void **state)
 			    "a*b S|a*b C|*B*\na*b https://a.com/secret\n```\na*b\n```\na*b");
 }
 
+#define TITLE "'variables': {'title': 'Fix <img src=x> in <5 days'}"
+
+/* Python-Markdown does not take a backslash for an escape of "<". */
+static void a_value_opens_no_tag_in_any_dialect(void **state)
+{
+	start_job("{'format': 'markdown', 'checks': [],"
+		  " 'template': {'text': '{{text}} {{a}} [{{a}}](/x) `{{a}}` `{{b}}`'}}",
+		  "{'variables': {'a': '<i>', 'b': '`<i>'}}");
+	assert_string_equal(render("B"), "B &lt;i> [&lt;i>](/x) `<i>` `\\`&lt;i\\>`");
+}
+
+static void a_repeated_line_may_escape_a_tag_in_either_way(void **state)
+{
+	static const char *const drafts[] = {"Fix \\<img src=x> in <5 days\n\nB",
+					     "Fix &lt;img src=x> in &lt;5 days\n\nB"};
+
+	for (size_t i = 0; i < ARRAY_LEN(drafts); i++) {
+		start_job("{'format': 'markdown', 'checks': [],"
+			  " 'template': {'text': '{{title}}\\n\\n{{text}}'}}",
+			  "{" TITLE "}");
+		assert_string_equal(render(drafts[i]), drafts[i]);
+	}
+}
+
+static void a_standard_text_with_an_escaped_tag_passes_its_checks(void **state)
+{
+	start_job("{'format': 'markdown', 'variables': [{'name': 'title', 'type': 'string'}],"
+		  " 'checks': [{'type': 'grounding'}, {'type': 'citations'}, {'type': 'markdown'}],"
+		  " 'standard_text': {'draft': {'text': 'See “Ticket {{title}}” [S1].'}}}",
+		  "{'sources': [{'id': 'S1', 'text': 'Tickets'}], " TITLE "}");
+	standard_choose(arena, &job, &profile);
+	assert_str(job.standard, STANDARD_USED);
+	assert_str(job.standard_text->text, "See “Ticket Fix &lt;img src=x> in &lt;5 days” [S1].");
+}
+
 static struct str html_with(const char *above, const char *before, const char *value,
 			    const char *after, bool is_link)
 {
@@ -676,6 +711,9 @@ int main(void)
 		cmocka_unit_test(a_markdown_template_keeps_its_lines),
 		cmocka_unit_test(nobody_is_greeted_or_signed_twice),
 		cmocka_unit_test(values_are_escaped_only_in_markdown),
+		cmocka_unit_test(a_value_opens_no_tag_in_any_dialect),
+		cmocka_unit_test(a_repeated_line_may_escape_a_tag_in_either_way),
+		cmocka_unit_test(a_standard_text_with_an_escaped_tag_passes_its_checks),
 		cmocka_unit_test(an_escaped_value_adds_no_markup),
 		cmocka_unit_test(an_escaped_link_keeps_its_target),
 		cmocka_unit_test(undeclared_variables_are_found_by_their_path),

@@ -29,6 +29,10 @@ struct markdown_place {
  * an email address, and becomes an autolink where it stands alone. It grows sixfold at most. */
 void markdown_escape(struct buf *out, struct str value, bool is_link, struct markdown_place);
 
+/* Turns each "&lt;" of markdown_escape() back into "<", in @a. The result is only for comparing
+ * words, where "lt" would count as one. It is not safe to publish. */
+struct str markdown_restore_less_than(struct arena *a, struct str text);
+
 enum markdown_piece_kind { MARKDOWN_START, MARKDOWN_END, MARKDOWN_TEXT };
 
 struct markdown_link {

@@ -115,7 +115,7 @@ static bool is_markup(struct str line, size_t at, enum context context, struct m
 	case '\'':
 		return context != PROSE;
 	default:
-		return text_is_among(line.p[at], "\\`*[]<|~");
+		return text_is_among(line.p[at], "\\`*[]|~");
 	}
 }
 
@@ -138,6 +138,8 @@ static void put_escaped(struct buf *out, struct str value, enum context context,
 				buf_putc(out, '\\');
 			if (context == TARGET && line.p[i] == ' ')
 				buf_puts(out, "%20");
+			else if (line.p[i] == '<') /* Python-Markdown reads a tag even after "\" */
+				buf_puts(out, "&lt;");
 			else
 				buf_putc(out, line.p[i]);
 		}
@@ -210,4 +212,18 @@ void markdown_escape(struct buf *out, struct str value, bool is_link, struct mar
 	} else {
 		put_escaped(out, value, context, place);
 	}
+}
+
+struct str markdown_restore_less_than(struct arena *a, struct str text)
+{
+	if (!str_has(text, "&lt;"))
+		return text;
+	struct buf out = BUF(SIZE_MAX / 2);
+
+	for (struct str part; str_part(&text, "&lt;", &part);) {
+		buf_str(&out, part);
+		if (text.p)
+			buf_putc(&out, '<');
+	}
+	return arena_take(a, &out);
 }

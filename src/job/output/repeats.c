@@ -6,6 +6,7 @@
  */
 #include "job/output.h"
 
+#include "base/format/markdown.h"
 #include "base/text/text.h"
 
 #include <ctype.h>
@@ -38,7 +39,7 @@ static struct str key_of(struct arena *a, struct str text)
 
 	put_pause(&key);
 	for (struct str line; str_part(&text, "\n", &line); put_pause(&key)) {
-		line = text_fold(a, line);
+		line = text_fold(a, markdown_restore_less_than(a, line));
 		for (size_t at = 0; (c = text_next(line, &at)) >= 0;) {
 			const bool is_in_word = at < line.n && isalnum((unsigned char)line.p[at]);
 

@@ -110,7 +110,7 @@ def export(stack, folder, *words):
 
 def test_each_output_has_a_file_in_its_format(stack, tmp_path):
     files = export(stack, tmp_path / "new/reports", "--batch", "reports")
-    text = f"# Q1 \\*draft\\* \\<i>\n\n{BODY}\n\nFor A\\*B \\| Co\n"
+    text = f"# Q1 \\*draft\\* &lt;i>\n\n{BODY}\n\nFor A\\*B \\| Co\n"
     assert files == {"q1.md": text, "approved.md": text}
     row = json.loads(stack.draftmill("export", "--batch", "letters", "--json").stdout)
     assert row["format"] == "text"
@@ -134,8 +134,8 @@ def test_a_letter_keeps_its_name_and_its_lines_without_a_style_sheet(stack, tmp_
 def test_a_file_lists_the_sources_that_it_cites(stack, tmp_path):
     lines = [f"[S{n}] Report {n}" for n in (3, 4, 5)] + ["[S1] Q1 *sales* <b>", "[memo] memo"]
     text = export(stack, tmp_path / "md", "--batch", "cites")["cites.md"].split("\n---\n\n")[1]
-    assert text.replace("\\", "").splitlines() == [f"- {line}" for line in lines]
-    assert "\\*sales" in text and "\\<b" in text
+    assert html.unescape(text).replace("\\", "").splitlines() == [f"- {line}" for line in lines]
+    assert "\\*sales" in text and "&lt;b" in text
     page = export(stack, tmp_path / "html", "--batch", "cites", "--format", "html")["cites.html"]
     assert re.findall("<li>(.*)</li>", page) == [line.replace("<", "&lt;") for line in lines]
 
