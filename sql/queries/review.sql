@@ -93,6 +93,9 @@ select to_json(requester) from (select case
 	end as requester from job where job_no = $1) t
 where requester is not null;
 
+-- name: review_later_batches
+select json_agg(later) from later_batches($1) later having count(*) > 0;
+
 -- name: review_rejection
 select earlier_rejection($1);
 

@@ -91,10 +91,11 @@ select max(customer) from draftmill.v_job_label where job_no = $1;
 -- The paused batches other than $1, which may be null.
 select batch from draftmill.batch where state = 'paused' and batch is distinct from $1 order by 1;
 
--- name: submit_open_reviews
--- Counts the open reviews of the profile $1 in each batch.
-select batch, count(*) from draftmill.v_review where profile = $1 and batch is not null
-group by 1 order by 1;
+-- name: submit_campaign_batch
+select draftmill.record_campaign_batch($1, $2, $3, $4);
+
+-- name: submit_earlier_reviews
+select source, id, batch from draftmill.earlier_reviews($1, $2, $3, $4) order by batch, id;
 
 -- name: submit_has_invalid
 select from draftmill.invalid_row where batch = $1 limit 1;

@@ -80,6 +80,7 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 	coalesce((select reason from review_end where job_no = $1), case
 		when j.payload is null then 'erased' when j.not_after <= now() then 'expired'
 		when (select state from batch where batch = j.batch) = 'canceled' then 'canceled'
+		when cancellation_reason(j.job_no) is not null then 'canceled'
 		else 'superseded' end) as closed_message,
 	j.not_after, extract(epoch from now() - o.at)::bigint as waiting_s,
 	extract(epoch from now() - p.at)::float8 as decided_s,

@@ -32,6 +32,9 @@ drop trigger if exists supersede on job_key;
 create or replace trigger supersede after insert on job referencing new table as stored
 	for each statement execute function on_new_revision();
 
+create or replace trigger record_batches after insert on job referencing new table as stored
+	for each statement execute function record_campaign_batches();
+
 create or replace trigger recount after insert on withdrawal referencing new table as added
 	for each statement execute function on_withdrawal();
 

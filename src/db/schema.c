@@ -44,7 +44,8 @@ enum { ROUTINES_VERSION = 6 };
 	X(migrations, 0032_rerun_by_reason) \
 	X(migrations, 0033_rejected_reason) \
 	X(migrations, 0034_critic_figures) \
-	X(migrations, 0035_changed_rows)
+	X(migrations, 0035_changed_rows) \
+	X(migrations, 0036_campaign_batches)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -88,6 +89,7 @@ enum { ROUTINES_VERSION = 6 };
 	X(routines/batches, rows) \
 	X(routines/batches, skipped_rows) \
 	X(routines/batches, submissions) \
+	X(routines/batches, earlier_reviews) \
 	X(routines/batches, daily_batches) \
 	X(routines/batches, followed_rows) \
 	X(routines/batches, reruns) \

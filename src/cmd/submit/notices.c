@@ -266,29 +266,6 @@ static void warn_of_paused_batches(struct submit *s)
 	}
 }
 
-/* Under `once_per: batch`, this month's rows do not correct last month's jobs, so an approval could
- * still remind someone who has paid since. */
-static void warn_of_earlier_reviews(struct submit *s)
-{
-	const struct profile *profile = s->config->profile;
-
-	if (profile->once_per != ONCE_PER_BATCH || !s->config->defaults.batch.p)
-		return;
-	const struct str own = job_line_corrected_batch(s->config->defaults.batch);
-	const struct pg_rows *rows =
-		command_rows(s->cmd, SQL(submit_open_reviews), profile->name.p);
-
-	for (int i = 0; i < pg_n(rows); i++) {
-		const struct str batch = pg_text(rows, i, 0);
-
-		if (str_eq(job_line_corrected_batch(batch), own))
-			continue;
-		log_count(s, arena_printf(s->arena, "open reviews in batch %s", batch.p).p,
-			  pg_int(rows, i, 1),
-			  "this input does not update them, so reject any that are out of date");
-	}
-}
-
 static void warn_of_kept_jobs(struct submit *s)
 {
 	int64_t n = 0;
@@ -316,7 +293,6 @@ void notices_print(struct submit *s)
 		  "their columns in input.sources are empty; to leave such rows out, add an "
 		  "input.filter with `empty: false`");
 	warn_of_paused_batches(s);
-	warn_of_earlier_reviews(s);
 	if (s->config->again)
 		warn_of_kept_jobs(s);
 	if (!n)

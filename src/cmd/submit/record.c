@@ -139,6 +139,9 @@ static const char *list_locks(struct submit *s)
 			listed = batch;
 		}
 	}
+	for (const struct item *review = s->earlier_reviews; review; review = review->next)
+		if (acts(review))
+			put_lock(&o, item_key(review), NULL);
 	json_close(&o, ']');
 	return arena_take(s->arena, &list).p;
 }
@@ -186,6 +189,7 @@ void record_submission(struct submit *s)
 	if (!s->config->is_dry_run)
 		record_unchanged_rows(s);
 	absent_add(s);
+	earlier_reviews_plan(s);
 	command_script(s->cmd, SQL(begin));
 	if (s->config->is_dry_run) {
 		hold_batches(s);
@@ -203,6 +207,7 @@ void record_submission(struct submit *s)
 	if (s->has_rival && s->config->is_complete) /* or to an id that the input lacks */
 		absent_add(s);
 	rows_plan_all(s, acts, true);
+	earlier_reviews_plan(s);
 	hold_batches(s);
 	store_batch(s);
 	expect_jobs(s);

@@ -35,7 +35,7 @@ static const char *const state_names[] = {"",	    "pending", "released", "reject
 
 /* ---- the items ---- */
 
-static int compare_keys(const void *a, const void *b)
+int rows_compare_keys(const void *a, const void *b)
 {
 	return memcmp(a, b, UUID_BYTES);
 }
@@ -55,7 +55,7 @@ struct item *rows_add(struct submit *s, const struct item *item)
 	*added = *item;
 	*s->end = added;
 	s->end = &added->next;
-	struct item **node = mem_must(tsearch(added, &s->by_key, compare_keys));
+	struct item **node = mem_must(tsearch(added, &s->by_key, rows_compare_keys));
 
 	if (*node != added) {
 		(*node)->kind = KIND_ignored;
@@ -67,7 +67,7 @@ struct item *rows_add(struct submit *s, const struct item *item)
 
 struct item *rows_find(const struct submit *s, const uint8_t first_key[UUID_BYTES])
 {
-	struct item *const *found = tfind(first_key, &s->by_key, compare_keys);
+	struct item *const *found = tfind(first_key, &s->by_key, rows_compare_keys);
 
 	return found ? *found : NULL;
 }
@@ -92,11 +92,16 @@ static void keep_node(void *node)
 	/* It belongs to the run's arena, not to the tree. */
 }
 
+void rows_forget_tree(void *tree)
+{
+	tdestroy(tree, keep_node);
+}
+
 void rows_forget(struct submit *s)
 {
-	tdestroy(s->by_key, keep_node);
-	tdestroy(s->names, keep_node);
-	tdestroy(s->by_batch, keep_node);
+	rows_forget_tree(s->by_key);
+	rows_forget_tree(s->names);
+	rows_forget_tree(s->by_batch);
 }
 
 /* ---- the question ---- */
@@ -274,12 +279,13 @@ const struct str *rows_plan(struct submit *s, struct arena *a, struct item *cons
 	return owner;
 }
 
-void rows_plan_all(struct submit *s, bool (*wants)(const struct item *), bool applies)
+void rows_plan_list(struct submit *s, struct item *first, bool (*wants)(const struct item *),
+		    bool applies)
 {
 	struct item *chunk[CHUNK_JOBS];
 	int n = 0;
 
-	for (struct item *item = s->first; item; item = item->next) {
+	for (struct item *item = first; item; item = item->next) {
 		if (wants(item))
 			chunk[n++] = item;
 		if (n == CHUNK_JOBS || (n && !item->next)) {
@@ -287,4 +293,9 @@ void rows_plan_all(struct submit *s, bool (*wants)(const struct item *), bool ap
 			n = 0;
 		}
 	}
+}
+
+void rows_plan_all(struct submit *s, bool (*wants)(const struct item *), bool applies)
+{
+	rows_plan_list(s, s->first, wants, applies);
 }

@@ -9,7 +9,7 @@
  *	plan.c       spools the new jobs to a file, and forecasts their cost
  *	batch_api.c  adds what --batch-api saves to the forecast, and how long it takes
  *	record.c     commits the submission, with the rows of absent.c and invalid.c and the holds
- *	             of hold.c
+ *	             of hold.c, and cancels what earlier_reviews.c finds outdated
  *	tally.c      counts and reports what became of each row
  *	send.c       sends the jobs to Kafka
  *
@@ -112,10 +112,12 @@ struct forecast {
 	X(canceled_filtered)                                                                       \
 	X(canceled_invalid)                                                                        \
 	X(canceled_absent)                                                                         \
-	X(spared)      /* a pending job that is not canceled, because it is of a later day */      \
-	X(absent)      /* a pending job that --complete would cancel */                            \
-	X(revised)     /* the row got a higher revision than it came with */                       \
-	X(needs_again) /* it is skipped, but --again would write it */                             \
+	X(canceled_earlier) /* a review in an earlier batch; see earlier_reviews.c */              \
+	X(earlier_reviews)  /* those that remain open */                                           \
+	X(spared)	    /* a pending job that is not canceled, because it is of a later day */ \
+	X(absent)	    /* a pending job that --complete would cancel */                       \
+	X(revised)	    /* the row got a higher revision than it came with */                  \
+	X(needs_again)	    /* it is skipped, but --again would write it */                        \
 	X(needs_again_released) /* and its recipient has an output */                              \
 	X(second)	      /* it gives its recipient a second output, or would with --again */  \
 	X(not_again)	      /* --again-id names it, but it gets no job */                        \
@@ -311,6 +313,8 @@ struct submit {
 	int64_t began_mono_ms;	  /* when it began to read */
 	int64_t recorded_mono_ms; /* when it last wrote to the submission's row */
 
+	struct item *earlier_reviews; /* a list of its own; see earlier_reviews.c */
+
 	FILE *spool;	      /* the messages that will be sent */
 	struct share *shares; /* message counts by profile version */
 	struct notices notices;
@@ -375,6 +379,9 @@ struct item *rows_find(const struct submit *, const uint8_t first_key[UUID_BYTES
 /* Returns the run's one copy of a batch name, or NULL if it is absent. */
 const char *rows_batch_name(struct submit *, struct str name);
 void rows_forget(struct submit *);
+/* For other trees of items, or of anything else in the run's arena. */
+int rows_compare_keys(const void *, const void *);
+void rows_forget_tree(void *tree);
 /* Write a uuid and a bytea as PostgreSQL reads them from JSON. */
 void rows_put_key(struct json_out *, const char *name, const uint8_t key[UUID_BYTES]);
 void rows_put_sha(struct json_out *, const char *name, const uint8_t sha[SHA_BYTES]);
@@ -385,6 +392,12 @@ const struct str *rows_plan(struct submit *, struct arena *a, struct item *const
 /* The same for all items that @wants, without returning anything. With @applies, the result holds
  * until the open transaction ends, and jobs are canceled in it. */
 void rows_plan_all(struct submit *, bool (*wants)(const struct item *), bool applies);
+void rows_plan_list(struct submit *, struct item *first, bool (*wants)(const struct item *),
+		    bool applies);
+
+/* Sets submit.earlier_reviews. Once the submission has its number, this also records the order of
+ * its batches and cancels reviews, in the open transaction. */
+void earlier_reviews_plan(struct submit *);
 
 /* Call the first for each chunk once it is planned, and the second at the end. */
 void accidents_add(struct submit *, const struct chunk *);

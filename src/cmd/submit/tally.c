@@ -117,6 +117,15 @@ static void report_not_again(struct submit *s, const struct item *item)
 	submit_log(s, item, "not written again", why.text);
 }
 
+static void count_earlier_reviews(struct submit *s)
+{
+	for (const struct item *review = s->earlier_reviews; review; review = review->next)
+		tally_add(s,
+			  review->action == ACTION_cancel ? TALLY_canceled_earlier
+							  : TALLY_earlier_reviews,
+			  review);
+}
+
 void tally_items(struct submit *s)
 {
 	static const enum tally canceled[] = {[KIND_filtered] = TALLY_canceled_filtered,
@@ -154,6 +163,7 @@ void tally_items(struct submit *s)
 						(long long)item->job_no)
 					   .p);
 	}
+	count_earlier_reviews(s);
 	if (n_emailed && !s->cmd->settings.simulator_url)
 		submit_log(s, NULL, "no hold",
 			   arena_printf(s->arena, "%lld email%s %s be sent as soon as %s",
@@ -180,7 +190,7 @@ void tally_put(const struct submit_counts *counts, struct json_out *o)
 	json_put_int(o, "duplicates", n_known - n[TALLY_changed]);
 	json_put_int(o, "canceled",
 		     n[TALLY_canceled_filtered] + n[TALLY_canceled_invalid] +
-			     n[TALLY_canceled_absent]);
+			     n[TALLY_canceled_absent] + n[TALLY_canceled_earlier]);
 	json_put_optional(o, "other_profile", counts->other_profile);
 	json_put_optional(o, "changed_column", counts->changed_column);
 	json_put_optional(o, "replacement_batch", counts->replacement_batch);
@@ -310,10 +320,12 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 		{"filtered", "filtered out[ ({filtered_released,} already released)]"},
 		{"invalid", "invalid[ ({invalid_released,} already released)]"},
 		{NULL, NULL}};
-	static const struct part canceled[] = {{"canceled_filtered", "filtered out"},
-					       {"canceled_invalid", "invalid"},
-					       {"canceled_absent", "no longer in the input"},
-					       {NULL, NULL}};
+	static const struct part canceled[] = {
+		{"canceled_filtered", "filtered out"},
+		{"canceled_invalid", "invalid"},
+		{"canceled_absent", "no longer in the input"},
+		{"canceled_earlier", "in review in an earlier batch and now filtered out"},
+		{NULL, NULL}};
 	const int64_t n_read = member_int(counts, "read"),
 		      n_canceled = member_int(counts, "canceled");
 
@@ -336,6 +348,9 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 		put_parts(counts, canceled, term);
 	}
 	terminal_fill(term, counts, "[Not canceled: {spared,#pending output} of a later day\n]");
+	terminal_fill(term, counts,
+		      "[Still open in earlier batches: {earlier_reviews,#review}. Reject any "
+		      "that are out of date.\n]");
 	put_recipients(counts, is_forecast, term);
 	put_advice(counts, term);
 }

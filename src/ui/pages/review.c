@@ -214,8 +214,11 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	json_put_bool(&req->data, "has_filters", queue_put_filter(req));
 	json_put_bool(&req->data, "has_actions", true);
 	request_put_json(req, "review", view->row);
-	if (!closed)
+	if (!closed) {
 		put_open(req, view, typed != NULL);
+		request_put_json(req, "later_batches",
+				 request_query(req, SQL(review_later_batches), view->job_no));
+	}
 	put_last(req);
 
 	const struct json *request =

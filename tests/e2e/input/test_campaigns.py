@@ -234,9 +234,10 @@ def test_open_reviews_that_an_input_leaves_alone_are_pointed_out(stack):
     january = [row("a", review=True), row("b")]
     m.submit("jan", january)
     drain(stack)
-    assert "in batch left-jan: 1;" in m.say("feb", [row("a", status="Paid")], "--dry-run").stderr
+    february = m.submit("feb", [row("a", status="Paid")])  # The profile has no `send`.
+    assert only(february, "canceled", "earlier_reviews") == dict(earlier_reviews=1)
     again = m.say("jan-corrections", january, "--dry-run --again").stderr
-    assert "in batch left-jan" not in again and "leaves alone: 1;" in again
+    assert "leaves alone: 1;" in again
 
 
 def test_only_corrections_share_the_ids_of_a_batch(stack):
