@@ -32,6 +32,8 @@ with sampled as (
 		draftmill.hold_of($1) as hold,
 		n_planned - n_checked as n_remaining,
 		draftmill.stricter_spot_check(latest) as stricter,
+		draftmill.is_bound_obsolete($1, check_no, max_defective - n_defects)
+			as is_bound_obsolete,
 		array(select to_json(sampled) from sampled) as sample,
 		array(select to_json(other_defect) from other_defect)
 			as other_defects

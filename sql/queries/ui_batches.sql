@@ -398,6 +398,8 @@ select to_json(x) from (
 		c.n_checked >= c.n_planned as is_complete,
 		n_total_checked > counts.n_checked as has_other_totals,
 		trim_scale(bound_percent)::text as shown_bound,
+		is_bound_obsolete($1, check_no, max_defective - c.n_defects) as is_bound_obsolete,
+		n_total_defects <= max_defective as shows_max_defective,
 		needs_other_examples or is_full_reading and state = 'outdated' as has_changes,
 		n_standard_defects > 0 and not needs_other_examples and state <> 'outdated'
 			as has_standard_defect,

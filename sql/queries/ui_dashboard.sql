@@ -3,7 +3,7 @@
 -- ---- the dashboard ----
 
 -- fragment: dashboard_needs
--- The batches that need a person's attention, because they are stuck, are ready for release, or
+-- The batches that need a person's attention, because they are stuck, are on hold, or
 -- have undelivered emails. `listed_needs` has the newest three batches for each reason.
 stalled as (
 	select distinct on (batch) batch, started_at,
@@ -34,7 +34,7 @@ needs (need, batch, n, at, cause) as (
 	from batches
 	where status = 'incomplete'
 	union all
-	-- A held batch is ready for release once it has an output. The subquery is written so that
+	-- A held batch needs a person once it has an output. The subquery is written so that
 	-- it takes a single index lookup.
 	select 'ready', batch, null, started_at, reason
 	from batches

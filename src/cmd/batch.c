@@ -132,8 +132,7 @@ static void put_hold(struct terminal *term, const struct json *batch)
 			      "{n_held#output}.\n]");
 		return;
 	}
-	terminal_fill(term, batch,
-		      "\n*{batch}* is on hold[, with {n_held#output} ready to release].\n");
+	terminal_fill(term, batch, "\n*{batch}* is on hold[, with {n_held#output}].\n");
 	if (member_int(batch, "n_held") == 0 || json_size(json_get(batch, "rerun")) ||
 	    member_int(batch, "n_done") < member_int(batch, "n_jobs"))
 		return;

@@ -34,14 +34,18 @@ static void put_bound(struct terminal *term, const struct json *status)
 			term, status,
 			"The check covers the {n_outputs,#output} that a model wrote and nobody "
 			"has approved.\n[It also shows {n_standard#standard text}.\n]");
+	if (member_bool(status, "is_bound_obsolete"))
+		return;
 	if (member_int(status, "n_remaining") == 0 && is_exact) {
 		terminal_printf(term, "That is all of them, so the count is exact.\n");
 	} else if (member_int(status, "n_remaining") == 0) {
 		terminal_printf(term, "The defect rate is under %g%%, at 95%% confidence.\n",
 				member_double(status, "bound_percent"));
-		terminal_fill(term, status,
-			      "[As many as {max_defective,} of the {n_outputs,} outputs could be "
-			      "defective.\n]");
+		/* The total includes the defects of earlier spot checks. */
+		if (member_int(status, "n_total_defects") <= member_int(status, "max_defective"))
+			terminal_fill(term, status,
+				      "[As many as {max_defective,} of the {n_outputs,} outputs "
+				      "could be defective.\n]");
 	} else if (!is_exact && !member_bool(status, "is_out_of_reach")) {
 		terminal_fill(term, status, "If the remaining {n_remaining,} have no defects, ");
 		terminal_printf(term, "the batch is under %g%% defects,\nat 95%% confidence.\n",

@@ -45,7 +45,8 @@ enum { ROUTINES_VERSION = 6 };
 	X(migrations, 0033_rejected_reason) \
 	X(migrations, 0034_critic_figures) \
 	X(migrations, 0035_changed_rows) \
-	X(migrations, 0036_campaign_batches)
+	X(migrations, 0036_campaign_batches) \
+	X(migrations, 0037_defects_alert)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \

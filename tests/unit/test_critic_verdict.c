@@ -35,16 +35,26 @@ static enum test_verdict verdict(struct critic_rates r)
 	return test_verdict_of(&r);
 }
 
-static double approvals(double catches, double flags, int n_defects, int n_drafts)
+static double approvals_with_swaps(double catches, double flags, int n_defects, int n_drafts,
+				   struct rate swaps)
 {
 	double sum = 0;
 
 	for (int caught = 0; caught <= n_defects; caught++)
-		for (int flagged = 0; flagged <= n_drafts; flagged++)
-			if (verdict(rates(caught, n_defects, flagged, n_drafts)) == TEST_APPROVED)
+		for (int flagged = 0; flagged <= n_drafts; flagged++) {
+			struct critic_rates r = rates(caught, n_defects, flagged, n_drafts);
+
+			r.swaps = swaps;
+			if (verdict(r) == TEST_APPROVED)
 				sum += binomial(caught, n_defects, catches) *
 				       binomial(flagged, n_drafts, flags);
+		}
 	return sum;
+}
+
+static double approvals(double catches, double flags, int n_defects, int n_drafts)
+{
+	return approvals_with_swaps(catches, flags, n_defects, n_drafts, (struct rate){0});
 }
 
 static void twenty_rows_suffice_even_if_half_of_the_seeds_fail(void **state)
@@ -85,10 +95,28 @@ static void extra_defects_do_not_save_a_failing_critic(void **state)
 
 	r.even = (struct rate){9, 20};
 	assert_int_equal(verdict(r), TEST_MISSES_CATEGORIES);
-	r = rates(39, 40, 0, 20);
-	r.even = (struct rate){19, 20};
-	r.swaps = (struct rate){0, 20};
-	assert_int_equal(verdict(r), TEST_MISSES_CATEGORIES);
+}
+
+static void a_critic_that_misses_most_swaps_fails_however_good_it_is_otherwise(void **state)
+{
+	struct critic_rates r = rates(40, 40, 0, 20);
+
+	for (r.swaps.n = 2; r.swaps.n <= 20; r.swaps.n++)
+		for (r.swaps.k = 0; 2 * r.swaps.k < r.swaps.n; r.swaps.k++)
+			assert_int_equal(verdict(r), TEST_MISSES_SWAPS);
+}
+
+static void a_good_critic_is_approved_however_many_rows_have_a_swap(void **state)
+{
+	for (int n_defects = 20; n_defects <= 40; n_defects++)
+		for (int n_swaps = 0; n_swaps <= 20; n_swaps++) {
+			double sum = 0;
+
+			for (struct rate swaps = {0, n_swaps}; swaps.k <= n_swaps; swaps.k++)
+				sum += binomial(swaps.k, n_swaps, 0.90) *
+				       approvals_with_swaps(0.90, 0.05, n_defects, 20, swaps);
+			assert_true(sum > (n_defects == 40 && n_swaps == 20 ? 0.99 : 0.94));
+		}
 }
 
 static void a_flag_after_the_last_refinement_is_a_review(void **state)
@@ -106,6 +134,9 @@ int main(void)
 		cmocka_unit_test(each_interval_must_rule_out_a_coin),
 		cmocka_unit_test(wording_alone_approves_no_critic),
 		cmocka_unit_test(extra_defects_do_not_save_a_failing_critic),
+		cmocka_unit_test(
+			a_critic_that_misses_most_swaps_fails_however_good_it_is_otherwise),
+		cmocka_unit_test(a_good_critic_is_approved_however_many_rows_have_a_swap),
 		cmocka_unit_test(a_flag_after_the_last_refinement_is_a_review),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -271,6 +271,29 @@ cross join lateral (
 			or needs_other_examples(draw_no) then 'scoring'
 		else 'met' end as state offset 0) s;
 
+-- Whether people have read so far beyond the sample of batch @name that its bound would mislead.
+-- That is so once they have read every output, or found more defects than the bound allows. Readers
+-- choose those outputs, so the state of the spot check does not depend on them.
+--   @number      the check_no of the latest spot check
+--   @max_unseen  how many defects its bound allows outside the sample
+create or replace function is_bound_obsolete(name text, number int, max_unseen int)
+returns boolean language plpgsql stable strict security definer
+set search_path = draftmill, pg_temp as $$
+declare
+	n_read bigint;
+	n_defective bigint;
+begin
+	select count(*), count(*) filter (where state = 'defect') into n_read, n_defective
+	from read_outside_sample(name)
+	where not is_standard and job_no in (
+		select job_no from spot_check join sample using (draw_no)
+		where (batch, check_no) = (name, number));
+	if n_read = 0 then
+		return false;
+	end if;
+	return n_defective > max_unseen or not exists (select from model_outputs(name, 1, 0));
+end $$;
+
 -- Suggests a stricter target for spot check @c, which is a row of v_spot_check. Returns the next
 -- lower target among 5%, 2% and 1%, and how many more outputs people would have to score. Returns
 -- null if the spot check has not passed or cannot be made stricter.
@@ -591,7 +614,7 @@ end $$;
 
 grant execute on routine start_spot_check to draftmill_worker, draftmill_operator;
 grant execute on routine is_fully_approved to draftmill_operator;
-grant execute on routine is_outdated, stricter_spot_check
+grant execute on routine is_outdated, is_bound_obsolete, stricter_spot_check
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_spot_check, v_spot_check_sample
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -204,7 +204,8 @@ returns table (alert text, profile text, level float8, finding text) language sq
 $$;
 
 -- Findings for the alert `missed_issues`: people have found at least five defects in outputs that
--- the critic passed. It covers each profile's latest batches and days, until they have 50 outputs.
+-- the critic passed, or any if it has flagged nothing. It covers each profile's latest batches and
+-- days, until they have 50 outputs.
 create or replace function reader_findings()
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with readings as (
@@ -220,7 +221,10 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	from readings
 	where n_since - n < 50
 	group by profile
-	having sum(k) >= 5
+	having sum(k) >= 5 or sum(k) > 0 and profile not in (
+		select profile from rollups('flags', null, null)
+		where kind = 'flagged' and day >= current_date - 34
+		group by profile having sum(n) > 0)
 $$;
 
 -- The runs of `draftmill judge` on batch @of_batch, or in the last 35 days if no batch is given.

@@ -259,7 +259,8 @@ $$;
 -- tenth of those of a critic that flags over 40% of the drafts.
 --
 -- `misses_defects` applies the threshold of the alert `missed_issues` to the whole period. It is
--- also true if people find defects more often than the critic flags a draft.
+-- also true if people find defects more often than the critic flags a draft. It takes five defects,
+-- or one if nothing was flagged. Pages say "Defects found", because the loop may have made them.
 create or replace function critic_summary(counts jsonb, false_flags_usd numeric,
 	review_price_usd numeric)
 returns jsonb language sql stable set search_path = draftmill, pg_temp as $$
@@ -292,7 +293,8 @@ returns jsonb language sql stable set search_path = draftmill, pg_temp as $$
 			then jsonb_build_object('n', n_false, 'n_tested', n_false + upheld,
 				'model_usd', trim_scale(false_flags_usd), 'n_reviews', overruled,
 				'review_usd', trim_scale(overruled * review_price_usd)) end,
-		'misses_defects', (critiqued > 0 and defective >= 5
+		'misses_defects', (critiqued > 0
+			and (defective >= 5 or defective > 0 and flagged = 0)
 			and defective / read >= least(flagged / critiqued, (select threshold
 				from quality_alert_rule where alert = 'missed_issues'))) is true)
 	from sums

@@ -106,7 +106,7 @@ $$;
 
 -- Returns everything that the quality page shows, from one snapshot. Alerts about reviews, cost and
 -- latency are listed first. The remaining alerts are meant for engineers, so each includes a
--- command to investigate it.
+-- command to investigate it, unless that would only start the web UI.
 drop function if exists ui_quality(text);
 create or replace function ui_quality(of_profile text, review_price_usd numeric default null)
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
@@ -126,14 +126,15 @@ begin
 		'win_rate', (select json_build_object('rate', 1.0 * n_wins / nullif(n_untied, 0),
 				'n', n_untied, 'low', low / 1e3, 'high', high / 1e3)
 			from wilson_interval(n_wins, n_untied) where n_untied > 0),
-		'alerts', (select json_agg(a order by command is not null, profile, alert) from (
-			select alert, profile, finding,
-				case when alert not in ('undecided', 'cost_up', 'slow')
+		'alerts', (select json_agg(a order by is_technical, profile, alert) from (
+			select alert, profile, finding, is_technical,
+				case when is_technical and rule.command <> 'draftmill ui'
 				then replace(rule.command, 'PROFILE', profile) end as command
 			from v_quality_alert join quality_alert_rule rule using (alert)
-			where of_profile is null or profile = of_profile) a),
-		'advice', (select json_agg(a) from quality_advice(null) a
-			where of_profile is null or profile = of_profile))
+			cross join lateral (
+				select alert not in ('undecided', 'cost_up', 'slow') as is_technical
+			) audience
+			where of_profile is null or profile = of_profile) a))
 		from quality_reasons(of_profile, first_day) r);
 end $$;
 

@@ -110,6 +110,9 @@ static const struct headline headlines[] = {
 	[TEST_MISSES_MOST] = {EXIT_NO, "The critic misses most defects. " MISSES_ADVICE},
 	[TEST_MISSES_CATEGORIES] =
 		{EXIT_NO, "The critic misses most defects of some categories. " MISSES_ADVICE},
+	[TEST_MISSES_SWAPS] =
+		{EXIT_NO,
+		 "The critic misses most swapped values, which pass the checks. " MISSES_ADVICE},
 	[TEST_FLAGS_TOO_MANY] = {EXIT_DONE, "The critic flags too many drafts. " FLAGS_ADVICE},
 	[TEST_CATCHES_TOO_FEW] = {EXIT_DONE, "The critic misses too many defects. " MISSES_ADVICE},
 	[TEST_UNDECIDED] = {EXIT_DONE,
@@ -135,16 +138,6 @@ static const char *advice(const struct profile_test *test, const struct critic_r
 	return arena_printf(test->cmd->a, "Try --sample %d.", n_larger).p;
 }
 
-static const char *agreement(struct arena *a, const struct critic_rates *r)
-{
-	const int n = r->caught.n + r->flagged.n;
-	const int n_agreed = r->caught.k + r->flagged.n - r->flagged.k;
-
-	return arena_printf(a, "The critic agrees with your reviewers in %d of %d case%s.",
-			    n_agreed, n, plural(n))
-		.p;
-}
-
 static struct headline headline_of(const struct profile_test *test, const struct tally *t)
 {
 	const enum test_verdict verdict = test_verdict_of(&t->rates);
@@ -163,7 +156,9 @@ static struct headline headline_of(const struct profile_test *test, const struct
 			EXIT_TEMPORARY,
 			"The test is incomplete, because requests failed. Try again."};
 	if (t->has_decisions)
-		return (struct headline){EXIT_DONE, agreement(test->cmd->a, &t->rates)};
+		return (struct headline){EXIT_DONE,
+					 "Compare critics by both the defects that they catch "
+					 "and the clean texts that they flag."};
 	if (!t->n_handwritten && t->rates.caught.n < DEFECTS_MIN)
 		return (struct headline){
 			EXIT_DATA,
@@ -275,7 +270,11 @@ static void put_categories(struct terminal *term, const struct profile_test *tes
 static void put_sample(struct terminal *term, const struct profile_test *test,
 		       const struct tally *t)
 {
-	put_rate(term, "Defects caught", t->rates.caught);
+	const bool misses_swaps = test_verdict_of(&t->rates) == TEST_MISSES_SWAPS;
+
+	if (misses_swaps)
+		put_rate(term, "Swapped values caught", t->rates.swaps);
+	put_rate(term, misses_swaps ? "Other defects caught" : "Defects caught", t->rates.caught);
 	if (t->n_defects && t->rates.caught.n == 0)
 		terminal_printf(term, "  %-26suntested, apart from swaps\n", "Defects caught");
 	put_rate(term, "Unchanged drafts flagged", t->rates.flagged);
@@ -287,7 +286,7 @@ static void put_sample(struct terminal *term, const struct profile_test *test,
 			"with both intervals clear of 50%%.\n",
 			CAUGHT_PERCENT_MIN, FLAGGED_PERCENT_MAX);
 	terminal_printf(term, "  Real errors are harder to catch than seeded ones.%s\n",
-			t->rates.swaps.n ? " Swaps are easiest, so they are counted apart." : "");
+			t->rates.swaps.n ? " Swaps have their own bar of 50%." : "");
 }
 
 static void put_share(struct terminal *term, const char *label, struct rate r)
@@ -319,7 +318,7 @@ static void put_decisions(struct terminal *term, const struct profile_test *test
 		put_categories(term, test);
 	else if (!t->n_silent)
 		terminal_printf(term, "  No case has a defect, so a critic that passes everything "
-				      "would agree in all.\n");
+				      "would look perfect.\n");
 	if (test->has_more && test->n_wanted < ROWS_MAX)
 		terminal_printf(
 			term,

@@ -5,7 +5,9 @@
  * a small sample from approving by luck, and the bars keep a large one from approving a critic that
  * is barely better than a coin. tests/unit/test_critic_verdict.c computes the error rates.
  *
- * Swapped values are easy to catch, so they can fail a critic, but never help to approve it.
+ * Swapped values are judged alone. They pass the checks, so a critic that misses most of them
+ * fails. They never help to approve it, because they are easy to catch. One miss is not enough to
+ * fail, or else a sample with a single swap would often fail a good critic.
  */
 #include "verdict.h"
 
@@ -41,7 +43,6 @@ static bool is_over_half(struct rate r)
 
 enum test_verdict test_verdict_of(const struct critic_rates *r)
 {
-	const struct rate with_swaps = {r->even.k + r->swaps.k, r->even.n + r->swaps.n};
 	const bool meets_bars = 100 * r->caught.k >= CAUGHT_PERCENT_MIN * r->caught.n &&
 				100 * r->flagged.k <= FLAGGED_PERCENT_MAX * r->flagged.n;
 	const bool beats_coin = rate_low(r->caught) > 0.5 && rate_high(r->flagged) < 0.5;
@@ -51,8 +52,10 @@ enum test_verdict test_verdict_of(const struct critic_rates *r)
 		return TEST_FLAGS_MOST;
 	if (is_under_half(r->caught))
 		return TEST_MISSES_MOST;
-	if (is_under_half(r->even) || is_under_half(with_swaps))
+	if (is_under_half(r->even))
 		return TEST_MISSES_CATEGORIES;
+	if (r->swaps.n > 1 && is_under_half(r->swaps))
+		return TEST_MISSES_SWAPS;
 	if (100 * rate_low(r->flagged) > FLAGGED_PERCENT_MAX)
 		return TEST_FLAGS_TOO_MANY;
 	if (100 * rate_high(r->caught) < CAUGHT_PERCENT_MIN)

@@ -26,9 +26,10 @@ struct critic_rates {
 };
 
 enum test_verdict {
-	TEST_FLAGS_MOST, /* these three fail the test */
+	TEST_FLAGS_MOST, /* these four fail the test */
 	TEST_MISSES_MOST,
 	TEST_MISSES_CATEGORIES,
+	TEST_MISSES_SWAPS,
 	TEST_FLAGS_TOO_MANY, /* for these two, the whole interval is on the wrong side of its bar */
 	TEST_CATCHES_TOO_FEW,
 	TEST_UNDECIDED,

@@ -112,7 +112,7 @@ def on_rows(project, *options):
 def shares(done):
     """Returns the defects caught and the drafts flagged, each as "K of N"."""
     found = re.findall(
-        r"^  (?:Defects caught|Unchanged drafts flagged) +(\d+ of \d+)", done.stdout, re.M
+        r"^  (?:.*[Dd]efects caught|Unchanged drafts flagged) +(\d+ of \d+)", done.stdout, re.M
     )
     assert found, done.stdout + done.stderr
     return tuple(found)
@@ -140,7 +140,7 @@ def without_prices(text):
         (raising(lambda draft: first_of(SWAPPED, *DEFECTS.values())(draft) or "Dear"), 12, 6, 1),
         (raising(first_of(SWAPPED)), 0, 0, 1),
         (raising(first_of(SWAPPED, DEFECTS["category: tone"])), 2, 0, 1),
-        # It misses most of the defects that are not extra.
+        # It catches most defects, but no swap.
         (raising(first_of("You asked for this", "never rise again")), 10, 0, 1),
         (raising(if_defective("Dear")), 0, 0, 1),
         (raising(if_defective("")), 0, 0, 1),
@@ -205,6 +205,13 @@ def test_a_capable_critic_is_approved_and_reviews_have_their_price(project):
     screen = on_rows(project, "--reviews.cost_usd=2").stdout
     assert "$780.00" in screen  # 0 of 6 may be 39%
     golden(lines_with(screen, "The critic"))
+
+
+def test_a_critic_that_misses_only_the_swaps_fails(project):
+    project.critic = raising(first_of(*DEFECTS.values()))
+    done = on_rows(project)
+    assert done.returncode == 1
+    golden(lines_with(done.stdout, "The critic", "interval:"))
 
 
 def test_a_copy_differs_from_its_original_only_in_the_edit(project):

@@ -292,8 +292,6 @@ def test_a_low_pass_rate_gets_advice_until_the_judge_finds_that_refinement_helps
     advice = alerts_text(stack)
     golden(advice)
     golden(answer(stack))
-    with WebUI(stack) as ui:
-        golden(lines_with(ui.person("ana").get("/quality").text_of("p"), "Advice"))
 
     judge(stack, batch)
     golden(answer(stack))
@@ -320,8 +318,7 @@ def test_nearly_every_first_critique_passes(stack):
     assert signals(stack) == {"advice"}
     with WebUI(stack) as ui:
         page = ui.person("ana").get("/quality")
-    golden(lines_with(page.text_of("p"), "Advice"))
-    assert not page.texts_of(".alerts")
+    assert not page.texts_of(".alerts") and "Advice" not in page.text
     move_back(stack, {"%": 60})
     run(stack, 100, is_flawed=share(0))
     assert signals(stack) == {"all_pass", "advice"}

@@ -117,7 +117,7 @@ def critics(stack):
     critics = (
         Critic(stack, "good").write(fine=9, changed=3, approved=2, corrected=1, **rare),
         Critic(stack, "noisy").write(fine=5, changed=2, cleared=6, overruled=4, undecided=2),
-        Critic(stack, "blind").write(fine=10, defective=5),
+        Critic(stack, "blind").write(fine=11, defective=4),
     )
     critics[0].work()
     assert stack.draftmill("report", "--alerts").returncode == 0
@@ -174,12 +174,18 @@ def test_the_warnings_spare_a_good_critic(stack):
     assert warnings(370, 100, 10, defective=12) == ["false_flags"]  # the refiner obeys
     assert warnings(20, 60, 10, defective=6) == ["false_flags"]
     assert warnings(0, 0, 0, defective=12) == ["misses_defects"]
+    assert warnings(0, 0, 0, defective=1) == ["misses_defects"]
+    assert warnings(0, 0, 0, defective=0) == []
+    assert warnings(10, 0, 0, defective=4) == []
 
 
-def test_the_defects_that_readers_find_raise_an_alert(stack, critics):
+def test_the_defects_that_readers_find_raise_an_alert(stack, critics, olga):
+    """The good critic also reaches 10%, but it flags drafts, so one defect is too few."""
     assert stack.sql("TABLE draftmill.v_quality_alert") == [
-        ("missed_issues", "blind", "people found defects in 5 of 15 passed outputs")
+        ("missed_issues", "blind", "people found defects in 4 of 15 passed outputs")
     ]
+    golden(olga.get("/quality").text_of(".alerts"))
+    golden(lines_with(stack.draftmill("report", "--alerts", check=False).stdout, "Alert"))
 
 
 def test_an_upgrade_counts_the_jobs_that_are_already_in_the_rollups(stack, critics):

@@ -364,6 +364,28 @@ def test_a_target_is_out_of_reach_before_the_sample_is_scored(stack):
 # ---- the command ----
 
 
+@pytest.mark.parametrize(
+    "n_more, points, has_bound", [(6, 2, True), (7, 2, False), (40, 4, True), (41, 4, False)]
+)
+def test_further_reading_can_make_the_bound_obsolete(stack, n_more, points, has_bound):
+    """One defect in a sample of 59 allows for six more in the other 41 outputs."""
+    batch = f"beyond-{n_more}"
+    plant(stack, batch, 100)
+    start(stack, batch)
+    score_rest(stack, batch, defects=1)
+    stack.sql(
+        (
+            "SELECT draftmill.add_to_spot_check(n),"
+            " draftmill.add_score(n, gen_random_uuid(), 'Ana', %s, '')"
+            " FROM draftmill.model_outputs(%s, %s, 0) n"
+        ),
+        [points, batch, n_more],
+    )
+    done = command(stack, batch)
+    assert done.returncode == 1
+    assert ("7.8%" in done.stdout, "7 of the 100" in done.stdout) == (has_bound, has_bound)
+
+
 def test_the_command_draws_the_sample_and_reports_its_scores(stack):
     def result(*words, exit_status=0):
         assert command(stack, "drawn", *words).returncode == exit_status
