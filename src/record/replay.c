@@ -108,7 +108,7 @@ static struct defects restore_defects(const struct replay *r)
 		defects = DEFECT(DEFECT_FORMULA);
 	else if (r->journal->defect.p || str_starts(rejected, "check:"))
 		defects = DEFECT(DEFECT_CHECK);
-	else if (str_is(rejected, "unchanged"))
+	else if (str_is(rejected, "unchanged") || str_is(rejected, "quote"))
 		defects = DEFECT(DEFECT_UNCHANGED);
 	else if (str_is(rejected, "shortened"))
 		defects = DEFECT(DEFECT_SHORTENED);

@@ -1,7 +1,7 @@
 /*
  * check/text/quotation.c - reduces quotations and sources to keys, and compares them.
  */
-#include "quotation.h"
+#include "check/text/quotation.h"
 
 #include "base/text/text.h"
 
@@ -110,13 +110,30 @@ static bool has_parts(struct str key, struct str parts)
 	return true;
 }
 
-bool quotation_is_in(struct arena *scratch, struct evidence *evidence, struct str quotation,
-		     enum quotation_kind kind)
+static bool any_text_has(struct arena *scratch, struct evidence *evidence, struct str parts,
+			 enum quotation_kind kind)
 {
-	const struct str parts = parts_of(scratch, quotation, kind);
-
 	for (struct evidence_text *t = evidence->first; t; t = t->next)
 		if (has_parts(key_of(scratch, evidence, t, kind), parts))
 			return true;
 	return false;
+}
+
+bool quotation_is_in(struct arena *scratch, struct evidence *evidence, struct str quotation,
+		     enum quotation_kind kind)
+{
+	return any_text_has(scratch, evidence, parts_of(scratch, quotation, kind), kind);
+}
+
+bool quotation_has_words_of(struct arena *scratch, struct evidence *evidence, struct str quotation)
+{
+	struct str parts = parts_of(scratch, quotation, QUOTATION_PROSE);
+
+	if (parts.n == 0) {
+		struct buf whole = BUF(INT32_MAX);
+
+		put_key(scratch, &whole, quotation, QUOTATION_PROSE);
+		parts = arena_take(scratch, &whole);
+	}
+	return parts.n > 0 && any_text_has(scratch, evidence, parts, QUOTATION_PROSE);
 }

@@ -102,6 +102,13 @@ static void add_spans(const struct refinement *refinement, struct template_data 
 	template_add_bool(data, "has_optional_span", has_optional_span);
 }
 
+static bool lacked_quote(const struct history *history)
+{
+	const int n = history->n_rejected;
+
+	return n > 0 && str_is(history->rejected[n - 1], "quote");
+}
+
 static void add_defects(const struct rendering *r, struct template_data *data)
 {
 	static const char *const names[N_DEFECTS] = {
@@ -123,6 +130,8 @@ static void add_defects(const struct rendering *r, struct template_data *data)
 		struct template_data *defect = template_add_object(defects, names[kind]);
 
 		template_add_str(defect, "detail", r->call->defects.detail[kind]);
+		if (kind == DEFECT_UNCHANGED)
+			template_add_bool(defect, "lacks_quote", lacked_quote(r->history));
 		if (kind == DEFECT_SHORTENED)
 			template_add_bool(defect, "may_be_requested",
 					  refinement_has_request(r->history->refinement));

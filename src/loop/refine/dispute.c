@@ -6,6 +6,7 @@
 #include "edits.h"
 
 #include "base/text/text.h"
+#include "check/text/quotation.h"
 #include "job/kept.h"
 #include "job/standard.h"
 #include "loop/prompt.h"
@@ -100,6 +101,7 @@ struct parser {
 	struct arena *scratch;
 	struct objection *found; /* in the scratch arena */
 	int n_found;
+	bool *lacks_quote; /* for each span */
 };
 
 static void add_objection(struct parser *r, struct objection objection, struct span span)
@@ -122,49 +124,51 @@ static struct str read_words(const struct parser *r, const struct json *value)
 	return text_words(text) > 0 ? arena_str(r->history->arena, text) : str_c(NULL);
 }
 
-static void put_line(const struct parser *r, struct buf *lines, struct str text)
+static void add_text(struct evidence *data, struct str text)
 {
-	if (text.n == 0)
-		return;
-	buf_str(lines, text_normalize(r->scratch, text));
-	buf_putc(lines, '\n');
+	if (text.n > 0)
+		evidence_add(data, text, str_c(NULL), UNTRUSTED);
 }
 
-/* Returns what a dispute may quote. Each part becomes one line, so no quote can span two. */
-static struct str quotable_text(const struct parser *r)
+/* Returns what a dispute may quote. Unlike the job's own evidence, it has the variables as the
+ * refiner saw them, and no issues. */
+static struct evidence *quotable_texts(const struct parser *r)
 {
 	const struct profile *profile = r->history->profile;
 	const struct job_spec *spec = &r->history->job->spec;
-	struct buf lines = BUF(SIZE_MAX / 2);
+	struct evidence *data = arena_alloc(r->scratch, sizeof(*data));
 
-	put_line(r, &lines, spec->task);
-	put_line(r, &lines, prompt_variables(r->scratch, r->history->job, true));
-	put_line(r, &lines, prompt_variables(r->scratch, r->history->job, false));
+	*data = (struct evidence){.arena = r->scratch, .spec = spec};
+	add_text(data, spec->task);
+	add_text(data, prompt_variables(r->scratch, r->history->job, true));
+	add_text(data, prompt_variables(r->scratch, r->history->job, false));
 	for (int i = 0; i < profile->n_constraint; i++)
-		put_line(r, &lines, localized_text(&profile->constraint[i], spec->locale));
+		add_text(data, localized_text(&profile->constraint[i], spec->locale));
 	for (int i = 0; i < spec->n_constraint; i++)
-		put_line(r, &lines, spec->constraint[i]);
+		add_text(data, spec->constraint[i]);
 	for (int i = 0; i < spec->n_source; i++) {
-		put_line(r, &lines, spec->sources[i].title);
-		put_line(r, &lines, spec->sources[i].text);
+		add_text(data, spec->sources[i].title);
+		add_text(data, spec->sources[i].text);
 	}
-	return arena_take(r->scratch, &lines);
+	return data;
 }
 
-/* Keeps the quotes that @data has as whole words, apart from spacing and Unicode normalization. */
-static struct texts read_quotes(const struct parser *r, const struct json *list, struct str data)
+/* Keeps the quotes that @data has, by the comparison of the `citations` check. It can be that
+ * lenient, because a quote only earns a ruling, and the critic never sees it. */
+static struct texts read_quotes(const struct parser *r, const struct json *list,
+				struct evidence *data)
 {
-	struct str *exact = arena_array(r->history->arena, struct str, DISPUTE_QUOTES_MAX);
+	struct str *found = arena_array(r->history->arena, struct str, DISPUTE_QUOTES_MAX);
 	int n = 0;
 
 	for (size_t i = 0;
 	     json_kind(list) == JSON_ARRAY && i < MIN(json_size(list), DISPUTE_QUOTES_MAX); i++) {
 		const struct str quote = read_words(r, json_item(list, i));
 
-		if (quote.p && anchor_has_words(data, text_normalize(r->scratch, quote)))
-			exact[n++] = quote;
+		if (quote.p && quotation_has_words_of(r->scratch, data, quote))
+			found[n++] = quote;
 	}
-	return (struct texts){exact, n};
+	return (struct texts){found, n};
 }
 
 /* Returns the dispute that covers span @i, or NULL. The critic may have meant any match of an
@@ -201,7 +205,7 @@ static void drop_empty_edits(const struct refinement *refinement, struct str *ed
 static void read_disputes(struct parser *r, const struct json *list, struct str *edit)
 {
 	const struct refinement *refinement = r->refinement;
-	const struct str data = quotable_text(r);
+	struct evidence *data = quotable_texts(r);
 	struct objection *by_span = arena_array(r->scratch, struct objection, refinement->n_span);
 
 	for (size_t i = 0; i < MIN(json_size(list), FLAGS_MAX); i++) {
@@ -221,6 +225,7 @@ static void read_disputes(struct parser *r, const struct json *list, struct str 
 			.quotes = read_quotes(r, json_get(item, "quotes"), data),
 			.critique = history_critique_of(r->history, refinement->draft->no)};
 
+		r->lacks_quote[no - 1] = dispute.quotes.n == 0;
 		if (dispute.reason.p && dispute.quotes.n > 0)
 			by_span[no - 1] = dispute;
 	}
@@ -291,7 +296,8 @@ static bool has_items(const struct json *list)
 }
 
 void objections_read(const struct history *history, const struct refinement *refinement,
-		     const struct json *response, struct str *edit, struct refinement_result *out)
+		     const struct json *response, struct str *edit, bool *lacks_quote,
+		     struct refinement_result *out)
 {
 	const struct json *disputes = json_get(response, "disputes");
 	const struct json *questions = json_get(response, "questions");
@@ -301,6 +307,7 @@ void objections_read(const struct history *history, const struct refinement *ref
 
 	struct parser r = {.history = history, .refinement = refinement, .scratch = arena_new()};
 
+	r.lacks_quote = lacks_quote;
 	r.found = arena_array(r.scratch, struct objection,
 			      refinement->n_span + QUESTIONS_MAX * ANCHOR_MATCHES_MAX);
 	if (has_items(disputes))

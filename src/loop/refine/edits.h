@@ -19,9 +19,10 @@ struct draft edits_splice(struct arena *a, const struct refinement *, const stru
 bool edits_address(const struct refinement *, const struct str *edit, const struct issue *);
 
 /* Sets the objections of *out to those that count in the JSON object @response, which may be NULL.
- * A span with new text in edit[] is not disputed, and a disputed one loses an empty edit. */
+ * A span with new text in edit[] is not disputed, and a disputed one loses an empty edit. Sets
+ * lacks_quote[i] if span i has a dispute that quotes nothing from the job's data. */
 void objections_read(const struct history *, const struct refinement *, const struct json *response,
-		     struct str *edit, struct refinement_result *out);
+		     struct str *edit, bool *lacks_quote, struct refinement_result *out);
 
 /* Counts the @n objections of one response, and closes the disputed spans. */
 void refinement_take_objections(struct refinement *, const struct objection *, int n);

@@ -91,12 +91,20 @@ static bool stays_open(const struct refinement *refinement, const struct str *ed
 	return !edit[i].p && !edit_span_is_optional(refinement, span);
 }
 
-static bool is_complete(const struct refinement *refinement, const struct str *edit)
+/* Returns the code of the rejection if any span stays open, or else the absent string. */
+static struct str why_incomplete(const struct refinement *refinement, const struct str *edit,
+				 const bool *lacks_quote)
 {
-	for (int i = 0; i < refinement->n_span; i++)
-		if (stays_open(refinement, edit, i))
-			return false;
-	return true;
+	struct str code = {0};
+
+	for (int i = 0; i < refinement->n_span; i++) {
+		if (!stays_open(refinement, edit, i))
+			continue;
+		if (lacks_quote[i])
+			return STR_OF("quote");
+		code = STR_OF("unchanged");
+	}
+	return code;
 }
 
 /* ---- the result ---- */
@@ -207,6 +215,7 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	struct draft *next = arena_alloc(history->arena, sizeof(*next));
 	struct defects defects = {0};
 	struct str edit[FLAGS_MAX];
+	bool lacks_quote[FLAGS_MAX] = {0};
 	struct answer rewrite = {0};
 	struct rejection why;
 
@@ -222,14 +231,13 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	if (refinement_may_dispute(refinement) || refinement_may_question(history, refinement)) {
 		struct json *objections = answer_read_objections(history, call, response);
 
-		objections_read(history, refinement, objections, edit, out);
+		objections_read(history, refinement, objections, edit, lacks_quote, out);
 		refinement_take_objections(refinement, out->objection, out->n_objection);
 		json_free(objections);
 	}
-	if (!is_complete(refinement, edit)) {
-		out->rejected = STR_OF("unchanged");
+	out->rejected = why_incomplete(refinement, edit, lacks_quote);
+	if (out->rejected.p)
 		defects = DEFECT(DEFECT_UNCHANGED);
-	}
 	/* A repair may correct only a formula. */
 	if (count_new(refinement, edit) == 0 && !(call->is_repair && rewrite.calculations.n > 0))
 		return defects;

@@ -13,6 +13,7 @@ static const struct general_reason {
 } reasons[] = {
 	{STR("format"), "the response is not in the required format"},
 	{STR("unchanged"), "the edit is missing or changes nothing"},
+	{STR("quote"), "the dispute has no quote that is in the job's data"},
 	{STR("shortened"), "the rewrite drops most of the text"},
 	{STR("no_closer"), "the result is no closer to passing its checks"},
 	{STR("formula"), "the new formula does not prove the figure"},

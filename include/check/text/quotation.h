@@ -19,4 +19,8 @@
 bool quotation_is_in(struct arena *scratch, struct evidence *, struct str quotation,
 		     enum quotation_kind);
 
+/* The same for prose that must prove something, so a quotation of nothing but gaps is not in every
+ * text. If all of its words are in brackets, as in a JSON array, they are no insertion. */
+bool quotation_has_words_of(struct arena *scratch, struct evidence *, struct str quotation);
+
 #endif
