@@ -78,15 +78,17 @@ static bool word_is(const struct json *o, const char *key, const char *word)
 
 static bool ends_well(const char *api, const struct json *doc)
 {
+	static const char *const normal[] = {"stop", "eos", "eos_token", "end_turn", NULL};
 	const struct json *choice = first(json_get(doc, "choices"));
-	struct str refusal = {NULL, 0};
+	struct str refusal = {NULL, 0}, reason;
 
 	if (strcmp(api, "gemini") == 0)
 		return word_is(first(json_get(doc, "candidates")), "finishReason", "STOP");
 	if (strcmp(api, "anthropic") == 0)
 		return word_is(doc, "stop_reason", "end_turn");
 	(void)json_get_str(json_get(choice, "message"), "refusal", &refusal);
-	return word_is(choice, "finish_reason", "stop") && refusal.n == 0;
+	return json_get_str(choice, "finish_reason", &reason) && str_among(reason, normal) >= 0 &&
+	       refusal.n == 0;
 }
 
 static bool may_be_complete(const char *api, const struct http_response *http)
@@ -126,7 +128,7 @@ static void a_response_has_a_class_whatever_it_is(struct fuzz *f)
 	memset(&r, 0xA5, sizeof(r));
 	llm_api_named(str_c(format->api))->response(&http, received_ms, f->a, &r);
 	FUZZ_TRUE(f, r.class < N_RESPONSE_CLASSES && r.class != RESPONSE_unsent);
-	if (r.class == RESPONSE_complete || r.class == RESPONSE_truncated)
+	if (r.class == RESPONSE_complete || (r.class == RESPONSE_truncated && r.text.n > 0))
 		FUZZ_TRUE(f, http.status == 200 && http.whole && text_is_utf8(r.text));
 	else
 		FUZZ_TRUE(f, r.text.n == 0);

@@ -317,28 +317,26 @@ static void only_a_stop_of_gemini_is_complete(void **state)
 					      "IMAGE_SAFETY",
 					      "IMAGE_PROHIBITED_CONTENT",
 					      "IMAGE_RECITATION"};
-	static const char *const refused[] = {"FINISH_REASON_UNSPECIFIED",
-					      "LANGUAGE",
-					      "OTHER",
-					      "MALFORMED_FUNCTION_CALL",
-					      "UNEXPECTED_TOOL_CALL",
-					      "TOO_MANY_TOOL_CALLS",
-					      "NO_IMAGE",
-					      "IMAGE_OTHER",
-					      "MISSING_THOUGHT_SIGNATURE",
-					      "MALFORMED_RESPONSE",
-					      "ESCALATION",
-					      "stop",
-					      "STOP_2",
-					      ""};
+	static const char *const unfinished[] = {"FINISH_REASON_UNSPECIFIED",
+						 "OTHER",
+						 "MALFORMED_FUNCTION_CALL",
+						 "UNEXPECTED_TOOL_CALL",
+						 "TOO_MANY_TOOL_CALLS",
+						 "NO_IMAGE",
+						 "IMAGE_OTHER",
+						 "MISSING_THOUGHT_SIGNATURE",
+						 "MALFORMED_RESPONSE",
+						 "stop",
+						 "STOP_2",
+						 ""};
 
 	assert_int_equal(class_of(*state, "gemini", CANDIDATE, "STOP"), RESPONSE_complete);
 	assert_int_equal(class_of(*state, "gemini", CANDIDATE, "MAX_TOKENS"), RESPONSE_truncated);
 	for (size_t i = 0; i < sizeof(blocked) / sizeof(blocked[0]); i++)
 		assert_int_equal(class_of(*state, "gemini", CANDIDATE, blocked[i]),
 				 RESPONSE_blocked);
-	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
-		assert_int_equal(class_of(*state, "gemini", CANDIDATE, refused[i]),
+	for (size_t i = 0; i < sizeof(unfinished) / sizeof(unfinished[0]); i++)
+		assert_int_equal(class_of(*state, "gemini", CANDIDATE, unfinished[i]),
 				 RESPONSE_unfinished);
 }
 

@@ -101,13 +101,7 @@ static struct usage usage_of(const struct json *root)
 
 static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
-	static const struct class_mapping endings[] = {
-		{"end_turn", RESPONSE_complete},
-		{"schema_enforcement_failed", RESPONSE_complete},
-		{"refusal", RESPONSE_refused},
-		{"max_tokens", RESPONSE_truncated},
-		{"model_context_window_exceeded", RESPONSE_truncated},
-		{0}};
+	static const char *const normal[] = {"end_turn", "schema_enforcement_failed", NULL};
 	const struct json *content = json_get(root, "content");
 	struct str why;
 
@@ -118,7 +112,7 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 		response_fail(a, RESPONSE_unreadable, STR_OF("content is not a list"), out);
 		return;
 	}
-	response_end(a, endings, response_join(a, content, response_part_is_text), out);
+	response_end(a, normal, response_join(a, content, response_part_is_text), out);
 	/* This text must be discarded. The loop retries an empty response as malformed. */
 	if (str_is(out->finish_reason, "schema_enforcement_failed")) {
 		out->text = STR_OF("");

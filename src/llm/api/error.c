@@ -10,6 +10,8 @@ enum { HTTP_FIRST_ERROR = 400, HTTP_FIRST_SERVER_ERROR = 500, HTTP_LAST_ERROR = 
 /* Codes that are more specific than the HTTP status, from the three APIs and from gateways. */
 static const struct class_mapping error_codes[] = {
 	{"rate_limit_exceeded", RESPONSE_rate_limited},
+	{"rate_limit_error", RESPONSE_rate_limited},
+	{"server_is_overloaded", RESPONSE_overloaded},
 	{"slow_down", RESPONSE_overloaded},
 	{"resource_unavailable", RESPONSE_overloaded},
 	{"flex_unavailable", RESPONSE_overloaded},
@@ -25,6 +27,10 @@ static const struct class_mapping error_codes[] = {
 	{"credit_balance_exhausted", RESPONSE_credentials},
 	{"billing_hard_limit_reached", RESPONSE_credentials},
 	{"enforced_spend_limit_reached", RESPONSE_credentials},
+	{"organization_spend_limit_exceeded", RESPONSE_credentials},
+	{"organization_usage_limit_exceeded", RESPONSE_credentials},
+	{"project_spend_limit_exceeded", RESPONSE_credentials},
+	{"exceeded_current_quota_error", RESPONSE_credentials}, /* Moonshot */
 	{"request_too_large", RESPONSE_too_large},
 	{"context_length_exceeded", RESPONSE_too_large},
 	{"string_above_max_length", RESPONSE_too_large},
@@ -32,29 +38,55 @@ static const struct class_mapping error_codes[] = {
 	{"content_filter", RESPONSE_blocked},
 	{"invalid_prompt", RESPONSE_blocked},
 	{"content_policy_violation", RESPONSE_blocked},
+	{"cyber_policy", RESPONSE_blocked},
+	{"bio_policy", RESPONSE_blocked},
+	{"misalignment_policy_violation", RESPONSE_blocked},
+	{"data_inspection_failed", RESPONSE_blocked}, /* Alibaba */
+	{0},
+};
+
+/* OpenRouter's own codes. Its "invalid_prompt", unlike OpenAI's, is not a safety stop. */
+static const struct class_mapping metadata_codes[] = {
+	{"refusal", RESPONSE_refused},
+	{"content_policy_violation", RESPONSE_blocked},
+	{"context_length_exceeded", RESPONSE_too_large},
+	{"openrouter_in_flight_budget", RESPONSE_rate_limited}, /* with 402 */
 	{0},
 };
 
 /* Errors without a code of their own, matched by the start of their message or HTML title. */
 static const struct class_mapping error_messages[] = {
-	{"Content violates usage guidelines", RESPONSE_blocked}, /* xAI, with 403 */
+	{"Content violates usage guidelines", RESPONSE_blocked},   /* xAI, with 403 */
+	{"Output blocked by content filtering", RESPONSE_blocked}, /* Anthropic */
+	{"The response was filtered", RESPONSE_blocked},	   /* Azure */
+	{"Content Exists Risk", RESPONSE_blocked},		   /* DeepSeek */
+	{"input new_sensitive", RESPONSE_blocked},		   /* MiniMax, with 500 */
+	{"output new_sensitive", RESPONSE_blocked},
+	{"litellm.ContentPolicyViolationError", RESPONSE_blocked},
+	{"litellm.BadRequestError: litellm.ContentPolicyViolationError", RESPONSE_blocked},
+	{"Could not finish the message because max_tokens", RESPONSE_truncated}, /* OpenAI */
 	{"Request too large", RESPONSE_too_large},  /* OpenAI and Groq, as rate_limit_exceeded */
 	{"prompt is too long", RESPONSE_too_large}, /* Anthropic */
-	{"input length and `max_tokens` exceed", RESPONSE_too_large}, /* Anthropic */
-	{"The input token count", RESPONSE_too_large},		      /* Gemini */
-	{"This model's maximum context length", RESPONSE_too_large},  /* vLLM */
-	{"Your credit balance is too low", RESPONSE_credentials},     /* Anthropic, with 400 */
+	{"input length and `max_tokens` exceed", RESPONSE_too_large},	   /* Anthropic */
+	{"The input token count", RESPONSE_too_large},			   /* Gemini */
+	{"This model's maximum context length", RESPONSE_too_large},	   /* vLLM */
+	{"Input is too long", RESPONSE_too_large},			   /* Bedrock */
+	{"prompt too long", RESPONSE_too_large},			   /* Ollama */
+	{"the request exceeds the available context", RESPONSE_too_large}, /* llama.cpp */
+	{"litellm.ContextWindowExceededError", RESPONSE_too_large},
+	{"Your credit balance is too low", RESPONSE_credentials}, /* Anthropic, with 400 */
 	{0},
 };
 
-/* Sets *class if the member @key is one of the error codes. */
-static bool class_of_code(const struct json *object, const char *key, enum response_class *class)
+/* Sets *class if the member @key is one of the @codes. */
+static bool class_of_code(const struct class_mapping *codes, const struct json *object,
+			  const char *key, enum response_class *class)
 {
 	struct str code;
 
 	if (!json_get_str(object, key, &code))
 		return false;
-	for (const struct class_mapping *known = error_codes; known->word; known++) {
+	for (const struct class_mapping *known = codes; known->word; known++) {
 		if (str_is(code, known->word)) {
 			*class = known->class;
 			return true;
@@ -73,6 +105,16 @@ static const struct json *error_object(const struct json *root)
 	if (json_kind(error) == JSON_STRING)
 		return NULL;
 	return json_kind(error) == JSON_OBJECT ? error : root;
+}
+
+bool response_is_error(const struct json *root)
+{
+	struct str kind;
+
+	if (response_first(root))
+		root = response_first(root);
+	return json_kind(json_get(root, "error")) != JSON_NULL ||
+	       (json_get_str(root, "object", &kind) && str_is(kind, "error"));
 }
 
 /* Item @i of an error's details, which are a list or a single object; NULL past the end. */
@@ -102,11 +144,12 @@ static bool is_daily_quota(const struct json *detail)
 /* Sets *class and returns true if the body identifies the kind of error. */
 static bool class_of_body(const struct json *error, struct str message, enum response_class *class)
 {
+	const struct json *metadata = json_get(error, "metadata"); /* OpenRouter */
 	const struct json *detail;
 
 	for (size_t i = 0; (detail = detail_at(error, i)); i++) {
-		if (class_of_code(detail, "reason", class) ||
-		    class_of_code(detail, "error_code", class))
+		if (class_of_code(error_codes, detail, "reason", class) ||
+		    class_of_code(error_codes, detail, "error_code", class))
 			return true;
 		if (is_daily_quota(detail)) {
 			*class = RESPONSE_credentials;
@@ -119,12 +162,15 @@ static bool class_of_body(const struct json *error, struct str message, enum res
 			return true;
 		}
 	}
-	if (json_get(json_get(error, "metadata"), "flagged_input")) { /* OpenRouter */
+	if (json_get(metadata, "flagged_input")) {
 		*class = RESPONSE_blocked;
 		return true;
 	}
-	return class_of_code(error, "code", class) || class_of_code(error, "type", class) ||
-	       class_of_code(error, "status", class);
+	return class_of_code(metadata_codes, metadata, "error_type", class) ||
+	       class_of_code(metadata_codes, metadata, "limit_source", class) ||
+	       class_of_code(error_codes, error, "code", class) ||
+	       class_of_code(error_codes, error, "type", class) ||
+	       class_of_code(error_codes, error, "status", class);
 }
 
 static enum response_class class_of_status(int64_t status)
@@ -145,6 +191,7 @@ static enum response_class class_of_status(int64_t status)
 	case 524: /* Cloudflare's 504 */
 		return RESPONSE_broken_off;
 	case 409: /* Conflict */
+	case 424: /* Bedrock: the model failed */
 		return RESPONSE_server_error;
 	case HTTP_UNAUTHORIZED:
 	case HTTP_PAYMENT_REQUIRED:
@@ -193,10 +240,10 @@ void response_read_error(struct arena *a, const struct json *root, const struct 
 			 struct str message, struct response *out)
 {
 	const struct json *error = error_object(root);
-	int64_t status = http->status;
-	const bool has_error_status =
-		status != HTTP_OK ||
-		json_get_int(error, "code", HTTP_FIRST_ERROR, HTTP_LAST_ERROR, &status);
+	const int64_t status =
+		http->status == HTTP_OK ? response_count(error, "code", -1) : http->status;
+	const bool has_error_status = http->status != HTTP_OK ||
+				      (status >= HTTP_FIRST_ERROR && status <= HTTP_LAST_ERROR);
 	struct str location = http_header(http->headers, "location");
 	enum response_class class;
 
@@ -212,6 +259,8 @@ void response_read_error(struct arena *a, const struct json *root, const struct 
 	if (http->status == HTTP_OK && !http->whole && !response_maybe_billed(class))
 		class = RESPONSE_broken_off;
 	response_fail(a, class, message, out);
+	if (class == RESPONSE_truncated)
+		out->text = STR_OF("");
 	if (out->retry_after_ms < 0)
 		out->retry_after_ms = retry_delay_ms(error);
 }

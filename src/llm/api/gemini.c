@@ -96,22 +96,21 @@ static bool is_text(const struct json *part)
 	return !(json_get_bool(part, "thought", &is_reasoning) && is_reasoning);
 }
 
+static bool has_blocking_rating(const struct json *candidate)
+{
+	const struct json *ratings = json_get(candidate, "safetyRatings");
+	bool is_blocked;
+
+	for (size_t i = 0; json_kind(ratings) == JSON_ARRAY && i < json_size(ratings); i++) {
+		if (json_get_bool(json_item(ratings, i), "blocked", &is_blocked) && is_blocked)
+			return true;
+	}
+	return false;
+}
+
 static void read_candidate(struct arena *a, const struct json *candidate, struct response *out)
 {
-	static const struct class_mapping endings[] = {
-		{"STOP", RESPONSE_complete},
-		{"MAX_TOKENS", RESPONSE_truncated},
-		{"CONTINUATION", RESPONSE_truncated},
-		{"SAFETY", RESPONSE_blocked},
-		{"RECITATION", RESPONSE_blocked},
-		{"BLOCKLIST", RESPONSE_blocked},
-		{"PROHIBITED_CONTENT", RESPONSE_blocked},
-		{"SPII", RESPONSE_blocked},
-		{"MODEL_ARMOR", RESPONSE_blocked},
-		{"IMAGE_SAFETY", RESPONSE_blocked},
-		{"IMAGE_PROHIBITED_CONTENT", RESPONSE_blocked},
-		{"IMAGE_RECITATION", RESPONSE_blocked},
-		{0}};
+	static const char *const normal[] = {"STOP", NULL};
 	const struct json *parts = json_get(json_get(candidate, "content"), "parts");
 
 	out->finish_reason = response_word(a, candidate, "finishReason");
@@ -120,7 +119,9 @@ static void read_candidate(struct arena *a, const struct json *candidate, struct
 			      STR_OF("candidates[0].content.parts is not a list"), out);
 		return;
 	}
-	response_end(a, endings, response_join(a, parts, is_text), out);
+	response_end(a, normal, response_join(a, parts, is_text), out);
+	if (out->class == RESPONSE_unfinished && has_blocking_rating(candidate))
+		out->class = RESPONSE_blocked;
 }
 
 static void answer_of(struct arena *a, const struct json *root, struct response *out)
@@ -150,6 +151,7 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 
 static const char *const root_keys[] = {"responseId", "modelVersion", "usageMetadata",
 					"promptFeedback", NULL};
+static const char *const candidate_keys[] = {"safetyRatings", NULL};
 
 /* Each event is a response with the next part of the text, and the usage so far. */
 static void fold_event(struct stream *s, const struct json *event)
@@ -157,6 +159,7 @@ static void fold_event(struct stream *s, const struct json *event)
 	const struct json *candidate = response_first(json_get(event, "candidates"));
 
 	stream_keep(s, event, root_keys);
+	stream_keep(s, candidate, candidate_keys);
 	stream_append_parts(s, json_get(json_get(candidate, "content"), "parts"), is_text);
 	stream_finish(s, candidate, "finishReason");
 	stream_finish(s, json_get(event, "promptFeedback"), "blockReason");
@@ -170,6 +173,7 @@ static void write_folded(struct stream *s, struct str finish_reason, struct json
 	json_open(o, NULL, '{');
 	put_content(o, "content", NULL, stream_text(s, STREAM_ANSWER));
 	json_put_str(o, "finishReason", finish_reason);
+	stream_put_kept(s, o, candidate_keys);
 	json_close(o, '}');
 	json_close(o, ']');
 	json_close(o, '}');

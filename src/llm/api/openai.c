@@ -129,18 +129,30 @@ static struct str explain_no_content(const struct json *message)
 	return str_c(NULL);
 }
 
+/* OpenRouter may report a failure as "stop", or a safety stop as "error", and keep the vendor's own
+ * reason beside it. */
+static struct str finish_reason_of(struct arena *a, const struct json *choice)
+{
+	const struct str reason = response_word(a, choice, "finish_reason");
+	const struct str native = response_word(a, choice, "native_finish_reason");
+
+	return finish_is_failure(native) && !finish_is_safety_stop(reason) ? native : reason;
+}
+
+/* A gateway that loses its upstream puts the error beside the text so far. This is read like an
+ * error in a stream, which takes the place of the finish reason. */
+static void read_choice_error(struct arena *a, const struct json *choice, struct response *out)
+{
+	const struct http_response interrupted = {.status = HTTP_OK, .whole = false};
+
+	out->finish_reason = str_c(NULL);
+	response_read_error(a, choice, &interrupted, str_c(NULL), out);
+}
+
 static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
-	static const struct class_mapping endings[] = {
-		{"stop", RESPONSE_complete},
-		{"eos", RESPONSE_complete}, /* Together */
-		{"length", RESPONSE_truncated},
-		{"refusal", RESPONSE_refused}, /* gateways to Anthropic */
-		{"content_filter", RESPONSE_blocked},
-		{"error", RESPONSE_broken_off}, /* OpenRouter: upstream failed mid-response */
-		{"abort", RESPONSE_broken_off}, /* vLLM, SGLang */
-		{"insufficient_system_resource", RESPONSE_broken_off}, /* DeepSeek */
-		{0}};
+	static const char *const normal[] = {"stop", "eos" /* Together */, "eos_token" /* TGI */,
+					     "end_turn" /* xAI */, NULL};
 	const struct json *choice = response_first(json_get(root, "choices"));
 	struct str content = {NULL, 0}, refusal = {NULL, 0};
 
@@ -148,21 +160,27 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 	const struct json *parts = json_get(message, "content");
 	response_tier(a, root, "service_tier", out);
 	response_tier(a, json_get(root, "usage"), "service_tier", out); /* Mistral */
-	out->finish_reason = response_word(a, choice, "finish_reason");
+	out->finish_reason = finish_reason_of(a, choice);
 	if (json_kind(parts) == JSON_ARRAY) /* from Mistral's reasoning models */
 		content = response_join(a, parts, response_part_is_text);
 	else if (json_kind(parts) == JSON_NULL)
 		content = STR_OF("");
 	else
 		(void)json_get_str(message, "content", &content);
-	if (json_kind(message) != JSON_OBJECT || !content.p)
+	const bool has_text = json_kind(message) == JSON_OBJECT && content.p;
+
+	if (json_get_str(message, "refusal", &refusal) && refusal.n > 0)
+		response_fail(a, RESPONSE_refused, refusal, out);
+	else if (response_is_error(choice) && !finish_is_safety_stop(out->finish_reason))
+		read_choice_error(a, choice, out);
+	else if (has_text)
+		response_end(a, normal, content, out);
+	else if (finish_is_failure(out->finish_reason)) /* Azure and Gemini omit the message */
+		response_end(a, normal, STR_OF(""), out);
+	else
 		response_fail(a, RESPONSE_unreadable, STR_OF("choices[0].message has no text"),
 			      out);
-	else if (json_get_str(message, "refusal", &refusal) && refusal.n > 0)
-		response_fail(a, RESPONSE_refused, refusal, out);
-	else
-		response_end(a, endings, content, out);
-	if (out->text.p && str_trim(out->text).n == 0)
+	if (out->text.p && !out->detail.p && str_trim(out->text).n == 0)
 		out->detail = explain_no_content(message);
 }
 
@@ -175,6 +193,7 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 /* ---- streaming ---- */
 
 static const char *const root_keys[] = {"id", "model", "service_tier", "usage", NULL};
+static const char *const choice_keys[] = {"native_finish_reason", "error", NULL};
 
 /* The usage arrives in a last chunk without choices. Some servers send no [DONE] after it. */
 static void fold_event(struct stream *s, const struct json *chunk)
@@ -183,6 +202,7 @@ static void fold_event(struct stream *s, const struct json *chunk)
 	const struct json *delta = json_get(choice, "delta");
 
 	stream_keep(s, chunk, root_keys);
+	stream_keep(s, choice, choice_keys);
 	stream_append(s, STREAM_ANSWER, delta, "content");
 	stream_append_parts(s, json_get(delta, "content"), response_part_is_text);
 	stream_append(s, STREAM_REFUSAL, delta, "refusal");
@@ -202,6 +222,7 @@ static void write_folded(struct stream *s, struct str finish_reason, struct json
 	json_put_str(o, "refusal", stream_text(s, STREAM_REFUSAL));
 	json_close(o, '}');
 	json_put_str(o, "finish_reason", finish_reason);
+	stream_put_kept(s, o, choice_keys);
 	json_close(o, '}');
 	json_close(o, ']');
 	json_close(o, '}');

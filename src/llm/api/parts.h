@@ -31,6 +31,9 @@ typedef void read_answer(struct arena *, const struct json *root, struct respons
 void response_read(read_usage *, read_answer *, const struct http_response *, int64_t received_ms,
 		   struct arena *, struct response *out);
 
+/* Whether a body or an event reports an error, whatever the HTTP status. */
+bool response_is_error(const struct json *root);
+
 /* Sets the class and detail of an error, and the retry delay if only the body has one. @root is
  * NULL if the body is not JSON; @message is then its HTML title, or absent. */
 void response_read_error(struct arena *, const struct json *root, const struct http_response *,
@@ -42,10 +45,14 @@ struct class_mapping {
 	enum response_class class;
 };
 
-/* Sets the class from out->finish_reason, and keeps @text if it is usable. An unknown finish reason
- * is treated as a refusal. */
-void response_end(struct arena *, const struct class_mapping *endings, struct str text,
-		  struct response *out);
+/* Sets the class from out->finish_reason, and keeps @text if it is usable. @normal lists the
+ * format's reasons for a complete text, and ends with NULL. An unknown reason is `unfinished`. */
+void response_end(struct arena *, const char *const *normal, struct str text, struct response *out);
+
+/* Whether a finish reason is known to mean that the text is not complete. */
+bool finish_is_failure(struct str reason);
+/* Whether it means that the model refused, or that a filter stopped it. */
+bool finish_is_safety_stop(struct str reason);
 
 /* Sets the class and stores a truncated copy of @detail. */
 void response_fail(struct arena *, enum response_class, struct str detail, struct response *out);

@@ -107,21 +107,6 @@ void response_fail(struct arena *a, enum response_class class, struct str detail
 	out->detail = keep(a, detail, DETAIL_BYTES_MAX);
 }
 
-void response_end(struct arena *a, const struct class_mapping *ending, struct str text,
-		  struct response *out)
-{
-	struct str why = out->finish_reason;
-
-	while (ending->word && !str_is(why, ending->word))
-		ending++;
-	out->class = ending->word ? ending->class : RESPONSE_unfinished;
-	if (out->class == RESPONSE_complete || out->class == RESPONSE_truncated)
-		out->text = arena_str(a, text);
-	else
-		out->detail = arena_printf(a, "finish_reason %.*s",
-					   STR_ARG(why.p ? why : STR_OF("absent")));
-}
-
 /* ---- any response ---- */
 
 /* Proxies respond with HTML, whose title is the best available message. Absent if there is none. */
@@ -224,7 +209,7 @@ void response_read(read_usage *usage, read_answer *answer, const struct http_res
 		.request_id = id.p ? keep(a, id, WORD_BYTES_MAX)
 				   : response_word(a, root, is_gemini ? "responseId" : "id"),
 		.retry_after_ms = http_retry_after_ms(http->headers, received_ms)};
-	if (http->status != HTTP_OK || json_kind(json_get(root, "error")) != JSON_NULL)
+	if (http->status != HTTP_OK || response_is_error(root))
 		response_read_error(a, root, http, title, out);
 	else if (!is_json && is_event_stream(http))
 		response_fail(a, RESPONSE_unreadable, EVENT_STREAM, out);

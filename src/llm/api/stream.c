@@ -109,6 +109,8 @@ void stream_finish(struct stream *s, const struct json *object, const char *key)
 		return;
 	buf_clear(&s->finish_reason);
 	buf_str(&s->finish_reason, reason);
+	if (finish_is_safety_stop(reason)) /* a filter may close the stream at once */
+		stream_may_end(s);
 }
 
 void stream_may_end(struct stream *s)
@@ -140,7 +142,7 @@ static void on_event(struct stream *s, struct str data)
 		json_read_exact(data, &event, &err) == JSON_OK && json_kind(event) == JSON_OBJECT;
 
 	(void)json_get_str(event, "type", &type);
-	if (json_kind(json_get(event, "error")) != JSON_NULL) {
+	if (response_is_error(event)) {
 		buf_str(&s->body, data);
 	} else if (s->is_error_event) {
 		fail(s, ERROR_EVENT);
@@ -172,6 +174,8 @@ static void on_line(struct stream *s, struct str line)
 	} else if (str_is(name, "data")) {
 		buf_str(&s->data, value);
 		buf_putc(&s->data, '\n');
+	} else if (str_is(name, "error") && str_starts(str_trim(value), "{")) { /* llama.cpp */
+		buf_printf(&s->data, "{\"error\":%.*s}", STR_ARG(value));
 	} else if (str_is(name, "event")) {
 		s->is_error_event = str_is(str_trim(value), "error");
 	} else if (str_among(name, unused_fields) < 0) {
