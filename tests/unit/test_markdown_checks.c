@@ -98,6 +98,7 @@ static void a_draft_stays_inside_its_field(void **state)
 		{"{{a}}", "A &#x2067;", MSG_reordered_text},
 		{"{{a}}", "&#x2067;A&#x2069; <https://example.com>\n\n```\n<b>\n```", MSG_NONE},
 		{"{{a}}", "`<b>` \\<b> 1 < 2", MSG_NONE},
+		{"{{a}}", "&lt;b> and &lt;!-- a -->\n\n|a|\n|-|\n|&lt;br>|", MSG_NONE},
 		{"{{a}}", "```\nThe next field is code.", MSG_uncontained_markdown},
 		{"{{a}}", "A\n\n[next]: #a", MSG_uncontained_markdown},
 		{"{{a}}\\n\\nFooter", "~~~\nA", MSG_uncontained_markdown},

@@ -140,6 +140,7 @@ end $$;
 -- If job @number is in review, this returns the newest later batch of its campaign. If that lacks
 -- the job's id, the newest later batch that has it follows, because batches may be regions.
 -- `row_state` is written, filtered, invalid or absent. Reviewers learn nothing else about the row.
+-- A skipped row counts as absent once `prune` has removed it.
 create or replace function later_batches(number bigint)
 returns table (batch text, row_state text)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -168,6 +169,9 @@ begin
 	loop
 		batch := later.name;
 		row_state := coalesce(
+			(select 'written' from revisions_of(array[later.identity])
+				where state in ('pending', 'released')
+					and arrival is distinct from 'dead_letter' limit 1),
 			(select state from v_skipped_row where first_key = later.identity
 				order by at desc limit 1),
 			(select case cancellation_reason(job_no)

@@ -282,7 +282,7 @@ create or replace function event_issue(shown jsonb) returns jsonb language sql s
 return jsonb_build_object(
 	'category', shown -> 'category',
 	'severity', shown -> 'severity',
-	'snippet', shown -> 'snippet',
+	'snippet', coalesce(shown ->> 'snippet', ''),
 	'suggestion', shown -> 'suggestion',
 	'source', shown -> 'source',
 	'invalid_citation', shown -> 'invalid_citation',

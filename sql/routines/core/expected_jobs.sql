@@ -53,12 +53,14 @@ end $$;
 
 -- Forgets the submitted jobs of erased ids, which no worker will store, so that neither a batch nor
 -- a review waits for them. It skips locked rows, because a worker must not wait.
-create or replace function stop_expecting(identities uuid[]) returns void
-language plpgsql set search_path = draftmill, pg_temp as $$
+-- Revisions after @max_revision, if it is given, are still expected.
+create or replace function stop_expecting(identities uuid[], max_revision bigint default null)
+returns void language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	delete from expected_job where ctid = any(array(
 		select ctid from expected_job
 		where key = any(array(select key from unnest(identities) id, known_revisions(id)))
+			and (revision > max_revision) is not true
 		for update skip locked));
 	delete from replaced_review where ctid = any(array(
 		select ctid from replaced_review where first_key = any(identities)

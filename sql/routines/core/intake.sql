@@ -175,7 +175,8 @@ end $$;
 
 -- Returns the verdict `erased` or `later` if an erasure keeps the id @identity from getting another
 -- job. Otherwise it returns null, and any erasure will wait for the new job and include it.
-create or replace function refuse_erased_id(identity uuid) returns text
+-- Revisions after @new_revision are still on their way, and erase_jobs() may have to wait for them.
+create or replace function refuse_erased_id(identity uuid, new_revision bigint) returns text
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	if delay_erasure(array[identity], may_wait => false) <> '{}' then
@@ -186,7 +187,7 @@ begin
 		where round = 0 and (sha is null
 			or (select true from erasure_request where job_no = stored.job_no)))
 	then
-		perform stop_expecting(array[identity]);
+		perform stop_expecting(array[identity], new_revision);
 		return 'erased';
 	end if;
 	return null;
@@ -300,7 +301,7 @@ begin
 			when facts.is_locked then 'later'
 			when facts.is_reserved then 'reserved'
 			when job.revision > 0 or facts.is_superseded
-				then refuse_erased_id(job.first_key)
+				then refuse_erased_id(job.first_key, job.revision)
 		end;
 		continue when verdict = 'duplicate';
 

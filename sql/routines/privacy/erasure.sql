@@ -15,7 +15,8 @@
 -- event for each released output, which is listed in erased_output until then.
 --
 -- A new revision cannot slip past an erasure, because `submit`, mapped topics and intake all call
--- delay_erasure(). If its message is already on its way, refuse_erased_id() drops it.
+-- delay_erasure(). If its message is already on its way, refuse_erased_id() drops it. A
+-- generated id leaves no trace to recognize it by, so its erasure stays in phase 1 until then.
 
 -- Builds a regex that finds @word in a Kafka message that may not be valid JSON. Match the regex
 -- against encode(message, 'escape'). It accepts each character as UTF-8 or as a JSON \u escape.
@@ -88,7 +89,8 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 $$;
 
 -- Deletes the skipped input rows of @person, including any whose id contains the person's email
--- address. Returns how many were deleted.
+-- address. Returns how many were deleted. The caller must have locked @jobs, or it could miss the
+-- rows of a running submission.
 create or replace function erase_skipped_rows(person text, jobs bigint[]) returns bigint
 language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	with erased as (delete from invalid_row where ctid = any(array(
@@ -217,6 +219,20 @@ begin
 					and provider_batch_no <> all(idle_batches))));
 end $$;
 
+-- Returns one of the jobs @numbers whose id is generated and has a revision that may still be in
+-- Kafka, or null if there is none.
+create or replace function awaiting_revision(numbers bigint[]) returns bigint
+language sql stable set search_path = draftmill, pg_temp as $$
+	select min(own.job_no)
+	from job_key own
+	cross join known_revisions(own.first_key) known
+	cross join lateral (
+		select state from v_expected_job where key = known.key offset 0
+	) expected
+	where own.job_no = any(numbers) and own.is_content_id
+		and state in ('sending', 'unread', 'interrupted')
+$$;
+
 -- Ends the pending calls, events, reviews and held outputs of jobs that are being erased. No worker
 -- may own the jobs.
 create or replace function end_erased_jobs(numbers bigint[]) returns void
@@ -271,7 +287,7 @@ begin
 	-- those events have no personal data, so they need not block this erasure.
 	fresh := array(select unnest(numbers)
 		except select job_no from erasure where job_no = any(numbers));
-	busy := take_from_workers(fresh);
+	busy := coalesce(awaiting_revision(numbers), take_from_workers(fresh));
 	if busy is not null then
 		raise exception 'nothing was erased: job or dead letter % is still in progress',
 			busy
@@ -291,7 +307,7 @@ begin
 			where s.job_no = j.job_no and kind = 'withdrawn')
 		else not exists (select from withdrawal w where w.job_no = j.job_no) end;
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
-	-- A generated id is forgotten below, so its submitted job will be stored like a new row.
+	-- A generated id is forgotten below, so workers could no longer drop its jobs.
 	perform stop_expecting(array(
 		select distinct first_key from job_key
 		where job_no = any(numbers) and round = 0 and not is_content_id));
@@ -462,7 +478,8 @@ declare
 	n_erased bigint;
 	kept text;
 begin
-	perform draftmill.erase_skipped_rows(trim(data_subject), numbers);
+	perform draftmill.erase_skipped_rows(trim(data_subject),
+		draftmill.lock_related_jobs(numbers));
 	n_erased := draftmill.erase_jobs(variadic numbers);
 	kept := (select string_agg(column_name, ', ')
 		from draftmill.columns_with_address(trim(data_subject)));
@@ -553,7 +570,7 @@ begin
 	summary := describe_erasure(fresh);
 	begin
 		summary := summary || jsonb_build_object('n_skipped_rows',
-			erase_skipped_rows(trim(data_subject), numbers));
+			erase_skipped_rows(trim(data_subject), lock_related_jobs(numbers)));
 		perform erase_jobs(variadic numbers);
 		summary := summary || jsonb_build_object('n_test_copies',
 			erase_test_copies(trim(data_subject)));

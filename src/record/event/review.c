@@ -155,7 +155,7 @@ static void put_issue(struct json_out *o, const struct history *history, const s
 	json_open(o, NULL, '{');
 	json_put_str(o, "category", issue->category);
 	json_put_int(o, "severity", issue->severity);
-	json_put_str(o, "snippet", issue->snippet);
+	json_put_str(o, "snippet", issue->snippet.p ? issue->snippet : STR_OF(""));
 	json_put_str(o, "suggestion", issue->suggestion);
 	json_put_optional(o, "source", issue->source);
 	json_put_optional(o, "invalid_citation", issue->invalid_citation);

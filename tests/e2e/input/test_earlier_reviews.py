@@ -139,6 +139,16 @@ def test_a_review_whose_row_was_corrected_on_a_later_day_remains(stack):
     assert open_reviews(m) == {("dec", "fresh"): {}}
 
 
+def test_a_skipped_row_does_not_hide_that_the_later_batch_wrote_its_id(stack):
+    m = monthly(stack, "both")
+    ids = ["doubled", "spoiled"]
+    m.submit("dec", in_review(*ids))
+    m.submit("jan", [row("doubled"), row("doubled", "Solo"), row("spoiled")], status=REFUSED)
+    drain(stack)
+    m.submit("jan-corrections", [row("spoiled", customer="")], status=REFUSED)
+    assert open_reviews(m) == {("dec", id): {"jan": "written"} for id in ids}
+
+
 def test_an_upgrade_orders_the_existing_batches(stack):
     m = monthly(stack, "upgrade")
     for batch, id in ("dec", "x"), ("jan", "y"), ("dec-corrections", "z"):

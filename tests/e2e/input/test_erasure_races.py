@@ -1,10 +1,12 @@
 """Erasures that race with submissions and workers."""
 import contextlib
 import json
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from fixes import Month
 from invoices import HEADER, Mailing, calls_in_flight, mailing_stack, row, settle
-from jobs import count, drain, events
+from jobs import count, drain, events, send
 from stack import Process, program_for, wait_until
 
 ERASE = "SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = %s"
@@ -45,8 +47,9 @@ def changed_rows(m):
     return [row(m.name, "Pro"), row("other")]
 
 
-def erase(m, *options, status=0):
-    (number,) = m.stack.sql("SELECT job_no::text FROM draftmill.job WHERE id = %s", [m.name])[0]
+def erase(m, *options, id=None, status=0):
+    query = "SELECT job_no::text FROM draftmill.job WHERE id = %s"
+    (number,) = m.stack.sql(query, [id or m.name])[0]
     login = m.stack.conninfo_of("draftmill_privacy")
     return m.run("erase", "--job", number, "--database.conninfo", login, *options, status=status)
 
@@ -135,3 +138,39 @@ def test_a_job_that_passes_during_its_erasure_is_not_released(stack):
         "LEFT JOIN draftmill.release USING (job_no) WHERE id = 'passes'"
     ) == [("passed", None)]
     erase(m)
+
+
+def test_the_erasure_of_a_generated_id_waits_until_its_row_is_dropped(stack):
+    m = Month(stack, "generated", hold=False, template=None)
+    header, rows = "customer,plan,reference,portal,tier\n", ["Baker,Team,R-1,https://example.com,a"]
+    m.say("1", rows, header=header)
+    drain(stack)
+    ((id, *_),) = m.jobs()
+    m.say("2", rows, "--again --hold", header=header)
+    erase(m, "--timeout", "0", id=id, status=75)
+    drain(stack)
+    erase(m, id=id)
+    m.run("batch", "release", m.batch("2"))
+    assert [job[:2] for job in m.jobs()] == [(None, 0)]
+    assert not count(stack, "expected_job") and not count(stack, "dead_letter")
+    assert not stack.sql("SELECT FROM draftmill.job_key WHERE is_content_id")
+
+
+@pytest.mark.parametrize("function", ["erase", "request_erasure"])
+def test_an_erasure_includes_a_row_that_was_skipped_while_it_waited(stack, function):
+    m = Mailing(stack, function)
+    person, query = f"customer-{function}", f"SELECT draftmill.{function}(%s)"
+    variables = dict(customer="Baker", plan="Team", reference="R-1")
+    send(stack, dict(id=m.name, profile=m.name, data_subject=person, variables=variables))
+    m.submit("1", [row("other"), row("skipped", status="Paid")])
+    drain(stack)
+    # Like `submit`, this gives the id a skipped row while it delays the erasure.
+    skip = """UPDATE draftmill.invalid_row SET first_key = (
+        SELECT first_key FROM draftmill.job_key WHERE data_subject = %s FOR KEY SHARE)
+        WHERE batch = %s"""
+    with ThreadPoolExecutor() as pool:
+        with transaction(stack, skip, person, m.batch("1")) as is_awaited:
+            erasure = pool.submit(wait_until, lambda: stack.sql(query, [person])[0][0])
+            wait_until(lambda: is_awaited() or erasure.done())
+        erasure.result()
+    assert not stack.sql("SELECT FROM draftmill.invalid_row WHERE batch = %s", [m.batch("1")])

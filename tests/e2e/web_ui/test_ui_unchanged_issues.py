@@ -29,7 +29,8 @@ def criticize(request, response):
 
 @pytest.fixture(scope="module")
 def ui(stack):
-    with Gateway(stack.model.url, rewrite=criticize) as server, WebUI(stack) as started:
+    gateway = Gateway(stack.model.url, rewrite=criticize)
+    with gateway as server, WebUI(stack, operators=["olga"]) as started:
         stack.start_worker(env={"DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{server.url}/v1"})
         yield started
 
@@ -65,12 +66,14 @@ def test_the_banner_names_the_unchanged_issues_as_the_page_numbers_them(ana, pag
     assert named(ana.get(page.links["1"].removesuffix("#edit"))) == [2, 4]
 
 
-def test_an_edit_is_saved_only_after_its_unchanged_issues_were_named(stack, ana, page):
+def test_an_edit_is_saved_only_after_its_unchanged_issues_were_named(stack, ui, ana, page):
     warned = ana.decide(page, "edit", body=PARTLY_FIXED)
     assert warned.status == 422 and named(warned) == [1] and PARTLY_FIXED in warned.html
     assert ana.decide(warned, "edit", body=BODY + " Thanks.").status == 422
     assert ana.decide(warned, "edit", body=PARTLY_FIXED).status == 303
     assert decisions(stack, page.job_no, columns="override") == [('["serious-issues"]',)]
+    history = ui.person("olga").get(f"/job?no={page.job_no}").text
+    assert "Despite an open serious issue." in history and "Despite the failed" not in history
 
 
 def test_an_edit_of_every_serious_passage_overrides_nothing(stack, ana, page):
