@@ -16,13 +16,13 @@ select draftmill.keeping_empty_source(
 -- --again was given. $3 is the date of the data in a backfill, or null for today.
 select * from draftmill.plan_rows(
 	:input_rows
-	, $2, $3);
+	, $2, $3, retries => true);
 
 -- name: submit_apply
 -- The real run of the dry-run query submit_plan, with the same parameters plus the actor, $4.
 select * from draftmill.apply_rows(
 	:input_rows
-	, $2, $4, may_wait => true, past_day => $3);
+	, $2, $4, may_wait => true, past_day => $3, retries => true);
 
 -- name: submit_messages
 -- The JSON payload of each job in the array $1, with the job's zero-based position in that array.
@@ -203,12 +203,19 @@ select draftmill.update_submission($1, $2);
 -- name: submit_result
 -- For the final summary of `submit`: counts the jobs and outputs of batch $1 by what became of
 -- them. `abandoned` counts only the jobs of submission $2, which this command has just made.
+-- `earlier_failed_requests` counts open reviews of the profile $3, which may be null.
 select json_build_object(
 	'ended', (select json_object_agg(kind, n) from (select kind, sum(n) as n
 		from draftmill.counted_rollups('end', $1, null)
 		where item <> 'superseded' group by 1) counted),
 	'standard', (select coalesce(sum(n), 0) from draftmill.counted_rollups('end', $1, null)
 		where kind in ('passed', 'direct') and bin = 2), -- text_bin() of a standard text
+	'failed_requests', (select coalesce(sum(n), 0)
+		from draftmill.counted_rollups('end', $1, null)
+		where kind = 'escalated' and item = 'request_failed'),
+	'earlier_failed_requests', (select count(*) from draftmill.open_review
+		where stop_reason = 'request_failed' and state = 'open'
+			and profile = $3 and batch is distinct from $1),
 	'released', (select n_released from draftmill.job_counts($1)),
 	'held', draftmill.count_held_outputs($1),
 	'abandoned', (select count(*) from draftmill.v_expected_job

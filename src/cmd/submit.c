@@ -97,12 +97,17 @@ static void read_and_send(struct submit *s)
 static void count_ends(struct submit *s, const char *batch)
 {
 	struct submit_counts *counts = s->counts;
-	const struct json *result = command_query(s->cmd, SQL(submit_result), batch, s->number);
+	const struct profile *profile = s->config->profile;
+	const char *backfill = profile->once_per == ONCE_PER_CHANGE ? profile->name.p : NULL;
+	const struct json *result =
+		command_query(s->cmd, SQL(submit_result), batch, s->number, backfill);
 
 	for (int i = 0; i < N_OUTCOMES; i++)
 		counts->n_outcome[i] =
 			MAX(0, member_int(json_get(result, "ended"), outcome_names[i]));
 	counts->n_standard = member_int(result, "standard");
+	counts->n_failed_requests = MAX(0, member_int(result, "failed_requests"));
+	counts->n_earlier_failed_requests = member_int(result, "earlier_failed_requests");
 	counts->n_released = member_int(result, "released");
 	counts->n_held = member_int(result, "held");
 	counts->is_canceled = member_bool(result, "is_canceled");
@@ -200,14 +205,20 @@ static void put_text(const struct json *counts, struct terminal *term)
 	}
 	const struct json *ended = json_get(counts, "ended");
 	const long long n_passed = member_int(ended, "passed") + member_int(ended, "direct");
+	const long long n_other_reviews =
+		member_int(ended, "escalated") - MAX(0, member_int(counts, "failed_requests"));
 
 	terminal_printf(term, "%s: %lld passed", member_int(counts, "open") ? "so far" : "finished",
 			n_passed);
 	terminal_fill(term, counts, "[ ({passed_standard} with the standard text)]");
-	terminal_fill(term, ended,
-		      "[, {escalated} escalated for review][, {failed} failed]"
-		      "[, {dead_letters#dead letter}]");
+	if (n_other_reviews > 0)
+		terminal_printf(term, ", %lld escalated for review", n_other_reviews);
+	terminal_fill(term, counts, "[, {failed_requests} escalated after a failed request]");
+	terminal_fill(term, ended, "[, {failed} failed][, {dead_letters#dead letter}]");
 	terminal_fill(term, counts, "[; {open} still open]\n");
+	terminal_fill(
+		term, counts,
+		"[failed requests still in review in other batches: {earlier_failed_requests}\n]");
 	if (member_int(counts, "ready") || !json_get(counts, "held"))
 		terminal_fill(term, counts, "released outputs: {ready}\n");
 	if (json_get(counts, "held")) {
@@ -275,6 +286,11 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 		json_close(&o, '}');
 		if (counts->n_standard)
 			json_put_int(&o, "passed_standard", counts->n_standard);
+		if (counts->n_failed_requests)
+			json_put_int(&o, "failed_requests", counts->n_failed_requests);
+		if (counts->n_earlier_failed_requests)
+			json_put_int(&o, "earlier_failed_requests",
+				     counts->n_earlier_failed_requests);
 		json_put_int(&o, "open", counts->n_open);
 		json_put_int(&o, "ready", counts->n_released);
 		if (counts->n_held)

@@ -46,7 +46,8 @@ enum { ROUTINES_VERSION = 6 };
 	X(migrations, 0034_critic_figures) \
 	X(migrations, 0035_changed_rows) \
 	X(migrations, 0036_campaign_batches) \
-	X(migrations, 0037_defects_alert)
+	X(migrations, 0037_defects_alert) \
+	X(migrations, 0038_retried_rows)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -87,6 +88,7 @@ enum { ROUTINES_VERSION = 6 };
 	X(routines/email, test_copies) \
 	X(routines/batches, rejections) \
 	X(routines/batches, kept_texts) \
+	X(routines/batches, retries) \
 	X(routines/batches, rows) \
 	X(routines/batches, skipped_rows) \
 	X(routines/batches, submissions) \

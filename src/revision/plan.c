@@ -130,6 +130,8 @@ static bool row_is_in_review(const struct change *c)
 {
 	const enum stop_reason reason = stop_reason_read(c->kept->review_reason);
 
+	if (c->current->is_retry && reason == STOP_request_failed)
+		return false;
 	return c->kept->cause == KEPT_BY_row && reason != STOP_NONE &&
 	       !stop_reason_is_external(reason);
 }

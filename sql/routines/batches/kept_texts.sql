@@ -9,6 +9,14 @@
 -- decision needs the job's lock, and is refused once there is a newer revision. `rerun` takes that
 -- lock before it reads the text, and at intake place_jobs() checks again which job has the text.
 
+-- Whether this revision of an id repeats a job whose request failed; see retries.sql.
+create or replace function is_retry(identity uuid, new_revision bigint) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return exists (select from submitted_row
+		where first_key = identity and revision = new_revision and is_retry);
+end $$;
+
 -- For each new revision, finds the earlier job whose text it can reuse (`source_no`), if any. That
 -- is normally the id's newest job with a text. The arguments are parallel arrays, and the result
 -- column `n` is an index into them.
@@ -19,7 +27,7 @@ language plpgsql stable security definer set search_path = draftmill, pg_temp as
 begin
 	return query
 	with earlier as materialized (
-		select n, new_sha, known.*,
+		select n, new_revision, new_sha, known.*,
 			known.revision = max(known.revision) over (partition by n) as is_newest
 		from unnest(identities, new_revisions, new_shas)
 			with ordinality as wanted (first_key, new_revision, new_sha, n)
@@ -38,6 +46,7 @@ begin
 			-- Resubmitting a pending job with unchanged content is taken as a request
 			-- for a fresh text, so nothing is reused.
 			when is_newest and sha = new_sha
+				and not is_retry(first_key, new_revision)
 				and cancellation_reason(job_no) is null
 				and (not_after <= now()) is not true then 0
 			else coalesce(
@@ -368,7 +377,7 @@ end $$;
 -- At intake, finds the new revisions among @jobs that must inherit a text or a rejection from an
 -- earlier revision. The `verdict` tells the worker what to do before it can store the job:
 --   keeps              Rebuild the job from the text in `kept`, or from scratch if that is null.
---                      It comes with its open `issues`, from issues_to_inherit().
+--                      It comes with its open `issues`, from issues_to_inherit(), and `is_retry`.
 --   follows_rejection  Mark the job for review, because of the earlier rejection in `kept`.
 --   later              Try again, because the earlier job is locked.
 create or replace function texts_to_keep(jobs new_job[], are_rows boolean[], versions bytea[])
@@ -379,6 +388,7 @@ declare
 	rejection json;
 	keeping bigint[] := '{}';
 	sources bigint[] := '{}';
+	are_retries boolean[] := '{}';
 begin
 	for j in
 		select t.*, source_to_keep(first_key, revision, corrected_no, are_rows[ordinality])
@@ -407,12 +417,14 @@ begin
 		elsif coalesce(j.source_no, 0) <> j.kept_no then
 			keeping := keeping || j.job_no;
 			sources := sources || j.source_no;
+			are_retries := are_retries || is_retry(j.first_key, j.revision);
 		end if;
 	end loop;
 	if keeping <> '{}' then
 		return query select k.job_no, 'keeps', to_json(t.text::jsonb
-			|| jsonb_build_object('issues', issues_to_inherit(from_no)::text))
-		from unnest(keeping, sources) as k (job_no, from_no)
+			|| jsonb_build_object('issues', issues_to_inherit(from_no)::text,
+				'is_retry', k.is_retry))
+		from unnest(keeping, sources, are_retries) as k (job_no, from_no, is_retry)
 		left join current_texts(sources, versions) t on t.number = from_no;
 	end if;
 end $$;

@@ -199,17 +199,19 @@ return case
 	else action
 end;
 
-drop function if exists plan_rows(input_row[], boolean);
+drop function if exists plan_rows(input_row[], boolean), plan_rows(input_row[], boolean, date);
 
 -- Plans what to do with each input row, without taking locks or changing anything. @again is true
--- for `submit --again`. @past_day is the date of the data in a backfill, or null for today. The
--- main result columns are:
+-- for `submit --again`. @past_day is the date of the data in a backfill, or null for today. Only
+-- `submit` sets @retries, which allows the action `retry`; see retries.sql.
+--
+-- The main result columns are:
 --   action                    See row_action(), unstored_row_action() and batch_refusal(). It is
 --                             `later_day` if the id already has data from after @past_day.
 --   revision, batch, is_held  The values to put in the job's Kafka message.
 --   needs_again               The row is skipped, but would get a job with `--again`.
-create or replace function plan_rows(rows input_row[], again boolean, past_day date default null)
-returns setof row_plan
+create or replace function plan_rows(rows input_row[], again boolean, past_day date default null,
+	retries boolean default false) returns setof row_plan
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	facts record;
@@ -218,6 +220,7 @@ declare
 	may_again boolean;
 	has_old_data boolean;
 	goes_on_hold boolean;
+	refusal text;
 begin
 	for facts in select * from row_facts(rows) loop
 		input := facts.input;
@@ -262,13 +265,19 @@ begin
 			plan.is_held := facts.job_is_held;
 		end if;
 
-		-- 4. The batch must be able to take a new job.
-		if plan.action in ('write', 'replace', 'resend') then
-			plan.action := coalesce(batch_refusal(
+		-- 4. The batch must be able to take a new job. A retry can wait for another one.
+		if plan.action in ('write', 'replace', 'resend', 'keep') then
+			refusal := batch_refusal(
 				is_canceled => facts.batch_is_canceled and plan.batch = input.batch,
 				escapes_budget => facts.leaves_budget
-					and goes_on_hold and not facts.job_is_held
-			), plan.action);
+					and goes_on_hold and not facts.job_is_held);
+			if plan.action <> 'keep' then
+				plan.action := coalesce(refusal, plan.action);
+			elsif retries and input.follows_changes and input.revision is null
+				and refusal is null and may_retry(facts.job_no, input.batch)
+			then
+				plan.action := 'retry';
+			end if;
 		end if;
 
 		return next row(facts.n, plan.action, plan.revision, plan.batch, plan.is_held,
@@ -359,11 +368,13 @@ end $$;
 -- locks keep valid until commit. If @may_wait is false, a row whose job or batch is already locked
 -- gets the action `later`.
 --
--- Only the action `cancel` is carried out here. For `write`, `replace` and `resend`, the caller
--- must call expect_jobs() in the same transaction.
-drop function if exists apply_rows(input_row[], boolean, text, boolean);
+-- Only the action `cancel` is carried out here. For `write`, `replace`, `resend` and `retry`, the
+-- caller must call expect_jobs() in the same transaction.
+drop function if exists apply_rows(input_row[], boolean, text, boolean),
+	apply_rows(input_row[], boolean, text, boolean, date);
 create or replace function apply_rows(rows input_row[], again boolean, person text,
-	may_wait boolean, past_day date default null) returns setof row_plan
+	may_wait boolean, past_day date default null, retries boolean default false)
+returns setof row_plan
 language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
 declare
@@ -373,7 +384,7 @@ begin
 	perform require_read_committed(), limit_idle_time();
 	select lock_ids(array_agg(first_key), array_agg(batch), may_wait) into busy
 		from unnest(rows);
-	plans := array(select p from plan_rows(rows, again, past_day) p);
+	plans := array(select p from plan_rows(rows, again, past_day, retries) p);
 	for i in 1..cardinality(busy) loop
 		plans[array_position(array(select first_key from unnest(rows)), busy[i])].action :=
 			'later';
@@ -398,6 +409,7 @@ begin
 			and r.follows_changes is not true
 			and rejection_to_keep(r.first_key, p.revision) is not null
 		on conflict do nothing;
+	perform record_submitted_rows(rows, plans) where retries;
 	return query select * from unnest(plans);
 end $$;
 

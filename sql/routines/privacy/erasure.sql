@@ -319,6 +319,8 @@ begin
 				or exists (select from job_key k where k.key = e.key)));
 	delete from unchanged_row where first_key = any(array(
 		select first_key from job_key where job_no = any(numbers)));
+	delete from submitted_row where first_key = any(array(
+		select first_key from job_key where job_no = any(numbers)));
 	delete from job_key where job_no = any(numbers) and is_content_id;
 	update job_key set sha = null, data_subject = null where job_no = any(numbers);
 	perform null_personal_columns(fresh);

@@ -28,8 +28,9 @@ enum {
 
 /* In the order of their enums. */
 static const char *const kind_names[] = {"valid", "filtered", "invalid", "absent", "ignored"};
-static const char *const action_names[] = {"none",   "keep",  "skip",	 "later_day", "cancel",
-					   "repeat", "write", "replace", "resend",    NULL};
+static const char *const action_names[] = {"none",   "keep",   "skip",	"later_day",
+					   "cancel", "repeat", "write", "replace",
+					   "resend", "retry",  NULL};
 static const char *const state_names[] = {"",	    "pending", "released", "rejected", "withdrawn",
 					  "failed", "expired", "erased",   NULL};
 
@@ -218,6 +219,8 @@ static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struc
 	if (action < 0)
 		refuse(s, plan, i);
 	item->action = (enum row_action)action;
+	if (s->number && action == ACTION_retry && !item_is_new_job(&before))
+		item->action = ACTION_keep; /* its job has failed since the row was read */
 	item->job_state = state.p ? (enum job_state)str_among(state, state_names) : JOB_none;
 	item->is_changed = pg_bool(plan, i, IS_CHANGED);
 	item->needs_again = pg_bool(plan, i, NEEDS_AGAIN);

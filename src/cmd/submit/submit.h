@@ -86,6 +86,7 @@ struct forecast {
 	X(new)                                                                                     \
 	X(replacing)                                                                               \
 	X(updated) /* see item_is_update() */                                                      \
+	X(retried) /* it is unchanged, but the request of its job has failed */                    \
 	X(again)                                                                                   \
 	X(unchanged) /* and pending */                                                             \
 	X(released)                                                                                \
@@ -162,6 +163,9 @@ struct submit_counts {
 	int64_t n_released, n_held; /* outputs, including those that a reviewer approved */
 	bool is_paused;		    /* all open jobs wait for it to be resumed */
 	bool is_canceled;
+
+	/* Jobs escalated as request_failed: in this batch, and still in review in other ones. */
+	int64_t n_failed_requests, n_earlier_failed_requests;
 };
 
 /* These three are as in plan_rows(), in sql/routines/batches/rows.sql. */
@@ -183,6 +187,7 @@ enum row_action {
 	ACTION_write,  /* from here on, the row is a job of this submission */
 	ACTION_replace,
 	ACTION_resend,
+	ACTION_retry,
 };
 
 enum job_state {

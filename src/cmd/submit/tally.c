@@ -83,6 +83,8 @@ static void count_valid(struct submit *s, const struct item *item)
 		tally_add(s, TALLY_unchanged, item);
 	else if (item->action == ACTION_replace)
 		tally_add(s, TALLY_replacing, item);
+	else if (item->action == ACTION_retry)
+		tally_add(s, TALLY_retried, item);
 	else if (item_is_update(item))
 		tally_add(s, TALLY_updated, item);
 	else
@@ -306,6 +308,7 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 		{"updated", "changed"},
 		{"replacing", member_int(counts, "replacing") == 1 ? "replaces a pending output"
 								   : "replace a pending output"},
+		{"retried", "retried after a failed request"},
 		{"again", "written again[ ({again_email_failed,} whose email failed)]"},
 		{"unchanged", "pending and unchanged"},
 		{"released", "already released[ ({released_changed,} changed since)]"},
