@@ -110,10 +110,13 @@ select 'I4', c.job_no, null, 'critique', 'the job had more iterations than its p
 from critique c join job j using (job_no) join version p using (profile_sha)
 where c.valid group by c.job_no, p.iterations
 -- If the refiner disputes a critique without editing, the same draft gets another iteration.
+-- If the critic then only rules, the next critique belongs to that iteration too. The next rule
+-- ensures that it is a full one, so a refinement has at most one such extra turn.
 having count(*) > p.iterations and p.iterations < (
 	select count(distinct (draft_no, (select max(step_no) from step s
 		where s.job_no = k.job_no and s.step_no < k.step_no and n_disputes > 0)))
-	from critique k where k.job_no = c.job_no and valid)
+	from critique k where k.job_no = c.job_no and valid
+		and (not k.is_rulings_only or k.step_no = max(c.step_no)))
 union all
 select 'I4', c.job_no, c.step_no, 'critique',
 	'the critic only ruled, although the draft needed a full critique'

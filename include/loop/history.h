@@ -13,7 +13,8 @@
 /* Upper bounds for one job. */
 enum {
 	LOOP_DRAFTS = CANDIDATES_MAX + REPAIRS_MAX + REFINEMENTS_MAX,
-	LOOP_CRITIQUES = 2 * ITERATIONS_MAX, /* each call may be repeated once */
+	/* Each refinement may add a call for rulings, and each call may be repeated once. */
+	LOOP_CRITIQUES = 2 * (ITERATIONS_MAX + REFINEMENTS_MAX),
 	LOOP_TOOL_RESULTS = TOOLS_MAX * LOOP_DRAFTS,
 	LOOP_COMPARISONS = 2, /* one in each order */
 };
@@ -51,7 +52,7 @@ struct history {
 	struct str referral; /* of this job's own generator; see history_referral() */
 
 	int n_repairs, n_refinements; /* begun, and counted toward their limits */
-	int n_iterations;	      /* critiques that counted: valid, and final for their draft */
+	int n_iterations;	      /* the first critique, and each that ended a refinement */
 	int n_calls;		      /* including repeats */
 	/* Billed usage. A failed attempt that may have been billed adds its whole reserve to
 	 * input_tokens. */

@@ -12,7 +12,8 @@
  *  3. Drop the open call when the job finishes.
  *
  * Each call is repeated at most once, so a job makes at most 4 LLM calls per iteration and 2 per
- * repair, plus 6 if it has two candidates. Each tool runs once per draft.
+ * repair, plus 6 if it has two candidates. A refinement that loses its dispute may take 4 more.
+ * Each tool runs once per draft.
  *
  * A malformed response is an ordinary input, not an error. A bug aborts the process.
  */

@@ -18,6 +18,8 @@
  * or question one that was not flagged. The next critique rules on these passages without hearing
  * either side, and one that it finds wrong remains an issue until it changes. If the refiner has
  * disputed everything, the critic only rules, because a full critique brings new false alarms.
+ * The edit that such a ruling calls for is an extra turn of the same refinement. There is no second
+ * one, because the next critique is always a full one; see is_exhaustive().
  *
  * Each call of a model or a tool ends a step, and its response begins the next one in an on_...()
  * function. The variations, the failures and loop_step() itself follow below. Two modes cut the
@@ -218,7 +220,8 @@ static void on_critique(struct loop *loop, const struct call *call)
 		repeat_unactionable(loop, call, critique);
 		return;
 	}
-	history->n_iterations++;
+	if (passes || !critique->is_rulings_only) /* otherwise, the extra turn's critique counts */
+		history->n_iterations++;
 	if (passes) {
 		loop_accept(loop, STOP_no_issues, draft);
 		return;
@@ -228,6 +231,8 @@ static void on_critique(struct loop *loop, const struct call *call)
 	 * refine. */
 	if (!loop->input->stored && stuck_critique(history, critique))
 		loop_give_up(loop, STOP_repeated_critique);
+	else if (critique->is_rulings_only)
+		refine(loop, draft);
 	else
 		refine_if_allowed(loop, draft);
 }

@@ -34,13 +34,13 @@ enum scenario {
 	CLEAN, FORBIDDEN, MISSING, TONE, MINOR, STUBBORN, NAGGING, ECHOING, LOOPING, NONSENSE, NONSENSE_ONCE,
 	CONTRADICTION, REFUSED, TRUNCATED, TRUNCATED_ONCE, REJECTED, SLOW, ECHOING_ONCE, WRAPPED, MEDDLING, PARROT,
 	DERIVED, MISCALCULATED, UNACCOUNTED, COMPUTED, WRONG_RESULT, WRONG_RESULT_KEPT, NO_FORMULA,
-	FALSE_ALARM, NOISY, DEFIANT, OVERLOOKED, N_SCENARIOS
+	FALSE_ALARM, NOISY, FIRM, NOISY_FIRM, DEFIANT, OVERLOOKED, N_SCENARIOS
 };
 static const char *const scenario_names[N_SCENARIOS] = {
 	"clean", "forbidden", "missing", "tone", "minor", "stubborn", "nagging", "echo", "loop", "nonsense", "nonsense_once",
 	"contradiction", "refused", "truncated", "truncated_once", "rejected", "slow", "echo_once", "wrapped", "meddling", "parrot",
 	"derived", "miscalculated", "unaccounted", "computed", "wrong_result", "wrong_result_kept", "no_formula",
-	"false_alarm", "noisy", "defiant", "overlooked",
+	"false_alarm", "noisy", "firm", "noisy_firm", "defiant", "overlooked",
 };
 /* Scenario weights for jobs that do not name one. model_sim's --shares overrides them. */
 static unsigned scenario_shares[N_SCENARIOS] = {

@@ -4,6 +4,8 @@
  *	scenario     the critic flags                the refiner           the critic clears
  *	false_alarm  a sentence, until it changes    disputes, else edits  always
  *	noisy        a sentence in 48% of readings   disputes, else edits  80% of the time
+ *	firm         a sentence, until it changes    disputes, else edits  never
+ *	noisy_firm   a sentence in 48% of readings   disputes, else edits  never
  *	defiant      a sentence, until it changes    only ever disputes    never
  *	overlooked   a reproach                      fixes only that, and  never
  *	                                             questions a sentence
@@ -30,17 +32,23 @@ static bool happens(const char *letter, enum draw draw, unsigned percent)
 	return mix(fnv1a(letter, strlen(letter), draw)) % 100 < percent;
 }
 
+static bool is_noisy(const struct sim_job *c)
+{
+	return c->scenario == NOISY || c->scenario == NOISY_FIRM;
+}
+
 static bool has_disputes(const struct sim_job *c)
 {
-	return c->scenario == FALSE_ALARM || c->scenario == NOISY || c->scenario == DEFIANT;
+	return c->scenario == FALSE_ALARM || c->scenario == FIRM || c->scenario == DEFIANT ||
+	       is_noisy(c);
 }
 
 /* Returns the sentence that the critic flags as a wrong fact, or NULL. */
 static const struct flaw_text *doubted_sentence(const struct sim_job *c, const char *letter)
 {
-	const enum flaw end = c->scenario == NOISY ? N_FLAWS : F_PEDANTIC + 1;
+	const enum flaw end = is_noisy(c) ? N_FLAWS : F_PEDANTIC + 1;
 
-	if (c->scenario == NOISY && !happens(letter, DRAW_FLAG, NOISY_FLAGS_PERCENT))
+	if (is_noisy(c) && !happens(letter, DRAW_FLAG, NOISY_FLAGS_PERCENT))
 		return NULL;
 	for (enum flaw flaw = F_PEDANTIC; flaw < end; flaw++)
 		if (strstr(letter, flaw_text(c, flaw)->bad))

@@ -17,7 +17,9 @@ struct game {
 	unsigned seed;
 	struct arena *a;
 	const struct history *history;
-	int n_words; /* written so far */
+	int n_words;			  /* written so far */
+	int n_refinements, n_extra_turns; /* begun; the turns are those of the latest refinement */
+	bool has_only_ruled;		  /* in the critic's latest call */
 	struct {
 		bool is_cleared;
 		struct str wrong_in; /* the text of that draft */
@@ -129,6 +131,19 @@ static struct str refine(struct game *g, const struct call *call, const struct d
 				 arena_take(g->a, &out));
 }
 
+/* Counts the refiner's turns from the calls alone. */
+static void count_turn(struct game *g, const struct call *call)
+{
+	if (call->role == ROLE_CRITIC)
+		g->has_only_ruled = g->history->draft[call->draft_no].is_rulings_only;
+	if (call->role != ROLE_REFINER || call->is_repeat || call->is_repair)
+		return;
+	g->n_refinements += !g->has_only_ruled;
+	g->n_extra_turns = g->has_only_ruled ? g->n_extra_turns + 1 : 0;
+	assert_in_range(g->n_refinements, 1, REFINEMENTS_MAX);
+	assert_in_range(g->n_extra_turns, 0, 1);
+}
+
 static struct loop_input respond(struct game *g, const struct call *call)
 {
 	struct loop_input input = {.type = INPUT_responded,
@@ -181,11 +196,17 @@ static bool play(const struct profile *profile, const struct job *job, unsigned 
 		step_rows(g.history, &input, &out, 1, 1, false, &(struct chain){0}, &rows);
 		if (replay_rows(replayed, &rows, &err) != ST_OK)
 			fail_msg("seed %u: %s", seed, err.text);
+		count_turn(&g, out.call);
 		input = respond(&g, out.call);
 	}
 	assert_true(out.finished);
 	assert_int_not_equal(out.finish.reason, STOP_checks_failed); /* the last guard stays idle */
-	assert_true(g.history->n_iterations <= ITERATIONS_MAX);
+	assert_in_range(g.history->n_iterations, g.n_refinements, g.n_refinements + 1);
+	assert_true(g.history->n_draft <= g.n_refinements + 1);
+	if (out.finish.reason == STOP_max_iterations) {
+		assert_int_equal(g.n_refinements, REFINEMENTS_MAX);
+		assert_false(g.has_only_ruled);
+	}
 
 	const bool has_passed = out.finish.reason == STOP_no_issues && g.history->n_objection > 0;
 

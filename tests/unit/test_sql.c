@@ -188,6 +188,15 @@ static const char *broken(struct pg *pg)
 	" where step_no = 3; update critique set n_unlisted = 0;"                                  \
 	"update critique set draft_no = 0, is_rulings_only = true, n_rulings = 1, n_cleared = 1"   \
 	" where step_no = 4;"
+/* One more step, which has the next draft and its full critique. */
+#define EDITED_AGAIN                                                                               \
+	"insert into step (job_no, step_no, input, worker_id, at, active_ms, action, seal, hash,"  \
+	" profile_sha) select job_no, step_no + 1, 'resumed', 1, at, 0, action, '', '',"           \
+	" profile_sha from step order by step_no desc limit 1;"                                    \
+	"update outcome set draft_no = draft_no + 1;"                                              \
+	"insert into draft select job_no, draft_no, draft_no + 4, draft_no - 1, 'y', '[]', null,"  \
+	" '', 0, 1 from outcome; insert into critique select job_no, draft_no + 4, draft_no,"      \
+	" true, null, 90, 'pass', null, null, '', 0, 0 from outcome;"
 #define ERASED "update step set objections = null; update issue set category = null;"
 #define QUESTIONED "update step set n_disputes = 0, n_questions = 1 where step_no = 3;"
 #define REPEAT_FAILED                                                                              \
@@ -250,6 +259,10 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{REPEAT_FAILED DISPUTED "update step set n_disputes = 1 where step_no = 2", ""},
 		{DISPUTED, ""},
 		{DISPUTED ERASED, ""},
+		{DISPUTED EDITED_AGAIN, ""},
+		{DISPUTED EDITED_AGAIN ERASED, ""},
+		{DISPUTED EDITED_AGAIN EDITED_AGAIN, "I4 "},
+		{DISPUTED EDITED_AGAIN "update critique set is_rulings_only = false", "I4 "},
 		{DISPUTED "update profile set body = replace(body, ':1}', ':0}');" REHASH, "I4 "},
 		{DISPUTED "update critique set is_list_full = true", "I4 "},
 		{DISPUTED "update critique set n_unlisted = 1", "I4 "},

@@ -187,8 +187,10 @@ struct forecast {
 	int64_t drafts, refinements, reviews, total;
 };
 
-/* See flag_load_of(). A ruling is priced like a critique. */
-static struct forecast forecast_of(const struct profile_test *test, double first, double again)
+/* See flag_load_of(). Each refinement calls the refiner and the critic @n_turns times. A ruling is
+ * priced like a critique. */
+static struct forecast forecast_of(const struct profile_test *test, double first, double again,
+				   int n_turns)
 {
 	const int64_t *price = test->price;
 	const struct flag_load load =
@@ -197,8 +199,8 @@ static struct forecast forecast_of(const struct profile_test *test, double first
 			     .n_reviews = lround(N_JOBS * load.reviews)};
 
 	f.drafts = N_JOBS * (price[ROLE_GENERATOR] + price[ROLE_CRITIC]);
-	f.refinements =
-		lround(N_JOBS * load.refinements) * (price[ROLE_REFINER] + price[ROLE_CRITIC]);
+	f.refinements = lround(N_JOBS * load.refinements) * n_turns *
+			(price[ROLE_REFINER] + price[ROLE_CRITIC]);
 	f.reviews = f.n_reviews * test->cmd->settings.review_cost_micro_usd;
 	f.total = f.drafts + f.refinements + f.reviews;
 	return f;
@@ -208,9 +210,11 @@ static struct forecast forecast_of(const struct profile_test *test, double first
 static void put_cost(struct terminal *term, const struct profile_test *test, struct rate flagged)
 {
 	const double share = (double)flagged.k / flagged.n;
-	const struct forecast low = forecast_of(test, rate_low(flagged), 0);
-	const struct forecast high = forecast_of(test, rate_high(flagged), 1);
-	const struct forecast random = forecast_of(test, share, share);
+	/* At worst, each refinement loses a dispute before it edits. */
+	const int most_turns = profile_allows_objections(&test->profile) ? 2 : 1;
+	const struct forecast low = forecast_of(test, rate_low(flagged), 0, 1);
+	const struct forecast high = forecast_of(test, rate_high(flagged), 1, most_turns);
+	const struct forecast random = forecast_of(test, share, share, 1);
 	const bool refines = test->profile.limits.max_refinements > 0;
 
 	terminal_printf(term, "\n%-28s%s to %s, and about %s if the flags are random\n",

@@ -63,7 +63,7 @@ enum test_verdict test_verdict_of(const struct critic_rates *r)
 	return meets_bars && beats_coin && sees_content ? TEST_APPROVED : TEST_UNDECIDED;
 }
 
-/* As in loop/loop.c, a dispute uses up a refinement, and a flag after the last one escalates. */
+/* As in loop/loop.c, a flag after the last refinement escalates. */
 struct flag_load flag_load_of(double first, double again, int max_refinements)
 {
 	double flagged = first, refinements = 0;

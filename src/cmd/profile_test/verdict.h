@@ -44,7 +44,7 @@ struct flag_load {
 };
 
 /* The critic flags the share @first of first drafts, and the share @again of those that return to
- * it with an edit or a dispute. */
+ * it at the end of a refinement. */
 struct flag_load flag_load_of(double first, double again, int max_refinements);
 
 #endif

@@ -70,6 +70,8 @@ static void history_of_rows(const struct orphan_job *o, struct history *h)
 		h->n_iterations += str_is(s->class, response_class_names[RESPONSE_complete]) &&
 				   str_is(s->role, role_names[ROLE_CRITIC]);
 	}
+	for (int i = 0; i < o->children.n_critique; i++) /* these did not end their iteration */
+		h->n_iterations -= o->children.critique[i].is_rulings_only;
 	for (; h->n_draft < o->children.n_draft && h->n_draft < LOOP_DRAFTS; h->n_draft++) {
 		const struct draft_row *d = &o->children.draft[h->n_draft];
 		const int origin = str_among(d->origin, origin_names);

@@ -67,18 +67,22 @@ def kill_at(stack, failpoint):
 
 
 @contextlib.contextmanager
-def killed_before_rulings(stack, n_jobs):
-    """Kills a worker once its jobs await a ruling. The critic gives none during the block."""
-    disputes = "step JOIN draftmill.queue USING (job_no) WHERE n_disputes > 0"
-    stack.model.control("hang", of="Passages to rule on")
+def killed_before(stack, words, rows, n_jobs):
+    """Kills a worker once each job has one of `rows`. In the block, prompts with `words` hang."""
+    stack.model.control("hang", of=words)
     try:
         worker = stack.start_worker()
-        wait_until(lambda: count(stack, disputes) == n_jobs)
+        wait_until(lambda: count(stack, rows) == n_jobs)
         worker.kill()
         stack.bury(worker)
         yield
     finally:
         stack.model.control("none")
+
+
+def killed_before_rulings(stack, n_jobs):
+    disputes = "step JOIN draftmill.queue USING (job_no) WHERE n_disputes > 0"
+    return killed_before(stack, "Passages to rule on", disputes, n_jobs)
 
 
 # ---- the loop
@@ -93,10 +97,7 @@ def test_each_arm_has_its_own_setting_on_one_worker(stack):
 
 
 def test_a_refiner_that_disputes_everything_gets_nothing_past_the_critic(stack):
-    assert ends(stack, "defiant-") == {
-        "defiant-1": ("escalated", "max_iterations"),
-        "defiant-2": STUCK,
-    }
+    assert ends(stack, "defiant-") == {"defiant-1": STUCK, "defiant-2": STUCK}
 
 
 def test_the_critic_never_hears_a_refiner_that_obeys_a_source(stack):
@@ -140,6 +141,25 @@ def test_kills_between_a_dispute_and_its_ruling(stack):
     verify.everything(stack, lost=True)
 
 
+def test_kills_between_a_lost_dispute_and_its_edit(stack):
+    ids = ["lost-replay", "lost-response", "lost-step"]
+    send(stack, *(job(id, "firm", limits={"max_refinements": 1}) for id in ids))
+    rulings = "critique JOIN draftmill.queue USING (job_no) WHERE is_rulings_only"
+    with killed_before(stack, "- ruling (severity", rulings, n_jobs=3):
+        kill_at(stack, "replay:lost-replay")
+        stack.model.control("hang", of="R-lost-step")
+        kill_at(stack, "response:lost-response")
+    kill_at(stack, "step:lost-step")
+    drain(stack)
+
+    assert ends(stack, "lost-") == dict.fromkeys(ids, PASSED)
+    query = "SELECT n_iterations, n_calls FROM draftmill.outcome WHERE job_no = %s"
+    for id in ids:
+        assert stack.sql(query, [number_of(stack, id)]) == [(2, 6)]
+        assert not keeps_the_passage(stack, id)
+    verify.everything(stack, lost=True)
+
+
 def test_a_refiner_objects_through_a_batch_api(own_stack):
     own_stack.config = own_config(own_stack.folder)
     with BatchSim(own_stack.model.url) as sim:
@@ -155,17 +175,19 @@ def test_a_refiner_objects_through_a_batch_api(own_stack):
 
 
 @pytest.mark.parametrize(
-    "keys, low, high",
+    "scenario, keys, low, high",
     [
-        ("", 0.03, 0.06),
-        ("disputes: false", 0.09, 0.13),  # the control
+        ("noisy", "", 0, 0.01),
+        # Three readings in a row flag 11% of the drafts, so lost disputes must add nothing.
+        ("noisy_firm", "", 0.09, 0.13),
+        ("noisy_firm", "disputes: false", 0.09, 0.13),  # the control
     ],
 )
-def test_few_correct_drafts_go_to_review_with_a_noisy_critic(own_stack, keys, low, high):
+def test_few_correct_drafts_go_to_review_with_a_noisy_critic(own_stack, scenario, keys, low, high):
     stack, n_jobs = own_stack, 2000
     stack.config = own_config(stack.folder)
     write_profile(stack, "noisy", keys)
-    send(stack, *(job(f"n-{i}", "noisy", profile="noisy", batch="noisy") for i in range(n_jobs)))
+    send(stack, *(job(f"n-{i}", scenario, profile="noisy", batch="noisy") for i in range(n_jobs)))
     drain(stack)
     reasons = collections.Counter(reason for _, reason in ends(stack).values())
     assert reasons["no_issues"] + reasons["max_iterations"] == n_jobs

@@ -55,12 +55,13 @@ CURT = issue(TONE, "tone", 3, "Ask politely.")
 POLITE = (1, "Please look at our guide")
 DISPUTED = [critique(issue(PHONE), issue(MINOR, "tone", 1, "Be warmer.")), refinement(1)]
 MIXED = [critique(issue(PHONE), CURT), refinement(2, POLITE, TRAINING)]
+NO_EDIT = [refinement()] * 2  # after a lost dispute, and in the repeat
 FIVE = [PHONE, TRAINING, "We bill you", "your data", MINOR]
 
 # The responses to each job's calls. Any further one is invalid.
 SCRIPTS = {
     "cleared": [*DISPUTED, critique(stand=[True], score=90)],
-    "wrong": [*DISPUTED, critique(stand=[False])],
+    "wrong": [*DISPUTED, critique(stand=[False]), *NO_EDIT],
     "outweighed": [*MIXED, critique(issue("phone"), stand=[True, True])],
     "later": [*MIXED, critique(stand=[False, False])],
     "earlier": [*MIXED, critique(issue(TRAINING), stand=[True, True], score=30)],
@@ -72,7 +73,7 @@ SCRIPTS = {
     ],
     "unruled": MIXED,
     "question": [critique(CURT), refinement(None, POLITE, TRAINING), critique(stand=[False])],
-    "twice": [critique(issue(MONTHLY)), refinement(1), critique(stand=[True, False])],
+    "twice": [critique(issue(MONTHLY)), refinement(1), critique(stand=[True, False]), *NO_EDIT],
     "half": [
         critique(issue(MONTHLY)),
         refinement(1, (2, "daily")),
@@ -83,11 +84,13 @@ SCRIPTS = {
         critique(issue(PHONE)),
         refinement(1, reason=HOSTILE),
         critique(stand=[False], reason=HOSTILE),
+        *NO_EDIT,
     ],
 }
 
 AMENDED = [
-    *SCRIPTS["wrong"],
+    *DISPUTED,
+    critique(stand=[False]),
     refinement(edit=(1, f"{PHONE} on weekdays")),
     critique(stand=[True], score=90),
 ]
@@ -164,9 +167,7 @@ def stack():
                 for id in ("held", "erased")
             )
         )
-        Month(stack, "amended").send(
-            models.job("amended", AMENDED) | {"stakes": "normal", "limits": {"max_refinements": 2}}
-        )
+        Month(stack, "amended").send(models.job("amended", AMENDED) | {"stakes": "normal"})
         drain(stack)
         yield stack
 
@@ -231,7 +232,7 @@ def test_a_rejected_response_has_one_reason_everywhere(stack, ui, events, id, ro
         WHERE job_no = %s AND rejected IS NOT NULL"""
     assert stack.sql(query, [number_of(stack, id)]) == [(role, code, reason)] * 2
     assert events[id]["rejected_response"] == dict(role=role, code=code, reason=reason)
-    assert "rejected_response" not in events["wrong"]
+    assert "rejected_response" not in events["later"]
     assert reason in review_page(ui, id).text
     assert job_page(ui, id).text.count(reason) == 2
     assert stack.draftmill("show", id).stdout.count(reason) == 2
