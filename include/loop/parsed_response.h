@@ -19,7 +19,9 @@ struct edit {
 /* All pointers are into the history's arena, and NULL if the input has no such part. */
 struct parsed_response {
 	bool was_prompt_truncated; /* by the server; see prompt_was_truncated() */
-	int64_t reasoning_tokens;  /* see cap_reasoning_tokens() */
+	/* The same request may well succeed. Steps up to 0.5.0 lack this, and did not repeat it. */
+	bool is_mishap;
+	int64_t reasoning_tokens; /* see cap_reasoning_tokens() */
 
 	/* A checked draft. For a refinement or a repair, it has all edits that were accepted so
 	 * far. Unless there are defects, it is the job's next draft. */

@@ -335,7 +335,9 @@ calls as (
 		(select count(*) from draftmill.v_intent
 			where job_no = $1::bigint and call_no = opened.call_no) as n_attempts,
 		(select coalesce(json_agg(attempt order by attempt_no), '[]') from (
-			select attempt_no, at, reason, http_status, latency_ms, detail
+			select attempt_no, at, reason, http_status,
+				case when reason <> 'intent' then latency_ms end as latency_ms,
+				detail
 			from draftmill.attempt
 			where job_no = $1::bigint and call_no = opened.call_no
 		) attempt) as attempts

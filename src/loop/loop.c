@@ -519,12 +519,14 @@ static void repeat_unactionable(struct loop *loop, const struct call *call,
 	repeat_call(loop, call, defects, STOP_unactionable);
 }
 
-/* A repeat needs a higher output cap, or the response would be truncated again. */
+/* A repeat needs a higher output cap, or the response would be truncated again. But reasoning
+ * varies, so if it crowded out the text, even the same cap is worth another call. */
 static void on_truncated(struct loop *loop, const struct call *call)
 {
 	struct call longer = *call;
+	const bool is_wider = cap_widen(&loop->history, loop->parsed.reasoning_tokens, &longer);
 
-	if (cap_widen(&loop->history, loop->parsed.reasoning_tokens, &longer))
+	if (is_wider || loop->parsed.is_mishap)
 		repeat_call(loop, &longer, DEFECT(DEFECT_TRUNCATED), STOP_truncated);
 	else
 		skip_or_give_up(loop, call, STOP_truncated);
@@ -539,7 +541,10 @@ static enum stop_reason failure_reason(const struct loop *loop)
 
 	if (class == RESPONSE_too_large)
 		return STOP_request_too_large;
-	if (limit != STOP_NONE)
+	if (loop->history.active_ms >= loop->open.end_ms)
+		return STOP_timeout;
+	/* Repeated failures use up the budget, but a larger one would not cure them. */
+	if (limit != STOP_NONE && loop->input->n_maybe_billed <= 1)
 		return limit;
 	return class == RESPONSE_rate_limited ? STOP_request_too_large : STOP_request_failed;
 }
@@ -608,6 +613,8 @@ static void on_call_ended(struct loop *loop)
 		skip_or_give_up(loop, &call, STOP_model_refusal);
 	else if (input->response.class == RESPONSE_blocked)
 		skip_or_give_up(loop, &call, STOP_content_filter);
+	else if (loop->parsed.is_mishap)
+		repeat_call(loop, &call, call.defects, STOP_response_invalid);
 	else if (input->response.class != RESPONSE_complete)
 		skip_or_give_up(loop, &call, STOP_response_invalid);
 	else if (loop->parsed.referral.p)

@@ -8,6 +8,9 @@
  *	responses                  one `ROLE: text` for each call, in order
  *
  * A response is plain text, or the JSON object of loop/format.h without the nonce and the ratings.
+ *
+ * Each sample is also played with every vendor's shipped models, and with a costly mishap in each
+ * of its calls. It must end the same way, which shows that its profile's limits have room for one.
  */
 #include "base/os/clock.h"
 #include "base/os/file.h"
@@ -17,7 +20,12 @@
 
 #include "common.h"
 
-enum { IN_TOKENS = 1000, OUT_TOKENS = 200, TEXT_BYTES_MAX = 1 << 20 };
+enum { BYTES_PER_TOKEN = 3, OUT_TOKENS = 700, TEXT_BYTES_MAX = 1 << 20 };
+
+struct mishap {
+	enum { MISHAP_NONE, MISHAP_HANGS, MISHAP_ONLY_REASONS } kind;
+	int call_no;
+};
 
 static void fail_with(void *owner, const struct err *err)
 {
@@ -54,7 +62,7 @@ static struct str complete_response(struct arena *a, const struct profile *profi
 	return arena_take(a, &response);
 }
 
-static void respond(struct arena *a, struct loop *loop, const struct node *response,
+static void respond(struct arena *a, struct loop *loop, const struct node *response, int n_hung,
 		    struct loop_output *out)
 {
 	const struct call *call = loop_open(loop);
@@ -62,21 +70,43 @@ static void respond(struct arena *a, struct loop *loop, const struct node *respo
 		.type = INPUT_responded,
 		.at_ms = clock_unix_ms(),
 		.call_no = call->no,
-		.response = {.class = RESPONSE_complete,
-			     .text = complete_response(a, loop_history(loop)->profile, call,
-						       response->text),
-			     .model = call->model->id,
-			     .usage = {.in = IN_TOKENS, .out = OUT_TOKENS},
-			     .retry_after_ms = -1}};
+		.n_maybe_billed = n_hung,
+		.response = {
+			.class = RESPONSE_complete,
+			.text = complete_response(a, loop_history(loop)->profile, call,
+						  response->text),
+			.model = call->model->id,
+			.usage = {.in = call->prompt_bytes / BYTES_PER_TOKEN, .out = OUT_TOKENS},
+			.retry_after_ms = -1}};
 
 	if (!str_is(response->key, role_names[call->role]))
 		fail_msg("%s:%d: the loop calls the %s instead", response->source->name,
 			 response->line, role_names[call->role]);
+	if (loop_may_retry(loop, n_hung, 0) != STOP_NONE)
+		fail_msg("%s:%d: the limits allow no retry of %s", response->source->name,
+			 response->line, call->model->name.p);
 	if (model_is_tool(call->model))
 		call->model->api->response(
 			&(struct http_response){.body = response->text, .whole = true}, input.at_ms,
 			a, &input.response);
 	assert_int_equal(loop_step(loop, &input, out), ST_OK);
+}
+
+static void respond_with_only_reasoning(struct loop *loop, struct loop_output *out)
+{
+	const struct call *call = loop_open(loop);
+	const struct loop_input input = {
+		.type = INPUT_responded,
+		.at_ms = clock_unix_ms(),
+		.call_no = call->no,
+		.response = {.class = RESPONSE_truncated,
+			     .text = STR(""),
+			     .model = call->model->id,
+			     .usage = {.in = call->prompt_bytes / BYTES_PER_TOKEN,
+				       .out = call->max_output_tokens}}};
+
+	assert_int_equal(loop_step(loop, &input, out), ST_OK);
+	assert_false(out->finished);
 }
 
 static struct str cited_sources(struct arena *a, const struct history *h)
@@ -107,7 +137,8 @@ static int compare(const struct node *sample, const char *key, struct str got)
 	return want != NULL;
 }
 
-static void play(struct arena *a, const struct job_line *line, const struct node *sample)
+static void play(struct arena *a, const struct job_line *line, const struct node *sample,
+		 struct mishap mishap)
 {
 	const struct loop_input start = {
 		.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
@@ -120,8 +151,17 @@ static void play(struct arena *a, const struct job_line *line, const struct node
 	struct loop *loop = loop_new(a, &line->job, &profile);
 
 	assert_int_equal(loop_step(loop, &start, &out), ST_OK);
-	for (; response && !out.finished; response = response->next)
-		respond(a, loop, response->child, &out);
+	for (; response && !out.finished; response = response->next) {
+		const bool is_hit = out.call->no == mishap.call_no && out.call->role != ROLE_TOOL;
+		/* A call is repeated only once, so the sample itself must not need that. */
+		const bool may_need_repeat = out.call->is_repeat ||
+					     (response->next && str_eq(response->child->key,
+								       response->next->child->key));
+
+		if (is_hit && mishap.kind == MISHAP_ONLY_REASONS && !may_need_repeat)
+			respond_with_only_reasoning(loop, &out);
+		respond(a, loop, response->child, is_hit && mishap.kind == MISHAP_HANGS, &out);
+	}
 	if (response || !out.finished)
 		fail_msg("%s:%d: too %s responses", sample->source->name, sample->line,
 			 response ? "many" : "few");
@@ -145,6 +185,27 @@ static void play(struct arena *a, const struct job_line *line, const struct node
 			 sample->line);
 }
 
+/* @vendor is the suffix of its models' names. */
+static void play_mishaps(const struct settings *settings, const char *vendor, struct job_line line,
+			 const struct node *sample)
+{
+	const int n_calls = node_get(sample, STR_OF("responses"))->n_child;
+	struct profile profile = *line.profile;
+	struct arena *a = arena_new();
+
+	for (int i = 0; i < N_ROLES; i++) {
+		const struct str name = arena_printf(a, "%s%s", profile.model[i].name.p, vendor);
+
+		profile.model[i] = *settings_model(settings, name);
+	}
+	line.profile = &profile;
+	for (int call_no = 0; call_no < n_calls; call_no++) {
+		play(a, &line, sample, (struct mishap){MISHAP_HANGS, call_no});
+		play(a, &line, sample, (struct mishap){MISHAP_ONLY_REASONS, call_no});
+	}
+	arena_free(a);
+}
+
 /* The samples are in the order of the jobs. */
 static void play_profile(struct arena *a, const struct profiles *profiles, struct str name)
 {
@@ -163,7 +224,10 @@ static void play_profile(struct arena *a, const struct profiles *profiles, struc
 			fail_msg("%s: %s", directory, err.text);
 		if (!sample || !compare(sample, "id", line.job.id))
 			fail_msg("%s has no sample for the job %s", path, line.job.id.p);
-		play(a, &line, sample);
+		play(a, &line, sample, (struct mishap){.kind = MISHAP_NONE});
+		play_mishaps(profiles_settings(profiles), "", line, sample);
+		play_mishaps(profiles_settings(profiles), "-gemini", line, sample);
+		play_mishaps(profiles_settings(profiles), "-anthropic", line, sample);
 	}
 	assert_null(sample);
 }

@@ -176,6 +176,35 @@ static void a_damaged_step_is_not_replayed(void **state)
 	arena_free(a);
 }
 
+/* 0.5.0 went on to the second candidate, as after a refusal. A repeat has the same action. */
+static void an_unfinished_response_that_was_not_repeated_still_replays(void **state)
+{
+	static const struct chain chain;
+	static const struct loop_input input[] = {
+		{.type = INPUT_started, .call_no = -1},
+		{.type = INPUT_responded, .response.class = RESPONSE_refused}};
+	struct arena *a = arena_new();
+	const struct str base = case_file(a, "tests/data/profile.json");
+	const struct profile *profile =
+		case_profile(a, case_patch(a, base, STR_OF("{\"candidates\":2}")));
+	const struct job *job = case_job(
+		a, profile, STR_OF("{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"t\"}"));
+	struct loop *live = loop_new(a, job, profile), *replayed = loop_new(a, job, profile);
+	struct loop_output out;
+	struct step_rows rows;
+	struct err err;
+
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(loop_step(live, &input[i], &out), ST_OK);
+		step_rows(loop_history(live), &input[i], &out, 1, 1, 0, &chain, &rows);
+		if (input[i].type == INPUT_responded)
+			rows.step.class = rows.step.rejected = STR_OF("unfinished");
+		assert_int_equal(replay_rows(replayed, &rows, &err), ST_OK);
+	}
+	assert_int_equal(loop_open(replayed)->candidate, 1);
+	arena_free(a);
+}
+
 static void an_input_out_of_turn_changes_nothing(void **state)
 {
 	static const struct loop_input start = {.type = INPUT_started, .call_no = -1},
@@ -201,6 +230,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_results_of_all_checks_are_stored_whole),
 		cmocka_unit_test(a_damaged_step_is_not_replayed),
+		cmocka_unit_test(an_unfinished_response_that_was_not_repeated_still_replays),
 		cmocka_unit_test(an_input_out_of_turn_changes_nothing),
 	};
 

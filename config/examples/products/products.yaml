@@ -14,4 +14,4 @@ checks:
   - {type: grounding} # no invented figures
 stakes_rules:
   - {variable: price, at_least: 1000, stakes: high} # a person must approve these
-limits: {max_cost_usd: 0.10}
+limits: {max_cost_usd: 0.30}

@@ -21,7 +21,8 @@ cross join lateral (
 	select coalesce((select sum(s.latency_ms) from step s
 			where s.job_no = j.job_no and s.input = 'responded'), 0)::bigint
 		+ coalesce((select sum(a.latency_ms) from attempt a
-			where a.job_no = j.job_no), 0)::bigint as model_ms) c;
+			where a.job_no = j.job_no and a.reason <> 'intent'), 0)::bigint
+		as model_ms) c;
 
 -- One row for each job, with a customer name and an email address to display. They are the job's
 -- first variable of type `name`, and its first of type `email`.

@@ -101,7 +101,8 @@ create or replace function attempts_in(runs int8multirange)
 returns table (job_no bigint, attempt_ms bigint) language sql stable as $$
 	select a.* from unnest(runs) run, lateral (
 		select job_no, sum(latency_ms)::bigint from attempt
-		where job_no >= lower(run) and job_no < upper(run) group by job_no) a offset 0
+		where job_no >= lower(run) and job_no < upper(run) and reason <> 'intent'
+		group by job_no) a offset 0
 $$;
 
 create or replace function critiques_in(runs int8multirange) returns setof critique

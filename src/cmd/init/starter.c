@@ -16,7 +16,7 @@ enum { COMMENT_COLUMNS = 100, NAME_BYTES_MAX = 60 };
 enum { CHOSEN = ID | RECIPIENT | SOURCE | VISIBLE | LANGUAGE | CURRENCY | ZONE | FILTERS };
 
 static const char email_rules[] = "\nfields: [subject, body]\n"
-				  "limits: {max_cost_usd: 0.10}  # for each email\n";
+				  "limits: {max_cost_usd: 0.30}  # for each email\n";
 static const char document_rules[] =
 	"\nformat: markdown\n"
 	"max_output_tokens: {generator: 8000, critic: 2000, refiner: 8000}\n"

@@ -15,7 +15,8 @@
  *  - The attempt fails. A row closes the intent, and a probe may determine the cause (health.h). If
  *    the request is the cause, the loop gets the failure after a few attempts; see retry_blame().
  *    If the model is the cause, the attempt's time is not charged, and the job retries or is
- *    parked.
+ *    parked. Otherwise only the job's first failure is exempt, because one call that hangs can
+ *    take all the time that the job has.
  *  - The worker dies. The worker that takes over the job charges an open intent, because the call
  *    may have been sent. That is why an intent is stored only when its call can be sent
  *    immediately.
@@ -39,6 +40,18 @@ static struct attempt_row attempt_of(const char *reason)
 {
 	return (struct attempt_row){
 		.reason = str_c(reason), .http_status = ROW_NULL, .latency_ms = ROW_NULL};
+}
+
+/* A failure is stored before its cause is known. So the next intent records the time that has been
+ * charged since the last step, for a worker that resumes the job. */
+static struct attempt_row intent_of(const struct run *r)
+{
+	const int64_t charged_ms = r->active_ms - loop_history(r->loop)->active_ms;
+	struct attempt_row intent = attempt_of(ATTEMPT_INTENT);
+
+	if (charged_ms > 0)
+		intent.latency_ms = charged_ms;
+	return intent;
 }
 
 static void set_attempt(struct run *r, struct attempt_row row)
@@ -86,7 +99,7 @@ enum run_state call_admit(struct run *r, const struct run_event *event)
 	if (verdict.kind != VERDICT_GO)
 		return apply_verdict(r, verdict, RUN_ADMITTING);
 	run_prepare_live_request(r);
-	set_attempt(r, attempt_of(ATTEMPT_INTENT));
+	set_attempt(r, intent_of(r));
 	return RUN_STORING_INTENT;
 }
 
@@ -389,7 +402,12 @@ static enum run_state blame_request(struct run *r)
 
 	if (retry_blame(&r->call.blame, r->call.last.response.class, error_rate))
 		return step_feed(r, &r->call.last);
-	return retry_rate_is_outage(error_rate) ? retry_without_charge(r) : retry(r);
+	if (retry_rate_is_outage(error_rate))
+		return retry_without_charge(r);
+	if (r->has_exempt_failure)
+		return retry(r);
+	r->has_exempt_failure = true;
+	return retry_without_charge(r);
 }
 
 enum run_state call_diagnose(struct run *r, const struct run_event *event)

@@ -149,6 +149,8 @@ struct run {
 	struct prompt prompt; /* of the open call, until its step has become rows */
 	struct chain chain;   /* as far as it is stored */
 	int64_t active_ms;    /* without the attempt in flight */
+	/* One failure outside an outage has been left out of active_ms; see blame_request(). */
+	bool has_exempt_failure;
 
 	struct request_log requests; /* those that are stored */
 	struct buf body;	     /* of the next request, while its intent is being stored */

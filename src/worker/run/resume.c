@@ -198,9 +198,26 @@ static void count_attempts(struct run *r, int call_no)
 	}
 }
 
+/* The rows do not say what caused a failure, so any attempt that could have used the job's one
+ * exemption is taken to have used it. See intent_of() for an intent's latency. */
+static void restore_active_time(struct run *r)
+{
+	const struct orphan_job *o = r->orphan;
+	int64_t charged_ms = 0;
+
+	for (int i = 0; i < o->n_attempt; i++) {
+		const struct attempt_row *t = &o->attempt[i];
+
+		if (retry_may_be_request_error(response_class_read(t->reason)))
+			r->has_exempt_failure = true;
+		if (t->step_no == o->n_step && str_is(t->reason, ATTEMPT_INTENT))
+			charged_ms = zero_if_null(t->latency_ms);
+	}
+	r->active_ms = o->step[o->n_step - 1].active_ms + charged_ms;
+}
+
 /* Counts the attempts since the last step that may have been billed: interrupted ones, an
- * intent that was never closed, and a call that a provider batch still has. Their cost is charged,
- * but their time is not. */
+ * intent that was never closed, and a call that a provider batch still has. */
 static int lost_attempts(const struct orphan_job *o)
 {
 	bool is_open = o->step[o->n_step - 1].intents;
@@ -305,7 +322,7 @@ static enum run_state continue_call(struct run *r)
 		err_set(&err, ST_DIVERGED, "no call is open after %d steps", o->n_step);
 		return diverged(r, &err);
 	}
-	r->active_ms = o->step[o->n_step - 1].active_ms;
+	restore_active_time(r);
 	count_attempts(r, open->no);
 	/* A failure that is already stored leaves its row behind. */
 	if (batched && batched->result.p && batched->attempt_no > r->call.attempt_no)

@@ -357,6 +357,7 @@ def test_caps(stack):
     late = run(
         stack,
         slow_critique,
+        slow_critique,  # the first failure is exempt from the limit
         job={"draft": WRONG},
         limits={**PROFILE["limits"], "max_active_ms": 3000},
     )

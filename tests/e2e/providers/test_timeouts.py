@@ -4,6 +4,7 @@ Probes are always answered here. Status 504 stands in for a timeout, so that no 
 """
 import itertools
 import threading
+import time
 
 import pytest
 import verify
@@ -126,3 +127,33 @@ def test_an_outage_that_spares_probes_parks_its_jobs(stack, status, n_later, spe
     stack.gateway.refuse = lambda body, is_probe: None
     send(stack, job("sound", batch="may"))
     assert outcomes(stack, ids + later) == {"passed"}
+
+
+def test_a_takeover_exempts_no_further_failure_from_the_time_limit(stack):
+    numbers, has_third, is_killed = itertools.count(1), threading.Event(), threading.Event()
+
+    def fail_slowly(body, is_probe):
+        if is_probe or (number := next(numbers)) > 4:
+            return None
+        if number == 3:
+            has_third.set()
+            is_killed.wait(PATIENCE_S)
+        time.sleep(0.5)
+        return 500
+
+    stack.gateway.refuse = fail_slowly
+    ids = send_slow(stack, [None])
+    first = start_worker(stack, 20)
+    assert has_third.wait(PATIENCE_S)
+    first.kill()
+    is_killed.set()
+    stack.bury(first)
+    start_worker(stack, 20)
+    assert outcomes(stack, ids) == {"passed"}
+
+    failures = "SELECT latency_ms FROM draftmill.attempt WHERE http_status = 500 ORDER BY at"
+    exempt_ms, *charged_ms = (ms for (ms,) in stack.sql(failures))
+    ((answered_ms,),) = stack.sql("SELECT sum(latency_ms) FROM draftmill.step")
+    ((active_ms, model_ms),) = stack.sql("SELECT active_ms, model_ms FROM draftmill.v_job")
+    assert len(charged_ms) == 2 and model_ms == exempt_ms + sum(charged_ms) + answered_ms
+    assert active_ms >= model_ms - exempt_ms - 50

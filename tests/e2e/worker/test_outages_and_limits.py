@@ -215,13 +215,13 @@ def test_time_with_a_call_in_flight_is_limited():
                 "timeout",
             )
             ended = outcome(fresh, "time")
-            assert ended["draft_no"] is None and sent_attempts(fresh, "time") == []
+            assert ended["draft_no"] is None and len(sent_attempts(fresh, "time")) <= 1
         # Three eighths of the limit are kept for the calls that would follow the draft.
         assert ended["active_ms"] >= limit_ms * 5 / 8 - 50
         if ended["active_ms"] >= limit_ms:
             raise Stalled(f"the draft took {ended['active_ms']} ms")
 
-    with_limits(attempt, 16000, 64000)
+    with_limits(attempt, 8000, 64000)
 
 
 def test_a_model_that_answers_too_late_for_a_job_is_not_down(fresh):
@@ -229,7 +229,7 @@ def test_a_model_that_answers_too_late_for_a_job_is_not_down(fresh):
     assert run(fresh, "in time") == PASSED
     n_alerts = len(events(fresh.worker, "model_unavailable"))
     assert run(fresh, "late", limits={"max_active_ms": 500}) == ("escalated", "timeout")
-    assert sent_attempts(fresh, "late") == []
+    assert len(sent_attempts(fresh, "late")) <= 1
     assert len(events(fresh.worker, "model_unavailable")) == n_alerts
 
 
