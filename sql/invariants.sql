@@ -306,7 +306,10 @@ select 'I9', job_no, step_no, 'outcome', 'the output was released although a cal
 from step s join outcome using (job_no)
 where outcome in ('passed', 'direct') and input = 'call_failed' and not exists (select from step c
 	where c.job_no = s.job_no and c.step_no >= s.step_no and c.chosen_draft_no is not null)
-	and not exists (select from step r where r.job_no = s.job_no and r.call_no = s.call_no - 1
+	and not exists (select from step r where r.job_no = s.job_no
+		and r.call_no = (select max(p.call_no) from step p
+			where p.job_no = s.job_no and p.call_no < s.call_no
+				and (p.class in ('truncated', 'unfinished')) is not true)
 		and s.role = 'refiner' and r.rejected is not null
 		and (r.n_disputes > 0 or exists (select from draft d
 			where (d.job_no, d.step_no) = (s.job_no, s.step_no) offset 0)) offset 0)

@@ -18,8 +18,9 @@ int64_t cap_for_figures(const struct history *, const struct call *);
 
 /* Sets max_output_tokens and capped_by of an LLM call. @by_tokens and @by_money are the output
  * tokens that the job's two budgets still allow. Only the reasoning allowance shrinks to fit, so
- * the result may still exceed the budget. */
-void cap_fit(const struct history *, int64_t by_tokens, int64_t by_money, struct call *);
+ * the result may still exceed the budget. @by_half is what half of both budgets allows. */
+void cap_fit(const struct history *, int64_t by_tokens, int64_t by_money, int64_t by_half,
+	     struct call *);
 
 /* Estimates the reasoning tokens of an LLM's response; 0 if they are within the estimate's
  * error. */

@@ -42,7 +42,7 @@ struct loop_input {
 	int n_maybe_billed;	  /* failed attempts of this call that may have been billed */
 
 	/* For resumed and stopped: attempts of the open call that may have been billed, but that no
-	 * step has recorded. */
+	 * step has recorded. Resumed also has n_maybe_billed, only to choose a stop reason. */
 	int n_lost;
 
 	enum stop_reason stop; /* for stopped */

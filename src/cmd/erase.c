@@ -127,12 +127,14 @@ static const char *erase(struct invocation *cmd, const char *key, const char *jo
 		const int64_t waited_ms = clock_mono_ms() - begin_ms;
 
 		if (waited_ms >= timeout_ms)
-			command_die(cmd, EXIT_TEMPORARY,
-				    "not erased yet, because a worker or an open transaction still "
-				    "has one of the jobs, no worker has read their newest row, or "
-				    "Kafka has not acknowledged one of their events; "
-				    "run this command again, and check the workers' logs "
-				    "and the brokers if it keeps failing");
+			command_die(
+				cmd, EXIT_TEMPORARY,
+				"not erased yet, because a worker or an open transaction still "
+				"has one of the jobs, no worker has read their newest row, or "
+				"Kafka has not acknowledged one of their events; "
+				"run this command again, and check the workers' logs "
+				"and the brokers if it keeps failing; if a `submit` of that row "
+				"was interrupted, repeat it first");
 		if (is_quiet && waited_ms >= QUIET_MS) {
 			progress_clear(&cmd->progress);
 			fputs("Waiting for workers to let go of the jobs...\n", stderr);

@@ -89,8 +89,10 @@ enum stop_reason loop_try_call(struct loop *loop, struct call call)
 
 	const enum stop_reason reason = loop_open_call(loop, call);
 
-	if (reason == STOP_NONE)
+	if (reason == STOP_NONE) {
 		history->n_calls++;
+		loop->n_earlier_failures = 0;
+	}
 	return reason;
 }
 

@@ -10,9 +10,11 @@
 struct loop {
 	struct history history;
 	int n_step;
-	bool is_open;	  /* false before the first step and after the last */
-	struct call open; /* the call awaiting a response */
-	struct call last; /* the latest call that was opened, or denied by a limit */
+	bool is_open;		/* false before the first step and after the last */
+	struct call open;	/* the call awaiting a response */
+	struct call last;	/* the latest call that was opened, or denied by a limit */
+	int n_earlier_failures; /* n_maybe_billed of the open call when it was last resumed */
+	int extra_call_no;	/* the repeat after the job's first mishap, or 0 */
 
 	/* The step in progress. */
 	const struct loop_input *input;

@@ -69,7 +69,20 @@ static bool may_object(const struct history *history, const struct call *call)
 	       profile_allows_objections(history->profile);
 }
 
-void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money, struct call *call)
+/* A lost or truncated attempt costs its whole cap. So the margin over the observed reasoning
+ * shrinks to @room, which keeps a retry affordable, unless that would make truncation likely. */
+static int64_t allowance_for(const struct history *history, const struct call *call, int64_t extras,
+			     int64_t room)
+{
+	const int64_t configured = configured_allowance(call->model) + extras;
+	const int64_t seen = history->reasoning_tokens[call->role];
+	const int64_t learned = SEEN_MARGIN * seen + extras;
+
+	return MAX(configured, room >= seen ? MIN(learned, room) : learned);
+}
+
+void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money, int64_t by_half,
+	     struct call *call)
 {
 	const int64_t text = text_tokens(history, call);
 	const int64_t ceiling = call->model->max_output_tokens;
@@ -78,9 +91,9 @@ void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money,
 	const int64_t objections = may_object(history, call) ? OBJECTIONS_TOKENS : 0;
 	const int64_t formulas =
 		call->role != ROLE_CRITIC && history_needs_formulas(history) ? text / 2 : 0;
-	const int64_t allowance = MAX(configured_allowance(call->model),
-				      SEEN_MARGIN * history->reasoning_tokens[call->role]) +
-				  formulas + objections;
+	/* A retry may need the text's cap twice; see cap_widen(). There is none after that. */
+	const int64_t room = call->min_output_tokens > 0 ? INT64_MAX : by_half - 2 * text;
+	const int64_t allowance = allowance_for(history, call, formulas + objections, room);
 	const int64_t affordable = MIN(by_tokens, by_money);
 	/* A numeric `thinking` is sent to the API unchanged, so that allowance cannot shrink. */
 	const int64_t fixed_allowance = MAX(model_thinking_tokens(call->model), 0);

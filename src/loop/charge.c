@@ -15,9 +15,16 @@ static void reserve(const struct history *history, int64_t at_ms, int64_t tokens
 		    struct call *call, struct prompt *prompt)
 {
 	const int64_t bytes = prompt_bytes(history, call, prompt);
-	if (call->role != ROLE_TOOL)
-		cap_fit(history, tokens - cost_estimate_tokens(call->model, bytes),
-			cost_affordable_output_tokens(call->model, bytes, micro_usd, at_ms), call);
+
+	if (call->role != ROLE_TOOL) {
+		const int64_t in = cost_estimate_tokens(call->model, bytes);
+		const int64_t by_money =
+			cost_affordable_output_tokens(call->model, bytes, micro_usd, at_ms);
+		const int64_t by_half_money =
+			cost_affordable_output_tokens(call->model, bytes, micro_usd / 2, at_ms);
+
+		cap_fit(history, tokens - in, by_money, MIN(tokens / 2 - in, by_half_money), call);
+	}
 	call->prompt_bytes = bytes;
 	call->reserve_tokens = cost_reserve_tokens(call->model, bytes, call->max_output_tokens);
 	call->reserve_micro_usd =

@@ -457,6 +457,7 @@ static void on_comparison(struct loop *loop, const struct call *call)
  *   - A call would exceed the job's token, cost or time limit. loop_call() gives up.
  *   - A response has a defect, such as the wrong format. repeat_call() tries once more, and
  *     explains the defect in the prompt.
+ *   - A response is cut off or unfinished. repeat_mishap() tries once more too.
  *   - The repeat fails too. skip_or_give_up() continues only if the call was optional.
  *   - The worker dies. Another replays the stored steps, and on_resumed() resends the open call.
  */
@@ -519,6 +520,23 @@ static void repeat_unactionable(struct loop *loop, const struct call *call,
 	repeat_call(loop, call, defects, STOP_unactionable);
 }
 
+/* A job's first mishap gets an extra call, so that a defect before or after it can still be
+ * corrected. Later ones count as defects. */
+static void repeat_mishap(struct loop *loop, const struct call *call, enum stop_reason reason)
+{
+	if (!loop->extra_call_no) {
+		reason = loop_try_call(loop, *call);
+		if (reason == STOP_NONE)
+			loop->extra_call_no = loop->open.no;
+		else
+			skip_or_give_up(loop, call, reason);
+	} else if (call->no == loop->extra_call_no) { /* it persists */
+		skip_or_give_up(loop, call, reason);
+	} else {
+		repeat_call(loop, call, call->defects, reason);
+	}
+}
+
 /* A repeat needs a higher output cap, or the response would be truncated again. But reasoning
  * varies, so if it crowded out the text, even the same cap is worth another call. */
 static void on_truncated(struct loop *loop, const struct call *call)
@@ -526,7 +544,10 @@ static void on_truncated(struct loop *loop, const struct call *call)
 	struct call longer = *call;
 	const bool is_wider = cap_widen(&loop->history, loop->parsed.reasoning_tokens, &longer);
 
-	if (is_wider || loop->parsed.is_mishap)
+	longer.defects.kinds |= DEFECT(DEFECT_TRUNCATED).kinds;
+	if (loop->parsed.is_mishap)
+		repeat_mishap(loop, &longer, STOP_truncated);
+	else if (is_wider) /* in a step of 0.5.0 or earlier */
 		repeat_call(loop, &longer, DEFECT(DEFECT_TRUNCATED), STOP_truncated);
 	else
 		skip_or_give_up(loop, call, STOP_truncated);
@@ -544,7 +565,7 @@ static enum stop_reason failure_reason(const struct loop *loop)
 	if (loop->history.active_ms >= loop->open.end_ms)
 		return STOP_timeout;
 	/* Repeated failures use up the budget, but a larger one would not cure them. */
-	if (limit != STOP_NONE && loop->input->n_maybe_billed <= 1)
+	if (limit != STOP_NONE && loop->n_earlier_failures + loop->input->n_maybe_billed <= 1)
 		return limit;
 	return class == RESPONSE_rate_limited ? STOP_request_too_large : STOP_request_failed;
 }
@@ -566,11 +587,14 @@ static void on_resumed(struct loop *loop)
 	struct call call = loop->open;
 
 	charge_reserve(history, &call, loop->input->n_lost);
+	loop->n_earlier_failures = loop->input->n_maybe_billed;
 	if (call.role != ROLE_TOOL)
 		call.model = profile_model(history->profile, call.role);
 
-	const enum stop_reason reason = loop_open_call(loop, call);
+	enum stop_reason reason = loop_open_call(loop, call);
 
+	if (reason == STOP_budget && loop->n_earlier_failures > 1) /* as in failure_reason() */
+		reason = STOP_request_failed;
 	if (reason != STOP_NONE)
 		skip_or_give_up(loop, &call, reason);
 }
@@ -614,7 +638,7 @@ static void on_call_ended(struct loop *loop)
 	else if (input->response.class == RESPONSE_blocked)
 		skip_or_give_up(loop, &call, STOP_content_filter);
 	else if (loop->parsed.is_mishap)
-		repeat_call(loop, &call, call.defects, STOP_response_invalid);
+		repeat_mishap(loop, &call, STOP_response_invalid);
 	else if (input->response.class != RESPONSE_complete)
 		skip_or_give_up(loop, &call, STOP_response_invalid);
 	else if (loop->parsed.referral.p)

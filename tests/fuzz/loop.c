@@ -255,9 +255,9 @@ static void response(struct fuzz *f, const struct profile *p, const struct loop 
 
 /*
  * Each model call may be repeated once. A second candidate and two comparisons are three more
- * calls.
+ * calls, and the first mishap adds one.
  */
-enum { CALLS_MAX = 2 * LOOP_CRITIQUES + 2 * REPAIRS_MAX + 6 + LOOP_TOOL_RESULTS };
+enum { CALLS_MAX = 2 * LOOP_CRITIQUES + 2 * REPAIRS_MAX + 6 + 1 + LOOP_TOOL_RESULTS };
 
 /* A second loop, which only sees the stored rows, must arrive at the same request. */
 static void check_replay(struct fuzz *f, const struct loop *live, struct loop *replay,

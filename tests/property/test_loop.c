@@ -218,8 +218,9 @@ static const char *check_caps(const struct game *g, const struct invariants *p)
 	const struct history *h = loop_history(g->loop);
 	const struct limits *max = &g->job->limits;
 
-	/* Each of these may be repeated: a second draft and two comparisons, and the repairs. */
-	const int besides = 2 * ((g->profile->candidates > 1 ? 3 : 0) + h->n_repairs);
+	/* Each of these may be repeated: a second draft and two comparisons, and the repairs.
+	 * The first mishap adds one call. */
+	const int besides = 2 * ((g->profile->candidates > 1 ? 3 : 0) + h->n_repairs) + 1;
 
 	if (h->n_calls - g->n_tool_calls >
 	    p->calls_an_iteration * limits_max_iterations(max) + besides)

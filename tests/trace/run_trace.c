@@ -392,9 +392,14 @@ static bool replays_old_journals(const struct play *stored)
  */
 static bool resumes_after(const struct play *stored, int n)
 {
-	static const struct trace_step resumed = {
-		.type = INPUT_resumed, .call_no = -1, .active_ms = -1};
 	const struct trace *t = stored->t;
+	const struct trace_step *last = &t->step[n - 1];
+	/* Every worker finds the open call's earlier failures in its attempt rows. */
+	const int n_failures = last->type == INPUT_resumed ? last->n_maybe_billed : 0;
+	const struct trace_step resumed = {.type = INPUT_resumed,
+					   .call_no = -1,
+					   .active_ms = -1,
+					   .n_maybe_billed = n_failures};
 	struct play p;
 	struct loop_input f;
 	bool ok = true;

@@ -33,7 +33,7 @@
  *	calculates TEXT TEXT   the response has a figure and its formula; may be repeated
  *	objects TEXT         the refiner's `disputes` and `questions`; it needs no edit before it
  *	lost N               resumed, stopped: lost attempts of the open call, see loop/step.h
- *	maybe_billed N       responded, call_failed: attempts that may have been billed
+ *	maybe_billed N       failed attempts of the open call that may have been billed
  *	truncated            the response ended at its output cap
  *	finish_reason WORD   the response ended for this reason
  *	refused              the text is the model's refusal

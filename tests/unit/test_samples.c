@@ -25,6 +25,7 @@ enum { BYTES_PER_TOKEN = 3, OUT_TOKENS = 700, TEXT_BYTES_MAX = 1 << 20 };
 struct mishap {
 	enum { MISHAP_NONE, MISHAP_HANGS, MISHAP_ONLY_REASONS } kind;
 	int call_no;
+	int draft_reasoning_tokens; /* which raise the output cap of later calls */
 };
 
 static void fail_with(void *owner, const struct err *err)
@@ -63,7 +64,7 @@ static struct str complete_response(struct arena *a, const struct profile *profi
 }
 
 static void respond(struct arena *a, struct loop *loop, const struct node *response, int n_hung,
-		    struct loop_output *out)
+		    int out_tokens, struct loop_output *out)
 {
 	const struct call *call = loop_open(loop);
 	struct loop_input input = {
@@ -76,7 +77,7 @@ static void respond(struct arena *a, struct loop *loop, const struct node *respo
 			.text = complete_response(a, loop_history(loop)->profile, call,
 						  response->text),
 			.model = call->model->id,
-			.usage = {.in = call->prompt_bytes / BYTES_PER_TOKEN, .out = OUT_TOKENS},
+			.usage = {.in = call->prompt_bytes / BYTES_PER_TOKEN, .out = out_tokens},
 			.retry_after_ms = -1}};
 
 	if (!str_is(response->key, role_names[call->role]))
@@ -153,14 +154,13 @@ static void play(struct arena *a, const struct job_line *line, const struct node
 	assert_int_equal(loop_step(loop, &start, &out), ST_OK);
 	for (; response && !out.finished; response = response->next) {
 		const bool is_hit = out.call->no == mishap.call_no && out.call->role != ROLE_TOOL;
-		/* A call is repeated only once, so the sample itself must not need that. */
-		const bool may_need_repeat = out.call->is_repeat ||
-					     (response->next && str_eq(response->child->key,
-								       response->next->child->key));
+		const int out_tokens =
+			OUT_TOKENS + (out.call->no == 0 ? mishap.draft_reasoning_tokens : 0);
 
-		if (is_hit && mishap.kind == MISHAP_ONLY_REASONS && !may_need_repeat)
+		if (is_hit && mishap.kind == MISHAP_ONLY_REASONS)
 			respond_with_only_reasoning(loop, &out);
-		respond(a, loop, response->child, is_hit && mishap.kind == MISHAP_HANGS, &out);
+		respond(a, loop, response->child, is_hit && mishap.kind == MISHAP_HANGS, out_tokens,
+			&out);
 	}
 	if (response || !out.finished)
 		fail_msg("%s:%d: too %s responses", sample->source->name, sample->line,
@@ -200,8 +200,11 @@ static void play_mishaps(const struct settings *settings, const char *vendor, st
 	}
 	line.profile = &profile;
 	for (int call_no = 0; call_no < n_calls; call_no++) {
-		play(a, &line, sample, (struct mishap){MISHAP_HANGS, call_no});
-		play(a, &line, sample, (struct mishap){MISHAP_ONLY_REASONS, call_no});
+		for (int tokens = 0; tokens <= 3000; tokens += 3000) {
+			play(a, &line, sample, (struct mishap){MISHAP_HANGS, call_no, tokens});
+			play(a, &line, sample,
+			     (struct mishap){MISHAP_ONLY_REASONS, call_no, tokens});
+		}
 	}
 	arena_free(a);
 }

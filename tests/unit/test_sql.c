@@ -255,6 +255,11 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		 ""},
 		{"update step set input = 'call_failed' where step_no = 3", "I9 "},
 		{REPEAT_FAILED, ""},
+		{REPEAT_FAILED "update step set class = 'unfinished' where step_no = 2", "I9 "},
+		{REPEAT_FAILED DISPUTED
+		 "update step set class = 'unfinished' where step_no = 2;"
+		 "update step set rejected = 'missing', n_disputes = 1 where step_no = 1",
+		 ""},
 		{REPEAT_FAILED DISPUTED, "I9 "},
 		{REPEAT_FAILED DISPUTED "update step set n_disputes = 1 where step_no = 2", ""},
 		{DISPUTED, ""},

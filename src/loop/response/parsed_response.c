@@ -186,7 +186,8 @@ static void read_response(const struct history *history, const struct call *call
 	out->was_prompt_truncated = prompt_was_truncated(history, call, response);
 	out->is_mishap = response->class == RESPONSE_unfinished ||
 			 (response->class == RESPONSE_truncated &&
-			  out->reasoning_tokens > call->max_output_tokens / 2);
+			  (call->capped_by != CAPPED_BY_MODEL ||
+			   out->reasoning_tokens > call->max_output_tokens / 2));
 	if (out->was_prompt_truncated)
 		out->rejection = rejection_of_code(history->arena, STR_OF("prompt_truncated"));
 	else if (response->class != RESPONSE_complete)

@@ -15,7 +15,7 @@
  *  - The attempt fails. A row closes the intent, and a probe may determine the cause (health.h). If
  *    the request is the cause, the loop gets the failure after a few attempts; see retry_blame().
  *    If the model is the cause, the attempt's time is not charged, and the job retries or is
- *    parked. Otherwise only the job's first failure is exempt, because one call that hangs can
+ *    parked. Otherwise only the job's first slow failure is exempt, because one call that hangs can
  *    take all the time that the job has.
  *  - The worker dies. The worker that takes over the job charges an open intent, because the call
  *    may have been sent. That is why an intent is stored only when its call can be sent
@@ -33,6 +33,7 @@
 #include <sys/param.h>
 
 enum { TIMER_SLACK_MS = 100 }; /* a timeout may come this much early */
+enum { SLOW_PERCENT = 5 };     /* of the time until the call's deadline */
 
 /* ---- attempt rows ---- */
 
@@ -43,7 +44,8 @@ static struct attempt_row attempt_of(const char *reason)
 }
 
 /* A failure is stored before its cause is known. So the next intent records the time that has been
- * charged since the last step, for a worker that resumes the job. */
+ * charged since the last step, for a worker that resumes the job. It has a detail only if the job
+ * has used its exemption. */
 static struct attempt_row intent_of(const struct run *r)
 {
 	const int64_t charged_ms = r->active_ms - loop_history(r->loop)->active_ms;
@@ -51,6 +53,8 @@ static struct attempt_row intent_of(const struct run *r)
 
 	if (charged_ms > 0)
 		intent.latency_ms = charged_ms;
+	if (r->has_exempt_failure)
+		intent.detail = STR_OF("an earlier failure was exempt from the time limit");
 	return intent;
 }
 
@@ -395,6 +399,11 @@ static enum run_state retry_without_charge(struct run *r)
 	return retry(r);
 }
 
+bool call_is_slow_failure(const struct run *r, int64_t began_ms, int64_t latency_ms)
+{
+	return latency_ms * 100 >= SLOW_PERCENT * (loop_open(r->loop)->end_ms - began_ms);
+}
+
 /* Holds the failure against the request, as far as the model's error rate does not explain it. */
 static enum run_state blame_request(struct run *r)
 {
@@ -404,7 +413,8 @@ static enum run_state blame_request(struct run *r)
 		return step_feed(r, &r->call.last);
 	if (retry_rate_is_outage(error_rate))
 		return retry_without_charge(r);
-	if (r->has_exempt_failure)
+	if (r->has_exempt_failure ||
+	    !call_is_slow_failure(r, r->call.active_before_ms, r->call.last.latency_ms))
 		return retry(r);
 	r->has_exempt_failure = true;
 	return retry_without_charge(r);

@@ -237,6 +237,8 @@ enum run_state step_end_outside(struct run *, const struct loop_output *end,
 				const struct history *);
 
 /* ---- call.c ---- */
+/* Whether an attempt that began at this active time is worth the job's one exemption. */
+bool call_is_slow_failure(const struct run *, int64_t began_ms, int64_t latency_ms);
 /* Sets r->last_error from a failed attempt of the loop's open call. */
 void call_note_error(struct run *, const struct attempt_row *);
 run_handler call_admit, call_send, call_replied, call_diagnose;

@@ -198,22 +198,43 @@ static void count_attempts(struct run *r, int call_no)
 	}
 }
 
-/* The rows do not say what caused a failure, so any attempt that could have used the job's one
- * exemption is taken to have used it. See intent_of() for an intent's latency. */
+/* See intent_of() for an intent's latency and detail. If the worker died between a failure and the
+ * next intent, that failure is not charged, so a slow one takes the job's exemption. */
 static void restore_active_time(struct run *r)
 {
 	const struct orphan_job *o = r->orphan;
+	const struct attempt_row *last = NULL;
 	int64_t charged_ms = 0;
 
 	for (int i = 0; i < o->n_attempt; i++) {
 		const struct attempt_row *t = &o->attempt[i];
 
-		if (retry_may_be_request_error(response_class_read(t->reason)))
+		if (t->step_no == o->n_step)
+			last = t;
+		if (str_is(t->reason, ATTEMPT_INTENT) && t->detail.p)
 			r->has_exempt_failure = true;
 		if (t->step_no == o->n_step && str_is(t->reason, ATTEMPT_INTENT))
 			charged_ms = zero_if_null(t->latency_ms);
 	}
 	r->active_ms = o->step[o->n_step - 1].active_ms + charged_ms;
+	if (last && !o->was_parked && !o->batch_call &&
+	    retry_may_be_request_error(response_class_read(last->reason)))
+		r->has_exempt_failure |=
+			call_is_slow_failure(r, r->active_ms, zero_if_null(last->latency_ms));
+}
+
+/* Counts the call's failures that may have been billed, including those already charged. */
+static int billed_failures(const struct orphan_job *o, int call_no)
+{
+	int n = 0;
+
+	for (int i = 0; i < o->n_attempt; i++) {
+		const enum response_class class = response_class_read(o->attempt[i].reason);
+
+		if (o->attempt[i].call_no == call_no && class < N_RESPONSE_CLASSES)
+			n += response_maybe_billed(class);
+	}
+	return n;
 }
 
 /* Counts the attempts since the last step that may have been billed: interrupted ones, an
@@ -256,6 +277,7 @@ static enum status set_resumed(struct run *r, struct err *err)
 				       .at_ms = clock_unix_ms(),
 				       .active_ms = r->active_ms,
 				       .call_no = -1,
+				       .n_maybe_billed = billed_failures(o, loop_open(r->loop)->no),
 				       .n_lost = lost_attempts(o)};
 	const struct profile_binding *binding = run_binding(r, o->profile_stored_ms);
 	if (binding->status == ST_DIVERGED)

@@ -174,3 +174,22 @@ def test_an_erasure_includes_a_row_that_was_skipped_while_it_waited(stack, funct
             wait_until(lambda: is_awaited() or erasure.done())
         erasure.result()
     assert not stack.sql("SELECT FROM draftmill.invalid_row WHERE batch = %s", [m.batch("1")])
+
+
+def test_an_interrupted_submission_need_not_be_released_for_an_erasure(stack):
+    m = Month(stack, "interrupted", hold=False, template=None)
+    header, rows = "customer,plan,reference,portal,tier\n", ["Baker,Team,R-1,https://example.com,a"]
+    m.say("1", rows, header=header)
+    drain(stack)
+    ((id, *_),) = m.jobs()
+    m.say("2", rows, "--again --hold", header=header)
+    interrupt = (
+        "UPDATE draftmill.submission SET sent_at = NULL, lease_until = now() WHERE batch = %s"
+    )
+    stack.sql(interrupt, [m.batch("2")])
+    erase(m, "--timeout", "0", id=id, status=75)
+    m.say("2", rows, "--again --hold", header=header)
+    drain(stack)
+    erase(m, "--timeout", "0", id=id)
+    drain(stack)
+    assert [job[:2] for job in m.jobs()] == [(None, 0)]

@@ -97,7 +97,8 @@ def sound_answer(role, prompt, schema):
 class Script:
     """Gives one job's calls their failures. `failures` has a list of names for each role."""
 
-    def __init__(self, **failures):
+    def __init__(self, draft_reasoning_tokens=REASONING_TOKENS, **failures):
+        self.draft_reasoning_tokens = draft_reasoning_tokens
         self.failures, self.calls, self.is_drafted = failures, collections.Counter(), False
 
     def next_failure(self, role):
@@ -113,18 +114,20 @@ class Handler(stand_in.Handler):
             super().do_POST()
 
     def respond(self, request, prompt, schema):
-        answer, failure = {}, None
+        answer, failure, reasoning_tokens = {}, None, REASONING_TOKENS
         if found := re.search(r"case-(\d+)", prompt):  # or else it is a probe
             script = self.server.scripts[int(found[1])]
             role = role_of(schema["properties"], script.is_drafted)
             answer, failure = sound_answer(role, prompt, schema), script.next_failure(role)
+            if role == "generator":
+                reasoning_tokens = script.draft_reasoning_tokens
         text = json.dumps({"nonce": prompt.split()[-1], **answer})
         body = {
             "model": request["model"],
             "choices": [{"message": {"content": text}, "finish_reason": "stop"}],
             "usage": {
                 "prompt_tokens": len(prompt) // 4,
-                "completion_tokens": len(text) // 4 + REASONING_TOKENS,
+                "completion_tokens": len(text) // 4 + reasoning_tokens,
             },
         }
         if failure == "hang":
@@ -261,6 +264,22 @@ def test_all_shipped_limits_afford_the_costliest_mishaps(starters, vendor):
     assert len(profiles) > 15
     for profile in {json.dumps(one): one for one in profiles}.values():
         expect(profile, cases, vendor)
+
+
+def test_long_reasoning_in_the_draft_leaves_room_for_a_mishap(starters):
+    email, _ = starters
+    cases = [
+        survives(*case) for case in itertools.product(["dropped", "only reasoning"], ROLES[1:])
+    ]
+    for failures, _, _ in cases:
+        failures["draft_reasoning_tokens"] = 3000
+    expect(email, cases, "-gemini")
+
+
+def test_an_instant_error_leaves_the_exemption_for_a_call_that_hangs(starters):
+    email, _ = starters
+    calls = dict.fromkeys(ROLES, 1) | {"generator": 2, "refiner": 2}
+    expect(email, [({"generator": ["server_error"], "refiner": ["hang"]}, "no_issues", calls)])
 
 
 def test_a_failure_that_persists_ends_with_its_own_reason(starters):

@@ -129,7 +129,8 @@ def test_an_outage_that_spares_probes_parks_its_jobs(stack, status, n_later, spe
     assert outcomes(stack, ids + later) == {"passed"}
 
 
-def test_a_takeover_exempts_no_further_failure_from_the_time_limit(stack):
+@pytest.mark.parametrize("first_slow", [1, 4], ids=["before", "after"])
+def test_one_slow_failure_is_exempt_from_the_time_limit_despite_a_takeover(stack, first_slow):
     numbers, has_third, is_killed = itertools.count(1), threading.Event(), threading.Event()
 
     def fail_slowly(body, is_probe):
@@ -138,22 +139,23 @@ def test_a_takeover_exempts_no_further_failure_from_the_time_limit(stack):
         if number == 3:
             has_third.set()
             is_killed.wait(PATIENCE_S)
-        time.sleep(0.5)
+        time.sleep(1.5 if number >= first_slow else 0)
         return 500
 
     stack.gateway.refuse = fail_slowly
-    ids = send_slow(stack, [None])
+    send(stack, job("slow") | {"limits": {"max_active_ms": 30000}})
     first = start_worker(stack, 20)
     assert has_third.wait(PATIENCE_S)
     first.kill()
     is_killed.set()
     stack.bury(first)
     start_worker(stack, 20)
-    assert outcomes(stack, ids) == {"passed"}
+    assert outcomes(stack, ["slow"]) == {"passed"}
 
     failures = "SELECT latency_ms FROM draftmill.attempt WHERE http_status = 500 ORDER BY at"
-    exempt_ms, *charged_ms = (ms for (ms,) in stack.sql(failures))
+    charged_ms = [ms for (ms,) in stack.sql(failures)]
+    exempt_ms = charged_ms.pop(0 if first_slow == 1 else -1)
     ((answered_ms,),) = stack.sql("SELECT sum(latency_ms) FROM draftmill.step")
     ((active_ms, model_ms),) = stack.sql("SELECT active_ms, model_ms FROM draftmill.v_job")
     assert len(charged_ms) == 2 and model_ms == exempt_ms + sum(charged_ms) + answered_ms
-    assert active_ms >= model_ms - exempt_ms - 50
+    assert model_ms - exempt_ms - 50 <= active_ms < model_ms - 50
