@@ -1,5 +1,10 @@
 -- The queries of `draftmill send`. See sql/routines/email/sending.sql.
 
+-- name: send_session
+-- The server must end a blocked step before the sender gives up on it. Otherwise each retry would
+-- leave another session waiting for the same lock.
+set statement_timeout = '30s';
+
 -- name: send_register
 select draftmill.register_sender()
 

@@ -5,6 +5,9 @@
 -- stages $2, such as `intake`, are counted.
 select coalesce(json_agg(x order by cause), '[]') from (
 	select batch, waiting_for, n_jobs, concat_ws(' ', waiting_for, case waiting_for
+			when 'no_worker' then case
+				when current_setting('transaction_read_only')::boolean
+				then 'read_only' end
 			when 'paused' then coalesce(b.reason, 'lost_commits') end) as cause,
 		case waiting_for when 'paused' then b.detail
 			when 'dead_letter' then (select concat_ws(': ', l.reason, l.detail)

@@ -5,6 +5,8 @@
  * only their final dot, and claims emails for the free connections. Only after the commit does it
  * let the connections act. A step that fails may have committed, so its messages are aborted
  * without their dot, and its results are stored again. See sql/routines/email/sending.sql.
+ * A step also fails if the database stays silent. It may then still run after later steps, which is
+ * safe because each result and intent names its attempt.
  *
  * A step costs the database more than an email does, so a result or an intent waits up to 20 ms,
  * and several share one commit. Results are committed before intents. Once an intent is committed,
@@ -15,6 +17,7 @@
 #include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
+#include "base/os/speedup.h"
 #include "config/profile.h"
 #include "connection.h"
 #include "db/migrate.h"
@@ -30,6 +33,7 @@ enum { BURST_MS = 50 };	   /* how much of its rate an idle sender saves up */
 enum { GATHER_MS = 20 };   /* how long a result or an intent waits to share a commit */
 enum { SLOW_MS = 250 };	   /* commits do not wait for an email that has taken this long */
 enum { SWEEP_RATE = 200 }; /* the index entries that sweeps may read per millisecond */
+enum { STOPPING_SILENCE_MS = 5000 };
 enum { REQUEST_BYTES_MAX = 64 << 20 };
 
 struct version {
@@ -43,7 +47,8 @@ struct sender {
 	struct pg *pg; /* NULL: not connected */
 	bool is_outage_logged;
 	int64_t id, n_commits;
-	int64_t n_senders; /* 0 before the first step */
+	int64_t n_senders;  /* 0 before the first step */
+	int64_t give_up_ms; /* the end of the drain; INT64_MAX before a stop signal */
 
 	struct switchboard board;
 	struct connection connection[CONNECTIONS_MAX];
@@ -370,18 +375,24 @@ static void start_email(struct sender *s, const struct json *claim, const struct
 
 /* ---- steps ---- */
 
-static enum status connect_database(struct sender *s, struct err *err)
+static void notice_stop_signal(struct sender *s)
+{
+	if (is_stopping)
+		s->give_up_ms = MIN(s->give_up_ms, clock_mono_ms() + s->settings->drain_timeout_ms);
+}
+
+/* A stopping sender gives up sooner, so that a new connection can still store its results. */
+static bool is_overdue(void *sender, int64_t waited_ms)
+{
+	notice_stop_signal(sender);
+	return waited_ms >= (is_stopping ? STOPPING_SILENCE_MS : speedup_ms(PG_SILENCE_MS));
+}
+
+static enum status register_sender(struct sender *s, struct err *err)
 {
 	struct pg_rows *rows;
-	enum status status =
-		pg_connect_service(s->settings->database_conninfo, "draftmill-send", &s->pg, err);
+	enum status status = migrate_check(s->pg, &program_schema, err);
 
-	if (status != ST_OK)
-		return status;
-	pg_omit_error_details(s->pg);
-	if (s->id)
-		return ST_OK;
-	status = migrate_check(s->pg, &program_schema, err);
 	if (status == ST_OK)
 		status = pg_query(s->pg, SQL(send_register), NULL, 0, &rows, err);
 	if (pg_failed_with(s->pg, PG_INSUFFICIENT_PRIVILEGE))
@@ -395,6 +406,20 @@ static enum status connect_database(struct sender *s, struct err *err)
 	log_info("sender_started", L_INT("sender_id", s->id),
 		 L_STR("relay", s->settings->smtp.url));
 	return ST_OK;
+}
+
+static enum status connect_database(struct sender *s, struct err *err)
+{
+	enum status status =
+		pg_connect_service(s->settings->database_conninfo, "draftmill-send", &s->pg, err);
+
+	if (status != ST_OK)
+		return status;
+	pg_omit_error_details(s->pg);
+	pg_limit_waits(s->pg, is_overdue, s);
+	if (!s->id)
+		status = register_sender(s, err);
+	return status == ST_OK ? pg_script(s->pg, SQL(send_session), err) : status;
 }
 
 static enum status run_step(struct sender *s, int64_t lease_ms, struct err *err)
@@ -476,11 +501,11 @@ enum status sender_run(const struct settings *settings, struct err *err)
 	static struct sender sender;
 	struct sender *s = &sender;
 	const struct sigaction stop = {.sa_handler = on_stop_signal, .sa_flags = SA_RESETHAND};
-	int64_t give_up_ms = INT64_MAX;
 	enum status status = ST_OK;
 	int n_in_flight = 0;
 
 	*s = (struct sender){.settings = settings,
+			     .give_up_ms = INT64_MAX,
 			     .board = {.lock = PTHREAD_MUTEX_INITIALIZER,
 				       .work_ready = PTHREAD_COND_INITIALIZER},
 			     .arena = arena_new()};
@@ -490,7 +515,7 @@ enum status sender_run(const struct settings *settings, struct err *err)
 	for (int i = 0; i < CONNECTIONS_MAX; i++)
 		connection_start(&s->connection[i], &s->board, &settings->smtp);
 
-	while (!is_stopping || (n_in_flight && clock_mono_ms() < give_up_ms)) {
+	while (!is_stopping || (n_in_flight && clock_mono_ms() < s->give_up_ms)) {
 		status = run_step(s, settings->lease_timeout_ms, err);
 		if (status == ST_INVALID && !s->id)
 			break;
@@ -504,8 +529,7 @@ enum status sender_run(const struct settings *settings, struct err *err)
 		}
 		s->is_outage_logged = status != ST_OK;
 		n_in_flight = await_work(s);
-		if (is_stopping)
-			give_up_ms = MIN(give_up_ms, clock_mono_ms() + settings->drain_timeout_ms);
+		notice_stop_signal(s);
 		if (!n_in_flight && s->is_queue_empty && s->versions) {
 			arena_free(s->arena);
 			s->arena = arena_new();

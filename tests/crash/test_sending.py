@@ -10,7 +10,7 @@ from emails import Emails, address, bury_senders, hurry, reminder, sending, star
 from invoices import decide
 from jobs import events, send
 from relay import ACCEPT_AND_CUT, CUT, Relay
-from stack import wait_until
+from stack import HELD_MS, wait_until
 from standbys import Copy, make_synchronous, restore, standby
 
 QUICK_PROBES = {"TEST_SPEEDUP": "10"}
@@ -105,6 +105,54 @@ def test_a_step_whose_acknowledgment_is_lost_makes_no_email_unknown(stack, relay
         mails.wait_settled()
     assert events(sender, "database_unavailable")
     assert assert_true_states(mails, relay) == 0
+
+
+def test_a_sender_leaves_a_silent_connection_and_sends_nothing_twice(stack, relay):
+    mails = Emails(stack, "may")
+    mails.write(*reminders(40))
+    proxy = stack.start_proxy("draftmill-send")
+    # After these steps of the relay, the sender commits intents and results.
+    edges = {("data", 1): "before_answer", ("dot", 11): "after_sync", ("data", 35): "after_sync"}
+    counts, lock = collections.Counter(), threading.Lock()
+
+    def script(step, session):
+        with lock:
+            counts[step] += 1
+            if edge := edges.get((step, counts[step])):
+                proxy.arm("hold", edge, ms=HELD_MS)
+
+    relay.script = script
+    with sending(stack, relay, {"TEST_SPEEDUP": "20"}) as sender:
+        mails.wait_settled()
+    assert events(sender, "database_unavailable")
+    assert assert_true_states(mails, relay) == 0
+
+
+@pytest.mark.parametrize("can_reconnect", [True, False])
+def test_sigterm_ends_a_sender_whose_connection_is_silent(stack, relay, can_reconnect):
+    mails, has_dot, may_reply = Emails(stack, "may"), threading.Event(), threading.Event()
+    mails.write(reminder("dana"))
+    proxy = stack.start_proxy("draftmill-send")
+
+    def script(step, session):
+        if step == "dot":
+            has_dot.set()
+            may_reply.wait()
+
+    relay.script = script
+    drain_ms = 50000 if can_reconnect else 1000  # less than a running sender waits for an answer
+    sender = start_sender(stack, relay, {"DRAFTMILL_WORKER_DRAIN_TIMEOUT_MS": str(drain_ms)})
+    wait_until(has_dot.is_set)
+    proxy.arm("hold", "after_sync", ms=HELD_MS)
+    proxy.wait_fired()
+    if not can_reconnect:
+        proxy.sigstop()
+    may_reply.set()
+    assert sender.terminate() == (0 if can_reconnect else 75)
+    proxy.sigcont()
+    bury_senders(stack)
+    assert mails.emails() == {"dana": "sent" if can_reconnect else "unknown"}
+    assert len(relay.ledger) == 1
 
 
 def test_two_senders_under_kills_cuts_greylisting_and_quotas(stack, relay):

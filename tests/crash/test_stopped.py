@@ -63,6 +63,7 @@ def assert_ends_and_does_nothing(stack, worker):
     )
     worker.sigcont()
     assert worker.wait() == 75
+    assert events(worker, "lease_lost") or events(worker, "fenced")
     time.sleep(1)
     assert written_by(stack, worker) == before
     assert stack.model.stats()["requests"] == requests

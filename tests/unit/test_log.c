@@ -6,6 +6,7 @@
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "base/time/timestamp.h"
+#include "fake_clock.h"
 #include "patience.h"
 
 #include <errno.h>
@@ -127,6 +128,26 @@ static void lines_under_the_level_are_not_written(void **state)
 	assert_string_equal(said(), "");
 }
 
+static bool is_logged(struct log_history *history, const char *reason, int job_no)
+{
+	log_warn_if_new(history, "failed", L_STR("reason", reason), L_INT("job_no", job_no));
+	return *said();
+}
+
+static void a_warning_is_repeated_only_after_five_minutes(void **state)
+{
+	struct log_history history = {0};
+
+	for (int minute = 0; minute <= 9; minute += 3) {
+		const bool is_due = minute == 0 || minute == 6;
+
+		assert_int_equal(is_logged(&history, "refused", 1), is_due);
+		assert_int_equal(is_logged(&history, "refused", 2), is_due);
+		assert_int_equal(is_logged(&history, "read-only", 1), is_due);
+		fake_clock_skip(180000);
+	}
+}
+
 static void the_names_of_levels_are_read(void **state)
 {
 	enum log_level level = LOG_DEBUG;
@@ -173,6 +194,7 @@ int main(void)
 		LOG_TEST(a_value_is_cut_at_512_bytes_between_characters),
 		LOG_TEST(fields_without_room_are_left_out_and_the_line_says_so),
 		LOG_TEST(lines_under_the_level_are_not_written),
+		LOG_TEST(a_warning_is_repeated_only_after_five_minutes),
 		LOG_TEST(the_names_of_levels_are_read),
 		LOG_TEST(a_full_pipe_neither_blocks_nor_splits_a_line),
 		LOG_TEST(a_closed_pipe_does_not_end_the_process),

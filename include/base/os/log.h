@@ -50,6 +50,20 @@ bool log_level_read(struct str name, enum log_level *out); /* debug info warn er
 
 void log_write(enum log_level, const char *event, const struct log_field *field, size_t n_field);
 
+/* The recent warnings of something that retries. Zero it to forget them. Not thread-safe. */
+enum { LOG_HISTORY_LINES = 32 };
+struct log_history {
+	struct logged_line {
+		uint64_t hash;
+		int64_t quiet_until_mono_ms;
+	} line[LOG_HISTORY_LINES];
+};
+void log_write_if_new(struct log_history *, const char *event, const struct log_field *field,
+		      size_t n_field);
+
+/* Writes a complete line, with its newline. Only this function is safe in a signal handler. */
+void log_write_line(struct str line);
+
 /* C has no empty arrays, so LOG_AT puts a dummy field first and skips it. */
 #define LOG_FIELDS(...)                                                                            \
 	(const struct log_field[])                                                                 \
@@ -63,5 +77,9 @@ void log_write(enum log_level, const char *event, const struct log_field *field,
 #define log_info(event, ...) LOG_AT(LOG_INFO, event, ##__VA_ARGS__)
 #define log_warn(event, ...) LOG_AT(LOG_WARN, event, ##__VA_ARGS__)
 #define log_error(event, ...) LOG_AT(LOG_ERROR, event, ##__VA_ARGS__)
+/* Like log_warn(), but repeats an identical line only every five minutes. */
+#define log_warn_if_new(history, event, ...)                                                       \
+	log_write_if_new((history), (event), LOG_FIELDS(__VA_ARGS__),                              \
+			 sizeof(LOG_FIELDS(__VA_ARGS__)) / sizeof(struct log_field))
 
 #endif

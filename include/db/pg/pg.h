@@ -81,6 +81,11 @@ void pg_omit_error_details(struct pg *);
 /* From now on, pg_query() and pg_script() call @on_slow every two seconds while they wait for the
  * server. @pid is the session's server process. The callback must not use this connection. */
 void pg_watch(struct pg *, void (*on_slow)(void *owner, int pid), void *owner);
+/* From now on, they ask @is_overdue several times a second while the server is silent. If it says
+ * yes, the connection is lost, but the statement may have committed, or may still do so later.
+ * TCP's timeouts are not enough, because a frozen server or a stuck pooler still acknowledges. */
+void pg_limit_waits(struct pg *, bool (*is_overdue)(void *owner, int64_t waited_ms), void *owner);
+enum { PG_SILENCE_MS = 60000 }; /* the usual limit: twice the statement_timeout of a service */
 /* The parameters are text, and NULL is SQL's NULL. The caller frees *out; @out may be NULL.
  * ST_INVALID: the server reported an error, whose code is "locked" after a lock timeout.
  * ST_DOWN: the connection is gone. */

@@ -14,6 +14,7 @@
 
 /* A write of up to PIPE_BUF bytes is atomic, so lines never interleave. */
 enum { LINE_BYTES = 4096, VALUE_BYTES = 512 };
+enum { REPEAT_MS = 5 * 60 * 1000 };
 
 static const char *const level_names[] = {"debug", "info", "warn", "error", NULL};
 
@@ -52,7 +53,7 @@ static bool put_field(struct json_out *o, const struct log_field *field)
 }
 
 /* Polls first, so that a full pipe cannot block us and a closed one raises no SIGPIPE. */
-static void write_now(struct str line)
+void log_write_line(struct str line)
 {
 	struct pollfd err = {.fd = STDERR_FILENO, .events = POLLOUT};
 
@@ -86,6 +87,27 @@ void log_write(enum log_level level, const char *event, const struct log_field *
 		whole &= put_field(&o, &field[i]);
 	b.max += tail.n;
 	buf_str(&b, whole ? STR_OF("}\n") : tail);
-	write_now(buf_view(&b));
+	log_write_line(buf_view(&b));
 	errno = saved_errno;
+}
+
+void log_write_if_new(struct log_history *history, const char *event, const struct log_field *field,
+		      size_t n_field)
+{
+	const int64_t now_ms = clock_mono_ms();
+	struct logged_line *oldest = &history->line[0];
+	uint64_t hash = str_hash(str_c(event));
+
+	for (size_t i = 0; i < n_field; i++)
+		hash = 31 * hash + str_hash(field[i].text) + (uint64_t)field[i].number;
+	for (int i = 0; i < LOG_HISTORY_LINES; i++) {
+		struct logged_line *line = &history->line[i];
+
+		if (line->hash == hash && now_ms < line->quiet_until_mono_ms)
+			return;
+		if (line->quiet_until_mono_ms < oldest->quiet_until_mono_ms)
+			oldest = line;
+	}
+	*oldest = (struct logged_line){hash, now_ms + REPEAT_MS};
+	log_write(LOG_WARN, event, field, n_field);
 }

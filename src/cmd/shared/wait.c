@@ -14,7 +14,9 @@
 #include <sys/param.h>
 
 enum { POLL_MS = 250, STALL_MS = 10000, LONG_STALL_MS = 60000 };
-enum { REST_PER_QUERY = 4 }; /* a large batch is polled for at most a fifth of the time */
+enum { REST_PER_QUERY = 4 };  /* a large batch is polled for at most a fifth of the time */
+enum { REST_MS_MAX = 10000 }; /* because a query also takes long if the database stalls */
+enum { RECOVERY_MS = 30000 }; /* for workers to renew their leases after an outage */
 
 /* clang-format off */
 static const struct goal {
@@ -38,6 +40,8 @@ static const struct explanation {
 	 "workers rejected {n_jobs#job}[ ({detail})]; "
 	 "fix the cause, and submit the same rows again"},
 	{"no_worker", "waiting", "no worker is running; start one with `draftmill worker`"},
+	{"no_worker read_only", "waiting",
+	 "the database is read-only, and workers need one that accepts writes"},
 	{"paused manual", "paused", "the batch was paused manually; to continue: "
 				    "draftmill batch resume '{batch}'"},
 	{"paused budget", "paused", "the batch has reached its budget; to raise it: "
@@ -178,11 +182,20 @@ static void show_progress(struct progress *progress, const struct wait *wait, in
 		progress_show_count(progress, n_done, n_all, goals[wait->goal].progress);
 }
 
+static void rest(int64_t query_ms, int64_t until_mono_ms)
+{
+	const int64_t ms = MIN(REST_PER_QUERY * query_ms, speedup_ms(REST_MS_MAX));
+	const int64_t left_ms = until_mono_ms - clock_mono_ms();
+
+	poll(NULL, 0, (int)MAX(POLL_MS, MIN(ms, left_ms)));
+}
+
 void wait_for_batch(struct invocation *cmd, struct wait *wait)
 {
 	const int64_t until_mono_ms =
 		wait->timeout_ms ? clock_mono_ms() + wait->timeout_ms : INT64_MAX;
 	int64_t quiet_since_mono_ms = clock_mono_ms(), stall_ms = STALL_MS, n_all = 0;
+	int64_t last_query_ms = 0, recovered_mono_ms = 0;
 	struct json *causes = NULL;
 	enum status status;
 
@@ -191,14 +204,22 @@ void wait_for_batch(struct invocation *cmd, struct wait *wait)
 		const int64_t began_mono_ms = clock_mono_ms(), n_before = wait->n_left;
 
 		status = query_causes(cmd, wait, &causes);
-		const int64_t now_mono_ms = clock_mono_ms();
+		const int64_t now_mono_ms = clock_mono_ms(), query_ms = now_mono_ms - began_mono_ms;
 		const bool has_moved = wait->n_left != n_before;
+
+		/* Leases expire during an outage, so running workers seem to be gone after it. */
+		if (status != ST_OK || query_ms > last_query_ms + STALL_MS)
+			recovered_mono_ms = now_mono_ms + speedup_ms(RECOVERY_MS);
+		last_query_ms = query_ms;
+		const bool may_recover =
+			now_mono_ms < recovered_mono_ms && wait_count(wait, "no_worker");
 
 		n_all = MAX(n_all, wait->n_left);
 		if (n_all > 0)
 			show_progress(&cmd->progress, wait, n_all);
 		/* Jobs may still be finishing or arriving when an obstacle first appears. */
-		if (status == ST_OK && (!wait->n_left || (!has_moved && has_only_obstacles(wait))))
+		if (status == ST_OK &&
+		    (!wait->n_left || (!has_moved && !may_recover && has_only_obstacles(wait))))
 			break;
 		if (status == ST_INVALID || now_mono_ms >= until_mono_ms)
 			break;
@@ -214,7 +235,7 @@ void wait_for_batch(struct invocation *cmd, struct wait *wait)
 			quiet_since_mono_ms = now_mono_ms;
 			stall_ms = MIN(2 * stall_ms, LONG_STALL_MS);
 		}
-		poll(NULL, 0, (int)MAX(POLL_MS, REST_PER_QUERY * (now_mono_ms - began_mono_ms)));
+		rest(query_ms, until_mono_ms);
 	}
 	progress_clear(&cmd->progress);
 	command_keep(cmd, causes);

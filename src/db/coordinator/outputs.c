@@ -95,8 +95,8 @@ static void on_claimed(struct coordinator *f, struct op *op)
 
 static void on_rolled_back(struct coordinator *f, struct op *op)
 {
-	log_warn("outputs_error", L_STR("sqlstate", op->error->sqlstate),
-		 L_STR("message", op->error->text));
+	log_warn_if_new(&op->runner->warnings, "outputs_error",
+			L_STR("sqlstate", op->error->sqlstate), L_STR("message", op->error->text));
 	f->output_work.events->settled(f->output_work.owner, NULL, 0, false);
 }
 

@@ -101,11 +101,12 @@ struct number_block {
 /* stall.c */
 struct stall {
 	struct runner runner;
-	int64_t ms;	     /* its duration so far; 0: commits are not stalled */
-	int64_t ask_mono_ms; /* do not ask for the cause before this time */
-	bool is_commit;	     /* a commit is stalled, and not only the control connection */
-	bool is_logged;
-	int64_t blocker_pid; /* the one that was logged last; ROW_NULL: none */
+	int64_t ms;	       /* its duration so far; 0: commits are not stalled */
+	int64_t ask_mono_ms;   /* do not ask for the cause before this time */
+	bool is_commit;	       /* a commit is stalled, and not only the control connection */
+	bool is_logged;	       /* with a cause that the server gave */
+	bool is_outage_logged; /* with the reason why the server cannot be asked */
+	int64_t blocker_pid;   /* the one that was logged last; ROW_NULL: none */
 };
 
 struct coordinator {

@@ -102,9 +102,9 @@ static void log_failure(const struct coordinator *f, const struct op *op)
 {
 	const struct review_work *w = &f->review_work;
 
-	log_warn("reviews_error", L_STR("sqlstate", op->error->sqlstate),
-		 L_STR("message", op->error->text),
-		 L_INT("job_no", w->n_locked == 1 ? w->locked[0].job.job_no : 0));
+	log_warn_if_new(&op->runner->warnings, "reviews_error",
+			L_STR("sqlstate", op->error->sqlstate), L_STR("message", op->error->text),
+			L_INT("job_no", w->n_locked == 1 ? w->locked[0].job.job_no : 0));
 }
 
 /* ---- reviews that are due ---- */

@@ -138,6 +138,7 @@ static void on_up(void *owner)
 {
 	struct runner *r = owner;
 
+	r->warnings = (struct log_history){0};
 	log_info("coordinator_up", L_INT("worker_id", r->coordinator->worker_id),
 		 L_STR("connection", r->name));
 	runner_send(r);
@@ -148,8 +149,10 @@ static void on_down(void *owner, const char *why)
 	struct runner *r = owner;
 	struct op *op;
 
-	log_warn("coordinator_down", L_INT("worker_id", r->coordinator->worker_id),
-		 L_STR("connection", r->name), L_STR("reason", why));
+	snprintf(r->why_lost, sizeof(r->why_lost), "%s", why);
+	log_warn_if_new(&r->warnings, "coordinator_down",
+			L_INT("worker_id", r->coordinator->worker_id), L_STR("connection", r->name),
+			L_STR("reason", why));
 	STAILQ_FOREACH(op, &r->queue, link)
 		op->sent_mono_ms = 0; /* Resend, although it may have committed. */
 	if (r->lost)
@@ -182,8 +185,8 @@ static void on_synced(void *owner, const struct pg_error *error)
 		return;
 	}
 	if (error && !kind->rolled_back) {
-		log_warn("coordinator_error", L_STR("operation", kind->name),
-			 L_STR("sqlstate", error->sqlstate), L_STR("message", error->text));
+		log_warn_if_new(&r->warnings, "coordinator_error", L_STR("operation", kind->name),
+				L_STR("sqlstate", error->sqlstate), L_STR("message", error->text));
 		drop_answers(op);
 		if (!kind->once) { /* Errors such as a lock timeout are transient. */
 			op->sent_mono_ms = 0;

@@ -13,6 +13,7 @@
 #ifndef DB_COORDINATOR_RUNNER_H
 #define DB_COORDINATOR_RUNNER_H
 
+#include "base/os/log.h"
 #include "db/coordinator/coordinator.h"
 #include "db/pg/row.h"
 
@@ -68,6 +69,8 @@ struct runner {
 	void (*lost)(struct coordinator *); /* the connection broke; may be NULL */
 	struct pg *pg;			    /* NULL before the first operation */
 	STAILQ_HEAD(, op) queue;	    /* in the order sent */
+	char why_lost[PG_MESSAGE_BYTES];
+	struct log_history warnings; /* since it last connected */
 };
 
 /* ---- building an operation ---- */

@@ -64,6 +64,18 @@ static const struct op_kind ask = {
 	.once = true,
 };
 
+/* /readyz refers to this line, so it is also needed if the server is down, silent or read-only. */
+static void on_lost(struct coordinator *f)
+{
+	struct stall *s = &f->stall;
+
+	if (s->is_outage_logged || !s->is_commit)
+		return;
+	log_error("commits_stalled", L_INT("stalled_ms", s->ms),
+		  L_STR("reason", s->runner.why_lost));
+	s->is_outage_logged = true;
+}
+
 void coordinator_report_stall(struct coordinator *f, int64_t commit_ms)
 {
 	struct stall *s = &f->stall;
@@ -71,7 +83,7 @@ void coordinator_report_stall(struct coordinator *f, int64_t commit_ms)
 	const int64_t stalled_ms = MAX(commit_ms, control_ms < CONTROL_STALL_MS ? 0 : control_ms);
 
 	if (s->ms && !stalled_ms) {
-		if (s->is_logged)
+		if (s->is_logged || s->is_outage_logged)
 			log_info("commits_resumed", L_INT("stalled_ms", s->ms));
 		runner_release(&s->runner);
 		s->ms = 0;
@@ -80,7 +92,7 @@ void coordinator_report_stall(struct coordinator *f, int64_t commit_ms)
 		return;
 	if (!s->ms) {
 		*s = (struct stall){.blocker_pid = ROW_NULL};
-		runner_init(&s->runner, f, "stall", NULL);
+		runner_init(&s->runner, f, "stall", on_lost);
 	}
 	s->ms = MAX(s->ms, stalled_ms);
 	s->is_commit = commit_ms > 0;

@@ -31,7 +31,9 @@ struct pg {
 	PGconn *conn;			       /* NULL: there is none */
 	char sqlstate[PG_SQLSTATE_BYTES];      /* of the last blocking call; "": no error */
 	void (*on_slow)(void *owner, int pid); /* NULL: none */
-	void *owner;			       /* for that, or for the events */
+	bool (*is_overdue)(void *owner, int64_t waited_ms); /* NULL: waits are unlimited */
+	bool is_abandoned;				    /* because a result was overdue */
+	void *owner;					    /* for those, or for the events */
 
 	/* The rest is used only on the event loop. */
 	struct reactor *reactor;

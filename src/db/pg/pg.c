@@ -9,13 +9,14 @@
 #include <string.h>
 
 #include "base/core/memory.h"
+#include "base/os/clock.h"
 #include "conn.h"
 #include "dial.h"
 #include "record/row.h"
 
 enum { OID_INT8 = 20, OID_TEXT = 25 }; /* as in PostgreSQL's pg_type.dat */
 enum { POOLER_QUERIES = 24 };	       /* enough that a busy pool does not pass by chance */
-enum { SLOW_MS = 2000 };
+enum { SLOW_MS = 2000, OVERDUE_POLL_MS = 250 };
 
 /* ---- options ---- */
 
@@ -189,15 +190,42 @@ void pg_watch(struct pg *pg, void (*on_slow)(void *owner, int pid), void *owner)
 	pg->owner = owner;
 }
 
+void pg_limit_waits(struct pg *pg, bool (*is_overdue)(void *owner, int64_t waited_ms), void *owner)
+{
+	pg->is_overdue = is_overdue;
+	pg->owner = owner;
+	PQsetnonblocking(pg->conn, 1); /* because a silent server does not read either */
+}
+
+/* Waits until PQgetResult() has a result or an error. Returns false if that is overdue. */
+static bool await_within_limit(struct pg *pg, int64_t sent_mono_ms)
+{
+	while (pg->is_overdue && PQisBusy(pg->conn)) {
+		const bool has_unsent = PQflush(pg->conn) > 0;
+		struct pollfd socket = {.fd = PQsocket(pg->conn),
+					.events = has_unsent ? POLLIN | POLLOUT : POLLIN};
+
+		if (poll(&socket, 1, OVERDUE_POLL_MS) <= 0 &&
+		    pg->is_overdue(pg->owner, clock_mono_ms() - sent_mono_ms)) {
+			pg->is_abandoned = true;
+			return false;
+		}
+		if (!PQconsumeInput(pg->conn))
+			break;
+	}
+	return true;
+}
+
 /* Returns the last result of the statements that were sent, as PQexec() does. */
 static PGresult *await_result(struct pg *pg, bool was_sent)
 {
 	struct pollfd socket = {.fd = PQsocket(pg->conn), .events = POLLIN};
+	const int64_t sent_mono_ms = clock_mono_ms();
 	PGresult *last = NULL, *next;
 
 	while (was_sent && pg->on_slow && poll(&socket, 1, SLOW_MS) == 0)
 		pg->on_slow(pg->owner, PQbackendPID(pg->conn));
-	while (was_sent && (next = PQgetResult(pg->conn))) {
+	while (was_sent && await_within_limit(pg, sent_mono_ms) && (next = PQgetResult(pg->conn))) {
 		PQclear(last);
 		last = next;
 	}
@@ -221,6 +249,10 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 	ExecStatusType status = PQresultStatus(r);
 
 	pg->sqlstate[0] = '\0';
+	if (pg->is_abandoned) { /* A result may have arrived without its commit. */
+		PQclear(r);
+		return err_set(err, ST_DOWN, "PostgreSQL did not answer in time");
+	}
 	if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK ||
 	    status == PGRES_EMPTY_QUERY) {
 		if (rows)

@@ -36,9 +36,10 @@
 enum { COMMIT_BYTES = 16 << 20 };
 enum { GATHER_WRITES = 256, GATHER_MS_MAX = 15 }; /* wait until either limit */
 enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, FLUSH_MS = 100, POSTPONE_MS = 250 };
-enum { REST_DOUBLINGS = 4 }; /* a slow write rests for up to 16 times as long as it has taken */
-enum { STALL_MS = 3000 };    /* less than lock_timeout, so that the first wait can be observed */
-enum { WRITE_BYTES = 1000 }; /* approximate size of a write without its strings */
+enum { REST_DOUBLINGS = 4 };  /* a slow write rests for up to 16 times as long as it has taken */
+enum { SLOW_MS_MAX = 30000 }; /* statement_timeout; more than that is due to a stalled server */
+enum { STALL_MS = 3000 };     /* less than lock_timeout, so that the first wait can be observed */
+enum { WRITE_BYTES = 1000 };  /* approximate size of a write without its strings */
 
 STAILQ_HEAD(queue, write);
 
@@ -50,6 +51,7 @@ struct trail {
 	struct pg *pg;	   /* NULL until trail_start() */
 	int64_t n_commits; /* acknowledged */
 	bool fenced;
+	struct log_history warnings; /* since it last connected or committed */
 
 	/* A write is in one of these queues, or in the commit. */
 	struct queue waiting, deferred;
@@ -380,6 +382,7 @@ static void on_committed(struct trail *t)
 	int n_awaited = 0;
 
 	t->n_commits++;
+	t->warnings = (struct log_history){0};
 	t->pending_mono_ms = 0;
 	postpone_locked_out(t);
 	for (int i = 0; i < t->commit.n_write; i++)
@@ -440,7 +443,7 @@ static void on_timeout(struct trail *t, const struct pg_error *error)
 		return;
 	}
 	split_commit(t, &t->slow, 1, false);
-	t->slow_ms = clock_mono_ms() - t->sent_mono_ms;
+	t->slow_ms = MIN(clock_mono_ms() - t->sent_mono_ms, SLOW_MS_MAX);
 	rest_slow_writes(t, POSTPONE_MS);
 }
 
@@ -468,8 +471,8 @@ static void on_endings_refused(struct trail *t)
 
 static void on_transient_error(struct trail *t, const struct pg_error *error)
 {
-	log_warn("trail_error", L_STR("sqlstate", error->sqlstate), L_STR("message", error->text),
-		 L_INT("retry_in_ms", t->retry_ms));
+	log_warn_if_new(&t->warnings, "trail_error", L_STR("sqlstate", error->sqlstate),
+			L_STR("message", error->text));
 	t->commit.is_retry = true;
 	pause_for(t, t->retry_ms);
 	t->retry_ms = MIN(2 * t->retry_ms, RETRY_MAX_MS);
@@ -535,6 +538,7 @@ static void on_up(void *owner)
 {
 	struct trail *t = owner;
 
+	t->warnings = (struct log_history){0};
 	log_info("trail_up", L_INT("worker_id", t->commit.worker_id));
 }
 
@@ -542,7 +546,7 @@ static void on_down(void *owner, const char *why)
 {
 	struct trail *t = owner;
 
-	log_warn("trail_down", L_STR("reason", why));
+	log_warn_if_new(&t->warnings, "trail_down", L_STR("reason", why));
 	if (t->is_in_flight)
 		t->commit.is_retry = true; /* It may have been committed. */
 	t->is_in_flight = false;

@@ -1,5 +1,5 @@
 /*
- * worker/process/lease_guard.c - watches the lease from signal handlers, which cannot log.
+ * worker/process/lease_guard.c - watches the lease from signal handlers.
  *
  * A timer on the event loop's CPU clock samples the crash note, as a profiler would. So a step
  * costs no system call, and a paused virtual machine adds at most one sample.
@@ -23,6 +23,11 @@ enum {
 	SAMPLE_MS = 100,
 	STALL_MS = 500, /* of CPU time; the checks of a 100 KB document take a tenth of that */
 };
+
+/* The line has no time, because a signal handler cannot safely format one. */
+#define LOG_LEASE_LOST(reason)                                                                     \
+	log_write_line(STR_OF("{\"level\":\"error\",\"event\":\"lease_lost\","                     \
+			      "\"reason\":\"" reason "\"}\n"))
 
 static struct {
 	struct crash_note *_Atomic note;
@@ -57,8 +62,10 @@ _Noreturn void lease_guard_exit(void)
 /* A process that was suspended until after its lease expired must not run any other code. */
 static void on_continue(int signal_no)
 {
-	if (clock_mono_ms() > guard.lease_until_mono_ms)
+	if (clock_mono_ms() > guard.lease_until_mono_ms) {
+		LOG_LEASE_LOST("the process was suspended until after its lease expired");
 		lease_guard_exit();
+	}
 }
 
 static void on_sample(int signal_no)
@@ -69,8 +76,10 @@ static void on_sample(int signal_no)
 		return;
 	crash_note_set_stall(guard.note);
 	guard.stalled_mono_ms = clock_mono_ms();
-	if (cpu_ms > guard.lease_timeout_ms) /* the lease is lost, and the stall may never end */
+	if (cpu_ms > guard.lease_timeout_ms) { /* the stall may never end */
+		LOG_LEASE_LOST("a job or message blocked the worker for longer than its lease");
 		lease_guard_exit();
+	}
 }
 
 static void on_shutdown_stuck(int signal_no)

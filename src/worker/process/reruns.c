@@ -27,8 +27,14 @@ static enum status claim(struct pg *pg, int64_t *rerun_no, struct err *err)
 	return status;
 }
 
+static bool is_overdue(void *owner, int64_t waited_ms)
+{
+	return waited_ms >= PG_SILENCE_MS;
+}
+
 static void *advance_reruns(void *owner)
 {
+	static struct log_history warnings; /* only one such thread runs at a time */
 	struct rerun_thread *t = owner;
 	struct rerun_client client = {.settings = t->settings};
 	int64_t rerun_no = 0;
@@ -38,6 +44,7 @@ static void *advance_reruns(void *owner)
 
 	if (status == ST_OK) {
 		pg_omit_error_details(client.pg);
+		pg_limit_waits(client.pg, is_overdue, NULL);
 		status = pg_script(client.pg, SQL(rerun_worker_session), &err);
 	}
 	while (status == ST_OK && !t->must_stop) {
@@ -55,7 +62,8 @@ static void *advance_reruns(void *owner)
 				 L_INT("n_invalid", rerun.count[COUNT_invalid]));
 	}
 	if (status != ST_OK)
-		log_warn("rerun_failed", L_INT("rerun_no", rerun_no), L_STR("reason", err.text));
+		log_warn_if_new(&warnings, "rerun_failed", L_INT("rerun_no", rerun_no),
+				L_STR("reason", err.text));
 	pg_free(client.pg);
 	return NULL;
 }
