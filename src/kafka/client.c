@@ -13,6 +13,10 @@
 #include <unistd.h>
 
 enum { WARN_INTERVAL_MS = 10000, WAKEUP_INTERVAL_MS = 500 };
+enum {
+	COORDINATOR_TIMEOUT_MS = 10000, /* short, because another broker may have taken over */
+	ADMIN_TIMEOUT_MS_MAX = 3600000,
+};
 enum { SYSLOG_NOTICE = 5, SYSLOG_INFO = 6 };
 
 static bool is_noise(const char *facility)
@@ -96,6 +100,26 @@ void kafka_clear(rd_kafka_topic_partition_list_t *list)
 {
 	while (list->cnt)
 		rd_kafka_topic_partition_list_del_by_idx(list, list->cnt - 1);
+}
+
+void kafka_request_offsets(rd_kafka_t *rk, const char *group, int32_t coordinator,
+			   const rd_kafka_topic_partition_list_t *partitions,
+			   rd_kafka_queue_t *answers)
+{
+	const bool is_direct = coordinator != UNKNOWN_BROKER;
+	const int timeout_ms = is_direct ? COORDINATOR_TIMEOUT_MS : ADMIN_TIMEOUT_MS_MAX;
+	rd_kafka_ListConsumerGroupOffsets_t *of =
+		rd_kafka_ListConsumerGroupOffsets_new(group, partitions);
+	rd_kafka_AdminOptions_t *options =
+		rd_kafka_AdminOptions_new(rk, RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPOFFSETS);
+	char why[KAFKA_ERROR_BYTES];
+
+	if (rd_kafka_AdminOptions_set_request_timeout(options, timeout_ms, why, sizeof(why)) ||
+	    (is_direct && rd_kafka_AdminOptions_set_broker(options, coordinator, why, sizeof(why))))
+		BUG("kafka: %s", why);
+	rd_kafka_ListConsumerGroupOffsets(rk, &of, 1, options, answers);
+	rd_kafka_AdminOptions_destroy(options);
+	rd_kafka_ListConsumerGroupOffsets_destroy(of);
 }
 
 const rd_kafka_topic_partition_list_t *kafka_committed_offsets(rd_kafka_event_t *answer)

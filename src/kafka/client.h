@@ -26,6 +26,19 @@ bool kafka_topic(struct str topic, char text[TOPIC_NAME_BYTES]);
 
 void kafka_clear(rd_kafka_topic_partition_list_t *);
 
+/*
+ * Requests the group's committed offsets for @partitions (NULL means all). The result arrives in
+ * @answers. @coordinator is the broker id of the group's coordinator, or UNKNOWN_BROKER.
+ *
+ * librdkafka aborts the process if it finds the coordinator for a request that has already timed
+ * out (its issue 4605). Naming the coordinator avoids that search. Otherwise the request gets the
+ * longest possible timeout, an hour, and the client should be closed before then.
+ */
+enum { UNKNOWN_BROKER = -1 };
+void kafka_request_offsets(rd_kafka_t *, const char *group, int32_t coordinator,
+			   const rd_kafka_topic_partition_list_t *partitions,
+			   rd_kafka_queue_t *answers);
+
 /* Returns the partitions in a successful ListConsumerGroupOffsets result for one group. They are
  * owned by @answer. */
 const rd_kafka_topic_partition_list_t *kafka_committed_offsets(rd_kafka_event_t *answer);

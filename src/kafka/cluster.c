@@ -203,7 +203,12 @@ enum status cluster_topic(struct cluster *c, const char *name, struct topic *out
 static rd_kafka_resp_err_t await_code(struct cluster *c, rd_kafka_event_t **answer)
 {
 	*answer = rd_kafka_queue_poll(c->answers, c->timeout_ms + GRACE_MS);
-	return *answer ? rd_kafka_event_error(*answer) : RD_KAFKA_RESP_ERR__TIMED_OUT;
+	if (*answer)
+		return rd_kafka_event_error(*answer);
+	/* A late result must not be mistaken for that of the next request. */
+	rd_kafka_queue_destroy(c->answers);
+	c->answers = rd_kafka_queue_new(c->rk);
+	return RD_KAFKA_RESP_ERR__TIMED_OUT;
 }
 
 static enum status status_of(struct cluster *c, rd_kafka_resp_err_t code, struct err *err)
@@ -231,20 +236,14 @@ static enum status fetch_group_offsets(struct cluster *c, const char *group,
 				       rd_kafka_event_t **answer, struct err *err)
 {
 	const int64_t until_mono_ms = clock_mono_ms() + c->timeout_ms;
-	rd_kafka_ListConsumerGroupOffsets_t *of =
-		rd_kafka_ListConsumerGroupOffsets_new(group, partitions);
-	rd_kafka_AdminOptions_t *options =
-		admin_options(c, RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPOFFSETS);
 	rd_kafka_resp_err_t code;
 
 	*answer = NULL;
 	do {
 		rd_kafka_event_destroy(*answer);
-		rd_kafka_ListConsumerGroupOffsets(c->rk, &of, 1, options, c->answers);
+		kafka_request_offsets(c->rk, group, UNKNOWN_BROKER, partitions, c->answers);
 		code = await_code(c, answer);
 	} while (should_retry(code, until_mono_ms));
-	rd_kafka_AdminOptions_destroy(options);
-	rd_kafka_ListConsumerGroupOffsets_destroy(of);
 	return status_of(c, code, err);
 }
 

@@ -24,7 +24,10 @@
 #include "base/os/log.h"
 #include "login.h"
 
+#include <stdatomic.h>
+
 enum { REQUEST_MS = 1000 };
+enum { API_JOIN_GROUP = 11, API_HEARTBEAT = 12 }; /* keys of the Kafka protocol */
 
 enum membership {
 	NOT_JOINED,	  /* before member_join() */
@@ -41,7 +44,8 @@ struct member {
 	rd_kafka_topic_partition_list_t *stored;  /* offsets for the next commit */
 	rd_kafka_topic_partition_list_t *known;	  /* those that have a committed offset */
 	struct timer *request_timer;
-	int n_requests; /* that fetch or commit offsets, and have no answer yet */
+	int n_requests;		/* that fetch or commit offsets, and have no answer yet */
+	atomic_int coordinator; /* its broker id, or UNKNOWN_BROKER */
 
 	rd_kafka_queue_t *group_events;
 	rd_kafka_queue_t *answers; /* results of committed-offset requests */
@@ -67,6 +71,31 @@ static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 {
 	struct member *m = owner;
 	kafka_warn(m->config.log_throttle, rk, (rd_kafka_resp_err_t)code, text);
+}
+
+/* ---- the coordinator ---- */
+
+/*
+ * kafka_request_offsets() needs the group's coordinator to outlast any outage. librdkafka has no
+ * function that returns it, so note where the group's requests go. From version 2.10 on, they have
+ * no broker id, and the coordinator stays unknown. Runs on librdkafka's threads.
+ */
+static rd_kafka_resp_err_t note_coordinator(rd_kafka_t *rk, int fd, const char *broker,
+					    int32_t broker_id, int16_t api, int16_t api_version,
+					    int32_t correlation_id, size_t n_bytes, void *owner)
+{
+	struct member *m = owner;
+
+	if ((api == API_JOIN_GROUP || api == API_HEARTBEAT) && broker_id >= 0)
+		m->coordinator = broker_id;
+	return RD_KAFKA_RESP_ERR_NO_ERROR;
+}
+
+/* librdkafka accepts interceptors only while it creates the client. */
+static rd_kafka_resp_err_t watch_requests(rd_kafka_t *rk, const rd_kafka_conf_t *conf, void *owner,
+					  char *why, size_t n_why)
+{
+	return rd_kafka_interceptor_add_on_request_sent(rk, "coordinator", note_coordinator, owner);
 }
 
 /* ---- committed offsets ---- */
@@ -114,10 +143,7 @@ static void request_committed(struct member *m)
 	if ((m->membership != FETCHING_OFFSETS && m->membership != ASSIGNED) || !m->granted->cnt)
 		return;
 	m->n_requests++;
-	rd_kafka_ListConsumerGroupOffsets_t *of =
-		rd_kafka_ListConsumerGroupOffsets_new(m->config.group, m->granted);
-	rd_kafka_ListConsumerGroupOffsets(m->rk, &of, 1, NULL, m->answers);
-	rd_kafka_ListConsumerGroupOffsets_destroy(of);
+	kafka_request_offsets(m->rk, m->config.group, m->coordinator, m->granted, m->answers);
 }
 
 /* A request that overtook a commit would find its offset missing. */
@@ -339,6 +365,8 @@ struct member *member_new(struct reactor *r, const struct member_config *config,
 	struct member *m = mem_new(struct member);
 
 	m->config = *config;
+	m->coordinator = UNKNOWN_BROKER;
+	rd_kafka_conf_interceptor_add_on_new(conf, "coordinator", watch_requests, m);
 	rd_kafka_conf_set_opaque(conf, m);
 	rd_kafka_conf_set_rebalance_cb(conf, on_rebalance);
 	rd_kafka_conf_set_offset_commit_cb(conf, on_commit);

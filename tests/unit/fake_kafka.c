@@ -181,6 +181,16 @@ int fake_kafka_n_failures_left(struct fake_kafka *k, enum fake_request request)
 	return (int)n;
 }
 
+void fake_kafka_stop(struct fake_kafka *k)
+{
+	assert_int_equal(rd_kafka_mock_broker_set_down(k->cluster, BROKER), 0);
+}
+
+void fake_kafka_restart(struct fake_kafka *k)
+{
+	assert_int_equal(rd_kafka_mock_broker_set_up(k->cluster, BROKER), 0);
+}
+
 void fake_kafka_topic_fails(struct fake_kafka *k, const char *topic, int code)
 {
 	rd_kafka_mock_topic_set_error(k->cluster, topic, (rd_kafka_resp_err_t)code);

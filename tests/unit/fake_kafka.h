@@ -16,6 +16,10 @@ void fake_kafka_free(struct fake_kafka *);
 const char *fake_kafka_brokers(const struct fake_kafka *);
 void fake_kafka_topic(struct fake_kafka *, const char *topic, int n_partitions);
 
+/* Stops the broker, and starts it again with its data. */
+void fake_kafka_stop(struct fake_kafka *);
+void fake_kafka_restart(struct fake_kafka *);
+
 /* From now on, requests about the topic fail with the Kafka error @code. */
 void fake_kafka_topic_fails(struct fake_kafka *, const char *topic, int code);
 

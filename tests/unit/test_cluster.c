@@ -189,6 +189,22 @@ static void a_missing_answer_is_reported_with_its_reason(void **state)
 	assert_non_null(strstr(err.text, kafka_error_hint("Connection refused")));
 }
 
+static void a_request_that_timed_out_does_no_harm_when_the_broker_returns(void **state)
+{
+	struct partition_end end = {.topic = STR_OF("jobs"), .partition = 2};
+	struct fixture *w = *state;
+	struct err err = {0};
+
+	fake_kafka_commit(w->kafka, "g", "jobs", 2, 7);
+	fake_kafka_stop(w->kafka);
+	reopen_with_short_timeout(w, fake_kafka_brokers(w->kafka));
+	assert_int_equal(cluster_committed(w->cluster, "other", &end, 1, &err), ST_DOWN);
+	fake_kafka_restart(w->kafka);
+	for (int ms = 0; cluster_committed(w->cluster, "g", &end, 1, &err) != ST_OK; ms += SHORT_MS)
+		assert_true(ms < PATIENCE_MS);
+	assert_int_equal(end.committed, 7);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -200,6 +216,7 @@ int main(void)
 		TEST(a_group_without_commits_is_recognized),
 		TEST(an_unsupported_request_is_reported),
 		TEST(a_missing_answer_is_reported_with_its_reason),
+		TEST(a_request_that_timed_out_does_no_harm_when_the_broker_returns),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,7 +24,7 @@
 #include <search.h>
 #include <sys/queue.h>
 
-enum { RESEND_MS = 1000 };
+enum { RESEND_MS = 1000, WARN_INTERVAL_MS = 10000 };
 enum { OWN_HEADERS_MAX = 12 }; /* that this file adds to one event */
 
 /* An event that is not delivered yet. */
@@ -51,6 +51,7 @@ struct publisher {
 	struct producer *producer;
 	struct timer *resend_timer;
 	bool is_resend_scheduled;
+	int64_t quiet_until_mono_ms; /* see warn_not_delivered() */
 	publish_may_fn *may;
 	void *owner;
 	LIST_HEAD(, event) all;
@@ -255,6 +256,19 @@ static void send_blocked(struct event *delivered)
 	}
 }
 
+/* In an outage, all waiting events fail alike, so only one is logged now and then. */
+static void warn_not_delivered(const struct event *e, enum status s, const char *reason)
+{
+	if (s == ST_DOWN) {
+		if (clock_mono_ms() < e->publisher->quiet_until_mono_ms)
+			return;
+		e->publisher->quiet_until_mono_ms = clock_mono_ms() + WARN_INTERVAL_MS;
+	}
+	log_warn("event_not_delivered", L_STRN("topic", e->row.topic),
+		 L_INT("job_no", e->row.job_no), L_STRN("kind", e->row.kind),
+		 L_STR("reason", reason), L_STR("hint", kafka_error_hint(reason)));
+}
+
 static void on_delivered(void *owner, void *cookie, enum status s, const char *reason,
 			 int32_t partition, int64_t offset)
 {
@@ -278,9 +292,7 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *r
 	}
 	if (s == ST_INVALID)
 		(void)shrink_dead_letter(e);
-	log_warn("event_not_delivered", L_STRN("topic", e->row.topic),
-		 L_INT("job_no", e->row.job_no), L_STRN("kind", e->row.kind),
-		 L_STR("reason", reason), L_STR("hint", kafka_error_hint(reason)));
+	warn_not_delivered(e, s, reason);
 	send_later(p);
 }
 
