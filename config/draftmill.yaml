@@ -203,9 +203,11 @@ judge:
 #     Request rate limit shared by all workers. 0 disables the limit. Type: integer (0 to 1000000000
 #     requests). Default: `0`.
 # models.NAME.tokens_per_minute
-#     Rate limit on input and output tokens, shared by all workers. Each call reserves its worst
-#     case, which is then corrected to the actual usage. 0 disables the limit. Type: integer (0 to
-#     1000000000 tokens). Default: `0`.
+#     Rate limit on input and output tokens, shared by all workers. Each call reserves its prompt
+#     plus the recent output of similar calls, or its worst case until that is known, and is then
+#     charged its actual usage. With steady output lengths, usage over any five minutes is at most a
+#     tenth above the limit. 0 disables the limit. Type: integer (0 to 1000000000 tokens). Default:
+#     `0`.
 # models.NAME.concurrency
 #     Maximum number of calls in flight per worker. 0 disables the limit. Type: integer (0 to 100000
 #     calls). Default: `128`.

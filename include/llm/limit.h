@@ -32,6 +32,24 @@ struct requester {
 	struct load *batch, *tenant;
 };
 
+/* Calls of one kind are expected to have outputs of similar length. */
+struct call_kind {
+	uint8_t profile_sha[SHA_BYTES]; /* zero if the call is not a job's */
+	enum role role;
+	enum want want;
+};
+
+/* A call's claim on the tokens per minute. It must not move while it waits. */
+struct token_claim {
+	struct call_kind kind;
+	int64_t max_input, max_output;
+
+	/* The limiter sets the rest. */
+	int64_t tokens;	    /* reserved with the slot */
+	bool is_worst_case; /* no call of its kind has been answered recently */
+	int64_t taken_mono_ms;
+};
+
 struct limit *limit_new(struct reactor *, const struct rates *);
 void limit_free(struct limit *);
 
@@ -43,20 +61,20 @@ void limit_report_demand(struct limit *, const struct model *, struct buf *lines
  * heartbeat, when the others have made room. Until the first call, the share is the whole. */
 void limit_share(struct limit *, const struct model *, struct str others, int n_workers);
 
-/* Acquires a slot if one is free and no call is waiting. @tokens is the call's maximum usage. */
-bool limit_try_acquire(struct limit *, int64_t tokens);
+/* Acquires a slot if one is free and no call is waiting. */
+bool limit_try_acquire(struct limit *, struct token_claim *);
 /* Queues for a slot and calls back once from the event loop. The requester is borrowed. A NULL
  * requester has the highest priority. */
-struct limit_wait *limit_wait(struct limit *, const struct requester *, int64_t tokens, slot_fn *,
-			      void *owner);
+struct limit_wait *limit_wait(struct limit *, const struct requester *, struct token_claim *,
+			      slot_fn *, void *owner);
 /* Leaves the queue. Call it only before the callback. NULL is allowed. */
 void limit_cancel(struct limit_wait *);
 
-/* Releases a used slot and refunds the part of @tokens that the response did not use. If it
+/* Releases a used slot and corrects its reservation to the usage in the response. If it
  * reports an exhausted limit, other calls wait for the reset, up to 90 s, and resume gradually. */
-void limit_release(struct limit *, int64_t tokens, const struct response *);
+void limit_release(struct limit *, const struct token_claim *, const struct response *);
 /* Releases a slot that was not used, or whose call was canceled. */
-void limit_release_unused(struct limit *, int64_t unused_tokens);
+void limit_release_unused(struct limit *, const struct token_claim *, bool was_sent);
 
 /* For a model that has recovered: allows two concurrent calls, plus one for each success. */
 void limit_slow_start(struct limit *);

@@ -119,7 +119,9 @@ const struct field_row model_rows[] = {
 	 .form = FIELD_GIVEN},
 	{"tokens_per_minute", &as_integer,
 	 "Rate limit on input and output tokens, shared by all workers. Each call reserves its "
-	 "worst case, which is then corrected to the actual usage. 0 disables the limit.",
+	 "prompt plus the recent output of similar calls, or its worst case until that is known, "
+	 "and is then charged its actual usage. With steady output lengths, usage over any five "
+	 "minutes is at most a tenth above the limit. 0 disables the limit.",
 	 MODEL(tokens_per_minute), .fallback = "0", RANGE(0, MODEL_TOKENS_MAX), .unit = "tokens",
 	 .form = FIELD_GIVEN},
 	{"concurrency", &as_integer,

@@ -6,13 +6,18 @@
  * Until then it waits in the queue of its requester.
  *
  * The buckets fill at this worker's share of the rates, which follows the demand of all workers.
+ *
+ * A call's tokens are known only afterward, so it reserves a forecast (forecast.c), and the
+ * difference is settled when it ends. They must also fit into the last five minutes (window.c).
  */
 #include "llm/limit.h"
 
 #include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/time/duration.h"
+#include "forecast.h"
 #include "share.h"
+#include "window.h"
 
 #include <sys/param.h>
 #include <sys/queue.h>
@@ -21,6 +26,9 @@ enum {
 	RAMP_FIRST = 2,	  /* concurrent calls when a slow start begins */
 	RAMP_LAST = 1000, /* and when it ends */
 	MICRO = 1000000,
+	REQUEST_BUCKET_S = 1,
+	TOKEN_BUCKET_S = 10,	/* leaves room for refunds */
+	BACK_OFF_CALLS = 8,	/* see back_off() */
 	HEADROOM_PERCENT = 150, /* demand exceeds usage, so that a share can grow */
 	/* A later reset is not that of a per-minute limit. Probes find out whether it is true. */
 	HOLD_MAX_MS = 90 * SECOND_MS,
@@ -33,7 +41,7 @@ struct limit_wait {
 	TAILQ_ENTRY(limit_wait) link;
 	struct queue *queue;
 	int64_t arrival_no;
-	int64_t tokens;
+	struct token_claim *claim;
 	slot_fn *slot;
 	void *owner;
 };
@@ -55,6 +63,7 @@ struct hold {
 /* A token bucket, for requests or for tokens. */
 struct bucket {
 	int64_t per_minute;  /* 0 = no limit */
+	int64_t capacity_s;  /* it holds this many seconds' worth */
 	int64_t level_micro; /* available now, in millionths; negative means debt */
 	int64_t filled_mono_ms;
 	int64_t n_spent; /* since demand was last measured */
@@ -63,6 +72,8 @@ struct bucket {
 struct limit {
 	struct timer *timer;
 	struct bucket requests, tokens;
+	struct forecasts forecasts;
+	struct window window;
 	int64_t concurrency; /* 0 = no limit */
 
 	/* In millionths of the rates. */
@@ -80,7 +91,7 @@ struct limit {
 	int64_t ramp; /* concurrency limit during a slow start; otherwise 0 */
 };
 
-/* ---- rates: a full bucket holds one second's worth, but at least 1 ---- */
+/* ---- rates ---- */
 
 static int64_t rate_micro_per_s(const struct bucket *bucket, int64_t share)
 {
@@ -89,7 +100,7 @@ static int64_t rate_micro_per_s(const struct bucket *bucket, int64_t share)
 
 static int64_t capacity_micro(const struct bucket *bucket, int64_t share)
 {
-	return MAX(rate_micro_per_s(bucket, share), MICRO);
+	return MAX(rate_micro_per_s(bucket, share) * bucket->capacity_s, MICRO);
 }
 
 static void bucket_fill(struct bucket *bucket, int64_t share, int64_t now)
@@ -101,11 +112,11 @@ static void bucket_fill(struct bucket *bucket, int64_t share, int64_t now)
 	bucket->filled_mono_ms = now;
 }
 
-/* Milliseconds until @n can be spent. An amount larger than the bucket's capacity can be spent when
- * the bucket is full, and leaves a debt. */
+/* Milliseconds until @n can be spent. An amount of more than one second's worth waits only for
+ * that much, and leaves a debt. */
 static int64_t bucket_wait_ms(struct bucket *bucket, int64_t n, int64_t share, int64_t now)
 {
-	int64_t need = capacity_micro(bucket, share);
+	int64_t need = MAX(rate_micro_per_s(bucket, share), MICRO);
 
 	if (!bucket->per_minute)
 		return 0;
@@ -138,21 +149,80 @@ static int64_t bucket_demand(struct bucket *bucket, int64_t n_waiting, int64_t e
 	return MIN(wanted, bucket->per_minute) * SHARE_WHOLE / bucket->per_minute;
 }
 
-static struct bucket bucket_of(int64_t per_minute)
+static struct bucket bucket_of(int64_t per_minute, int64_t capacity_s)
 {
-	struct bucket bucket = {.per_minute = per_minute, .filled_mono_ms = clock_mono_ms()};
+	struct bucket bucket = {.per_minute = per_minute,
+				.capacity_s = capacity_s,
+				.filled_mono_ms = clock_mono_ms()};
 
 	bucket.level_micro = capacity_micro(&bucket, SHARE_WHOLE);
 	return bucket;
 }
 
+/* ---- tokens ---- */
+
+static int64_t own_tokens_per_minute(const struct limit *limit)
+{
+	return limit->tokens.per_minute * limit->share / SHARE_WHOLE;
+}
+
+/* Renews the claim's forecast, because answers may have arrived while it waited. */
+static int64_t tokens_wait_ms(struct limit *limit, struct token_claim *claim, int64_t now)
+{
+	if (!limit->tokens.per_minute)
+		return 0;
+	forecasts_apply(&limit->forecasts, claim);
+	const int64_t ms = bucket_wait_ms(&limit->tokens, claim->tokens, limit->share, now);
+
+	return ms ? ms
+		  : window_wait_ms(&limit->window, claim->tokens, own_tokens_per_minute(limit),
+				   now);
+}
+
+/* Had a worst case not been reserved, a slow call's unused tokens would have overflowed the bucket
+ * by now. Refunding them would double the rate for as long as the first calls took. */
+static int64_t max_refund(const struct limit *limit, const struct token_claim *claim)
+{
+	const int64_t late_ms =
+		clock_mono_ms() - claim->taken_mono_ms - limit->tokens.capacity_s * SECOND_MS;
+
+	if (!claim->is_worst_case || late_ms <= 0)
+		return claim->tokens;
+	return MAX(claim->tokens - own_tokens_per_minute(limit) * late_ms / MINUTE_MS, 0);
+}
+
+static void settle(struct limit *limit, const struct token_claim *claim, int64_t used)
+{
+	if (!limit->tokens.per_minute)
+		return;
+	const int64_t excess = used - claim->tokens, least = -max_refund(limit, claim);
+
+	bucket_fill(&limit->tokens, limit->share, clock_mono_ms());
+	bucket_spend(&limit->tokens, MAX(excess, least));
+	window_add(&limit->window, excess, claim->taken_mono_ms);
+}
+
 /* ---- the provider's own limits ---- */
+
+/* A provider that counts each call's output limit is exhausted below the configured rate, and its
+ * Retry-After makes room for only one call. A debt makes room for several before the next 429. */
+static void back_off(struct limit *limit, const struct token_claim *claim)
+{
+	struct bucket *bucket = &limit->tokens;
+	const int64_t debt_micro = MIN(BACK_OFF_CALLS * claim->max_output * MICRO,
+				       capacity_micro(bucket, limit->share));
+
+	bucket->level_micro = MIN(bucket->level_micro, -debt_micro);
+}
 
 /* Holds calls back if the response reports an exhausted limit. Only a 429 proves such a report, so
  * a server that adds it to every answer causes just one hold. */
 static void hold_update(struct hold *hold, const struct response *response)
 {
 	const bool is_limited = response->class == RESPONSE_rate_limited;
+	/* An answer says when the provider's bucket will be full, and its header is as old as the
+	 * call. That bucket would overflow during a hold of the whole time. */
+	const int64_t hold_ms = is_limited ? response->reset_ms : response->reset_ms / 2;
 
 	if (response->reset_ms <= 0) {
 		hold->is_unconfirmed &= !response_is_answer(response->class);
@@ -160,8 +230,7 @@ static void hold_update(struct hold *hold, const struct response *response)
 	}
 	if (response->reset_ms > HOLD_MAX_MS || (hold->is_unconfirmed && !is_limited))
 		return;
-	hold->until_mono_us =
-		MAX(hold->until_mono_us, (clock_mono_ms() + response->reset_ms) * 1000);
+	hold->until_mono_us = MAX(hold->until_mono_us, (clock_mono_ms() + hold_ms) * 1000);
 	hold->calls_per_s = RESUME_FIRST_PER_S;
 	hold->is_unconfirmed = !is_limited;
 }
@@ -186,7 +255,7 @@ static int64_t max_acquired(const struct limit *limit)
 }
 
 /* Milliseconds until the rate limits allow a call (0 means now), or -1 if all slots are in use. */
-static int64_t wait_ms(struct limit *limit, int64_t tokens)
+static int64_t wait_ms(struct limit *limit, struct token_claim *claim)
 {
 	const int64_t now = clock_mono_ms();
 	int64_t requests_ms, tokens_ms;
@@ -194,16 +263,18 @@ static int64_t wait_ms(struct limit *limit, int64_t tokens)
 	if (limit->n_acquired >= max_acquired(limit))
 		return -1;
 	requests_ms = bucket_wait_ms(&limit->requests, 1, limit->share, now);
-	tokens_ms = bucket_wait_ms(&limit->tokens, tokens, limit->share, now);
+	tokens_ms = tokens_wait_ms(limit, claim, now);
 	return MAX(MAX(requests_ms, tokens_ms), limit->hold.until_mono_us / 1000 - now);
 }
 
-static void take(struct limit *limit, int64_t tokens)
+static void take(struct limit *limit, struct token_claim *claim)
 {
 	limit->n_acquired++;
 	hold_pace(&limit->hold);
 	bucket_spend(&limit->requests, 1);
-	bucket_spend(&limit->tokens, tokens);
+	bucket_spend(&limit->tokens, claim->tokens);
+	claim->taken_mono_ms = clock_mono_ms();
+	window_add(&limit->window, claim->tokens, claim->taken_mono_ms);
 }
 
 /* Compares the first calls of two different queues. */
@@ -249,11 +320,11 @@ static void serve(void *owner)
 	struct limit_wait *wait;
 	int64_t ms = -1;
 
-	while ((wait = next_served(limit)) && (ms = wait_ms(limit, wait->tokens)) == 0) {
+	while ((wait = next_served(limit)) && (ms = wait_ms(limit, wait->claim)) == 0) {
 		slot_fn *slot = wait->slot;
 		void *slot_owner = wait->owner;
 
-		take(limit, wait->tokens);
+		take(limit, wait->claim);
 		limit_cancel(wait);
 		slot(slot_owner);
 	}
@@ -267,11 +338,11 @@ static void serve_soon(struct limit *limit)
 		timer_start(limit->timer, 0, 0);
 }
 
-bool limit_try_acquire(struct limit *limit, int64_t tokens)
+bool limit_try_acquire(struct limit *limit, struct token_claim *claim)
 {
-	if (!LIST_EMPTY(&limit->queues) || wait_ms(limit, tokens) != 0)
+	if (!LIST_EMPTY(&limit->queues) || wait_ms(limit, claim) != 0)
 		return false;
-	take(limit, tokens);
+	take(limit, claim);
 	return true;
 }
 
@@ -291,13 +362,13 @@ static struct queue *queue_of(struct limit *limit, const struct requester *reque
 }
 
 struct limit_wait *limit_wait(struct limit *limit, const struct requester *requester,
-			      int64_t tokens, slot_fn *slot, void *owner)
+			      struct token_claim *claim, slot_fn *slot, void *owner)
 {
 	struct limit_wait *wait = mem_new(struct limit_wait);
 
 	*wait = (struct limit_wait){.queue = queue_of(limit, requester),
 				    .arrival_no = limit->n_arrived++,
-				    .tokens = tokens,
+				    .claim = claim,
 				    .slot = slot,
 				    .owner = owner};
 	TAILQ_INSERT_TAIL(&wait->queue->calls, wait, link);
@@ -319,23 +390,37 @@ void limit_cancel(struct limit_wait *wait)
 	}
 }
 
-void limit_release_unused(struct limit *limit, int64_t unused_tokens)
+static void release(struct limit *limit, const struct token_claim *claim, int64_t used)
 {
 	limit->n_acquired--;
-	bucket_spend(&limit->tokens, -unused_tokens);
+	settle(limit, claim, used);
 	serve_soon(limit);
 }
 
-void limit_release(struct limit *limit, int64_t tokens, const struct response *response)
+void limit_release_unused(struct limit *limit, const struct token_claim *claim, bool was_sent)
 {
-	int64_t used = response_maybe_billed(response->class) ? tokens : 0;
+	release(limit, claim, was_sent ? claim->tokens : 0);
+}
 
-	if (response->usage.in >= 0 && response->usage.out >= 0)
-		used = response->usage.in + response->usage.out;
+void limit_release(struct limit *limit, const struct token_claim *claim,
+		   const struct response *response)
+{
+	const struct usage *usage = &response->usage;
+	const bool has_usage =
+		response_is_answer(response->class) && usage->in >= 0 && usage->out >= 0;
+
+	if (has_usage)
+		release(limit, claim, usage->in + usage->out);
+	else
+		release(limit, claim, response_maybe_billed(response->class) ? claim->tokens : 0);
+	/* A refusal says nothing about the length of an output. */
+	if (has_usage && response->text.p && limit->tokens.per_minute)
+		forecasts_learn(&limit->forecasts, claim, usage);
+	if (response->class == RESPONSE_rate_limited && response->reset_ms > 0)
+		back_off(limit, claim);
 	if (limit->ramp && response_is_answer(response->class) && ++limit->ramp > RAMP_LAST)
 		limit->ramp = 0;
 	hold_update(&limit->hold, response);
-	limit_release_unused(limit, used < tokens ? tokens - used : 0);
 }
 
 void limit_slow_start(struct limit *limit)
@@ -362,7 +447,8 @@ static void measure_demand(struct limit *limit)
 		LIST_FOREACH(queue, &limit->queues, link) {
 			TAILQ_FOREACH(wait, &queue->calls, link) {
 				n_calls++;
-				n_tokens += wait->tokens;
+				forecasts_apply(&limit->forecasts, wait->claim);
+				n_tokens += wait->claim->tokens;
 			}
 		}
 	}
@@ -406,6 +492,7 @@ void limit_share(struct limit *limit, const struct model *model, struct str othe
 	bucket_fill(&limit->tokens, limit->share, clock_mono_ms());
 	limit->share = MIN(share, limit->latest_share);
 	limit->latest_share = share;
+	window_note_rate(&limit->window, own_tokens_per_minute(limit), clock_mono_ms());
 	serve_soon(limit);
 }
 
@@ -416,8 +503,8 @@ struct limit *limit_new(struct reactor *reactor, const struct rates *most)
 	struct limit *limit = mem_new(struct limit);
 
 	limit->timer = timer_new(reactor, serve, limit);
-	limit->requests = bucket_of(most->requests_per_minute);
-	limit->tokens = bucket_of(most->tokens_per_minute);
+	limit->requests = bucket_of(most->requests_per_minute, REQUEST_BUCKET_S);
+	limit->tokens = bucket_of(most->tokens_per_minute, TOKEN_BUCKET_S);
 	limit->concurrency = most->concurrency;
 	limit->share = limit->latest_share = SHARE_WHOLE;
 	limit->measured_mono_ms = clock_mono_ms();
@@ -429,6 +516,7 @@ void limit_free(struct limit *limit)
 {
 	while (!LIST_EMPTY(&limit->queues))
 		limit_cancel(TAILQ_FIRST(&LIST_FIRST(&limit->queues)->calls));
+	forecasts_release(&limit->forecasts);
 	timer_close(limit->timer);
 	free(limit);
 }

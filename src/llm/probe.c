@@ -102,8 +102,10 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 	if (class == RESPONSE_broken_off)
 		return arena_printf(a,
 				    "the server of providers.%.*s or, after a timeout, "
-				    "models.%.*s.timeout_ms and the profile's limits.max_active_ms",
-				    STR_ARG(model->provider), STR_ARG(model->name));
+				    "models.%.*s.concurrency, models.%.*s.timeout_ms and "
+				    "the profile's limits.max_active_ms",
+				    STR_ARG(model->provider), STR_ARG(model->name),
+				    STR_ARG(model->name));
 	if (class == RESPONSE_unreadable)
 		return arena_printf(a,
 				    "providers.%.*s.base_url, any proxy in between, and "

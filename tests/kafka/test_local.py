@@ -528,9 +528,11 @@ def test_few_jobs_are_in_flight_unless_the_user_sets_their_number(stack, project
     stack.model.control(latency_ms=HELD_MS)
     (project.path / "invoices.csv").write_text(export(0, 500))
     assert 32 <= n_in_flight() <= 44  # with the spare capacity for small batches
+    assert "32 at a time. To change that, set worker.max_in_flight" in project.local.log()
     assert n_in_flight(DRAFTMILL_WORKER_MAX_IN_FLIGHT="4") <= 12
     project.shell("echo 'worker: {max_in_flight: 4}' >>draftmill.yaml")
     assert n_in_flight() <= 12
+    assert "Jobs run 4 at a time" in project.local.log()
 
 
 def test_a_copy_or_a_moved_project_is_stopped(project):

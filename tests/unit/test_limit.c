@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 static const struct requester anybody;
+static struct token_claim no_tokens;
 
 struct fixture {
 	struct limit *limit;
@@ -58,12 +59,12 @@ static int64_t run(struct fixture *w, size_t n, int64_t ms)
 static void take(struct fixture *w, int n)
 {
 	for (int i = 0; i < n; i++)
-		assert_true(limit_try_acquire(w->limit, 0));
+		assert_true(limit_try_acquire(w->limit, &no_tokens));
 }
 
-static void give(struct fixture *w, enum response_class class, int64_t unused_tokens)
+static void give(struct fixture *w, enum response_class class)
 {
-	limit_release(w->limit, unused_tokens, &(struct response){.class = class});
+	limit_release(w->limit, &no_tokens, &(struct response){.class = class});
 }
 
 static struct limit *limit_of(struct fixture *w, int64_t requests_per_minute, int64_t concurrency)
@@ -78,11 +79,11 @@ static void concurrency_is_limited(void **state)
 
 	w->limit = limit_of(w, 0, 2);
 	take(w, 2);
-	assert_false(limit_try_acquire(w->limit, 0));
-	give(w, RESPONSE_complete, 0);
+	assert_false(limit_try_acquire(w->limit, &no_tokens));
+	give(w, RESPONSE_complete);
 	take(w, 1);
-	assert_false(limit_try_acquire(w->limit, 0));
-	limit_release_unused(w->limit, 0);
+	assert_false(limit_try_acquire(w->limit, &no_tokens));
+	limit_release_unused(w->limit, &no_tokens, false);
 	take(w, 1);
 }
 
@@ -101,7 +102,7 @@ static void the_least_served_requester_goes_first(void **state)
 
 	w->limit = limit_of(w, 0, 5);
 	for (int i = 0; i < 5; i++)
-		limit_wait(w->limit, &requester[i], 0, on_slot, &waiter[i]);
+		limit_wait(w->limit, &requester[i], &no_tokens, on_slot, &waiter[i]);
 	run(w, 5, 1000);
 	assert_string_equal(w->served, "edcba");
 }
@@ -114,17 +115,17 @@ static void waiters_are_served_in_fifo_order(void **state)
 
 	w->limit = limit_of(w, 0, 2);
 	take(w, 2);
-	limit_wait(w->limit, &anybody, 0, on_slot, &a);
-	gives_up = limit_wait(w->limit, &anybody, 0, on_slot, &b);
-	limit_wait(w->limit, &anybody, 0, on_slot, &c);
+	limit_wait(w->limit, &anybody, &no_tokens, on_slot, &a);
+	gives_up = limit_wait(w->limit, &anybody, &no_tokens, on_slot, &b);
+	limit_wait(w->limit, &anybody, &no_tokens, on_slot, &c);
 	limit_cancel(gives_up);
 	limit_cancel(NULL);
-	give(w, RESPONSE_complete, 0);
+	give(w, RESPONSE_complete);
 	assert_int_equal(w->n_served, 0); /* waiters are served only from the event loop */
-	give(w, RESPONSE_complete, 0);
+	give(w, RESPONSE_complete);
 	run(w, 2, 500);
 	assert_string_equal(w->served, "ac");
-	assert_false(limit_try_acquire(w->limit, 0));
+	assert_false(limit_try_acquire(w->limit, &no_tokens));
 }
 
 /* A new request does not jump the queue when a slot has just been freed. */
@@ -135,9 +136,9 @@ static void the_queue_comes_before_a_newcomer(void **state)
 
 	w->limit = limit_of(w, 0, 1);
 	take(w, 1);
-	limit_wait(w->limit, &anybody, 0, on_slot, &a);
-	give(w, RESPONSE_complete, 0);
-	assert_false(limit_try_acquire(w->limit, 0));
+	limit_wait(w->limit, &anybody, &no_tokens, on_slot, &a);
+	give(w, RESPONSE_complete);
+	assert_false(limit_try_acquire(w->limit, &no_tokens));
 	run(w, 1, 500);
 	assert_string_equal(w->served, "a");
 }
@@ -151,9 +152,9 @@ static void the_rate_is_kept_after_one_seconds_worth(void **state)
 
 	w->limit = limit_of(w, 1200, 0);
 	take(w, 20);
-	assert_false(limit_try_acquire(w->limit, 0));
-	limit_wait(w->limit, &anybody, 0, on_slot, &a);
-	limit_wait(w->limit, &anybody, 0, on_slot, &b);
+	assert_false(limit_try_acquire(w->limit, &no_tokens));
+	limit_wait(w->limit, &anybody, &no_tokens, on_slot, &a);
+	limit_wait(w->limit, &anybody, &no_tokens, on_slot, &b);
 	took_ms = run(w, 2, 1000);
 	assert_int_equal(w->n_served, 2);
 	assert_in_range(took_ms, 95, 105);
@@ -177,7 +178,7 @@ static void on_fleet_slot(void *owner)
 
 	worker->n_waiting--;
 	worker->n_served++;
-	limit_release_unused(worker->limit, 0);
+	limit_release_unused(worker->limit, &no_tokens, false);
 }
 
 static void beat(struct worker *workers, struct worker *worker)
@@ -206,7 +207,7 @@ static void run_workers(struct worker *workers, int n_seconds)
 		for (struct worker *w = workers; w < workers + N_WORKERS; w++) {
 			beat(workers, w);
 			for (; w->n_waiting < w->wanted_per_s; w->n_waiting++)
-				limit_wait(w->limit, &anybody, 0, on_fleet_slot, w);
+				limit_wait(w->limit, &anybody, &no_tokens, on_fleet_slot, w);
 			fake_time_run(clock_mono_ms() + 1000 / N_WORKERS);
 		}
 		for (int i = 0; i < N_WORKERS; i++)
@@ -251,7 +252,7 @@ static void a_fleet_divides_the_rate_by_demand(void **state)
 static void give_n(struct fixture *w, enum response_class class, int n)
 {
 	for (int i = 0; i < n; i++)
-		give(w, class, 0);
+		give(w, class);
 }
 
 static void a_probe_goes_first(void **state)
@@ -260,8 +261,8 @@ static void a_probe_goes_first(void **state)
 	struct waiter call = {w, 'c'}, probe = {w, 'p'};
 
 	w->limit = limit_of(w, 0, 1);
-	limit_wait(w->limit, &anybody, 0, on_slot, &call);
-	limit_wait(w->limit, NULL, 0, on_slot, &probe);
+	limit_wait(w->limit, &anybody, &no_tokens, on_slot, &call);
+	limit_wait(w->limit, NULL, &no_tokens, on_slot, &probe);
 	run(w, 2, 30);
 	assert_string_equal(w->served, "p");
 }
@@ -273,41 +274,72 @@ static void a_slow_start_grows_with_each_answer(void **state)
 	w->limit = limit_of(w, 0, 0);
 	limit_slow_start(w->limit);
 	take(w, 2);
-	assert_false(limit_try_acquire(w->limit, 0)); /* two at once */
-	give(w, RESPONSE_rate_limited, 0);
+	assert_false(limit_try_acquire(w->limit, &no_tokens)); /* two at once */
+	give(w, RESPONSE_rate_limited);
 	take(w, 1);
-	assert_false(
-		limit_try_acquire(w->limit, 0)); /* a rejected request does not raise the limit */
+	assert_false(limit_try_acquire(
+		w->limit, &no_tokens)); /* a rejected request does not raise the limit */
 	give_n(w, RESPONSE_complete, 2);
 	take(w, 4);
-	assert_false(limit_try_acquire(w->limit, 0));
+	assert_false(limit_try_acquire(w->limit, &no_tokens));
 }
 
-/*
- * 60,000 tokens per minute is 1,000/s. A larger call starts when the bucket is full, and the next
- * waits until the debt is repaid.
- */
-static void tokens_are_limited_at_their_worst_case_and_corrected(void **state)
+/* The bucket starts with 10,000 tokens, and gains one each millisecond. */
+static struct token_claim take_worst_case(struct fixture *w)
 {
-	struct fixture *w = *state;
-	struct waiter a = {w, 'a'};
-	int64_t took_ms;
+	struct token_claim claim = {.max_input = 2000, .max_output = 10000};
 
 	w->limit = limit_new(NULL, &(struct rates){.tokens_per_minute = 60000});
-	assert_true(limit_try_acquire(w->limit, 1300));
-	assert_false(limit_try_acquire(w->limit, 200));
-	limit_wait(w->limit, &anybody, 200, on_slot, &a);
-	took_ms = run(w, 1, 1500);
-	assert_int_equal(w->n_served, 1);
-	assert_in_range(took_ms, 495, 505); /* 300 tokens of debt, and 200 for this call */
-	give(w, RESPONSE_complete, 900);
-	assert_true(limit_try_acquire(w->limit, 700));
-	assert_false(limit_try_acquire(w->limit, 500));
+	assert_true(limit_try_acquire(w->limit, &claim));
+	assert_int_equal(claim.tokens, 12000);
+	return claim;
+}
+
+/* Returns how long the next call waits. It needs 1,000 tokens in the bucket. */
+static int64_t wait_after(struct fixture *w, struct token_claim *claim, struct response response)
+{
+	struct waiter a = {w, 'a'};
+
+	limit_release(w->limit, claim, &response);
+	limit_wait(w->limit, &anybody, claim, on_slot, &a);
+	return run(w, 1, 60000);
+}
+
+static struct response answer(int64_t in, int64_t out)
+{
+	return (struct response){
+		.class = RESPONSE_complete, .text = STR("text"), .usage = {.in = in, .out = out}};
+}
+
+static void a_reservation_is_corrected_in_both_directions(void **state)
+{
+	struct token_claim claim = take_worst_case(*state);
+
+	assert_in_range(wait_after(*state, &claim, answer(1000, 500)), 0, 5);
+	assert_in_range(claim.tokens, 1500, 2000);
+	assert_in_range(wait_after(*state, &claim, answer(1000, 9500)), 2995, 3005);
+}
+
+static void unknown_usage_keeps_the_worst_case(void **state)
+{
+	struct token_claim claim = take_worst_case(*state);
+
+	assert_in_range(wait_after(*state, &claim, answer(-1, -1)), 2995, 3005);
+	assert_int_equal(claim.tokens, 12000);
+}
+
+static void a_429_below_the_token_rate_leaves_a_debt(void **state)
+{
+	const struct response limited = {.class = RESPONSE_rate_limited, .reset_ms = 1000};
+	struct token_claim claim = take_worst_case(*state);
+
+	assert_in_range(wait_after(*state, &claim, limited), 10995, 11005);
 }
 
 static void report(struct fixture *w, enum response_class class, int64_t reset_ms)
 {
-	limit_release(w->limit, 0, &(struct response){.class = class, .reset_ms = reset_ms});
+	limit_release(w->limit, &no_tokens,
+		      &(struct response){.class = class, .reset_ms = reset_ms});
 }
 
 static void calls_wait_for_a_reset_and_resume_gradually(void **state)
@@ -317,10 +349,10 @@ static void calls_wait_for_a_reset_and_resume_gradually(void **state)
 
 	w->limit = limit_of(w, 0, 0);
 	take(w, 1);
-	report(w, RESPONSE_complete, 2000);
-	assert_false(limit_try_acquire(w->limit, 0));
+	report(w, RESPONSE_complete, 4000); /* an answer holds calls for half of its time */
+	assert_false(limit_try_acquire(w->limit, &no_tokens));
 	for (int i = 0; i < 10; i++)
-		limit_wait(w->limit, &anybody, 0, on_slot, &a);
+		limit_wait(w->limit, &anybody, &no_tokens, on_slot, &a);
 	assert_in_range(run(w, 1, 5000), 2000, 2005);
 	assert_int_equal(w->n_served, 1);
 	assert_in_range(run(w, 9, 5000), 500, 600);
@@ -344,7 +376,7 @@ static void a_false_report_cannot_stall_the_model(void **state)
 	}
 	take(w, 1);
 	report(w, RESPONSE_rate_limited, 1000);
-	assert_false(limit_try_acquire(w->limit, 0));
+	assert_false(limit_try_acquire(w->limit, &no_tokens));
 }
 
 static void equal_requesters_are_served_in_order_of_arrival(void **state)
@@ -356,7 +388,7 @@ static void equal_requesters_are_served_in_order_of_arrival(void **state)
 
 	w->limit = limit_of(w, 0, 0);
 	for (int i = 0; i < 5; i++)
-		limit_wait(w->limit, i % 3 ? &other : &one, 0, on_slot, &waiter[i]);
+		limit_wait(w->limit, i % 3 ? &other : &one, &no_tokens, on_slot, &waiter[i]);
 	run(w, 5, 1000);
 	assert_string_equal(w->served, "abcde");
 }
@@ -375,7 +407,7 @@ static void a_long_queue_is_served_in_linear_time(void **state)
 
 	w->limit = limit_of(w, 0, 0);
 	for (int i = 0; i < N_CALLS; i++)
-		limit_wait(w->limit, &anybody, 0, count_slot, &n_served);
+		limit_wait(w->limit, &anybody, &no_tokens, count_slot, &n_served);
 	run(w, 1, 2);
 	assert_int_equal(n_served, N_CALLS);
 }
@@ -392,7 +424,9 @@ int main(void)
 		cmocka_unit_test(a_fleet_divides_the_rate_by_demand),
 		TEST(a_probe_goes_first),
 		TEST(a_slow_start_grows_with_each_answer),
-		TEST(tokens_are_limited_at_their_worst_case_and_corrected),
+		TEST(a_reservation_is_corrected_in_both_directions),
+		TEST(unknown_usage_keeps_the_worst_case),
+		TEST(a_429_below_the_token_rate_leaves_a_debt),
 		TEST(calls_wait_for_a_reset_and_resume_gradually),
 		TEST(a_false_report_cannot_stall_the_model),
 		TEST(equal_requesters_are_served_in_order_of_arrival),

@@ -70,7 +70,7 @@ struct permit {
 	int64_t slot_wait_ms;	      /* when that wait began, and then how long it took */
 
 	bool has_slot;
-	int64_t tokens; /* taken from the rate limit, with the slot */
+	struct token_claim claim; /* on the rate limit; it is taken with the slot */
 	struct reservation money;
 	size_t bytes;
 	struct exchange exchange;

@@ -13,6 +13,8 @@
 #include "job/cost.h"
 #include "worker/admit/lane.h"
 
+#include <string.h>
+
 /* A request that waits for the process is checked again after this delay. */
 enum { RECHECK_MS = 500 };
 /* A token is about 4 bytes. A job keeps the same text as a response, as a draft and in two
@@ -201,13 +203,25 @@ static void note_slot(struct permit *p)
 		lane_count_calls(p->request->lane, 1);
 }
 
+static struct token_claim claim_of(const struct request *request)
+{
+	const struct call *call = request->call;
+	struct token_claim claim = {.kind = {.role = call->role, .want = call->want},
+				    .max_input = call->reserve_tokens - call->max_output_tokens,
+				    .max_output = call->max_output_tokens};
+
+	if (request->profile)
+		memcpy(claim.kind.profile_sha, request->profile->sha, SHA_BYTES);
+	return claim;
+}
+
 static bool take_slot(struct permit *p)
 {
 	if (p->has_slot)
 		return true;
-	p->tokens = p->request->call->reserve_tokens;
+	p->claim = claim_of(p->request);
 	p->slot_wait_ms = 0;
-	if (limit_try_acquire(p->service->limit, p->tokens))
+	if (limit_try_acquire(p->service->limit, &p->claim))
 		note_slot(p);
 	return p->has_slot;
 }
@@ -227,7 +241,7 @@ static struct verdict wait_for_slot(struct permit *p)
 	const struct lane *lane = p->request->lane;
 
 	p->slot_wait_ms = clock_mono_ms();
-	p->slot_wait = limit_wait(p->service->limit, lane ? lane_requester(lane) : NULL, p->tokens,
+	p->slot_wait = limit_wait(p->service->limit, lane ? lane_requester(lane) : NULL, &p->claim,
 				  slot_granted, p);
 	return wait;
 }
@@ -295,9 +309,9 @@ static void return_slot(struct permit *p, const struct response *response)
 	if (p->request->lane)
 		lane_count_calls(p->request->lane, -1);
 	if (response)
-		limit_release(p->service->limit, p->tokens, response);
+		limit_release(p->service->limit, &p->claim, response);
 	else
-		limit_release_unused(p->service->limit, p->state == PERMIT_SENT ? 0 : p->tokens);
+		limit_release_unused(p->service->limit, &p->claim, p->state == PERMIT_SENT);
 }
 
 struct verdict admit(struct permit *p)

@@ -186,7 +186,8 @@ static void on_ready(void *owner, int64_t id)
 
 	if (w->state != STARTING) /* a shutdown began in the meantime */
 		return;
-	log_info("worker_ready", L_INT("worker_id", id));
+	log_info("worker_ready", L_INT("worker_id", id),
+		 L_INT("max_in_flight", w->settings->max_in_flight));
 	trail_start(w->trail, id);
 	w->last_wake_mono_ms = clock_mono_ms();
 	w->state = WORKING;

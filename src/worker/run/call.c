@@ -436,6 +436,15 @@ enum run_state call_diagnose(struct run *r, const struct run_event *event)
 	return blame_request(r);
 }
 
+/* A probe would only use up the allowance of a model that is known to be at its rate limit. */
+static bool wants_probe(const struct run *r, const struct response *response)
+{
+	if (response->class == RESPONSE_rate_limited && response->retry_after_ms <= LONG_WAIT_MS &&
+	    health_explains_rate_limit(r->runs->gates.health, r->permit.service, &r->request))
+		return false;
+	return retry_wants_probe(response, r->call.n_failed);
+}
+
 enum run_state call_failure_stored(struct run *r, const struct run_event *event)
 {
 	struct run_call *c = &r->call;
@@ -459,7 +468,7 @@ enum run_state call_failure_stored(struct run *r, const struct run_event *event)
 		c->n_overloads++;
 		return run_park(r, (struct park_key){.reason = PARK_flex});
 	}
-	if (c->has_new_key || waits_in_memory(r) || !retry_wants_probe(response, c->n_failed))
+	if (c->has_new_key || waits_in_memory(r) || !wants_probe(r, response))
 		return retry_without_charge(r);
 	/* Two attempts go without a probe between them. Otherwise a load balancer with one broken
 	 * server of two would answer every probe and fail every attempt. */

@@ -349,5 +349,5 @@ def test_tokens_per_minute_are_enforced(own_stack):
         "role = 'generator'",
     )
     n_a_second = 20000 / 60
-    assert took_s >= (tokens * 0.8) / n_a_second - 1
+    assert took_s >= (tokens * 0.8) / n_a_second - 10 > 0  # the bucket holds ten seconds
     assert set(ends(stack, "tokens-").values()) == {PASSED}

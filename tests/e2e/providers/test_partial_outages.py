@@ -158,6 +158,19 @@ def test_an_outsized_job_ends_although_others_are_rate_limited_too(stack, gatewa
     assert outcomes(stack, ids) == {("escalated", "request_too_large")}
 
 
+def test_a_known_rate_limit_is_not_probed(stack, gateway):
+    statuses, requests = iter([429, None, None] + [429] * 7), []
+
+    def refuse(body, is_probe):
+        requests.append("probe" if is_probe else "call")
+        return not is_probe and next(statuses, None)
+
+    gateway.refuse = refuse
+    assert outcomes(stack, submit(stack, "limited-once", 1)) == {PASSED}
+    assert outcomes(stack, submit(stack, "limited-often", 1)) == {PASSED}
+    assert requests == ["call"] * 12
+
+
 def test_no_job_ends_for_rate_limits_that_others_get_too(stack, gateway):
     turns = itertools.cycle([429, None])
     gateway.refuse = lambda body, is_probe: not is_probe and (
