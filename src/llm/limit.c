@@ -32,8 +32,8 @@ enum {
 	HEADROOM_PERCENT = 150, /* demand exceeds usage, so that a share can grow */
 	/* A later reset is not that of a per-minute limit. Probes find out whether it is true. */
 	HOLD_MAX_MS = 90 * SECOND_MS,
-	/* After a hold, the rate starts at 10 calls per second and grows by 2 with each call. */
-	RESUME_FIRST_PER_S = 10,
+	/* After a hold, the rate starts at 4 calls per second and grows by 2 with each call. */
+	RESUME_FIRST_PER_S = 4,
 	RESUME_STEP_PER_S = 2,
 };
 
@@ -236,7 +236,7 @@ static void hold_update(struct hold *hold, const struct response *response)
 }
 
 /* Spaces out the calls after a hold, so that the next report arrives before many are wasted. The
- * gaps shrink quickly: 100 calls take 1.6 s, and 10,000 take 4 s. */
+ * gaps shrink quickly: 100 calls take 2.1 s, and 10,000 take 4.4 s. */
 static void hold_pace(struct hold *hold)
 {
 	if (!hold->calls_per_s)

@@ -355,7 +355,7 @@ static void calls_wait_for_a_reset_and_resume_gradually(void **state)
 		limit_wait(w->limit, &anybody, &no_tokens, on_slot, &a);
 	assert_in_range(run(w, 1, 5000), 2000, 2005);
 	assert_int_equal(w->n_served, 1);
-	assert_in_range(run(w, 9, 5000), 500, 600);
+	assert_in_range(run(w, 9, 5000), 900, 1000);
 	run(w, 1, 5000);
 	take(w, 10000);
 }
