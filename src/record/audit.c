@@ -201,7 +201,7 @@ static void check_outcome(struct audit *audit, const struct step_row *last)
 		check_hash(audit, last->step_no, &outcome_table, outcome, previous, outcome->head);
 }
 
-/* A round, a rerun, an evaluation job and a job of a paused batch take their first step later. */
+/* A round, a rerun, an evaluation job and a job of a batch may take their first step later. */
 static bool is_stored_with_step(const struct job_row *job)
 {
 	return !job->round && !job->revision && job->baseline_no == ROW_NULL && !job->batch.p;

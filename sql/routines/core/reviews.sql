@@ -64,11 +64,16 @@ create or replace function closed_message(reason text) returns text language sql
 $$;
 
 -- Returns when a worker should next check whether an open review is obsolete. These checks catch a
--- race, in which a newer revision commits just as the review opens, and so fails to close it. The
--- older the review, the less often it is checked.
+-- race, in which a newer revision commits just as the review opens or while its job is locked, and
+-- so fails to close it. A review is checked at the ages of 1 minute, 16 minutes, 4 hours and 28
+-- hours, and then whenever its age has doubled.
 create or replace function next_check_at(opened_at timestamptz)
-returns timestamptz language sql stable as
-$$ select now() + greatest(now() - opened_at, '1 minute') $$;
+returns timestamptz language sql stable as $$
+	select now() + case
+		when now() - opened_at < '1 minute' then '1 minute'
+		when now() - opened_at < '1 day' then least(15 * (now() - opened_at), '1 day')
+		else now() - opened_at end
+$$;
 
 -- Recomputes a job's open_review row from the audit trail.
 create or replace function refresh_review(number bigint) returns void language plpgsql as $$
@@ -112,7 +117,9 @@ begin
 	end if;
 	insert into open_review
 	select job_no, case when blocker is null then 'open' else 'closing' end,
-		case when blocker is null then least(not_after, next_check_at(at)) else now() end,
+		-- After an outage, `at` is long before the commit that opens the review.
+		case when blocker is null then least(not_after, next_check_at(now()))
+			else now() end,
 		batch, coalesce(language, 'en'), not_after, draft_no,
 		case when round > 0 then requester_of(parent_no) end, at, profile, ended.stop_reason
 	from (select * from v_review_blocker where job_no = any(numbers) offset 0) j join ended

@@ -2,12 +2,12 @@
  * db/coordinator/load.c - loads the jobs and events of a list of queue rows that this worker owns,
  * and hands them to the worker. The list comes from adopt.c or lost_rows.c.
  *
- * Each row is loaded by a separate operation, and the next one waits until the worker has freed the
- * last, which bounds memory use. Small jobs from lanes are loaded several at a time. A row that is
- * no longer ours is skipped.
+ * Rows are loaded one at a time, and the next one waits until the worker has freed the last, which
+ * bounds memory use. A row that is no longer ours is skipped.
  *
- * A rerun fills a lane with jobs that have no step yet, and so nothing else to load. After one of
- * those, the lane's next job is taken for another, and is loaded again in full if it is not.
+ * Jobs from lanes are loaded a group at a time instead, as long as they are small. Most of them
+ * have no step yet, and so nothing to load but their own row. One statement loads all of those, and
+ * each of the group's other jobs then gets its own operation.
  */
 #include "private.h"
 
@@ -45,10 +45,9 @@ static void end_load(struct coordinator *f)
 
 /* ---- a job ---- */
 
-/* The statements of load_job, and the columns of its JOB_STATE. */
+/* The statements of load_job, and the columns of JOB that follow those of the table. */
 enum {
 	JOB,
-	JOB_STATE,
 	JOB_STEPS,
 	JOB_REQUESTS,
 	JOB_ATTEMPTS,
@@ -59,18 +58,18 @@ enum {
 	JOB_BATCH_CALL
 };
 enum {
+	PROFILE_JSON,
+	PROFILE_STORED,
+	INHERITED_ISSUES,
 	N_CRASHES,
 	PARKED_RANK,
 	N_REPLACEMENTS,
 	BATCH_CHANGED,
 	N_ERASURES,
 	N_CANCELLATIONS,
-	N_STEPS,
 	PREVIOUS_REVISION,
 	IS_PAUSED
 };
-
-static const struct op_kind load_job, load_new_job;
 
 /* The result of statement @i, or NULL if the operation has left that out. */
 static const struct pg_rows *answer(const struct op *op, int i)
@@ -142,19 +141,24 @@ static const struct batch_call *read_batch_call(struct arena *a, const struct pg
 	return call;
 }
 
-static struct orphan_job *read_job(struct coordinator *f, const struct op *op)
+/* Reads row @i of the statement JOB. */
+static struct orphan_job *read_job(struct coordinator *f, const struct op *op, int i)
 {
 	struct arena *a = arena_new();
 	struct orphan_job *o = arena_alloc(a, sizeof(*o));
-	const int64_t parked_rank = pg_int(op->rows[JOB_STATE], 0, PARKED_RANK);
+	struct job_row *job = arena_alloc(a, sizeof(*job));
+	const struct pg_rows *rows = op->rows[JOB];
+	const int extra = job_table.n_column;
+	const int64_t parked_rank = pg_int(rows, i, extra + PARKED_RANK);
 
+	row_read(&job_table, rows, i, a, job);
 	*o = (struct orphan_job){
 		.coordinator = f,
 		.arena = a,
-		.job = read_rows(a, op, JOB, &job_table, sizeof(struct job_row)),
-		.profile_json = arena_str(a, pg_text(op->rows[JOB], 0, job_table.n_column)),
-		.profile_stored_ms = pg_int(op->rows[JOB], 0, job_table.n_column + 1),
-		.inherited_issues = arena_str(a, pg_text(op->rows[JOB], 0, job_table.n_column + 2)),
+		.job = job,
+		.profile_json = arena_str(a, pg_text(rows, i, extra + PROFILE_JSON)),
+		.profile_stored_ms = pg_int(rows, i, extra + PROFILE_STORED),
+		.inherited_issues = arena_str(a, pg_text(rows, i, extra + INHERITED_ISSUES)),
 		.step = read_steps(a, op),
 		.n_step = pg_n(answer(op, JOB_STEPS)),
 		.request =
@@ -165,15 +169,15 @@ static struct orphan_job *read_job(struct coordinator *f, const struct op *op)
 		.n_attempt = pg_n(answer(op, JOB_ATTEMPTS)),
 		.children = read_children(a, op),
 		.batch_call = read_batch_call(a, answer(op, JOB_BATCH_CALL)),
-		.n_crash = (int)pg_int(op->rows[JOB_STATE], 0, N_CRASHES),
-		.batch_changed_ms = pg_int(op->rows[JOB_STATE], 0, BATCH_CHANGED),
-		.previous_revision = pg_int(op->rows[JOB_STATE], 0, PREVIOUS_REVISION),
+		.n_crash = (int)pg_int(rows, i, extra + N_CRASHES),
+		.batch_changed_ms = pg_int(rows, i, extra + BATCH_CHANGED),
+		.previous_revision = pg_int(rows, i, extra + PREVIOUS_REVISION),
 		.was_parked = parked_rank != ROW_NULL,
 		.was_in_lane = parked_rank >= 0,
-		.is_paused = pg_bool(op->rows[JOB_STATE], 0, IS_PAUSED),
-		.is_canceled = pg_int(op->rows[JOB_STATE], 0, N_CANCELLATIONS) > 0,
-		.is_replaced = pg_int(op->rows[JOB_STATE], 0, N_REPLACEMENTS) > 0,
-		.is_erased = pg_int(op->rows[JOB_STATE], 0, N_ERASURES) > 0,
+		.is_paused = pg_bool(rows, i, extra + IS_PAUSED),
+		.is_canceled = pg_int(rows, i, extra + N_CANCELLATIONS) > 0,
+		.is_replaced = pg_int(rows, i, extra + N_REPLACEMENTS) > 0,
+		.is_erased = pg_int(rows, i, extra + N_ERASURES) > 0,
 	};
 	f->loader.last_was_small = o->job->payload.n <= SMALL_JOB_BYTES;
 	return o;
@@ -207,36 +211,43 @@ static void send_early(struct coordinator *f, struct op *op, int statement)
 
 static void job_finish(struct coordinator *f, struct op *op)
 {
-	f->loader.last_was_new = pg_int(op->rows[JOB_STATE], 0, N_STEPS) == 0;
-	if (op->kind == &load_new_job && !f->loader.last_was_new && pg_n(op->rows[JOB])) {
-		struct op *full = op_new(&load_job, f->worker_id, pg_int(op->rows[JOB], 0, 0));
-
-		op_text(full, STR_OF("run"));
-		coordinator_queue(f, full);
-		return;
-	}
 	f->loader.n_asked--;
 	send_early(f, op, JOB_EARLY_EVENTS);
 	if (pg_n(op->rows[JOB]) && !f->leaving)
-		f->events.job(f->owner, read_job(f, op));
+		f->events.job(f->owner, read_job(f, op, 0));
 	else
 		end_load(f);
 }
 
-/* Both loads take $1: this worker; $2: the job; $3: `kind` of its queue row. If that row is no
- * longer ours, the first statement returns nothing. */
+/* load_job and load_event take $1: this worker; $2: the job; $3: `kind` of its queue row. If that
+ * row is no longer ours, the first statement returns nothing. */
 #define IS_OURS                                                                                    \
 	"exists (select from draftmill.queue t"                                                    \
 	"        where t.job_no = $2 and t.kind = $3 and t.worker_id = $1)"
 
-static const char job_sql[] =
-	"select @,"
-	"       (select p.body from draftmill.profile p where p.profile_sha = j.profile_sha),"
-	"       (select (extract(epoch from p.at) * 1000)::bigint from draftmill.profile p"
-	"        where p.profile_sha = j.profile_sha),"
-	"       case when j.kept is not null or j.round > 0"
-	"            then draftmill.inherited_issues(j.job_no)::text end"
-	" from draftmill.job j where j.job_no = $2 and " IS_OURS;
+#define SELECT_JOBS                                                                                \
+	"select @,"                                                                                \
+	"    (select p.body from draftmill.profile p where p.profile_sha = j.profile_sha),"        \
+	"    (select (extract(epoch from p.at) * 1000)::bigint from draftmill.profile p"           \
+	"     where p.profile_sha = j.profile_sha),"                                               \
+	"    case when j.kept is not null or j.round > 0"                                          \
+	"         then draftmill.inherited_issues(j.job_no)::text end,"                            \
+	"    (select count(*) from draftmill.crash where target = j.job_no::text),"                \
+	"    (select max(parked_rank) from draftmill.queue where job_no = j.job_no),"              \
+	"    (select count(*) from draftmill.replacement where job_no = j.job_no)"                 \
+	"    + num_nonnulls(draftmill.next_revision(j.job_no)),"                                   \
+	"    coalesce((select (extract(epoch from b.changed_at) * 1000)::bigint"                   \
+	"              from draftmill.batch b where b.batch = j.batch), 0),"                       \
+	"    (select count(*) from draftmill.erasure_request where job_no = j.job_no)"             \
+	"    + (select count(*) from draftmill.erasure where job_no = j.job_no),"                  \
+	"    (select count(*) from draftmill.cancellation where job_no = j.job_no),"               \
+	"    case when j.revision = 0 then -1"                                                     \
+	"         else (select draftmill.previous_revision(first_key, revision)"                   \
+	"               from draftmill.job_key where job_no = j.job_no) end,"                      \
+	"    exists (select from draftmill.paused_batches(array[j.batch]))"                        \
+	" from draftmill.job j"
+
+static const char job_sql[] = SELECT_JOBS " where j.job_no = $2 and " IS_OURS;
 static const char steps_sql[] =
 	"select @, coalesce(models, (select body from draftmill.model_set where sha = model_set))"
 	" from draftmill.step where job_no = $2 order by step_no";
@@ -250,22 +261,6 @@ static const char critiques_sql[] =
 	"select @ from draftmill.critique where job_no = $2 order by step_no";
 static const char issues_sql[] =
 	"select @ from draftmill.issue where job_no = $2 order by step_no, n";
-static const char state_sql[] =
-	"select (select count(*) from draftmill.crash where target = $2::text),"
-	"       (select max(parked_rank) from draftmill.queue where job_no = $2),"
-	"       (select count(*) from draftmill.replacement where job_no = $2)"
-	"       + num_nonnulls(draftmill.next_revision($2)),"
-	"       coalesce((select (extract(epoch from b.changed_at) * 1000)::bigint"
-	"                 from draftmill.batch b where b.batch ="
-	"                     (select batch from draftmill.job where job_no = $2)), 0),"
-	"       (select count(*) from draftmill.erasure_request where job_no = $2)"
-	"       + (select count(*) from draftmill.erasure where job_no = $2),"
-	"       (select count(*) from draftmill.cancellation where job_no = $2),"
-	"       (select count(*) from draftmill.step where job_no = $2),"
-	"       (select draftmill.previous_revision(first_key, revision)"
-	"        from draftmill.job_key where job_no = $2),"
-	"       (select exists (select from draftmill.paused_batches(array[batch]))"
-	"        from draftmill.job where job_no = $2)";
 static const char batch_call_sql[] =
 	"select step_no, attempt_no, result, provider_batch, detail, coalesce(http_status, 0),"
 	"       headers, response, whole,"
@@ -277,7 +272,6 @@ static const struct op_kind load_job = {
 	.statement =
 		{
 			[JOB] = {"coordinator_job", job_sql, &job_table},
-			[JOB_STATE] = {"coordinator_job_state", state_sql, NULL},
 			[JOB_STEPS] = {"coordinator_steps", steps_sql, &step_table},
 			[JOB_REQUESTS] = {"coordinator_requests", requests_sql, &request_table},
 			[JOB_ATTEMPTS] = {"coordinator_attempts", attempts_sql, &attempt_table},
@@ -290,12 +284,75 @@ static const struct op_kind load_job = {
 	.finish = job_finish,
 };
 
-static const struct op_kind load_new_job = {
-	.name = "load_new_job",
-	.statement = {[JOB] = {"coordinator_job", job_sql, &job_table},
-		      [JOB_STATE] = {"coordinator_job_state", state_sql, NULL}},
-	.finish = job_finish,
+static void load_row(struct coordinator *f, const struct op_kind *kind, const struct queue_ref *row)
+{
+	struct op *op = op_new(kind, f->worker_id, row->job_no);
+
+	op_text(op, row->kind);
+	coordinator_queue(f, op);
+}
+
+/* ---- a group of jobs from lanes ---- */
+
+static void group_finish(struct coordinator *f, struct op *op)
+{
+	struct loader *l = &f->loader;
+	const struct pg_rows *rows = op->rows[JOB];
+	/* Handing over the last job may begin the next group, which changes these fields. */
+	const int first = l->next - l->n_loading, end = l->next;
+	int n_read = 0;
+
+	for (int i = first; i < end; i++) {
+		const struct queue_ref *row = &l->list.row[i];
+
+		if (f->leaving) {
+			l->n_asked--;
+			end_load(f);
+		} else if (n_read < pg_n(rows) && pg_int(rows, n_read, 0) == row->job_no) {
+			l->n_asked--;
+			f->events.job(f->owner, read_job(f, op, n_read++));
+		} else {
+			load_row(f, &load_job, row);
+		}
+	}
+}
+
+/* $1: this worker; $2: the size of a small job; $3: the jobs. Scalar subqueries keep the planner
+ * from joining whole tables. */
+static const char unstarted_sql[] =
+	SELECT_JOBS " where j.job_no = any($3) and octet_length(j.payload) <= $2"
+		    "   and (select count(*) from draftmill.step where job_no = j.job_no) = 0"
+		    "   and (select worker_id from draftmill.queue"
+		    "        where job_no = j.job_no and kind = 'run') = $1"
+		    " order by array_position($3, j.job_no)";
+
+static const struct op_kind load_unstarted = {
+	.name = "load_unstarted_jobs",
+	.statement = {[JOB] = {"coordinator_unstarted_jobs", unstarted_sql, &job_table}},
+	.finish = group_finish,
 };
+
+static const struct table number_table = TABLE("queue", COLUMN(BIGINT, struct queue_ref, job_no));
+
+static void load_group(struct coordinator *f, const struct queue_ref *first, int n)
+{
+	struct op *op = op_new(&load_unstarted, f->worker_id, SMALL_JOB_BYTES);
+
+	op_rows(op, &number_table, first, n);
+	coordinator_queue(f, op);
+}
+
+/* Returns how many of the next rows form a group, or 0 if the next one must be loaded alone. */
+static int group_size(const struct loader *l)
+{
+	int n = 0;
+
+	if (!l->last_was_small)
+		return 0;
+	while (n < LANE_LOADS_MAX && l->next + n < l->list.n && l->list.row[l->next + n].is_in_lane)
+		n++;
+	return n;
+}
 
 /* ---- an event ---- */
 
@@ -342,27 +399,27 @@ void load_next(struct coordinator *f)
 {
 	struct loader *l = &f->loader;
 
-	while (l->next < l->list.n && !f->leaving) {
-		const struct queue_ref *row = &l->list.row[l->next];
-		const bool is_job = str_is(row->kind, "run");
-
-		if (l->n_loading >= (row->is_in_lane && l->last_was_small ? LANE_LOADS_MAX : 1))
-			return;
-		l->waits_for_memory = f->events.is_full && f->events.is_full(f->owner);
-		if (l->waits_for_memory)
-			return;
-		const struct op_kind *of_job =
-			row->is_in_lane && l->last_was_new ? &load_new_job : &load_job;
-		struct op *op = op_new(is_job ? of_job : &load_event, f->worker_id, row->job_no);
-		op_text(op, row->kind);
-		l->next++;
-		l->n_loading++;
-		l->n_asked += is_job;
-		coordinator_queue(f, op);
-	}
 	if (l->n_loading > 0)
 		return;
-	l->is_busy = l->waits_for_memory = false;
-	l->next = 0;
-	queue_list_release(&l->list);
+	if (l->next == l->list.n || f->leaving) {
+		l->is_busy = l->waits_for_memory = false;
+		l->next = 0;
+		queue_list_release(&l->list);
+		return;
+	}
+	l->waits_for_memory = f->events.is_full && f->events.is_full(f->owner);
+	if (l->waits_for_memory)
+		return;
+
+	const struct queue_ref *row = &l->list.row[l->next];
+	const bool is_job = str_is(row->kind, "run");
+	const int n_grouped = group_size(l);
+
+	l->n_loading = n_grouped ? n_grouped : 1;
+	l->n_asked = is_job ? l->n_loading : 0;
+	l->next += l->n_loading;
+	if (n_grouped)
+		load_group(f, row, n_grouped);
+	else
+		load_row(f, is_job ? &load_job : &load_event, row);
 }

@@ -32,7 +32,6 @@ struct loader {
 	int n_loading;		/* requested, and not yet freed by the receiver */
 	int n_asked;		/* of those, the jobs not yet delivered */
 	bool last_was_small;	/* the job that was loaded last */
-	bool last_was_new;	/* it had no step */
 };
 
 /* lost_rows.c */

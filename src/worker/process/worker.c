@@ -42,6 +42,18 @@ enum { TICK_MS = 500, TICKS_PER_SECOND = 1000 / TICK_MS, PROGRESS_TICKS = 10 * T
 
 /* ---- what the event loop calls ---- */
 
+/* Adopting dozens of jobs costs the database little more than adopting one, so a full worker waits
+ * until one part in this many is free, which is 25 jobs by default. Each tick fills any room. */
+enum { ADOPTION_PARTS = 80 };
+
+static void adopt(struct worker *w, int64_t min_room)
+{
+	const int room = capacity_for_orphans(&w->memory_users);
+
+	if (consume_is_allowed(w))
+		coordinator_adopt(w->coordinator, room >= min_room ? room : 0);
+}
+
 static void turn(void *owner)
 {
 	struct worker *w = owner;
@@ -49,8 +61,7 @@ static void turn(void *owner)
 	if (w->state == STARTING || w->state == LEAVING)
 		return;
 	lease_guard_update(coordinator_lease_until_mono_ms(w->coordinator));
-	if (consume_is_allowed(w))
-		coordinator_adopt(w->coordinator, capacity_for_orphans(&w->memory_users));
+	adopt(w, w->settings->max_in_flight / ADOPTION_PARTS);
 	consume_records(w);
 	shutdown_leave_if_idle(w);
 }
@@ -68,6 +79,7 @@ static void tick(void *owner)
 	if (w->state == STARTING || w->state == LEAVING)
 		return;
 	runs_sweep(w->runs);
+	adopt(w, 1);
 	if (!w->n_uncounted_crashes)
 		reviews_tick(w->reviews);
 	collector_tick(w->collector);

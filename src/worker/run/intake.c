@@ -25,6 +25,7 @@
  *    ends at once.
  *  - The job's batch is paused. The job is stored without a step, and parked. If only the database
  *    knows of the pause yet, the message is read again first.
+ *  - The worker is full. The job is parked, and usually has no step either; see starts_later().
  *  - The same job is already stored, or its id was erased. The message is dropped.
  *  - The message is invalid, uses a retired profile version, reuses an identity with different
  *    content, asks for more than `submit` allows, is rejected by PostgreSQL, or has crashed
@@ -250,6 +251,18 @@ static void fill_job_row(struct run *r)
 	job_row_seal(&r->row);
 }
 
+/* A job that must wait for its turn starts only then, so that it has nothing to replay. */
+static bool starts_later(const struct run *r, enum stop_reason stop)
+{
+	const bool may_end_without_call = stop != STOP_NONE || given_has_draft(r->job);
+
+	if (!r->job->batch.p) /* `verify` would report its first step as deleted */
+		return false;
+	if (lane_state(&r->request) == BATCH_PAUSED)
+		return true;
+	return !r->request.is_admitted && !may_end_without_call;
+}
+
 /* The first step is computed before the job is stored, so that the job, the step and the first
  * intent share one commit. A crash here counts against the message, because the job's number would
  * never be used again. */
@@ -278,7 +291,7 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 	/* A job with an initial draft could pass without a call, and so without meeting a gate. */
 	const enum stop_reason stop = admit_stop_reason(&r->request);
 	const bool is_stopped = stop == STOP_canceled || stop == STOP_superseded;
-	r->has_first_step = is_stopped || lane_state(&r->request) != BATCH_PAUSED;
+	r->has_first_step = is_stopped || !starts_later(r, stop);
 	if (!r->has_first_step)
 		return RUN_STORING_JOB;
 	if (is_stopped || (stop == STOP_expired && given_has_draft(r->job)))

@@ -357,7 +357,7 @@ static enum run_state continue_call(struct run *r)
 }
 
 /* A round (worker/review/round.h), a rerun, an evaluation job and a job that arrived during a pause
- * have no step when they are adopted. */
+ * or at a full worker have no step when they are adopted. */
 static enum run_state start(struct run *r)
 {
 	const enum stop_reason stop = admit_stop_reason(&r->request);

@@ -13,7 +13,7 @@
  * The other paths:
  *
  *  - A gate is closed. ADMITTING -> STORING_INTENT -> CALLING, or PARKING if the wait is long.
- *  - The batch is paused. STORING_JOB -> PARKING, without a step.
+ *  - The batch is paused, or the worker is full. STORING_JOB -> PARKING, without a step.
  *  - An attempt fails. STORING_FAILURE -> BACKING_OFF -> ADMITTING, until the loop gets the failure
  *    as its input. DIAGNOSING comes first if a probe, a short test request, must find the cause.
  *  - The job is canceled or expires. It goes to STEPPING with the input `stopped`.
