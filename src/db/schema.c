@@ -47,7 +47,8 @@ enum { ROUTINES_VERSION = 6 };
 	X(migrations, 0035_changed_rows) \
 	X(migrations, 0036_campaign_batches) \
 	X(migrations, 0037_defects_alert) \
-	X(migrations, 0038_retried_rows)
+	X(migrations, 0038_retried_rows) \
+	X(migrations, 0039_no_jit)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
