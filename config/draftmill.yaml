@@ -206,8 +206,8 @@ judge:
 #     Rate limit on input and output tokens, shared by all workers. Each call reserves its prompt
 #     plus the recent output of similar calls, or its worst case until that is known, and is then
 #     charged its actual usage. With steady output lengths, usage over any five minutes is at most a
-#     tenth above the limit. 0 disables the limit. Type: integer (0 to 1000000000 tokens). Default:
-#     `0`.
+#     tenth above the limit, provided that one call fits into five minutes of a worker's share. 0
+#     disables the limit. Type: integer (0 to 1000000000 tokens). Default: `0`.
 # models.NAME.concurrency
 #     Maximum number of calls in flight per worker. 0 disables the limit. Type: integer (0 to 100000
 #     calls). Default: `128`.

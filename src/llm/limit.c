@@ -28,6 +28,7 @@ enum {
 	MICRO = 1000000,
 	REQUEST_BUCKET_S = 1,
 	TOKEN_BUCKET_S = 10,	/* leaves room for refunds */
+	RELAPSE_MS = 5000,	/* see is_relapse() */
 	BACK_OFF_CALLS = 8,	/* see back_off() */
 	HEADROOM_PERCENT = 150, /* demand exceeds usage, so that a share can grow */
 	/* A later reset is not that of a per-minute limit. Probes find out whether it is true. */
@@ -58,6 +59,7 @@ struct hold {
 	int64_t until_mono_us; /* no call starts earlier */
 	int64_t calls_per_s;   /* the pace after that time; 0 if there has been no hold */
 	bool is_unconfirmed;   /* since the last hold, all answers have said that nothing remains */
+	int64_t relapse_until_mono_ms;
 };
 
 /* A token bucket, for requests or for tokens. */
@@ -204,6 +206,13 @@ static void settle(struct limit *limit, const struct token_claim *claim, int64_t
 
 /* ---- the provider's own limits ---- */
 
+/* Whether this is another 429 during a hold or just after it. A single one may be a stray. */
+static bool is_relapse(const struct hold *hold, const struct response *response)
+{
+	return response->class == RESPONSE_rate_limited && response->reset_ms > 0 &&
+	       response->reset_ms <= HOLD_MAX_MS && clock_mono_ms() < hold->relapse_until_mono_ms;
+}
+
 /* A provider that counts each call's output limit is exhausted below the configured rate, and its
  * Retry-After makes room for only one call. A debt makes room for several before the next 429. */
 static void back_off(struct limit *limit, const struct token_claim *claim)
@@ -231,6 +240,7 @@ static void hold_update(struct hold *hold, const struct response *response)
 	if (response->reset_ms > HOLD_MAX_MS || (hold->is_unconfirmed && !is_limited))
 		return;
 	hold->until_mono_us = MAX(hold->until_mono_us, (clock_mono_ms() + hold_ms) * 1000);
+	hold->relapse_until_mono_ms = hold->until_mono_us / 1000 + RELAPSE_MS;
 	hold->calls_per_s = RESUME_FIRST_PER_S;
 	hold->is_unconfirmed = !is_limited;
 }
@@ -416,7 +426,7 @@ void limit_release(struct limit *limit, const struct token_claim *claim,
 	/* A refusal says nothing about the length of an output. */
 	if (has_usage && response->text.p && limit->tokens.per_minute)
 		forecasts_learn(&limit->forecasts, claim, usage);
-	if (response->class == RESPONSE_rate_limited && response->reset_ms > 0)
+	if (is_relapse(&limit->hold, response))
 		back_off(limit, claim);
 	if (limit->ramp && response_is_answer(response->class) && ++limit->ramp > RAMP_LAST)
 		limit->ramp = 0;

@@ -6,7 +6,7 @@
  * let the connections act. A step that fails may have committed, so its messages are aborted
  * without their dot, and its results are stored again. See sql/routines/email/sending.sql.
  * A step also fails if the database stays silent. It may then still run after later steps, which is
- * safe because each result and intent names its attempt.
+ * safe because each result and intent names its attempt, and renew_sender() notices the delay.
  *
  * A step costs the database more than an email does, so a result or an intent waits up to 20 ms,
  * and several share one commit. Results are committed before intents. Once an intent is committed,

@@ -328,11 +328,12 @@ static void unknown_usage_keeps_the_worst_case(void **state)
 	assert_int_equal(claim.tokens, 12000);
 }
 
-static void a_429_below_the_token_rate_leaves_a_debt(void **state)
+static void only_a_repeated_429_leaves_a_debt(void **state)
 {
 	const struct response limited = {.class = RESPONSE_rate_limited, .reset_ms = 1000};
 	struct token_claim claim = take_worst_case(*state);
 
+	assert_in_range(wait_after(*state, &claim, limited), 995, 1005);
 	assert_in_range(wait_after(*state, &claim, limited), 10995, 11005);
 }
 
@@ -426,7 +427,7 @@ int main(void)
 		TEST(a_slow_start_grows_with_each_answer),
 		TEST(a_reservation_is_corrected_in_both_directions),
 		TEST(unknown_usage_keeps_the_worst_case),
-		TEST(a_429_below_the_token_rate_leaves_a_debt),
+		TEST(only_a_repeated_429_leaves_a_debt),
 		TEST(calls_wait_for_a_reset_and_resume_gradually),
 		TEST(a_false_report_cannot_stall_the_model),
 		TEST(equal_requesters_are_served_in_order_of_arrival),

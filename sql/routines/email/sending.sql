@@ -59,6 +59,11 @@ declare
 	own constant sender := (select s from sender s where ctid = place);
 	e epoch := (select epoch from epoch order by epoch_no desc limit 1);
 begin
+	-- The sender gave up on this step, and has taken others since. A sweep would not know which
+	-- emails it now has in hand.
+	if n_acknowledged + 1 < own.n_commits then
+		return false;
+	end if;
 	e := advance_epoch(e, case
 		when epoch_break(e) = 'dump' then 'the database was restored from a dump'
 		when is_loss_recorded(e, own.epoch_no) then null

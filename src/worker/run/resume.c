@@ -217,7 +217,7 @@ static void restore_active_time(struct run *r)
 			charged_ms = zero_if_null(t->latency_ms);
 	}
 	r->active_ms = o->step[o->n_step - 1].active_ms + charged_ms;
-	if (last && !o->was_parked && !o->batch_call &&
+	if (last && (!o->was_parked || o->was_in_lane) && !o->batch_call &&
 	    retry_may_be_request_error(response_class_read(last->reason)))
 		r->has_exempt_failure |=
 			call_is_slow_failure(r, r->active_ms, zero_if_null(last->latency_ms));

@@ -598,6 +598,16 @@ def long_reader(stack):
         yield
 
 
+def test_a_step_that_arrives_late_leaves_newer_attempts_alone(stack, mails, steps):
+    queue(mails, "overtaken")
+    attempts = steps.claim(1)
+    assert steps.step(n_commits=1, intents=attempts)["granted"]
+    steps.step(n_commits=0, bookmark=None, in_hand=[])
+    query = "SELECT state FROM draftmill.email WHERE job_no = %s"
+    assert stack.sql(query, [attempts[0]["job_no"]]) == [("sending",)]
+    steps.step(n_commits=2, results=[attempts[0] | {"state": "sent"}], lease_ms=0)
+
+
 def test_a_long_reader_does_not_make_steps_read_more(stack, mails, steps, long_reader):
     queue(mails, *numbered(20))
     steps.send(5)
