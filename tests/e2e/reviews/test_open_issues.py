@@ -133,7 +133,8 @@ def open_issues(stack, ui, capsys):
 
         ((text, listed, of_critic, in_trail),) = stack.sql(
             """SELECT text, coalesce(open_issues, '[]'), coalesce(issues, '[]'),
-            coalesce(open_objections, '[]') FROM draftmill.v_trail WHERE job_no = %s AND is_final""",
+            coalesce(open_objections, '[]')
+            FROM draftmill.v_trail WHERE job_no = %s AND is_final""",
             [number],
             role="draftmill_reader",
         )
