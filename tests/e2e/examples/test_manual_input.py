@@ -6,7 +6,8 @@ import shutil
 
 import pytest
 import xlsxwriter
-from manuals import ROOT, runs
+import yaml
+from manuals import ROOT, blocks, runs
 
 MANUAL = "config/manual/input.md"
 SCAN = "q 90 0 0 90 0 0 cm BI /W 1 /H 1 /CS /G /BPC 8 /F /AHx ID 80> EI Q"  # only an image
@@ -147,8 +148,9 @@ def test_columns_and_text_files_are_in_reading_order(page, shell, contracts):
 
 @runs(MANUAL, "jq -cn --rawfile text CHANGELOG.md")
 def test_each_release_becomes_a_row(page, shell, project):
-    shell.write("CHANGELOG.md", "## 1.1\n### Fixed\n- A crash\n## 1.0\n- First")
-    assert "2 documents" in page.run(shell, replace={"--kind": f"{ANSWERS} --kind"})
+    releases = "## 1.1\n### Fixed\n- A crash\n### [1.0.1]\n- A typo\n# v1.0\n- First"
+    shell.write("CHANGELOG.md", f"# Changelog\n{releases}")
+    assert "3 documents" in page.run(shell, replace={"--kind": f"{ANSWERS} --kind"})
     assert rows(shell, "releases.jsonl")[0] == {"id": "1.1", "notes": "1.1\n### Fixed\n- A crash"}
 
 
@@ -208,6 +210,13 @@ def try_file(shell, name, text, status, **keys):
     shell.write("config/profiles/own.yaml", json.dumps({**profile, **keys}))
     shell.write(name, text)
     return shell(f"draftmill try --profile own --dry-run {name}", status)
+
+
+def test_the_reference_shows_a_list_for_a_postgresql_array(shell):
+    example = yaml.safe_load(blocks("config/manual/profile-reference.md", "Variables")[0].text)
+    variables = {"features": example["variables"]["features"]}
+    text = 'id,features\n1,"[""balcony"",""lift""]"\n2,[]\n'
+    assert "balcony" in try_file(shell, "flats.csv", text, 0, variables=variables)
 
 
 def recipes_in(printed):

@@ -45,7 +45,7 @@ def test_the_table_has_only_current_outputs(page, stack, shell):
     page.run(shell, "producer.py", here)
     send(stack, job("of-another-source"))
     drain(stack)
-    shell(f"sed 's/, 10,/, 20,/' producer.py | {sys.executable} - kcat.conf")
+    shell(f"sed 's/, 1,/, 2,/' producer.py | {sys.executable} - kcat.conf")
     drain(stack)
 
     query = "SELECT job_no FROM draftmill.v_output WHERE id = %s AND revision = %s"
