@@ -121,8 +121,8 @@ const struct field_row model_rows[] = {
 	 "Rate limit on input and output tokens, shared by all workers. Each call reserves its "
 	 "prompt plus the recent output of similar calls, or its worst case until that is known, "
 	 "and is then charged its actual usage. With steady output lengths, usage over any five "
-	 "minutes is at most a tenth above the limit, provided that one call fits into five minutes "
-"of a worker's share. 0 disables the limit.",
+	 "minutes is at most a tenth above the limit, provided that one call fits into five "
+	 "minutes of a worker's share. 0 disables the limit.",
 	 MODEL(tokens_per_minute), .fallback = "0", RANGE(0, MODEL_TOKENS_MAX), .unit = "tokens",
 	 .form = FIELD_GIVEN},
 	{"concurrency", &as_integer,

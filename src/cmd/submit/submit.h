@@ -15,7 +15,7 @@
  *
  * Nothing changes before all input is read. A step that fails ends the command, except while it
  * sends: then each job that is affected is counted as not submitted. sql/routines/batches/rows.sql
- * decides what a row does, and config/manual/recurring.md explains it.
+ * decides what a row does, and config/manual/ids.md explains it.
  */
 #ifndef CMD_SUBMIT_SUBMIT_H
 #define CMD_SUBMIT_SUBMIT_H
