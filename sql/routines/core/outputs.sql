@@ -185,11 +185,6 @@ $$;
 -- One row for each finished job, except evaluation jobs and earlier rounds. The output's text is
 -- shown only if it is released and not withdrawn. If draftmill sends the email itself,
 -- `delivery_key` is null, so that the user's own systems do not send it too.
---
--- PostgreSQL 15 does not know that a partitioned table's key is unique, so each join multiplies its
--- estimate, until a user's small query is compiled (JIT) for seconds. `distinct on` tells it that a
--- job has one verdict, so it skips those lookups unless their columns are used. They mention
--- r.job_no so that they run after a condition on ready_at, and not for every job.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	coalesce(p.verdict, k.verdict) as verdict, coalesce(p.reviewer, k.reviewer) as reviewer,
@@ -205,17 +200,13 @@ from job j
 cross join lateral (select case when j.profile_sha in (select v.profile_sha from profile v
 	where v.send is not null) then 'draftmill' end) s (sender)
 join outcome o using (job_no)
+left join review_end e using (job_no)
+left join decision p using (job_no, n)
+left join lateral (select verdict, reviewer, login, override from v_approval a
+	where j.kept is not null and a.job_no = j.job_no offset 0) k on true
 left join (select * from release r
 	where not exists (select from withdrawal w where w.job_no = r.job_no)) r using (job_no)
 left join output t on t.job_no = r.job_no
-left join lateral (
-	select distinct on (job_no) job_no, verdict, reviewer, login, override
-	from review_end join decision using (job_no, n)
-	where job_no = coalesce(r.job_no, j.job_no)) p on p.job_no = j.job_no
-left join lateral (
-	select distinct on (job_no) job_no, verdict, reviewer, login, override
-	from v_approval
-	where j.kept is not null and job_no = coalesce(r.job_no, j.job_no)) k on k.job_no = j.job_no
 where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null;
 
 -- ---- current outputs ----

@@ -29,8 +29,9 @@ def test_the_master_user_can_install_upgrade_and_operate(page):
         for role in ("ana", "grafana", "draftmill_operator"):
             assert stack.sql("SHOW idle_in_transaction_session_timeout", role=role) == [("1min",)]
         jit = "SELECT reset_val FROM pg_settings WHERE name = 'jit'"
+        assert stack.sql(jit, role="grafana") == [("off",)]
+        stack.sql("ALTER DATABASE draftmill RESET jit")  # as in one that is shared
         assert stack.sql(jit, role="draftmill_reader") == [("off",)]
-        assert stack.sql(jit, role="grafana") == [("on",)]
 
         stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_worker")
         reviews.set_undo_seconds(stack, 0)

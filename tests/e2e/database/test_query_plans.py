@@ -346,17 +346,3 @@ def test_an_unchanged_row_costs_little_more_for_its_old_revisions(stack, copied_
         " generate_series(101, 200) n WHERE key = draftmill.delivery_key('', 'first', 0)"
     )
     assert n_buffers() - before < 100
-
-
-def test_the_current_outputs_of_a_small_campaign_are_read_without_compiling():
-    with Stack() as stack:
-        stack.create_database()
-        plant(stack, 700, escalates=0)
-        # Like autovacuum, analyze the partitions that have rows, but not their parents.
-        for table in "job", "outcome", "output", "release":
-            ((partition,),) = stack.sql(f"SELECT tableoid::regclass FROM draftmill.{table} LIMIT 1")
-            stack.sql(f"ANALYZE {partition}")
-        query = "SELECT id, text FROM draftmill.v_current_output WHERE source = ''"
-        ((plans,),) = stack.sql(f"EXPLAIN (FORMAT JSON) {query}", role="draftmill_reader")
-        ((jit_above_cost,),) = stack.sql("SHOW jit_above_cost")
-        assert plans[0]["Plan"]["Total Cost"] < float(jit_above_cost)
