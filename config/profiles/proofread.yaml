@@ -22,7 +22,7 @@ data_subject: email
 
 limits:
   max_total_tokens: 50000
-  max_cost_usd: 0.40
+  max_cost_usd: 0.30
   max_active_ms: 240000
 
 pass_score: 80

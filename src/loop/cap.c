@@ -78,7 +78,7 @@ static int64_t allowance_for(const struct history *history, const struct call *c
 	const int64_t seen = history->reasoning_tokens[call->role];
 	const int64_t learned = SEEN_MARGIN * seen + extras;
 
-	return MAX(configured, room >= seen + seen / 2 ? MIN(learned, room) : learned);
+	return MAX(configured, room >= seen ? MIN(learned, room) : learned);
 }
 
 void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money, int64_t by_half,
