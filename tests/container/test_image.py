@@ -7,6 +7,7 @@ import pathlib
 import pwd
 import re
 import shlex
+import shutil
 import signal
 import socket
 import subprocess
@@ -18,7 +19,7 @@ import pytest
 from engine import BASE, BUILD_S, HOST_NETWORK, MODEL, MODEL_PORT, START_S, podman
 from jobs import QUICK_MODEL, try_totals
 from manuals import runs
-from quick_start import take_a_job_all_the_way
+from quick_start import run_your_own_job, take_a_job_all_the_way
 from stack import ROOT, Process, Stack, wait_until
 from ui import Person
 
@@ -151,14 +152,23 @@ def test_the_first_use_builds_the_image_and_runs_the_demo(project):
         assert len(list(csv.DictReader(file))) == int(re.search(r"Results +(\d+)", output)[1]) > 50
 
 
-@runs("README.md", "# 2.")
+@runs("README.md", "# 2.", "Your own job")
 def test_the_quick_start_works_in_the_container(page, project):
     del project.env["OPENAI_API_KEY"], project.env["OPENAI_BASE_URL"]
-    (project.path / "scripts").symlink_to(f"{ROOT}/scripts")
+    for folder in "config", "scripts/container":  # which make it a clone
+        shutil.copytree(f"{ROOT}/{folder}", project.path / folder)
     manual = pathlib.Path(ROOT, "config/manual/containers.md").read_text()
     start, shell = re.findall(r"`(scripts/container/draftmill .*?)`", manual)
+
+    def run(command):
+        return project(f"{shell} <<'TYPED'\n{command}\nTYPED")
+
+    def start_consumer(command):
+        return project.start(f"{shell} -c {shlex.quote(command)}", until="")
+
     local = project.start(start)
-    take_a_job_all_the_way(page, lambda command: project(f"{shell} <<'END'\n{command}\nEND"))
+    take_a_job_all_the_way(page, run)
+    run_your_own_job(page, run, start_consumer)
     assert interrupt(local) == 0
 
 

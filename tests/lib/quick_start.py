@@ -1,6 +1,9 @@
-"""quick_start - the README's commands 2 to 5, which run natively and in the container."""
+"""quick_start - the README's commands after `make local`, natively and in the container."""
 import json
+import os
 import re
+import shlex
+import signal
 
 from manuals import ROOT, blocks
 from stack import wait_until
@@ -32,3 +35,16 @@ def take_a_job_all_the_way(page, shell):
     assert (outcome["outcome"], result["verdict"]) == ("escalated", "approve")
     assert result["text"] == escalation["preview"]
     return result
+
+
+def run_your_own_job(page, shell, start):
+    """`start` turns a command into a Process. The job follows its handwritten profile at once."""
+    page.run(shell, "draftmill.jobs")
+    # On a terminal, the consumer's output is not buffered either.
+    consumer = start(shlex.join(["stdbuf", "-oL", "bash", "-c", page.run(str)]))
+    try:
+        wait_until(lambda: consumer.log().endswith("\n"))
+        assert consumer.log() == blocks("README.md", "Your own job")[-1].text
+    finally:
+        os.killpg(consumer.pid, signal.SIGKILL)
+        consumer.wait()

@@ -4,14 +4,13 @@ import pathlib
 import re
 import shlex
 import shutil
-import signal
 import subprocess
 import urllib.request
 
 import psycopg2
 import pytest
 from manuals import blocks, runs
-from quick_start import take_a_job_all_the_way
+from quick_start import run_your_own_job, take_a_job_all_the_way
 from relay import Relay
 from stack import BUILD, PATIENCE_S, ROOT, Process, Stack, wait_until
 
@@ -63,16 +62,9 @@ class Clone:
         assert local.alive, local.log()
         return local
 
-    def first_line(self, command):
-        """Runs a consumer until it has printed a line, which is not buffered on a terminal."""
-        words, log = ["stdbuf", "-oL", "bash", "-c", command], f"{self.stack.folder}/consumer.log"
-        consumer = Process(words, log, self.env, cwd=self.path)
-        try:
-            wait_until(lambda: consumer.log().endswith("\n"))
-            return consumer.log()
-        finally:
-            os.killpg(consumer.pid, signal.SIGKILL)
-            consumer.wait()
+    def start_consumer(self, command):
+        log = f"{self.stack.folder}/consumer.log"
+        return Process(shlex.split(command), log, self.env, cwd=self.path)
 
 
 @pytest.fixture
@@ -91,10 +83,7 @@ def test_five_commands_take_a_job_all_the_way(page, clone):
     assert "SIMULATED" in local.log()
     take_a_job_all_the_way(page, clone.run)
     assert clone.run(f"{PSQL} 'table draftmill.undo_window'") == "0\n"
-
-    # The job follows its handwritten profile at once.
-    page.run(clone.run, "draftmill.jobs")
-    assert page.run(clone.first_line) == blocks("README.md", "Your own job")[-1].text
+    run_your_own_job(page, clone.run, clone.start_consumer)
 
     # The simulator fills any fields.
     for fields in "headline, body", "subject, teaser", "title, summary, details":
