@@ -14,7 +14,7 @@ create index campaign_batch_order on campaign_batch (campaign, first_day, first_
 create index campaign_batch_source on campaign_batch (source);
 
 -- Add the existing batches from the first job of each. Campaigns may share a batch, so also read
--- the jobs that are in review.
+-- the jobs that are in review, and the unfinished ones, which may still get there.
 with recursive first_jobs as (
 	(select batch, job_no from job where batch is not null order by batch, job_no limit 1)
 	union all
@@ -26,7 +26,11 @@ insert into campaign_batch
 select distinct left(source, -length(suffix)), source, batch, profile,
 	first_value(coalesce(today::date, at::date)) over of_source,
 	first_value(at) over of_source
-from (select job_no from first_jobs union select job_no from open_review) sampled
+from (
+	select job_no from first_jobs
+	union select job_no from open_review
+	union select job_no from queue where kind = 'run'
+) sampled
 cross join lateral (
 	select source, batch, profile, today, at,
 		'/' || regexp_replace(batch, '(?<=.)-corrections(-[0-9]+)?$', '') as suffix

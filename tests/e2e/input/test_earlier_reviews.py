@@ -149,18 +149,37 @@ def test_a_skipped_row_does_not_hide_that_the_later_batch_wrote_its_id(stack):
     assert open_reviews(m) == {("dec", id): {"jan": "written"} for id in ids}
 
 
-def test_an_upgrade_orders_the_existing_batches(stack):
-    m = monthly(stack, "upgrade")
-    for batch, id in ("dec", "x"), ("jan", "y"), ("dec-corrections", "z"):
-        m.submit(batch, in_review(id))
-        drain(stack)
+def migrate_again(stack):
     migration = pathlib.Path(__file__).parents[3] / "sql/migrations/0036_campaign_batches.sql"
     stack.sql(
         "SET LOCAL ROLE draftmill_owner; SET LOCAL search_path = draftmill; "
         f"DROP TABLE campaign_batch; {migration.read_text()}"
     )
+
+
+def test_an_upgrade_orders_the_existing_batches(stack):
+    m = monthly(stack, "upgrade")
+    for batch, id in ("dec", "x"), ("jan", "y"), ("dec-corrections", "z"):
+        m.submit(batch, in_review(id))
+        drain(stack)
+    migrate_again(stack)
     m.submit("jan", paid("x"))
     assert open_reviews(m) == {("jan", "y"): {}, ("dec", "z"): {"jan": "absent"}}
+
+
+def test_an_upgrade_finds_a_parked_campaign_in_another_ones_batch(stack):
+    first, second = monthly(stack, "sharing"), monthly(stack, "joining")
+    second.batch = first.batch
+    first.submit("dec", in_review("x"))
+    drain(stack)
+    first.run("batch", "pause", first.batch("dec"))
+    second.submit("dec", in_review("y"))
+    with working(stack):
+        wait_until(lambda: stack.sql("SELECT FROM draftmill.job WHERE profile = 'joining'"))
+        migrate_again(stack)
+        first.run("batch", "resume", first.batch("dec"))
+    assert second.submit("jan", paid("y"))["canceled_earlier"] == 1
+    drain(stack)
 
 
 class Model:
