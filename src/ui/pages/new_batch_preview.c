@@ -82,7 +82,8 @@ struct outlook {
 	const struct json *batch;    /* the one that it corrects, or NULL */
 	const char *refusal;	     /* why its batch cannot take it, or NULL */
 	const struct json *accident; /* which only --again gets past, or NULL */
-	int64_t n_second, n_retried; /* rows that --again writes, with an output and without */
+	int64_t n_second, n_retried; /* rows that --again gives a second output, and its others */
+	bool has_up_to_date;	     /* under `once_per: change`, where no output is a second one */
 	int64_t n_absent;	     /* pending outputs that have no row in the file */
 	bool asks_absent;	     /* whether to keep or cancel those */
 	bool can_start;
@@ -98,6 +99,7 @@ static struct outlook outlook_of(struct ui_request *req, const struct upload *up
 			    .batch = upload->is_correction ? batch : NULL,
 			    .refusal = new_batch_refusal(req, upload->batch, batch),
 			    .accident = json_get(plain, "accident"),
+			    .has_up_to_date = member_int(plain, "up_to_date") > 0,
 			    .n_second = member_int(plain, "second"),
 			    .n_retried = member_int(plain, "needs_again") -
 					 member_int(plain, "needs_again_released")};
@@ -281,7 +283,8 @@ static void put_options(struct ui_request *req, const struct upload *upload,
 	json_put_bool(&req->data, "is_again", upload->again);
 	request_put(req, "again_ids", upload->again_ids);
 	json_put_int(&req->data, "n_second", o->n_second);
-	json_put_int(&req->data, "n_retried", o->n_retried);
+	json_put_int(&req->data, "n_retried", o->has_up_to_date ? 0 : o->n_retried);
+	json_put_int(&req->data, "n_rewritten", o->has_up_to_date ? o->n_retried : 0);
 	json_put_bool(&req->data, "has_choice", offers_again || o->asks_absent);
 	json_put_bool(&req->data, "is_kept", !upload->is_complete && has_chosen(req, "keep"));
 	json_put_bool(&req->data, "is_complete", upload->is_complete);

@@ -152,10 +152,11 @@ def test_the_reviewer_sees_the_edit_that_a_new_output_would_replace(stack):
 
         preview = olga.follow(olga.upload("sku,material\nE,silk\nF,wool\n", profile=m.name))
         assert row_counts(preview) == dict(updated=1, released=1)
+        assert "1 skipped row" in preview.text_of(".options")
         assert m.night(dict(E="silk", F="wool"), "--again") == dict(updated=1, again=1)
         assert m.night(dict(E="jute")) == dict(replacing=1)
         assert m.in_review() == {"E"} and m.current()["E"] == "wool"
-        page = ui.person("rita").get(f"/review?job={reviews.review_of(stack, 'E').job_no}")
+        page = ui.person("rita").get(f"/review/{reviews.review_of(stack, 'E').job_no}")
         assert page.text_of("#sent-by").startswith("Revision 1 was edited by olga")
         assert "Handwoven" in page.text
     decide(stack, "E", "reject")
