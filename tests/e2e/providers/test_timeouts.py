@@ -158,4 +158,5 @@ def test_one_slow_failure_is_exempt_from_the_time_limit_despite_a_takeover(stack
     ((answered_ms,),) = stack.sql("SELECT sum(latency_ms) FROM draftmill.step")
     ((active_ms, model_ms),) = stack.sql("SELECT active_ms, model_ms FROM draftmill.v_job")
     assert len(charged_ms) == 2 and model_ms == exempt_ms + sum(charged_ms) + answered_ms
-    assert model_ms - exempt_ms - 50 <= active_ms < model_ms - 50
+    # On a busy machine, a failure that was meant to be instant can be the first slow one.
+    assert model_ms - max(exempt_ms, *charged_ms) - 50 <= active_ms < model_ms - 50

@@ -31,6 +31,7 @@ NAMES = {
     },
 }
 FORMULA_TOKENS_MAX = 200
+N_BINS = 8  # as in measure_top_issue()
 GREETING = "Dear Baker,\n\nWelcome to the Team plan. "
 
 
@@ -365,8 +366,12 @@ def test_an_erased_job_gives_no_example(stack, copied_database):
 
     stack.sql("call draftmill.drain_rollup_queue()")
     first = tone()
+    # A bin remembers only its latest job. Which jobs share one depends on their order of arrival.
+    numbers = [j["job_no"] for j in jobs_of(stack, "plain") if ("critic", "tone") in issues_of(j)]
+    spares = {number for number in numbers if number % N_BINS != first["job_no"] % N_BINS}
     stack.sql("select draftmill.erase_jobs(%s)", [first["job_no"]])
-    assert tone()["job_no"] not in (None, first["job_no"]) and tone()["n_jobs"] == first["n_jobs"]
+    assert tone()["job_no"] in (spares or {None})
+    assert tone()["n_jobs"] == first["n_jobs"] == len(numbers)
     stack.sql(
         "select draftmill.erase_jobs(variadic array_agg(job_no)) from draftmill.job where batch ="
         " 'plain'"

@@ -561,7 +561,10 @@ def test_an_erasure_closes_the_review_and_no_decision_brings_the_text_back(own_s
 
 
 def test_an_open_review_is_rechecked_after_a_minute_and_then_rarely(stack):
-    query = "SELECT draftmill.next_check_at(now() - %s * interval '1 minute') - now()"
+    query = (
+        "SET LOCAL timezone = 'UTC'; "  # where every day has 24 hours
+        "SELECT draftmill.next_check_at(now() - %s * interval '1 minute') - now()"
+    )
     day = 24 * 60
     for age, wait in {0: 1, 0.5: 1, 1: 15, 16: 240, 256: day, 3 * day: 3 * day}.items():
         assert stack.sql(query, [age]) == [(datetime.timedelta(minutes=wait),)]
