@@ -12,7 +12,7 @@ from batch_sim import BatchSim
 from fixes import Month, letter
 from invoices import decide
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, ends, job, number_of, send
-from stack import Stack, own_config, wait_until
+from stack import ROOT, Stack, own_config, wait_until
 
 PASSED, STUCK = ("passed", "no_issues"), ("escalated", "no_progress")
 DOUBTED = "You will hear from us as soon as there is news."
@@ -175,15 +175,17 @@ def test_a_refiner_objects_through_a_batch_api(own_stack):
 
 
 @pytest.mark.parametrize(
-    "scenario, keys, low, high",
+    "scenario, keys, low, high, result",
     [
-        ("noisy", "", 0, 0.01),
+        ("noisy", "", 0, 0.01, "The critic clears 80% of the disputed passages"),
         # Three readings in a row flag 11% of the drafts, so lost disputes must add nothing.
-        ("noisy_firm", "", 0.09, 0.13),
-        ("noisy_firm", "disputes: false", 0.09, 0.13),  # the control
+        ("noisy_firm", "", 0.09, 0.13, "The critic clears none"),
+        ("noisy_firm", "disputes: false", 0.09, 0.13, "`disputes: false`"),  # the control
     ],
 )
-def test_few_correct_drafts_go_to_review_with_a_noisy_critic(own_stack, scenario, keys, low, high):
+def test_few_correct_drafts_go_to_review_with_a_noisy_critic(
+    own_stack, scenario, keys, low, high, result
+):
     stack, n_jobs = own_stack, 2000
     stack.config = own_config(stack.folder)
     write_profile(stack, "noisy", keys)
@@ -192,6 +194,9 @@ def test_few_correct_drafts_go_to_review_with_a_noisy_critic(own_stack, scenario
     reasons = collections.Counter(reason for _, reason in ends(stack).values())
     assert reasons["no_issues"] + reasons["max_iterations"] == n_jobs
     assert low <= reasons["max_iterations"] / n_jobs <= high
+    # The simulator draws the same flags in every run, so the manual can give exact counts.
+    manual = pathlib.Path(ROOT, "config/manual/results.md").read_text()
+    assert f"| {result} | {reasons['max_iterations']} |" in manual
     stack.draftmill("verify")
 
 
