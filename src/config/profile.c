@@ -83,7 +83,7 @@ static const struct field_row limits_rows[] = {
 	 PROFILE(limits.max_cost_micro_usd), .required = true, RANGE(1, 1000000 * ONE_USD),
 	 .form = FIELD_STORED},
 	{"max_active_ms", &as_integer,
-	 "Maximum total time with a call in flight, excluding queue time.",
+	 "Maximum total time with a call in flight, excluding queue time and one slow failure.",
 	 PROFILE(limits.max_active_ms), .fallback = "240000", RANGE(1, DAY_MS), .unit = "ms"},
 	{0},
 };
