@@ -298,7 +298,7 @@ $T/draftmill: $(call objects,$T,$(MAIN_C)) $T/modules.a
 
 # The next version, for tests/e2e/database/test_upgrade_unfinished_jobs.py. A test file replaces a
 # function F of the program by defining __wrap_F.
-wraps = $(shell sed -n 's/^[a-z].* __wrap_\([a-z_]*\)[^a-z_;].*/-Wl,--wrap=\1/p' $(1))
+wraps = $(shell sed -n 's/^[a-z].*[ *]__wrap_\([a-z_]*\)[^a-z_;].*/-Wl,--wrap=\1/p' $(1))
 $T/draftmill-next: $(call objects,$T,$(MAIN_C) $(UPGRADE_C)) $T/modules.a
 	$(call say,LD)
 	$(Q)$(LINK_TEST) $(call wraps,$(UPGRADE_C)) -o $@ $(INPUTS) $(LIBS)

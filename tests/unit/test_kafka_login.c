@@ -2,6 +2,7 @@
  * tests/unit/test_kafka_login.c - the token command runs in the background of a client that nobody
  * polls. No broker is needed for that; tests/kafka/test_token.py logs in to one.
  */
+#include "base/os/child.h"
 #include "kafka/cluster.h"
 #include "patience.h"
 
@@ -16,11 +17,23 @@
 
 enum { TICK_MS = 20 };
 
-/* The first two runs print a token, and the third hangs for almost as long as it may. */
-static const char script[] = "if [ -e second ]; then touch third; sleep 9; touch awaited; fi\n"
+/* The first two runs print a token, and the third hangs for longer than any stall. */
+static const char script[] = "if [ -e second ]; then touch third; sleep 120; touch awaited; fi\n"
 			     "if [ -e first ]; then touch second; fi\n"
 			     "touch first\n"
 			     "echo '{\"token\": \"t\", \"expires_in\": 1}'\n";
+
+__typeof__(child_start) __real_child_start, __wrap_child_start;
+
+/* Raises the command's time limit, so that only closing the client cuts the third run short. */
+struct child *__wrap_child_start(struct reactor *reactor, const struct child_options *how,
+				 child_fn *fn, void *owner)
+{
+	struct child_options patient = *how;
+
+	patient.limit_ms = PATIENCE_MS;
+	return __real_child_start(reactor, &patient, fn, owner);
+}
 
 static void an_idle_client_renews_and_closes_without_waiting_for_the_command(void **state)
 {

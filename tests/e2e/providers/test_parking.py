@@ -6,12 +6,11 @@ import pytest
 import verify
 from golden import golden
 from jobs import QUICK_MODEL, drain, ends, events, from_now, job, send, started_stack, wait_ended
+from patience import Stalled, with_limits
 from stack import HELD_MS, wait_until
 
 PASSED, FAILED = ("passed", "no_issues"), ("escalated", "request_failed")
 QUICK = {"TEST_SPEEDUP": "20"}
-# Only a test of calls that hang gets a short timeout. A busy machine would reach it too.
-IMPATIENT = "--models.drafting.timeout_ms=5000"
 
 
 @pytest.fixture(scope="module")
@@ -107,8 +106,8 @@ def restart(stack, *words, env=None):
     ],
 )
 def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(request, fault, n, setting):
-    if fault == "hang":
-        stack = start(request.getfixturevalue("own_stack"), IMPATIENT)
+    if fault == "hang":  # The other cases keep the long timeout, which no stall reaches.
+        stack = start(request.getfixturevalue("own_stack"), "--models.drafting.timeout_ms=5000")
     else:
         stack = request.getfixturevalue("stack")
     stack.model.control(fault)
@@ -131,20 +130,34 @@ def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(request, fa
     assert set(resumed) == {(0, int(fault in ("hang", "html")))}
 
 
-@pytest.mark.parametrize(
-    "fault, n_attempts, n_probes",
-    [("400", 3, 3), ("404", 3, 3), ("500", 6, 5), ("hang", 3, 2), ("garbage", 3, 2)],
-)
-def test_a_lone_rejected_request_ends_after_a_few_attempts(own_stack, fault, n_attempts, n_probes):
-    stack = start(own_stack, IMPATIENT) if fault == "hang" else start(own_stack)
+def assert_lone_request_ends(stack, fault, n_attempts, n_probes):
     id = f"lone-{fault}"
     stack.model.control(fault, of=f"R-{id}")
     send(stack, job(id))
     assert wait_ended(stack, id) == {id: FAILED}
+    if any(line["class"] == "broken_off" for line in logged(stack, "probe")):
+        raise Stalled("a probe timed out, so the worker blamed the model")
     assert stack.model.stats()["faults"][fault] == n_attempts
     assert select(stack, "count(*)", "v_failure", id) == [(n_attempts,)]
     assert [line["cost_usd"] > 0 for line in logged(stack, "probe")] == [True] * n_probes
     assert not logged(stack, "model_unavailable")
+
+
+@pytest.mark.parametrize(
+    "fault, n_attempts, n_probes", [("400", 3, 3), ("404", 3, 3), ("500", 6, 5), ("garbage", 3, 2)]
+)
+def test_a_lone_rejected_request_ends_after_a_few_attempts(own_stack, fault, n_attempts, n_probes):
+    assert_lone_request_ends(start(own_stack), fault, n_attempts, n_probes)
+
+
+def test_a_lone_request_that_hangs_ends_after_a_few_attempts():
+    def attempt(timeout_ms):
+        with started_stack() as stack:
+            start(stack, f"--models.drafting.timeout_ms={timeout_ms}")
+            assert_lone_request_ends(stack, "hang", n_attempts=3, n_probes=2)
+            verify.everything(stack, lost=True)
+
+    with_limits(attempt, 5000, 40000)
 
 
 def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):

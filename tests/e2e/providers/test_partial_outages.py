@@ -1,26 +1,37 @@
 """A model that fails some requests: whose fault that is, and who is held up by it."""
+import contextlib
 import itertools
 import random
+import time
 
 import pytest
 import verify
 from gateway import Gateway
 from golden import golden, lines_with
 from jobs import ends, events, job, send, wait_ended
+from patience import Stalled, with_limits
 from stack import wait_until
 
 PASSED, FAILED = ("passed", "no_issues"), ("escalated", "request_failed")
+SPEEDUP = 20
+RATE_LIMIT_MEMORY_S = 5 * 60  # how long a worker remembers that a rate limit has passed
+
+
+@contextlib.contextmanager
+def started_gateway(stack, speedup):
+    """Yields a gateway with a worker that knows nothing of the model yet."""
+    with Gateway(stack.model.url) as gateway:
+        gateway.worker = stack.start_worker(
+            f"--providers.openai.base_url={gateway.url}/v1", env={"TEST_SPEEDUP": str(speedup)}
+        )
+        yield gateway
+        assert gateway.worker.terminate() == 0
 
 
 @pytest.fixture
 def gateway(stack):
-    """Each test gets a worker that knows nothing of the model yet."""
-    with Gateway(stack.model.url) as gateway:
-        gateway.worker = stack.start_worker(
-            f"--providers.openai.base_url={gateway.url}/v1", env={"TEST_SPEEDUP": "20"}
-        )
+    with started_gateway(stack, SPEEDUP) as gateway:
         yield gateway
-        assert gateway.worker.terminate() == 0
 
 
 def submit(stack, prefix, n, **fields):
@@ -158,17 +169,25 @@ def test_an_outsized_job_ends_although_others_are_rate_limited_too(stack, gatewa
     assert outcomes(stack, ids) == {("escalated", "request_too_large")}
 
 
-def test_a_known_rate_limit_is_not_probed(stack, gateway):
-    statuses, requests = iter([429, None, None] + [429] * 7), []
+def test_a_known_rate_limit_is_not_probed(stack):
+    def attempt(speedup):
+        statuses, requests, times = iter([429, None, None] + [429] * 7), [], []
 
-    def refuse(body, is_probe):
-        requests.append("probe" if is_probe else "call")
-        return not is_probe and next(statuses, None)
+        def refuse(body, is_probe):
+            requests.append("probe" if is_probe else "call")
+            times.append(time.monotonic())
+            return not is_probe and next(statuses, None)
 
-    gateway.refuse = refuse
-    assert outcomes(stack, submit(stack, "limited-once", 1)) == {PASSED}
-    assert outcomes(stack, submit(stack, "limited-often", 1)) == {PASSED}
-    assert requests == ["call"] * 12
+        with started_gateway(stack, speedup) as gateway:
+            gateway.refuse = refuse
+            assert outcomes(stack, submit(stack, f"limited-once-{speedup}", 1)) == {PASSED}
+            assert outcomes(stack, submit(stack, f"limited-often-{speedup}", 1)) == {PASSED}
+        if "probe" in requests:
+            if times[requests.index("probe")] - times[1] >= RATE_LIMIT_MEMORY_S / speedup:
+                raise Stalled("the worker had forgotten the rate limit")
+        assert requests == ["call"] * 12
+
+    with_limits(attempt, SPEEDUP, 2)
 
 
 def test_no_job_ends_for_rate_limits_that_others_get_too(stack, gateway):
