@@ -45,6 +45,8 @@ extern const char *const response_class_names[]; /* NULL at the end */
 enum response_class response_class_read(struct str name);
 bool response_maybe_billed(enum response_class);
 bool response_is_answer(enum response_class);
+/* Whether a filter stopped the call. Some filters, such as Anthropic's, report a refusal. */
+bool response_is_safety_stop(enum response_class);
 
 /*
  * Token usage of one response. `in` and `out` are -1 if they are missing or implausible: negative,

@@ -75,7 +75,7 @@ struct str probe_like(struct arena *a, struct str request)
 
 bool probe_blames_key(enum response_class class, int http_status)
 {
-	return class != RESPONSE_too_large &&
+	return class != RESPONSE_too_large && !response_is_safety_stop(class) &&
 	       (http_status == HTTP_UNAUTHORIZED || http_status == HTTP_FORBIDDEN);
 }
 
@@ -88,6 +88,9 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 		return arena_printf(a,
 				    "models.%.*s.max_output_tokens and the limits of the account",
 				    STR_ARG(model->name));
+	if (response_is_safety_stop(class))
+		return arena_printf(a, "the content filter or guardrail of providers.%.*s",
+				    STR_ARG(model->provider));
 	if (probe_blames_key(class, http_status))
 		return arena_printf(a, "providers.%.*s.key", STR_ARG(model->provider));
 	if (http_status == HTTP_PAYMENT_REQUIRED || http_status == HTTP_TOO_MANY_REQUESTS)

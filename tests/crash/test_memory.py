@@ -86,7 +86,7 @@ def test_jobs_of_a_megabyte(monkeypatch):
 
         wait_until(lambda: n_resumed() >= n_first, every_s=0.5, what="a full successor")
         assert settled(n_resumed) < N_JOBS
-        stack.model.control("filter", latency_ms=1)
+        stack.model.control("filter", of="You are the generator.", latency_ms=1)
         for n in (1, N_JOBS // 2, N_JOBS):
             wait_until(
                 lambda: not successor.alive or len(ends(stack)) >= n,

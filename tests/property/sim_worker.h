@@ -99,7 +99,7 @@ static void bad_message(void *owner, const struct bad_message *bad)
 	settled(owner, bad->message, SETTLED_DEAD);
 }
 
-static void ended(void *owner, const struct step_rows *last)
+static void ended(void *owner, const struct step_rows *last, bool may_be_outage)
 {
 	REQUIRE(stored_job(last->step.job_no)->has_ended);
 }

@@ -50,7 +50,7 @@ static void settled(void *owner, const struct record *m, enum settled how)
 	reactor_stop(w->reactor);
 }
 
-static void ended(void *owner, const struct step_rows *last)
+static void ended(void *owner, const struct step_rows *last, bool may_be_outage)
 {
 }
 

@@ -35,7 +35,9 @@ struct request {
 	bool is_replaced;	    /* by a newer revision */
 	bool is_erased;		    /* or about to be */
 	int64_t batch_changed_ms; /* Unix time of its last pause or resume, if the job was parked */
-	bool is_batched; /* it goes through the provider's batch API, and needs no permit */
+	bool is_batched;  /* it goes through the provider's batch API, and needs no permit */
+	bool was_blocked; /* by a filter. The job counts once, however many calls it makes. */
+	bool was_blocked_in_streak; /* after ten other jobs, so the provider may be the cause */
 	struct call_health health;
 };
 

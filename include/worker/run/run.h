@@ -63,8 +63,9 @@ struct run_hooks {
 	void (*processing)(void *owner, const struct record *, int64_t job_no);
 	/* The message's row is committed. */
 	void (*settled)(void *owner, const struct record *, enum settled);
-	/* The job has ended, and its last rows are committed. They are borrowed. */
-	void (*ended)(void *owner, const struct step_rows *last);
+	/* The job has ended, and its last rows are committed. They are borrowed. With
+	 * @may_be_outage, a filter blocked it after ten others, so its profile may be fine. */
+	void (*ended)(void *owner, const struct step_rows *last, bool may_be_outage);
 	/* The message is not a job, and the owner must store it as a dead letter. */
 	void (*bad_message)(void *owner, const struct bad_message *);
 	/* A step is committed, and the owner must publish its events. Borrowed. May be NULL. */

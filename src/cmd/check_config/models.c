@@ -55,11 +55,13 @@ static void probe_ended(void *owner, const struct reply *reply)
 	prober->bill.n_probes++;
 	prober->bill.micro_usd += permit_close(&prober->permit, &response);
 	const bool is_flex = model->tier == TIER_FLEX;
+	const bool is_blocked = response_is_safety_stop(response.class);
 	if (llm_api_flex_is_full(model, response.class) ||
 	    (is_flex && response.class == RESPONSE_broken_off))
 		return;
-	if (is_flex && (response.class == RESPONSE_rejected ||
-			(response_is_answer(response.class) && !response.is_flex))) {
+	if (is_flex && !is_blocked &&
+	    (response.class == RESPONSE_rejected ||
+	     (response_is_answer(response.class) && !response.is_flex))) {
 		diagnostics_add(
 			prober->errors, NULL,
 			"models.%.*s.tier: %.*s has no flex tier (%.*s); set it to standard",
@@ -70,7 +72,7 @@ static void probe_ended(void *owner, const struct reply *reply)
 			print_error_body(prober, reply);
 		return;
 	}
-	prober->has_failed = !response_is_answer(response.class);
+	prober->has_failed = is_blocked || !response_is_answer(response.class);
 	if (!prober->has_failed)
 		return;
 	const struct str how = http_status ? arena_printf(prober->arena, "HTTP %d", http_status)

@@ -338,7 +338,7 @@ static void settled(void *owner, const struct record *m, enum settled how)
 {
 }
 
-static void ended(void *owner, const struct step_rows *last)
+static void ended(void *owner, const struct step_rows *last, bool may_be_outage)
 {
 }
 

@@ -27,3 +27,8 @@ bool response_is_answer(enum response_class class)
 {
 	return class <= RESPONSE_blocked;
 }
+
+bool response_is_safety_stop(enum response_class class)
+{
+	return class == RESPONSE_refused || class == RESPONSE_blocked;
+}

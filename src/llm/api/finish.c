@@ -71,8 +71,7 @@ bool finish_is_safety_stop(struct str reason)
 {
 	const struct class_mapping *failure = failure_of(reason);
 
-	return failure &&
-	       (failure->class == RESPONSE_refused || failure->class == RESPONSE_blocked);
+	return failure && response_is_safety_stop(failure->class);
 }
 
 void response_end(struct arena *a, const char *const *normal, struct str text, struct response *out)

@@ -11,6 +11,9 @@
  *  - One request is bad. Its probe is answered, so the failure is held against the request.
  *  - Many requests fail although probes are answered. Their streak becomes long, and only trials
  *    are sent. judge_streak() then raises the alert, has the batch paused, or lets the jobs end.
+ *  - A filter blocks ten jobs in a row. They go to review, and the others wait for a probe. If that
+ *    is blocked too, the alert is raised, and those stay parked until a probe or a trial gets
+ *    through. The route stays up, because it would otherwise allow no trial.
  */
 #include "health.h"
 
@@ -143,7 +146,8 @@ static void raise_alert(const struct route *route, const char *why, enum respons
 	const struct str key = circuit->is_key_rejected ? key_setting(a, circuit) : str_c(NULL);
 	const struct str setting =
 		key.p ? key : probe_setting(a, &route->probe, class, http_status);
-	const bool is_key = class == RESPONSE_credentials || http_status == HTTP_FORBIDDEN;
+	const bool is_key = class == RESPONSE_credentials ||
+			    (http_status == HTTP_FORBIDDEN && !response_is_safety_stop(class));
 	(void)err_set(&circuit->alert, ST_DOWN, "%s: %.*s (%s); check %s",
 		      is_key ? "key refused" : "model down", STR_ARG(model->name),
 		      response_class_names[class], setting.p);
@@ -167,10 +171,13 @@ static void clear_alert_if_healthy(struct circuit *circuit)
 	LIST_FOREACH(route, &circuit->routes, link)
 		if (route->is_down)
 			return;
-	for (int role = 0; role < N_ROLES; role++)
+	for (int role = 0; role < N_ROLES; role++) {
+		if (streaks_are_blocked(&circuit->streaks[role]))
+			return;
 		LIST_FOREACH(streak, &circuit->streaks[role].all, link)
 			if (streak_suspects_model(&circuit->streaks[role], streak))
 				return;
+	}
 	circuit->is_unavailable = circuit->is_key_rejected = false;
 	limit_slow_start(circuit->service->limit);
 	log_info("model_recovered", L_STRN("model", circuit->service->model->name));
@@ -317,12 +324,34 @@ void health_probe_ended(struct route *route, const struct response *response, in
 
 	if (has_no_capacity)
 		route->failed_no = route->sent_no;
+	if (response_is_answer(response->class))
+		streaks_probe_answered(&route->circuit->streaks[route->parameters.role],
+				       response_is_safety_stop(response->class));
 	if (response_is_answer(response->class) || has_no_capacity)
 		probe_answered(route);
 	else if (has_new_key)
 		route_schedule_probe(route, 0);
 	else
 		probe_failed(route, response, http_status);
+}
+
+/* Raises the alert, and repeats the probe, while a filter blocks both jobs and probes. A call in
+ * flight may still get through, because blocks arrive faster than responses. */
+static void watch_filter(struct route *route)
+{
+	struct streaks *streaks = &route->circuit->streaks[route->parameters.role];
+	struct failures *f = &streaks->blocked.failures;
+
+	if (!streaks_are_blocked(streaks))
+		return;
+	route_keep(route);
+	if (f->n_probes && !streaks->blocked.n_in_flight)
+		raise_alert(route, "a filter blocked ten jobs in a row, and then the probe",
+			    f->class, f->http_status, str_c(NULL));
+	if (!f->awaits_probe && clock_mono_ms() >= f->probe_mono_ms) {
+		f->awaits_probe = true;
+		route_request_probe(route, 0);
+	}
 }
 
 int64_t health_request_probe(struct health *health, struct service *service,
@@ -374,9 +403,21 @@ void health_failed(struct health *health, struct service *service, struct reques
 		streaks_failed(streaks, request, response, http_status);
 }
 
-void health_answered(struct health *health, struct service *service, const struct request *request)
+/* Counts an answer for or against the filter. When a streak becomes long, a probe shows whether the
+ * filter blocks everything. When a job ends it, one shows whether a guardrail blocks all probes. */
+static bool filter_needs_probe(struct streaks *streaks, struct request *request,
+			       const struct response *response, int http_status)
+{
+	if (response_is_safety_stop(response->class))
+		return streaks_count_block(streaks, request, response, http_status);
+	return streaks_passed_filter(streaks, request);
+}
+
+void health_answered(struct health *health, struct service *service, struct request *request,
+		     const struct response *response, int http_status)
 {
 	struct circuit *circuit = circuit_of(health, service);
+	struct streaks *streaks = streaks_of(health, service, request);
 	struct route *route = routes_find(&circuit->routes, request);
 
 	/* The same request has now succeeded, so the model caused its failures. */
@@ -387,7 +428,9 @@ void health_answered(struct health *health, struct service *service, const struc
 		note_rate_limit(circuit);
 	error_rate_add_success(&circuit->errors);
 	circuit->most_tokens = MAX(circuit->most_tokens, request->call->reserve_tokens);
-	streaks_answered(streaks_of(health, service, request), request);
+	streaks_answered(streaks, request);
+	if (!health->ignores_streaks && filter_needs_probe(streaks, request, response, http_status))
+		health_request_probe(health, service, request, 0);
 	if (route)
 		route_call_answered(route);
 	clear_alert_if_healthy(circuit);
@@ -442,10 +485,10 @@ bool health_refuses(struct health *health, struct service *service, struct reque
 {
 	struct circuit *circuit = circuit_of(health, service);
 	struct route *route = route_of(circuit, request);
-	struct streak *streak =
-		streaks_holding(streaks_of(health, service, request), request->batch);
+	struct streaks *streaks = streaks_of(health, service, request);
+	struct streak *streak = streaks_holding(streaks, request->batch);
 	struct call_health *own = &request->health;
-	const enum trial_kind kind = own->suspect_since_ms ? TRIAL_REPEAT : TRIAL_UNTRIED;
+	const enum trial_kind kind = streak_trial_kind(streaks, streak, request);
 	const int role = (int)request->call->role;
 
 	if (streak && kind == TRIAL_UNTRIED)
@@ -463,31 +506,34 @@ bool health_refuses(struct health *health, struct service *service, struct reque
 	own->needs_probe = false;
 	own->is_trial = streak != NULL;
 	if (streak)
-		streak_schedule_trial(streak, kind);
+		streak_schedule_trial(streaks, streak, kind);
 	return false;
 }
 
-static void add_streak_keys(const struct circuit *circuit, int role, struct park_keys *keys)
+static void add_streak_keys(const struct circuit *circuit, int role, const struct streak *streak,
+			    struct park_keys *keys)
 {
-	const struct streak *streak;
-
-	LIST_FOREACH(streak, &circuit->streaks[role].all, link)
-		for (enum trial_kind kind = 0; kind < N_TRIAL_KINDS; kind++)
-			if (streak->failures.long_since_ms &&
-			    streak_blocks(circuit, role, streak, kind))
-				park_keys_add(keys, streak_key(circuit, role, streak, kind));
+	for (enum trial_kind kind = 0; kind < N_TRIAL_KINDS; kind++)
+		if (streak->failures.long_since_ms && streak_blocks(circuit, role, streak, kind))
+			park_keys_add(keys, streak_key(circuit, role, streak, kind));
 }
 
 void health_blocked_keys(const struct health *health, struct park_keys *keys)
 {
 	const struct route *route;
+	const struct streak *streak;
 
 	for (int i = 0; i < health->n_circuit; i++) {
-		LIST_FOREACH(route, &health->circuit[i].routes, link)
+		const struct circuit *circuit = &health->circuit[i];
+
+		LIST_FOREACH(route, &circuit->routes, link)
 			if (route_blocks(route) && !route->lacks_payer)
 				park_keys_add(keys, route_key(route));
-		for (int role = 0; role < N_ROLES; role++)
-			add_streak_keys(&health->circuit[i], role, keys);
+		for (int role = 0; role < N_ROLES; role++) {
+			LIST_FOREACH(streak, &circuit->streaks[role].all, link)
+				add_streak_keys(circuit, role, streak, keys);
+			add_streak_keys(circuit, role, &circuit->streaks[role].blocked, keys);
+		}
 	}
 }
 
@@ -527,8 +573,13 @@ static void sweep(struct circuit *circuit, bool is_final)
 
 void health_sweep(struct health *health)
 {
-	for (int i = 0; i < health->n_circuit; i++)
+	struct route *route;
+
+	for (int i = 0; i < health->n_circuit; i++) {
+		LIST_FOREACH(route, &health->circuit[i].routes, link)
+			watch_filter(route);
 		sweep(&health->circuit[i], false);
+	}
 }
 
 void health_free(struct health *health)

@@ -2,13 +2,15 @@
  * worker/admit/health.h - a circuit breaker: detects that a model is unavailable, and keeps its
  * jobs parked until it recovers. Each worker does this independently.
  *
- * It weighs three kinds of evidence:
+ * It weighs four kinds of evidence:
  *
  *  - Probes. All calls with the same parameters share one route and its probes (route.h). A failed
  *    probe is repeated until it succeeds, and no job is charged for it.
  *  - Streaks of jobs that fail although probes succeed (streak.h). If the model serves other
  *    batches meanwhile, the batch is paused. Otherwise the model counts as unavailable. Jobs that
  *    keep timing out eventually go to review instead.
+ *  - Streaks of jobs that a filter blocks. A blocked probe counts as failed only during such a
+ *    streak, because some guardrails always block it.
  *  - The error rate over all jobs (error_rate.h). While it is high, a failure says little about a
  *    request.
  *
@@ -40,7 +42,7 @@ struct health *health_new(struct services *, const struct health_events *, void 
 void health_free(struct health *);
 /* Stops counting streaks, so that only a failed probe makes a model unavailable. */
 void health_ignore_streaks(struct health *);
-/* Frees what has been idle. Call it now and then. */
+/* Repeats blocked probes, and frees what has been idle. Call it about twice a second. */
 void health_sweep(struct health *);
 /* Forgets the failures of a batch that is paused or canceled. */
 void health_forget_batch(struct health *, struct str batch);
@@ -60,7 +62,9 @@ void health_blocked_keys(const struct health *, struct park_keys *);
 
 /* ---- for jobs ---- */
 
-void health_answered(struct health *, struct service *, const struct request *);
+/* Counts an answer. If it is a safety stop, this may ask for a probe. */
+void health_answered(struct health *, struct service *, struct request *, const struct response *,
+		     int http_status);
 /* Counts a failure that the request may have caused. @is_out_of_time: the job's own time limit has
  * ended the attempt, which says nothing about the model. */
 void health_failed(struct health *, struct service *, struct request *, const struct response *,

@@ -109,6 +109,11 @@ void routes_sweep(struct routes *routes, bool is_final)
 	}
 }
 
+void route_keep(struct route *route)
+{
+	route->used_mono_ms = clock_mono_ms();
+}
+
 bool route_blocks(const struct route *route)
 {
 	return route->is_down || !route->answered_no;

@@ -50,6 +50,9 @@ struct route *routes_add(struct routes *, const struct service *, const struct r
 /* Frees the routes that have been idle, or with @is_final all of them. */
 void routes_sweep(struct routes *, bool is_final);
 
+/* Keeps the route from counting as idle. */
+void route_keep(struct route *);
+
 /* Whether its calls must wait, because it is down or has not answered a probe yet. */
 bool route_blocks(const struct route *);
 struct park_key route_key(const struct route *);

@@ -94,13 +94,14 @@ static void processing(void *owner, const struct record *m, int64_t job_no)
 	crash_note_set(((struct worker *)owner)->crash_note, m, job_no);
 }
 
-static void ended(void *owner, const struct step_rows *last)
+static void ended(void *owner, const struct step_rows *last, bool may_be_outage)
 {
 	struct worker *w = owner;
 	const struct outcome_row *o = last->outcome;
 
 	w->n_ended++;
-	coordinator_note_end(w->coordinator, o->job_no);
+	if (!may_be_outage) /* or the batch would pause itself, and outlast the outage */
+		coordinator_note_end(w->coordinator, o->job_no);
 	log_info("job_ended", L_INT("job_no", o->job_no), L_STRN("outcome", o->outcome),
 		 L_STRN("stop_reason", o->stop_reason), L_INT("n_calls", o->n_calls),
 		 L_USD("cost_usd", o->cost_micro_usd));

@@ -126,7 +126,7 @@ enum run_state act_on_step(struct run *r, const struct run_event *event)
 		c->hooks->stepped(c->owner, &r->rows, &r->out,
 				  r->loop ? loop_history(r->loop) : NULL);
 	if (r->out.finished) {
-		c->hooks->ended(c->owner, &r->rows);
+		c->hooks->ended(c->owner, &r->rows, r->request.was_blocked_in_streak);
 		return RUN_GONE;
 	}
 	const enum stop_reason stop = admit_stop_reason(&r->request);

@@ -361,7 +361,8 @@ enum run_state call_replied(struct run *r, const struct run_event *event)
 		return failed(r, &reply);
 	if (r->request.call->role != ROLE_TOOL) {
 		warn_model_mismatch(r->permit.service, &response);
-		health_answered(r->runs->gates.health, r->permit.service, &r->request);
+		health_answered(r->runs->gates.health, r->permit.service, &r->request, &response,
+				reply.http.status);
 	}
 	return step_feed(r, &r->call.last);
 }

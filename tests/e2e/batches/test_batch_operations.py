@@ -277,21 +277,21 @@ def test_an_expired_row_is_generated_with_a_new_deadline(stack):
 
 
 def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
-    for batch, n_refused in (("fair", 55), ("bad", 56)):
+    for batch, n_truncated in (("fair", 55), ("bad", 56)):
         submit(
             stack,
             batch,
-            many(f"{batch}-r", n_refused, "refused")
+            many(f"{batch}-r", n_truncated, "truncated")
             + many(f"{batch}-n", 5, "nonsense")
             + many(f"{batch}-h", 70, stakes="high")
-            + many(batch, 125 - n_refused),
+            + many(batch, 125 - n_truncated),
         )
         wait_until(lambda: count(stack, "outcome", batch) == 200, every_s=0.2)
     (event,) = wait_until(lambda: events(stack.workers[-1], "batch_auto_paused"))
-    assert (event["batch"], event["top_stop_reason"]) == ("bad", "content_filter")
-    golden(lines_with(operator(stack, "batch"), "content_filter"))
+    assert (event["batch"], event["top_stop_reason"]) == ("bad", "truncated")
+    golden(lines_with(operator(stack, "batch"), "truncated"))
     operator(stack, "batch", "resume", "bad")
-    submit(stack, "bad", many("bad-more", 5, "refused"), "--wait")
+    submit(stack, "bad", many("bad-more", 5, "truncated"), "--wait")
     time.sleep(1)
     assert [listed(stack, batch)["state"] for batch in ("fair", "bad")] == ["running"] * 2
 

@@ -170,7 +170,7 @@ def test_a_locked_batch_keeps_its_budget_and_pauses_afterward(stack):
 
 def test_a_locked_batch_does_not_keep_another_from_pausing_itself(stack):
     def bad(batch, numbers):
-        return [job(f"{batch}-{n}", "refused", batch=batch) for n in numbers]
+        return [job(f"{batch}-{n}", "truncated", batch=batch) for n in numbers]
 
     with left_open(stack, OPERATOR, "SELECT draftmill.change_batch('locked', 'running')"):
         run(stack, *bad("locked", range(200)))
