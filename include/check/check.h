@@ -102,6 +102,7 @@ struct checked {
 	struct look_alikes *look_alikes; /* an index of `folded`, also computed on demand */
 	struct check_usage usage;
 	struct checked_view *view[N_VIEW_KINDS]; /* made on demand */
+	const struct view *own_view; /* the view that `text` belongs to; NULL for a source */
 };
 
 /* The prompt that a check's rule is written for. */

@@ -40,6 +40,9 @@ struct view view_of(struct arena *a, struct str source, struct markdown_parts, e
 /* Returns the bytes of the source that a span of the view's text comes from. */
 struct span view_source_span(const struct view *, struct span);
 
+/* Whether all of a span of the view's text, which is not empty, is in code spans or blocks. */
+bool view_is_code(const struct view *, struct span);
+
 /* Returns the figures of the view's text with the spans and the order of the source, in @a. */
 struct figures view_source_figures(struct arena *a, const struct view *, struct figures);
 

@@ -29,6 +29,24 @@ struct evidence *check_evidence(struct checked *checked, const struct job_spec *
 	return checked->evidence;
 }
 
+bool check_is_code(const struct checked *checked, struct str passage)
+{
+	return checked->own_view &&
+	       view_is_code(checked->own_view, span_of(checked->text, passage));
+}
+
+bool check_is_in_data(struct checked *checked, const struct job_spec *spec, struct str passage)
+{
+	const struct evidence *evidence = check_evidence(checked, spec);
+
+	if (!limit_allows_search(checked, evidence->search_bytes))
+		return false;
+	for (const struct evidence_text *t = evidence->first; t; t = t->next)
+		if (!str_is(t->source, "profile") && str_find(t->text, passage, 0) >= 0)
+			return true;
+	return false;
+}
+
 /* ---- wording ---- */
 
 /* Japanese puts no space between sentences. */
@@ -180,6 +198,7 @@ static struct checked_view *view_for(struct checked *source, const struct job_sp
 	check_evidence(source, spec);
 	v->checked = *source;
 	v->checked.text = v->view.text;
+	v->checked.own_view = &v->view;
 	v->checked.folded = v->checked.closed = str_c(NULL);
 	v->checked.look_alikes = NULL;
 	v->checked.shared_usage = source->shared_usage ? source->shared_usage : &source->usage;

@@ -36,6 +36,13 @@ struct str check_folded(struct checked *);
 
 struct evidence *check_evidence(struct checked *, const struct job_spec *);
 
+/* Whether @passage, a part of the text that is not empty, is in a Markdown code span or block. */
+bool check_is_code(const struct checked *, struct str passage);
+
+/* Whether the job's data has exactly these characters. The profile does not count, because its
+ * templates are full of placeholders. Returns false if limit_allows_search() refuses. */
+bool check_is_in_data(struct checked *, const struct job_spec *, struct str passage);
+
 /* Returns true, for a predicate of check_type that does not depend on the arguments. */
 bool check_always(const void *args);
 

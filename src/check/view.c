@@ -13,6 +13,7 @@
 struct view_run {
 	struct span text, source;
 	bool is_verbatim; /* so the bytes correspond one to one */
+	bool is_code;
 };
 
 struct writer {
@@ -21,6 +22,7 @@ struct writer {
 	enum view_kind kind;
 	struct buf text, runs, targets;
 	int64_t part_at; /* the spans of pieces are relative to it */
+	bool is_in_code;
 };
 
 static void put(struct writer *w, struct str text, struct span source)
@@ -29,7 +31,8 @@ static void put(struct writer *w, struct str text, struct span source)
 
 	const struct view_run run = {{(int64_t)w->text.n, (int64_t)text.n},
 				     source,
-				     str_eq(text, span_text(w->source, source))};
+				     str_eq(text, span_text(w->source, source)),
+				     w->is_in_code};
 
 	if (text.n > 0)
 		buf_put(&w->runs, &run, sizeof(run));
@@ -39,6 +42,13 @@ static void put(struct writer *w, struct str text, struct span source)
 static bool is_start_of(const struct markdown_piece *p, const char *tag)
 {
 	return p->kind == MARKDOWN_START && strcmp(p->tag, tag) == 0;
+}
+
+/* Call it for each piece before writing that. A block of raw HTML is a "pre" too, but no code. */
+static void track_code(struct writer *w, const struct markdown_piece *p)
+{
+	if (p->kind != MARKDOWN_TEXT)
+		w->is_in_code = is_start_of(p, "code") || (is_start_of(p, "pre") && !p[1].is_html);
 }
 
 /* Narrows @span to @text, if the source has that verbatim. */
@@ -129,6 +139,7 @@ static void put_text(struct writer *w, struct str source, struct markdown_pieces
 	bool is_in_block = false;
 
 	for (const struct markdown_piece *p = all.piece; p < end; p++) {
+		track_code(w, p);
 		if (p->kind != MARKDOWN_TEXT)
 			is_in_block =
 				is_start_of(p, "pre") || (is_in_block && is_start_of(p, "code"));
@@ -171,6 +182,7 @@ static void put_with_markup(struct writer *w, struct str source, struct markdown
 		const struct markdown_piece *before = p > all.piece ? p - 1 : p;
 		const struct span gap = span_between(at, MAX(at, p->span.at));
 
+		track_code(w, p);
 		if (before->language.n > 0 && before != p) {
 			const struct span word = narrowed(source, gap, before->language);
 
@@ -264,6 +276,16 @@ struct span view_source_span(const struct view *view, struct span span)
 	const struct span last = source_of_byte(view, span_end(span) - 1);
 
 	return span_between(MIN(first.at, last.at), MAX(span_end(first), span_end(last)));
+}
+
+bool view_is_code(const struct view *view, struct span span)
+{
+	const struct view_run *run =
+		bsearch(&span.at, view->run, view->n_run, sizeof(*run), run_order);
+
+	while (run->is_code && span_end(run->text) < span_end(span))
+		run++;
+	return run->is_code;
 }
 
 static int source_order(const void *a, const void *b)

@@ -30,6 +30,19 @@ static struct answer draft_of(const char *first, const char *second)
 	return draft;
 }
 
+/* Asserts the first span that fails a check, or else "fails" or "passes". */
+static void assert_marked(const char *text, const char *expected)
+{
+	const struct answer draft = draft_of(text, NULL);
+	const struct failed_checks all = failed_checks_of(arena, &profile, &job, &draft);
+	const struct str marked = all.n && all.failed->n_span
+					  ? span_text(draft.text, all.failed->span[0])
+					  : str_c(all.n ? "fails" : "passes");
+
+	if (!str_is(marked, expected))
+		fail_msg("%s: %.*s", text, STR_ARG(marked));
+}
+
 static void checks_read_the_parsed_text_and_mark_its_source(void **state)
 {
 	static const struct {
@@ -64,15 +77,45 @@ static void checks_read_the_parsed_text_and_mark_its_source(void **state)
 
 	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
 		start(arena_printf(arena, "'checks': [{'type': %s}]", cases[i].check));
-		const struct answer draft = draft_of(cases[i].draft, NULL);
-		const struct failed_checks all = failed_checks_of(arena, &profile, &job, &draft);
-		const struct str marked = all.n && all.failed->n_span
-						  ? span_text(draft.text, all.failed->span[0])
-						  : str_c(all.n ? "fails" : "passes");
-
-		if (!str_is(marked, cases[i].marked))
-			fail_msg("%s: %.*s", cases[i].draft, STR_ARG(marked));
+		assert_marked(cases[i].draft, cases[i].marked);
 	}
+}
+
+static void code_may_have_the_placeholders_of_the_jobs_data(void **state)
+{
+	static const char data[] =
+		"{'task': 'Explain %PATH%.', 'variables': {'env': [{'key': '${API_KEY}'}]},"
+		" 'sources': [{'id': 'notes', 'text': 'GET /users/{id} returns one user."
+		" USER <user name> # TBD, [REDACTED], NaN, {{ a }}'}]}";
+	static const char *const cases[][2] = {
+		{"Call `GET /users/{id}` to read one user [notes].", "passes"},
+		{"# `USER <user name>`\n\n|a|\n|-|\n|**``%PATH%``**|", "passes"},
+		{"```sh\necho ${API_KEY} # TBD\n```", "passes"},
+		{"A\n\n    [REDACTED] NaN", "passes"},
+		{"> - ~~~\n>   {{ a }}\n>   {id}\n>   ~~~", "passes"},
+
+		{"Call GET /users/{id}.", "{id}"},
+		{"`{id}` TBD `{id}`", "TBD"},
+		{"```\n{id}\n```\nTBD", "TBD"},
+		{"\\`{id}\\`", "{id}"},
+		{"`{id`}", "{id`}"},
+		{"{`id}`", "{`id}"},
+		{"[`a`](#a '{id}')", "{id}"},
+		{"<div>\n{id}\n</div>", "{id}"},
+		{"`{id} {name}`", "{name}"},
+		{"`{ID}`", "{ID}"},
+		{"`{{id}}`", "{{id}}"},
+		{"`{{text}}`", "{{text}}"}, /* only the profile has it */
+	};
+
+	start_job("{'format': 'markdown', 'checks': [{'type': 'no_placeholders'}],"
+		  " 'constraints': ['Never write {{text}}.']}",
+		  data);
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+		assert_marked(cases[i][0], cases[i][1]);
+
+	start_job("{'checks': [{'type': 'no_placeholders'}]}", data);
+	assert_marked("Call `GET /users/{id}`.", "{id}");
 }
 
 static void a_draft_stays_inside_its_field(void **state)
@@ -170,6 +213,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(checks_read_the_parsed_text_and_mark_its_source),
+		cmocka_unit_test(code_may_have_the_placeholders_of_the_jobs_data),
 		cmocka_unit_test(a_draft_stays_inside_its_field),
 		cmocka_unit_test(the_spans_of_raw_html_reach_every_tag),
 		cmocka_unit_test(an_encoded_amount_in_an_edit_needs_confirmation),

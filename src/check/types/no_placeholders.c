@@ -325,6 +325,10 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 		end = at + found.n;
 		if (str_row(found, placeholders->allow.text, placeholders->allow.n))
 			continue;
+		/* Code may quote `GET /users/{id}`. Prose may not, because a source such as a
+		 * ticket can have unfilled placeholders too. */
+		if (check_is_code(checked, found) && check_is_in_data(checked, spec, found))
+			continue;
 		result_add_span(scratch, out, span_of(text, found));
 		quotes_add_passage(&quotes, found);
 	}
@@ -341,7 +345,8 @@ const struct check_type check_type_no_placeholders = {
 	.name = "no_placeholders",
 	.about = "Rejects unfilled placeholders such as `{{name}}`, `[Your Name]`, `%NAME%`, "
 		 "`〇〇様`, `TBD` and the merge fields of email systems, and masks such as "
-		 "`[REDACTED]`.",
+		 "`[REDACTED]`. In Markdown, one inside a code span or block passes if the job's "
+		 "data has the same characters. List any other that is correct under `allow`.",
 	.arg = no_placeholders_rows,
 	DEFAULTS(struct placeholders, .allow = {0}),
 	.prepare = prepare_no_placeholders,
