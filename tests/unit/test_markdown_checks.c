@@ -118,6 +118,34 @@ static void code_may_have_the_placeholders_of_the_jobs_data(void **state)
 	assert_marked("Call `GET /users/{id}`.", "{id}");
 }
 
+static void an_escape_fails_unless_it_is_code_or_in_the_jobs_data(void **state)
+{
+	static const char data[] = "{'task': 'Greet.', 'variables': {'user': 'CORP\\\\u1234'},"
+				   " 'sources': [{'id': 'log', 'text': 'Bad name: \\\\u00e9'}]}";
+	static const char *const cases[][2] = {
+		{"We\\u2019re glad", "\\u2019"},
+		{"Thanks \\uD83D\\uDE00", "\\uD83D\\uDE00"},
+		{"\\u3042\\u3044です", "\\u3042\\u3044"},
+		{"Thanks \\U0001f600", "\\U0001f600"},
+		{"Thanks \\u{1F600}", "\\u{1F600}"},
+		{"The \\\"Gold\\\" plan", "\\\""},
+		{"CORP\\u1234, we\\u2019re glad", "\\u2019"},
+		{"A\n\n    \\u2019", "\\u2019"}, /* plain text has no code blocks */
+
+		{"Sign in as CORP\\u1234.", "passes"},
+		{"The log shows \"\\u00e9\".", "passes"},
+		{"Open C:\\users\\u12, \"C:\\Users\\\" or \"D:\\\", not \"E:\\\".", "passes"},
+	};
+
+	start_job("{'checks': [{'type': 'plain_text'}]}", data);
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+		assert_marked(cases[i][0], cases[i][1]);
+
+	start(STR_OF("'checks': [{'type': 'plain_text'}]"));
+	assert_marked("A\n\n    \\u2019", "passes");
+	assert_marked("A\n\n    \\u2019\n\nCaf\\u00e9", "\\u00e9");
+}
+
 static void a_draft_stays_inside_its_field(void **state)
 {
 	static const struct {
@@ -214,6 +242,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(checks_read_the_parsed_text_and_mark_its_source),
 		cmocka_unit_test(code_may_have_the_placeholders_of_the_jobs_data),
+		cmocka_unit_test(an_escape_fails_unless_it_is_code_or_in_the_jobs_data),
 		cmocka_unit_test(a_draft_stays_inside_its_field),
 		cmocka_unit_test(the_spans_of_raw_html_reach_every_tag),
 		cmocka_unit_test(an_encoded_amount_in_an_edit_needs_confirmation),

@@ -2,8 +2,8 @@
  * check/types/plain_text.c - the `plain_text` check: ensures that an email client displays the text
  * as intended, and that codes can be copied and pasted.
  *
- * It finds Markdown, HTML, line breaks and encoded words in the subject, invisible characters and
- * look-alikes.
+ * It finds Markdown, HTML, escapes, line breaks and encoded words in the subject, invisible
+ * characters and look-alikes.
  */
 #include "check/types.h"
 
@@ -14,12 +14,16 @@
 
 enum { MARKUP_BYTES_MAX = 300 };
 
-enum flaw { MARKDOWN, HTML, LINE_BREAK, ENCODED_WORD, HIDDEN, LOOK_ALIKE, N_FLAWS };
+enum flaw { MARKDOWN, ESCAPE, HTML, LINE_BREAK, ENCODED_WORD, HIDDEN, LOOK_ALIKE, N_FLAWS };
 
 static const enum message_id flaw_messages[N_FLAWS] = {
-	[MARKDOWN] = MSG_visible_markdown,     [HTML] = MSG_visible_html,
-	[LINE_BREAK] = MSG_subject_line_break, [ENCODED_WORD] = MSG_encoded_subject,
-	[HIDDEN] = MSG_invisible_character,    [LOOK_ALIKE] = MSG_look_alike,
+	[MARKDOWN] = MSG_visible_markdown,
+	[ESCAPE] = MSG_visible_markdown,
+	[HTML] = MSG_visible_html,
+	[LINE_BREAK] = MSG_subject_line_break,
+	[ENCODED_WORD] = MSG_encoded_subject,
+	[HIDDEN] = MSG_invisible_character,
+	[LOOK_ALIKE] = MSG_look_alike,
 };
 
 /* ---- markup ---- */
@@ -30,6 +34,7 @@ static const enum message_id flaw_messages[N_FLAWS] = {
 	"(?>.*?" sign "{" #n "})(?<! " sign "{" #n "})"
 #define WORD_START "(?<![[:alnum:]/=])"
 #define WORD_END "(?![[:alnum:]])"
+#define HEX "[[:xdigit:]]"
 
 /* A pattern sees the rest of the line, up to MARKUP_BYTES_MAX. The first that matches wins. */
 static const struct markup {
@@ -53,6 +58,9 @@ static const struct markup {
 	{MARKDOWN, ANYWHERE, "[", "\\[[^][]*+\\]\\((?=[!-~])(?:[^)]*+\\))?"},
 	/* A line break that was escaped twice */
 	{MARKDOWN, ANYWHERE, "\\", "\\\\n(?![a-z])"},
+	/* Likewise, characters by their code points, and the start of a quotation */
+	{ESCAPE, ANYWHERE, "\\", "(?:\\\\(?:u" HEX "{4}|U00" HEX "{6}|u\\{" HEX "{2,6}\\}))++"},
+	{ESCAPE, ANYWHERE, "\\", WORD_START "\\\\\"(?=[^ \"][^\"]*\\\\\")"},
 
 	/* A comment or a tag, but not an address in angle brackets. */
 	{HTML, ANYWHERE, "<", "<!--|<[/#!]?[A-Za-z][[:alnum:]]*+(?=[ />]|$)(?:[^>]*+>|(?=.*=))"},
@@ -254,6 +262,12 @@ static bool is_given(const struct scan *s, struct str word)
 	return false;
 }
 
+/* An escape is intended in code, and if the job has it too, as in the user name CORP\u1234. */
+static bool is_intended(const struct scan *s, struct str escape)
+{
+	return check_is_code(s->checked, escape) || check_is_in_data(s->checked, s->spec, escape);
+}
+
 /* Reports the flaw that begins at byte @at, if there is one. The character there is @c, and ends
  * at @end. Returns where the scan continues. */
 static size_t scan_at(struct scan *s, size_t at, size_t end, int32_t c, bool begins_line)
@@ -281,7 +295,8 @@ static size_t scan_at(struct scan *s, size_t at, size_t end, int32_t c, bool beg
 	} else if (c < 0x80 && s->plain->may_begin[c]) {
 		const struct markup *markup = markup_at(s->plain, text, at, begins_line, &end);
 
-		if (markup)
+		if (markup &&
+		    !(markup->flaw == ESCAPE && is_intended(s, str_sub(text, at, end - at))))
 			report(s, markup->flaw, at, end, -1);
 	}
 	return end;
@@ -315,7 +330,8 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 const struct check_type check_type_plain_text = {
 	.name = "plain_text",
 	.about = "Rejects Markdown, HTML, invisible characters, look-alike letters, "
-		 "and line breaks or encoded words (RFC 2047) in the `subject` field.",
+		 "and line breaks or encoded words (RFC 2047) in the `subject` field. "
+		 "It also rejects an escape such as `\\u2019`, unless the job's data has it too.",
 	DEFAULTS(struct plain, .markup = {NULL}),
 	.prepare = prepare_plain_text,
 	.run = run_plain_text,
