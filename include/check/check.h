@@ -97,7 +97,7 @@ struct checked {
 	struct str supplied;	/* a draft that came with the job, whose figures need no formulas */
 	struct texts confirmed; /* figures that a person has vouched for, as they are written */
 
-	/* Computed on demand: the text after text_fold(), then text_remove_cjk_spaces(). */
+	/* Computed on demand: the text after text_fold(), then without surplus spaces. */
 	struct str folded, closed;
 	struct look_alikes *look_alikes; /* an index of `folded`, also computed on demand */
 	struct check_usage usage;

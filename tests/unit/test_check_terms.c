@@ -67,6 +67,22 @@ static void names_are_met_as_people_write_them(void **state)
 }
 
 /* A value listed in the profile must match literally. */
+static void a_run_of_spaces_equals_one_space(void **state)
+{
+	static const struct variable item = {STR("item"), .value = STR("Oak  desk lamp")};
+	const char *variable = "\"type\": \"must_include\", \"variables\": [\"item\"]";
+	const char *listed = "\"type\": \"must_include\", \"values\": [\"Oak \\t desk lamp\"]";
+
+	job_spec.variable = &item;
+	job_spec.n_variable = 1;
+	assert_check_passes(variable, "Your Oak desk lamp has shipped.");
+	assert_check_passes(variable, "Your Oak  desk lamp has shipped.");
+	assert_check_passes(variable, "Your Oak\u00A0desk \r\n  lamp has shipped.");
+	assert_check_passes(listed, "Your Oak desk   lamp has shipped.");
+	assert_check_fails(variable, "Your Oakdesk lamp has shipped.", MSG_missing, NULL);
+	assert_check_fails(variable, "Your Oak desk lamps have shipped.", MSG_missing, NULL);
+}
+
 static void literal_values_keep_their_honorific(void **state)
 {
 	assert_check_passes("\"type\": \"must_include\", \"values\": [\"お客 様\"]", "お客様へ");
@@ -78,6 +94,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(names_are_met_as_people_write_them),
+		T(a_run_of_spaces_equals_one_space),
 		T(literal_values_keep_their_honorific),
 	};
 

@@ -25,15 +25,26 @@ struct search {
 	struct mentions mentions; /* made on demand, because most strings are there verbatim */
 };
 
-/* Spaces between Japanese characters do not count, so 山田 太郎 is 山田太郎. */
+/* A run of spaces counts as one. Next to Japanese characters they do not count at all, so
+ * 山田 太郎 is 山田太郎. */
+static struct str close_up(struct arena *a, struct str folded)
+{
+	char *text = arena_alloc(a, folded.n + 1);
+	size_t n = 0;
+
+	for (size_t i = 0; i < folded.n; i++)
+		if (i == 0 || folded.p[i] != ' ' || folded.p[i - 1] != ' ')
+			text[n++] = folded.p[i];
+	return text_remove_cjk_spaces(a, (struct str){text, n});
+}
+
 static bool has_term(struct search *s, struct str folded, occurrence_test *counts)
 {
 	struct checked *checked = s->checked;
 
 	if (!checked->closed.p)
-		checked->closed = text_remove_cjk_spaces(checked->scratch, check_folded(checked));
-	return term_find(checked->closed, text_remove_cjk_spaces(s->scratch, folded), 0, counts) >=
-	       0;
+		checked->closed = close_up(checked->scratch, check_folded(checked));
+	return term_find(checked->closed, close_up(s->scratch, folded), 0, counts) >= 0;
 }
 
 static bool has_verbatim(struct search *s, struct str value)
@@ -180,8 +191,9 @@ static const struct field_row must_include_rows[] = {
 
 const struct check_type check_type_must_include = {
 	.name = "must_include",
-	.about = "Requires every value to appear, ignoring case and character width, and "
-		 "not inside a word (Pro, product). A number, amount, date or time may be "
+	.about = "Requires every value to appear, ignoring case, character width and repeated "
+		 "spaces, and not inside a word (Pro, product). "
+		 "A number, amount, date or time may be "
 		 "written in any usual way. For a `name`, one of its words is enough, also "
 		 "inflected. A list requires each of its values. An optional variable is "
 		 "required only if the job has it, and a boolean never.",
