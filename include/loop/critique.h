@@ -18,6 +18,9 @@
  *	score     0 to score_max
  *	verdict   "pass" or "fail"
  *
+ * Case is ignored in a verdict, a rating, NO_DEFECTS and an issue's category, which gets the
+ * profile's spelling.
+ *
  * An issue that quotes an unsupported figure gets severity 5 and the derivation, and the other uses
  * of that figure count as right. If none does, or the figure has a formula and so means the same
  * everywhere, each use without an issue becomes one of severity 5, after those that are kept.

@@ -5,6 +5,7 @@
 #include "loop/compare.h"
 
 #include "base/core/array.h"
+#include "base/text/text.h"
 #include "loop/refine/repair.h"
 #include "loop/unwrap.h"
 
@@ -28,6 +29,7 @@ static bool read_comparison(struct arena *a, const struct json *object, const st
 
 	if (!json_get_str(object, "better", &better))
 		return format_wrong_type(object, "better", "a string", err);
+	better = text_lower(a, better);
 	if (str_among(better, better_names) <= 0)
 		return ERR_CODE(err, false, BREAKS_SCHEMA,
 				"better is neither \"first\" nor \"second\" nor \"tie\"");

@@ -45,6 +45,15 @@ static const struct job job = {.spec.sources =
 			       .spec.n_source = 1};
 static const struct str draft = STR("Dear Ms Tanaka, you may cancel within 30 days. 語調 b");
 
+static bool is_word(struct str text, const char *word)
+{
+	struct arena *a = arena_new();
+	const bool is_same = text.n > 0 && str_is(text_lower(a, text), word);
+
+	arena_free(a);
+	return is_same;
+}
+
 static bool has_nonce_and_ratings(const struct json *response)
 {
 	const struct json *ratings = json_get(response, "ratings");
@@ -52,7 +61,7 @@ static bool has_nonce_and_ratings(const struct json *response)
 
 	return json_get_str(response, "nonce", &nonce) && str_is(nonce, NONCE) &&
 	       json_size(ratings) == 1 && json_get_str(ratings, category.p, &rating) &&
-	       (str_is(rating, "ok") || str_is(rating, "issue"));
+	       (is_word(rating, "ok") || is_word(rating, "issue"));
 }
 
 /* A second implementation of the rules of loop/critique.h, as an oracle. */
@@ -80,7 +89,7 @@ static bool fits_rules(const struct json *response, int64_t score_max)
 		n_seen += str_is(key, "score") ||
 			  (str_is(key, "issues") && json_kind(value) == JSON_ARRAY);
 	}
-	return n_seen == 2 && (str_is(verdict, "pass") || str_is(verdict, "fail"));
+	return n_seen == 2 && (is_word(verdict, "pass") || is_word(verdict, "fail"));
 }
 
 static bool issue_fits(const struct json *issue)
@@ -121,7 +130,7 @@ static bool is_harmless_remark(const struct json *critique, struct str after)
 {
 	struct arena *a = arena_new();
 	const struct str lower = text_lower(a, after);
-	const bool is_harmless = str_is(json_str(json_get(critique, "verdict")), "fail") &&
+	const bool is_harmless = is_word(json_str(json_get(critique, "verdict")), "fail") &&
 				 !str_has(lower, "verdict") && !str_has(lower, "pass");
 
 	arena_free(a);

@@ -251,9 +251,8 @@ static void tenths_of_a_scale_of_ten_lose_nothing(void **state)
 
 static void a_verdict_is_exactly_pass_or_fail(void **state)
 {
-	static const char *const wrong[] = {"\"PASS\"",	 "\"Pass\"",	 "\"unpass\"",
-					    "\"PASS?\"", "\"not pass\"", "\"pass \"",
-					    "\"\"",	 "\"passed\"",	 "\"ok\""};
+	static const char *const wrong[] = {"\"unpass\"", "\"PASS?\"",	"\"not pass\"", "\"pass \"",
+					    "\"\"",	  "\"passed\"", "\"ok\""};
 
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
 		struct str response = arena_printf(
@@ -262,6 +261,27 @@ static void a_verdict_is_exactly_pass_or_fail(void **state)
 	}
 	assert_invalid("{\"issues\": [], \"score\": 93, \"verdict\": true}");
 	assert_invalid("{\"issues\": [], \"score\": 93}");
+}
+
+static void the_case_of_a_verdict_a_rating_and_a_category_is_ignored(void **state)
+{
+	static const struct str categories[] = {STR("fact"), STR("Übersetzung")};
+	const struct profile p = {.score_max = 100, .category = categories, .n_category = 2};
+	struct critique c = read_as_it_is(
+		&p, STR_OF("{\"nonce\": \"" NONCE "\", \"verdict\": \"Pass\", \"score\": 93, "
+			   "\"ratings\": {\"fact\": \"OK\", \"Übersetzung\": \"Ok\"}, "
+			   "\"issues\": []}"));
+
+	assert_true(c.valid && critique_passes(&p, &c));
+
+	c = read_as_it_is(&p,
+			  STR_OF("{\"nonce\": \"" NONCE "\", \"verdict\": \"FAIL\", \"score\": 41, "
+				 "\"ratings\": {\"fact\": \"ISSUE\", \"Übersetzung\": \"Issue\"}, "
+				 "\"issues\": [{\"category\": \"übersetzung\", \"snippet\": \"\", "
+				 "\"suggestion\": \"s\", \"severity\": 4}]}"));
+	assert_true(c.valid && !c.pass);
+	assert_int_equal(c.n_unlisted, 1);
+	assert_true(str_is(c.issue[0].category, "Übersetzung"));
 }
 
 static void reasons_are_a_string_if_there(void **state)
@@ -531,6 +551,7 @@ static const struct profile in_text = {
 static void no_defects_with_the_nonce_passes_without_a_score(void **state)
 {
 	static const char *const pass[] = {"NO_DEFECTS " NONCE, "\n NO_DEFECTS " NONCE "\r\n",
+					   "No_Defects " NONCE,
 					   "```text\nNO_DEFECTS " NONCE "\n```",
 					   "<think>Is Friday wrong? No.</think>NO_DEFECTS " NONCE};
 
@@ -550,7 +571,7 @@ static void any_other_no_defects_is_invalid(void **state)
 		STR("NO_DEFECTS"),
 		STR("NO_DEFECTS c0ffee123abd"),
 		STR("NO_DEFECTS " NONCE "0"),
-		STR("no_defects " NONCE),
+		STR("NO_DEFECTS C0FFEE123ABC"),
 		STR("NO_DEFECTS except the day"),
 		STR("NO_DEFECTS " NONCE " except the day"),
 		STR("NO_DEFECTS " NONCE "\nThe day is wrong."),
@@ -680,6 +701,7 @@ int main(void)
 		T(a_score_is_rounded_down_to_the_hundred),
 		T(tenths_of_a_scale_of_ten_lose_nothing),
 		T(a_verdict_is_exactly_pass_or_fail),
+		T(the_case_of_a_verdict_a_rating_and_a_category_is_ignored),
 		T(reasons_are_a_string_if_there),
 		T(every_issue_is_whole),
 		T(a_severity_is_an_integer_1_to_5),

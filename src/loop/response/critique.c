@@ -38,6 +38,32 @@ static bool read_str(const struct parser *r, const struct json *object, const ch
 	return true;
 }
 
+/* Reads one of the words of an enum, in lower case. Even with a schema, its case may differ. */
+static bool read_word(const struct parser *r, const struct json *object, const char *key,
+		      struct str *out)
+{
+	if (!json_get_str(object, key, out))
+		return false;
+	*out = text_lower(r->a, *out);
+	return true;
+}
+
+/* Returns the profile's spelling of a category, or @named if the profile has no such category. */
+static struct str category_of(const struct parser *r, struct str named)
+{
+	const struct profile *p = r->profile;
+
+	if (str_row(named, p->category, p->n_category))
+		return named;
+
+	const struct str lower = text_lower(r->a, named);
+
+	for (int i = 0; i < p->n_category; i++)
+		if (str_eq(lower, text_lower(r->a, p->category[i])))
+			return p->category[i];
+	return named;
+}
+
 /* A plain string applies to the whole text, and gets the lowest severity that must be fixed. */
 static struct issue plain_issue(const struct parser *r, struct str text)
 {
@@ -76,6 +102,7 @@ static bool read_issue(const struct parser *r, const struct json *object, struct
 	    !read_str(r, object, "snippet", &out->snippet) ||
 	    !read_str(r, object, "suggestion", &out->suggestion))
 		return false;
+	out->category = category_of(r, out->category);
 	if (!json_get_int(object, "severity", ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX,
 			  &out->severity))
 		return ERR_CODE(r->err, false, BREAKS_SCHEMA,
@@ -151,7 +178,7 @@ static bool read_verdict(const struct parser *r, const struct json *object)
 {
 	struct str verdict;
 
-	if (!json_get_str(object, "verdict", &verdict))
+	if (!read_word(r, object, "verdict", &verdict))
 		return format_wrong_type(object, "verdict", "a string", r->err);
 	r->out->pass = str_is(verdict, "pass");
 	return r->out->pass || str_is(verdict, "fail") ||
@@ -159,13 +186,13 @@ static bool read_verdict(const struct parser *r, const struct json *object)
 }
 
 /* Whether an issue has this category. A plain string has none, so it matches any. */
-static bool is_listed(const struct json *issues, struct str category)
+static bool is_listed(const struct parser *r, const struct json *issues, struct str category)
 {
 	struct str named;
 
 	for (size_t i = 0; i < json_size(issues); i++)
 		if (!json_get_str(json_item(issues, i), "category", &named) ||
-		    str_eq(named, category))
+		    str_eq(category_of(r, named), category))
 			return true;
 	return false;
 }
@@ -181,13 +208,13 @@ static bool read_ratings(const struct parser *r, const struct json *object)
 	if (json_kind(ratings) != JSON_OBJECT)
 		return format_wrong_type(object, "ratings", "an object", r->err);
 	for (int i = 0; i < p->n_category; i++) {
-		if (!json_get_str(ratings, p->category[i].p, &rating) ||
+		if (!read_word(r, ratings, p->category[i].p, &rating) ||
 		    !(str_is(rating, "ok") || str_is(rating, "issue")))
 			return ERR_CODE(r->err, false, BREAKS_SCHEMA,
 					"ratings: %s must be \"ok\" or \"issue\"",
 					p->category[i].p);
 		if (str_is(rating, "issue") &&
-		    !is_listed(json_get(object, "issues"), p->category[i]))
+		    !is_listed(r, json_get(object, "issues"), p->category[i]))
 			r->out->n_unlisted++;
 	}
 	return json_size(ratings) == (size_t)p->n_category ||
@@ -284,6 +311,14 @@ static bool read_json(const struct parser *r, struct str response)
 
 /* Only a space may separate the word from the nonce. In the prompt a line break and the nonce
  * follow the draft, so a critic that quotes a draft ending in NO_DEFECTS could pass it. */
+static bool is_no_defects(const struct parser *r, struct str text)
+{
+	struct str word;
+
+	return str_part(&text, " ", &word) && str_is(text_lower(r->a, word), "no_defects") &&
+	       str_is(text, r->nonce->text);
+}
+
 static bool read_text(const struct parser *r, struct str response)
 {
 	if (!unwrap_is_text(response, r->err))
@@ -292,8 +327,7 @@ static bool read_text(const struct parser *r, struct str response)
 	const struct str text = text_trim(reasoning_cut(response));
 
 	r->out->shape = SHAPE_whole;
-	r->out->pass = str_eq(unwrap_bare(response),
-			      arena_printf(r->a, FORMAT_NO_DEFECTS " %s", r->nonce->text));
+	r->out->pass = is_no_defects(r, unwrap_bare(response));
 	if (r->out->pass)
 		return true;
 	if (!unwrap_has_answer(response, r->err))
