@@ -56,6 +56,7 @@ static const struct example {
 	{TYPE("citations", ", \"code\": true"), "`a = b`"},
 	{TYPE("plain_text", ", \"field\": \"subject\""), "**a** <br> S\u0410VE20 b\u200B"},
 	{TYPE("plain_text", ", \"field\": \"subject\""), "=?utf-8?q?x?=\nb"},
+	{TYPE("plain_text", ""), "We\\u2019re glad"},
 	{TYPE("language", ""), GERMAN},
 };
 

@@ -18,7 +18,7 @@ enum flaw { MARKDOWN, ESCAPE, HTML, LINE_BREAK, ENCODED_WORD, HIDDEN, LOOK_ALIKE
 
 static const enum message_id flaw_messages[N_FLAWS] = {
 	[MARKDOWN] = MSG_visible_markdown,
-	[ESCAPE] = MSG_visible_markdown,
+	[ESCAPE] = MSG_visible_escape,
 	[HTML] = MSG_visible_html,
 	[LINE_BREAK] = MSG_subject_line_break,
 	[ENCODED_WORD] = MSG_encoded_subject,
