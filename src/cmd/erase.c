@@ -86,7 +86,8 @@ static void put_result(const struct json *result, struct terminal *term)
 		      "[Erased the address of {n_test_copies#test email}.\n]"
 		      "[Not searched: {n_jobs_without_subject#job} without a data subject; see "
 		      "--job.\n]"
-		      "[Not searched: {n_unread#submitted job} that workers have not read yet.\n]"
+		      "[Not searched: {n_unread#submitted job} that workers have not read yet.\n"
+		      "Repeat this command once they have caught up.\n]"
 		      "[*Not published yet: {n_unannounced#withdrawal}.* Run a worker before you "
 		      "run a consumer.\n]");
 	terminal_fill_each(term, json_get(result, "not_erased"),
@@ -204,12 +205,12 @@ const struct command erase_command = {
 	.summary = "Erase a person's data, and end their open jobs",
 	.option = options,
 	.run = run,
-	.notes =
-		"Erases all revisions, rounds, evaluation jobs and dead letters. Unfinished jobs\n"
-		"and unsent emails are canceled, reviews are closed, and all outputs are\n"
-		"withdrawn. If KEY is an email address, it erases everything that contains it in\n"
-		"any letter case, and reads the whole database to do so. It needs the login\n"
-		"draftmill_privacy, but no worker. It exits with 0 once the data is gone, also if\n"
-		"nothing matches, with 1 if the address remains somewhere, and with 75 if it\n"
-		"timed out. Erasing cannot be undone.",
+	.notes = "Erases all revisions, rounds, evaluation jobs and dead letters. Unfinished jobs\n"
+		 "and unsent emails are canceled, reviews are closed, and all outputs are\n"
+		 "withdrawn. If KEY is an email address, it erases everything that contains it in\n"
+		 "any letter case, and reads the whole database to do so. It needs the login\n"
+		 "draftmill_privacy. It runs without a worker, but covers only what workers have\n"
+		 "read from Kafka, so repeat it if they were behind. It exits with 0 once that\n"
+		 "data is gone, also if nothing matches, with 1 if the address remains somewhere,\n"
+		 "and with 75 if it timed out. Erasing cannot be undone.",
 };

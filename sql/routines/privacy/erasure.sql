@@ -540,6 +540,23 @@ language sql stable set search_path = draftmill, pg_temp as $$
 	left join erasure_request using (job_no)
 $$;
 
+-- Counts the ids with a submitted job that may still be in Kafka, where an erasure cannot find it.
+-- Workers store a job even if it was canceled, abandoned or replaced, so those count once sent.
+create or replace function count_unread_ids() returns bigint
+language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on as $$
+	select count(distinct first_key)
+	from v_expected_job expected
+	where state in ('sending', 'unread', 'interrupted') or (
+		dead_letter_no is null
+		-- The job of a mapped event is expected only after a worker has read that event.
+		and message_sha <> uuid_send(key)
+		-- A job that Kafka has lost is never read, so stop counting it after the retention
+		-- that `draftmill topics --create` sets.
+		and (select lease_until > now() or sent_at > now() - interval '14 days'
+			from submission
+			where submission_no = expected.submission_no and batch = expected.batch))
+$$;
+
 -- For `draftmill erase`: erases the data of the person @data_subject, or the job or dead letter
 -- @number. Returns a JSON summary, which includes counts of the affected emails by state. Returns
 -- null if a job is locked or a worker still owns it. The caller must then commit and call again.
@@ -579,9 +596,7 @@ begin
 	exception when raise_exception or lock_not_available or deadlock_detected then
 		return null;
 	end;
-	summary := summary || jsonb_build_object('n_unread', (
-		select count(distinct key) from v_expected_job
-		where state in ('sending', 'unread', 'interrupted')));
+	summary := summary || jsonb_build_object('n_unread', count_unread_ids());
 	return summary || jsonb_build_object('emails', (
 		select coalesce(jsonb_object_agg(fate, n), '{}') from (
 			select email_fate(job_no), count(*) from email
