@@ -18,7 +18,8 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.login, c.since, hold,
 		greatest(kept.n, 0) as n_escalated_before,
 		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned,
-				is_out_of_reach, n_total_checked, n_total_planned, n_total_defects
+				is_out_of_reach, n_total_checked, n_total_planned, n_total_defects,
+				n_total_standard_defects, n_defects_outside
 			from draftmill.v_spot_check s
 			where s.batch = v.batch and v.hold = 'held') s) as spot_check,
 		draftmill.count_held_outputs(batch) as n_held,

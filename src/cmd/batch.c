@@ -112,7 +112,10 @@ static const struct advice {
 	{"scoring", "Its spot check has scored {n_total_checked} of {n_total_planned#output}.\n",
 	 SPOT_CHECK "\n"},
 	{"outdated", "Outputs were changed or added since its spot check.\n", SPOT_CHECK "\n"},
-	{"met", "Its spot check met the target of {target_percent}%.\n", RELEASE "\n"},
+	{"met",
+	 "Its spot check met the target of {target_percent}%.\n"
+	 "[People found {n_defects_outside#defect} outside the sample.\n]",
+	 RELEASE "\n"},
 	{"missed", "Its spot check missed the target of {target_percent}%.\n",
 	 "  draftmill rerun --batch '{batch}'    # after fixing the profile\n" RELEASE
 	 " --override\n"},
@@ -140,7 +143,8 @@ static void put_hold(struct terminal *term, const struct json *batch)
 		next++;
 	terminal_fill(term, check, next->finding);
 	terminal_fill(term, check,
-		      "[In all: {n_total_checked,} read, {n_total_defects#defect}.\n]");
+		      "[In all: {n_total_checked,} read, {n_total_defects#defect}.\n]"
+		      "[Standard texts had {n_total_standard_defects#defect}.\n]");
 	terminal_fill(term, batch, next->commands);
 }
 

@@ -213,6 +213,7 @@ end $$;
 --   n_standard          how many examples of standard texts must be scored
 --   n_total_*           counts for display that include outputs scored outside the current sample
 --   is_all_fixed        defects were found, and all were fixed or withdrawn before any release
+--   n_defects_outside   defects found outside the current sample, including in standard texts
 create or replace view v_spot_check as
 select batch, check_no, draw_no, state, state = 'met' as is_target_met, target_percent, n_outputs,
 	n_planned, n_checked, n_defects, n_erased, is_exact,
@@ -232,7 +233,8 @@ select batch, check_no, draw_no, state, state = 'met' as is_target_met, target_p
 		when (select is_all_fixed is not true from batch_release where batch = c.batch)
 			then false
 		when is_full_reading then n_unfixed = 0
-		else not exists (select from unfixed_defects(batch)) end as is_all_fixed
+		else not exists (select from unfixed_defects(batch)) end as is_all_fixed,
+	n_outside_defects + n_outside_standard_defects as n_defects_outside
 from (select distinct on (batch) batch, check_no, draw_no, target_percent, n_outputs, n_planned,
 		n_planned = n_outputs as is_exact, actor, at,
 		other_outputs is not null as is_model_only,

@@ -161,8 +161,11 @@ def test_a_new_sample_keeps_the_defects_but_not_in_its_bound(stack):
     start(stack, "again")
     score_rest(stack, "again")
     golden(re.sub(r"again\d", "ID", m.run("batch", "spot-check", "again").stdout))
-    with WebUI(stack) as ui:
+    with WebUI(stack, operators=["olga"]) as ui:
         golden(ui.person("ana").get("/read?batch=again").text_of("#result"))
+        page = ui.person("olga").get("/batch/release?name=again").text
+    for text in page, m.run("batch").stdout:
+        assert "2 defects outside the sample" in text
     assert release(stack, "again") == ("met", 5, 0, 45.1, False)
     assert recorded_totals(stack, "again") == (11, 2, 0, True)
 
