@@ -230,6 +230,27 @@ static rd_kafka_AdminOptions_t *admin_options(struct cluster *c, rd_kafka_admin_
 	return options;
 }
 
+/* Whether the brokers answer at their advertised addresses. Metadata would not show that, because
+ * it can come from the address in kafka.brokers. */
+static bool brokers_answer(struct cluster *c, const char *group)
+{
+	const struct rd_kafka_group_list *list = NULL;
+	const rd_kafka_resp_err_t code = rd_kafka_list_groups(c->rk, group, &list, c->timeout_ms);
+
+	if (list)
+		rd_kafka_group_list_destroy(list);
+	/* librdkafka's own errors are negative. It learns what a broker supports by asking it. */
+	return code >= 0 || code == RD_KAFKA_RESP_ERR__UNSUPPORTED_FEATURE;
+}
+
+/* librdkafka keeps looking for a group's coordinator, so a missing one is usually a timeout. */
+static bool lacks_coordinator(struct cluster *c, const char *group, rd_kafka_resp_err_t code)
+{
+	return (code == RD_KAFKA_RESP_ERR__TIMED_OUT ||
+		code == RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE) &&
+	       brokers_answer(c, group);
+}
+
 /* Fetches the group's offsets for @partitions (NULL means all). The caller destroys *answer. */
 static enum status fetch_group_offsets(struct cluster *c, const char *group,
 				       const rd_kafka_topic_partition_list_t *partitions,
@@ -244,6 +265,12 @@ static enum status fetch_group_offsets(struct cluster *c, const char *group,
 		kafka_request_offsets(c->rk, group, UNKNOWN_BROKER, partitions, c->answers);
 		code = await_code(c, answer);
 	} while (should_retry(code, until_mono_ms));
+	if (lacks_coordinator(c, group, code))
+		return err_set(err, ST_DOWN,
+			       "kafka: the coordinator of group %s is unavailable; check that the "
+			       "brokers' offsets.topic.replication.factor (3 by default) does not "
+			       "exceed the number of brokers",
+			       group);
 	return status_of(c, code, err);
 }
 

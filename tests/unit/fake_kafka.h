@@ -55,6 +55,7 @@ enum fake_request {
 	PRODUCE = 0,
 	LIST_OFFSETS = 2,
 	OFFSET_FETCH = 9,
+	FIND_COORDINATOR = 10,
 	HEARTBEAT = 12
 }; /* the API keys of the Kafka protocol */
 void fake_kafka_fail(struct fake_kafka *, enum fake_request, int n, int code, int after_ms);

@@ -16,6 +16,7 @@
 enum { SHORT_MS = 200, GROUP_AUTHORIZATION_FAILED = 30 };
 enum { UNKNOWN_TOPIC_OR_PART = 3, TOPIC_AUTHORIZATION_FAILED = 29 };
 enum { NOT_LEADER_FOR_PARTITION = 6, COORDINATOR_LOAD_IN_PROGRESS = 14, NOT_COORDINATOR = 16 };
+enum { COORDINATOR_NOT_AVAILABLE = 15 };
 
 struct fixture {
 	struct fake_kafka *kafka;
@@ -189,6 +190,24 @@ static void a_missing_answer_is_reported_with_its_reason(void **state)
 	assert_non_null(strstr(err.text, kafka_error_hint("Connection refused")));
 }
 
+/* A single broker responds like this while it cannot create the topic of committed offsets. */
+static void a_missing_coordinator_is_blamed_only_while_the_broker_answers(void **state)
+{
+	static const char setting[] = "offsets.topic.replication.factor";
+	struct fixture *w = *state;
+	struct err err = {0};
+
+	fake_kafka_fail(w->kafka, FIND_COORDINATOR, 1000, COORDINATOR_NOT_AVAILABLE, 0);
+	reopen_with_short_timeout(w, fake_kafka_brokers(w->kafka));
+	for (int ms = 0; !strstr(err.text, setting); ms += SHORT_MS) {
+		assert_true(ms < PATIENCE_MS);
+		assert_int_equal(cluster_committed(w->cluster, "g", NULL, 0, &err), ST_DOWN);
+	}
+	fake_kafka_stop(w->kafka);
+	assert_int_equal(cluster_committed(w->cluster, "g", NULL, 0, &err), ST_DOWN);
+	assert_null(strstr(err.text, setting));
+}
+
 static void a_request_that_timed_out_does_no_harm_when_the_broker_returns(void **state)
 {
 	struct partition_end end = {.topic = STR_OF("jobs"), .partition = 2};
@@ -216,6 +235,7 @@ int main(void)
 		TEST(a_group_without_commits_is_recognized),
 		TEST(an_unsupported_request_is_reported),
 		TEST(a_missing_answer_is_reported_with_its_reason),
+		TEST(a_missing_coordinator_is_blamed_only_while_the_broker_answers),
 		TEST(a_request_that_timed_out_does_no_harm_when_the_broker_returns),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
