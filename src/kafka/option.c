@@ -172,7 +172,8 @@ static const struct {
 	{"Message size too large", 0,
 	 "raise the topic's max.message.bytes; if the record is smaller, keep "
 	 "kafka.options.batch.size under it"},
-	{"Connection refused", 0, "start the broker, or fix the port in kafka.brokers"},
+	{"Connection refused", 0,
+	 "start the broker, or fix the port in kafka.brokers or the broker's advertised.listeners"},
 };
 
 const char *kafka_error_hint(const char *text)
