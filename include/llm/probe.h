@@ -24,8 +24,8 @@ struct str probe_like(struct arena *a, struct str request);
 bool probe_blames_key(enum response_class, int http_status);
 
 /* Names the settings to check after a failure, in @a. @http_status is 0 if there was no
- * response. */
+ * response. @detail is that of the failure, and may be absent. */
 struct str probe_setting(struct arena *a, const struct probe *, enum response_class,
-			 int http_status);
+			 int http_status, struct str detail);
 
 #endif

@@ -79,8 +79,14 @@ bool probe_blames_key(enum response_class class, int http_status)
 	       (http_status == HTTP_UNAUTHORIZED || http_status == HTTP_FORBIDDEN);
 }
 
+/* Whether libcurl's message, with OpenSSL or GnuTLS, says that it does not trust a certificate. */
+static bool is_untrusted(struct str detail)
+{
+	return str_has(detail, "SSL certificate") || str_has(detail, "certificate verification");
+}
+
 struct str probe_setting(struct arena *a, const struct probe *probe, enum response_class class,
-			 int http_status)
+			 int http_status, struct str detail)
 {
 	const struct model *model = probe->call.model;
 
@@ -114,6 +120,11 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 				    "providers.%.*s.base_url, any proxy in between, and "
 				    "whether the server has the %s API",
 				    STR_ARG(model->provider), model->api->name);
+	if (class == RESPONSE_unsent && is_untrusted(detail))
+		return arena_printf(a,
+				    "the certificate of the server or of any proxy in between, and "
+				    "that providers.%.*s.ca_file has its CA",
+				    STR_ARG(model->provider));
 	if (class != RESPONSE_rejected)
 		return arena_printf(a, "providers.%.*s and whether its server is up",
 				    STR_ARG(model->provider));

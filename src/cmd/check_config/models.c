@@ -77,12 +77,13 @@ static void probe_ended(void *owner, const struct reply *reply)
 		return;
 	const struct str how = http_status ? arena_printf(prober->arena, "HTTP %d", http_status)
 					   : str_c(prober->permit.service->endpoint.url);
+	const struct str setting =
+		probe_setting(prober->arena, probe, response.class, http_status, response.detail);
 	diagnostics_add(prober->errors, NULL,
 			"models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
 			STR_ARG(model->name), role_names[probe->call.role],
 			response_class_names[response.class], how.p,
-			STR_ARG(str_cut(response.detail, DETAIL_BYTES_MAX)),
-			probe_setting(prober->arena, probe, response.class, http_status).p);
+			STR_ARG(str_cut(response.detail, DETAIL_BYTES_MAX)), setting.p);
 	print_error_body(prober, reply);
 }
 

@@ -246,8 +246,9 @@ static void rate_limited(struct driver *d, const struct model *m, struct str fai
 	const int64_t now_ms = clock_mono_ms();
 	const long long wait_s = howmany(wait_ms, SECOND_MS);
 	const bool is_first = !d->has_reported[RESPONSE_rate_limited];
-	const struct str setting = probe_setting(a, &(struct probe){.call.model = m},
-						 RESPONSE_rate_limited, HTTP_TOO_MANY_REQUESTS);
+	const struct str setting =
+		probe_setting(a, &(struct probe){.call.model = m}, RESPONSE_rate_limited,
+			      HTTP_TOO_MANY_REQUESTS, str_c(NULL));
 
 	d->cause =
 		is_first ? failure : arena_printf(a, "%.*s is still rate limited", STR_ARG(m->id));

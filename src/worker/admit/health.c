@@ -145,7 +145,7 @@ static void raise_alert(const struct route *route, const char *why, enum respons
 	struct arena *a = arena_new();
 	const struct str key = circuit->is_key_rejected ? key_setting(a, circuit) : str_c(NULL);
 	const struct str setting =
-		key.p ? key : probe_setting(a, &route->probe, class, http_status);
+		key.p ? key : probe_setting(a, &route->probe, class, http_status, detail);
 	const bool is_key = class == RESPONSE_credentials ||
 			    (http_status == HTTP_FORBIDDEN && !response_is_safety_stop(class));
 	(void)err_set(&circuit->alert, ST_DOWN, "%s: %.*s (%s); check %s",

@@ -14,7 +14,7 @@ import urllib.request
 import pytest
 from golden import golden
 from jobs import events, job, send, wait_ended
-from stack import DRAFTMILL, PATIENCE_S, Process, own_config, wait_until
+from stack import PATIENCE_S, own_config, wait_until
 
 PROXY_USER = "drafter:p%40ss word"
 
@@ -316,16 +316,16 @@ def test_a_job_passes_by_proxy_private_ca_client_certificate_and_azures_path(ask
         assert secret not in done.stdout + done.stderr
 
 
-def test_a_server_of_an_unknown_ca_gets_nothing_and_no_job_fails(stack, way, gateway, tmp_path):
-    (tmp_path / "job.json").write_text(json.dumps(job("p-1")))
-    trying = Process(
-        [DRAFTMILL, "try", "--verbose", "--profile", "customer-letter", tmp_path / "job.json"],
-        tmp_path / "log",
-        env=stack.environment(**way(["CA_FILE"])),
+def test_a_server_of_an_unknown_ca_gets_nothing_and_no_job_fails(stack, way, gateway):
+    done = stack.draftmill(
+        *("try", "--verbose", "--profile", "customer-letter", "-"),
+        input=json.dumps(job("p-1")),
+        env=way(["CA_FILE"]) | {"TEST_SPEEDUP": "20"},
+        check=False,
     )
-    wait_until(lambda: trying.log().count(": unsent") >= 2)
-    trying.end()
-    assert "certificate" in trying.log() and "finish" not in trying.log() and not gateway.asked
+    log = done.stdout + done.stderr
+    assert done.returncode == 75 and log.count(": unsent") >= 2, log
+    assert "providers.openai.ca_file" in done.stderr and "finish" not in log and not gateway.asked
 
 
 @pytest.mark.parametrize(
@@ -398,7 +398,7 @@ def test_check_config_tests_the_whole_route(stack, way, gateway, proxy):
     [
         (["PROXY"], {"BASE_URL": "https://none.invalid/v1"}, "none.invalid"),
         ([], {"PROXY": "http://127.0.0.1:1"}, "127.0.0.1 port 1"),
-        (["CA_FILE"], {}, "certificate"),
+        (["CA_FILE"], {}, "providers.openai.ca_file"),
         ([], {"CA_FILE": "client.key"}, "client.key"),
         ([], {"CLIENT_CERT": "mixed.pem"}, "key"),
         ([], {"OUR_PROXY_USER": "drafter:wrong"}, "407"),
