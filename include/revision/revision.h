@@ -20,6 +20,7 @@ struct current_text {
 	bool is_standard;	       /* no model has had a part in the text */
 	struct str issues;	       /* only at intake: issues_to_inherit() in SQL */
 	bool is_retry;		       /* only at intake: see is_retry() in SQL */
+	bool predates_withdrawal;      /* of an earlier output: see with_withdrawal() in SQL */
 	/* All that a next revision could keep. Its `review_reason` is the reason why the text is in
 	 * review, if it is. Its cause and its plan are not set. */
 	struct kept standing;

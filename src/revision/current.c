@@ -161,6 +161,10 @@ static void take_over(struct arena *a, const struct kept *planned, struct curren
 	out->standing.from_no = read.from_no;
 	if (read.referral.p) /* or its generator gave only this */
 		out->standing.referral = read.referral;
+	if (out->predates_withdrawal) {
+		out->standing.sent_to_review_by = read.sent_to_review_by;
+		out->standing.review_note = read.review_note;
+	}
 	if (planned->plan != PLAN_review)
 		out->standing.review_reason = str_c(NULL);
 	if (planned->plan != PLAN_write)
@@ -174,6 +178,7 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 	const struct json *requests = json_get(row, "requests");
 	struct current_text out = {.is_standard = member_bool(row, "is_standard"),
 				   .is_retry = member_bool(row, "is_retry"),
+				   .predates_withdrawal = member_bool(row, "predates_withdrawal"),
 				   .issues = arena_str(a, member_str(row, "issues")),
 				   .standing = read_standing(a, row)};
 	struct kept *standing = &out.standing;

@@ -106,6 +106,12 @@ static bool row_has_other_version(const struct change *c)
 		!is_same_version(c->current->approved.profile, c->later.profile));
 }
 
+/* Whoever approved the text could not know that an earlier output would be withdrawn. */
+static bool predates_withdrawal(const struct change *c)
+{
+	return c->current->predates_withdrawal;
+}
+
 /* Without its override, the text would fail a check, and a model would repair it. */
 static bool override_is_lost(const struct change *c)
 {
@@ -244,6 +250,7 @@ static const struct rule {
 	{edit_still_outdated,   PLAN_review,          NOTHING},
 	{approval_has_gap,      PLAN_check,           APPROVAL},
 	{row_has_other_version, PLAN_check,           APPROVAL},
+	{predates_withdrawal,   PLAN_check,           APPROVAL},
 	{override_is_lost,      PLAN_review,          NOTHING},
 	{row_is_in_review,      PLAN_review,          NOTHING},
 	{has_open_objection,    PLAN_review,          VERDICT | APPROVAL},

@@ -386,9 +386,8 @@ language plpgsql set search_path = draftmill, pg_temp set enable_nestloop = off 
 declare
 	j record;
 	rejection json;
-	keeping bigint[] := '{}';
+	keeping int[] := '{}'; -- indexes into @jobs
 	sources bigint[] := '{}';
-	are_retries boolean[] := '{}';
 begin
 	for j in
 		select t.*, source_to_keep(first_key, revision, corrected_no, are_rows[ordinality])
@@ -415,16 +414,17 @@ begin
 		if j.source_no is not null and not found then
 			return query values (j.job_no, 'later', null::json);
 		elsif coalesce(j.source_no, 0) <> j.kept_no then
-			keeping := keeping || j.job_no;
+			keeping := keeping || j.ordinality::int;
 			sources := sources || j.source_no;
-			are_retries := are_retries || is_retry(j.first_key, j.revision);
 		end if;
 	end loop;
 	if keeping <> '{}' then
-		return query select k.job_no, 'keeps', to_json(t.text::jsonb
+		return query select own.job_no, 'keeps', to_json(
+			with_withdrawal(t.text, first_key, revision)::jsonb
 			|| jsonb_build_object('issues', issues_to_inherit(from_no)::text,
-				'is_retry', k.is_retry))
-		from unnest(keeping, sources, are_retries) as k (job_no, from_no, is_retry)
+				'is_retry', is_retry(first_key, revision)))
+		from unnest(keeping, sources) as k (n, from_no)
+		join unnest(jobs) with ordinality own on own.ordinality = k.n
 		left join current_texts(sources, versions) t on t.number = from_no;
 	end if;
 end $$;

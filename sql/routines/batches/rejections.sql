@@ -7,6 +7,7 @@
 --
 -- A revision that reuses an earlier text inherits the rejection along with the text; see
 -- kept_texts.sql. For a revision written from scratch, rejection_to_keep() looks the rejection up.
+-- A text can also be older than the withdrawal of an earlier output, which with_withdrawal() adds.
 
 -- Returns who rejected or withdrew job @number, if anyone did. A job can be withdrawn while it is
 -- still in Kafka and has no job_no, so it is also looked up by its idempotency key, @own_key.
@@ -98,6 +99,36 @@ language sql stable
 return (select json_build_object('from_no', job_no::text, 'sent_by', actor, 'note', note,
 		'seen_no', case action when 'edited' then job_no::text end)
 	from standing_rejection(identity, new_revision));
+
+-- Returns @kept, the current_text() that @new_revision starts from, with any withdrawal that came
+-- too late for that text to carry it. Only a person's later approval or edit makes that needless.
+create or replace function with_withdrawal(kept json, identity uuid, new_revision bigint)
+returns json language plpgsql stable strict set search_path = draftmill, pg_temp as $$
+declare
+	withdrawn record;
+	seen_no bigint;
+	seen_at timestamptz;
+begin
+	-- It takes two earlier revisions: the withdrawn one, and the one with the text.
+	if new_revision < 2 then
+		return kept;
+	end if;
+	select * into withdrawn from standing_rejection(identity, new_revision)
+	where action = 'withdrawn';
+	if not found or kept ->> 'sent_by' is not null then
+		return kept;
+	end if;
+
+	-- A person either decided in a review, or created the job by editing a held output.
+	seen_no := kept ->> 'seen_no';
+	seen_at := coalesce((select (decided).at from final_text(seen_no)),
+		(select at from job where job_no = seen_no));
+	if seen_at > withdrawn.at then
+		return kept;
+	end if;
+	return kept::jsonb || jsonb_build_object('predates_withdrawal', true,
+		'sent_by', withdrawn.actor, 'note', withdrawn.note);
+end $$;
 
 -- For display: if job @number is in review because an earlier revision was rejected, describes that
 -- rejection. It omits the note, which may be private, because reviewers can call this for any job.

@@ -340,7 +340,8 @@ begin
 		r.cause = 'from_scratch' and was_edited_after(old, r.at) as has_new_edit,
 		case when number = min(number) over (partition by version_sha)
 			then (select body from profile where profile_sha = version_sha) end,
-		texts.text
+		with_withdrawal(texts.text, delivery_key((old).source, (old).id, 0),
+			(old).revision + 1)
 	from examined left join texts using (number)
 	where state is not null
 	order by number;

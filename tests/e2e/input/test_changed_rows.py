@@ -246,7 +246,7 @@ class Product:
         return True
 
     def act(self, action):
-        self.in_review = False
+        self.in_review = action == "withdraw_older"
         self.needs_person = action != "approve"
         self.is_erased = action == "erase"
         if action != "reject":
@@ -255,13 +255,16 @@ class Product:
 
 def act_at_random(m, dice, id, product):
     if product.in_review:
-        action = dice.choice(["approve", "edit", "reject", None])
+        older = ["withdraw_older"] * 2 if product.current else []
+        action = dice.choice(["approve", "edit", "reject", None, *older])
     else:
         action = product.current and dice.choice(["withdraw"] * 3 + ["erase"] + [None] * 20)
     if action == "erase":
         as_privacy(m.stack, "erase", "--data-subject", id)
     elif action == "withdraw":
         m.run("withdraw", id)
+    elif action == "withdraw_older":
+        m.run("withdraw", str(m.select("job_no", "v_current_output")[id]))
     elif action:
         decide(m.stack, id, action, **({"text": "Handwoven."} if action == "edit" else {}))
     if action:

@@ -275,6 +275,50 @@ def test_a_rejection_outlasts_revisions_that_never_had_a_text(stack):
     assert desk.states() == waiting | {"again": "released"}
 
 
+def test_a_withdrawal_reaches_the_revisions_that_inherit_a_newer_draft(stack):
+    desk = Desk(stack, "older", send=None, once_per="change")
+    in_review = ["approved", "approved_later", "canceled", "message", "open"]
+    held, fixed = ["held", "pending"], ["rerun", "unstarted"]
+
+    def rows(ids, customer, review=False):
+        return [desk.row(id, review, customer) for id in ids]
+
+    desk.write(*rows(in_review + held + fixed, "Dana Miller"))
+    first = dict(desk.select("job_no", "job"))
+    for id in fixed:
+        desk.submit(*rows([id], "Lee Chen"), batch=f"older-{id}", options=["--hold"])
+    newer = rows(in_review, "Lee Chen", review=True) + rows(held, "Lee Chen")
+    desk.write(*newer, batch="older-2", options=["--hold"])
+    decide(stack, "older-approved", "approve")
+    desk.write(*rows(["canceled"], ""), batch="older-2", status=65)
+    desk.change(template={"body": "{{body}}\n\nAcme"})
+    desk.run("batch", "pause", "older-unstarted")
+    desk.run("rerun", "--batch", "older-unstarted", "--from-scratch")
+
+    desk.run("withdraw", "older-canceled", "--note", "Wrong amount.")
+    for number in first.values():
+        stack.sql("SELECT draftmill.withdraw(%s, 'Ana')", [number])
+    decide(stack, "older-approved_later", "approve")
+    desk.submit(*rows(["unstarted"], "Kim Park"), batch="older-unstarted")
+    drain_unless_paused(stack)
+    desk.run("batch", "resume", "older-unstarted")
+
+    desk.run("rerun", "--batch", "older-rerun")
+    desk.produce("message", customer="Kim Park", revision=10, batch="older-2")
+    desk.write(*rows(["canceled", "held", "open"], "Kim Park"), batch="older-2")
+    reviewed = dict.fromkeys(first, "sent_to_review")
+    states = "revision, CASE state WHEN 'needs_review' THEN reason ELSE state END"
+    found = {id: state for id, _, state in desk.select(states, "v_job_status")}
+    assert found == reviewed | dict.fromkeys(["approved", "approved_later", "pending"], "held")
+    shown = desk.run("show", str(reviews.review_of(stack, "older-canceled").job_no)).stdout
+    assert "Revision 0 was withdrawn" in shown and "Wrong amount." in shown
+
+    desk.run("rerun", "--batch", "older-2")  # A new footer would not end an approval.
+    drain(stack)
+    found = {id: state for id, _, state in desk.select(states, "v_job_status")}
+    assert found == reviewed | {"approved_later": "held"}
+
+
 class Model:
     """What should become of one id without a hold."""
 
