@@ -4,6 +4,25 @@
 -- correction does, and starts from that job's draft. A retry takes the id's next revision, so it is
 -- only for jobs that `submit` itself has numbered. Otherwise, it could take a producer's number.
 
+-- Whether the final draft of job @number has a serious issue of the critic that was neither fixed
+-- nor cleared. A job ends with its best draft, which may be older than its last critique.
+create or replace function has_serious_issue(number bigint) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	threshold constant int := serious_severity(number);
+	best constant draft := (select final_draft from final_text(number));
+begin
+	return exists (
+		select from standing_issues(number)
+		where not is_cleared and shown ->> 'tool' is null
+			and (shown ->> 'severity')::int >= threshold
+	) or exists (
+		select from critique join issues_of(number) using (step_no)
+		where job_no = number and draft_no > best.draft_no and verdict is not null
+			and shown -> 'is_cleared' = 'false' and severity >= threshold
+			and strpos(best.body, coalesce(shown ->> 'snippet', '')) > 0);
+end $$;
+
 -- Whether an unchanged row that is submitted to @new_batch retries its pending job, @number.
 create or replace function may_retry(number bigint, new_batch text) returns boolean
 language plpgsql stable strict set search_path = draftmill, pg_temp as $$
@@ -39,7 +58,9 @@ begin
 		and not exists (
 			select from rerun_progress where batch = review.batch and ended is null)
 		-- A text with an open objection would only return to its review.
-		and (current_text(number) ->> 'open_objection')::boolean is not true;
+		and (current_text(number) ->> 'open_objection')::boolean is not true
+		-- The critic would read the draft afresh, and could miss the issue this time.
+		and not has_serious_issue(number);
 end $$;
 
 -- Records the revisions that `submit` has chosen for these input rows, given their @plans.

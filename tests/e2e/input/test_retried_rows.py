@@ -7,6 +7,7 @@ import pathlib
 import random
 
 import pytest
+import yaml
 from gateway import Gateway
 from golden import golden
 from invoices import HEADER, INPUT, Mailing, decide, mailing_stack, only, row
@@ -33,10 +34,11 @@ def stack():
 class Backfill(Mailing):
     """The provider rejects the requests of the ids in `failing`, after `n_answered` calls."""
 
-    def __init__(self, stack, name, failing, n_answered=0):
+    def __init__(self, stack, name, failing, n_answered=0, **keys):
         super().__init__(stack, name, once_per="change")
         path = pathlib.Path(stack.config).parent / "profiles" / f"{name}.yaml"
-        path.write_text(path.read_text().replace(INPUT, "\ninput: {id: id}\n"))  # without a filter
+        text = path.read_text().replace(INPUT, "\ninput: {id: id}\n")  # without a filter
+        path.write_text(yaml.safe_dump(yaml.safe_load(text) | keys, sort_keys=False))
         self.failing, self.n_answered = failing, n_answered
         stack.gateway.log.clear()
         stack.gateway.refuse = self.refuse
@@ -115,6 +117,71 @@ def test_an_open_objection_stays_with_its_reviewer(stack):
     m = Backfill(stack, "objection", ["disputed"], n_answered=3)
     lines = [m.line("disputed", "false_alarm")]
     m.night("1", lines)
+    assert m.counts("2", lines) == dict(earlier_failed_requests=1)
+
+
+def test_a_draft_with_a_serious_issue_stays_with_its_reviewer(stack):
+    m = Backfill(stack, "serious", ["flagged"], n_answered=2)
+    assert m.counts("1", [m.line("flagged", "tone")]) == dict(failed_requests=1)
+    m.failing = []
+    assert m.counts("2", [m.line("flagged", "tone")]) == dict(earlier_failed_requests=1)
+
+    # A new private value keeps the draft, and with it the issue.
+    lines = [m.line("flagged", "tone", variables={"email": "baker@example.com"})]
+    assert m.counts("3", lines) == dict(failed_requests=1)
+    assert m.counts("4", lines) == dict(earlier_failed_requests=1)
+    m.run("rerun", "--batch", m.batch("3"))
+    wait_until(lambda: m.states() == dict(flagged="released"))
+
+
+SOFT_CHECK = {"checks": [{"type": "forbidden", "terms": ["short guide"], "hard": False}]}
+FINDING = json.dumps([{"severity": 5, "message": "The sum is wrong."}])
+TOOL = {"tools": [{"name": "sums", "command": ["/bin/echo", FINDING]}]}
+
+
+@pytest.mark.parametrize(
+    "name, scenario, n_answered, keys, is_retried",
+    [
+        ("minor", "minor", 2, SOFT_CHECK, True),
+        ("threshold", "minor", 2, {"severity_threshold": 2}, False),
+        ("tool", "clean", 2, TOOL, True),
+        ("plain", "tone", 2, {"critique": "text"}, False),
+        ("unread", "tone", 3, {}, False),  # The draft before the fix has the best score.
+        ("fixed", "tone", 3, {"critique": "text"}, True),
+    ],
+)
+def test_which_issues_prevent_a_retry(stack, name, scenario, n_answered, keys, is_retried):
+    m = Backfill(stack, name, [name], n_answered, **keys)
+    lines = [m.line(name, scenario)]
+    assert m.counts("1", lines) == dict(failed_requests=1)
+    assert m.counts("2", lines, "--dry-run").get("retried", 0) == is_retried
+
+
+def change_critique(stack, monkeypatch, call_no, **members):
+    def rewrite(request, response):
+        if len(stack.gateway.log) == call_no:
+            message = response["choices"][0]["message"]
+            critique = json.loads(message["content"])
+            if "ratings" in critique:
+                critique["ratings"] = dict.fromkeys(critique["ratings"], "ok")
+            message["content"] = json.dumps(critique | members)
+
+    monkeypatch.setattr(stack.gateway, "rewrite", rewrite)
+
+
+def test_a_cleared_issue_does_not_prevent_a_retry(stack, monkeypatch):
+    m = Backfill(stack, "cleared", ["cleared"], n_answered=4)
+    change_critique(stack, monkeypatch, 4, score=40, verdict="fail")  # so it is asked again
+    lines = [m.line("cleared", "false_alarm")]
+    assert m.counts("1", lines) == dict(failed_requests=1)
+    assert m.counts("2", lines, "--dry-run") == dict(retried=1)
+
+
+def test_an_issue_of_a_later_draft_counts_if_the_best_draft_has_its_passage(stack, monkeypatch):
+    m = Backfill(stack, "later", ["overlooked"], n_answered=4, **SOFT_CHECK)
+    change_critique(stack, monkeypatch, 2, issues=[], score=95, verdict="pass")
+    lines = [m.line("overlooked", "tone")]
+    assert m.counts("1", lines) == dict(failed_requests=1)
     assert m.counts("2", lines) == dict(earlier_failed_requests=1)
 
 
