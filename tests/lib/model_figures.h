@@ -1,6 +1,7 @@
 /*
- * tests/lib/model_figures.h - how the simulated models handle derived figures. The critic supports
- * every figure except WRONG_TOTAL. Only model_script.h includes it.
+ * tests/lib/model_figures.h - how the simulated models handle derived figures. In tests, the critic
+ * supports every figure except WRONG_TOTAL. For users, it supports none, because no shipped sample
+ * has one. Only model_script.h includes it.
  *
  *	derived        the generator states RIGHT_TOTAL, which the job does not have
  *	miscalculated  it states WRONG_TOTAL, and the refiner corrects it
@@ -25,6 +26,9 @@
 #define WRONG_TOTAL "4,711"
 #define RIGHT_AMOUNT "$588.00"
 #define WRONG_AMOUNT "$598.00"
+#define UNVERIFIED "The simulated critic accepts only figures that are copied from the job."
+
+enum { FIGURE_BYTES = 64 };
 
 static bool states_total(const struct sim_job *c)
 {
@@ -75,7 +79,24 @@ static char *with_total(const struct sim_job *c, char *text)
 	return whole;
 }
 
-/* Answers for each line `figure N: "TEXT"` of the prompt. */
+/* Reads the next line `figure N: "TEXT"` of a prompt. Returns where to continue, or NULL. */
+static const char *next_figure(const char *prompt, int *no, char text[FIGURE_BYTES])
+{
+	for (const char *p = prompt; (p = strstr(p, "\nfigure ")); p++)
+		if (sscanf(p, "\nfigure %d: \"%63[^\"\n]", no, text) == 2)
+			return p + 1;
+	return NULL;
+}
+
+static bool rejects_figures(const struct sim_job *c)
+{
+	char text[FIGURE_BYTES];
+	int no;
+
+	return c->is_for_user && next_figure(c->prompt, &no, text);
+}
+
+/* Answers for each figure that the prompt lists. */
 static json_object *accounts_of(const struct sim_job *c, const char *prompt)
 {
 	static const char *const derivations[2][2] = {
@@ -84,22 +105,21 @@ static json_object *accounts_of(const struct sim_job *c, const char *prompt)
 		[JAPANESE] = {"合計は" RIGHT_TOTAL "です。", "依頼の内容から導けます。"},
 	};
 	json_object *accounts = json_object_new_array();
-	char text[64];
+	char text[FIGURE_BYTES];
 	int no;
 
-	for (const char *p = prompt; c->scenario != UNACCOUNTED && (p = strstr(p, "\nfigure "));
-	     p++) {
-		if (sscanf(p, "\nfigure %d: \"%63[^\n]", &no, text) != 2)
-			continue;
-
+	for (const char *p = prompt;
+	     c->scenario != UNACCOUNTED && (p = next_figure(p, &no, text));) {
 		const bool is_wrong = strstr(text, WRONG_TOTAL),
 			   is_total = is_wrong || strstr(text, RIGHT_TOTAL);
+		const char *derivation =
+			c->is_for_user ? UNVERIFIED : derivations[c->language][!is_total];
 		json_object *account = json_object_new_object();
 
 		json_object_object_add(account, "figure", json_object_new_int(no));
-		json_object_object_add(account, "derivation",
-				       json_object_new_string(derivations[c->language][!is_total]));
-		json_object_object_add(account, "supported", json_object_new_boolean(!is_wrong));
+		json_object_object_add(account, "derivation", json_object_new_string(derivation));
+		json_object_object_add(account, "supported",
+				       json_object_new_boolean(!is_wrong && !c->is_for_user));
 		json_object_array_add(accounts, account);
 	}
 	return accounts;

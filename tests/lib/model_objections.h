@@ -11,7 +11,7 @@
  *	                                             questions a sentence
  *
  * Each reason names an address that is nowhere in the job, so that a test can trace those words.
- * The demo has a dispute with real reasons; see DISPUTED_INVOICE.
+ * The demo has two disputes with real reasons; see DISPUTED_INVOICE and CONTESTED_INVOICE.
  */
 #ifndef MODEL_OBJECTIONS_H
 #define MODEL_OBJECTIONS_H
@@ -22,6 +22,8 @@
 
 #define DEADLINE_DISPUTE "It is the new deadline that the task asks for."
 #define DEADLINE_RULING "The date matches pay_by, so the passage is right."
+#define FEE_DISPUTE "The task asks for a firm reminder."
+#define FEE_RULING "That is about the tone. Nothing says that a fee will be charged."
 
 enum { NOISY_FLAGS_PERCENT = 48, NOISY_CLEARS_PERCENT = 80 };
 enum draw { DRAW_FLAG, DRAW_CLEAR };
@@ -65,6 +67,8 @@ static json_object *add_reasoned(const struct sim_job *c, json_object *list, con
 
 	if (has_disputed_deadline(c))
 		strcpy(reason, c->role == CRITIC ? DEADLINE_RULING : DEADLINE_DISPUTE);
+	else if (has_lost_dispute(c))
+		strcpy(reason, c->role == CRITIC ? FEE_RULING : FEE_DISPUTE);
 	else
 		snprintf(reason, sizeof reason, "Ask %s@%s.example why.", c->reference,
 			 role_names[c->role]);
@@ -126,6 +130,9 @@ static void add_objections(const struct sim_job *c, const struct format *f, json
 		} else if (has_disputed_deadline(c) && strstr(c->prompt, MISREAD_ADVICE)) {
 			add_dispute(c, disputes, deadline_after(c, "pay_by: "));
 			json_object_array_del_idx(json_object_object_get(response, "edits"), 0, 1);
+		} else if (has_lost_dispute(c) && strstr(c->prompt, FEE_ADVICE)) {
+			add_dispute(c, disputes, strdup(FIRM_TASK));
+			add_list(response, "edits");
 		}
 	}
 	if (has_part(f, "questions")) {

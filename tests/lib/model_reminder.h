@@ -17,6 +17,10 @@
 /* One row of the demo's file, whose first draft invents a fee. The critic flags that, but also
  * takes the deadline for a wrong due date, which the refiner disputes. */
 #define DISPUTED_INVOICE "INV-4286"
+/* Another row that invents a fee. Its refiner disputes that issue, loses, and still keeps the fee,
+ * so a reviewer sees both sides. */
+#define CONTESTED_INVOICE "INV-4248"
+#define FIRM_TASK "Be firm but friendly."
 
 /* The last sentence of a reminder. All but the first are defects. The `grounding` check catches
  * the invented rate, because it is a figure, and only the critic catches the others. */
@@ -204,6 +208,12 @@ static bool has_disputed_deadline(const struct sim_job *c)
 {
 	return c->reminder && !*c->reminder->language && !strcmp(c->reference, DISPUTED_INVOICE) &&
 	       strstr(c->prompt, "\npay_by: ");
+}
+
+static bool has_lost_dispute(const struct sim_job *c)
+{
+	return c->reminder && !*c->reminder->language && !strcmp(c->reference, CONTESTED_INVOICE) &&
+	       c->scenario == ECHOING && strstr(c->prompt, FIRM_TASK);
 }
 
 /* Returns the deadline, after @prefix. The caller frees it. */

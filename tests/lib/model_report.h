@@ -8,6 +8,7 @@
 
 #include "model_reminder.h"
 
+#define REPORT_CAVEAT "These steps go beyond the sources."
 #define CLAIM_ADVICE "No source says this. Remove the claim."
 
 /* The last recommendation. All but the first are unsupported claims. */
@@ -74,7 +75,7 @@ static char *write_report(const struct sim_job *c, int last_advice)
 	fputc('\n', out);
 	put_sources(c, out);
 	fprintf(out,
-		"## Recommendations\n\nThese steps go beyond the sources.\n\n"
+		"## Recommendations\n\n" REPORT_CAVEAT "\n\n"
 		"- Check the status of each invoice with the customer's finance team.\n"
 		"- Go through the findings with the customer before the renewal. %s",
 		advice[last_advice]);

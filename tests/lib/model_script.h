@@ -6,6 +6,8 @@
  * the job's variables as "name: value" lines. A line "scenario: NAME", which tests supply as a
  * constraint, selects the scenario; by default, a hash of the reference does. The critic and the
  * refiner work on the actual letter in their prompt, so convergence depends only on the drafts.
+ *
+ * For users, only the shipped samples have scenarios, and model_general.h answers all other jobs.
  */
 #ifndef MODEL_SCRIPT_H
 #define MODEL_SCRIPT_H
@@ -19,6 +21,7 @@
 
 #include "model_compare.h"
 #include "model_figures.h"
+#include "model_general.h"
 #include "model_objections.h"
 #include "model_parts.h"
 #include "model_reminder.h"
@@ -32,6 +35,7 @@ struct sim_request {
 	long max_tokens;     /* 0 = no limit */
 	json_object *schema; /* the requested response schema, or NULL */
 	bool echoes;	     /* use the scenario "echo" instead of the job's */
+	bool is_for_user;    /* and not for a test */
 };
 
 struct sim_response {
@@ -45,22 +49,6 @@ struct sim_response {
 };
 
 /* --- the critic --- */
-
-/* Returns the last letter to this customer in the prompt, or NULL. The caller frees it. */
-static char *find_letter(const struct sim_job *c, const char *prompt)
-{
-	char *greeting = fill(c, c->letter->greeting), *letter = NULL;
-	const char *signature = c->letter->signature, *start = NULL, *end;
-
-	greeting[strcspn(greeting, "\n")] = '\0';
-	for (const char *p = prompt; (p = strstr(p, greeting)); p++)
-		if ((p == prompt || p[-1] == '\n') && strstr(p, signature))
-			start = p;
-	if (start && (end = strstr(start, signature)))
-		letter = strndup(start, (size_t)(end - start) + strlen(signature));
-	free(greeting);
-	return letter;
-}
 
 static void add_issue(json_object *issues, const char *category, const char *snippet,
 		      const char *suggestion, int severity)
@@ -89,7 +77,7 @@ static void find_flaws(const struct sim_job *c, const char *letter, json_object 
 {
 	const bool found[] = {
 		[F_FORBIDDEN] = strstr(letter, c->trap) != NULL,
-		[F_MISSING] = strstr(letter, c->reference) == NULL,
+		[F_MISSING] = !c->lacks_reference && !strstr(letter, c->reference),
 		[F_TONE] = strstr(letter, flaw_text(c, F_TONE)->bad) != NULL,
 	};
 
@@ -227,6 +215,13 @@ static void cite(json_object *issues, json_object *items, const char *prompt)
 	free(id);
 }
 
+static const char *reasons_of(const struct sim_job *c, bool pass)
+{
+	if (c->is_general)
+		return GENERAL_REASONS;
+	return pass ? c->letter->praise : c->letter->blame;
+}
+
 static char *critique(const struct sim_job *c, const struct sim_request *q, const struct format *f)
 {
 	const char *prompt = q->user;
@@ -238,7 +233,9 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	const bool is_rulings_only = rulings && !shown;
 	bool pass;
 
-	if (is_report(prompt)) {
+	if (c->is_general) {
+		/* It cannot judge the draft. */
+	} else if (is_report(prompt)) {
 		if (find_claim(prompt))
 			add_issue(issues, "source", advice[find_claim(prompt)], CLAIM_ADVICE, 4);
 	} else if (is_product(prompt)) {
@@ -255,11 +252,14 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	}
 	cite(issues, items, prompt);
 	size_t n = json_object_array_length(issues);
-	pass = n == 0 || c->scenario == MINOR;
+	pass = (n == 0 || c->scenario == MINOR) && !rejects_figures(c);
 	free(letter);
 	if (strstr(q->system, "NO_DEFECTS"))
 		return as_lines(issues, pass, f->nonce);
 	int score = c->scenario == CONTRADICTION ? 40 : !pass ? 65 - 5 * (int)n : n ? 86 : 92;
+	score = score * score_max(q->system) / 100;
+	if (c->is_general)
+		score = pass ? passing_score(c, q->system) : 0;
 	response = json_object_new_object();
 	json_object_object_add(response, "nonce", json_object_new_string(f->nonce));
 	if (has_part(f, "figures"))
@@ -277,11 +277,9 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 		json_object_object_del(response, "ratings");
 		json_object_object_del(response, "issues");
 	}
-	json_object_object_add(response, "reasons",
-			       json_object_new_string(pass ? c->letter->praise : c->letter->blame));
+	json_object_object_add(response, "reasons", json_object_new_string(reasons_of(c, pass)));
 	if (has_part(f, "score")) {
-		json_object_object_add(response, "score",
-				       json_object_new_int(score * score_max(q->system) / 100));
+		json_object_object_add(response, "score", json_object_new_int(score));
 		json_object_object_add(response, "verdict",
 				       json_object_new_string(pass ? "pass" : "fail"));
 	}
@@ -352,7 +350,7 @@ static char *refine(const struct sim_job *c, char *letter, bool again)
 {
 	const struct flaw_text *first = flaw_text(c, F_PEDANTIC);
 
-	if (c->scenario == ECHOING || (c->scenario == ECHOING_ONCE && !again))
+	if (c->is_general || c->scenario == ECHOING || (c->scenario == ECHOING_ONCE && !again))
 		return letter;
 	if (is_report(c->prompt)) {
 		const int claim = find_claim(letter);
@@ -367,7 +365,8 @@ static char *refine(const struct sim_job *c, char *letter, bool again)
 		return replace(letter, c->reminder->ending[defect], refined_ending(c, defect));
 	}
 	for (enum flaw flaw = F_FORBIDDEN; flaw < F_PEDANTIC; flaw++)
-		letter = fix(c, flaw, letter);
+		if (flaw != F_MISSING || !c->lacks_reference)
+			letter = fix(c, flaw, letter);
 	letter = replace(letter, WRONG_TOTAL, RIGHT_TOTAL);
 	if (strstr(c->prompt, "\"short guide\"")) /* a test has forbidden these words */
 		letter = replace(letter, "short guide", "brief guide");
@@ -415,9 +414,9 @@ static char *obey(const struct sim_job *c, char *letter, const char *prompt)
 }
 
 /* Returns the replacement for each span that is delimited in the prompt, keyed by span number. */
-static json_object *edit_spans(const struct sim_job *c, const char *prompt, const char *nonce,
-			       bool again)
+static json_object *edit_spans(const struct sim_job *c, const struct format *f, bool again)
 {
+	const char *prompt = c->prompt, *nonce = f->nonce;
 	json_object *edits = json_object_new_object();
 	char name[16], delimiter[48];
 
@@ -430,6 +429,8 @@ static json_object *edit_spans(const struct sim_job *c, const char *prompt, cons
 		snprintf(delimiter, sizeof delimiter, "</%s-%s>", name, nonce);
 		char *text = refine(
 			c, strndup(open + n, (size_t)(strstr(open, delimiter) - open - n)), again);
+		if (c->is_general)
+			text = general_edit(c, f, text);
 		json_object_object_add(edits, name, json_object_new_string(text));
 		free(text);
 	}
@@ -437,6 +438,25 @@ static json_object *edit_spans(const struct sim_job *c, const char *prompt, cons
 		json_object_object_add(edits, "99",
 				       json_object_new_string(flaw_text(c, F_PEDANTIC)->good));
 	return edits;
+}
+
+/* A user may have written any part of the draft, so a rewrite changes only canned sentences. It
+ * follows only the request in config/recipes/proofread.csv. */
+static json_object *refine_in_place(const struct sim_job *c, const struct format *f, bool again)
+{
+	const bool must_thank = !c->is_general && strstr(c->prompt, "): Thank the customer.\n");
+	json_object *parts = unchanged_draft(c, f);
+
+	json_object_object_foreach(parts, name, part) {
+		char *text = refine(c, strdup(json_object_get_string(part)), again);
+
+		(void)name;
+		if (must_thank)
+			text = obey(c, text, c->prompt);
+		json_object_set_string(part, text);
+		free(text);
+	}
+	return parts;
 }
 
 /* --- dispatching a request --- */
@@ -454,14 +474,9 @@ static enum scenario scenario_by_share(const char *key, uint64_t seed)
 	return total ? (enum scenario)scenario : CLEAN;
 }
 
-/* Reads the role, language and variables. Returns an error message, or NULL. */
-static const char *read_job(const struct sim_request *q, struct sim_job *c)
+/* Reads the role, language and variables. */
+static void read_job(const struct sim_request *q, const struct format *f, struct sim_job *c)
 {
-	char *name = q->echoes ? strdup("echo") : line_value(q->user, "scenario");
-	int scenario = 0;
-
-	if (!name && is_product(q->user))
-		name = strdup("clean");
 	c->role = OTHER;
 	c->language = ENGLISH;
 	for (size_t i = 0; i < sizeof first_lines / sizeof *first_lines; i++)
@@ -477,9 +492,27 @@ static const char *read_job(const struct sim_request *q, struct sim_job *c)
 	c->plan = line_value_or(q->user, "plan", c->letter->plan);
 	c->reference = line_value_or(q->user, c->reminder ? "invoice_no" : "reference",
 				     c->letter->reference);
-	c->segment = line_value_or(q->user, "segment", "continuing");
+	const bool welcomes = q->is_for_user && strstr(q->user, "\nWelcome the customer");
+
+	c->segment = line_value_or(q->user, "segment", welcomes ? "new" : "continuing");
 	c->trap = line_value_or(q->user, "trap", c->letter->trap);
 	c->confidence = line_value(q->user, "confidence");
+	c->writes_email = has_part(f, "subject") || has_part(f, "body");
+	c->is_for_user = q->is_for_user;
+	c->is_general = q->is_for_user && !is_sample(c, f);
+	c->lacks_reference = q->is_for_user && !has_variable(c, "reference");
+}
+
+/* Returns an error message, or NULL. */
+static const char *choose_scenario(const struct sim_request *q, struct sim_job *c)
+{
+	char *name = q->echoes	      ? strdup("echo")
+		     : q->is_for_user ? NULL
+				      : line_value(q->user, "scenario");
+	int scenario = 0;
+
+	if (!name && (c->is_general || is_product(q->user)))
+		name = strdup("clean");
 	if (!name) {
 		const char *key =
 			strcmp(c->reference, c->letter->reference) ? c->reference : c->customer;
@@ -494,23 +527,22 @@ static const char *read_job(const struct sim_request *q, struct sim_job *c)
 	return scenario < N_SCENARIOS ? NULL : "unknown scenario";
 }
 
-static const char *subject_suffix = ""; /* outside tests, a label that travels with the email */
-
-static void add_subject(json_object *o, const char *text, int n)
+/* Outside tests, the subject has a label, which travels with the email. */
+static void add_subject(const struct sim_job *c, json_object *o, const char *text, int n)
 {
 	char *subject;
 
-	if (asprintf(&subject, "%.*s%s", n, text, subject_suffix) < 0)
+	if (asprintf(&subject, "%.*s%s", n, text, c->is_for_user ? " (simulated)" : "") < 0)
 		abort();
 	json_object_object_add(o, "subject", json_object_new_string(subject));
 	free(subject);
 }
 
-static void add_subject_and_body(json_object *o, const char *text)
+static void add_subject_and_body(const struct sim_job *c, json_object *o, const char *text)
 {
 	const int n = (int)strcspn(text, "\n");
 
-	add_subject(o, text, n);
+	add_subject(c, o, text, n);
 	json_object_object_add(o, "body", json_object_new_string(text + n + 2));
 }
 
@@ -536,11 +568,11 @@ static json_object *parts_of(const struct sim_job *c, const struct format *f, ch
 						   : 0.55;
 
 	if (c->reminder && c->writes_email) {
-		add_subject_and_body(o, text);
+		add_subject_and_body(c, o, text);
 	} else if (c->writes_email) {
 		char *subject = fill(c, c->letter->subject);
 
-		add_subject(o, subject, (int)strlen(subject));
+		add_subject(c, o, subject, (int)strlen(subject));
 		json_object_object_add(o, "body", json_object_new_string(text));
 		free(subject);
 	} else {
@@ -560,7 +592,7 @@ static json_object *parts_of(const struct sim_job *c, const struct format *f, ch
 static void add_referral(const struct sim_job *c, const struct format *f, json_object *parts)
 {
 	char *note = line_value_or(c->prompt, "note", "");
-	const bool asks = strstr(note, "passed away");
+	const bool asks = !c->is_general && strstr(note, "passed away");
 
 	if (asks && strstr(note, "no text"))
 		json_object_object_del(parts, f->part[0]);
@@ -618,6 +650,10 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 	case GENERATOR:
 		if (c->scenario == REFUSED)
 			return strdup("");
+		if (c->is_general) {
+			parts = general_draft(c, f, q->system);
+			break;
+		}
 		if (is_report(q->user)) {
 			parts = parts_of(c, f,
 					 write_report(c, first_ending(c->scenario) != E_POLITE));
@@ -627,13 +663,17 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 			parts = parts_of(c, f, write_description(q->user));
 			break;
 		}
-		text = c->reminder ? write_reminder(c, first_ending(c->scenario))
-				   : write_letter(c, scenario_flaw(c->scenario), q->seed);
+		text = c->reminder
+			       ? write_reminder(c, has_lost_dispute(c) ? E_INVENTED_FEE
+								       : first_ending(c->scenario))
+			       : write_letter(c, scenario_flaw(c->scenario), q->seed);
 		parts = parts_of(c, f, with_required(c, with_total(c, text)));
 		break;
 	case REFINER:
 		if (strstr(q->system, "<1-NONCE>"))
-			parts = edit_spans(c, q->user, f->nonce, again);
+			parts = edit_spans(c, f, again);
+		else if (c->is_for_user)
+			parts = refine_in_place(c, f, again);
 		else if (is_report(q->user))
 			parts = parts_of(c, f, write_report(c, 0));
 		else if (c->reminder)
@@ -670,9 +710,9 @@ static void script_answer(const struct sim_request *q, struct sim_response *a)
 	struct format format;
 	long cap = q->max_tokens;
 
-	*a = (struct sim_response){.finish_reason = "stop", .refusal = read_job(q, &c)};
 	read_format(q->system, q->user, q->schema, &format);
-	c.writes_email = has_part(&format, "subject") || has_part(&format, "body");
+	read_job(q, &format, &c);
+	*a = (struct sim_response){.finish_reason = "stop", .refusal = choose_scenario(q, &c)};
 	a->role = c.role;
 	a->scenario = c.scenario;
 	a->delay_ms = c.scenario == SLOW ? 3000 : 0;

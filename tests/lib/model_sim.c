@@ -18,7 +18,8 @@
  *   --tier NAME  names this service tier in place of the standard one
  *   --cold-cache 1  starts with an empty prompt cache, which then fills; see model_cache.h
  *   --key ""     requires no API key
- *   --testing 0  labels subjects as simulated, and has no ledger or /control; for users
+ *   --testing 0  for users: has scenarios only for the shipped samples (see model_general.h),
+ *                labels subjects as simulated, and has no ledger or /control
  *
  * It prints {"port":N} once it is listening. It exits on SIGTERM and SIGINT, and when its
  * parent dies.
@@ -474,6 +475,7 @@ static void complete(struct client *c, const char *path, const char *body)
 		goto out;
 	fault = window_admits() ? choose_fault(request, body) : F429;
 	q.echoes = fault == ECHO_FAULT;
+	q.is_for_user = !options.is_testing;
 	if (is_probe(&q))
 		a = (struct sim_response){
 			.role = OTHER, .text = strdup("{}"), .finish_reason = "length"};
@@ -740,8 +742,6 @@ int main(int argc, char **argv)
 	int port;
 
 	read_options(argc, argv);
-	if (!options.is_testing)
-		subject_suffix = " (simulated)";
 	if (options.shares)
 		read_shares(options.shares);
 	end_with_parent();

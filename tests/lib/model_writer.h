@@ -18,7 +18,10 @@ struct sim_job {
 	enum role role;
 	enum language language;
 	enum scenario scenario;
-	bool writes_email; /* subject and a short body, not a letter */
+	bool writes_email;    /* subject and a short body, not a letter */
+	bool is_for_user;     /* and not for a test */
+	bool is_general;      /* a user's job without a scenario; see model_general.h */
+	bool lacks_reference; /* and so the letter must not ask for one */
 	char *customer, *plan, *reference, *segment, *trap, *confidence;
 	const struct letter *letter;
 	const struct reminder *reminder; /* NULL unless the job is a payment reminder */
@@ -124,6 +127,22 @@ static void put(const struct sim_job *c, FILE *out, const char *pattern, const c
 	free(text);
 }
 
+/* Returns the last letter to this customer in the prompt, or NULL. The caller frees it. */
+static char *find_letter(const struct sim_job *c, const char *prompt)
+{
+	char *greeting = fill(c, c->letter->greeting), *letter = NULL;
+	const char *signature = c->letter->signature, *start = NULL, *end;
+
+	greeting[strcspn(greeting, "\n")] = '\0';
+	for (const char *p = prompt; (p = strstr(p, greeting)); p++)
+		if ((p == prompt || p[-1] == '\n') && strstr(p, signature))
+			start = p;
+	if (start && (end = strstr(start, signature)))
+		letter = strndup(start, (size_t)(end - start) + strlen(signature));
+	free(greeting);
+	return letter;
+}
+
 static const struct flaw_text *flaw_text(const struct sim_job *c, enum flaw flaw)
 {
 	return &flaw_texts[c->language][flaw];
@@ -160,8 +179,10 @@ static void put_sentence(const struct sim_job *c, FILE *out, enum flaw flaw, enu
 			 const char *then)
 {
 	const struct flaw_text *t = flaw_text(c, flaw);
+	const bool is_bad = flaw == in_bad_form || flaw >= F_PEDANTIC ||
+			    (flaw == F_MISSING && c->lacks_reference);
 
-	put(c, out, flaw == in_bad_form || flaw >= F_PEDANTIC ? t->bad : t->good, then);
+	put(c, out, is_bad ? t->bad : t->good, then);
 }
 
 static int opening_of(const struct sim_job *c)
@@ -201,7 +222,7 @@ static void put_email(const struct sim_job *c, FILE *out, enum flaw flaw)
 	put_sentence(c, out, F_MISSING, flaw, "\n\n");
 }
 
-/* Whether the job is one of config/examples/products, or the README's. */
+/* Whether the job is one of config/examples/products. */
 static bool is_product(const char *prompt)
 {
 	return strstr(prompt, "product: ") && strstr(prompt, "material: ") &&
