@@ -91,13 +91,16 @@ def test_a_terminal_gets_a_progress_bar_and_the_web_ui(environment):
         os.close(child_end)
         try:
             output = b""
-            while not (url := re.search(rb"(http://127\S+)\s", output)):
+            while b"Ctrl-C" not in output:
                 output += screen.read(4096)
+            batch, dispute = re.findall(r"http://127\S+", output.decode())
             assert re.search(rb"\[#{25}\] 100%  72 of 72 jobs finished\r\n", output)
             browser = urllib.request.build_opener(
                 urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor()
             )
-            assert browser.open(url[1].decode()).status == 200
+            review = browser.open(dispute).read().decode()
+            assert "Dear Victor Nguyen" in review and "ruled the passage wrong" in review
+            assert browser.open(batch).status == 200
         finally:
             demo.terminate()
         assert demo.wait() == 0
