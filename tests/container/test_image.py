@@ -152,7 +152,7 @@ def test_the_first_use_builds_the_image_and_runs_the_demo(project):
         assert len(list(csv.DictReader(file))) == int(re.search(r"Results +(\d+)", output)[1]) > 50
 
 
-@runs("README.md", "# 2.", "Your own job")
+@runs("README.md", "# 2.", "cat > config/profiles")
 def test_the_quick_start_works_in_the_container(page, project):
     del project.env["OPENAI_API_KEY"], project.env["OPENAI_BASE_URL"]
     for folder in "config", "scripts/container":  # which make it a clone

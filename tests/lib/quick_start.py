@@ -9,6 +9,7 @@ from manuals import ROOT, blocks
 from stack import wait_until
 
 (TRAIL,) = (block.text for block in blocks("README.md", "Quick start") if "-+-" in block.text)
+(OWN_RESULT,) = (one.text for one in blocks("README.md", "Your own job") if one.language == "json")
 (READ_RESULTS,) = re.findall(r"`(kcat .*results.*)`", (ROOT / "README.md").read_text())
 
 
@@ -41,10 +42,12 @@ def run_your_own_job(page, shell, start):
     """`start` turns a command into a Process. The job follows its handwritten profile at once."""
     page.run(shell, "draftmill.jobs")
     # On a terminal, the consumer's output is not buffered either.
-    consumer = start(shlex.join(["stdbuf", "-oL", "bash", "-c", page.run(str)]))
+    consumer = start(
+        shlex.join(["stdbuf", "-oL", "bash", "-c", page.run(str, "draftmill.results")])
+    )
     try:
         wait_until(lambda: consumer.log().endswith("\n"))
-        assert consumer.log() == blocks("README.md", "Your own job")[-1].text
+        assert consumer.log() == OWN_RESULT
     finally:
         os.killpg(consumer.pid, signal.SIGKILL)
         consumer.wait()

@@ -9,6 +9,7 @@ import urllib.request
 
 import psycopg2
 import pytest
+from jobs import QUICK_MODEL
 from manuals import blocks, runs
 from quick_start import run_your_own_job, take_a_job_all_the_way
 from relay import Relay
@@ -86,6 +87,7 @@ def test_five_commands_take_a_job_all_the_way(page, clone):
     run_your_own_job(page, clone.run, clone.start_consumer)
 
     # The simulator fills any fields.
+    profile = clone.run("cat config/profiles/description.yaml")
     for fields in "headline, body", "subject, teaser", "title, summary, details":
         clone.run(f"sed -i '/^fields/d; 1a fields: [{fields}]' config/profiles/description.yaml")
         rows = "printf 'product,material,price\\nLamp,oak,49\\n'"
@@ -94,7 +96,7 @@ def test_five_commands_take_a_job_all_the_way(page, clone):
     # A typo in that profile is reported where the user is looking.
     clone.run("echo 'constrants: []' >>config/profiles/description.yaml")
     wait_until(lambda: "constrants" in local.log(), what=local.log)
-    clone.run("rm config/profiles/description.yaml")
+    (clone.path / "config/profiles/description.yaml").write_text(profile)
 
     # The manual's job can be piped to kcat, and one with several lines is told why it failed.
     job = blocks("config/manual/messages.md", "Submit a job")[0].text
@@ -124,6 +126,15 @@ def test_five_commands_take_a_job_all_the_way(page, clone):
     local.terminate()
     wait_until(lambda: "OPENAI_API_KEY" in clone.run("build/draftmill check config 2>&1; :"))
     assert "add --simulate" in clone.run("build/draftmill local", status=78)
+
+    # The same job then reaches a vendor, or the user's own server.
+    vendor = clone.stack.start_model(key="sk-test", **QUICK_MODEL)
+    with_key = {"OPENAI_API_KEY=...": f"OPENAI_API_KEY=sk-test OPENAI_BASE_URL={vendor.url}/v1"}
+    assert "1 of 1 passed" in page.run(clone.run, "try", with_key)
+    server = clone.stack.start_model(key="none", **QUICK_MODEL)
+    printed = page.run(clone.run, "try", {"http://localhost:11434": server.url})
+    assert "1 of 1 passed" in printed and "qwen3:8b" in printed and "simulated" not in printed
+    assert vendor.stats()["requests"] == server.stats()["requests"] == 2
 
 
 def test_simulated_and_real_models_never_share_a_database(own_stack):
