@@ -117,8 +117,9 @@ judge:
 
 # LLM API endpoints, keyed by a name that you choose.
 # providers.NAME.base_url
-#     Base URL of the API. Must use https, except on localhost. Defaults to the API's official
-#     endpoint or, for the provider `openai`, to OPENAI_BASE_URL if that is set. Type: URL.
+#     Base URL of the API. Defaults to the API's official endpoint or, for the provider `openai`, to
+#     OPENAI_BASE_URL if that is set. An http:// URL sends prompts and the API key unencrypted, so
+#     `check config` warns about it unless the host is localhost. Type: URL.
 # providers.NAME.key
 #     Source of the API key. A file is reread when it changes, and a command is rerun before its
 #     token expires. Type: secret source (env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]).

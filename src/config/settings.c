@@ -150,8 +150,9 @@ static const struct field_row judge_rows[] = {
 
 static const struct field_row provider_rows[] = {
 	{"base_url", &as_url,
-	 "Base URL of the API. Must use https, except on localhost. Defaults to the API's official "
-	 "endpoint or, for the provider `openai`, to OPENAI_BASE_URL if that is set.",
+	 "Base URL of the API. Defaults to the API's official endpoint or, for the provider "
+	 "`openai`, to OPENAI_BASE_URL if that is set. An http:// URL sends prompts and the API "
+	 "key unencrypted, so `check config` warns about it unless the host is localhost.",
 	 PROVIDER(base_url)},
 	{"key", &as_key_source,
 	 "Source of the API key. A file is reread when it changes, and a command is rerun before "
