@@ -315,6 +315,30 @@ def test_the_undo_time_and_an_unfinished_edit_expire(stack, sit):
     assert tab.value("localStorage.length") == 0 and tab.value(TYPED) == BODY
 
 
+def test_an_applied_edit_is_not_unsaved_although_the_server_trimmed_it(stack, ui, sit):
+    (number,) = run_jobs(stack, "trimmed", email(hold=True))
+    tab = sit(f"/review/{number}?batch=trimmed")
+    tab.press("e")
+    tab.press("Ctrl+End")
+    tab.commit("\nThank you. \n")
+    tab.press("Shift+Tab")
+    tab.commit(" Your new plan ")
+    set_undo_seconds(stack, 0)
+    tab.submit("Ctrl+Enter")
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.output WHERE job_no = %s", [number]))
+    tab.open(f"{ui.url}/job?no={number}")
+    assert is_visible(tab, "[href='#edit']") and not is_visible(tab, ".begun")
+    assert tab.value(TYPED) == f"{BODY}\nThank you."
+
+    # The server keeps an ideographic space, so it is a change.
+    tab.press("e")
+    tab.press("Ctrl+Home")
+    tab.commit("\u3000")
+    tab.press("Escape")
+    tab.reload()
+    assert is_visible(tab, ".begun") and tab.value(TYPED) == f"\u3000{BODY}\nThank you."
+
+
 def test_a_text_of_a_megabyte_opens_and_scrolls(stack, sit):
     text = ("The reading room opens early and closes late. " * 10 + "\n\n") * 2170 + "The end."
     (number,) = run_jobs(stack, "long", email(profile="document", draft=text))
