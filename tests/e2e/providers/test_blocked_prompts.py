@@ -151,6 +151,19 @@ def test_rightly_blocked_prompts_are_no_outage(stack):
     assert len(gateway.log) == 35 and not events(gateway.worker, "model_unavailable")
 
 
+def test_a_batch_pauses_itself_if_every_second_job_is_blocked(stack):
+    def refuse(body, is_probe):
+        return re.search(rb"R-half-\d*[02468]\b", body) and INVALID_PROMPT
+
+    # With one call at a time, no streak of blocks begins, so all 200 jobs count.
+    with filtered(stack, refuse, concurrency=1) as gateway:
+        submit(stack, "half", 200)
+        assert outcomes(stack, "half", 200) == {BLOCKED: 100, PASSED: 100}
+        (event,) = wait_until(lambda: events(gateway.worker, "batch_auto_paused"))
+    assert (event["batch"], event["percent_needs_review"]) == ("half", 50)
+    assert event["top_stop_reason"] == "content_filter"
+
+
 def test_a_guardrail_that_always_blocks_the_probe_stops_no_batch(stack):
     def refuse(body, is_probe):
         if b"R-guarded-bad-" in body:
