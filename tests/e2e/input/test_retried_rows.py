@@ -178,7 +178,8 @@ def test_a_cleared_issue_does_not_prevent_a_retry(stack, monkeypatch):
 
 
 def test_an_issue_of_a_later_draft_counts_if_the_best_draft_has_its_passage(stack, monkeypatch):
-    m = Backfill(stack, "later", ["overlooked"], n_answered=4, **SOFT_CHECK)
+    keys = SOFT_CHECK | {"severity_threshold": 4}  # exactly the severity of the issue
+    m = Backfill(stack, "later", ["overlooked"], n_answered=4, **keys)
     change_critique(stack, monkeypatch, 2, issues=[], score=95, verdict="pass")
     lines = [m.line("overlooked", "tone")]
     assert m.counts("1", lines) == dict(failed_requests=1)
