@@ -87,7 +87,6 @@ def assert_sent(sent, present, absent=()):
 
 @pytest.mark.parametrize("wrap", [list, lambda rows: {"tickets": rows}], ids=["bare", "envelope"])
 def test_the_items_of_a_json_array_are_rows(stack, tmp_path, wrap):
-    """R520"""
     path = tmp_path / "tickets.json"
     path.write_text(json.dumps(wrap([{"id": 1, "name": "Dana"}, {"id": 2, "name": "Ali"}])))
     init(stack, path, id="id", columns="name")

@@ -1,4 +1,4 @@
-"""A template may fix a whole field (R524): outputs have it, and drafts do not."""
+"""A template may fix a whole field: outputs have it, and drafts do not."""
 import json
 import re
 
