@@ -21,6 +21,9 @@ static const char document_rules[] =
 	"\nformat: markdown\n"
 	"max_output_tokens: {generator: 8000, critic: 2000, refiner: 8000}\n"
 	"limits: {max_cost_usd: 1.00, max_total_tokens: 200000, max_active_ms: 840000}\n";
+/* Documents do not get `glyphs`, because it fails symbols such as μ and π. */
+static const char email_checks[] = "  - {type: plain_text}\n"
+				   "  - {type: glyphs}  # no stray characters from other scripts\n";
 static const char citations_check[] =
 	"  - {type: citations}  # readers see source ids in brackets, unless the task says no\n";
 static const char source_rules[] =
@@ -529,7 +532,7 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 		   "  - {type: language}\n"
 		   "  - {type: no_placeholders}\n%s%s",
 		   init->is_email ? "" : ", proposals: true",
-		   init->is_email ? "  - {type: plain_text}\n" : "  - {type: markdown}\n",
+		   init->is_email ? email_checks : "  - {type: markdown}\n",
 		   has_sources && !init->is_email ? citations_check : "");
 	letter_put_standard_text(init, &out);
 	return arena_take(a, &out);

@@ -441,6 +441,19 @@ def test_nested_json_with_lists(stack, profile):
     )
 
 
+@pytest.mark.parametrize("kind, status", [({}, 1), (DOCUMENTS, 0)], ids=["email", "document"])
+def test_only_an_email_is_checked_for_stray_characters(stack, export, kind, status):
+    init(stack, export("Item\nTea\n"), columns="Item", **kind)
+    word = "μs" if kind else "感谢"
+    body = f"We have packed the tea that you ordered, and {word} is the word on its label."
+    draft = body if kind else {"subject": "Your order", "body": body}
+    job = {"id": "a", "variables": {"item": "Tea"}, "draft": draft}
+    words = "try", "--profile", "starter", "--verbose"
+    done = stack.draftmill(*words, input=json.dumps(job), check=False)
+    assert done.returncode == status, done.stdout + done.stderr
+    assert ("hard glyphs" in done.stdout) == (not kind)
+
+
 def test_a_document_cites_its_sources(stack, profile, export):
     path = export("Case,Title,Notes,Owner\nC-1,Outage,The pump failed twice.,Kim Park\n")
     done = init(stack, path, kind="documents", to=None, id="Case", sources="Notes", columns="2-3")

@@ -177,3 +177,14 @@ def test_the_examples_of_the_guides_keep_their_scenarios(project):
     ]
     results = project.try_jobs("description", *({"task": t, "variables": variables} for t in tasks))
     assert len(results) == 3 and all("is still unpaid" in one["text"] for one in results)
+
+
+def test_emails_from_init_pass_with_names_in_any_script(project):
+    names = ["𠮷田 太郎", "김민준", "Иван Петров", "王晓明"]
+    rows = [f"{name},龙井 tea,{tag}\n" for name in names for tag in ("en-US", "ja", "ko", "ru")]
+    path = project.write("names.csv", "Name,Item,Language\n" + "".join(rows))
+    options = ["--id=none", "--to=none", "--columns=Name,Item", "--language=Language"]
+    words = ["init", "scripts", "--from", path, "--task=Say thanks.", *options]
+    project.stack.draftmill(*words, input="", env=project.env)
+    outcomes = [result["outcome"] for result in project.try_file("scripts", path)]
+    assert outcomes == ["passed"] * len(rows), project.printed
