@@ -74,6 +74,7 @@ struct response {
 	int64_t retry_after_ms;	   /* minimum delay requested by the provider, or -1 */
 	int64_t reset_ms;	   /* if positive, the time until an exhausted rate limit resets */
 	struct str detail;	   /* the provider's error, or why there is no text; <= 300 bytes */
+	bool has_only_reasoning;   /* the text is empty, and the server sent reasoning beside it */
 	bool is_for_another_call;  /* so the worker has discarded its text */
 };
 

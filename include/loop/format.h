@@ -66,6 +66,9 @@ enum want format_want(enum role);
 /* Whether this model returns this kind of response between delimiters rather than as JSON. */
 bool format_uses_delimiters(enum want, const struct model *);
 
+/* Whether the request for this kind of response asks the server for structured output. */
+bool format_is_structured(const struct profile *, enum want, const struct model *);
+
 /* Whether the role's draft has an additional part, "confidence". */
 bool format_has_confidence(const struct profile *, enum role);
 

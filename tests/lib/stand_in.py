@@ -38,7 +38,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         prompt = "\n".join(text_of(message["content"]) for message in request["messages"])
-        schema = request["response_format"]["json_schema"]["schema"]
+        schema = request.get("response_format", {}).get("json_schema", {}).get("schema")
         status, body = self.respond(request, prompt, schema)
         self.send_response(status)
         self.send_header("Content-Type", "application/json")

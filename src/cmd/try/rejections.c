@@ -68,13 +68,32 @@ static struct str size_hint(struct arena *a, const struct call *call,
 	return str_c(NULL);
 }
 
+/* Given a schema, LM Studio returns the whole answer of some models as reasoning. A response that
+ * was cut off has merely not reached its answer. */
+static struct str reasoning_hint(struct arena *a, const struct trial_job *job,
+				 const struct response *response)
+{
+	const struct model *model = job->call.model;
+	const bool has_schema = format_is_structured(job->profile, job->call.want, model) &&
+				model->schema_mode != SCHEMA_MODE_JSON_OBJECT;
+
+	if (!has_schema || !response->has_only_reasoning || response->class != RESPONSE_complete)
+		return str_c(NULL);
+	return arena_printf(a,
+			    "with a JSON schema, some servers return the answer as reasoning; set "
+			    "models.%.*s.schema_mode: none",
+			    STR_ARG(model->name));
+}
+
 void try_keep_response(struct trial *trial, struct trial_job *job, const struct response *response,
 		       struct str body)
 {
 	const struct str text =
 		str_trim(response->class == RESPONSE_refused ? response->detail : response->text);
 
-	job->size_hint = size_hint(trial->cmd->a, &job->call, response);
+	job->hint = reasoning_hint(trial->cmd->a, job, response);
+	if (!job->hint.p)
+		job->hint = size_hint(trial->cmd->a, &job->call, response);
 	if (!body.p)
 		job->response = str_c(text.n ? "(it quotes the key)" : NULL);
 	else if (text.n)
@@ -121,7 +140,7 @@ void try_add_rejection(struct trial *trial, struct trial_job *job, const struct 
 					   .reason = arena_str(a, why->reason),
 					   .start = job->response,
 					   .hint = why->breaks_schema ? schema_hint(a, out->model)
-								      : job->size_hint,
+								      : job->hint,
 					   .n = 1};
 }
 

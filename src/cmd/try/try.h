@@ -40,14 +40,14 @@ struct trial_job {
 	struct rejected_response *rejected;
 	struct terminal draft_text;
 
-	struct call call;      /* of the latest attempt */
-	int64_t sent_mono_ms;  /* of that attempt, while it is in flight; otherwise 0 */
-	struct str response;   /* the start of the latest one */
-	struct str size_hint;  /* what its size suggests, in case it is rejected; may be absent */
-	struct str result;     /* for results_add() */
-	struct str failure;    /* why its latest attempt failed; may be absent */
-	struct str error_body; /* of that attempt; may be absent */
-	struct email *email;   /* for --send-to, if it has passed; otherwise NULL */
+	struct call call;	  /* of the latest attempt */
+	int64_t sent_mono_ms;	  /* of that attempt, while it is in flight; otherwise 0 */
+	struct str response;	  /* the start of the latest one */
+	struct str hint;	  /* what it suggests, in case it is rejected; may be absent */
+	struct str result;	  /* for results_add() */
+	struct str failure;	  /* why its latest attempt failed; may be absent */
+	struct str error_body;	  /* of that attempt; may be absent */
+	struct email *email;	  /* for --send-to, if it has passed; otherwise NULL */
 	int n_judged, n_rejected; /* drafts that the critic has answered for, and has not passed */
 	bool has_ended;
 };

@@ -116,17 +116,18 @@ static struct usage usage_of(const struct json *root)
 	return u;
 }
 
-/* Says what a message has instead of content. Absent if it has nothing. */
-static struct str explain_no_content(const struct json *message)
+/* Notes what a message has instead of content, if it has anything. */
+static void explain_no_content(const struct json *message, struct response *out)
 {
 	struct str reasoning;
 
-	if (response_first(json_get(message, "tool_calls")))
-		return STR_OF("the response has a tool call instead of content");
-	if ((json_get_str(message, "reasoning_content", &reasoning) && reasoning.n) ||
-	    (json_get_str(message, "reasoning", &reasoning) && reasoning.n))
-		return STR_OF("the response has only reasoning, and no content");
-	return str_c(NULL);
+	if (response_first(json_get(message, "tool_calls"))) {
+		out->detail = STR_OF("the response has a tool call instead of content");
+	} else if ((json_get_str(message, "reasoning_content", &reasoning) && reasoning.n) ||
+		   (json_get_str(message, "reasoning", &reasoning) && reasoning.n)) {
+		out->detail = STR_OF("the response has only reasoning, and no content");
+		out->has_only_reasoning = true;
+	}
 }
 
 /* OpenRouter may report a failure as "stop", or a safety stop as "error", and keep the vendor's own
@@ -181,7 +182,7 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 		response_fail(a, RESPONSE_unreadable, STR_OF("choices[0].message has no text"),
 			      out);
 	if (out->text.p && !out->detail.p && str_trim(out->text).n == 0)
-		out->detail = explain_no_content(message);
+		explain_no_content(message, out);
 }
 
 static void read_response(const struct http_response *http, int64_t received_ms, struct arena *a,

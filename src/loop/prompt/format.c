@@ -244,6 +244,13 @@ static void compact(struct buf *json)
 	buf_truncate(json, n);
 }
 
+bool format_is_structured(const struct profile *profile, enum want want, const struct model *model)
+{
+	const bool is_plain_text = want == WANT_CRITIQUE && profile->critique == CRITIQUE_TEXT;
+
+	return model->schema_mode != SCHEMA_MODE_NONE && !is_plain_text;
+}
+
 void format_render_schema(const struct profile *profile, const struct call *call,
 			  const struct template_data *data, struct buf *out)
 {
@@ -253,8 +260,7 @@ void format_render_schema(const struct profile *profile, const struct call *call
 					      [WANT_COMPARISON] = "schemas/comparison",
 					      [WANT_DEFECT] = "schemas/defect"};
 
-	if (call->model->schema_mode == SCHEMA_MODE_NONE ||
-	    (call->want == WANT_CRITIQUE && profile->critique == CRITIQUE_TEXT))
+	if (!format_is_structured(profile, call->want, call->model))
 		return;
 	builtin_render(LANG_EN, schemas[call->want], data, out);
 	compact(out);

@@ -4,6 +4,7 @@ import re
 
 import pytest
 import stand_in
+from golden import golden, lines_with
 from stack import REGULAR_BUILD
 
 OTHER_NONCE = "d41c07be92a5"
@@ -23,7 +24,7 @@ def error(status, message):
 
 
 # Each fault turns a good object and its main member into a response. The reason follows, then
-# a part of the response as it is printed, and whether the server has ignored the schema.
+# a part of the response as it is printed, and whether another schema_mode may help.
 RETRIED = {
     "prose": (lambda o, m: chat("Sure!\n\x1b[2J"), "no JSON object", "Sure!", True),
     "own shape": (lambda o, m: chat({"email": "Hi"}), "nonce is missing", '"email"', True),
@@ -46,7 +47,7 @@ RETRIED = {
     "mixed up": (lambda o, m: chat({**o, "nonce": OTHER_NONCE}), "not stored", OTHER_NONCE, False),
     "think": (lambda o, m: chat("<think>Hmm.</think>"), "only reasoning", "<think>Hmm", False),
     "empty": (lambda o, m: chat(""), "the response is empty", '"content":""', False),
-    "reasoning": (lambda o, m: chat(None, reasoning_content="Hm"), "only reasoning", "Hm", False),
+    "reasoning": (lambda o, m: chat(None, reasoning_content="Hm"), "only reasoning", "Hm", True),
     "tool": (lambda o, m: chat(None, tool_calls=TOOL_CALLS), "a tool call", '"write"', False),
 }
 
@@ -128,12 +129,12 @@ def try_with(project, role, fault, recovers=False, n_jobs=1):
 
 @pytest.mark.parametrize("role", MEMBER)
 def test_the_user_and_the_retry_get_the_same_reason(project, role):
-    for name, (fault, expected, start, ignores_schema) in RETRIED.items():
+    for name, (fault, expected, start, blames_schema) in RETRIED.items():
         output = try_with(project, role, fault)
         found = re.search(rf"Rejected {role} \S+, 2 times: (.*)\n  Response (.*)", output)
         assert found, (name, output)
         assert expected.replace("MEMBER", MEMBER[role]) in found[1] and start in found[2], output
-        assert ("schema_mode" in output) == ignores_schema, output
+        assert ("schema_mode" in output) == blames_schema, output
         assert "refus" not in output and "\x1b" not in output
         [(retry, schema)] = project.calls
         assert re.search(rf"<<<(\w+)\n{re.escape(found[1])}\n\1>>>", retry), retry
@@ -146,6 +147,39 @@ def test_only_a_refusal_is_described_as_one(project, role):
         output = try_with(project, role, lambda o, m: response)
         assert all(words in output for words in expected), output
         assert ("refus" in output) == (name == "refusal"), output
+
+
+@pytest.mark.parametrize("role", MEMBER)
+def test_an_answer_that_arrives_as_reasoning_gets_a_hint(project, role):
+    output = try_with(project, role, lambda o, m: chat("", reasoning_content=json.dumps(o)))
+    model = "critiquing" if role == "critic" else "drafting"
+    assert "0 of 1 passed" in output and f"models.{model}.schema_mode: none" in output, output
+    golden(lines_with(output, "Rejected", "Hint"))
+
+
+def test_reasoning_that_was_cut_off_gets_no_hint_about_the_schema(project):
+    output = try_with(project, "generator", lambda o, m: chat("", "length", reasoning_content="Hm"))
+    assert "(truncated)" in output and "schema_mode" not in output, output
+
+
+class OnlyReasoning(stand_in.Handler):
+    def respond(self, request, prompt, schema):
+        return chat("", reasoning_content="Hm")
+
+
+@pytest.mark.parametrize(
+    "mode, critique", [("none", "json"), ("json_object", "json"), ("json_schema", "text")]
+)
+def test_reasoning_gets_no_hint_if_the_request_had_no_schema(tmp_path, mode, critique):
+    with stand_in.Project(REGULAR_BUILD, tmp_path, None) as project:
+        project.server.RequestHandlerClass = OnlyReasoning
+        project.init("name\nAnn\n", "--id=none", "--to=none", "--columns=name", "--task=Greet.")
+        project.profile.write_text(f"{project.profile.read_text()}critique: {critique}\n")
+        draft = {"subject": "Hello", "body": "Dear Ann, we are glad to have you with us."}
+        job = {"id": "a", "variables": {"name": "Ann"}, "draft": draft}
+        (tmp_path / "job.json").write_text(json.dumps(job))
+        output = project.run("try", f"--models.critiquing.schema_mode={mode}", "job.json").stdout
+    assert "only reasoning" in output and "Hint" not in output, output
 
 
 def test_a_score_on_another_scale_is_explained(project):
