@@ -28,10 +28,15 @@ struct profile_arm {
 	const struct profile *profile; /* the file's keys, with those of the arm merged in */
 };
 
+struct deferred_error {
+	struct deferred_error *next;
+	const char *text;
+};
+
 struct profile_file {
 	struct str name;	       /* without .yaml; also the profile's name */
 	const struct profile *profile; /* without its arms; NULL: the file has errors */
-	const char *error;	       /* the first error, if not yet reported */
+	struct deferred_error *errors; /* those that were not reported when it was read */
 	struct profile_arm *arm;       /* no two have the same name or hash */
 	int n_arm;		       /* 0, or 2..ARMS_MAX */
 };

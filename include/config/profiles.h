@@ -15,7 +15,8 @@ enum { PROFILE_NAME_BYTES_MAX = 64 };
 struct profiles;
 
 /* Loads all profile files, borrowing the settings. Returns NULL after reporting errors. If @only
- * names a profile, errors in any other profile are deferred until it is looked up. */
+ * names a profile, errors in any other profile are deferred until it is looked up. With "", the
+ * errors in all profiles are deferred. */
 struct profiles *profiles_open(const struct settings *, const char *only,
 			       struct diagnostics *) MUST_CHECK;
 /* Loads only the profile @name, from the text of a file that is not written yet. All arguments are
@@ -41,6 +42,9 @@ bool profiles_refresh(struct profiles *, struct diagnostics *);
 
 /* Returns a profile without its arms. If it is unknown or invalid, sets *err and returns NULL. */
 const struct profile *profiles_named(const struct profiles *, struct str name, struct err *err);
+
+/* Reports each error that profiles_open() has deferred for @name. An unknown name has none. */
+void profiles_report_deferred(const struct profiles *, struct str name, struct diagnostics *);
 
 /* Like profiles_named(), but returns the job's arm if the profile has arms (job/arm.h). *arm is
  * set to the arm's name, or to the absent string. */

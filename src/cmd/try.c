@@ -128,6 +128,13 @@ static struct trial_job job_of_line(struct arena *a, const struct job_line *line
 				  .draft_text = TERMINAL(false)};
 }
 
+/* This waits for the first job, because its profile may have the arm but be invalid. */
+static void refuse_unknown_arm(const struct trial *trial)
+{
+	if (trial->arm_error.p)
+		command_die(trial->cmd, EXIT_USAGE, "--arm: %s", trial->arm_error.p);
+}
+
 /* Adds a missing profile or id as `submit` would. */
 static void add_job(struct trial *trial, struct arena *a, const struct jobfile_line *row,
 		    struct str message)
@@ -140,6 +147,10 @@ static void add_job(struct trial *trial, struct arena *a, const struct jobfile_l
 	struct err err;
 	enum dead_reason why = job_line_read(a, cmd->profiles, &defaults, message, &line, &err);
 
+	if (why == DEAD_unknown_profile)
+		command_refuse_invalid_profile(cmd, line.job.profile_name);
+	if (why == DEAD_NONE)
+		refuse_unknown_arm(trial);
 	if (why == DEAD_NONE && !trial->mapping)
 		why = jobfile_check_filter(row, line.profile, &err);
 	if (line.job.n_ignored && !trial->has_named_ignored)
@@ -295,6 +306,7 @@ static void read_input(struct trial *trial)
 				count_kind(trial, &line);
 		}
 	jobfile_close(file);
+	refuse_unknown_arm(trial);
 }
 
 /* ---- the summary ---- */
@@ -491,7 +503,8 @@ static void choose_profile(struct invocation *cmd, struct trial *trial, const ch
 {
 	struct err err;
 
-	command_profiles(cmd, trial->profile_name.p);
+	/* The errors in any other profile matter only once a job names it. */
+	command_profiles(cmd, trial->profile_name.p ? trial->profile_name.p : "");
 	if (trial->profile_name.p) {
 		trial->profile = profiles_named(cmd->profiles, trial->profile_name, &err);
 		if (!trial->profile)
@@ -499,7 +512,7 @@ static void choose_profile(struct invocation *cmd, struct trial *trial, const ch
 				    trial->mapping ? "--mapping" : "--profile", err.text);
 	}
 	if (arm && profiles_select_arm(cmd->profiles, str_c(arm), &err) != ST_OK)
-		command_die(cmd, EXIT_USAGE, "--arm: %s", err.text);
+		trial->arm_error = arena_str(cmd->a, str_c(err.text));
 }
 
 static int dry_run(struct trial *trial)

@@ -34,7 +34,8 @@ static void check_models(struct field_reader *r, const struct node *root, const 
 	if (p->mode == MODE_CRITIC_REFINER && model_same(critic, generator))
 		field_reject(r, root, "models.critic.id",
 			     "the generator's model may not judge its own drafts; give the critic "
-			     "another one, or set mode: reflect");
+			     "another one, or set `models: {generator: %.*s}` and `mode: reflect`",
+			     STR_ARG(generator->name));
 	if (p->mode == MODE_REFLECT && (!str_eq(critic->id, generator->id) ||
 					!str_eq(p->model[ROLE_REFINER].id, generator->id)))
 		field_reject(r, root, "models",

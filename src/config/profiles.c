@@ -154,6 +154,22 @@ const char *profiles_sole_name(struct arena *a, const struct settings *settings)
 	return n == 1 ? arena_str(a, (struct str){*name, strlen(*name) - strlen(".yaml")}).p : NULL;
 }
 
+/* Collects the errors of one file, in their order. */
+struct deferral {
+	struct arena *a;
+	struct deferred_error *first, **end;
+};
+
+static void defer_error(void *owner, const struct err *err)
+{
+	struct deferral *deferral = owner;
+	struct deferred_error *error = arena_alloc(deferral->a, sizeof(*error));
+
+	*error = (struct deferred_error){.text = arena_str(deferral->a, str_c(err->text)).p};
+	*deferral->end = error;
+	deferral->end = &error->next;
+}
+
 /* If @only is NULL, the errors of all profiles are added. */
 static void read_profiles(struct profiles *p, const char *only, struct diagnostics *errors)
 {
@@ -173,11 +189,12 @@ static void read_profiles(struct profiles *p, const char *only, struct diagnosti
 		diagnostics_add(errors, directory, "there is no profile here; add one, NAME.yaml");
 	p->file = arena_array(p->a, struct profile_file, p->n_file);
 	for (int i = 0; i < p->n_file; i++) {
-		struct diagnostics other = {.report = NULL};
+		struct deferral deferral = {.a = p->a, .end = &deferral.first};
+		struct diagnostics other = {.report = defer_error, .owner = &deferral};
 		const bool is_wanted = !only || strcmp(name[i], wanted) == 0;
 		profile_file_read(p->a, p->settings, &texts, name[i], &p->file[i],
 				  is_wanted ? errors : &other);
-		p->file[i].error = arena_str(p->a, str_c(other.first.text)).p;
+		p->file[i].errors = deferral.first;
 	}
 }
 
@@ -396,7 +413,7 @@ static struct profile_file *file_named(const struct profiles *p, struct str name
 
 	for (struct profile_file *f = p->file; f < p->file + p->n_file; f++) {
 		if (str_eq(f->name, name))
-			return f->profile ? f : ERR_SET(err, NULL, "%s", f->error);
+			return f->profile ? f : ERR_SET(err, NULL, "%s", f->errors->text);
 		suggest_offer(&near, f->name);
 	}
 	return ERR_SET(err, NULL, "no profile is named \"%.*s\"%s%.*s%s", STR_ARG(name),
@@ -409,6 +426,14 @@ const struct profile *profiles_named(const struct profiles *p, struct str name, 
 	const struct profile_file *f = file_named(p, name, err);
 
 	return f ? f->profile : NULL;
+}
+
+void profiles_report_deferred(const struct profiles *p, struct str name, struct diagnostics *errors)
+{
+	const struct profile_file *f = str_row(name, p->file, p->n_file);
+
+	for (const struct deferred_error *e = f ? f->errors : NULL; e; e = e->next)
+		diagnostics_add(errors, NULL, "%s", e->text);
 }
 
 const struct profile *profiles_of_job(const struct profiles *p, struct str name, struct str job_id,

@@ -350,6 +350,15 @@ void command_profiles(struct invocation *cmd, const char *only)
 		leave(cmd, EXIT_CONFIG);
 }
 
+void command_refuse_invalid_profile(struct invocation *cmd, struct str name)
+{
+	struct diagnostics errors = {.report = print_error};
+
+	profiles_report_deferred(cmd->profiles, name, &errors);
+	if (errors.n > 0)
+		leave(cmd, EXIT_CONFIG);
+}
+
 void command_confirm(struct invocation *cmd, const char *consequence)
 {
 	char answer[8];

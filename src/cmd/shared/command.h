@@ -147,10 +147,13 @@ void command_read_settings(struct invocation *, const char *path);
 /* Returns the value of --profile, or else the name of the only profile, or else NULL. */
 const char *command_profile_name(const struct invocation *);
 
-/* Sets cmd->profiles. If @only names a profile, errors in the others are ignored. */
+/* Sets cmd->profiles. If @only names a profile, errors in the others are ignored. With "",
+ * the errors in all profiles are ignored. */
 void command_profiles(struct invocation *, const char *only);
 /* The same, but returns false after printing the errors. */
 bool command_try_profiles(struct invocation *, const char *only) MUST_CHECK;
+/* If errors in the profile @name were ignored in that way, prints them and exits. */
+void command_refuse_invalid_profile(struct invocation *, struct str name);
 
 /* Lets a person at a terminal decline, after the caller has printed a warning to stderr. It then
  * dies with @consequence, such as "nothing was released". Elsewhere it does nothing. */

@@ -57,6 +57,7 @@ struct trial {
 	struct str profile_name;       /* the default for jobs; may be absent */
 	const struct profile *profile; /* of that name, or NULL */
 	const struct mapping *mapping; /* NULL: the input has jobs, not events */
+	struct str arm_error;	       /* present if no valid profile has the arm of --arm */
 	const char *path;	       /* "-": standard input */
 	enum row_format format;
 	struct str today; /* absent without --today */

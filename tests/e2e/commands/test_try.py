@@ -3,6 +3,7 @@ import http.server
 import json
 import pathlib
 import re
+import shutil
 import signal
 import threading
 
@@ -246,6 +247,53 @@ def test_try_of_a_job_that_does_not_pass_has_another_status(only_model, tmp_path
 def test_try_explains_an_invalid_job(only_model, text, reason):
     done = only_model.draftmill("try", "-", input=text, check=False)
     assert done.returncode == 65 and reason in done.stderr and "Sanitizer" not in done.stderr
+
+
+DESCRIPTION = """\
+task: Describe the product for our online shop.
+limits: {max_cost_usd: 0.30}
+models: {generator: drafting, critic: critiquing}
+"""
+ARMS = "arms: [{name: a, share: 1}, {name: b, share: 1, pass_score: 90}]\n"
+
+
+@pytest.fixture
+def try_description(only_model, tmp_path):
+    """Tries one job with a profile that is beside the shipped ones and two invalid ones."""
+    shutil.copytree(f"{ROOT}/config", tmp_path / "config")
+    profiles = tmp_path / "config/profiles"
+    (profiles / "bogus.yaml").write_text("bogus: 1\n")
+    (profiles / "broken.yaml").write_text("task: [\n")
+    lamp = {"id": "lamp-1", "profile": "description", "variables": {"product": "Desk lamp"}}
+
+    def run(profile, *options):
+        (profiles / "description.yaml").write_text(profile)
+        words = "try", "--config", str(tmp_path / "config/draftmill.yaml"), *options
+        return only_model.draftmill(*words, input=json.dumps(lamp), check=False)
+
+    return run
+
+
+def test_one_model_for_both_roles_gets_one_error_with_a_remedy_that_works(try_description):
+    one_model = "--models.drafting.id=qwen3:8b", "--models.critiquing.id=qwen3:8b"
+    done = try_description(DESCRIPTION, *one_model)
+    [error] = done.stderr.splitlines()
+    assert done.returncode == 78 and "/description.yaml:3: " in error
+    remedy = [*DESCRIPTION.splitlines()[:-1], *re.findall("`(.*?)`", error)]
+    done = try_description(lines(*remedy), *one_model)
+    assert done.returncode == 0 and not without_progress(done.stderr), done.stdout + done.stderr
+
+
+@pytest.mark.parametrize(
+    "options",
+    [[], ["--dry-run"], ["--arm=b"], ["--profile=description"], ["--profile=document"]],
+    ids=str,
+)
+def test_try_prints_all_errors_of_a_profile_that_a_job_uses(try_description, options):
+    done = try_description(f"{DESCRIPTION}{ARMS}pass_scor: 90\nmode: loud\n", *options)
+    assert done.returncode == 78 and not done.stdout
+    places = [line.split(": ")[0].rpartition("/")[2] for line in done.stderr.splitlines()]
+    assert sorted(places) == ["description.yaml:5", "description.yaml:6"], done.stderr
 
 
 @pytest.mark.parametrize("options", [[], ["--verbose"], ["--dry-run"]])
