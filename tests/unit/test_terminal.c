@@ -52,6 +52,26 @@ static void data_is_not_expanded_and_cannot_control_the_terminal(void **state)
 	assert_filled("{\"a\":\"{b}*[%s]\\u001b[2J\",\"b\":1}", "*{a}*", "{b}*[%s]\\u001b[2J");
 }
 
+static void line_breaks_and_tabs_become_spaces(void **state)
+{
+	assert_filled("\"a\\n\\nb\\r\\n\\r\\nc\\td\"", "{}", "a b c d");
+	assert_filled("\"a\\rb\\u000bc\\u2028d\\r\"", "{}", "a\\u000db\\u000bc\\u2028d\\u000d");
+}
+
+static void a_word_for_a_shell_does_not_hide_a_line_break(void **state)
+{
+	assert_filled("\"a\\nb\"", "'{}'", "'a\\u000ab'");
+}
+
+static void crlf_ends_a_line_of_a_block(void **state)
+{
+	struct terminal term = TERMINAL(false);
+
+	terminal_block(&term, STR_OF("a\r\n\tb\rc\r\n"));
+	assert_string_equal(term.text.p, "  | a\n  | \tb\\u000dc\n");
+	buf_release(&term.text);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -59,6 +79,9 @@ int main(void)
 		cmocka_unit_test(slots_support_widths_decimals_counts_and_times),
 		cmocka_unit_test(a_group_with_an_absent_member_is_left_out),
 		cmocka_unit_test(data_is_not_expanded_and_cannot_control_the_terminal),
+		cmocka_unit_test(line_breaks_and_tabs_become_spaces),
+		cmocka_unit_test(a_word_for_a_shell_does_not_hide_a_line_break),
+		cmocka_unit_test(crlf_ends_a_line_of_a_block),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

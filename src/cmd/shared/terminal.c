@@ -77,15 +77,41 @@ static void put_code_point(struct terminal *term, struct str bytes, int32_t c)
 		buf_str(&term->text, bytes);
 }
 
-void terminal_line(struct terminal *term, struct str s)
+/* Escapes line breaks and tabs too, for a value that the reader has to find or to copy. */
+static void put_exactly(struct terminal *term, struct str s)
 {
 	size_t at = 0, from = 0;
 	int32_t c;
 
-	if (!s.p)
-		buf_putc(&term->text, '-');
 	for (; (c = text_next(s, &at)) >= 0; from = at)
 		put_code_point(term, str_sub(s, from, at - from), c);
+}
+
+/* Like text_next(), but reads CRLF as one line feed. */
+static int32_t next_character(struct str s, size_t *at)
+{
+	const int32_t c = text_next(s, at);
+
+	return c == '\r' && text_at(s, *at) == '\n' ? text_next(s, at) : c;
+}
+
+void terminal_line(struct terminal *term, struct str s)
+{
+	size_t at = 0, from = 0;
+	bool follows_gap = false;
+	int32_t c;
+
+	if (!s.p)
+		buf_putc(&term->text, '-');
+	for (; (c = next_character(s, &at)) >= 0; from = at) {
+		const bool is_gap = c == '\n' || c == '\t';
+
+		if (!is_gap)
+			put_code_point(term, str_sub(s, from, at - from), c);
+		else if (!follows_gap)
+			buf_putc(&term->text, ' ');
+		follows_gap = is_gap;
+	}
 }
 
 /* Writes @text for a shell to read between single quotes. */
@@ -94,7 +120,7 @@ static void put_within_quotes(struct terminal *term, struct str text)
 	struct str part;
 
 	while (str_part(&text, "'", &part)) {
-		terminal_line(term, part);
+		put_exactly(term, part);
 		if (text.p)
 			terminal_printf(term, "'\\''");
 	}
@@ -143,7 +169,7 @@ void terminal_text(struct terminal *term, struct str s)
 	size_t at = 0, from = 0;
 	int32_t c;
 
-	for (; (c = text_next(s, &at)) >= 0; from = at) {
+	for (; (c = next_character(s, &at)) >= 0; from = at) {
 		if (!term->is_in_line)
 			buf_printf(&term->text, "  %*s| ", term->indent, "");
 		term->is_in_line = c != '\n';
@@ -358,12 +384,15 @@ void terminal_error(const char *file, int64_t row_no, const char *what, const ch
 	struct terminal term = TERMINAL(false);
 
 	if (file) {
-		terminal_line(&term, str_c(file));
+		put_exactly(&term, str_c(file));
 		if (row_no)
 			terminal_printf(&term, ":%lld", (long long)row_no);
 		terminal_printf(&term, ": ");
 	}
-	terminal_say(&term, "{}: {}\n", str_c(what), str_c(why));
+	put_exactly(&term, str_c(what));
+	terminal_printf(&term, ": ");
+	put_exactly(&term, str_c(why));
+	terminal_printf(&term, "\n");
 	fputs(term.text.p, stderr);
 	buf_release(&term.text);
 }

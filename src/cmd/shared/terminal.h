@@ -30,7 +30,8 @@ bool terminal_wants_color(int fd);
  * over TERMINAL_BYTES_MAX. main() checks for write errors on exit. */
 bool terminal_print(struct terminal *);
 
-/* Prints "FILE:ROW: WHAT: WHY" to stderr at once. A NULL @file and a @row_no of 0 are left out. */
+/* Prints "FILE:ROW: WHAT: WHY" to stderr at once. A NULL @file and a @row_no of 0 are left out.
+ * Line breaks and tabs appear as \uXXXX, because one of them may be the cause of the error. */
 void terminal_error(const char *file, int64_t row_no, const char *what, const char *why);
 
 /* ---- trusted text ---- */
@@ -49,8 +50,9 @@ static inline const char *plural(int64_t n)
 
 /* ---- untrusted text ---- */
 
-/* Writes the text on one line. Control and bidirectional formatting characters appear as \uXXXX. An
- * absent string appears as "-". */
+/* Writes the text on one line, with a space for each run of line breaks (LF or CRLF) and tabs.
+ * Other control and bidirectional formatting characters appear as \uXXXX. An absent string appears
+ * as "-". */
 void terminal_line(struct terminal *, struct str);
 /* Writes a space and @word, which is quoted for a shell if necessary. */
 void terminal_shell_word(struct terminal *, const char *word);

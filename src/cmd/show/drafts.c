@@ -30,7 +30,9 @@ static void put_context(struct terminal *term, struct str text, bool follows_edi
 		terminal_text(term, text);
 		return;
 	}
-	terminal_text(term, head);
+	const bool is_cut_in_crlf = str_ends(head, STR_OF("\r")) && text.p[head.n] == '\n';
+
+	terminal_text(term, is_cut_in_crlf ? str_sub(head, 0, head.n - 1) : head);
 	if (follows_edit && text.p[head.n] != '\n')
 		terminal_text(term, str_c(" ..."));
 	terminal_text_end(term);
