@@ -115,6 +115,12 @@ const struct critique *history_tool_results(const struct history *, int draft_no
 /* Counts a draft's tool findings of at least @severity, and copies them to @issue if not NULL. */
 int history_findings(const struct history *, int draft_no, int64_t severity, struct issue *issue);
 
+/* Names the hard checks that a draft fails, and then the tools that found a serious issue in it, as
+ * in "body-length, sums (tool)". The text is in the history's arena, and is empty if there are none
+ * or @draft_no is negative. It quotes nothing, but a job can name its own checks, so it must not
+ * outlast the job's erasure. */
+struct str history_failed_checks(const struct history *, int draft_no, bool japanese);
+
 /* Adds a copy of a critique. */
 struct critique *history_add_critique(struct history *, const struct critique *);
 

@@ -65,6 +65,10 @@ struct refinement {
 struct refinement *refinement_plan(const struct history *, int draft_no, const struct issue *issue,
 				   int n);
 
+/* Whether the plan would rewrite a text that a person has edited. A model may change passages of
+ * such a text, but rewrites it only at a reviewer's request, in a later round. */
+bool refinement_loses_edit(const struct history *, const struct refinement *);
+
 /* Whether the span has this issue, or another one about the same figure. */
 bool edit_span_has_issue(const struct edit_span *, const struct issue *);
 

@@ -61,8 +61,8 @@
 	  "the draft passed, but high-stakes jobs always need review", \
 	  "合格しましたが、重要度が高いため人の確認が必要です") \
 	X(checks_failed, escalated, \
-	  "a hard check fails and no repairs are left, or a tool flagged a oneshot draft", \
-	  "必須チェックに不合格のまま修復回数が尽きたか、oneshot の草稿にツールが問題を見つけました") \
+	  "the draft did not pass its checks", \
+	  "草稿がチェックに合格しませんでした") \
 	X(critique_invalid, escalated, \
 	  "the critic returned an invalid response twice", \
 	  "批評者の返答を二度続けて読み取れませんでした") \
@@ -146,8 +146,13 @@ const char *stop_reason_sentence(enum stop_reason, bool japanese);
 /* Whether the reason comes from the worker rather than the loop. */
 bool stop_reason_is_external(enum stop_reason);
 
-/* Returns the description, followed by advice on raising @cap if present. The arena owns it. */
-struct str stop_reason_explain(struct arena *, enum stop_reason, struct str cap, bool japanese);
+/* Returns the advice to raise @cap, which continues the description. The arena owns it. */
+struct str stop_reason_advise(struct arena *, enum stop_reason, struct str cap, bool japanese);
+
+/* Returns the description, which the arena owns. For checks_failed, @failed_checks follow it (see
+ * history_failed_checks()). Then comes the advice to raise @cap. Either may be absent. */
+struct str stop_reason_explain(struct arena *, enum stop_reason, struct str failed_checks,
+			       struct str cap, bool japanese);
 
 /* What commands say about the critic of an outcome that is `self_critiqued`. */
 #define SELF_CRITIQUED "the model that wrote the draft judged itself, so a pass is weak evidence"

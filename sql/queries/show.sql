@@ -385,11 +385,36 @@ select json_agg(bodies) from (
 ) bodies;
 
 -- fragment: record_result
--- The job's outcome, its reviewers' decisions and its output.
+-- The job's outcome, its reviewers' decisions and its output. The outcome's `reason` is that of
+-- stop_reason_explain(), with the names that history_failed_checks() would list.
+failed_draft as (
+	select draft_no, checks, severity_threshold
+	from draftmill.outcome
+	join draftmill.draft using (job_no, draft_no)
+	join draftmill.job using (job_no)
+	join draftmill.v_profile using (profile_sha)
+	where job_no = $1::bigint and stop_reason = 'checks_failed'
+),
+failures as (
+	select false as is_tool, n, result ->> 'name' as name
+	from failed_draft
+	cross join json_array_elements(replace(checks, '\u0000', '\ufffd')::json)
+		with ordinality as results (result, n)
+	where result ->> 'status' = 'failed' and result ->> 'hard' = 'true'
+	union all
+	select true, step_no, substring(tool from '^tool:(.*)') || ' (tool)'
+	from failed_draft
+	join critiques using (draft_no)
+	where tool is not null and exists (
+		select from issues
+		where step_no = critiques.step_no
+			and (shown ->> 'severity')::int >= severity_threshold)
+),
 ending as (
 	select outcome, stop_reason,
-		coalesce(($4::json ->> stop_reason) || cap, $2::json ->> stop_reason)
-			as reason,
+		concat($2::json -> stop_reason ->> 'description',
+			': ' || (select string_agg(name, ', ' order by is_tool, n) from failures),
+			($2::json -> stop_reason ->> 'advice') || cap) as reason,
 		draftmill.last_error(job_no),
 		stakes_rule,
 		(select referral from draftmill.v_referral where job_no = $1::bigint),
@@ -461,7 +486,7 @@ waits as (
 ),
 
 -- fragment: record_call_list
-case when $5::boolean then (
+case when $4::boolean then (
 	select coalesce(json_agg(whole order by call_no), '[]')
 	from (select * from calls left join (
 		:call_bodies
@@ -470,10 +495,9 @@ else (select coalesce(json_agg(calls order by call_no), '[]') from calls) end,
 
 -- name: show_record
 -- Everything that is recorded about job $1, as one JSON object.
---   $2  a JSON map from each stop reason to a sentence that explains it
+--   $2  a JSON map from each stop reason to its `description`, and the `advice` to raise a limit
 --   $3  the job's input, which is copied into the result as `input`
---   $4  a second such map, whose sentences the query completes with the limit that the job reached
---   $5  whether the calls have their requests and responses
+--   $4  whether the calls have their requests and responses
 with
 :record_status
 :record_kept

@@ -13,15 +13,19 @@
 enum { SENTENCES_BYTES_MAX = 16 << 10 };
 enum { INPUT_BYTES_MAX = 8 * MESSAGE_BYTES_MAX };
 
-/* Maps each stop reason to its explanation with @cap. */
-static const char *explanations(struct arena *a, struct str cap)
+/* Maps each stop reason to its description, and to the advice that a setting's name completes. */
+static const char *explanations(struct arena *a)
 {
 	struct buf out = BUF(SENTENCES_BYTES_MAX);
 	struct json_out o = {.buf = &out};
 
 	json_open(&o, NULL, '{');
-	for (int i = 0; i < N_STOP_REASONS; i++)
-		json_put_str(&o, stop_reason_names[i], stop_reason_explain(a, i, cap, false));
+	for (int i = 0; i < N_STOP_REASONS; i++) {
+		json_open(&o, stop_reason_names[i], '{');
+		json_put_str(&o, "description", str_c(stop_reason_sentence(i, false)));
+		json_put_str(&o, "advice", stop_reason_advise(a, i, STR_OF(""), false));
+		json_close(&o, '}');
+	}
 	json_close(&o, '}');
 	return arena_take(a, &out).p;
 }
@@ -85,12 +89,11 @@ enum status job_record_read(struct pg *pg, const char *job_no, enum job_record_e
 	struct arena *a = arena_new();
 	struct buf input = BUF(INPUT_BYTES_MAX);
 	enum status status = load_input(pg, job_no, &input, err);
-	const char *param[] = {job_no, explanations(a, str_c(NULL)), input.p,
-			       explanations(a, STR_OF("")),
+	const char *param[] = {job_no, explanations(a), input.p,
 			       extent == WITH_BODIES ? "true" : "false"};
 
 	if (status == ST_OK)
-		status = query_json(pg, SQL(show_record), param, 5, out, err);
+		status = query_json(pg, SQL(show_record), param, 4, out, err);
 	buf_release(&input);
 	arena_free(a);
 	return status;

@@ -271,9 +271,9 @@ struct str cap_name(const struct history *history, enum stop_reason reason, cons
 		return LIMIT(history, max_active_ms);
 	if (reason == STOP_max_iterations && history->job->limits.max_refinements < REFINEMENTS_MAX)
 		return LIMIT(history, max_refinements);
-	if (reason == STOP_checks_failed && history->profile->mode != MODE_ONESHOT &&
+	if (reason == STOP_checks_failed &&
 	    history->n_repairs == history->job->limits.max_repairs &&
-	    history->n_repairs < REPAIRS_MAX && !repair_was_about_formula(history))
+	    history->n_repairs < REPAIRS_MAX && repair_is_promising(history))
 		return LIMIT(history, max_repairs);
 	if (reason == STOP_request_failed && timed_out(last, input))
 		return model_setting(history, last->model, "timeout_ms",

@@ -164,6 +164,37 @@ int history_findings(const struct history *history, int draft_no, int64_t severi
 	return n;
 }
 
+static bool has_serious_finding(const struct profile *profile, const struct critique *tool_result)
+{
+	for (int i = 0; i < tool_result->n_issue; i++)
+		if (tool_result->issue[i].severity >= profile->severity_threshold)
+			return true;
+	return false;
+}
+
+/* Keep this in sync with the fragment record_result in sql/queries/show.sql. */
+struct str history_failed_checks(const struct history *history, int draft_no, bool japanese)
+{
+	if (draft_no < 0)
+		return STR_OF("");
+
+	const struct profile *profile = history->profile;
+	const struct draft *draft = &history->draft[draft_no];
+	int n_tool_result;
+	const struct critique *tool_result =
+		history_tool_results(history, draft_no, &n_tool_result);
+	struct buf names = BUF(SIZE_MAX / 2);
+
+	for (const struct check_result *r = draft->result; r < draft->result + draft->n_result; r++)
+		if (r->status == CHECK_FAILED && check_is_hard(r))
+			buf_printf(&names, "%s%.*s", names.n ? ", " : "", STR_ARG(r->check->name));
+	for (int i = 0; i < n_tool_result; i++)
+		if (has_serious_finding(profile, &tool_result[i]))
+			buf_printf(&names, "%s%.*s (%s)", names.n ? ", " : "",
+				   STR_ARG(profile->tool[i].name), japanese ? "ツール" : "tool");
+	return arena_take(history->arena, &names);
+}
+
 /* ---- critiques ---- */
 
 struct critique *history_add_critique(struct history *history, const struct critique *critique)

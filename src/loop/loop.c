@@ -134,13 +134,10 @@ static bool may_repair(const struct history *history)
 	       history->n_repairs < history->job->limits.max_repairs;
 }
 
-/* A model may change passages of a text that a person has edited, but rewrites it only at a
- * reviewer's request, in a later round. A step that is replayed did not end the job. */
+/* A step that is replayed did not end the job. */
 static bool would_lose_edit(const struct loop *loop, const struct refinement *plan)
 {
-	const struct job *job = loop->history.job;
-
-	return plan->whole && kept_has_text(job) && job->kept->edit_no && !loop->input->stored;
+	return refinement_loses_edit(&loop->history, plan) && !loop->input->stored;
 }
 
 /* A repair is kept only if it is no worse, so @draft is the best one so far. It is escalated even

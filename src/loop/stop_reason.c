@@ -38,14 +38,11 @@ enum stop_reason stop_reason_read(struct str name)
 	return found < 0 ? STOP_NONE : (enum stop_reason)found;
 }
 
-struct str stop_reason_explain(struct arena *a, enum stop_reason reason, struct str cap,
-			       bool japanese)
+struct str stop_reason_advise(struct arena *a, enum stop_reason reason, struct str cap,
+			      bool japanese)
 {
-	const char *sentence = stop_reason_sentence(reason, japanese);
 	const char *first = "";
 
-	if (!cap.p)
-		return str_c(sentence);
 	if (reason == STOP_max_iterations)
 		first = japanese
 				? "指摘が上限に達していなければ、追加の修正はまれにしか効きません。"
@@ -53,7 +50,20 @@ struct str stop_reason_explain(struct arena *a, enum stop_reason reason, struct 
 				: "more rounds rarely pay unless the critic's list is full, "
 				  "so run `draftmill judge` before you ";
 	if (japanese)
-		return arena_printf(a, "%s。%s%.*s を引き上げてください", sentence, first,
-				    STR_ARG(cap));
-	return arena_printf(a, "%s; %sraise %.*s", sentence, first, STR_ARG(cap));
+		return arena_printf(a, "。%s%.*s を引き上げてください", first, STR_ARG(cap));
+	return arena_printf(a, "; %sraise %.*s", first, STR_ARG(cap));
+}
+
+/* Keep this in sync with the fragment record_result in sql/queries/show.sql. */
+struct str stop_reason_explain(struct arena *a, enum stop_reason reason, struct str failed_checks,
+			       struct str cap, bool japanese)
+{
+	struct str text = str_c(stop_reason_sentence(reason, japanese));
+
+	if (reason == STOP_checks_failed && failed_checks.n > 0)
+		text = arena_printf(a, "%s: %.*s", text.p, STR_ARG(failed_checks));
+	if (cap.p)
+		text = arena_printf(a, "%s%s", text.p,
+				    stop_reason_advise(a, reason, cap, japanese).p);
+	return text;
 }

@@ -297,6 +297,21 @@ static bool expect_equal(const struct play *p, const char *what, int64_t expecte
 		     (long long)expected, (long long)found);
 }
 
+static bool reason_matches(const struct play *p)
+{
+	const struct trace_step *s = &p->t->step[p->t->n_step - 1];
+	const struct finish *finish = &p->out.finish;
+	const struct str failed =
+		history_failed_checks(loop_history(p->loop), finish->draft_no, false);
+	const struct str cap = finish->cap.p ? finish->cap : STR_OF("");
+
+	if (s->failed_checks.p && !str_eq(s->failed_checks, failed))
+		return wrong(p, s->line, "the failed checks are \"%.*s\"", STR_ARG(failed));
+	if (s->raise.p && !str_eq(s->raise, cap))
+		return wrong(p, s->line, "the setting to raise is \"%.*s\"", STR_ARG(cap));
+	return true;
+}
+
 static bool outcome_matches(const struct play *p)
 {
 	const struct history *h = loop_history(p->loop);
@@ -307,7 +322,8 @@ static bool outcome_matches(const struct play *p)
 		return wrong(p, last, "the trace ends before its job");
 	if (best != t->best_draft_no)
 		return wrong(p, last, "the best draft is %d", best);
-	return expect_equal(p, "iterations", t->n_iterations, h->n_iterations) &&
+	return reason_matches(p) &&
+	       expect_equal(p, "iterations", t->n_iterations, h->n_iterations) &&
 	       expect_equal(p, "calls", t->n_calls, h->n_calls) &&
 	       expect_equal(p, "used", t->used_tokens, h->input_tokens + h->output_tokens) &&
 	       expect_equal(p, "cost", t->cost_micro_usd, h->cost_micro_usd);

@@ -198,6 +198,10 @@ static bool read_call(struct reader *r, struct str name, struct trace_step *s)
 		s->open = text(r);
 	else if (str_is(name, "referral"))
 		s->referral = text(r);
+	else if (str_is(name, "failed_checks"))
+		s->failed_checks = text(r);
+	else if (str_is(name, "raise"))
+		s->raise = text(r);
 	else if (str_is(name, "rejected"))
 		s->rejected = word(r);
 	else if (str_is(name, "output_cap"))

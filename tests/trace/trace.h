@@ -56,6 +56,8 @@
  *	referral TEXT        required if the job ends with a request for a person
  *	open TEXT            required if the job ends with open objections: its draft, with each
  *	                     of their passages in [brackets]
+ *	failed_checks TEXT   the job ends, and history_failed_checks() returns this
+ *	raise TEXT           the job ends with the advice to raise this setting, or with none for ""
  *	chosen DRAFT WHY     the chosen candidate, see loop/compare.h
  *
  * The last step must be a finish. `best DRAFT` or `best none` follows it. The totals
@@ -86,6 +88,7 @@ struct trace_step {
 	int n_calculation;
 	struct str objections;			   /* JSON, or absent */
 	struct str text, rejected, referral, open; /* absent: not checked */
+	struct str failed_checks, raise;	   /* likewise */
 	enum response_class class;		   /* call_failed */
 	int64_t active_ms;			   /* -1: as before */
 	int n_maybe_billed;

@@ -26,6 +26,7 @@ struct fixture {
 	struct arena *a;
 	const char *patch; /* of the profile; NULL: none */
 	struct str arm;
+	bool is_erased;
 	struct step_rows last;
 	const struct outbox_row *row;
 	int n_row;
@@ -90,6 +91,7 @@ static void make_events(struct fixture *f, const struct history *history)
 	const struct ending e = {.history = history,
 				 .outcome = f->last.outcome,
 				 .arm = f->arm,
+				 .is_erased = f->is_erased,
 				 .previous_revision = 1,
 				 .output = f->last.output};
 
@@ -420,6 +422,41 @@ static void texts_too_large_for_a_broker_are_left_out(void **state)
 	assert_null(json_get(json_item(json_get(f->event[1], "drafts"), 0), "text"));
 }
 
+/* Returns the most checks that are allowed, with the longest names. FIRST_TEXT fails them all. */
+static const char *failing_checks(struct arena *a, const char *owner)
+{
+	struct buf list = BUF(CASE_BYTES_MAX);
+
+	for (int i = 0; i < CHECKS_MAX; i++)
+		buf_printf(&list, "%s{\"name\":\"%s%037d\",\"type\":\"words\",\"max\":1}",
+			   i ? "," : "", owner, i);
+	return arena_take(a, &list).p;
+}
+
+static void the_reason_names_every_failed_check_unless_the_job_is_erased(void **state)
+{
+	static const char *const responses[] = {DRAFT(FIRST_TEXT), NULL};
+	struct fixture *f = *state;
+	const char *job =
+		arena_printf(f->a, JOB ",\"checks\":[%s]}", failing_checks(f->a, "job")).p;
+	struct str reason;
+
+	f->patch = arena_printf(f->a, "{\"mode\":\"oneshot\",\"checks\":[%s]}",
+				failing_checks(f->a, "all"))
+			   .p;
+	play(f, job, responses);
+	assert_int_equal(f->n_row, 2);
+	for (int i = 0; i < 2; i++) {
+		assert_true(json_get_str(f->event[i], "reason", &reason));
+		assert_int_equal(str_count(reason, ','), 2 * CHECKS_MAX - 1);
+		assert_true(str_has(reason, arena_printf(f->a, "job%037d", CHECKS_MAX - 1).p));
+	}
+
+	f->is_erased = true;
+	play(f, job, responses);
+	assert_member(f->event[0], "reason", stop_reason_sentence(STOP_checks_failed, false));
+}
+
 static void assert_uuid(const uint8_t id[UUID_BYTES], const char *expected)
 {
 	char text[UUID_TEXT + 1];
@@ -464,6 +501,7 @@ int main(void)
 		TEST(where_the_first_draft_is_the_best_there_is_no_diff),
 		TEST(a_job_canceled_before_its_first_draft),
 		TEST(texts_too_large_for_a_broker_are_left_out),
+		TEST(the_reason_names_every_failed_check_unless_the_job_is_erased),
 		TEST(event_ids_never_change),
 	};
 

@@ -39,6 +39,14 @@ static void put_prompt(struct terminal *term, struct str title, const struct cal
 	terminal_printf(term, "\n");
 }
 
+static struct str explain(const struct history *history, const struct finish *finish)
+{
+	const struct str failed_checks = history_failed_checks(history, finish->draft_no, false);
+
+	return stop_reason_explain(history->arena, finish->reason, failed_checks, finish->cap,
+				   false);
+}
+
 /* The loop's first step renders the prompt, so only the random nonce differs from a real run. */
 static void take_first_step(struct trial *trial, struct arena *a, struct str title,
 			    struct job_line *line, struct terminal *term)
@@ -49,12 +57,15 @@ static void take_first_step(struct trial *trial, struct arena *a, struct str tit
 	struct loop_output out;
 
 	arc4random_buf(line->job.salt, sizeof(line->job.salt));
-	if (loop_step(loop_new(a, &line->job, line->profile), &started, &out) != ST_OK)
+
+	struct loop *loop = loop_new(a, &line->job, line->profile);
+
+	if (loop_step(loop, &started, &out) != ST_OK)
 		BUG("a new loop does not start");
 	trial->n_stopped += out.finished;
 	if (out.finished)
 		terminal_say(term, "  It would end before its first call: {}\n",
-			     stop_reason_explain(a, out.finish.reason, out.finish.cap, false));
+			     explain(loop_history(loop), &out.finish));
 	else if (out.call->role != ROLE_TOOL && !trial->first_prompt.text.n)
 		put_prompt(&trial->first_prompt, title, out.call, &prompt);
 	prompt_release(&prompt);

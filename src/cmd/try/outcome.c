@@ -176,12 +176,15 @@ static void put_reason(const struct page *p, const struct outcome_row *o,
 {
 	const struct history *h = p->history;
 	const enum stop_reason reason = stop_reason_read(o->stop_reason);
+	const int draft_no = o->draft_no == ROW_NULL ? -1 : (int)o->draft_no;
+	const struct str failed_checks = history_failed_checks(h, draft_no, false);
 	const bool is_explained_below =
 		job->rejected && (reason == STOP_model_refusal || reason == STOP_content_filter ||
 				  reason == STOP_response_invalid);
 
 	if (!is_explained_below)
-		put_note(p, "Reason", stop_reason_explain(h->arena, reason, o->cap, false));
+		put_note(p, "Reason",
+			 stop_reason_explain(h->arena, reason, failed_checks, o->cap, false));
 	if (reason == STOP_high_stakes)
 		put_stakes(p, o);
 	if (history_referral(h).p)

@@ -8,6 +8,7 @@
 #include "loop/refinement.h"
 
 #include "job/anchor.h"
+#include "job/kept.h"
 
 #include <stdlib.h>
 
@@ -215,4 +216,11 @@ bool edit_span_is_optional(const struct refinement *refinement, const struct edi
 			return false;
 	}
 	return true;
+}
+
+bool refinement_loses_edit(const struct history *history, const struct refinement *plan)
+{
+	const struct job *job = history->job;
+
+	return plan->whole && kept_has_text(job) && job->kept->edit_no;
 }

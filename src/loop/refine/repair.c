@@ -27,7 +27,8 @@ static bool may_start_over(const struct history *history)
 	       !given_has_draft(history->job) && history->job->round == 0;
 }
 
-bool repair_was_about_formula(const struct history *history)
+/* Whether the latest discarded repair of the current draft changed only formulas. */
+static bool was_about_formula(const struct history *history)
 {
 	return history->refinement &&
 	       history->refinement->defects.kinds & DEFECT(DEFECT_FORMULA).kinds;
@@ -46,7 +47,7 @@ struct refinement *repair_plan(const struct history *history, const struct draft
 {
 	const bool was_discarded = history->refinement && history->refinement->draft == draft;
 	const bool is_fresh =
-		was_discarded && may_start_over(history) && !repair_was_about_formula(history);
+		was_discarded && may_start_over(history) && !was_about_formula(history);
 	struct issue *issue = arena_array(history->arena, struct issue, draft->n_hard_failed);
 	int n = 0;
 
@@ -66,6 +67,16 @@ struct refinement *repair_plan(const struct history *history, const struct draft
 		repair->defects = history->refinement->defects;
 	repair->may_break_checks = true;
 	return repair;
+}
+
+bool repair_is_promising(const struct history *history)
+{
+	const struct draft *draft = &history->draft[history->n_draft - 1];
+
+	if (draft->origin != ORIGIN_repaired && draft->origin != ORIGIN_regenerated)
+		return false;
+	return draft->n_hard_failed > 0 && !was_about_formula(history) &&
+	       !refinement_loses_edit(history, repair_plan(history, draft));
 }
 
 struct call repair_call(const struct refinement *repair)

@@ -19,8 +19,9 @@ int64_t repair_distance(const struct draft *);
  * ORIGIN_regenerated if the generator is to write a fresh draft. */
 struct refinement *repair_plan(const struct history *, const struct draft *);
 
-/* Whether the latest discarded repair of the current draft changed only formulas. */
-bool repair_was_about_formula(const struct history *);
+/* Whether one more repair might help, if the limits allowed it: the latest draft comes from a
+ * repair and still fails a hard check. The history must have a draft. */
+bool repair_is_promising(const struct history *);
 
 /* Returns the call that carries out the plan, without its number, nonce and limits. */
 struct call repair_call(const struct refinement *);

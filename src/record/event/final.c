@@ -15,6 +15,20 @@ const struct draft *ending_draft(const struct ending *ending)
 	return no == ROW_NULL ? NULL : &ending->history->draft[no];
 }
 
+/* A job can name its own checks, so the event of an erased job names none. */
+static struct str explain(const struct ending *ending)
+{
+	const struct history *history = ending->history;
+	const struct outcome_row *end = ending->outcome;
+	const bool japanese = history->job->spec.language == LANG_JA;
+	struct str failed_checks = {0};
+
+	if (ending_draft(ending) && !ending->is_erased)
+		failed_checks = history_failed_checks(history, (int)end->draft_no, japanese);
+	return stop_reason_explain(history->arena, stop_reason_read(end->stop_reason),
+				   failed_checks, end->cap, japanese);
+}
+
 static void put_result(struct json_out *o, const struct ending *ending)
 {
 	struct arena *a = ending->history->arena;
@@ -35,9 +49,7 @@ static void put_result(struct json_out *o, const struct ending *ending)
 	event_put_format(o, profile->format);
 	json_put_str(o, "outcome", end->outcome);
 	json_put_str(o, "stop_reason", end->stop_reason);
-	json_put_str(o, "reason",
-		     stop_reason_explain(a, stop_reason_read(end->stop_reason), end->cap,
-					 job->spec.language == LANG_JA));
+	json_put_str(o, "reason", explain(ending));
 }
 
 /* Keep these stop reasons and the members in sync with last_error() in SQL. */

@@ -138,6 +138,27 @@ def test_tools_check_each_draft_before_the_critic(stack, tools):
 
 
 @needs_bubblewrap
+def test_the_reason_names_the_checks_and_tools_that_fail_a_oneshot_draft(stack, tools, tmp_path):
+    env = tools(("minor", ALWAYS.replace("4", "1")), ("always", ALWAYS))
+    profile = tmp_path / "config/profiles/customer-letter.yaml"
+    replace_in(profile, "mode: critic_refiner", "mode: oneshot")
+    checks = [
+        {"name": "short", "type": "words", "max": 1},
+        {"name": "soft", "type": "words", "max": 1, "hard": False},
+    ]
+    line = job("ground-oneshot", checks=checks)
+    send(stack, line)
+    drain(stack, env=env)
+    reason = opened(stack, "ground-oneshot")["reason"]
+    golden(reason)
+    shown = json.loads(stack.draftmill("show", "--json", "ground-oneshot").stdout)
+    assert shown["outcome"]["reason"] == reason
+    (tmp_path / "job.json").write_text(json.dumps(line))
+    tried = stack.draftmill("try", str(tmp_path / "job.json"), env=env, check=False)
+    assert reason in " ".join(tried.stdout.split())
+
+
+@needs_bubblewrap
 def test_an_unresolved_finding_needs_review(stack, tools):
     env = tools(("always", ALWAYS))
     send(stack, job("ground-always"))

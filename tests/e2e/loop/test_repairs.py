@@ -50,8 +50,10 @@ def test_a_job_whose_repairs_run_out_is_escalated_without_a_critique(stack):
     outcome = next(
         event for event in published if (event["job"]["id"], event["kind"]) == ("spent", "outcome")
     )
-    assert "score" not in outcome and "limits.max_repairs" in outcome["reason"]
+    assert "score" not in outcome
+    golden(outcome["reason"])  # the repairs changed nothing, so it suggests no more
     told = stack.draftmill("show", "spent").stdout
+    assert f"because {outcome['reason']}" in " ".join(told.split())
     golden(told.split("\n\n")[-2])
     with WebUI(stack) as ui:
         page = ui.person("ana").get("/review")
