@@ -67,6 +67,7 @@ struct check_result {
 
 	struct figures figures;	  /* set by `grounding`, whether it passes or not */
 	bool only_unproven_dates; /* it fails only on dates that no formula proves; not stored */
+	bool only_presumed;	  /* only on placeholders that a person may mean; not stored */
 
 	/* check_run() words these two from the messages. They are absent if the check passed. */
 	struct str detail;	/* in English, for events and the audit trail */

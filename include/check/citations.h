@@ -11,6 +11,12 @@
  * it stops after the first bracket or row of brackets with an id, or at the end of the line. */
 source_set citations_find(struct str text, const struct source *, int n, bool is_next_only);
 
+/* Tells citations from other brackets. It is allocated in @a, and borrows the job spec. */
+struct citation_reader *citation_reader_new(struct arena *a, const struct job_spec *);
+
+/* Whether a bracket with this @content is a citation, even if of a source that does not exist. */
+bool citation_reader_accepts(struct citation_reader *, struct str content);
+
 /* One id in a bracket. */
 struct citation {
 	struct span span; /* of the id, or of a bracket that has nothing else */

@@ -8,6 +8,7 @@
 #ifndef CHECK_EVIDENCE_H
 #define CHECK_EVIDENCE_H
 
+#include "check/catalog.h"
 #include "check/job_spec.h"
 #include "check/link.h"
 
@@ -34,6 +35,9 @@ struct evidence {
 	const struct job_spec *spec;
 	struct evidence_text *first, *last; /* if several have a value, the first is its source */
 	size_t search_bytes;		    /* what one search through all of them costs */
+	/* Further texts that people wrote, such as a submitted draft. They support no figure, link
+	 * or quotation, and only check_is_given() reads them. */
+	struct texts wording;
 
 	const struct known_link *link; /* sorted by key; NULL until the first lookup */
 	size_t n_link;

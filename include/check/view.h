@@ -26,7 +26,7 @@ struct markdown_parts {
 };
 
 struct view {
-	struct str text;
+	struct str text, source;
 	const struct span *target; /* the link targets in `text`; none in the last two kinds */
 	int n_target;
 	const struct view_run *run; /* private */
@@ -42,6 +42,9 @@ struct span view_source_span(const struct view *, struct span);
 
 /* Whether all of a span of the view's text, which is not empty, is in code spans or blocks. */
 bool view_is_code(const struct view *, struct span);
+
+/* Whether byte @at of the view's text is in a fenced block that names a programming language. */
+bool view_is_program(const struct view *, int64_t at);
 
 /* Returns the figures of the view's text with the spans and the order of the source, in @a. */
 struct figures view_source_figures(struct arena *a, const struct view *, struct figures);

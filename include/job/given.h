@@ -14,12 +14,15 @@
 #include "job/fields.h"
 #include "job/job.h"
 
+/* The member of a later round's stored payload that has the `draft` of the first round. */
+#define SUBMITTED_DRAFT_MEMBER "submitted_draft"
+
 enum { GIVEN_ISSUES_MAX = 20 }; /* from the sender; each later round adds one */
 
-/* Parses the member `draft` (may be NULL) into @a, and checks that the job's issues have a draft to
- * refer to. Parse the issues first. Errors are as for job_read(). */
-enum dead_reason given_read(struct arena *a, const struct node *draft, struct job *,
-			    struct err *err) MUST_CHECK;
+/* Parses the members `draft` and SUBMITTED_DRAFT_MEMBER, which may be NULL, into @a. Checks that
+ * the issues have a draft to refer to, so parse them first. Errors are as for job_read(). */
+enum dead_reason given_read(struct arena *a, const struct node *draft, const struct node *submitted,
+			    struct job *, struct err *err) MUST_CHECK;
 
 /* Checks that the draft has the profile's fields and no defect (job/output.h), and that each open
  * issue quotes it correctly. Errors are as for job_bind(). */

@@ -77,6 +77,8 @@ struct job {
 	int n_draft_part; /* 0: the generator writes the draft */
 	const struct given_issue *issue;
 	int n_issue;
+	/* The parts of the draft that the message had. A later round has another `draft`. */
+	struct texts submitted_draft;
 
 	/* The day of submission, such as "2026-12-29". Unless the message has it, set it before
 	 * job_bind(). A job that 0.2.0 stored has none. It is no part of the job's content. */

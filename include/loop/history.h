@@ -91,6 +91,11 @@ bool history_needs_formulas(const struct history *);
  * spans of their failures, and gathers its figures. */
 void history_check_draft(const struct history *, struct draft *);
 
+/* Whether a person has approved or edited the job's kept text, and it would be repaired only for
+ * presumed placeholders, such as "[see attachment]". They may have meant those, so no model may
+ * remove them. The draft must have been checked. It is false for a draft that is replayed. */
+bool history_needs_person(const struct history *, const struct draft *kept_text);
+
 /* Adds a copy of a checked draft, numbers it, and sets the accounts that it inherits. */
 const struct draft *history_add_draft(struct history *, const struct draft *);
 

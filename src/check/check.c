@@ -35,6 +35,17 @@ bool check_is_code(const struct checked *checked, struct str passage)
 	       view_is_code(checked->own_view, span_of(checked->text, passage));
 }
 
+bool check_is_program(const struct checked *checked, size_t at)
+{
+	return checked->own_view && view_is_program(checked->own_view, (int64_t)at);
+}
+
+struct span check_subject(const struct checked *checked, const struct check *check)
+{
+	return str_is(check->field, "subject") ? span_of(checked->text, checked->text)
+					       : checked->subject;
+}
+
 bool check_is_in_data(struct checked *checked, const struct job_spec *spec, struct str passage)
 {
 	const struct evidence *evidence = check_evidence(checked, spec);
@@ -45,6 +56,41 @@ bool check_is_in_data(struct checked *checked, const struct job_spec *spec, stru
 		if (!str_is(t->source, "profile") && str_find(t->text, passage, 0) >= 0)
 			return true;
 	return false;
+}
+
+static bool is_given_verbatim(struct checked *checked, const struct evidence *evidence,
+			      struct str passage)
+{
+	size_t bytes = evidence->search_bytes;
+
+	for (int i = 0; i < evidence->wording.n; i++)
+		bytes += evidence->wording.text[i].n;
+	if (!limit_allows_search(checked, bytes))
+		return false;
+	for (int i = 0; i < evidence->wording.n; i++)
+		if (str_find(evidence->wording.text[i], passage, 0) >= 0)
+			return true;
+	for (const struct evidence_text *t = evidence->first; t; t = t->next)
+		if (!str_is(t->source, "issues") && str_find(t->text, passage, 0) >= 0)
+			return true;
+	return false;
+}
+
+bool check_is_given(struct checked *checked, const struct job_spec *spec, struct str passage)
+{
+	const struct evidence *evidence = check_evidence(checked, spec);
+	const struct view *view = checked->own_view;
+
+	if (is_given_verbatim(checked, evidence, passage))
+		return true;
+	if (!view)
+		return false;
+
+	/* A text in Markdown has the passage with its markup, as in \[**Beta**\]. */
+	const struct str source =
+		span_text(view->source, view_source_span(view, span_of(checked->text, passage)));
+
+	return !str_eq(source, passage) && is_given_verbatim(checked, evidence, source);
 }
 
 /* ---- wording ---- */
@@ -206,6 +252,13 @@ static struct checked_view *view_for(struct checked *source, const struct job_sp
 		v->checked.subject.at =
 			str_find(v->view.text, span_text(source->text, source->subject), 0);
 	return source->view[kind] = v;
+}
+
+bool check_is_displayed(struct checked *source, const struct job_spec *spec, struct str passage)
+{
+	const struct str displayed = view_for(source, spec, VIEW_ALL)->view.text;
+
+	return limit_allows_search(source, displayed.n) && str_find(displayed, passage, 0) >= 0;
 }
 
 /* Whether a check that reads @target as prose finds the place that it leads to. */

@@ -39,9 +39,23 @@ struct evidence *check_evidence(struct checked *, const struct job_spec *);
 /* Whether @passage, a part of the text that is not empty, is in a Markdown code span or block. */
 bool check_is_code(const struct checked *, struct str passage);
 
+/* Whether byte @at is in a fenced Markdown block that names a programming language. */
+bool check_is_program(const struct checked *, size_t at);
+
+/* Whether VIEW_ALL of a Markdown source has these characters. Returns false if
+ * limit_allows_search() refuses. */
+bool check_is_displayed(struct checked *source, const struct job_spec *, struct str passage);
+
+/* Returns where the field `subject` is in the text that the check gets; empty if it is not. */
+struct span check_subject(const struct checked *, const struct check *);
+
 /* Whether the job's data has exactly these characters. The profile does not count, because its
  * templates are full of placeholders. Returns false if limit_allows_search() refuses. */
 bool check_is_in_data(struct checked *, const struct job_spec *, struct str passage);
+
+/* Like check_is_in_data(), for a part of the text, but the profile and evidence.wording count too.
+ * A reviewer's request does not, because it may quote the passage to have it removed. */
+bool check_is_given(struct checked *, const struct job_spec *, struct str passage);
 
 /* Returns true, for a predicate of check_type that does not depend on the arguments. */
 bool check_always(const void *args);

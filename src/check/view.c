@@ -13,7 +13,7 @@
 struct view_run {
 	struct span text, source;
 	bool is_verbatim; /* so the bytes correspond one to one */
-	bool is_code;
+	bool is_code, is_program;
 };
 
 struct writer {
@@ -22,7 +22,7 @@ struct writer {
 	enum view_kind kind;
 	struct buf text, runs, targets;
 	int64_t part_at; /* the spans of pieces are relative to it */
-	bool is_in_code;
+	bool is_in_code, is_in_program;
 };
 
 static void put(struct writer *w, struct str text, struct span source)
@@ -32,7 +32,8 @@ static void put(struct writer *w, struct str text, struct span source)
 	const struct view_run run = {{(int64_t)w->text.n, (int64_t)text.n},
 				     source,
 				     str_eq(text, span_text(w->source, source)),
-				     w->is_in_code};
+				     w->is_in_code,
+				     w->is_in_program};
 
 	if (text.n > 0)
 		buf_put(&w->runs, &run, sizeof(run));
@@ -44,11 +45,40 @@ static bool is_start_of(const struct markdown_piece *p, const char *tag)
 	return p->kind == MARKDOWN_START && strcmp(p->tag, tag) == 0;
 }
 
+/* Models also put prose into fenced blocks, under any name from `text` to `email`, so a name that
+ * is not listed here counts as no programming language. */
+static bool is_programming_language(struct str name)
+{
+	static const char known[] =
+		" abap ada apache apex applescript asm assembly awk bash bat batch bibtex bicep"
+		" c c# c++ clojure cmake cmd cobol console cpp cs csharp css cuda cypher cython"
+		" dart dax diff docker dockerfile elixir elm erlang excel f# fish fortran fsharp"
+		" gdscript glsl go golang gradle graphql groovy handlebars haskell hcl html http"
+		" ini java javascript jinja jinja2 js json jsonc jsx julia kotlin kql kt latex"
+		" lean less liquid lisp lua make makefile matlab mermaid mysql nasm nginx nim"
+		" nix objc objective-c ocaml pascal perl php plpgsql plsql postgresql powershell"
+		" prolog promql proto protobuf ps1 pwsh py python python3 r racket rb regex rs"
+		" ruby rust sas sass scala scheme scss sh shell solidity sql svelte swift tcl"
+		" terraform tex tf toml ts tsql tsx typescript vb vba vbnet verilog vhdl vim vue"
+		" xml yaml yml zig zsh ";
+	char word[sizeof(" objective-c ") + 8] = " ";
+	size_t n = 1;
+
+	/* Options may follow, as in `python:main.py` and `js{2}`. */
+	for (size_t i = 0; i < name.n && !strchr(":,{", name.p[i]) && n < sizeof(word) - 2; i++)
+		word[n++] = (char)tolower((unsigned char)name.p[i]);
+	word[n] = ' ';
+	return strstr(known, word) != NULL;
+}
+
 /* Call it for each piece before writing that. A block of raw HTML is a "pre" too, but no code. */
 static void track_code(struct writer *w, const struct markdown_piece *p)
 {
-	if (p->kind != MARKDOWN_TEXT)
-		w->is_in_code = is_start_of(p, "code") || (is_start_of(p, "pre") && !p[1].is_html);
+	if (p->kind == MARKDOWN_TEXT)
+		return;
+	w->is_in_code = is_start_of(p, "code") || (is_start_of(p, "pre") && !p[1].is_html);
+	if (strcmp(p->tag, "pre") == 0)
+		w->is_in_program = w->is_in_code && is_programming_language(p->language);
 }
 
 /* Narrows @span to @text, if the source has that verbatim. */
@@ -239,7 +269,8 @@ struct view view_of(struct arena *a, struct str source, struct markdown_parts pa
 	put_plain(&w, source, span_between(at, (int64_t)source.n));
 	arena_free(w.a);
 
-	struct view view = {.n_target = (int)(w.targets.n / sizeof(*view.target)),
+	struct view view = {.source = source,
+			    .n_target = (int)(w.targets.n / sizeof(*view.target)),
 			    .n_run = w.runs.n / sizeof(*view.run)};
 
 	view.text = arena_take(a, &w.text);
@@ -286,6 +317,13 @@ bool view_is_code(const struct view *view, struct span span)
 	while (run->is_code && span_end(run->text) < span_end(span))
 		run++;
 	return run->is_code;
+}
+
+bool view_is_program(const struct view *view, int64_t at)
+{
+	const struct view_run *run = bsearch(&at, view->run, view->n_run, sizeof(*run), run_order);
+
+	return run->is_program;
 }
 
 static int source_order(const void *a, const void *b)

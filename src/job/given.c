@@ -30,11 +30,27 @@ static void read_draft(struct arena *a, const struct node *draft, struct job *jo
 		add_part(a, field->key, field->text, part, job);
 }
 
-enum dead_reason given_read(struct arena *a, const struct node *draft, struct job *job,
-			    struct err *err)
+static struct texts texts_of(struct arena *a, const struct node *draft)
+{
+	struct str *text = arena_array(a, struct str, draft->n_child + 1);
+	int n = 0;
+
+	if (draft->kind == NODE_STRING)
+		text[n++] = arena_str(a, draft->text);
+	for (const struct node *field = draft->child; field; field = field->next)
+		text[n++] = arena_str(a, field->text);
+	return (struct texts){text, n};
+}
+
+enum dead_reason given_read(struct arena *a, const struct node *draft, const struct node *submitted,
+			    struct job *job, struct err *err)
 {
 	if (draft)
 		read_draft(a, draft, job);
+	if (!job->round)
+		submitted = draft;
+	if (submitted)
+		job->submitted_draft = texts_of(a, submitted);
 	if (job->round) /* a reviewer may request changes even if there is no draft */
 		return DEAD_NONE;
 	if (job->n_issue > GIVEN_ISSUES_MAX)

@@ -271,6 +271,18 @@ bool job_restore(struct arena *a, const struct stored_job *stored, const struct 
 	return true;
 }
 
+static struct texts wording_of(struct arena *a, const struct job *job,
+			       const struct profile *profile)
+{
+	struct str *text = arena_array(a, struct str, job->submitted_draft.n + 1);
+	int n = 0;
+
+	for (; n < job->submitted_draft.n; n++)
+		text[n] = job->submitted_draft.text[n];
+	text[n++] = profile->prompt[job->spec.language][ROLE_GENERATOR];
+	return (struct texts){text, n};
+}
+
 struct evidence *job_evidence(struct arena *a, const struct job *job, const struct profile *profile)
 {
 	struct evidence *e = evidence_new(a, &job->spec);
@@ -292,6 +304,7 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 	standard_add_evidence(e, job, profile);
 	computed_add_evidence(e, job, profile);
 	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
+	e->wording = wording_of(a, job, profile);
 	return e;
 }
 

@@ -28,7 +28,7 @@ enum { CONSTRAINTS_MAX = 100, CONSTRAINT_CHARACTERS_MAX = 2000 };
 struct body {
 	struct job job;
 	struct str id, source, replaces, task, language;
-	const struct node *draft;
+	const struct node *draft, *submitted_draft;
 };
 
 /* ---- the types of the members ---- */
@@ -198,6 +198,7 @@ static const struct field_row limit_rows[] = {
 
 static const struct field_row stored_rows[] = {
 	{KEPT_MEMBER, &as_kept, BODY(job.kept)},
+	{SUBMITTED_DRAFT_MEMBER, &as_draft, BODY(submitted_draft)},
 	/* A message has the members from here on. */
 	{"id", &as_id, BODY(id), .max = JOB_ID_BYTES_MAX}, /* or in the CloudEvents envelope */
 	{"source", &as_text, BODY(source), .max = JOB_ID_BYTES_MAX},
@@ -233,7 +234,7 @@ static const struct field_row stored_rows[] = {
 	 CHARACTERS(NAME_CHARACTERS_MAX)},
 	{0},
 };
-static const struct field_row *const job_rows = stored_rows + 1;
+static const struct field_row *const job_rows = stored_rows + 2;
 
 bool job_has_member(struct str key)
 {
@@ -375,7 +376,9 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 	enum dead_reason reason = read_task_and_language(a, body, is_stored, err);
 	if (reason == DEAD_NONE)
 		reason = check_source_ids(job->spec.sources, job->spec.n_source, err);
-	return reason == DEAD_NONE ? given_read(a, body->draft, job, err) : reason;
+	if (reason == DEAD_NONE)
+		reason = given_read(a, body->draft, body->submitted_draft, job, err);
+	return reason;
 }
 
 /* @stored is NULL if the record is new. */

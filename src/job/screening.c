@@ -58,7 +58,8 @@ static enum screened run_check(struct screening *s, const struct check *check,
 		checked->text = arena_printf(s->scratch, BEFORE_VALUE "%.*s" AFTER_VALUE,
 					     STR_ARG(variable->value));
 	check_run(s->scratch, check, &s->job->spec, checked, &result);
-	if (result.status != CHECK_FAILED || !check_is_hard(&result))
+	/* The brackets of a value are meant, even if the evidence has only its masked form. */
+	if (result.status != CHECK_FAILED || !check_is_hard(&result) || result.only_presumed)
 		return SCREENED_PASSED;
 	return result.message[0].id == MSG_too_many_checks ? SCREENED_UNDECIDED : SCREENED_FAILED;
 }

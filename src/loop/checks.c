@@ -116,6 +116,23 @@ static void excuse_failures(const struct history *history, struct check_result *
 				.detail = STR("a person has accepted its finding")};
 }
 
+bool history_needs_person(const struct history *history, const struct draft *kept_text)
+{
+	const struct kept *kept = history->job->kept;
+	bool has_presumed = false;
+
+	for (int i = 0; i < kept_text->n_result; i++) {
+		const struct check_result *r = &kept_text->result[i];
+
+		if (r->status != CHECK_FAILED || is_accepted(kept, r))
+			continue;
+		if (check_is_hard(r) && !r->only_presumed)
+			return false;
+		has_presumed |= r->only_presumed;
+	}
+	return has_presumed && kept->last_decision_no;
+}
+
 /* Marks the calculations whose results the draft lacks. An older one stays marked until the critic
  * has seen it, but does not become so, because then its passage was removed or corrected. */
 static void mark_unstated(const struct history *history, struct draft *draft,

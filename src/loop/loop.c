@@ -347,7 +347,8 @@ static void start_with_kept_text(struct loop *loop, const struct draft *draft)
 	if (job->kept->plan == PLAN_check && draft->n_hard_failed == 0 && n_issue == 0 &&
 	    history_is_accounted(history, draft))
 		loop_accept(loop, STOP_kept, draft);
-	else if (job->kept->plan == PLAN_review || kept_is_private(job, draft->text))
+	else if (job->kept->plan == PLAN_review || kept_is_private(job, draft->text) ||
+		 history_needs_person(history, draft))
 		loop_return_to_review(loop, draft->no);
 	else
 		assess_draft(loop, draft);

@@ -90,7 +90,7 @@ static void code_may_have_the_placeholders_of_the_jobs_data(void **state)
 	static const char *const cases[][2] = {
 		{"Call `GET /users/{id}` to read one user [notes].", "passes"},
 		{"# `USER <user name>`\n\n|a|\n|-|\n|**``%PATH%``**|", "passes"},
-		{"```sh\necho ${API_KEY} # TBD\n```", "passes"},
+		{"```\necho ${API_KEY} # TBD\n```", "passes"},
 		{"A\n\n    [REDACTED] NaN", "passes"},
 		{"> - ~~~\n>   {{ a }}\n>   {id}\n>   ~~~", "passes"},
 

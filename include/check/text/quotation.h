@@ -1,5 +1,5 @@
 /*
- * check/text/quotation.h - searches the texts of a job for a quotation.
+ * check/text/quotation.h - recognizes a quotation, and searches the texts of a job for it.
  *
  * Both sides are reduced to a key, so that only differences in wording count. An ellipsis in the
  * quotation stands for any text, and the parts around it must be in one text, in order.
@@ -8,6 +8,13 @@
 #define CHECK_TEXT_QUOTATION_H
 
 #include "check/evidence.h"
+
+/* If a quotation mark at byte @at opens a quotation, returns the marks that can close it, as a
+ * static UTF-8 string. Otherwise returns NULL. Single quotation marks do not count. */
+const char *quotation_closers(struct str text, size_t at);
+
+/* Whether @text has three words or more. Fewer in quotation marks may be a term or a title. */
+bool quotation_has_enough_words(struct str text);
 
 /*
  * Returns whether a text of the evidence contains @quotation, ignoring case and whitespace.

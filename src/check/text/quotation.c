@@ -1,11 +1,46 @@
 /*
- * check/text/quotation.c - reduces quotations and sources to keys, and compares them.
+ * check/text/quotation.c - recognizes quotations, and compares them with sources by their keys.
  */
 #include "check/text/quotation.h"
 
+#include "base/core/array.h"
 #include "base/text/text.h"
 
 #define GAP "\n" /* separates the parts of a quotation; text_fold() leaves no line break */
+
+enum { QUOTATION_WORDS_MIN = 3, UNSPACED_LETTERS_PER_WORD = 4 };
+
+/* A mark after a word opens nothing, because it may be an inch sign. */
+const char *quotation_closers(struct str text, size_t at)
+{
+	static const char *const marks[][2] = {{"\"“”", "\"”"}, {"„", "“”\""}, {"«", "»"},
+					       {"»", "«"},	{"「", "」"},  {"『", "』"}};
+	size_t end = at;
+	const int32_t c = text_next(text, &end);
+
+	if (c < 0x80 && c != '"')
+		return NULL;
+	for (size_t i = 0; i < ARRAY_LEN(marks); i++)
+		if (text_is_among(c, marks[i][0]) &&
+		    (text_is_wide(c) || !text_is_spaced(text_ending_at(text, at))) &&
+		    (c == U'«' || !text_is_space(text_at(text, end))))
+			return marks[i][1];
+	return NULL;
+}
+
+bool quotation_has_enough_words(struct str text)
+{
+	int n_words = 0, n_unspaced = 0;
+	bool in_word = false;
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;) {
+		n_words += text_is_spaced(c) && !in_word;
+		n_unspaced += text_is_word(c) && !text_is_spaced(c) && c != '_';
+		in_word = text_is_spaced(c) || (in_word && !text_is_space(c));
+	}
+	return n_words + n_unspaced / UNSPACED_LETTERS_PER_WORD >= QUOTATION_WORDS_MIN;
+}
 
 static void put_code_key(struct buf *key, struct str folded)
 {

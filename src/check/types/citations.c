@@ -11,14 +11,12 @@
 #include "check/text/quotation.h"
 #include "check/types.h"
 
-#include "base/core/array.h"
 #include "base/text/text.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 
-enum { BRACKET_BYTES_MAX = 600, QUOTATION_WORDS_MIN = 3, UNSPACED_LETTERS_PER_WORD = 4 };
-enum { LISTED_MAX = 5000 };
+enum { BRACKET_BYTES_MAX = 600, LISTED_MAX = 5000 };
 
 struct citations_args {
 	bool code; /* code spans and code blocks are quotations */
@@ -92,37 +90,7 @@ static void check_quotation(struct search *s, struct str quotation, enum quotati
 		report(s, &s->quotations, text_trim(quotation));
 }
 
-/* Fewer words in quotation marks may be a term rather than a quotation. */
-static bool has_enough_words(struct str text)
-{
-	int n_words = 0, n_unspaced = 0;
-	bool in_word = false;
-	int32_t c;
-
-	for (size_t at = 0; (c = text_next(text, &at)) >= 0;) {
-		n_words += text_is_spaced(c) && !in_word;
-		n_unspaced += text_is_word(c) && !text_is_spaced(c) && c != '_';
-		in_word = text_is_spaced(c) || (in_word && !text_is_space(c));
-	}
-	return n_words + n_unspaced / UNSPACED_LETTERS_PER_WORD >= QUOTATION_WORDS_MIN;
-}
-
-/* Returns the marks that can close a quotation that @c opens, or NULL. */
-static const char *closers_of(int32_t c)
-{
-	static const char *const marks[][2] = {{"\"“”", "\"”"}, {"„", "“”\""}, {"«", "»"},
-					       {"»", "«"},	{"「", "」"},  {"『", "』"}};
-
-	if (c < 0x80 && c != '"')
-		return NULL;
-	for (size_t i = 0; i < ARRAY_LEN(marks); i++)
-		if (text_is_among(c, marks[i][0]))
-			return marks[i][1];
-	return NULL;
-}
-
-/* Follows the quotation marks. @c is at bytes [at, end). A mark after a word opens nothing, because
- * it may be an inch sign. */
+/* Follows the quotation marks. @c is at bytes [at, end). */
 static void read_character(struct search *s, int32_t c, size_t at, size_t end)
 {
 	if (s->closers && text_is_among(c, s->closers)) {
@@ -134,10 +102,8 @@ static void read_character(struct search *s, int32_t c, size_t at, size_t end)
 		s->quotation = str_c(NULL);
 	if (c == '\n' && text_at(s->text, end) == '\n') {
 		s->closers = NULL;
-	} else if (!s->closers && closers_of(c) &&
-		   (text_is_wide(c) || !text_is_spaced(text_ending_at(s->text, at))) &&
-		   (c == U'«' || !text_is_space(text_at(s->text, end)))) {
-		s->closers = closers_of(c);
+	} else if (!s->closers) {
+		s->closers = quotation_closers(s->text, at);
 		s->quotation_from = end;
 	}
 }
@@ -314,7 +280,7 @@ static size_t read_bracket(struct search *s, size_t at, size_t from, struct str 
 	mark_cited(s, content, content);
 	if (exists(s, content) || check_ids(s, content, !is_subscript && !s->closers)) {
 		s->citation_end = end;
-		if (has_enough_words(s->quotation))
+		if (quotation_has_enough_words(s->quotation))
 			check_quotation(s, s->quotation, QUOTATION_PROSE);
 	}
 	return end;
@@ -399,6 +365,27 @@ struct citations citations_list(struct arena *a, struct str text, const struct j
 	if (n)
 		citations_place(a, text, item, n);
 	return (struct citations){text, item, n};
+}
+
+struct citation_reader {
+	struct search search;
+};
+
+struct citation_reader *citation_reader_new(struct arena *a, const struct job_spec *spec)
+{
+	struct citation_reader *reader = arena_alloc(a, sizeof(*reader));
+
+	reader->search = (struct search){.scratch = a, .spec = spec, .is_silent = true};
+	index_ids(&reader->search);
+	return reader;
+}
+
+bool citation_reader_accepts(struct citation_reader *reader, struct str content)
+{
+	struct search *s = &reader->search;
+
+	s->text = text_trim(content);
+	return content.n < BRACKET_BYTES_MAX && (exists(s, s->text) || check_ids(s, s->text, true));
 }
 
 static struct check_message rule_citations(struct arena *a, const void *args,

@@ -1,13 +1,17 @@
 /*
  * check/types/no_placeholders.c - the `no_placeholders` check: detects unfilled placeholders.
  *
- * There are two kinds. Delimited placeholders look like {{name}} or [Your Name]. Many delimiters
- * also occur in prose, so `rules` defines when a pair encloses a placeholder. Bare placeholders are
- * words such as TBD, 〇〇 or the NaN of a broken export; see `words`.
+ * Some placeholders are certain, such as {{name}}, [Your Name], TBD or the NaN of a broken export.
+ * They fail even if the job's data has them, because a ticket can have unfilled placeholders too.
+ * Many delimiters also occur in prose, so `rules` defines when a pair of them encloses such a
+ * placeholder, and `words` lists the bare ones.
  *
- * To recognize a new placeholder, add a row to `pairs`, `rules` or `words`.
+ * No list can name what models write in square brackets, in every language. So any other pair of
+ * them is a presumed placeholder, unless brackets.c knows its use. A few rows of the two tables are
+ * only presumed as well. A presumed placeholder passes in code, and if a person has supplied the
+ * same characters with the job or the profile.
  */
-#include "check/types.h"
+#include "brackets.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"
@@ -15,6 +19,13 @@
 #include <ctype.h>
 
 enum { INSIDE_BYTES_MAX = 80, FILTER_SIZE = 1024 };
+
+enum kind {
+	KIND_CERTAIN,
+	KIND_MASK, /* is certain too, and fails even in a program */
+	KIND_NULL, /* likewise certain: an export wrote it for a missing value */
+	KIND_PRESUMED,
+};
 
 /* ---- delimited placeholders ---- */
 
@@ -29,6 +40,7 @@ enum {
 	ANGLES = 1 << 6,
 	SQUARE = 1 << 7,
 	JAPANESE = 1 << 8,
+	ROUND = 1 << 9,
 };
 
 /* The first pair that encloses a placeholder wins. */
@@ -64,6 +76,8 @@ static const struct pair {
 	{"〔", "〕", JAPANESE},
 	{"〈", "〉", JAPANESE},
 	{"＜", "＞", JAPANESE},
+	{"(", ")", ROUND},
+	{"（", "）", ROUND},
 	/* clang-format on */
 };
 
@@ -108,6 +122,15 @@ static const struct pair {
 #define APART "(?<!\\w)"
 #define NO_LINK "(?![(\\[:])"
 
+/* "insert location", "insert the new date and time". Not "insert the card into your phone". */
+#define INSERT                                                                                     \
+	"(?i)insert (?:.* here$|link |(?:[\\w'’-]+ ){0,3}"                                       \
+	"(?:" ASKED "|location|venue|code|deadline|detail|reason|salary|topic)s?"                  \
+	"(?:$|[,/]| (?:and|or|of) ))"
+/* Round brackets nearly always explain the word before them, but these stand in place of one. */
+#define STANDS_ALONE "(?<![^\\s　、。：:はのを])(?<!もの)"
+#define SHORT_JAPANESE "(?!若干)(?=[\\p{Han}\\p{Hiragana}\\p{Katakana}ー]{2,12}$)"
+
 /*
  * A pair encloses a placeholder if all patterns of a rule for its class match. `before` is tried at
  * the opening delimiter, and `after` just past the closing one. A NULL pattern always matches.
@@ -115,40 +138,55 @@ static const struct pair {
 static const struct rule {
 	unsigned uses;
 	const char *before, *inside, *after;
+	enum kind kind;
 } rules[] = {
+	/* [REDACTED], <PERSON>; <input masked> is a tag. These come first, so that
+	 * <EMAIL_REDACTED> is a mask and not a constant. */
+	{SQUARE | JAPANESE | BRACES, .inside = MASK, .after = "(?!\\()", .kind = KIND_MASK},
+	{ANGLES | GUILLEMETS, .inside = "(?![a-z]+ )(?:" MASK ")", .kind = KIND_MASK},
+
 	{.uses = TEMPLATE},
 	/* %%first name%%, ##氏名##; not a separator line, and not a Markdown heading */
 	{DOUBLED, "(?<![\\w#])", .inside = "(?=[\\p{L}\\p{Nl}\\p{No}_=\\[]).*[^ ]$"},
 	/* $FIRST_NAME$ */
 	{DOLLARS, "(?<![\\w/])", "(?=" NAME ")(?:" REQUEST "|" CONSTANT "|" ENDS_IN_NAME ")",
-	 "(?!\\w)"},
+	 .after = "(?!\\w)"},
 	/* «First_Name»; «Contact» is a quotation */
 	{GUILLEMETS,
 	 .inside = "(?=.*_)" NAME "|" FIELD "|.*(?:Name|名)$|GreetingLine$|AddressBlock$"},
 	/* {name}, {お客様名} */
-	{BRACES, "(?<![\\w\\\\}])", "[^[:ascii:]、。][^、。]*$|" NAME "|" REQUEST, NULL},
+	{BRACES, "(?<![\\w\\\\}])", .inside = "[^[:ascii:]、。][^、。]*$|" NAME "|" REQUEST},
 	/* %first_name%; not 5%OFF%, and not the escapes of a URL */
-	{PERCENTS, APART, "(?![[:xdigit:]]{2}$)(?:" NAME "|" JAPANESE_FIELD ")", NULL},
+	{PERCENTS, APART, .inside = "(?![[:xdigit:]]{2}$)(?:" NAME "|" JAPANESE_FIELD ")"},
 	/* <CUSTOMER_ID>, <your name>; <b>, <BR> and <title> are tags */
 	{ANGLES, .inside = CONSTANT "|(?=.* |" CAPITALS ")" REQUEST},
 
-	/* [REDACTED], <PERSON>; <input masked> is a tag */
-	{SQUARE | JAPANESE | BRACES, .inside = MASK, .after = "(?!\\()"},
-	{ANGLES | GUILLEMETS, .inside = "(?![a-z]+ )(?:" MASK ")"},
+	/* The rules for square brackets pick those that fail even if the job's data has them. */
 
 	/* [会社名], unless it is a label at the start of a line, followed by its value */
-	{SQUARE, "(?<=[^\\n])", JAPANESE_FIELD, NO_LINK},
-	{SQUARE, NULL, JAPANESE_FIELD, NO_LINK "(?:(?![ 　:：][^\\n])|[\\h\\v]*+" HONORIFIC ")"},
+	{SQUARE, "(?<=[^\\n])", JAPANESE_FIELD, .after = NO_LINK},
+	{SQUARE, NULL, JAPANESE_FIELD,
+	 .after = NO_LINK "(?:(?![ 　:：][^\\n])|[\\h\\v]*+" HONORIFIC ")"},
 	/* 【会社名】の担当. Without a particle it is a label, as in 【お名前】のぞみ様. */
-	{JAPANESE, NULL, JAPANESE_FIELD, "[のにをはがとで](?![ぁ-ゖ])"},
+	{JAPANESE, NULL, JAPANESE_FIELD, .after = "[のにをはがとで](?![ぁ-ゖ])"},
 	/* [NAME], [Your Name], 【会社名を入力】; not 【重要】 */
 	{SQUARE | JAPANESE, APART, CONSTANT "|" REQUEST "|.*(?:,fallback=|入力|記入|挿入)",
-	 NO_LINK},
+	 .after = NO_LINK},
 	/* [firstName] */
-	{SQUARE | JAPANESE, "(?<![\\w/])", "(?=" NAME ")" ENDS_IN_NAME, NO_LINK "(?!\\w)"},
+	{SQUARE | JAPANESE, "(?<![\\w/])", "(?=" NAME ")" ENDS_IN_NAME, .after = NO_LINK "(?!\\w)"},
 	/* The name in a greeting, in any language: [お客]様, "Hallo [Vorname]," */
-	{SQUARE | JAPANESE, APART, NULL, HONORIFIC},
-	{SQUARE | JAPANESE, APART, "\\p{Upper}", ",\\n"},
+	{SQUARE | JAPANESE, APART, .after = HONORIFIC},
+	{SQUARE | JAPANESE, APART, "\\p{Upper}", .after = ",\\n"},
+
+	/* (insert date), (Your Name), （ここに理由を記入）; not (your username) */
+	{ROUND, APART, INSERT, .kind = KIND_PRESUMED},
+	{ROUND, APART, "(?=Your(?: [A-Z]\\w+)+$)" FIELD, .kind = KIND_PRESUMED},
+	{ROUND, NULL, "ここに.*(?:入力|記入|挿入)$", .kind = KIND_PRESUMED},
+	/* 担当の（氏名）です, and （署名） at the end of a line; （連絡先） is a heading there */
+	{ROUND, STANDS_ALONE, SHORT_JAPANESE JAPANESE_FIELD, "[のにをはがとでまよ]| ?" HONORIFIC,
+	 KIND_PRESUMED},
+	{ROUND, STANDS_ALONE, SHORT_JAPANESE "(?=.*名前?$)(?:署名$|" JAPANESE_FIELD ")",
+	 "\\h*+(?![^\\n])", KIND_PRESUMED},
 };
 
 /* ---- bare words ---- */
@@ -162,23 +200,26 @@ static const struct rule {
 static const struct word {
 	const char *first; /* possible first characters */
 	const char *pattern;
-	bool is_null; /* an export wrote it for a missing value */
+	enum kind kind;
 } words[] = {
 	/* The brackets keep a search for unfinished code from stopping here. */
-	{"TF", "(?:TB[DAC]|TO[D]O|FIX[M]E)\\b", false},
-	{"R█", "REDACTED\\b|█{3,}+", false},
-	{"Ll", "(?i)lorem ipsum", false},
+	{"TF", "(?:TB[DAC]|TO[D]O|FIX[M]E)\\b", KIND_CERTAIN},
+	{"R█", "REDACTED\\b|█{3,}+", KIND_MASK},
+	{"Ll", "(?i)lorem ipsum", KIND_CERTAIN},
 	/* ○○ and ○月○日; not the zeros of 二〇〇〇 */
-	{"○◯△●", "(.)(?<!\\1\\1)(?:\\1++|" DATE_CONTINUES ")", false},
-	{"〇", "(?<!" NUMERAL ")〇(?:〇++(?!" NUMERAL ")|" DATE_CONTINUES ")", false},
+	{"○◯△●", "(.)(?<!\\1\\1)(?:\\1++|" DATE_CONTINUES ")", KIND_CERTAIN},
+	{"〇", "(?<!" NUMERAL ")〇(?:〇++(?!" NUMERAL ")|" DATE_CONTINUES ")", KIND_CERTAIN},
 	/* Three or more Xs, or two before a unit */
-	{"XＸ", "(?<![\\wＸ])(?:X{3,}+|Ｘ{3,}+)(?!\\w)", false},
-	{"XＸ", "(?<![\\wＸ])(?:XX|ＸＸ)(?=[円年月日時分様名人件個%％])", false},
+	{"XＸ", "(?<![\\wＸ])(?:X{3,}+|Ｘ{3,}+)(?!\\w)", KIND_CERTAIN},
+	{"XＸ", "(?<![\\wＸ])(?:XX|ＸＸ)(?=[円年月日時分様名人件個%％])", KIND_CERTAIN},
+	/* $X, €X,XXX and Y%; not $X = 2$, X % 2, or the variables $XDG_HOME and %X% */
+	{"$€£¥", APART ".[XYZ](?:X*+[,.]X++|X)?[kK]?(?![\\w$(]| ?[=<>^\\\\])", KIND_PRESUMED},
+	{"XYZ", "(?<![\\w%])[XYZ](?:\\.X++)?\\h?[%％](?!\\w| \\w\\b)", KIND_PRESUMED},
 
-	{"#", ALONE("#N/A|#REF!|#VALUE!|#DIV/0!|#NAME\\?|#NUM!"), true},
-	{"N<[", ALONE("NaN|NaT|<NA>|\\[object Object\\]"), true},
-	{"Nnu", "(?<=Dear |Hi |H[ae]llo |M[rs] |Mrs |M[rs]\\. |Mrs\\. )" PROSE_NULL, true},
-	{"Nnu", PROSE_NULL "(?= ?(?:" HONORIFIC "|,\\n\\n))", true},
+	{"#", ALONE("#N/A|#REF!|#VALUE!|#DIV/0!|#NAME\\?|#NUM!"), KIND_NULL},
+	{"N<[", ALONE("NaN|NaT|<NA>|\\[object Object\\]"), KIND_NULL},
+	{"Nnu", "(?<=Dear |Hi |H[ae]llo |M[rs] |Mrs |M[rs]\\. |Mrs\\. )" PROSE_NULL, KIND_NULL},
+	{"Nnu", PROSE_NULL "(?= ?(?:" HONORIFIC "|,\\n\\n))", KIND_NULL},
 };
 
 /* ---- the check ---- */
@@ -195,14 +236,28 @@ struct placeholders {
 		const struct regex *before, *inside, *after;
 	} rule[N_RULES];
 	const struct regex *word[N_WORDS];
+	const struct bracket_patterns *brackets;
 	/* Indexed by code point modulo FILTER_SIZE, so most characters skip the tables. */
 	bool may_begin[FILTER_SIZE];
 };
 
 struct search {
+	struct arena *scratch;
 	const struct placeholders *placeholders;
 	const struct job_spec *spec;
+	struct checked *checked;
 	struct str text;
+	struct bracket_reader *brackets;
+	struct quotes given; /* presumed placeholders that were found in the job or the profile */
+
+	struct check_result *out;
+	struct quotes quotes;
+	bool has_certain;
+};
+
+struct placeholder {
+	struct str text; /* empty if there is none */
+	enum kind kind;
 };
 
 static const struct regex *compile(struct arena *a, const char *pattern)
@@ -228,6 +283,7 @@ static void prepare_no_placeholders(struct field_reader *r, const struct node *s
 		for (size_t at = 0; (c = text_next(str_c(words[i].first), &at)) >= 0;)
 			placeholders->may_begin[c % FILTER_SIZE] = true;
 	}
+	placeholders->brackets = bracket_patterns_new(r->a);
 }
 
 static bool is_ascii_word(int32_t c)
@@ -240,28 +296,28 @@ static bool matches(const struct regex *regex, struct str text, size_t at)
 	return !regex || regex_match(regex, text, at) >= 0;
 }
 
-/* Returns the length of the placeholder that @pair encloses at byte @at, or 0. */
-static size_t pair_bytes(const struct search *s, const struct pair *pair, size_t at)
+/* Returns the placeholder that @pair encloses at byte @at. */
+static struct placeholder enclosed_by(const struct search *s, const struct pair *pair, size_t at)
 {
 	const struct str text = s->text, close = str_c(pair->close);
 	const size_t from = at + strlen(pair->open);
 	const int64_t n = str_find(str_sub(text, from, INSIDE_BYTES_MAX + close.n), close, 0);
 
 	if (n <= 0)
-		return 0;
+		return (struct placeholder){0};
 	const struct str inside = str_sub(text, from, (size_t)n);
 	const size_t end = from + inside.n + close.n;
 
 	if (str_has(inside, "\n") || str_has(inside, pair->open))
-		return 0;
+		return (struct placeholder){0};
 	for (int i = 0; i < N_RULES; i++) {
 		if ((rules[i].uses & pair->use) &&
 		    matches(s->placeholders->rule[i].inside, inside, 0) &&
 		    matches(s->placeholders->rule[i].before, text, at) &&
 		    matches(s->placeholders->rule[i].after, text, end))
-			return end - at;
+			return (struct placeholder){str_sub(text, at, end - at), rules[i].kind};
 	}
-	return 0;
+	return (struct placeholder){0};
 }
 
 /* Whether bytes [at, at + n), which look like a missing value, really are one. */
@@ -278,28 +334,110 @@ static bool is_null(const struct search *s, size_t at, size_t n)
 	return true;
 }
 
-/* Returns the length of the placeholder at byte @at, or 0. @c is the character there. */
-static size_t placeholder_bytes(const struct search *s, size_t at, int32_t c)
+/* Returns the placeholder at byte @at. @c is the character there. */
+static struct placeholder placeholder_at(struct search *s, size_t at, int32_t c)
 {
 	const struct str text = s->text, rest = str_sub(text, at, text.n);
 
 	for (int i = 0; i < N_PAIRS; i++) {
 		if (*rest.p != *pairs[i].open || !str_starts(rest, pairs[i].open))
 			continue;
-		const size_t n = pair_bytes(s, &pairs[i], at);
+		const struct placeholder found = enclosed_by(s, &pairs[i], at);
 
-		if (n > 0)
-			return n;
+		if (found.text.n > 0)
+			return found;
 	}
 	for (int i = 0; i < N_WORDS; i++) {
 		if (!text_is_among(c, words[i].first))
 			continue;
 		const int64_t n = regex_match(s->placeholders->word[i], text, at);
 
-		if (n > 0 && (!words[i].is_null || is_null(s, at, (size_t)n)))
-			return (size_t)n;
+		if (n > 0 && (words[i].kind != KIND_NULL || is_null(s, at, (size_t)n)))
+			return (struct placeholder){str_sub(text, at, (size_t)n), words[i].kind};
 	}
-	return 0;
+	return (struct placeholder){bracket_without_use(s->brackets, at), KIND_PRESUMED};
+}
+
+/* A long document may repeat a product's name more often than it may search the sources. */
+static bool is_given(struct search *s, struct str found)
+{
+	if (str_row(found, s->given.text, s->given.list.n))
+		return true;
+	if (!check_is_given(s->checked, s->spec, found))
+		return false;
+	quotes_add(&s->given, found);
+	return true;
+}
+
+/* Whether the rules apply to what was found. If they do not, they may apply to a part of it. */
+static bool is_in_scope(struct search *s, struct placeholder found)
+{
+	if (found.kind == KIND_PRESUMED)
+		return !check_is_code(s->checked, str_sub(found.text, 0, 1)) &&
+		       !is_given(s, found.text);
+	return found.kind == KIND_MASK ||
+	       !check_is_program(s->checked, (size_t)span_of(s->text, found.text).at);
+}
+
+static bool is_allowed(const struct search *s, struct str found)
+{
+	if (str_row(found, s->placeholders->allow.text, s->placeholders->allow.n))
+		return true;
+	/* Code may quote `GET /users/{id}`. */
+	return check_is_code(s->checked, found) && check_is_in_data(s->checked, s->spec, found);
+}
+
+static void report(struct search *s, struct placeholder found)
+{
+	const struct span span = span_of(s->text, found.text);
+	struct check_result *out = s->out;
+
+	s->has_certain |= found.kind != KIND_PRESUMED;
+	if (out->n_span > 0 && span_end(span) <= span_end(out->span[out->n_span - 1]))
+		return;
+	result_add_span(s->scratch, out, span);
+	quotes_add_passage(&s->quotes, found.text);
+}
+
+static void search_text(struct search *s)
+{
+	int32_t c, before = -1;
+
+	for (size_t at = 0, end = 0;
+	     s->out->n_span < CHECK_SPANS_MAX && (c = text_next(s->text, &end)) >= 0;
+	     at = end, before = c) {
+		if (!s->placeholders->may_begin[c % FILTER_SIZE] ||
+		    (is_ascii_word(c) && is_ascii_word(before)))
+			continue;
+		const struct placeholder found = placeholder_at(s, at, c);
+
+		if (found.text.n == 0 || !is_in_scope(s, found))
+			continue;
+		const bool passes = is_allowed(s, found.text);
+
+		if (!passes)
+			report(s, found);
+		/* A presumed placeholder may hide a certain one, so search inside it. */
+		if (passes || found.kind != KIND_PRESUMED)
+			end = at + found.text.n;
+	}
+}
+
+/* Searches the source of a Markdown text whose view has passed. Markdown takes the line
+ * "[Feature 1]: faster" for the definition of a link and hides it, but an exported file has it. */
+static void search_definitions(struct search *s)
+{
+	for (size_t at = 0; at < s->text.n && s->out->n_span < CHECK_SPANS_MAX; at++) {
+		if (s->text.p[at] != '[' || !bracket_begins_line(s->text, at))
+			continue;
+		const struct str label = bracket_without_use(s->brackets, at);
+		const struct placeholder found = {label, KIND_PRESUMED};
+
+		if (label.n > 0 && byte_at(s->text, at + label.n) == ':' &&
+		    !check_is_displayed(s->checked, s->spec, str_sub(s->text, at, label.n + 1)) &&
+		    is_in_scope(s, found) && !is_allowed(s, label))
+			report(s, found);
+	}
 }
 
 static void run_no_placeholders(struct arena *scratch, const void *args,
@@ -307,32 +445,16 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 				struct check_result *out)
 {
 	const struct placeholders *placeholders = args;
-	const struct str text = checked->text;
-	const struct search search = {placeholders, spec, text};
-	struct quotes quotes = {0};
-	int32_t c, before = -1;
+	struct search s = {scratch, placeholders, spec, checked, checked->text, .out = out};
 
-	for (size_t at = 0, end = 0;
-	     out->n_span < CHECK_SPANS_MAX && (c = text_next(text, &end)) >= 0;
-	     at = end, before = c) {
-		if (!placeholders->may_begin[c % FILTER_SIZE] ||
-		    (is_ascii_word(c) && is_ascii_word(before)))
-			continue;
-		const struct str found = str_sub(text, at, placeholder_bytes(&search, at, c));
-
-		if (found.n == 0)
-			continue;
-		end = at + found.n;
-		if (str_row(found, placeholders->allow.text, placeholders->allow.n))
-			continue;
-		/* Code may quote `GET /users/{id}`. Prose may not, because a source such as a
-		 * ticket can have unfilled placeholders too. */
-		if (check_is_code(checked, found) && check_is_in_data(checked, spec, found))
-			continue;
-		result_add_span(scratch, out, span_of(text, found));
-		quotes_add_passage(&quotes, found);
-	}
-	result_fail_quoting(scratch, out, MSG_placeholder, &quotes);
+	s.brackets = bracket_reader_new(scratch, placeholders->brackets, spec, checked,
+					check_subject(checked, out->check));
+	if (checked->markdown.n > 0 && !checked->own_view)
+		search_definitions(&s);
+	else
+		search_text(&s);
+	result_fail_quoting(scratch, out, MSG_placeholder, &s.quotes);
+	out->only_presumed = out->status == CHECK_FAILED && !s.has_certain;
 }
 
 static const struct field_row no_placeholders_rows[] = {
@@ -344,13 +466,18 @@ static const struct field_row no_placeholders_rows[] = {
 const struct check_type check_type_no_placeholders = {
 	.name = "no_placeholders",
 	.about = "Rejects unfilled placeholders such as `{{name}}`, `[Your Name]`, `%NAME%`, "
-		 "`〇〇様`, `TBD` and the merge fields of email systems, and masks such as "
-		 "`[REDACTED]`. In Markdown, one inside a code span or block passes if the job's "
-		 "data has the same characters. List any other that is correct under `allow`.",
+		 "`〇〇様`, `TBD`, `(insert date)`, `$X` and the merge fields of email systems, "
+		 "and masks such as `[REDACTED]`. Any other words in square brackets fail "
+		 "too, unless the job or the profile has them with their brackets, or they "
+		 "have a known use, such as a link, a citation or a tag at the start of the "
+		 "subject. In Markdown, code passes if the job's data has the same "
+		 "characters, and a block that names a programming language fails only for a "
+		 "mask. List anything else that is correct under `allow`.",
 	.arg = no_placeholders_rows,
 	DEFAULTS(struct placeholders, .allow = {0}),
 	.prepare = prepare_no_placeholders,
 	.run = run_no_placeholders,
 	.plain_rule = MSG_rule_no_placeholders,
 	.prohibits = "a placeholder",
+	.only_forbids = check_always,
 };

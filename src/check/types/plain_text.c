@@ -306,8 +306,7 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 			   struct checked *checked, struct check_result *out)
 {
 	const struct str text = checked->text;
-	const struct span subject =
-		str_is(out->check->field, "subject") ? span_of(text, text) : checked->subject;
+	const struct span subject = check_subject(checked, out->check);
 	struct scan s = {scratch,   args, spec, checked, subject, needs_direction_marks(text),
 			 .out = out};
 	const struct span encoded = text_encoded_word(span_text(text, subject));

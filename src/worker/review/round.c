@@ -5,6 +5,7 @@
  */
 #include "round.h"
 
+#include "job/given.h"
 #include "job/message.h"
 #include "job/standard.h"
 
@@ -51,6 +52,33 @@ static struct str issues_json(struct arena *a, struct str message, struct str no
 	return arena_take(a, &json);
 }
 
+/* Adds the draft that the @first round's message has to the second round's @payload, so that its
+ * brackets remain a person's own words. Returns @payload if the two are too large for a message. */
+static struct str with_submitted_draft(struct arena *a, struct str payload, struct str first)
+{
+	struct buf json = BUF(2 * MESSAGE_BYTES_MAX);
+	struct message m;
+	struct err unused;
+
+	if (message_read(a, &(struct record){.value = first}, &m, &unused) == DEAD_NONE &&
+	    message_has(m.body, "draft"))
+		json_print(json_get(m.body, "draft"), &json);
+	json_free(m.doc);
+
+	const struct str draft = arena_take(a, &json);
+
+	if (draft.n == 0)
+		return payload;
+
+	const struct record larger = {
+		.value = message_with_members(
+			a, payload, (const char *const[]){SUBMITTED_DRAFT_MEMBER, NULL}, &draft)};
+	const bool fits = message_read(a, &larger, &m, &unused) == DEAD_NONE;
+
+	json_free(m.doc);
+	return fits ? larger.value : payload;
+}
+
 const struct round *round_after(struct arena *a, const struct sent_back *back, int64_t worker_id)
 {
 	static const char *const members[] = {"draft", "issues", NULL};
@@ -69,6 +97,8 @@ const struct round *round_after(struct arena *a, const struct sent_back *back, i
 	if (str_is(job.standard, STANDARD_USED) && !job.failed_spot_check)
 		job.standard = STR_OF(STANDARD_REVISED);
 	job.payload = message_with_members(a, parent->payload, members, values);
+	if (parent->round == 0)
+		job.payload = with_submitted_draft(a, job.payload, parent->payload);
 	job.worker_id = worker_id;
 	job.at_ms = back->at_ms;
 	arc4random_buf(job.salt, SALT_BYTES);

@@ -4,8 +4,9 @@
  *
  * A round is a row in the job table with its own job number, hash chain and limits. It shares its
  * parent's identity, batch and profile version. Its message is the parent's, with the reviewed text
- * as `draft` and the reviewer's note appended to `issues` (job/given.h). It is stored without
- * a step; the worker that adopts it computes the first one.
+ * as `draft` and the reviewer's note appended to `issues` (job/given.h). A draft that came
+ * with the job moves to another member. A round is stored without a step; the worker that adopts it
+ * computes the first one.
  */
 #ifndef WORKER_REVIEW_ROUND_H
 #define WORKER_REVIEW_ROUND_H

@@ -293,6 +293,43 @@ def test_a_lost_override_costs_no_call(stack):
     assert (m.work(), m.states()) == ([], {"x1": "needs_approval"})
 
 
+def test_no_model_removes_the_brackets_that_a_person_has_accepted(stack):
+    """Adding the check stands for an upgrade from 0.6.1, whose check passed these brackets."""
+    m = Month(stack, "br")
+    checks = m.profile["checks"]
+    m.change(checks=[one for one in checks if one["type"] != "no_placeholders"])
+    note = "The form is enclosed [see attachment]."
+    m.send(letter("br-edited", review=True), letter("br-approved", review=True))
+    m.work()
+    m.edit("br-edited", note)
+    m.edit("br-approved", note)
+    m.work()
+    m.change(stakes="high")
+    m.rerun()
+    m.work()
+    m.approve("br-approved")
+    m.work()
+    texts = m.texts()
+    assert m.states() == {"br-edited": "needs_approval", "br-approved": "held"}
+
+    m.change(checks=checks)
+    for constraint in ("Be brief.", "Be kind."):  # A second rerun must not take them either.
+        m.add_constraint(constraint)
+        assert m.rerun()["unchanged"] == 2
+        assert m.work() == []
+        assert (m.states(), m.texts()) == (dict.fromkeys(texts, "needs_approval"), texts)
+
+    assert reviews.decide(stack, review_of(stack, "br-edited"), "approve").reason == "failed_check"
+    for id in texts:
+        m.approve(id, override=["no_placeholders"])
+    m.work()
+    m.set_footer("Acme GmbH")
+    m.rerun()
+    assert m.work() == []
+    released = m.release()
+    assert len(released) == 2 and all(note in event["text"] for event in released.values())
+
+
 def test_a_value_that_a_model_sees_keeps_only_edits(stack):
     m = reviewed_month(stack, "j")
     states, texts = m.states(), m.texts()

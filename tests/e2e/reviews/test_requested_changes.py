@@ -171,6 +171,23 @@ def test_a_round_survives_a_crash_before_its_first_step(own_stack):
     golden(lines_with(stack.draftmill("verify", check=False).stdout, "(crash)"))
 
 
+def failed_checks(stack, review):
+    """Returns what the checks said about the first draft of a round."""
+    query = "SELECT checks FROM draftmill.draft WHERE job_no = %s AND draft_no = 0"
+    [(checks,)] = stack.sql(query, [review.job_no])
+    return {one["name"]: one["detail"] for one in json.loads(checks) if one["status"] == "failed"}
+
+
+def test_the_submitted_draft_vouches_for_its_brackets_in_later_rounds(stack):
+    text = first_review(stack, "plain-brackets").text.replace("plain-", "own-")
+    draft = text.replace("\n\n", "\n\nThe form is enclosed [see attachment]. ", 1)
+    review = first_review(stack, "own-brackets", draft=draft)
+    assert review.text == draft
+    for note in ("Be warmer.", "Be brief."):
+        review = send_back(stack, "own-brackets", review, note)
+        assert failed_checks(stack, review) == {} and "[see attachment]" in review.text
+
+
 def test_a_round_obeys_its_batch(stack):
     def park(review):
         stack.draftmill("batch", "pause", "june")
