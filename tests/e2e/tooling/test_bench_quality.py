@@ -7,6 +7,8 @@ import subprocess
 from jobs import QUICK_MODEL
 from stack import BUILD, ROOT, Stack
 
+N_JOBS = 32
+
 
 def bench(build, model, *words, **env):
     """Returns {arm: (jobs that pass their checks, calls, tokens)}."""
@@ -36,9 +38,9 @@ def test_the_arms_share_first_drafts_and_a_second_run_is_replayed(tmp_path):
         )
 
     oneshot, loop, resampling = arms["one-shot"], arms["loop"], arms["resampling"]
-    assert oneshot[1] == 20 and 0 < oneshot[0] < loop[0]
-    assert 20 < n_answered <= loop[1] + resampling[1] - 20
-    assert loop[2] <= resampling[2] < loop[2] + 2 * oneshot[2] / 20
+    assert oneshot[1] == N_JOBS and 0 < oneshot[0] < loop[0]
+    assert N_JOBS < n_answered <= loop[1] + resampling[1] - N_JOBS
+    assert loop[2] <= resampling[2] < loop[2] + 2 * oneshot[2] / N_JOBS
 
 
 def test_a_server_needs_no_key(tmp_path):
