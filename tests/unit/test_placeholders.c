@@ -11,6 +11,9 @@
 #define CHECK "'checks': [{'type': 'no_placeholders'}]"
 #define MARKDOWN "{'format': 'markdown', " CHECK "}"
 #define EMAIL "{'fields': ['subject', 'body'], " CHECK "}"
+#define EMAIL_WITH_SUBJECT_CHECK                                                                   \
+	"{'fields': ['subject', 'body'],"                                                          \
+	" 'checks': [{'type': 'no_placeholders', 'field': 'subject'}]}"
 
 /* A ¦ separates the fields of @text. @expected is the first span that fails, or "passes". */
 static void assert_marked(const char *text, const char *expected)
@@ -125,8 +128,7 @@ static void a_subject_may_begin_with_a_tag(void **state)
 	static const char *const profiles[] = {
 		EMAIL,
 		"{'format': 'markdown', 'fields': ['subject', 'body'], " CHECK "}",
-		"{'fields': ['subject', 'body'],"
-		" 'checks': [{'type': 'no_placeholders', 'field': 'subject'}]}",
+		EMAIL_WITH_SUBJECT_CHECK,
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(profiles); i++) {
