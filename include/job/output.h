@@ -58,6 +58,13 @@ struct frame output_frame(struct arena *a, const struct profile *, const struct 
 struct frame output_frame_around(struct arena *a, const struct profile *, const struct job *,
 				 struct str field, struct str draft);
 
+/* These return that part of a draft without its closing or its greeting, if the output would also
+ * have the template's. In doubt, they return all of @draft. The result is in @a, or borrows from
+ * @draft. They are only for a model's text that has not been checked yet. */
+typedef struct str output_shortener(struct arena *a, const struct profile *, const struct job *,
+				    struct str field, struct str draft);
+output_shortener output_without_closing, output_without_greeting;
+
 /* Returns the output for a draft of a bound job. It is allocated in @a, or borrows from @draft. */
 struct answer output_render(struct arena *a, const struct profile *, const struct job *,
 			    const struct answer *draft);

@@ -21,8 +21,8 @@ struct history; /* loop/history.h */
 /* How a refiner confirms that it dropped most of the text on request; see loop/refinement.h. */
 #define ANSWER_SHORTENED "SHORTENED "
 
-/* Parses a draft into the history's arena. Returns false and sets *why if a part is missing, blank
- * or ambiguous. */
+/* Parses a draft into the history's arena, without a closing or a greeting that the output would
+ * have twice. Returns false and sets *why if a part is missing, blank or ambiguous. */
 bool answer_read(const struct history *, const struct call *, struct str response,
 		 struct answer *out, struct rejection *why);
 

@@ -3,6 +3,7 @@
  *
  * The template gives way, and never the draft. So an output always contains the whole text that was
  * checked or approved, whoever wrote it, and even if the template got its signature only later.
+ * If a model signs in other words, closing.c drops those before they become part of a draft.
  */
 #include "job/output.h"
 

@@ -8,6 +8,7 @@
 #include "loop/answer.h"
 
 #include "base/text/text.h"
+#include "job/given.h"
 #include "loop/prompt.h"
 #include "loop/response/reasoning.h"
 #include "loop/unwrap.h"
@@ -387,6 +388,64 @@ static bool read_parts(struct parser r, const struct json *object, struct str bo
 	return true;
 }
 
+/* Returns a number that grows with each value that `must_include` misses in these parts. */
+static int64_t measure_missing(const struct history *history, const struct str *text)
+{
+	struct answer answer;
+	int64_t distance = 0;
+
+	answer_join(history->arena, history->profile, text, &answer);
+	struct draft draft = draft_of_answer(&answer);
+
+	history_check_draft(history, &draft);
+	for (const struct check_result *r = draft.result; r < draft.result + draft.n_result; r++)
+		if (r->status == CHECK_FAILED && r->check->type->requires_variables)
+			distance += r->distance;
+	return distance;
+}
+
+/* Shortens each part, unless `must_include` needs what it would lose. Returns whether any part had
+ * such lines, apart from those that a model wrote and that must stay. */
+static bool drop_lines(const struct history *history, output_shortener *without, struct str *text)
+{
+	bool had_lines = false;
+	int n;
+	const struct str *field = profile_parts(history->profile, &n);
+
+	for (int i = 0; i < n; i++) {
+		const struct str whole = text[i];
+		const struct str kept =
+			without(history->arena, history->profile, history->job, field[i], whole);
+
+		if (kept.n == whole.n)
+			continue;
+		const int64_t missing = measure_missing(history, text);
+
+		text[i] = kept;
+		if (measure_missing(history, text) > missing)
+			text[i] = whole;
+		had_lines |= text[i].n < whole.n || given_has_draft(history->job);
+	}
+	return had_lines;
+}
+
+/* Whether a person may have asked for a closing or a greeting, or written one that is rewritten. */
+static bool may_be_wanted(const struct history *history, const struct call *call)
+{
+	struct str text[FIELDS_MAX];
+
+	if (history->job->round > 0 || history->job->n_issue > 0)
+		return true;
+	if (call->role != ROLE_REFINER)
+		return false;
+	const struct draft *replaced = &history->draft[call->draft_no];
+
+	for (int i = 0; i < draft_parts(replaced); i++)
+		text[i] = span_text(replaced->text, draft_part(replaced, i));
+	return drop_lines(history, output_without_closing, text) ||
+	       drop_lines(history, output_without_greeting, text);
+}
+
 bool answer_read(const struct history *history, const struct call *call, struct str response,
 		 struct answer *out, struct rejection *why)
 {
@@ -409,6 +468,10 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 	if (!read_parts(r, object, body, shortened, text)) {
 		json_free(object);
 		return false;
+	}
+	if (history->profile->n_template && !may_be_wanted(history, call)) {
+		drop_lines(history, output_without_closing, text);
+		drop_lines(history, output_without_greeting, text);
 	}
 	answer_join(history->arena, history->profile, text, out);
 	out->is_shortened = str_has(body, shortened.p);

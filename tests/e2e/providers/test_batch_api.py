@@ -3,6 +3,7 @@ import contextlib
 import datetime
 import hashlib
 import json
+import pathlib
 import random
 import re
 
@@ -87,6 +88,32 @@ def test_the_generator_can_ask_for_a_person(rig):
     rig.finish("referred", jobs)
     assert ends(rig.stack, "referred-") == {"referred-0": ("escalated", "referred")}
     assert sizes(rig) == [1]
+
+
+def test_a_second_closing_is_dropped_but_the_audit_trail_has_it(rig):
+    profile = pathlib.Path(rig.stack.config).parent / "profiles/signed.yaml"
+    profile.write_text(
+        "mode: repair\nmodels: {generator: drafting}\nlimits: {max_cost_usd: 0.40}\n"
+        'template: {text: "{{text}}\\n\\nYours sincerely,\\nAcme"}\n'
+    )
+    jobs = letters("signed", "clean", profile="signed")
+    rig.operator(
+        "submit",
+        "--profile=signed",
+        "--batch=signed",
+        "--batch-api",
+        "-",
+        input=json.dumps(jobs[0]),
+    )
+    rig.finish("signed", jobs)
+    assert rig.transports("signed") == {"generator batch": 1}
+    [(response, draft, output)] = rig.sql(
+        "SELECT convert_from(response, 'UTF8'), draft.body, output.body FROM job"
+        " JOIN step USING (job_no) JOIN draft USING (job_no, step_no) JOIN output USING (job_no)"
+        " WHERE batch = 'signed'"
+    )
+    assert "The Customer Team" in response and "The Customer Team" not in draft
+    assert output == f"{draft}\n\nYours sincerely,\nAcme"
 
 
 def story(rig, batch):

@@ -1,0 +1,303 @@
+/*
+ * job/output/closing.c - finds a closing or a greeting that an output would have twice.
+ *
+ * A closing is a phrase on a line of its own, with only names and titles below it. No list has all
+ * the phrases that models write, so a short line that ends in a comma will do. But a lost fact is
+ * worse than a second closing, so such a line has stricter rules than a standard phrase.
+ */
+#include "job/output.h"
+
+#include "base/text/text.h"
+#include "check/text/quotation.h"
+
+enum { PHRASE_COLUMNS_MAX = 50, LINE_COLUMNS_MAX = 60, NAME_LINES_MAX = 8, LABEL_BYTES_MAX = 16 };
+enum { FEW_WORDS = 3, STANDARD_WORDS_MAX = 4, GREETING_WORDS_MAX = 5, PARTICLE_BYTES_MAX = 3 };
+
+#define COMMAS ",，、،"
+
+/* These are in the form of text_fold(). A standard phrase needs no comma. */
+/* clang-format off */
+static const char *const standard_phrase_ends[] = {
+	"regards", "sincerely", "faithfully", "yours truly", "best wishes", "warm wishes", "cheers",
+	"many thanks", "grüsse", "grüssen", "gruss", "vielen dank", "cordialement", "bien à vous",
+	"salutations", "atentamente", "cordiales", "cordialmente", "saludo", "saludos", "saluti",
+	"atenciosamente", "groet", "groeten", "hilsen", "hälsningar", "terveisin", "pozdravem",
+	"poważaniem", "уважением", "пожеланиями", "此致", "敬礼", "祝好", "祝福", "问候", NULL};
+static const char *const unfinished_ends[] = {
+	"is", "are", "has", "includes", "contains", "at", "by", "from", "to", "with", NULL};
+static const char *const abbreviations[] = {"co.", "corp.", "inc.", "jr.", "ltd.", "ltda.", NULL};
+static const char *const greeting_starts[] = {
+	"dear ", "hello ", "hi ", "guten ", "hallo ", "liebe", "sehr ", "bonjour ", "estimad",
+	"buongiorno", "ciao ", "gentile ", "dobrý ", "vážen", "szanown", NULL};
+static const char *const postscript_starts[] = {
+	"p.s", "p. s.", "p.p.s", "ps:", "ps.", "ps ", "p.d.", "pd:", "追伸", "附言", "추신", NULL};
+/* clang-format on */
+
+static bool ends_with(struct str text, const char *characters)
+{
+	return text_is_among(text_ending_at(text, text.n), characters);
+}
+
+static bool starts_with_any(struct arena *a, struct str line, const char *const *start)
+{
+	for (line = text_fold(a, str_cut(line, LABEL_BYTES_MAX)); *start; start++)
+		if (str_starts(line, *start))
+			return true;
+	return false;
+}
+
+static bool ends_with_any(struct str folded, const char *const *end)
+{
+	for (; *end; end++)
+		if (str_ends(folded, str_c(*end)) && !text_in_word(folded, folded.n - strlen(*end)))
+			return true;
+	return false;
+}
+
+static bool begins_lowercase(struct str text)
+{
+	const int32_t c = text_at(text, 0);
+
+	return text_script(c) & (SCRIPT_LATIN | SCRIPT_GREEK | SCRIPT_CYRILLIC) &&
+	       !text_is_upper(c);
+}
+
+/* Removes Markdown's emphasis and hard line breaks, but not the space that marks a list or code. */
+static struct str bare(struct str line)
+{
+	if (str_starts(line, "    ") || str_starts(line, "\t"))
+		return line;
+	for (line = text_trim(line); ends_with(line, "*_\\ ");)
+		line.n--;
+	while (text_is_among(text_at(line, 0), "*_\\"))
+		line = str_sub(line, 1, line.n);
+	return line;
+}
+
+/* Removes the last line that is not blank from *text, and returns it bare. */
+static struct str take_last_line(struct str *text)
+{
+	size_t end = text->n;
+
+	while (text_is_space(text_ending_at(*text, end)))
+		text_before(*text, &end);
+	for (text->n = end; text->n > 0 && text->p[text->n - 1] != '\n';)
+		text->n--;
+	return bare((struct str){text->p + text->n, end - text->n});
+}
+
+/* Whether a blank line separates two lines of one text. */
+static bool are_apart(struct str upper, struct str lower)
+{
+	return str_count((struct str){upper.p, (size_t)(lower.p - upper.p)}, '\n') > 1;
+}
+
+/* Whether a line is short, and has only words: no list item, label, quotation, digit or link. */
+static bool is_plain(struct str line, int columns)
+{
+	int32_t c = text_at(line, 0);
+
+	if ((!text_is_word(c) && !text_is_among(c, "[({<［（【—–")) || text_at(line, 1) == ')')
+		return false;
+	for (size_t at = 0; columns >= 0 && (c = text_next(line, &at)) >= 0;) {
+		if (text_is_digit(c) || text_is_among(c, ":：=@`\"“”„«»「」"))
+			return false;
+		columns -= text_is_wide(c) ? 2 : !text_is_mark(c);
+	}
+	return columns >= 0 && !link_occurs_in(line) && !ends_with(line, "'’");
+}
+
+/* Emoji and brackets may follow the stop. Without one, Japanese and Korean still end in a verb.
+ * "Acme Inc." and "Acme S.A." are not sentences. */
+static bool is_sentence(struct arena *a, struct str line)
+{
+	size_t at = line.n;
+	int32_t c;
+
+	while ((c = text_before(line, &at)) >= 0 && !text_is_stop(c))
+		if (text_is_word(c))
+			return text_is_among(c, "いかすたねよん다요");
+	const bool is_dotted =
+		text_is_word(text_before(line, &at)) && text_before(line, &at) == '.';
+
+	return c >= 0 && !is_dotted && !ends_with_any(text_fold(a, line), abbreviations);
+}
+
+/* Whether a line is a placeholder, or a name or title with at most @n_other_max words that are
+ * neither capitalized nor particles. Unless it may have several, most must be capitalized. */
+static bool is_name(struct arena *a, struct str line, int n_other_max)
+{
+	int n_capital = 0, n_other = 0;
+
+	if (!is_plain(line, LINE_COLUMNS_MAX) || is_sentence(a, line))
+		return false;
+	if (str_starts(line, "[") && ends_with(line, "]"))
+		return true;
+	if (text_script(text_at(line, 0)) & (SCRIPT_OTHER | SCRIPT_HANGUL)) /* without capitals */
+		return n_other_max > 0 && text_words(line) <= FEW_WORDS;
+	for (struct str word; str_part(&line, " ", &word);) {
+		const int32_t c = text_at(word, text_is_among(text_at(word, 0), "[({<"));
+
+		n_capital += text_is_upper(c);
+		n_other += text_is_word(c) && !text_is_upper(c) &&
+			   (word.n > PARTICLE_BYTES_MAX || !line.p);
+	}
+	return n_other <= n_other_max && (n_other_max > 1 || n_other < n_capital);
+}
+
+/* Some models end the sender's name with a period. */
+static struct str without_period(struct str name)
+{
+	for (struct str word, rest = name; str_part(&rest, " ", &word);)
+		if (!text_is_upper(text_at(word, 0)))
+			return name;
+	return str_sub(name, 0, name.n - ends_with(name, "."));
+}
+
+static bool is_standard_phrase(struct arena *a, struct str line)
+{
+	if (!is_plain(line, PHRASE_COLUMNS_MAX) || text_words(line) > STANDARD_WORDS_MAX)
+		return false;
+	if (ends_with(line, COMMAS "！"))
+		text_before(line, &line.n);
+	line = text_fold(a, bare(line));
+	return ends_with_any(line, standard_phrase_ends) && !str_has_any(line, ",.!?") &&
+	       !str_has(line, "。");
+}
+
+/* Whether a line has the shape of a phrase, and is no part of a sentence. A capital after its first
+ * letter may be a fact, as in "Acme Returns," or "See you on Monday,". */
+static bool has_phrase_shape(struct str above, struct str line)
+{
+	const struct str previous = take_last_line(&above);
+	int32_t c;
+
+	if (!is_plain(line, PHRASE_COLUMNS_MAX) || !ends_with(line, COMMAS) ||
+	    begins_lowercase(line) || ends_with_any(str_cut(line, line.n - 1), unfinished_ends))
+		return false;
+	for (size_t at = text_grapheme_end(line, 0); (c = text_next(line, &at)) >= 0;)
+		if (text_is_stop(c) || (text_is_upper(c) && !str_starts(line, "Thank")))
+			return false;
+	if (!previous.n || are_apart(previous, line))
+		return !ends_with(previous, COMMAS);
+	return text_is_stop(text_ending_at(previous, previous.n));
+}
+
+/* Whether the text @after a draft has a closing phrase. The line below tells it from an address. */
+static bool signs(struct arena *a, struct str after)
+{
+	for (struct str line, below = STR(""); after.n > 0; below = line) {
+		line = take_last_line(&after);
+		if (is_standard_phrase(a, line) ||
+		    (has_phrase_shape(after, line) && !ends_with(line, "、") &&
+		     !begins_lowercase(below) && !text_is_digit(text_at(below, 0)) &&
+		     !ends_with(below, COMMAS)))
+			return true;
+	}
+	return false;
+}
+
+/* Whether the @line below @text follows a colon, or is inside code or a quotation. */
+static bool is_content(struct str text, struct str line)
+{
+	const bool is_in_code = str_count(text, '`') % 2 == 1 || str_has(text, "~~~");
+	const char *closers = NULL;
+	int32_t c;
+
+	for (size_t at = 0, end = 0; (c = text_next(text, &end)) >= 0; at = end)
+		if (!closers || text_is_among(c, closers))
+			closers = closers ? NULL : quotation_closers(text, at);
+	const struct str previous = take_last_line(&text);
+
+	return is_in_code || closers || ends_with(previous, ":：") ||
+	       (str_starts(previous, ">") && !are_apart(previous, line));
+}
+
+/* Whether only a sender and titles are below the phrase line[@n]. The lines count upward. */
+static bool has_only_names(struct arena *a, const struct str *line, int n, bool is_standard)
+{
+	/* A title may be "Responsable du service client", but a new paragraph may be a note. */
+	for (int i = 0; i < n - 1; i++)
+		if (!is_name(a, line[i], are_apart(line[i + 1], line[i]) ? 0 : is_standard ? 2 : 1))
+			return false;
+	if (is_standard)
+		return n == 0 || is_name(a, without_period(line[n - 1]), FEW_WORDS);
+	if (text_words(line[n]) > FEW_WORDS && ends_with(line[0], COMMAS ".")) /* a sentence */
+		return false;
+	return n == 0 || (is_name(a, line[n - 1], 1) && !ends_with(line[n - 1], COMMAS));
+}
+
+/* Returns the part of @text above its closing, or all of it if it has none. */
+static struct str above_closing(struct arena *a, struct str text)
+{
+	struct str above = text, line[NAME_LINES_MAX + 1];
+	bool is_standard;
+	int n = -1;
+
+	do {
+		if (++n > NAME_LINES_MAX || above.n == 0)
+			return text;
+		line[n] = take_last_line(&above);
+		is_standard = is_standard_phrase(a, line[n]);
+	} while (!is_standard && !has_phrase_shape(above, line[n]));
+
+	struct str body = text_trim(above), rest = body;
+
+	if (is_standard_phrase(a, take_last_line(&rest))) /* 此致 and 敬礼 take two lines */
+		body = text_trim(rest);
+	const bool is_only_greeting = ends_with(body, COMMAS) && !str_has(body, "\n");
+
+	if (body.n == 0 || is_only_greeting || is_content(above, line[n]))
+		return text;
+	return has_only_names(a, line, n, is_standard) ? body : text;
+}
+
+struct str output_without_closing(struct arena *a, const struct profile *profile,
+				  const struct job *job, struct str field, struct str draft)
+{
+	if (!signs(a, output_frame_around(a, profile, job, field, draft).after))
+		return draft;
+	for (struct str line, rest = draft; str_part(&rest, "\n", &line);) {
+		if (!starts_with_any(a, bare(line), postscript_starts))
+			continue;
+		const struct str letter = {draft.p, (size_t)(line.p - draft.p)};
+		const struct str body = above_closing(a, letter);
+
+		if (body.n == letter.n)
+			break; /* a closing may also follow the postscript */
+		return arena_printf(a, "%.*s\n\n%.*s", STR_ARG(body),
+				    STR_ARG(str_sub(draft, letter.n, draft.n)));
+	}
+	return above_closing(a, draft);
+}
+
+/* Whether the text @before a draft has a greeting. An address goes on right below its comma. */
+static bool greets(struct arena *a, struct str before)
+{
+	for (struct str line; str_part(&before, "\n", &line);) {
+		line = bare(line);
+		if (starts_with_any(a, line, greeting_starts) ||
+		    (ends_with(line, COMMAS) && is_plain(line, LINE_COLUMNS_MAX) &&
+		     !text_is_word(text_at(before, 0))))
+			return true;
+	}
+	return false;
+}
+
+struct str output_without_greeting(struct arena *a, const struct profile *profile,
+				   const struct job *job, struct str field, struct str draft)
+{
+	struct str rest = draft, first;
+
+	str_part(&rest, "\n", &first);
+	first = bare(first);
+	rest = text_trim(rest);
+	if (!rest.n || !are_apart(first, rest) || !ends_with(first, COMMAS) ||
+	    !is_plain(first, LINE_COLUMNS_MAX) || text_words(first) > GREETING_WORDS_MAX)
+		return draft;
+	/* It may begin a sentence, as in "If you paid twice,", or be a closing above a name. */
+	if (!starts_with_any(a, first, greeting_starts) &&
+	    (begins_lowercase(rest) || text_words(first) > FEW_WORDS || is_name(a, rest, 1)))
+		return draft;
+	return greets(a, output_frame_around(a, profile, job, field, draft).before) ? rest : draft;
+}

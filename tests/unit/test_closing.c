@@ -1,0 +1,275 @@
+/*
+ * tests/unit/test_closing.c - the closings and greetings that are dropped from a model's draft
+ * because the template has them too. The traces closing-*.trace test which texts this applies to.
+ */
+#include "history_fixture.h"
+
+#include "base/core/array.h"
+
+#define BODY "Your order has shipped."
+#define SIGNED "\n\nBest regards,\nDana"
+#define SIGNS "{{text}}\n\nKind regards,\nAcme Support"
+#define GREETS "Dear {{customer}},\n\n{{text}}"
+
+/* Starts a job for Maria. @checks is the inside of a JSON array. */
+static void start(const char *template, const char *checks)
+{
+	struct buf json = BUF(TEMPLATE_BYTES_MAX);
+
+	json_put_str(&(struct json_out){.buf = &json}, NULL, str_c(template));
+	start_job(arena_printf(arena,
+			       "{'template': {'text': %s}, 'checks': [%s], 'variables': ["
+			       " {'name': 'customer', 'type': 'name'},"
+			       " {'name': 'title', 'type': 'string', 'optional': true}]}",
+			       arena_take(arena, &json).p, checks)
+			  .p,
+		  "{'variables': {'customer': 'Maria'}}");
+}
+
+static const char *draft_of(const char *text)
+{
+	const struct call call = call_of(ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_NONE);
+	struct answer answer;
+
+	assert_true(answer_read(&history, &call, arena_printf(arena, MARKED("text", "%s"), text),
+				&answer, &(struct rejection){0}));
+	return answer.text.p;
+}
+
+static const char *after_body(const char *end)
+{
+	return arena_printf(arena, BODY "\n\n%s", end).p;
+}
+
+static void a_closing_is_dropped(void **state)
+{
+	static const char *const closings[] = {
+		"Best regards,\nAcme Support Team",
+		"Kind regards,\nAcme Support Team",
+		"Sincerely,\n\n[Your Name]\n[Your title, if you have one]",
+		"Kind regards,\nAcme Support}.",
+		"Warm regards,\n\nThe Acme Team.",
+		"Best regards,",
+		"With gratitude,",
+		"Stay awesome,\nYour friends at Acme",
+		"Best Regards\r\nDana\r\nCustomer support",
+		"**Best regards,**  \n**Dana Reyes,**  \n*Head of Support*",
+		"Thanks again,\\\n— Dana",
+		"Yours sincerely,\nDr. Dana Reyes, Ph.D.\nAcme Co., Ltd.",
+		"Best regards,\nP. Smith",
+		"Cheers,\nDana,\nAcme 🎉",
+		"Best,\nA\nB\nC\nD\nE\nF\nG\nH",
+		"Thank You,\nAcme Inc.",
+		"Cordialement,\nMarie de la Tour\nResponsable du service client\nAcme S.A.S.",
+		"Mit freundlichen Grüßen\nIhr Acme-Team",
+		"Avec toute ma gratitude,\n[Votre nom]",
+		"Atentamente,\nEl equipo de atención al cliente",
+		"С уважением,\nслужба поддержки",
+		"最诚挚的祝福，\n张伟",
+		"此致\n敬礼！\n\n[您的姓名]",
+		"감사합니다,\n김민수 드림",
+		"مع أطيب التحيات،\nفريق الدعم",
+	};
+
+	start(SIGNS, "");
+	for (size_t i = 0; i < ARRAY_LEN(closings); i++)
+		assert_string_equal(draft_of(after_body(closings[i])), BODY);
+	assert_string_equal(draft_of(BODY "\nStay awesome,\nDana"), BODY);
+	assert_string_equal(draft_of(after_body("Merci de votre patience,\nCordialement,\nDana")),
+			    after_body("Merci de votre patience,"));
+	assert_string_equal(draft_of(after_body("It is \"new\".\n\n> Why?\n\n```\nx\n```" SIGNED)),
+			    after_body("It is \"new\".\n\n> Why?\n\n```\nx\n```"));
+}
+
+static void a_postscript_stays(void **state)
+{
+	static const char *const postscripts[] = {
+		"P.S. The shop is closed on Monday.",
+		"PS Bring ID",
+		"**P.S.** Call 555-0100.\n\nP.P.S. Or write.",
+		"P.D.: Cerramos el lunes.",
+	};
+
+	start(SIGNS, "");
+	for (size_t i = 0; i < ARRAY_LEN(postscripts); i++) {
+		const char *kept = after_body(postscripts[i]);
+
+		assert_string_equal(
+			draft_of(arena_printf(arena, BODY SIGNED "\n%s", postscripts[i]).p), kept);
+		assert_string_equal(draft_of(arena_printf(arena, "%s" SIGNED, kept).p), kept);
+	}
+	assert_string_equal(draft_of(after_body("Kind regards,\nAcme Support\n\nP.S. Enjoy!")),
+			    after_body("P.S. Enjoy!"));
+}
+
+static void what_only_looks_signed_stays(void **state)
+{
+	static const char *const ends[] = {
+		"Thank you for your patience.",
+		/* sentences */
+		"Many thanks!",
+		"To be safe,\nplease change your password today.",
+		"If you have questions,\nJust reply to this email",
+		"If not,\nCall us",
+		"Your refund of the delivery fee is on its way,",
+		"See you on Monday,\nDana",
+		"The carrier is our partner,\nNorthern Freight Ltd.",
+		"It was sent by\nOur partner,\nNorthern Freight",
+		"Your new contact is,\nDana Reyes",
+		"It ships on Monday, best regards,\nDana",
+		"Thank you,\nwe will call you tomorrow",
+		"For help,\nCall Dana.",
+		"Cheers,\nSee you on Monday.",
+		"如有问题，\n请联系客服",
+		"なお、\n返品不可",
+		/* lists and addresses */
+		"Your order has,\n- 2 lamps\n- 1 desk",
+		"Best,\n* Lamp\n* Desk",
+		"Your order includes,\nOak desk\nOffice chair",
+		"Your order includes,\nOak Desk\nOffice Chair",
+		"Next,\nA) Unpack\nB) Assemble",
+		"Send it to:\nAcme Returns,\nHarbour Road",
+		"Acme Returns,\nHarbour Road",
+		"Returns,\nHarbour Road,\nDublin",
+		"Best,\nA\nB\nC\nD\nE\nF\nG\nH\nI",
+		/* facts below a closing */
+		"Thanks,\nDana\nYour code: 4815",
+		"Thanks,\nDana\nCode: SPRING",
+		"Thanks,\nDana\nRoom ４",
+		"Thanks,\nDana\nacme.com",
+		"Thanks,\ndana@acme.com",
+		"Thanks,\nDana\nBring Your ID! 🎉",
+		"Thanks,\nDana\n\nOffice closed on Monday",
+		"Best regards,\nDana\n\nInvoice attached",
+		"Best regards,\nDana\nPlease bring your passport",
+		"Thanks,\nDana\n# Opening Hours",
+		"Best regards,\n月曜日は休業します",
+		"Thanks,\nThe Team Whose Very Long Name Would Not Fit Into Sixty Columns",
+		"Refunded. Best regards,\nDana",
+		/* content */
+		"**End your letter with:**\n\nBest regards,\nDana",
+		"```\nHello." SIGNED,
+		"```\nHello." SIGNED "\n```",
+		"    Best regards,\n    Dana",
+		"> Hello.\n>\n> Best regards,\n> Dana",
+		"> Hello.\nBest regards,\nDana",
+		"You wrote “Hello." SIGNED "”",
+		"You wrote “Hello." SIGNED "\n\nP.S. Hurry.”",
+		/* The template gives way instead. */
+		"Kind regards,\nAcme Support",
+		"Kind regards,",
+	};
+	static const char *const texts[] = {"Thanks,\nDana", "Hi Maria,\n\nThanks,\nDana",
+					    "Thanks,\nDana\n\nP.S. It has shipped."};
+
+	start(SIGNS, "");
+	for (size_t i = 0; i < ARRAY_LEN(ends); i++)
+		assert_string_equal(draft_of(after_body(ends[i])), after_body(ends[i]));
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		assert_string_equal(draft_of(texts[i]), texts[i]);
+}
+
+static void only_a_closing_phrase_signs_a_template(void **state)
+{
+	static const struct {
+		const char *after;
+		bool signs;
+	} cases[] = {
+		{"Freundliche Grüße\nAcme", true},
+		{"Pay online.\n\nS pozdravem\nfakturační oddělení Acme\nAcme Ltd, no. 1.", true},
+		{"Mit freundlichen Grüßen\nIhre Acme-Buchhaltung", true},
+		{"Cordialement,\nLe service facturation d’Acme", true},
+		{"Happy furnishing,\nYour friends at Acme\n12 Harbour Road", true},
+		{"감사합니다,\n아크메", true},
+		{"Take care,\nStudio 54", true},
+		{"Best regards,\n\nDana", true}, /* although its name gives way to the draft's */
+		{"Pay online: https://acme.com/pay", false},
+		{"Acme Ltd\n12 Harbour Road", false},
+		{"Acme Ltd,\nHarbour Road,\nDublin", false},
+		{"Acme,\n12 Harbour Road", false},
+		{"If you have questions,\ncall Acme Support", false},
+		{"This notice regards your account.", false},
+		{"Kind regards, {{title}}\nAcme", false},
+		{"ご不明な点は、\nサポートまで", false},
+		{"Acme 請求担当", false},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		start(arena_printf(arena, "{{text}}\n\n%s", cases[i].after).p, "");
+		assert_string_equal(draft_of(BODY "\n\nCheers,\nDana"),
+				    cases[i].signs ? BODY : BODY "\n\nCheers,\nDana");
+	}
+	start("Kind regards,\nAcme\n\n{{text}}", "");
+	assert_string_equal(draft_of(BODY SIGNED), BODY SIGNED);
+}
+
+static void a_greeting_is_dropped_if_the_template_greets(void **state)
+{
+	static const char *const cases[][3] = {
+		{GREETS, "Hi Maria,\n\n" BODY, BODY},
+		{GREETS, "**Good morning,**\r\n\r\n" BODY, BODY},
+		{GREETS, "Sehr geehrte Frau Maria Lopez,\n\nes ist unterwegs.",
+		 "es ist unterwegs."},
+		{"Acme\n\nHello {{customer}}!\n\n{{text}}", "Maria,\n\n" BODY, BODY},
+		{"Cara {{customer}},\n{{text}}", "Hi,\n\n" BODY, BODY},
+		{"Dear {{customer}},\n\n" SIGNS, "Hi Maria,\n\n" BODY SIGNED, BODY},
+		/* These stay. */
+		{GREETS, "Dear Maria,\n\n" BODY}, /* the template gives way instead */
+		{GREETS, "Hi Maria,\n" BODY},
+		{GREETS, "Hi Maria!\n\n" BODY},
+		{GREETS, "Dear customer 42,\n\n" BODY},
+		{GREETS, "Dear Maria and all your colleagues,\n\n" BODY},
+		{GREETS, "After your call on Monday,\nwe refunded you."},
+		{GREETS, "If you paid twice,\n\nI will refund you."},
+		{GREETS, "On Monday,\n\nwe refunded you."},
+		{GREETS, "Thanks,\n\nDana"},
+		{SIGNS, "Hi Maria,\n\n" BODY},
+		{"Dear {{title}},\n\n{{text}}", "Hi Maria,\n\n" BODY},
+		{"Acme Ltd,\nDublin\n\n{{text}}", "Hi Maria,\n\n" BODY},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		start(cases[i][0], "");
+		assert_string_equal(draft_of(cases[i][1]), cases[i][2] ? cases[i][2] : cases[i][1]);
+	}
+}
+
+static void lines_that_must_include_needs_stay(void **state)
+{
+	start("Dear {{customer}},\n\n" SIGNS,
+	      "{'type': 'must_include', 'variables': ['customer'], 'values': ['Dana', 'absent']}");
+	assert_string_equal(draft_of("Hi Maria,\n\n" BODY SIGNED), "Hi Maria,\n\n" BODY SIGNED);
+	assert_string_equal(draft_of("Hi Maria,\n\nDana has it." SIGNED),
+			    "Hi Maria,\n\nDana has it.");
+	assert_string_equal(draft_of("Hi Maria,\n\nIt is yours, Maria." SIGNED),
+			    "It is yours, Maria." SIGNED);
+	assert_string_equal(draft_of("Hi Maria,\n\nDana has it.\n\nThanks,\nMaria"),
+			    "Hi Maria,\n\nDana has it.");
+}
+
+/* A review may have had no draft, and a changed row is written again with the earlier requests. */
+static void the_generator_may_sign_after_a_request(void **state)
+{
+	start(SIGNS, "");
+	job.round = 1;
+	assert_string_equal(draft_of(BODY SIGNED), BODY SIGNED);
+
+	start(SIGNS, "");
+	job.issue = &(struct given_issue){STR(""), STR("Sign it as Dana.")};
+	job.n_issue = 1;
+	assert_string_equal(draft_of(BODY SIGNED), BODY SIGNED);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_closing_is_dropped),
+		cmocka_unit_test(a_postscript_stays),
+		cmocka_unit_test(what_only_looks_signed_stays),
+		cmocka_unit_test(only_a_closing_phrase_signs_a_template),
+		cmocka_unit_test(a_greeting_is_dropped_if_the_template_greets),
+		cmocka_unit_test(lines_that_must_include_needs_stay),
+		cmocka_unit_test(the_generator_may_sign_after_a_request),
+	};
+	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);
+}
