@@ -127,6 +127,31 @@ static void put(const struct sim_job *c, FILE *out, const char *pattern, const c
 	free(text);
 }
 
+/* Returns one of our own letters that has lost its signature to the profile's template, up to the
+ * end of its fence, or NULL. The caller frees it. */
+static char *find_unsigned_letter(const struct sim_job *c, const char *prompt)
+{
+	char *letter = NULL;
+
+	for (int i = 0; i < 2 * 3 && !letter; i++) {
+		const char *opening =
+			(i < 3 ? c->letter->opening : c->letter->email_opening)[i % 3];
+		char *pattern;
+
+		if (asprintf(&pattern, "%s%s", c->letter->greeting, opening) < 0)
+			abort();
+		char *head = fill(c, pattern);
+		const char *start = strstr(prompt, head),
+			   *end = start ? strstr(start, ">>>") : NULL;
+
+		if (end && (end = memrchr(start, '\n', (size_t)(end - start))))
+			letter = strndup(start, (size_t)(end - start));
+		free(head);
+		free(pattern);
+	}
+	return letter;
+}
+
 /* Returns the last letter to this customer in the prompt, or NULL. The caller frees it. */
 static char *find_letter(const struct sim_job *c, const char *prompt)
 {
@@ -140,7 +165,7 @@ static char *find_letter(const struct sim_job *c, const char *prompt)
 	if (start && (end = strstr(start, signature)))
 		letter = strndup(start, (size_t)(end - start) + strlen(signature));
 	free(greeting);
-	return letter;
+	return letter ? letter : find_unsigned_letter(c, prompt);
 }
 
 static const struct flaw_text *flaw_text(const struct sim_job *c, enum flaw flaw)
