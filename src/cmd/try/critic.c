@@ -16,15 +16,16 @@ static bool is_rejection(const struct profile *profile, const struct critique *c
 	for (int i = 0; i < critique->n_issue; i++)
 		if (critique->issue[i].severity >= profile->severity_threshold)
 			return true;
-	return !critique->valid || !critique_passes(profile, critique);
+	return !critique_passes(profile, critique);
 }
 
+/* The verdict on a draft is its last valid critique, so a draft may have none. */
 void try_count_verdicts(struct trial_job *job, const struct history *h)
 {
 	const struct critique *end = h->critique + h->n_critique;
 
 	for (const struct critique *c = h->critique; c < end; c++) {
-		if (c + 1 < end && c[1].draft_no == c->draft_no) /* the call was repeated */
+		if (c != history_critique_of(h, c->draft_no))
 			continue;
 		job->n_judged++;
 		job->n_rejected += is_rejection(h->profile, c);

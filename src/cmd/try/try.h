@@ -48,7 +48,7 @@ struct trial_job {
 	struct str failure;	  /* why its latest attempt failed; may be absent */
 	struct str error_body;	  /* of that attempt; may be absent */
 	struct email *email;	  /* for --send-to, if it has passed; otherwise NULL */
-	int n_judged, n_rejected; /* drafts that the critic has answered for, and has not passed */
+	int n_judged, n_rejected; /* drafts that the critic has judged, and has not passed */
 	bool has_ended;
 };
 

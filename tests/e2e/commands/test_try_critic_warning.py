@@ -35,10 +35,27 @@ def babbles(prompt, schema):
     return {"verdict": "maybe"}
 
 
-def only_for(names, critic):
+def fails_without_issues(prompt, schema):
+    return {**critique(prompt, schema), "score": 40, "verdict": "fail"}
+
+
+def only_for(names, critic, otherwise=critique):
     return lambda prompt, schema: (
-        critic if any(f"customer: {name}\n" in prompt for name in names) else critique
+        critic if any(f"customer: {name}\n" in prompt for name in names) else otherwise
     )(prompt, schema)
+
+
+def at_first(critic, later):
+    """The first critic gives only the first response of each job."""
+    seen = set()
+
+    def respond(prompt, schema):
+        name = re.search(r"^customer: (.*)", prompt, re.M)[1]
+        chosen = later if name in seen else critic
+        seen.add(name)
+        return chosen(prompt, schema)
+
+    return respond
 
 
 @pytest.fixture
@@ -65,7 +82,12 @@ def test_try_names_the_member_that_a_wrapped_draft_lacks(project):
     [
         (flags, 3, [("3", "3")]),
         (flags, 2, []),
-        (babbles, 10, [("10", "10")]),  # Each is asked twice about one draft.
+        (babbles, 10, []),
+        (only_for(NAMES[:2], flags, babbles), 5, []),
+        (only_for(NAMES[:3], flags, babbles), 5, [("3", "3")]),
+        (at_first(babbles, flags), 3, [("3", "3")]),
+        (at_first(fails_without_issues, babbles), 3, [("3", "3")]),
+        (fails_without_issues, 3, [("3", "3")]),  # Each is asked twice about one draft.
         (only_for(NAMES[1:], flags), 10, [("9", "10")]),
         (only_for(NAMES[3:], flags), 10, []),
     ],
