@@ -24,17 +24,23 @@ enum {
 	RATE_LIMIT_PATIENCE_MS = 5 * MINUTE_MS, /* without an answer to any call */
 };
 
+/* What to say if a failed attempt ends the run. */
+struct failure {
+	struct str cause;
+	struct str body; /* of the attempt's error; may be absent */
+};
+
 struct driver {
 	struct trial *trial;
 	struct reactor *reactor;
 	struct runs *runs;
 	struct progress progress;
 	int64_t n_started, n_printed;
-	int64_t arriving_no;	   /* the number of the job whose message is being read */
-	struct str cause;	   /* what to say if the last failed attempt ends the run */
-	struct str body;	   /* of that attempt's error; absent once it is printed */
-	int64_t limited_mono_ms;   /* the first rate limit since the last answer, or 0 */
-	int64_t announced_mono_ms; /* the end of the last wait that was announced */
+	int64_t arriving_no;	 /* the number of the job whose message is being read */
+	struct failure *failure; /* the latest of each model, in the order of the settings */
+	const struct failure *last_failure; /* of any model */
+	int64_t limited_mono_ms;	    /* the first rate limit since the last answer, or 0 */
+	int64_t announced_mono_ms;	    /* the end of the last wait that was announced */
 	bool has_reported[N_RESPONSE_CLASSES];
 	bool has_reported_slow_call;
 	bool is_interrupted, is_over;
@@ -47,6 +53,13 @@ static struct trial_job *job_of(const struct driver *d, int64_t job_no)
 	return &d->trial->job[job_no - 1];
 }
 
+static struct failure *failure_of(const struct driver *d, const struct model *m)
+{
+	struct services *services = runs_services(d->runs);
+
+	return &d->failure[service_of(services, m) - services->model];
+}
+
 /* ---- starting, printing and stopping ---- */
 
 static void stop(struct driver *d, int exit_status)
@@ -56,23 +69,24 @@ static void stop(struct driver *d, int exit_status)
 	reactor_stop(d->reactor);
 }
 
-static void print_error(struct driver *d, struct str failure, struct str advice)
+static void print_error(struct driver *d, const struct failure *failure, struct str advice)
 {
 	progress_clear(&d->progress);
-	terminal_error(
-		NULL, 0, "draftmill try",
-		arena_printf(d->trial->cmd->a, "%.*s; %.*s", STR_ARG(failure), STR_ARG(advice)).p);
-	if (d->body.n)
-		terminal_error(NULL, 0, "  response", d->body.p);
-	d->body = str_c(NULL);
+	terminal_error(NULL, 0, "draftmill try",
+		       arena_printf(d->trial->cmd->a, "%.*s; %.*s", STR_ARG(failure->cause),
+				    STR_ARG(advice))
+			       .p);
+	if (failure->body.n)
+		terminal_error(NULL, 0, "  response", failure->body.p);
 }
 
 /* Only the first error is printed, because the other jobs are about to meet it too. */
-static void fail(struct driver *d, int exit_status, struct str advice)
+static void fail(struct driver *d, int exit_status, const struct failure *failure,
+		 struct str advice)
 {
 	if (d->exit_status != EXIT_DONE)
 		return;
-	print_error(d, d->cause, advice);
+	print_error(d, failure, advice);
 	stop(d, exit_status);
 }
 
@@ -239,7 +253,7 @@ static struct str describe_failure(struct arena *a, const struct call *call,
 }
 
 /* Announces each wait once, however many jobs share it, or ends the run if it is too long. */
-static void rate_limited(struct driver *d, const struct model *m, struct str failure,
+static void rate_limited(struct driver *d, const struct model *m, struct failure failure,
 			 int64_t wait_ms)
 {
 	struct arena *a = d->trial->cmd->a;
@@ -250,22 +264,22 @@ static void rate_limited(struct driver *d, const struct model *m, struct str fai
 		probe_setting(a, &(struct probe){.call.model = m}, RESPONSE_rate_limited,
 			      HTTP_TOO_MANY_REQUESTS, str_c(NULL));
 
-	d->cause =
-		is_first ? failure : arena_printf(a, "%.*s is still rate limited", STR_ARG(m->id));
+	if (!is_first)
+		failure.cause = arena_printf(a, "%.*s is still rate limited", STR_ARG(m->id));
 	if (!d->limited_mono_ms)
 		d->limited_mono_ms = now_ms;
 	if (wait_ms > RATE_LIMIT_PATIENCE_MS) {
-		fail(d, EXIT_TEMPORARY,
+		fail(d, EXIT_TEMPORARY, &failure,
 		     arena_printf(a, "try again in %lld s, or check %s", wait_s, setting.p));
 	} else if (now_ms - d->limited_mono_ms > speedup_ms(RATE_LIMIT_PATIENCE_MS)) {
-		fail(d, EXIT_TEMPORARY, arena_printf(a, "check %s", setting.p));
+		fail(d, EXIT_TEMPORARY, &failure, arena_printf(a, "check %s", setting.p));
 	} else if (wait_ms > 0 && now_ms >= d->announced_mono_ms) {
 		if (!is_first)
-			d->body = str_c(NULL);
-		print_error(d, d->cause, arena_printf(a, "waiting %lld s", wait_s));
+			failure.body = str_c(NULL);
+		print_error(d, &failure, arena_printf(a, "waiting %lld s", wait_s));
 		d->announced_mono_ms = now_ms + wait_ms;
 	} else if (is_first) {
-		print_error(d, d->cause,
+		print_error(d, &failure,
 			    arena_printf(a, "retrying for up to %d minutes",
 					 (int)(RATE_LIMIT_PATIENCE_MS / MINUTE_MS)));
 	}
@@ -285,18 +299,21 @@ static void attempt_failed(void *owner, int64_t job_no, const struct model *m,
 		terminal_say(&job->text, "  {}\n", job->failure);
 	if (model_is_tool(m) || d->exit_status != EXIT_DONE)
 		return;
-	d->body = job->error_body = arena_str(a, body);
-	if (is_configuration_error(response->class)) {
-		d->cause = job->failure;
+	job->error_body = arena_str(a, body);
+
+	struct failure *failure = failure_of(d, m);
+
+	*failure = (struct failure){.cause = job->failure, .body = job->error_body};
+	d->last_failure = failure;
+	if (is_configuration_error(response->class))
 		return;
-	}
 	if (response->class == RESPONSE_rate_limited && !llm_api_flex_is_full(m, response->class))
-		rate_limited(d, m, job->failure, retry_floor_ms(response));
+		rate_limited(d, m, *failure, retry_floor_ms(response));
 	else if (!d->has_reported[response->class])
-		print_error(d, job->failure, STR_OF("retrying"));
-	d->body = str_c(NULL);
+		print_error(d, failure, STR_OF("retrying"));
+	failure->body = str_c(NULL);
 	d->has_reported[response->class] = true;
-	d->cause =
+	failure->cause =
 		arena_printf(a, "%.*s %s", STR_ARG(m->id),
 			     response->class == RESPONSE_unreadable ? "gives no readable response"
 								    : "is unavailable");
@@ -307,14 +324,20 @@ static void model_unavailable(void *owner, const struct model *m, enum response_
 			      struct str setting)
 {
 	struct driver *d = owner;
+	struct arena *a = d->trial->cmd->a;
+	struct failure *failure = failure_of(d, m);
 
-	fail(d, is_configuration_error(class) ? EXIT_CONFIG : EXIT_TEMPORARY,
-	     arena_printf(d->trial->cmd->a, "check %.*s", STR_ARG(setting)));
+	if (!failure->cause.p) /* only its probes have failed */
+		failure->cause = arena_printf(a, "%.*s is unavailable", STR_ARG(m->id));
+	fail(d, is_configuration_error(class) ? EXIT_CONFIG : EXIT_TEMPORARY, failure,
+	     arena_printf(a, "check %.*s", STR_ARG(setting)));
 }
 
 static void parked(void *owner, bool needs_only_room)
 {
-	fail(owner, EXIT_TEMPORARY, STR_OF("try again later"));
+	struct driver *d = owner;
+
+	fail(d, EXIT_TEMPORARY, d->last_failure, STR_OF("try again later"));
 }
 
 static void processing(void *owner, const struct record *m, int64_t job_no)
@@ -416,10 +439,12 @@ static void run_to_end(struct driver *d)
 int try_run_jobs(struct trial *trial)
 {
 	struct invocation *cmd = trial->cmd;
+	const struct failure no_failure = {.cause = STR_OF("a job cannot continue now")};
 	struct driver d = {.trial = trial,
 			   .reactor = reactor_new(),
 			   .progress = progress_start(),
-			   .cause = STR_OF("a job cannot continue now")};
+			   .failure = arena_array(cmd->a, struct failure, cmd->settings.n_model),
+			   .last_failure = &no_failure};
 	const struct runs_config config = {.reactor = d.reactor,
 					   .settings = &cmd->settings,
 					   .profiles = cmd->profiles,

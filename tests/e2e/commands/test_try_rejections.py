@@ -1,11 +1,13 @@
 """The output of `try` alone leads to the cause when a server misbehaves toward any role."""
+import itertools
 import json
 import re
+import threading
 
 import pytest
 import stand_in
 from golden import golden, lines_with
-from stack import REGULAR_BUILD
+from stack import PATIENCE_S, REGULAR_BUILD
 
 OTHER_NONCE = "d41c07be92a5"
 TOOL_CALLS = [{"type": "function", "function": {"name": "write"}}]
@@ -180,6 +182,39 @@ def test_reasoning_gets_no_hint_if_the_request_had_no_schema(tmp_path, mode, cri
         (tmp_path / "job.json").write_text(json.dumps(job))
         output = project.run("try", f"--models.critiquing.schema_mode={mode}", "job.json").stdout
     assert "only reasoning" in output and "Hint" not in output, output
+
+
+@pytest.mark.parametrize("status", [400, 429, 503])
+def test_an_error_quotes_the_model_whose_settings_it_names(project, monkeypatch, status):
+    """Another job's generator fails between the critic's failed call and its failed probe."""
+    critic_probed, generator_retried, ended = (threading.Event() for _ in range(3))
+    generator_requests = itertools.count()
+
+    class BothFail(stand_in.Handler):
+        def respond(self, request, prompt, schema):
+            role, members = good_response(prompt, schema)
+            if role == "critic":
+                if "Dear Ann" not in prompt:
+                    critic_probed.set()
+                    generator_retried.wait(PATIENCE_S)
+                return error(400, "The critic was unloaded.")
+            no = next(generator_requests)
+            if no == 0:
+                return chat({"nonce": prompt.split()[-1], **members})
+            if no == 1:
+                critic_probed.wait(PATIENCE_S)
+            else:
+                generator_retried.set()
+                ended.wait(PATIENCE_S)
+            return error(status, "The generator was unloaded.")
+
+    monkeypatch.setattr(project.server, "RequestHandlerClass", BothFail)
+    done = project.run("try", "--first=2", "rows.csv")
+    ended.set()
+    last_error = done.stderr[done.stderr.rindex("draftmill try:") :]
+    assert "check models.critiquing " in last_error, done.stderr
+    assert last_error.startswith("draftmill try: the critic's call"), done.stderr
+    assert last_error.count("The critic was unloaded.") == 2, done.stderr  # With its response.
 
 
 def test_a_score_on_another_scale_is_explained(project):
