@@ -30,6 +30,11 @@ enum topic_state { TOPIC_MISSING, TOPIC_DENIED, TOPIC_EXISTS };
 struct topic {
 	enum topic_state state;
 	int n_partitions, n_replicas;
+	/* Of the partitions with a replica that is out of sync, the one with the fewest in sync.
+	 * All zero if there is none. */
+	struct {
+		int partition, n_in_sync, n_replicas;
+	} least_in_sync;
 	int64_t retention_ms; /* for cluster_create() */
 };
 /* Describes a topic, except for its retention. A missing topic is not an error, and is not

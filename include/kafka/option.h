@@ -42,8 +42,14 @@ const struct kafka_bug *kafka_bug_of(const struct kafka_option *, int version);
 /* Returns whether the option triggers a bug of the linked librdkafka, and describes it in @out. */
 bool kafka_option_bug(const struct kafka_option *, struct err *out);
 
-/* Returns a hint for a librdkafka error message about authentication, TLS, addresses, ACLs or
- * message size, or "" if there is none. */
+/* For a record that was not confirmed in time. librdkafka silently retries while a topic has too
+ * few in-sync replicas, so that looks like an outage. */
+#define KAFKA_UNCONFIRMED_HINT                                                                     \
+	"check that the brokers are up and that the topic has enough replicas in sync for its "    \
+	"min.insync.replicas"
+
+/* Returns a hint for a librdkafka error message about authentication, TLS, addresses, ACLs,
+ * replicas or message size, or "" if there is none. */
 const char *kafka_error_hint(const char *text);
 
 #endif

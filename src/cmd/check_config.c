@@ -21,6 +21,7 @@ enum { REPORT_BYTES_MAX = 1 << 20 };
 
 struct report {
 	bool offline, as_json, has_database;
+	const struct topic *topics; /* from preflight_broker(); may be NULL */
 	struct probe_bill probes;
 	const char *prefix;   /* of each line of text */
 	struct json_out json; /* printed only with --json */
@@ -72,7 +73,7 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 	kafka_token_command(settings->token_command);
 	report->has_database = preflight_database(settings, errors);
 	if (report->has_database || settings->servers == SERVERS_NAMED) /* they run together */
-		preflight_broker(settings, errors);
+		report->topics = preflight_broker(settings, errors);
 	if (check_config_relay(&settings->smtp, errors) && !report->as_json)
 		printf("smtp: %s to %s\n", settings->smtp.user ? "logged in" : "connected",
 		       settings->smtp.url);
@@ -123,6 +124,8 @@ static int run(struct invocation *cmd)
 	preflight_options(&settings, &notes);
 	if (report.has_database)
 		preflight_durability(&settings, &notes);
+	if (report.topics)
+		preflight_replicas(&settings, report.topics, &notes);
 	if (profiles)
 		check_config_advise(&settings, profiles, &notes);
 	for (int i = 0; report.probes.tier_warning && i < settings.n_model; i++)

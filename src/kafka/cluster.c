@@ -177,6 +177,21 @@ static enum status fetch_metadata(struct cluster *c, const char *name,
 	return code ? connection_error(c, code, err) : ST_OK;
 }
 
+static void find_least_in_sync(const struct rd_kafka_metadata_topic *t, struct topic *out)
+{
+	for (int i = 0; i < t->partition_cnt; i++) {
+		const struct rd_kafka_metadata_partition *p = &t->partitions[i];
+
+		if (p->isr_cnt >= p->replica_cnt)
+			continue;
+		if (out->least_in_sync.n_replicas && out->least_in_sync.n_in_sync <= p->isr_cnt)
+			continue;
+		out->least_in_sync.partition = p->id;
+		out->least_in_sync.n_in_sync = p->isr_cnt;
+		out->least_in_sync.n_replicas = p->replica_cnt;
+	}
+}
+
 enum status cluster_topic(struct cluster *c, const char *name, struct topic *out, struct err *err)
 {
 	const struct rd_kafka_metadata *found;
@@ -193,6 +208,7 @@ enum status cluster_topic(struct cluster *c, const char *name, struct topic *out
 			out->state = TOPIC_EXISTS;
 			out->n_partitions = t->partition_cnt;
 			out->n_replicas = t->partitions[0].replica_cnt;
+			find_least_in_sync(t, out);
 		}
 	}
 	rd_kafka_metadata_destroy(found);

@@ -172,6 +172,9 @@ static const struct {
 	{"Message size too large", 0,
 	 "raise the topic's max.message.bytes; if the record is smaller, keep "
 	 "kafka.options.batch.size under it"},
+	{"Message timed out", 0, KAFKA_UNCONFIRMED_HINT},
+	{"in-sync replicas", 0,
+	 "restore the brokers that are down or behind, or lower the topic's min.insync.replicas"},
 	{"Connection refused", 0,
 	 "start the broker, or fix the port in kafka.brokers or the broker's advertised.listeners"},
 };

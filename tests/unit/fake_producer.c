@@ -45,7 +45,7 @@ int producer_queued(const struct producer *p)
 
 enum status producer_flush(struct producer *p, int timeout_ms)
 {
-	while (fake_broker.n_reported < fake_broker.n) {
+	while (!fake_broker.is_silent && fake_broker.n_reported < fake_broker.n) {
 		int i = fake_broker.n_reported++;
 		bool refused = i == fake_broker.refuse_offset;
 		p->done(p->owner, fake_broker.record[i].cookie, refused ? ST_DOWN : ST_OK,
@@ -54,7 +54,7 @@ enum status producer_flush(struct producer *p, int timeout_ms)
 	}
 	if (fake_broker.reported)
 		fake_broker.reported();
-	return ST_OK;
+	return fake_broker.is_silent ? ST_DOWN : ST_OK;
 }
 
 void producer_free(struct producer *p)

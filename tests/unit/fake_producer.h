@@ -16,6 +16,7 @@ struct fake_broker {
 	struct fake_record record[16];
 	int n, n_reported;
 	int refuse_offset;	/* this one fails delivery; -1: none */
+	bool is_silent;		/* a flush delivers no report */
 	void (*reported)(void); /* after all reports of a flush; may be NULL */
 };
 extern struct fake_broker fake_broker;

@@ -3,15 +3,18 @@
  * They run against librdkafka's mock cluster, which can neither create nor describe topics.
  */
 #include "fake_kafka.h"
+#include "golden.h"
 #include "kafka/cluster.h"
 #include "kafka/option.h"
 #include "patience.h"
+#include "worker/process/preflight.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
 #include <cmocka.h>
+#include <librdkafka/rdkafka.h>
 
 enum { SHORT_MS = 200, GROUP_AUTHORIZATION_FAILED = 30 };
 enum { UNKNOWN_TOPIC_OR_PART = 3, TOPIC_AUTHORIZATION_FAILED = 29 };
@@ -37,6 +40,29 @@ int64_t __wrap_clock_mono_ms(void)
 	if (is_impatient)
 		skipped_ms += PATIENCE_MS;
 	return __real_clock_mono_ms() + skipped_ms;
+}
+
+typedef rd_kafka_resp_err_t metadata_request(rd_kafka_t *, int, rd_kafka_topic_t *,
+					     const struct rd_kafka_metadata **, int);
+metadata_request __real_rd_kafka_metadata, __wrap_rd_kafka_metadata;
+
+/* The mock's replicas are always in sync, so this changes the counts of the topic "lagging". */
+rd_kafka_resp_err_t __wrap_rd_kafka_metadata(rd_kafka_t *rk, int all, rd_kafka_topic_t *topic,
+					     const struct rd_kafka_metadata **found, int timeout_ms)
+{
+	static const int n_in_sync[] = {3, 2, 1, 2};
+	const rd_kafka_resp_err_t code =
+		__real_rd_kafka_metadata(rk, all, topic, found, timeout_ms);
+
+	if (code || strcmp(rd_kafka_topic_name(topic), "lagging") != 0)
+		return code;
+	for (int i = 0; i < (*found)->topics->partition_cnt; i++) {
+		struct rd_kafka_metadata_partition *p = &(*found)->topics->partitions[i];
+
+		p->replica_cnt = 3;
+		p->isr_cnt = n_in_sync[p->id];
+	}
+	return code;
 }
 
 static int setup(void **state)
@@ -94,6 +120,25 @@ static void a_topic_is_there_or_missing_or_denied(void **state)
 	fake_kafka_topic_fails(w->kafka, "secret", TOPIC_AUTHORIZATION_FAILED);
 	assert_int_equal(cluster_topic(w->cluster, "secret", &topic, &err), ST_OK);
 	assert_int_equal(topic.state, TOPIC_DENIED);
+}
+
+static void a_topic_with_replicas_out_of_sync_gets_a_note_and_no_error(void **state)
+{
+	struct fixture *w = *state;
+	const char *job_topic[] = {"jobs", "lagging"};
+	const struct settings settings = {.arena = w->arena,
+					  .kafka_brokers = fake_kafka_brokers(w->kafka),
+					  .kafka_group = "g",
+					  .kafka_topic_prefix = "t.",
+					  .job_topic = job_topic,
+					  .n_job_topic = 2};
+	struct diagnostics errors = {0}, notes = {0};
+
+	fake_kafka_topic(w->kafka, "lagging", 4);
+	preflight_replicas(&settings, preflight_broker(&settings, &errors), &notes);
+	assert_string_equal(errors.first.text, "");
+	assert_int_equal(notes.n, 1);
+	golden_add("3, 2, 1 and 2 of 3 replicas in sync", notes.first.text);
 }
 
 static void end_offsets_cover_all_partitions(void **state)
@@ -230,6 +275,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(the_cluster_has_an_id),
 		TEST(a_topic_is_there_or_missing_or_denied),
+		TEST(a_topic_with_replicas_out_of_sync_gets_a_note_and_no_error),
 		TEST(end_offsets_cover_all_partitions),
 		TEST(a_transient_error_is_retried),
 		TEST(a_group_without_commits_is_recognized),

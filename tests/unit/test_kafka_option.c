@@ -131,6 +131,9 @@ static void error_messages_lead_to_their_fix(void **state)
 		"Broker: Topic authorization failed",
 		"Broker: Unknown topic or partition",
 		"Broker: Message size too large",
+		"Local: Message timed out",
+		"Broker: Not enough in-sync replicas",
+		"Broker: Message(s) written to insufficient number of in-sync replicas",
 		"Connect to ipv4#127.0.0.1:1 failed: Connection refused",
 	};
 

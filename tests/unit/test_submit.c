@@ -16,6 +16,7 @@
 
 #include "base/os/clock.h"
 #include "database.h"
+#include "fake_clock.h"
 #include "fake_producer.h"
 #include "job/content.h"
 #include "job/job.h"
@@ -317,6 +318,24 @@ static void a_rejected_record_is_reported_with_its_line(void **state)
 	golden_add_str(STR_OF("a rejected record"), golden_line(str_c(r.log), ":2: "));
 }
 
+static void skip_a_minute(void)
+{
+	fake_clock_skip(60000);
+}
+
+static void an_unconfirmed_record_is_reported_with_its_possible_causes(void **state)
+{
+	struct run_result r;
+
+	fake_broker.is_silent = true;
+	fake_broker.reported = skip_a_minute;
+	run("{\"id\":\"unconfirmed\"}\n", false, database_conninfo(), &r);
+	fake_broker.is_silent = false;
+	fake_broker.reported = NULL;
+	assert_int_equal(r.counts.n_undelivered, 1);
+	golden_add_str(STR_OF("no report"), golden_line(str_c(r.log), "min.insync.replicas"));
+}
+
 /* Of three jobs, one passes, one becomes a dead letter, and one is never read. */
 static void workers_answer(void)
 {
@@ -408,6 +427,7 @@ int main(void)
 		cmocka_unit_test(a_canceled_row_is_the_next_revision),
 		cmocka_unit_test(a_canceled_rewrite_keeps_the_first_output),
 		cmocka_unit_test(a_rejected_record_is_reported_with_its_line),
+		cmocka_unit_test(an_unconfirmed_record_is_reported_with_its_possible_causes),
 		cmocka_unit_test(waiting_counts_the_jobs_of_the_batch),
 	};
 	return cmocka_run_group_tests(tests, start_all, stop_all);

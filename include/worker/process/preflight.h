@@ -8,6 +8,7 @@
 #include "config/profiles.h"
 
 struct cluster;
+struct topic;
 
 /* ---- at worker startup ---- */
 
@@ -30,8 +31,13 @@ bool preflight_database(const struct settings *, struct diagnostics *);
 /* Reports asynchronous standbys, and settings that let the database lose commits. */
 void preflight_durability(const struct settings *, struct diagnostics *notes);
 
-/* Checks the login, that all topics exist, and access to the topics and the consumer group. */
-void preflight_broker(const struct settings *, struct diagnostics *);
+/* Checks the login, that all topics exist, and access to the topics and the consumer group.
+ * Returns what it found for each of topics_needed(), or NULL if it could not connect. */
+const struct topic *preflight_broker(const struct settings *, struct diagnostics *);
+
+/* Reports each of those @topics that has fewer in-sync replicas than replicas. */
+void preflight_replicas(const struct settings *, const struct topic *topics,
+			struct diagnostics *notes);
 
 /* Reports options that trigger a known bug in this librdkafka version with some brokers. */
 void preflight_options(const struct settings *, struct diagnostics *notes);

@@ -1,6 +1,6 @@
 /*
  * cmd/submit/send.c - sends the planned jobs to Kafka, and waits for the delivery reports.
- * If the broker stops responding, all remaining jobs count as not submitted.
+ * If the broker stops confirming them, all remaining jobs count as not submitted.
  */
 #include "submit.h"
 
@@ -12,6 +12,9 @@
 #include <poll.h>
 
 enum { QUEUED_MAX = 10000, SILENCE_MAX_MS = 30000, TICK_MS = 100 };
+
+#define SILENCE_ERROR "the broker is not confirming any jobs"
+#define SILENCE_FIX KAFKA_UNCONFIRMED_HINT ", then submit it again"
 
 struct sender {
 	struct submit *submit;
@@ -69,7 +72,7 @@ static void send_message(void *owner, const struct planned_job *job)
 	struct sender *sender = owner;
 	struct item *item = job->item;
 	enum status status = ST_AGAIN;
-	struct err err = {.text = "the broker is not responding"};
+	struct err err = {.text = SILENCE_ERROR};
 
 	/* The timeout runs only while a delivery report is pending. */
 	if (!producer_queued(sender->producer))
@@ -87,7 +90,8 @@ static void send_message(void *owner, const struct planned_job *job)
 			wait_for_broker(sender);
 	}
 	if (status != ST_OK)
-		mark_undelivered(sender->submit, item, err.text, "");
+		mark_undelivered(sender->submit, item, err.text,
+				 status == ST_AGAIN ? SILENCE_FIX : "");
 }
 
 static void await_reports(struct sender *sender)
@@ -96,8 +100,7 @@ static void await_reports(struct sender *sender)
 		wait_for_broker(sender);
 	for (struct item *item = sender->submit->first; item; item = item->next) {
 		if (item->delivery == DELIVERY_PENDING)
-			mark_undelivered(sender->submit, item, "the broker is not responding",
-					 "submit it again");
+			mark_undelivered(sender->submit, item, SILENCE_ERROR, SILENCE_FIX);
 		else if (item->delivery == DELIVERY_SPOOLED && item->action >= ACTION_repeat)
 			mark_undelivered(sender->submit, item,
 					 "cannot read the temporary file in /tmp",

@@ -133,17 +133,19 @@ void preflight_log(const struct settings *s, struct cluster *cluster)
 }
 
 static enum status check_cluster(const struct settings *s, struct cluster *cluster,
-				 struct diagnostics *errors, struct err *err)
+				 struct diagnostics *errors, const struct topic **topics,
+				 struct err *err)
 {
 	int n;
 	const struct topic_need *need = topics_needed(settings_topics(s), &n);
-	struct topic topic;
+	struct topic *topic = arena_array(s->arena, struct topic, n);
 
+	*topics = topic;
 	for (int i = 0; i < n; i++) {
-		enum status status = cluster_topic(cluster, need[i].name, &topic, err);
+		enum status status = cluster_topic(cluster, need[i].name, &topic[i], err);
 		if (status != ST_OK)
 			return status;
-		if (topics_error(settings_topics(s), &need[i], topic.state, err))
+		if (topics_error(settings_topics(s), &need[i], topic[i].state, err))
 			diagnostics_add(errors, "broker", "%s", err->text);
 	}
 	enum status status = cluster_committed(cluster, s->kafka_group, NULL, 0, err);
@@ -165,8 +167,9 @@ static enum status check_producer(const struct settings *s, struct err *err)
 	return status;
 }
 
-void preflight_broker(const struct settings *s, struct diagnostics *errors)
+const struct topic *preflight_broker(const struct settings *s, struct diagnostics *errors)
 {
+	const struct topic *topics = NULL;
 	struct cluster *cluster = NULL;
 	const char *id;
 	struct err err;
@@ -174,9 +177,31 @@ void preflight_broker(const struct settings *s, struct diagnostics *errors)
 	if (cluster_open(s->kafka_brokers, s->kafka_option, s->n_kafka_option, BROKER_TIMEOUT_MS,
 			 &cluster, &err) != ST_OK ||
 	    check_producer(s, &err) != ST_OK || cluster_id(cluster, &id, &err) != ST_OK ||
-	    check_cluster(s, cluster, errors, &err) != ST_OK)
+	    check_cluster(s, cluster, errors, &topics, &err) != ST_OK)
 		diagnostics_add(errors, "broker", "%s", err.text);
 	cluster_close(cluster);
+	return topics;
+}
+
+/* The metadata does not have min.insync.replicas, so writes may or may not be failing. */
+void preflight_replicas(const struct settings *s, const struct topic *topics,
+			struct diagnostics *notes)
+{
+	int n;
+	const struct topic_need *need = topics_needed(settings_topics(s), &n);
+
+	for (int i = 0; i < n; i++) {
+		const struct topic *t = &topics[i];
+
+		if (t->least_in_sync.n_in_sync < t->least_in_sync.n_replicas)
+			diagnostics_add(
+				notes, "broker",
+				"topic %s has %d of %d replicas in sync on partition %d, and "
+				"writes fail if that is below its min.insync.replicas; "
+				"restore the brokers that are down or behind",
+				need[i].name, t->least_in_sync.n_in_sync,
+				t->least_in_sync.n_replicas, t->least_in_sync.partition);
+	}
 }
 
 /* ---- tools ---- */
