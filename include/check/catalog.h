@@ -15,7 +15,7 @@
 	/* what a check has found */                                                               \
 	X(too_many_checks) X(too_short) X(too_long) X(changed_amount)                              \
 	X(missing) X(perhaps_missing) X(no_value) X(forbidden_term) X(placeholder)                 \
-	X(pattern_missing) X(pattern_found) X(pattern_undecided) X(not_json)                       \
+	X(bracketed_data) X(pattern_missing) X(pattern_found) X(pattern_undecided) X(not_json)     \
 	X(wrong_style) X(foreign_character) X(wrong_language)                                      \
 	X(unclosed_code) X(empty_link) X(skipped_heading) X(unspaced_heading)                      \
 	X(uneven_table) X(long_table_row)                                                          \
@@ -71,11 +71,17 @@ struct check_message check_message_new(struct arena *a, enum message_id,
 #define CHECK_MESSAGE(a, id, ...)                                                                  \
 	check_message_new(a, id, (const struct message_argument[]){__VA_ARGS__, {0}})
 
-/* Returns @message, in @a, with only those items of its list `found` that are in @passage, and with
- * their count as `n`. If @is_exact, an item must be the whole passage. Sets *n to that count, or to
- * -1 if the message has no list. */
+/* How an item must match a passage, from the strictest to the loosest. */
+enum item_match {
+	ITEM_IS_PASSAGE,
+	ITEM_IS_FOLDED_PASSAGE, /* this and the next compare them after text_fold() */
+	ITEM_IN_FOLDED_PASSAGE,
+};
+
+/* Returns @message, in @a, with only those items of its list `found` that match @passage, and with
+ * their count as `n`. Sets *n to that count, or to -1 if the message has no list. */
 struct check_message check_message_about(struct arena *a, struct check_message message,
-					 struct str passage, bool is_exact, int *n);
+					 struct str passage, enum item_match, int *n);
 
 /* Returns the template that the catalog has for @key followed by @suffix, or an absent string. It
  * is static, and not NUL-terminated. */

@@ -68,6 +68,7 @@ struct check_result {
 	struct figures figures;	  /* set by `grounding`, whether it passes or not */
 	bool only_unproven_dates; /* it fails only on dates that no formula proves; not stored */
 	bool only_presumed;	  /* only on placeholders that a person may mean; not stored */
+	bool has_bracketed_words; /* one of those is in square brackets; not stored */
 
 	/* check_run() words these two from the messages. They are absent if the check passed. */
 	struct str detail;	/* in English, for events and the audit trail */
@@ -82,7 +83,7 @@ struct check_result {
 
 /* How much of the limits in src/check/limit.c has been used. */
 struct check_usage {
-	size_t own_checks_bytes, searched_bytes;
+	size_t own_checks_bytes, searched_bytes, wording_bytes;
 };
 
 /* A text and the state its checks share. The caller sets the first group and zeroes the second. */

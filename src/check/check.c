@@ -158,8 +158,8 @@ static struct str instruction_of(struct arena *a, const struct check_result *r,
 
 /* Sets *own to @r without the findings about other passages. Returns false if none quotes this
  * one. */
-static bool narrow(struct arena *a, const struct check_result *r, struct str passage, bool is_exact,
-		   struct check_result *own)
+static bool narrow(struct arena *a, const struct check_result *r, struct str passage,
+		   enum item_match match, struct check_result *own)
 {
 	bool is_quoted = false;
 
@@ -167,17 +167,26 @@ static bool narrow(struct arena *a, const struct check_result *r, struct str pas
 	own->n_message = 0;
 	for (int i = 0, n; i < r->n_message; i++) {
 		own->message[own->n_message] =
-			check_message_about(a, r->message[i], passage, is_exact, &n);
+			check_message_about(a, r->message[i], passage, match, &n);
 		own->n_message += n != 0;
 		is_quoted |= n > 0;
 	}
 	return is_quoted;
 }
 
-static struct texts span_instructions_of(struct arena *a, struct arena *scratch,
-					 const struct check_result *r, struct str text,
-					 enum language language)
+/* A finding quotes a passage of Markdown as it is displayed: [Save] for \[**Save**\]. */
+static struct str without_markup(struct arena *a, struct str passage)
 {
+	const struct span whole = span_of(passage, passage);
+
+	return view_of(a, passage, (struct markdown_parts){&whole, 1}, VIEW_ALL).text;
+}
+
+static struct texts span_instructions_of(struct arena *a, struct arena *scratch,
+					 const struct check_result *r,
+					 const struct checked *checked, enum language language)
+{
+	const struct str text = checked->text;
 	struct str *instruction = arena_array(a, struct str, r->n_span);
 	bool is_advised[N_MESSAGE_IDS] = {false};
 	struct check_result own;
@@ -186,8 +195,11 @@ static struct texts span_instructions_of(struct arena *a, struct arena *scratch,
 		const struct str passage = str_cut(span_text(text, r->span[i]), PASSAGE_BYTES_MAX);
 
 		instruction[i] = STR_OF("");
-		if (narrow(scratch, r, passage, true, &own) ||
-		    narrow(scratch, r, passage, false, &own))
+		if (narrow(scratch, r, passage, ITEM_IS_PASSAGE, &own) ||
+		    narrow(scratch, r, passage, ITEM_IS_FOLDED_PASSAGE, &own) ||
+		    narrow(scratch, r, passage, ITEM_IN_FOLDED_PASSAGE, &own) ||
+		    (checked->markdown.n > 0 &&
+		     narrow(scratch, r, without_markup(scratch, passage), ITEM_IS_PASSAGE, &own)))
 			instruction[i] = instruction_of(a, &own, language, is_advised);
 	}
 	return (struct texts){instruction, r->n_span};
@@ -420,7 +432,7 @@ void check_run(struct arena *a, const struct check *check, const struct job_spec
 		out->instruction = instruction_of(a, out, spec->language, (bool[N_MESSAGE_IDS]){0});
 	if (out->status == CHECK_FAILED && out->n_span > 1)
 		out->span_instructions =
-			span_instructions_of(a, scratch, out, checked->text, spec->language);
+			span_instructions_of(a, scratch, out, checked, spec->language);
 
 	for (int i = 0; i < out->n_message; i++)
 		out->message[i].arguments = arena_str(a, out->message[i].arguments);

@@ -3,7 +3,7 @@
  *
  * A check takes time linear in the size of the text, and messages and responses limit that size.
  * But a job can also multiply the passes: with checks of its own, or with a draft that has
- * thousands of quotations to look up. Both limits count bytes, so that results are reproducible.
+ * thousands of quotations to look up. All limits count bytes, so that results are reproducible.
  */
 #include "types.h"
 
@@ -16,6 +16,7 @@ enum {
 	PASS_BYTES_MIN = 200,		  /* even a pass over an empty text takes time */
 
 	SEARCHED_BYTES_MAX = 256 << 20,
+	WORDING_SEARCH_BYTES_MAX = 32 << 20,
 };
 
 static struct check_usage *usage_of(struct checked *checked)
@@ -49,12 +50,20 @@ bool limit_allows_check(struct checked *checked, const struct check *check,
 	return *used <= OWN_CHECKS_BYTES_MAX;
 }
 
-bool limit_allows_search(struct checked *checked, size_t bytes)
+static bool spend(size_t *used, size_t bytes, size_t max)
 {
-	size_t *used = &usage_of(checked)->searched_bytes;
-
-	if (*used + bytes > SEARCHED_BYTES_MAX)
+	if (*used + bytes > max)
 		return false;
 	*used += bytes;
 	return true;
+}
+
+bool limit_allows_search(struct checked *checked, size_t bytes)
+{
+	return spend(&usage_of(checked)->searched_bytes, bytes, SEARCHED_BYTES_MAX);
+}
+
+bool limit_allows_wording_search(struct checked *checked, size_t bytes)
+{
+	return spend(&usage_of(checked)->wording_bytes, bytes, WORDING_SEARCH_BYTES_MAX);
 }

@@ -69,6 +69,10 @@ bool limit_allows_check(struct checked *, const struct check *, const struct job
  * job decides, which would otherwise take quadratic time. A refusal leaves a question open. */
 bool limit_allows_search(struct checked *, size_t bytes) MUST_CHECK;
 
+/* Likewise, for a search that only chooses the wording of a failure. It has a limit of its own, so
+ * that it cannot change the result of any check. */
+bool limit_allows_wording_search(struct checked *, size_t bytes) MUST_CHECK;
+
 /* ---- result.c: messages and spans ---- */
 
 /* Fails the result and adds a message, unless it has CHECK_MESSAGES_MAX. The message must remain

@@ -106,6 +106,13 @@ static void a_prompt_is_the_profiles_own_text(void **state)
 	assert_marked("Thank you. [Automated message]", "passes");
 }
 
+static void only_an_ascii_word_can_have_an_index(void **state)
+{
+	start_job("{" CHECK "}", "{}");
+	assert_marked("staff[manager]", "passes");
+	assert_marked("担当者[manager]まで", "[manager]");
+}
+
 static void a_subject_may_begin_with_a_tag(void **state)
 {
 	static const char *const cases[][2] = {
@@ -193,6 +200,120 @@ static void a_program_fails_only_for_a_mask(void **state)
 	assert_marked("Use `[Discount Code]`.", "[Discount Code]");
 }
 
+/* ---- the messages ---- */
+
+#define DATA                                                                                       \
+	"{'task': 'Give the Discount Code.', 'constraints': ['Name the Venue.'],"                  \
+	" 'variables': {'plan': 'Gold Plus', 'note': 'Saved in Drafts2. Then insert date TBD.'},"  \
+	" 'sources': [{'id': 'FAQ-2', 'title': 'Billing', 'text': 'Saves use the Save button.'},"  \
+	" {'id': 'S2', 'text': 'ログイン後、設定画面で署名を選び、OKボタンを押す。'}]}"
+
+static const struct check_result *result_for(const char *text)
+{
+	struct checked checked = {.scratch = arena, .text = str_c(text)};
+	const struct span whole = span_of(checked.text, checked.text);
+	struct check_result *result = arena_alloc(arena, sizeof(*result));
+
+	if (profile.format == OUTPUT_MARKDOWN)
+		checked.markdown = (struct markdown_parts){&whole, 1};
+	check_run(arena, profile.check, &job.spec, &checked, result);
+	if (result->status != CHECK_FAILED)
+		fail_msg("%s does not fail", text);
+	return result;
+}
+
+static void assert_message(const char *text, enum message_id expected)
+{
+	const struct check_result *result = result_for(text);
+
+	if (result->n_message != 1 || result->message[0].id != expected)
+		fail_msg("%s: %s", text, result->instruction.p);
+}
+
+static void a_repair_may_keep_words_that_the_data_has(void **state)
+{
+	static const char *const kept[] = {
+		"Click [Save].", "Click ［Save］.", "Click [ Save ].",	"See [Billing].",
+		"Get [Gold].",	 "[設定]を開く",    "[ログイン]を押す", "［OK］を押す",
+	};
+	static const char *const others[] = {
+		/* The data has them only in another case, or as a part of a word. */
+		"Click [save].",
+		"Click [Sav].",
+		"Open [Drafts].",
+		"[ログ]を開く",
+		"[名]を選ぶ",
+		/* Only the task, a constraint, a variable's name or a source's id has them. */
+		"Use [Discount Code].",
+		"Come to [Venue].",
+		"Get [plan].",
+		"See [FAQ].",
+		/* These are placeholders without their brackets too. */
+		"Come on (insert date).",
+		"Come on [date].",
+		"Come on [date TBD].",
+	};
+
+	start_job("{" CHECK "}", DATA);
+	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
+		assert_message(kept[i], MSG_bracketed_data);
+	for (size_t i = 0; i < ARRAY_LEN(others); i++)
+		assert_message(others[i], MSG_placeholder);
+
+	start_job(MARKDOWN, DATA);
+	assert_message("Click **[Save]**, \\[Save\\] or [*Save*].", MSG_bracketed_data);
+}
+
+static void assert_own_instructions(const char *text, const char *const *each, size_t n)
+{
+	const struct texts own = result_for(text)->span_instructions;
+
+	assert_int_equal(own.n, n);
+	for (size_t i = 0; i < n; i++)
+		assert_string_equal(own.text[i].p, result_for(each[i])->instruction.p);
+}
+
+static void each_placeholder_has_its_own_instruction(void **state)
+{
+	static const char *const each[] = {"[save]", "[Save]", "{{a}}", "［Save］", "$X"};
+
+	start_job("{" CHECK "}", DATA);
+	assert_own_instructions("[save], [Save], {{a}}, ［Save］, $X", each, ARRAY_LEN(each));
+	start_job(MARKDOWN, DATA);
+	assert_own_instructions("\\[save\\], [**Save**], {{a}}, *［Save］*, $X", each,
+				ARRAY_LEN(each));
+}
+
+static void an_instruction_reveals_nothing_of_a_private_value(void **state)
+{
+	start_job("{" CHECK ", 'variables': [{'name': 'word', 'type': 'string', 'private': true}]}",
+		  "{'variables': {'word': 'Blue Heron'},"
+		  " 'sources': [{'id': 'S1', 'text': 'Say Blue Heron, and click Save.'}]}");
+	assert_message("Say [Heron].", MSG_placeholder);
+	assert_message("Click [Save].", MSG_bracketed_data);
+}
+
+static void the_search_for_words_is_limited_and_changes_no_result(void **state)
+{
+	static char source[1 << 20] = "Save";
+	struct checked checked = {.scratch = arena, .text = STR("Click [Save].")};
+	struct check_result result;
+	size_t n_runs = 0;
+
+	memset(source + strlen("Save"), ' ', sizeof(source) - sizeof("Save"));
+	start_job("{" CHECK "}", "{}");
+	job.spec.sources = &(struct source){STR("S1"), .text = str_c(source)};
+	job.spec.n_source = 1;
+	do {
+		check_run(arena, profile.check, &job.spec, &checked, &result);
+		assert_in_range(++n_runs, 1, 100);
+	} while (result.message[0].id == MSG_bracketed_data);
+
+	/* Only the search for "[Save]" with its brackets counts toward the limit of all checks. */
+	assert_true(n_runs > 1);
+	assert_int_equal(checked.usage.searched_bytes, n_runs * checked.evidence->search_bytes);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -200,9 +321,14 @@ int main(void)
 		cmocka_unit_test(a_later_round_does_not_trust_its_draft_or_its_notes),
 		cmocka_unit_test(a_given_bracket_may_be_repeated_without_limit),
 		cmocka_unit_test(a_prompt_is_the_profiles_own_text),
+		cmocka_unit_test(only_an_ascii_word_can_have_an_index),
 		cmocka_unit_test(a_subject_may_begin_with_a_tag),
 		cmocka_unit_test(markdown_is_read_as_it_is_parsed),
 		cmocka_unit_test(a_program_fails_only_for_a_mask),
+		cmocka_unit_test(a_repair_may_keep_words_that_the_data_has),
+		cmocka_unit_test(each_placeholder_has_its_own_instruction),
+		cmocka_unit_test(an_instruction_reveals_nothing_of_a_private_value),
+		cmocka_unit_test(the_search_for_words_is_limited_and_changes_no_result),
 	};
 
 	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);

@@ -72,7 +72,7 @@ static struct json *arguments_of(struct check_message message)
 }
 
 struct check_message check_message_about(struct arena *a, struct check_message message,
-					 struct str passage, bool is_exact, int *n)
+					 struct str passage, enum item_match match, int *n)
 {
 	struct json *arguments = arguments_of(message);
 	const struct json *found = json_get(arguments, "found");
@@ -84,15 +84,19 @@ struct check_message check_message_about(struct arena *a, struct check_message m
 		json_free(arguments);
 		return message;
 	}
-	passage = text_fold(a, passage);
+	if (match != ITEM_IS_PASSAGE)
+		passage = text_fold(a, passage);
 	json_open(&o, NULL, '{');
 	json_put_members(&o, arguments, (const char *const[]){"found", "n", NULL});
 	json_open(&o, "found", '[');
 	for (size_t i = 0; i < json_size(found); i++) {
 		const struct json *item = json_item(found, i);
-		const struct str text = text_fold(a, json_str(json_get(item, "text")));
+		struct str text = json_str(json_get(item, "text"));
 
-		if (is_exact ? !str_eq(passage, text) : str_find(passage, text, 0) < 0)
+		if (match != ITEM_IS_PASSAGE)
+			text = text_fold(a, text);
+		if (match == ITEM_IN_FOLDED_PASSAGE ? str_find(passage, text, 0) < 0
+						    : !str_eq(passage, text))
 			continue;
 		json_open(&o, NULL, '{');
 		json_put_members(&o, item, (const char *const[]){"first", NULL});

@@ -9,9 +9,11 @@
  * No list can name what models write in square brackets, in every language. So any other pair of
  * them is a presumed placeholder, unless brackets.c knows its use. A few rows of the two tables are
  * only presumed as well. A presumed placeholder passes in code, and if a person has supplied the
- * same characters with the job or the profile.
+ * same characters with the job or the profile. If the job's data has only the words inside, as for
+ * "Click [Save]", it fails, but the repair is told that it may keep those words.
  */
 #include "brackets.h"
+#include "terms.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"
@@ -222,7 +224,7 @@ static const struct word {
 	{"Nnu", PROSE_NULL "(?= ?(?:" HONORIFIC "|,\\n\\n))", KIND_NULL},
 };
 
-/* ---- the check ---- */
+/* ---- the search ---- */
 
 enum {
 	N_PAIRS = ARRAY_LEN(pairs),
@@ -251,8 +253,9 @@ struct search {
 	struct quotes given; /* presumed placeholders that were found in the job or the profile */
 
 	struct check_result *out;
-	struct quotes quotes;
-	bool has_certain;
+	struct quotes reported;
+	struct quotes certain; /* those of them that are or contain a certain placeholder */
+	struct str latest;     /* the one that was reported last */
 };
 
 struct placeholder {
@@ -392,11 +395,13 @@ static void report(struct search *s, struct placeholder found)
 	const struct span span = span_of(s->text, found.text);
 	struct check_result *out = s->out;
 
-	s->has_certain |= found.kind != KIND_PRESUMED;
-	if (out->n_span > 0 && span_end(span) <= span_end(out->span[out->n_span - 1]))
-		return;
-	result_add_span(s->scratch, out, span);
-	quotes_add_passage(&s->quotes, found.text);
+	if (out->n_span == 0 || span_end(span) > span_end(out->span[out->n_span - 1])) {
+		result_add_span(s->scratch, out, span);
+		quotes_add(&s->reported, found.text);
+		s->latest = found.text;
+	}
+	if (found.kind != KIND_PRESUMED)
+		quotes_add(&s->certain, s->latest);
 }
 
 static void search_text(struct search *s)
@@ -440,6 +445,97 @@ static void search_definitions(struct search *s)
 	}
 }
 
+/* ---- the messages ---- */
+
+static bool is_katakana(int32_t c)
+{
+	return (c >= (int32_t)U'ァ' && c <= (int32_t)U'ヺ') || c == U'ー';
+}
+
+/* Japanese has no spaces. A run of katakana counts as one word, so ログ is not in ログイン. A run of
+ * kanji is often several, so 設定 is in 設定画面, but a single kanji such as 名 is not in 署名. */
+static bool splits_word(struct str text, size_t at, bool is_one_character)
+{
+	const int32_t before = text_ending_at(text, at), after = text_at(text, at);
+
+	if (text_script(before) == SCRIPT_HAN && text_script(after) == SCRIPT_HAN)
+		return is_one_character;
+	return text_in_word(text, at) || (is_katakana(before) && is_katakana(after));
+}
+
+static bool is_whole_words(struct str text, size_t at, size_t end)
+{
+	size_t second = at;
+
+	text_next(text, &second);
+	return !splits_word(text, at, second == end) && !splits_word(text, end, second == end);
+}
+
+static bool has_words(struct str text, struct str inside)
+{
+	return term_find(text, inside, 0, is_whole_words) >= 0;
+}
+
+/* Whether a source or a variable that models see has the words inside a pair of brackets. The task
+ * and the constraints do not count, because they name what is missing. */
+static bool data_has_words(const struct search *s, struct str bracketed)
+{
+	const struct job_spec *spec = s->spec;
+	size_t from = 0, to = bracketed.n;
+
+	text_next(bracketed, &from);
+	text_before(bracketed, &to);
+
+	const struct str inside = text_trim(str_sub(bracketed, from, to - from));
+
+	if (!limit_allows_wording_search(s->checked,
+					 check_evidence(s->checked, spec)->search_bytes))
+		return false;
+	for (int i = 0; i < spec->n_variable; i++)
+		if (has_words(spec->variable[i].value, inside))
+			return true;
+	for (int i = 0; i < spec->n_source; i++)
+		if (has_words(spec->sources[i].text, inside) ||
+		    has_words(spec->sources[i].title, inside))
+			return true;
+	return false;
+}
+
+/* The other presumed placeholders, such as (insert date), are known by their words, so removing
+ * their delimiters would only hide them. */
+static bool is_bracketed_words(const struct search *s, struct str found)
+{
+	return text_is_among(text_at(found, 0), "[［") &&
+	       !str_row(found, s->certain.text, s->certain.list.n);
+}
+
+static void add_messages(const struct search *s)
+{
+	struct check_result *out = s->out;
+	struct quotes unfilled = {0}, in_data = {0};
+
+	for (int i = 0; i < s->reported.list.n; i++) {
+		const struct str found = s->reported.text[i];
+		const bool is_bracketed = is_bracketed_words(s, found);
+
+		out->has_bracketed_words |= is_bracketed;
+		quotes_add_passage(is_bracketed && data_has_words(s, found) ? &in_data : &unfilled,
+				   found);
+	}
+
+	/* The second message always states the rule, and once is enough. */
+	const bool states_rule = out->has_bracketed_words && in_data.list.n == 0;
+
+	if (unfilled.list.n > 0)
+		result_fail(out, CHECK_MESSAGE(s->scratch, MSG_placeholder,
+					       {"found", .list = &unfilled.list},
+					       {"states_rule", .number = states_rule}));
+	result_fail_quoting(s->scratch, out, MSG_bracketed_data, &in_data);
+	out->needs_data = in_data.list.n > 0; /* to tell whether they are the real words */
+}
+
+/* ---- the check type ---- */
+
 static void run_no_placeholders(struct arena *scratch, const void *args,
 				const struct job_spec *spec, struct checked *checked,
 				struct check_result *out)
@@ -453,8 +549,8 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 		search_definitions(&s);
 	else
 		search_text(&s);
-	result_fail_quoting(scratch, out, MSG_placeholder, &s.quotes);
-	out->only_presumed = out->status == CHECK_FAILED && !s.has_certain;
+	add_messages(&s);
+	out->only_presumed = out->status == CHECK_FAILED && s.certain.list.n == 0;
 }
 
 static const struct field_row no_placeholders_rows[] = {

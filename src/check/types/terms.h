@@ -36,7 +36,7 @@ occurrence_test term_is_whole_number; /* 42 is not in 00042, nor 30 in 300 */
 occurrence_test term_is_whole_value;  /* "Pro" is not in "product", but 10 is in "10am" */
 
 /* Returns the offset of the first occurrence of @term that counts, at or after byte @from of @text,
- * or -1. Both must be folded. */
+ * or -1. It compares bytes, so fold both to ignore case and width. */
 int64_t term_find(struct str text, struct str term, size_t from, occurrence_test *counts);
 
 #endif
