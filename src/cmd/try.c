@@ -405,6 +405,12 @@ static void print_summary(const struct trial *trial)
 			terminal_say(&term, "Warning: {}.\n", trial->tier_warning[i]);
 	if (trial->n_ended)
 		try_put_weak_critics(&term, trial);
+	if (trial->fails_for_brackets)
+		terminal_printf(
+			&term, "Hint: if the square brackets are correct, list fixed words such as "
+			       "\"[Save]\" under `allow` in the no_placeholders check. Put a tag "
+			       "with a value, such as \"[Ticket #4521]\", in the profile's "
+			       "`template`.\n");
 	if (trial->is_self_critiqued)
 		terminal_printf(&term, "Note: " SELF_CRITIQUED ".\n");
 	if (trial->is_dry_run)

@@ -208,6 +208,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	trial->n_high_stakes += is_high_stakes;
 	trial->ended_micro_usd += rows->outcome->cost_micro_usd;
 	trial->is_self_critiqued |= rows->outcome->self_critiqued;
+	trial->fails_for_brackets |= job->fails_for_brackets;
 }
 
 static void attempt_began(void *owner, int64_t job_no, const struct call *call, struct str request)

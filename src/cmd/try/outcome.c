@@ -284,6 +284,17 @@ static void put_open_issues(const struct page *p, const struct draft *draft)
 			 STR_OF("the critic's list of issues was full, so there may be more"));
 }
 
+static bool fails_for_brackets(const struct history *h, const struct draft *draft)
+{
+	int n;
+	const struct issue *issue = history_actionable(h, draft->no, &n);
+
+	for (int i = 0; i < n; i++)
+		if (issue[i].failed && issue[i].failed->has_bracketed_words)
+			return true;
+	return false;
+}
+
 /* ---- the whole job ---- */
 
 /* For a job that did not pass, this is what a reviewer's approval would release. */
@@ -338,8 +349,10 @@ void try_put_outcome(struct trial_job *job, const struct step_rows *last, const 
 		/* Only a pass shows that an edit has fixed its issue. */
 		put_fixes(&page, last->output ? "Fixed" : "Edited", draft);
 		put_cleared(&page, draft);
-		if (!last->output)
+		if (!last->output) {
 			put_open_issues(&page, draft);
+			job->fails_for_brackets = fails_for_brackets(h, draft);
+		}
 		put_output(&page, draft);
 	}
 	terminal_printf(page.term, "\n");

@@ -49,6 +49,7 @@ struct trial_job {
 	struct str error_body;	  /* of that attempt; may be absent */
 	struct email *email;	  /* for --send-to, if it has passed; otherwise NULL */
 	int n_judged, n_rejected; /* drafts that the critic has judged, and has not passed */
+	bool fails_for_brackets;  /* an open issue is about words in square brackets */
 	bool has_ended;
 };
 
@@ -91,6 +92,7 @@ struct trial {
 	int64_t n_high_stakes;	  /* these passed too, but need review and so have no output */
 	int64_t ended_micro_usd, spent_micro_usd; /* the latter includes unfinished jobs */
 	bool is_self_critiqued;
+	bool fails_for_brackets;      /* any job does */
 	struct printed_note *printed; /* see rejections.c */
 };
 

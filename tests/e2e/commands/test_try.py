@@ -70,6 +70,35 @@ def test_try_names_the_terms_that_raise_the_stakes(tmp_path):
         assert "1  passed" in try_allowing("socket.io, setup.sh")
 
 
+def test_try_names_the_remedies_for_brackets_once_and_to_no_model(tmp_path):
+    def try_writing(draft, repaired):
+        def write(prompt, schema):
+            if "edits" in schema["properties"]:
+                return {"edits": [{"span": 1, "text": repaired}]}
+            return {"text": draft}
+
+        project.writer = write
+        return project.run("try", "rows.csv").stdout
+
+    with Project(DRAFTMILL, tmp_path, None) as project:
+        project.init(
+            "id,help\n1,Use the Save button.\n2,Use the other button.\n",
+            "--kind=documents",
+            "--task=Reply.",
+            "--id=id",
+            "--sources=none",
+            "--columns=help",
+        )
+        stubborn = try_writing("Click [Save] to finish.", "Click [Save] to end.")
+        golden(lines_with(stubborn, "Issue", "Hint"))
+        assert not any("`allow`" in call.prompt for call in project.calls)
+
+        repaired = try_writing("Click [Save] to finish.", "Click Save to finish.")
+        assert "2 of 2 passed" in repaired and "Hint" not in repaired
+        without_brackets = try_writing("Pay $X to finish.", "Pay $X to end.")
+        assert "0 of 2 passed" in without_brackets and "Hint" not in without_brackets
+
+
 def test_try_prints_the_result_of_each_job(only_model, tmp_path):
     scenarios = ["clean", "forbidden", "miscalculated", "stubborn", "rejected"]
     path = job_file(tmp_path, *(job(name, name, profile="customer-email") for name in scenarios))
