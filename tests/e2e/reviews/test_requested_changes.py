@@ -73,6 +73,10 @@ def test_an_output_is_revised_twice_and_released_once(own_stack):
     third = next_review(stack, "twice", second)
     assert "Your code is SAVE20.\n\nThank you." in third.text
     assert stack.sql("SELECT changes_requested_by FROM draftmill.v_review") == [("Bo",)]
+
+    # The job came without a draft, so no round may take a model's text for a submitted one.
+    rows = stack.sql("SELECT payload FROM draftmill.job WHERE id = 'twice'")
+    assert [b"submitted_draft" in bytes(payload) for payload, in rows] == [False] * 3
     assert decide(stack, third, "revise", note="Once more.").reason == "max_rounds"
     assert decide(stack, third, "approve").reason is None
     wait_settled(stack)
