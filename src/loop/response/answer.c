@@ -404,11 +404,32 @@ static int64_t measure_missing(const struct history *history, const struct str *
 	return distance;
 }
 
-/* Shortens each part, unless `must_include` needs what it would lose. Returns whether any part had
- * such lines, apart from those that a model wrote and that must stay. */
-static bool drop_lines(const struct history *history, output_shortener *without, struct str *text)
+/* Whether a person may have asked for what @without drops, or a rewritten part @i had it. */
+static bool may_be_wanted(const struct history *history, const struct call *call,
+			  output_shortener *without, struct str field, int i)
 {
-	bool had_lines = false;
+	const struct profile *profile = history->profile;
+	const struct job *job = history->job;
+
+	if (job->round > 0 || job->n_issue > 0)
+		return true;
+	if (call->role != ROLE_REFINER)
+		return false;
+	const struct draft *replaced = &history->draft[call->draft_no];
+	const struct str old = text_trim(span_text(replaced->text, draft_part(replaced, i)));
+
+	if (!given_has_draft(job))
+		return without(history->arena, profile, job, field, old).n < old.n;
+	/* A person may sign in any form, so whatever follows the last sentence may be a closing. */
+	return !text_is_stop(text_ending_at(old, old.n)) ||
+	       output_without_closing(history->arena, profile, job, field, old).n < old.n ||
+	       output_without_greeting(history->arena, profile, job, field, old).n < old.n;
+}
+
+/* Shortens each part, unless the lines may be wanted, or `must_include` needs them. */
+static void drop_lines(const struct history *history, const struct call *call,
+		       output_shortener *without, struct str *text)
+{
 	int n;
 	const struct str *field = profile_parts(history->profile, &n);
 
@@ -417,33 +438,14 @@ static bool drop_lines(const struct history *history, output_shortener *without,
 		const struct str kept =
 			without(history->arena, history->profile, history->job, field[i], whole);
 
-		if (kept.n == whole.n)
+		if (kept.n == whole.n || may_be_wanted(history, call, without, field[i], i))
 			continue;
 		const int64_t missing = measure_missing(history, text);
 
 		text[i] = kept;
 		if (measure_missing(history, text) > missing)
 			text[i] = whole;
-		had_lines |= text[i].n < whole.n || given_has_draft(history->job);
 	}
-	return had_lines;
-}
-
-/* Whether a person may have asked for a closing or a greeting, or written one that is rewritten. */
-static bool may_be_wanted(const struct history *history, const struct call *call)
-{
-	struct str text[FIELDS_MAX];
-
-	if (history->job->round > 0 || history->job->n_issue > 0)
-		return true;
-	if (call->role != ROLE_REFINER)
-		return false;
-	const struct draft *replaced = &history->draft[call->draft_no];
-
-	for (int i = 0; i < draft_parts(replaced); i++)
-		text[i] = span_text(replaced->text, draft_part(replaced, i));
-	return drop_lines(history, output_without_closing, text) ||
-	       drop_lines(history, output_without_greeting, text);
 }
 
 bool answer_read(const struct history *history, const struct call *call, struct str response,
@@ -469,9 +471,9 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 		json_free(object);
 		return false;
 	}
-	if (history->profile->n_template && !may_be_wanted(history, call)) {
-		drop_lines(history, output_without_closing, text);
-		drop_lines(history, output_without_greeting, text);
+	if (history->profile->n_template) {
+		drop_lines(history, call, output_without_closing, text);
+		drop_lines(history, call, output_without_greeting, text);
 	}
 	answer_join(history->arena, history->profile, text, out);
 	out->is_shortened = str_has(body, shortened.p);
