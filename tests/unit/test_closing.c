@@ -65,9 +65,12 @@ static void a_closing_is_dropped(void **state)
 		"Avec toute ma gratitude,\n[Votre nom]",
 		"Atentamente,\nEl equipo de atención al cliente",
 		"С уважением,\nслужба поддержки",
+		"С уважением,\nАнна\nМенеджер по работе с клиентами\nООО «Акме»",
 		"最诚挚的祝福，\n张伟",
+		"诚挚的，\nAcme 客户服务团队",
 		"此致\n敬礼！\n\n[您的姓名]",
 		"감사합니다,\n김민수 드림",
+		"진심을 담아,\nAcme 팀 드림",
 		"مع أطيب التحيات،\nفريق الدعم",
 	};
 
@@ -81,13 +84,59 @@ static void a_closing_is_dropped(void **state)
 			    after_body("It is \"new\".\n\n> Why?\n\n```\nx\n```"));
 }
 
+static void outside_english_a_team_has_one_capital(void **state)
+{
+	static const char *const closings[][2] = {
+		{"es", "Gracias,\nEl equipo de soporte"},
+		{"cs", "S úctou,\nTým zákaznické podpory"},
+		{"fr", "Avec toute ma gratitude,\nClaire Dubois\nResponsable du service client"},
+	};
+	static const char *const ends[][2] = {
+		{"es", "Si no,\nllame a soporte"},
+		{"es", "Si no,\nLlame a soporte."},
+		{"fr", "Votre commande contient,\nBureau en chêne"},
+		{"zh", "如有问题，\n请联系客服"},
+	};
+
+	start(SIGNS, "");
+	for (size_t i = 0; i < ARRAY_LEN(closings); i++) {
+		job.spec.language_code = str_c(closings[i][0]);
+		assert_string_equal(draft_of(after_body(closings[i][1])), BODY);
+	}
+	for (size_t i = 0; i < ARRAY_LEN(ends); i++) {
+		job.spec.language_code = str_c(ends[i][0]);
+		assert_string_equal(draft_of(after_body(ends[i][1])), after_body(ends[i][1]));
+	}
+}
+
+static void a_message_after_a_colon_keeps_its_closing(void **state)
+{
+	static const char *const messages[] = {
+		"Your gift card will say:\n\nHappy 40th birthday!" SIGNED,
+		"You could reply:\n\nDear Tom,\n\nI accept your offer." SIGNED,
+		"**She wrote:**\nPlease leave it at the door." SIGNED,
+	};
+	static const char *const bodies[] = {
+		"Estimado Sr. López:\n\nSu pedido está en camino.",
+		BODY "\n\nYour code is:\n\nSPRING",
+		BODY "\n\nNext steps:\n- Unpack it.",
+		BODY "\n\nNext steps:\nUnpack it.\n\nThank you for your order.",
+	};
+
+	start(SIGNS, "");
+	for (size_t i = 0; i < ARRAY_LEN(messages); i++)
+		assert_string_equal(draft_of(after_body(messages[i])), after_body(messages[i]));
+	for (size_t i = 0; i < ARRAY_LEN(bodies); i++)
+		assert_string_equal(draft_of(arena_printf(arena, "%s" SIGNED, bodies[i]).p),
+				    bodies[i]);
+}
+
 static void a_postscript_stays(void **state)
 {
 	static const char *const postscripts[] = {
-		"P.S. The shop is closed on Monday.",
-		"PS Bring ID",
-		"**P.S.** Call 555-0100.\n\nP.P.S. Or write.",
-		"P.D.: Cerramos el lunes.",
+		"P.S. The shop is closed on Monday.",	       "PS Bring ID",
+		"**P.S.** Call 555-0100.\n\nP.P.S. Or write.", "P.D.: Cerramos el lunes.",
+		"P.-S. : La boutique est fermée lundi.",       "N.B. Bring your passport.",
 	};
 
 	start(SIGNS, "");
@@ -211,6 +260,7 @@ static void a_greeting_is_dropped_if_the_template_greets(void **state)
 		{GREETS, "Sehr geehrte Frau Maria Lopez,\n\nes ist unterwegs.",
 		 "es ist unterwegs."},
 		{"Acme\n\nHello {{customer}}!\n\n{{text}}", "Maria,\n\n" BODY, BODY},
+		{GREETS, "Geachte heer De Vries,\n\n" BODY, BODY},
 		{"Cara {{customer}},\n{{text}}", "Hi,\n\n" BODY, BODY},
 		{"Dear {{customer}},\n\n" SIGNS, "Hi Maria,\n\n" BODY SIGNED, BODY},
 		/* These stay. */
@@ -221,6 +271,7 @@ static void a_greeting_is_dropped_if_the_template_greets(void **state)
 		{GREETS, "Dear Maria and all your colleagues,\n\n" BODY},
 		{GREETS, "After your call on Monday,\nwe refunded you."},
 		{GREETS, "If you paid twice,\n\nI will refund you."},
+		{GREETS, "After your call on Monday,\n\nI refunded you."},
 		{GREETS, "On Monday,\n\nwe refunded you."},
 		{GREETS, "Thanks,\n\nDana"},
 		{SIGNS, "Hi Maria,\n\n" BODY},
@@ -264,6 +315,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_closing_is_dropped),
+		cmocka_unit_test(outside_english_a_team_has_one_capital),
+		cmocka_unit_test(a_message_after_a_colon_keeps_its_closing),
 		cmocka_unit_test(a_postscript_stays),
 		cmocka_unit_test(what_only_looks_signed_stays),
 		cmocka_unit_test(only_a_closing_phrase_signs_a_template),

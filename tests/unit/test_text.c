@@ -465,6 +465,8 @@ static void a_code_point_has_a_class(void **state)
 		assert_int_equal(text_is_digit(cases[i].c), cases[i].digit);
 		assert_int_equal(text_is_upper(cases[i].c), cases[i].upper);
 	}
+	assert_true(text_is_lower('q') && text_is_lower(0xFC) && text_is_lower(0x3C9));
+	assert_false(text_is_lower(-1) || text_is_lower('Q') || text_is_lower(0x65E5));
 }
 
 static void case_is_forgotten_code_point_by_code_point(void **state)

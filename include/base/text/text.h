@@ -55,6 +55,7 @@ bool text_is_space(int32_t); /* the Unicode property White_Space */
 bool text_is_word(int32_t);  /* a letter, any kind of number, or '_'; not a combining mark */
 bool text_is_digit(int32_t); /* a decimal digit of any script */
 bool text_is_upper(int32_t); /* the Unicode property Uppercase */
+bool text_is_lower(int32_t); /* the Unicode property Lowercase */
 bool text_is_mark(int32_t);  /* a combining mark */
 /* A letter, digit or combining mark, except for the letters of scripts that put no spaces between
  * words (Han, kana, Thai and others). */

@@ -158,6 +158,11 @@ bool text_is_upper(int32_t c)
 	return c < 0x80 ? c >= 'A' && c <= 'Z' : u_isUUppercase(c);
 }
 
+bool text_is_lower(int32_t c)
+{
+	return c < 0x80 ? c >= 'a' && c <= 'z' : u_isULowercase(c);
+}
+
 bool text_is_mark(int32_t c)
 {
 	return U_GET_GC_MASK(c) & U_GC_M_MASK;

@@ -11,9 +11,10 @@
 #include "check/text/quotation.h"
 
 enum { PHRASE_COLUMNS_MAX = 50, LINE_COLUMNS_MAX = 60, NAME_LINES_MAX = 8, LABEL_BYTES_MAX = 16 };
-enum { FEW_WORDS = 3, STANDARD_WORDS_MAX = 4, GREETING_WORDS_MAX = 5, PARTICLE_BYTES_MAX = 3 };
+enum { FEW_WORDS = 3, STANDARD_WORDS_MAX = 4, GREETING_WORDS_MAX = 5, PARTICLE_LETTERS = 3 };
 
 #define COMMAS ",，、،"
+#define COLONS ":："
 
 /* These are in the form of text_fold(). A standard phrase needs no comma. */
 /* clang-format off */
@@ -30,7 +31,8 @@ static const char *const greeting_starts[] = {
 	"dear ", "hello ", "hi ", "guten ", "hallo ", "liebe", "sehr ", "bonjour ", "estimad",
 	"buongiorno", "ciao ", "gentile ", "dobrý ", "vážen", "szanown", NULL};
 static const char *const postscript_starts[] = {
-	"p.s", "p. s.", "p.p.s", "ps:", "ps.", "ps ", "p.d.", "pd:", "追伸", "附言", "추신", NULL};
+	"p.s", "p. s.", "p.-s", "p/s", "p.p.s", "ps:", "ps.", "ps ", "p.d.", "p. d.", "pd:", "n.b.",
+	"nb:", "追伸", "附言", "又及", "추신", NULL};
 /* clang-format on */
 
 static bool ends_with(struct str text, const char *characters)
@@ -52,14 +54,6 @@ static bool ends_with_any(struct str folded, const char *const *end)
 		if (str_ends(folded, str_c(*end)) && !text_in_word(folded, folded.n - strlen(*end)))
 			return true;
 	return false;
-}
-
-static bool begins_lowercase(struct str text)
-{
-	const int32_t c = text_at(text, 0);
-
-	return text_script(c) & (SCRIPT_LATIN | SCRIPT_GREEK | SCRIPT_CYRILLIC) &&
-	       !text_is_upper(c);
 }
 
 /* Removes Markdown's emphasis and hard line breaks, but not the space that marks a list or code. */
@@ -100,7 +94,7 @@ static bool is_plain(struct str line, int columns)
 	if ((!text_is_word(c) && !text_is_among(c, "[({<［（【—–")) || text_at(line, 1) == ')')
 		return false;
 	for (size_t at = 0; columns >= 0 && (c = text_next(line, &at)) >= 0;) {
-		if (text_is_digit(c) || text_is_among(c, ":：=@`\"“”„«»「」"))
+		if (text_is_digit(c) || text_is_among(c, COLONS "=@`\"“”„「」"))
 			return false;
 		columns -= text_is_wide(c) ? 2 : !text_is_mark(c);
 	}
@@ -123,8 +117,8 @@ static bool is_sentence(struct arena *a, struct str line)
 	return c >= 0 && !is_dotted && !ends_with_any(text_fold(a, line), abbreviations);
 }
 
-/* Whether a line is a placeholder, or a name or title with at most @n_other_max words that are
- * neither capitalized nor particles. Unless it may have several, most must be capitalized. */
+/* Whether a line is a placeholder, or a name or title with at most @n_other_max lowercase words,
+ * apart from particles. Unless it may have several, most must be capitalized. */
 static bool is_name(struct arena *a, struct str line, int n_other_max)
 {
 	int n_capital = 0, n_other = 0;
@@ -139,8 +133,8 @@ static bool is_name(struct arena *a, struct str line, int n_other_max)
 		const int32_t c = text_at(word, text_is_among(text_at(word, 0), "[({<"));
 
 		n_capital += text_is_upper(c);
-		n_other += text_is_word(c) && !text_is_upper(c) &&
-			   (word.n > PARTICLE_BYTES_MAX || !line.p);
+		n_other +=
+			text_is_lower(c) && (text_code_points(word) > PARTICLE_LETTERS || !line.p);
 	}
 	return n_other <= n_other_max && (n_other_max > 1 || n_other < n_capital);
 }
@@ -173,7 +167,8 @@ static bool has_phrase_shape(struct str above, struct str line)
 	int32_t c;
 
 	if (!is_plain(line, PHRASE_COLUMNS_MAX) || !ends_with(line, COMMAS) ||
-	    begins_lowercase(line) || ends_with_any(str_cut(line, line.n - 1), unfinished_ends))
+	    text_is_lower(text_at(line, 0)) ||
+	    ends_with_any(str_cut(line, line.n - 1), unfinished_ends))
 		return false;
 	for (size_t at = text_grapheme_end(line, 0); (c = text_next(line, &at)) >= 0;)
 		if (text_is_stop(c) || (text_is_upper(c) && !str_starts(line, "Thank")))
@@ -190,11 +185,24 @@ static bool signs(struct arena *a, struct str after)
 		line = take_last_line(&after);
 		if (is_standard_phrase(a, line) ||
 		    (has_phrase_shape(after, line) && !ends_with(line, "、") &&
-		     !begins_lowercase(below) && !text_is_digit(text_at(below, 0)) &&
+		     !text_is_lower(text_at(below, 0)) && !text_is_digit(text_at(below, 0)) &&
 		     !ends_with(below, COMMAS)))
 			return true;
 	}
 	return false;
+}
+
+/* Whether @text ends in a short message that a colon introduces, as on a gift card. A colon in the
+ * first line may only end a greeting. */
+static bool ends_in_message(struct arena *a, struct str text)
+{
+	const struct str message = take_last_line(&text);
+	struct str above = take_last_line(&text);
+
+	if (ends_with(above, COMMAS)) /* the message's own greeting */
+		above = take_last_line(&text);
+	return text.n > 0 && ends_with(above, COLONS) && text_is_upper(text_at(message, 0)) &&
+	       is_sentence(a, message);
 }
 
 /* Whether the @line below @text follows a colon, or is inside code or a quotation. */
@@ -209,37 +217,43 @@ static bool is_content(struct str text, struct str line)
 			closers = closers ? NULL : quotation_closers(text, at);
 	const struct str previous = take_last_line(&text);
 
-	return is_in_code || closers || ends_with(previous, ":：") ||
+	return is_in_code || closers || ends_with(previous, COLONS) ||
 	       (str_starts(previous, ">") && !are_apart(previous, line));
 }
 
 /* Whether only a sender and titles are below the phrase line[@n]. The lines count upward. */
-static bool has_only_names(struct arena *a, const struct str *line, int n, bool is_standard)
+static bool has_only_names(struct arena *a, const struct str *line, int n, bool is_english)
 {
-	/* A title may be "Responsable du service client", but a new paragraph may be a note. */
-	for (int i = 0; i < n - 1; i++)
-		if (!is_name(a, line[i], are_apart(line[i + 1], line[i]) ? 0 : is_standard ? 2 : 1))
+	/* Outside English, a title or a team has one capital: "Responsable du service client". */
+	const bool is_standard = is_standard_phrase(a, line[n]);
+	const int n_in_title = is_standard || !is_english ? 2 : 1;
+	const struct str sender = n > 0 ? line[n - 1] : STR_OF("");
+	const bool may_be_team =
+		!is_english && text_words(line[n]) < FEW_WORDS && text_is_upper(text_at(sender, 0));
+
+	for (int i = 0; i < n - 1; i++) /* a new paragraph may be a note */
+		if (!is_name(a, line[i], are_apart(line[i + 1], line[i]) ? 0 : n_in_title))
 			return false;
 	if (is_standard)
-		return n == 0 || is_name(a, without_period(line[n - 1]), FEW_WORDS);
+		return n == 0 || is_name(a, without_period(sender), FEW_WORDS);
 	if (text_words(line[n]) > FEW_WORDS && ends_with(line[0], COMMAS ".")) /* a sentence */
 		return false;
-	return n == 0 || (is_name(a, line[n - 1], 1) && !ends_with(line[n - 1], COMMAS));
+	return n == 0 ||
+	       (is_name(a, sender, may_be_team ? FEW_WORDS : 1) && !ends_with(sender, COMMAS));
 }
 
 /* Returns the part of @text above its closing, or all of it if it has none. */
-static struct str above_closing(struct arena *a, struct str text)
+static struct str above_closing(struct arena *a, const struct job *job, struct str text)
 {
+	const bool is_english = str_is(job_spec_language_code(&job->spec), "en");
 	struct str above = text, line[NAME_LINES_MAX + 1];
-	bool is_standard;
 	int n = -1;
 
 	do {
 		if (++n > NAME_LINES_MAX || above.n == 0)
 			return text;
 		line[n] = take_last_line(&above);
-		is_standard = is_standard_phrase(a, line[n]);
-	} while (!is_standard && !has_phrase_shape(above, line[n]));
+	} while (!is_standard_phrase(a, line[n]) && !has_phrase_shape(above, line[n]));
 
 	struct str body = text_trim(above), rest = body;
 
@@ -247,9 +261,10 @@ static struct str above_closing(struct arena *a, struct str text)
 		body = text_trim(rest);
 	const bool is_only_greeting = ends_with(body, COMMAS) && !str_has(body, "\n");
 
-	if (body.n == 0 || is_only_greeting || is_content(above, line[n]))
+	if (body.n == 0 || is_only_greeting || is_content(above, line[n]) ||
+	    ends_in_message(a, body))
 		return text;
-	return has_only_names(a, line, n, is_standard) ? body : text;
+	return has_only_names(a, line, n, is_english) ? body : text;
 }
 
 struct str output_without_closing(struct arena *a, const struct profile *profile,
@@ -261,14 +276,14 @@ struct str output_without_closing(struct arena *a, const struct profile *profile
 		if (!starts_with_any(a, bare(line), postscript_starts))
 			continue;
 		const struct str letter = {draft.p, (size_t)(line.p - draft.p)};
-		const struct str body = above_closing(a, letter);
+		const struct str body = above_closing(a, job, letter);
 
 		if (body.n == letter.n)
 			break; /* a closing may also follow the postscript */
 		return arena_printf(a, "%.*s\n\n%.*s", STR_ARG(body),
 				    STR_ARG(str_sub(draft, letter.n, draft.n)));
 	}
-	return above_closing(a, draft);
+	return above_closing(a, job, draft);
 }
 
 /* Whether the text @before a draft has a greeting. An address goes on right below its comma. */
@@ -296,8 +311,10 @@ struct str output_without_greeting(struct arena *a, const struct profile *profil
 	    !is_plain(first, LINE_COLUMNS_MAX) || text_words(first) > GREETING_WORDS_MAX)
 		return draft;
 	/* It may begin a sentence, as in "If you paid twice,", or be a closing above a name. */
+	const bool may_be_clause = text_words(first) > FEW_WORDS && !is_name(a, first, 1);
+
 	if (!starts_with_any(a, first, greeting_starts) &&
-	    (begins_lowercase(rest) || text_words(first) > FEW_WORDS || is_name(a, rest, 1)))
+	    (may_be_clause || text_is_lower(text_at(rest, 0)) || is_name(a, rest, 1)))
 		return draft;
 	return greets(a, output_frame_around(a, profile, job, field, draft).before) ? rest : draft;
 }
