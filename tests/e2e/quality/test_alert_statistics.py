@@ -93,7 +93,8 @@ def test_each_regression_raises_its_alert_and_no_other_once_it_has_enough_jobs(s
 def test_a_good_yesterday_does_not_hide_a_small_bad_day(stack):
     for days_ago in (8, 1):
         plant(stack, 1000, days_ago, profile="diluted")
-    plant(stack, 80, profile="diluted", price=1.6, slowness=3)
+    # The baseline depends on the weekday, so leave no third alert to chance.
+    plant(stack, 80, profile="diluted", price=1.6, slowness=3, capped=0)
     assert alerts(stack)["diluted"] == {"cost_up", "slow"}
 
 
