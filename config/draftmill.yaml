@@ -2,9 +2,10 @@
 # (--kafka.brokers) override both. Relative paths are resolved from this file's directory, which
 # also contains profiles/, prompts/ and tools/. Do not put secrets here.
 
-# Time zone in which days begin for the daily cap, daily batches and `export`. Reports and the web
-# UI stay in UTC. The worker that started last sets it for all workers. Type: time zone (an IANA
-# name, such as Asia/Tokyo). Default: `UTC`.
+# Time zone in which days begin. It decides `today` in filters, formulas, prompts and templates, and
+# the days of the daily cap, daily batches and `export`. Reports and the web UI stay in UTC. Give
+# `submit` and all workers the same one. The worker that started last sets it for the cap and for
+# daily batches. Type: time zone (an IANA name, such as Asia/Tokyo). Default: `UTC`.
 time_zone: UTC
 
 # Kafka connection and topics.

@@ -529,6 +529,16 @@ static void finish(struct init *init)
 			"Warning: the file has its own task for %s, which overrides yours.\n"
 			"To use the profile's task, remove `task` from the rows.\n",
 			counted(init->a, census.n_own_task, kind_of(init)));
+	if (init->is_new_project)
+		terminal_say(
+			&term,
+			"The project's time_zone is {}. Check it, because it decides `today`.\n",
+			str_c(init->zone));
+	if (init->zone && strcmp(init->zone, cmd->settings.time_zone) != 0)
+		terminal_say(
+			&term,
+			"Warning: `today` begins in {}, not in {}; see the setting time_zone.\n",
+			str_c(cmd->settings.time_zone), str_c(init->zone));
 	print_warnings(init, &term);
 	warn_of_few_addresses(init, &census, &term);
 	filter_warn(init, &term);
@@ -623,7 +633,7 @@ static const struct option options[] = {
 	{"decimal", "MARK", "point or comma"},
 	{"date-order", "FIRST", "day or month"},
 	{"times", "COLUMNS", "which dates keep their time of day (default: all)"},
-	{"zone", "ZONE", "a time zone such as Europe/Berlin, or a column"},
+	{"zone", "ZONE", "the readers' zone, such as Europe/Berlin, or a column"},
 	{"input-zone", "ZONE", "the zone of the file's times, if it is another"},
 	{"encoding", "NAME", "if the file is not Unicode, such as windows-1252"},
 	{.name = NULL},
@@ -653,6 +663,7 @@ const struct command init_command = {
 		 "\n"
 		 "The profile is written to profiles/NAME.yaml, and never overwrites one. In a\n"
 		 "directory without draftmill.yaml, init also writes that file, with models for\n"
-		 "the vendor whose API key is set. With --config or DRAFTMILL_CONFIG, the profile\n"
-		 "is added next to that settings file instead.",
+		 "the vendor whose API key is set. Its time_zone, which decides `today`, is that\n"
+		 "of --zone, or else the machine's. With --config or DRAFTMILL_CONFIG, the\n"
+		 "profile is added next to that settings file instead.",
 };

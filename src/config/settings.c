@@ -190,8 +190,10 @@ static const struct field_row provider_rows[] = {
 
 const struct field_row settings_rows[] = {
 	{"time_zone", &as_time_zone,
-	 "Time zone in which days begin for the daily cap, daily batches and `export`. Reports and "
-	 "the web UI stay in UTC. The worker that started last sets it for all workers.",
+	 "Time zone in which days begin. It decides `today` in filters, formulas, prompts and "
+	 "templates, and the days of the daily cap, daily batches and `export`. Reports and the "
+	 "web UI stay in UTC. Give `submit` and all workers the same one. The worker that started "
+	 "last sets it for the cap and for daily batches.",
 	 SETTING(time_zone), .fallback = "UTC"},
 	{"kafka", &as_map, "Kafka connection and topics.",
 	 .rows = kafka_rows},

@@ -67,6 +67,7 @@ class Project:
         self.env = {
             "PATH": f"{program}:{os.environ['PATH']}",
             "HOME": os.environ["HOME"],
+            "TZ": "UTC",
             "XDG_CACHE_HOME": str(cache),
             "OPENAI_API_KEY": "test-key",
             "OPENAI_BASE_URL": f"{stack.model.url}/v1",

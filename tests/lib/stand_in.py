@@ -96,6 +96,7 @@ class Project:
         self.calls = []
         env = {
             "PATH": os.environ["PATH"],
+            "TZ": "UTC",
             "OPENAI_API_KEY": "unused",
             "OPENAI_BASE_URL": f"http://127.0.0.1:{self.server.server_port}/v1",
         }

@@ -21,11 +21,13 @@ struct civil_time civil_of_wall(int64_t wall_s);
 /* Returns the weekday of a day that is counted from 1970-01-01. Monday is 0. */
 int civil_weekday(int64_t day);
 
+#define ZONE_DIRECTORY "/usr/share/zoneinfo/"
+
 struct zone;
 
 /* Returns the zone with an IANA name, such as "Europe/Berlin" or "UTC", or NULL. Abbreviations such
- * as "EST" are ambiguous, and therefore unknown. A zone is read from /usr/share/zoneinfo on first
- * use, and kept until the process ends. Thread-safe. */
+ * as "EST" are ambiguous, and therefore unknown. A zone is read from ZONE_DIRECTORY on first use,
+ * and kept until the process ends. Thread-safe. */
 const struct zone *zone_find(struct str name);
 
 /* Returns the offset at a Unix time, in seconds east of UTC. */

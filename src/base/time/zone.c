@@ -15,8 +15,6 @@
 #include <stdio.h>
 #include <time.h>
 
-#define ZONE_DIRECTORY "/usr/share/zoneinfo/"
-
 enum { NAME_BYTES_MAX = 64, FILE_BYTES_MAX = 16384 };
 enum { HEADER_BYTES = 44, COUNTS_AT = 20, TIME_BYTES = 8, TYPE_BYTES = 6 };
 enum { THURSDAY = 3 /* the weekday of 1970-01-01 */ };

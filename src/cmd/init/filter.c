@@ -286,9 +286,10 @@ static int64_t report_kept(struct init *init)
 	return n_kept;
 }
 
-static bool has_past_and_future(struct arena *a, const struct column *c, struct str today)
+static bool has_past_and_future(struct arena *a, const struct column *c, const char *zone)
 {
-	const struct value_context context = {.zone = STR("UTC"),
+	const struct str today = job_day(a, clock_unix_ms(), zone);
+	const struct value_context context = {.zone = str_c(zone),
 					      .is_json_number = c->has_json_numbers};
 	bool has_past = false, has_future = false;
 
@@ -308,12 +309,10 @@ static bool has_past_and_future(struct arena *a, const struct column *c, struct 
 
 static void warn_of_dates(const struct init *init, struct terminal *term)
 {
-	const struct str today = job_day(init->a, clock_unix_ms(), init->cmd->settings.time_zone);
-
 	for_columns(c, init, VISIBLE)
 		if (!c->list &&
 		    (c->spec.type == VARIABLE_DATE || c->spec.type == VARIABLE_DATETIME) &&
-		    has_past_and_future(init->a, c, today))
+		    has_past_and_future(init->a, c, init->cmd->settings.time_zone))
 			terminal_say(term,
 				     "{} has future dates too. To keep only past ones, "
 				     "add to input.filter: {}\n",

@@ -9,7 +9,7 @@
  *	census.c    counts the jobs with the reader of `submit`
  *	starter.c   formats the profile and the settings
  *	letter.c    formats the profile's signature and its example of a standard text
- *	project.c   chooses their place and their models, and writes them
+ *	project.c   chooses their place, their time zone and their models, and writes them
  *
  * They share one struct init, in which every answer about a column is a trait of that column. All
  * memory belongs to the command, and a function that cannot go on ends the process.
@@ -116,6 +116,8 @@ struct init {
 
 	bool is_new_project;
 	const char *profiles_path, *profile_path; /* the directory, and the file to write in it */
+	const char *zone;      /* the readers', or else in a new project the machine's; or NULL */
+	bool has_zone_of_file; /* that was asked instead, which says nothing about `today` */
 
 	const char *path;
 	struct str encoding; /* absent if the file is Unicode */
@@ -289,6 +291,8 @@ void letter_put_standard_text(const struct init *, struct buf *out);
 
 /* Reads the settings, and dies unless the profile can be written. */
 void project_open(struct init *);
+/* Sets init->zone to a valid name. Only a new project's `today` follows it. */
+void project_set_zone(struct init *, const char *zone);
 /* Loads the profile as it would be written now. The caller frees the result. If the profile has an
  * error, it is written so that the answers are not lost, and the process ends. */
 struct profiles *project_load(struct init *);

@@ -41,6 +41,12 @@ void letter_find_name(struct init *init)
 
 /* ---- the constraints and the signature ---- */
 
+static const char body_by_language[] =
+	"# To stop a model's second signature, give the template a `body` for each language,\n"
+	"# with its closing phrase, in place of a single one:\n"
+	"#   body: {de: \"{{body}}\\n\\nViele Grüße\\nAcme\", "
+	"default: \"{{body}}\\n\\nKind regards,\\nAcme\"}\n";
+
 static void put_lines(struct buf *out, const char *prefix, struct str text)
 {
 	for (struct str line; str_part(&text, "\n", &line);) {
@@ -55,15 +61,15 @@ void letter_put_rules(const struct init *init, struct buf *out)
 	buf_puts(out, "constraints:\n"
 		      "  - do_not_send if the recipient died or says they paid."
 		      "  # a reviewer then decides\n");
-	if (!init->signature.p) {
+	if (init->signature.p) {
+		buf_puts(out, "template:  # no model can change this\n  body: |\n    {{body}}\n\n");
+		put_lines(out, "    ", init->signature);
+	} else {
 		buf_puts(out, "  # To sign the emails, replace the next line with a `template`.\n"
 			      "  - Sign only with a name that the task or the data gives for the "
 			      "sender.\n");
-		return;
 	}
-	buf_printf(out, "template:  # no model can change this%s\n  body: |\n    {{body}}\n\n",
-		   column_with(init, LANGUAGE) ? "; `body` can also be a map by language" : "");
-	put_lines(out, "    ", init->signature);
+	buf_puts(out, column_with(init, LANGUAGE) ? body_by_language : "");
 }
 
 /* ---- the standard text ---- */

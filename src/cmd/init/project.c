@@ -1,12 +1,13 @@
 /*
  * cmd/init/project.c - decides where the profile goes, and starts a project if there is none.
  *
- * A new project gets one provider and its two models, which are copied from the shipped settings.
+ * A new project gets a time zone, and one provider and its two models from the shipped settings.
  * Signals wait while the files are written, and a failed write removes them again.
  */
 #include "cmd/init/init.h"
 
 #include "base/os/file.h"
+#include "base/time/zone.h"
 #include "llm/credential.h"
 
 #include <errno.h>
@@ -18,6 +19,30 @@
 
 /* In the shipped settings, the names of each provider's two models begin with these. */
 static const char drafting[] = "drafting", critiquing[] = "critiquing";
+
+/* ---- the time zone ---- */
+
+/* Returns the name of the machine's time zone, or "UTC" if it has none that the settings accept. As
+ * in tzset(3), TZ overrides /etc/localtime, and is a name or a path after an optional colon. */
+static const char *machine_zone(struct arena *a)
+{
+	const char *tz = getenv("TZ");
+	struct str name = str_c(tz ? tz + (*tz == ':') : "/etc/localtime"), directory;
+	char real[PATH_MAX];
+
+	if (!zone_find(name) && realpath(file_path(a, ZONE_DIRECTORY, name.p), real)) {
+		name = str_c(real);
+		str_part(&name, "/zoneinfo/", &directory);
+	}
+	return zone_find(name) && !str_is(name, "Etc/UTC") ? arena_str(a, name).p : "UTC";
+}
+
+void project_set_zone(struct init *init, const char *zone)
+{
+	init->zone = zone;
+	if (init->is_new_project)
+		init->cmd->settings.time_zone = zone;
+}
 
 /* ---- the place ---- */
 
@@ -90,6 +115,10 @@ void project_open(struct init *init)
 	if (exists(init->profile_path))
 		command_die(cmd, EXIT_USAGE, "%s exists; choose another name, or remove the file",
 			    init->profile_path);
+	const char *zone = cmd->settings.time_zone; /* UTC, unless the user overrides it */
+
+	if (init->is_new_project)
+		project_set_zone(init, strcmp(zone, "UTC") == 0 ? machine_zone(cmd->a) : zone);
 }
 
 /* ---- the models ---- */

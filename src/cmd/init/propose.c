@@ -534,6 +534,7 @@ static void ask_zones(struct init *init)
 					 "UTC, or local for each reader's own?"};
 	struct question shown = {
 		"zone", .text = "In which time zone are the readers, such as America/New_York?"};
+	const bool has_option = command_value(init->cmd, shown.option);
 	struct str input_zone = STR("local");
 	bool has_local_times = false;
 
@@ -551,13 +552,19 @@ static void ask_zones(struct init *init)
 		else
 			has_local_times = true;
 	}
-	if (!column_with(init, HAS_CLOCK))
+	if (!column_with(init, HAS_CLOCK) && !has_option)
 		return;
-	if (has_local_times && !command_value(init->cmd, input.option))
+	if (has_local_times && !command_value(init->cmd, input.option)) {
 		shown.text = "In which time zone are the file's times?";
+		init->has_zone_of_file = true;
+	}
 	const struct str zone =
 		find_or_ask(init, shown, ZONE, is_zone, "a name such as America/New_York or UTC");
 
+	if (zone.p && (has_option || !init->has_zone_of_file))
+		project_set_zone(init, zone.p);
+	if (!column_with(init, HAS_CLOCK)) /* then the profile reads no column of zones */
+		columns_clear(init, ZONE);
 	if (has_local_times && (!zone.p || command_value(init->cmd, input.option)))
 		while (!is_input_zone(input_zone = ask(init, &input)))
 			ask_reject(init, &input, "expected local, or a name such as UTC");

@@ -592,9 +592,12 @@ struct str starter_settings(const struct init *init, const struct node *shipped,
 	const struct node *models = node_get(shipped, STR_OF("models"));
 	struct buf out = BUF(FILE_BYTES_MAX);
 
-	buf_puts(&out,
-		 "# Started by `draftmill init`. `draftmill help settings` lists all keys.\n\n"
-		 "providers:\n");
+	buf_printf(&out,
+		   "# Started by `draftmill init`. `draftmill help settings` lists all keys.\n\n"
+		   "# `today`, in filters, formulas and prompts, is the day in this time zone.\n"
+		   "time_zone: %s\n\n"
+		   "providers:\n",
+		   scalar(a, str_c(init->zone)));
 	put_entry(a, &out, generator->provider.p, node_get(providers, generator->provider));
 	if (!str_eq(critic->provider, generator->provider))
 		put_entry(a, &out, critic->provider.p, node_get(providers, critic->provider));

@@ -186,6 +186,16 @@ def test_the_example_of_a_formula_works_once_it_is_uncommented(
     assert f"  {name}: January 7, 2027" in done.stdout
 
 
+def test_the_example_of_a_body_for_each_language_works(stack, profile, export):
+    path = export("Name,Lang\nDana,en\nUwe,de\n")
+    init(stack, path, columns="1", language="Lang", signature="Acme")
+    text = profile.read_text()
+    example = re.search(r"(?m)^# (  body: .*\n)", text)[1]
+    profile.write_text(re.sub(r"(?m)^  body: \|\n(    .*\n|\n)*", lambda _: example, text))
+    tried = stack.draftmill("try", "--profile=starter", str(path), check=False).stdout
+    assert "| Kind regards," in tried and "| Viele Grüße" in tried, tried
+
+
 def test_a_sender_adds_send_and_hold(stack, profile, export):
     path, sender = export("Name,Mail\nDana,dana@example.com\n"), "Acme, Inc. <billing@acme.example>"
     for wrong in {"to": "2", "send_from": "Acme"}, {"to": "none", "send_from": sender}:
