@@ -6,7 +6,7 @@
 #include "base/core/embed.h"
 
 /* Raise this with the first change to sql/routines after a release. See sql/released.txt. */
-enum { ROUTINES_VERSION = 7 };
+enum { ROUTINES_VERSION = 8 };
 
 /* clang-format off */
 #define MIGRATIONS(X) \

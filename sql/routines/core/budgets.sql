@@ -14,12 +14,16 @@ end $$;
 
 -- Stores a worker's time_zone setting at startup, so that all workers and commands agree on today's
 -- date. Returns false if PostgreSQL does not know the zone. Changing the zone never moves the date
--- backward, so nobody can keep resetting the daily spending cap by switching back and forth.
+-- backward, so nobody can keep resetting the daily spending cap by switching back and forth. But
+-- the first worker of an unused database may start in a zone whose date is behind that of UTC.
 create or replace function set_time_zone(new_name text) returns boolean
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	is_used constant boolean := exists (select from worker) or exists (select from submission);
 begin
 	perform now() at time zone new_name;
-	update day_zone set name = new_name, first_day = local_day() where name <> new_name;
+	update day_zone set name = new_name, first_day = case when is_used then local_day() end
+	where name <> new_name;
 	return true;
 exception when invalid_parameter_value then
 	return false;

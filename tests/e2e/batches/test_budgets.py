@@ -234,6 +234,13 @@ def test_the_daily_cap_parks_until_the_next_day_or_a_higher_cap(stack):
     assert submit(stack, "daily", jobs_of("daily", 80), "--wait").returncode == 0
 
 
+def test_a_new_database_begins_on_the_day_of_its_first_worker(stack):
+    start_worker(stack, "--time_zone", "Etc/GMT+12")
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.day_zone WHERE name <> 'UTC'"))
+    first_instant = "date_trunc('day', now(), 'UTC')"  # when it was still yesterday there
+    assert stack.sql(f"SELECT current_date - draftmill.local_day({first_instant})") == [(1,)]
+
+
 def test_the_day_of_the_cap_follows_time_zone_and_never_goes_back(stack):
     def today():
         return stack.sql("SELECT draftmill.local_day()")[0][0]
