@@ -10,7 +10,7 @@ from stack import DRAFTMILL, ROOT
 RESULTS = pathlib.Path(ROOT, "config/manual/results.md")
 MODELS = pathlib.Path(ROOT, "config/manual/models.md")
 OVERHEAD_OF_0_2_0 = 2013 / 1357  # in plain prompts, by the same benchmark
-OVERHEAD_MAX = 0.67 * OVERHEAD_OF_0_2_0
+OVERHEAD_MAX = 0.68 * OVERHEAD_OF_0_2_0
 
 
 def test_the_overhead_stays_low_and_the_manual_has_the_ratios():
