@@ -219,6 +219,10 @@ void check_rule(const struct check *, const struct rule_context *, struct buf *o
 void check_run(struct arena *a, const struct check *, const struct job_spec *, struct checked *,
 	       struct check_result *out);
 
+/* Whether `must_include` would find the value of any of the job's variables in @before, but not in
+ * @after. It reads each text as it is, even if that has Markdown. */
+bool check_loses_value(const struct job_spec *, struct checked *before, struct checked *after);
+
 /* Whether a failure of this result prevents the draft from passing. */
 bool check_is_hard(const struct check_result *);
 /* Whether it would do so with DERIVED_FAILS, where no critic can settle a doubt. */

@@ -1,6 +1,7 @@
 /*
  * tests/unit/test_closing.c - the closings and greetings that are dropped from a model's draft
- * because the template has them too. The traces closing-*.trace test which texts this applies to.
+ * because the template has them too. The traces closing-* and greeting-* test which texts it
+ * applies to.
  */
 #include "history_fixture.h"
 
@@ -24,6 +25,22 @@ static void start(const char *template, const char *checks)
 			       arena_take(arena, &json).p, checks)
 			  .p,
 		  "{'variables': {'customer': 'Maria'}}");
+}
+
+/* Starts a job whose only variable is `v`. @more has further keys of the profile, each with a comma
+ * after it, and @declaration is the inside of a JSON object. */
+static void start_with_value(const char *more, const char *template, const char *declaration,
+			     const char *value)
+{
+	struct buf json = BUF(TEMPLATE_BYTES_MAX);
+
+	json_put_str(&(struct json_out){.buf = &json}, NULL, str_c(template));
+	start_job(arena_printf(arena,
+			       "{%s 'template': {'text': %s}, 'checks': [],"
+			       " 'variables': [{'name': 'v', %s}]}",
+			       more, arena_take(arena, &json).p, declaration)
+			  .p,
+		  arena_printf(arena, "{'variables': {'v': %s}}", value).p);
 }
 
 static const char *draft_of(const char *text)
@@ -199,6 +216,7 @@ static void what_only_looks_signed_stays(void **state)
 		"**End your letter with:**\n\nBest regards,\nDana",
 		"```\nHello." SIGNED,
 		"```\nHello." SIGNED "\n```",
+		"~~~\nHello." SIGNED,
 		"    Best regards,\n    Dana",
 		"> Hello.\n>\n> Best regards,\n> Dana",
 		"> Hello.\nBest regards,\nDana",
@@ -298,6 +316,55 @@ static void lines_that_must_include_needs_stay(void **state)
 			    "Hi Maria,\n\nDana has it.");
 }
 
+static void lines_stay_if_the_output_would_lose_a_value(void **state)
+{
+#define NAME "'type': 'name'"
+#define STRING "'type': 'string'"
+#define REYES "\n\nBest regards,\nDana Reyes"
+#define GIFT "Get well soon!\nWe miss you.\n\nLove,\nAunt Rosa"
+#define PARENTS "Dear Parents of Liam Chen,\n\n"
+	static const struct {
+		const char *template, *declaration, *value, *text;
+		const char *kept; /* NULL: all of it */
+	} cases[] = {
+		{SIGNS, STRING, "'Dana Reyes'", BODY REYES},
+		{SIGNS, NAME, "'Dana Reyes'", BODY SIGNED},
+		{SIGNS, STRING, "'DANA  REYES'", BODY REYES},
+		{SIGNS, STRING, "'Dana Reyes'", "Dana has it." REYES},
+		{SIGNS, STRING, "'Dana Reyes'", BODY REYES "\n\nP.S. Enjoy!"},
+		{SIGNS, "'type': 'list', 'items': [{'name': '', 'type': 'string'}]",
+		 "['Lee Chen', 'Dana Reyes']", BODY REYES},
+		{SIGNS, STRING,
+		 "'Get well soon!\\r\\nWe miss you.\\r\\n\\r\\nLove,\\r\\nAunt Rosa'",
+		 BODY "\n\n" GIFT},
+		{"Hello,\n\n{{text}}", STRING, "'Liam Chen'", PARENTS BODY},
+		/* The output has the value elsewhere. */
+		{SIGNS, STRING, "'Dana Reyes'", "Ask for Dana Reyes." REYES, "Ask for Dana Reyes."},
+		{SIGNS, NAME, "'Dana Reyes'", "Ask for Ms. Reyes." REYES, "Ask for Ms. Reyes."},
+		{SIGNS "\n{{v}}", STRING, "'Dana Reyes'", BODY REYES, BODY},
+		{SIGNS, STRING, "'Acme'", BODY "\n\nCheers,\nThe Acme Team", BODY},
+		{"Hello,\n\n{{text}}", NAME, "'Liam Chen'", PARENTS "Liam won.", "Liam won."},
+		{"Hello,\n\n" SIGNS, NAME, "'Dana'", "Hi Dana,\n\n" BODY SIGNED,
+		 "Hi Dana,\n\n" BODY},
+		/* The lines have no value that models see. */
+		{SIGNS, STRING, "'Dana Reyes'", BODY "\n\nBest regards,\nAcme Team", BODY},
+		{SIGNS, STRING, "'Dan'", BODY SIGNED, BODY},
+		{SIGNS, STRING ", 'private': true", "'Dana Reyes'", BODY REYES, BODY},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		start_with_value("", cases[i].template, cases[i].declaration, cases[i].value);
+		assert_string_equal(draft_of(cases[i].text),
+				    cases[i].kept ? cases[i].kept : cases[i].text);
+	}
+
+	/* Markdown may hide a value in either form of the text. */
+	start_with_value("'format': 'markdown',", SIGNS, STRING, "'Get *well*! Love, Rosa'");
+	assert_string_equal(draft_of("Get *well*!\n\nLove,\nRosa"), "Get *well*!\n\nLove,\nRosa");
+	start_with_value("'format': 'markdown',", SIGNS, STRING, "'Get well! Love, Rosa'");
+	assert_string_equal(draft_of("Get *well*!\n\nLove,\nRosa"), "Get *well*!\n\nLove,\nRosa");
+}
+
 /* A review may have had no draft, and a changed row is written again with the earlier requests. */
 static void the_generator_may_sign_after_a_request(void **state)
 {
@@ -322,6 +389,7 @@ int main(void)
 		cmocka_unit_test(only_a_closing_phrase_signs_a_template),
 		cmocka_unit_test(a_greeting_is_dropped_if_the_template_greets),
 		cmocka_unit_test(lines_that_must_include_needs_stay),
+		cmocka_unit_test(lines_stay_if_the_output_would_lose_a_value),
 		cmocka_unit_test(the_generator_may_sign_after_a_request),
 	};
 	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);

@@ -131,6 +131,17 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 	result_fail_quoting(scratch, out, MSG_no_value, &without_value);
 }
 
+bool check_loses_value(const struct job_spec *spec, struct checked *before, struct checked *after)
+{
+	struct search in_before = {before->scratch, spec, .checked = before};
+	struct search in_after = {after->scratch, spec, .checked = after};
+
+	for (const struct variable *v = spec->variable; v < spec->variable + spec->n_variable; v++)
+		if (find_value(&in_before, v) == MENTIONED && find_value(&in_after, v) != MENTIONED)
+			return true;
+	return false;
+}
+
 /* Marks the values that need not be written verbatim. */
 static const char *kind_of(const struct variable *v)
 {

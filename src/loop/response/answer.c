@@ -404,8 +404,43 @@ static int64_t measure_missing(const struct history *history, const struct str *
 	return distance;
 }
 
-/* Whether a person may have asked for what @without drops, or a rewritten part @i had it. */
-static bool may_be_wanted(const struct history *history, const struct call *call,
+/* Returns the output for these parts. A value may be in its Markdown, or in what that displays. */
+static struct checked output_of(struct arena *a, const struct history *h, const struct str *part)
+{
+	struct answer text;
+
+	answer_join(a, h->profile, part, &text);
+	text = output_render(a, h->profile, h->job, &text);
+	const struct markdown_parts markdown = output_markdown_parts(a, h->profile, &text, NULL);
+	const struct str shown = view_of(a, text.text, markdown, VIEW_VISIBLE).text;
+
+	return (struct checked){
+		.scratch = a,
+		.text = arena_printf(a, "%.*s\n\n%.*s", STR_ARG(text.text), STR_ARG(shown))};
+}
+
+/* Whether the output would lose a variable's value if part @i, beside the @others, were shortened
+ * from @whole to @kept. */
+static bool loses_value(const struct history *history, const struct str *others, int i,
+			struct str whole, struct str kept)
+{
+	struct arena *scratch = arena_new();
+	struct str part[FIELDS_MAX];
+
+	memcpy(part, others, sizeof(part));
+	part[i] = whole;
+	struct checked before = output_of(scratch, history, part);
+
+	part[i] = kept;
+	struct checked after = output_of(scratch, history, part);
+	const bool loses = check_loses_value(&history->job->spec, &before, &after);
+
+	arena_free(scratch);
+	return loses;
+}
+
+/* Whether a person may have asked for what @without drops, or the @replaced part @i had it. */
+static bool may_be_wanted(const struct history *history, const struct str *replaced,
 			  output_shortener *without, struct str field, int i)
 {
 	const struct profile *profile = history->profile;
@@ -413,32 +448,44 @@ static bool may_be_wanted(const struct history *history, const struct call *call
 
 	if (job->round > 0 || job->n_issue > 0)
 		return true;
-	if (call->role != ROLE_REFINER)
+	if (!replaced[i].p)
 		return false;
-	const struct draft *replaced = &history->draft[call->draft_no];
-	const struct str old = text_trim(span_text(replaced->text, draft_part(replaced, i)));
+	const struct str old = replaced[i],
+			 kept = without(history->arena, profile, job, field, old);
 
+	/* Lines that stayed for the sake of a value are no reason to keep others without one. */
 	if (!given_has_draft(job))
-		return without(history->arena, profile, job, field, old).n < old.n;
+		return kept.n < old.n && !loses_value(history, replaced, i, old, kept);
 	/* A person may sign in any form, so whatever follows the last sentence may be a closing. */
 	return !text_is_stop(text_ending_at(old, old.n)) ||
 	       output_without_closing(history->arena, profile, job, field, old).n < old.n ||
 	       output_without_greeting(history->arena, profile, job, field, old).n < old.n;
 }
 
-/* Shortens each part, unless the lines may be wanted, or `must_include` needs them. */
+/* Shortens each part, unless the lines may be wanted, or have a value that the output would lose
+ * or that `must_include` needs. */
 static void drop_lines(const struct history *history, const struct call *call,
 		       output_shortener *without, struct str *text)
 {
 	int n;
 	const struct str *field = profile_parts(history->profile, &n);
+	struct str replaced[FIELDS_MAX] = {{NULL, 0}};
 
+	for (int i = 0; call->role == ROLE_REFINER && i < n; i++) {
+		const struct draft *old = &history->draft[call->draft_no];
+
+		replaced[i] = text_trim(span_text(old->text, draft_part(old, i)));
+	}
 	for (int i = 0; i < n; i++) {
 		const struct str whole = text[i];
 		const struct str kept =
 			without(history->arena, history->profile, history->job, field[i], whole);
 
-		if (kept.n == whole.n || may_be_wanted(history, call, without, field[i], i))
+		if (kept.n == whole.n || may_be_wanted(history, replaced, without, field[i], i))
+			continue;
+		/* A rewrite replaces only the flagged parts, so the others may stay unchanged. */
+		if (loses_value(history, text, i, whole, kept) ||
+		    (replaced[i].p && loses_value(history, replaced, i, whole, kept)))
 			continue;
 		const int64_t missing = measure_missing(history, text);
 
