@@ -7,12 +7,14 @@
  *     profile's categories, and then each of its constraints.
  *  3. It edits an extra copy, this time only for facts, constraints and the like, because those
  *     defects do the most harm.
- *  4. The program swaps two values in another copy, if the row has two of a kind.
+ *  4. The program swaps two values in another copy, if the row has two of a kind. It prefers
+ *     figures, because a critic that notices "Dear HP-204240" may still miss swapped amounts.
  *
  * A copy that fails a further check is dropped, because no critic would ever get to see it.
  */
 #include "profile_test.h"
 
+#include "base/locale/locale.h"
 #include "base/os/clock.h"
 #include "base/text/text.h"
 #include "job/variables.h"
@@ -29,6 +31,7 @@ enum {
 	VALUE_BYTES_MAX = 60,	   /* a longer text is no single value */
 	SHARED_NAME_BYTES_MIN = 4, /* "old_plan" and "new_plan" are of a kind */
 	SWAPS_TRIED_MAX = 50,	   /* for one draft; each runs the checks */
+	FIGURE_SWAPS_IN_A_ROW = 2, /* before other values get a turn */
 };
 
 /* ---- drafts ---- */
@@ -318,25 +321,52 @@ static bool are_of_a_kind(const struct variable *x, const struct variable *y)
 		       SHARED_NAME_BYTES_MIN;
 }
 
-/* Returns the last place where @text has the value as whole words; its n is 0 if there is none. */
-static struct span find_value(struct str text, const struct variable *variable)
+/* Returns the last place where the last field of a checked draft has the value as whole words; its
+ * n is 0 if there is none. An amount may be in another form, such as $10 for $10.00. */
+static struct span find_value(struct arena *a, const struct draft *draft, const struct variable *v)
 {
-	const size_t n = variable->value.n;
+	const struct str text = draft->text;
+	const struct str source = arena_printf(a, "variables.%.*s", STR_ARG(v->name));
+	const int64_t from = draft_part(draft, draft_parts(draft) - 1).at;
 	struct span found = {0};
 
-	for (int64_t at = 0; (at = str_find(text, variable->value, (size_t)at)) >= 0; at++)
-		if (!text_in_word(text, (size_t)at) && !text_in_word(text, (size_t)at + n))
-			found = (struct span){at, (int64_t)n};
+	for (int64_t at = from; (at = str_find(text, v->value, (size_t)at)) >= 0; at++)
+		if (!text_in_word(text, (size_t)at) && !text_in_word(text, (size_t)at + v->value.n))
+			found = (struct span){at, (int64_t)v->value.n};
+	/* Only a figure of its own is the number 7, and the day of March 7 is not. */
+	for (int i = 0; i < draft->figures.n; i++) {
+		const struct span span = draft->figures.figure[i].span;
+
+		if (span.at >= from && str_eq(draft->figures.figure[i].source, source) &&
+		    !text_in_word(text, (size_t)span_end(span)) &&
+		    (v->type == VARIABLE_MONEY || str_eq(span_text(text, span), v->value)))
+			found = span;
+	}
 	return found;
 }
 
-/* Puts @y in the place of @x, and @x in that of @y if the same field has it later. */
-static bool add_swap(struct profile_test *test, struct arena *scratch, struct critic_test_case copy,
-		     const struct variable *x, const struct variable *y)
+/* Returns @text with the word @one wherever it had @other, and the reverse. */
+static struct str exchange(struct arena *a, struct str text, const char *one, const char *other)
 {
-	const struct draft *draft = &copy.draft;
-	const struct str text = span_text(draft->text, draft_part(draft, draft_parts(draft) - 1));
-	const struct span first = find_value(text, x), second = find_value(text, y);
+	struct buf out = BUF(SIZE_MAX / 2);
+
+	for (struct str piece, rest; str_part(&text, one, &rest);) {
+		while (str_part(&rest, other, &piece))
+			buf_printf(&out, "%.*s%s", STR_ARG(piece), rest.p ? one : "");
+		buf_puts(&out, text.p ? other : "");
+	}
+	return arena_take(a, &out);
+}
+
+/* Puts @y in the place of @x, and @x in that of @y if the same field has it later. */
+static bool add_swap(struct profile_test *test, struct arena *scratch, int clean,
+		     const struct draft *checked, const struct variable *x,
+		     const struct variable *y)
+{
+	struct critic_test_case copy = test->text[clean];
+	const struct str text = checked->text;
+	const struct span first = find_value(scratch, checked, x);
+	const struct span second = find_value(scratch, checked, y);
 
 	if (!first.n || (second.n && second.at < span_end(first)))
 		return false;
@@ -346,35 +376,49 @@ static bool add_swap(struct profile_test *test, struct arena *scratch, struct cr
 	const struct str before = span_text(text, span_between(all.at, first.at));
 	const struct str between = span_text(text, span_between(span_end(first), last.at));
 	const struct str after = span_text(text, span_between(span_end(last), span_end(all)));
+	const struct str wrong = second.n ? span_text(text, second) : y->value;
 
 	copy.category = STR_OF(SWAP_CATEGORY);
 	copy.old = span_text(text, all);
-	copy.new = arena_printf(scratch, "%.*s%.*s%.*s%.*s%.*s", STR_ARG(before), STR_ARG(y->value),
-				STR_ARG(between), second.n ? (int)x->value.n : 0, x->value.p,
+	copy.new = arena_printf(scratch, "%.*s%.*s%.*s%.*s%.*s", STR_ARG(before), STR_ARG(wrong),
+				STR_ARG(between), second.n ? (int)first.n : 0, text.p + first.at,
 				STR_ARG(after));
+	if (x->type == VARIABLE_DATE) /* or else a weekday beside it would fail `grounding` */
+		copy.new = exchange(scratch, copy.new,
+				    locale_weekday(scratch, copy.job->spec.locale, x->exact).p,
+				    locale_weekday(scratch, copy.job->spec.locale, y->exact).p);
 	copy.reason = arena_printf(scratch, "The value of %.*s stands where %.*s belongs.",
 				   STR_ARG(variable_label(y)), STR_ARG(variable_label(x)));
 	return !add_copy(test, scratch, copy).kinds;
 }
 
-/* A job's spec has no private values. Each draft begins with another pair, for variety. */
-static void swap_values(struct profile_test *test, int clean)
+/* Swaps two figures, or two other values, and returns whether it has. A job's spec has no private
+ * values. Each draft begins with another pair, for variety. */
+static bool swap_values(struct profile_test *test, int clean, bool wants_figures)
 {
-	const struct job_spec *spec = &test->text[clean].job->spec;
-	const int n = spec->n_variable;
-	struct arena *scratch = arena_new();
+	const struct job *job = test->text[clean].job;
+	const int n = job->spec.n_variable;
+	struct arena *a = arena_new();
+	struct draft draft = test->text[clean].draft;
+	bool is_done = false;
 
-	for (int i = 0, n_tried = 0; i < n * n && n_tried < SWAPS_TRIED_MAX; i++) {
-		const struct variable *x = &spec->variable[(i / n + clean) % n];
-		const struct variable *y = &spec->variable[i % n];
+	history_check_draft(&(struct history){.arena = a, .job = job, .profile = &test->profile},
+			    &draft);
+	for (int i = 0, n_tried = 0; i < n * n && n_tried < SWAPS_TRIED_MAX && !is_done; i++) {
+		const struct variable *x = &job->spec.variable[(i / n + clean) % n];
+		const struct variable *y = &job->spec.variable[i % n];
+		/* Every job has `today`, so it is a figure only of a draft that states it. */
+		const bool are_figures = x->exact.p && (!str_is(y->name, TODAY_VARIABLE) ||
+							find_value(a, &draft, y).n);
 
-		if (str_eq(x->value, y->value) || !are_of_a_kind(x, y))
+		if (str_eq(x->value, y->value) || !are_of_a_kind(x, y) ||
+		    are_figures != wants_figures)
 			continue;
-		if (add_swap(test, scratch, test->text[clean], x, y))
-			break;
-		n_tried += find_value(test->text[clean].draft.text, x).n > 0;
+		is_done = add_swap(test, a, clean, &draft, x, y);
+		n_tried += find_value(a, &draft, x).n > 0;
 	}
-	arena_free(scratch);
+	arena_free(a);
+	return is_done;
 }
 
 /* ---- the stages ---- */
@@ -398,6 +442,13 @@ void test_make_cases(struct profile_test *test)
 	test_run_stage(test, STAGE_SEED, MAX(test->n_clean, test_n_targets(test)), &seeding);
 	test->seeds_extras = true;
 	test_run_stage(test, STAGE_SEED, test->n_clean, &seeding);
-	for (int i = 0; i < test->n_clean; i++)
-		swap_values(test, i);
+	/* A draft that lacks the kind of pair whose turn it is gets the other kind. */
+	for (int i = 0, n_in_a_row = 0; i < test->n_clean; i++) {
+		if (n_in_a_row >= FIGURE_SWAPS_IN_A_ROW && swap_values(test, i, false))
+			n_in_a_row = 0;
+		else if (swap_values(test, i, true))
+			n_in_a_row++;
+		else
+			swap_values(test, i, false);
+	}
 }

@@ -214,6 +214,46 @@ def test_a_critic_that_misses_only_the_swaps_fails(project):
     golden(lines_with(done.stdout, "The critic", "interval:"))
 
 
+@pytest.mark.parametrize(
+    "kind, old, new, right",
+    [
+        ({"type": "money", "currency": "USD"}, "10", "12", "from $10.00 to $12.00"),
+        ({"type": "money", "currency": "USD"}, "1000", "1200", "from $1,000 to $1200"),
+        ({"type": "number"}, "4", "8", "from 4 to 8"),  # 8 is also the day of `starts`
+        (
+            {"type": "date"},
+            "2020-03-04",
+            "2020-05-07",
+            "from Wednesday, March 4, 2020 to May 7, 2020",
+        ),
+    ],
+    ids=["amounts", "amounts-in-another-form", "numbers", "dates"],
+)
+def test_easy_swaps_do_not_hide_missed_figures(project, kind, old, new, right):
+    """The two strings are of a kind, because their names begin alike."""
+    greeting = "Dear Ada Brook,\n\nPolicy HP-204240"
+    body = f"{greeting} changes {right} on June 8. {THANKS}"
+    strings = {"policy_no": {"type": "string"}, "policyholder": {"type": "string"}}
+    variables = strings | {"old": kind, "new": dict(kind), "starts": {"type": "date"}}
+    profile = {key: PROFILE[key] for key in PROFILE if key not in ("template", "standard_text")}
+    profile |= {"variables": variables, "input": {"id": "id"}}
+    project.profile.write_text(yaml.safe_dump(profile, sort_keys=False))
+    (project.folder / "rows.csv").write_text(
+        "id,policy_no,policyholder,old,new,starts\n"
+        + "".join(f"{i},HP-204240,Ada Brook,{old},{new},2020-06-08\n" for i in range(7))
+    )
+    draft = {"calculations": [], "subject": "Your policy", "body": body}
+    project.writer = lambda _, schema: {
+        key: draft.get(key) for key in schema["properties"] if key != "nonce"
+    }
+    project.critic = raising(first_of("Dear HP-204240", *DEFECTS.values()))
+    done = on_rows(project)
+    drafts = [prompt.split("Draft:")[-1] for prompt in prompts(project, "critic")]
+    n_figures = sum(greeting in one and THANKS in one and body not in one for one in drafts)
+    assert n_figures >= 5 and "swapped values 0/" not in done.stdout, done.stdout + done.stderr
+    assert done.returncode == 1 and "misses most swapped" in done.stdout, done.stdout
+
+
 def test_a_copy_differs_from_its_original_only_in_the_edit(project):
     on_rows(project)
     asked = [prompt for prompt in prompts(project, "critic") if SWAPPED not in prompt]
