@@ -140,7 +140,7 @@ enum dead_reason job_bind(struct arena *a, struct job *, const struct profile *,
 /* Returns the day at the Unix time @at_ms in a zone that zone_find() knows, in @a. */
 struct str job_day(struct arena *a, int64_t at_ms, const char *zone);
 
-/* Changes the day of a job that job_bind() has bound. Prompts, formulas and templates see it as a
+/* Changes the day of a job that job_bind() has bound. Checks, formulas and templates see it as a
  * date variable, and computed values and their stakes follow it. If the job would be invalid on
  * that day, it is left as it is. */
 void job_set_today(struct arena *a, struct job *, const struct profile *, struct str today);

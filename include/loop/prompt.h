@@ -6,9 +6,10 @@
  * "--- user ---". Each message is its part, followed by a built-in template that no profile can
  * change. config/manual/prompts.md lists the files and the placeholders.
  *
- * The system message is the same for all jobs of a profile and language, so providers can cache it.
- * The critic's has a second variant, for drafts with derived figures. It must never have a job's
- * data, and neither must the schema, because the audit trail stores both where nothing is erased.
+ * The system message is the same for all jobs of a profile, language and day, so providers can
+ * cache it. The critic's has a second variant, for drafts with derived figures. It must never have
+ * a job's data, and neither must the schema, because the audit trail stores both where nothing is
+ * erased.
  *
  * Untrusted text from a job, source or model is enclosed in the fence lines "<<<NONCE" and
  * "NONCE>>>". It cannot break out of its fence, because its author cannot predict the nonce.
@@ -36,9 +37,13 @@ void prompt_release(struct prompt *);
  * prompt. If a buffer is `full` afterward, the prompt is incomplete and must not be sent. */
 void prompt_write(const struct history *, const struct call *, struct prompt *out);
 
-/* Returns a job's variables as its prompts show them, in @a. Without @delimits, a value of several
+/* Returns a job's variables as the critic sees them, in @a. Without @delimits, a value of several
  * lines lacks the quotation marks around it, which a model may leave out when it quotes. */
 struct str prompt_variables(struct arena *a, const struct job *, bool delimits);
+
+/* Returns the sentences that the generator and the refiner get in place of the variable `today`, in
+ * @a. The result is empty if they get none, as for a job with its own variable of that name. */
+struct str prompt_day(struct arena *a, const struct job *);
 
 /* Returns the fixed messages of a probe, which are static. The user message has the word JSON,
  * because some servers accept json_object mode only then. */

@@ -46,6 +46,7 @@ VARYING = [  # a pattern and its replacement, applied in order
     ),
     (r"(?m)^.* has future dates too\..*\n?", ""),  # while today lies among a sample's dates
     (r"(?m)^( *today: ).+", r"\1<time>"),  # in a prompt
+    (r"(?<=You write on ).+(?=\. The text)", "<time>"),
     (r"\b\d\d:\d\d(:\d\d)? UTC", "<time>"),
     (r"\b[0-9a-f]{12,}\b", "<id>"),  # a hash or a job number
     (r"\b\d[\d,.]* (ms|s|min|h)( \d+ (s|min))?\b", "<duration>"),

@@ -222,7 +222,7 @@ static char *list_values(const struct sim_job *c, char *variables, bool is_markd
 	for (char *name, *value; next_variable(&rest, &name, &value);) {
 		const bool is_long = strlen(value) > LISTED_BYTES_MAX && !is_required(c, value);
 
-		if (!*value || !strcmp(name, "today")) /* which draftmill adds */
+		if (!*value)
 			continue;
 		if (n_listed++ == 0)
 			fputs(LIST_LEAD, out);

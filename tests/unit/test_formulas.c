@@ -84,6 +84,23 @@ static void assert_all(const struct example *example, size_t n)
 	assert_int_equal(n_wrong, 0);
 }
 
+/* The writer has no name for the day on which it writes, so it copies the date. */
+static void a_date_may_be_written_as_the_prompt_has_it(void **state)
+{
+	static const char *const languages[] = {"en", "de", "ja", "ru", "uk",
+						"hu", "hr", "lt", "fa"};
+
+	for (size_t i = 0; i < COUNT(languages); i++) {
+		start_job(PROFILE, arena_printf(arena, JOB, languages[i]).p);
+		const struct str sent = job_spec_variable(&job.spec, STR_OF("sent"));
+		const struct draft draft = check_started(
+			"2027-01-07", arena_printf(arena, "2027-01-07=%s + 10 days", sent.p));
+
+		assert_int_equal(draft.n_failed, 0);
+		assert_non_null(draft.figures.figure[0].formula.p);
+	}
+}
+
 static void operands_are_read_as_the_job_shows_them(void **state)
 {
 	static const struct example examples[] = {
@@ -587,6 +604,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(operands_are_read_as_the_job_shows_them),
+		cmocka_unit_test(a_date_may_be_written_as_the_prompt_has_it),
 		cmocka_unit_test(a_figure_must_equal_the_result_at_its_own_precision),
 		cmocka_unit_test(one_formula_covers_the_forms_of_its_figure),
 		cmocka_unit_test(percentages_are_points_or_fractions),

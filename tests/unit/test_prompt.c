@@ -214,6 +214,25 @@ static void system_message_and_schema_are_the_same_for_all_jobs(void **state)
 }
 
 /* A brief prompt has neither sources nor general constraints. */
+static struct messages first_prompt_of(const char *job_patch)
+{
+	start_job("{}", job_patch);
+	return messages_of(call_of(ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_JSON_SCHEMA));
+}
+
+static void the_day_is_in_the_system_message_unless_the_job_has_its_own(void **state)
+{
+	const struct messages usual = first_prompt_of("{'submission_day': '2027-01-04'}");
+	const struct messages own =
+		first_prompt_of("{'submission_day': '2027-01-04', 'variables': {'today': 'Soup'}}");
+
+	assert_true(str_has(usual.system, "\n\nYou write on January 4, 2027. The text may be read "
+					  "on that day or later.\n\nConstraints that override"));
+	assert_false(str_has(usual.user, "January") || str_has(usual.user, "Variables"));
+	assert_false(str_has(own.system, "You write on"));
+	assert_true(str_has(own.user, FENCED("today: Soup")));
+}
+
 static void a_repair_is_brief_unless_it_adds_content(void **state)
 {
 	static const char job_patch[] =
@@ -521,6 +540,7 @@ int main(void)
 		cmocka_unit_test(the_other_shipped_templates_are_sent_as_their_golden_text),
 		cmocka_unit_test(each_role_is_told_the_language),
 		cmocka_unit_test(system_message_and_schema_are_the_same_for_all_jobs),
+		cmocka_unit_test(the_day_is_in_the_system_message_unless_the_job_has_its_own),
 		cmocka_unit_test(a_repair_is_brief_unless_it_adds_content),
 		cmocka_unit_test(system_variables_come_from_the_profile),
 		cmocka_unit_test(an_empty_section_is_omitted),

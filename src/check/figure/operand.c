@@ -242,6 +242,21 @@ static bool read_name(struct calculator *c, struct str name, const struct operan
 	return false;
 }
 
+/* A writer copies a date as its prompt has it, which in some languages is more than the scanner
+ * reads, as in "4 января 2027 г.". */
+static bool read_date_as_shown(struct calculator *c, struct str text, struct operand *out)
+{
+	const struct variable *v = c->checked->evidence->spec->variable;
+
+	for (int n = count_variables(c); n-- > 0; v++) {
+		if (v->type == VARIABLE_DATE && str_eq(text, v->value)) {
+			out->shown = text;
+			return read_variable(c, v, out);
+		}
+	}
+	return false;
+}
+
 /* Whether a reader can be told that an operand which was given by value is this variable. */
 static bool is_certainly(struct calculator *c, const struct operand *operand,
 			 const struct variable *v)
@@ -598,9 +613,11 @@ enum fault operand_read(struct calculator *c, struct str text,
 									    : FAULT_CURRENCY;
 
 	const bool is_literal = read_literal(c, text, &literal) && literal.is_whole;
+	const bool is_date = literal.figure.interpretation[0].kind == INTERPRETATION_DATE;
 
-	if (context->is_for_date && literal.figure.interpretation[0].kind != INTERPRETATION_DATE &&
-	    read_any_period(c, text, out))
+	if (!(is_literal && is_date) && read_date_as_shown(c, text, out))
+		return FAULT_NONE;
+	if (context->is_for_date && !is_date && read_any_period(c, text, out))
 		return FAULT_NONE;
 	if (!is_literal)
 		return FAULT_OPERAND;

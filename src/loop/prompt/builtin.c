@@ -11,7 +11,7 @@
 
 /* clang-format off */
 #define FILES_OF_EACH_LANGUAGE(X) \
-	X(system, "system") X(user, "user") X(defects, "defects") \
+	X(system, "system") X(day, "day") X(user, "user") X(defects, "defects") \
 	X(constraints, "constraints") X(checks, "checks") X(issues, "issues") X(issue, "issue") \
 	X(format_draft, "format-draft") X(format_edits, "format-edits") \
 	X(format_calculations, "format-calculations") X(format_referral, "format-referral") \

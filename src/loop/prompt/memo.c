@@ -60,6 +60,7 @@ static void write_key(struct buf *key, const struct rendering *r)
 	put_field(key, spec->locale);
 	put_field(key, spec->language_code);
 	put_field(key, spec->language_name);
+	put_field(key, r->day);
 	for (int i = 0; i < spec->n_variable; i++)
 		if (spec->variable[i].label.p) /* which a rule may use */
 			put_field(key, spec->variable[i].name);

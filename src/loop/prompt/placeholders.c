@@ -183,8 +183,9 @@ static struct str delimited(struct arena *a, struct str value)
 static void add_variable_list(const struct rendering *r, struct template_data *data, bool delimits)
 {
 	struct template_data *list = template_add_list(data, "variables");
+	const int n = r->job->spec.n_variable - (r->day.p != NULL); /* `today` is the last */
 
-	for (int i = 0; i < r->job->spec.n_variable; i++) {
+	for (int i = 0; i < n; i++) {
 		const struct variable *v = &r->job->spec.variable[i];
 		struct template_data *item = template_add_object(list, NULL);
 

@@ -4,7 +4,7 @@
  * Each message begins with its part of the role's template (placeholders.c). It ends with a
  * built-in template (builtin.c), whose data this file gathers:
  *
- *	system.txt   the profile's rules, its output templates, and the response format
+ *	system.txt   the day, the profile's rules, its output templates, and the response format
  *	user.txt     the standard text, the language, figures, the last defects, and the nonce
  *
  * Rendering cannot fail. A message that is too large leaves its buffer `full`, and is not sent.
@@ -12,6 +12,7 @@
 #include "rendering.h"
 
 #include "job/standard.h"
+#include "job/variables.h"
 #include "loop/refine/repair.h"
 
 /* ---- the system message ---- */
@@ -47,6 +48,23 @@ static void add_output_templates(const struct rendering *r, struct template_data
 	}
 }
 
+/* Absent if the job has a variable `today` of its own, or no day. */
+static struct str day_of(const struct job *job)
+{
+	return job->today_variable ? job->today_variable->typed.value : str_c(NULL);
+}
+
+struct str prompt_day(struct arena *a, const struct job *job)
+{
+	struct template_data *data = template_data_new(a);
+	struct buf text = BUF(PROMPT_BYTES_MAX);
+
+	template_add_str(data, "day", day_of(job));
+	if (job->today_variable)
+		builtin_render(job->spec.language, "day", data, &text);
+	return arena_take(a, &text);
+}
+
 static void render_shared_parts(struct rendering *r, struct str template,
 				struct template_data *data, struct prompt *out)
 {
@@ -54,13 +72,14 @@ static void render_shared_parts(struct rendering *r, struct str template,
 	r->out = &out->system;
 	render_role_template(r, template);
 	buf_putc(r->out, '\n');
+	template_add_str(data, "day", r->day);
 	if (!r->is_brief)
 		add_general_rules(r, data);
 	add_output_templates(r, data);
 	builtin_render(r->job->spec.language, "system", data, r->out);
 }
 
-/* Writes the schema and the system message, which have nothing of the job but its language. */
+/* Writes the schema and the system message. Of the job, they have only its language and day. */
 static void write_shared_parts(struct rendering *r, struct str template, struct template_data *data,
 			       struct prompt *out)
 {
@@ -270,6 +289,8 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	if (!template_split(template_of(p, call, language), &system, &user))
 		BUG("the %s template has no separator", role_names[call->role]);
 	r.a = arena_new();
+	if (call->want == WANT_DRAFT || call->want == WANT_EDITS)
+		r.day = day_of(r.job);
 	r.with_figures = call->role == ROLE_CRITIC ? history_figures_asked(history, call) > 0
 						   : asks_for_formulas(&r);
 

@@ -20,6 +20,7 @@ struct rendering {
 	bool with_rulings, is_rulings_only; /* of the critic's response */
 	bool is_brief; /* a repair that adds no content needs neither sources nor general rules */
 	bool with_figures; /* the response has formulas, or the critic's accounts */
+	struct str day;	   /* if the system message has the job's `today`, and the variables not */
 	struct buf *out;
 };
 

@@ -130,8 +130,8 @@ static void add_text(struct evidence *data, struct str text)
 		evidence_add(data, text, str_c(NULL), UNTRUSTED);
 }
 
-/* Returns what a dispute may quote. Unlike the job's own evidence, it has the variables as the
- * refiner saw them, and no issues. */
+/* Returns what a dispute may quote. Unlike the job's own evidence, it has the day and the
+ * variables as prompts show them, and no issues. */
 static struct evidence *quotable_texts(const struct parser *r)
 {
 	const struct profile *profile = r->history->profile;
@@ -140,6 +140,7 @@ static struct evidence *quotable_texts(const struct parser *r)
 
 	*data = (struct evidence){.arena = r->scratch, .spec = spec};
 	add_text(data, spec->task);
+	add_text(data, prompt_day(r->scratch, r->history->job));
 	add_text(data, prompt_variables(r->scratch, r->history->job, true));
 	add_text(data, prompt_variables(r->scratch, r->history->job, false));
 	for (int i = 0; i < profile->n_constraint; i++)

@@ -149,4 +149,6 @@ def test_an_invoice_that_is_due_today_is_neither_future_nor_overdue(days, has_hi
     overdue = "\ninput:\n  filter: [{column: Due, at_most: today - 1}]\n"
     profile.write_text(profile.read_text().replace("\ninput:\n", overdue))
     output = run("try", "--dry-run", "rows.csv", TZ="UTC")
-    assert "1 valid job" in output and f"today: {today:%B} {today.day}, {today.year}" in output
+    assert (
+        "1 valid job" in output and f"You write on {today:%B} {today.day}, {today.year}" in output
+    )

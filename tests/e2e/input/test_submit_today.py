@@ -193,7 +193,7 @@ def test_a_timestamp_counts_as_its_day_in_the_time_zone(stack):
     words = "try --dry-run --profile zone --format csv --time_zone America/Los_Angeles --today"
     rows = HEADER + row("due", "2026-11-29") + row("early", "2026-11-30")
     shown = m.run(*words.split(), "2026-12-01T02:30:00Z", input=rows).stdout
-    assert "today: November 30, 2026" in shown
+    assert "You write on November 30, 2026" in shown
     assert "due: November 29, 2026" in shown and "due: November 30, 2026" not in shown
 
 

@@ -297,7 +297,7 @@ def test_prompts_have_the_day_in_the_configured_zone(offline, zone):
     days = [datetime.datetime.now(zoneinfo.ZoneInfo(zone))]
     prompt = prompt_of(m, letter("x"))
     days.append(datetime.datetime.now(zoneinfo.ZoneInfo(zone)))
-    assert any(f"\ntoday: {in_words(day)} ({day:%A})\n" in prompt for day in days), prompt
+    assert any(f"\nYou write on {in_words(day)}. " in prompt for day in days), prompt
 
     m.change(variables=m.profile["variables"] | {"today": {"type": "string"}})
     prompt = prompt_of(m, letter("x", today="a holiday"))
