@@ -84,4 +84,7 @@ struct evidence;
 /* Returns the amounts of money, percentages and dates of @text that the job lacks, in @a. */
 struct figures figures_uncopied(struct arena *a, struct evidence *, struct str text);
 
+/* Whether `grounding` would take the text of one figure for a copy from this evidence. */
+bool figure_is_copied(struct arena *a, struct evidence *, struct str figure);
+
 #endif

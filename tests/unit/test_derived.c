@@ -103,6 +103,50 @@ static void the_critic_sees_the_variable_of_each_copied_figure(void **state)
 	}
 }
 
+static void the_critic_sees_each_variable_that_has_a_figure(void **state)
+{
+#define TIME "'type': 'datetime', 'zone': 'UTC'"
+#define DATE "'type': 'date'"
+#define USD "'type': 'money', 'currency': 'USD'"
+	static const struct {
+		const char *a, *b, *values, *draft, *lines;
+	} cases[] = {
+		{TIME, TIME, "'a': '2027-01-07T20:30:00Z', 'b': '2027-01-07T23:30:00Z'",
+		 "It leaves on January 7, 2027 at 11:30 PM.",
+		 "January 7, 2027 = a, b\n11:30 PM = b"},
+		{TIME, TIME, "'a': '2027-01-07T20:30:00Z', 'b': '2027-01-08T20:30:00Z'",
+		 "It leaves on January 8 at 8:30 PM.", "January 8 = b\n8:30 PM = a, b"},
+		{DATE, TIME, "'a': '2027-01-07', 'b': '2027-01-07T23:30:00Z'", "On January 7.",
+		 "January 7 = a, b"},
+		{TIME, DATE, "'a': '2027-01-04T20:30:00Z', 'b': '2028-01-04'",
+		 "On January 4, 2027.", "January 4, 2027 = a, today"},
+		{DATE, TIME,
+		 "'a': '2026-01-04', 'b': '2027-01-04T20:30:00Z', 'c': 'from January 4'",
+		 "On January 4.", "January 4 = a, b, c, …"},
+		{USD, "'type': 'money', 'currency': 'EUR'", "'a': 60, 'b': 60, 'c': 'up to $60'",
+		 "Pay $60.00.", "$60.00 = a, c"},
+	};
+
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		start_job(arena_printf(
+				  arena,
+				  "{'checks': [{'name': 'g', 'type': 'grounding'}], 'variables': ["
+				  "{'name': 'a', %s}, {'name': 'b', %s},"
+				  " {'name': 'c', 'type': 'string', 'optional': true}]}",
+				  cases[i].a, cases[i].b)
+				  .p,
+			  arena_printf(arena, "{'submission_day': '2027-01-04', 'variables': {%s}}",
+				       cases[i].values)
+				  .p);
+		add_draft(cases[i].draft);
+
+		const struct str prompt = messages_of(critic_call()).user;
+
+		if (!str_has(prompt, arena_printf(arena, FENCED("%s"), cases[i].lines).p))
+			fail_msg("%s is not in %s", cases[i].lines, prompt.p);
+	}
+}
+
 static void the_list_of_copied_figures_is_bounded(void **state)
 {
 	struct str values = STR("1001");
@@ -163,6 +207,7 @@ int main(void)
 		cmocka_unit_test(figures_beyond_the_limit_are_never_accounted_for),
 		cmocka_unit_test(many_occurrences_make_a_bounded_prompt_and_critique),
 		cmocka_unit_test(the_critic_sees_the_variable_of_each_copied_figure),
+		cmocka_unit_test(the_critic_sees_each_variable_that_has_a_figure),
 		cmocka_unit_test(the_list_of_copied_figures_is_bounded),
 		cmocka_unit_test(a_copied_figure_does_not_hide_a_derived_one),
 		cmocka_unit_test(derived_figures_raise_the_critics_output_limit),

@@ -1,5 +1,5 @@
 /*
- * check/figure/uncopied.c - lists the amounts, percentages and dates of a text that the job lacks.
+ * check/figure/uncopied.c - tells which figures of a text the job lacks.
  */
 #include "known.h"
 
@@ -28,4 +28,12 @@ struct figures figures_uncopied(struct arena *a, struct evidence *evidence, stru
 	const int n = (int)(all.n / sizeof(struct figure));
 
 	return (struct figures){(const void *)arena_take(a, &all).p, n};
+}
+
+bool figure_is_copied(struct arena *a, struct evidence *evidence, struct str figure)
+{
+	struct scanner scanner = scanner_of(a, known_vocabulary(evidence), figure);
+	struct scanned f;
+
+	return scan_next(&scanner, &f) && known_source(a, evidence, &f, 0).p;
 }

@@ -7,6 +7,7 @@
 #include "rendering.h"
 
 #include "base/text/text.h"
+#include "check/evidence.h"
 
 #include <ctype.h>
 #include <sys/param.h>
@@ -141,15 +142,31 @@ static const struct variable *variable_of(const struct job_spec *spec, struct st
 	return v && (v->exact.p || !has_letter || str_has(text, " ")) ? v : NULL;
 }
 
-/* The check names only the first variable with a value, and the writer may have meant another. */
-static struct str names_of(struct arena *a, const struct job_spec *spec, const struct variable *v)
+/* The job's evidence keeps only the first variable with a figure, so each gets its own. */
+static struct evidence **evidence_of_each(struct arena *a, const struct job_spec *spec)
+{
+	struct evidence **each = arena_array(a, struct evidence *, spec->n_variable);
+	struct job_spec *one = arena_array(a, struct job_spec, spec->n_variable);
+
+	for (int i = 0; i < spec->n_variable; i++) {
+		one[i] = (struct job_spec){
+			.locale = spec->locale, .variable = &spec->variable[i], .n_variable = 1};
+		each[i] = evidence_new(a, &one[i]);
+	}
+	return each;
+}
+
+/* The check names only the variable @v, and the writer may have meant another with that figure. */
+static struct str names_of(struct arena *a, const struct job_spec *spec, struct evidence **each,
+			   const struct variable *v, struct str figure)
 {
 	struct str names = quote_of(a, variable_label(v));
-	int n = 1;
 
-	for (const struct variable *other = v + 1; other < spec->variable + spec->n_variable;
-	     other++) {
-		if (!str_eq(other->value, v->value))
+	for (int i = 0, n = 1; i < spec->n_variable; i++) {
+		const struct variable *other = &spec->variable[i];
+
+		if (other == v ||
+		    (!str_eq(other->value, v->value) && !figure_is_copied(a, each[i], figure)))
 			continue;
 		if (n++ == NAMES_MAX)
 			return arena_printf(a, "%.*s, …", STR_ARG(names));
@@ -163,6 +180,7 @@ void add_copied_figures(const struct rendering *r, struct template_data *data)
 {
 	struct template_data *list = template_add_list(data, "copied_figures");
 	const struct draft_figures *all = &r->draft->figures;
+	struct evidence **each = evidence_of_each(r->a, &r->job->spec);
 	struct str shown[COPIED_MAX];
 	int n = 0;
 
@@ -182,7 +200,7 @@ void add_copied_figures(const struct rendering *r, struct template_data *data)
 
 		shown[n++] = text;
 		template_add_str(item, "text", quote_of(r->a, text));
-		template_add_str(item, "names", names_of(r->a, &r->job->spec, v));
+		template_add_str(item, "names", names_of(r->a, &r->job->spec, each, v, text));
 	}
 }
 
