@@ -273,6 +273,18 @@ static void count_kind(struct trial *trial, const struct jobfile_line *row)
 	arena_free(a);
 }
 
+/* Unless it has taken all rows, `try` does not speak for the file. */
+static void check_formats(struct trial *trial, const struct jobfile *file, bool has_all_rows)
+{
+	struct err why;
+
+	if (jobfile_check_formats(file, &why) == ST_OK)
+		return;
+	if (has_all_rows)
+		command_die_with(trial->cmd, EXIT_DATA, &why);
+	terminal_error(NULL, 0, "warning", why.text);
+}
+
 /* Adds the first jobs, and counts the others. A dry run adds them all. */
 static void read_input(struct trial *trial)
 {
@@ -284,7 +296,7 @@ static void read_input(struct trial *trial)
 			     trial->today.p ? trial->today : today);
 	const bool adds_all = trial->is_dry_run && (is_file(trial) || !trial->has_first);
 	struct jobfile_line line;
-	enum jobfile_result got;
+	enum jobfile_result got = JOBFILE_JOB;
 
 	while ((adds_all || trial->n_job < trial->n_first) &&
 	       (got = jobfile_next(file, &line)) != JOBFILE_END) {
@@ -305,6 +317,7 @@ static void read_input(struct trial *trial)
 			if (got == JOBFILE_JOB && trial->kinds.has_standard)
 				count_kind(trial, &line);
 		}
+	check_formats(trial, file, got == JOBFILE_END && !trial->n_untried);
 	jobfile_close(file);
 	refuse_unknown_arm(trial);
 }

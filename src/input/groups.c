@@ -55,6 +55,7 @@ struct groups {
 
 	struct filter_survey survey;
 	struct filter_drops *drops;
+	struct format_survey *formats;
 	struct totals totals; /* of the current file */
 	off_t last_id_at;     /* of the last row that has an id */
 	int64_t n_continued,
@@ -62,12 +63,13 @@ struct groups {
 };
 
 struct groups *groups_new(const struct input *input, const char *const *path,
-			  struct filter_drops *drops)
+			  struct filter_drops *drops, struct format_survey *formats)
 {
 	struct groups *g = mem_new(struct groups);
 
 	*g = (struct groups){input, path, arena_new(), file_temporary(), .end = &g->first};
 	g->drops = drops;
+	g->formats = formats;
 	g->totals.arena = g->arena;
 	g->error = g->spool ? 0 : errno;
 	return g;
@@ -304,6 +306,7 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 	struct err *err = &out->why;
 	enum filter_verdict verdict = FILTER_DROP;
 	const struct spooled_row *first = *next, *row;
+	struct format_survey *formats = &g->formats[first->file];
 	enum dead_reason reason = DEAD_NONE;
 	struct part part;
 
@@ -313,8 +316,10 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 		if (!row->is_doubtful)
 			reason = load(g, row, &part, err);
 	*next = row;
-	if (reason == DEAD_NONE)
+	if (reason == DEAD_NONE) {
 		verdict = filter_rows(a, g->input, &g->survey, part.row, part.n, g->drops, err);
+		format_survey_add(formats, a, g->input, part.row, part.n);
+	}
 	for (int i = 0; i < part.n && verdict == FILTER_KEEP; i++)
 		if (!part.row[i].is_dropped &&
 		    columns_check_digits(NULL, g->input, part.row[i].object, err) != ST_OK)

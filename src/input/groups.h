@@ -9,11 +9,13 @@
 
 #include "input/jobfile.h"
 #include "job/filter.h"
+#include "job/formats.h"
 
 struct groups;
 
-/* All arguments are borrowed. */
-struct groups *groups_new(const struct input *, const char *const *path, struct filter_drops *);
+/* All arguments are borrowed. There is one survey for each path. */
+struct groups *groups_new(const struct input *, const char *const *path, struct filter_drops *,
+			  struct format_survey *);
 void groups_free(struct groups *); /* accepts NULL */
 
 /* Adds the next row of the file at index @file. @object is its parsed text. */

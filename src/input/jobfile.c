@@ -20,6 +20,7 @@ struct jobfile {
 	struct input grouped;  /* what the groups read */
 	struct groups *groups; /* NULL unless the profile groups its rows */
 	struct filter_drops drops;
+	struct format_survey *formats; /* one for each file */
 	struct profile dated; /* what `profile` points to if it has an input; see filter_on_day() */
 
 	int file;	       /* an index of `path`; n_path after the last */
@@ -47,9 +48,12 @@ struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_forma
 		j->profile = profile = &j->dated;
 	}
 	j->options = columns_options(j->arena, profile, format);
+	j->formats = arena_array(j->arena, struct format_survey, n_path);
+	for (int i = 0; i < n_path; i++)
+		j->formats[i] = (struct format_survey){.arena = j->arena, .profile = profile};
 	if (profile && profile->input && profile->input->group_rows) {
 		j->grouped = input_with_variables(j->arena, profile->input, profile);
-		j->groups = groups_new(&j->grouped, path, &j->drops);
+		j->groups = groups_new(&j->grouped, path, &j->drops, j->formats);
 	}
 	return j;
 }
@@ -166,6 +170,7 @@ static enum jobfile_result job_of_object(struct jobfile *j, const struct json *o
 		filter_rows(j->line_arena, line->input, NULL, &row, 1, &j->drops, &line->why);
 	enum dead_reason reason = DEAD_out_of_range;
 
+	format_survey_add(&j->formats[j->file], j->line_arena, line->input, &row, 1);
 	if (verdict == FILTER_KEEP &&
 	    columns_check_row(j->profile, line->input, object, &line->why) == ST_OK &&
 	    columns_check_digits(j->profile, line->input, object, &line->why) == ST_OK)
@@ -184,15 +189,16 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 				      struct jobfile_line *line)
 {
 	const bool is_csv = rowfile_layout(j->rows)->format == FORMAT_CSV;
+	const bool may_be_row = is_csv || (j->profile && profile_describes_input(j->profile));
 	enum jobfile_result result = JOBFILE_JOB;
 	struct json *object = NULL;
 
 	line->text = row->text;
-	if (!is_csv && !(j->profile && profile_describes_input(j->profile)))
+	if (!may_be_row && !format_survey_is_open(&j->formats[j->file]))
 		return result;
 	if (json_read_exact(row->text, &object, NULL) != JSON_OK && j->groups)
 		groups_give_up(j->groups);
-	line->input = input_of_object(j, j->line_arena, object);
+	line->input = may_be_row ? input_of_object(j, j->line_arena, object) : NULL;
 	if (!is_csv && object && !j->has_id) {
 		j->has_id = !line->input || !input_member(line->input, "id") ||
 			    input_identity(j->line_arena, line->input,
@@ -208,6 +214,9 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 		result = JOBFILE_END;
 	} else if (line->input) {
 		result = job_of_object(j, object, line);
+	} else {
+		format_survey_add(&j->formats[j->file], j->line_arena, NULL,
+				  &(struct input_row){object, .no = row->no}, 1);
 	}
 	json_free(object);
 	return result;
@@ -308,6 +317,18 @@ enum dead_reason jobfile_check_filter(const struct jobfile_line *line,
 bool jobfile_is_whole(const struct jobfile *j)
 {
 	return j->file == j->n_path && !j->is_partial;
+}
+
+enum status jobfile_check_formats(const struct jobfile *j, struct err *err)
+{
+	for (int i = 0; i < j->n_path; i++) {
+		/* The web UI passes an upload in a temporary directory. */
+		const char *name = strcmp(j->path[i], "-") == 0 ? "on stdin" : basename(j->path[i]);
+
+		if (format_survey_check(&j->formats[i], str_c(name), err) != ST_OK)
+			return ST_INVALID;
+	}
+	return ST_OK;
 }
 
 struct str jobfile_filtered_by(struct jobfile *j, struct arena *a)

@@ -96,9 +96,7 @@ static struct cell cell_at(struct mapper *m, const struct filter_condition *c,
 		value, {content_text(m->a, value), .is_empty = !mapper_content(m, b, value).p}};
 }
 
-/* Returns the currency or time zone that the variable @name has in @row, or absent. It may stand
- * only in a row above. */
-static struct str reference_at(struct mapper *m, struct str name, const struct input_row *row)
+struct str mapper_reference(struct mapper *m, struct str name, const struct input_row *row)
 {
 	const struct binding *b =
 		name.p ? str_row(name, m->input->binding, m->input->n_binding) : NULL;
@@ -113,8 +111,8 @@ static struct value_context context_of(struct mapper *m, const struct value_spec
 				       const struct input_row *row, struct cell cell)
 {
 	return (struct value_context){
-		.currency = reference_at(m, spec ? spec->currency_from : str_c(NULL), row),
-		.zone = reference_at(m, spec ? spec->zone_from : str_c(NULL), row),
+		.currency = mapper_reference(m, spec ? spec->currency_from : str_c(NULL), row),
+		.zone = mapper_reference(m, spec ? spec->zone_from : str_c(NULL), row),
 		.is_json_number =
 			json_kind(cell.value) == JSON_INT || json_kind(cell.value) == JSON_DOUBLE};
 }

@@ -58,7 +58,7 @@ struct str mapper_content(struct mapper *m, const struct binding *b, const struc
 	return job_is_null(&keeper, b->name, text) ? str_c(NULL) : text_trim(text);
 }
 
-static const struct json *value_in(struct mapper *m, const struct json *object, struct str from)
+const struct json *mapper_value(struct mapper *m, const struct json *object, struct str from)
 {
 	return path_follow(m, (struct typed_json){object, NULL}, from, NULL).value;
 }
@@ -74,7 +74,7 @@ static bool find_among(struct mapper *m, const struct binding *b, bool is_droppe
 	for (const struct input_row *row = m->row; row < m->row + m->n_row; row++) {
 		if (row->is_dropped != is_dropped)
 			continue;
-		const struct json *value = value_in(m, row->object, b->from);
+		const struct json *value = mapper_value(m, row->object, b->from);
 		const struct str content = m->n_row > 1 ? mapper_content(m, b, value) : str_c(NULL);
 
 		if (first.p && content.p && !str_eq(first, content))
@@ -197,8 +197,7 @@ static void put_draft_field(struct mapper *m, const struct binding *b)
 		      text.p ? text : STR_OF(""));
 }
 
-/* A CSV cell holds a list as JSON text. Returns NULL if @value is no list. */
-static const struct json *list_in(struct mapper *m, const struct json *value)
+const struct json *mapper_list(struct mapper *m, const struct json *value)
 {
 	if (json_kind(value) == JSON_STRING && str_starts(str_trim(json_str(value)), "["))
 		value = mapper_parse(m, json_str(value));
@@ -228,7 +227,7 @@ static bool put_source(struct mapper *m, const struct binding *b, struct str id,
 
 static void put_sources(struct mapper *m, const struct binding *b)
 {
-	const struct json *value = find(m, b), *list = list_in(m, value);
+	const struct json *value = find(m, b), *list = mapper_list(m, value);
 	struct err why;
 	int n = 0;
 
@@ -294,12 +293,13 @@ static void put_item(struct mapper *m, const struct declaration *list, const str
 	if (json_kind(item) != JSON_OBJECT || (!member->name.n && !member->from.p)) {
 		put_value(&m->job, NULL, item);
 	} else if (!member->name.n) {
-		put_value(&m->job, NULL, value_in(m, item, member->from));
+		put_value(&m->job, NULL, mapper_value(m, item, member->from));
 	} else {
 		json_open(&m->job, NULL, '{');
 		for (; member < list->member + list->n_member; member++)
 			put_value(&m->job, member->name.p,
-				  value_in(m, item, member->from.p ? member->from : member->name));
+				  mapper_value(m, item,
+					       member->from.p ? member->from : member->name));
 		json_close(&m->job, '}');
 	}
 }
@@ -326,7 +326,7 @@ static void put_variable(struct mapper *m, const struct binding *b)
 {
 	const struct json *value = differs_by_item(m, b) ? NULL : find(m, b);
 	const struct json *list =
-		b->declaration && b->declaration->n_member ? list_in(m, value) : NULL;
+		b->declaration && b->declaration->n_member ? mapper_list(m, value) : NULL;
 
 	if (!list) {
 		put_value(&m->job, b->name.p, value);
@@ -350,7 +350,7 @@ static struct str item_of_row(struct mapper *m, const struct binding *first, con
 	if (is_object)
 		json_open(&o, NULL, '{');
 	for (int i = 0; i < first->list->n_member; i++) {
-		const struct json *value = is_read[i] ? value_in(m, row, first[i].from) : NULL;
+		const struct json *value = is_read[i] ? mapper_value(m, row, first[i].from) : NULL;
 
 		if (!mapper_content(m, &first[i], value).p)
 			continue;
@@ -445,7 +445,8 @@ struct str input_sources_note(struct arena *a, const struct input *input, const 
 	struct str note = {0};
 
 	EACH_BINDING(b, input) {
-		const struct json *list = binding_is_source(b) ? list_in(&m, find(&m, b)) : NULL;
+		const struct json *list =
+			binding_is_source(b) ? mapper_list(&m, find(&m, b)) : NULL;
 
 		if (json_size(list) > 1)
 			put_unread_keys(&keys, json_item(list, 0));

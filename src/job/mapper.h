@@ -1,6 +1,6 @@
 /*
- * job/mapper.h - what input.c, which writes the job of some rows, shares with filter.c and
- * mapping.c.
+ * job/mapper.h - what input.c, which writes the job of some rows, shares with filter.c,
+ * formats.c and mapping.c.
  */
 #ifndef JOB_MAPPER_H
 #define JOB_MAPPER_H
@@ -39,6 +39,12 @@ void mapper_release(struct mapper *);
 /* Returns a value in a form for comparison, or absent if it is empty or a null marker. */
 struct str mapper_content(struct mapper *, const struct binding *, const struct json *value);
 
+/* Returns what @object has in the column @from, or NULL. */
+const struct json *mapper_value(struct mapper *, const struct json *object, struct str from);
+
+/* A CSV cell holds a list as JSON text. Returns NULL if @value is no list. */
+const struct json *mapper_list(struct mapper *, const struct json *value);
+
 /* Records an error in the column of a binding, unless there is an earlier one. */
 void mapper_reject(struct mapper *, enum dead_reason, const struct binding *,
 		   const struct err *why);
@@ -51,6 +57,10 @@ struct str mapper_id(struct mapper *);
 struct str mapper_write(struct mapper *);
 
 /* ---- filter.c ---- */
+
+/* Returns the currency or time zone that the variable @name has in @row, or absent. It may stand
+ * only in a row above. */
+struct str mapper_reference(struct mapper *, struct str name, const struct input_row *row);
 
 /* Applies the profile's filter to an event. Returns false if it drops the event, and then *err says
  * why. If a value is missing or cannot be compared, it records that error and returns true. */

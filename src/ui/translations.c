@@ -83,7 +83,7 @@ const char *translate_error(struct ui_request *req, const char *code, const char
 	const char *sentence = translate_code(req, "errors", code);
 
 	if (sentence || !*message)
-		return sentence ? sentence : message;
+		return sentence ? tr(req, sentence, "message", message, NULL) : message;
 	return arena_printf(req->a, "%c%s.", toupper((unsigned char)*message), message + 1).p;
 }
 

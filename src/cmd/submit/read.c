@@ -311,6 +311,8 @@ void submit_read(struct submit *s)
 		progress_show(&s->cmd->progress, jobfile_bytes(jobs), all_bytes, "%lld read",
 			      (long long)s->counts->n_read);
 	}
+	if (jobfile_check_formats(jobs, &s->cmd->err) != ST_OK)
+		command_die_with(s->cmd, EXIT_DATA, &s->cmd->err);
 	s->is_whole = jobfile_is_whole(jobs);
 	s->counts->filtered_by = jobfile_filtered_by(jobs, s->arena);
 	jobfile_close(jobs);

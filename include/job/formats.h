@@ -1,0 +1,44 @@
+/*
+ * job/formats.h - tells whether a file is in the other format than its profile expects: the other
+ * order of day and month, or the other decimal mark.
+ *
+ * Some rows of such a file are invalid, and the others have wrong values that no check and no
+ * critic can notice. A file is taken to be one if, among the cells of all variables with the same
+ * order or the same mark,
+ *
+ *   - one makes its row invalid, but fits the other format,
+ *   - none fits only the profile's format, and
+ *   - one fits both, with different values.
+ *
+ * For the last two, rows that the filter drops count too.
+ */
+#ifndef JOB_FORMATS_H
+#define JOB_FORMATS_H
+
+#include "job/input.h"
+
+enum convention { DAY_FIRST, MONTH_FIRST, DECIMAL_POINT, DECIMAL_COMMA, N_CONVENTIONS };
+
+/* What the rows of one file have shown so far. Set the first two members, and zero the rest. */
+struct format_survey {
+	struct arena *arena;
+	const struct profile *profile;
+	int n_settled; /* the profile's first variables, whose cells no longer matter */
+	struct format_findings {
+		bool is_confirmed;	       /* a cell fits only the profile's format */
+		struct str invalid, ambiguous; /* describe the first such cells; may be absent */
+	} of[N_CONVENTIONS];
+};
+
+/* Whether a further row could change the survey's result. */
+bool format_survey_is_open(struct format_survey *);
+
+/* Adds rows after filter_rows() has tested them. Without an @input, they are job messages. */
+void format_survey_add(struct format_survey *, struct arena *scratch, const struct input *input,
+		       const struct input_row *, int n_row);
+
+/* Returns ST_INVALID if the file is in the other format. The error quotes two of its cells. */
+enum status format_survey_check(const struct format_survey *, struct str file_name,
+				struct err *err) MUST_CHECK;
+
+#endif

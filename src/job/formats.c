@@ -1,0 +1,224 @@
+/*
+ * job/formats.c - reads the cells of a file in the profile's format and in the other one.
+ *
+ * An ordinary file confirms its formats within a few rows, and later cells are not looked at.
+ */
+#include "job/formats.h"
+
+#include "job/content.h"
+#include "job/variables.h"
+#include "mapper.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define DIGITS "0123456789"
+
+enum { MONTHS = 12, YEAR_DIGITS = 4, GROUP_DIGITS = 3, QUOTED_BYTES_MAX = 40 };
+
+/* ---- formats ---- */
+
+/* Returns N_CONVENTIONS if there is no other format, as for yyyy/M/d or "d MMM yyyy". */
+static enum convention convention_of(const struct value_spec *spec)
+{
+	if (!spec->format.p)
+		return N_CONVENTIONS;
+	if (str_ends(spec->format, STR_OF("56")))
+		return str_ends(spec->format, STR_OF(".56")) ? DECIMAL_POINT : DECIMAL_COMMA;
+	const int64_t day = str_find(spec->format, STR_OF("d"), 0);
+	const int64_t month = str_find(spec->format, STR_OF("M"), 0);
+
+	if (day < 0 || str_has(spec->format, "MMM") ||
+	    str_find(spec->format, STR_OF("y"), 0) < MAX(day, month))
+		return N_CONVENTIONS;
+	return day < month ? DAY_FIRST : MONTH_FIRST;
+}
+
+static struct str other_format(struct arena *a, const struct value_spec *spec)
+{
+	if (convention_of(spec) >= DECIMAL_POINT)
+		return str_c(convention_of(spec) == DECIMAL_POINT ? "1.234,56" : "1,234.56");
+	char *pattern = (char *)arena_str(a, spec->format).p;
+
+	for (char *c = pattern; *c != 'y'; c++)
+		if (*c == 'd' || *c == 'M')
+			*c = *c == 'd' ? 'M' : 'd';
+	return str_c(pattern);
+}
+
+/* ---- one cell ---- */
+
+/* These two save parsing in a file that never confirms its format. They return false for a cell
+ * that is the same in both formats, and for an ambiguous one if the findings have one already. */
+
+static bool may_date_tell(const struct format_findings *found, struct str format, const char *cell)
+{
+	char *rest;
+	const long first = strtol(cell, &rest, 10);
+	const long second = *rest ? strtol(rest + 1, NULL, 10) : 0;
+
+	if (!*cell || (rest - cell == YEAR_DIGITS && *rest == '-')) /* ISO 8601 */
+		return false;
+	if (!strchr("dM", format.p[0]) || MIN(first, second) < 1 || MAX(first, second) > MONTHS)
+		return true;
+	return first != second && !found->ambiguous.p;
+}
+
+static bool may_number_tell(const struct format_findings *found, struct str format,
+			    const char *cell)
+{
+	const char *whole = cell + strcspn(cell, DIGITS), *mark = whole + strspn(whole, DIGITS);
+	const bool may_group = *whole != '0' && mark - whole <= GROUP_DIGITS && *mark &&
+			       memchr(format.p, *mark, format.n) &&
+			       strspn(mark + 1, DIGITS) == GROUP_DIGITS &&
+			       !strpbrk(mark + 1 + GROUP_DIGITS, DIGITS);
+
+	return strpbrk(cell, ".,") && !(may_group && found->ambiguous.p);
+}
+
+struct place {
+	struct format_survey *survey;
+	struct mapper *m; /* has an input only if that binds the profile's variables */
+	const struct input_row *row;
+	struct str column;
+};
+
+/* Returns the value of a cell in @format, or the absent string if it does not fit. */
+static struct str reading_of(const struct place *at, const struct value_spec *spec,
+			     struct str format, struct str cell)
+{
+	const struct value_spec date = {VARIABLE_DATE, .format = format, .zone = STR("UTC"),
+					.input_zone = STR("UTC")};
+	struct value_context context = {0};
+	struct value_spec number = *spec;
+	struct variable day = {0};
+
+	if (convention_of(spec) < DECIMAL_POINT)
+		return value_read(at->m->a, &date, cell, &context, &day, NULL) ? day.value
+									       : str_c(NULL);
+	if (at->m->input)
+		context.currency = mapper_reference(at->m, spec->currency_from, at->row);
+	number.format = format;
+	return value_read_number(at->m->a, &number, cell, &context, NULL);
+}
+
+static void add_cell(const struct place *at, const struct value_spec *spec, struct str cell)
+{
+	const enum convention convention = convention_of(spec);
+	struct format_findings *found = &at->survey->of[convention];
+	struct arena *a = at->m->a;
+
+	if (!(convention >= DECIMAL_POINT ? may_number_tell(found, spec->format, cell.p)
+					  : may_date_tell(found, spec->format, cell.p)))
+		return;
+	const struct str format = other_format(a, spec);
+	const struct str own = reading_of(at, spec, spec->format, cell);
+	const struct str other = reading_of(at, spec, format, cell);
+	const struct str quote =
+		arena_printf(a, "row %lld has \"%.*s\" in %.*s", (long long)at->row->no,
+			     STR_ARG(str_cut(str_trim(cell), QUOTED_BYTES_MAX)),
+			     STR_ARG(str_cut(at->column, QUOTED_BYTES_MAX)));
+
+	if (own.p && !other.p)
+		found->is_confirmed = true;
+	else if (!own.p && other.p && !at->row->is_dropped && !found->invalid.p)
+		found->invalid = arena_printf(
+			at->survey->arena, "%s, which fits \"%s\" but not the profile's \"%.*s\"",
+			quote.p, format.p, STR_ARG(spec->format));
+	else if (own.p && !str_eq(own, other) && !found->ambiguous.p)
+		found->ambiguous = arena_printf(at->survey->arena,
+						"%s, which would be read as %s but may mean %s",
+						quote.p, own.p, other.p);
+}
+
+/* ---- rows ---- */
+
+static bool is_open(const struct format_survey *survey, const struct declaration *d)
+{
+	for (int i = 0; i < d->n_member; i++)
+		if (is_open(survey, &d->member[i]))
+			return true;
+	const enum convention convention = convention_of(&d->value);
+
+	return convention != N_CONVENTIONS && !survey->of[convention].is_confirmed;
+}
+
+bool format_survey_is_open(struct format_survey *survey)
+{
+	const struct profile *profile = survey->profile;
+
+	for (; profile && survey->n_settled < profile->n_variable; survey->n_settled++)
+		if (is_open(survey, &profile->variable[survey->n_settled]))
+			return true;
+	return false;
+}
+
+/* Adds the value that @object has at @path, or @object itself if that is empty. */
+static void add_value(const struct place *at, const struct declaration *d,
+		      const struct json *object, struct str path)
+{
+	if (!is_open(at->survey, d))
+		return;
+	const struct json *value = mapper_value(at->m, object, path);
+	const struct json *list = d->n_member ? mapper_list(at->m, value) : NULL;
+
+	if (!d->n_member && json_kind(value) == JSON_STRING)
+		add_cell(at, &d->value, json_str(value));
+	for (size_t i = 0; i < json_size(list); i++)
+		for (const struct declaration *member = d->member; member < d->member + d->n_member;
+		     member++)
+			add_value(at, member, json_item(list, i),
+				  at->m->input && member->from.p ? member->from : member->name);
+}
+
+static void add_row(struct place at, const struct input *input)
+{
+	const struct profile *profile = at.survey->profile;
+	const struct input *bound = at.m->input;
+	const struct json *object = at.row->object;
+
+	if (!input && json_get(object, "specversion")) /* a CloudEvent */
+		object = json_get(object, "data");
+	const struct binding *chooser = input ? input_member(input, "profile") : NULL;
+	const struct json *name = chooser ? mapper_value(at.m, object, chooser->from) : NULL;
+	const struct str named = content_text(at.m->a, input ? name : json_get(object, "profile"));
+
+	if (named.n && !str_eq(named, profile->name))
+		return; /* that profile has its own formats */
+	for (int i = 0; bound && i < bound->n_binding; i++) {
+		at.column = bound->binding[i].from;
+		if (bound->binding[i].declaration)
+			add_value(&at, bound->binding[i].declaration, object, at.column);
+	}
+	for (int i = 0; !bound && i < profile->n_variable; i++) {
+		at.column = profile->variable[i].name;
+		add_value(&at, &profile->variable[i],
+			  input ? object : json_get(object, "variables"), at.column);
+	}
+}
+
+void format_survey_add(struct format_survey *survey, struct arena *scratch,
+		       const struct input *input, const struct input_row *row, int n_row)
+{
+	if (!format_survey_is_open(survey))
+		return;
+	struct mapper m = {scratch, profile_describes_input(survey->profile) ? input : NULL,
+			   .row = row};
+
+	for (int i = 0; i < n_row; i++)
+		add_row((struct place){survey, &m, .row = &row[i]}, input);
+	mapper_release(&m);
+}
+
+enum status format_survey_check(const struct format_survey *survey, struct str file_name,
+				struct err *err)
+{
+	for (const struct format_findings *f = survey->of; f < survey->of + N_CONVENTIONS; f++)
+		if (f->invalid.p && f->ambiguous.p && !f->is_confirmed)
+			return ERR_CODE(err, ST_INVALID, "other_format",
+					"the file %.*s seems to be in another format: %s, and %s; "
+					"correct the file, or the `format` in the profile",
+					STR_ARG(str_cut(file_name, 2 * QUOTED_BYTES_MAX)),
+					f->invalid.p, f->ambiguous.p);
+	return ST_OK;
+}
