@@ -454,8 +454,14 @@ static void confirm_types(struct init *init)
 static void print_warnings(const struct init *init, struct terminal *term)
 {
 	for_columns(c, init, VISIBLE) {
-		const struct str cell = column_misfit(c);
+		const struct str cell = column_misfit(c), obstacle = column_obstacle(init->a, c);
 
+		if (obstacle.p)
+			terminal_printf(term,
+					"%s stays a string because of cells such as \"%s\". "
+					"If that is wrong, set its `type`.\n",
+					c->label,
+					printable(init->a, str_cut(obstacle, SAMPLE_BYTES_MAX)));
 		if (cell.p)
 			terminal_printf(term,
 					"%s has the type %s, so a row with "
@@ -463,6 +469,12 @@ static void print_warnings(const struct init *init, struct terminal *term)
 					c->label, variable_type_names[c->spec.type],
 					printable(init->a, str_cut(cell, SAMPLE_BYTES_MAX)));
 	}
+	if (init->is_email && init->requires_name && !column_with(init, ADDRESSEE))
+		terminal_printf(
+			term, "Found no name to check, so an email to the wrong name could pass.\n"
+			      "If a variable has the recipient's name, give it `type: name`, "
+			      "and add to checks:\n"
+			      "  - {name: recipient, type: must_include, variables: [VARIABLE]}\n");
 	for_columns(c, init, ID)
 		if (column_has_any(c, holds_addresses) || c->spec.type == VARIABLE_NAME)
 			terminal_printf(term,

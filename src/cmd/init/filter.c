@@ -140,8 +140,22 @@ static void find_likely(struct init *init)
 	}
 }
 
-static void show_likely(const struct init *init)
+/* Marks the amounts of a whole email as AMOUNT, and returns whether there are several. Only the
+ * user then knows which is due: a filter on "Paid" would drop everyone who has paid nothing. */
+static bool has_several_amounts(struct init *init)
 {
+	columns_clear(init, AMOUNT);
+	for_columns(c, init, init->is_email ? ANY : 0)
+		if (!c->list && !(c->traits & LISTED) && column_may_be_amount(init->a, c))
+			c->traits |= AMOUNT;
+	struct column *first = column_with(init, AMOUNT);
+
+	return first && column_from(init, first + 1, AMOUNT);
+}
+
+static void show_likely(struct init *init)
+{
+	bool has_amount = false;
 	int width = 0;
 
 	if (!column_with(init, CANDIDATE))
@@ -149,9 +163,14 @@ static void show_likely(const struct init *init)
 	for_columns(c, init, CANDIDATE)
 		width = MAX(width, display_width(c->label));
 	printf("\nThese columns may show that a row needs no %s:\n\n", kind_of(init));
-	for_columns(c, init, CANDIDATE)
+	for_columns(c, init, CANDIDATE) {
 		show_line(init, c, c->label, width, choices_of(init->a, c));
+		has_amount |= column_may_be_amount(init->a, c);
+	}
 	putchar('\n');
+	if (has_amount && has_several_amounts(init))
+		printf("Of %s, filter only on the amount that is due.\n",
+		       columns_named(init, AMOUNT));
 }
 
 /* ---- answers ---- */
@@ -239,11 +258,21 @@ static void read_options(struct init *init)
 /* A demand for $0.00 is never harmless, so a script must say that it wants those rows. */
 static void assume_all(struct init *init)
 {
-	for_columns(c, init, MONEY)
-		if (init->is_email && !c->list && !(c->traits & LISTED) && has_nothing_due(c))
+	const bool are_several = has_several_amounts(init);
+
+	for_columns(c, init, AMOUNT) {
+		if (!(c->traits & MONEY) || !has_nothing_due(c))
+			continue;
+		if (are_several)
 			ask_reject(init, &keep_option,
-				   "missing; %s is %s, so add --keep %d=positive or --keep all",
-				   c->label, choices_of(init->a, c), column_number(init, c));
+				   "missing; of the amounts %s, some are zero or negative, so "
+				   "filter on the one that is due with --keep COLUMN=positive, or "
+				   "add --keep all",
+				   columns_named(init, AMOUNT));
+		ask_reject(init, &keep_option,
+			   "missing; %s is %s, so add --keep %d=positive or --keep all", c->label,
+			   choices_of(init->a, c), column_number(init, c));
+	}
 	show_likely(init);
 	printf("Which rows are kept? Assumed all; see --keep.\n");
 }
@@ -321,35 +350,50 @@ static void warn_of_dates(const struct init *init, struct terminal *term)
 						  scalar(init->a, c->path)));
 }
 
-void filter_warn(const struct init *init, struct terminal *term)
+void filter_warn(struct init *init, struct terminal *term)
 {
-	bool needs_no_hint = false;
+	const bool are_several = has_several_amounts(init);
+	const struct column *shown = NULL;
+	bool tests_amount = false, tests_sign = false, has_warned = false;
 
 	warn_of_dates(init, term);
-	for_columns(c, init, FILTERS)
-		needs_no_hint |= c->division == BY_SIGN;
-	for_columns(c, init, MONEY) {
-		if (!init->is_email || c->list || c->traits & (FILTERS | LISTED) ||
-		    (needs_no_hint && !has_nothing_due(c)))
-			continue;
-		if (has_nothing_due(c))
-			terminal_printf(term,
-					"Warning: %s is zero or negative in %s, "
-					"and the filter does not test it.\n",
-					c->label,
-					counted(init->a,
-						c->sign[ZERO].n_row + c->sign[NEGATIVE].n_row,
-						"row"));
-		else
-			terminal_printf(term,
-					"If a later file has a row whose %s is zero, "
-					"it gets an email too.\n",
-					c->label);
-		terminal_say(term, "To skip such rows, add to input.filter: {}\n",
-			     arena_printf(init->a, "{column: %s, at_least: 0.01}",
-					  scalar(init->a, c->path)));
-		needs_no_hint = true;
+	for_columns(c, init, FILTERS) {
+		const bool is_unknown = !(c->traits & VISIBLE) && !column_is_called(c, count_words);
+
+		tests_sign |= c->division == BY_SIGN;
+		tests_amount |=
+			c->division == BY_SIGN && (is_unknown || column_may_be_amount(init->a, c));
 	}
+	for_columns(c, init, AMOUNT) {
+		if (!(c->traits & MONEY) || c->traits & FILTERS)
+			continue;
+		shown = c;
+		if (!has_nothing_due(c))
+			continue;
+		terminal_printf(
+			term,
+			"Warning: %s is zero or negative in %s, and the filter does not test it.\n",
+			c->label,
+			counted(init->a, c->sign[ZERO].n_row + c->sign[NEGATIVE].n_row, "row"));
+		has_warned = true;
+	}
+	if (!shown || tests_amount || (tests_sign && !has_warned))
+		return;
+	if (are_several) {
+		terminal_printf(
+			term,
+			"The amounts are %s.\nTo skip rows where nothing is due, add the amount "
+			"that is due to input.filter: {column: NAME, at_least: 0.01}\n",
+			columns_named(init, AMOUNT));
+		return;
+	}
+	if (!has_warned)
+		terminal_printf(
+			term, "If a later file has a row whose %s is zero, it gets an email too.\n",
+			shown->label);
+	terminal_say(term, "To skip such rows, add to input.filter: {}\n",
+		     arena_printf(init->a, "{column: %s, at_least: 0.01}",
+				  scalar(init->a, shown->path)));
 }
 
 void ask_filter(struct init *init)

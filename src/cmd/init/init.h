@@ -54,6 +54,8 @@ enum trait {
 	/* read by the profile, whether or not the user chose it */
 	NAMES_SOURCE = 1 << 22, /* the id or the title of a source */
 	MAY_BE_READ = 1 << 23,
+
+	AMOUNT = 1 << 24, /* which may be the one that is due; see filter.c */
 };
 
 /* An array in the rows of a JSON file. */
@@ -70,6 +72,12 @@ struct tally {
 	struct str text;
 	int64_t n_row, n_id;
 	bool is_kept;
+};
+
+/* Of all types and formats that a column was tested with, the one that fits the most cells. */
+struct best_fit {
+	int n_valid;
+	struct str misfit; /* its first invalid cell, or absent */
 };
 
 /* How a filter tells a column's rows apart. */
@@ -100,6 +108,7 @@ struct column {
 	enum variable_type chosen_type; /* if it is RETYPED */
 	struct str format[2];
 	struct value_spec spec;
+	struct best_fit *best_fit;	/* unless NULL, a type need only fit most of the cells */
 	const struct column *reference; /* holds its currency or time zone */
 	struct str name, list_name;	/* of its variable, and of the list that has it */
 
@@ -231,6 +240,8 @@ void show_columns(const struct init *);
 
 /* ---- propose.c ---- */
 
+extern const char count_words[]; /* in the names of numbers that are no amounts */
+
 /* Whether the column has values, of which nearly all satisfy @is_valid. */
 bool column_holds(const struct column *, bool (*is_valid)(struct str));
 bool column_has_any(const struct column *, bool (*is_valid)(struct str));
@@ -247,6 +258,10 @@ bool accept_type(struct init *, const struct question *, struct str answer);
 struct column column_guessed(struct arena *, const struct column *);
 /* Returns a sampled cell that is not a valid name, address or URL in such a column, or absent. */
 struct str column_misfit(const struct column *);
+/* Returns a sampled cell that has kept a column of mostly dates or numbers a string, or absent. */
+struct str column_obstacle(struct arena *, const struct column *);
+/* Whether the column has amounts of money, or seems to although it is no `money` variable. */
+bool column_may_be_amount(struct arena *, const struct column *);
 
 /* ---- filter.c ---- */
 
@@ -254,7 +269,7 @@ struct str column_misfit(const struct column *);
 void ask_filter(struct init *);
 /* Names the amounts for which an email would be written even if they are zero, and the dates
  * that lie on both sides of today. */
-void filter_warn(const struct init *, struct terminal *);
+void filter_warn(struct init *, struct terminal *);
 
 /* ---- preview.c ---- */
 

@@ -58,9 +58,14 @@ static void put_lines(struct buf *out, const char *prefix, struct str text)
 
 void letter_put_rules(const struct init *init, struct buf *out)
 {
-	buf_puts(out, "constraints:\n"
-		      "  - do_not_send if the recipient died or says they paid."
-		      "  # a reviewer then decides\n");
+	bool has_amount = false; /* without one, the rule could make a model invent a payment */
+
+	for_columns(c, init, VISIBLE | FILTERS)
+		has_amount |= column_may_be_amount(init->a, c);
+	buf_printf(out,
+		   "constraints:\n"
+		   "  - do_not_send if the recipient died%s.  # a reviewer then decides\n",
+		   has_amount ? " or says they paid" : "");
 	if (init->signature.p) {
 		buf_puts(out, "template:  # no model can change this\n  body: |\n    {{body}}\n\n");
 		put_lines(out, "    ", init->signature);

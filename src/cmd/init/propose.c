@@ -18,7 +18,7 @@
 enum { TOLERANCE = 10, UNGROUPED_DIGITS_MAX = 4 };
 
 static const char amount_words[] = "amount total subtotal balance price cost fee";
-static const char count_words[] = "quantity qty count days hours weight rate";
+const char count_words[] = "quantity qty count days hours weight rate";
 static const char code_words[] = "id no nr num number code sku version zip phone";
 /* Digits are a Unix time, and not an identifier, only under such a name. */
 static const char time_words[] = "at date time timestamp due created updated start end expires";
@@ -93,12 +93,29 @@ bool column_has_any(const struct column *column, bool (*is_match)(struct str))
 	return false;
 }
 
+/* Returns how many cells are valid, or 0 unless most are. Updates the column's best fit. */
+static int count_leniently(const struct column *column, struct value_spec spec)
+{
+	struct best_fit fit = {0};
+
+	for (const struct str *cell = column->cell; cell < column->cell + column->n_cell; cell++)
+		if (is_valid(spec, *cell, column->has_json_numbers))
+			fit.n_valid++;
+		else if (!fit.misfit.p)
+			fit.misfit = *cell;
+	if (fit.n_valid > column->best_fit->n_valid)
+		*column->best_fit = fit;
+	return 2 * fit.n_valid > column->n_cell ? fit.n_valid : 0;
+}
+
 /* Returns how many cells are valid in @format, or 0 unless nearly all are. */
 static int count_valid(const struct column *column, struct value_spec spec, struct str format)
 {
 	int n = column->n_cell;
 
 	spec.format = format;
+	if (column->best_fit)
+		return count_leniently(column, spec);
 	for (int i = 0; i < column->n_cell && is_nearly_all(column, n); i++)
 		n -= !is_valid(spec, column->cell[i], column->has_json_numbers);
 	return is_nearly_all(column, n) ? n : 0;
@@ -347,33 +364,6 @@ static void propose_numeric(struct arena *a, struct column *column)
 	if (n_number == column->n_cell &&
 	    (!has_integers(column) || all_consist_of(column, "0123456789", UNGROUPED_DIGITS_MAX)))
 		column->spec.type = VARIABLE_NUMBER;
-}
-
-/* A currency column does not make a number an amount: it may as well be 30 days. */
-static void ask_which_are_money(struct init *init)
-{
-	bool is_open = command_value(init->cmd, "money");
-
-	columns_clear(init, CANDIDATE);
-	for_columns(c, init, NUMERIC) {
-		if (column_is_called(c, count_words) || is_called_percent(c)) {
-			is_open |= column_is_called(c, amount_words);
-			continue;
-		}
-		if (column_is_called(c, "cents") ||
-		    (column_is_called(c, amount_words) && !has_integers(c)))
-			c->traits |= CANDIDATE;
-		else
-			is_open = true;
-	}
-	if (is_open && column_with(init, NUMERIC)) {
-		const struct str text = arena_printf(init->a, "Which are amounts of money: %s?",
-						     columns_named(init, NUMERIC));
-
-		ask_columns(init, &(struct question){"money", .text = text.p}, CANDIDATE, VISIBLE);
-	}
-	for_columns(c, init, CANDIDATE)
-		c->traits |= c->traits & NUMERIC ? MONEY : 0;
 }
 
 static void ask_currency(struct init *init)
@@ -652,6 +642,7 @@ static struct column without_type(struct column column)
 			   EITHER_ORDER | HAS_CLOCK | SHOWS_CLOCK | ZONE);
 	column.spec = (struct value_spec){0};
 	column.format[0] = column.format[1] = str_c(NULL);
+	column.best_fit = NULL;
 	column.reference = NULL;
 	return column;
 }
@@ -665,6 +656,32 @@ struct column column_guessed(struct arena *a, const struct column *column)
 	else
 		propose_type(a, &copy);
 	return copy;
+}
+
+struct str column_obstacle(struct arena *a, const struct column *column)
+{
+	struct column trial = without_type(*column);
+	struct best_fit fit = {0};
+
+	trial.best_fit = &fit;
+	if (column->spec.type == VARIABLE_STRING && !(column->traits & RETYPED))
+		propose_type(a, &trial);
+	return 2 * fit.n_valid > column->n_cell ? fit.misfit : str_c(NULL);
+}
+
+/* Nobody was asked about a column that the model does not see, or that is not taken for numbers. */
+bool column_may_be_amount(struct arena *a, const struct column *column)
+{
+	const struct column guess = column->traits & VISIBLE ? *column : column_guessed(a, column);
+	const bool is_called_amount =
+		column_is_called(column, amount_words) || column_is_called(column, "cents");
+
+	if (guess.traits & (MONEY | RETYPED) || column_is_called(column, count_words))
+		return guess.traits & MONEY;
+	if (guess.traits & NUMERIC)
+		return !(column->traits & VISIBLE) && (is_called_amount || !has_integers(column));
+	return guess.spec.type == VARIABLE_STRING && is_called_amount &&
+	       column_has_any(column, has_digit);
 }
 
 bool accept_type(struct init *init, const struct question *question, struct str answer)
@@ -698,6 +715,56 @@ bool accept_type(struct init *init, const struct question *question, struct str 
 		c->chosen_type = (enum variable_type)type;
 	}
 	return true;
+}
+
+/* The user may name a column that has too many bad cells to be taken for numbers. */
+static bool accept_amounts(struct init *init, const struct question *question)
+{
+	for_columns(c, init, CANDIDATE) {
+		if (c->traits & (NUMERIC | MONEY | RETYPED) || !c->n_cell)
+			continue;
+		struct column copy = without_type(*c);
+
+		copy.best_fit = arena_alloc(init->a, sizeof(*copy.best_fit));
+		copy.best_fit->misfit = c->cell[0];
+		if (!impose_type(init->a, &copy, VARIABLE_MONEY)) {
+			ask_reject(init, question, "%s has \"%s\", which is not an amount",
+				   c->label, copy.best_fit->misfit.p);
+			return false;
+		}
+		*c = copy;
+	}
+	return true;
+}
+
+/* A currency column does not make a number an amount: it may as well be 30 days. */
+static void ask_which_are_money(struct init *init)
+{
+	bool is_open = command_value(init->cmd, "money");
+
+	columns_clear(init, CANDIDATE);
+	for_columns(c, init, NUMERIC) {
+		if (column_is_called(c, count_words) || is_called_percent(c)) {
+			is_open |= column_is_called(c, amount_words);
+			continue;
+		}
+		if (column_is_called(c, "cents") ||
+		    (column_is_called(c, amount_words) && !has_integers(c)))
+			c->traits |= CANDIDATE;
+		else
+			is_open = true;
+	}
+	if (is_open) {
+		const struct str text = arena_printf(init->a, "Which are amounts of money: %s?",
+						     columns_named(init, NUMERIC));
+		const struct question question = {"money", .text = text.p};
+
+		do
+			ask_columns(init, &question, CANDIDATE, VISIBLE);
+		while (!accept_amounts(init, &question));
+	}
+	for_columns(c, init, CANDIDATE)
+		c->traits |= c->traits & NUMERIC ? MONEY : 0;
 }
 
 void propose_types(struct init *init)

@@ -355,6 +355,8 @@ static enum sign sign_of(struct str number)
 {
 	if (!str_has_any(number, "123456789"))
 		return ZERO;
+	if (str_has(number, "e-") || str_has(number, "E-")) /* as in 2.8e-14 */
+		return str_starts(number, "-") ? NEGATIVE : POSITIVE;
 	return str_has_any(number, "-(") || str_has(number, "−") ? NEGATIVE : POSITIVE;
 }
 
