@@ -52,6 +52,7 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 {
 	if (!settings_read(cmd->a, cmd->config, cmd->flag, cmd->n_flag, settings, errors)) {
 		settings->n_model = 0; /* do not print prices of invalid models */
+		settings->time_zone = NULL;
 		put_line(report, "profiles and connections: not checked; fix the settings first");
 		return NULL;
 	}
@@ -141,6 +142,7 @@ static int run(struct invocation *cmd)
 		printf("probes: %d sent, for %s\n", report.probes.n_probes,
 		       usd_format(report.probes.micro_usd).text);
 	json_put_bool(&report.json, "connections_tried", !report.offline);
+	json_put_str(&report.json, "time_zone", str_c(settings.time_zone));
 	json_put_str(&report.json, "file", str_c(settings.path));
 	json_close(&report.json, '}');
 

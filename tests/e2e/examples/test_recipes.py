@@ -1,12 +1,14 @@
 """The files of config/recipes, run as they are shipped. Only their paths are replaced."""
 import contextlib
 import csv
+import datetime
 import os
 import pathlib
 import re
 import shlex
 import subprocess
 import sys
+import zoneinfo
 
 import pytest
 import yaml
@@ -82,8 +84,8 @@ def assert_emails_a_new_customer_once(stack, command, **more):
 
 @contextlib.contextmanager
 def past_renewal(stack, day):
-    """The block must write to a customer whose plan renews on the next day, as of this one."""
-    stack.sql("INSERT INTO subscription (name, renews_on) VALUES ('Past', %s::date + 1)", [day])
+    """The block must write to a customer whose plan renews two days after this one."""
+    stack.sql("INSERT INTO subscription (name, renews_on) VALUES ('Past', %s::date + 2)", [day])
     yield
     written = "SELECT today FROM draftmill.job WHERE batch = %s"
     assert stack.sql(written, [f"renewals-{day}"]) == [(day,)]
@@ -201,10 +203,40 @@ def test_the_task_of_airflow(stack, tmp_path):
         assert run(stack, f"{command} 2026-11-11T02:30:00+00:00") == 0
 
 
+@pytest.mark.parametrize(
+    "zone, today, day",
+    [
+        ("Europe/Helsinki", "2026-03-29T23:30:00Z", "2026-03-30"),
+        ("America/New_York", "2026-01-04T00:30:00+00:00", "2026-01-03"),
+        ("America/Santiago", "2026-09-06", "2026-09-06"),  # which has no midnight
+        ("UTC", "2026-02-01T02:30:00+09:00", "2026-01-31"),
+    ],
+)
+def test_the_batch_is_named_by_the_day_in_the_time_zone(stack, zone, today, day):
+    with past_renewal(stack, day):
+        assert run(stack, f"{NIGHTLY} --today {today}", DRAFTMILL_TIME_ZONE=zone) == 0
+
+
+@pytest.mark.parametrize("zone", ["Pacific/Pago_Pago", "Pacific/Kiritimati"])
+def test_without_a_day_the_name_is_that_of_now_in_the_time_zone(stack, tmp_path, zone):
+    """At any time, one of the two zones has another day than UTC."""
+    config = own_config(tmp_path)
+    replace_in(pathlib.Path(config), "time_zone: UTC", f"time_zone: {zone}")
+    spy = 'draftmill() { if [ $1 = submit ]; then echo "$@"; else command draftmill "$@"; fi; }'
+    for option in f"--time_zone {zone}", f"--config={config}":
+        days = [datetime.datetime.now(zoneinfo.ZoneInfo(zone)).date()]
+        succeed(stack, f"{spy}; export -f draftmill; {NIGHTLY} {option} >{tmp_path}/words")
+        days.append(datetime.datetime.now(zoneinfo.ZoneInfo(zone)).date())
+        words = (tmp_path / "words").read_text().split()
+        assert words[words.index("--batch") + 1] in [f"renewals-{day}" for day in days]
+        assert "--today" not in words
+
+
 def test_the_exit_status_says_whether_to_run_again(stack):
     assert run(stack, NIGHTLY, SOURCE_CONNINFO="host=/nowhere") == 75
     assert run(stack, NIGHTLY, DRAFTMILL_DATABASE_CONNINFO="host=/nowhere") == 75
     assert run(stack, "nightly customer-email <(echo 'select from nowhere')") == 78
+    assert run(stack, NIGHTLY, DRAFTMILL_TIME_ZONE="Mars/Olympus") == 78
     assert run(stack, f"nightly mistyped {RECIPES}/renewals.sql") == 64
     stack.sql("INSERT INTO subscription (name) VALUES (NULL)")
     assert run(stack, NIGHTLY) == 65

@@ -55,6 +55,7 @@ def planted():
 
 def test_the_dashboard_agrees_with_the_tables_and_with_report(planted):
     stack, page = planted.ui.stack, planted.get("/dashboard")
+    assert page.text.count("UTC") == 1
     counts = assert_links(planted)
     jobs = recount.finished_jobs(stack)
     recent = [one for one in jobs if one["age"] < 30]
@@ -129,6 +130,7 @@ def test_spending_covers_the_chosen_days(planted, query, ages, batch):
 def test_an_empty_or_invalid_period_says_so(planted):
     empty = planted.get("/spending?from=2020-01-01&to=2020-02-01")
     golden(empty.text_of(".lead"))
+    assert empty.text.count("UTC") == 1
     assert downloaded(planted, "from=2020-01-01&to=2020-02-01") == []
     for query in ("from=yesterday", "to=2026-02-30", f"from={day(1)}&to={day(2)}"):
         for path in ("/spending", "/spending.csv"):
