@@ -316,7 +316,7 @@ static void lines_that_must_include_needs_stay(void **state)
 			    "Hi Maria,\n\nDana has it.");
 }
 
-static void lines_stay_if_the_output_would_lose_a_value(void **state)
+static void a_closing_stays_if_the_output_would_lose_a_value(void **state)
 {
 #define NAME "'type': 'name'"
 #define STRING "'type': 'string'"
@@ -337,15 +337,16 @@ static void lines_stay_if_the_output_would_lose_a_value(void **state)
 		{SIGNS, STRING,
 		 "'Get well soon!\\r\\nWe miss you.\\r\\n\\r\\nLove,\\r\\nAunt Rosa'",
 		 BODY "\n\n" GIFT},
-		{"Hello,\n\n{{text}}", STRING, "'Liam Chen'", PARENTS BODY},
 		/* The output has the value elsewhere. */
 		{SIGNS, STRING, "'Dana Reyes'", "Ask for Dana Reyes." REYES, "Ask for Dana Reyes."},
 		{SIGNS, NAME, "'Dana Reyes'", "Ask for Ms. Reyes." REYES, "Ask for Ms. Reyes."},
 		{SIGNS "\n{{v}}", STRING, "'Dana Reyes'", BODY REYES, BODY},
 		{SIGNS, STRING, "'Acme'", BODY "\n\nCheers,\nThe Acme Team", BODY},
-		{"Hello,\n\n{{text}}", NAME, "'Liam Chen'", PARENTS "Liam won.", "Liam won."},
-		{"Hello,\n\n" SIGNS, NAME, "'Dana'", "Hi Dana,\n\n" BODY SIGNED,
-		 "Hi Dana,\n\n" BODY},
+		/* A greeting is dropped even so. */
+		{"Hello,\n\n{{text}}", STRING, "'Liam Chen'", PARENTS BODY, BODY},
+		{"Hello,\n\n{{text}}", NAME, "'Ana Berg'", "Dear Ana Berg,\n\n" BODY, BODY},
+		{"Hi Ana,\n\n{{text}}", STRING, "'Berg'", "Dear Ana Berg,\n\n" BODY, BODY},
+		{"Hello,\n\n" SIGNS, NAME, "'Dana'", "Hi Dana,\n\n" BODY SIGNED, BODY},
 		/* The lines have no value that models see. */
 		{SIGNS, STRING, "'Dana Reyes'", BODY "\n\nBest regards,\nAcme Team", BODY},
 		{SIGNS, STRING, "'Dan'", BODY SIGNED, BODY},
@@ -389,7 +390,7 @@ int main(void)
 		cmocka_unit_test(only_a_closing_phrase_signs_a_template),
 		cmocka_unit_test(a_greeting_is_dropped_if_the_template_greets),
 		cmocka_unit_test(lines_that_must_include_needs_stay),
-		cmocka_unit_test(lines_stay_if_the_output_would_lose_a_value),
+		cmocka_unit_test(a_closing_stays_if_the_output_would_lose_a_value),
 		cmocka_unit_test(the_generator_may_sign_after_a_request),
 	};
 	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);

@@ -420,10 +420,13 @@ static struct checked output_of(struct arena *a, const struct history *h, const 
 }
 
 /* Whether the output would lose a variable's value if part @i, beside the @others, were shortened
- * from @whole to @kept. */
-static bool loses_value(const struct history *history, const struct str *others, int i,
-			struct str whole, struct str kept)
+ * from @whole to @kept. A greeting does not count, because nearly every one has a name. */
+static bool loses_value(const struct history *history, output_shortener *without,
+			const struct str *others, int i, struct str whole, struct str kept)
 {
+	if (without == output_without_greeting)
+		return false;
+
 	struct arena *scratch = arena_new();
 	struct str part[FIELDS_MAX];
 
@@ -455,15 +458,15 @@ static bool may_be_wanted(const struct history *history, const struct str *repla
 
 	/* Lines that stayed for the sake of a value are no reason to keep others without one. */
 	if (!given_has_draft(job))
-		return kept.n < old.n && !loses_value(history, replaced, i, old, kept);
+		return kept.n < old.n && !loses_value(history, without, replaced, i, old, kept);
 	/* A person may sign in any form, so whatever follows the last sentence may be a closing. */
 	return !text_is_stop(text_ending_at(old, old.n)) ||
 	       output_without_closing(history->arena, profile, job, field, old).n < old.n ||
 	       output_without_greeting(history->arena, profile, job, field, old).n < old.n;
 }
 
-/* Shortens each part, unless the lines may be wanted, or have a value that the output would lose
- * or that `must_include` needs. */
+/* Shortens each part, unless the lines may be wanted, `must_include` needs them, or they are a
+ * closing with a value that the output would lose. */
 static void drop_lines(const struct history *history, const struct call *call,
 		       output_shortener *without, struct str *text)
 {
@@ -484,8 +487,8 @@ static void drop_lines(const struct history *history, const struct call *call,
 		if (kept.n == whole.n || may_be_wanted(history, replaced, without, field[i], i))
 			continue;
 		/* A rewrite replaces only the flagged parts, so the others may stay unchanged. */
-		if (loses_value(history, text, i, whole, kept) ||
-		    (replaced[i].p && loses_value(history, replaced, i, whole, kept)))
+		if (loses_value(history, without, text, i, whole, kept) ||
+		    (replaced[i].p && loses_value(history, without, replaced, i, whole, kept)))
 			continue;
 		const int64_t missing = measure_missing(history, text);
 
