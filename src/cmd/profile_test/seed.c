@@ -392,9 +392,11 @@ static bool add_swap(struct profile_test *test, struct arena *scratch, int clean
 	return !add_copy(test, scratch, copy).kinds;
 }
 
-/* Swaps two figures, or two other values, and returns whether it has. A job's spec has no private
+enum pair { AMOUNTS, OTHER_FIGURES, OTHER_VALUES };
+
+/* Swaps two values of the @wanted kind, and returns whether it has. A job's spec has no private
  * values. Each draft begins with another pair, for variety. */
-static bool swap_values(struct profile_test *test, int clean, bool wants_figures)
+static bool swap_values(struct profile_test *test, int clean, enum pair wanted)
 {
 	const struct job *job = test->text[clean].job;
 	const int n = job->spec.n_variable;
@@ -410,9 +412,11 @@ static bool swap_values(struct profile_test *test, int clean, bool wants_figures
 		/* Every job has `today`, so it is a figure only of a draft that states it. */
 		const bool are_figures = x->exact.p && (!str_is(y->name, TODAY_VARIABLE) ||
 							find_value(a, &draft, y).n);
+		const enum pair pair = x->type == VARIABLE_MONEY ? AMOUNTS
+				       : are_figures		 ? OTHER_FIGURES
+								 : OTHER_VALUES;
 
-		if (str_eq(x->value, y->value) || !are_of_a_kind(x, y) ||
-		    are_figures != wants_figures)
+		if (str_eq(x->value, y->value) || !are_of_a_kind(x, y) || pair != wanted)
 			continue;
 		is_done = add_swap(test, a, clean, &draft, x, y);
 		n_tried += find_value(a, &draft, x).n > 0;
@@ -442,13 +446,21 @@ void test_make_cases(struct profile_test *test)
 	test_run_stage(test, STAGE_SEED, MAX(test->n_clean, test_n_targets(test)), &seeding);
 	test->seeds_extras = true;
 	test_run_stage(test, STAGE_SEED, test->n_clean, &seeding);
-	/* A draft that lacks the kind of pair whose turn it is gets the other kind. */
+	/* Amounts come first, so that easier swaps cannot hide a critic that misses them. The other
+	 * kinds then share a turn. A draft that lacks the kind whose turn it is gets another. */
+	bool were_amounts = false;
+
 	for (int i = 0, n_in_a_row = 0; i < test->n_clean; i++) {
-		if (n_in_a_row >= FIGURE_SWAPS_IN_A_ROW && swap_values(test, i, false))
+		if (n_in_a_row >= FIGURE_SWAPS_IN_A_ROW &&
+		    ((were_amounts && i % 2 && swap_values(test, i, OTHER_FIGURES)) ||
+		     swap_values(test, i, OTHER_VALUES))) {
 			n_in_a_row = 0;
-		else if (swap_values(test, i, true))
+			continue;
+		}
+		were_amounts = swap_values(test, i, AMOUNTS);
+		if (were_amounts || swap_values(test, i, OTHER_FIGURES))
 			n_in_a_row++;
 		else
-			swap_values(test, i, false);
+			swap_values(test, i, OTHER_VALUES);
 	}
 }

@@ -112,7 +112,9 @@ static const struct headline headlines[] = {
 		{EXIT_NO, "The critic misses most defects of some categories. " MISSES_ADVICE},
 	[TEST_MISSES_SWAPS] =
 		{EXIT_NO,
-		 "The critic misses most swapped values, which pass the checks. " MISSES_ADVICE},
+		 "The critic misses most swapped values, which pass the checks. First read the "
+		 "missed swaps, because a text can still be correct after one, as when it offers "
+		 "two dates. If they are wrong, compare another model with --critic."},
 	[TEST_FLAGS_TOO_MANY] = {EXIT_DONE, "The critic flags too many drafts. " FLAGS_ADVICE},
 	[TEST_CATCHES_TOO_FEW] = {EXIT_DONE, "The critic misses too many defects. " MISSES_ADVICE},
 	[TEST_UNDECIDED] = {EXIT_DONE,

@@ -211,7 +211,7 @@ def test_a_critic_that_misses_only_the_swaps_fails(project):
     project.critic = raising(first_of(*DEFECTS.values()))
     done = on_rows(project)
     assert done.returncode == 1
-    golden(lines_with(done.stdout, "The critic", "interval:"))
+    golden(lines_with(done.stdout, "The critic", "still be correct", "--critic", "interval:"))
 
 
 @pytest.mark.parametrize(
@@ -252,6 +252,37 @@ def test_easy_swaps_do_not_hide_missed_figures(project, kind, old, new, right):
     n_figures = sum(greeting in one and THANKS in one and body not in one for one in drafts)
     assert n_figures >= 5 and "swapped values 0/" not in done.stdout, done.stdout + done.stderr
     assert done.returncode == 1 and "misses most swapped" in done.stdout, done.stdout
+
+
+def test_swapped_dates_do_not_hide_missed_amounts(project):
+    period, prices = "March 4, 2020 to May 7, 2020", "$10.00 to $12.00"
+    body = (
+        f"Dear Ada Brook,\n\nPolicy HP-204240 runs from {period}, and goes from {prices}. {THANKS}"
+    )
+    variables = {name: {"type": "string"} for name in ("policy_no", "policyholder")}
+    variables |= {name: {"type": "date"} for name in ("start", "end")}
+    variables |= {name: {"type": "money", "currency": "USD"} for name in ("old", "new")}
+    profile = {key: PROFILE[key] for key in PROFILE if key not in ("template", "standard_text")}
+    profile |= {"variables": variables, "input": {"id": "id"}}
+    project.profile.write_text(yaml.safe_dump(profile, sort_keys=False))
+    (project.folder / "rows.csv").write_text(
+        "id,policy_no,policyholder,start,end,old,new\n"
+        + "".join(f"{i},HP-204240,Ada Brook,2020-03-04,2020-05-07,10,12\n" for i in range(6))
+    )
+    draft = {"calculations": [], "subject": "Your policy", "body": body}
+    project.writer = lambda _, schema: {
+        key: draft.get(key) for key in schema["properties"] if key != "nonce"
+    }
+    other_dates = r"runs from (?!March 4, 2020 to May 7, 2020)\w+ \d+, \d+ to \w+"
+
+    def snippet(draft):
+        dates = re.search(other_dates, draft)
+        return dates[0] if dates else first_of("Dear HP-204240", *DEFECTS.values())(draft)
+
+    project.critic = raising(snippet)
+    done = on_rows(project)
+    assert done.returncode == 1 and "swapped values 2/6" in done.stdout, done.stdout
+    assert any("May 7, 2020 to March 4" in prompt for prompt in prompts(project, "critic"))
 
 
 def test_a_copy_differs_from_its_original_only_in_the_edit(project):
