@@ -215,10 +215,12 @@ enum status format_survey_check(const struct format_survey *survey, struct str f
 {
 	for (const struct format_findings *f = survey->of; f < survey->of + N_CONVENTIONS; f++)
 		if (f->invalid.p && f->ambiguous.p && !f->is_confirmed)
-			return ERR_CODE(err, ST_INVALID, "other_format",
-					"the file %.*s seems to be in another format: %s, and %s; "
-					"correct the file, or the `format` in the profile",
-					STR_ARG(str_cut(file_name, 2 * QUOTED_BYTES_MAX)),
-					f->invalid.p, f->ambiguous.p);
+			return ERR_CODE(
+				err, ST_INVALID, "other_format",
+				"the file %.*s seems to be in another format: %s, and %s; "
+				"correct the first cell if it is a typo, and change the profile's "
+				"`format` only if the second reading is right",
+				STR_ARG(str_cut(file_name, 2 * QUOTED_BYTES_MAX)), f->invalid.p,
+				f->ambiguous.p);
 	return ST_OK;
 }
