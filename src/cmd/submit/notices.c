@@ -8,7 +8,7 @@
 
 #include <search.h>
 
-enum { NULL_ROWS_NAMED_MAX = 10, NOTICE_BYTES_MAX = 1000, COMPARED_MAX = 2000 };
+enum { NULL_ROWS_NAMED_MAX = 10, IDS_NAMED_MAX = 5, NOTICE_BYTES_MAX = 1000, COMPARED_MAX = 2000 };
 
 struct changed_column {
 	struct str name;
@@ -276,6 +276,19 @@ static void warn_of_kept_jobs(struct submit *s)
 		  "to apply a changed profile to them, use `draftmill rerun --batch NAME`");
 }
 
+/* The filter tests single rows, so an opt-out in one of them does not stop the other. */
+static void warn_of_filtered_ids(struct submit *s)
+{
+	struct str ids = STR("the filtered row is ignored for");
+	int64_t n = 0;
+
+	for (const struct item *item = s->first; item; item = item->next)
+		if (item->kind == KIND_valid && item->has_filtered_row && n++ < IDS_NAMED_MAX)
+			ids = arena_printf(s->arena, "%s%s %s", ids.p, n > 1 ? "," : "", item->id);
+	log_count(s, "ids with both a filtered row and a kept one", n,
+		  arena_printf(s->arena, "%s%s", ids.p, n > IDS_NAMED_MAX ? " and others" : "").p);
+}
+
 void notices_print(struct submit *s)
 {
 	const int64_t n = s->notices.n_without_subject;
@@ -292,6 +305,7 @@ void notices_print(struct submit *s)
 	log_count(s, "jobs without a source", s->notices.n_without_source,
 		  "their columns in input.sources are empty; to leave such rows out, add an "
 		  "input.filter with `empty: false`");
+	warn_of_filtered_ids(s);
 	warn_of_paused_batches(s);
 	if (s->config->again)
 		warn_of_kept_jobs(s);

@@ -44,6 +44,7 @@ static struct item *add_unwanted(struct reader *r, const struct job_line *line, 
 	struct item *known = rows_find(r->submit, item.first_key);
 	struct item *found = known ? known : rows_add(r->submit, &item);
 
+	found->has_filtered_row |= kind == KIND_filtered;
 	if (!r->line->is_id_doubtful) /* or it may be the value of another column */
 		found->id = arena_str(r->submit->arena, line->job.id).p;
 	return found;
@@ -193,14 +194,14 @@ static void add_valid(struct reader *r, const struct job_line *line)
 	item.recipients = addresses_of_job(s->arena, item.profile, &line->job);
 	memcpy(item.sha, line->sha, SHA_BYTES);
 	item.asks_again = asks_again(r, line->job.id);
-	if (item.asks_again || s->config->preview)
+	const struct item *known = rows_find(s, item.first_key);
+
+	item.has_filtered_row = known && known->has_filtered_row;
+	if (item.asks_again || item.has_filtered_row || s->config->preview)
 		item.id = arena_str(s->arena, line->job.id).p;
 	if (s->config->preview)
 		item.name = submit_variable(s, item.profile, &line->job, VARIABLE_NAME).p;
 	notices_add_valid(s, &item, line);
-
-	const struct item *known = rows_find(s, item.first_key);
-
 	if (known && known->kind == KIND_valid) {
 		if (known->named_revision == item.named_revision) {
 			count_repeat(r, known, &item, line);

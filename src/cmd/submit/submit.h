@@ -218,7 +218,8 @@ struct item {
 	int file;		 /* an index of submit_config.file */
 	enum row_kind kind;
 	bool has_revision, has_time, asks_for_hold, asks_again;
-	bool is_grouped; /* it stands for several rows, whose order is no change */
+	bool has_filtered_row; /* itself, or another row with its id */
+	bool is_grouped;       /* it stands for several rows, whose order is no change */
 
 	/* The id of a campaign may keep the empty source; see sql/routines/core/campaigns.sql. */
 	uint8_t sourceless_key[UUID_BYTES];

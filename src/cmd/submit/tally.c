@@ -27,6 +27,9 @@ static const struct {
 	[JOB_erased] = {TALLY_erased, "was erased"},
 };
 
+static const char if_queued[] = "; if its email is still queued, run `draftmill withdraw ID`, and "
+				"if that cancels it, submit again with `--again-id ID`";
+
 void tally_add(struct submit *s, enum tally tally, const struct item *item)
 {
 	s->counts->n[tally]++;
@@ -68,8 +71,9 @@ static void count_skipped(struct submit *s, const struct item *item)
 		tally_add(s, TALLY_released_changed, item);
 	if (n[TALLY_changed]++ >= CHANGED_NAMED_MAX)
 		return;
-	(void)err_set(&why, ST_INVALID, "skipped, because the job of %s %s",
-		      item->id ? item->id : "this id", skipped[item->job_state].job);
+	(void)err_set(&why, ST_INVALID, "skipped, because the job of %s %s%s",
+		      item->id ? item->id : "this id", skipped[item->job_state].job,
+		      item->job_state == JOB_released && item->profile->send ? if_queued : "");
 	submit_log(s, item, "changed", why.text);
 }
 

@@ -133,6 +133,20 @@ def test_a_valid_row_outweighs_other_rows_with_its_id(stack):
     assert only(m.submit("1", both, "--complete", REFUSED), *PENDING) == dict(unchanged=2)
 
 
+def test_submit_names_the_ids_that_are_kept_despite_a_filtered_row(stack):
+    def notice(*rows):
+        done = m.say("1", rows, "--dry-run", status=None)
+        return [line for line in done.stderr.splitlines() if "a filtered row" in line]
+
+    m = Mailing(stack, "opted-out")
+    paid = {id: row(id, status="Paid") for id in "abcdefg"}
+    assert not notice(paid["a"], paid["a"], row("b"), row("b"), row("c", customer=""), paid["c"])
+    rows = [paid["a"], row("a"), row("b"), paid["b"], paid["b"], row("c", customer=""), paid["c"]]
+    golden("\n".join(notice(*rows, row("c"), row("d"), paid["e"])))
+    golden("\n".join(notice(*paid.values(), *map(row, paid))))
+    assert m.submit("1", [paid["a"], row("a")])["new"] == 1
+
+
 def test_a_mistake_in_the_command_cancels_nothing(stack):
     m = Mailing(stack, "mistake", hold=True)
     m.submit("1", [row("a"), row("b")])

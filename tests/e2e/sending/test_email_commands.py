@@ -165,6 +165,9 @@ def test_addresses_that_get_several_emails_are_named(stack, named):
     golden(forecast(*jobs))
     queue(mails, *jobs)
     golden(forecast(*jobs[:4], *jobs[5:], job("one-corrected", "ONE@example.com")))
+    # erase() refuses a job whose event a worker is still publishing.
+    busy = "SELECT FROM draftmill.queue JOIN draftmill.job USING (job_no) WHERE id LIKE 'many-x_'"
+    wait_until(lambda: not stack.sql(busy))
     stack.sql("SELECT draftmill.erase('x@example.com')")
     status, screen = at_terminal(stack, "batch release many", "n")
     golden(screen)
@@ -264,6 +267,35 @@ def test_submit_points_out_an_unsent_email_whose_row_is_filtered_out(stack, name
     mails.change(input={"id": "id", "filter": [{"column": "status", "one_of": ["Open"]}]})
     rows = [f"paid-{id},Dana Miller,a@example.com,Paid\n" for id in ("fine", "bad-1", "waiting")]
     golden(said(mails.say("next", rows, header="id,customer,email,status\n")))
+
+
+@pytest.mark.parametrize(
+    "hold, batch",
+    [(False, "1"), (False, "2"), (True, "1-corrections")],
+    ids=["same", "next", "held"],
+)
+def test_the_advice_on_a_changed_row_replaces_its_queued_email(stack, named, relay, hold, batch):
+    def submit(batch, customer, *options):
+        job = reminder(id, body=f"Please pay, {customer}.", customer=customer)
+        words = "submit", "--profile", mails.name, "--batch", mails.batch(batch), "--wait"
+        return mails.run(*words, *options, "-", input=json.dumps(job)).stderr
+
+    def release(batch):
+        if hold:
+            mails.run("batch", "release", mails.batch(batch))
+        wait_until(lambda: mails.emails().get(id) == "queued")
+
+    mails = named(f"price-{batch}", hold=hold)
+    id = f"{mails.name}-a"
+    submit("1", "Dana")
+    release("1")
+    golden(lines_with(submit(batch, "Kim"), "changed").replace(id, "a"))
+    assert "is canceled" in mails.run("withdraw", id).stdout
+    submit(batch, "Kim", "--again-id", id)
+    release(batch)
+    with sending(stack, relay):
+        mails.wait_settled()
+    assert [b"Please pay, Kim." in accepted.raw for accepted in relay.ledger] == [True]
 
 
 # ---- after the release ----
