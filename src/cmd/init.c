@@ -415,7 +415,8 @@ static void ask_language(struct init *init)
 
 	init->language = ask_value_or_column(init, &question, LANGUAGE, is_language,
 					     "a language such as en-US");
-	if (!init->language.p && column_with(init, LANGUAGE)->n_job_gap)
+	if (!init->language.p &&
+	    (column_with(init, LANGUAGE)->n_job_gap || is_answered(init, &fallback)))
 		while (!is_language(init->language = ask(init, &fallback)))
 			ask_reject(init, &fallback, "expected a language such as en-US");
 }
@@ -535,6 +536,9 @@ static void finish(struct init *init)
 				counted(init->a, census.n_invalid, "row"));
 	for (int i = 0; i < census.n_reason; i++)
 		terminal_say(&term, "  {}\n", census.reason[i]);
+	if (census.refusal.p)
+		terminal_say(&term, "`submit` will refuse the file until it is corrected:\n  {}\n",
+			     census.refusal);
 	if (census.n_own_task)
 		terminal_printf(
 			&term,
@@ -566,11 +570,25 @@ static void finish(struct init *init)
 
 /* ---- the command ---- */
 
-static void check_arguments(struct invocation *cmd, const char *from)
+static void check_arguments(const struct init *init)
 {
+	struct invocation *cmd = init->cmd;
+	const char *from = init->path;
 	const struct str name = str_c(cmd->operand[0]);
 	struct stat file;
 
+	/* --keep and --type, whose values have "=", are checked for each column instead. */
+	for (const struct option *o = cmd->command->option; o->name; o++) {
+		const char *first = next_option(init, o->name, &(int){0});
+		const char *last = command_value(cmd, o->name);
+
+		if (first != last && strcmp(o->value, "COLUMNS") == 0)
+			command_die(cmd, EXIT_USAGE,
+				    "--%s: given twice; for both, write --%s \"%s,%s\"", o->name,
+				    o->name, first, last);
+		if (first != last && !strchr(o->value, '='))
+			command_die(cmd, EXIT_USAGE, "--%s: given twice; give one answer", o->name);
+	}
 	if (!from)
 		command_die(cmd, EXIT_USAGE, "--from: missing; name a CSV or JSON file");
 	if (strcmp(from, "-") == 0 || (stat(from, &file) == 0 && !S_ISREG(file.st_mode)))
@@ -592,9 +610,9 @@ static int run(struct invocation *cmd)
 			    .is_interactive = isatty(STDIN_FILENO),
 			    .path = command_value(cmd, "from")};
 
-	check_arguments(cmd, init.path);
+	check_arguments(&init);
 	project_open(&init);
-	if (!survey_columns(&init))
+	if (command_value(cmd, "encoding") || !survey_columns(&init))
 		ask_encoding(&init);
 	show_file(&init);
 
@@ -626,7 +644,7 @@ static const struct option options[] = {
 	{"task", "TEXT", "what each one should say"},
 	{"id", "COLUMNS", "what identifies one, so that it is written once"},
 	{"once-per", "WHAT", "campaign (for emails), change (for documents) or batch"},
-	{"keep", "COLUMN=VALUES", "which rows to keep, or all; may be repeated"},
+	{"keep", "COLUMN=VALUES", "which rows to keep, or all; once for each column"},
 	{"to", "COLUMN", "the address of an email's recipient"},
 	{"signature", "TEXT", "how an email ends, with \\n between lines (default: none)"},
 	{"send-from", "ADDRESS", "send the emails from this address (default: no)"},
@@ -638,7 +656,7 @@ static const struct option options[] = {
 	{"group", "ANSWER", "if ids repeat: yes, no, or the columns to list"},
 	{"continuation", "ANSWER", "yes if a row without an id continues the one above"},
 	{"repeats", "ANSWER", "if listed items repeat: once or each"},
-	{"type", "COLUMNS=TYPE", "a type such as name or date; may be repeated"},
+	{"type", "COLUMNS=TYPE", "a type such as name or date; once for each column"},
 	{"money", "COLUMNS", "which numbers are amounts"},
 	{"currency", "CODE", "their currency, such as USD, or a column"},
 	{"minor-units", "ANSWER", "yes if 4900 means 49.00, or no"},

@@ -151,6 +151,11 @@ struct str ask(struct init *init, const struct question *question)
 	return str_c(last->value);
 }
 
+bool is_answered(struct init *init, const struct question *question)
+{
+	return command_value(init->cmd, question->option) || last_answer(init, question)->value;
+}
+
 bool means_none(struct str answer)
 {
 	return strcasecmp(answer.p, "none") == 0 || strcasecmp(answer.p, "no") == 0;

@@ -86,6 +86,8 @@ struct census census_take(struct arena *a, const struct profiles *profiles, cons
 		}
 		arena_free(scratch);
 	}
+	if (jobfile_check_formats(file, &line.why) != ST_OK)
+		census.refusal = arena_str(a, str_c(line.why.text));
 	jobfile_close(file);
 	count_jobs(a, &census, found, n);
 	free(found);

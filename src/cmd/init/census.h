@@ -15,6 +15,7 @@ struct census {
 	int64_t n_own_task;		       /* jobs whose task is not the profile's */
 	struct str reason[CENSUS_REASONS_MAX]; /* the first different errors, with their rows */
 	int n_reason;
+	struct str refusal;    /* why `submit` would refuse the whole file, or absent */
 	struct job_spec first; /* what the models see of the first valid job, or all zero */
 	int64_t first_row_no;
 	bool has_messages; /* some rows are job messages, to which `input` does not apply */

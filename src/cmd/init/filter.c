@@ -242,6 +242,10 @@ static void read_options(struct init *init)
 	for (int at = 0; (given = next_option(init, keep_option.option, &at));) {
 		struct str values = str_c(given), name;
 
+		if (str_is(values, "all") &&
+		    (column_with(init, FILTERS) || next_option(init, "keep", &at)))
+			ask_reject(init, &keep_option,
+				   "given twice; give either all or conditions");
 		if (str_is(values, "all"))
 			continue;
 		if (!str_part(&values, "=", &name) || !values.p ||
@@ -250,8 +254,15 @@ static void read_options(struct init *init)
 				   "expected all, or one column and its values, "
 				   "as in Status=Open,Overdue");
 		can_filter(init, &keep_option, CANDIDATE);
-		accept_choices(init, &keep_option, column_with(init, CANDIDATE), values);
-		column_with(init, CANDIDATE)->traits |= FILTERS;
+		struct column *c = column_with(init, CANDIDATE);
+
+		if (c->kept)
+			ask_reject(init, &keep_option,
+				   "given twice for %s; for both, write --keep \"%.*s=%s,%s\"",
+				   c->label, STR_ARG(name), c->kept, values.p);
+		accept_choices(init, &keep_option, c, values);
+		c->kept = values.p;
+		c->traits |= FILTERS;
 	}
 }
 

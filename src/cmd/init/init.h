@@ -46,7 +46,7 @@ enum trait {
 	NUMERIC = 1 << 15, /* numbers without a unit, which may be amounts */
 	HAS_CLOCK = 1 << 16,
 	EITHER_MARK = 1 << 17,	/* format[0] has a decimal point, and format[1] a comma */
-	EITHER_ORDER = 1 << 18, /* format[0] has the day first, and format[1] the month */
+	EITHER_ORDER = 1 << 18, /* format[0] has the day first, and any format[1] the month */
 	NEEDS_CURRENCY = 1 << 19,
 	CANDIDATE = 1 << 20, /* for the current question */
 	ADDRESSEE = 1 << 21, /* the recipient's name, or a part of it */
@@ -55,7 +55,8 @@ enum trait {
 	NAMES_SOURCE = 1 << 22, /* the id or the title of a source */
 	MAY_BE_READ = 1 << 23,
 
-	AMOUNT = 1 << 24, /* which may be the one that is due; see filter.c */
+	AMOUNT = 1 << 24,      /* which may be the one that is due; see filter.c */
+	MAY_BE_CODE = 1 << 25, /* a number that may as well be a PIN or a time; see column_spec() */
 };
 
 /* An array in the rows of a JSON file. */
@@ -78,6 +79,14 @@ struct tally {
 struct best_fit {
 	int n_valid;
 	struct str misfit; /* its first invalid cell, or absent */
+};
+
+/* What a column's cells say about one of its two formats. Each string is the first such cell. */
+struct support {
+	int n_cell;   /* without ISO dates, and without numbers that have no mark */
+	int n_only;   /* that fit only this format */
+	int n_shrunk; /* amounts such as 1,200, whose mark is the decimal mark of this format */
+	struct str only, shrunk, unclear; /* the last fits it, but is invalid without a format */
 };
 
 /* How a filter tells a column's rows apart. */
@@ -104,18 +113,21 @@ struct column {
 	enum division division;
 	struct tally *choice; /* what a filter can keep; the last one is the empty cell */
 	int n_choice;
+	const char *kept; /* the values that --keep names */
 
 	enum variable_type chosen_type; /* if it is RETYPED */
 	struct str format[2];
-	struct value_spec spec;
+	struct support support[2];
+	struct value_spec spec;		/* the profile gets column_spec() instead */
+	struct str warnings;		/* lines on how its cells are read; may be absent */
 	struct best_fit *best_fit;	/* unless NULL, a type need only fit most of the cells */
 	const struct column *reference; /* holds its currency or time zone */
 	struct str name, list_name;	/* of its variable, and of the list that has it */
 
 	/* for survey.c */
 	struct str current; /* its first value in the current row, or absent */
-	int64_t next_sampled;
-	uint64_t shapes; /* a bit for each kind of cell in the sample */
+	int64_t next_sampled, n_marked;
+	uint64_t shapes, lengths; /* a bit for each kind of cell in the sample */
 };
 
 struct init {
@@ -129,7 +141,7 @@ struct init {
 	bool has_zone_of_file; /* that was asked instead, which says nothing about `today` */
 
 	const char *path;
-	struct str encoding; /* absent if the file is Unicode */
+	struct str encoding; /* of files that are not Unicode; may be absent */
 	struct column *column;
 	int n_column;
 	struct list *list;
@@ -193,6 +205,8 @@ struct question {
 
 /* Returns an answer that is not empty. */
 struct str ask(struct init *, const struct question *);
+/* Whether @question has been answered, by its option or earlier at the terminal. */
+bool is_answered(struct init *, const struct question *);
 /* Whether @answer is "no" or "none", and not just the start of one. */
 bool means_none(struct str answer);
 /* Like ask(), but at a terminal any other answer goes on until an empty line. */
@@ -254,6 +268,8 @@ bool holds_addresses(struct str text);
 void propose_types(struct init *);
 /* Keeps an answer such as "2 4 name" for propose_types(). Returns false if it is rejected. */
 bool accept_type(struct init *, const struct question *, struct str answer);
+/* Returns what the profile declares for a column, given the filter so far. */
+struct value_spec column_spec(const struct column *);
 /* Returns a copy of any column, with the type and the traits that its cells suggest. */
 struct column column_guessed(struct arena *, const struct column *);
 /* Returns a sampled cell that is not a valid name, address or URL in such a column, or absent. */
@@ -276,7 +292,7 @@ void filter_warn(struct init *, struct terminal *);
 /* Returns what `submit` would make of the export with the answers so far. Do not use `first`.
  * It also sets NAMES_SOURCE and MAY_BE_READ. */
 struct census preview_count(struct init *);
-/* Prints the type of each variable, and its value in the first valid job. */
+/* Prints the type of each variable, its value in the first valid job, and its warnings. */
 void preview_job(struct init *);
 
 /* ---- starter.c ---- */

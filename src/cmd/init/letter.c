@@ -59,15 +59,27 @@ static void put_lines(struct buf *out, const char *prefix, struct str text)
 void letter_put_rules(const struct init *init, struct buf *out)
 {
 	bool has_amount = false; /* without one, the rule could make a model invent a payment */
+	const char *check = column_with(init, ADDRESSEE) ? "the check `recipient`" : NULL;
 
+	for_columns(c, init, ADDRESSEE)
+		check = c->traits & REQUIRED ? "the name from `must_include`" : check;
 	for_columns(c, init, VISIBLE | FILTERS)
 		has_amount |= column_may_be_amount(init->a, c);
 	buf_printf(out,
 		   "constraints:\n"
 		   "  - do_not_send if the recipient died%s.  # a reviewer then decides\n",
 		   has_amount ? " or says they paid" : "");
+	if (!has_amount)
+		buf_puts(out,
+			 "  # For payment reminders, add \"or says they paid\" to that rule.\n");
 	if (init->signature.p) {
-		buf_puts(out, "template:  # no model can change this\n  body: |\n    {{body}}\n\n");
+		buf_puts(out, "template:  # no model can change this\n");
+		if (check && init->requires_name)
+			buf_printf(out,
+				   "  # If you add a greeting, remove %s, "
+				   "or the model's greeting stays too.\n",
+				   check);
+		buf_puts(out, "  body: |\n    {{body}}\n\n");
 		put_lines(out, "    ", init->signature);
 	} else {
 		buf_puts(out, "  # To sign the emails, replace the next line with a `template`.\n"
@@ -82,7 +94,8 @@ void letter_put_rules(const struct init *init, struct buf *out)
 /* A note that only some rows have is what makes a row unusual. */
 static bool marks_unusual_rows(const struct column *c)
 {
-	return !is_member(c) && c->spec.type == VARIABLE_STRING && is_optional(c);
+	return !is_member(c) && c->spec.type == VARIABLE_STRING && !(c->traits & NUMERIC) &&
+	       is_optional(c);
 }
 
 static bool is_shown(const struct column *c)

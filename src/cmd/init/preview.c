@@ -78,7 +78,7 @@ static const char *describe(struct arena *a, const struct column *c, const struc
 {
 	const struct str name = variable_name(a, c);
 	struct buf values = BUF(FILE_BYTES_MAX);
-	const char *type = variable_type_names[c->spec.type];
+	const char *type = variable_type_names[column_spec(c).type];
 
 	if (c->traits & RECIPIENT) {
 		type = variable_type_names[VARIABLE_EMAIL];
@@ -110,6 +110,9 @@ void preview_job(struct init *init)
 		show_line(init, c, c->label, width,
 			  c->traits & SOURCE ? "source    (the whole text)"
 					     : describe(init->a, c, &census.first));
+	for_columns(c, init, VISIBLE)
+		if (c->warnings.p && column_spec(c).type != VARIABLE_STRING)
+			printf("\n%s", c->warnings.p);
 	if (init->is_interactive)
 		putchar('\n');
 	profiles_free(profiles);

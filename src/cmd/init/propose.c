@@ -4,18 +4,22 @@
  * A type is tested with the parser that jobs will go through. A column may have a few
  * malformed cells, whose rows are then rejected. What fits no type stays a string, which the model
  * sees as it is. The lists of words only save questions: they never decide who sees a column.
+ * No check can notice a misread cell, so an answer beats a guess, or a warning says why not.
  */
 #include "cmd/init/init.h"
 
+#include "base/locale/locale.h"
+#include "base/os/clock.h"
 #include "base/text/text.h"
 #include "base/time/zone.h"
 #include "check/link.h"
 #include "check/long_number.h"
+#include "job/job.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { TOLERANCE = 10, UNGROUPED_DIGITS_MAX = 4 };
+enum { TOLERANCE = 10, UNGROUPED_DIGITS_MAX = 4, SMALL_DIGITS_MAX = 2, YEARS_AHEAD_MAX = 10 };
 
 static const char amount_words[] = "amount total subtotal balance price cost fee";
 const char count_words[] = "quantity qty count days hours weight rate";
@@ -52,23 +56,37 @@ static const char *const clock_patterns[] = {"",	 " H:mm",      " H:mm:ss",    "
 
 /* ---- testing cells ---- */
 
-static bool read_cell(struct arena *a, const struct value_spec *spec, struct str text,
-		      bool is_json_number, struct variable *out)
+/* Returns the value of a cell, as variable.exact if it has that. It is absent if invalid. */
+static struct str value_of(struct arena *a, struct value_spec spec, struct str text,
+			   bool is_json_number)
 {
 	/* This stands in for a currency that each row has. */
 	const struct value_context context = {.currency = STR("USD"),
 					      .is_json_number = is_json_number};
+	struct variable v = {0};
 
-	return value_read(a, spec, text, &context, out, NULL);
+	if (!value_read(a, &spec, text, &context, &v, NULL))
+		return str_c(NULL);
+	return v.exact.p ? v.exact : v.value;
 }
 
 static bool is_valid(struct value_spec spec, struct str text, bool is_json_number)
 {
 	struct arena *scratch = arena_new();
-	const bool result = read_cell(scratch, &spec, text, is_json_number, &(struct variable){0});
+	const bool result = value_of(scratch, spec, text, is_json_number).p;
 
 	arena_free(scratch);
 	return result;
+}
+
+/* Unless @cell is absent, adds a warning that quotes it, and goes on with @effect and @end. */
+static void warn(struct arena *a, struct column *c, struct str cell, const char *effect,
+		 const char *end)
+{
+	if (cell.p)
+		c->warnings =
+			arena_printf(a, "%.*sWarning: %s has \"%s\", %s%s.\n", STR_ARG(c->warnings),
+				     c->label, printable(a, cell), effect, end);
 }
 
 static bool is_nearly_all(const struct column *column, int n)
@@ -85,12 +103,17 @@ bool column_holds(const struct column *column, bool (*is_match)(struct str))
 	return is_nearly_all(column, n);
 }
 
-bool column_has_any(const struct column *column, bool (*is_match)(struct str))
+static struct str first_match(const struct column *column, bool (*is_match)(struct str))
 {
 	for (int i = 0; i < column->n_cell; i++)
 		if (is_match(column->cell[i]))
-			return true;
-	return false;
+			return column->cell[i];
+	return str_c(NULL);
+}
+
+bool column_has_any(const struct column *column, bool (*is_match)(struct str))
+{
+	return first_match(column, is_match).p;
 }
 
 /* Returns how many cells are valid, or 0 unless most are. Updates the column's best fit. */
@@ -243,43 +266,139 @@ static bool names_a_person(struct arena *a, const struct column *column)
 
 /* ---- two readings ---- */
 
-/* Gives each column with @trait one of its two formats. A column whose cells fit both follows the
- * others if those agree. Otherwise the user is asked, unless the column needs no format. */
+/* Like value_of(), for a cell of a column that has its type and its currency. */
+static struct str reading_of(struct arena *a, const struct column *c, struct str format,
+			     struct str cell)
+{
+	struct value_spec spec = c->spec;
+
+	spec.format = format;
+	spec.currency = c->reference ? c->reference->cell[0] : spec.currency;
+	return value_of(a, spec, cell, c->has_json_numbers);
+}
+
+static struct support support_of(const struct column *c, int k)
+{
+	struct arena *a = arena_new();
+	struct support s = {0};
+
+	for (int i = c->n_cell - 1; i >= 0; i--) {
+		const struct str own = reading_of(a, c, c->format[k], c->cell[i]);
+		const struct str other = reading_of(a, c, c->format[!k], c->cell[i]);
+		const struct str plain = reading_of(a, c, str_c(NULL), c->cell[i]);
+
+		if (c->traits & EITHER_MARK ? str_eq(own, other) : plain.p != NULL)
+			continue;
+		s.n_cell++;
+		if (own.p && !other.p) {
+			s.n_only++;
+			s.only = c->cell[i];
+		} else if (own.p && c->traits & MONEY &&
+			   value_is_less(own, other) != str_starts(own, "-")) {
+			s.n_shrunk++;
+			s.shrunk = c->cell[i];
+		}
+		if (own.p && !plain.p)
+			s.unclear = c->cell[i];
+	}
+	arena_free(a);
+	return s;
+}
+
+/* Returns the one of its two formats that fits more of the column's cells, or -1. */
+static int own_format(const struct column *c)
+{
+	const int lead = c->support[1].n_only - c->support[0].n_only;
+
+	return lead && c->format[1].p ? lead > 0 : -1;
+}
+
+/* Returns the format that the columns with @trait agree on, or -1. */
+static int common_format(const struct init *init, enum trait trait)
+{
+	bool is_seen[2] = {false, false};
+
+	for_columns(c, init, trait)
+		if (own_format(c) >= 0)
+			is_seen[own_format(c)] = true;
+	return is_seen[0] == is_seen[1] ? -1 : is_seen[1];
+}
+
+/* Whether format @k could turn a later 1,200 into 1.20: the column's currency uses the other
+ * decimal mark, and neither this amount nor another one shows that the file differs. */
+static bool could_shrink_later(struct init *init, const struct column *c, int k)
+{
+	return c->spec.currency.p && !c->support[k].n_cell && common_format(init, MONEY) != k &&
+	       locale_currency_has_comma(init->a, value_spec_currency(&c->spec)) != k;
+}
+
+/* Gives a column its own format, or else that of the others. Returns any cell to ask about. */
+static struct str guess_format(struct init *init, struct column *c, enum trait trait)
+{
+	const int k = own_format(c) >= 0 ? own_format(c) : common_format(init, trait);
+
+	if (k < 0)
+		return c->support[0].unclear;
+	const struct support *s = &c->support[k];
+	const bool is_risky = could_shrink_later(init, c, k);
+
+	/* An amount with a currency sign, such as £1,200, is read correctly without a format. */
+	if ((c->has_json_numbers && !s->n_cell) || (is_risky && !has_integers(c)))
+		return str_c(NULL);
+	c->spec.format = c->format[k];
+	if (is_risky && k == 1) /* a point is too common to ask, because programs export it */
+		return c->cell[0];
+	return 2 * s->n_shrunk >= s->n_cell ? s->shrunk : str_c(NULL);
+}
+
+/* Whether the column has the other format than @answer, and not just a few typos. */
+static bool defies(const struct init *init, const struct column *c, enum trait trait, int answer)
+{
+	const struct support *s = &c->support[!answer];
+	bool is_for_another = false;
+
+	for_columns(other, init, trait)
+		is_for_another |= other != c && other->support[answer].n_only;
+	return 2 * s->n_only > s->n_cell || (is_for_another && own_format(c) == !answer &&
+					     TOLERANCE * s->n_only > s->n_cell && !s->n_shrunk);
+}
+
+/* Gives each column with @trait one of its two formats, by the user's answer if there is one. */
 static void settle_formats(struct init *init, enum trait trait, struct question question,
 			   const char *first, const char *second)
 {
-	const char *problem = question.text;
-	bool is_seen[2] = {false, false};
+	bool is_open = column_with(init, trait) && is_answered(init, &question);
+	struct arena *a = init->a;
 
-	for_columns(c, init, trait) {
-		const int lead = count_valid(c, c->spec, c->format[1]) -
-				 count_valid(c, c->spec, c->format[0]);
-
-		if (lead) {
-			c->spec.format = c->format[lead > 0];
-			is_seen[lead > 0] = true;
-		}
-	}
-	int choice = is_seen[0] == is_seen[1] ? -1 : is_seen[1];
-
-	for_columns(c, init, trait) {
-		if (c->spec.format.p)
-			continue;
-		for (int i = 0; choice < 0 && i < c->n_cell; i++) {
-			if (is_valid(c->spec, c->cell[i], c->has_json_numbers) ||
-			    !count_valid(&(struct column){.cell = &c->cell[i], .n_cell = 1},
-					 c->spec, c->format[0]))
-				continue;
-			question.text =
-				arena_printf(init->a, "%s has %s. %s, %s or %s?", c->label,
-					     printable(init->a, c->cell[i]), problem, first, second)
-					.p;
-			choice = ask_either(init, &question, first, second);
-		}
-	}
 	for_columns(c, init, trait)
-		if (!c->spec.format.p && choice >= 0 && !c->has_json_numbers)
-			c->spec.format = c->format[choice];
+		for (int k = 0; k < 2; k++)
+			c->support[k] = support_of(c, k);
+	for_columns(c, init, trait) {
+		const struct str cell = c->format[1].p ? guess_format(init, c, trait) : str_c(NULL);
+
+		if (!cell.p || is_open)
+			continue;
+		is_open = true;
+		question.text = arena_printf(a, "%s has %s. %s, %s or %s?", c->label,
+					     printable(a, cell), question.text, first, second)
+					.p;
+	}
+	if (!is_open)
+		return;
+	const int answer = ask_either(init, &question, first, second);
+
+	for_columns(c, init, trait) {
+		const int k = defies(init, c, trait, answer) ? !answer : answer;
+		const struct str meaning =
+			arena_printf(a, trait == EITHER_MARK ? "a decimal %s" : "the %s first",
+				     k ? second : first);
+
+		c->spec.format = c->format[k];
+		warn(a, c, c->support[!answer].only,
+		     k == answer ? "which must be corrected, because you chose "
+				 : "so despite your answer, it is read with ",
+		     meaning.p);
+	}
 }
 
 /* Takes the only column that has such values, unless the option says otherwise. Returns the value
@@ -338,6 +457,30 @@ static bool is_two_or_more(struct str text)
 	return strtol(text.p, NULL, 10) >= 2;
 }
 
+/* As a number, the PIN 0482 of a later file would lose its first zero, and 9.30 its last. */
+static bool may_be_code(const struct column *column)
+{
+	bool ends_in_zero = false;
+
+	if (has_integers(column))
+		return !all_consist_of(column, "0123456789", SMALL_DIGITS_MAX);
+	for (const struct str *cell = column->cell; cell < column->cell + column->n_cell; cell++) {
+		if (cell->n < strlen("9.30") || !strchr(".,", cell->p[cell->n - strlen(".30")]))
+			return false;
+		ends_in_zero |= str_ends(*cell, STR_OF("0"));
+	}
+	return ends_in_zero;
+}
+
+/* A filter by sign needs the format of a number. */
+struct value_spec column_spec(const struct column *c)
+{
+	if (!(c->traits & MAY_BE_CODE) || c->traits & MONEY ||
+	    (c->traits & FILTERS && c->division == BY_SIGN))
+		return c->spec;
+	return (struct value_spec){.type = VARIABLE_STRING};
+}
+
 static void propose_numeric(struct arena *a, struct column *column)
 {
 	memcpy(column->format, number_formats, sizeof(number_formats));
@@ -364,6 +507,9 @@ static void propose_numeric(struct arena *a, struct column *column)
 	if (n_number == column->n_cell &&
 	    (!has_integers(column) || all_consist_of(column, "0123456789", UNGROUPED_DIGITS_MAX)))
 		column->spec.type = VARIABLE_NUMBER;
+	if (!column_is_called(column, count_words) && !is_called_percent(column) &&
+	    may_be_code(column))
+		column->traits |= MAY_BE_CODE;
 }
 
 static void ask_currency(struct init *init)
@@ -392,34 +538,76 @@ static void ask_currency(struct init *init)
 	}
 }
 
+/* True for 4900.0, 4,900 and $49, but neither for 4900 nor for "tbd". */
+static bool is_formatted(struct str text)
+{
+	return has_digit(text) && !str_only(text, "+-0123456789 ");
+}
+
+/* True for 49.50 and $49, but not for 4900.00 or 4,900. */
+static bool has_fraction_or_sign(struct str text)
+{
+	const char *mark = strpbrk(text.p + text.n - MIN(text.n, strlen(".50")), ".,");
+
+	return (mark && strpbrk(mark, "123456789")) ||
+	       (has_digit(text) && !str_only(text, "+-.,0123456789 "));
+}
+
+/* Reads a column in cents, or says why not. 4900.0 counts as an integer only under a heading that
+ * says so, or if the column @is_alone, because otherwise the answer may be meant for another. */
+static void use_minor_units(struct init *init, struct column *c, bool is_alone)
+{
+	const bool is_named = column_is_called(c, "cents"), is_sure = is_named || is_alone;
+	struct column minor = *c;
+
+	minor.spec.is_minor_units = true;
+	for (const struct str *cell = c->cell; cell < c->cell + c->n_cell; cell++) {
+		if (!is_formatted(*cell) || !reading_of(init->a, c, c->spec.format, *cell).p ||
+		    (is_sure && reading_of(init->a, &minor, c->spec.format, *cell).p))
+			continue;
+		if (is_named ? !column_holds(c, has_fraction_or_sign)
+			     : is_alone && !column_has_any(c, has_fraction_or_sign))
+			command_die(init->cmd, EXIT_USAGE,
+				    "%s has \"%s\", which cannot be read as cents; "
+				    "export 4900 for 49.00, or use --type %d=string",
+				    c->label, printable(init->a, *cell), column_number(init, c));
+		warn(init->a, c, *cell, "so it is read in whole units, not in cents", "");
+		return;
+	}
+	*c = minor;
+}
+
+static bool has_minor_unit(struct arena *a, struct value_spec money)
+{
+	money.is_minor_units = true;
+	return !str_is(value_of(a, money, STR_OF("1"), false), "1");
+}
+
 /* One amount with decimals or a sign shows that the file does not count in cents. */
 static void ask_minor_units(struct init *init)
 {
-	const struct column *doubtful = NULL;
+	struct question question = {.option = "minor-units"};
 	bool has_major_units = false;
+	int n_amount = 0;
 
 	for_columns(c, init, MONEY) {
-		struct value_spec minor = c->spec;
-		struct variable one = {0};
-
-		minor.is_minor_units = true;
-		if (!has_integers(c))
-			has_major_units = true;
-		else if (column_is_called(c, "cents"))
-			c->spec.is_minor_units = true;
-		else if (!doubtful && read_cell(init->a, &minor, STR_OF("1"), false, &one) &&
-			 !str_is(one.exact, "1"))
-			doubtful = c;
+		n_amount++;
+		has_major_units |= column_has_any(c, is_formatted);
+		if (!question.text && !column_is_called(c, "cents") &&
+		    has_minor_unit(init->a, c->spec))
+			question.text = arena_printf(init->a,
+						     "%s has %s. Are amounts in cents, "
+						     "so that 4900 means 49.00, yes or no?",
+						     c->label,
+						     printable(init->a, first_match(c, has_digit)))
+						.p;
 	}
-	if (!doubtful || (has_major_units && !command_value(init->cmd, "minor-units")))
-		return;
-	const struct str text = arena_printf(
-		init->a, "%s has %s. Are amounts in cents, so that 4900 means 49.00, yes or no?",
-		doubtful->label, doubtful->cell[0].p);
+	const bool is_yes = question.text && (!has_major_units || is_answered(init, &question)) &&
+			    ask_either(init, &question, "no", "yes");
 
-	if (ask_either(init, &(struct question){"minor-units", .text = text.p}, "no", "yes"))
-		for_columns(c, init, MONEY)
-			c->spec.is_minor_units = has_integers(c);
+	for_columns(c, init, MONEY)
+		if (column_is_called(c, "cents") || (is_yes && has_minor_unit(init->a, c->spec)))
+			use_minor_units(init, c, n_amount == 1);
 }
 
 /* ---- dates and times ---- */
@@ -475,9 +663,9 @@ static bool propose_date(struct arena *a, struct column *column)
 	if (!n_best)
 		return false;
 	column->spec.type = VARIABLE_DATE;
-	if (column->format[1].p)
+	if (column->format[1].p || str_starts(column->format[0], "d.M"))
 		column->traits |= EITHER_ORDER;
-	else
+	if (!column->format[1].p)
 		column->spec.format = column->format[0];
 	return true;
 }
@@ -497,19 +685,26 @@ static bool date_needs_zone(const struct column *column)
 }
 
 /* Midnight is how systems without a date type write a date. */
-static bool has_time_of_day(struct arena *a, const struct column *column)
+static bool has_any_time(struct arena *a, const struct column *column)
 {
 	struct value_spec spec = any_time;
-	struct variable time = {0};
 
 	spec.format = column->spec.format;
-	if (count_valid(column, instant, spec.format))
-		return date_needs_zone(column) || column_has_any(column, is_past_midnight);
-	for (int i = 0; i < column->n_cell; i++)
-		if (read_cell(a, &spec, column->cell[i], false, &time) &&
-		    !str_has(time.exact, "T00:00:00"))
-			return count_valid(column, spec, spec.format);
+	for (int i = 0; i < column->n_cell; i++) {
+		const struct str time = value_of(a, spec, column->cell[i], false);
+
+		if (time.p && !str_has(time, "T00:00:00"))
+			return true;
+	}
 	return false;
+}
+
+/* Either format will do, because the user's answer may have overruled several cells. */
+static bool has_time_of_day(struct arena *a, const struct column *column)
+{
+	if (count_valid(column, instant, column->spec.format))
+		return date_needs_zone(column) || column_has_any(column, is_past_midnight);
+	return has_any_time(a, column) && count_either(column, any_time);
 }
 
 static bool is_input_zone(struct str text)
@@ -566,6 +761,33 @@ static void ask_zones(struct init *init)
 	}
 }
 
+/* Says if a `date` loses times that the user may want, or if its century may be wrong. */
+static void warn_of_dates(struct init *init, struct column *c, bool wants_times)
+{
+	struct arena *a = init->a;
+	const long this_year = strtol(job_day(a, clock_unix_ms(), "UTC").p, NULL, 10);
+	const struct str advice = arena_printf(a,
+					       ".\nTo keep the cells as written, make it a "
+					       "string (--type %d=string)",
+					       column_number(init, c));
+	struct str timeless = {0}, distant = {0};
+
+	for (int i = c->n_cell - 1; i >= 0; i--) {
+		const struct str day = reading_of(a, c, c->spec.format, c->cell[i]);
+
+		if (day.p && !str_has(c->cell[i], ":"))
+			timeless = c->cell[i];
+		if (day.p && c->spec.format.p &&
+		    strtol(day.p, NULL, 10) > this_year + YEARS_AHEAD_MAX &&
+		    str_find(c->cell[i], str_cut(day, strlen("2055")), 0) < 0)
+			distant = c->cell[i];
+	}
+	if (wants_times && has_any_time(a, c))
+		warn(a, c, timeless, "which has no time, so the other times are dropped", advice.p);
+	warn(a, c, distant, "which is read as a future date: two-digit years mean 1969 to 2068",
+	     advice.p);
+}
+
 static void ask_times(struct init *init)
 {
 	columns_clear(init, CANDIDATE);
@@ -576,9 +798,15 @@ static void ask_times(struct init *init)
 					     columns_named(init, CANDIDATE));
 	const struct question question = {"times", text.p, columns_numbered(init, CANDIDATE),
 					  .is_assumed = true};
+	const struct str given = str_c(command_value(init->cmd, question.option));
 
 	if (column_with(init, CANDIDATE))
 		ask_columns(init, &question, SHOWS_CLOCK, VISIBLE);
+	for_columns(c, init, VISIBLE)
+		if (c->spec.type == VARIABLE_DATE)
+			warn_of_dates(init, c,
+				      !(c->traits & (HAS_CLOCK | RETYPED)) &&
+					      !str_is(given, "none"));
 	for_columns(c, init, RETYPED) {
 		c->traits &= ~SHOWS_CLOCK;
 		if (c->chosen_type == VARIABLE_DATETIME)
@@ -639,9 +867,9 @@ static bool impose_type(struct arena *a, struct column *column, enum variable_ty
 static struct column without_type(struct column column)
 {
 	column.traits &= ~(MONEY | NUMERIC | NEEDS_CURRENCY | CURRENCY | EITHER_MARK |
-			   EITHER_ORDER | HAS_CLOCK | SHOWS_CLOCK | ZONE);
+			   EITHER_ORDER | HAS_CLOCK | SHOWS_CLOCK | ZONE | MAY_BE_CODE);
 	column.spec = (struct value_spec){0};
-	column.format[0] = column.format[1] = str_c(NULL);
+	column.format[0] = column.format[1] = column.warnings = str_c(NULL);
 	column.best_fit = NULL;
 	column.reference = NULL;
 	return column;
@@ -704,6 +932,8 @@ bool accept_type(struct init *init, const struct question *question, struct str 
 	for_columns(c, init, CANDIDATE) {
 		struct column copy = without_type(*c);
 
+		if (c->traits & RETYPED && command_value(init->cmd, question->option))
+			ask_reject(init, question, "given twice for %s; give one type", c->label);
 		if (!impose_type(init->a, &copy, (enum variable_type)type)) {
 			ask_reject(init, question, "the values of %s do not have the type %s",
 				   c->label, variable_type_names[type]);

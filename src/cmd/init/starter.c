@@ -226,19 +226,19 @@ bool is_optional(const struct column *column)
 static void put_declaration(const struct init *init, struct buf *out, const struct column *column)
 {
 	struct arena *a = init->a;
-	const struct value_spec *spec = &column->spec;
+	const struct value_spec spec = column_spec(column);
 
-	buf_printf(out, "{type: %s", variable_type_names[spec->type]);
+	buf_printf(out, "{type: %s", variable_type_names[spec.type]);
 	if (!str_eq(column->path, column->name))
 		put_key(a, out, "from", column->path);
-	put_key(a, out, "currency", spec->currency);
-	put_key(a, out, "zone", spec->zone);
+	put_key(a, out, "currency", spec.currency);
+	put_key(a, out, "zone", spec.zone);
 	if (column->reference)
-		put_key(a, out, spec->type == VARIABLE_MONEY ? "currency_from" : "zone_from",
+		put_key(a, out, spec.type == VARIABLE_MONEY ? "currency_from" : "zone_from",
 			reference_of(init, column));
-	put_key(a, out, "input_zone", spec->input_zone);
-	put_key(a, out, "format", spec->format);
-	buf_printf(out, "%s%s}\n", spec->is_minor_units ? ", minor_units: true" : "",
+	put_key(a, out, "input_zone", spec.input_zone);
+	put_key(a, out, "format", spec.format);
+	buf_printf(out, "%s%s}\n", spec.is_minor_units ? ", minor_units: true" : "",
 		   is_optional(column) ? ", optional: true" : "");
 }
 

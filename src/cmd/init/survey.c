@@ -144,16 +144,24 @@ static uint64_t shape_of(struct str text)
 	return UINT64_C(1) << seen % PRIME;
 }
 
-/* A new shape is always sampled, so that one "1,249" or one list of addresses is not missed. */
+/* A new shape or number of digits is always sampled, so that one "1,249", "1,20" or list of
+ * addresses is not missed. So are the first numbers with a mark, or a typo could outvote them. */
 static void sample(struct init *init, struct column *column, struct str text)
 {
-	const uint64_t shape = shape_of(text);
-	const bool is_due = ++column->n_value >= column->next_sampled;
+	const char *mark = strpbrk(text.p, ".,");
+	const size_t n_digit = mark			      ? strspn(mark + 1, "0123456789")
+			       : str_only(text, "0123456789") ? text.n
+							      : 0;
+	const uint64_t shape = shape_of(text), length = UINT64_C(1) << (2 * n_digit + !mark) % 64;
+	const bool is_early = mark && n_digit && column->n_marked++ < CONSECUTIVE_CELLS;
+	const bool is_due = ++column->n_value >= column->next_sampled || is_early;
 
-	if (column->n_cell == CELLS_MAX || (!is_due && column->shapes & shape))
+	if (column->n_cell == CELLS_MAX ||
+	    (!is_due && column->shapes & shape && column->lengths & length))
 		return;
 	column->cell[column->n_cell++] = arena_str(init->a, str_cut(text, CELL_BYTES_MAX));
 	column->shapes |= shape;
+	column->lengths |= length;
 	column->next_sampled = column->n_value + 1 + column->n_value / CONSECUTIVE_CELLS;
 }
 

@@ -1,6 +1,7 @@
 """`init` recommends only what it knows, and says what it has left out."""
 import os
 import pathlib
+import re
 import subprocess
 
 import dialogue
@@ -10,7 +11,7 @@ from golden import golden, lines_with
 from stack import DRAFTMILL, PATIENCE_S
 
 INIT = [os.path.abspath(DRAFTMILL), "init", "new", "--from=rows.csv", "--task=Hi", "--id=1"]
-INIT += "--kind=emails --once-per=ever --to=none --language=en-US --signature=none".split()
+INIT += "--kind=emails --once-per=ever --to=none --language=en-US".split()
 ENV = {"TZ": "UTC", "PATH": os.defpath}
 INVOICES = """No,Customer,Total,Paid,Balance
 A,Ada Brook,$90.00,$0.00,$90.00
@@ -41,7 +42,9 @@ def init(rows, options, status=0):
 
 def converse(rows, options, *answers):
     pathlib.Path("rows.csv").write_text(rows)
-    status, screen = dialogue.converse([*INIT, *options.split()], answers, env=ENV)
+    status, screen = dialogue.converse(
+        [*INIT, "--signature=none", *options.split()], answers, env=ENV
+    )
     assert status == 0, screen
     return screen
 
@@ -172,3 +175,18 @@ def test_the_rule_speaks_of_paying_only_with_an_amount(heading, cell, options, s
     init(column(heading, cell), options)
     rule = profile()["constraints"][0]
     assert "died" in rule and ("paid" in rule) == speaks_of_paying
+    assert ("# For payment reminders" in pathlib.Path("profiles/new.yaml").read_text()) == (
+        not speaks_of_paying
+    )
+
+
+@pytest.mark.parametrize(
+    "options, named",
+    [("", "`recipient`"), ("--require=2", "`must_include`"), ("--require=none", "")],
+)
+def test_the_template_names_the_check_that_would_keep_a_second_greeting(options, named):
+    init("No,Customer\nA,Ada Brook\n", f"--columns=2 --signature=Acme {options}")
+    comment = re.search(
+        r"# If you add a greeting.*(`.+?`)", pathlib.Path("profiles/new.yaml").read_text()
+    )
+    assert (comment[1] if comment else "") == named
