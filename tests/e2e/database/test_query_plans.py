@@ -155,8 +155,11 @@ class Plans:
         self.text += self.log.read()
         return self.text
 
-    def assert_bounded(self):
-        """Fails with a line for each statement that has a scan that read too much."""
+    def assert_bounded(self, up_to=None):
+        """Fails with a line for each statement that has a scan that read too much.
+
+        With `up_to`, the last statement that counts is the first one that contains this text.
+        """
         found = {}
         for text in re.findall(r"plan:\n\t(\{.*?\n\t\})", self.text, re.S):
             plan = json.loads(text)
@@ -173,6 +176,8 @@ class Plans:
                     is_leaf and n_buffers > 100 + 10 * max(n_rows, loops)
                 ):
                     found[query] = f"{table}: {n_rows} rows, {n_buffers} buffers: {query[:150]}"
+            if up_to and up_to in query:
+                break
         assert "Query Text" in self.text
         if found:
             pytest.fail("\n".join(found.values()))
@@ -289,14 +294,17 @@ def test_erase_does_not_read_the_history(stack, copied_database):
 
 @pytest.mark.parametrize("change", ["parked_until = now()", "parked_for = NULL"])
 def test_taking_over_a_backlog_reads_only_its_start(stack, copied_database, change):
-    stack.sql(f"UPDATE draftmill.queue SET {change} WHERE parked_batch = 'late'")
+    # Each variant is read separately, so only with a single one can a scan exceed ROWS_MAX.
+    stack.sql(f"UPDATE draftmill.queue SET {change}, parked_variant = 0 WHERE job_batch = 'late'")
     stack.sql("VACUUM draftmill.queue")
+    takeover = "lock_orphans(true"
     with Plans(stack) as plans:
         worker = stack.start_worker()
-        wait_until(lambda: "lock_orphans(true" in plans.read(), every_s=0.2)
+        wait_until(lambda: takeover in plans.read(), every_s=0.2)
         worker.kill()
     stack.bury(worker)
-    plans.assert_bounded()
+    # The worker finishes jobs until it is killed, and what that reads depends on their number.
+    plans.assert_bounded(up_to=takeover)
 
 
 def test_a_long_backlog_is_estimated_without_paused_or_interrupted_jobs(stack, copied_database):
