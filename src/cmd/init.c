@@ -425,6 +425,10 @@ static void ask_types(struct init *init)
 {
 	const char *given;
 
+	for_columns(c, init, VISIBLE) {
+		c->decimal = str_c(command_value(init->cmd, "decimal"));
+		c->date_order = str_c(command_value(init->cmd, "date-order"));
+	}
 	for (int at = 0; (given = next_option(init, "type", &at));)
 		accept_type(init, &(struct question){.option = "type"}, str_c(given));
 	propose_types(init);

@@ -116,6 +116,7 @@ struct column {
 	const char *kept; /* the values that --keep names */
 
 	enum variable_type chosen_type; /* if it is RETYPED */
+	struct str decimal, date_order; /* the values of those options; may be absent */
 	struct str format[2];
 	struct support support[2];
 	struct value_spec spec;		/* the profile gets column_spec() instead */

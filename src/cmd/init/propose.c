@@ -144,13 +144,41 @@ static int count_valid(const struct column *column, struct value_spec spec, stru
 	return is_nearly_all(column, n) ? n : 0;
 }
 
-/* The same in the better of the column's two formats. */
+/* Returns how many cells fit an option's answer or are typos in the other format. Returns 0 unless
+ * nearly all do, if more contradict the answer than confirm it, or if it would shrink a 1,200. */
+static int count_with_typos(const struct column *column, struct value_spec spec)
+{
+	const bool is_number = spec.type < VARIABLE_DATE;
+	const struct str given = is_number ? column->decimal : column->date_order;
+	int n = 0, lead = 0;
+
+	if (!given.p || !column->format[1].p)
+		return 0;
+	const int answer = answer_is(given, "comma") || answer_is(given, "month");
+	struct value_spec other = spec;
+
+	spec.format = column->format[answer];
+	other.format = column->format[!answer];
+	for (int i = 0; i < column->n_cell; i++) {
+		const bool fits = is_valid(spec, column->cell[i], column->has_json_numbers);
+		const bool fits_other = is_valid(other, column->cell[i], column->has_json_numbers);
+
+		if (is_number && fits && fits_other && str_has(column->cell[i], answer ? "," : "."))
+			return 0;
+		n += fits || fits_other;
+		lead += fits - fits_other;
+	}
+	return lead >= 0 && is_nearly_all(column, n) ? n : 0;
+}
+
+/* Like count_valid(), in the better of the column's two formats. */
 static int count_either(const struct column *column, struct value_spec spec)
 {
 	const int n_first = count_valid(column, spec, column->format[0]);
 	const int n_second = column->format[1].p ? count_valid(column, spec, column->format[1]) : 0;
+	const int n_with_typos = count_with_typos(column, spec);
 
-	return MAX(n_first, n_second);
+	return MAX(n_with_typos, MAX(n_first, n_second));
 }
 
 /* One bad cell must not turn a column into a string, which would lift the rules from every row. */
@@ -324,12 +352,20 @@ static int common_format(const struct init *init, enum trait trait)
 	return is_seen[0] == is_seen[1] ? -1 : is_seen[1];
 }
 
-/* Whether format @k could turn a later 1,200 into 1.20: the column's currency uses the other
+/* Whether format @k could turn a later 1,200 into 1.20: a currency of the column uses the other
  * decimal mark, and neither this amount nor another one shows that the file differs. */
 static bool could_shrink_later(struct init *init, const struct column *c, int k)
 {
-	return c->spec.currency.p && !c->support[k].n_cell && common_format(init, MONEY) != k &&
-	       locale_currency_has_comma(init->a, value_spec_currency(&c->spec)) != k;
+	if (!(c->traits & MONEY) || c->support[k].n_cell || common_format(init, MONEY) == k)
+		return false;
+	for (int i = 0; i < (c->reference ? c->reference->n_cell : 1); i++) {
+		const struct str code = value_spec_currency(&(struct value_spec){
+			.currency = c->reference ? c->reference->cell[i] : c->spec.currency});
+
+		if (code.p && locale_currency_has_comma(init->a, code) != k)
+			return true;
+	}
+	return false;
 }
 
 /* Gives a column its own format, or else that of the others. Returns any cell to ask about. */
@@ -340,14 +376,11 @@ static struct str guess_format(struct init *init, struct column *c, enum trait t
 	if (k < 0)
 		return c->support[0].unclear;
 	const struct support *s = &c->support[k];
-	const bool is_risky = could_shrink_later(init, c, k);
 
-	/* An amount with a currency sign, such as £1,200, is read correctly without a format. */
-	if ((c->has_json_numbers && !s->n_cell) || (is_risky && !has_integers(c)))
+	/* Without a format, a later 1,200 is read as thousands, or else rejected as ambiguous. */
+	if ((c->has_json_numbers && !s->n_cell) || could_shrink_later(init, c, k))
 		return str_c(NULL);
 	c->spec.format = c->format[k];
-	if (is_risky && k == 1) /* a point is too common to ask, because programs export it */
-		return c->cell[0];
 	return 2 * s->n_shrunk >= s->n_cell ? s->shrunk : str_c(NULL);
 }
 
