@@ -178,7 +178,7 @@ test-vendors: ## test requests against the vendors' SDKs, and batches against th
 golden: ## accept the new text that failed tests left behind for their golden files
 	@BUILD=$(BUILD) scripts/support/accept-golden
 
-check: ## check formatting, clang-tidy, module layering, purity and the manuals
+check: ## check formatting, lint, types, module layering, purity and the manuals
 	scripts/install-packages --check
 	+$(MAKE) --no-print-directory lint
 	+scripts/check
@@ -259,18 +259,20 @@ kafka: e2e # plus a second binary with a newer librdkafka; they compile faster w
 	+PKG_CONFIG_PATH=$(abspath $(BUILD)/librdkafka/lib/pkgconfig) $(MAKE) BUILD=$(BUILD)/newer \
 		CFLAGS=-O0
 
-# Checks the formatting, runs clang-tidy on the program, which includes clang's warnings, and checks
-# that clang compiles the tests and each header on its own. gcc's warnings come from the regular
-# builds, which CI runs with WERROR=1. clang-tidy gets one file at a time, because its va_list check
-# goes wrong from the second file on.
+# Checks the formatting, and runs clang-tidy, which includes clang's warnings, on the program and on
+# the tests that scripts/checks/exempt.txt does not list. It also checks that clang compiles all
+# tests and each header on its own. gcc's warnings come from the regular builds, which CI runs with
+# WERROR=1. clang-tidy gets one file at a time, because its va_list check goes wrong from the second
+# file on.
 LINT_FLAGS   = $(C11) $(INCLUDES) $(CPPFLAGS) $(BUILD_INFO)
+FIND_TEST_C  = find tests -name '*.c' ! -path 'tests/data/*'
 IN_PARALLEL  = xargs -P $(shell nproc)
 SYNTAX_CHECK = $(IN_PARALLEL) -n 16 clang $(LINT_FLAGS) -Werror -fsyntax-only
 lint:
 	$(Q)find src include tests -name '*.[ch]' -exec clang-format --dry-run -Werror {} +
-	$(Q)printf '%s\n' $(SOURCE_C) | \
+	$(Q){ printf '%s\n' $(SOURCE_C); $(FIND_TEST_C) | scripts/support/drop-exempt; } | \
 		$(IN_PARALLEL) -I {} clang-tidy --quiet {} -- $(LINT_FLAGS) -fno-caret-diagnostics
-	$(Q)find tests -name '*.c' ! -path 'tests/data/*' | $(SYNTAX_CHECK)
+	$(Q)$(FIND_TEST_C) | $(SYNTAX_CHECK)
 	$(Q)find src include -name '*.h' | $(SYNTAX_CHECK) -Wno-unused-function -x c
 
 say    = @mkdir -p $(@D); echo "$(1) $@"
