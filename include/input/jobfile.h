@@ -35,10 +35,11 @@ struct jobfile_line {
 	struct str content;  /* of any other such row: as much of its message as can be written */
 	const struct input *input; /* what it was read with; NULL if it came as a message */
 	struct str filter_of; /* the name of the profile whose filter it has passed, or absent */
-	int64_t title_rows;   /* JOBFILE_NOTE: how many rows above the header were skipped */
-	int64_t footer_no;    /* JOBFILE_NOTE: see struct layout */
-	const char *error;    /* otherwise: the error in one word */
-	struct err why;	      /* and in a sentence */
+	struct filter_findings findings;
+	int64_t title_rows; /* JOBFILE_NOTE: how many rows above the header were skipped */
+	int64_t footer_no;  /* JOBFILE_NOTE: see struct layout */
+	const char *error;  /* otherwise: the error in one word */
+	struct err why;	    /* and in a sentence */
 };
 
 struct jobfile;

@@ -63,7 +63,8 @@ struct str filter_drops_json(struct arena *a, const struct input *, struct filte
  * FILTER_DROP: all rows are dropped. Unless it keeps some, *why has a column as its place. */
 enum filter_verdict filter_rows(struct arena *scratch, const struct input *,
 				const struct filter_survey *, struct input_row *, int n_row,
-				struct filter_drops *, struct err *why) MUST_CHECK;
+				struct filter_drops *, struct filter_findings *,
+				struct err *why) MUST_CHECK;
 
 /* Whether @row has the column of a condition, even if its value is null. */
 bool filter_finds_column(const struct filter_condition *, const struct json *row);

@@ -34,10 +34,25 @@ struct binding {
 
 enum { FILTER_CONDITIONS_MAX = 20 };
 
+/* What it means that a row fails a condition. */
+enum filter_role {
+	FILTER_SELECTS,	   /* the row needs no output, as with a paid invoice */
+	FILTER_OPTS_OUT,   /* its recipient refuses the campaign's emails */
+	FILTER_MARKS_SENT, /* the user's system has recorded that its email was released */
+};
+
+/* What the filter has found in a row, or in any row of a group. Zero it first. */
+struct filter_findings {
+	uint32_t failed;	    /* a bit for each condition that is not met */
+	uint64_t opt_out;	    /* a hash of the cells that fail an opt-out; 0: none does */
+	bool is_opt_out_unreadable; /* an opt-out cannot be tested, which makes the row invalid */
+};
+
 /* See job/filter.h. */
 struct filter_condition {
 	struct str column;
 	struct predicate test;
+	enum filter_role role;
 	const struct binding *reader; /* of that column, or NULL; input_with_variables() sets it */
 };
 

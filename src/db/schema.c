@@ -6,7 +6,7 @@
 #include "base/core/embed.h"
 
 /* Raise this with the first change to sql/routines after a release. See sql/released.txt. */
-enum { ROUTINES_VERSION = 8 };
+enum { ROUTINES_VERSION = 9 };
 
 /* clang-format off */
 #define MIGRATIONS(X) \
@@ -48,7 +48,9 @@ enum { ROUTINES_VERSION = 8 };
 	X(migrations, 0036_campaign_batches) \
 	X(migrations, 0037_defects_alert) \
 	X(migrations, 0038_retried_rows) \
-	X(migrations, 0039_no_jit)
+	X(migrations, 0039_no_jit) \
+	X(migrations, 0040_erased_bystanders) \
+	X(migrations, 0041_confirmed_releases)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \

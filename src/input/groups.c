@@ -317,7 +317,8 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 			reason = load(g, row, &part, err);
 	*next = row;
 	if (reason == DEAD_NONE) {
-		verdict = filter_rows(a, g->input, &g->survey, part.row, part.n, g->drops, err);
+		verdict = filter_rows(a, g->input, &g->survey, part.row, part.n, g->drops,
+				      &out->findings, err);
 		format_survey_add(formats, a, g->input, part.row, part.n);
 	}
 	for (int i = 0; i < part.n && verdict == FILTER_KEEP; i++)
@@ -370,7 +371,7 @@ static enum dead_reason job_of_group(struct groups *g, struct arena *a, const st
 
 	while (next && reason == DEAD_NONE) {
 		const struct spooled_row *other = next;
-		struct jobfile_line again = {0};
+		struct jobfile_line again = {.findings = out->findings};
 
 		if (job_of_part(g, a, &next, &again) != DEAD_NONE ||
 		    !is_same_job(g, a, again.text, out->text))
@@ -379,6 +380,7 @@ static enum dead_reason job_of_group(struct groups *g, struct arena *a, const st
 					 "an id into one file",
 					 g->path[other->file], (long long)other->no);
 		out->n_filtered += again.n_filtered;
+		out->findings = again.findings;
 	}
 	return reason;
 }

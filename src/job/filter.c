@@ -13,6 +13,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* ---- bounds that are days ---- */
 
@@ -94,6 +95,17 @@ static struct cell cell_at(struct mapper *m, const struct filter_condition *c,
 
 	return (struct cell){
 		value, {content_text(m->a, value), .is_empty = !mapper_content(m, b, value).p}};
+}
+
+/* Returns a number other than 0. */
+static uint64_t hash_of_cell(struct cell cell)
+{
+	uint8_t sha[SHA_BYTES];
+	uint64_t hash;
+
+	sha256(cell.operand.text.p ? cell.operand.text : STR_OF(""), sha);
+	memcpy(&hash, sha, sizeof(hash));
+	return hash | 1;
 }
 
 struct str mapper_reference(struct mapper *m, struct str name, const struct input_row *row)
@@ -241,14 +253,11 @@ void filter_survey_add(struct filter_survey *survey, const struct input *input,
 		const struct filter_condition *c = &input->filter[i];
 		struct column_survey *column = &survey->column[i];
 		const struct cell cell = cell_at(&m, c, &row);
-		uint8_t sha[SHA_BYTES];
-		uint64_t hash;
 
 		if (cell.operand.is_empty)
 			continue;
-		sha256(cell.operand.text.p ? cell.operand.text : STR_OF(""), sha);
-		memcpy(&hash, sha, sizeof(hash));
-		hash |= 1; /* 0 stands for an empty cell */
+		const uint64_t hash = hash_of_cell(cell); /* 0 stands for an empty cell */
+
 		first[i] = is_first ? hash : first[i];
 		column->varies |= hash != first[i];
 		column->is_in_continuation |= (first[input->n_filter] & ~filled) != 0;
@@ -380,6 +389,19 @@ struct str filter_drops_json(struct arena *a, const struct input *input, struct 
 
 /* ---- rows ---- */
 
+static void add_finding(struct mapper *m, int i, struct cell cell, enum truth truth)
+{
+	struct filter_findings *found = &m->findings;
+
+	if (truth == TRUTH_FALSE)
+		found->failed |= UINT32_C(1) << i;
+	if (m->input->filter[i].role != FILTER_OPTS_OUT)
+		return;
+	if (truth == TRUTH_FALSE) /* the order of a group's rows must not matter */
+		found->opt_out = MAX(found->opt_out, hash_of_cell(cell));
+	found->is_opt_out_unreadable |= truth == TRUTH_UNKNOWN;
+}
+
 /* @row and @drops are NULL for an event. */
 static enum filter_verdict filter_row(struct mapper *m, const struct filter_survey *survey,
 				      const struct input_row *row, struct context *context,
@@ -403,6 +425,7 @@ static enum filter_verdict filter_row(struct mapper *m, const struct filter_surv
 		if (!cell.operand.is_empty)
 			context[i] = (struct context){.has_other = true, .other = row};
 		context[i].above = truth;
+		add_finding(m, i, cell, truth);
 		if (truth >= worst)
 			continue;
 		worst = truth;
@@ -426,9 +449,10 @@ static enum filter_verdict filter_row(struct mapper *m, const struct filter_surv
 
 enum filter_verdict filter_rows(struct arena *scratch, const struct input *input,
 				const struct filter_survey *survey, struct input_row *row,
-				int n_row, struct filter_drops *drops, struct err *why)
+				int n_row, struct filter_drops *drops,
+				struct filter_findings *findings, struct err *why)
 {
-	struct mapper m = {scratch, input, row, n_row, .reason = DEAD_NONE};
+	struct mapper m = {scratch, input, row, n_row, .reason = DEAD_NONE, .findings = *findings};
 	struct context context[FILTER_CONDITIONS_MAX];
 	enum filter_verdict verdict = FILTER_DROP;
 
@@ -451,6 +475,7 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 		if (own == FILTER_INVALID && i > 0)
 			err_at(why, "row %lld: ", (long long)row[i].no);
 	}
+	*findings = m.findings;
 	mapper_release(&m);
 	return verdict;
 }

@@ -21,6 +21,7 @@ struct mapper {
 	struct parsed *parsed;	 /* the documents that mapper_release() frees */
 	enum dead_reason reason; /* of the first error; initialize it to DEAD_NONE */
 	struct err *err;
+	struct filter_findings findings;
 };
 
 /* ---- path.c ---- */
