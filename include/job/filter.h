@@ -8,7 +8,8 @@
  *
  * In a group, an empty cell may mean "as in the row above", as an order's status does beside its
  * second item. Or it may be the row's own, as the payment date of an open invoice is. The profile
- * tells which if a variable reads the column, and otherwise the whole export has to.
+ * tells which if a variable reads the column, and otherwise the whole export has to. A group is one
+ * email, so an opt-out in any of its rows drops them all.
  */
 #ifndef JOB_FILTER_H
 #define JOB_FILTER_H
@@ -29,6 +30,7 @@ enum filter_verdict { FILTER_KEEP, FILTER_DROP, FILTER_INVALID };
 struct filter_survey {
 	struct column_survey {
 		bool has_match;	   /* a cell that is not empty meets the condition */
+		bool has_synonym;  /* a cell fails it only as another spelling of a listed word */
 		bool varies;	   /* a later row of a group has a value that the first has not */
 		bool starts_empty; /* and in one such group, the first row has no value */
 		bool is_in_continuation; /* a value is in a row that omits the id or a variable */

@@ -41,18 +41,24 @@ enum filter_role {
 	FILTER_MARKS_SENT, /* the user's system has recorded that its email was released */
 };
 
-/* What the filter has found in a row, or in any row of a group. Zero it first. */
+/* What the filter has found in a row, or in any row of a group. Zero it first. The last two are
+ * never set for a job that it keeps. */
 struct filter_findings {
 	uint32_t failed;	    /* a bit for each condition that is not met */
-	uint64_t opt_out;	    /* a hash of the cells that fail an opt-out; 0: none does */
-	bool is_opt_out_unreadable; /* an opt-out cannot be tested, which makes the row invalid */
+	uint64_t opt_out;	    /* a hash of the cells that refuse the email; 0: none does */
+	bool is_opt_out_unreadable; /* the row is invalid, unless another condition drops it */
 };
+
+enum yes_no { ANSWER_NONE, ANSWER_NO, ANSWER_YES };
 
 /* See job/filter.h. */
 struct filter_condition {
 	struct str column;
 	struct predicate test;
+	enum yes_no opt_out, marks_sent; /* the profile's keys */
 	enum filter_role role;
+	enum yes_no drops; /* in any spelling, if the predicate is `none_of` */
+	bool is_strict;	   /* an opt-out of yes or no words, which drops unclear cells too */
 	const struct binding *reader; /* of that column, or NULL; input_with_variables() sets it */
 };
 

@@ -78,7 +78,8 @@ struct mapping_result {
 	/* An ordinary job message for job_read(), which may still reject it. For MAPPING_INVALID it
 	 * has the members that could be mapped, and is absent if the event cannot be parsed. */
 	struct str message;
-	enum dead_reason reason; /* DEAD_NONE unless the verdict is MAPPING_INVALID */
+	enum dead_reason reason;	 /* DEAD_NONE unless the verdict is MAPPING_INVALID */
+	struct filter_findings findings; /* of the profile's filter */
 
 	/* The rest is for a mapping that follows its rows. */
 	enum mapping_start start;

@@ -6,12 +6,12 @@
 #include "config/profile_keys.h"
 
 #include "base/text/decode.h"
-#include "job/input.h"
+#include "job/filter_role.h"
 
 enum { COLUMNS_PER_KEY_MAX = 20 };
 
 static const struct field_type as_column, as_columns, as_draft, as_binding, as_encoding, as_literal,
-	as_condition;
+	as_condition, as_answer;
 
 /* clang-format off */
 #define INPUT(member) MEMBER(struct input, member)
@@ -27,6 +27,14 @@ static const struct field_row condition_rows[] = {
 	{"column", &as_text, "Column to test.", MEMBER(struct filter_condition, column),
 	 .required = true, .max = COLUMN_BYTES_MAX},
 	PREDICATE_ROWS(struct filter_condition),
+	{"opt_out", &as_answer,
+	 "Whether a row that fails this condition refuses the campaign's emails. By default, a "
+	 "heading such as Unsubscribed or Consent decides.",
+	 MEMBER(struct filter_condition, opt_out)},
+	{"marks_sent", &as_answer,
+	 "Whether a row fails this condition because its email was sent, so that it never stops a "
+	 "queued one. By default, a heading such as Reminded decides.",
+	 MEMBER(struct filter_condition, marks_sent)},
 	{0},
 };
 
@@ -138,8 +146,31 @@ static bool read_condition(struct field_reader *r, const struct field_row *row,
 {
 	struct filter_condition *condition = member;
 
-	return field_read(r, condition_rows, node, condition) &&
-	       profile_complete_predicate(r, node, &condition->test);
+	if (!field_read(r, condition_rows, node, condition) ||
+	    !profile_complete_predicate(r, node, &condition->test))
+		return false;
+	if (condition->opt_out == ANSWER_YES && condition->marks_sent == ANSWER_YES)
+		return field_reject(r, node, "marks_sent",
+				    "cannot be true for an opt-out; remove one of the two keys");
+	filter_derive_role(r->a, condition);
+	return true;
+}
+
+static bool read_answer(struct field_reader *r, const struct field_row *row,
+			const struct node *node, void *member)
+{
+	bool is_yes = false;
+	const bool is_valid = as_bool.read(r, row, node, &is_yes);
+
+	*(enum yes_no *)member = is_yes ? ANSWER_YES : ANSWER_NO;
+	return is_valid;
+}
+
+static struct node *write_answer(struct arena *a, const struct field_row *row, const void *member)
+{
+	const enum yes_no answer = *(const enum yes_no *)member;
+
+	return answer ? as_bool.write(a, row, &(bool){answer == ANSWER_YES}) : NULL;
 }
 
 static bool read_input(struct field_reader *r, const struct field_row *row, const struct node *node,
@@ -174,6 +205,8 @@ const struct field_type as_input = {"map", NODE_MAP, read_input, write_input, NU
 static const struct field_type as_binding = {"map", NODE_MAP, read_binding, field_write_map, NULL};
 static const struct field_type as_condition = {"map", NODE_MAP, read_condition, field_write_map,
 					       NULL};
+static const struct field_type as_answer = {"boolean", NODE_WORD | NODE_LITERAL, read_answer,
+					    write_answer, NULL};
 static const struct field_type as_column = {"column", FIELD_TEXT_KINDS, .read = read_column};
 static const struct field_type as_columns = {"column", FIELD_TEXT_KINDS | NODE_LIST, read_columns,
 					     .syntax = "or a list of columns"};

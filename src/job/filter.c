@@ -8,6 +8,7 @@
 #include "base/time/timestamp.h"
 #include "base/time/zone.h"
 #include "job/content.h"
+#include "job/filter_role.h"
 #include "job/variables.h"
 #include "mapper.h"
 
@@ -197,9 +198,8 @@ static bool respell(struct mapper *m, const struct filter_condition *c, const st
 	return true;
 }
 
-/* Sets *why if the result is TRUTH_UNKNOWN. */
-static enum truth test(struct mapper *m, const struct filter_condition *c,
-		       const struct input_row *row, struct cell cell, struct err *why)
+static enum truth test_predicate(struct mapper *m, const struct filter_condition *c,
+				 const struct input_row *row, struct cell cell, struct err *why)
 {
 	if (c->test.empty)
 		return predicate_test(m->a, &c->test, cell.operand);
@@ -221,6 +221,60 @@ static enum truth test(struct mapper *m, const struct filter_condition *c,
 		return TRUTH_UNKNOWN;
 	}
 	return predicate_test(m->a, &c->test, cell.operand);
+}
+
+/* Whether an opt-out's cell has the answer that does not refuse. */
+static bool clearly_allows(struct mapper *m, const struct filter_condition *c, struct str text)
+{
+	const enum yes_no answer = c->drops ? filter_answer(m->a, text, c->drops) : ANSWER_NONE;
+
+	return answer && answer != c->drops;
+}
+
+/* Whether `none_of` drops a cell that it does not list. */
+static bool is_implied(struct mapper *m, const struct filter_condition *c, struct str text)
+{
+	if (c->is_strict)
+		return !clearly_allows(m, c, text);
+	if (c->role == FILTER_OPTS_OUT)
+		return filter_answer(m->a, text, c->drops) == c->drops;
+	/* Next to "ja", "si" is the code of another language. */
+	return filter_answer(m->a, text, ANSWER_NONE) == c->drops &&
+	       !(str_is(text, "si") && predicate_lists(m->a, &c->test, STR_OF("ja")));
+}
+
+/* Sets *why if the result is TRUTH_UNKNOWN. */
+static enum truth test(struct mapper *m, const struct filter_condition *c,
+		       const struct input_row *row, struct cell cell, struct err *why)
+{
+	const enum truth truth = test_predicate(m, c, row, cell, why);
+
+	if (!c->drops || cell.operand.is_empty || !cell.operand.text.p)
+		return truth;
+	if (truth == TRUTH_UNKNOWN && c->is_strict)
+		return TRUTH_FALSE;
+	if (truth == TRUTH_TRUE && c->test.n_none_of && is_implied(m, c, cell.operand.text))
+		return TRUTH_FALSE;
+	return truth;
+}
+
+/* Whether an opt-out has a spreadsheet's error, such as #REF! or Err:502. #N/A is none, because a
+ * lookup in a list of opt-outs gives it for everyone else. */
+static bool is_broken_opt_out(const struct filter_condition *c, struct cell cell)
+{
+	if (c->role != FILTER_OPTS_OUT || !cell.operand.text.n)
+		return false;
+	const struct str text = text_trim(cell.operand.text);
+
+	return str_starts(text, "Err:") ||
+	       (str_starts(text, "#") && strchr("!?", text.p[text.n - 1]));
+}
+
+static enum truth reject_opt_out(struct err *why)
+{
+	return ERR_SET(why, TRUTH_UNKNOWN,
+		       "has a spreadsheet error, so it is unknown whether the recipient has opted "
+		       "out; correct the formula");
 }
 
 /* ---- empty cells in a group ---- */
@@ -262,8 +316,10 @@ void filter_survey_add(struct filter_survey *survey, const struct input *input,
 		column->varies |= hash != first[i];
 		column->is_in_continuation |= (first[input->n_filter] & ~filled) != 0;
 		column->starts_empty |= !first[i];
-		column->has_match =
-			column->has_match || test(&m, c, &row, cell, NULL) == TRUTH_TRUE;
+		if (column->has_match || test_predicate(&m, c, &row, cell, NULL) != TRUTH_TRUE)
+			continue;
+		column->has_match = test(&m, c, &row, cell, NULL) == TRUTH_TRUE;
+		column->has_synonym |= !column->has_match;
 	}
 	mapper_release(&m);
 	arena_free(m.a);
@@ -274,6 +330,7 @@ struct context {
 	bool has_other;
 	const struct input_row *other; /* whose value an empty cell may stand for */
 	enum truth above;	       /* of the row above; TRUTH_UNKNOWN in the first */
+	bool refuses, is_broken;       /* an opt-out does so in some row */
 };
 
 /* Tests a row of a group whose cell is empty, whereas another row has a value. */
@@ -295,7 +352,8 @@ static enum truth test_empty(struct mapper *m, const struct filter_condition *c,
 	/* Any value in such a column drops a row: it is a payment date, or else an opt-out. */
 	const bool is_mark = own == TRUTH_TRUE && !column->has_match;
 
-	if (is_mark && column->varies)
+	/* Two spellings of yes in one group do not show that each row has its own value. */
+	if (is_mark && column->varies && (column->starts_empty || !column->has_synonym))
 		return own;
 	if (!is_mark && !column->starts_empty)
 		return inherited;
@@ -318,16 +376,23 @@ static bool may_name_values(const struct filter_condition *c)
 	return c->test.n_value > 0;
 }
 
+static struct column_drops *drops_of(struct filter_drops *drops, const struct input *input,
+				     const struct filter_condition *c)
+{
+	int first = 0;
+
+	while (!str_eq(input->filter[first].column, c->column))
+		first++;
+	return &drops->column[first];
+}
+
 static void count_drop(struct filter_drops *drops, const struct input *input,
 		       const struct filter_condition *c, struct operand cell)
 {
 	const struct str text =
 		cell.is_empty ? STR_OF("") : str_cut(text_trim(cell.text), DROPPED_VALUE_BYTES);
-	int first = 0, i = 0;
-
-	while (!str_eq(input->filter[first].column, c->column))
-		first++;
-	struct column_drops *column = &drops->column[first];
+	struct column_drops *column = drops_of(drops, input, c);
+	int i = 0;
 
 	column->n_rows++;
 	if (!may_name_values(c) || column->n_value > DROPPED_VALUES_MAX)
@@ -389,17 +454,38 @@ struct str filter_drops_json(struct arena *a, const struct input *input, struct 
 
 /* ---- rows ---- */
 
-static void add_finding(struct mapper *m, int i, struct cell cell, enum truth truth)
+/* A cell may fail an opt-out without refusing, as TRUE does under `one_of: [yes]`. A blank refuses
+ * only where consent is needed, and no other row of its group has an answer. */
+static bool refuses(struct mapper *m, const struct filter_condition *c, struct cell cell,
+		    const struct context *context)
 {
+	if (cell.operand.is_empty)
+		return c->drops != ANSWER_YES && !context->has_other;
+	return !cell.operand.text.p || !clearly_allows(m, c, cell.operand.text);
+}
+
+static void add_finding(struct mapper *m, int i, struct cell cell, enum truth truth,
+			struct context *context)
+{
+	const struct filter_condition *c = &m->input->filter[i];
 	struct filter_findings *found = &m->findings;
 
 	if (truth == TRUTH_FALSE)
 		found->failed |= UINT32_C(1) << i;
-	if (m->input->filter[i].role != FILTER_OPTS_OUT)
+	if (c->role != FILTER_OPTS_OUT)
 		return;
-	if (truth == TRUTH_FALSE) /* the order of a group's rows must not matter */
-		found->opt_out = MAX(found->opt_out, hash_of_cell(cell));
 	found->is_opt_out_unreadable |= truth == TRUTH_UNKNOWN;
+	context->is_broken |= is_broken_opt_out(c, cell);
+	if (truth != TRUTH_FALSE || !refuses(m, c, cell, context))
+		return;
+	context->refuses = true;
+	/* The order of a group's rows must not matter. */
+	found->opt_out = MAX(found->opt_out, hash_of_cell(cell));
+}
+
+static void explain_drop(struct mapper *m, const struct filter_condition *c, struct err *why)
+{
+	err_set(why, ST_INVALID, "does not meet the filter's %s", predicate_text(m->a, &c->test).p);
 }
 
 /* @row and @drops are NULL for an event. */
@@ -418,20 +504,23 @@ static enum filter_verdict filter_row(struct mapper *m, const struct filter_surv
 		if (m->find_in_event && !cell.value) /* no other row can vouch for the name */
 			truth = ERR_SET(&problem, TRUTH_UNKNOWN,
 					"the event has no such member for input.filter");
+		else if (is_broken_opt_out(c, cell))
+			truth = reject_opt_out(&problem);
 		else if (cell.operand.is_empty && context[i].has_other)
 			truth = test_empty(m, c, &survey->column[i], row, context[i], &problem);
 		else
 			truth = test(m, c, row, cell, &problem);
-		if (!cell.operand.is_empty)
-			context[i] = (struct context){.has_other = true, .other = row};
+		if (!cell.operand.is_empty) {
+			context[i].has_other = true;
+			context[i].other = row;
+		}
 		context[i].above = truth;
-		add_finding(m, i, cell, truth);
+		add_finding(m, i, cell, truth, &context[i]);
 		if (truth >= worst)
 			continue;
 		worst = truth;
 		if (truth == TRUTH_FALSE)
-			err_set(&problem, ST_INVALID, "does not meet the filter's %s",
-				predicate_text(m->a, &c->test).p);
+			explain_drop(m, c, &problem);
 		if (truth == TRUTH_FALSE && drops) {
 			const bool inherits = cell.operand.is_empty && context[i].has_other &&
 					      !(c->reader && c->reader->kind == BINDING_ITEM);
@@ -445,6 +534,33 @@ static enum filter_verdict filter_row(struct mapper *m, const struct filter_surv
 	return worst == TRUTH_TRUE    ? FILTER_KEEP
 	       : worst == TRUTH_FALSE ? FILTER_DROP
 				      : FILTER_INVALID;
+}
+
+/* An opt-out concerns the whole email, also if it stands in a row that another condition drops. */
+static enum filter_verdict spread_opt_out(struct mapper *m, const struct context *context,
+					  struct input_row *row, enum filter_verdict verdict,
+					  struct filter_drops *drops, struct err *why)
+{
+	for (int k = 0; k < m->input->n_filter && verdict != FILTER_DROP; k++) {
+		const struct filter_condition *c = &m->input->filter[k];
+
+		if (context[k].refuses) {
+			for (int i = 0; i < m->n_row; i++) {
+				if (drops && !row[i].is_dropped)
+					drops_of(drops, m->input, c)->n_rows++;
+				row[i].is_dropped = true;
+			}
+			explain_drop(m, c, why);
+			verdict = FILTER_DROP;
+		} else if (context[k].is_broken && verdict == FILTER_KEEP) {
+			reject_opt_out(why);
+			verdict = FILTER_INVALID;
+		} else {
+			continue;
+		}
+		err_in(why, "%s", c->column.p);
+	}
+	return verdict;
 }
 
 enum filter_verdict filter_rows(struct arena *scratch, const struct input *input,
@@ -461,20 +577,25 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 		context[k] = (struct context){.above = TRUTH_UNKNOWN};
 		for (int i = 1; i < n_row && !context[k].has_other; i++)
 			if (!cell_at(&m, &input->filter[k], &row[i]).operand.is_empty)
-				context[k] = (struct context){true, &row[i], TRUTH_UNKNOWN};
+				context[k] =
+					(struct context){true, &row[i], .above = TRUTH_UNKNOWN};
 	}
-	for (int i = 0; i < n_row && verdict != FILTER_INVALID; i++) {
+	for (int i = 0; i < n_row; i++) {
 		struct err problem;
 		const enum filter_verdict own =
 			filter_row(&m, survey, &row[i], context, drops, &problem);
 
 		row[i].is_dropped = own == FILTER_DROP;
+		if (verdict == FILTER_INVALID) /* the other rows are read only for an opt-out */
+			continue;
 		verdict = own == FILTER_DROP ? verdict : own;
 		if (own == FILTER_INVALID || (own == FILTER_DROP && i == 0))
 			err_copy(why, ST_INVALID, &problem);
 		if (own == FILTER_INVALID && i > 0)
 			err_at(why, "row %lld: ", (long long)row[i].no);
 	}
+	verdict = spread_opt_out(&m, context, row, verdict, drops, why);
+	m.findings.is_opt_out_unreadable &= verdict != FILTER_KEEP;
 	*findings = m.findings;
 	mapper_release(&m);
 	return verdict;

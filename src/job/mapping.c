@@ -251,8 +251,10 @@ static struct str fixed_members(struct arena *a, const struct mapping *mapping, 
 static enum mapping_verdict write_job(struct event *e, struct mapping_result *out)
 {
 	struct mapper *m = &e->mapper;
+	const bool is_kept = mapper_filter(m);
 
-	if (!mapper_filter(m))
+	out->findings = m->findings;
+	if (!is_kept)
 		return e->mapping->follow ? MAPPING_FILTERED : MAPPING_SKIP;
 	out->message = mapper_write(m);
 	return m->reason == DEAD_NONE ? MAPPING_JOB : MAPPING_INVALID;

@@ -123,6 +123,8 @@ struct str text_trim(struct str);
 struct str text_remove_cjk_spaces(struct arena *, struct str);
 /* Lowercases each letter independently, ignoring the final sigma rule. */
 struct str text_lower(struct arena *, struct str);
+/* "Due Date (UTC)" and "dueDateUTC" both become "due_date_utc". */
+struct str text_snake_case(struct arena *, struct str name);
 
 /*
  * Returns the form used to search for terms: NFKC with full case folding. In addition it

@@ -188,3 +188,20 @@ struct str text_remove_cjk_spaces(struct arena *a, struct str s)
 	}
 	return arena_take(a, &closed);
 }
+
+struct str text_snake_case(struct arena *a, struct str name)
+{
+	struct buf out = BUF(2 * name.n + 1);
+	int32_t c, before = -1;
+
+	for (size_t at = 0; (c = text_next(name, &at)) >= 0; before = c) {
+		if (!text_is_mark(c) && (!text_is_word(c) || c == '_')) {
+			c = -1;
+			continue;
+		}
+		if (out.n && (before < 0 || (text_is_upper(c) && !text_is_upper(before))))
+			buf_putc(&out, '_');
+		text_put(&out, c);
+	}
+	return text_lower(a, arena_take(a, &out));
+}
