@@ -259,7 +259,8 @@ where not held and baseline_no is null
 union all
 select 'I8', job_no, null, 'cancellation', 'the output was released although its job was canceled'
 from release join job_key k using (job_no)
-where job_no in (select job_no from cancellation) or k.key in (select key from cancellation)
+where (job_no in (select job_no from cancellation) or k.key in (select key from cancellation))
+	and job_no not in (select job_no from withdrawal where is_doubt(reason))
 union all
 select 'I8', job_no, null, 'release', 'the output was released while its batch was on hold'
 from release join job j using (job_no) where held and not exists (select from batch_change c
@@ -267,6 +268,7 @@ from release join job j using (job_no) where held and not exists (select from ba
 union all
 select 'I8', job_no, null, 'withdrawal', 'the output was released although it was ' || reason
 from release join withdrawal using (job_no) where reason not in ('withdrawn', 'defect')
+	and not is_doubt(reason)
 	and not (reason = 'erased' and exists (select from erasure z
 		where z.job_no = release.job_no))
 union all
@@ -410,13 +412,13 @@ select 'I16', e.job_no, null, 'job',
 from review_end e left join job r on r.parent_no = e.job_no
 where e.reason = 'revise' group by e.job_no having count(r.job_no) <> 1
 union all
-select 'I16', r.job_no, null, 'job', 'the round follows neither a `revise` verdict nor a defect'
+select 'I16', r.job_no, null, 'job', 'the round follows no `revise` verdict, defect or doubt'
 from job r cross join lateral (select * from job where job_no = r.parent_no offset 0) p
 left join review_end e on e.job_no = p.job_no
 left join withdrawal w on w.job_no = p.job_no
 where r.parent_no is not null and (
-	case when r.failed_spot_check then w.reason = 'defect' else e.reason = 'revise' end
-		is not true
+	case when r.failed_spot_check then returns_to_review(w.reason, false)
+		else e.reason = 'revise' end is not true
 	or (r.round - 1, r.source, r.id, r.revision, r.batch, r.profile_sha, r.held)
 		is distinct from
 		(p.round, p.source, p.id, p.revision, p.batch, p.profile_sha, p.held))

@@ -49,7 +49,13 @@ enum refusal {
 };
 
 /* The actions of follow_event() in SQL. */
-enum followed { FOLLOWED_IGNORED, FOLLOWED_UNCHANGED, FOLLOWED_CANCELED, FOLLOWED_STORE };
+enum followed {
+	FOLLOWED_IGNORED,
+	FOLLOWED_UNCHANGED,
+	FOLLOWED_CANCELED,
+	FOLLOWED_STORE,
+	FOLLOWED_COMPARE,
+};
 
 /* Details of a write's result, valid only during the callback. */
 struct stored_detail {
@@ -66,6 +72,8 @@ struct stored_detail {
 	int64_t previous_revision;    /* FOLLOWS: as in struct placement */
 	enum followed followed;	      /* from trail_follow(), unless rejected */
 	int64_t revision;	      /* FOLLOWED_STORE, which also sets the batch and the hold */
+	int64_t emailed_no;	      /* FOLLOWED_COMPARE: the job with the unsent email, */
+	struct str emailed_job;	      /* and its text_to_load() in SQL */
 };
 
 /* Runs once for each write, from the event loop. It never runs inside the call that queued it. */
@@ -150,7 +158,15 @@ struct row_event {
 	uint8_t sha[SHA_BYTES], profile_sha[SHA_BYTES];
 	bool has_time; /* its deadline, if any, has not passed */
 	struct daily_batch daily;
+
+	/* If it is valid or opts out. */
 	struct str recipients; /* email_recipients() */
+	struct str campaign;   /* opt_out_campaign() */
+	int64_t opt_out;       /* as in struct filter_findings */
+
+	bool stops_email; /* as in input_row */
+	/* The job whose email that is about. 0: none yet. ROW_NULL: it holds for any. */
+	int64_t compared_no;
 };
 /* Replaces or cancels the job of the event's row. A commit applies events in the order of their
  * offsets. */

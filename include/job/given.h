@@ -16,6 +16,8 @@
 
 /* The member of a later round's stored payload that has the `draft` of the first round. */
 #define SUBMITTED_DRAFT_MEMBER "submitted_draft"
+/* Likewise for job.returned_for. */
+#define DOUBT_MEMBER "returned_for"
 
 enum { GIVEN_ISSUES_MAX = 20 }; /* from the sender; each later round adds one */
 

@@ -82,6 +82,7 @@ struct mapping_result {
 	struct filter_findings findings; /* of the profile's filter */
 
 	/* The rest is for a mapping that follows its rows. */
+	struct str dropped; /* MAPPING_FILTERED: as much of the message as can be written */
 	enum mapping_start start;
 	struct str why_no_start; /* for START_NO */
 	struct str old_id; /* in Debezium's `before`, or else in the row itself; may be absent */

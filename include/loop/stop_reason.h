@@ -51,6 +51,15 @@
 	X(spot_check_failed, escalated, \
 	  "a person scored the held output 1 or 2 in a spot check", \
 	  "抜き取り検査で、保留中の出力に 1 または 2 の評価が付きました") \
+	X(opted_out, escalated, \
+	  "another row for the same recipient has opted out of the campaign", \
+	  "同じ宛先の別の行で、このキャンペーンの配信が停止されています") \
+	X(conflicting_rows, escalated, \
+	  "the input has another version of this row, and either may be the right one", \
+	  "入力にこの行の別の版があり、どちらが正しいか判断できません") \
+	X(row_missing, escalated, \
+	  "a newer file lacks or drops this row, but also nearly all the others", \
+	  "新しいファイルでは、この行を含むほぼすべての行が欠けているか除外されています") \
 	X(sent_to_review, escalated, \
 	  "a person sent it to review, or edited, rejected or withdrew an earlier revision", \
 	  "担当者がレビューに回したか、以前の版を編集、却下または取り下げました") \

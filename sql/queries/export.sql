@@ -164,7 +164,8 @@ select r.id, case when is_erased(j.salt) then 'erased' else r.state end,
 		when r.state = 'held' then coalesce('it will never be released, because ' || (
 			select withdrawal_message(blocker) from v_held_output
 			where job_no = r.job_no), 'the output is on hold')
-		when r.reason = 'defect' then 'it needs review: ' || withdrawal_message(r.reason)
+		when returns_to_review(r.reason, false)
+			then 'it needs review: ' || withdrawal_message(r.reason)
 		when r.state = 'running'
 			and (select state from batch b where b.batch = r.batch) = 'paused'
 			then 'its batch is paused'

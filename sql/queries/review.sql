@@ -116,7 +116,8 @@ select to_json(t) from (
 	union all
 	select with_login(actor, login), note, (select min(score) from v_score s
 		where s.job_no = w.job_no and s.reviewer = w.actor), actor = 'draftmill', null
-	from own, withdrawal w where job_no = parent_no and failed_spot_check) t;
+	from own, withdrawal w
+	where job_no = parent_no and failed_spot_check and reason = 'defect') t;
 
 -- name: review_decide
 -- Records a decision from the review page. To ignore a double click, it does nothing and returns no

@@ -78,6 +78,58 @@ from (select array_agg(id) as ids, array_agg(sha) as shas, array_agg(source) as 
 -- recipient has already received an output, or is about to.
 select array_position($1::uuid[], first_key) - 1 from draftmill.outputs_of($1) where has_output;
 
+-- name: submit_emailed_jobs
+-- Each job in the array $1 with its text. The profile version is left out if its hash is $2.
+select draftmill.text_to_load(job_no, array[decode($2, 'hex')])
+from unnest($1::bigint[]) with ordinality as wanted (job_no, n) order by n;
+
+-- name: submit_released
+select draftmill.count_released_emails($1);
+
+-- name: submit_has_pending
+select draftmill.has_pending_jobs();
+
+-- name: submit_look_alikes
+-- For each new input row in the JSON array $1, returns a key that it shares with its look-alikes,
+-- and the id of a stored look-alike, if there is one.
+with r as materialized (
+	select row_number() over () as n, *
+	from json_to_recordset($1) as r (item int, source text, id text, person text))
+select item, left(encode(sha256(convert_to(concat_ws(E'\n',
+		source, draftmill.id_likeness(id), lower(person)), 'UTF8')), 'hex'), 32),
+	other_id
+from r left join draftmill.look_alikes(array(select source from r), array(select id from r),
+	array(select person from r)) using (n)
+order by n;
+
+-- name: submit_same_people
+-- Pairs the new input rows in the JSON array $1 with the absent ids in $2 that are for the same
+-- person. Returns the `key` of the row and the `first_key` of the id.
+select distinct replace(key::text, '-', ''), replace(old.first_key::text, '-', '')
+from json_to_recordset($1) as new (key uuid, person text)
+cross join string_to_table(draftmill.address_keys(new.person), E'\n') as address
+join draftmill.people_of(array(
+	select first_key from json_to_recordset($2) as absent (first_key uuid))) old
+	on old.person = address;
+
+-- name: submit_message_job
+-- Returns a row if one of the jobs $1 was not submitted from a file, which pins a profile version.
+select from draftmill.job
+where job_no = any($1) and draftmill.message_of(payload) -> 'profile_version' is null
+limit 1;
+
+-- name: submit_opt_outs
+-- Records the rows that have opted out ($1), and those that have consented ($2).
+select draftmill.record_opt_outs(
+	array(select r from json_populate_recordset(null::draftmill.opt_out, $1) r),
+	array(select r from json_populate_recordset(null::draftmill.opt_out, $2) r));
+
+-- name: submit_row_doubts
+-- Records the doubts in the JSON array $1, and ends those of the first keys $2.
+select draftmill.record_row_doubts(
+	array(select r from json_populate_recordset(null::draftmill.row_doubt, $1) r), $2,
+	may_wait => true);
+
 -- name: submit_unsettled_ids
 select distinct draftmill.unsettled_ids($1, $2, $3) order by 1;
 

@@ -241,7 +241,7 @@ first_job as (
 		join job using (job_no)
 		join outcome using (job_no)
 		where job_no = later_round.parent_no
-			and reason = 'defect'
+			and returns_to_review(reason, false)
 		offset 0
 	) parent
 	where later_round.batch = $1

@@ -51,6 +51,10 @@ create or replace trigger arrive after insert on job_key referencing new table a
 create or replace trigger arrive after insert on dead_letter
 	for each row execute function on_dead_letter();
 
+create or replace trigger resume after update of state on batch
+	for each row when (old.state = 'paused' and new.state = 'running')
+	execute function on_batch_resumed();
+
 create or replace trigger forget_erased_output after insert on outbox_sent
 	for each row when (new.kind = 'withdrawn') execute function forget_erased_output();
 

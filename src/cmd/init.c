@@ -78,6 +78,25 @@ static void show_file(const struct init *init)
 	printf("\nName columns by their numbers, as in 1 2 4-7, or answer none.\n");
 }
 
+/* Without a header, the first person would get no email, and their data would name the columns. */
+static void ask_header(struct init *init)
+{
+	for_columns(c, init, ANY) {
+		if (!column_heading_is_value(init->a, c))
+			continue;
+		const struct str text = arena_printf(
+			init->a,
+			"The heading \"%s\" looks like a value. Is its row a header, yes or no?",
+			printable(init->a, c->heading));
+
+		if (!ask_either(init, &(struct question){"header", .text = text.p}, "no", "yes"))
+			command_die(init->cmd, EXIT_DATA,
+				    "%s: has no header; add a first row that names the columns",
+				    init->path);
+		return;
+	}
+}
+
 /* ---- the questions ---- */
 
 /* Returns the number of the only column that holds such values, or NULL. */
@@ -415,8 +434,10 @@ static void ask_language(struct init *init)
 
 	init->language = ask_value_or_column(init, &question, LANGUAGE, is_language,
 					     "a language such as en-US");
+	const struct column *c = column_with(init, LANGUAGE);
+
 	if (!init->language.p &&
-	    (column_with(init, LANGUAGE)->n_job_gap || is_answered(init, &fallback)))
+	    (c->n_job_gap || c->traits & HAS_NA_CODE || is_answered(init, &fallback)))
 		while (!is_language(init->language = ask(init, &fallback)))
 			ask_reject(init, &fallback, "expected a language such as en-US");
 }
@@ -619,6 +640,7 @@ static int run(struct invocation *cmd)
 	if (command_value(cmd, "encoding") || !survey_columns(&init))
 		ask_encoding(&init);
 	show_file(&init);
+	ask_header(&init);
 
 	ask_task(&init);
 	ask_id(&init);
@@ -664,12 +686,14 @@ static const struct option options[] = {
 	{"money", "COLUMNS", "which numbers are amounts"},
 	{"currency", "CODE", "their currency, such as USD, or a column"},
 	{"minor-units", "ANSWER", "yes if 4900 means 49.00, or no"},
+	{"fractions", "COLUMNS", "in which percentages 0.2 means 20%"},
 	{"decimal", "MARK", "point or comma"},
 	{"date-order", "FIRST", "day or month"},
 	{"times", "COLUMNS", "which dates keep their time of day (default: all)"},
 	{"zone", "ZONE", "the readers' zone, such as Europe/Berlin, or a column"},
 	{"input-zone", "ZONE", "the zone of the file's times, if it is another"},
 	{"encoding", "NAME", "if the file is not Unicode, such as windows-1252"},
+	{"header", "ANSWER", "yes if a first row that looks like data is the header"},
 	{.name = NULL},
 };
 
@@ -694,6 +718,9 @@ const struct command init_command = {
 		 "and negative for numbers, and filled or empty for any column. A row must meet\n"
 		 "each condition. Without a terminal, all rows are kept by default, unless the\n"
 		 "model would see an amount that is zero or negative.\n"
+		 "\n"
+		 "Emails skip the rows that have opted out, even with --keep all. A column such\n"
+		 "as Consent needs its own --keep. To ignore either, write --keep COLUMN=all.\n"
 		 "\n"
 		 "The profile is written to profiles/NAME.yaml, and never overwrites one. In a\n"
 		 "directory without draftmill.yaml, init also writes that file, with models for\n"

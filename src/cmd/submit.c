@@ -156,12 +156,14 @@ void submit_run(struct invocation *cmd, const struct submit_config *config,
 			   .arena = cmd->a,
 			   .topic = config->topic,
 			   .end = &s.first,
+			   .look_alikes_end = &s.look_alikes,
 			   .began_mono_ms = clock_mono_ms()};
 
 	*counts = (struct submit_counts){.kinds.arena = cmd->a, .addresses = ADDRESSES(cmd->a)};
 	if (!s.topic.p)
 		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
 	s.day = config->defaults.today.p ? config->defaults.today : submit_today(&s);
+	s.is_past = str_cmp(s.day, submit_today(&s)) < 0;
 	s.is_late = job_line_is_late(s.day, submit_today(&s));
 	cmd->activity = ACTIVITY_REPEATABLE;
 	cmd->consequence = "nothing was submitted";
@@ -170,7 +172,9 @@ void submit_run(struct invocation *cmd, const struct submit_config *config,
 		command_die_with(cmd, EXIT_CONFIG, &cmd->err);
 	command_connect(cmd);
 	plan_open(&s);
+	doubts_open(&s);
 	read_and_send(&s);
+	doubts_close(&s);
 	(void)fclose(s.spool);
 	if (config->wait && !config->is_dry_run)
 		await_batch(&s);
@@ -307,6 +311,8 @@ static int exit_status_of(const struct submit_counts *counts)
 		return EXIT_TEMPORARY;
 	if (counts->n_open)
 		return counts->is_paused ? EXIT_PAUSED : EXIT_TEMPORARY;
+	if (counts->has_paused_emails)
+		return EXIT_PAUSED;
 	return counts->n[TALLY_invalid] || counts->n_dead || counts->is_canceled ? EXIT_DATA
 										 : EXIT_DONE;
 }
@@ -332,7 +338,11 @@ static void read_options(struct invocation *cmd, struct submit_config *config)
 		.n_file = cmd->n_operand,
 		.again = command_value(cmd, "again") != NULL,
 		.has_again_ids = command_value(cmd, "again-id") != NULL,
-		.is_complete = command_value(cmd, "complete") != NULL,
+		.is_complete =
+			command_value(cmd, "complete") || command_value(cmd, "complete-batch"),
+		.is_for_own_batch = !command_value(cmd, "complete"),
+		.allows_empty = command_value(cmd, "allow-empty") != NULL,
+		.omits_empty_batch = command_value(cmd, "no-empty-batch") != NULL,
 		.holds = command_value(cmd, "hold") != NULL,
 		.batch_api = command_value(cmd, "batch-api") != NULL,
 		.wait = command_value(cmd, "wait") != NULL,
@@ -351,6 +361,8 @@ static void read_options(struct invocation *cmd, struct submit_config *config)
 			    "jobs that do not specify one");
 	if ((config->again || config->has_again_ids) && !config->defaults.batch.n)
 		command_die(cmd, EXIT_USAGE, "writing again requires --batch");
+	if (command_value(cmd, "complete-batch") && !config->defaults.batch.n)
+		command_die(cmd, EXIT_USAGE, "--complete-batch requires --batch");
 	if (budget && !config->defaults.batch.n)
 		command_die(cmd, EXIT_USAGE, "--budget requires --batch");
 	if (budget && !usd_read(str_c(budget), &config->budget_micro_usd))
@@ -452,6 +464,8 @@ static const struct option options[] = {
 	{"wait", NULL, "wait until the batch has finished or is paused"},
 	{"timeout", "SECONDS", "stop waiting after this time, with exit status 75"},
 	{"complete", NULL, "cancel the pending jobs whose rows are not in the input"},
+	{"complete-batch", NULL, "the same, but only for the jobs of this batch"},
+	{"allow-empty", NULL, "let an input without usable rows cancel many jobs"},
 	{"again", NULL, "also write rows that got an output in another batch"},
 	{"again-id", "ID", "the same for only this row; may be repeated"},
 	{"source", "SOURCE", "namespace of the ids, for a profile without a campaign"},
@@ -460,6 +474,7 @@ static const struct option options[] = {
 	{"preview", NULL, "with --dry-run, list the rows of each count as CSV"},
 	INPUT_OPTIONS,
 	{"changed", "MODE", NULL},
+	{"no-empty-batch", NULL, NULL}, /* for the web UI */
 	{.name = NULL},
 };
 
@@ -474,7 +489,7 @@ const struct command submit_command = {
 	.reports_codes = true,
 	.run = run,
 	.notes = "When FILE is -, read standard input. Submitting is idempotent. Until an output\n"
-		 "is released, a changed row replaces it, and a row that is filtered out or\n"
-		 "invalid cancels it. After that, the row is skipped unless you add --again.\n"
+		 "is released and its email sent, a changed row replaces it, and a row that is\n"
+		 "filtered out cancels it. After that, the row is skipped unless you add --again.\n"
 		 "\n" INPUT_NOTES,
 };

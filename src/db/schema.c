@@ -50,7 +50,7 @@ enum { ROUTINES_VERSION = 9 };
 	X(migrations, 0038_retried_rows) \
 	X(migrations, 0039_no_jit) \
 	X(migrations, 0040_erased_bystanders) \
-	X(migrations, 0041_confirmed_releases)
+	X(migrations, 0041_doubts)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -67,8 +67,12 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/core, batches) \
 	X(routines/core, budgets) \
 	X(routines/core, expected_jobs) \
+	X(routines/core, campaigns) \
+	X(routines/core, recipients) \
+	X(routines/core, doubts) \
 	X(routines/core, reviews) \
 	X(routines/core, withdrawals) \
+	X(routines/core, doubtful_outputs) \
 	X(routines/core, approvals) \
 	X(routines/core, outputs) \
 	X(routines/core, decisions) \
@@ -78,7 +82,6 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/core, states) \
 	X(routines/core, revisions) \
 	X(routines/core, replacements) \
-	X(routines/core, campaigns) \
 	X(routines/core, intake) \
 	X(routines/core, epochs) \
 	X(routines/core, provider_batches) \
@@ -93,6 +96,7 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/batches, kept_texts) \
 	X(routines/batches, retries) \
 	X(routines/batches, rows) \
+	X(routines/batches, look_alikes) \
 	X(routines/batches, skipped_rows) \
 	X(routines/batches, submissions) \
 	X(routines/batches, earlier_reviews) \

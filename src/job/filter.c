@@ -272,9 +272,9 @@ static bool is_broken_opt_out(const struct filter_condition *c, struct cell cell
 
 static enum truth reject_opt_out(struct err *why)
 {
-	return ERR_SET(why, TRUTH_UNKNOWN,
-		       "has a spreadsheet error, so it is unknown whether the recipient has opted "
-		       "out; correct the formula");
+	return ERR_CODE(why, TRUTH_UNKNOWN, "unreadable_opt_out",
+			"has a spreadsheet error, so it is unknown whether the recipient has opted "
+			"out; correct the formula");
 }
 
 /* ---- empty cells in a group ---- */

@@ -24,12 +24,13 @@ static const struct {
 	/* This comes early because of "Consent Form Sent". */
 	{HEADING_SENT, "_sent_ _gesendet_ _versendet_ _versandt_ _verschickt_ _envoyé _envoye_ "
 		       "_envoyee_ _enviad 送信済 配信済 送付済"},
-	{HEADING_REFUSAL, "unsubscribed"},
+	/* A link is no opt-out, but "Unsubscribed via Link" is. */
+	{HEADING_REFUSAL, "unsubscribed _opted_out_ _abgemeldet_ _unsubscribe_link_click"},
 	{HEADING_OTHER, "url_ link_ _token_ _lien_ _enlace_ リンク"},
 	{HEADING_REFUSAL,
-	 "_opt_out _opted_out optout _optedout unsubscri _unsub_ _dnc_ _no_contact_ _not_contact_ "
+	 "_opt_out optout _optedout unsubscri _unsub_ _dnc_ _no_contact_ _not_contact_ "
 	 "_not_email_ _not_e_mail_ _not_mail_ _not_send_ _dont_contact_ _don_t_contact_ "
-	 "donotcontact donotemail donotmail "
+	 "_not_be_contacted_ _not_to_be_contacted_ donotcontact donotemail donotmail "
 	 "abgemeldet abmeld abbestell widerspruch widersprochen werbesperre kontaktsperre "
 	 "werbeverbot kontaktverbot _nicht_kontaktieren_ _nicht_anschreiben_ _keine_werbung_ "
 	 "_kein_kontakt_ "

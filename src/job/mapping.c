@@ -254,8 +254,13 @@ static enum mapping_verdict write_job(struct event *e, struct mapping_result *ou
 	const bool is_kept = mapper_filter(m);
 
 	out->findings = m->findings;
-	if (!is_kept)
-		return e->mapping->follow ? MAPPING_FILTERED : MAPPING_SKIP;
+	if (!is_kept && !e->mapping->follow)
+		return MAPPING_SKIP;
+	if (!is_kept) {
+		m->err = NULL; /* it says why the row is dropped */
+		out->dropped = mapper_write(m);
+		return MAPPING_FILTERED;
+	}
 	out->message = mapper_write(m);
 	return m->reason == DEAD_NONE ? MAPPING_JOB : MAPPING_INVALID;
 }

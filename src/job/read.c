@@ -199,6 +199,7 @@ static const struct field_row limit_rows[] = {
 static const struct field_row stored_rows[] = {
 	{KEPT_MEMBER, &as_kept, BODY(job.kept)},
 	{SUBMITTED_DRAFT_MEMBER, &as_draft, BODY(submitted_draft)},
+	{DOUBT_MEMBER, &as_text, BODY(job.returned_for)},
 	/* A message has the members from here on. */
 	{"id", &as_id, BODY(id), .max = JOB_ID_BYTES_MAX}, /* or in the CloudEvents envelope */
 	{"source", &as_text, BODY(source), .max = JOB_ID_BYTES_MAX},
@@ -234,7 +235,7 @@ static const struct field_row stored_rows[] = {
 	 CHARACTERS(NAME_CHARACTERS_MAX)},
 	{0},
 };
-static const struct field_row *const job_rows = stored_rows + 2;
+static const struct field_row *const job_rows = stored_rows + 3;
 
 bool job_has_member(struct str key)
 {

@@ -359,7 +359,9 @@ static void start_with_supplied_draft(struct loop *loop)
 	const struct draft *draft = history_add_draft(&loop->history, loop->parsed.draft);
 
 	loop->out->draft = draft;
-	if (loop->history.job->failed_spot_check)
+	if (loop->history.job->returned_for.p)
+		loop_finish(loop, stop_reason_read(loop->history.job->returned_for), draft->no);
+	else if (loop->history.job->failed_spot_check)
 		loop_finish(loop, STOP_spot_check_failed, draft->no);
 	else if (draft->origin == ORIGIN_kept)
 		start_with_kept_text(loop, draft);

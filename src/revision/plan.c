@@ -138,6 +138,10 @@ static bool row_is_in_review(const struct change *c)
 
 	if (c->current->is_retry && reason == STOP_request_failed)
 		return false;
+	/* The database sends the new revision to review too, if the doubt still holds. */
+	if (reason == STOP_opted_out || reason == STOP_conflicting_rows ||
+	    reason == STOP_row_missing)
+		return false;
 	return c->kept->cause == KEPT_BY_row && reason != STOP_NONE &&
 	       !stop_reason_is_external(reason);
 }
@@ -175,6 +179,9 @@ static bool loop_gave_up(const struct change *c)
 	case STOP_changes_requested:
 	case STOP_referred:
 	case STOP_spot_check_failed:
+	case STOP_opted_out:
+	case STOP_conflicting_rows:
+	case STOP_row_missing:
 	case STOP_sent_to_review:
 	case STOP_needs_approval:
 	case STOP_high_stakes:

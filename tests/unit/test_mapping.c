@@ -107,6 +107,25 @@ static void the_filter_of_the_profile_applies_to_events(void **state)
 	assert_false(strstr(result.message.p, "secret") || strstr(err.text, "secret"));
 }
 
+static void an_event_has_the_findings_of_a_row(void **state)
+{
+	assert_string_equal(
+		profile_from_yaml(a,
+				  "input: {id: id, filter: [{column: paid, empty: true}, "
+				  "{column: opted_out, none_of: [yes]}]}",
+				  &input.profile),
+		"");
+	mapping.n_id = mapping.n_variable = 0;
+	assert_has(map("{'id':7,'paid':null,'opted_out':false}"), "7");
+	assert_false(result.findings.failed || result.findings.opt_out);
+	assert_string_equal(map("{'id':7,'paid':'May 1','opted_out':true}"), "skip");
+	assert_true(result.findings.failed == 3 && result.findings.opt_out);
+	assert_string_equal(map("{'id':7,'paid':null,'opted_out':'#REF!'}"), "out_of_range");
+	assert_true(result.findings.is_opt_out_unreadable && !result.findings.opt_out);
+	assert_string_equal(map("{'id':7,'paid':'May 1','opted_out':'#REF!'}"), "skip");
+	assert_true(result.findings.failed == 1 && result.findings.is_opt_out_unreadable);
+}
+
 static void only_mapped_members_reach_the_job(void **state)
 {
 	mapping.language = STR_OF("/a~1b/0");
@@ -315,6 +334,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(the_filter_of_the_profile_applies_to_events),
+		TEST(an_event_has_the_findings_of_a_row),
 		TEST(only_mapped_members_reach_the_job),
 		TEST(a_mapping_may_leave_its_members_to_the_profile),
 		TEST(an_invalid_event_keeps_what_erasure_needs),

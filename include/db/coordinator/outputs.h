@@ -19,6 +19,7 @@ struct claimed_output {
 	/* For a review, change.text is the output without its templates. */
 	int64_t round_no; /* the job number of the round that reviews it; else ROW_NULL */
 	struct str note;  /* of the person who found the defect; may be absent */
+	struct str doubt; /* the stop reason of the review, if a doubt is its cause; or absent */
 
 	/* The owner sets either the event or the round. */
 	struct outbox_row event;

@@ -62,6 +62,12 @@ begin
 	return r;
 end $$;
 
+-- The input row with which an event cancels the job of the id @identity, for the reason @kind.
+create or replace function dropped_row(identity uuid, kind text, stops_email boolean)
+returns input_row language sql immutable
+return row(identity, kind, null, null, false, false, null, true, null, null, null, null,
+	stops_email, null)::input_row;
+
 -- Handles a change event that is older than one already seen, and usually returns `ignored`.
 --
 -- The event may have created a job before change data capture was turned on. If no row of the
@@ -78,10 +84,9 @@ begin
 	then
 		return 'ignored';
 	end if;
-	return (select case action when 'cancel' then 'canceled' when 'later' then action
-			else 'ignored' end
-		from apply_rows(array[row(identity, 'deleted', null, null, false, false, null, true,
-			null, null, null, null)::input_row],
+	return (select case when action in ('cancel', 'stop') then 'canceled'
+			when action = 'later' then action else 'ignored' end
+		from apply_rows(array[dropped_row(identity, 'deleted', true)],
 			false, 'mapping ' || e.mapping, false));
 end $$;
 
@@ -128,56 +133,130 @@ begin
 	-- A dummy value is enough. message_sha serves to find the job of a dead letter, which is
 	-- not needed here, because the worker cancels an invalid job itself.
 	j.message_sha := uuid_send(j.key);
-	select p.revision, p.batch, e.sha, e.source, e.id, e.profile_sha
-		into j.revision, j.batch, j.sha, j.source, j.id, j.profile_sha;
+	select p.revision, p.batch, e.sha, e.source, e.id, e.profile_sha, e.recipients
+		into j.revision, j.batch, j.sha, j.source, j.id, j.profile_sha, j.recipients;
 	perform expect_jobs(number, array[j], person);
 	perform update_submission(number, 'sent');
 	insert into followed_batch values (p.batch, e.topic) on conflict do nothing;
 	return true;
 end $$;
 
--- Applies @e, the newest change event of source row @r, by creating, replacing or canceling a job.
+-- Returns the job of the id @identity whose unsent email the worker has yet to compare with @e.
+create or replace function email_to_compare(e row_event, identity uuid) returns bigint
+language plpgsql stable as $$
+begin
+	return (select max(job_no) from jobs_of_id(identity) stored
+		where job_no <> e.compared_no
+			and (e.kind <> 'valid' or sha <> e.sha)
+			and (select unsent_state(job_no) <> 'canceled' from email
+				where job_no = stored.job_no and state <> 'sent'));
+end $$;
+
+-- Applies the rules of look_alikes.sql to a valid event of source row @r whose id has no job yet.
+-- If another row of the table has the look-alike, the new job goes to review. Otherwise this
+-- returns the look-alike's key in `replaced` if it is pending, or sets `is_settled`.
+create or replace function follow_look_alike(e row_event, r followed_row, out replaced uuid,
+	out is_settled boolean)
+language plpgsql as $$
+declare
+	identity constant uuid := delivery_key(e.source, e.id, 0);
+	other record;
+	doubt row_doubt;
+begin
+	select * into other from look_alikes(array[e.source], array[e.id], array[e.recipients]);
+	if not found or exists (select from revisions_of(array[identity]) where state is not null)
+	then
+		return;
+	elsif exists (select from followed_row
+		where first_key = other.other_key and row_key <> r.row_key)
+	then
+		select identity, 'look_alike', uuid_send(other.other_key), other.other_key
+		into doubt.first_key, doubt.cause, doubt.sha, doubt.other_key;
+		perform record_row_doubts(array[doubt], '{}', may_wait => false);
+	elsif exists (
+		select from plan_rows(array[dropped_row(other.other_key, 'deleted', true)], false)
+		where action = 'cancel' or email_state in ('queued', 'failed'))
+	then
+		replaced := other.other_key;
+	else
+		is_settled := true;
+	end if;
+end $$;
+
+-- Returns the input rows for @e, the newest change event of source row @r. If the event is to have
+-- a job, its row comes last.
 --
 -- A job's id can move to another source row, for example when a primary key changes, and the two
 -- rows' events can arrive in any order. So the row with the newest valid event for an id owns that
 -- id, and only the owner can cancel the job.
-create or replace function apply_event(e row_event, inout r followed_row, out result row_plan)
+create or replace function rows_of_event(e row_event, r followed_row) returns input_row[]
 language plpgsql as $$
 declare
 	identity uuid := case e.kind when 'valid' then delivery_key(e.source, e.id, 0) end;
 	inputs input_row[] := '{}';
+	look_alike record;
 	daily record;
-	p row_plan;
 begin
 	if exists (select from followed_row where first_key = identity and row_key <> r.row_key
 		and timestamp_ms > e.timestamp_ms)
 	then
 		identity := null;
+	elsif identity is distinct from r.first_key and num_nulls(identity, e.recipients) = 0 then
+		look_alike := follow_look_alike(e, r);
+		identity := case when look_alike.is_settled is not true then identity end;
+		if look_alike.replaced <> coalesce(r.first_key, identity) then
+			inputs := inputs || dropped_row(look_alike.replaced, 'deleted', true);
+		end if;
 	end if;
 	if r.first_key is not null and r.first_key is distinct from identity then
-		inputs := inputs || row(r.first_key, case e.kind when 'valid' then 'deleted'
-			else e.kind end, null, null, false, false, null, true, null,
-			null, null, null)::input_row;
+		inputs := inputs || case e.kind
+			when 'valid' then dropped_row(r.first_key, 'deleted', true)
+			else dropped_row(r.first_key, e.kind, e.stops_email) end;
 	end if;
 	if identity is not null then
 		daily := daily_batch(e.mapping, e.day_budget, e.holds);
 		inputs := inputs || row(identity, 'valid', e.sha, daily.name, daily.is_held,
 			daily.budget is not null, null, e.has_time, null, e.recipients, null,
-			(select once_per = 'change' from campaigns_of(array[e.profile_sha]))
-		)::input_row;
+			(select once_per = 'change' from campaigns_of(array[e.profile_sha])),
+			e.stops_email, e.campaign)::input_row;
+	end if;
+	return inputs;
+end $$;
+
+-- The opt-out or the consent of an event, for record_opt_outs().
+create or replace function opt_out_of_event(e row_event) returns opt_out language sql stable
+return row(e.recipients, e.campaign,
+	coalesce(delivery_key('', coalesce(e.id, e.old_id), 0), e.row_key),
+	e.opt_out, null, null)::opt_out;
+
+-- Applies @e, the newest change event of source row @r, by creating, replacing or canceling a job.
+create or replace function apply_event(e row_event, inout r followed_row, out result row_plan)
+language plpgsql as $$
+declare
+	inputs input_row[];
+	input input_row;
+	p row_plan;
+begin
+	result.job_no := email_to_compare(e,
+		coalesce(delivery_key(e.source, e.id, 0), r.first_key));
+	if result.job_no is not null then
+		result.action := 'compare';
+		return;
 	end if;
 
 	result.action := 'unchanged';
+	inputs := rows_of_event(e, r);
 	for p in select * from apply_rows(inputs, false, 'mapping ' || e.mapping, false)
 		where inputs <> '{}'
 	loop
+		input := inputs[p.n];
 		-- `escapes_budget` warns that holding the job would move it to another batch and
 		-- budget. There is no user to ask, so leave it in its batch, without a hold.
 		if p.action in ('write', 'replace', 'resend', 'escapes_budget') then
-			p.action := case when expect_event(e, p, daily.name)
+			p.action := case when expect_event(e, p, input.batch)
 				then 'repeat' else 'later' end;
 		elsif p.action = 'none' or p.action = 'skip' and p.is_changed then
-			p.action := case when withdraw_if_in_doubt((inputs[p.n]).first_key, p,
+			p.action := case when withdraw_if_in_doubt(input.first_key, p,
 				'mapping ' || e.mapping) then 'cancel' end;
 		end if;
 		if p.action in ('later', 'batch_canceled') then
@@ -186,13 +265,17 @@ begin
 		elsif p.action = 'repeat' then
 			result := p;
 			result.action := 'store';
-		elsif p.action = 'cancel' then
+		elsif p.action in ('cancel', 'stop') then
 			result.action := 'canceled';
 		end if;
+		if p.doubt is not null and input.kind = 'valid' then
+			perform record_opt_outs('{}', array[opt_out_of_event(e)]),
+				record_row_doubts('{}', array[input.first_key], may_wait => false);
+		end if;
 	end loop;
+	r.first_key := case input.kind when 'valid' then input.first_key end;
 	update followed_row set first_key = null
-	where first_key = identity and row_key <> r.row_key;
-	r.first_key := identity;
+	where first_key = r.first_key and row_key <> r.row_key;
 	r.is_applied := e.kind = 'valid';
 end $$;
 
@@ -202,6 +285,7 @@ end $$;
 --   unchanged  The event was applied, now or before, and needs no job.
 --   ignored    The event is stale, or the row has not qualified for a job yet. An invalid event
 --              for an erased job is also ignored.
+--   compare    Job `job_no` has an unsent email. Try again with `compared_no` and `stops_email`.
 --   later      Try again, because a person or another worker has locked a job or a batch.
 create or replace function follow_event(e row_event) returns row_plan language plpgsql as $$
 declare
@@ -238,6 +322,9 @@ begin
 		applied := apply_event(e, r);
 		r := applied.r;
 		result := applied.result;
+	end if;
+	if e.opt_out <> 0 and result.action <> 'later' then
+		perform record_opt_outs(array[opt_out_of_event(e)], '{}');
 	end if;
 	update followed_row set has_started = r.has_started, first_key = r.first_key,
 		partition = e.partition, "offset" = e."offset", is_applied = r.is_applied,

@@ -48,6 +48,7 @@ begin
 			when is_newest and sha = new_sha
 				and not is_retry(first_key, new_revision)
 				and cancellation_reason(job_no) is null
+				and not exists (select from email where job_no = earlier.job_no)
 				and (not_after <= now()) is not true then 0
 			else coalesce(
 				(select max(round_no)

@@ -1,12 +1,13 @@
 -- Decides whether an input row, from a file or a Kafka topic, creates, replaces or cancels a job.
--- Until an id's output is released, the newest data wins. After that, the id gets another output
--- only if a person asks, or if its row changes under `once_per: change`. plan_rows() applies the
--- rules, and apply_rows() does so under locks.
+-- Until an id's output is released, and a relay has its email, the newest data wins. After that,
+-- the id gets another output only if a person asks, or if its row changes under `once_per: change`.
+-- plan_rows() applies the rules, and apply_rows() does so under locks.
 --
 -- A job is replaced by adding its next revision to expected_job, and canceled by an insert into
 -- `cancellation`. Both happen under the job's lock. Every path to a release checks for both under
 -- the same lock: release_passed(), settle_decision() and claim_outputs(). For a job that is still
--- in Kafka, the lock is on its expected_job entry, which place_jobs() also locks at intake.
+-- in Kafka, the lock is on its expected_job entry, which place_jobs() also locks at intake. The
+-- sender needs the job's lock too, in order to mark an email as `sending`.
 --
 -- An input_row has these columns:
 --   first_key   The row's id, as in job_key.
@@ -20,6 +21,9 @@
 --   recipients  The addresses of its email, if it has one.
 --   asks_again  A person asks for a new output for this row, as with `submit --again`.
 --   follows_changes  Its profile has `once_per: change`.
+--   stops_email  An unsent email of its id is now wrong, as src/revision/unsent.c decides. For a
+--               valid row, this applies only if it has changed.
+--   campaign    Set if the row has passed an opt-out condition, and so may end an opt-out there.
 
 -- ---- the facts ----
 
@@ -67,16 +71,36 @@ language sql stable as $$
 	order by n, live_state is null, revision desc
 $$;
 
+-- Tells whether a doubt is recorded that an input row may end; see core/doubts.sql. It is
+-- `confirmed` if the row was missing and a person has resumed its batch, and otherwise `open`.
+create or replace function doubt_of_row(input input_row) returns table (doubt text)
+language sql stable as $$
+	select coalesce(
+		(select min(case when is_confirmed then 'confirmed' else 'open' end)
+		from draftmill.row_doubt
+		where first_key = (input).first_key and cause in ('same_id', 'row_missing')),
+		(select 'open' from string_to_table((input).recipients, E'\n') as line
+		where (input).campaign is not null and exists (
+			select from draftmill.opt_out
+			where address = draftmill.address_key(line) and campaign = (input).campaign
+			offset 0)
+		limit 1))
+$$;
+
+drop function if exists row_facts;
+
 -- Gathers what plan_rows() needs to know about each input row: its current job, the state of that
 -- job's batch and email, and the state of the batch that the row is being submitted to.
 create or replace function row_facts(rows input_row[])
 returns table (n int, input input_row, job_no bigint, job_revision bigint, job_batch text,
 	job_profile text, job_state text, arrival text, newest_revision bigint, is_same boolean,
 	is_changed boolean, batch_is_canceled boolean, batch_is_held boolean, job_is_held boolean,
-	leaves_budget boolean, predates_again boolean, is_readdressed boolean,
-	has_unsent_email boolean)
+	leaves_budget boolean, predates_again boolean, email_state text, doubt text)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
+declare
+	has_doubts constant boolean :=
+		exists (select from row_doubt) or exists (select from opt_out);
 begin
 	return query
 	with matched as materialized (
@@ -105,20 +129,11 @@ begin
 			and requested.budget is null
 			and not (input).has_budget as leaves_budget,
 		(settled_at < requested.again_at) is not false as predates_again,
-		case when job_state = 'released'
-			and (input).recipients is not null
-			and not is_replay
-			and ((input).profile <> job_profile) is not true
-		then corrects_address(job_no, (input).recipients)
-		end as is_readdressed,
-		case when job_state = 'released'
-			and ((input).recipients is not null or (input).kind = 'filtered')
-		then (
-			select email.state = 'failed'
-				or (email.state = 'queued' and (input).kind = 'filtered')
-			from v_email_state email
-			where email.job_no = matched.job_no)
-		end as has_unsent_email
+		case when coalesce(job_state, 'released') = 'released' then (
+			select unsent_state(job_no) from email
+			where job_no = matched.job_no and state <> 'sent')
+		end as email_state,
+		case when has_doubts then (select doubt from doubt_of_row(input)) end
 	from matched
 	left join batches requested on requested.name = (input).batch
 	left join batches previous on previous.name = job_batch
@@ -180,6 +195,77 @@ return case
 	else 'skip'
 end;
 
+-- Handles an input row that would do nothing, because its job is released. If no relay has the
+-- email, and the row makes it wrong, it returns another @action:
+--   replace  As for a pending job.
+--   stop     Stop the email.
+create or replace function unsent_row_action(action text, input input_row, email_state text,
+	job_profile text, is_changed boolean)
+returns text language sql immutable
+return case
+	when action not in ('skip', 'none') or (input).stops_email is not true then action
+	when email_state is null or email_state = 'canceled' then action
+	when (input).profile <> job_profile then action
+	when (input).kind <> 'valid' then 'stop'
+	when not is_changed or (input).revision is not null then action
+	when email_state = 'in_flight' then 'stop'
+	else 'replace'
+end;
+
+-- Whether a row's new job replaces an unsent email, or brings back one that a row has stopped.
+create or replace function takes_place_of_email(action text, email_state text, job_batch text)
+returns boolean language sql stable
+return case
+	when email_state is null then false
+	when action = 'write' and email_state = 'canceled' then
+		not exists (select from batch where batch = job_batch and state = 'canceled')
+	else action = 'replace'
+end;
+
+-- Returns the first of the batches for corrections of batch @name that can take held jobs.
+create or replace function corrections_batch(name text) returns text
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	candidate text;
+	n int := 0;
+begin
+	loop
+		n := n + 1;
+		candidate := corrected_batch(name) || '-corrections'
+			|| case when n > 1 then '-' || n else '' end;
+		continue when (select state from batch where batch = candidate) = 'canceled';
+		exit when coalesce(hold_of(candidate) = 'held',
+			not exists (select from job where batch = candidate));
+	end loop;
+	return candidate;
+end $$;
+
+-- Chooses the batch for a job that takes the place of the email of job @number, which is in batch
+-- @previous. If that job was held, so is this one, unless nothing has changed. It never refuses
+-- a row, because the wrong email would then leave.
+create or replace function place_email_replacement(input input_row, number bigint, previous text,
+	is_changed boolean, out home text, out is_held boolean)
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	old constant batch := (select b from batch b where batch = previous);
+	new constant batch := (select b from batch b where batch = input.batch);
+	leaves_budget constant boolean :=
+		old.budget is not null and new.budget is null and not input.has_budget;
+	is_asked_to_hold constant boolean := input.is_held or hold_of(input.batch) = 'held';
+begin
+	is_held := is_asked_to_hold is true
+		or (is_changed and (select held from job where job_no = number)) is true;
+	if not is_held or previous is null then
+		home := revision_batch(input.batch, previous, leaves_hold => false,
+			leaves_budget => leaves_budget and not is_held,
+			leaves_pause => old.state = 'paused' and not is_held);
+	elsif is_asked_to_hold and new.hold is distinct from 'released' and not leaves_budget then
+		home := input.batch;
+	else
+		home := corrections_batch(previous);
+	end if;
+end $$;
+
 -- Handles an input row whose job was submitted earlier, but is not in table `job` yet. Usually
 -- returns the @action that row_action() chose. Depending on the job's Kafka message, it may return:
 --   repeat  The message is still waiting in Kafka for a worker to read it.
@@ -199,6 +285,11 @@ return case
 	else action
 end;
 
+-- The action for an input row whose data is older than its id's.
+create or replace function old_row_action(action text, arrival text) returns text
+language sql immutable
+return case when action <> 'keep' or arrival <> 'unread' then 'later_day' else action end;
+
 drop function if exists plan_rows(input_row[], boolean), plan_rows(input_row[], boolean, date);
 
 -- Plans what to do with each input row, without taking locks or changing anything. @again is true
@@ -206,10 +297,11 @@ drop function if exists plan_rows(input_row[], boolean), plan_rows(input_row[], 
 -- `submit` sets @retries, which allows the action `retry`; see retries.sql.
 --
 -- The main result columns are:
---   action                    See row_action(), unstored_row_action() and batch_refusal(). It is
---                             `later_day` if the id already has data from after @past_day.
+--   action                    See the functions above, and batch_refusal(). It is `later_day` if
+--                             the id already has data from after @past_day.
 --   revision, batch, is_held  The values to put in the job's Kafka message.
 --   needs_again               The row is skipped, but would get a job with `--again`.
+--   email_state, doubt        See unsent_state() and doubt_of_row().
 create or replace function plan_rows(rows input_row[], again boolean, past_day date default null,
 	retries boolean default false) returns setof row_plan
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -231,8 +323,9 @@ begin
 		-- 1. Decide what the row does, and which batch a new job would go to.
 		plan.action := row_action(input, facts.job_state, facts.job_profile,
 			facts.newest_revision, facts.is_changed,
-			is_asked_for => ((again or input.asks_again) and may_again)
-				or facts.is_readdressed);
+			is_asked_for => (again or input.asks_again) and may_again);
+		plan.action := unsent_row_action(plan.action, input, facts.email_state,
+			facts.job_profile, facts.is_changed);
 		plan.batch := revision_batch(input.batch, facts.job_batch,
 			leaves_hold => facts.job_state = 'pending' and facts.job_is_held,
 			leaves_budget => facts.leaves_budget);
@@ -242,17 +335,14 @@ begin
 		has_old_data := facts.job_revision is not null
 			and (plan.action <> 'skip' or input.follows_changes is not true)
 			and has_later_job(input.first_key, past_day) is true;
-		if has_old_data and plan.action not in ('none', 'skip') then
-			if plan.action <> 'keep' or facts.arrival <> 'unread' then
-				plan.action := 'later_day';
-			end if;
-		elsif facts.arrival is not null
-			and (input.revision > facts.newest_revision) is not true
-		then
-			plan.action := unstored_row_action(plan.action, facts.arrival,
-				facts.job_state, facts.is_same,
-				stays_in_batch => plan.batch is not distinct from facts.job_batch);
-		end if;
+		plan.action := case
+			when has_old_data and plan.action not in ('none', 'skip') then
+				old_row_action(plan.action, facts.arrival)
+			when facts.arrival is null or input.revision > facts.newest_revision
+				then plan.action
+			else unstored_row_action(plan.action, facts.arrival, facts.job_state,
+				facts.is_same, plan.batch is not distinct from facts.job_batch)
+		end;
 
 		-- 3. Choose the job's revision number, and whether to hold its output.
 		plan.revision := case
@@ -263,6 +353,10 @@ begin
 		if plan.action = 'repeat' or plan.batch is distinct from input.batch then
 			plan.batch := facts.job_batch;
 			plan.is_held := facts.job_is_held;
+		end if;
+		if takes_place_of_email(plan.action, facts.email_state, facts.job_batch) then
+			select * into plan.batch, plan.is_held from place_email_replacement(
+				input, facts.job_no, facts.job_batch, not facts.is_same);
 		end if;
 
 		-- 4. The batch must be able to take a new job. A retry can wait for another one.
@@ -283,10 +377,11 @@ begin
 		return next row(facts.n, plan.action, plan.revision, plan.batch, plan.is_held,
 			facts.job_state, facts.is_changed,
 			case when facts.job_state is not null then facts.job_no end,
-			case when facts.job_state is not null then facts.job_batch end,
+			case when coalesce(facts.job_state, facts.email_state) is not null
+				then facts.job_batch end,
 			case when facts.job_state is not null then facts.job_profile end,
 			(plan.action = 'skip' and may_again and not has_old_data) is true,
-			facts.has_unsent_email)::row_plan;
+			facts.email_state, facts.doubt)::row_plan;
 	end loop;
 end $$;
 
@@ -294,7 +389,7 @@ end $$;
 
 -- Lists the jobs of an id that must be locked before an input row is applied, with their batches:
 --   * jobs that were submitted but are not stored yet, identified by expected_job.key;
---   * stored jobs that are unreleased or whose email has failed, identified by job_no.
+--   * stored jobs that are unreleased or whose email is unsent, identified by job_no.
 create or replace function lock_targets(identity uuid)
 returns table (key uuid, job_no bigint, batch text) language sql stable as $$
 	select key, null::bigint, nullif(batch, '')
@@ -307,8 +402,8 @@ returns table (key uuid, job_no bigint, batch text) language sql stable as $$
 		select batch from draftmill.job where job_no = stored.job_no offset 0
 	) job
 	where (select true from draftmill.release where job_no = stored.job_no) is null
-		or ((select true from draftmill.email where job_no = stored.job_no)
-			and draftmill.unsent_state(job_no) = 'failed')
+		or (select state in ('queued', 'sending', 'failed') or draftmill.is_doubt(reason)
+			from draftmill.email where job_no = stored.job_no)
 $$;
 
 -- Locks @batches and the lock_targets() of these ids, and delays their erasure. Batches are locked
@@ -364,11 +459,25 @@ begin
 	end loop;
 end $$;
 
+-- Puts batch @name on hold for the replacements of emails of batch @previous. If it has no budget,
+-- it gets what is left of that batch's.
+create or replace function open_corrections(name text, previous text) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	spent constant bigint := (select spent_usd * 1e6 from v_spend where batch = previous);
+begin
+	perform hold_batch(name, 'draftmill');
+	perform change_batch(name, null, greatest(budget - coalesce(spent, 0), 0), 'draftmill')
+	from batch
+	where batch = previous and budget is not null
+		and (select budget from batch where batch = name) is null;
+end $$;
+
 -- Locks the jobs and batches of these input rows, and returns the result of plan_rows(), which the
 -- locks keep valid until commit. If @may_wait is false, a row whose job or batch is already locked
 -- gets the action `later`.
 --
--- Only the action `cancel` is carried out here. For `write`, `replace`, `resend` and `retry`, the
+-- Only `cancel` and `stop` are carried out here. For `write`, `replace`, `resend` and `retry`, the
 -- caller must call expect_jobs() in the same transaction.
 drop function if exists apply_rows(input_row[], boolean, text, boolean),
 	apply_rows(input_row[], boolean, text, boolean, date);
@@ -398,6 +507,17 @@ begin
 			and (key = r.first_key or (first_key = r.first_key and revision > 0))
 			order by revision desc limit 1) e on true
 		where p.action = 'cancel' having count(*) > 0;
+	perform stop_emails(array_agg(p.job_no),
+			array_agg(case r.kind when 'valid' then 'changed' else r.kind end),
+			coalesce(past_day, local_day()))
+		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
+		where p.action = 'stop';
+	perform open_corrections(batch, job_batch) from (
+		select distinct p.batch, p.job_batch
+		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
+		where p.action in ('write', 'replace') and p.email_state is not null and p.is_held
+			and (p.batch <> r.batch or not r.is_held) is not false
+		order by 1) corrections;
 
 	-- An earlier rejection normally forces a new revision into review. Record the revisions
 	-- that are exempt because a person asked for them, as with `submit --again`. Under
@@ -413,8 +533,8 @@ begin
 	return query select * from unnest(plans);
 end $$;
 
--- Lists the ids in campaign @of_source that may have a pending job, so that `submit` can cancel the
--- jobs whose input rows are no longer in the file. @of_batch and @of_profile are optional filters.
+-- Lists the ids in campaign @of_source that may have a pending job or an unsent email, so that
+-- `submit` can find those that its input lacks. @of_batch and @of_profile are optional filters.
 -- Jobs are found through the queue tables, so settled ones are never read.
 create or replace function unsettled_ids(of_source text, of_batch text, of_profile text)
 returns setof text language plpgsql stable security definer set search_path = draftmill, pg_temp
@@ -426,7 +546,10 @@ begin
 			union all select job_no from open_review
 				where of_batch is null or batch = of_batch
 			union all select job_no from output_queue
-				where of_batch is null or batch = of_batch) unsettled,
+				where of_batch is null or batch = of_batch
+			union all select job_no from email
+				where state <> 'sent' and state in ('queued', 'sending', 'failed')
+					and (of_batch is null or batch = of_batch)) unsettled,
 			lateral (select * from job where job_no = unsettled.job_no offset 0) j
 		where source in (of_source, '') and id is not null
 			and (of_batch is null or batch = of_batch)
@@ -445,7 +568,14 @@ begin
 	where of_source in (source, campaign_source(campaign, once_per, batch));
 end $$;
 
+-- Whether any job or email may still be canceled.
+create or replace function has_pending_jobs() returns boolean
+language sql stable security definer set search_path = draftmill, pg_temp
+return exists (select from queue) or exists (select from open_review)
+	or exists (select from output_queue) or exists (select from expected_job)
+	or exists (select from email where state <> 'sent' and state <> 'canceled');
+
 -- ---- privileges ----
 
-grant execute on routine unsettled_ids, plan_rows, apply_rows
+grant execute on routine has_pending_jobs, unsettled_ids, plan_rows, apply_rows
 	to draftmill_worker, draftmill_operator;

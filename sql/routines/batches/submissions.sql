@@ -50,20 +50,21 @@ end $$;
 drop function if exists expect_jobs(bigint, expected_job[], bigint, text);
 
 -- Adds @jobs to submission @number. Their revisions and batches must come from apply_rows(), in the
--- same transaction.
+-- same transaction. Their `recipients` are the addresses themselves, as in input_row.
 create or replace function expect_jobs(number bigint, jobs expected_job[], person text default null)
 returns void language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
 begin
 	insert into expected_job (key, first_key, revision, sha, batch, submission_no, message_sha,
-		source, id, profile_sha, submission_day)
+		source, id, profile_sha, submission_day, recipients)
 	select distinct on (key, batch) key, first_key, revision, sha, batch, number, message_sha,
-		source, id, profile_sha, coalesce(submission_day, local_day())
+		source, id, profile_sha, coalesce(submission_day, local_day()),
+		address_keys(recipients)
 	from unnest(jobs) j
 	on conflict (key, batch) do update set sha = excluded.sha, submission_no = number,
 		message_sha = excluded.message_sha, dead_letter_no = null,
 		source = excluded.source, id = excluded.id, profile_sha = excluded.profile_sha,
-		submission_day = excluded.submission_day;
+		submission_day = excluded.submission_day, recipients = excluded.recipients;
 	perform replace_older_revisions(array(
 		select first_key from unnest(jobs) where revision > 0));
 	-- These ids now have a job, so other batches stop listing their rows as skipped.

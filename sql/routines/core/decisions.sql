@@ -169,6 +169,17 @@ begin
 	end;
 end $$;
 
+-- An approval covers only what its approver saw, so the first one after a doubt is refused. Returns
+-- {reason, message} in that case, and otherwise null.
+create or replace function validate_doubts(d decision) returns text[] language sql as $$
+	select array[reason, draftmill.new_doubt_message(reason)]
+	from (
+		select draftmill.show_doubts(d.job_no) as reason
+		where d.verdict in ('approve', 'edit')
+	) shown
+	where reason is not null
+$$;
+
 -- Whether a @retry has the same content as the @stored decision. Their texts and notes are compared
 -- by `seal`, a salted hash. That comparison is skipped for an erased job, whose salt is gone.
 create or replace function is_same_decision(stored decision, retry decision, job_salt bytea)
@@ -240,7 +251,8 @@ begin
 	where job_no = new.job_no;
 	problem := coalesce(
 		validate_review(new, reviewed),
-		validate_verdict(new, reviewed, has_edit, field_names));
+		validate_verdict(new, reviewed, has_edit, field_names),
+		validate_doubts(new));
 	if problem is not null then
 		insert into refusal values (new.decision_id, new.job_no, problem[1], problem[2])
 		on conflict do nothing;
@@ -317,6 +329,7 @@ begin
 	end if;
 	perform add_review_end(number, d.verdict, d.n);
 	if d.verdict in ('approve', 'edit') then
+		perform approve_doubts(number);
 		perform release_or_hold(number);
 		-- During the review, someone may have scored an earlier revision with the same text
 		-- as defective. The reviewer did not see that score, so withdraw the output.

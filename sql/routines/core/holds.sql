@@ -7,6 +7,8 @@
 --           +--> withdrawn: by a person, by `rerun`, or for a review_blocker()
 --           +--> withdrawn for a score of 1 or 2; the job's next round takes the text to review
 --
+-- A doubt (see doubts.sql) takes the last way too, even after the release if the email is unsent.
+--
 -- The Kafka events of a held job omit its text, so that no consumer can deliver it too early.
 -- job.held never changes, even after the release. Outputs wait for a worker in output_queue.
 --
@@ -73,7 +75,7 @@ begin
 	elsif b.hold = 'released' then
 		return;
 	end if;
-	perform require_no_rerun(name), require_stored_jobs(name);
+	perform require_no_rerun(name), require_stored_jobs(name), require_no_missing_rows(name);
 	perform record_release(name, actor, override);
 	b.hold := 'released';
 	perform store_batch(b, actor);
@@ -170,6 +172,7 @@ declare
 	intact constant bigint[] := array(select intact_outputs(numbers) where is_releasing);
 	released bigint[] := '{}';
 begin
+	perform return_doubtful_outputs(intact, is_leaving => true);
 	for number, action in
 		with claimed as materialized (
 			select n, profile, blocker,
@@ -200,8 +203,12 @@ begin
 		select n, case
 			when is_dropped then null
 			when withdrawn_for is not null
-				and (select true from release where job_no = n) then 'withdrawn'
-			when withdrawn_for = 'defect' and blocker is null then 'review'
+				and (select true from release where job_no = n)
+				and not exists (
+					select from outbox where job_no = n and kind = 'withdrawn')
+				then 'withdrawn'
+			when returns_to_review(withdrawn_for, false) and blocker is null
+				then 'review'
 			when withdrawn_for is not null or obstacle is not null then null
 			-- If the job has inherited an approval from an earlier revision, release
 			-- the output only if that approval is still valid.
@@ -213,6 +220,13 @@ begin
 	loop
 		if action = 'released' then
 			released := released || number;
+		elsif action = 'review' then
+			-- If its doubt was found just now, that has queued it again.
+			delete from output_queue where job_no = number;
+		elsif action = 'withdrawn'
+			and (select is_doubt(reason) from withdrawal where job_no = number)
+		then
+			perform refresh_output(number); -- its review follows the event
 		end if;
 		return next;
 	end loop;
@@ -306,10 +320,11 @@ end $$;
 
 -- Loads the jobs and texts that a worker needs to carry out the @actions from claim_outputs(). The
 -- result `people` is JSON that says who released, approved or withdrew the output.
+drop function if exists load_outputs;
 create or replace function load_outputs(numbers bigint[], actions text[])
 returns table (stored job, outcome_head bytea, output_hash bytea, body text, fields text,
 	people text, remark text, round_no bigint, is_withdrawal boolean, format text,
-	erased_id text, is_emailed boolean)
+	erased_id text, is_emailed boolean, doubt text)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	return query with claimed as materialized (
@@ -335,7 +350,10 @@ begin
 		case when action = 'review' then allocate_job_numbers() end, action = 'withdrawn',
 		(select by_version from formats) ->> (j).profile_sha::text,
 		(select id::text from erased_output where job_no = n),
-		(select true from email where job_no = n) is not null
+		(select true from email where job_no = n) is not null,
+		case when action = 'review'
+			then (select reason from withdrawal where job_no = n and is_doubt(reason))
+		end
 	from claimed
 	left join lateral (select head, draft_no from outcome where job_no = n offset 0) o on true
 	left join lateral (select * from output where job_no = n offset 0) t on true

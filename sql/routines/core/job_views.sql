@@ -43,18 +43,6 @@ set search_path = draftmill, pg_temp as $$
 			where j.job_no = number))
 $$;
 
--- Splits names into uppercase words for searching: `Ann-Marie Lee` gives {ANN,MARIE,LEE}. An email
--- address stays one word. Each Han character is a word, because Chinese and Japanese names often
--- have no spaces. Case is folded as in fold_case(). Keep this expression identical to that of the
--- index job_contact_words, or searches cannot use the index.
-create or replace function contact_words(names text) returns text[] language sql immutable as $$
-	select array_remove(string_to_array(regexp_replace(
-		replace(normalize(upper(lower(normalize(names, nfkc) collate "und-x-icu"))),
-			U&'\0130', 'I') collate "C",
-		'([^\s@]+@\S+|[\u3400-\u9fff])|[-\s.,;:/&()"''`\u02bc\u2010-\u201f\u3001\u30fb]',
-		' \1 ', 'g'), ' '), '')
-$$;
-
 -- Like contact_words(), but also removes accents, so that García becomes GARCIA. Letters such as Ø
 -- are replaced explicitly, because Unicode normalization leaves them unchanged. Keep this
 -- expression identical to that of the index job_unaccented_words.

@@ -37,6 +37,7 @@ begin
 					where c.job_no = j.job_no), not_after),
 				profile, draftmill.output_day(job_no)
 			from draftmill.job j where job_no = any(on_hold);
+		perform draftmill.return_doubtful_outputs(on_hold, is_leaving => false);
 	end if;
 	if free is not null then
 		perform draftmill.release_output(variadic free);
@@ -84,6 +85,11 @@ begin
 			or (select state from batch where batch = job.batch) = 'canceled'
 			or exists (select from newer_revisions(first_key, job_key.revision))
 			or (kept is not null and has_stale_approval(job.job_no)));
+
+	-- 4. The job is in doubt, and no hold would stop its output.
+	return query
+	select distinct job_no, false from doubts_of(passed) doubt
+	where (select not held and baseline_no is null from job where job_no = doubt.job_no);
 end $$;
 
 -- Runs when a worker stores outcomes, and releases or holds the outputs of the jobs that passed.
@@ -108,12 +114,13 @@ begin
 	end if;
 	perform release_or_hold(variadic passed);
 
-	-- Handle the jobs that passed but may not be released (`withheld`). If the only obstacle is
-	-- an outdated approval, the text goes back to review. All others are withdrawn for good.
+	-- Handle the jobs that passed but may not be released (`withheld`). A blocker withdraws the
+	-- output for good. Any other goes to review, even if its doubt has ended just now.
 	perform return_stale_approval(job_no) from ended
 		where withheld and review_blocker(job_no) is null;
-	perform add_withdrawal(job_no, coalesce(review_blocker(job_no), 'superseded'), 'draftmill',
-		null) from ended where withheld;
+	perform add_withdrawal(job_no,
+		coalesce(review_blocker(job_no), show_doubts(job_no), 'conflicting_rows'),
+		'draftmill', null) from ended where withheld;
 	return null;
 end $$;
 
@@ -235,7 +242,11 @@ select job_no, source, id, revision, batch, profile, ready_at,
 		) as is_withdrawn
 from job j
 join release using (job_no)
-where not has_newer_release(source, id, revision);
+where not has_newer_release(source, id, revision)
+	-- A doubt has taken the output back, and a later round has released it again.
+	and not exists (select from withdrawal w where w.job_no = j.job_no and is_doubt(reason)
+		and (select true from release where job_no = last_round(w.job_no)
+			and job_no <> w.job_no));
 
 -- The output to use for each id: the newest released one. If that was withdrawn, erased or pruned,
 -- the id has no row, because an older output would be out of date.

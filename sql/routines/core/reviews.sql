@@ -189,6 +189,19 @@ begin
 	perform add_review_end(number, blocker, null);
 end $$;
 
+-- Revokes a pending approval if a doubt has come since. The caller must hold the job's lock.
+create or replace function revoke_for_new_doubt(number bigint) returns void language plpgsql as $$
+declare
+	pending constant decision := current_decision(number);
+begin
+	if pending.verdict in ('approve', 'edit')
+		and not exists (select from review_end where job_no = number)
+	then
+		perform add_revocation(pending, reason, new_doubt_message(reason))
+		from show_doubts(number) as reason where reason is not null;
+	end if;
+end $$;
+
 -- One row for each job whose generator model asked for human review. `referral` is the reason that
 -- the model gave. If a reviewer sends the job back for changes, the new round shows that reason
 -- too. Always filter this view by job_no, because it does several lookups for each job.
@@ -269,6 +282,7 @@ begin
 		perform from job where job_no = number for update skip locked;
 		continue when not found and exists (select from job where job_no = number);
 		perform end_blocked_review(number);
+		perform revoke_for_new_doubt(number);
 		continue when rerun_holds_back(number)
 			and (current_decision(number)).verdict in ('approve', 'edit');
 		perform refresh_review(number);

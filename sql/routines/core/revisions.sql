@@ -82,8 +82,8 @@ language sql stable as $$
 $$;
 
 -- Returns how and when job @number ended, always as one row. `end_reason` is null if it was
--- released. @own_key is the job's idempotency key, which is needed to find a cancellation that was
--- recorded before the job had a job_no.
+-- released, and no doubt has taken it back. @own_key is the job's idempotency key, which is needed
+-- to find a cancellation that was recorded before the job had a job_no.
 create or replace function ending_of(number bigint, own_key uuid)
 returns table (is_released boolean, withdrawal_reason text, end_reason text,
 	is_canceled boolean, is_canceled_by_person boolean, settled_at timestamptz)
@@ -94,14 +94,16 @@ language sql stable as $$
 		canceled.at is not null,
 		canceled.is_by_person,
 		coalesce(ready_at, greatest(ended.at, canceled.at))::timestamptz
-	from (
-		select (select ready_at from draftmill.release where job_no = number)
-		offset 0
-	) released
+	from (select) one_row
 	left join (
 		select reason, at from draftmill.withdrawal
 		where job_no = number offset 0
 	) withdrawn on true
+	cross join lateral (
+		select (select ready_at from draftmill.release
+			where job_no = number and draftmill.is_doubt(withdrawn.reason) is not true)
+		offset 0
+	) released
 	left join lateral (
 		select * from (
 			select withdrawn.* where withdrawn.reason is not null
@@ -159,8 +161,8 @@ begin
 		select *,
 			sha is null or job_no in (select job_no from erasure_request)
 				as is_erased,
-			(select true from email where job_no = known.job_no)
-				as has_email,
+			(select true from email where job_no = known.job_no and state <> 'sent')
+				as has_unsent_email,
 			(select true from replacement where job_no = known.job_no) is true
 				as is_replaced
 		from known
@@ -173,7 +175,7 @@ begin
 			-- A released output does not count as released if it was later withdrawn,
 			-- or if its email was canceled before being sent.
 			when is_released and withdrawal_reason is not null then 'withdrawn'
-			when is_released and has_email
+			when is_released and has_unsent_email
 				and unsent_state(job_no) = 'canceled' then null
 			when is_released then 'released'
 
@@ -289,6 +291,8 @@ begin
 			union all
 			select batch, submission_day from cancellation
 			where job_no = known.job_no
+			union all
+			select batch, stopped_day from email where job_no = known.job_no
 			offset 0
 		) dated
 		where submission_day > day

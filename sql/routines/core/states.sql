@@ -61,7 +61,8 @@ left join withdrawal using (job_no)
 -- Call cancellation_reason() at most once, and only for a job that may have been canceled.
 cross join lateral (
 	select case
-		when release.job_no is not null then null
+		when release.job_no is not null and is_doubt(withdrawal.reason) is not true
+			then null
 		when outcome.job_no is null
 			or stop_reason in ('canceled', 'superseded')
 			or exists (select from cancellation where job_no = job.job_no)
@@ -76,11 +77,10 @@ cross join lateral (
 		-- An unfinished job was erased, and a worker is about to cancel it.
 		when outcome.outcome is null and is_erased(job.salt) then 'failed'
 		when outcome.outcome is null then 'running'
-		-- A held output that a person scored 1 or 2 is on its way back to review. `is true`
+		-- An output with a defect or a doubt is on its way back to review. `is true`
 		-- makes the AND stop early for jobs without a withdrawal. Without it, they would
 		-- run the subquery too, which may read all of output_queue.
-		when (withdrawal.reason = 'defect') is true
-			and release.job_no is null
+		when returns_to_review(withdrawal.reason, release.job_no is not null) is true
 			and exists (select from output_queue where job_no = job.job_no)
 			then 'needs_review'
 		when withdrawal.reason is not null then 'withdrawn'
@@ -128,7 +128,7 @@ where not exists (select from job n where n.parent_no = j.job_no) and j.baseline
 --   released      the stop reason, `approve` or `edit`
 --   withdrawn     withdrawal.reason
 --   canceled      filtered, invalid, absent or deleted
---   needs_review  the stop reason, or `defect`
+--   needs_review  the stop reason, `defect`, or a reason of is_doubt()
 --   rejected      `reject`
 --   closed        review_end.reason
 --   failed        the stop reason

@@ -21,10 +21,11 @@ create or replace function withdrawal_message(reason text) returns text language
 		when 'invalid' then 'its row became invalid'
 		when 'absent' then 'its row is no longer in the file'
 		when 'deleted' then 'its row was deleted'
+		when 'changed' then 'its row has changed'
 		when 'superseded' then 'a newer revision exists'
 		when 'erased' then 'its data was erased'
 		when 'altered' then 'it does not match its seal'
-		else reason end
+		else coalesce(draftmill.doubt_message(reason), reason) end
 $$;
 
 -- The day (UTC) on which a job's output passed or was approved.
@@ -47,11 +48,12 @@ begin
 	from job j where job_no = number and baseline_no is null and case
 		when why is null then not is_released
 			and exists (select from output where job_no = number)
+		when returns_to_review(why, is_released) and last_round(number) = number then true
 		when is_released then not exists (
 				select from outbox where job_no = number and kind = 'withdrawn')
 			and (not is_erased(salt)
 				or exists (select from erased_output where job_no = number))
-		else why = 'defect' and last_round(number) = number end;
+		end;
 end $$;
 
 -- Withdraws an output, and returns false if it was withdrawn before. The caller must hold the job's
@@ -116,7 +118,7 @@ begin
 	why := (select reason from withdrawal where job_no = number);
 	if j.job_no is null then
 		return 'no_output';
-	elsif exists (select from release where job_no = number) then
+	elsif exists (select from release where job_no = number) and is_doubt(why) is not true then
 		return case when add_withdrawal(number, 'withdrawn', actor, note)
 			then 'released' else 'already_withdrawn' end;
 	elsif 'withdrawn' in (why, cancellation_reason(number)) then

@@ -4,7 +4,7 @@
 --   queued --intent--> sending --SMTP reply--> sent, failed, or queued again
 --     |                   |
 --     |                   +--no reply--> unknown
---     +--> canceled, for example by a withdrawal (which also cancels a failed email)
+--     +--> canceled, for example by a withdrawal or a newer row (as a failed email is too)
 --     +--> failed, when it expires
 --     +--> unknown, when the database may have lost commits
 --
@@ -121,17 +121,21 @@ language sql immutable as $$
 		else draftmill.withdrawal_message(reason) end
 $$;
 
--- Returns the state of a job's email, to tell the user whether a withdrawal stopped it in time. An
--- email that was `unknown`, then retried and then canceled is still reported as `unknown`, because
--- the first attempt may have delivered it.
+-- Whether a job's email was `unknown` and then retried, so that it may have been delivered.
+create or replace function was_unknown(number bigint) returns boolean language plpgsql stable
+set search_path = draftmill, pg_temp as $$
+begin
+	return exists (select from email_event v
+		join email_event later on (later.job_no, later.n) = (v.job_no, v.n + 1)
+		where v.job_no = number and v.state = 'unknown' and later.reason = 'retried');
+end $$;
+
+-- Returns the state of a job's email, to tell the user whether a withdrawal stopped it in time.
 create or replace function email_fate(number bigint) returns text language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 begin
-	return (select case when state = 'canceled' and exists (select from email_event v
-			join email_event later on (later.job_no, later.n) = (v.job_no, v.n + 1)
-			where v.job_no = number and v.state = 'unknown'
-				and later.reason = 'retried')
-		then 'unknown' else state end
+	return (select case when state = 'canceled' and was_unknown(number) then 'unknown'
+		else state end
 	from v_email_state where job_no = number);
 end $$;
 
@@ -139,6 +143,7 @@ end $$;
 create or replace function email_blocker(number bigint) returns table (blocker text)
 language sql stable as $$
 	select coalesce((select reason from draftmill.withdrawal where job_no = number),
+		(select stopped_for from draftmill.email where job_no = number),
 		(select 'pruned' from draftmill.erasure where job_no = number and is_pruned),
 		(select nullif(blocker, 'expired') from draftmill.v_review_blocker
 			where job_no = number))
@@ -332,40 +337,46 @@ begin
 	end loop;
 end $$;
 
--- Tells whether a job's email has definitely ended without being sent. Returns:
---   failed    if the email failed
---   canceled  if it was canceled along with its batch, or because of a newer revision
---   null      in all other cases
+-- ---- for input rows ----
+
+-- Tells what a newer row can still do about a job's email. Returns:
+--   queued, failed  No relay has it, so it can be stopped or replaced.
+--   in_flight       A relay may have it. Further attempts can be stopped, but it is never replaced.
+--   canceled        It was canceled with its batch, or for a newer row or revision.
+--   null            There is none, or it is settled.
 create or replace function unsent_state(number bigint) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
-	if not exists (select from email where job_no = number and state <> 'sent'
-		and sender_id is null)
-	then
-		return null;
-	end if;
-	return (select state from v_email_state where job_no = number and (state = 'failed'
-		or reason in ('canceled', 'superseded') and email_fate(number) = 'canceled'));
+	return (
+		select case
+			when e.state = 'canceled' then case
+				when e.reason in ('canceled', 'superseded', stopped_for)
+					and not was_unknown(number) then 'canceled' end
+			when e.state not in ('queued', 'failed') then null
+			when stopped_for is not null then null
+			when stored_state = 'sending' or (attempt_no > 0 and was_unknown(number))
+				or is_loss_undecided() then 'in_flight'
+			else e.state
+		end
+		from v_email_state e join email using (job_no)
+		where job_no = number);
 end $$;
 
--- Whether a correction fixes the address of a failed email: the email of job @number has failed,
--- and @recipients (one per line) has an address that was not among that email's recipients.
-create or replace function corrects_address(number bigint, recipients text) returns boolean
-language plpgsql stable set search_path = draftmill, pg_temp as $$
+-- Stops the emails of these jobs, whose rows no longer allow them. @reasons are as in
+-- email.stopped_for. The caller must hold the lock of each job.
+create or replace function stop_emails(numbers bigint[], reasons text[], day date) returns void
+language plpgsql strict set search_path = draftmill, pg_temp as $$
 begin
-	if recipients is null or unsent_state(number) is distinct from 'failed' then
-		return false;
-	end if;
-	return exists (select from job join profile using (profile_sha),
-			lateral (select send::json ->> 'to') t (template),
-			lateral (select coalesce((select value
-				from json_each_text(variables_of(payload))
-				where lower(key) = lower(btrim(template, '{ }'))),
-				template)) o (old),
-			string_to_table(recipients, E'\n') as address
-		where job_no = number and payload is not null
-			and not has_address(hash_field(old), fold_case(address)));
+	update email set stopped_for = stop.reason, stopped_day = day
+	from unnest(numbers, reasons) as stop (number, reason)
+	where job_no = number and job_no = any(numbers);
+	perform refresh_emails(numbers);
 end $$;
+
+-- Counts the emails of a batch that were released and have not been canceled since.
+create or replace function count_released_emails(name text) returns bigint language sql stable
+security definer set search_path = draftmill, pg_temp
+return (select count(*) from email where batch = name and state <> 'canceled');
 
 -- ---- the queue ----
 
@@ -429,7 +440,7 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine retry_emails to draftmill_worker, draftmill_operator;
+grant execute on routine retry_emails, count_released_emails to draftmill_worker, draftmill_operator;
 grant execute on routine lost_epoch, is_loss_undecided, count_emails, email_reason_message,
 	email_backlog, email_fate
 	to draftmill_worker, draftmill_operator, draftmill_reader;

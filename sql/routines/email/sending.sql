@@ -205,12 +205,17 @@ declare
 		from try_lock_emails(array(select job_no from unnest(intents))) e
 		join unnest(intents) using (job_no, attempt_no)
 		where (e.state, sender_id, (claims[attempt_no]).sender_id) = ('queued', id, id));
+	doubtful bigint[];
 begin
 	perform refresh_emails(own);
+	doubtful := return_doubtful_outputs(array(
+		select job_no from emails_of(own), lane_state(batch) where batch_state = 'running'),
+		is_leaving => true);
 	return query with granted as (
 		update email set state = 'sending'
 		where job_no = any(array(select job_no from emails_of(own), lane_state(batch)
-			where state = 'queued' and batch_state = 'running'))
+			where state = 'queued' and batch_state = 'running'
+				and job_no <> all(doubtful)))
 		returning job_no, attempt_no)
 	select min(ordinality)::int from unnest(intents) with ordinality
 	join granted using (job_no, attempt_no) group by job_no;

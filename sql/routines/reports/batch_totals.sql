@@ -15,7 +15,8 @@ create or replace view v_withdrawn_output as
 select job_no, reason, profile, day from withdrawal w
 where not exists (select from replacement where job_no = w.job_no)
 	and not exists (select from cancellation where job_no = w.job_no)
-	and (reason <> 'defect' or cancellation_reason(last_round(job_no)) is null);
+	and (not returns_to_review(reason, false)
+		or cancellation_reason(last_round(job_no)) is null);
 
 -- The withdrawals of all jobs between a batch's lowest and highest job_no, including jobs of other
 -- batches. `between name and name` makes the planner use the index on `batch` to find those two

@@ -353,7 +353,7 @@ return case
 	when status = 'needs_review' then $$
 		select job_no, true from open_review
 		union all
-		select job_no, reason = 'defect' from withdrawal $$
+		select job_no, returns_to_review(reason, false) from withdrawal $$
 	when status = 'held' then $$
 		select job_no, true from output_queue $$
 	when status = 'released' then $$

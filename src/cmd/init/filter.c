@@ -3,12 +3,14 @@
  *
  * The user always names what is kept, and never what is dropped. If a later export has a new value,
  * such as "Disputed", its rows are then skipped and reported instead of being written to.
+ * An opt-out is never left to a default: its condition is written, or else it must be answered.
  */
 #include "cmd/init/init.h"
 
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/text/text.h"
+#include "job/filter_role.h"
 #include "job/job.h"
 
 #include <stdlib.h>
@@ -196,7 +198,13 @@ static struct tally *next_choice(struct column *c, struct str *rest)
 static bool accept_choices(struct init *init, const struct question *question, struct column *c,
 			   struct str answer)
 {
-	if (str_is(answer, "filled") && !str_row(answer, c->value, MIN(c->n_distinct, VALUES_MAX)))
+	const bool is_value = str_row(answer, c->value, MIN(c->n_distinct, VALUES_MAX));
+
+	c->traits &= ~(FILTERS | KEEPS_ALL);
+	c->traits |= str_is(answer, "all") && !is_value ? KEEPS_ALL : FILTERS;
+	if (c->traits & KEEPS_ALL)
+		return true;
+	if (str_is(answer, "filled") && !is_value)
 		divide(init, c, BY_PRESENCE);
 	for (int i = 0; i < c->n_choice; i++)
 		c->choice[i].is_kept = false;
@@ -238,14 +246,13 @@ static bool can_filter(struct init *init, const struct question *question, enum 
 static void read_options(struct init *init)
 {
 	const char *given;
+	bool has_condition = false;
+	int n_all = 0;
 
 	for (int at = 0; (given = next_option(init, keep_option.option, &at));) {
 		struct str values = str_c(given), name;
 
-		if (str_is(values, "all") &&
-		    (column_with(init, FILTERS) || next_option(init, "keep", &at)))
-			ask_reject(init, &keep_option,
-				   "given twice; give either all or conditions");
+		n_all += str_is(values, "all");
 		if (str_is(values, "all"))
 			continue;
 		if (!str_part(&values, "=", &name) || !values.p ||
@@ -262,9 +269,77 @@ static void read_options(struct init *init)
 				   c->label, STR_ARG(name), c->kept, values.p);
 		accept_choices(init, &keep_option, c, values);
 		c->kept = values.p;
-		c->traits |= FILTERS;
+		has_condition |= c->traits & FILTERS && !is_about_consent(init->a, c->path);
+	}
+	if (n_all + has_condition > 1)
+		ask_reject(init, &keep_option, "given twice; give either all or conditions");
+}
+
+static void ask_choices(struct init *init, struct column *c)
+{
+	const struct str text =
+		arena_printf(init->a, "%s: %s\n  Keep which?", c->label, choices_of(init->a, c));
+	const struct question question = {keep_option.option, text.p,
+					  .proposal = c->division == BY_SIGN ? "positive" : NULL};
+
+	while (!accept_choices(init, &question, c, ask(init, &question)))
+		continue;
+}
+
+/* ---- opt-outs ---- */
+
+bool is_about_consent(struct arena *a, struct str path)
+{
+	const enum heading heading = filter_heading(a, path);
+
+	return heading == HEADING_REFUSAL || heading == HEADING_CONSENT;
+}
+
+/* A link may lack its scheme, as in example.com/u/7, but a date has no such dot. */
+static bool is_link(struct str text)
+{
+	const bool has_host = str_has(text, ".") && str_has(text, "/") && !str_has(text, " ") &&
+			      !text_is_digit(text.p[0]);
+
+	return has_host || str_has(text, "://") || str_starts(text, "mailto:");
+}
+
+/* The emails may be about the opt-outs if all rows have one, and need not heed that of another
+ * channel or topic. Nor need they heed a consent: they may ask for it. */
+static bool is_plain_opt_out(struct arena *a, const struct column *c)
+{
+	bool has_reader = c->n_row_gap > 0;
+
+	for (int i = 0; i < c->n_cell && !has_reader; i++)
+		has_reader = filter_answer(a, c->cell[i], ANSWER_YES) == ANSWER_NO;
+	return has_reader && filter_heading(a, c->path) == HEADING_REFUSAL &&
+	       !column_is_called(c, "sms text phone call calls fax post newsletter marketing");
+}
+
+static void settle_opt_outs(struct init *init)
+{
+	for_columns(c, init, init->is_email ? ANY : 0) {
+		if (c->list || c->traits & (FILTERS | KEEPS_ALL | ID | RECIPIENT) ||
+		    !is_about_consent(init->a, c->path) || column_holds(c, is_link))
+			continue;
+		if (is_plain_opt_out(init->a, c)) {
+			c->traits |= FILTERS | OPTS_OUT;
+			printf("%s is an opt-out, so only rows where it is no or empty are kept.\n",
+			       c->label);
+		} else if (init->is_interactive && !command_value(init->cmd, keep_option.option)) {
+			printf("%s may forbid an email. If it does not, keep all.\n", c->label);
+			ask_choices(init, c);
+		} else {
+			ask_reject(init, &keep_option,
+				   "missing for %s, which may forbid an email; it is %s, so add "
+				   "--keep %d=VALUES, or --keep %d=all",
+				   c->label, choices_of(init->a, c), column_number(init, c),
+				   column_number(init, c));
+		}
 	}
 }
+
+/* ---- the dialogue ---- */
 
 /* A demand for $0.00 is never harmless, so a script must say that it wants those rows. */
 static void assume_all(struct init *init)
@@ -285,7 +360,9 @@ static void assume_all(struct init *init)
 			   choices_of(init->a, c), column_number(init, c));
 	}
 	show_likely(init);
-	printf("Which rows are kept? Assumed all; see --keep.\n");
+	settle_opt_outs(init);
+	printf("Which rows are kept? Assumed all%s; see --keep.\n",
+	       column_with(init, FILTERS) ? " others" : "");
 }
 
 /* Enter keeps every row only if no column suggests otherwise. */
@@ -293,20 +370,16 @@ static void ask_conditions(struct init *init)
 {
 	const struct str text = arena_printf(init->a, "Which columns decide whether a row gets %s?",
 					     init->is_email ? "an email" : "a document");
-	struct question question = {keep_option.option, text.p,
-				    .proposal = column_with(init, CANDIDATE) ? NULL : "none"};
+	const struct question question = {keep_option.option, text.p,
+					  .proposal = column_with(init, CANDIDATE) ? NULL : "none"};
 
+	columns_clear(init, KEEPS_ALL | OPTS_OUT);
 	do
 		ask_columns(init, &question, FILTERS, ANY);
 	while (!can_filter(init, &question, FILTERS));
-	for_columns(c, init, FILTERS) {
-		question.text = arena_printf(init->a, "%s: %s\n  Keep which?", c->label,
-					     choices_of(init->a, c))
-					.p;
-		question.proposal = c->division == BY_SIGN ? "positive" : NULL;
-		while (!accept_choices(init, &question, c, ask(init, &question)))
-			continue;
-	}
+	for_columns(c, init, FILTERS)
+		ask_choices(init, c);
+	settle_opt_outs(init);
 }
 
 /* Returns how many rows the filter keeps, after saying so. */
@@ -412,6 +485,7 @@ void ask_filter(struct init *init)
 	find_likely(init);
 	if (command_value(init->cmd, keep_option.option)) {
 		read_options(init);
+		settle_opt_outs(init);
 		report_kept(init);
 	} else if (init->is_interactive) {
 		show_likely(init);
@@ -420,5 +494,6 @@ void ask_filter(struct init *init)
 		while (!report_kept(init));
 	} else {
 		assume_all(init);
+		report_kept(init);
 	}
 }

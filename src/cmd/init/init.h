@@ -57,6 +57,10 @@ enum trait {
 
 	AMOUNT = 1 << 24,      /* which may be the one that is due; see filter.c */
 	MAY_BE_CODE = 1 << 25, /* a number that may as well be a PIN or a time; see column_spec() */
+	HAS_NA_CODE = 1 << 26, /* two-letter codes, among which NA is Namibia or North America */
+	KEEPS_ALL = 1 << 27,   /* the user has said that it does not filter */
+	FRACTION = 1 << 28,    /* the user has said that its 0.2 means 20% */
+	OPTS_OUT = 1 << 29,    /* it FILTERS without a question, so it has no choices */
 };
 
 /* An array in the rows of a JSON file. */
@@ -127,7 +131,7 @@ struct column {
 
 	/* for survey.c */
 	struct str current; /* its first value in the current row, or absent */
-	int64_t next_sampled, n_marked;
+	int64_t next_sampled, n_marked, n_na;
 	uint64_t shapes, lengths; /* a bit for each kind of cell in the sample */
 };
 
@@ -180,8 +184,6 @@ struct column *column_from(const struct init *, struct column *first, unsigned t
 struct column *column_with(const struct init *, unsigned traits);
 void columns_clear(struct init *, unsigned traits);
 
-/* "Due Date (UTC)" and "dueDateUTC" both become "due_date_utc". */
-struct str snake_case(struct arena *, struct str name);
 /* Returns the path of one value of a row: "lines.0.price" for a column in a list. */
 struct str column_path(struct arena *, const struct column *);
 /* Whether the column's name has one of @words, which are separated by spaces. */
@@ -264,6 +266,8 @@ bool column_has_any(const struct column *, bool (*is_valid)(struct str));
 int find_candidates(struct init *, bool (*is_valid)(struct str));
 /* Whether @text is one or more email addresses. */
 bool holds_addresses(struct str text);
+/* Whether the heading is an address, or a date or a decimal number like the cells below it. */
+bool column_heading_is_value(struct arena *, const struct column *);
 
 /* Sets the spec and the reference of each VISIBLE column. It may be called again. */
 void propose_types(struct init *);
@@ -282,6 +286,8 @@ bool column_may_be_amount(struct arena *, const struct column *);
 
 /* ---- filter.c ---- */
 
+/* Whether @path names an opt-out or a consent. */
+bool is_about_consent(struct arena *, struct str path);
 /* Marks the columns that decide whether a row is kept as FILTERS, and sets their choices. */
 void ask_filter(struct init *);
 /* Names the amounts for which an email would be written even if they are zero, and the dates

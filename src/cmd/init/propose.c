@@ -263,7 +263,8 @@ static bool has_name_heading(struct arena *a, const struct column *column)
 	const struct str heading = {column->path.p, strcspn(column->path.p, "(")};
 	int n_word = 0, n_known = 0; /* at the end */
 
-	for (struct str rest = snake_case(a, heading), word; str_part(&rest, "_", &word); n_word++)
+	for (struct str rest = text_snake_case(a, heading), word; str_part(&rest, "_", &word);
+	     n_word++)
 		n_known = str_among(word, name_words) < 0 ? 0 : n_known + 1;
 	return n_known >= MIN(n_word, 2);
 }
@@ -543,6 +544,56 @@ static void propose_numeric(struct arena *a, struct column *column)
 	if (!column_is_called(column, count_words) && !is_called_percent(column) &&
 	    may_be_code(column))
 		column->traits |= MAY_BE_CODE;
+}
+
+/* Returns a number in either format without its sign, or the absent string. */
+static struct str magnitude_of(struct arena *a, struct str text)
+{
+	struct str number = {0};
+
+	for (int k = 0; k < 2 && !number.p; k++)
+		number = value_of(a,
+				  (struct value_spec){VARIABLE_NUMBER, .format = number_formats[k]},
+				  text, false);
+	return str_sub(number, str_starts(number, "-"), number.n);
+}
+
+static bool may_be_fractions(struct arena *a, const struct column *c)
+{
+	const bool is_plain_number = (c->traits & (NUMERIC | RETYPED)) == NUMERIC;
+	int n = 0;
+
+	if (!is_called_percent(c) || !(is_plain_number || c->spec.type == VARIABLE_PERCENT))
+		return false;
+	for (int i = 0; i < c->n_cell; i++) {
+		const struct str number = magnitude_of(a, c->cell[i]);
+
+		if (number.p && value_is_less(STR_OF("1"), number))
+			return false;
+		n += number.p != NULL;
+	}
+	return 2 * n > c->n_cell;
+}
+
+/* A spreadsheet stores 15% as 0.15, but a fee may well be 0.15%. */
+static void ask_fractions(struct init *init)
+{
+	columns_clear(init, CANDIDATE);
+	for_columns(c, init, VISIBLE)
+		c->traits |= may_be_fractions(init->a, c) ? CANDIDATE : 0;
+	if (!column_with(init, CANDIDATE))
+		return;
+	const struct str text =
+		arena_printf(init->a, "In which does 0.2 mean 20%% instead of 0.2%%: %s, or none?",
+			     columns_named(init, CANDIDATE));
+
+	ask_columns(init, &(struct question){"fractions", .text = text.p}, FRACTION, VISIBLE);
+	for_columns(c, init, CANDIDATE) {
+		c->traits &= ~NUMERIC;
+		c->spec = (struct value_spec){
+			VARIABLE_PERCENT,
+			.format = str_c(c->traits & FRACTION ? "fraction" : "percent")};
+	}
 }
 
 static void ask_currency(struct init *init)
@@ -919,6 +970,38 @@ struct column column_guessed(struct arena *a, const struct column *column)
 	return copy;
 }
 
+static bool is_decimal(struct str text)
+{
+	struct arena *scratch = arena_new();
+	const bool result =
+		str_has_any(text, ".,") &&
+		value_read_number(scratch, NULL, text, &(struct value_context){0}, NULL).p;
+
+	arena_free(scratch);
+	return result;
+}
+
+/* Integers prove nothing, because a report may have a column for each year. */
+bool column_heading_is_value(struct arena *a, const struct column *column)
+{
+	struct value_spec date = any_date;
+
+	if (!column->heading.n)
+		return false;
+	if (holds_addresses(column->heading))
+		return true;
+	if (!has_digit(column->heading) || str_only(column->heading, "0123456789"))
+		return false;
+	const struct column guess = column_guessed(a, column);
+
+	for (int k = 0; k < 2 && guess.spec.type == VARIABLE_DATE; k++) {
+		date.format = guess.format[k];
+		if (is_valid(date, column->heading, false))
+			return true;
+	}
+	return is_decimal(column->heading) && column_has_any(column, is_decimal);
+}
+
 struct str column_obstacle(struct arena *a, const struct column *column)
 {
 	struct column trial = without_type(*column);
@@ -1037,8 +1120,9 @@ void propose_types(struct init *init)
 	/* In the data of documents, a mere "Name" is usually that of a product or a place. */
 	for_columns(c, init, init->is_email ? 0 : VISIBLE)
 		if (c->spec.type == VARIABLE_NAME && !(c->traits & RETYPED) &&
-		    str_is(snake_case(init->a, c->path), "name"))
+		    str_is(text_snake_case(init->a, c->path), "name"))
 			c->spec.type = VARIABLE_STRING;
+	ask_fractions(init);
 	ask_which_are_money(init);
 	ask_currency(init);
 	for_columns(c, init, VISIBLE)

@@ -180,7 +180,7 @@ static void name_variables(struct init *init)
 		if (!c->list_name.p) {
 			const struct str list_name = new_name(
 				init,
-				c->list ? snake_case(init->a, c->list->path) : STR_OF("items"),
+				c->list ? text_snake_case(init->a, c->list->path) : STR_OF("items"),
 				NULL);
 
 			for_columns(other, init, VISIBLE)
@@ -382,7 +382,9 @@ static void put_condition(struct arena *a, struct buf *out, const struct column 
 
 	for (int i = 0; i < c->n_choice; i++)
 		n_kept += choice[i].is_kept;
-	if (c->division == BY_PRESENCE || (empty->is_kept && n_kept == 1)) {
+	if (c->traits & OPTS_OUT) {
+		buf_printf(out, "%snone_of: [yes], opt_out: true}\n", start);
+	} else if (c->division == BY_PRESENCE || (empty->is_kept && n_kept == 1)) {
 		buf_printf(out, "%sempty: %s}\n", start, empty->is_kept ? "true" : "false");
 	} else if (c->division == BY_SIGN && choice[POSITIVE].is_kept != choice[NEGATIVE].is_kept) {
 		/* An empty cell cannot be compared, which would make its row invalid. */
@@ -436,6 +438,27 @@ static void put_sources(const struct init *init, struct buf *out)
 	buf_puts(out, "]\n");
 }
 
+static void put_literals(const struct init *init, struct buf *out)
+{
+	const char *separator = "  literal: [";
+	struct arena *a = init->a;
+
+	for_columns(c, init, HAS_NA_CODE) {
+		const struct str name = c->traits & VISIBLE ? variable_name(a, c) : c->path;
+
+		if (c->traits & ID) {
+			buf_printf(out, "%s\"id=NA\"", separator);
+			separator = ", ";
+		}
+		if (c->traits & VISIBLE || (c->traits & (FILTERS | ID)) == FILTERS) {
+			buf_printf(out, "%s%s", separator,
+				   scalar(a, arena_printf(a, "%s=NA", name.p)));
+			separator = ", ";
+		}
+	}
+	buf_puts(out, *separator == ',' ? "]  # a code, and not a missing value\n" : "");
+}
+
 static void put_input(const struct init *init, struct buf *out)
 {
 	struct column *id = column_with(init, ID);
@@ -453,6 +476,7 @@ static void put_input(const struct init *init, struct buf *out)
 		buf_puts(out, "  filter:  # a row is skipped unless it meets all of these\n");
 	for_columns(c, init, FILTERS)
 		put_condition(init->a, out, c);
+	put_literals(init, out);
 	if (column_with(init, LANGUAGE))
 		buf_printf(out, "  language: %s\n", joined(init, LANGUAGE, column_path));
 	if (column_with(init, SOURCE))

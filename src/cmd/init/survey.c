@@ -60,23 +60,6 @@ bool column_is_called(const struct column *column, const char *words)
 	return false;
 }
 
-struct str snake_case(struct arena *a, struct str name)
-{
-	struct buf out = BUF(2 * name.n + 1);
-	int32_t c, before = -1;
-
-	for (size_t at = 0; (c = text_next(name, &at)) >= 0; before = c) {
-		if (!text_is_mark(c) && (!text_is_word(c) || c == '_')) {
-			c = -1;
-			continue;
-		}
-		if (out.n && (before < 0 || (text_is_upper(c) && !text_is_upper(before))))
-			buf_putc(&out, '_');
-		text_put(&out, c);
-	}
-	return text_lower(a, arena_take(a, &out));
-}
-
 /* ---- one pass over the file ---- */
 
 struct pass {
@@ -113,7 +96,7 @@ static struct column *find_column(struct pass *pass, struct list *list, struct s
 		.path = arena_str(init->a, path),
 		.list = list,
 		.label = printable(init->a, name),
-		.words = snake_case(init->a, list && path.n ? path : name),
+		.words = text_snake_case(init->a, list && path.n ? path : name),
 		.traits = ANY,
 		.cell = arena_array(init->a, struct str, CELLS_MAX),
 	};
@@ -165,6 +148,13 @@ static void sample(struct init *init, struct column *column, struct str text)
 	column->next_sampled = column->n_value + 1 + column->n_value / CONSECUTIVE_CELLS;
 }
 
+/* JSON has null for everyone until the first person opts out. */
+static bool is_unused_opt_out(const struct pass *pass, struct str path)
+{
+	return pass->takes_samples && pass->init->n_row < CONSECUTIVE_CELLS &&
+	       is_about_consent(pass->scratch, path);
+}
+
 /* A list within a list is left out, because no variable can hold it. */
 static void read_value(struct pass *pass, struct list *list, struct str path,
 		       const struct json *value)
@@ -183,10 +173,15 @@ static void read_value(struct pass *pass, struct list *list, struct str path,
 		list->n_item += pass->takes_samples ? (int64_t)json_size(value) : 0;
 		for (size_t i = 0; i < json_size(value); i++)
 			read_value(pass, list, STR_OF(""), json_item(value, i));
-	} else if (kind != JSON_NULL && (column = find_column(pass, list, path))) {
+	} else if (kind == JSON_NULL) {
+		if (!list && is_unused_opt_out(pass, path))
+			find_column(pass, list, path);
+	} else if ((column = find_column(pass, list, path))) {
 		const struct str text = text_trim(content_text(pass->scratch, value));
+		const bool is_na = str_is(text, "NA");
 
-		if (content_is_null(text))
+		column->n_na += is_na && pass->takes_samples;
+		if (content_is_null(text) && !(is_na && column->traits & HAS_NA_CODE))
 			return;
 		column->current = column->current.p ? column->current : text;
 		column->has_json_numbers |= kind == JSON_INT || kind == JSON_DOUBLE;
@@ -243,6 +238,26 @@ static bool next_row(struct pass *pass)
 	return false;
 }
 
+static bool is_two_letters(struct str text)
+{
+	return text.n == 2 && str_only(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+}
+
+/* Elsewhere NA is a null marker, as it is next to the NO of an opt-out. */
+static void find_na_codes(struct init *init)
+{
+	for_columns(c, init, ANY) {
+		const bool has_codes = c->n_cell ? column_holds(c, is_two_letters)
+						 : column_is_called(c, "country region");
+
+		if (!c->n_na || !has_codes || is_about_consent(init->a, c->path))
+			continue;
+		c->traits |= HAS_NA_CODE;
+		c->n_value += c->n_na - 1;
+		sample(init, c, STR_OF("NA"));
+	}
+}
+
 bool survey_columns(struct init *init)
 {
 	struct pass pass = {.init = init, .takes_samples = true};
@@ -264,6 +279,7 @@ bool survey_columns(struct init *init)
 	for (init->n_row = 0; next_row(&pass);)
 		init->n_row++;
 	end_pass(&pass);
+	find_na_codes(init);
 	if (!pass.has_wrong_encoding && (!init->n_row || !init->n_column))
 		command_die(init->cmd, EXIT_DATA, "%s: no row can be read: %s; " SEE_CONVERTING,
 			    init->path,
@@ -400,7 +416,7 @@ static void compare_with_address(struct arena *a, struct column *c, struct str a
 		return;
 	c->n_compared++;
 	mailbox = text_lower(a, mailbox);
-	for (struct str rest = snake_case(a, str_cut(c->current, VALUE_BYTES_MAX));
+	for (struct str rest = text_snake_case(a, str_cut(c->current, VALUE_BYTES_MAX));
 	     str_part(&rest, "_", &word);)
 		if (word.n >= NAME_PART_BYTES_MIN && str_find(mailbox, word, 0) >= 0) {
 			c->n_in_address++;

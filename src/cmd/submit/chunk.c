@@ -144,10 +144,25 @@ static void sort_repeated_messages(struct chunk *chunk)
 
 /* ---- the whole chunk ---- */
 
+static void compare_emails(struct chunk *chunk)
+{
+	struct newer_row *row = arena_array(chunk->arena, struct newer_row, chunk->n);
+
+	for (int i = 0; i < chunk->n; i++)
+		row[i] = (struct newer_row){chunk->line[i].profile, chunk->line[i].value,
+					    chunk->submit->day};
+	emails_compare(chunk->submit, chunk->arena, chunk->item, row, chunk->n);
+}
+
 void chunk_end(struct chunk *chunk)
 {
 	struct submit *s = chunk->submit;
 
+	if (chunk->n_dropped) {
+		rows_plan(s, chunk->arena, chunk->dropped, chunk->n_dropped);
+		emails_compare(s, chunk->arena, chunk->dropped, chunk->dropped_row,
+			       chunk->n_dropped);
+	}
 	if (chunk->n) {
 		store_versions(s, chunk);
 		if (compare_under_owners(chunk, rows_plan(s, chunk->arena, chunk->item, chunk->n)))
@@ -159,6 +174,8 @@ void chunk_end(struct chunk *chunk)
 			rows_plan(s, chunk->arena, chunk->item, chunk->n);
 			sort_repeated_messages(chunk);
 		}
+		compare_emails(chunk);
+		look_alikes_add(s, chunk);
 		accidents_add(s, chunk);
 		notices_add_changes(s, chunk);
 	}
@@ -167,10 +184,11 @@ void chunk_end(struct chunk *chunk)
 
 		if (item->is_changed || item->was_declined)
 			item->id = arena_str(s->arena, chunk->line[i].job.id).p;
+		doubts_add_consent(s, item, &chunk->line[i]);
 		if (item->action >= ACTION_repeat)
 			plan_add(s, item, &chunk->line[i]);
 	}
 	arena_free(chunk->arena);
 	chunk->arena = arena_new();
-	chunk->n = 0;
+	chunk->n = chunk->n_dropped = 0;
 }

@@ -52,7 +52,7 @@ static void find_targets(struct submit *s)
 		submit_log(s, NULL, "hold",
 			   "the day is before yesterday, so the emails wait for a release");
 	/* On a night without new rows, a script can then still release the batch. */
-	if (config->defaults.batch.n && (s->is_whole || s->first))
+	if (config->defaults.batch.n && (s->is_whole || s->first) && record_stores_batch(s))
 		add_target(s, config->defaults.batch.p,
 			   config->holds			      ? REQUEST_REQUIRED
 			   : config->profile->hold || has_late_emails ? REQUEST_IF_POSSIBLE
@@ -60,7 +60,8 @@ static void find_targets(struct submit *s)
 			   false);
 	for (const struct item *item = s->first; item; item = item->next) {
 		const bool is_new = item_is_new_job(item);
-		const bool needs_hold = item->asks_for_hold || item->profile->hold;
+		const bool needs_hold =
+			item->asks_for_hold || item->profile->hold || item->takes_over_hold;
 
 		if (item->batch && item->action >= ACTION_repeat)
 			add_target(s, item->batch,

@@ -60,6 +60,8 @@ void invalid_add(struct submit *s, struct arena *a, const struct jobfile_line *l
 	s->invalid_rows = row;
 	if (line->content.p || line->text.p)
 		find_person(s, a, line->content.p ? line->content : line->text, row, listed);
+	if (id && id->kind != KIND_valid)
+		id->person = row->subject.p;
 	listed->detail = is_filtered ? row->column.p : arena_str(s->arena, str_c(why->text)).p;
 	tally_add(s, is_filtered ? TALLY_filtered : TALLY_invalid, listed);
 }

@@ -276,14 +276,15 @@ static void warn_of_kept_jobs(struct submit *s)
 		  "to apply a changed profile to them, use `draftmill rerun --batch NAME`");
 }
 
-/* The filter tests single rows, so an opt-out in one of them does not stop the other. */
+/* The filter tests single rows. Only an opt-out in one of them reaches the other, by its address. */
 static void warn_of_filtered_ids(struct submit *s)
 {
 	struct str ids = STR("the filtered row is ignored for");
 	int64_t n = 0;
 
 	for (const struct item *item = s->first; item; item = item->next)
-		if (item->kind == KIND_valid && item->has_filtered_row && n++ < IDS_NAMED_MAX)
+		if (item->kind == KIND_valid && item->has_filtered_row &&
+		    !doubts_has_refusal(s, item) && n++ < IDS_NAMED_MAX)
 			ids = arena_printf(s->arena, "%s%s %s", ids.p, n > 1 ? "," : "", item->id);
 	log_count(s, "ids with both a filtered row and a kept one", n,
 		  arena_printf(s->arena, "%s%s", ids.p, n > IDS_NAMED_MAX ? " and others" : "").p);

@@ -9,6 +9,7 @@
 #include "base/core/array.h"
 #include "base/core/memory.h"
 #include "base/os/clock.h"
+#include "job/opt_out.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -25,6 +26,8 @@ struct reader {
 static struct item item_of(struct reader *r, const struct job_line *line, enum row_kind kind)
 {
 	struct item item = {.profile = line->profile ? line->profile : r->submit->config->profile,
+			    .source = rows_batch_name(r->submit, line->job.source),
+			    .is_id_made = line->is_id_made,
 			    .given_batch = rows_batch_name(r->submit, line->job.batch),
 			    .row_no = r->line->row_no,
 			    .file = r->line->file,
@@ -37,7 +40,9 @@ static struct item item_of(struct reader *r, const struct job_line *line, enum r
 /* Notes that the id of @line needs no output, and returns its item. NULL: it has no id. */
 static struct item *add_unwanted(struct reader *r, const struct job_line *line, enum row_kind kind)
 {
-	if (!line->job.id.p || !line->job.source.p || line->is_id_made ||
+	/* A made id is the hash of the row's values, which an opt-out leaves as they were. */
+	if (!line->job.id.p || !line->job.source.p ||
+	    (line->is_id_made && !r->line->findings.opt_out) ||
 	    settings_reserve(r->submit->config->settings, &line->job, NULL))
 		return NULL;
 	struct item item = item_of(r, line, kind);
@@ -50,24 +55,70 @@ static struct item *add_unwanted(struct reader *r, const struct job_line *line, 
 	return found;
 }
 
-/* The same for a row that has not become a message. */
+/* Whether a condition has dropped the row that is neither an opt-out nor a mark of sending. */
+static bool is_deselected(const struct input *input, const struct filter_findings *findings)
+{
+	bool is_dropped = false;
+
+	for (int i = 0; i < input->n_filter; i++) {
+		if (!(findings->failed & 1U << i))
+			continue;
+		if (input->filter[i].role == FILTER_OPTS_OUT)
+			return false;
+		is_dropped |= input->filter[i].role == FILTER_SELECTS;
+	}
+	return is_dropped && !findings->is_opt_out_unreadable;
+}
+
+/* Notes what a row that is not valid means for an unsent email of its @item. */
+static void judge_unwanted(struct reader *r, struct item *item)
+{
+	struct chunk *chunk = &r->chunk;
+	const struct jobfile_line *line = r->line;
+	const bool is_first = item->row_no == line->row_no && item->file == line->file;
+
+	if (item->kind == KIND_valid || !item->profile->send)
+		return;
+	if (unsent_is_forbidden(chunk->arena, chunk->input, &line->findings)) {
+		item->is_deselected = (is_first || item->is_deselected) &&
+				      is_deselected(chunk->input, &line->findings);
+		item->stops_email = true;
+		item->is_planned = false;
+	} else if (is_first && line->findings.failed && line->content.p) {
+		chunk->dropped[chunk->n_dropped] = item;
+		chunk->dropped_row[chunk->n_dropped++] =
+			(struct newer_row){item->profile, arena_str(chunk->arena, line->content),
+					   r->submit->day, chunk->input, line->findings.failed};
+	}
+}
+
+/* Like add_unwanted(), for a row that has not become a message. */
 static struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 {
 	const struct submit_config *config = r->submit->config;
+	const bool opts_out = r->line->findings.opt_out && r->line->content.p;
 	struct item *first = NULL;
 
 	for (size_t i = 0; i < ARRAY_LEN(r->line->identity); i++) {
+		const bool is_refusal = opts_out && i == 0;
+		struct str identity = r->line->identity[i];
 		struct job_line line = {0};
 		struct err unused;
 
-		if (!r->line->identity[i].p)
+		if (!identity.p && is_refusal)
+			identity = r->line->content;
+		if (!identity.p)
 			continue;
 		const enum dead_reason ignored =
-			job_line_read(r->chunk.arena, config->profiles, &config->defaults,
-				      r->line->identity[i], &line, &unused);
+			job_line_read(r->chunk.arena, config->profiles, &config->defaults, identity,
+				      &line, &unused);
 		struct item *item = add_unwanted(r, &line, kind);
 
 		(void)ignored;
+		if (is_refusal)
+			doubts_add_refusal(r->submit, r->chunk.arena, r->line, &line.job);
+		if (item && !first)
+			judge_unwanted(r, item);
 		first = first ? first : item;
 	}
 	return first;
@@ -87,7 +138,7 @@ static void reject(struct reader *r, struct item *id, const char *reason, const 
 }
 
 /* Counts an item whose identity came earlier in the input, as @first. */
-static void count_repeat(struct reader *r, const struct item *first, const struct item *item,
+static void count_repeat(struct reader *r, struct item *first, const struct item *item,
 			 const struct job_line *line)
 {
 	struct submit *s = r->submit;
@@ -97,8 +148,9 @@ static void count_repeat(struct reader *r, const struct item *first, const struc
 	(void)ERR_CODE(&why, false, "same_id", "%s:%lld %s", submit_file_name(s, first->file),
 		       (long long)first->row_no,
 		       is_same ? "is the same"
-			       : "has the same id but different content; only that row is used");
+			       : "has the same id but different content; its job goes to review");
 	if (!is_same) {
+		doubts_add_same_id(s, first, item, line);
 		reject(r, add_unwanted(r, line, KIND_invalid), dead_names[DEAD_conflict], &why,
 		       first->row_no);
 		return;
@@ -192,9 +244,16 @@ static void add_valid(struct reader *r, const struct job_line *line)
 	item.asks_for_hold = line->job.is_held;
 	item.is_grouped = r->line->n_rows > 1;
 	item.recipients = addresses_of_job(s->arena, item.profile, &line->job);
+	item.person =
+		item.recipients ? item.recipients : arena_str(s->arena, line->job.data_subject).p;
+	item.stops_email = item.profile->send != NULL;
+	/* An earlier day's data cannot end an opt-out. */
+	if (opt_out_is_tested(item.profile) && !s->is_past)
+		item.campaign =
+			rows_batch_name(s, opt_out_campaign(item.profile, line->job.source));
 	memcpy(item.sha, line->sha, SHA_BYTES);
 	item.asks_again = asks_again(r, line->job.id);
-	const struct item *known = rows_find(s, item.first_key);
+	struct item *known = rows_find(s, item.first_key);
 
 	item.has_filtered_row = known && known->has_filtered_row;
 	if (item.asks_again || item.has_filtered_row || s->config->preview)
@@ -284,7 +343,7 @@ static int64_t size_of_all(const struct submit_config *config)
 
 static bool is_unwanted(const struct item *item)
 {
-	return item->kind == KIND_filtered || item->kind == KIND_invalid;
+	return (item->kind == KIND_filtered || item->kind == KIND_invalid) && !item->is_planned;
 }
 
 void submit_read(struct submit *s)
@@ -307,7 +366,7 @@ void submit_read(struct submit *s)
 	r->chunk.arena = arena_new();
 	while ((got = jobfile_next(jobs, &line)) != JOBFILE_END) {
 		take_line(r, got, &line);
-		if (r->chunk.n == CHUNK_JOBS || arena_bytes(r->chunk.arena) > CHUNK_BYTES)
+		if (chunk_is_full(&r->chunk))
 			chunk_end(&r->chunk);
 		progress_show(&s->cmd->progress, jobfile_bytes(jobs), all_bytes, "%lld read",
 			      (long long)s->counts->n_read);
@@ -325,9 +384,11 @@ void submit_read(struct submit *s)
 				       s->cmd->option[i].value);
 			command_die_with(s->cmd, EXIT_DATA, &s->cmd->err);
 		}
-	arena_free(r->chunk.arena);
-	free(r);
 	if (config->is_complete)
 		absent_check_input(s);
 	rows_plan_all(s, is_unwanted, false);
+	look_alikes_resolve(s, &r->chunk);
+	doubts_add_same_ids(s);
+	arena_free(r->chunk.arena);
+	free(r);
 }

@@ -56,6 +56,7 @@ static void list_job(void *owner, const struct planned_job *job)
 	json_put_str(&r->out, "source", job->source);
 	json_put_str(&r->out, "id", job->id);
 	rows_put_sha(&r->out, "profile_sha", item->profile->sha);
+	json_put_optional(&r->out, "recipients", str_c(item->person));
 	json_put_str(&r->out, "submission_day", r->submit->day);
 	json_close(&r->out, '}');
 	if (r->n_listed == JOBS_AT_ONCE)
@@ -75,9 +76,16 @@ static void expect_jobs(struct submit *s)
 	command_execute(s->cmd, SQL(submit_update), s->number, "sending");
 }
 
-static bool stores_batch(const struct submit *s)
+bool record_stores_batch(const struct submit *s)
 {
-	return s->config->defaults.batch.p && (s->is_whole || s->first || s->config->has_budget);
+	const struct submit_config *config = s->config;
+
+	if (!config->omits_empty_batch)
+		return config->defaults.batch.p && (s->is_whole || s->first || config->has_budget);
+	for (const struct item *item = s->first; item; item = item->next)
+		if (item_is_new_job(item) && str_eq(str_c(item->batch), config->defaults.batch))
+			return true;
+	return false;
 }
 
 /* Sets the budget. A batch without new jobs is registered too, or the `export --batch` that follows
@@ -88,7 +96,7 @@ static void store_batch(struct submit *s)
 	const char *batch = config->defaults.batch.p;
 	const char *budget = arena_int(s->arena, config->budget_micro_usd).p;
 
-	if (!stores_batch(s))
+	if (!record_stores_batch(s))
 		return;
 	command_execute(s->cmd, SQL(submit_store_batch), batch,
 			s->counts->forecast.sets_budget ? budget : NULL, command_user_name());
@@ -97,7 +105,8 @@ static void store_batch(struct submit *s)
 
 static bool acts(const struct item *item)
 {
-	return item->action == ACTION_cancel || item_is_new_job(item);
+	return item->action == ACTION_cancel || item->action == ACTION_stop ||
+	       item_is_new_job(item);
 }
 
 static bool is_idle(const struct item *item)
@@ -125,14 +134,15 @@ static const char *list_locks(struct submit *s)
 {
 	struct buf list = BUF(SIZE_MAX / 2);
 	struct json_out o = {.buf = &list};
-	const char *listed = stores_batch(s) ? s->config->defaults.batch.p : NULL;
+	const char *listed = record_stores_batch(s) ? s->config->defaults.batch.p : NULL;
 
 	json_open(&o, NULL, '[');
 	put_lock(&o, NULL, listed);
 	for (const struct item *item = s->first; item; item = item->next) {
 		const char *batch = item_is_new_job(item) ? item->given_batch : item->batch;
 
-		if (acts(item) && (item->revision > 0 || item->job_state != JOB_none))
+		if ((acts(item) || item->is_missing || item->doubt != DOUBT_NONE) &&
+		    (item->revision > 0 || item->job_state != JOB_none))
 			put_lock(&o, item_key(item), NULL);
 		if (item->action >= ACTION_repeat && batch != listed) {
 			put_lock(&o, NULL, batch);
@@ -184,11 +194,31 @@ static void record_unchanged_rows(struct submit *s)
 	buf_release(&keys);
 }
 
+/* Only the doubts are stored, so that the jobs wait. */
+static void refuse_empty_input(struct submit *s)
+{
+	if (!s->config->is_dry_run) {
+		command_script(s->cmd, SQL(begin));
+		command_execute(s->cmd, SQL(submit_begin), list_locks(s));
+		doubts_record(s);
+		command_script(s->cmd, SQL(commit));
+	}
+	if (!s->config->preview)
+		command_die_with(s->cmd, EXIT_DATA, &s->counts->accident.why);
+}
+
 void record_submission(struct submit *s)
 {
+	const bool is_empty = empty_is_input(s);
+
 	if (!s->config->is_dry_run)
 		record_unchanged_rows(s);
+	absent_find_other_versions(s);
 	absent_add(s);
+	if (!(is_empty && s->config->allows_empty))
+		emails_suspend_mass_drops(s);
+	if (is_empty && !s->config->allows_empty && empty_refuses(s))
+		refuse_empty_input(s);
 	earlier_reviews_plan(s);
 	command_script(s->cmd, SQL(begin));
 	if (s->config->is_dry_run) {
@@ -211,6 +241,7 @@ void record_submission(struct submit *s)
 	hold_batches(s);
 	store_batch(s);
 	expect_jobs(s);
+	doubts_record(s);
 	s->recorded_mono_ms = clock_mono_ms();
 	command_script(s->cmd, SQL(commit));
 }

@@ -23,16 +23,20 @@ enum {
 	JOB_BATCH,
 	JOB_PROFILE,
 	NEEDS_AGAIN,
-	HAS_UNSENT_EMAIL
+	EMAIL_STATE,
+	DOUBT
 };
 
 /* In the order of their enums. */
 static const char *const kind_names[] = {"valid", "filtered", "invalid", "absent", "ignored"};
-static const char *const action_names[] = {"none",   "keep",   "skip",	"later_day",
-					   "cancel", "repeat", "write", "replace",
-					   "resend", "retry",  NULL};
+static const char *const action_names[] = {"none",    "keep",	"skip",	  "later_day",
+					   "cancel",  "stop",	"repeat", "write",
+					   "replace", "resend", "retry",  NULL};
 static const char *const state_names[] = {"",	    "pending", "released", "rejected", "withdrawn",
 					  "failed", "expired", "erased",   NULL};
+
+static const char *const email_names[] = {"", "canceled", "queued", "failed", "in_flight", NULL};
+static const char *const doubt_names[] = {"", "open", "confirmed", NULL};
 
 /* ---- the items ---- */
 
@@ -41,9 +45,15 @@ int rows_compare_keys(const void *a, const void *b)
 	return memcmp(a, b, UUID_BYTES);
 }
 
+int rows_compare_batches(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(const char *));
+}
+
 void rows_identify(struct item *item, struct str source, struct str id)
 {
 	job_key(&(struct job){.source = source, .id = id}, item->first_key);
+	item->is_sourceless = false;
 	item->is_source_known = !job_line_owns_ids(item->profile);
 	if (!item->is_source_known)
 		job_key(&(struct job){.source = STR(""), .id = id}, item->sourceless_key);
@@ -54,6 +64,7 @@ struct item *rows_add(struct submit *s, const struct item *item)
 	struct item *added = arena_alloc(s->arena, sizeof(*added));
 
 	*added = *item;
+	added->next = NULL;
 	*s->end = added;
 	s->end = &added->next;
 	struct item **node = mem_must(tsearch(added, &s->by_key, rows_compare_keys));
@@ -103,6 +114,7 @@ void rows_forget(struct submit *s)
 	rows_forget_tree(s->by_key);
 	rows_forget_tree(s->names);
 	rows_forget_tree(s->by_batch);
+	rows_forget_tree(s->spellings);
 }
 
 /* ---- the question ---- */
@@ -173,9 +185,13 @@ static void put_row(const struct submit *s, struct json_out *o, const struct ite
 			json_put_bool(o, "asks_again", true);
 		if (item_follows_changes(item))
 			json_put_bool(o, "follows_changes", true);
-		if (item->profile->send)
+		if (item->campaign) {
+			json_put_str(o, "campaign", str_c(item->campaign));
 			json_put_optional(o, "recipients", str_c(item->recipients));
+		}
 	}
+	if (item->stops_email)
+		json_put_bool(o, "stops_email", true);
 	if (item->has_revision)
 		json_put_int(o, "revision", item->named_revision);
 	json_close(o, '}');
@@ -208,23 +224,33 @@ static bool is_overtaken(const struct submit *s, const struct item *before, cons
 				 (now->job_state == JOB_none && before->job_state != JOB_none)));
 }
 
+/* Null is the first of @names. */
+static int name_index(struct str name, const char *const *names)
+{
+	return name.p ? str_among(name, names) : 0;
+}
+
 static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struct item *item)
 {
 	const int action = str_among(pg_text(plan, i, VERB), action_names);
-	const struct str state = pg_text(plan, i, JOB_STATE), owner = pg_text(plan, i, JOB_PROFILE);
+	const struct str owner = pg_text(plan, i, JOB_PROFILE);
 	const struct item before = *item;
 
-	if (item->kind == KIND_ignored)
+	if (item->kind == KIND_ignored || item->is_missing)
 		return;
 	if (action < 0)
 		refuse(s, plan, i);
 	item->action = (enum row_action)action;
 	if (s->number && action == ACTION_retry && !item_is_new_job(&before))
 		item->action = ACTION_keep; /* its job has failed since the row was read */
-	item->job_state = state.p ? (enum job_state)str_among(state, state_names) : JOB_none;
+	item->job_state = (enum job_state)name_index(pg_text(plan, i, JOB_STATE), state_names);
 	item->is_changed = pg_bool(plan, i, IS_CHANGED);
 	item->needs_again = pg_bool(plan, i, NEEDS_AGAIN);
-	item->has_unsent_email = pg_bool(plan, i, HAS_UNSENT_EMAIL);
+	item->is_planned = true;
+	item->email_state =
+		(enum email_state)name_index(pg_text(plan, i, EMAIL_STATE), email_names);
+	item->doubt = (enum row_doubt)name_index(pg_text(plan, i, DOUBT), doubt_names);
+	item->takes_over_hold = item->email_state != EMAIL_none && pg_bool(plan, i, IS_HELD);
 	item->is_foreign = owner.p && !str_eq(owner, item->profile->name);
 	if (item->is_foreign && item->action == ACTION_repeat) /* this message is not that job's */
 		item->action = ACTION_keep;

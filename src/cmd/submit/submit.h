@@ -3,6 +3,10 @@
  *
  *	read.c       reads and checks each row
  *	chunk.c      has the database say what each row would do, through rows.c
+ *	emails.c     decides which unsent emails a row stops or replaces
+ *	look_alikes.c  handles ids that are another spelling of a known one
+ *	doubts.c     collects opt-outs, and the rows that put other jobs in doubt
+ *	empty.c      refuses an input without usable rows that would cancel much
  *	accidents.c  finds who would get a second output, and refuses likely mistakes
  *	notices.c    points out what may surprise the sender
  *	preview.c    with --preview, describes the columns, and lists the rows of each count
@@ -10,7 +14,7 @@
  *	batch_api.c  adds what --batch-api saves to the forecast, and how long it takes
  *	record.c     commits the submission, with the rows of absent.c and invalid.c and the holds
  *	             of hold.c, and cancels what earlier_reviews.c finds outdated
- *	tally.c      counts and reports what became of each row
+ *	tally.c      counts and reports what became of each row, and with batches.c of each batch
  *	send.c       sends the jobs to Kafka
  *
  * Nothing changes before all input is read. A step that fails ends the command, except while it
@@ -27,6 +31,7 @@
 #include "config/job_line.h"
 #include "input/jobfile.h"
 #include "loop/stop_reason.h"
+#include "revision/unsent.h"
 
 #include <stdio.h>
 
@@ -40,7 +45,10 @@ struct submit_config {
 	enum row_format format;
 	const char *const *file; /* "-" is standard input */
 	int n_file;
-	bool again, has_again_ids, is_complete;
+	bool again, has_again_ids;
+	bool is_complete;
+	bool is_for_own_batch; /* and it covers only batches_is_own() */
+	bool allows_empty, omits_empty_batch;
 	bool holds;
 	bool batch_api; /* for the jobs that do not set it themselves */
 	bool wait;
@@ -105,7 +113,11 @@ struct forecast {
 	X(up_to_date)	      /* it is skipped under `once_per: change`, as intended */            \
 	X(filtered_in_groups) /* rows whose group still became a job */                            \
 	X(released_email_failed)                                                                   \
-	X(filtered_email_unsent)                                                                   \
+	X(stopped_emails) /* unsent ones, whose rows count as replacing or canceled */             \
+	X(waiting)	  /* a job or an email whose row is missing; see doubts_add_missing() */   \
+	X(opted_out)	  /* a new job whose recipient has opted out in another row */             \
+	X(conflicting)	  /* another row may be the right version */                               \
+	X(look_alike)	  /* it stands for an id that is spelled differently */                    \
 	X(again_email_failed)                                                                      \
 	X(released_changed)                                                                        \
 	X(filtered_released)                                                                       \
@@ -117,6 +129,7 @@ struct forecast {
 	X(earlier_reviews)  /* those that remain open */                                           \
 	X(spared)	    /* a pending job that is not canceled, because it is of a later day */ \
 	X(absent)	    /* a pending job that --complete would cancel */                       \
+	X(absent_elsewhere) /* those of them that are not batches_is_own() */                      \
 	X(revised)	    /* the row got a higher revision than it came with */                  \
 	X(needs_again)	    /* it is skipped, but --again would write it */                        \
 	X(needs_again_released) /* and its recipient has an output */                              \
@@ -127,7 +140,7 @@ struct forecast {
 enum tally { TALLIES(X) N_TALLIES };
 #undef X
 
-/* A likely accident; see accidents.c. */
+/* A likely accident; see accidents.c and empty.c. */
 struct accident {
 	struct err why; /* its code is empty if there is none */
 	int64_t n_rows;
@@ -148,6 +161,8 @@ struct submit_counts {
 	struct str filtered_by;	       /* see jobfile_filtered_by() */
 	struct str declined_id[DECLINED_NAMED_MAX]; /* the first of declined_last_time */
 	struct accident accident;		    /* only a preview goes on after one */
+	struct batch_effect *batches;		    /* see batches.c */
+	bool has_paused_emails;			    /* some of `waiting` are in a batch */
 	struct forecast forecast;
 	struct kinds kinds;    /* of the rows that become jobs */
 	struct str held_batch; /* absent unless exactly one is on hold */
@@ -168,7 +183,7 @@ struct submit_counts {
 	int64_t n_failed_requests, n_earlier_failed_requests;
 };
 
-/* These three are as in plan_rows(), in sql/routines/batches/rows.sql. */
+/* These are as in plan_rows(), in sql/routines/batches/rows.sql. */
 enum row_kind {
 	KIND_valid,
 	KIND_filtered,
@@ -183,6 +198,7 @@ enum row_action {
 	ACTION_skip,
 	ACTION_later_day,
 	ACTION_cancel,
+	ACTION_stop,
 	ACTION_repeat, /* its message is sent in case Kafka has lost it, but is not recorded */
 	ACTION_write,  /* from here on, the row is a job of this submission */
 	ACTION_replace,
@@ -201,6 +217,10 @@ enum job_state {
 	JOB_erased,
 };
 
+enum email_state { EMAIL_none, EMAIL_canceled, EMAIL_queued, EMAIL_failed, EMAIL_in_flight };
+
+enum row_doubt { DOUBT_NONE, DOUBT_OPEN, DOUBT_CONFIRMED };
+
 enum delivery { DELIVERY_NONE, DELIVERY_SPOOLED, DELIVERY_PENDING, DELIVERY_ENDED };
 
 /* One id of the input. It omits the payload, so that millions fit in memory. */
@@ -213,6 +233,9 @@ struct item {
 	const char *name, *detail; /* for a preview: whom it is about, and its changes or problem */
 	const struct profile *profile;
 	const char *recipients;	 /* addresses_of_job() */
+	const char *person;	 /* those, or else its data subject; may be NULL */
+	const char *source;	 /* as from rows_batch_name() */
+	const char *campaign;	 /* as in input_row; may be NULL */
 	const char *given_batch; /* NULL: none */
 	int64_t row_no;		 /* see struct jobfile_line */
 	int file;		 /* an index of submit_config.file */
@@ -220,6 +243,14 @@ struct item {
 	bool has_revision, has_time, asks_for_hold, asks_again;
 	bool has_filtered_row; /* itself, or another row with its id */
 	bool is_grouped;       /* it stands for several rows, whose order is no change */
+	bool is_id_made;       /* see struct job_line */
+	bool stops_email;      /* as in input_row */
+	bool is_deselected;    /* it is absent, or a condition that only selects has dropped it */
+	bool is_conflicting, is_missing; /* see doubts.c */
+
+	/* See look_alikes.c. If the row stands for another id, `id` is that one. */
+	bool is_spelling_checked;
+	const char *own_id; /* NULL unless it does */
 
 	/* The id of a campaign may keep the empty source; see sql/routines/core/campaigns.sql. */
 	uint8_t sourceless_key[UUID_BYTES];
@@ -231,7 +262,11 @@ struct item {
 	bool was_declined;     /* a person rejected or withdrew the newest of those */
 
 	/* What the database has answered last. */
-	bool is_changed, needs_again, has_unsent_email;
+	bool is_planned; /* it has answered at all */
+	bool is_changed, needs_again;
+	bool takes_over_hold; /* of the job whose email it replaces */
+	enum email_state email_state;
+	enum row_doubt doubt;
 	bool needs_again_id; /* --again would skip it, but --again-id would not; see tally.c */
 	bool is_foreign, is_in_given_batch; /* of the id's job: by its profile, and by its batch */
 	enum row_action action;
@@ -256,6 +291,11 @@ static inline bool item_is_new_job(const struct item *item)
 	return item->action >= ACTION_write;
 }
 
+static inline bool item_has_unsent_email(const struct item *item)
+{
+	return item->email_state >= EMAIL_queued;
+}
+
 static inline bool item_follows_changes(const struct item *item)
 {
 	return item->profile->once_per == ONCE_PER_CHANGE;
@@ -271,7 +311,9 @@ static inline bool item_is_update(const struct item *item)
 /* Whether its id has given the recipient an output. */
 static inline bool item_has_output(const struct item *item)
 {
-	return item->had_output || (item->job_state == JOB_released && !item->has_unsent_email);
+	return item->had_output ||
+	       (item->job_state == JOB_released && item->email_state != EMAIL_failed &&
+		item->action != ACTION_replace);
 }
 
 /* The planned jobs of one profile version. */
@@ -309,6 +351,7 @@ struct submit {
 	struct arena *arena;
 	struct str topic;
 	struct str day; /* that of --today, or else the one on which the run began */
+	bool is_past;	/* that is before today */
 	bool is_late;	/* that is before yesterday, so emails are held */
 	struct item *first, **end;
 	void *by_key;		  /* the items as a tree; see tsearch(3) */
@@ -325,6 +368,9 @@ struct submit {
 	struct share *shares; /* message counts by profile version */
 	struct notices notices;
 	struct accidents *accidents;
+	struct doubts *doubts;
+	struct look_alike *look_alikes, **look_alikes_end;
+	void *spellings;      /* a tree; see look_alikes.c */
 	bool repeats_mailing; /* the input has an accident, which --again may have allowed */
 	struct invalid_row *invalid_rows; /* the last one first */
 	bool is_whole;			  /* see jobfile_is_whole() */
@@ -365,7 +411,18 @@ struct chunk {
 	struct job_line line[CHUNK_JOBS];
 	const struct input *input; /* the columns that the profile reads */
 	int n;
+
+	/* The dropped rows that stop their emails only if their values have changed. */
+	struct item *dropped[CHUNK_JOBS];
+	struct newer_row dropped_row[CHUNK_JOBS];
+	int n_dropped;
 };
+
+static inline bool chunk_is_full(const struct chunk *chunk)
+{
+	return chunk->n == CHUNK_JOBS || chunk->n_dropped == CHUNK_JOBS ||
+	       arena_bytes(chunk->arena) > CHUNK_BYTES;
+}
 
 /* Passes each job that will be sent to plan_add(), and empties the chunk. */
 void chunk_end(struct chunk *);
@@ -382,11 +439,12 @@ void rows_identify(struct item *, struct str source, struct str id);
 /* Adds a copy of the item to the list, and to the tree in place of any other with its id. */
 struct item *rows_add(struct submit *, const struct item *);
 struct item *rows_find(const struct submit *, const uint8_t first_key[UUID_BYTES]);
-/* Returns the run's one copy of a batch name, or NULL if it is absent. */
+/* Returns the run's one copy of a batch name or a source, or NULL if it is absent. */
 const char *rows_batch_name(struct submit *, struct str name);
 void rows_forget(struct submit *);
 /* For other trees of items, or of anything else in the run's arena. */
 int rows_compare_keys(const void *, const void *);
+int rows_compare_batches(const void *, const void *); /* two results of rows_batch_name() */
 void rows_forget_tree(void *tree);
 /* Write a uuid and a bytea as PostgreSQL reads them from JSON. */
 void rows_put_key(struct json_out *, const char *name, const uint8_t key[UUID_BYTES]);
@@ -401,6 +459,50 @@ void rows_plan_all(struct submit *, bool (*wants)(const struct item *), bool app
 void rows_plan_list(struct submit *, struct item *first, bool (*wants)(const struct item *),
 		    bool applies);
 
+/* Sets `stops_email` of the planned items that have an unsent email and may have changed, and plans
+ * them again. */
+void emails_compare(struct submit *, struct arena *a, struct item *const *,
+		    const struct newer_row *, int n);
+/* Passes the items to doubts_add_missing() that would stop nearly all of a batch's emails. */
+void emails_suspend_mass_drops(struct submit *);
+
+/* Call the first for each chunk once it is planned, and the second at the end of the input. */
+void look_alikes_add(struct submit *, const struct chunk *);
+void look_alikes_resolve(struct submit *, struct chunk *);
+
+void doubts_open(struct submit *);
+void doubts_close(struct submit *);
+/* @identity has the source of the row that has opted out, and its id unless that is unknown. */
+void doubts_add_refusal(struct submit *, struct arena *a, const struct jobfile_line *,
+			const struct job *identity);
+/* Call this for each valid row once it is planned. */
+void doubts_add_consent(struct submit *, const struct item *, const struct job_line *);
+/* Whether a row of the input has opted out for one of the item's recipients. */
+bool doubts_has_refusal(const struct submit *, const struct item *);
+/* @cause is as in row_doubt. */
+void doubts_add_pair(struct submit *, struct item *, const char *cause,
+		     const uint8_t other_key[UUID_BYTES]);
+/* Call the first for each @other row with the id of @first, and the second once all are planned. */
+void doubts_add_same_id(struct submit *, struct item *first, const struct item *other,
+			const struct job_line *);
+void doubts_add_same_ids(struct submit *);
+/* Keeps the item from canceling its job or email, which waits for a person instead. */
+void doubts_add_missing(struct submit *, struct item *);
+/* Stores them in the open transaction, and ends those that the input answers. */
+void doubts_record(struct submit *);
+
+/* Whether the input has no valid or filtered row. */
+bool empty_is_input(const struct submit *);
+/* Whether such an input is refused. If so, its jobs are missing, and counts->accident says why. */
+bool empty_refuses(struct submit *);
+
+enum effect { EFFECT_REPLACED, EFFECT_CANCELED, EFFECT_ABSENT, EFFECT_WAITING, N_EFFECTS };
+
+/* Whether @batch is the submitted one, or one of the two has the other's corrections. */
+bool batches_is_own(const struct submit *, const char *batch);
+void batches_count(struct submit *, const struct item *, enum effect);
+void batches_put(const struct submit_counts *, struct json_out *);
+
 /* Sets submit.earlier_reviews. Once the submission has its number, this also records the order of
  * its batches and cancels reviews, in the open transaction. */
 void earlier_reviews_plan(struct submit *);
@@ -414,6 +516,10 @@ void absent_check_options(struct invocation *, const struct submit_config *);
 void absent_check_input(struct submit *);
 /* Finds the pending jobs that the input lacks. With --complete, they become items. */
 void absent_add(struct submit *);
+/* Whether the input cancels the jobs of this batch whose rows it lacks. */
+bool absent_covers(const struct submit *, const char *batch);
+/* Finds the rows without an id that may correct a pending one which the input lacks. */
+void absent_find_other_versions(struct submit *);
 
 /* Counts an invalid or filtered row, and notes it for its batch. @id is NULL unless the row's id
  * could be read. @a is scratch. */
@@ -488,6 +594,8 @@ bool hold_covers(const struct submit *, const char *batch);
 /* Returns the batches that have got jobs, other than the submitted one, ending with NULL. */
 const char *const *hold_other_batches(const struct submit *);
 
+/* Whether the submitted batch is registered, even if it gets no job. */
+bool record_stores_batch(const struct submit *);
 /* Call this before the input is read. */
 void record_begin(struct submit *);
 /* Commits the cancellations, the holds, the budget and the planned jobs. A dry run only reports the

@@ -27,9 +27,6 @@ static const struct {
 	[JOB_erased] = {TALLY_erased, "was erased"},
 };
 
-static const char if_queued[] = "; if its email is still queued, run `draftmill withdraw ID`, and "
-				"if that cancels it, submit again with `--again-id ID`";
-
 void tally_add(struct submit *s, enum tally tally, const struct item *item)
 {
 	s->counts->n[tally]++;
@@ -54,6 +51,19 @@ static bool could_follow_changes(const struct item *item)
 	       (p->format == OUTPUT_MARKDOWN || !declarations_have_person(p));
 }
 
+static void report_look_alike(struct submit *s, const struct item *item)
+{
+	struct err why;
+
+	if (s->counts->n[TALLY_look_alike] > CHANGED_NAMED_MAX)
+		return;
+	(void)err_set(&why, ST_INVALID,
+		      "skipped, because %s looks like %s, whose job for the same recipient %s; if "
+		      "these are two different rows, add `--again-id %s`",
+		      item->own_id, item->id, skipped[item->job_state].job, item->own_id);
+	submit_log(s, item, "look-alike", why.text);
+}
+
 static void count_skipped(struct submit *s, const struct item *item)
 {
 	int64_t *n = s->counts->n;
@@ -62,26 +72,34 @@ static void count_skipped(struct submit *s, const struct item *item)
 	tally_add(s, skipped[item->job_state].tally, item);
 	n[TALLY_needs_again] += item->needs_again;
 	n[TALLY_needs_again_released] += item->needs_again && is_second(s, item);
-	n[TALLY_released_email_failed] += item->has_unsent_email;
+	n[TALLY_released_email_failed] += item->email_state == EMAIL_failed;
 	n[TALLY_up_to_date] += item_follows_changes(item) && !item->is_changed;
-	if (!item->is_changed)
+	if (item->own_id)
+		report_look_alike(s, item);
+	if (!item->is_changed || item->own_id)
 		return;
 	n[TALLY_outdated] += item->job_state == JOB_released && could_follow_changes(item);
+	if (item_has_unsent_email(item) && !item->stops_email) /* it prints no changed value */
+		return;
 	if (item->job_state == JOB_released)
 		tally_add(s, TALLY_released_changed, item);
 	if (n[TALLY_changed]++ >= CHANGED_NAMED_MAX)
 		return;
-	(void)err_set(&why, ST_INVALID, "skipped, because the job of %s %s%s",
-		      item->id ? item->id : "this id", skipped[item->job_state].job,
-		      item->job_state == JOB_released && item->profile->send ? if_queued : "");
+	(void)err_set(&why, ST_INVALID, "skipped, because the job of %s %s",
+		      item->id ? item->id : "this id", skipped[item->job_state].job);
 	submit_log(s, item, "changed", why.text);
 }
 
 static void count_valid(struct submit *s, const struct item *item)
 {
 	int64_t *n = s->counts->n;
+	const bool is_skipped = item->action == ACTION_skip || item->action == ACTION_stop;
 
-	if (item->action == ACTION_skip)
+	if (item->own_id)
+		tally_add(s, TALLY_look_alike, item);
+	if (item->is_conflicting)
+		tally_add(s, TALLY_conflicting, item);
+	if (is_skipped)
 		count_skipped(s, item);
 	else if (!item_is_new_job(item))
 		tally_add(s, TALLY_unchanged, item);
@@ -93,7 +111,7 @@ static void count_valid(struct submit *s, const struct item *item)
 		tally_add(s, TALLY_updated, item);
 	else
 		tally_add(s, item->job_state > JOB_pending ? TALLY_again : TALLY_new, item);
-	if (s->config->is_dry_run && item->action != ACTION_skip)
+	if (s->config->is_dry_run && !is_skipped)
 		addresses_add(&s->counts->addresses, item->recipients, false);
 	n[TALLY_second] +=
 		(item->action == ACTION_write || item->needs_again) && is_second(s, item);
@@ -101,7 +119,10 @@ static void count_valid(struct submit *s, const struct item *item)
 		return;
 	if (item->was_declined && n[TALLY_declined_last_time]++ < DECLINED_NAMED_MAX)
 		s->counts->declined_id[n[TALLY_declined_last_time] - 1] = str_c(item->id);
-	n[TALLY_again_email_failed] += item->has_unsent_email;
+	if (doubts_has_refusal(s, item))
+		tally_add(s, TALLY_opted_out, item);
+	n[TALLY_again_email_failed] +=
+		item->action == ACTION_write && item->email_state == EMAIL_failed;
 	n[TALLY_revised] += item->revision != item->named_revision;
 	if (item->batch != item->given_batch)
 		s->counts->replacement_batch = str_c(item->batch);
@@ -132,13 +153,36 @@ static void count_earlier_reviews(struct submit *s)
 			  review);
 }
 
-void tally_items(struct submit *s)
+/* A relay may already have an email that is in flight, so that one does not count as stopped. */
+static bool stops_email(const struct item *item)
+{
+	return (item->action == ACTION_stop || item->action == ACTION_replace) &&
+	       (item->email_state == EMAIL_queued || item->email_state == EMAIL_failed);
+}
+
+/* Counts what a row that is not valid, or is absent, does to its job. */
+static void count_unwanted(struct submit *s, const struct item *item)
 {
 	static const enum tally canceled[] = {[KIND_filtered] = TALLY_canceled_filtered,
 					      [KIND_invalid] = TALLY_canceled_invalid,
 					      [KIND_absent] = TALLY_canceled_absent};
 	static const enum tally released[] = {
 		[KIND_filtered] = TALLY_filtered_released, [KIND_invalid] = TALLY_invalid_released};
+
+	if (item->action == ACTION_cancel || stops_email(item)) {
+		tally_add(s, canceled[item->kind], item);
+		batches_count(s, item, EFFECT_CANCELED);
+	} else if (item->is_missing && item->doubt != DOUBT_CONFIRMED) {
+		tally_add(s, TALLY_waiting, item);
+		batches_count(s, item, EFFECT_WAITING);
+		s->counts->has_paused_emails |= item->job_batch != NULL;
+	} else if (item->job_state == JOB_released && item->kind < KIND_absent) {
+		tally_add(s, released[item->kind], item);
+	}
+}
+
+void tally_items(struct submit *s)
+{
 	int64_t *n = s->counts->n;
 	long long n_emailed = 0;
 
@@ -154,20 +198,14 @@ void tally_items(struct submit *s)
 				  item);
 		else if (item->kind == KIND_valid)
 			count_valid(s, item);
-		else if (item->action == ACTION_cancel)
-			tally_add(s, canceled[item->kind], item);
-		else if (item->job_state == JOB_released && item->kind < KIND_absent)
-			tally_add(s, released[item->kind], item);
+		else if (item->kind != KIND_ignored)
+			count_unwanted(s, item);
 		if (item->asks_again && item->kind == KIND_valid && !item_is_new_job(item))
 			report_not_again(s, item);
-		if (item->kind == KIND_filtered && item->has_unsent_email &&
-		    n[TALLY_filtered_email_unsent]++ < CHANGED_NAMED_MAX)
-			submit_log(s, item, "filtered",
-				   arena_printf(s->arena,
-						"its email can still be sent; to stop that, run "
-						"`draftmill withdraw %lld`",
-						(long long)item->job_no)
-					   .p);
+		if (stops_email(item))
+			tally_add(s, TALLY_stopped_emails, item);
+		if (item->action == ACTION_replace)
+			batches_count(s, item, EFFECT_REPLACED);
 	}
 	count_earlier_reviews(s);
 	if (n_emailed && !s->cmd->settings.simulator_url)
@@ -200,6 +238,7 @@ void tally_put(const struct submit_counts *counts, struct json_out *o)
 	json_put_optional(o, "other_profile", counts->other_profile);
 	json_put_optional(o, "changed_column", counts->changed_column);
 	json_put_optional(o, "replacement_batch", counts->replacement_batch);
+	batches_put(counts, o);
 	if (counts->filtered_by.p)
 		json_put_raw(o, "filtered_by", counts->filtered_by);
 	if (n[TALLY_declined_last_time])
@@ -273,6 +312,44 @@ static void put_recipients(const struct json *counts, bool is_forecast, struct t
 	terminal_fill(term, counts, "[ and {declined_unnamed,} more])\n");
 }
 
+/* Names each batch, unless the input reaches only the one that it was submitted to. */
+static void put_batches(const struct json *batches, struct terminal *term)
+{
+	static const struct part effects[] = {{"replaced", "replaced"},
+					      {"canceled", "canceled"},
+					      {"absent", "not in the input, and kept"},
+					      {"waiting", "waiting"},
+					      {NULL, NULL}};
+
+	for (size_t i = 0; i < json_size(batches); i++) {
+		const struct json *batch = json_item(batches, i);
+
+		if (json_size(batches) == 1 && member_bool(batch, "is_own"))
+			break;
+		terminal_fill(term, batch, "In batch {batch}");
+		put_parts(batch, effects, term);
+	}
+}
+
+static void put_doubts(const struct json *counts, struct terminal *term)
+{
+	const struct json *batches = json_get(counts, "batches");
+
+	terminal_fill(
+		term, counts,
+		"[For review, because another row for the address has opted out: "
+		"{opted_out,#row}\n]"
+		"[For review, because the input has another version: {conflicting,#row}\n]"
+		"[Taken for a known id that is spelled differently: {look_alike,#row}\n]"
+		"[Waiting for a person: {waiting,#unsent email}. The input drops or lacks "
+		"nearly all released rows, which may only mean that the export omits them.\n]");
+	for (size_t i = 0; i < json_size(batches); i++)
+		if (member_int(json_item(batches, i), "waiting"))
+			terminal_fill(term, json_item(batches, i),
+				      "  draftmill batch resume '{batch}'    # sends them\n"
+				      "  draftmill batch cancel '{batch}'    # stops them\n");
+}
+
 static void put_advice(const struct json *counts, struct terminal *term)
 {
 	const int64_t n_changed = member_int(counts, "replacing") + member_int(counts, "updated");
@@ -293,9 +370,6 @@ static void put_advice(const struct json *counts, struct terminal *term)
 	terminal_fill(term, counts,
 		      "[Skipped although their email failed: {released_email_failed,#row}. Correct "
 		      "the address, or use `draftmill send retry`.\n]");
-	terminal_fill(term, counts,
-		      "[Filtered out, but the email is queued or can be retried: "
-		      "{filtered_email_unsent,#row}.\n]");
 	if (member_int(counts, "outdated"))
 		terminal_printf(term, "To write a new output whenever a row changes, set "
 				      "`once_per: change` in the profile.\n");
@@ -354,6 +428,11 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 						  : "are");
 		put_parts(counts, canceled, term);
 	}
+	terminal_fill(term, counts,
+		      is_forecast ? "[Unsent emails that would be stopped: {stopped_emails,}\n]"
+				  : "[Unsent emails that are stopped: {stopped_emails,}\n]");
+	put_batches(json_get(counts, "batches"), term);
+	put_doubts(counts, term);
 	terminal_fill(term, counts, "[Not canceled: {spared,#pending output} of a later day\n]");
 	terminal_fill(term, counts,
 		      "[Still open in earlier batches: {earlier_reviews,#review}. Reject any "

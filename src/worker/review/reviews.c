@@ -174,6 +174,7 @@ static void settle_output(void *owner, struct arena *a, struct claimed_output *o
 				       .text = output->change.text,
 				       .note = output->note,
 				       .failed_spot_check = true,
+				       .doubt = output->doubt,
 				       .round_no = output->round_no,
 				       .at_ms = output->change.at_ms};
 

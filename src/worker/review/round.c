@@ -81,10 +81,11 @@ static struct str with_submitted_draft(struct arena *a, struct str payload, stru
 
 const struct round *round_after(struct arena *a, const struct sent_back *back, int64_t worker_id)
 {
-	static const char *const members[] = {"draft", "issues", NULL};
+	static const char *const members[] = {"draft", "issues", DOUBT_MEMBER, NULL};
 	const struct job_row *parent = back->job;
 	const struct str values[] = {draft_json(a, &back->text),
-				     issues_json(a, parent->payload, back->note)};
+				     issues_json(a, parent->payload, back->note),
+				     back->doubt.p ? json_quote(a, back->doubt) : str_c(NULL)};
 	struct round *round = arena_alloc(a, sizeof(*round));
 	struct job_row job = *parent;
 	uint8_t key[UUID_BYTES];

@@ -20,6 +20,7 @@ struct sent_back {
 	struct answer text;	/* without its templates */
 	struct str note;	/* may be absent */
 	bool failed_spot_check; /* else a reviewer has requested changes */
+	struct str doubt;	/* if that is a doubt and no defect: its stop reason */
 	int64_t round_no;	/* the job number of the next round */
 	int64_t at_ms;		/* Unix time */
 };

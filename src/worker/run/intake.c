@@ -44,6 +44,7 @@
 #include "job/content.h"
 #include "job/email.h"
 #include "job/given.h"
+#include "job/opt_out.h"
 #include "job/variables.h"
 #include "loop/standard.h"
 
@@ -380,6 +381,8 @@ static enum run_state intake_reject(struct run *r, enum dead_reason reason, stru
 	f->detail = arena_str(r->arena, detail);
 	f->event.kind = STR_OF("invalid");
 	f->event.id = str_c(NULL);
+	f->event.stops_email = f->findings.is_opt_out_unreadable;
+	f->event.compared_no = ROW_NULL;
 	return RUN_FOLLOWING;
 }
 
@@ -612,6 +615,9 @@ static void begin_following(struct run *r, const struct record *event)
 static void describe_change(struct following *f, enum mapping_verdict verdict,
 			    const struct mapping_result *result)
 {
+	f->findings = result->findings;
+	f->event.stops_email = true;
+	f->event.compared_no = ROW_NULL;
 	f->event.kind = str_c(verdict == MAPPING_DELETED ? "deleted" : "filtered");
 	f->start = result->start;
 	f->why_no_start = result->why_no_start;
@@ -619,6 +625,26 @@ static void describe_change(struct following *f, enum mapping_verdict verdict,
 	f->event.old_id = result->old_id;
 	f->event.lsn = result->lsn;
 	f->event.changed_ms = result->changed_ms;
+}
+
+/* Adds what an event that the profile's filter has dropped means for emails. */
+static void describe_drop(struct run *r, const struct profile *profile, struct str message)
+{
+	struct following *f = r->following;
+	struct input *input = arena_alloc(r->arena, sizeof(*input));
+
+	*input = mapping_input_of(r->arena, r->mapping, profile);
+	if (!unsent_is_forbidden(r->arena, input, &f->findings)) {
+		f->row = (struct newer_row){profile, message, .input = input,
+					    .failed = f->findings.failed};
+		f->event.stops_email = false;
+		f->event.compared_no = 0;
+	}
+	if (f->findings.opt_out) {
+		f->event.opt_out = opt_out_cell(&f->findings);
+		f->event.campaign = opt_out_campaign(profile, r->mapping->source);
+		f->event.recipients = opt_out_addresses(r->arena, profile, message);
+	}
 }
 
 /* Gives r->message, which has only the event's position, the value that its mapping makes. */
@@ -655,6 +681,8 @@ static enum run_state map_event(struct run *r, const struct record *event)
 		return intake_reject(r, result.reason, str_c(err.text));
 	if (verdict == MAPPING_JOB)
 		return intake_read(r, &(struct run_event){0});
+	if (verdict == MAPPING_FILTERED && input.profile)
+		describe_drop(r, input.profile, result.dropped);
 	return RUN_FOLLOWING;
 }
 
@@ -669,6 +697,24 @@ static enum run_state follow_job(const struct run *r)
 	event->has_time = !r->job->not_after_ms || r->job->not_after_ms > clock_unix_ms();
 	event->daily.hold |= r->profile->hold;
 	event->recipients = email_recipients(r->arena, r->profile, r->job);
+	if (opt_out_is_tested(r->profile))
+		event->campaign = opt_out_campaign(r->profile, event->source);
+	event->compared_no = 0;
+	r->following->row = (struct newer_row){r->profile, r->job->payload};
+	return RUN_FOLLOWING;
+}
+
+/* The row's email is still unsent, so the database needs to know whether the event outdates it. */
+static enum run_state compare_email(struct run *r, const struct stored_detail *emailed)
+{
+	const struct runs_config *c = &r->runs->config;
+	struct following *f = r->following;
+
+	f->row.today = job_day(r->arena, clock_unix_ms(), c->settings->time_zone);
+	run_begin_processing(r);
+	f->event.stops_email = unsent_is_outdated(c->profiles, emailed->emailed_job, &f->row);
+	run_end_processing(r);
+	f->event.compared_no = emailed->emailed_no;
 	return RUN_FOLLOWING;
 }
 
@@ -695,6 +741,8 @@ enum run_state intake_followed(struct run *r, const struct run_event *event)
 		return reject(r, f->reason, f->detail, NULL);
 	if (is_rejected)
 		return reject_for_database(r, event->detail);
+	if (how == FOLLOWED_COMPARE)
+		return compare_email(r, event->detail);
 	if (how == FOLLOWED_IGNORED)
 		return skip_event(r, f->start == START_NO
 					     ? f->why_no_start

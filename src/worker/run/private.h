@@ -10,6 +10,7 @@
 #include "llm/retry.h"
 #include "record/request.h"
 #include "revision/revision.h"
+#include "revision/unsent.h"
 #include "worker/admit/admit.h"
 #include "worker/admit/health.h"
 #include "worker/run/run.h"
@@ -114,6 +115,8 @@ struct following {
 	struct str why_no_start;
 	enum dead_reason reason; /* these two say why it is invalid */
 	struct str detail;
+	struct filter_findings findings;
+	struct newer_row row; /* for unsent_is_outdated() */
 };
 
 struct run {

@@ -726,7 +726,8 @@ def test_several_conditions_and_a_new_value_next_month(stack, profile, export):
 
 def test_a_script_is_told_what_was_assumed(stack, profile, export):
     golden(init(stack, export(MEMBERS), id="1", columns="2").stdout)
-    assert "campaign: starter " in profile.read_text() and not filter_of(profile)
+    assert "campaign: starter " in profile.read_text()
+    assert filter_of(profile) == ["Opted Out, none_of: [yes], opt_out: true"]
     assert "once_per: campaign " in profile.read_text()
 
 
@@ -736,15 +737,16 @@ def test_a_script_is_told_what_was_assumed(stack, profile, export):
         ("Balance=positive,zero", ["Balance, empty: false", "Balance, at_least: 0"], 5),
         ("Balance=negative", ["Balance, empty: false", "Balance, at_most: -0.01"], 1),
         ("Balance=zero,empty", ['Balance, one_of: [0, ""]'], 2),
-        ("Opted Out=filled", ["Opted Out, empty: false"], 5),
-        ("Opted Out=empty", ["Opted Out, empty: true"], 2),
+        ("Member Card=filled", ["Member Card, empty: false"], 5),
+        ("Member Card=empty", ["Member Card, empty: true"], 2),
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
 def test_each_choice_keeps_the_rows_that_it_counted(
     stack, profile, export, keep, conditions, n_kept
 ):
-    done = init(stack, export(MEMBERS), id="1", columns="2", keep=keep)
+    path = export(MEMBERS.replace("Opted Out", "Member Card"))
+    done = init(stack, path, id="1", columns="2", keep=keep)
     assert filter_of(profile) == conditions and f"keeps {n_kept} of 7 rows" in done.stdout
     sent_by_next_command(stack, done.stdout, n_kept)
 

@@ -47,6 +47,22 @@ DAYS = "March 1, 2027 *8 | March 3, 2027 *2"
 
 # fmt: off
 CASES = {
+    "fraction-asked": Case("Discount %: 0.15 | 1 | 0", error="--fractions: missing"),
+    "fraction-and-percent": Case("Discount %: 0.15 | 1 // fee_pct: 0.5 | 1", "--fractions 3",
+        "15% | 100% // 0.5% | 1%"),
+    "fraction-with-comma": Case("Rabatt %: 0,15 | 0,125", "--fractions 3", "15% | 12.5%"),
+    "fraction-ruled-out": Case("A %: 0.5 | 15 // B %: 0.5% | 1%", "", "0.5% | 15% // 0.5% | 1%"),
+    "fraction-retyped": Case("A %: 0.5 | 1", "--type 3=number", "0.5 | 1"),
+    "header-with-time": Case("2027-03-25 10:00: 2027-03-26 11:30", error="--header: missing"),
+    "header-with-address": Case("ann@example.com: bo@example.com", error="--header: missing"),
+    "header-with-date": Case("25/03/2027: 26/03/2027", error="--header: missing"),
+    "header-with-iso-date": Case("2027-03-25: 2027-03-26", error="--header: missing"),
+    "header-with-decimal": Case("$42.50: $7.00 | $9.10", error="--header: missing"),
+    "header-confirmed": Case("2027.1: 1.5", "--header yes --money none", "1.5"),
+    "header-with-periods": Case("2026: 1.5 // 2027: 20 // 2027-03-31: 2.5", "--money none",
+        "1.5 // 20 // 2.5"),
+    "na-is-a-code": Case("Country: DE | NA | US", "", "DE | NA | US"),
+    "na-is-the-only-code": Case("Region: NA", "", "NA"),
     # These were right in 0.6.5, and broader rules would have broken them.
     "right-orders": Case("A: 25/03/2027 // B: 03/28/2027 // C: 01/04/2027", DAY,
         "March 25, 2027 // March 28, 2027 // April 1, 2027", "03/28/2027"),
@@ -300,6 +316,60 @@ def test_the_wording_of_warnings_and_errors():
         shutil.rmtree("profiles", ignore_errors=True)
         lines = re.findall(r"(?m)^.*(?:Warning|--type|refuse|another|init:).*$", init_case(case)[1])
         golden("\n".join(lines))
+
+
+def test_a_file_without_a_header_gets_no_profile():
+    status, output = init_case(Case("42.50: 7.00", "--header no"))
+    assert status == 65 and not os.path.exists("profiles"), output
+
+
+def test_na_is_a_code_only_among_codes():
+    write_csv(["Country", "Plan", "Area"], [["DE", "Team", "EU"], ["NA", "NA", "NA"]])
+    init("--columns 2-4 --keep Area=NA")
+    assert seen_rows(2) == [["NA"]]
+
+
+# A column, the options, and the rows that get an email or the column that is asked about.
+OPT_OUTS = [
+    ("Opted Out: no | TRUE |  | x | 2027-01-02 | #N/A", "", "A0 A2 A5"),
+    ("Abgemeldet am:  | 02.01.2027", "--keep Name=Ada", "A0"),
+    ("Opted Out:  | ", "", "A0 A1"),
+    ("Opted Out: no | yes", "--keep all --keep 3=all", "A0 A1"),
+    ("Unsubscribed: no | yes", "--keep 3=yes", "A1"),
+    ("Unsubscribed: yes | yes", "", "Unsubscribed"),
+    ("Newsletter Opt-out: no | yes", "", "Newsletter Opt-out"),
+    ("Consent: yes | no", "", "Consent"),
+    ("Consent: yes | no", "--keep 3=yes", "A0"),
+    ("unsubscribe_url: https://a.example/1 | ", "", "A0 A1"),
+    ("Unsubscribe: https://a.example/1 | a.example/2 | ", "", "A0 A1 A2"),
+]
+
+
+@pytest.mark.parametrize("cells, options, expected", OPT_OUTS)
+def test_an_opt_out_is_written_or_must_be_answered(cells, options, expected):
+    write_csv(*rows_of(cells))
+    status, output = run(*init_words(f"--columns 2 {options}"))
+    if status:
+        assert f"--keep: missing for {expected}," in output and not os.path.exists("profiles")
+    else:
+        assert " ".join(re.findall(r"(?m)^(A\d)\n", dry_run())) == expected
+
+
+def test_documents_need_no_opt_out():
+    write_csv(*rows_of("Opted Out: no | yes"))
+    options = "--kind documents --id 1 --columns 2 --sources none --language en-US --require none"
+    status, output = run(PROGRAM, "init", "new", "--from=rows", "--task=Hi", *options.split())
+    assert status == 0, output
+    assert re.findall(r"(?m)^(A\d)\n", dry_run()) == ["A0", "A1"]
+
+
+def test_an_opt_out_that_nobody_has_used_yet_is_written():
+    rows = [{"no": f"A{i}", "name": "Ada", "unsubscribed_at": None} for i in range(2)]
+    pathlib.Path("rows").write_text(json.dumps(rows))
+    init("--columns 2")
+    rows[0]["unsubscribed_at"] = "2027-01-02"
+    pathlib.Path("rows").write_text(json.dumps(rows))
+    assert re.findall(r"(?m)^(A\d)\n", dry_run()) == ["A1"]
 
 
 CODES = '"pin": "{}", "room": {}, "start": {}, "rent": "{}"'

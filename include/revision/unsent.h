@@ -1,0 +1,30 @@
+/*
+ * revision/unsent.h - decides whether a newer row makes an email wrong that no relay has yet.
+ *
+ * Rows keep changing while their emails wait: a count of days goes up, or the user's system notes
+ * that the email was released. So a change counts only if the reader would see it.
+ */
+#ifndef REVISION_UNSENT_H
+#define REVISION_UNSENT_H
+
+#include "config/profiles.h"
+#include "job/input.h"
+
+/* Whether a row that the filter has dropped, or found invalid, stops its email whatever values it
+ * has. If not, unsent_is_outdated() decides for a dropped row. @input has its variables. */
+bool unsent_is_forbidden(struct arena *scratch, const struct input *input,
+			 const struct filter_findings *);
+
+struct newer_row {
+	const struct profile *profile;
+	struct str message, today;
+	/* If the filter has dropped it: with which input, and for which conditions. */
+	const struct input *input;
+	uint32_t failed;
+};
+
+/* Whether the row changes the recipient of the @stored job's email, or a value that it prints.
+ * @stored is the result of text_to_load() in SQL. */
+bool unsent_is_outdated(struct profiles *, struct str stored, const struct newer_row *);
+
+#endif

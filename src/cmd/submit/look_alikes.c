@@ -1,0 +1,214 @@
+/*
+ * cmd/submit/look_alikes.c - handles new ids that are only another spelling of a known one, such as
+ * 42 for 00042. sql/routines/batches/look_alikes.sql finds them.
+ *
+ * Such a row is set aside until the input has been read, because the other spelling may still come.
+ *
+ *	The input also has the other spelling   the same values: a repeated row
+ *	                                        other values: a job of its own, in doubt
+ *	It has not                              the row stands for the known id, whose job it
+ *	                                        replaces, cancels or finds settled
+ */
+#include "submit.h"
+
+#include "base/core/memory.h"
+
+#include <search.h>
+
+struct look_alike {
+	struct item *item;
+	struct str source, other_id;
+	struct str message; /* absent unless the row is valid */
+	struct look_alike *next;
+};
+
+/* The first new id of the input with this likeness and this person. */
+struct spelling {
+	uint8_t key[UUID_BYTES]; /* first, for rows_compare_keys() */
+	struct str id;
+};
+
+/* The columns of submit_look_alikes. */
+enum { POSITION, SPELLING_KEY, OTHER_ID };
+
+static bool may_look_alike(const struct item *item)
+{
+	return item->person && item->job_state == JOB_none && !item->is_id_made &&
+	       !item->is_spelling_checked && !item->asks_again &&
+	       (item->kind == KIND_valid ? item->action == ACTION_write
+					 : item->kind != KIND_ignored && item->id);
+}
+
+static void put_row(struct json_out *o, int at, const struct item *item, struct str source,
+		    struct str id)
+{
+	json_open(o, NULL, '{');
+	json_put_int(o, "item", at);
+	json_put_str(o, "source", item->is_sourceless ? STR_OF("") : source);
+	json_put_str(o, "id", id);
+	json_put_str(o, "person", str_c(item->person));
+	json_close(o, '}');
+}
+
+static void set_aside(struct submit *s, struct item *item, struct str source, struct str other_id,
+		      struct str message)
+{
+	struct look_alike *found = arena_alloc(s->arena, sizeof(*found));
+
+	*found = (struct look_alike){item, arena_str(s->arena, source),
+				     arena_str(s->arena, other_id), arena_str(s->arena, message)};
+	*s->look_alikes_end = found;
+	s->look_alikes_end = &found->next;
+	item->action = ACTION_none;
+}
+
+/* Returns the spelling that an earlier new row of the input has, or absent if this is the first. */
+static struct str earlier_spelling(struct submit *s, struct str hex_key, struct str id)
+{
+	struct spelling *own = arena_alloc(s->arena, sizeof(*own));
+
+	if (!hex_read(hex_key, own->key, UUID_BYTES))
+		return str_c(NULL);
+	struct spelling **first = mem_must(tsearch(own, &s->spellings, rows_compare_keys));
+
+	if (*first != own)
+		return (*first)->id;
+	own->id = arena_str(s->arena, id);
+	return str_c(NULL);
+}
+
+void look_alikes_add(struct submit *s, const struct chunk *chunk)
+{
+	struct buf list = BUF(CHUNK_BYTES);
+	struct json_out o = {.buf = &list};
+	int n_asked = 0;
+
+	json_open(&o, NULL, '[');
+	for (int i = 0; i < chunk->n; i++) {
+		if (!may_look_alike(chunk->item[i]) || chunk->item[i]->kind != KIND_valid)
+			continue;
+		put_row(&o, i, chunk->item[i], chunk->line[i].job.source, chunk->line[i].job.id);
+		n_asked++;
+	}
+	json_close(&o, ']');
+	const char *rows = arena_take(chunk->arena, &list).p;
+	const struct pg_rows *found =
+		n_asked ? command_loop_rows(s->cmd, SQL(submit_look_alikes), rows) : NULL;
+
+	for (int i = 0; i < pg_n(found); i++) {
+		const int64_t at = pg_int(found, i, POSITION);
+		const struct job_line *line = &chunk->line[at];
+		struct str other_id = pg_text(found, i, OTHER_ID);
+
+		if (!other_id.p)
+			other_id =
+				earlier_spelling(s, pg_text(found, i, SPELLING_KEY), line->job.id);
+		if (!other_id.p || str_eq(other_id, line->job.id))
+			continue;
+		chunk->item[at]->id = arena_str(s->arena, line->job.id).p;
+		set_aside(s, chunk->item[at], line->job.source, other_id, line->value);
+	}
+}
+
+/* A filtered or invalid row must cancel the job of its other spelling too. */
+static void add_unwanted(struct submit *s, struct item *const *item, int n)
+{
+	struct arena *a = arena_new();
+	struct buf list = BUF(CHUNK_BYTES);
+	struct json_out o = {.buf = &list};
+
+	json_open(&o, NULL, '[');
+	for (int i = 0; i < n; i++)
+		put_row(&o, i, item[i], str_c(item[i]->source), str_c(item[i]->id));
+	json_close(&o, ']');
+	const struct pg_rows *found =
+		command_loop_rows(s->cmd, SQL(submit_look_alikes), arena_take(a, &list).p);
+
+	for (int i = 0; i < pg_n(found); i++) {
+		struct item *own = item[pg_int(found, i, POSITION)];
+
+		if (pg_text(found, i, OTHER_ID).p)
+			set_aside(s, own, str_c(own->source), pg_text(found, i, OTHER_ID),
+				  str_c(NULL));
+	}
+	arena_free(a);
+}
+
+static void find_unwanted(struct submit *s)
+{
+	struct item *chunk[CHUNK_JOBS];
+	int n = 0;
+
+	if (!pg_bool(command_rows(s->cmd, SQL(submit_has_pending)), 0, 0))
+		return;
+	for (struct item *item = s->first; item; item = item->next) {
+		if (item->kind != KIND_valid && may_look_alike(item))
+			chunk[n++] = item;
+		if (n == CHUNK_JOBS || (n && !item->next)) {
+			add_unwanted(s, chunk, n);
+			n = 0;
+		}
+	}
+}
+
+/* ---- after the input has been read ---- */
+
+static void read_again(struct chunk *chunk, struct item *item, struct str message)
+{
+	const struct submit_config *config = chunk->submit->config;
+	struct job_line *line = &chunk->line[chunk->n];
+
+	if (job_line_read(chunk->arena, config->profiles, &config->defaults, message, line,
+			  &chunk->submit->cmd->err) != DEAD_NONE)
+		command_die_with(chunk->submit->cmd, EXIT_DATA, &chunk->submit->cmd->err);
+	memcpy(item->sha, line->sha, SHA_BYTES);
+	item->is_spelling_checked = true;
+	chunk->item[chunk->n++] = item;
+	if (chunk_is_full(chunk))
+		chunk_end(chunk);
+}
+
+static void resolve(struct submit *s, struct chunk *chunk, const struct look_alike *found)
+{
+	struct item *item = found->item, alias = *item;
+
+	rows_identify(&alias, found->source, found->other_id);
+	const struct item *other = rows_find(s, alias.first_key);
+
+	if (!other) {
+		item->kind = KIND_ignored;
+		alias.own_id = item->id;
+		alias.id = found->other_id.p;
+		item = rows_add(s, &alias);
+	}
+	if (!found->message.p)
+		return;
+	const struct str id = json_quote(chunk->arena, found->other_id);
+
+	if (!other) {
+		read_again(chunk, item,
+			   message_with_members(chunk->arena, found->message,
+						(const char *const[]){"id", NULL}, &id));
+	} else if (other->kind == KIND_valid && memcmp(other->sha, item->sha, SHA_BYTES) == 0) {
+		tally_add(s, TALLY_repeated, item);
+		item->kind = KIND_ignored;
+	} else {
+		doubts_add_pair(s, item, "look_alike", item_key(other));
+		read_again(chunk, item, found->message);
+	}
+}
+
+static bool is_unwanted_alias(const struct item *item)
+{
+	return item->own_id && item->kind != KIND_valid;
+}
+
+void look_alikes_resolve(struct submit *s, struct chunk *chunk)
+{
+	find_unwanted(s);
+	for (const struct look_alike *found = s->look_alikes; found; found = found->next)
+		if (found->item->kind != KIND_ignored)
+			resolve(s, chunk, found);
+	chunk_end(chunk);
+	rows_plan_all(s, is_unwanted_alias, false);
+}

@@ -1,0 +1,356 @@
+/*
+ * revision/unsent.c - compares an unsent email with a newer version of its row.
+ *
+ * The row is read with the email's own profile version and day, so that only its data can differ.
+ * A template says which values it prints. A model may have reworded a value, so its text counts as
+ * printing one if it has any of the figures or words that the change takes away.
+ */
+#include "revision/unsent.h"
+
+#include "private.h"
+
+#include "base/text/text.h"
+#include "base/time/duration.h"
+#include "base/time/timestamp.h"
+#include "check/occurrences.h"
+#include "db/query.h"
+#include "job/email.h"
+#include "job/filter.h"
+#include "job/standard.h"
+#include "job/variables.h"
+#include "loop/standard.h"
+
+#include <stdlib.h>
+
+enum { WORD_BYTES_MIN = 4 }; /* shorter words are in any text, unless they are names */
+
+struct comparison {
+	struct arena *a;
+	struct revision old;
+	const struct profile *profile; /* of the next two */
+	const struct job *then, *now;  /* the row on the email's day, and on its own */
+	int64_t days;		       /* between those */
+	struct str text;	       /* the draft, folded */
+	struct occurrences figures;    /* of the draft */
+};
+
+/* ---- the filter ---- */
+
+static bool counts_days(struct arena *a, const struct declaration *declared)
+{
+	static const char *const words[] = {"day",  "overdue", "dpd",  "tage", "verzug",
+					    "jour", "dias",    "días", "日",   NULL};
+
+	if (!declared || declared->value.type != VARIABLE_NUMBER)
+		return false;
+	const struct str names = text_fold(
+		a, arena_printf(a, "%.*s %.*s", STR_ARG(declared->name), STR_ARG(declared->from)));
+
+	for (const char *const *word = words; *word; word++)
+		if (str_has(names, *word))
+			return true;
+	return false;
+}
+
+/* Whether an unchanged row can come to fail the condition, just because time passes. */
+static bool depends_on_day(struct arena *a, const struct filter_condition *c)
+{
+	return filter_counts_days(&c->test) || (predicate_has_bounds(&c->test) && c->reader &&
+						counts_days(a, c->reader->declaration));
+}
+
+bool unsent_is_forbidden(struct arena *scratch, const struct input *input,
+			 const struct filter_findings *findings)
+{
+	for (int i = 0; input && i < input->n_filter; i++) {
+		const struct filter_condition *c = &input->filter[i];
+
+		if ((findings->failed & 1U << i) && c->role != FILTER_MARKS_SENT &&
+		    !depends_on_day(scratch, c))
+			return true;
+	}
+	return findings->opt_out || findings->is_opt_out_unreadable;
+}
+
+/* ---- what has changed ---- */
+
+/* A variable that the job lacks is like an empty one. */
+static const struct job_variable *variable_of(const struct job *job, struct str name)
+{
+	static const struct job_variable none = {.typed.value = STR("")};
+	const struct job_variable *found = str_row(name, job->variable, job->n_variable);
+
+	return found ? found : &none;
+}
+
+static bool has_moved_with_days(const struct comparison *c, const struct job_variable *old,
+				const struct job_variable *new)
+{
+	int64_t before, after;
+
+	return counts_days(c->a, new->declaration) &&
+	       str_to_int(old->typed.exact, INT32_MIN, INT32_MAX, &before) &&
+	       str_to_int(new->typed.exact, INT32_MIN, INT32_MAX, &after) &&
+	       llabs(after - before) == c->days;
+}
+
+/* A value that is computed from such a count and from `today` is only the same on the later day. */
+static bool has_changed(const struct comparison *c, struct str name)
+{
+	const struct job_variable *old = variable_of(c->old.job, name);
+	const struct job_variable *new = variable_of(c->then, name);
+
+	return !str_eq(old->typed.value, new->typed.value) &&
+	       !str_eq(old->typed.value, variable_of(c->now, name)->typed.value) &&
+	       !has_moved_with_days(c, old, new);
+}
+
+/* ---- what the email prints ---- */
+
+static bool has_word(struct str folded, struct str word)
+{
+	for (int64_t at = 0; word.n && (at = str_find(folded, word, (size_t)at)) >= 0; at++)
+		if (!text_in_word(folded, (size_t)at) && !text_in_word(folded, (size_t)at + word.n))
+			return true;
+	return false;
+}
+
+static bool has_key(struct occurrences all, struct str key)
+{
+	return str_row(key, all.item, all.n) != NULL;
+}
+
+static struct occurrences figures_of(const struct comparison *c, struct str text)
+{
+	return occurrences_find(c->a, c->old.job->spec.locale, text, false);
+}
+
+static bool has_lost_figure(const struct comparison *c, struct str old, struct str new)
+{
+	const struct occurrences before = figures_of(c, old), after = figures_of(c, new);
+
+	for (int i = 0; i < before.n; i++)
+		if (has_key(c->figures, before.item[i].key) && !has_key(after, before.item[i].key))
+			return true;
+	return false;
+}
+
+static bool has_lost_word(const struct comparison *c, struct str old, struct str new, bool is_name)
+{
+	const struct str before = text_fold(c->a, old), after = text_fold(c->a, new);
+
+	if (!str_eq(before, after) && has_word(c->text, before))
+		return true;
+	for (size_t start = 0, end = 0; end < before.n; start = end) {
+		(void)text_next(before, &end);
+		while (end < before.n && text_in_word(before, end))
+			(void)text_next(before, &end);
+		const struct str word = str_sub(before, start, end - start);
+
+		if (text_is_word(text_at(word, 0)) && (is_name || word.n >= WORD_BYTES_MIN) &&
+		    has_word(c->text, word) && !has_word(after, word))
+			return true;
+	}
+	return false;
+}
+
+/* Whether the draft has a figure that the job has nowhere, so that any number may be behind it. */
+static bool has_derived_figure(const struct comparison *c)
+{
+	const struct job_spec *spec = &c->old.job->spec;
+	struct buf given = BUF(SIZE_MAX / 2);
+
+	buf_printf(&given, "%.*s\n", STR_ARG(spec->task));
+	for (int i = 0; i < spec->n_variable; i++)
+		buf_printf(&given, "%.*s ;\n", STR_ARG(spec->variable[i].value));
+	for (int i = 0; i < spec->n_source; i++)
+		buf_printf(&given, "%.*s\n", STR_ARG(spec->sources[i].text));
+	const struct occurrences known =
+		occurrences_find(c->a, spec->locale, arena_take(c->a, &given), true);
+	bool is_known = false;
+
+	/* A figure may have several readings, which follow each other. */
+	for (int i = 0; i < c->figures.n; i++) {
+		const struct occurrence *figure = &c->figures.item[i];
+
+		is_known |= has_key(known, figure->key);
+		if (i + 1 < c->figures.n && figure[1].span.at == figure->span.at)
+			continue;
+		if (!is_known)
+			return true;
+		is_known = false;
+	}
+	return false;
+}
+
+static bool is_in_fixed_text(const struct profile *profile, const struct job *job,
+			     const struct job_variable *v)
+{
+	int n_part;
+	const struct str *part = profile_parts(profile, &n_part);
+
+	if (!v->typed.value.n)
+		return false;
+	for (int i = 0; i < n_part && standard_is_used(job); i++)
+		if (template_prints(standard_template(profile, job, part[i]), job, v))
+			return true;
+	return output_prints(profile, job, v) || email_prints(profile, job, v);
+}
+
+/* Whether the draft has the value @old, and would not have it so if that were @new. */
+static bool is_in_draft(const struct comparison *c, const struct job_variable *old, struct str new)
+{
+	const enum variable_type type = old->typed.type;
+
+	if (!old->typed.value.n || type == VARIABLE_BOOLEAN)
+		return false;
+	if (!old->typed.exact.p)
+		return has_lost_figure(c, old->typed.value, new) ||
+		       has_lost_word(c, old->typed.value, new, type == VARIABLE_NAME);
+	return has_word(c->text, text_fold(c->a, old->typed.value)) ||
+	       has_lost_figure(c, old->typed.value, new) ||
+	       (!variable_is_private(old) && !standard_is_used(c->old.job) &&
+		has_derived_figure(c));
+}
+
+/* Whether @new is in an item that the email lacks, although it has the list's first one. */
+static bool extends_printed_list(const struct comparison *c, const struct job_variable *new)
+{
+	const struct str name = new->typed.name;
+	const int64_t open = str_find(name, STR_OF("["), 0), close = str_find(name, STR_OF("]"), 0);
+
+	if (open < 0 || close < open || variable_of(c->old.job, name)->typed.value.n)
+		return false;
+	const struct str first =
+		arena_printf(c->a, "%.*s[0%.*s", STR_ARG(str_sub(name, 0, (size_t)open)),
+			     STR_ARG(str_sub(name, (size_t)close, name.n)));
+
+	return is_in_draft(c, variable_of(c->old.job, first), STR_OF(""));
+}
+
+static bool prints_changed_variable(const struct comparison *c)
+{
+	const struct job *before = c->old.job;
+
+	for (int i = 0; i < before->n_variable; i++) {
+		const struct job_variable *old = &before->variable[i];
+
+		if (has_changed(c, old->typed.name) &&
+		    (is_in_fixed_text(c->old.profile, before, old) ||
+		     is_in_draft(c, old, variable_of(c->then, old->typed.name)->typed.value)))
+			return true;
+	}
+	for (int i = 0; i < c->then->n_variable; i++) {
+		const struct job_variable *new = &c->then->variable[i];
+
+		if (has_changed(c, new->typed.name) &&
+		    (is_in_fixed_text(c->profile, c->then, new) || extends_printed_list(c, new)))
+			return true;
+	}
+	return false;
+}
+
+/* Returns the texts that a job has besides its variables. */
+static struct str prose_of(struct arena *a, const struct job *job, bool is_draft)
+{
+	struct buf text = BUF(SIZE_MAX / 2);
+
+	for (int i = 0; is_draft && i < job->n_draft_part; i++)
+		buf_printf(&text, "%.*s\n", STR_ARG(job->draft[i].value));
+	for (int i = 0; !is_draft && i < job->spec.n_source; i++)
+		buf_printf(&text, "%.*s\n", STR_ARG(job->spec.sources[i].text));
+	if (!is_draft)
+		buf_str(&text, job->spec.task);
+	return arena_take(a, &text);
+}
+
+static bool prints_changed_prose(const struct comparison *c)
+{
+	const struct str old = prose_of(c->a, c->old.job, false),
+			 new = prose_of(c->a, c->then, false);
+
+	return !str_eq(prose_of(c->a, c->old.job, true), prose_of(c->a, c->then, true)) ||
+	       has_lost_figure(c, old, new) || has_lost_word(c, old, new, false);
+}
+
+/* ---- the rule ---- */
+
+static bool has_other_reader(const struct comparison *c)
+{
+	const struct job *before = c->old.job;
+
+	return !str_eq(before->spec.locale, c->then->spec.locale) ||
+	       !str_eq(text_fold(c->a, email_recipients(c->a, c->old.profile, before)),
+		       text_fold(c->a, email_recipients(c->a, c->profile, c->then)));
+}
+
+/* Whether the row fails a bound on a date or on a count of days because that value has changed. */
+static bool has_left_bounds(const struct comparison *c, const struct newer_row *row)
+{
+	for (int i = 0; row->input && i < row->input->n_filter; i++) {
+		const struct filter_condition *condition = &row->input->filter[i];
+
+		if ((row->failed & 1U << i) && condition->role != FILTER_MARKS_SENT &&
+		    condition->reader && has_changed(c, condition->reader->name))
+			return true;
+	}
+	return false;
+}
+
+/* Returns NULL if the message is not valid with this profile version. */
+static const struct job *bound(struct arena *a, const struct profile *profile, struct str message,
+			       struct str today)
+{
+	struct job *job = arena_alloc(a, sizeof(*job));
+	struct err unused;
+
+	if (job_read(a, &(struct record){.value = message}, job, &unused) != DEAD_NONE)
+		return NULL;
+	job->today = today;
+	if (job_bind(a, job, profile, &unused) != DEAD_NONE)
+		return NULL;
+	standard_choose(a, job, profile);
+	return job;
+}
+
+static int64_t days_between(struct str first, struct str last)
+{
+	int64_t first_s, last_s;
+
+	return timestamp_read_day(first, &first_s) && timestamp_read_day(last, &last_s)
+		       ? (last_s - first_s) / DAY_S
+		       : 0;
+}
+
+static bool compare(struct comparison *c, const struct newer_row *row)
+{
+	const struct str old_day = c->old.job->today;
+
+	c->profile = c->old.profile;
+	c->then = bound(c->a, c->profile, row->message, old_day);
+	if (!c->then) {
+		c->profile = row->profile;
+		c->then = bound(c->a, c->profile, row->message, old_day);
+	}
+	c->now = bound(c->a, c->profile, row->message, row->today);
+	if (!c->then || !c->now) /* a dropped row may be invalid, which stops nothing */
+		return !row->failed;
+	c->days = days_between(old_day, row->today);
+	c->text = text_fold(c->a, c->old.text.text);
+	c->figures = figures_of(c, c->old.text.text);
+	return has_other_reader(c) || prints_changed_variable(c) || prints_changed_prose(c) ||
+	       has_left_bounds(c, row);
+}
+
+bool unsent_is_outdated(struct profiles *profiles, struct str stored, const struct newer_row *row)
+{
+	struct json *json = json_or_null(stored);
+	struct comparison c = {.a = arena_new()};
+
+	c.old = revision_read(c.a, profiles, json);
+	const bool is_outdated = c.old.job ? compare(&c, row) : !row->failed;
+
+	arena_free(c.a);
+	json_free(json);
+	return is_outdated;
+}
