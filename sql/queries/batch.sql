@@ -79,16 +79,23 @@ select draftmill.release_outlook($1)::jsonb || to_jsonb(x) from (
 		exists (select from draftmill.v_batch_wait where batch = $1 and stage = 'intake')
 			as is_incomplete,
 		coalesce(state = 'paused', false) as is_paused,
+		draftmill.count_revisions($1)::text as n_revisions,
 		:sender_problem
 	from (select) one left join draftmill.batch on batch = $1) x;
 
 -- name: batch_text_ages
 select draftmill.held_text_ages($1);
 
+-- name: batch_past_dates
+select draftmill.past_dates($1);
+
 -- name: batch_release
 -- Releases batch $1 on behalf of the person $2. If $3 is true, it does so even if the batch's spot
--- check has not met its target.
-select draftmill.release_batch($1, $2, $3);
+-- check has not met its target. $4 and $5 are what the person has confirmed.
+select draftmill.release_batch($1, $2, $3, n_revisions => $4, past_dates_until => $5);
+
+-- name: batch_release_lock
+select draftmill.require_same_revisions($1, $2);
 
 -- name: batch_release_abandon
 -- Stops waiting for the jobs of batch $1 that were submitted but never stored. $2 is the actor.

@@ -132,6 +132,7 @@ select to_json(x) from (
 			as saved_usd,
 		(select count(*) from open_review where batch = $1 and state = 'pending')
 			as n_pending,
+		case when n_left = 0 then count_revisions($1)::text end as n_revisions,
 		(select count(*) from v_skipped_row r where batch = $1 and r.state = 'invalid')
 			as n_invalid,
 		(select json_build_object('n', count(*), 'has_more', count(*) = 10000)
@@ -183,6 +184,9 @@ select to_json(x) from (
 select ages::jsonb || jsonb_build_object(
 	'are_alike', ages ->> 'oldest_days' = ages ->> 'newest_days')
 from held_text_ages($1) ages;
+
+-- name: ui_batch_past_dates
+select past_dates($1);
 
 -- name: ui_batch_versions
 -- The profile versions that the pending jobs of batch $1 use.
@@ -451,11 +455,17 @@ where exists (select from batch where batch = $1) or exists (select from v_batch
 -- Gives batch $1 the state $2 and the budget $3 on behalf of $4, and returns its state.
 select to_json(change_batch($1, $2, $3, $4));
 
+-- name: ui_batch_cancel
+-- Cancels batch $1 on behalf of $2, who has confirmed $3 revisions, or any number if $3 is null.
+select to_json(change_batch($1, 'canceled', null, $2)) from require_same_revisions($1, $3);
+
 -- name: ui_batch_abandon
-select null::json from abandon_submissions($1, $2, only_failed => true);
+-- Stops waiting for the missing jobs of batch $1. Returns no row if there are more than $3.
+select to_json(abandon_submissions($1, $2, only_failed => true))
+where not exists (select from v_batch_status where batch = $1 and n_missing > $3);
 
 -- name: ui_batch_release
-select null::json from release_batch($1, $2, $3);
+select null::json from release_batch($1, $2, $3, n_revisions => $4, past_dates_until => $5);
 
 -- name: ui_batch_pass_approved
 -- If people have approved every output of batch $1, records its empty spot check on behalf of $2.

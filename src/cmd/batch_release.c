@@ -19,6 +19,11 @@
 
 enum { TOPIC_PATIENCE_MS = 5 * 60 * 1000, OUTLOOK_BYTES_MAX = 16 << 20 };
 
+/* What a person has agreed to; see release_batch(). A member is NULL if nobody was asked. */
+struct consent {
+	const char *n_revisions, *past_dates_until;
+};
+
 static void show_events(void *progress, int64_t n_read, int64_t n_all)
 {
 	progress_show_count(progress, n_read, n_all, "events read");
@@ -101,8 +106,20 @@ static void put_ages(const struct json *ages, struct terminal *term)
 			      : "as of different days, from {first_day} to {last_day}.\n");
 }
 
+/* Returns the last of the dates that it has warned of, or NULL. */
+static const char *put_past_dates(struct invocation *cmd, const char *batch, struct terminal *term)
+{
+	const struct json *past = command_query(cmd, SQL(batch_past_dates), batch);
+
+	terminal_fill(term, past,
+		      "[warning: a date that has passed ({variables}) is printed in "
+		      "{n_outputs,#output}\n]");
+	return member_str(past, "last_day").p;
+}
+
 /* Prints the warnings, if any, and lets a person at a terminal decline. */
-static void warn(struct invocation *cmd, const char *batch, const struct json *emails)
+static void warn(struct invocation *cmd, const char *batch, const struct json *outlook,
+		 const struct json *emails, struct consent *consent)
 {
 	const bool sends = json_size(json_get(emails, "senders")) || member_int(emails, "n_later");
 	struct terminal term = TERMINAL(false);
@@ -115,6 +132,8 @@ static void warn(struct invocation *cmd, const char *batch, const struct json *e
 
 	if (member_int(ages, "oldest_days") > 1) /* yesterday's texts are the usual case */
 		put_ages(ages, &term);
+	if (isatty(STDIN_FILENO) && !consent->past_dates_until)
+		consent->past_dates_until = put_past_dates(cmd, batch, &term);
 	if (sends)
 		terminal_fill(&term, emails,
 			      "[warning: the emails will wait, because {sender_problem}\n]");
@@ -136,8 +155,8 @@ static void warn(struct invocation *cmd, const char *batch, const struct json *e
 	if (has_warning)
 		fputs(buf_view(&term.text).p, stderr);
 	buf_release(&term.text);
-	if (has_warning)
-		command_confirm(cmd, "nothing was released");
+	if (has_warning && command_confirm(cmd, "nothing was released"))
+		consent->n_revisions = member_str(outlook, "n_revisions").p;
 }
 
 /* The rerun may end before the release, which would then follow warnings about older texts. */
@@ -152,9 +171,10 @@ static void refuse_during_rerun(struct invocation *cmd, const char *batch)
 }
 
 /* Returns the member `emails` of the result, after any warnings. */
-static const char *look_ahead(struct invocation *cmd, const char *batch)
+static const char *look_ahead(struct invocation *cmd, const char *batch, struct consent *consent)
 {
-	static const char *const internal[] = {"versions", "is_held", "is_incomplete", NULL};
+	static const char *const internal[] = {"versions", "is_held", "is_incomplete",
+					       "n_revisions", NULL};
 
 	refuse_during_rerun(cmd, batch);
 	const struct json *outlook = command_query(cmd, SQL(batch_release_outlook), batch);
@@ -177,24 +197,26 @@ static const char *look_ahead(struct invocation *cmd, const char *batch)
 		BUG("the outlook is invalid JSON: %s", cmd->err.text);
 	command_keep(cmd, emails);
 	if (member_bool(outlook, "is_held"))
-		warn(cmd, batch, emails);
+		warn(cmd, batch, outlook, emails, consent);
 	return json.p;
 }
 
 /* ---- the release ---- */
 
-static void release(struct invocation *cmd, const char *batch)
+static void check_release(struct invocation *cmd, enum status status)
 {
-	const char *const param[] = {batch, command_user_name(),
-				     command_value(cmd, "override") ? "true" : "false"};
-	enum status status;
+	const struct str code = str_c(status == ST_OK ? "" : cmd->err.code);
 
-	while ((status = pg_query(command_connect(cmd), SQL(batch_release), param, 3, NULL,
-				  &cmd->err)) != ST_OK &&
-	       !strcmp(cmd->err.code, "jobs_not_stored") && !command_value(cmd, "as-is"))
-		await_intake(cmd, batch);
-	if (status != ST_OK && !strcmp(cmd->err.code, "rerun_unfinished"))
+	if (str_is(code, "rerun_unfinished"))
 		command_die(cmd, EXIT_TEMPORARY, "nothing was released: %s", cmd->err.text);
+	if (str_is(code, "batch_changed"))
+		command_die(cmd, EXIT_TEMPORARY, "nothing was released: %s; run this command again",
+			    cmd->err.text);
+	if (str_is(code, "past_dates"))
+		command_die(cmd, EXIT_DATA,
+			    "nothing was released: %s. For new dates, cancel the batch and submit "
+			    "its rows under another name. To release it anyway, add --past-dates",
+			    cmd->err.text);
 	if (pg_failed_with(cmd->pg, SPOT_CHECK_REFUSAL))
 		command_die(cmd, EXIT_DATA,
 			    "%s; see `draftmill batch spot-check`, or add --override",
@@ -202,18 +224,36 @@ static void release(struct invocation *cmd, const char *batch)
 	command_check(cmd, status);
 }
 
+static void release(struct invocation *cmd, const char *batch, struct consent consent)
+{
+	const char *const param[] = {batch, command_user_name(),
+				     command_value(cmd, "override") ? "true" : "false",
+				     consent.n_revisions, consent.past_dates_until};
+	enum status status;
+
+	while ((status = pg_query(command_connect(cmd), SQL(batch_release), param, 5, NULL,
+				  &cmd->err)) != ST_OK &&
+	       !strcmp(cmd->err.code, "jobs_not_stored") && !command_value(cmd, "as-is"))
+		await_intake(cmd, batch);
+	check_release(cmd, status);
+}
+
 /* Returns the number of submitted jobs that it has stopped waiting for. A batch without a hold has
  * nothing to release, but it can be incomplete. */
-static int64_t release_as_is(struct invocation *cmd, const char *batch)
+static int64_t release_as_is(struct invocation *cmd, const char *batch, struct consent consent)
 {
 	enum { N_ABANDONED, HOLD };
+	const char *const param[] = {batch, consent.n_revisions};
 
 	command_script(cmd, SQL(begin));
+	/* Abandoning jobs changes the number of revisions, so compare it first. */
+	check_release(cmd, pg_query(cmd->pg, SQL(batch_release_lock), param, 2, NULL, &cmd->err));
+	consent.n_revisions = NULL;
 	const struct pg_rows *rows =
 		command_rows(cmd, SQL(batch_release_abandon), batch, command_user_name());
 
 	if (pg_text(rows, 0, HOLD).p || pg_int(rows, 0, N_ABANDONED) == 0)
-		release(cmd, batch);
+		release(cmd, batch, consent);
 	command_script(cmd, SQL(commit));
 	return pg_int(rows, 0, N_ABANDONED);
 }
@@ -251,18 +291,20 @@ static int run(struct invocation *cmd)
 	static const char *const obstacles[] = {"no_worker", "paused", NULL};
 	const char *batch = command_batch(cmd, cmd->operand[0]);
 	struct wait wait = {.batch = batch, .goal = UNTIL_RELEASED, .obstacles = obstacles};
+	struct consent consent = {.past_dates_until =
+					  command_value(cmd, "past-dates") ? "infinity" : NULL};
 	long long n_abandoned = 0;
 
 	command_refuse_evaluation(cmd, batch);
 	if (!command_value(cmd, "as-is"))
 		await_topic(cmd, batch);
-	const char *emails = look_ahead(cmd, batch);
+	const char *emails = look_ahead(cmd, batch, &consent);
 	const char *ages = pg_text(command_rows(cmd, SQL(batch_text_ages), batch), 0, 0).p;
 
 	if (command_value(cmd, "as-is"))
-		n_abandoned = release_as_is(cmd, batch);
+		n_abandoned = release_as_is(cmd, batch, consent);
 	else
-		release(cmd, batch);
+		release(cmd, batch, consent);
 
 	cmd->activity = ACTIVITY_READ;
 	cmd->consequence = "the batch is released, but its progress is unknown";
@@ -279,13 +321,14 @@ static int run(struct invocation *cmd)
 static const struct option options[] = {
 	{"override", NULL, "release although a spot check has not met its target"},
 	{"as-is", NULL, "release although jobs or events have not arrived"},
+	{"past-dates", NULL, "release although computed dates have passed"},
 	{"json", NULL, "print the counts as JSON"},
 	{.name = NULL},
 };
 
 const struct command batch_release_command = {
 	.name = "batch release",
-	.usage = "[--override] [--as-is] [--json] NAME",
+	.usage = "[--override] [--as-is] [--past-dates] [--json] NAME",
 	.summary = "Release the outputs of a batch that is on hold",
 	.option = options,
 	.operands_min = 1,
@@ -298,5 +341,6 @@ const struct command batch_release_command = {
 		 "command is interrupted. Outputs that have expired, or were corrected, replaced\n"
 		 "or withdrawn, are never released. Those of a profile with `send` are emailed.\n"
 		 "At a terminal, it asks first if no sender is running, an address gets several\n"
-		 "emails, the profile has changed, or outputs have changed since the spot check.",
+		 "emails, a computed date has passed, the profile has changed, or outputs have\n"
+		 "changed since the spot check.",
 };

@@ -73,7 +73,7 @@ static int run(struct invocation *cmd)
 	if (batch && command_value(cmd, "source"))
 		command_die(cmd, EXIT_USAGE, "--source requires a job id");
 	const struct json *before = find_emails(cmd, batch);
-	const char *job_no = member_str(before, "job_no").p;
+	const char *job_no = member_str(before, "job_no").p, *n_confirmed = NULL;
 
 	if (is_unknown && member_int(before, "unknown")) {
 		fputs(terminal_filled(
@@ -81,12 +81,16 @@ static int run(struct invocation *cmd)
 			      "warning: {unknown,#unknown email} may have been sent already, "
 			      "so a retry can cause a duplicate\n"),
 		      stderr);
-		command_confirm(cmd, "nothing was retried");
+		if (command_confirm(cmd, "nothing was retried") && batch)
+			n_confirmed = arena_int(cmd->a, member_int(before, "unknown")).p;
 	}
 	const struct pg_rows *done =
 		command_rows(cmd, SQL(send_retry), batch, job_no, is_unknown ? "true" : "false",
-			     command_user_name());
+			     command_user_name(), n_confirmed);
 
+	if (!pg_n(done))
+		command_die(cmd, EXIT_TEMPORARY,
+			    "nothing was retried, because more emails have become unknown");
 	json_open(&o, NULL, '{');
 	json_put_int(&o, "retried", pg_int(done, 0, N_QUEUED));
 	json_put_int(&o, "blocked", pg_int(done, 0, N_BLOCKED));

@@ -11,7 +11,8 @@ from stack import PATIENCE_S
 
 
 def converse(command, answers, **options):
-    """Types each answer after its prompt on a terminal. Returns the exit status and the screen."""
+    """Types each answer after its prompt on a terminal. Returns the exit status and the screen.
+    An answer may be a function, which acts while the question waits, and returns what to type."""
     master, slave = pty.openpty()
     process = subprocess.Popen(
         ["setsid", "--ctty", "env", "--default-signal", *command],
@@ -29,6 +30,7 @@ def converse(command, answers, **options):
                 if re.search(rb"\?[^\n]*[?.\]] \Z|\? \Z", screen):
                     assert left, screen.decode(errors="replace")
                     answer = left.pop(0)
+                    answer = answer() if callable(answer) else answer
                     os.write(
                         master, answer if isinstance(answer, bytes) else f"{answer}\n".encode()
                     )

@@ -48,15 +48,44 @@ begin
 	perform store_batch(b, actor);
 end $$;
 
+-- The number of revisions that were ever submitted to a batch, stored or not. It grows with each
+-- new row, correction, rerun or edit, but not when a job finishes or a reviewer decides.
+create or replace function count_revisions(name text) returns bigint language plpgsql stable
+security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$
+begin
+	name := clean_batch_name(name);
+	return count_batch_jobs(name) + (
+		select count(*) from v_expected_job where batch = name and state <> 'abandoned');
+end $$;
+
+-- Locks a batch, and raises an error if it has changed since a person was asked to confirm an
+-- action. @n_revisions is what count_revisions() returned then, or null if nobody was asked.
+create or replace function require_same_revisions(name text, n_revisions bigint) returns void
+language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
+begin
+	perform require_read_committed(), lock_batch(clean_batch_name(name));
+	if count_revisions(name) <> n_revisions then
+		raise exception 'jobs were added to batch % or replaced after the question', name
+			using constraint = 'batch_changed';
+	end if;
+end $$;
+
 -- Ends the hold of a batch for good. Workers then release its outputs, including future ones.
 -- Repeating the call changes nothing. It fails if:
 --   - A rerun is in progress, or a submitted job has not yet been stored by a worker.
+--   - The batch has changed since it was confirmed; see require_same_revisions().
+--   - An output prints a date after @past_dates_until that has passed; see past_dates().
 --   - The batch has a spot check that has not met its target, and @override is false.
+drop function if exists release_batch(text, text, boolean);
 create or replace function release_batch(name text, actor text default null,
-	override boolean default false) returns void
+	override boolean default false, n_revisions bigint default null,
+	past_dates_until date default null) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch;
+	n_examined bigint;
+	past json;
 begin
 	name := clean_batch_name(name);
 	if exists (select from evaluation where batch = name) then
@@ -68,6 +97,9 @@ begin
 			using constraint = 'batch_not_held';
 	end if;
 	perform require_read_committed();
+	-- This may read every held output, so it comes before the lock.
+	select count_revisions(name), past_dates(name, past_dates_until) into n_examined, past
+	where hold_of(name) = 'held';
 	b := lock_batch(name);
 	if b.state = 'canceled' then
 		raise exception 'batch % is canceled; submit its rows under another name', name
@@ -76,6 +108,15 @@ begin
 		return;
 	end if;
 	perform require_no_rerun(name), require_stored_jobs(name), require_no_missing_rows(name);
+	perform require_same_revisions(name, n_revisions);
+	if count_revisions(name) <> n_examined then
+		past := past_dates(name, past_dates_until);
+	end if;
+	if past is not null then
+		raise exception 'a date that has passed (%) is printed in % of the outputs',
+			past ->> 'variables', past ->> 'n_outputs'
+			using constraint = 'past_dates';
+	end if;
 	perform record_release(name, actor, override);
 	b.hold := 'released';
 	perform store_batch(b, actor);
@@ -139,6 +180,106 @@ begin
 				select job_no from output_queue where batch = own
 				except select blocked_outputs(own))) held
 		having count(*) > 0);
+end $$;
+
+-- ---- dates that have passed ----
+
+-- The computed date variables of a profile @version, and whether its `send` settings print them.
+create or replace function computed_dates(version bytea)
+returns table (variable text, is_in_layout boolean) language sql stable as $$
+	select v ->> 'name', (send ~* ('{{ *' || (v ->> 'name') || ' *}}')) is true
+	from draftmill.profile, json_array_elements(body::json -> 'variables') v
+	where profile_sha = version and v ->> 'type' = 'date' and v ->> 'formula' is not null
+$$;
+
+-- A regular expression for the ways in which a model may rewrite the date @day. It takes the first
+-- letters of the month's name from @formatted, the date as the job has it.
+create or replace function date_pattern(day date, formatted text) returns text
+language sql stable as $$
+	select format('(?<!\d)0?%1$s(\.0?%2$s\.|/0?%2$s(?!\d))' -- 12.1. and 12/01
+			'|(?<!\d)0?%2$s[/月]0?%1$s(?!\d)' -- 1/12
+			'|(?<!\d)0?%1$s\D{0,2}\s(\w\w\s)?%3$s' -- 12th of January
+			'|%3$s\S*\s0?%1$s(?!\d)', -- Jan. 12
+		extract(day from day), extract(month from day),
+		coalesce(substring(formatted from '[^\d\s[:punct:]]{3}'), to_char(day, 'Mon')))
+$$;
+
+-- When a person read and approved the output of job @number, or no row. An edit of a held output is
+-- an approval without a decision, so the time of its job counts.
+create or replace function approval_time(number bigint) returns setof timestamptz
+language sql stable as $$
+	select coalesce(
+		(select d.at from draftmill.review_end join draftmill.decision d using (job_no, n)
+			where job_no = approval_no),
+		(select at from draftmill.job where job_no = approval_no))
+	from draftmill.v_approval a
+	where job_no = number
+		and not exists (select from draftmill.v_kept k where k.job_no = a.approval_no
+			and k.approval_no = a.approval_no and unread)
+$$;
+
+-- Finds the held outputs of a batch that print a computed date which was ahead on the day they were
+-- written, and is now past. A date does not count if it is no later than @accepted, or if a person
+-- approved the output after it. A running job is taken to print its dates. Returns null, or JSON
+-- with `n_outputs`, the names of the `variables`, and the `last_day` among those dates.
+create or replace function past_dates(name text, accepted date default null) returns json
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on set work_mem = '32MB' as $$
+#variable_conflict use_column
+declare
+	own constant text := clean_batch_name(past_dates.name);
+	zone constant text := coalesce((select z.name from day_zone z), 'UTC');
+	yesterday constant date := (now() at time zone zone)::date - 1;
+	running constant bigint[] := array(select job_no from v_running where batch = own);
+	first_no constant bigint := least((select min(n) from unnest(running) n), (
+		select job_no from output_queue where batch between own and own
+		order by batch, job_no limit 1));
+	versions bytea[];
+begin
+	if accepted >= yesterday then
+		return null;
+	end if;
+	-- Most batches are recent or compute no date, which saves parsing the values of their jobs.
+	select array_agg(profile_sha) into versions
+	from (select distinct profile_sha from job
+		where batch = own and job_no >= first_no
+			and coalesce(today::date, (at at time zone zone)::date) < yesterday) used
+	where exists (select from computed_dates(profile_sha));
+	if versions is null then
+		return null;
+	end if;
+
+	return (with computed as materialized (
+		select * from unnest(versions) profile_sha, computed_dates(profile_sha)
+	), dates as (
+		select job_no, variable, is_in_layout, standard,
+			formatted_values::json -> variable as value,
+			coalesce(today::date, (at at time zone zone)::date) as written_on
+		from job join computed using (profile_sha)
+		where batch = own and job_no >= first_no offset 0 -- parses each value once
+	), passed as materialized (
+		select job_no, variable, is_in_layout, standard,
+			value ->> 0 as formatted, value ->> 1 as exact, (value ->> 1)::date as day
+		from dates
+		where (value ->> 1)::date between greatest(written_on, accepted) + 1 and yesterday
+	), printed as materialized (
+		select job_no, variable, day from passed
+		where is_in_layout or job_no in (select unnest(running)) or (
+			select strpos(body, formatted) > 0 or strpos(body, exact) > 0
+				or (standard is distinct from 'used'
+					and body ~* date_pattern(day, formatted))
+			from output where job_no = passed.job_no)
+	)
+	select json_build_object('n_outputs', count(distinct job_no),
+		'variables', string_agg(distinct variable, ', '), 'last_day', max(day))
+	from printed
+	where job_no in (select job_no from output_queue where batch = own
+			union select unnest(running)
+			except select blocked_outputs(own)
+			except select dropped_jobs(running))
+		and not exists (select from approval_time(job_no) approved_at
+			where (approved_at at time zone zone)::date > day offset 0)
+	having count(*) > 0);
 end $$;
 
 -- ---- for workers ----
@@ -370,7 +511,8 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine outputs_are_due, claim_outputs, load_outputs to draftmill_worker;
-grant execute on routine hold_batch, release_batch to draftmill_worker, draftmill_operator;
+grant execute on routine hold_batch, release_batch, count_revisions, require_same_revisions
+	to draftmill_worker, draftmill_operator;
 grant execute on routine blocked_outputs, count_held_outputs
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine held_text_ages to draftmill_worker, draftmill_operator;
+grant execute on routine held_text_ages, past_dates to draftmill_worker, draftmill_operator;

@@ -359,15 +359,16 @@ void command_refuse_invalid_profile(struct invocation *cmd, struct str name)
 		leave(cmd, EXIT_CONFIG);
 }
 
-void command_confirm(struct invocation *cmd, const char *consequence)
+bool command_confirm(struct invocation *cmd, const char *consequence)
 {
 	char answer[8];
 
 	if (!isatty(STDIN_FILENO))
-		return;
+		return false;
 	fputs("Continue? [y/N] ", stderr);
 	if (!fgets(answer, sizeof(answer), stdin) || (answer[0] != 'y' && answer[0] != 'Y'))
 		command_die(cmd, EXIT_NO, "%s", consequence);
+	return true;
 }
 
 void command_refuse_evaluation(struct invocation *cmd, const char *batch)

@@ -156,8 +156,9 @@ bool command_try_profiles(struct invocation *, const char *only) MUST_CHECK;
 void command_refuse_invalid_profile(struct invocation *, struct str name);
 
 /* Lets a person at a terminal decline, after the caller has printed a warning to stderr. It then
- * dies with @consequence, such as "nothing was released". Elsewhere it does nothing. */
-void command_confirm(struct invocation *, const char *consequence);
+ * dies with @consequence, such as "nothing was released". Elsewhere it does nothing. Returns
+ * whether a person has agreed. */
+bool command_confirm(struct invocation *, const char *consequence);
 
 /* Returns the OS user name, or NULL if there is none. Several people may share one database login,
  * so the audit trail records both. */

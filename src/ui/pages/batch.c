@@ -209,7 +209,7 @@ static void change(struct ui_request *req, const char *state, const char *micro_
 		request_try(req, &refusal, SQL(ui_batch_change), request_batch(req, "name"), state,
 			    micro_usd, req->reviewer);
 
-	if (result && str_is(json_str(result), "canceled") && !str_is(str_c(state), "canceled"))
+	if (result && str_is(json_str(result), "canceled"))
 		refusal = tr(req, "This batch is canceled, so it cannot be changed.", NULL);
 	conclude(req, target, refusal);
 }
@@ -224,9 +224,17 @@ static void resume_post(struct ui_request *req)
 	change(req, "running", NULL);
 }
 
+/* The form of a running batch has no `n_revisions`, because arriving jobs must not prevent this. */
 static void cancel_post(struct ui_request *req)
 {
-	change(req, "canceled", NULL);
+	const struct json *target = find_target(req);
+	const char *refusal;
+
+	if (!target)
+		return;
+	request_try(req, &refusal, SQL(ui_batch_cancel), request_batch(req, "name"), req->reviewer,
+		    request_number(req, "n_revisions", INT64_MAX));
+	conclude(req, target, refusal);
 }
 
 static void budget_post(struct ui_request *req)
@@ -248,8 +256,12 @@ static void abandon_post(struct ui_request *req)
 
 	if (!target)
 		return;
-	request_try(req, &refusal, SQL(ui_batch_abandon), request_batch(req, "name"),
-		    req->reviewer);
+	const struct json *result =
+		request_try(req, &refusal, SQL(ui_batch_abandon), request_batch(req, "name"),
+			    req->reviewer, request_number(req, "n_missing", INT64_MAX));
+
+	if (!result && !refusal)
+		refusal = tr(req, "More jobs are missing now. Nothing was changed.", NULL);
 	conclude(req, target, refusal);
 }
 
@@ -275,6 +287,7 @@ static bool show_release(struct ui_request *req, int status, const char *refusal
 	request_put_json(req, "this", batch);
 	request_put_json(req, "check", request_query(req, SQL(ui_batch_spot_check), name, NULL));
 	request_put_json(req, "ages", request_query(req, SQL(ui_batch_ages), name));
+	request_put_json(req, "past", request_query(req, SQL(ui_batch_past_dates), name));
 	request_put_json(req, "outlook", outlook);
 	json_put_int(&req->data, "n_changed",
 		     release_outlook_count_changed(outlook, req->ui->setup.settings));
@@ -321,6 +334,7 @@ static void release_post(struct ui_request *req)
 {
 	const struct json *target = find_target(req);
 	const bool has_override = request_field(req, "override");
+	const char *n_revisions = request_number(req, "n_revisions", INT64_MAX);
 
 	if (!target)
 		return;
@@ -340,7 +354,8 @@ static void release_post(struct ui_request *req)
 			     NULL);
 	if (!refusal)
 		request_try(req, &refusal, SQL(ui_batch_release), request_batch(req, "name"),
-			    req->reviewer, has_override ? "true" : "false");
+			    req->reviewer, has_override ? "true" : "false",
+			    n_revisions ? n_revisions : "0", request_date(req, "past_dates_until"));
 	if (refusal && show_release(req, HTTP_CONFLICT, refusal))
 		return;
 	conclude(req, target, refusal);

@@ -305,6 +305,9 @@ def test_the_web_ui_completes_or_abandons_an_incomplete_batch(stack):
         assert refusal.status == 409
         golden(refusal.text_of("[role=alert]"))
 
+        fewer = int(page.form["n_missing"]) - 1
+        assert olga.post("/batch/abandon", page, n_missing=fewer).status == 409
+
         submit(stack, "k", [job("k-unread")])
         golden(olga.post("/rerun", page, name="k").text_of("[role=alert]"))
         assert "/batch/abandon" not in olga.follow(olga.post("/batch/abandon", page, name="k")).html

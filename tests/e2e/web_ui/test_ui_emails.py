@@ -365,7 +365,7 @@ def test_the_relay_receives_what_the_preview_showed(stack, relay, olga, rita):
         olga.post("/email/test-copy", page, address=f"{id}@acme.example")
     drain(stack)
     with working(stack):
-        m.run("batch", "release", "same")
+        m.run("batch", "release", "same", "--past-dates")
     with sending(stack, relay):
         m.wait_settled()
     for id in shown:

@@ -364,7 +364,8 @@ def test_a_batch_needs_no_reading_only_if_people_have_approved_every_output(stac
     m.set_footer("Acme GmbH")
     m.rerun()
     m.work()
-    assert olga.post("/batch/release", form).status == 303
+    asked_again = olga.post("/batch/release", form)
+    assert (asked_again.status, olga.post("/batch/release", asked_again).status) == (409, 303)
     assert stack.sql(
         "SELECT check_state, is_override FROM draftmill.batch_release WHERE batch = 'signed'"
     ) == [("met", False)]
