@@ -95,6 +95,7 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/batches, rejections) \
 	X(routines/batches, kept_texts) \
 	X(routines/batches, retries) \
+	X(routines/batches, unsent_emails) \
 	X(routines/batches, rows) \
 	X(routines/batches, look_alikes) \
 	X(routines/batches, skipped_rows) \

@@ -195,77 +195,6 @@ return case
 	else 'skip'
 end;
 
--- Handles an input row that would do nothing, because its job is released. If no relay has the
--- email, and the row makes it wrong, it returns another @action:
---   replace  As for a pending job.
---   stop     Stop the email.
-create or replace function unsent_row_action(action text, input input_row, email_state text,
-	job_profile text, is_changed boolean)
-returns text language sql immutable
-return case
-	when action not in ('skip', 'none') or (input).stops_email is not true then action
-	when email_state is null or email_state = 'canceled' then action
-	when (input).profile <> job_profile then action
-	when (input).kind <> 'valid' then 'stop'
-	when not is_changed or (input).revision is not null then action
-	when email_state = 'in_flight' then 'stop'
-	else 'replace'
-end;
-
--- Whether a row's new job replaces an unsent email, or brings back one that a row has stopped.
-create or replace function takes_place_of_email(action text, email_state text, job_batch text)
-returns boolean language sql stable
-return case
-	when email_state is null then false
-	when action = 'write' and email_state = 'canceled' then
-		not exists (select from batch where batch = job_batch and state = 'canceled')
-	else action = 'replace'
-end;
-
--- Returns the first of the batches for corrections of batch @name that can take held jobs.
-create or replace function corrections_batch(name text) returns text
-language plpgsql stable set search_path = draftmill, pg_temp as $$
-declare
-	candidate text;
-	n int := 0;
-begin
-	loop
-		n := n + 1;
-		candidate := corrected_batch(name) || '-corrections'
-			|| case when n > 1 then '-' || n else '' end;
-		continue when (select state from batch where batch = candidate) = 'canceled';
-		exit when coalesce(hold_of(candidate) = 'held',
-			not exists (select from job where batch = candidate));
-	end loop;
-	return candidate;
-end $$;
-
--- Chooses the batch for a job that takes the place of the email of job @number, which is in batch
--- @previous. If that job was held, so is this one, unless nothing has changed. It never refuses
--- a row, because the wrong email would then leave.
-create or replace function place_email_replacement(input input_row, number bigint, previous text,
-	is_changed boolean, out home text, out is_held boolean)
-language plpgsql stable set search_path = draftmill, pg_temp as $$
-declare
-	old constant batch := (select b from batch b where batch = previous);
-	new constant batch := (select b from batch b where batch = input.batch);
-	leaves_budget constant boolean :=
-		old.budget is not null and new.budget is null and not input.has_budget;
-	is_asked_to_hold constant boolean := input.is_held or hold_of(input.batch) = 'held';
-begin
-	is_held := is_asked_to_hold is true
-		or (is_changed and (select held from job where job_no = number)) is true;
-	if not is_held or previous is null then
-		home := revision_batch(input.batch, previous, leaves_hold => false,
-			leaves_budget => leaves_budget and not is_held,
-			leaves_pause => old.state = 'paused' and not is_held);
-	elsif is_asked_to_hold and new.hold is distinct from 'released' and not leaves_budget then
-		home := input.batch;
-	else
-		home := corrections_batch(previous);
-	end if;
-end $$;
-
 -- Handles an input row whose job was submitted earlier, but is not in table `job` yet. Usually
 -- returns the @action that row_action() chose. Depending on the job's Kafka message, it may return:
 --   repeat  The message is still waiting in Kafka for a worker to read it.
@@ -289,6 +218,17 @@ end;
 create or replace function old_row_action(action text, arrival text) returns text
 language sql immutable
 return case when action <> 'keep' or arrival <> 'unread' then 'later_day' else action end;
+
+-- Completes a @plan with the facts of its row. A job that was canceled or replaced is left out,
+-- apart from the batch of a stopped email.
+create or replace function with_facts(plan row_plan, n int, job_state text, is_changed boolean,
+	job_no bigint, job_batch text, job_profile text, email_state text, doubt text)
+returns row_plan language sql immutable
+return row(n, (plan).action, (plan).revision, (plan).batch, (plan).is_held, job_state, is_changed,
+	case when job_state is not null then job_no end,
+	case when coalesce(job_state, email_state) is not null then job_batch end,
+	case when job_state is not null then job_profile end,
+	(plan).needs_again, email_state, doubt)::row_plan;
 
 drop function if exists plan_rows(input_row[], boolean), plan_rows(input_row[], boolean, date);
 
@@ -335,28 +275,29 @@ begin
 		has_old_data := facts.job_revision is not null
 			and (plan.action <> 'skip' or input.follows_changes is not true)
 			and has_later_job(input.first_key, past_day) is true;
-		plan.action := case
-			when has_old_data and plan.action not in ('none', 'skip') then
-				old_row_action(plan.action, facts.arrival)
-			when facts.arrival is null or input.revision > facts.newest_revision
-				then plan.action
-			else unstored_row_action(plan.action, facts.arrival, facts.job_state,
-				facts.is_same, plan.batch is not distinct from facts.job_batch)
-		end;
+		if has_old_data and plan.action not in ('none', 'skip') then
+			plan.action := old_row_action(plan.action, facts.arrival);
+		elsif facts.arrival is not null
+			and (input.revision > facts.newest_revision) is not true
+		then
+			plan.action := unstored_row_action(plan.action, facts.arrival,
+				facts.job_state, facts.is_same,
+				stays_in_batch => plan.batch is not distinct from facts.job_batch);
+		end if;
 
 		-- 3. Choose the job's revision number, and whether to hold its output.
 		plan.revision := case
 			when plan.action in ('resend', 'repeat') then facts.job_revision
-			else greatest(input.revision, facts.newest_revision + 1, 0)
-		end;
+			else greatest(input.revision, facts.newest_revision + 1, 0) end;
 		plan.is_held := goes_on_hold;
-		if plan.action = 'repeat' or plan.batch is distinct from input.batch then
-			plan.batch := facts.job_batch;
-			plan.is_held := facts.job_is_held;
-		end if;
-		if takes_place_of_email(plan.action, facts.email_state, facts.job_batch) then
+		if facts.email_state is not null
+			and takes_place_of_email(plan.action, facts.email_state, facts.job_batch)
+		then
 			select * into plan.batch, plan.is_held from place_email_replacement(
 				input, facts.job_no, facts.job_batch, not facts.is_same);
+		elsif plan.action = 'repeat' or plan.batch is distinct from input.batch then
+			plan.batch := facts.job_batch;
+			plan.is_held := facts.job_is_held;
 		end if;
 
 		-- 4. The batch must be able to take a new job. A retry can wait for another one.
@@ -365,23 +306,17 @@ begin
 				is_canceled => facts.batch_is_canceled and plan.batch = input.batch,
 				escapes_budget => facts.leaves_budget
 					and goes_on_hold and not facts.job_is_held);
-			if plan.action <> 'keep' then
-				plan.action := coalesce(refusal, plan.action);
-			elsif retries and input.follows_changes and input.revision is null
-				and refusal is null and may_retry(facts.job_no, input.batch)
-			then
-				plan.action := 'retry';
-			end if;
+			plan.action := case
+				when plan.action <> 'keep' then coalesce(refusal, plan.action)
+				when retries and input.follows_changes and input.revision is null
+					and refusal is null and may_retry(facts.job_no, input.batch)
+				then 'retry' else 'keep' end;
 		end if;
 
-		return next row(facts.n, plan.action, plan.revision, plan.batch, plan.is_held,
-			facts.job_state, facts.is_changed,
-			case when facts.job_state is not null then facts.job_no end,
-			case when coalesce(facts.job_state, facts.email_state) is not null
-				then facts.job_batch end,
-			case when facts.job_state is not null then facts.job_profile end,
-			(plan.action = 'skip' and may_again and not has_old_data) is true,
-			facts.email_state, facts.doubt)::row_plan;
+		plan.needs_again := plan.action = 'skip' and may_again is true and not has_old_data;
+		return next with_facts(plan, facts.n, facts.job_state, facts.is_changed,
+			facts.job_no, facts.job_batch, facts.job_profile, facts.email_state,
+			facts.doubt);
 	end loop;
 end $$;
 
@@ -457,20 +392,6 @@ begin
 			is_last := true;
 		end if;
 	end loop;
-end $$;
-
--- Puts batch @name on hold for the replacements of emails of batch @previous. If it has no budget,
--- it gets what is left of that batch's.
-create or replace function open_corrections(name text, previous text) returns void
-language plpgsql set search_path = draftmill, pg_temp as $$
-declare
-	spent constant bigint := (select spent_usd * 1e6 from v_spend where batch = previous);
-begin
-	perform hold_batch(name, 'draftmill');
-	perform change_batch(name, null, greatest(budget - coalesce(spent, 0), 0), 'draftmill')
-	from batch
-	where batch = previous and budget is not null
-		and (select budget from batch where batch = name) is null;
 end $$;
 
 -- Locks the jobs and batches of these input rows, and returns the result of plan_rows(), which the

@@ -5,6 +5,11 @@
 -- that way must keep the empty source, because its delivery key would otherwise change. The
 -- functions here also recognize those ids.
 
+-- Removes the suffix `-corrections` or `-corrections-N` from a batch's name. It must match
+-- job_line_corrected_batch() in C.
+create or replace function corrected_batch(name text) returns text language sql immutable
+return regexp_replace(name, '(?<=.)-corrections(-[0-9]+)?$', '');
+
 -- Returns the default `source` (the namespace of job ids) for a profile with these settings. That
 -- is the campaign, which may be null, or `CAMPAIGN/BATCH` with `once_per: batch`. It must match
 -- job_line_source() in C.

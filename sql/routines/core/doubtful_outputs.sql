@@ -53,7 +53,8 @@ begin
 		delete from opt_out old using consenting new
 		where (old.address, old.campaign) = (new.address, new.campaign)
 			and (old.id_key = new.id_key or is_overruled)
-			and (new.address, new.campaign) not in (select address, campaign from refused)
+			and (new.address, new.campaign) not in (
+				select address, campaign from refused)
 	),
 	one_each as (
 		select distinct on (address, campaign, id_key) * from refused
@@ -69,7 +70,8 @@ begin
 			set cell = excluded.cell, at = now(), is_overruled = false
 		returning address
 	)
-	select array_agg(distinct line) into newly_refusing from refused join stored using (address);
+	select array_agg(distinct line) into newly_refusing
+	from refused join stored using (address);
 
 	perform return_doubtful_outputs(array(select jobs_near_addresses(newly_refusing)), false)
 	where newly_refusing is not null;

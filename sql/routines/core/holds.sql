@@ -17,11 +17,6 @@
 
 -- ---- batches ----
 
--- Removes the suffix `-corrections` or `-corrections-N` from a batch's name. It must match
--- job_line_corrected_batch() in C.
-create or replace function corrected_batch(name text) returns text language sql immutable
-return regexp_replace(name, '(?<=.)-corrections(-[0-9]+)?$', '');
-
 -- Puts a batch on hold before its jobs are submitted. Repeating the call changes nothing.
 create or replace function hold_batch(name text, actor text default null) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$

@@ -440,7 +440,8 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine retry_emails, count_released_emails to draftmill_worker, draftmill_operator;
+grant execute on routine retry_emails, count_released_emails
+	to draftmill_worker, draftmill_operator;
 grant execute on routine lost_epoch, is_loss_undecided, count_emails, email_reason_message,
 	email_backlog, email_fate
 	to draftmill_worker, draftmill_operator, draftmill_reader;

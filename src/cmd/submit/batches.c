@@ -31,7 +31,8 @@ void batches_count(struct submit *s, const struct item *item, enum effect effect
 		at = &(*at)->next;
 	if (!*at) {
 		*at = arena_alloc(s->arena, sizeof(**at));
-		**at = (struct batch_effect){item->job_batch, batches_is_own(s, item->job_batch)};
+		**at = (struct batch_effect){item->job_batch,
+					     .is_own = batches_is_own(s, item->job_batch)};
 	}
 	(*at)->n[effect]++;
 }

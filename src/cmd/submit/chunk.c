@@ -150,7 +150,7 @@ static void compare_emails(struct chunk *chunk)
 
 	for (int i = 0; i < chunk->n; i++)
 		row[i] = (struct newer_row){chunk->line[i].profile, chunk->line[i].value,
-					    chunk->submit->day};
+					    .today = chunk->submit->day};
 	emails_compare(chunk->submit, chunk->arena, chunk->item, row, chunk->n);
 }
 

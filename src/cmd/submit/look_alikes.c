@@ -56,7 +56,8 @@ static void set_aside(struct submit *s, struct item *item, struct str source, st
 	struct look_alike *found = arena_alloc(s->arena, sizeof(*found));
 
 	*found = (struct look_alike){item, arena_str(s->arena, source),
-				     arena_str(s->arena, other_id), arena_str(s->arena, message)};
+				     arena_str(s->arena, other_id),
+				     .message = arena_str(s->arena, message)};
 	*s->look_alikes_end = found;
 	s->look_alikes_end = &found->next;
 	item->action = ACTION_none;

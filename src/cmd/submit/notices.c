@@ -276,7 +276,7 @@ static void warn_of_kept_jobs(struct submit *s)
 		  "to apply a changed profile to them, use `draftmill rerun --batch NAME`");
 }
 
-/* The filter tests single rows. Only an opt-out in one of them reaches the other, by its address. */
+/* The filter tests single rows, and only an opt-out reaches the others. */
 static void warn_of_filtered_ids(struct submit *s)
 {
 	struct str ids = STR("the filtered row is ignored for");

@@ -700,7 +700,7 @@ static enum run_state follow_job(const struct run *r)
 	if (opt_out_is_tested(r->profile))
 		event->campaign = opt_out_campaign(r->profile, event->source);
 	event->compared_no = 0;
-	r->following->row = (struct newer_row){r->profile, r->job->payload};
+	r->following->row = (struct newer_row){r->profile, .message = r->job->payload};
 	return RUN_FOLLOWING;
 }
 
