@@ -33,6 +33,7 @@
 	X(outbox, "job_no", "kind")                                                                \
 	X(sent, "job_no", "kind")                                                                  \
 	X(erasure, "job_no", "is_pruned")                                                          \
+	X(bystander, "job_no", "job_no")                                                           \
 	X(dead_letter, "dead_letter_no", "dead_letter_no")
 
 /* All rows of one job or dead letter. They are borrowed and untrusted: a column may contain any

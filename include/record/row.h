@@ -245,6 +245,10 @@ struct table {
 #define ERASURE_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(TEXT, login) T(at) H(BOOLEAN, is_pruned)
 
+/* erase() writes it for a job of someone else. */
+#define BYSTANDER_ROW(H, P, I, U, T, A) \
+	H(BIGINT, job_no) H(TEXT, settled_as)
+
 /* The C type of each column type, as a declaration of @name. */
 #define ROW_BIGINT(name) int64_t name
 #define ROW_INTEGER(name) int64_t name
@@ -279,13 +283,14 @@ struct decision_row ROW(DECISION_ROW);
 struct revocation_row ROW(REVOCATION_ROW);
 struct review_end_row ROW(REVIEW_END_ROW);
 struct erasure_row ROW(ERASURE_ROW);
+struct bystander_row ROW(BYSTANDER_ROW);
 #undef ROW
 /* clang-format on */
 
 extern const struct table job_table, key_table, step_table, request_table, attempt_table,
 	draft_table, critique_table, issue_table, outcome_table, output_table, outbox_table,
 	sent_table, dead_letter_table, decision_table, revocation_table, review_end_table,
-	erasure_table;
+	erasure_table, bystander_table;
 
 /* Calls job_restore() with the columns of a row. */
 bool job_load(struct arena *a, const struct job_row *, const struct profile *, struct job *out,

@@ -64,6 +64,12 @@ static void put_result(const struct json *result, struct terminal *term)
 			      "[  Closed {n_reviews_closed#review}.\n]"
 			      "[  Withdrew {n_held_withdrawn#held output}.\n]");
 		put_released(result, term);
+		terminal_fill(
+			term, result,
+			"[  Jobs of other people, whose ids are not barred: {n_bystanders}\n]"
+			"[  Their ids that a later row writes anew: {n_bystanders_canceled}\n]"
+			"[  Dead letters without a data subject, which could be anyone's: "
+			"{n_dead_letters_without_subject}\n]");
 		terminal_printf(term, "\nCopies remain\n");
 		put_list(term, "  in Kafka, until they expire: ", json_get(result, "topics"));
 		put_list(term, "  at the providers of: ", json_get(result, "models"));
@@ -208,9 +214,12 @@ const struct command erase_command = {
 	.notes = "Erases all revisions, rounds, evaluation jobs and dead letters. Unfinished jobs\n"
 		 "and unsent emails are canceled, reviews are closed, and all outputs are\n"
 		 "withdrawn. If KEY is an email address, it erases everything that contains it in\n"
-		 "any letter case, and reads the whole database to do so. It needs the login\n"
-		 "draftmill_privacy. It runs without a worker, but covers only what workers have\n"
-		 "read from Kafka, so repeat it if they were behind. It exits with 0 once that\n"
-		 "data is gone, also if nothing matches, with 1 if the address remains somewhere,\n"
-		 "and with 75 if it timed out. Erasing cannot be undone.",
+		 "any letter case, and reads the whole database to do so. Only the person's own\n"
+		 "ids are barred from further jobs. It also erases every dead letter that lacks\n"
+		 "the data subject of its profile. It needs the login draftmill_privacy.\n"
+		 "\n"
+		 "It runs without a worker, but covers only what workers have read from Kafka, so\n"
+		 "repeat it if they were behind. It exits with 0 once that data is gone, also if\n"
+		 "nothing matches, with 1 if the address remains somewhere, and with 75 if it\n"
+		 "timed out. Erasing cannot be undone.",
 };

@@ -26,11 +26,13 @@ static void report(const struct audit *audit, int64_t step_no, const struct tabl
 	audit->error(audit->owner, step_no, table->name, what);
 }
 
-/* Whether the content was only pruned, which keeps the hashes that identify a job. The row of an
- * erasure on request sorts first. */
-static bool is_pruned(const struct audit *audit)
+/* Whether the job has lost its content but keeps the hashes that identify it, because it was only
+ * pruned, or scrubbed for someone else's erasure. The row of an erasure on request sorts first. */
+static bool keeps_hashes(const struct audit *audit)
 {
-	return audit->rows->n_erasure && audit->rows->erasure->is_pruned;
+	const struct audit_rows *rows = audit->rows;
+
+	return rows->n_erasure && (rows->erasure->is_pruned || rows->n_bystander);
 }
 
 static void check_seal(const struct audit *audit, int64_t step_no, const struct table *table,
@@ -167,7 +169,7 @@ static void check_key(const struct audit *audit)
 	if (memcmp(stored->key, expected.key, UUID_BYTES) != 0 ||
 	    memcmp(stored->first_key, expected.first_key, UUID_BYTES) != 0 ||
 	    stored->revision != expected.revision || stored->round != expected.round ||
-	    (has_other_content && !is_pruned(audit)) ||
+	    (has_other_content && !keeps_hashes(audit)) ||
 	    stored->is_content_id != expected.is_content_id)
 		report(audit, ROW_NULL, &key_table, "the key does not match its job");
 }
@@ -323,8 +325,8 @@ static void report_orphans(const struct audit *audit)
 
 	if (rows.n_dead_letter)
 		rows.n_dead_letter = rows.n_outbox = rows.n_sent = rows.n_erasure = 0;
-	if (rows.month_is_dropped) /* these two tables are not partitioned */
-		rows.n_key = rows.n_erasure = 0;
+	if (rows.month_is_dropped) /* these tables are not partitioned */
+		rows.n_key = rows.n_erasure = rows.n_bystander = 0;
 	if (rows.n_key)
 		report(audit, ROW_NULL, &job_table, DELETED);
 #define X(name, number, order)                                                                     \
@@ -351,7 +353,7 @@ void audit_job(const struct audit_rows *rows, audit_error_fn *error, void *owner
 		report(&audit, ROW_NULL, &outcome_table, ADDED);
 	audit.salt = rows->job->salt;
 	struct job_row sealed = *rows->job;
-	if (is_pruned(&audit))
+	if (keeps_hashes(&audit))
 		sealed.id = str_c(NULL); /* even a content id stays, and check_key() covers it */
 	check_seal(&audit, ROW_NULL, &job_table, &sealed, rows->job->seal);
 	check_hash(&audit, ROW_NULL, &job_table, rows->job, NULL, rows->job->hash);

@@ -85,6 +85,9 @@ const struct table review_end_table = TABLE("review_end", REVIEW_END_ROW(H, P, I
 #define ROW struct erasure_row
 const struct table erasure_table = TABLE("erasure", ERASURE_ROW(H, P, I, U, T, A));
 #undef ROW
+#define ROW struct bystander_row
+const struct table bystander_table = TABLE("bystander", BYSTANDER_ROW(H, P, I, U, T, A));
+#undef ROW
 /* clang-format on */
 
 static void add_int(struct digest *digest, int64_t value)

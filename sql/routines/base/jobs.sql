@@ -35,6 +35,11 @@ create or replace function is_erased(salt personal_bytea) returns boolean
 language sql immutable parallel safe
 return salt is null;
 
+-- The jobs whose erasure has begun, and will bar their ids; see privacy/erasure.sql.
+create or replace view v_barring_request as
+select job_no from erasure_request r
+where (select true from bystander b where b.job_no = r.job_no) is null;
+
 -- Returns the job's JSON from a stored Kafka message, without any byte order mark or CloudEvents
 -- envelope. It is PL/pgSQL so that its plan is cached. Keep it `immutable`, or `migrate` will add
 -- `set` clauses, which slow down every call.
@@ -249,6 +254,7 @@ grant execute on routine allocate_job_numbers, previous_revision to draftmill_wo
 grant execute on routine next_revision to draftmill_worker, draftmill_operator;
 grant execute on routine message_of, variables_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_barring_request to draftmill_reader;
 grant execute on routine job_ranges to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine job_no_at, job_time, first_round, last_round, has_kept_text, writer_of,
 	newer_revisions, delivery_key to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -210,11 +210,6 @@ begin
 	from unnest(jobs) with ordinality;
 end $$;
 
--- A stub for workers of draftmill 0.1.0, which call it to replace a job and expect true. The
--- trigger `supersede` now does that work.
-create or replace function replace_job(new_no bigint, identity uuid, new_revision bigint,
-	replaces bigint) returns boolean language sql return true;
-
 -- ---- what a rerun replaces ----
 
 -- The jobs of batch @name that are held, in review or unfinished, with their profiles. They are
@@ -633,7 +628,7 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine replace_job, awaits_rerun, open_reruns, claim_rerun to draftmill_worker;
+grant execute on routine awaits_rerun, open_reruns, claim_rerun to draftmill_worker;
 grant execute on routine unfinished_rerun to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine lock_for_rerun, pending_text, rerun_jobs, queued_jobs, rerun_targets,
 	needs_own_rerun, usual_calls, request_rerun, begin_rerun_chunk, end_rerun_chunk

@@ -185,7 +185,7 @@ begin
 	if exists (
 		select from jobs_of_id(identity) stored
 		where round = 0 and (sha is null
-			or (select true from erasure_request where job_no = stored.job_no)))
+			or (select true from v_barring_request where job_no = stored.job_no)))
 	then
 		perform stop_expecting(array[identity], new_revision);
 		return 'erased';

@@ -159,8 +159,10 @@ begin
 	-- This CTE is inlined, so each subquery runs only when the CASE below needs its value.
 	facts as (
 		select *,
-			sha is null or job_no in (select job_no from erasure_request)
+			sha is null or job_no in (select job_no from v_barring_request)
 				as is_erased,
+			(select true from bystander where job_no = known.job_no)
+				as is_bystander,
 			(select true from email where job_no = known.job_no and state <> 'sent')
 				as has_unsent_email,
 			(select true from replacement where job_no = known.job_no) is true
@@ -171,6 +173,8 @@ begin
 	select first_key, revision, sha, job_no, batch, profile,
 		case
 			when is_erased then 'erased'
+			when (not is_released or withdrawal_reason is not null) and is_bystander
+				then bystander_state(job_no)
 
 			-- A released output does not count as released if it was later withdrawn,
 			-- or if its email was canceled before being sent.

@@ -17,6 +17,10 @@
 -- A new revision cannot slip past an erasure, because `submit`, mapped topics and intake all call
 -- delay_erasure(). If its message is already on its way, refuse_erased_id() drops it. A
 -- generated id leaves no trace to recognize it by, so its erasure stays in phase 1 until then.
+--
+-- That is for the person's own ids, which are barred for good. A bystander is a job of someone else
+-- that names the person, for example as a customer's manager. It is scrubbed in the same way, but
+-- keeps its hashes, and its id may get further revisions. See plan_erasure() and bystander_state().
 
 -- Builds a regex that finds @word in a Kafka message that may not be valid JSON. Match the regex
 -- against encode(message, 'escape'). It accepts each character as UTF-8 or as a JSON \u escape.
@@ -54,6 +58,24 @@ returns setof bigint language sql stable as $$
 				or encode(value, 'escape') ~ t.has_id)))
 $$;
 
+-- Returns the dead letters that may be about anyone, because they lack the data subject that their
+-- profile calls for. A misspelled variable is not even stored, so no search would find it. If only
+-- the workers know the profile, because it has had no job, it is assumed to have a data subject.
+create or replace function dead_letters_without_subject() returns bigint[]
+language sql stable set search_path = draftmill, pg_temp as $$
+	with letters as materialized (
+		select dead_letter_no, reason,
+			substring(encode(value, 'escape') from '"profile"\s*:\s*"([^"]+)"') as name
+		from dead_letter
+		where data_subject is null and num_nonnulls(key, value, headers) > 0),
+	profiles as materialized (
+		select encode(hash_field(name), 'escape') as name,
+			bool_or(strpos(body, '"data_subject"') > 0) as has_subject
+		from profile where exists (select from letters) group by 1)
+	select array(select dead_letter_no from letters left join profiles using (name)
+		where name is not null and coalesce(has_subject, reason <> 'unknown_profile'))
+$$;
+
 -- Returns the likely capitalizations of an email address, such as ann.lee@, Ann.Lee@ and ANN.LEE@.
 -- Erasure looks up the hash of each one, because draftmill 0.1.0 hashed addresses case-sensitively.
 create or replace function usual_spellings(address text) returns setof text
@@ -72,6 +94,11 @@ begin
 	end loop;
 	return query select unnest(spellings);
 end $$;
+
+-- The hashes under which job_key may have the email @address as a data subject.
+create or replace function address_hashes(address text) returns text[] language sql immutable
+return array(select subject_hash(usual_spellings(address)))
+	|| array[subject_hash(address), pruned_subject(address)];
 
 -- Finds a person's input rows that were skipped as invalid or filtered out. A row matches if:
 --   * its id or data subject is @name, or
@@ -269,44 +296,40 @@ begin
 	return null;
 end $$;
 
--- Atomically erases the jobs and dead letters in @numbers, along with the jobs' other revisions,
--- rounds, evaluation jobs and dead letters. Returns how many were newly erased. It raises an error
--- if a worker is still using one of them. Only the schema owner may call this function.
-create or replace function erase_jobs(variadic numbers bigint[]) returns bigint
-language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
-declare
-	content_id constant text := '^content-[0-9a-f]{32}$';
-	fresh bigint[];
-	busy bigint;
-	n_erased bigint;
+-- The state of the bystander @number, for revisions_of(). A job that was not settled counts as
+-- canceled, unless its release or its email could not be stopped, or an earlier attempt to send
+-- that email may have succeeded.
+create or replace function bystander_state(number bigint) returns text
+language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
-	perform require_read_committed(), limit_idle_time();
-	numbers := lock_related_jobs(numbers);
-	numbers := numbers || array(select dead_letters_of(numbers));
-	-- Skip jobs that are already erased. A worker may still be publishing events for them, but
-	-- those events have no personal data, so they need not block this erasure.
-	fresh := array(select unnest(numbers)
-		except select job_no from erasure where job_no = any(numbers));
-	busy := coalesce(awaiting_revision(numbers), take_from_workers(fresh));
-	if busy is not null then
-		raise exception 'nothing was erased: job or dead letter % is still in progress',
-			busy
-			using hint = '`draftmill erase` stops it first';
-	end if;
-	insert into erasure (job_no)
-		select job_no from job_key where job_no = any(numbers)
-		union select dead_letter_no from dead_letter where dead_letter_no = any(numbers)
-		on conflict do nothing;
-	get diagnostics n_erased = row_count;
-	-- Record which outputs were already released, so that workers publish `withdrawn` events
-	-- for them. Include pruned jobs, whose outputs may still be on the results topic.
-	insert into erased_output
-	select job_no, case when id ~ content_id then id end from job j join release using (job_no)
-	where job_no = any(numbers) and id is not null and case when job_no = any(fresh)
-		then not exists (select from outbox_sent s
-			where s.job_no = j.job_no and kind = 'withdrawn')
-		else not exists (select from withdrawal w where w.job_no = j.job_no) end;
-	update job set id = null where job_no = any(numbers) and id ~ content_id;
+	return coalesce((select settled_as from bystander where job_no = number),
+		case when coalesce(email_fate(number) <> 'canceled',
+			exists (select from release where job_no = number)) then 'released' end);
+end $$;
+
+-- Records the jobs @numbers as bystanders, before the erasure changes their states. A repeated call
+-- adds a release that the first one could not see yet.
+create or replace function record_bystanders(numbers bigint[]) returns void
+language sql set search_path = draftmill, pg_temp as $$
+	insert into bystander as old
+	select job_no, case
+		when state = 'pending' then null
+		when state = 'released' and email_fate(job_no) = 'queued' then null
+		else state end
+	from unnest(numbers) listed (job_no)
+	left join revisions_of(array(
+		select distinct first_key from job_key where job_no = any(numbers))) using (job_no)
+	order by job_no
+	on conflict (job_no) do update set settled_as = excluded.settled_as
+	where old.settled_as is null and email_fate(old.job_no) is null
+$$;
+
+-- Bars the ids of the jobs @numbers by removing their hashes, and forgets their submissions. A
+-- generated id is itself a hash, so it is removed instead. @numbers may include dead letters.
+create or replace function bar_ids(numbers bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
+begin
+	update job set id = null where job_no = any(numbers) and id ~ '^content-[0-9a-f]{32}$';
 	-- A generated id is forgotten below, so workers could no longer drop its jobs.
 	perform stop_expecting(array(
 		select distinct first_key from job_key
@@ -323,6 +346,57 @@ begin
 		select first_key from job_key where job_no = any(numbers)));
 	delete from job_key where job_no = any(numbers) and is_content_id;
 	update job_key set sha = null, data_subject = null where job_no = any(numbers);
+	delete from bystander where job_no = any(numbers);
+end $$;
+
+-- Atomically carries out a plan_erasure(). It also erases the jobs' dead letters, and any related
+-- job that is not @spared, such as a revision that was stored during the search. Returns how many
+-- were newly erased. It raises an error if a worker is still using one of them.
+create or replace function erase_records(own bigint[], bystanders bigint[], spared bigint[])
+returns bigint
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+	content_id constant text := '^content-[0-9a-f]{32}$';
+	numbers bigint[];
+	fresh bigint[];
+	busy bigint;
+	n_erased bigint;
+begin
+	perform require_read_committed(), limit_idle_time();
+	numbers := lock_related_jobs(own || bystanders);
+	own := with_related_jobs(own);
+	bystanders := array(select unnest(numbers) except select unnest(own || spared));
+	own := own || array(select dead_letters_of(own || bystanders));
+	numbers := own || bystanders;
+	-- Skip jobs that are already erased. A worker may still be publishing events for them, but
+	-- those events have no personal data, so they need not block this erasure.
+	fresh := array(select unnest(numbers)
+		except select job_no from erasure where job_no = any(numbers));
+	busy := coalesce(awaiting_revision(own), take_from_workers(fresh));
+	if busy is not null then
+		raise exception 'nothing was erased: job or dead letter % is still in progress',
+			busy
+			using hint = '`draftmill erase` stops it first';
+	end if;
+	perform record_bystanders(bystanders);
+	insert into erasure (job_no)
+		select job_no from job_key where job_no = any(numbers)
+		union select dead_letter_no from dead_letter where dead_letter_no = any(numbers)
+		on conflict do nothing;
+	get diagnostics n_erased = row_count;
+	n_erased := n_erased + (select count(*) from bystander
+		where job_no = any(own) and job_no <> all(fresh));
+	-- Record which outputs were already released, so that workers publish `withdrawn` events
+	-- for them. Include pruned jobs, whose outputs may still be on the results topic.
+	insert into erased_output
+	select job_no, case when id ~ content_id then id end from job j join release using (job_no)
+	where job_no = any(numbers) and id is not null and case when job_no = any(fresh)
+		then not exists (select from outbox_sent s
+			where s.job_no = j.job_no and kind = 'withdrawn')
+		else not exists (select from withdrawal w where w.job_no = j.job_no) end;
+	perform bar_ids(own);
+	update job_key set data_subject = pruned_subject(data_subject)
+	where job_no = any(fresh) and data_subject is not null;
 	perform null_personal_columns(fresh);
 	perform end_erased_jobs(fresh);
 	perform add_withdrawal(job_no, 'erased', 'draftmill', null), refresh_output(job_no)
@@ -330,6 +404,13 @@ begin
 	delete from erasure_request where job_no = any(numbers);
 	return n_erased;
 end $$;
+
+-- Erases the jobs and dead letters in @numbers, along with the jobs' other revisions, rounds and
+-- evaluation jobs; see erase_records(). Only the schema owner may call this function.
+create or replace function erase_jobs(variadic numbers bigint[]) returns bigint
+language sql set search_path = draftmill, pg_temp as $$
+	select erase_records(numbers || dead_letters_without_subject(), '{}', '{}')
+$$;
 
 -- Searches the tables for the email @address, and returns the column and the job_no or
 -- dead_letter_no of each match. It searches the personal columns if @is_personal is true, and the
@@ -430,9 +511,8 @@ begin
 			select job_no from job
 			where has_address(hash_field(id), (select fold_case(unescape(person))))
 			union
-			select job_no from job_key t where t.data_subject = any(
-				array(select subject_hash(usual_spellings(person)))
-				|| array[subject_hash(person), pruned_subject(person)]));
+			select job_no from job_key t
+			where t.data_subject = any(address_hashes(person)));
 	end if;
 	return array(
 		select job_no from job_key t
@@ -447,6 +527,68 @@ begin
 				where encode(part, 'escape') ~ has_person
 					or length(bytes) >= 5 and position(bytes in part) > 0
 						and encode(part, 'escape') ~ is_binary)));
+end $$;
+
+-- Returns those of the records @numbers that belong to the person with the email address @person:
+-- the person is the data subject or a recipient, or the id has no data subject.
+create or replace function own_records(person text, numbers bigint[]) returns setof bigint
+language sql stable set search_path = draftmill, pg_temp as $$
+	-- The variable of the data subject may list several addresses. Without `send`, the user's
+	-- own sender presumably writes to the first variable with addresses, if that is private.
+	with names as materialized (
+		select profile_sha, body::json ->> 'data_subject' as subject, (
+			select case when (v ->> 'private')::boolean then v ->> 'name' end
+			from json_array_elements(body::json -> 'variables') v
+			where send is null and strpos(v::text, '"type":"email"') > 0
+			limit 1) as recipient
+		from profile
+		where profile_sha in (select profile_sha from job where job_no = any(numbers))),
+	addresses (job_no, address) as (
+		select job_no, data_subject from job_key where job_no = any(numbers)
+		union all
+		select * from recipients_of(numbers)
+		union all
+		select job_no, value
+		from job join names using (profile_sha), json_each_text(variables_of(payload))
+		where job_no = any(numbers) and (lower(key) = lower(subject)
+			or lower(key) = lower(recipient) and not is_address(data_subject)))
+	select job_no from addresses
+	where address in (select unnest(address_hashes(person)))
+		or has_address(hash_field(address), (select fold_case(unescape(person))))
+	union
+	select job_no from unnest(numbers) job_no left join job_key using (job_no)
+	where not exists (select from jobs_of_id(first_key) k where k.data_subject is not null)
+	union
+	-- recipients_of() leaves out a job once its erasure has begun.
+	select job_no from v_barring_request where job_no = any(numbers)
+$$;
+
+-- Decides what erasing the person @data_subject, or the job or dead letter @number, reaches:
+--   own         The person's jobs with all related ones, and the dead letters to erase.
+--   bystanders  The other jobs that name the person or reuse an edit of one that does, with their
+--               rounds and evaluation jobs.
+--   spared      The remaining revisions of the bystanders' ids, which stay as they are.
+create or replace function plan_erasure(data_subject text, number bigint,
+	out own bigint[], out bystanders bigint[], out spared bigint[])
+language plpgsql stable set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan as $$
+declare
+	person constant text := trim(data_subject);
+	named constant bigint[] := records_of_subject(person);
+	related bigint[];
+begin
+	own := case when is_address(person) then array(select own_records(person, named))
+		else named end;
+	own := with_related_jobs(array_remove(own || number, null))
+		|| dead_letters_without_subject();
+	bystanders := array(select unnest(named) except select unnest(own));
+	related := with_related_jobs(bystanders);
+	bystanders := bystanders || array(select job_no from job
+		where job_no = any(related) and kept::json ->> 'edit_no' = any(bystanders::text[]));
+	bystanders := array(select distinct rounds_of(bystanders));
+	bystanders := array(select unnest(bystanders)
+		union select job_no from job where baseline_no = any(bystanders));
+	spared := array(select unnest(related) except select unnest(bystanders));
 end $$;
 
 -- Lists the columns that still contain the email address @person after an erasure, each with an
@@ -476,13 +618,13 @@ $$;
 -- were erased. Unlike request_erasure(), it fails if a worker owns one of the jobs.
 create or replace function erase(data_subject text) returns bigint language plpgsql strict as $$
 declare
-	numbers constant bigint[] := draftmill.records_of_subject(data_subject);
+	plan constant record := draftmill.plan_erasure(data_subject, null);
 	n_erased bigint;
 	kept text;
 begin
-	perform draftmill.erase_skipped_rows(trim(data_subject),
-		draftmill.lock_related_jobs(numbers));
-	n_erased := draftmill.erase_jobs(variadic numbers);
+	perform draftmill.lock_related_jobs(plan.own || plan.bystanders);
+	perform draftmill.erase_skipped_rows(trim(data_subject), plan.own);
+	n_erased := draftmill.erase_records(plan.own, plan.bystanders, plan.spared);
 	kept := (select string_agg(column_name, ', ')
 		from draftmill.columns_with_address(trim(data_subject)));
 	perform draftmill.erase_test_copies(trim(data_subject));
@@ -501,7 +643,7 @@ $$;
 
 -- The summary that `draftmill erase` prints for these jobs and dead letters: what is erased,
 -- canceled or withdrawn, and which Kafka topics and models have received copies.
-create or replace function describe_erasure(numbers bigint[]) returns jsonb
+create or replace function describe_erasure(numbers bigint[], bystanders bigint[]) returns jsonb
 language sql stable set search_path = draftmill, pg_temp as $$
 	select jsonb_build_object(
 		'n_jobs', count(*) filter (where round = 0 and baseline_no is null),
@@ -509,14 +651,17 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		'n_evaluation_jobs', count(baseline_no),
 		'n_dead_letters',
 			(select count(*) from dead_letter where dead_letter_no = any(numbers)),
+		'n_dead_letters_without_subject', cardinality(dead_letters_without_subject()),
 		'n_canceled', count(*) filter (where state = 'running'),
 		'n_reviews_closed', count(*) filter (where state = 'needs_review'),
 		'n_held_withdrawn', count(*) filter (where state = 'held'),
 		'n_released', (select count(*) from release where job_no = any(numbers)),
 		'n_released_withdrawn', (select count(*) from release r where job_no = any(numbers)
 			and not exists (select from withdrawal w where w.job_no = r.job_no)),
-		'n_unread_revisions', 0, -- `erase` of 0.5.0 exits with 75 unless this is 0
-		'n_content_ids', count(*) filter (where is_content_id and round = 0),
+		'n_content_ids', count(*) filter (
+			where is_content_id and round = 0 and job_no <> all(bystanders)),
+		'n_bystanders', count(*) filter (
+			where job_no = any(bystanders) and round = 0 and baseline_no is null),
 		'not_erased', array(select jsonb_build_object('column_name', 'job.id',
 				'n_rows', count(*), 'job_no', min(job_no)::text)
 			from job where job_no = any(numbers) and exists (
@@ -557,6 +702,16 @@ language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on
 			where submission_no = expected.submission_no and batch = expected.batch))
 $$;
 
+-- Counts the ids of the jobs @numbers that have no job that counts, so that a row would get one.
+create or replace function count_canceled_ids(numbers bigint[]) returns bigint
+language sql stable set search_path = draftmill, pg_temp as $$
+	select count(*) from (
+		select from revisions_of(array(select distinct first_key
+			from job_key join job using (job_no)
+			where job_no = any(numbers) and baseline_no is null))
+		group by first_key having count(state) = 0) canceled
+$$;
+
 -- For `draftmill erase`: erases the data of the person @data_subject, or the job or dead letter
 -- @number. Returns a JSON summary, which includes counts of the affected emails by state. Returns
 -- null if a job is locked or a worker still owns it. The caller must then commit and call again.
@@ -564,14 +719,17 @@ create or replace function request_erasure(data_subject text, number bigint defa
 returns jsonb language plpgsql security definer set search_path = draftmill, pg_temp
 set lock_timeout = '1s' set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
-	numbers bigint[] :=
-		with_related_jobs(array_remove(records_of_subject(data_subject) || number, null));
+	plan record;
+	numbers bigint[];
 	fresh bigint[];
 	summary jsonb;
 begin
 	perform require_read_committed(), limit_idle_time();
-	numbers := numbers || array(select dead_letters_of(numbers));
 	begin
+		plan := plan_erasure(data_subject, number);
+		numbers := plan.own || plan.bystanders;
+		numbers := numbers || array(select dead_letters_of(numbers));
+		perform record_bystanders(plan.bystanders);
 		insert into erasure_request
 		select job_no, (select state from v_job_status s where s.job_no = j.job_no)
 		from job j where job_no = any(numbers) and not is_erased(salt)
@@ -585,18 +743,22 @@ begin
 	fresh := array(select unnest(numbers)
 		except select job_no from erasure e where job_no = any(numbers) and not exists (
 			select from job_key k
-			where k.job_no = e.job_no and k.sha is not null));
-	summary := describe_erasure(fresh);
+			where k.job_no = e.job_no and k.sha is not null
+				and k.job_no = any(plan.own)));
+	summary := describe_erasure(fresh, plan.bystanders);
 	begin
+		perform lock_related_jobs(numbers);
 		summary := summary || jsonb_build_object('n_skipped_rows',
-			erase_skipped_rows(trim(data_subject), lock_related_jobs(numbers)));
-		perform erase_jobs(variadic numbers);
+			erase_skipped_rows(trim(data_subject), plan.own));
+		perform erase_records(plan.own, plan.bystanders, plan.spared);
 		summary := summary || jsonb_build_object('n_test_copies',
 			erase_test_copies(trim(data_subject)));
 	exception when raise_exception or lock_not_available or deadlock_detected then
 		return null;
 	end;
-	summary := summary || jsonb_build_object('n_unread', count_unread_ids());
+	summary := summary || jsonb_build_object('n_unread', count_unread_ids(),
+		'n_bystanders_canceled', count_canceled_ids(array(
+			select unnest(fresh) intersect select unnest(plan.bystanders))));
 	return summary || jsonb_build_object('emails', (
 		select coalesce(jsonb_object_agg(fate, n), '{}') from (
 			select email_fate(job_no), count(*) from email

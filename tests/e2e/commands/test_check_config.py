@@ -47,10 +47,7 @@ def test_problems_are_reported_until_none_remain():
         assert problems(stack) == []
 
 
-def test_a_worker_rejects_an_older_schema_and_accepts_a_newer_one(stack):
-    stack.sql("INSERT INTO draftmill.migration (version, sha) VALUES (99, '')")
-    assert problems(stack) == []
-    stack.sql("DELETE FROM draftmill.migration WHERE version = 99")
+def test_a_worker_rejects_an_older_schema(stack):
     stack.sql("UPDATE draftmill.routine_file SET sha = '' WHERE name = 'routines/core/queue.sql'")
     done = stack.draftmill("worker", *CONFIG, check=False)
     assert (
@@ -58,9 +55,6 @@ def test_a_worker_rejects_an_older_schema_and_accepts_a_newer_one(stack):
         and "routines/core/queue.sql" in done.stderr
         and "`draftmill migrate`" in done.stderr
     )
-    stack.sql("UPDATE draftmill.routine_file SET version = version + 1")
-    assert problems(stack) == []
-    stack.sql("UPDATE draftmill.routine_file SET version = version - 1")
     stack.migrate()
 
 

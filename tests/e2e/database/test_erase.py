@@ -55,8 +55,8 @@ def populate(stack):
     )
     stack.produce(
         "draftmill.jobs",
-        json.dumps(theirs("cut"))[:-3],
-        json.dumps(theirs("cut"), ensure_ascii=False)[:-3],
+        json.dumps(theirs("cut", profile=None))[:-3],
+        json.dumps(theirs("cut", profile=None), ensure_ascii=False)[:-3],
         f'{{"id": "second", "task": "{NAME}',
         f'{{"data_subject": "{PERSON}11"',
         "garbage",

@@ -109,7 +109,8 @@ def test_jobs_are_found_in_any_case_and_any_place(stack):
     decide(stack, review_of(stack, "a-edit"), "edit", text=f"Dear {ANA}")
     drain(stack)
     result = json.loads(erase(stack, ANA, "--json"))
-    assert not_erased(stack, "a-") == {"reviewed", "dana", "australian"}
+    assert not_erased(stack, "a-") == {"reviewed", "dana", "australian", "list"}
+    assert result["n_bystanders"] == 1  # a-list, which keeps only its hashes
     assert (
         result["n_jobs"],
         result["n_dead_letters"],

@@ -79,13 +79,18 @@ def assert_old_rows_are_duplicates(stack, records):
     assert stack.sql(counts) == before
 
 
-@pytest.fixture
-def records(stack):
-    """Makes jobs in the partitions of MONTH. Returns the Kafka records of ROWS."""
+def backdate(stack):
+    """Puts the next jobs into the partitions of MONTH."""
     ((source,),) = stack.sql("SELECT pg_get_functiondef('draftmill.ensure_partitions'::regproc)")
     backdated = source.replace("now()", f"timestamptz '{MONTH}-15'")
     stack.sql(f"{backdated}; SELECT draftmill.ensure_partitions(0); {source}")
     stack.sql(NUMBERS.format(f"'{MONTH}-15'"))
+
+
+@pytest.fixture
+def records(stack):
+    """Makes jobs in the partitions of MONTH. Returns the Kafka records of ROWS."""
+    backdate(stack)
     set_undo_seconds(stack, 0)
     submit(stack)
     send(
@@ -212,3 +217,19 @@ def test_old_jobs_are_pruned_and_then_their_month_is_dropped(stack, records):
     erase_a_pruned_job(stack)
     settle_the_jobs_that_prevent_a_drop(stack)
     drop_the_month_while_a_reader_delays_it(stack, records)
+
+
+def test_a_bystander_keeps_its_state_when_its_month_is_dropped(own_stack):
+    stack, naming = own_stack, {"tags": [PERSON], "data_subject": "4711"}
+    backdate(stack)
+    send(stack, job("released", **naming), job("held", batch="hold", hold=True, **naming))
+    drain(stack)
+    stack.sql(NUMBERS.format("date_trunc('second', now())"))
+    stack.sql("SELECT draftmill.erase(%s)", [PERSON])
+    drain(stack)
+    prune(stack, "--retention_days", "0", "--drop-before", NEXT_MONTH)
+    rows = "\n".join(json.dumps(job(id)) for id in ("released", "held"))
+    stack.draftmill("submit", "--profile", "customer-letter", "-", input=rows)
+    drain(stack)
+    assert unpruned(stack) == ["held"]
+    stack.draftmill("verify", "--results")

@@ -12,7 +12,8 @@ TRAIL = (
     " request request_template erasure dead_letter email_event test_copy test_copy_erasure".split()
 )
 BOOKKEEPING = (
-    "worker worker_lease queue crash open_review undo_window intake_offset email sender".split()
+    "worker worker_lease queue crash open_review undo_window intake_offset email sender"
+    " bystander".split()
 )
 
 

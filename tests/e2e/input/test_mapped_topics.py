@@ -166,6 +166,16 @@ def test_only_mapped_members_are_kept(stack, today):
     assert dead_letters(stack, "crm.plain") == before and len(jobs(stack, "plain")) == 1
 
 
+def test_every_erasure_scrubs_an_invalid_event_that_lacks_the_profile_s_data_subject(stack):
+    emit(stack, "plain", event(1, who=None, whom="customer-1", plan=None), event(2, plan=None))
+    drain(stack)
+    assert stack.sql("SELECT draftmill.erase('customer-1')") == [(1,)]
+    assert [row[1:] for row in dead_letters(stack, "crm.plain")] == [
+        (None, False),
+        ("customer-2", True),
+    ]
+
+
 def test_a_job_cannot_claim_a_mapping_s_source_or_batch(stack):
     emit(stack, "plain", event(1))
     send(
