@@ -324,15 +324,18 @@ static int64_t days_between(struct str first, struct str last)
 
 static bool compare(struct comparison *c, const struct newer_row *row)
 {
-	const struct str old_day = c->old.job->today;
+	const struct str old_day = c->old.job->today, name = json_quote(c->a, row->profile->name);
+	/* The message of a dropped row has not got its defaults. */
+	const struct str message = message_with_members(
+		c->a, row->message, (const char *const[]){"profile", NULL}, &name);
 
 	c->profile = c->old.profile;
-	c->then = bound(c->a, c->profile, row->message, old_day);
+	c->then = bound(c->a, c->profile, message, old_day);
 	if (!c->then) {
 		c->profile = row->profile;
-		c->then = bound(c->a, c->profile, row->message, old_day);
+		c->then = bound(c->a, c->profile, message, old_day);
 	}
-	c->now = bound(c->a, c->profile, row->message, row->today);
+	c->now = bound(c->a, c->profile, message, row->today);
 	if (!c->then || !c->now) /* a dropped row may be invalid, which stops nothing */
 		return !row->failed;
 	c->days = days_between(old_day, row->today);

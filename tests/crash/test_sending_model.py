@@ -43,16 +43,27 @@ class Model:
     def all(self):
         return [(id, one) for id, emails in self.revisions.items() for one in emails]
 
+    def waiting(self):
+        return [
+            (id, one)
+            for id, one in self.all()
+            if one.batch in self.paused - self.canceled and one.state in ("queued", "failed")
+        ]
+
     def submit(self, id, batch, to, again):
         counted = [
             one
             for one in self.revisions[id]
             if one.state != "canceled" or one.is_withdrawn or one.was_unknown
         ]
-        is_corrected = counted and counted[-1].state == "failed" and counted[-1].to != to
-        if id not in self.erased and (not counted or again or is_corrected):
+        if id in self.erased:
+            return
+        last = counted[-1] if counted and not again else None
+        is_corrected = last and last.state in ("queued", "failed") and last.to != to
+        if not last or is_corrected:
             for one in self.revisions[id]:
                 one.cancel()
+        if not last or (is_corrected and not last.was_unknown):
             self.revisions[id].append(Email(batch, to))
 
     def withdraw(self, email):
@@ -175,6 +186,8 @@ def test_emails_follow_the_model():
                 rows = {id: f"{id}-{dice.randrange(2)}@example.com" for id in ids}
                 again = dice.random() < 0.4
                 rows = dict(dice.sample(sorted(rows.items()), N_IDS // (4 if again else 2)))
+                # A replacement would stay in its paused batch, and have no email yet.
+                rows |= {id: one.to for id, one in model.waiting() if id in rows}
                 jobs = [reminder(id, email=to) for id, to in rows.items()]
                 print(batches[-1], again, rows)
                 mails.submit(*jobs, batch=batches[-1], options=["--wait", *["--again"] * again])

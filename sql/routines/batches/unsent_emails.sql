@@ -1,0 +1,88 @@
+-- An email is pending until a relay has it. These are the rules of plan_rows() for an input row
+-- whose job is released, but whose email is unsent; see rows.sql and unsent_state().
+
+-- Handles an input row that would do nothing, because its job is released. If no relay has the
+-- email, and the row makes it wrong, it returns another @action:
+--   replace  As for a pending job.
+--   stop     Stop the email.
+create or replace function unsent_row_action(action text, input input_row, email_state text,
+	job_profile text, is_changed boolean)
+returns text language sql immutable
+return case
+	when action not in ('skip', 'none') or (input).stops_email is not true then action
+	when email_state is null or email_state = 'canceled' then action
+	when (input).profile <> job_profile then action
+	when (input).kind <> 'valid' then 'stop'
+	when not is_changed or (input).revision is not null then action
+	when email_state = 'in_flight' then 'stop'
+	else 'replace'
+end;
+
+-- Whether a row's new job replaces an unsent email, or brings back one that a row has stopped.
+create or replace function takes_place_of_email(action text, email_state text, job_batch text)
+returns boolean language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return case action
+		when 'write' then email_state = 'canceled'
+			and (select state from batch where batch = job_batch)
+				is distinct from 'canceled'
+		else action = 'replace' end;
+end $$;
+
+-- Returns the first of the batches for corrections of batch @name that can take held jobs.
+create or replace function corrections_batch(name text) returns text
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	candidate text;
+	n int := 0;
+begin
+	loop
+		n := n + 1;
+		candidate := corrected_batch(name) || '-corrections'
+			|| case when n > 1 then '-' || n else '' end;
+		continue when (select state from batch where batch = candidate) = 'canceled';
+		exit when coalesce(hold_of(candidate) = 'held',
+			not exists (select from job where batch = candidate));
+	end loop;
+	return candidate;
+end $$;
+
+-- Chooses the batch for a job that takes the place of the email of job @number, which is in batch
+-- @previous. If that job was held, so is this one, unless nothing has changed. It never refuses
+-- a row, because the wrong email would then leave.
+create or replace function place_email_replacement(input input_row, number bigint, previous text,
+	is_changed boolean, out home text, out is_held boolean)
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	old constant batch := (select b from batch b where batch = previous);
+	new constant batch := (select b from batch b where batch = input.batch);
+	leaves_budget constant boolean :=
+		old.budget is not null and new.budget is null and not input.has_budget;
+	is_asked_to_hold constant boolean := input.is_held or hold_of(input.batch) = 'held';
+begin
+	is_held := is_asked_to_hold is true
+		or (is_changed and (select held from job where job_no = number)) is true;
+	if not is_held or previous is null then
+		home := revision_batch(input.batch, previous, leaves_hold => false,
+			leaves_budget => leaves_budget and not is_held,
+			leaves_pause => old.state = 'paused' and not is_held);
+	elsif is_asked_to_hold and new.hold is distinct from 'released' and not leaves_budget then
+		home := input.batch;
+	else
+		home := corrections_batch(previous);
+	end if;
+end $$;
+
+-- Puts batch @name on hold for the replacements of emails of batch @previous. If it has no budget,
+-- it gets what is left of that batch's.
+create or replace function open_corrections(name text, previous text) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	spent constant bigint := (select spent_usd * 1e6 from v_spend where batch = previous);
+begin
+	perform hold_batch(name, 'draftmill');
+	perform change_batch(name, null, greatest(budget - coalesce(spent, 0), 0), 'draftmill')
+	from batch
+	where batch = previous and budget is not null
+		and (select budget from batch where batch = name) is null;
+end $$;

@@ -1,0 +1,170 @@
+"""An email is pending until a relay has it, so a newer row stops or replaces it."""
+import pytest
+from exports import PAUSED, Export, day, export_stack, invoice
+from invoices import REFUSED, only
+from relay import ACCEPT_AND_CUT, Relay
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with export_stack() as started:
+        yield started
+
+
+@pytest.fixture
+def relay():
+    with Relay() as started:
+        yield started
+
+
+@pytest.fixture
+def mails(stack, request):
+    return Export(stack, request.node.name.removeprefix("test_").replace("_", "-")[:28].strip("-"))
+
+
+def test_newer_rows_stop_and_replace(mails, relay):
+    ids = "same cheaper moved paid out broken gone".split()
+    mails.submit("mon", map(invoice, ids))
+    tonight = [
+        invoice("same"),
+        invoice("cheaper", amount="45"),
+        invoice("moved", to="elsewhere"),
+        invoice("paid", status="paid"),
+        invoice("out", opted_out="TRUE"),
+        invoice("broken", opted_out="#REF!"),
+    ]
+    expected = dict(replacing=2, canceled=4, stopped_emails=6)
+    for options in "--dry-run", "":
+        counts = mails.submit("tue", tonight, f"--complete {options}", status=REFUSED)
+        assert only(counts, *expected) == expected
+        assert [(b["batch"], b["canceled"]) for b in counts["batches"]] == [(mails.batch("mon"), 4)]
+    sent = [("cheaper", 45), ("elsewhere", 540), ("same", 540)]
+    assert mails.send(relay) == sent
+
+    mails.submit("wed", map(invoice, ids))
+    returned = [(id, 540) for id in "paid out broken gone".split()]
+    assert mails.send(relay) == sorted(sent + returned)
+
+
+def test_harmless_changes_keep_them(mails, relay):
+    ids = "noted older unprinted invalid absent both".split()
+    mails.submit("mon", map(invoice, ids), f"--today {day(-1)}")
+    tonight = [
+        invoice("noted", reminded="yes"),
+        invoice("older", days_overdue="11"),
+        invoice("unprinted", owner="south"),
+        invoice("invalid", amount="many"),
+        invoice("both", reminded="yes", days_overdue="11"),
+    ]
+    counts = mails.submit("tue", tonight, status=REFUSED)
+    assert not only(counts, "sent", "canceled", "stopped_emails", "changed")
+    assert mails.send(relay) == sorted((id, 540) for id in ids)
+
+
+def test_a_bound_on_today_needs_a_change(mails, relay):
+    mails.change(input={"id": "id", "filter": [{"column": "due", "at_least": "today"}]})
+    rows = [invoice(id, due=day(-1)) for id in "abc"]
+    mails.submit("mon", rows, f"--today {day(-1)}")
+    mails.submit("tue", [rows[0], invoice("b", due=day(-9)), rows[2] | {"amount": "45"}])
+    assert mails.send(relay) == [("a", 540)]
+
+
+def test_a_count_that_jumps_is_a_change(mails):
+    mails.submit("mon", [invoice("a")], f"--today {day(-1)}")
+    assert mails.submit("tue", [invoice("a", days_overdue="40")])["replacing"] == 1
+    mails.run("batch", "cancel", mails.batch("tue"))
+
+
+def test_replacement_of_a_held_one_is_held(mails, relay):
+    mails.submit("mon", [invoice("a"), invoice("b")], "--hold --budget 5")
+    mails.release("mon")
+    counts = mails.submit("tue", [invoice("a", amount="45"), invoice("b"), invoice("c")])
+    assert counts["held_batch"] == mails.batch("mon-corrections")
+    assert mails.send(relay) == [("b", 540), ("c", 540)]
+    mails.release("mon-corrections")
+    assert mails.send(relay) == [("a", 45), ("b", 540), ("c", 540)]
+
+
+def test_what_a_relay_may_have_is_settled(mails, relay):
+    relay.script = lambda step, session: (
+        ACCEPT_AND_CUT if step == "dot" and "lost" in session.recipient else None
+    )
+    mails.submit("mon", [invoice("lost"), invoice("sent")])
+    assert mails.send(relay) == [("lost", 540), ("sent", 540)]
+    changed = [invoice("lost", amount="45"), invoice("sent", amount="45")]
+    assert mails.submit("tue", changed)["released_changed"] == 2
+
+    mails.run("send", "retry", "--unknown", "--batch", mails.batch("mon"))
+    assert "sent" not in mails.submit("wed", changed)
+    assert "sent" not in mails.submit("thu", changed)
+    assert mails.send(relay) == [("lost", 540), ("sent", 540)]
+
+
+@pytest.mark.parametrize("answer", ["resume", "cancel", "return"])
+def test_mass_drop_waits_for_a_person(stack, relay, answer):
+    mails = Export(stack, f"mass-{answer}")
+    rows = [invoice(f"r{i}") for i in range(10)]
+    mails.submit("mon", rows + [invoice("out")])
+    mails.submit("mon", [invoice("out", opted_out="yes")])
+    tonight = [row | {"status": "done"} for row in rows[:5]] + rows[9:]
+    done = mails.say("tue", tonight, "--complete", status=PAUSED)
+    assert "Waiting for a person: 9 unsent emails" in done.stdout
+    assert mails.send(relay) == []
+    soonest = "SELECT min(expires_at)::text FROM draftmill.email WHERE batch = %s AND state = %s"
+    assert stack.sql(soonest, [mails.batch("mon"), "queued"]) == [("infinity",)]
+
+    if answer == "return":
+        mails.submit("wed", rows)
+    else:
+        mails.run("batch", answer, mails.batch("mon"))
+        assert "waiting" not in mails.submit("wed", tonight, "--complete")
+    assert len(mails.send(relay)) == (0 if answer == "cancel" else 10)
+
+
+def test_mass_opt_out_does_not_wait(mails, relay):
+    mails.submit("mon", map(invoice, "abc"))
+    assert mails.submit("tue", [invoice(id, opted_out="x") for id in "abc"])["stopped_emails"] == 3
+    assert mails.send(relay) == []
+
+
+def test_drop_without_a_batch_is_reviewed(mails, relay):
+    mails.submit(None, map(invoice, "ab"))
+    mails.submit(None, [invoice(id, status="done") for id in "ab"])
+    assert mails.reviews() == {"a": "row_missing", "b": "row_missing"}
+    mails.decide("a")
+    assert mails.send(relay) == [("a", 540)]
+
+
+@pytest.mark.parametrize("answer", ["file", "resume", "allow"])
+@pytest.mark.parametrize("spoiled", [False, True])
+def test_file_without_usable_rows(stack, relay, answer, spoiled):
+    mails = Export(stack, f"empty-{answer}-{spoiled:d}")
+    rows = [invoice(f"r{i}") for i in range(6)]
+    useless = [row | {"due": "########"} for row in rows] if spoiled else []
+    mails.submit("mon", rows, "--hold")
+    assert "would cancel 6 jobs" in mails.say("tue", useless, "--complete", REFUSED).stderr
+    assert "none of the rows" in mails.run("batch", "release", mails.batch("mon"), status=65).stderr
+
+    if answer == "file":
+        mails.submit("wed", rows)
+    elif answer == "resume":
+        mails.run("batch", "resume", mails.batch("mon"))
+    else:
+        counts = mails.submit("wed", useless, "--complete --allow-empty", status=None)
+        assert counts["canceled"] == 6
+    mails.release("mon")
+    assert len(mails.send(relay)) == (0 if answer == "allow" else 6)
+
+
+def test_empty_file_may_cancel_a_few(mails):
+    mails.submit("mon", [invoice(f"r{i}") for i in range(5)], "--hold")
+    assert mails.submit("tue", [], "--complete")["canceled"] == 5
+
+
+def test_complete_batch_spares_others(mails):
+    mails.submit("north", map(invoice, ["n1", "n2"]), "--hold")
+    mails.submit("south", map(invoice, ["s1", "s2", "s3"]), "--hold")
+    done = mails.say("north", [invoice("n1"), invoice("s1", status="paid")], "--complete-batch")
+    assert f"In batch {mails.batch('north')}: 1 canceled\n" in done.stdout
+    assert f"{mails.batch('south')}: 1 canceled, 2 not in the input, and kept\n" in done.stdout
+    assert mails.submit("north", [invoice("n1")], "--complete")["canceled"] == 2
