@@ -27,6 +27,15 @@ enum variable_type {
 	N_VARIABLE_TYPES
 };
 
+/* Why a value may mean something else than it says. */
+enum value_doubt {
+	VALUE_CERTAIN,
+	VALUE_PLACEHOLDER,     /* a date that systems write for "no date" */
+	VALUE_TWO_DIGIT_YEAR,  /* that lands far ahead */
+	VALUE_PASSED_DEADLINE, /* a formula counts back from a future date into the past */
+	VALUE_LONE_POINT,      /* the one in "€1.789", which was taken to group thousands */
+};
+
 /* One value of a job. A list or an object has one variable for each leaf. */
 struct variable {
 	struct str name;  /* "amount", or the path of a leaf: "items[1].price" */
@@ -48,6 +57,8 @@ struct variable {
 	/* The name that models see, if it differs. Money with minor_units is shown in major units,
 	 * so "amount_cents" is "amount", unless another variable has that name. */
 	struct str label;
+
+	enum value_doubt doubt; /* it is not stored, so only a new job has it */
 };
 
 enum { SOURCES_MAX = 100 };

@@ -27,12 +27,15 @@ struct value_spec {
 	/* number, money, percent: the separators, such as "1.234,56"; percent: also "fraction" or
 	 * "percent"; date, datetime: an ICU pattern */
 	struct str format;
+	/* date, datetime: the first of the hundred years that two digits can mean; 0: not stated */
+	int64_t century;
 	/* number, money, percent: the lowest valid value, written like variable.exact */
 	struct str min;
 	/* Parsed in place of a missing value; may be empty. It implies is_optional. */
 	struct str default_value;
 	/* number, money, percent, date: the value is computed; see check/variable_formula.h */
 	struct str formula;
+	bool is_history; /* a computed date: it is meant to be in the past */
 };
 
 /* Returns the fixed currency of a valid declaration in upper case, or absent. It is static. */
@@ -51,6 +54,7 @@ struct value_context {
 	struct str currency, zone;
 	/* The value was a JSON number, so a point in it is a decimal point under every format. */
 	bool is_json_number;
+	struct str today; /* as in struct job; without it, no year is far ahead */
 };
 
 /* Parses @raw, which is valid UTF-8, for a valid declaration. Sets every member of @out except its
@@ -63,6 +67,15 @@ bool value_read(struct arena *a, const struct value_spec *, struct str raw,
  * NULL, and the number may have a percent sign or the sign of a common currency. */
 struct str value_read_number(struct arena *a, const struct value_spec *spec, struct str raw,
 			     const struct value_context *, struct err *err);
+
+#define AMBIGUOUS_NUMBER                                                                           \
+	"is ambiguous, because its separator may mark either thousands or decimals; set the "      \
+	"variable's format to \"1,234.56\" or \"1.234,56\""
+
+/* Returns the decimal mark that an amount shows, '.' or ',', or 0 if it could have either. */
+char value_decimal_mark(struct str amount);
+/* A quick test of any text: false means that no amount in it has VALUE_LONE_POINT. */
+bool value_may_have_lone_point(struct str text);
 
 /* Whether @text is a number without a unit or grouping, such as variable.exact or "-0.50". */
 bool value_is_exact(struct str text);

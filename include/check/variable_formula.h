@@ -27,6 +27,10 @@ struct formula_result {
 	struct str currency; /* of money; absent if neither the caller nor an operand names one */
 	const bool *is_used; /* for each variable of the scope */
 	struct str periods;  /* a line for each that it states, such as "14 days"; or absent */
+	bool counts_back;    /* it subtracts days or weeks from a date */
+	/* The latest such date, or absent. One that changes with the day counts as the day before,
+	 * so that the start of "today - 7 days" is not one that is still to come. */
+	struct str counted_from;
 };
 
 /*

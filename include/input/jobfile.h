@@ -49,6 +49,8 @@ struct jobfile;
  * jobfile_next() reports the errors. */
 struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_format,
 			     const struct profile *profile, struct str today);
+/* Reads JSON Lines from a pipe as they arrive, so their columns do not show a decimal mark. */
+void jobfile_expect_endless(struct jobfile *);
 void jobfile_close(struct jobfile *);
 /* *out is valid until the next call. */
 enum jobfile_result jobfile_next(struct jobfile *, struct jobfile_line *out);

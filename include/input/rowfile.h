@@ -82,6 +82,8 @@ enum row_result rowfile_next(struct rowfile *, struct file_row *out);
 
 /* Begins again at the first row, unless reading has failed. */
 void rowfile_rewind(struct rowfile *);
+/* Without `is_reread`, JSON Lines from a pipe cannot begin again. */
+bool rowfile_can_rewind(const struct rowfile *);
 
 /* After ROW_END: whether the file has been read to its end, and holds a set of rows. A CSV header
  * or "[]" is an empty set. A file without any text is none, nor is one that ends within a row. */

@@ -11,6 +11,9 @@
  *   - one fits both, with different values.
  *
  * For the last two, rows that the filter drops count too.
+ *
+ * An amount without a format has no other one. Its column's decimal mark is surveyed only if a row
+ * has an amount such as "€1.789", and then in a pass of its own; see job/value_doubts.h.
  */
 #ifndef JOB_FORMATS_H
 #define JOB_FORMATS_H
@@ -28,6 +31,7 @@ struct format_survey {
 		bool is_confirmed;	       /* a cell fits only the profile's format */
 		struct str invalid, ambiguous; /* describe the first such cells; may be absent */
 	} of[N_CONVENTIONS];
+	struct column_mark *marks; /* of the amounts without a format */
 };
 
 /* Whether a further row could change the survey's result. */
@@ -36,6 +40,16 @@ bool format_survey_is_open(struct format_survey *);
 /* Adds rows after filter_rows() has tested them. Without an @input, they are job messages. */
 void format_survey_add(struct format_survey *, struct arena *scratch, const struct input *input,
 		       const struct input_row *, int n_row);
+
+/* Whether the profile, which may be NULL, reads an amount without a format. */
+bool format_survey_needs_marks(const struct profile *);
+
+/* Adds a row in the pass for decimal marks. @input is as above. */
+void format_survey_add_marks(struct format_survey *, struct arena *scratch,
+			     const struct input *input, const struct json *row);
+
+/* Returns @message with the marks that the pass has found, if it may need them. */
+struct str format_survey_mark(const struct format_survey *, struct arena *a, struct str message);
 
 /* Returns ST_INVALID if the file is in the other format. The error quotes two of its cells. */
 enum status format_survey_check(const struct format_survey *, struct str file_name,

@@ -69,6 +69,7 @@ struct job {
 	bool is_masked;		   /* the models see a mask where the job repeats a private value */
 	const struct str *literal; /* NAME=VALUE: null markers that are real values */
 	int n_literal;
+	struct texts history_dates, decimal_marks; /* what its file shows; see job/value_doubts.h */
 	/* Variables, task or language that were null markers such as NULL; for error messages. */
 	const struct variable *null;
 	int n_null;

@@ -27,6 +27,7 @@ enum { STAKES_RULES_MAX = 20 };
 	X(job) X(profile) \
 	X(rule) X(overlong_value) X(not_a_number) /* a rule matches, or cannot compare */ \
 	X(domain) X(long_number) X(markup) X(misleading_line) /* doubts about a variable */ \
+	X(placeholder_date) X(two_digit_year) X(passed_deadline) /* and about a date */ \
 	X(copied_domain) /* a draft may repeat a domain that only a variable has */
 /* clang-format on */
 
@@ -39,6 +40,11 @@ struct stakes_cause {
 	int rule_no;	 /* of a rule: its index in the profile */
 	struct str name; /* the variable or field; absent if the code is about none */
 };
+
+static inline bool stakes_doubts_date(struct stakes_cause cause)
+{
+	return cause.code >= STAKES_BY_placeholder_date && cause.code <= STAKES_BY_passed_deadline;
+}
 
 struct stakes_rule {
 	struct str variable, field; /* exactly one is present */
@@ -90,7 +96,8 @@ struct texts stakes_copied_domains(struct arena *a, const struct job *, const st
 enum stakes stakes_of_draft(const struct job *, const struct profile *, const struct answer *draft);
 
 /* Returns every cause that would make the stakes of a bound job with this @draft high by itself, in
- * @a, and sets *n. A cause may be listed more than once. */
+ * @a, and sets *n. A cause may be listed more than once. Doubts about dates are not, because
+ * whoever has approved the value has settled them. */
 const struct stakes_cause *stakes_high_causes(struct arena *a, const struct job *,
 					      const struct profile *, const struct answer *draft,
 					      int *n);

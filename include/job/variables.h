@@ -23,7 +23,10 @@ struct declaration {
 	struct value_spec value; /* a list has only is_optional and is_private */
 	/* Not written by the user, but named by a currency_from or zone_from. It is private. */
 	bool is_implied;
-	bool depends_on_today;		  /* through its formula; this is not stored */
+	/* These three follow from its formula, and are not stored. */
+	bool depends_on_today;
+	bool is_deadline;    /* a date that counts back by days or weeks, and is not `history` */
+	const bool *operand; /* for each of the profile's variables; NULL without a formula */
 	const struct declaration *member; /* inherits is_private from the list */
 	int n_member;			  /* 0 unless this is a list */
 	struct str from; /* its column in an export, see job/input.h; absent: its name */
@@ -87,7 +90,8 @@ const struct declaration *declarations_find(const struct profile *, struct str n
 bool declarations_have_person(const struct profile *);
 
 /* Validates the formula of @own, one of the profile's declarations, and lets it inherit privacy and
- * depends_on_today from its operands. Call it in the order of the declarations. @a is scratch. */
+ * depends_on_today from its operands. Call it in the order of the declarations, with the profile's
+ * arena. */
 bool computed_declare(struct arena *a, const struct profile *, struct declaration *own,
 		      struct err *err) MUST_CHECK;
 

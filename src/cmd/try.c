@@ -16,6 +16,7 @@
 #include "cmd/shared/input_options.h"
 #include "job/cost.h"
 #include "job/standard.h"
+#include "job/value_doubts.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -168,6 +169,8 @@ static void add_job(struct trial *trial, struct arena *a, const struct jobfile_l
 	if (row->input)
 		warn_if_empty(trial, &line, row_no);
 	kinds_add(&trial->kinds, &line, row_no);
+	if (!trial->mapping)
+		value_doubts_count_past(cmd->a, &trial->past_dates, 0, &line.job, line.profile);
 	if (trial->is_dry_run)
 		try_dry_run(trial, a, title_of(a, &line, row_no), &line);
 	else
@@ -257,7 +260,7 @@ static void offer_job(struct trial *trial, const struct job_line *line, int64_t 
 	trial->job[trial->n_job - 1] = job_of_line(trial->cmd->a, line, row_no);
 }
 
-static void count_kind(struct trial *trial, const struct jobfile_line *row)
+static void count_untried(struct trial *trial, const struct jobfile_line *row)
 {
 	const struct job_defaults defaults = {.profile = trial->profile_name,
 					      .today = trial->today};
@@ -267,8 +270,12 @@ static void count_kind(struct trial *trial, const struct jobfile_line *row)
 
 	if (job_line_read(a, trial->cmd->profiles, &defaults, row->text, &line, &unused) ==
 	    DEAD_NONE) {
-		kinds_add(&trial->kinds, &line, row->row_no);
-		offer_job(trial, &line, row->row_no);
+		value_doubts_count_past(trial->cmd->a, &trial->past_dates, 0, &line.job,
+					line.profile);
+		if (trial->kinds.has_standard) {
+			kinds_add(&trial->kinds, &line, row->row_no);
+			offer_job(trial, &line, row->row_no);
+		}
 	}
 	arena_free(a);
 }
@@ -298,6 +305,8 @@ static void read_input(struct trial *trial)
 	struct jobfile_line line;
 	enum jobfile_result got = JOBFILE_JOB;
 
+	if (!adds_all)
+		jobfile_expect_endless(file);
 	while ((adds_all || trial->n_job < trial->n_first) &&
 	       (got = jobfile_next(file, &line)) != JOBFILE_END) {
 		count_filtered(trial, got, &line);
@@ -314,9 +323,13 @@ static void read_input(struct trial *trial)
 		while ((got = jobfile_next(file, &line)) != JOBFILE_END) {
 			count_filtered(trial, got, &line);
 			trial->n_untried += got == JOBFILE_JOB;
-			if (got == JOBFILE_JOB && trial->kinds.has_standard)
-				count_kind(trial, &line);
+			if (got == JOBFILE_JOB && (trial->kinds.has_standard || trial->past_dates))
+				count_untried(trial, &line);
 		}
+	for (int64_t i = 0; i < trial->n_job && !trial->is_dry_run; i++)
+		trial->job[i].message =
+			value_doubts_mark_history(trial->cmd->a, trial->past_dates, 0,
+						  trial->job[i].profile, trial->job[i].message);
 	check_formats(trial, file, got == JOBFILE_END && !trial->n_untried);
 	jobfile_close(file);
 	refuse_unknown_arm(trial);

@@ -10,6 +10,7 @@
 #include "base/time/timestamp.h"
 #include "job/content.h"
 #include "job/recipes.h"
+#include "job/value_doubts.h"
 #include "job/variables.h"
 #include "loop/standard.h"
 
@@ -245,9 +246,11 @@ bool job_line_reread(struct arena *a, struct profiles *profiles, const struct jo
 	const struct profile *profile;
 	struct job before;
 
-	if (job_line_read(a, profiles, &defaults, message, out, err) != DEAD_NONE ||
-	    profiles_pinned(profiles, stored->profile_sha, profile_json, &profile, err) != ST_OK ||
+	if (profiles_pinned(profiles, stored->profile_sha, profile_json, &profile, err) != ST_OK ||
 	    !job_load(a, stored, profile, &before, err))
+		return false;
+	message = value_doubts_keep_settled(a, &before, profile, message);
+	if (job_line_read(a, profiles, &defaults, message, out, err) != DEAD_NONE)
 		return false;
 	const struct str name = variables_exposed(&before, &out->job);
 

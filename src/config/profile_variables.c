@@ -44,6 +44,9 @@ const struct field_row declaration_rows[] = {
 	{"formula", &as_text,
 	 "For a number, money, a percent or a date: computes the value from other variables and "
 	 "`today`, as in `seats * price`.", VALUE(formula), .max = FORMULA_BYTES_MAX},
+	{"history", &as_flag,
+	 "For a date that a formula counts back: whether it is meant to be in the past, and so is "
+	 "no deadline.", VALUE(is_history), .fallback = "false"},
 	{"optional", &as_bool, "Whether a job may lack the value.",
 	 VALUE(is_optional), .fallback = "false"},
 	{"default", &as_text,
@@ -73,6 +76,9 @@ const struct field_row declaration_rows[] = {
 	 "Format of the input: an ICU date pattern such as dd/MM/yyyy, a sample number such as "
 	 "1.234,56, or `fraction` for a percentage.",
 	 VALUE(format), .max = FORMAT_BYTES_MAX},
+	{"century", &as_integer,
+	 "For a date or datetime: the first of the hundred years that a two-digit year can mean, "
+	 "such as 1900 or 1930.", VALUE(century), RANGE(1800, 2900)},
 	{"items", &as_items,
 	 "For a list: a declaration for each member of an item, or one declaration if the items "
 	 "are single values.", .form = FIELD_GIVEN},
@@ -305,17 +311,15 @@ void profile_complete_formulas(struct field_reader *r, const struct node *root, 
 {
 	const struct node *all = node_get(root, STR_OF("variables"));
 	struct level top = level_copy(r->a, p->variable, p->n_variable, 0);
-	struct arena *scratch = arena_new();
 	struct err err;
 
 	p->variable = top.declaration;
 	for (struct declaration *d = top.declaration; d < top.declaration + top.n; d++) {
 		p->has_formulas |= d->value.formula.p != NULL;
-		if (d->value.formula.p && !computed_declare(scratch, p, d, &err))
+		if (d->value.formula.p && !computed_declare(r->a, p, d, &err))
 			field_reject(r, r->is_stored ? all : node_get(all, d->name), "formula",
 				     "%s", err.text);
 	}
-	arena_free(scratch);
 	if (p->has_formulas)
 		checks_prefer_copying(p->check, p->n_check);
 }

@@ -5,6 +5,7 @@
 
 #include "base/core/array.h"
 #include "base/core/memory.h"
+#include "check/value.h"
 #include "columns.h"
 #include "groups.h"
 #include "job/filter.h"
@@ -17,6 +18,7 @@ struct jobfile {
 	struct arena *arena;
 	struct arena *line_arena; /* for the line that was returned last */
 	struct rowfile_options options;
+	bool is_endless;
 	struct input grouped;  /* what the groups read */
 	struct groups *groups; /* NULL unless the profile groups its rows */
 	struct filter_drops drops;
@@ -28,6 +30,7 @@ struct jobfile {
 	struct input csv;      /* what its rows are read with, if it is CSV */
 	bool is_refused;       /* because of its header */
 	bool has_id, lacks_id; /* some of its rows, if it is JSON */
+	bool may_need_marks;   /* find_decimal_marks() can still run for it */
 	int64_t done_bytes;    /* of the files before it */
 	bool is_partial;       /* see jobfile_is_whole() */
 
@@ -58,6 +61,11 @@ struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_forma
 	return j;
 }
 
+void jobfile_expect_endless(struct jobfile *j)
+{
+	j->is_endless = true;
+}
+
 void jobfile_close(struct jobfile *j)
 {
 	rowfile_close(j->rows);
@@ -76,6 +84,12 @@ static enum jobfile_result refuse(struct jobfile *j, struct jobfile_line *line)
 	line->error = "refused";
 	err_at(&line->why, "the whole file is rejected: ");
 	return JOBFILE_REFUSED;
+}
+
+static bool may_be_row(const struct jobfile *j)
+{
+	return rowfile_layout(j->rows)->format == FORMAT_CSV ||
+	       (j->profile && profile_describes_input(j->profile));
 }
 
 /* Returns how an object is read, or NULL if it is a job message. */
@@ -130,8 +144,38 @@ static enum status find_filter_columns(struct jobfile *j, struct err *err)
 	return ST_INVALID;
 }
 
+/* Whether "€1.789" is ambiguous also depends on the rows below it. So the first row with such a
+ * number has the whole file surveyed, and is then read again. */
+static enum row_result find_decimal_marks(struct jobfile *j, struct file_row *row)
+{
+	const int64_t row_no = row->no;
+	enum row_result got;
+
+	j->may_need_marks = false;
+	rowfile_rewind(j->rows);
+	while ((got = rowfile_next(j->rows, row)) != ROW_END) {
+		struct arena *a = arena_new();
+		struct json *object = NULL;
+
+		if (got == ROW_READ && json_read_exact(row->text, &object, NULL) == JSON_OK)
+			format_survey_add_marks(
+				&j->formats[j->file], a,
+				may_be_row(j) ? input_of_object(j, a, object) : NULL, object);
+		json_free(object);
+		arena_free(a);
+	}
+	rowfile_rewind(j->rows);
+	do
+		got = rowfile_next(j->rows, row);
+	while ((got == ROW_READ || got == ROW_INVALID) && row->no < row_no);
+	return got;
+}
+
 static enum jobfile_result open_file(struct jobfile *j, struct jobfile_line *line)
 {
+	const bool needs_marks = format_survey_needs_marks(j->profile);
+
+	j->options.is_reread |= needs_marks && !j->is_endless;
 	j->rows = rowfile_open(j->path[j->file], &j->options);
 	const struct layout *layout = rowfile_layout(j->rows);
 
@@ -142,6 +186,7 @@ static enum jobfile_result open_file(struct jobfile *j, struct jobfile_line *lin
 		line->row_no = layout->header_no;
 		return refuse(j, line);
 	}
+	j->may_need_marks = needs_marks && rowfile_can_rewind(j->rows);
 	if (!layout->n_column)
 		return JOBFILE_END;
 	if (j->groups)
@@ -189,16 +234,15 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 				      struct jobfile_line *line)
 {
 	const bool is_csv = rowfile_layout(j->rows)->format == FORMAT_CSV;
-	const bool may_be_row = is_csv || (j->profile && profile_describes_input(j->profile));
 	enum jobfile_result result = JOBFILE_JOB;
 	struct json *object = NULL;
 
 	line->text = row->text;
-	if (!may_be_row && !format_survey_is_open(&j->formats[j->file]))
+	if (!may_be_row(j) && !format_survey_is_open(&j->formats[j->file]))
 		return result;
 	if (json_read_exact(row->text, &object, NULL) != JSON_OK && j->groups)
 		groups_give_up(j->groups);
-	line->input = may_be_row ? input_of_object(j, j->line_arena, object) : NULL;
+	line->input = may_be_row(j) ? input_of_object(j, j->line_arena, object) : NULL;
 	if (!is_csv && object && !j->has_id) {
 		j->has_id = !line->input || !input_member(line->input, "id") ||
 			    input_identity(j->line_arena, line->input,
@@ -251,8 +295,10 @@ static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line
 		return ERR_SET(&line->why, JOBFILE_NOTE, "%s", j->sources_note.p);
 	}
 	struct file_row row;
-	const enum row_result got = j->is_refused ? ROW_END : rowfile_next(j->rows, &row);
+	enum row_result got = j->is_refused ? ROW_END : rowfile_next(j->rows, &row);
 
+	if (got == ROW_READ && j->may_need_marks && value_may_have_lone_point(row.text))
+		got = find_decimal_marks(j, &row);
 	if (got == ROW_END) {
 		line->footer_no = j->is_refused ? 0 : rowfile_layout(j->rows)->footer_no;
 		close_file(j);
@@ -293,6 +339,9 @@ enum jobfile_result jobfile_next(struct jobfile *j, struct jobfile_line *out)
 		} else if (j->groups) {
 			result = groups_next(j->groups, j->line_arena, out);
 		}
+		if (result == JOBFILE_JOB)
+			out->text = format_survey_mark(&j->formats[out->file], j->line_arena,
+						       out->text);
 		if (out->input && out->input->n_filter)
 			out->filter_of = j->profile->name;
 		j->is_partial |= result == JOBFILE_REFUSED || result == JOBFILE_IO_ERROR;

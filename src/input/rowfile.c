@@ -509,6 +509,11 @@ void rowfile_rewind(struct rowfile *f)
 		f->status = io_error(f);
 }
 
+bool rowfile_can_rewind(const struct rowfile *f)
+{
+	return f->start >= 0;
+}
+
 bool rowfile_is_whole(const struct rowfile *f)
 {
 	return f->status == ST_OK && f->ends_well;

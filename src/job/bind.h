@@ -59,13 +59,19 @@ enum dead_reason variables_missing(const struct job *, struct str name, const ch
 /* ---- computed.c ---- */
 
 /* Sets *exact to the result of spec->formula, and completes @spec so that value_read() can format
- * that. @currency is the declared one, if any. Returns false if the job has no such result. */
+ * that. @currency is the declared one, if any. *has_passed says whether it counts back into the
+ * past from a date that has not passed. Returns false if the job has no such result. */
 bool computed_evaluate(struct arena *a, const struct job *, const struct profile *,
 		       struct value_spec *spec, struct str currency, struct str *exact,
-		       struct err *err) MUST_CHECK;
+		       bool *has_passed, struct err *err) MUST_CHECK;
 
 /* Adds the periods in the formulas of the job's public dates, so that a draft may state them. */
 void computed_add_evidence(struct evidence *, const struct job *, const struct profile *);
+
+/* ---- doubts.c ---- */
+
+/* Whether the point in an amount with VALUE_LONE_POINT may as well mark decimals. */
+bool value_doubts_point_is_ambiguous(struct arena *a, const struct job *, struct str variable);
 
 /* ---- privacy.c ---- */
 

@@ -43,6 +43,9 @@ bool computed_declare(struct arena *a, const struct profile *profile, struct dec
 	if (!formula_compute(a, &scope, &own->value, own->value.currency, &result, err))
 		return false;
 	own->depends_on_today = result.is_used[profile->n_variable];
+	own->is_deadline =
+		own->value.type == VARIABLE_DATE && result.counts_back && !own->value.is_history;
+	own->operand = result.is_used;
 	for (int i = 0; i < profile->n_variable; i++) {
 		const struct declaration *operand = &profile->variable[i];
 
@@ -67,7 +70,7 @@ bool computed_declare(struct arena *a, const struct profile *profile, struct dec
 
 bool computed_evaluate(struct arena *a, const struct job *job, const struct profile *profile,
 		       struct value_spec *spec, struct str currency, struct str *exact,
-		       struct err *err)
+		       bool *has_passed, struct err *err)
 {
 	const struct formula_scope scope = scope_of(a, profile, job);
 	struct formula_result result;
@@ -80,6 +83,9 @@ bool computed_evaluate(struct arena *a, const struct job *job, const struct prof
 	if (!result.exact.p)
 		return ERR_SET(err, false, "%s has no value", scope.variable[missing].name.p);
 	*exact = result.exact;
+	*has_passed = job->today.p && result.counted_from.p &&
+		      str_cmp(result.exact, job->today) < 0 &&
+		      str_cmp(result.counted_from, job->today) >= 0;
 	if (spec->type == VARIABLE_MONEY && !currency.p)
 		spec->currency = result.currency;
 	if (spec->type == VARIABLE_PERCENT)

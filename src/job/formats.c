@@ -6,6 +6,7 @@
 #include "job/formats.h"
 
 #include "job/content.h"
+#include "job/value_doubts.h"
 #include "job/variables.h"
 #include "mapper.h"
 
@@ -81,6 +82,8 @@ struct place {
 	struct mapper *m; /* has an input only if that binds the profile's variables */
 	const struct input_row *row;
 	struct str column;
+	const struct declaration *list; /* that the cell is in, or NULL */
+	bool seeks_marks;
 };
 
 /* Returns the value of a cell in @format, or the absent string if it does not fit. */
@@ -131,6 +134,67 @@ static void add_cell(const struct place *at, const struct value_spec *spec, stru
 						quote.p, own.p, other.p);
 }
 
+/* ---- amounts without a format ---- */
+
+struct column_mark {
+	const struct declaration *declaration, *list;
+	char mark; /* a single decimal point outweighs all commas; 0: no cell shows one */
+	bool has_lone_point;
+	struct column_mark *next;
+};
+
+static bool lacks_format(const struct declaration *d)
+{
+	for (int i = 0; i < d->n_member; i++)
+		if (lacks_format(&d->member[i]))
+			return true;
+	return d->value.type == VARIABLE_MONEY && !d->value.format.p && !d->value.formula.p &&
+	       !d->value.is_minor_units;
+}
+
+bool format_survey_needs_marks(const struct profile *profile)
+{
+	for (int i = 0; profile && i < profile->n_variable; i++)
+		if (lacks_format(&profile->variable[i]))
+			return true;
+	return false;
+}
+
+static void add_mark(const struct place *at, const struct declaration *d, struct str cell)
+{
+	struct column_mark *column = at->survey->marks;
+	const char mark = value_decimal_mark(cell);
+
+	while (column && column->declaration != d)
+		column = column->next;
+	if (!column) {
+		column = arena_alloc(at->survey->arena, sizeof(*column));
+		*column = (struct column_mark){d, at->list, .next = at->survey->marks};
+		at->survey->marks = column;
+	}
+	column->has_lone_point |= !mark && value_may_have_lone_point(cell);
+	if (mark && column->mark != '.')
+		column->mark = mark;
+}
+
+struct str format_survey_mark(const struct format_survey *survey, struct arena *a,
+			      struct str message)
+{
+	struct str mark[JOB_VARIABLES_MAX];
+	int n = 0;
+
+	if (!survey->marks || !value_may_have_lone_point(message))
+		return message;
+	for (const struct column_mark *c = survey->marks; c && n < JOB_VARIABLES_MAX; c = c->next) {
+		const struct str name = c->declaration->name;
+
+		if (c->mark && c->has_lone_point)
+			mark[n++] = arena_printf(a, "%s%s%s=%c", c->list ? c->list->name.p : "",
+						 c->list && name.n ? "." : "", name.p, c->mark);
+	}
+	return value_doubts_with_member(a, message, MARKS_MEMBER, (struct texts){mark, n});
+}
+
 /* ---- rows ---- */
 
 static bool is_open(const struct format_survey *survey, const struct declaration *d)
@@ -157,17 +221,23 @@ bool format_survey_is_open(struct format_survey *survey)
 static void add_value(const struct place *at, const struct declaration *d,
 		      const struct json *object, struct str path)
 {
-	if (!is_open(at->survey, d))
+	if (at->seeks_marks ? !lacks_format(d) : !is_open(at->survey, d))
 		return;
 	const struct json *value = mapper_value(at->m, object, path);
 	const struct json *list = d->n_member ? mapper_list(at->m, value) : NULL;
+	struct place inside = *at;
 
-	if (!d->n_member && json_kind(value) == JSON_STRING)
-		add_cell(at, &d->value, json_str(value));
+	inside.list = d;
+	if (!d->n_member && json_kind(value) == JSON_STRING) {
+		if (at->seeks_marks)
+			add_mark(at, d, json_str(value));
+		else
+			add_cell(at, &d->value, json_str(value));
+	}
 	for (size_t i = 0; i < json_size(list); i++)
 		for (const struct declaration *member = d->member; member < d->member + d->n_member;
 		     member++)
-			add_value(at, member, json_item(list, i),
+			add_value(&inside, member, json_item(list, i),
 				  at->m->input && member->from.p ? member->from : member->name);
 }
 
@@ -187,6 +257,7 @@ static void add_row(struct place at, const struct input *input)
 		return; /* that profile has its own formats */
 	for (int i = 0; bound && i < bound->n_binding; i++) {
 		at.column = bound->binding[i].from;
+		at.list = bound->binding[i].list;
 		if (bound->binding[i].declaration)
 			add_value(&at, bound->binding[i].declaration, object, at.column);
 	}
@@ -207,6 +278,17 @@ void format_survey_add(struct format_survey *survey, struct arena *scratch,
 
 	for (int i = 0; i < n_row; i++)
 		add_row((struct place){survey, &m, .row = &row[i]}, input);
+	mapper_release(&m);
+}
+
+void format_survey_add_marks(struct format_survey *survey, struct arena *scratch,
+			     const struct input *input, const struct json *row)
+{
+	const struct input_row own = {.object = row};
+	struct mapper m = {scratch, profile_describes_input(survey->profile) ? input : NULL,
+			   .row = &own};
+
+	add_row((struct place){survey, &m, .row = &own, .seeks_marks = true}, input);
 	mapper_release(&m);
 }
 

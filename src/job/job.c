@@ -15,6 +15,7 @@
 #include "job/output.h"
 #include "job/stakes.h"
 #include "job/standard.h"
+#include "job/value_doubts.h"
 
 #include <inttypes.h>
 
@@ -192,6 +193,7 @@ static enum dead_reason bind_values(struct arena *a, struct job *job, const stru
 	if (reason == DEAD_NONE)
 		reason = email_validate_job(profile, job, &doubt, err);
 	stakes_raise_for(a, job, doubt);
+	value_doubts_raise_stakes(a, job, profile);
 	if (reason == DEAD_NONE)
 		reason = feasible_validate(job, profile, err);
 	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;

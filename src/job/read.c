@@ -16,6 +16,7 @@
 #include "job/given.h"
 #include "job/input.h"
 #include "job/kept.h"
+#include "job/value_doubts.h"
 
 #define EXACT_INTEGER_MAX ((INT64_C(1) << 53) - 1) /* exact in every JSON parser */
 
@@ -214,6 +215,10 @@ static const struct field_row stored_rows[] = {
 	{"variables", &as_variables, BODY(job.originals)}, /* set by read_record() */
 	{"literal", &as_text, LIST(struct body, job.literal, job.n_literal),
 	 .max_items = JOB_LITERALS_MAX, CHARACTERS(LITERAL_CHARACTERS_MAX), .may_be_empty = true},
+	{HISTORY_MEMBER, &as_text, LIST(struct body, job.history_dates.text, job.history_dates.n),
+	 .max_items = JOB_VARIABLES_MAX},
+	{MARKS_MEMBER, &as_text, LIST(struct body, job.decimal_marks.text, job.decimal_marks.n),
+	 .max_items = JOB_VARIABLES_MAX},
 	{"constraints", &as_text, LIST(struct body, job.spec.constraint, job.spec.n_constraint),
 	 .max_items = CONSTRAINTS_MAX, CHARACTERS(CONSTRAINT_CHARACTERS_MAX)},
 	{"checks", &as_check, LIST(struct body, job.spec.check, job.spec.n_check),

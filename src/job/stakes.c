@@ -41,6 +41,12 @@ struct str stakes_cause_text(struct arena *a, struct stakes_cause cause)
 		return arena_printf(a, "a placeholder or markup in %.*s", STR_ARG(cause.name));
 	case STAKES_BY_misleading_line:
 		return arena_printf(a, "a misleading line in %.*s", STR_ARG(cause.name));
+	case STAKES_BY_placeholder_date:
+		return arena_printf(a, "a placeholder date in %.*s", STR_ARG(cause.name));
+	case STAKES_BY_two_digit_year:
+		return arena_printf(a, "a two-digit year far ahead in %.*s", STR_ARG(cause.name));
+	case STAKES_BY_passed_deadline:
+		return arena_printf(a, "a deadline that has passed in %.*s", STR_ARG(cause.name));
 	case STAKES_BY_copied_domain:
 		return STR_OF("a domain name from a variable");
 	}

@@ -335,7 +335,8 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 	const struct value_spec *spec = &variable->declaration->value;
 	const struct str name = variable->typed.name, label = variable->typed.label;
 	struct value_context context = {.locale = job->spec.locale,
-					.is_json_number = variable->is_json_number};
+					.is_json_number = variable->is_json_number,
+					.today = job->today};
 	enum dead_reason reason =
 		find_reference(a, job, variable, spec->currency_from, &context.currency, err);
 
@@ -345,6 +346,13 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 		return reason;
 	if (!value_read(a, spec, variable->original, &context, &variable->typed, err)) {
 		err_in(err, "variables.%s", name.p);
+		return DEAD_out_of_range;
+	}
+	if (variable->typed.doubt == VALUE_LONE_POINT &&
+	    value_doubts_point_is_ambiguous(a, job, name)) {
+		err_set(err, ST_INVALID, AMBIGUOUS_NUMBER);
+		err_in(err, "variables.%s", name.p);
+		err_set_code(err, "ambiguous_number");
 		return DEAD_out_of_range;
 	}
 	variable->typed.name = name;
@@ -360,14 +368,18 @@ static enum dead_reason compute_value(struct arena *a, const struct job *job,
 	struct value_spec spec = variable->declaration->value;
 	struct value_context context = {job->spec.locale, spec.currency, .is_json_number = true};
 	const struct str name = variable->typed.name;
+	bool has_passed;
 	struct err why;
 
 	if (find_reference(a, job, variable, spec.currency_from, &context.currency, &why) ==
 		    DEAD_NONE &&
 	    computed_evaluate(a, job, profile, &spec, context.currency, &variable->original,
-			      &why)) {
-		if (value_read(a, &spec, variable->original, &context, &variable->typed, &why))
+			      &has_passed, &why)) {
+		if (value_read(a, &spec, variable->original, &context, &variable->typed, &why)) {
+			if (has_passed && variable->declaration->is_deadline)
+				variable->typed.doubt = VALUE_PASSED_DEADLINE;
 			return DEAD_NONE;
+		}
 		if (strcmp(why.code, "below_min") == 0) {
 			err_in(&why, "variables.%s", name.p);
 			err_copy(err, ST_INVALID, &why);

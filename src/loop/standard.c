@@ -6,6 +6,7 @@
  */
 #include "loop/standard.h"
 
+#include "job/value_doubts.h"
 #include "loop/history.h"
 
 /* No critic reads the text, so a figure that would be left to one fails too. */
@@ -17,14 +18,8 @@ static bool objects(const struct check_result *result)
 	return result->status == CHECK_FAILED;
 }
 
-void standard_choose(struct arena *a, struct job *job, const struct profile *profile)
+static void run_checks(struct arena *a, struct job *job, const struct profile *profile)
 {
-	if (!profile->standard || job->n_draft_part)
-		return;
-	job->standard = standard_fill(a, job, profile);
-	if (!standard_is_used(job))
-		return;
-
 	const struct history history = {.arena = arena_new(), .profile = profile, .job = job};
 	struct draft draft = draft_of_answer(job->standard_text);
 
@@ -34,4 +29,14 @@ void standard_choose(struct arena *a, struct job *job, const struct profile *pro
 			job->standard =
 				arena_printf(a, "check:%.*s", STR_ARG(draft.result[i].check->name));
 	arena_free(history.arena);
+}
+
+void standard_choose(struct arena *a, struct job *job, const struct profile *profile)
+{
+	if (!profile->standard || job->n_draft_part)
+		return;
+	job->standard = standard_fill(a, job, profile);
+	if (standard_is_used(job))
+		run_checks(a, job, profile);
+	value_doubts_raise_stakes(a, job, profile);
 }

@@ -153,6 +153,15 @@ const char *stakes_state_cause(struct ui_request *req, const struct job_view *vi
 	case STAKES_BY_misleading_line:
 		doubt = tr(req, "A value looks like a line of the template.", NULL);
 		break;
+	case STAKES_BY_placeholder_date:
+		doubt = tr(req, "A date may be a placeholder for a missing one.", NULL);
+		break;
+	case STAKES_BY_two_digit_year:
+		doubt = tr(req, "A two-digit year was read as more than 20 years ahead.", NULL);
+		break;
+	case STAKES_BY_passed_deadline:
+		doubt = tr(req, "A deadline had already passed when the job was submitted.", NULL);
+		break;
 	}
 	if (!cause.name.p)
 		return doubt;

@@ -65,8 +65,9 @@ struct str locale_datetime(struct arena *a, struct str tag, int64_t wall_s, int 
 			   struct str zone);
 
 /* Parses all of @text strictly with an ICU pattern, such as "dd/MM/yyyy". Names are English, and
- * two-digit years are 1969 to 2068. *offset_s is 0 if the pattern has no offset. */
-bool locale_parse_time(struct arena *a, struct str pattern, struct str text, int64_t *wall_s,
-		       int *offset_s);
+ * two-digit years begin with the year @century, or with 1969 if that is 0. *offset_s is 0 if the
+ * pattern has no offset. */
+bool locale_parse_time(struct arena *a, struct str pattern, int century, struct str text,
+		       int64_t *wall_s, int *offset_s);
 
 #endif

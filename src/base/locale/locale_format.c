@@ -26,7 +26,7 @@ enum { CACHE_SETS = 64, CACHE_WAYS = 4, KEY_BYTES_MAX = 3 * UTF16_MAX + 32 };
 enum { RECENT_DATES = 16 };
 enum { NO_BREAK_SPACE = 0xA0 };
 
-#define START_OF_1969_MS (-365.0 * DAY_S * SECOND_MS)
+enum { DEFAULT_CENTURY = 1969 };
 
 enum kind { NUMBER_SKELETON, DATE_SKELETON, DATE_PATTERN };
 
@@ -95,7 +95,6 @@ static void open_formatter(struct formatter *f, enum kind kind, const char *id, 
 			    &status);
 	icu_must(status);
 	udat_setLenient(f->date, false);
-	udat_set2DigitYearStart(f->date, START_OF_1969_MS, &status);
 	f->calendar = ucal_clone(udat_getCalendar(f->date), &status);
 	icu_must(status);
 }
@@ -319,17 +318,21 @@ struct str locale_datetime(struct arena *a, struct str tag, int64_t wall_s, int 
 	return text;
 }
 
-bool locale_parse_time(struct arena *a, struct str pattern, struct str text, int64_t *wall_s,
-		       int *offset_s)
+bool locale_parse_time(struct arena *a, struct str pattern, int century, struct str text,
+		       int64_t *wall_s, int *offset_s)
 {
+	const struct civil_time start = {century ? century : DEFAULT_CENTURY, 1, .day = 1};
 	UErrorCode status = U_ZERO_ERROR;
 	struct utf16 given;
 	int32_t end = 0;
 
-	if (pattern.n > UTF16_MAX || !utf16_of(text, &given))
+	if (pattern.n > UTF16_MAX || !utf16_of(text, &given) || !civil_to_wall(start, wall_s))
 		return false;
 	const struct formatter *f = lock_formatter(a, DATE_PATTERN, STR_OF("en"), pattern);
+	const double start_ms = (double)*wall_s * SECOND_MS;
 
+	if (udat_get2DigitYearStart(f->date, &status) != start_ms)
+		udat_set2DigitYearStart(f->date, start_ms, &status);
 	ucal_clear(f->calendar);
 	udat_parseCalendar(f->date, f->calendar, given.unit, given.n, &end, &status);
 	const double unix_ms = ucal_getMillis(f->calendar, &status);

@@ -24,8 +24,8 @@ struct computation {
 	const struct formula_scope *scope;
 	struct str currency;
 	bool *is_used;
-	struct str periods;
-	bool lacks_value, has_percent, has_hundred, adds_one, divides;
+	struct str periods, counted_from;
+	bool counts_back, lacks_value, has_percent, has_hundred, adds_one, divides;
 	struct err problem; /* the first */
 };
 
@@ -142,6 +142,22 @@ static struct quantity typed_date(struct quantity moved, bool varies)
 	return moved;
 }
 
+static void note_counting_back(struct calculator *c, struct quantity date)
+{
+	struct computation *d = c->declared;
+
+	d->counts_back = true;
+	if (!date.value.text)
+		return;
+	if (date.varies)
+		date.value = rational_apply(c->a, date.value, '-', rational_of_int(c->a, 1));
+
+	const struct str day = day_text(c->a, quantity_day(date));
+
+	if (!d->counted_from.p || str_cmp(day, d->counted_from) > 0)
+		d->counted_from = day;
+}
+
 static struct quantity move_date(struct calculator *c, struct quantity date, int op,
 				 struct quantity time)
 {
@@ -157,6 +173,8 @@ static struct quantity move_date(struct calculator *c, struct quantity date, int
 	if (time.value.text &&
 	    !rational_to_int(time.value, -PERIOD_STEPS_MAX, PERIOD_STEPS_MAX, &(int64_t){0}))
 		return PROBLEM(c, "a period must be a whole number, up to %d", PERIOD_STEPS_MAX);
+	if (op == '-' && time.unit != UNIT_MONTH && time.unit != UNIT_YEAR)
+		note_counting_back(c, date);
 	time.is_given = true;
 	return typed_date(calendar_add(c, date, op == '+' ? 1 : -1, time, &unused), date.varies);
 }
@@ -304,8 +322,11 @@ bool formula_compute(struct arena *a, const struct formula_scope *scope,
 	const struct evaluation e = formula_evaluate_declared(&c, sum);
 	const char *mismatch = find_mismatch(&d, spec, e.result, step);
 
-	*out = (struct formula_result){
-		.currency = d.currency, .is_used = d.is_used, .periods = d.periods};
+	*out = (struct formula_result){.currency = d.currency,
+				       .is_used = d.is_used,
+				       .periods = d.periods,
+				       .counts_back = d.counts_back,
+				       .counted_from = d.counted_from};
 	if (e.fault == FAULT_OPERAND)
 		return reject_operand(scope, e.unknown, err);
 	if (e.fault)

@@ -272,10 +272,7 @@ static bool read_number(const struct parse *p, const struct cell *cell, struct s
 	if (!stated && (may_group(cell, known.point) || may_group(cell, known.group)))
 		stated = &known;
 	if (!stated && (may_group(cell, ',') || may_group(cell, '.')))
-		return REJECT_AS(p, "ambiguous_number",
-				 "is ambiguous, because its separator may mark either thousands or "
-				 "decimals; set the variable's format to \"1,234.56\" or "
-				 "\"1.234,56\"");
+		return REJECT_AS(p, "ambiguous_number", AMBIGUOUS_NUMBER);
 	if (!read_digits(cell->mantissa, stated ? *stated : infer_separators(cell->mantissa), out))
 		return reject_syntax(p);
 	out->point += cell->exponent;
@@ -500,6 +497,47 @@ static struct separators known_separators(const struct parse *p, const struct ce
 	return (struct separators){0};
 }
 
+char value_decimal_mark(struct str amount)
+{
+	struct number number = {0};
+	struct cell cell;
+
+	if (!split_cell(text_trim(amount), &cell) || !str_has_any(cell.mantissa, ".,") ||
+	    may_group(&cell, '.') || may_group(&cell, ','))
+		return 0;
+	const struct separators separators = infer_separators(cell.mantissa);
+
+	return read_digits(cell.mantissa, separators, &number) ? separators.point : 0;
+}
+
+/* It passes over the milliseconds of a time, and over "1.234,50". */
+bool value_may_have_lone_point(struct str text)
+{
+	for (int64_t found = 0; (found = str_find(text, STR_OF("."), (size_t)found + 1)) > 0;) {
+		const size_t point = (size_t)found;
+		size_t from = point, to = point + 1;
+
+		while (from && is_digit_at(text, from - 1))
+			from--;
+		while (is_digit_at(text, to))
+			to++;
+		const bool is_time =
+			from > 1 && text.p[from - 1] == ':' && is_digit_at(text, from - 2);
+		const bool goes_on = is_digit_at(text, to + 1) && strchr(".,", text.p[to]);
+
+		if (from < point && to == point + 1 + GROUP_DIGITS && !is_time && !goes_on)
+			return true;
+	}
+	return false;
+}
+
+/* "1.789,- €" shows its decimal mark, and a currency without cents needs none. */
+static bool has_lone_point(const struct parse *p, const struct cell *cell, struct currency currency)
+{
+	return !p->spec->format.p && currency.exponent && currency.exponent < GROUP_DIGITS &&
+	       has_unit(cell) && may_group(cell, '.') && !str_has(p->text, ",");
+}
+
 bool parse_money(const struct parse *p)
 {
 	struct currency currency;
@@ -524,6 +562,8 @@ bool parse_money(const struct parse *p)
 		number.point -= currency.exponent;
 	if (!write_exact(p, &number, MONEY_DECIMALS_MAX))
 		return false;
+	if (has_lone_point(p, &cell, currency))
+		p->out->doubt = VALUE_LONE_POINT;
 	p->out->currency = arena_str(p->a, currency.code);
 	p->out->value = locale_money(p->a, p->context->locale, p->out->exact, currency.code,
 				     currency.exponent);

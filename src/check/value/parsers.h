@@ -30,6 +30,9 @@ bool parse_money(const struct parse *);
 bool parse_date(const struct parse *);
 bool parse_datetime(const struct parse *);
 
+/* Whether a text is a date in ISO 8601 that has VALUE_PLACEHOLDER. */
+bool is_placeholder_text(struct str text);
+
 /* Returns the code of a currency whose sign is in the text, or absent. */
 struct str currency_of_sign(const struct parse *);
 

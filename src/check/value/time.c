@@ -6,6 +6,7 @@
  */
 #include "check/value/parsers.h"
 
+#include "base/core/array.h"
 #include "base/locale/locale.h"
 #include "base/text/text.h"
 #include "base/time/duration.h"
@@ -17,6 +18,7 @@
 
 /* The range excludes 0001-01-01 and 9999-12-31, which databases use for "no date". */
 enum { YEAR_MIN = 1800, YEAR_MAX = 2999, OFFSET_HOURS_MAX = 15, PATTERN_BYTES_MAX = 100 };
+enum { YEARS_AHEAD_MAX = 20 };
 
 struct moment {
 	int64_t wall_s;
@@ -233,7 +235,8 @@ static bool read_formatted(const struct parse *p, struct moment *out)
 
 	*out = (struct moment){.has_time = has_field(pattern, "Hh"),
 			       .has_offset = has_field(pattern, "XxZ")};
-	if (locale_parse_time(p->a, pattern, p->text, &out->wall_s, &out->offset_s))
+	if (locale_parse_time(p->a, pattern, (int)p->spec->century, p->text, &out->wall_s,
+			      &out->offset_s))
 		return true;
 	*out = (struct moment){0};
 	return is_unambiguous_iso(p->text, pattern) && read_iso(p->text, out);
@@ -256,10 +259,58 @@ static bool read_in_words(const struct parse *p, struct moment *out)
 
 	*out = (struct moment){0};
 	for (const char *const *pattern = patterns; *pattern && has_four_digits(p->text); pattern++)
-		if (locale_parse_time(p->a, str_c(*pattern), p->text, &out->wall_s, &out->offset_s))
+		if (locale_parse_time(p->a, str_c(*pattern), 0, p->text, &out->wall_s,
+				      &out->offset_s))
 			return true;
 	return false;
 }
+
+/* ---- doubts ---- */
+
+/* Day zero of Unix, SQL Server, spreadsheets and old Macs stands for a missing date. An export may
+ * have moved its midnight to the day before, which only a time of day can show. */
+static bool is_placeholder(const struct moment *moment)
+{
+	enum { SHIFT_MAX_S = 14 * HOUR_S };
+	static const int64_t days[] = {0 /* 1970-01-01 */, -25567 /* 1900-01-01 */,
+				       -25569 /* 1899-12-30 */, -24107 /* 1904-01-01 */};
+
+	for (size_t i = 0; i < ARRAY_LEN(days); i++) {
+		const int64_t after_s = moment->wall_s - days[i] * DAY_S;
+
+		if (after_s >= -SHIFT_MAX_S && after_s < DAY_S)
+			return true;
+	}
+	return false;
+}
+
+bool is_placeholder_text(struct str text)
+{
+	struct moment moment = {0};
+
+	text = str_trim(text);
+	return count_digits(text) == 4 && read_iso(text, &moment) && is_placeholder(&moment);
+}
+
+/* A year has two digits if the cell would mean another day in another century. */
+static bool has_distant_two_digit_year(const struct parse *p, const struct moment *moment)
+{
+	struct str today = p->context->today;
+	const struct civil_time t = civil_of_wall(moment->wall_s);
+	struct civil_time now;
+	struct moment other;
+
+	if (!p->spec->format.p || p->spec->century || !today.p || !take_date(&today, &now))
+		return false;
+	const int has_begun_year = t.month != now.month ? t.month > now.month : t.day > now.day;
+
+	return t.year - now.year + has_begun_year > YEARS_AHEAD_MAX &&
+	       locale_parse_time(p->a, p->spec->format, YEAR_MIN, p->text, &other.wall_s,
+				 &other.offset_s) &&
+	       other.wall_s != moment->wall_s;
+}
+
+/* ---- any form ---- */
 
 static bool read_moment(const struct parse *p, struct moment *out)
 {
@@ -289,6 +340,10 @@ static bool read_moment(const struct parse *p, struct moment *out)
 	if (year < YEAR_MIN || year > YEAR_MAX)
 		return REJECT(p, "is outside the years %d to %d; leave a missing date empty",
 			      YEAR_MIN, YEAR_MAX);
+	if (is_placeholder(out))
+		p->out->doubt = VALUE_PLACEHOLDER;
+	else if (has_distant_two_digit_year(p, out))
+		p->out->doubt = VALUE_TWO_DIGIT_YEAR;
 	return true;
 }
 

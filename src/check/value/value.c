@@ -59,6 +59,8 @@ static const char *unsuitable_key(const struct value_spec *spec)
 		{"input_zone", spec->input_zone.p, is_time(spec) && is_read},
 		{"format", spec->format.p, types[spec->type].validate_format && is_read},
 		{"min", spec->min.p, is_numeric(spec)},
+		{"century", spec->century, is_time(spec) && is_read},
+		{"history", spec->is_history, spec->type == VARIABLE_DATE},
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
@@ -67,7 +69,7 @@ static const char *unsuitable_key(const struct value_spec *spec)
 	return NULL;
 }
 
-/* Returns the key of the first error in the declaration's currency and zones, or NULL. */
+/* Returns the key of the first error in how the declaration's keys combine, or NULL. */
 static const char *invalid_key(const struct value_spec *spec, struct err *err)
 {
 	const bool has_zone = spec->zone.p || spec->zone_from.p;
@@ -84,6 +86,10 @@ static const char *invalid_key(const struct value_spec *spec, struct err *err)
 	if (spec->currency.p && !currency_find(spec->currency, &currency))
 		return ERR_SET(err, "currency",
 			       "is not a known currency; use an ISO 4217 code, such as EUR");
+	if (spec->century && !spec->format.p)
+		return ERR_SET(err, "century", "needs a format, such as dd/MM/yy");
+	if (spec->is_history && !spec->formula.p)
+		return ERR_SET(err, "history", "applies only to a date with a formula; remove it");
 	if (spec->zone.p && spec->zone_from.p)
 		return ERR_SET(err, "zone_from", "conflicts with zone; remove one of them");
 	if ((spec->type == VARIABLE_DATETIME || spec->input_zone.p) && !has_zone)
@@ -172,6 +178,8 @@ bool value_read(struct arena *a, const struct value_spec *spec, struct str raw,
 		raw = text_trim(visible).n ? visible : raw; /* a value must not become empty */
 	}
 	*out = (struct variable){.name = out->name, .value = raw, .type = spec->type};
+	if (spec->type == VARIABLE_STRING && is_placeholder_text(raw))
+		out->doubt = VALUE_PLACEHOLDER;
 	if (!types[spec->type].parse)
 		return true;
 	/* A date's pattern may have full-width signs of its own. */

@@ -868,8 +868,8 @@ static void warn_of_dates(struct init *init, struct column *c, bool wants_times)
 	}
 	if (wants_times && has_any_time(a, c))
 		warn(a, c, timeless, "which has no time, so the other times are dropped", advice.p);
-	warn(a, c, distant, "which is read as a future date: two-digit years mean 1969 to 2068",
-	     advice.p);
+	warn(a, c, distant, "which is read as a future date, so its job goes to review",
+	     ".\nIf such years are in the past, add `century: 1930` to the variable");
 }
 
 static void ask_times(struct init *init)

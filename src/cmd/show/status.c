@@ -108,10 +108,18 @@ static const struct json *last_error(const struct page *p)
 
 void show_outcome(const struct page *p, const char *prefix)
 {
+	const struct json *outcome = json_get(p->record, "outcome");
+	const struct json *job = json_get(p->record, "job");
+
 	terminal_printf(p->term, "%s", prefix);
-	terminal_fill(p->term, json_get(p->record, "outcome"),
+	terminal_fill(p->term, outcome,
 		      "Outcome: {outcome} ({stop_reason})[, because {reason}]\n"
 		      "[The draft raised the stakes, by {stakes_rule}.\n]");
+	if (str_is(member_str(outcome, "outcome"), "escalated") &&
+	    str_is(member_str(job, "stakes"), "high") && member_str(job, "stakes_source").p) {
+		terminal_printf(p->term, "%s", prefix);
+		terminal_fill(p->term, job, "High stakes, set by: {stakes_source}\n");
+	}
 
 	const struct json *error = last_error(p);
 

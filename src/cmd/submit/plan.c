@@ -9,6 +9,7 @@
 #include "db/query.h"
 #include "job/cost.h"
 #include "job/standard.h"
+#include "job/value_doubts.h"
 
 #include <errno.h>
 #include <sys/param.h>
@@ -96,6 +97,7 @@ static struct str placed(const struct submit *s, struct arena *a, const struct i
 		key[n] = "hold";
 		value[n++] = STR_OF("true");
 	}
+	message = value_doubts_mark_history(a, s->past_dates, item->file, item->profile, message);
 	return n ? message_with_members(a, message, key, value) : message;
 }
 

@@ -10,6 +10,7 @@
 #include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "job/opt_out.h"
+#include "job/value_doubts.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -272,6 +273,7 @@ static void add_valid(struct reader *r, const struct job_line *line)
 	}
 	if (s->config->preview)
 		preview_valid(s->config->preview, line);
+	value_doubts_count_past(s->arena, &s->past_dates, item.file, &line->job, line->profile);
 	r->chunk.item[r->chunk.n] = rows_add(s, &item);
 	r->chunk.line[r->chunk.n++] = *line;
 }

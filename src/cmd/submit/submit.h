@@ -364,8 +364,9 @@ struct submit {
 
 	struct item *earlier_reviews; /* a list of its own; see earlier_reviews.c */
 
-	FILE *spool;	      /* the messages that will be sent */
-	struct share *shares; /* message counts by profile version */
+	FILE *spool;		       /* the messages that will be sent */
+	struct share *shares;	       /* message counts by profile version */
+	struct past_dates *past_dates; /* of the valid rows; see job/value_doubts.h */
 	struct notices notices;
 	struct accidents *accidents;
 	struct doubts *doubts;

@@ -72,9 +72,10 @@ struct trial {
 	/* The input. */
 	struct trial_job *job; /* the valid ones; a dry run only counts them */
 	int64_t n_job, n_invalid, n_skipped;
-	int64_t n_filtered; /* rows */
-	int64_t n_untried;  /* the rest of the file; 0 if that is unknown */
-	struct kinds kinds; /* with a standard text, it includes the rest of the file */
+	int64_t n_filtered;	       /* rows */
+	int64_t n_untried;	       /* the rest of the file; 0 if that is unknown */
+	struct kinds kinds;	       /* with a standard text, it includes the rest of the file */
+	struct past_dates *past_dates; /* of the whole file */
 	bool has_named_ignored, has_named_empty_job;
 	struct str dropped[TRIAL_DROPPED_MAX]; /* null markers that were reported, as NAME=VALUE */
 	int n_dropped;

@@ -133,18 +133,18 @@ static struct answer put_changes(struct ui_request *req, const struct job_view *
 
 static const char *reason_text(struct ui_request *req, const struct job_view *view)
 {
-	const char *cause = stakes_cause(req, view);
+	const struct stakes_cause stored = stakes_cause_read(json_get(view->row, "stakes_cause"));
+	/* An approval settles a doubtful date, whatever else has sent the job to review. */
+	const char *cause = stakes_doubts_date(stored) ? stakes_state_cause(req, view, stored)
+						       : stakes_cause(req, view);
 	const struct str reason = member_str(view->row, "stop_reason");
+	const struct json *who = str_is(reason, "no_progress")
+					 ? request_query(req, SQL(review_requester), view->job_no)
+					 : NULL;
+	const char *text = who ? translate_name(req, "no_progress_for", json_str(who).p)
+			       : translate_stop_reason(req, reason);
 
-	if (cause)
-		return join_sentences(req, translate_stop_reason(req, reason), cause);
-	if (str_is(reason, "no_progress")) {
-		const struct json *who = request_query(req, SQL(review_requester), view->job_no);
-
-		if (who)
-			return translate_name(req, "no_progress_for", json_str(who).p);
-	}
-	return translate_stop_reason(req, reason);
+	return cause ? join_sentences(req, text, cause) : text;
 }
 
 /* Adds why the job was escalated, who sent it to review, and who started a later round. */

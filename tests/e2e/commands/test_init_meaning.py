@@ -222,7 +222,7 @@ CASES = {
     "comma-of-another-amount": Case("Rent: 950 // Fee: 12,50", "--money 3-4", "$950.00 // $12.50",
         later=("1.200 // 8", "$1,200.00 // $8.00")),
     "shrunk-later-by-a-point": Case("Rent: 950 € // Hours: 7.5", "", "€950.00 // 7.5",
-        later=("1.200 € // 8", "€1,200.00 // 8")),
+        later=("1.200 € | 1200 € // 8 *2", f"{INVALID} | €1,200.00 // {INVALID} | 8")),
 }
 # fmt: on
 
