@@ -223,6 +223,10 @@ void check_run(struct arena *a, const struct check *, const struct job_spec *, s
  * @after. It reads each text as it is, even if that has Markdown. */
 bool check_loses_value(const struct job_spec *, struct checked *before, struct checked *after);
 
+/* Whether the text has the value @old, or may have it, but certainly does not have @new. */
+bool check_has_only_old(const struct job_spec *, struct checked *, const struct variable *old,
+			const struct variable *new);
+
 /* Whether a failure of this result prevents the draft from passing. */
 bool check_is_hard(const struct check_result *);
 /* Whether it would do so with DERIVED_FAILS, where no critic can settle a doubt. */

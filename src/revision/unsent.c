@@ -12,6 +12,7 @@
 #include "base/text/text.h"
 #include "base/time/duration.h"
 #include "base/time/timestamp.h"
+#include "check/check.h"
 #include "check/occurrences.h"
 #include "db/query.h"
 #include "job/email.h"
@@ -30,8 +31,9 @@ struct comparison {
 	const struct profile *profile; /* of the next two */
 	const struct job *then, *now;  /* the row on the email's day, and on its own */
 	int64_t days;		       /* between those */
-	struct str text;	       /* the draft, folded */
-	struct occurrences figures;    /* of the draft */
+	struct checked *draft;
+	struct str text;	    /* the draft, folded */
+	struct occurrences figures; /* of the draft */
 };
 
 /* ---- the filter ---- */
@@ -75,12 +77,13 @@ bool unsent_is_forbidden(struct arena *scratch, const struct input *input,
 /* ---- what has changed ---- */
 
 /* A variable that the job lacks is like an empty one. */
+static const struct job_variable no_variable = {.typed.value = STR("")};
+
 static const struct job_variable *variable_of(const struct job *job, struct str name)
 {
-	static const struct job_variable none = {.typed.value = STR("")};
 	const struct job_variable *found = str_row(name, job->variable, job->n_variable);
 
-	return found ? found : &none;
+	return found ? found : &no_variable;
 }
 
 static bool has_moved_with_days(const struct comparison *c, const struct job_variable *old,
@@ -198,19 +201,19 @@ static bool is_in_fixed_text(const struct profile *profile, const struct job *jo
 }
 
 /* Whether the draft has the value @old, and would not have it so if that were @new. */
-static bool is_in_draft(const struct comparison *c, const struct job_variable *old, struct str new)
+static bool is_in_draft(const struct comparison *c, const struct job_variable *old,
+			const struct job_variable *new)
 {
-	const enum variable_type type = old->typed.type;
+	const struct str before = old->typed.value, after = new->typed.value;
 
-	if (!old->typed.value.n || type == VARIABLE_BOOLEAN)
+	if (!before.n || old->typed.type == VARIABLE_BOOLEAN)
 		return false;
+	if (check_has_only_old(&c->old.job->spec, c->draft, &old->typed, &new->typed) ||
+	    has_lost_figure(c, before, after))
+		return true;
 	if (!old->typed.exact.p)
-		return has_lost_figure(c, old->typed.value, new) ||
-		       has_lost_word(c, old->typed.value, new, type == VARIABLE_NAME);
-	return has_word(c->text, text_fold(c->a, old->typed.value)) ||
-	       has_lost_figure(c, old->typed.value, new) ||
-	       (!variable_is_private(old) && !standard_is_used(c->old.job) &&
-		has_derived_figure(c));
+		return has_lost_word(c, before, after, old->typed.type == VARIABLE_NAME);
+	return !variable_is_private(old) && !standard_is_used(c->old.job) && has_derived_figure(c);
 }
 
 /* Whether @new is in an item that the email lacks, although it has the list's first one. */
@@ -225,7 +228,7 @@ static bool extends_printed_list(const struct comparison *c, const struct job_va
 		arena_printf(c->a, "%.*s[0%.*s", STR_ARG(str_sub(name, 0, (size_t)open)),
 			     STR_ARG(str_sub(name, (size_t)close, name.n)));
 
-	return is_in_draft(c, variable_of(c->old.job, first), STR_OF(""));
+	return is_in_draft(c, variable_of(c->old.job, first), &no_variable);
 }
 
 static bool prints_changed_variable(const struct comparison *c)
@@ -237,7 +240,7 @@ static bool prints_changed_variable(const struct comparison *c)
 
 		if (has_changed(c, old->typed.name) &&
 		    (is_in_fixed_text(c->old.profile, before, old) ||
-		     is_in_draft(c, old, variable_of(c->then, old->typed.name)->typed.value)))
+		     is_in_draft(c, old, variable_of(c->then, old->typed.name))))
 			return true;
 	}
 	for (int i = 0; i < c->then->n_variable; i++) {
@@ -339,6 +342,8 @@ static bool compare(struct comparison *c, const struct newer_row *row)
 	if (!c->then || !c->now) /* a dropped row may be invalid, which stops nothing */
 		return !row->failed;
 	c->days = days_between(old_day, row->today);
+	c->draft = arena_alloc(c->a, sizeof(*c->draft));
+	*c->draft = (struct checked){.scratch = c->a, .text = c->old.text.text};
 	c->text = text_fold(c->a, c->old.text.text);
 	c->figures = figures_of(c, c->old.text.text);
 	return has_other_reader(c) || prints_changed_variable(c) || prints_changed_prose(c) ||

@@ -77,6 +77,15 @@ def day(offset):
     return (datetime.datetime.now(datetime.UTC).date() + datetime.timedelta(offset)).isoformat()
 
 
+def received(relay):
+    """Returns (mailbox, dollars) for each email that the relay has got."""
+    return sorted(
+        (to.split("@")[0], int(re.search(r"\$(\d+)", one.message.get_body().get_content())[1]))
+        for one in relay.ledger
+        for to in one.recipients
+    )
+
+
 class Export(Emails):
     """A campaign on a stack of export_stack(). Its jobs get the standard text."""
 
@@ -123,7 +132,7 @@ class Export(Emails):
         return answer
 
     def send(self, relay):
-        """Sends what may be sent. Returns (mailbox, dollars) for all that the relay has got."""
+        """Sends what may be sent, and returns received()."""
         due = (
             "SELECT FROM draftmill.v_email LEFT JOIN draftmill.batch b USING (batch)"
             " WHERE v_email.state = 'queued' AND b.state IS DISTINCT FROM 'paused'"
@@ -131,8 +140,4 @@ class Export(Emails):
         with sending(self.stack, relay):
             wait_until(lambda: hurry(self.stack) or not self.stack.sql(due))
         self.settle()
-        return sorted(
-            (to.split("@")[0], int(re.search(r"\$(\d+)", one.message.get_body().get_content())[1]))
-            for one in relay.ledger
-            for to in one.recipients
-        )
+        return received(relay)

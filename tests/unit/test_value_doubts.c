@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_doubts.c - dates and amounts that probably mean something else.
+ * tests/unit/test_value_doubts.c - dates and amounts that probably mean something else.
  */
 #include "base/core/array.h"
 #include "job/content.h"

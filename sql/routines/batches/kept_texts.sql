@@ -399,9 +399,7 @@ begin
 			array(select sha from unnest(jobs))) as s (n, corrected_no)
 			on n = ordinality
 	loop
-		-- Workers of draftmill 0.4.0 do not understand the verdict `follows_rejection`, so
-		-- skip this check for them. They leave knows_rejection null.
-		rejection := case when j.source_no is null and j.knows_rejection is not null
+		rejection := case when j.source_no is null
 			then rejection_to_keep(j.first_key, j.revision) end;
 		if rejection is not null then
 			return query select j.job_no, 'follows_rejection', rejection

@@ -142,6 +142,15 @@ bool check_loses_value(const struct job_spec *spec, struct checked *before, stru
 	return false;
 }
 
+bool check_has_only_old(const struct job_spec *spec, struct checked *checked,
+			const struct variable *old, const struct variable *new)
+{
+	struct search s = {checked->scratch, spec, .checked = checked};
+
+	return find_value(&s, old) != NOT_MENTIONED &&
+	       (!new->value.n || find_value(&s, new) != MENTIONED);
+}
+
 /* Marks the values that need not be written verbatim. */
 static const char *kind_of(const struct variable *v)
 {

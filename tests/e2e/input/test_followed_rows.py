@@ -11,6 +11,7 @@ import pytest
 import verify
 from billing import PARTITIONS, TOPIC, Invoices, start_on_change, use_example
 from emails import sending
+from exports import received
 from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, events
 from patience import avoid_midnight
@@ -211,28 +212,83 @@ def test_a_change_during_an_erasure_is_dropped(stack, table):
     assert count(stack, "job") == 2 and not count(stack, "expected_job")
 
 
-def test_a_corrected_address_is_written_again_if_its_email_failed(stack, table):
-    def release_and_send():
-        table.settle()
-        release(table)
-        wait_until(lambda: not stack.sql("SELECT FROM draftmill.v_email WHERE state = 'queued'"))
-
+def use_sender(stack):
     send = "send: {from: billing@acme.example, to: '{{email}}'}"
     replace_in(stack.profile, "\ntask:", f"\n{send}\ntask:")
+
+
+def release_and_send(stack, table, relay):
+    """Returns the mailbox and the dollars of each email that the relay has got."""
+    table.settle()
+    release(table)
+    with sending(stack, relay):
+        wait_until(lambda: not stack.sql("SELECT FROM draftmill.v_email WHERE state = 'queued'"))
+    return received(relay)
+
+
+def test_a_corrected_address_is_written_again_if_its_email_failed(stack, table):
+    use_sender(stack)
     table.make_overdue(1, 2, 3)
     stack.start_worker()
     refused = {"dana1@example.net", "dana2@example.net"}
-    with Relay() as relay, sending(stack, relay):
+    with Relay() as relay:
         relay.script = lambda step, session: (
             "550 5.1.1 no such user" if step == "rcpt" and session.recipient in refused else None
         )
-        release_and_send()
+        release_and_send(stack, table, relay)
         table.update(1, email="right@example.net")
         table.update(2, amount_cents=20000)
         table.update(3, email="moved@example.net")
-        release_and_send()
-    assert relay.counts() == {"dana3@example.net": 1, "right@example.net": 1}
-    assert count(stack, "job") == 4
+        assert release_and_send(stack, table, relay) == [("dana3", 100), ("right", 100)]
+    assert count(stack, "job") == 5  # both failed emails were replaced
+
+
+def test_events_stop_and_replace_queued_emails(stack, table):
+    use_sender(stack)
+    conditions = "{column: opted_out, none_of: [yes]}", "{column: reminded, none_of: [yes]}"
+    replace_in(
+        stack.profile, "one_of: [overdue]}", "\n    - ".join(["one_of: [overdue]}", *conditions])
+    )
+    table.make_overdue(*range(1, 10), opted_out=False, reminded=False)
+    table.make_overdue(10, email="dana7@example.net", opted_out=False, reminded=False)
+    stack.start_worker()
+    table.settle()
+    release(table)
+    table.update(1, status="paid")
+    table.update(2, amount_cents=4500)
+    table.update(3, email="moved@example.net")
+    table.delete(4)
+    table.update(5, reminded=True)
+    table.update(6, amount_cents="many")
+    table.update(7, opted_out=True)
+    table.update(8, opted_out="#REF!")
+    table.update(9, status="paid")
+    table.update(9, status="overdue")
+    with Relay() as relay:
+        sent = release_and_send(stack, table, relay)
+    assert sent == [("dana2", 45), ("dana5", 100), ("dana6", 100), ("dana9", 100), ("moved", 100)]
+    in_review = stack.sql("SELECT id, stop_reason FROM draftmill.v_review")
+    assert in_review == [(f"10:{NOVEMBER}", "opted_out")]
+
+
+def test_an_id_in_another_spelling_gets_no_second_email(stack, table):
+    use_sender(stack)
+    replace_in(stack.config, *BY_NUMBER)
+    table.make_overdue(1)
+    stack.start_worker()
+    with Relay() as relay:
+        release_and_send(stack, table, relay)
+        table.make_overdue(2, 3)
+        table.settle()
+        release(table)
+        table.update(1, number="inv-1")
+        table.update(2, number="INV-002", amount_cents=4500)
+        table.make_overdue(4, number="inv-3", email="dana3@example.net")
+        table.make_overdue(5, number="inv-03")
+        sent = release_and_send(stack, table, relay)
+    assert sent == [("dana1", 100), ("dana2", 45), ("dana3", 100), ("dana5", 100)]
+    in_review = stack.sql("SELECT id, stop_reason FROM draftmill.v_review")
+    assert in_review == [("inv-3", "conflicting_rows")]
 
 
 def test_old_events_never_bring_old_data_back(stack, table, batch):

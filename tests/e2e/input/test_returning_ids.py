@@ -231,7 +231,7 @@ def test_each_cell_says_what_the_program_does(stack):
         campaign.submit_ways("again", ["again"], "--again")
         campaign.send_messages()
     for campaign in absent:
-        campaign.submit_ways("later", [], "--complete")
+        campaign.submit_ways("later", [], "--complete --allow-empty")
     wait_read(stack)
     stack.model.control(latency_ms=-1)
     wait_idle(stack)

@@ -6,9 +6,11 @@ import json
 import pathlib
 
 import pytest
+from emails import sending
 from invoices import REFUSED, Mailing, only
 from jobs import drain
-from stack import own_config, replace_in
+from relay import Relay
+from stack import own_config, replace_in, wait_until
 from ui import WebUI, row_counts
 
 HEADER = "id,customer,email,premium,status\n"
@@ -67,6 +69,8 @@ def test_a_preview_lists_its_rows_and_writes_again_to_the_chosen_ones(stack, olg
     m = Renewals(stack, "chosen")
     m.submit("1", [row("ann"), row("bob"), row("cy")])
     drain(stack)
+    with Relay() as relay, sending(stack, relay):
+        wait_until(lambda: not stack.sql("SELECT FROM draftmill.v_email WHERE state <> 'sent'"))
     rows = [row("ann", 135), row("bob", 140), row("cy"), row("di", status="No"), row("ed", "x")]
     rows += [row(f"new{i}") for i in range(51)]
     page = olga.follow(olga.upload(HEADER + "".join(rows), profile=m.name, name=m.batch("2")))

@@ -1,7 +1,8 @@
 """Opt-outs, look-alike ids and conflicting rows reach other jobs than their own."""
 import pytest
 from exports import PROFILE, Export, export_stack, invoice
-from invoices import REFUSED, only
+from invoices import REFUSED, mailing_stack, only
+from jobs import drain
 from relay import Relay
 
 GOLD = [{"variable": "owner", "one_of": ["gold"], "stakes": "high"}]
@@ -80,6 +81,13 @@ def test_what_an_opt_out_leaves_alone(stack, mails, relay):
     assert mails.send(relay) == [("ann", 540), ("bob", 540), ("bob", 540)]
 
 
+def test_a_mailing_to_those_who_opted_out(mails, relay):
+    mails.change(input={"id": "id", "filter": [{"column": "opted_out", "one_of": ["yes"]}]})
+    rows = [invoice("left", to="ann", opted_out="yes"), invoice("stays", to="ann", opted_out="no")]
+    mails.submit("mon", rows)
+    assert mails.send(relay) == [("ann", 540)]
+
+
 def test_opt_out_without_ids(mails, relay):
     mails.change(input={"filter": PROFILE["input"]["filter"], "id": []})
     mails.submit("mon", [invoice("ann"), invoice("bob")])
@@ -113,6 +121,16 @@ def test_ids_that_only_look_alike(mails, relay):
     others = [invoice("Ab", to="bob"), invoice("1.01", to="cy"), invoice("7", to="di")]
     assert mails.submit("wed", others + [invoice("10", to="cy"), invoice("1", to="cy")])["new"] == 5
     assert len(mails.send(relay)) == 7
+
+
+def test_look_alike_of_a_job_in_kafka(relay):
+    with mailing_stack() as idle:
+        mails = Export(idle, "unstored")
+        mails.settle = lambda: None
+        mails.submit("mon", [invoice("007", to="ann")])
+        assert mails.submit("mon", [invoice("7", to="ann", amount="45")])["look_alike"] == 1
+        drain(idle)
+        assert mails.send(relay) == [("ann", 45)]
 
 
 def test_filtered_look_alike_cancels(mails, relay):

@@ -159,7 +159,7 @@ def test_addresses_that_get_several_emails_are_named(stack, named):
         return lines_with(done.stdout, "address", "@")
 
     mails = named("many", hold=True)
-    jobs = [job("Ann", "Ann@Example.com"), job("ann", "ann@example.com")]
+    jobs = [job("a1", "Ann@Example.com"), job("a2", "ann@example.com")]
     jobs += [job("e1", "émile@example.com"), job("e2", "ÉMILE@example.com", review=True)]
     jobs += [job("one", "one@example.com"), job("x1", "x@example.com"), job("x2", "x@example.com")]
     golden(forecast(*jobs))
@@ -260,10 +260,10 @@ def test_submit_accounts_for_failed_and_canceled_emails(stack, named, relay):
     assert "is canceled" in mails.run("withdraw", "rows-bad-2").stdout
 
 
-def test_submit_points_out_an_unsent_email_whose_row_is_filtered_out(stack, named, relay):
+def test_submit_counts_the_emails_that_it_stops(stack, named, relay):
     mails = named("paid")
     send(mails, relay, "fine", "bad-1")
-    queue(mails, "waiting")
+    queue(mails, "waiting", "open")
     mails.change(input={"id": "id", "filter": [{"column": "status", "one_of": ["Open"]}]})
     rows = [f"paid-{id},Dana Miller,a@example.com,Paid\n" for id in ("fine", "bad-1", "waiting")]
     golden(said(mails.say("next", rows, header="id,customer,email,status\n")))
@@ -274,11 +274,11 @@ def test_submit_points_out_an_unsent_email_whose_row_is_filtered_out(stack, name
     [(False, "1"), (False, "2"), (True, "1-corrections")],
     ids=["same", "next", "held"],
 )
-def test_the_advice_on_a_changed_row_replaces_its_queued_email(stack, named, relay, hold, batch):
-    def submit(batch, customer, *options):
+def test_a_changed_draft_replaces_its_queued_email(stack, named, relay, hold, batch):
+    def submit(batch, customer):
         job = reminder(id, body=f"Please pay, {customer}.", customer=customer)
         words = "submit", "--profile", mails.name, "--batch", mails.batch(batch), "--wait"
-        return mails.run(*words, *options, "-", input=json.dumps(job)).stderr
+        mails.run(*words, "-", input=json.dumps(job))
 
     def release(batch):
         if hold:
@@ -289,9 +289,7 @@ def test_the_advice_on_a_changed_row_replaces_its_queued_email(stack, named, rel
     id = f"{mails.name}-a"
     submit("1", "Dana")
     release("1")
-    golden(lines_with(submit(batch, "Kim"), "changed").replace(id, "a"))
-    assert "is canceled" in mails.run("withdraw", id).stdout
-    submit(batch, "Kim", "--again-id", id)
+    submit(batch, "Kim")
     release(batch)
     with sending(stack, relay):
         mails.wait_settled()
@@ -414,7 +412,7 @@ def test_the_whole_export_corrects_an_address_under_once_per_batch(stack, named,
     queue(mails, *others, "bad")
     release("month", 2)
     counts = queue(mails, *corrected, batch="month-corrections")
-    assert (counts["released"], counts["again_email_failed"], counts["new"]) == (2, 1, 1)
+    assert (counts["released"], counts["replacing"], counts["new"]) == (2, 1, 1)
     assert len(states()) == 3  # the corrections are on hold
     release("month-corrections", 4)
     assert [state for _, state in states()] == ["sent", "sent", "canceled", "sent", "sent"]

@@ -1,8 +1,10 @@
 """An email is pending until a relay has it, so a newer row stops or replaces it."""
 import pytest
-from exports import PAUSED, Export, day, export_stack, invoice
+from exports import PAUSED, PROFILE, Export, day, export_stack, invoice
 from invoices import REFUSED, only
+from jobs import send
 from relay import ACCEPT_AND_CUT, Relay
+from stack import wait_until
 
 
 @pytest.fixture(scope="module")
@@ -118,7 +120,8 @@ def test_mass_drop_waits_for_a_person(stack, relay, answer):
     else:
         mails.run("batch", answer, mails.batch("mon"))
         assert "waiting" not in mails.submit("wed", tonight, "--complete")
-    assert len(mails.send(relay)) == (0 if answer == "cancel" else 10)
+    # The row that is still open returns, as after any canceled batch.
+    assert len(mails.send(relay)) == (1 if answer == "cancel" else 10)
 
 
 def test_mass_opt_out_does_not_wait(mails, relay):
@@ -159,6 +162,17 @@ def test_file_without_usable_rows(stack, relay, answer, spoiled):
 def test_empty_file_may_cancel_a_few(mails):
     mails.submit("mon", [invoice(f"r{i}") for i in range(5)], "--hold")
     assert mails.submit("tue", [], "--complete")["canceled"] == 5
+
+
+def test_empty_file_spares_a_message(mails, relay):
+    row = invoice("sent-by-an-app")
+    variables = {name: row[name] for name in PROFILE["variables"]}
+    message = dict(profile=mails.name, source=mails.name, id=row["id"], variables=variables)
+    send(mails.stack, message)
+    wait_until(mails.emails)
+    assert "would cancel 1 job;" in mails.say("tue", [], "--complete", REFUSED).stderr
+    assert mails.reviews() == {row["id"]: "row_missing"}
+    assert mails.send(relay) == []
 
 
 def test_complete_batch_spares_others(mails):
