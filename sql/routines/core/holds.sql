@@ -437,6 +437,8 @@ begin
 			)) over earlier as bytes_before
 			from unnest(locked) n
 			where (select true from queue where job_no = n limit 1) is null
+				-- The first pass may have queued it again, to follow its event.
+				and (n = any(taken)) is not true
 			window earlier as (rows between unbounded preceding and 1 preceding)
 		),
 		fitting as (

@@ -43,6 +43,17 @@ def test_opt_out_belongs_to_the_address(mails, relay):
     assert mails.send(relay) == [("ann", 7), ("ann", 540), ("bob", 540)]
 
 
+def test_doubts_after_the_release_of_a_held_batch(mails, relay):
+    mails.submit("mon", [invoice("a", to="ann"), invoice("b"), invoice("c")], "--hold")
+    mails.release("mon")
+    tonight = [invoice("out", to="ann", opted_out="yes"), invoice("b"), invoice("b", amount="45")]
+    mails.submit("tue", tonight, status=REFUSED)
+    assert mails.reviews() == {"a": "opted_out", "b": "conflicting_rows"}
+    assert mails.send(relay) == [("c", 540)]
+    mails.decide("a")
+    assert mails.send(relay) == [("ann", 540), ("c", 540)]
+
+
 def test_approval_ends_with_the_cell(mails, relay):
     mails.submit("mon", [invoice("a", to="ann"), invoice("b", to="ann", opted_out="2020-01-01")])
     mails.decide("a")
