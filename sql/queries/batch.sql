@@ -14,7 +14,9 @@
 --   may_resend          The database lost commits, so the batch's emails might be sent again.
 --   n_escalated_before  Jobs that keep a text which was escalated, and then approved.
 select coalesce(json_agg(b order by started_at, batch), '[]') from (
-	select batch, status, state, reason, detail as commonest_reason, n_jobs, n_done,
+	select batch, status, state, reason,
+		case when reason <> 'rows_missing' then detail end as commonest_reason,
+		n_jobs, n_done,
 		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.login, c.since, hold,
 		greatest(kept.n, 0) as n_escalated_before,
 		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned,

@@ -446,13 +446,13 @@ stored_output as (
 -- fragment: record_deliveries
 -- The job's email with its history, its test copies, and its events for Kafka.
 email as (
-	select state, reason, draftmill.email_reason_message(reason) as detail,
+	select state, reason, draftmill.email_reason_message(state, reason) as detail,
 		at, next_attempt_at, message_id, reply_code, reply, refused
 	from draftmill.v_email
 	where job_no = $1::bigint
 ),
 email_events as (
-	select n, state, reason, draftmill.email_reason_message(reason) as detail,
+	select n, state, reason, draftmill.email_reason_message(state, reason) as detail,
 		at, actor, login, message_id, reply_code, reply, refused::json
 	from draftmill.email_event
 	where job_no = $1::bigint

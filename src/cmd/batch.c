@@ -65,6 +65,21 @@ static void put_loss(struct terminal *term, const struct json *batch)
 		      "  draftmill batch resume '{batch}'\n");
 }
 
+static bool lacks_rows(const struct json *batch)
+{
+	return str_is(member_str(batch, "reason"), "rows_missing");
+}
+
+static void put_missing_rows(struct terminal *term, const struct json *batch)
+{
+	terminal_fill(term, batch,
+		      "\n*{batch}* was paused at {since@}, because a newer file had no usable "
+		      "rows,\nor dropped nearly all released ones. A later file that has the rows "
+		      "resumes it. Otherwise:\n"
+		      "  draftmill batch resume '{batch}'    # keeps its outputs and emails\n"
+		      "  draftmill batch cancel '{batch}'    # stops all that are unsent\n");
+}
+
 static void put_pause_reason(struct terminal *term, const struct json *batch)
 {
 	const struct str why = member_str(batch, "reason");
@@ -79,6 +94,8 @@ static void put_pause_reason(struct terminal *term, const struct json *batch)
 			      "  draftmill batch budget '{batch}' DOLLARS\n");
 	} else if (str_is(why, "lost_commits")) {
 		put_loss(term, batch);
+	} else if (lacks_rows(batch)) {
+		put_missing_rows(term, batch);
 	} else if (str_is(why, "failing")) {
 		terminal_fill(
 			term, batch,
@@ -137,7 +154,7 @@ static void put_hold(struct terminal *term, const struct json *batch)
 	}
 	terminal_fill(term, batch, "\n*{batch}* is on hold[, with {n_held#output}].\n");
 	if (member_int(batch, "n_held") == 0 || json_size(json_get(batch, "rerun")) ||
-	    member_int(batch, "n_done") < member_int(batch, "n_jobs"))
+	    member_int(batch, "n_done") < member_int(batch, "n_jobs") || lacks_rows(batch))
 		return;
 	while (next->state && !str_is(state, next->state))
 		next++;
@@ -178,7 +195,11 @@ static void put_queued_emails(struct terminal *term, const struct json *batch)
 
 	if (member_int(emails, "queued") <= 0)
 		return;
-	if (str_is(state, "paused"))
+	if (lacks_rows(batch))
+		terminal_fill(term, emails,
+			      "{queued#queued email} will wait until it is resumed. An email fails "
+			      "only at its own deadline.\n");
+	else if (str_is(state, "paused"))
 		terminal_fill(term, emails,
 			      "{queued#queued email} will wait until it is resumed. An email fails "
 			      "at its deadline, or after three days.\n");

@@ -85,9 +85,10 @@ static void read_and_send(struct submit *s)
 		submit_check_topic(s);
 	record_submission(s);
 	tally_items(s);
-	if (config->is_dry_run)
+	if (config->is_dry_run) {
+		s->counts->affects_doubts = doubts_have_effect(s);
 		return;
-
+	}
 	progress_clear(&s->cmd->progress);
 	if (s->counts->forecast.n_jobs || config->has_budget)
 		plan_print_forecast(&s->counts->forecast, stderr);
@@ -280,6 +281,7 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 		json_close(&o, '}');
 		if (config->preview) {
 			json_put_bool(&o, "can_complete", counts->can_complete);
+			json_put_bool(&o, "affects_doubts", counts->affects_doubts);
 			preview_put(config->preview, &o);
 		}
 	} else if (config->wait) {

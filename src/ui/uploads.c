@@ -51,10 +51,11 @@ static struct upload copy_of(struct arena *a, const struct upload *upload)
 	copy.file_name = arena_str(a, str_c(upload->file_name)).p;
 	copy.profile = arena_str(a, str_c(upload->profile)).p;
 	copy.batch = arena_str(a, str_c(upload->batch)).p;
+	copy.origin = arena_str(a, str_c(upload->origin)).p;
 	copy.again_ids = arena_str(a, str_c(upload->again_ids)).p;
 	copy.listed = arena_str(a, upload->listed);
 	copy.counts = arena_str(a, upload->counts);
-	copy.without_again = arena_str(a, upload->without_again);
+	copy.plain = arena_str(a, upload->plain);
 	return copy;
 }
 

@@ -73,6 +73,14 @@ def invoice(id, to=None, **cells):
     return COLUMNS | {"id": id, "email": f"{to or id}@example.com"} | cells
 
 
+def as_csv(rows):
+    text = io.StringIO()
+    writer = csv.DictWriter(text, COLUMNS)
+    writer.writeheader()
+    writer.writerows(rows)
+    return text.getvalue()
+
+
 def day(offset):
     return (datetime.datetime.now(datetime.UTC).date() + datetime.timedelta(offset)).isoformat()
 
@@ -94,11 +102,7 @@ class Export(Emails):
 
     def say(self, batch, rows, options="", status=0):
         """Submits the rows, waits until the workers have nothing to do, and returns the process."""
-        text = io.StringIO()
-        writer = csv.DictWriter(text, COLUMNS)
-        writer.writeheader()
-        writer.writerows(rows)
-        done = self.run(*self.words(batch, options), input=text.getvalue(), status=status)
+        done = self.run(*self.words(batch, options), input=as_csv(rows), status=status)
         self.settle()
         return done
 

@@ -103,8 +103,10 @@ begin
 		group by 1) counts (state, n);
 end $$;
 
+drop function if exists email_reason_message(text);
+
 -- Translates the code in email_event.reason into words that can follow "It failed because".
-create or replace function email_reason_message(reason text) returns text
+create or replace function email_reason_message(state text, reason text) returns text
 language sql immutable as $$
 	select case reason
 		when 'deferred' then 'the relay asked to try again later'
@@ -113,7 +115,9 @@ language sql immutable as $$
 		when 'retried' then 'a person retried it'
 		when 'refused' then 'the relay refused it'
 		when 'expired' then 'it was still unsent at its deadline, or after three days'
-		when 'invalid' then 'no valid message can be built from it'
+		when 'invalid' then case state
+			when 'canceled' then draftmill.withdrawal_message(reason)
+			else 'no valid message can be built from it' end
 		when 'needs_smtputf8' then 'the relay does not support addresses beyond ASCII'
 		when 'no_reply' then 'the relay''s reply is missing'
 		when 'lost_commits' then 'the database may have lost the record of sending it'

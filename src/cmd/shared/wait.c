@@ -49,6 +49,9 @@ static const struct explanation {
 	{"paused lost_commits", "paused",
 	 "the database may have lost commits in a failover or restore; check the budget and "
 	 "`draftmill verify --results`, then: draftmill batch resume '{batch}'"},
+	{"paused rows_missing", "paused",
+	 "a newer file had no usable rows, or dropped nearly all released ones; submit a file that "
+	 "has them, or keep them with: draftmill batch resume '{batch}'"},
 	{"paused failing", "paused", "the model fails this batch's requests[ ({detail})] "
 				     "and serves other batches; for details: draftmill batch"},
 	{"paused escalations", "paused",

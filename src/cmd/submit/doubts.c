@@ -217,6 +217,14 @@ static const char *list_answered(struct submit *s)
 	return arena_printf(s->arena, "{%s}", arena_take(s->arena, &keys).p).p;
 }
 
+bool doubts_have_effect(const struct submit *s)
+{
+	for (const struct item *item = s->first; item; item = item->next)
+		if (item->is_conflicting || item->is_missing || answers_doubt(item))
+			return true;
+	return s->doubts->refusing != NULL;
+}
+
 void doubts_record(struct submit *s)
 {
 	struct doubts *d = s->doubts;

@@ -260,8 +260,12 @@ void preview_list(struct preview *p, const char *count, int64_t n, const struct 
 	json_put_str(o, "id", str_c(item->id));
 	json_put_str(o, "name", str_c(item->name));
 	json_put_str(o, "detail", str_c(item->detail));
-	json_put_bool(o, "is_filtered", strstr(count, "filtered"));
-	json_put_bool(o, "needs_again", item->needs_again || item->needs_again_id);
+	json_put_optional(o, "own_id", str_c(item->own_id));
+	json_put_optional(o, "job_batch", str_c(item->job_batch));
+	json_put_bool(o, "is_filtered", item->kind == KIND_filtered || strstr(count, "filtered"));
+	json_put_bool(o, "needs_again",
+		      item->needs_again || item->needs_again_id ||
+			      (item->own_id && item->action == ACTION_skip));
 	json_put_bool(o, "ends_list", n == PREVIEW_LISTED_MAX);
 	json_close(o, '}');
 }

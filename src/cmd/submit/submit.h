@@ -170,6 +170,7 @@ struct submit_counts {
 	/* Only a dry run uses these. */
 	struct addresses addresses; /* of the rows with a pending job; absent ones are the others */
 	bool can_complete;	    /* --complete would be accepted */
+	bool affects_doubts;	    /* see doubts_have_effect() */
 
 	/* Only --wait fills these. They cover the whole batch. */
 	int64_t n_open; /* jobs with neither an outcome nor a dead letter */
@@ -489,6 +490,8 @@ void doubts_add_same_id(struct submit *, struct item *first, const struct item *
 void doubts_add_same_ids(struct submit *);
 /* Keeps the item from canceling its job or email, which waits for a person instead. */
 void doubts_add_missing(struct submit *, struct item *);
+/* Whether doubts_record() has anything to store or to end. */
+bool doubts_have_effect(const struct submit *);
 /* Stores them in the open transaction, and ends those that the input answers. */
 void doubts_record(struct submit *);
 

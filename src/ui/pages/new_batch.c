@@ -1,6 +1,7 @@
 /*
  * ui/pages/new_batch.c - step 1 of an upload: receives an export, and has `submit` preview it.
- * If the user names a batch that exists, the file corrects that batch.
+ * If the user names a batch that exists, or one for its corrections, the file corrects that batch,
+ * and must have its profile.
  *
  * A file that can be read is kept even if it is refused, because the profile or the name may be at
  * fault. The form then names it in the field `upload`, and needs no new file.
@@ -68,12 +69,23 @@ static const char *default_profile(struct ui_request *req, const char *batch)
 	return member_str(request_query(req, SQL(ui_new_batch_profile), batch), "name").p;
 }
 
+/* Returns the batch that a file for the batch @name corrects, or NULL. That is @name itself if it
+ * exists. Once `may` is released, its corrections go to `may-corrections`, which may not. */
+static const char *origin_of(struct ui_request *req, const char *name)
+{
+	if (request_query(req, SQL(ui_batch_target), name))
+		return name;
+	const char *corrected = arena_str(req->a, job_line_corrected_batch(str_c(name))).p;
+
+	return request_query(req, SQL(ui_batch_target), corrected) ? corrected : NULL;
+}
+
 void new_batch_form(struct ui_request *req, int status, const char *error)
 {
 	const char *name = request_batch(req, "name"), *profile = request_field(req, "profile");
 	const struct json *batch = name ? request_query(req, SQL(ui_batch), name) : NULL;
 	const char *refusal = name ? new_batch_refusal(req, name, batch) : NULL;
-	const bool is_correction = batch && !refusal;
+	const char *origin = name && !refusal ? origin_of(req, name) : NULL;
 
 	if (!profile)
 		profile = default_profile(req, batch ? name : NULL);
@@ -83,7 +95,9 @@ void new_batch_form(struct ui_request *req, int status, const char *error)
 		new_batch_put_corrections(req, name);
 	request_put(req, "batch", refusal ? NULL : name);
 	request_put(req, "profile", profile);
-	json_put_bool(&req->data, "is_correction", is_correction);
+	request_put(req, "origin", origin);
+	request_put(req, "own_profile", origin ? default_profile(req, origin) : NULL);
+	json_put_bool(&req->data, "has_batch", batch != NULL);
 	request_put_profiles(req, profile, request_query(req, SQL(ui_new_batch_costs), "5000"));
 	json_open(&req->data, "profile_errors", '[');
 	profiles_free(
@@ -91,8 +105,8 @@ void new_batch_form(struct ui_request *req, int status, const char *error)
 			      &(struct diagnostics){.report = put_profile_error, .owner = req}));
 	json_close(&req->data, ']');
 	request_page(req, status, "new_batch",
-		     is_correction ? tr(req, "Upload a corrected file", NULL)
-				   : tr(req, "New batch", NULL));
+		     origin ? tr(req, "Upload a corrected file", NULL)
+			    : tr(req, "New batch", NULL));
 }
 
 /* Like uploads_borrow(), but not for an upload whose batch has started, because it has no file. */
@@ -173,7 +187,7 @@ const struct json *new_batch_submit(struct ui_request *req, const struct upload 
 				    const char *const option[SUBMIT_OPTIONS_MAX], struct buf *text,
 				    struct err *err)
 {
-	enum { N_OWN = 7 };
+	enum { N_OWN = 8 };
 	static const char input[] = "/dev/stdin"; /* unlike "-", it has its format detected */
 	char directory[] = P_tmpdir "/draftmill-upload-XXXXXX";
 	const bool has_directory = mkdtemp(directory);
@@ -196,8 +210,11 @@ const struct json *new_batch_submit(struct ui_request *req, const struct upload 
 				command_option(req, "again-id", arena_str(req->a, str_trim(id)).p);
 	if (upload->again)
 		word[n++] = "--again";
-	if (upload->is_complete)
-		word[n++] = "--complete";
+	if (upload->absence != ABSENCE_KEEPS)
+		word[n++] =
+			upload->absence == ABSENCE_CANCELS_ALL ? "--complete" : "--complete-batch";
+	if (upload->origin && !upload->is_known_batch)
+		word[n++] = "--no-empty-batch";
 	for (int i = 0; i < SUBMIT_OPTIONS_MAX; i++)
 		if (option[i])
 			word[n++] = option[i];
@@ -215,7 +232,8 @@ const struct json *new_batch_submit(struct ui_request *req, const struct upload 
 static const char *run_preview(struct ui_request *req, const struct upload *upload, struct str *out)
 {
 	const char *const option[SUBMIT_OPTIONS_MAX] = {
-		"--dry-run", "--preview", upload->is_correction ? NULL : "--budget=1000000"};
+		"--dry-run", "--preview", upload->is_known_batch ? NULL : "--budget=1000000",
+		upload->needs_allow_empty ? "--allow-empty" : NULL};
 	struct err err;
 	const struct json *preview = new_batch_submit(req, upload, option, NULL, &err);
 
@@ -227,16 +245,31 @@ static const char *run_preview(struct ui_request *req, const struct upload *uplo
 	return NULL;
 }
 
+static bool lacks_usable_rows(struct ui_request *req, struct str preview)
+{
+	return str_is(member_str(json_get(request_parse(req, preview), "accident"), "code"),
+		      "no_usable_rows");
+}
+
+/* Only a preview without the user's choices says what each of those would change. */
 const char *new_batch_preview(struct ui_request *req, struct upload *upload)
 {
+	upload->n_previews++;
+	upload->needs_allow_empty = false;
 	const char *error = run_preview(req, upload, &upload->counts);
+
+	if (!error && lacks_usable_rows(req, upload->counts)) {
+		upload->needs_allow_empty = true;
+		error = run_preview(req, upload, &upload->counts);
+	}
+	upload->plain = upload->counts;
+	if (error || (!upload->again && upload->absence == ABSENCE_KEEPS))
+		return error;
 	struct upload plain = *upload;
 
-	upload->n_previews++;
-	upload->without_again = str_c(NULL);
-	/* Only a preview without --again says what that option changes. */
 	plain.again = false;
-	return error || !upload->again ? error : run_preview(req, &plain, &upload->without_again);
+	plain.absence = ABSENCE_KEEPS;
+	return run_preview(req, &plain, &upload->plain);
 }
 
 /* ---- the name ---- */
@@ -294,10 +327,15 @@ static const char *take_file(struct ui_request *req, struct upload *upload)
 /* These two return a sentence, or NULL if nothing is wrong. */
 static const char *check_form(struct ui_request *req, const struct upload *upload, struct str name)
 {
+	const char *own = upload->origin ? default_profile(req, upload->origin) : NULL;
 	const char *error = NULL;
 
 	if (!is_batch_name(name))
 		return tr(req, "Enter a short batch name that does not begin with “eval:”.", NULL);
+	if (own && strcmp(own, upload->profile) != 0)
+		return tr(req,
+			  "“{name}” has the profile {profile}, so its corrections need that too.",
+			  "name", upload->origin, "profile", own, NULL);
 	profiles_free(request_profiles(req, upload->profile, &error));
 	return error;
 }
@@ -329,15 +367,17 @@ static bool preview_file(struct ui_request *req, struct upload *upload, const ch
 	const char *typed_name = request_batch(req, "name");
 	const struct str name = content_clean_batch(
 		req->a, typed_name ? str_c(typed_name) : stem_of(str_c(upload->file_name)));
+	const struct json *batch = typed_name ? request_query(req, SQL(ui_batch), name.p) : NULL;
+	const bool is_closed = typed_name && new_batch_refusal(req, name.p, batch);
 
 	upload->profile = profile ? profile : "";
-	upload->again = upload->is_complete = false;
+	upload->again = false;
+	upload->absence = ABSENCE_KEEPS;
+	upload->origin = typed_name && !is_closed ? origin_of(req, name.p) : NULL;
 	*error = check_form(req, upload, name);
-	const struct json *batch = typed_name ? request_query(req, SQL(ui_batch), name.p) : NULL;
-
-	if (*error || req->failed || (typed_name && new_batch_refusal(req, name.p, batch)))
+	if (*error || req->failed || is_closed)
 		return false;
-	upload->is_correction = batch != NULL;
+	upload->is_known_batch = batch != NULL;
 	upload->batch = typed_name ? name.p : new_batch_free_name(req, name.p);
 	*error = new_batch_preview(req, upload);
 	if (!*error)

@@ -11,7 +11,7 @@
 /* Responds with step 1, which keeps the request's `profile` and `name`. @error may be NULL. */
 void new_batch_form(struct ui_request *, int status, const char *error);
 
-enum { SUBMIT_OPTIONS_MAX = 3 };
+enum { SUBMIT_OPTIONS_MAX = 4 };
 
 /* Runs `submit` on the upload, with its own options and those of @option that are not NULL. Returns
  * like request_command(). */

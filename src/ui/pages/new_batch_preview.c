@@ -31,6 +31,16 @@ static void redirect_to_result(struct ui_request *req, const struct upload *uplo
 	request_redirect(req, request_link(req, link, "upload", upload->id));
 }
 
+/* For upload_effects.html. */
+static void put_has_effects(struct ui_request *req, const struct json *counts)
+{
+	json_put_bool(&req->data, "has_effects",
+		      member_int(counts, "stopped_emails") || member_int(counts, "waiting") ||
+			      member_int(counts, "opted_out") ||
+			      member_int(counts, "conflicting") ||
+			      member_int(counts, "look_alike"));
+}
+
 void new_batch_put_result(struct ui_request *req, const char *batch)
 {
 	struct upload upload;
@@ -40,8 +50,11 @@ void new_batch_put_result(struct ui_request *req, const char *batch)
 	uploads_return(req, NULL);
 	if (upload.fd >= 0 || strcmp(upload.batch, batch) != 0)
 		return;
+	const struct json *counts = request_parse(req, upload.counts);
+
 	request_put(req, "file_name", upload.file_name);
-	request_put_json(req, "uploaded", request_parse(req, upload.counts));
+	request_put_json(req, "uploaded", counts);
+	put_has_effects(req, counts);
 	request_put_json(req, "listed", request_parse(req, upload.listed));
 }
 
@@ -79,24 +92,26 @@ static double forecast_of(const struct json *preview, const char *key)
 
 struct outlook {
 	const struct json *preview;
-	const struct json *batch;    /* the one that it corrects, or NULL */
+	const struct json *plain;    /* see struct upload */
+	const struct json *batch;    /* the one that it goes to, or NULL if that is new */
 	const char *refusal;	     /* why its batch cannot take it, or NULL */
 	const struct json *accident; /* which only --again gets past, or NULL */
 	int64_t n_second, n_retried; /* rows that --again gives a second output, and its others */
 	bool has_up_to_date;	     /* under `once_per: change`, where no output is a second one */
 	int64_t n_absent;	     /* pending outputs that have no row in the file */
-	bool asks_absent;	     /* whether to keep or cancel those */
+	int64_t n_elsewhere;	     /* those of them in other batches than a corrected one */
+	bool asks_absent;	     /* whether to keep or cancel the rest */
 	bool can_start;
 };
 
 static struct outlook outlook_of(struct ui_request *req, const struct upload *upload)
 {
 	const struct json *preview = request_parse(req, upload->counts);
-	const struct json *plain =
-		upload->again ? request_parse(req, upload->without_again) : preview;
+	const struct json *plain = request_parse(req, upload->plain);
 	const struct json *batch = request_query(req, SQL(ui_batch), upload->batch);
 	struct outlook o = {.preview = preview,
-			    .batch = upload->is_correction ? batch : NULL,
+			    .plain = plain,
+			    .batch = upload->is_known_batch ? batch : NULL,
 			    .refusal = new_batch_refusal(req, upload->batch, batch),
 			    .accident = json_get(plain, "accident"),
 			    .has_up_to_date = member_int(plain, "up_to_date") > 0,
@@ -106,13 +121,15 @@ static struct outlook outlook_of(struct ui_request *req, const struct upload *up
 	/* A batch remembers its invalid rows, so a file can correct just that list. */
 	const bool has_effect =
 		forecast_of(preview, "jobs") > 0 || member_int(preview, "canceled") ||
+		member_bool(preview, "affects_doubts") ||
 		(o.batch && (member_int(preview, "invalid") || member_int(batch, "n_invalid")));
 
-	if (batch && !upload->is_correction)
+	if (batch && !upload->is_known_batch)
 		o.refusal = tr(req, "A batch named “{name}” was created after this preview.",
 			       "name", upload->batch, NULL);
-	o.n_absent = member_int(preview, upload->is_complete ? "canceled_absent" : "absent");
-	o.asks_absent = o.n_absent && member_bool(preview, "can_complete");
+	o.n_absent = member_int(plain, "absent");
+	o.n_elsewhere = upload->origin ? member_int(plain, "absent_elsewhere") : 0;
+	o.asks_absent = o.n_absent > o.n_elsewhere && member_bool(preview, "can_complete");
 	o.can_start = has_effect && !o.refusal && (upload->again || !o.accident);
 	return o;
 }
@@ -124,18 +141,30 @@ static bool exceeds(double now, double shown)
 
 static bool does_more(const struct outlook *now, const struct outlook *shown, bool again)
 {
+	static const char *const effects[] = {"canceled", "stopped_emails", "waiting", NULL};
+
+	for (const char *const *key = effects; *key; key++)
+		if (exceeds(number_of(now->preview, *key), number_of(shown->preview, *key)))
+			return true;
 	return exceeds(forecast_of(now->preview, "jobs"), forecast_of(shown->preview, "jobs")) ||
-	       exceeds(number_of(now->preview, "canceled"),
-		       number_of(shown->preview, "canceled")) ||
-	       exceeds((double)now->n_absent, (double)shown->n_absent) ||
+	       exceeds((double)(now->n_absent - now->n_elsewhere),
+		       (double)(shown->n_absent - shown->n_elsewhere)) ||
 	       (again && (exceeds((double)now->n_second, (double)shown->n_second) ||
 			  exceeds((double)now->n_retried, (double)shown->n_retried)));
 }
 
-/* The answer about the pending outputs that have no row. There is no default. */
+/* The answer about the pending outputs that have no row. */
 static bool has_chosen(struct ui_request *req, const char *answer)
 {
 	return str_is(str_c(request_field(req, "absent")), answer);
+}
+
+/* A correction reaches other batches only through an answer of its own. */
+static enum absence chosen_absence(struct ui_request *req, const struct upload *upload)
+{
+	if (has_chosen(req, "cancel"))
+		return upload->origin ? ABSENCE_CANCELS_OWN : ABSENCE_CANCELS_ALL;
+	return has_chosen(req, "cancel_all") ? ABSENCE_CANCELS_ALL : ABSENCE_KEEPS;
 }
 
 /* Returns the IDs to write again, one in each line: those in the form's list, and those of the rows
@@ -174,7 +203,7 @@ static const char *problem_of(struct ui_request *req, const struct json *row, bo
 
 	*follows_cell = false;
 	if (!problem.p)
-		return tr(req, "Row {row} has the same ID.", "row",
+		return tr(req, "Row {row} has the same ID but other values.", "row",
 			  format_count(req, member_int(row, "same_id_row")), NULL);
 	if (str_is(str_c(code), "no_value"))
 		return explain_no_value(req, cell);
@@ -265,6 +294,22 @@ static void put_cost(struct ui_request *req, const struct outlook *o, const char
 	json_put_bool(&req->data, "uses_batch_api", request_field(req, "batch_api"));
 }
 
+/* Only the outputs of other batches are kept without asking. */
+static void put_absent(struct ui_request *req, const struct upload *upload, const struct outlook *o)
+{
+	const char *answer = has_chosen(req, "keep") || !o->asks_absent ? "keep" : NULL;
+
+	if (upload->absence != ABSENCE_KEEPS)
+		answer = upload->absence == ABSENCE_CANCELS_ALL && o->n_elsewhere ? "cancel_all"
+										  : "cancel";
+	json_put_int(&req->data, "n_absent", o->n_absent);
+	json_put_int(&req->data, "n_own", o->n_absent - o->n_elsewhere);
+	json_put_int(&req->data, "n_elsewhere", o->n_elsewhere);
+	request_put(req, "answer", answer);
+	request_put_json(req, "absent_rows", json_get(o->plain, "listed"));
+	request_put_json(req, "absent_batches", json_get(o->plain, "batches"));
+}
+
 static void put_options(struct ui_request *req, const struct upload *upload,
 			const struct outlook *o)
 {
@@ -273,6 +318,7 @@ static void put_options(struct ui_request *req, const struct upload *upload,
 	const bool has_declined =
 		member_int(o->preview, "rejected") || member_int(o->preview, "withdrawn");
 	const bool offers_again = offers_all || upload->again_ids ||
+				  member_int(o->preview, "look_alike") ||
 				  (has_declined && str_is(member_str(o->batch, "hold"), "held"));
 
 	if (!offers_again && !o->n_absent)
@@ -285,10 +331,9 @@ static void put_options(struct ui_request *req, const struct upload *upload,
 	json_put_int(&req->data, "n_second", o->n_second);
 	json_put_int(&req->data, "n_retried", o->has_up_to_date ? 0 : o->n_retried);
 	json_put_int(&req->data, "n_rewritten", o->has_up_to_date ? o->n_retried : 0);
-	json_put_bool(&req->data, "has_choice", offers_again || o->asks_absent);
-	json_put_bool(&req->data, "is_kept", !upload->is_complete && has_chosen(req, "keep"));
-	json_put_bool(&req->data, "is_complete", upload->is_complete);
-	json_put_int(&req->data, "n_absent", o->n_absent);
+	json_put_bool(&req->data, "has_choice",
+		      offers_again || (o->n_absent && member_bool(o->preview, "can_complete")));
+	put_absent(req, upload, o);
 	json_close(&req->data, '}');
 }
 
@@ -296,6 +341,7 @@ static void respond(struct ui_request *req, const struct upload *upload, const c
 		    const char *typed_budget)
 {
 	const struct outlook o = outlook_of(req, upload);
+	const bool is_empty = member_int(o.preview, "read") == member_int(o.preview, "invalid");
 
 	request_put(req, "error", error);
 	request_put(req, "upload", upload->id);
@@ -303,18 +349,24 @@ static void respond(struct ui_request *req, const struct upload *upload, const c
 	request_put(req, "file_name", upload->file_name);
 	request_put(req, "profile", upload->profile);
 	request_put(req, "name", upload->batch);
+	request_put(req, "origin", upload->origin);
 	request_put(req, "refusal", o.refusal);
 	request_put_json(req, "corrected", o.batch);
 	request_put_json(req, "likely_accident", o.accident);
 	request_put_json(req, "preview", o.preview);
 	json_put_bool(&req->data, "can_start", o.can_start);
+	json_put_bool(&req->data, "is_empty", is_empty);
+	json_put_bool(&req->data, "only_cancels",
+		      is_empty && o.can_start && member_int(o.preview, "canceled"));
+	json_put_bool(&req->data, "needs_allow_empty", upload->needs_allow_empty);
+	put_has_effects(req, o.preview);
 	put_options(req, upload, &o);
 	put_example(req, json_get(o.preview, "examples"));
 	put_invalid_rows(req, json_get(o.preview, "invalid_rows"));
 	put_cost(req, &o, typed_budget);
 	request_page(req, error ? HTTP_UNPROCESSABLE : HTTP_OK, "new_batch_preview",
-		     o.batch ? tr(req, "Correct {batch}", "batch", upload->batch, NULL)
-			     : tr(req, "Preview {batch}", "batch", upload->batch, NULL));
+		     upload->origin ? tr(req, "Correct {batch}", "batch", upload->origin, NULL)
+				    : tr(req, "Preview {batch}", "batch", upload->batch, NULL));
 }
 
 static void show(struct ui_request *req)
@@ -334,10 +386,11 @@ static void preview_again(struct ui_request *req, const struct upload *upload)
 
 	chosen.again = request_field(req, "again");
 	chosen.again_ids = chosen_ids(req);
-	chosen.is_complete = has_chosen(req, "cancel");
+	chosen.absence = chosen_absence(req, upload);
 	if (request_field(req, "as_new")) {
 		chosen.batch = new_batch_free_name(req, upload->batch);
-		chosen.is_correction = false;
+		chosen.origin = NULL;
+		chosen.is_known_batch = false;
 	}
 	const char *error = new_batch_preview(req, &chosen);
 
@@ -356,14 +409,16 @@ static void update(struct ui_request *req)
 /* The page has only the first rows of each count, so this reads the file again for all of them. */
 static void download_rows(struct ui_request *req)
 {
-	const char *const option[SUBMIT_OPTIONS_MAX] = {"--dry-run", "--preview",
-							"--budget=1000000"};
 	struct buf csv = BUF(PAGE_BYTES_MAX);
 	struct upload upload;
 	struct err err;
 
 	if (!borrow(req, &upload))
 		return;
+	const char *const option[SUBMIT_OPTIONS_MAX] = {
+		"--dry-run", "--preview", "--budget=1000000",
+		upload.needs_allow_empty ? "--allow-empty" : NULL};
+
 	new_batch_submit(req, &upload, option, &csv, &err);
 	uploads_return(req, NULL);
 	if (csv.n && !csv.full)
@@ -423,20 +478,25 @@ static const char *submit(struct ui_request *req, struct upload *upload, const s
 				    : request_field(req, "hold") != NULL;
 	const char *const option[SUBMIT_OPTIONS_MAX] = {
 		sets_budget ? command_option(req, "budget", request_field(req, "budget")) : NULL,
-		holds ? "--hold" : NULL, request_field(req, "batch_api") ? "--batch-api" : NULL};
+		holds ? "--hold" : NULL, request_field(req, "batch_api") ? "--batch-api" : NULL,
+		upload->needs_allow_empty && request_field(req, "allow_empty") ? "--allow-empty"
+									       : NULL};
 	struct err err;
 	const struct json *counts = new_batch_submit(req, upload, option, NULL, &err);
+	const bool has_batch = request_query(req, SQL(ui_batch_target), upload->batch);
 
 	if (counts && !member_int(counts, "undelivered")) {
 		upload->counts = request_json_text(req, counts);
 		upload->listed = request_json_text(req, json_get(o->preview, "listed"));
-		upload->without_again = str_c(NULL);
+		upload->plain = str_c(NULL);
+		if (!has_batch && upload->origin) /* the result is shown there */
+			upload->batch = upload->origin;
 		upload->fd = -1;
 		return NULL;
 	}
 	/* If it has created the batch, the next attempt completes that. */
-	if (!upload->is_correction && request_query(req, SQL(ui_batch), upload->batch)) {
-		upload->is_correction = true;
+	if (!upload->is_known_batch && has_batch) {
+		upload->is_known_batch = true;
 		upload->n_previews++;
 	}
 	if (!counts)
@@ -457,7 +517,8 @@ static const char *submit_as_shown(struct ui_request *req, struct upload *upload
 		return error;
 	const struct outlook now = outlook_of(req, &fresh);
 
-	if (!req->failed && now.can_start && !does_more(&now, shown, upload->again))
+	if (!req->failed && now.can_start && !does_more(&now, shown, upload->again) &&
+	    fresh.needs_allow_empty == upload->needs_allow_empty)
 		return submit(req, upload, &now, micro_usd);
 	*upload = fresh;
 	return tr(req, "Nothing was started, because the numbers have changed. Check them again.",
@@ -472,7 +533,7 @@ static bool has_seen(struct ui_request *req, const struct upload *upload)
 	       n_previews == upload->n_previews &&
 	       upload->again == (request_field(req, "again") != NULL) &&
 	       str_eq(str_c(upload->again_ids), str_c(chosen_ids(req))) &&
-	       upload->is_complete == has_chosen(req, "cancel");
+	       upload->absence == chosen_absence(req, upload);
 }
 
 static void start(struct ui_request *req)
@@ -493,7 +554,7 @@ static void start(struct ui_request *req)
 
 	if ((budget || needs_budget) && (!usd_read(str_c(budget), &micro_usd) || micro_usd == 0))
 		error = tr(req, "Enter the budget in US dollars, such as 50 or 0.50.", NULL);
-	else if (shown.can_start && shown.asks_absent && !upload.is_complete &&
+	else if (shown.can_start && shown.asks_absent && upload.absence == ABSENCE_KEEPS &&
 		 !has_chosen(req, "keep"))
 		error = tr(req,
 			   "Choose whether to keep or cancel the pending outputs that have no row.",

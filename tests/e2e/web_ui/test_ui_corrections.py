@@ -295,7 +295,7 @@ def test_a_corrected_file_keeps_the_budget_and_the_hold(stack, olga):
     link = f"/new-batch?name={m.batch('1')}"
     assert f'href="{link}"' in olga.get(f"/batch?name={m.batch('1')}").html
     form = olga.get(link)
-    assert form.form["name"] == m.batch("1") and 'value="fix" required checked' in form.html
+    assert form.form["name"] == m.batch("1") and form.form["profile"] == "fix"
     page = preview(olga, m, "1", [row("a", "Pro"), row("b")])
     assert not boxes(page)
     golden(page.text_of("h1", "#kept") + "\n" + page.text_of("#existing").split(",")[0])
@@ -329,7 +329,7 @@ def test_the_preview_of_a_new_batch_counts_on_its_budget(stack, olga):
     m.submit("held", [row("b")], "--hold")
     golden(upload(olga, m, "held", [row("a", "Pro")]).text_of("[role=alert]"))
     page = preview(olga, m, "2", [row("a", "Pro")])
-    assert m.batch("1") not in page.text
+    assert page.text.count(m.batch("1")) == 1 and m.batch("1") in page.text_of("#by-batch")
     assert start(olga, page, budget="5", hold="on", absent="keep").status == 303
     m.release("2")
     assert m.emails() == [("a", "Pro")]

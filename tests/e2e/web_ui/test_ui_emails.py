@@ -12,7 +12,7 @@ from invoices import decide, mailing_stack, working
 from jobs import drain
 from relay import ACCEPT_AND_CUT, Relay
 from stack import ROOT, wait_until
-from ui import WebUI
+from ui import WebUI, row_counts
 
 MARKUP = "<img src=x onerror=hit=1>"
 LAYOUT = """<!DOCTYPE html>
@@ -155,7 +155,7 @@ def test_states_are_shown_and_people_can_retry(stack, relay, held, olga, rita):
     assert ["corrected file" in p.text_of("#email") for p in (ok, bad, cut)] == [False, True, False]
     corrected = json.dumps(reminder("may-bad", email="right@example.com"))
     preview = olga.follow(olga.upload(corrected, "rows.jsonl", profile="may"))
-    assert "1 row is written again because the earlier email failed." in preview.text_of("#rows")
+    assert row_counts(preview) == dict(replacing=1) and "may-bad" in preview.text_of("#effects")
     for place in ("#email", "#trail"):
         assert relay.to(address("may-ok"))[0]["Message-ID"].strip("<>") in ok.text_of(place)
         assert "250 2.0.0 queued" in ok.text_of(place)
