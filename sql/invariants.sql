@@ -260,7 +260,7 @@ union all
 select 'I8', job_no, null, 'cancellation', 'the output was released although its job was canceled'
 from release join job_key k using (job_no)
 where (job_no in (select job_no from cancellation) or k.key in (select key from cancellation))
-	and job_no not in (select job_no from withdrawal where is_doubt(reason))
+	and (select is_doubt(reason) from withdrawal w where w.job_no = k.job_no) is not true
 union all
 select 'I8', job_no, null, 'release', 'the output was released while its batch was on hold'
 from release join job j using (job_no) where held and not exists (select from batch_change c

@@ -148,8 +148,7 @@ begin
 	return (select max(job_no) from jobs_of_id(identity) stored
 		where job_no <> e.compared_no
 			and (e.kind <> 'valid' or sha <> e.sha)
-			and (select unsent_state(job_no) <> 'canceled' from email
-				where job_no = stored.job_no and state <> 'sent'));
+			and (select email_state <> 'canceled' from unsent_email(stored.job_no)));
 end $$;
 
 -- Applies the rules of look_alikes.sql to a valid event of source row @r whose id has no job yet.

@@ -2,7 +2,8 @@
 -- or INV-1 and inv-1. Two such ids are *look-alikes* if they have the same source and recipient.
 -- Stored ids are never normalized, because those of different people may differ in just that way.
 
--- What look-alikes have in common. It must match the index job_id_likeness.
+-- What look-alikes have in common. It must match the index job_id_likeness, which serves only
+-- comparisons with `collate "C"`.
 create or replace function id_likeness(id text) returns text language sql immutable
 return regexp_replace(upper(id collate "und-x-icu") collate "C",
 	'(?<![0-9.])0+(?=[0-9])|\.0+(?=$|:)', '', 'g');
@@ -63,11 +64,12 @@ begin
 	select array_agg(n), array_agg(other.id), array_agg(delivery_key(own.source, other.id, 0))
 	into places, spellings, keys
 	from unnest(sources, ids) with ordinality as own (source, id, n)
-	cross join lateral (select id_likeness(own.id) as likeness offset 0) form
+	cross join lateral (select id_likeness(own.id) collate "C" as likeness offset 0) form
 	cross join lateral (
-		select source, id from job where id_likeness(id) = likeness and baseline_no is null
+		select source, id from job
+		where id_likeness(id) collate "C" = likeness and baseline_no is null
 		union
-		select source, id from expected_job where id_likeness(id) = likeness
+		select source, id from expected_job where id_likeness(id) collate "C" = likeness
 	) other
 	where other.source = own.source and other.id <> own.id;
 

@@ -129,9 +129,8 @@ begin
 			and requested.budget is null
 			and not (input).has_budget as leaves_budget,
 		(settled_at < requested.again_at) is not false as predates_again,
-		case when coalesce(job_state, 'released') = 'released' then (
-			select unsent_state(job_no) from email
-			where job_no = matched.job_no and state <> 'sent')
+		case when coalesce(job_state, 'released') = 'released'
+			then (select email_state from unsent_email(matched.job_no))
 		end as email_state,
 		case when has_doubts then (select doubt from doubt_of_row(input)) end
 	from matched
@@ -241,7 +240,7 @@ drop function if exists plan_rows(input_row[], boolean), plan_rows(input_row[], 
 --                             the id already has data from after @past_day.
 --   revision, batch, is_held  The values to put in the job's Kafka message.
 --   needs_again               The row is skipped, but would get a job with `--again`.
---   email_state, doubt        See unsent_state() and doubt_of_row().
+--   email_state, doubt        See unsent_email() and doubt_of_row().
 create or replace function plan_rows(rows input_row[], again boolean, past_day date default null,
 	retries boolean default false) returns setof row_plan
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -290,7 +289,7 @@ begin
 			when plan.action in ('resend', 'repeat') then facts.job_revision
 			else greatest(input.revision, facts.newest_revision + 1, 0) end;
 		plan.is_held := goes_on_hold;
-		if facts.email_state is not null
+		if facts.email_state is not null and plan.action in ('write', 'replace')
 			and takes_place_of_email(plan.action, facts.email_state, facts.job_batch)
 		then
 			select * into plan.batch, plan.is_held from place_email_replacement(

@@ -1,5 +1,5 @@
 -- An email is pending until a relay has it. These are the rules of plan_rows() for an input row
--- whose job is released, but whose email is unsent; see rows.sql and unsent_state().
+-- whose job is released, but whose email is unsent; see rows.sql and unsent_email().
 
 -- Handles an input row that would do nothing, because its job is released. If no relay has the
 -- email, and the row makes it wrong, it returns another @action:

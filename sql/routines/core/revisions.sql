@@ -163,8 +163,8 @@ begin
 				as is_erased,
 			(select true from bystander where job_no = known.job_no)
 				as is_bystander,
-			(select true from email where job_no = known.job_no and state <> 'sent')
-				as has_unsent_email,
+			(select email_state = 'canceled' from unsent_email(known.job_no))
+				as has_canceled_email,
 			(select true from replacement where job_no = known.job_no) is true
 				as is_replaced
 		from known
@@ -179,8 +179,7 @@ begin
 			-- A released output does not count as released if it was later withdrawn,
 			-- or if its email was canceled before being sent.
 			when is_released and withdrawal_reason is not null then 'withdrawn'
-			when is_released and has_unsent_email
-				and unsent_state(job_no) = 'canceled' then null
+			when is_released and has_canceled_email then null
 			when is_released then 'released'
 
 			-- A job that a person rejected or withdrew keeps that state, even if it is

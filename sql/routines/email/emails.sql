@@ -343,28 +343,34 @@ end $$;
 
 -- ---- for input rows ----
 
--- Tells what a newer row can still do about a job's email. Returns:
+drop function if exists unsent_state;
+
+-- Tells what a newer row can still do about a job's email. It is inlined, so that a statement looks
+-- for lost commits only once. Returns:
 --   queued, failed  No relay has it, so it can be stopped or replaced.
 --   in_flight       A relay may have it. Further attempts can be stopped, but it is never replaced.
 --   canceled        It was canceled with its batch, or for a newer row or revision.
---   null            There is none, or it is settled.
-create or replace function unsent_state(number bigint) returns text
-language plpgsql stable set search_path = draftmill, pg_temp as $$
-begin
-	return (
-		select case
-			when e.state = 'canceled' then case
-				when e.reason in ('canceled', 'superseded', stopped_for)
-					and not was_unknown(number) then 'canceled' end
-			when e.state not in ('queued', 'failed') then null
-			when stopped_for is not null then null
-			when stored_state = 'sending' or (attempt_no > 0 and was_unknown(number))
-				or is_loss_undecided() then 'in_flight'
-			else e.state
-		end
-		from v_email_state e join email using (job_no)
-		where job_no = number);
-end $$;
+--   null or no row  There is none, or it is settled.
+create or replace function unsent_email(number bigint) returns table (email_state text)
+language sql stable as $$
+	select case
+		when e.state = 'canceled' then case
+			when e.reason in ('canceled', 'superseded', stopped_for)
+				and not draftmill.was_unknown(number) then 'canceled' end
+		when e.state not in ('queued', 'failed') then null
+		when stopped_for is not null then null
+		when stored_state = 'sending' or (attempt_no > 0 and draftmill.was_unknown(number))
+			or (select draftmill.is_loss_undecided()) then 'in_flight'
+		else e.state
+	end
+	from (
+		select * from draftmill.v_email_state
+		where job_no = number and stored_state <> 'sent' offset 0
+	) e
+	cross join lateral (
+		select stopped_for, attempt_no from draftmill.email where job_no = e.job_no offset 0
+	) stored
+$$;
 
 -- Stops the emails of these jobs, whose rows no longer allow them. @reasons are as in
 -- email.stopped_for. The caller must hold the lock of each job.

@@ -118,7 +118,6 @@ struct forecast {
 	X(opted_out)	  /* a new job whose recipient has opted out in another row */             \
 	X(conflicting)	  /* another row may be the right version */                               \
 	X(look_alike)	  /* it stands for an id that is spelled differently */                    \
-	X(again_email_failed)                                                                      \
 	X(released_changed)                                                                        \
 	X(filtered_released)                                                                       \
 	X(invalid_released)                                                                        \

@@ -121,8 +121,6 @@ static void count_valid(struct submit *s, const struct item *item)
 		s->counts->declined_id[n[TALLY_declined_last_time] - 1] = str_c(item->id);
 	if (doubts_has_refusal(s, item))
 		tally_add(s, TALLY_opted_out, item);
-	n[TALLY_again_email_failed] +=
-		item->action == ACTION_write && item->email_state == EMAIL_failed;
 	n[TALLY_revised] += item->revision != item->named_revision;
 	if (item->batch != item->given_batch)
 		s->counts->replacement_batch = str_c(item->batch);
@@ -387,7 +385,7 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 		{"replacing", member_int(counts, "replacing") == 1 ? "replaces a pending output"
 								   : "replace a pending output"},
 		{"retried", "retried after a failed request"},
-		{"again", "written again[ ({again_email_failed,} whose email failed)]"},
+		{"again", "written again"},
 		{"unchanged", "pending and unchanged"},
 		{"released", "already released[ ({released_changed,} changed since)]"},
 		{"rejected", "rejected before"},

@@ -84,7 +84,7 @@ def test_a_request_is_committed_first_and_survives_a_kill_and_any_change(own_sta
         stack.bury(worker)
         stack.model.control(latency_ms=-1)
         assert calls(stack, "", "role, input, response") == [("generator", None, None)]
-        recipients = "draftmill.describe_erasure(array[job_no]) -> 'models' ? requested_model"
+        recipients = "draftmill.describe_erasure(array[job_no], '{}') -> 'models' ? requested_model"
         assert stack.sql(f"SELECT {recipients} FROM draftmill.v_call") == [(True,)]
         stack.draftmill("verify")
 
