@@ -14,6 +14,8 @@
  * A refiner's call has its `objections`, which are also beside their issues, and a critique has its
  * `rulings`. `open_issues` and `is_list_full` are about the draft that was escalated, if any.
  * `overrulings` are the earlier approvals despite some of those issues; see earlier_overrulings().
+ * `doubts` are the open ones of a job that can still be stopped, and `job.returned_for` is the
+ * reason of the doubt that began its round.
  * `email` is the row of v_email, or null, and `email_events` are those of email_event.
  * `test_copies` are the rows of test_copy. Each name of a person comes with its database login.
  * Money is in dollars, and durations are in milliseconds.

@@ -20,8 +20,9 @@ create table row_doubt (
 	batch        text,          -- row_missing: the batch that is paused for it
 	is_confirmed boolean not null default false, -- row_missing: a person has resumed that batch
 	other_key    uuid,          -- the other id, for look_alike and other_version
-	other_row    text,          -- same_id: the other row's message
+	other_row    personal_text, -- same_id: the other row's message
 	other_person text,          -- and pruned_subject() of whom that is about
+	at           timestamptz not null default now(),
 	primary key (first_key, cause, sha)
 );
 create index row_doubt_batch on row_doubt (batch) where batch is not null;

@@ -62,6 +62,7 @@ end
 -- The outputs released in the period [$2, $3), from batch $1 and source $4 unless those are null.
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 	and ($4::text is null or source = $4)
+	and (sender is null or not is_email_replaced(job_no))
 
 -- name: export_outputs
 -- An output that fails its integrity check may be malformed, and parsing it could abort the whole

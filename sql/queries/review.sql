@@ -119,6 +119,14 @@ select to_json(t) from (
 	from own, withdrawal w
 	where job_no = parent_no and failed_spot_check and reason = 'defect') t;
 
+-- name: review_revoked_for_doubt
+-- Returns a row if a doubt has revoked the last decision on job $1, and that was by reviewer $2. If
+-- it was an edit, the row has its `text`, and its `fields` if the profile has any.
+select json_build_object('reason', reason, 'text', body, 'fields', split_fields(body, fields))
+from (select * from decision where job_no = $1 order by n desc limit 1) last
+join revocation using (job_no, n)
+where reviewer = $2 and is_doubt(reason);
+
 -- name: review_decide
 -- Records a decision from the review page. To ignore a double click, it does nothing and returns no
 -- row if the reviewer has just decided another review.

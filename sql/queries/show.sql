@@ -485,6 +485,45 @@ waits as (
 	where job_no = $1::bigint and kind = 'run'
 ),
 
+-- fragment: record_job
+job as (
+	select job_no::text, source, id, revision, batch, tenant, data_subject,
+		tags::json, profile,
+		nullif(round, 0) as round,
+		parent_no::text, baseline_no::text, held,
+		failed_spot_check and returned_for is null as failed_spot_check, returned_for,
+		encode(profile_sha, 'hex') as profile_sha,
+		arm, stakes, stakes_source, standard, today, not_after,
+		topic, partition, "offset", at
+	from draftmill.job
+	left join lateral (
+		select reason as returned_for from draftmill.withdrawal
+		where job_no = parent_no and draftmill.is_doubt(reason)
+	) doubt on true
+	where job_no = $1::bigint
+),
+
+-- fragment: record_doubts
+-- The open doubts of a job that can still be stopped, each with the variables that the other row
+-- has differently, as they were submitted.
+doubts as (
+	select place, reason, cause, draftmill.doubt_message(reason) as detail,
+		other_id, other_no::text as other_job_no,
+		(select coalesce(json_agg(json_build_object('name', key,
+				'value', own.value, 'other_value', other.value) order by key), '[]')
+			from json_each_text((
+				select draftmill.variables_of(payload)
+				from draftmill.job where job_no = $1::bigint)) own
+			full join json_each_text(
+				draftmill.variables_of(convert_to(other_row, 'UTF8'))) other
+				using (key)
+			where other_row is not null and own.value is distinct from other.value
+		) as differences
+	from draftmill.describe_doubts($1::bigint)
+	where (select shown_state in ('running', 'parked', 'needs_review', 'held') from status)
+		or (select state in ('queued', 'failed') from email)
+),
+
 -- fragment: record_call_list
 case when $4::boolean then (
 	select coalesce(json_agg(whole order by call_no), '[]')
@@ -507,17 +546,8 @@ with
 :record_result
 :record_deliveries
 :record_waits
-job as (
-	select job_no::text, source, id, revision, batch, tenant, data_subject,
-		tags::json, profile,
-		nullif(round, 0) as round,
-		parent_no::text, baseline_no::text, held, failed_spot_check,
-		encode(profile_sha, 'hex') as profile_sha,
-		arm, stakes, stakes_source, standard, today, not_after,
-		topic, partition, "offset", at
-	from draftmill.job
-	where job_no = $1::bigint
-),
+:record_doubts
+:record_job
 conflicts as (
 	select dead_letter_no::text, topic, partition, "offset", at
 	from draftmill.dead_letter
@@ -544,6 +574,8 @@ select json_build_object(
 	'overrulings', array(
 		select shown from draftmill.earlier_overrulings($1::bigint) order by at desc),
 	'is_list_full', exists (select from full_critiques),
+	'doubts', (select coalesce(jsonb_agg(to_jsonb(doubts) - 'place' order by place), '[]')
+		from doubts),
 	'comparisons', (
 		select coalesce(json_agg(comparisons order by step_no), '[]')
 		from comparisons),

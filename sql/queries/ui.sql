@@ -103,6 +103,18 @@ from job j left join final_text($1) f on true where job_no = $1) t;
 select json_agg(change order by age desc) from loop_changes($1) change
 where before <> after and not ($2 and from_no = $1 and request is not null);
 
+-- name: ui_doubts
+-- The first open doubts of job $1, and how many more it has. One id can have any number of rows.
+with doubts as (
+	select reason, cause, other_id, other_no::text, other_row, other_job, place
+	from describe_doubts($1))
+select json_build_object('first', json_agg(doubts order by place) filter (where place <= 20),
+	'n_more', count(*) filter (where place > 20))
+from doubts;
+
+-- name: ui_profile_version
+select to_json(body) from profile where profile_sha = decode($1, 'hex');
+
 -- name: ui_job_caption
 -- Identifies job $1 to a reviewer, by its recipient and the start of its draft.
 select to_json(concat_ws(' · ', left(coalesce(variables ->> 'customer',

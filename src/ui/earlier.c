@@ -1,8 +1,10 @@
 /*
- * ui/earlier.c - finds the values and passages that differ between revisions or drafts of a job.
+ * ui/earlier.c - finds the values and passages that differ between revisions or drafts of a job,
+ * or between conflicting rows.
  */
 #include "earlier.h"
 
+#include "config/profile.h"
 #include "job/email.h"
 #include "job/output.h"
 #include "job/variables.h"
@@ -16,6 +18,7 @@ enum { SHORT_SHA_BYTES = 6 };
 /* A value that is absent counts as empty. */
 struct difference {
 	struct str label, old, new;
+	bool is_private;
 };
 
 struct differences {
@@ -23,10 +26,29 @@ struct differences {
 	int n;
 };
 
+static void add_if_different(struct differences *all, struct difference one)
+{
+	if ((one.old.n || one.new.n) && !str_eq(one.old, one.new))
+		all->item[all->n++] = one;
+}
+
 static void compare(struct differences *all, struct str label, struct str old, struct str new)
 {
-	if ((old.n || new.n) && !str_eq(old, new))
-		all->item[all->n++] = (struct difference){label, old, new};
+	add_if_different(all, (struct difference){label, old, new, .is_private = false});
+}
+
+static bool is_private_in(const struct job_view *view, struct str name)
+{
+	const struct job_variable *one = str_row(name, view->job.variable, view->job.n_variable);
+
+	return one && variable_is_private(one);
+}
+
+/* Whether the first email address is not the recipient's, which every page shows. */
+static bool sends_elsewhere(struct ui_request *req, const struct job_view *view)
+{
+	return view->profile->send && !str_eq(email_recipients(req->a, view->profile, &view->job),
+					      job_view_variable(view, VARIABLE_EMAIL));
 }
 
 static struct str recipient_of(struct ui_request *req, const struct job_view *view)
@@ -62,10 +84,12 @@ static void compare_variables(struct ui_request *req, struct differences *all,
 			is_old ? before->job.variable[i - view->job.n_variable].typed.name
 			       : view->job.variable[i].typed.name;
 		const struct str new = value_of(view, name);
+		const bool is_private = is_private_in(before, name) || is_private_in(view, name);
 
 		if (is_old == !new.p)
-			compare(all, job_view_variable_label(req, view, name),
-				value_of(before, name), new);
+			add_if_different(
+				all, (struct difference){job_view_variable_label(req, view, name),
+							 value_of(before, name), new, is_private});
 	}
 }
 
@@ -79,8 +103,11 @@ static void compare_originals(struct ui_request *req, struct differences *all,
 			str_row(new->typed.name, before->job.variable, before->job.n_variable);
 
 		if (old)
-			compare(all, job_view_variable_label(req, view, new->typed.name),
-				old->original, new->original);
+			add_if_different(
+				all, (struct difference){
+					     job_view_variable_label(req, view, new->typed.name),
+					     old->original, new->original,
+					     variable_is_private(old) || variable_is_private(new)});
 	}
 }
 
@@ -137,8 +164,10 @@ static struct differences find_differences(struct ui_request *req, const struct 
 	const int n_max = N_OTHER_VALUES + before->job.n_variable + view->job.n_variable;
 	struct differences all = {arena_array(req->a, struct difference, n_max), 0};
 
-	compare(&all, str_c(tr(req, "To", NULL)), recipient_of(req, before),
-		recipient_of(req, view));
+	add_if_different(&all, (struct difference){
+				       str_c(tr(req, "To", NULL)), recipient_of(req, before),
+				       recipient_of(req, view),
+				       sends_elsewhere(req, before) || sends_elsewhere(req, view)});
 	compare_variables(req, &all, before, view);
 	if (all.n == 0 && view->profile->send) /* the profile sends it elsewhere */
 		compare(&all, str_c(tr(req, "To", NULL)),
@@ -149,8 +178,10 @@ static struct differences find_differences(struct ui_request *req, const struct 
 	if (all.n == 0)
 		compare_originals(req, &all, before, view);
 	if (all.n == 0) /* it is usually one of those */
-		compare(&all, str_c(tr(req, "Data subject", NULL)), before->job.data_subject,
-			view->job.data_subject);
+		add_if_different(&all,
+				 (struct difference){str_c(tr(req, "Data subject", NULL)),
+						     before->job.data_subject,
+						     view->job.data_subject, .is_private = true});
 	compare(&all, str_c(tr(req, "Language", NULL)), old->locale, new->locale);
 	compare(&all, str_c(tr(req, "Task", NULL)), old->task, new->task);
 	compare(&all, str_c(tr(req, "Constraints", NULL)), constraints_of(req, old),
@@ -257,4 +288,78 @@ void earlier_put_loop_changes(struct ui_request *req, const struct job_view *vie
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
+}
+
+/* ---- doubts ---- */
+
+/* Loads the other row of @doubt. One that never became a job is read as @view's own row was. */
+static bool load_other_row(struct ui_request *req, const struct job_view *view,
+			   const struct json *doubt, struct job_view *out)
+{
+	const struct json *stored = json_get(doubt, "other_job");
+	const struct record row = {.value = member_str(doubt, "other_row")};
+	const char *sha = member_str(stored, "profile_sha").p;
+	struct err unused;
+
+	*out = (struct job_view){.profile = view->profile};
+	if (sha) {
+		const struct json *version = request_query(req, SQL(ui_profile_version), sha);
+
+		out->profile = version ? profile_read(req->a, json_str(version),
+						      &(struct diagnostics){.n = 0})
+				       : NULL;
+		return out->profile &&
+		       query_load_job(req->a, stored, out->profile, &out->job, &unused);
+	}
+	if (!row.value.p || job_read(req->a, &row, &out->job, &unused) != DEAD_NONE ||
+	    job_bind(req->a, &out->job, out->profile, &unused) != DEAD_NONE)
+		return false;
+	if (view->job.today.p)
+		job_set_today(req->a, &out->job, out->profile, view->job.today);
+	return true;
+}
+
+static void put_doubt(struct ui_request *req, const struct job_view *view, const struct json *doubt,
+		      bool shows_private)
+{
+	struct job_view other;
+	const bool is_known = load_other_row(req, view, doubt, &other);
+	const struct differences values =
+		is_known ? find_differences(req, &other, view) : (struct differences){.n = 0};
+
+	json_open(&req->data, NULL, '{');
+	json_put_str(&req->data, "reason", member_str(doubt, "reason"));
+	json_put_str(&req->data, "cause", member_str(doubt, "cause"));
+	json_put_str(&req->data, "other_id", member_str(doubt, "other_id"));
+	json_put_str(&req->data, "other_no", member_str(doubt, "other_no"));
+	json_put_bool(&req->data, "is_known", is_known);
+	json_open(&req->data, "values", '[');
+	for (int i = 0; i < values.n; i++) {
+		const struct difference *one = &values.item[i];
+		const bool is_hidden = one->is_private && !shows_private;
+
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "label", one->label);
+		json_put_bool(&req->data, "is_hidden", is_hidden);
+		if (!is_hidden) {
+			json_put_str(&req->data, "own", one->new);
+			json_put_str(&req->data, "other", one->old);
+		}
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+	json_close(&req->data, '}');
+}
+
+bool earlier_put_doubts(struct ui_request *req, const struct job_view *view, bool shows_private)
+{
+	const struct json *doubts = request_query(req, SQL(ui_doubts), view->job_no);
+	const struct json *first = json_get(doubts, "first");
+
+	json_open(&req->data, "doubts", '[');
+	for (size_t i = 0; i < json_size(first); i++)
+		put_doubt(req, view, json_item(first, i), shows_private);
+	json_close(&req->data, ']');
+	request_put_json(req, "n_more_doubts", json_get(doubts, "n_more"));
+	return json_size(first) > 0;
 }

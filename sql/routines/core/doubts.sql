@@ -139,4 +139,5 @@ return 'This job is in doubt, because ' || doubt_message(reason)
 
 -- ---- privileges ----
 
-grant execute on routine is_doubt, returns_to_review, doubt_message to public;
+grant execute on routine is_doubt, returns_to_review, doubt_message
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

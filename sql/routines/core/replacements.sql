@@ -4,7 +4,8 @@
 --   * both are in the same batch, or
 --   * the older job is still running, in review or on hold.
 --
--- A released job is never replaced, unless its output was withdrawn.
+-- A released job is never replaced, unless its output was withdrawn, or a newer row or revision has
+-- stopped its email. Such an email was still pending.
 --
 -- replace_older_revisions() applies these rules, and fills the table `replacement`. Replaced jobs
 -- are left out of v_current_job, counted_rollups() and v_unfinished_job, but their cost still
@@ -114,7 +115,7 @@ begin
 	),
 	unreleased as materialized (
 		select *,
-			(public_state in ('running', 'needs_review', 'held')
+			(public_state in ('running', 'needs_review', 'held', 'released')
 				or reason in ('superseded', 'rerun'))
 			and not exists (
 				select from batch
@@ -128,6 +129,10 @@ begin
 			where job_no = last_no offset 0
 		) job
 		where public_state <> 'released'
+			or (select state = 'canceled' and reason in ('superseded', stopped_for)
+					and not exists (select from email_event
+						where job_no = last_no and state = 'unknown')
+				from email where job_no = last_no)
 	),
 	replaced as (
 		insert into replacement (job_no, by_job_no, by_key)

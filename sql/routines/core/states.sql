@@ -35,8 +35,9 @@ select job.job_no, job.source, job.id, job.revision, job.batch, job.profile,
 		when job.baseline_no is not null
 			and (outcome.job_no is not null or is_erased(job.salt))
 			then 'evaluated'
-		when (release.job_no is null or withdrawal.job_no is not null)
-			and (select true from replacement where job_no = job.job_no)
+		when (select true from replacement where job_no = job.job_no)
+			and (release.job_no is null or withdrawal.job_no is not null
+				or (select state = 'canceled' from email where job_no = job.job_no))
 			then 'replaced'
 		else coalesce(case public_state
 			when 'running' then (
@@ -114,12 +115,14 @@ security definer set search_path = draftmill, pg_temp as $$
 $$;
 
 -- One row for each revision, with the state of its last round. It leaves out evaluation jobs, and
--- unreleased jobs that a newer revision has replaced.
+-- the jobs that a newer revision has replaced before they were released, or their emails sent.
 create or replace view v_current_job as
 select * from v_job_state j
 where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null
 	and not exists (select from replacement x
-		where x.job_no = j.job_no and public_state <> 'released' offset 0)
+		where x.job_no = j.job_no and (public_state <> 'released'
+			or (select state = 'canceled' from email where job_no = x.job_no))
+		offset 0)
 	and (reason is distinct from 'superseded' or public_state <> 'failed');
 
 -- The public view of each revision's state. `reason` depends on the state:

@@ -81,6 +81,15 @@ left join lateral (select message_id, reply_code, reply, refused from email_even
 	where v.job_no = s.job_no and num_nonnulls(message_id, reply_code, reply) > 0
 	order by n desc limit 1) attempt on true;
 
+-- Whether the email of job @number was canceled, and a newer revision or a review has taken its
+-- place. Counts and exports leave it out, so that they have each id once.
+create or replace function is_email_replaced(number bigint) returns boolean
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return exists (select from email where job_no = number and state = 'canceled'
+		and (is_doubt(reason) or (select true from replacement where job_no = number)));
+end $$;
+
 -- Counts the emails of a batch by state. For speed, it uses v_email_state only for the emails whose
 -- stored state can be out of date.
 create or replace function count_emails(name text, out queued bigint, out sent bigint,
@@ -96,7 +105,9 @@ begin
 		coalesce(sum(n) filter (where state = 'canceled'), 0)
 		into queued, sent, failed, unknown, canceled
 	from (select state, count(*) from email
-		where batch = name and state in ('sent', 'unknown', 'canceled') group by 1
+		where batch = name and state in ('sent', 'unknown', 'canceled')
+			and (state <> 'canceled' or not is_email_replaced(job_no))
+		group by 1
 		union all
 		select state, count(*) from v_email_state
 		where stored_batch = name and stored_state in ('queued', 'sending', 'failed')
@@ -453,7 +464,7 @@ end $$;
 grant execute on routine retry_emails, count_released_emails
 	to draftmill_worker, draftmill_operator;
 grant execute on routine lost_epoch, is_loss_undecided, count_emails, email_reason_message,
-	email_backlog, email_fate
+	email_backlog, email_fate, is_email_replaced
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_sender, v_email_state, v_email
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -115,9 +115,22 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 		where job_no = any(jobs)))
 $$;
 
+-- Erases the conflicting rows that are stored for the ids of the jobs @numbers, or that have the
+-- same data subject as one of the jobs @own. The doubts remain, so nothing is released unseen.
+create or replace function erase_other_rows(numbers bigint[], own bigint[]) returns void
+language sql set search_path = draftmill, pg_temp as $$
+	update row_doubt set other_row = null, other_person = null
+	where other_row is not null and (
+		first_key = any(array(select first_key from job_key where job_no = any(numbers)))
+		or other_person = any(array(
+			-- The data subject of a pruned job is a hash already.
+			select unnest(array[data_subject, pruned_subject(data_subject)])
+			from job_key where job_no = any(own))))
+$$;
+
 -- Deletes the skipped input rows of @person, including any whose id contains the person's email
--- address. Returns how many were deleted. The caller must have locked @jobs, or it could miss the
--- rows of a running submission.
+-- address, and the person's rows that conflict with a job's own. Returns how many were deleted. The
+-- caller must have locked @jobs, or it could miss the rows of a running submission.
 create or replace function erase_skipped_rows(person text, jobs bigint[]) returns bigint
 language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	with erased as (delete from invalid_row where ctid = any(array(
@@ -125,12 +138,17 @@ language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 		union all
 		select ctid from invalid_row where is_address(person) and id ~ '@|%40'
 			and has_address(hash_field(id), (select fold_case(unescape(person))))))
+		returning true),
+	conflicting as (
+		update row_doubt set other_row = null, other_person = null
+		where other_person = pruned_subject(person) or is_address(person)
+			and has_address(hash_field(other_row), (select fold_case(unescape(person))))
 		returning true)
-	select count(*) from erased
+	select (select count(*) from erased) + (select count(*) from conflicting)
 $$;
 
--- Sets the personal columns of these jobs and dead letters to null, in every table but job_key. The
--- caller must hold the jobs' locks, and record in the table `erasure` why the data is gone.
+-- Sets the personal columns of these jobs and dead letters to null, in every table but job_key and
+-- row_doubt. The caller must hold the jobs' locks, and record in `erasure` why the data is gone.
 create or replace function null_personal_columns(numbers bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -142,7 +160,7 @@ begin
 			case relname when 'dead_letter' then 'dead_letter_no' else 'job_no' end)
 		from pg_class, personal_columns(oid) as personal
 		where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
-			and not relispartition and relname <> 'job_key'
+			and not relispartition and relname not in ('job_key', 'row_doubt')
 		group by relname
 	loop
 		execute statement using numbers;
@@ -308,13 +326,16 @@ begin
 end $$;
 
 -- Records the jobs @numbers as bystanders, before the erasure changes their states. A repeated call
--- adds a release that the first one could not see yet.
+-- adds a release that the first one could not see yet. A failed email that is in doubt counts as
+-- pending, even if no worker has taken it to review.
 create or replace function record_bystanders(numbers bigint[]) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	insert into bystander as old
 	select job_no, case
 		when state = 'pending' then null
 		when state = 'released' and email_fate(job_no) = 'queued' then null
+		when state = 'released' and email_fate(job_no) = 'failed'
+			and exists (select from doubts_of(array[job_no])) then null
 		else state end
 	from unnest(numbers) listed (job_no)
 	left join revisions_of(array(
@@ -328,6 +349,9 @@ $$;
 -- generated id is itself a hash, so it is removed instead. @numbers may include dead letters.
 create or replace function bar_ids(numbers bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+	generated_keys constant uuid[] := array(
+		select first_key from job_key where job_no = any(numbers) and is_content_id);
 begin
 	update job set id = null where job_no = any(numbers) and id ~ '^content-[0-9a-f]{32}$';
 	-- A generated id is forgotten below, so workers could no longer drop its jobs.
@@ -344,6 +368,10 @@ begin
 		select first_key from job_key where job_no = any(numbers)));
 	delete from submitted_row where first_key = any(array(
 		select first_key from job_key where job_no = any(numbers)));
+	-- The key of a generated id is a hash of its row too.
+	delete from row_doubt where first_key = any(generated_keys);
+	update row_doubt set other_key = null, sha = uuid_send(gen_random_uuid())
+	where other_key = any(generated_keys);
 	delete from job_key where job_no = any(numbers) and is_content_id;
 	update job_key set sha = null, data_subject = null where job_no = any(numbers);
 	delete from bystander where job_no = any(numbers);
@@ -394,6 +422,7 @@ begin
 		then not exists (select from outbox_sent s
 			where s.job_no = j.job_no and kind = 'withdrawn')
 		else not exists (select from withdrawal w where w.job_no = j.job_no) end;
+	perform erase_other_rows(numbers, own);
 	perform bar_ids(own);
 	update job_key set data_subject = pruned_subject(data_subject)
 	where job_no = any(fresh) and data_subject is not null;
@@ -506,7 +535,8 @@ begin
 	if is_address(person) then
 		return array(
 			select number from find_address(person, is_personal => true)
-			where column_name <> 'test_copy.address' -- see erase_test_copies()
+			-- See erase_test_copies() and erase_skipped_rows() for these.
+			where column_name not in ('test_copy.address', 'row_doubt.other_row')
 			union
 			select job_no from job
 			where has_address(hash_field(id), (select fold_case(unescape(person))))

@@ -51,6 +51,13 @@ begin
 		union select job_no from draftmill.job where baseline_no = any(rounds));
 end $$;
 
+-- Whether a job of the id @identity still has its content.
+create or replace function has_unpruned_job(identity uuid) returns boolean
+language sql stable set search_path = draftmill, pg_temp as $$
+	select exists (select from jobs_of_id(identity) known
+		where (select not is_erased(salt) from job where job_no = known.job_no))
+$$;
+
 -- Erases the content of the next 100 jobs and dead letters that are past their retention period. To
 -- continue, pass the returned last_no as @after, until last_no is null.
 --
@@ -98,15 +105,41 @@ begin
 	update job_key set data_subject = pruned_subject(data_subject)
 		where job_no = any(numbers) and data_subject is not null;
 	perform null_personal_columns(numbers);
+	update row_doubt set other_row = null, other_person = null
+	where first_key = any(array(select first_key from job_key where job_no = any(numbers)))
+		and other_row is not null and not has_unpruned_job(first_key);
 	perform refresh_emails(numbers);
 	n_dead_letters := (select count(*) from dead_letter where dead_letter_no = any(numbers));
 	n_jobs := cardinality(numbers) - n_dead_letters;
 end $$;
 
+-- Prunes the doubts from before @cutoff whose ids have no job with content. Their other rows are
+-- erased, and they are deleted once the id has no job at all, stored or expected.
+create or replace function prune_doubts(cutoff timestamptz) returns void
+language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
+	update row_doubt set other_row = null, other_person = null
+	where at < cutoff and other_row is not null and not has_unpruned_job(first_key);
+
+	with pruned as (
+		delete from row_doubt
+		where at < cutoff and not exists (select from known_revisions(first_key) known
+			where known.job_no is null
+				or exists (select from job where job_no = known.job_no))
+		returning sha256(uuid_send(first_key) || sha) as key)
+	delete from shown_doubt
+	where key in (table pruned)
+		-- The approval of an opt-out also covers the id's later jobs.
+		or not is_approved
+			and not exists (select from job where job_no = shown_doubt.job_no)
+$$;
+
 -- Deletes up to 10,000 records of invalid or filtered input rows, and returns how many it deleted.
--- A record must be more than @days days old, and date from before @before.
+-- A record must be more than @days days old, and date from before @before. So must a doubt.
 create or replace function prune_skipped_rows(days int, before date) returns bigint
 language sql security definer set search_path = draftmill, pg_temp as $$
+	select prune_doubts(
+		least(now() - days * interval '24 hours', before::timestamp at time zone 'UTC'));
+
 	with pruned as (delete from invalid_row where ctid = any(array(select ctid from invalid_row
 		where at < least(now() - days * interval '24 hours',
 			before::timestamp at time zone 'UTC')

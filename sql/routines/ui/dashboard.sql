@@ -17,6 +17,7 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 				where job_no = withdrawal.job_no) as is_current
 		from withdrawals_around(name) withdrawal
 		where (select batch from email where job_no = withdrawal.job_no) = name
+			and not is_email_replaced(job_no)
 	),
 	emails as (
 		select state, n_ever,

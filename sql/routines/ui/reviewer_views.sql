@@ -147,6 +147,15 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select * from earlier_overrulings(number) where is_open_to_reviewers(number)
 $$;
 
+-- A review shows the rows that conflict with its own, without opening their jobs.
+create or replace function draftmill_reviewer.describe_doubts(number bigint)
+returns table (place bigint, reason text, cause text, other_id text, other_no bigint,
+	other_row text, other_job jsonb)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select * from describe_doubts(number)
+	where exists (select from open_review where job_no = number)
+$$;
+
 -- Reviewers can see who decided or scored any job. They see the edited text and the notes only if
 -- is_open_to_reviewers() allows it.
 create or replace view draftmill_reviewer.decision as
@@ -169,6 +178,6 @@ from spot_check;
 
 grant execute on routine is_open_to_reviewers, draftmill_reviewer.final_text,
 	draftmill_reviewer.standing_issues, draftmill_reviewer.loop_changes,
-	draftmill_reviewer.earlier_overrulings
+	draftmill_reviewer.earlier_overrulings, draftmill_reviewer.describe_doubts
 	to draftmill_reviewer;
 grant select on all tables in schema draftmill_reviewer to draftmill_reviewer;

@@ -213,7 +213,8 @@ begin
 		where batch = name and d.job_no between low and high and body collate "C" ~ pattern
 			and not exists (select from review_end e where e.job_no = r.job_no))
 	select * from matches f where not exists (select from replacement x
-			where x.job_no = f.job_no and status <> 'released'
+			where x.job_no = f.job_no
+				and (status <> 'released' or is_email_replaced(x.job_no))
 				and x.job_no between low and high)
 		and not exists (select from cancellation c
 			where c.job_no = f.job_no and status <> 'released');

@@ -1,5 +1,5 @@
--- Functions for the web UI: each reviewer's queue order, the daily sample, and the key that signs
--- forms.
+-- Functions for the web UI: each reviewer's queue order, the daily sample, a job's doubts, and the
+-- key that signs forms.
 
 -- ---- the order of reviews ----
 -- Each reviewer sees the reviews in a different order, so two people rarely open the same one.
@@ -192,6 +192,35 @@ begin
 		or not exists (select from withdrawal w where w.job_no = d.job_no));
 end $$;
 
+-- ---- doubts ----
+
+-- Describes the open doubts of job @number, for its pages and `draftmill show`. `cause` is
+-- `opted_out`, or as in row_doubt. For conflicting rows, `other_row` is the other row's message, or
+-- null if that was erased or no worker has stored it yet. If it is a job, `other_job` is as
+-- job_json().
+create or replace function describe_doubts(number bigint)
+returns table (place bigint, reason text, cause text, other_id text, other_no bigint,
+	other_row text, other_job jsonb)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	with doubts as (
+		select distinct reason, coalesce(cause, reason) as cause, other_key, other_row
+		from doubts_of(array[number]) doubt
+		left join lateral (
+			select * from row_doubt
+			where first_key = (select first_key from job_key where job_no = number)
+				and sha256(uuid_send(first_key) || sha) = doubt.key
+		) recorded on true
+	)
+	select row_number() over (order by reason <> 'opted_out', cause, other_key, other_row),
+		reason, cause,
+		coalesce(other.id, (select id from expected_job where key = other_key limit 1)),
+		other.job_no, coalesce(other_row, convert_from(other.payload, 'UTF8')),
+		case when other.payload is not null then job_json(other) end
+	from doubts
+	left join job other on other.job_no = (
+		select job_no from jobs_of_id(other_key) order by revision desc, round desc limit 1)
+$$;
+
 -- ---- the key that signs forms ----
 
 -- The key for CSRF tokens. Each database login gets its own, so a reviewer cannot forge tokens for
@@ -206,3 +235,4 @@ $$;
 
 grant execute on routine job_position, reviews_between, has_higher_priority_review,
 	is_double_submit, sample_of, ui_key to draftmill_operator, draftmill_reviewer;
+grant execute on routine describe_doubts to draftmill_worker, draftmill_operator, draftmill_reader;

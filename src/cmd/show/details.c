@@ -43,6 +43,15 @@ static void put_origins(struct terminal *term, const struct json *kept)
 			      "[  Review        requested by {sent_by} ({sent_by_login})\n]");
 }
 
+static const char *round_template(const struct json *job)
+{
+	if (member_str(job, "returned_for").p)
+		return "  Round         {round}, after the input put job {parent_no} in doubt\n";
+	if (member_bool(job, "failed_spot_check"))
+		return "  Round         {round}, after a spot check of job {parent_no}\n";
+	return "[  Round         {round}, after changes were requested on job {parent_no}\n]";
+}
+
 void show_job(const struct page *p)
 {
 	const struct json *job = json_get(p->record, "job");
@@ -54,11 +63,7 @@ void show_job(const struct page *p)
 		      "[  Baseline      job {baseline_no}\n]"
 		      "[  Revision      {revision}\n]");
 	put_origins(p->term, json_get(p->record, "kept"));
-	terminal_fill(p->term, job,
-		      member_bool(job, "failed_spot_check")
-			      ? "  Round         {round}, after a spot check of job {parent_no}\n"
-			      : "[  Round         {round}, after changes were requested on job "
-				"{parent_no}\n]");
+	terminal_fill(p->term, job, round_template(job));
 	terminal_fill(p->term, job,
 		      "  Profile       {profile}[, arm {arm}]\n[  Written on    {today}\n]");
 	if (member_str(job, "standard").p) {

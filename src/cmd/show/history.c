@@ -356,7 +356,9 @@ void show_history(const struct page *p)
 	const struct json *decisions = json_get(p->record, "decisions");
 	const struct json *approval = json_get(json_get(p->record, "kept"), "approval");
 	const struct json *email_events = json_get(p->record, "email_events");
-	const bool is_defect = member_bool(json_get(p->record, "job"), "failed_spot_check");
+	const struct json *job = json_get(p->record, "job");
+	const bool is_note =
+		member_bool(job, "failed_spot_check") || member_str(job, "returned_for").p;
 	const bool shows_outcome = show_has_ended(p) && !show_status_has_outcome(p);
 
 	if (!json_size(json_get(p->record, "drafts")) && !json_size(decisions) && !shows_outcome &&
@@ -367,7 +369,7 @@ void show_history(const struct page *p)
 	for (size_t i = 0; i < json_size(requested); i++) {
 		const struct json *issue = json_item(requested, i);
 
-		terminal_fill(p->term, NULL, is_defect ? "  *Note*: " : "  *Requested change*: ");
+		terminal_fill(p->term, NULL, is_note ? "  *Note*: " : "  *Requested change*: ");
 		terminal_fill(p->term, issue,
 			      json_kind(issue) == JSON_STRING
 				      ? "{}\n"

@@ -210,6 +210,19 @@ static void put_withdrawal(const struct page *p, const struct json *status)
 	else
 		terminal_fill(term, status,
 			      "It was released at {released_at@}, so it may have been used.\n");
+	terminal_fill(term, status, NEXT("the next round"));
+}
+
+static void put_doubts(struct terminal *term, const struct json *doubts)
+{
+	for (size_t i = 0; i < json_size(doubts); i++) {
+		const struct json *one = json_item(doubts, i);
+
+		terminal_fill(term, one, "*In doubt:* {detail}[, with the ID {other_id}]\n");
+		terminal_fill_each(term, json_get(one, "differences"),
+				   "  {name}: {value|no value} here, "
+				   "and {other_value|no value} in the other row\n");
+	}
 }
 
 static void put_rerun_command(const struct page *p)
@@ -264,6 +277,7 @@ void show_status(const struct page *p)
 		put_overrulings(p->term, p->record);
 	if (show_status_has_outcome(p))
 		show_outcome(p, "");
+	put_doubts(p->term, json_get(p->record, "doubts"));
 	terminal_fill(p->term, json_get(p->record, "outcome"),
 		      "[*The generator advised against releasing it:* {referral}\n]");
 	if (str_is(exact, "needs_review") && member_bool(p->record, "is_list_full"))

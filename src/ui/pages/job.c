@@ -14,6 +14,7 @@
 #include "email.h"
 #include "revision/approval.h"
 #include "ui/download.h"
+#include "ui/earlier.h"
 #include "ui/pages.h"
 #include "ui/passages.h"
 #include "ui/stakes.h"
@@ -100,6 +101,14 @@ static void put_unfinished_variables(struct ui_request *req, const struct json *
 		job_view_put_variables(req, NULL, shown, n);
 }
 
+static void put_doubts(struct ui_request *req, const char *job_no, const struct json *record)
+{
+	struct job_view view;
+
+	if (json_size(json_get(record, "doubts")) && job_view_load_revision(req, job_no, &view))
+		earlier_put_doubts(req, &view, true);
+}
+
 static void put_entry(struct ui_request *req, enum output_format format, const struct json *entry,
 		      struct job_bodies *bodies)
 {
@@ -174,6 +183,7 @@ static enum status put_record(struct ui_request *req, const char *job_no, const 
 		request_put_json(req, "sending", email);
 		const enum output_format format = put_output(req, job_no, page, timeline, typed);
 
+		put_doubts(req, job_no, record);
 		put_unfinished_variables(req, json_get(page, "unfinished_variables"));
 		json_put_bool(&req->data, "is_one_day", member_bool(timeline, "is_one_day"));
 		json_open(&req->data, "timeline", '[');

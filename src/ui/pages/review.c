@@ -157,7 +157,7 @@ static void put_reason(struct ui_request *req, const struct job_view *view,
 	request_put(req, "reason",
 		    is_stale ? translate_stop_reason(req, STR_OF("needs_approval"))
 			     : reason_text(req, view));
-	if (kept && kept->sent_to_review_by.p) {
+	if (kept && kept->sent_to_review_by.p && !view->job.returned_for.p) {
 		request_put_json(req, "sent_by",
 				 request_query(req, SQL(review_sent_by), view->job_no,
 					       arena_str(req->a, kept->sent_to_review_by).p));
@@ -171,6 +171,9 @@ static void put_reason(struct ui_request *req, const struct job_view *view,
 
 static void put_open(struct ui_request *req, const struct job_view *view, bool is_editing)
 {
+	const bool has_doubts = earlier_put_doubts(req, view, false);
+
+	json_put_bool(&req->data, "has_doubt_ended", view->job.returned_for.p && !has_doubts);
 	json_put_bool(&req->data, "is_open", true);
 	json_put_bool(&req->data, "editing", is_editing);
 	json_put_bool(&req->data, "is_held", member_bool(view->row, "is_held"));
@@ -257,7 +260,7 @@ static void next_review_get(struct ui_request *req)
 	while ((after = queue_next(req, after))) {
 		job_view_load(req, after, &view);
 		if (!view.row || member_bool(view.row, "is_open")) {
-			review_show(req, HTTP_OK, &view, NULL, NULL);
+			review_open(req, &view);
 			return;
 		}
 	}
@@ -278,7 +281,7 @@ static void review_get(struct ui_request *req)
 		       &span.n))
 		review_delete_sentence(req, &view, span);
 	else
-		review_show(req, HTTP_OK, &view, NULL, NULL);
+		review_open(req, &view);
 }
 
 const struct page review_page = {

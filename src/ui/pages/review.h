@@ -23,6 +23,10 @@ struct issue_numbers review_unchanged_issues(struct ui_request *, const struct j
 
 /* ---- review_decide.c ---- */
 
+/* Responds with the page of a review. If a doubt has revoked the reviewer's approval during the
+ * undo period, the page says so, and the editor has their edit again. */
+void review_open(struct ui_request *, const struct job_view *);
+
 /* Responds with the editor, which has the draft without the sentences around @span. */
 void review_delete_sentence(struct ui_request *, const struct job_view *, struct span);
 

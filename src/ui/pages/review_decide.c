@@ -34,6 +34,28 @@ static struct proposal with_issues(struct ui_request *req, const struct job_view
 	return edit;
 }
 
+void review_open(struct ui_request *req, const struct job_view *view)
+{
+	const struct json *revoked = view->profile && member_bool(view->row, "is_open")
+					     ? request_query(req, SQL(review_revoked_for_doubt),
+							     view->job_no, req->reviewer)
+					     : NULL;
+	const char *why = translate_code(req, "refusals", member_str(revoked, "reason").p);
+	struct str value[FIELDS_MAX] = {member_str(revoked, "text")};
+
+	if (!value[0].p) {
+		review_show(req, HTTP_OK, view, NULL, why);
+		return;
+	}
+	for (int i = 0; i < view->profile->n_field; i++)
+		value[i] = member_str(json_get(revoked, "fields"), view->profile->field[i].p);
+
+	const struct proposal edit = with_issues(req, view, proposal_of_edit(req, view, value));
+
+	proposal_put_verdict(req, view, &edit);
+	review_show(req, HTTP_OK, view, &edit.text, why);
+}
+
 void review_delete_sentence(struct ui_request *req, const struct job_view *view, struct span span)
 {
 	const struct span sentence = anchor_sentence(view->text.text, span);

@@ -13,7 +13,7 @@ TRAIL = (
 )
 BOOKKEEPING = (
     "worker worker_lease queue crash open_review undo_window intake_offset email sender"
-    " bystander".split()
+    " bystander opt_out row_doubt shown_doubt".split()
 )
 
 
@@ -226,4 +226,4 @@ def test_stop_reasons_are_in_the_database(stack):
         and found["max_iterations"] == "escalated"
         and found["poison"] == "failed"
     )
-    assert len(found) == 34
+    assert len(found) == 37
