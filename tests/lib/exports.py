@@ -138,8 +138,8 @@ class Export(Emails):
     def send(self, relay):
         """Sends what may be sent, and returns received()."""
         due = (
-            "SELECT FROM draftmill.v_email LEFT JOIN draftmill.batch b USING (batch)"
-            " WHERE v_email.state = 'queued' AND b.state IS DISTINCT FROM 'paused'"
+            "SELECT FROM draftmill.email e LEFT JOIN draftmill.batch b USING (batch)"
+            " WHERE e.state IN ('queued', 'sending') AND b.state IS DISTINCT FROM 'paused'"
         )
         with sending(self.stack, relay):
             wait_until(lambda: hurry(self.stack) or not self.stack.sql(due))

@@ -89,7 +89,8 @@ begin
 	select job_no from unnest(addresses) as address
 	cross join lateral (
 		select job_no from job
-		where contacts is not null and contact_words(contacts) @> contact_words(address)
+		where contacts is not null
+			and contact_words(contacts) @> (contact_words(address) collate "C")
 		offset 0
 	) named
 	union

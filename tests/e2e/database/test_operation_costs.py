@@ -7,8 +7,11 @@ import contextlib
 import time
 
 import pytest
+from exports import Export, invoice
+from invoices import REFUSED
 from jobs import QUICK_GROUP, QUICK_MODEL
 from life import Life
+from relay import Relay
 from stack import Stack, own_config, wait_until
 from ui import WebUI
 
@@ -20,6 +23,7 @@ BUFFERS_MAX = {
     "process": 50_000,
     "decision": 30_000,
     "correction": 60_000,
+    "night": 100_000,
     "rerun dialog": 50_000,
     "rerun": 100_000,
     "replace": 40_000,
@@ -72,9 +76,10 @@ INSERT INTO daily_rollup (batch, measure, kind, item, day, profile, profile_sha,
 SELECT batch, 'end', 'passed', 'no_issues', min(at), 'old', 'old', '', 0, count(*), 0
 FROM planted WHERE NOT is_replaced GROUP BY batch;
 INSERT INTO job (job_no, source, id, revision, batch, profile, profile_sha, stakes, salt, cluster,
-    topic, partition, "offset", worker_id, at, seal)
+    topic, partition, "offset", worker_id, at, seal, contacts)
 SELECT job_no, 'old', lpad(i::text, 6, '0'), revision, batch, 'old', 'old', '', '', '', '', 0, 0, 0,
-    now() + '1 day', '' FROM planted;
+    now() + '1 day', '', CASE WHEN i %% 10 = 0 THEN E'\\nold' || i || '@example.org' END
+FROM planted;
 INSERT INTO job_key (key, job_no, first_key, revision)
 SELECT key, job_no, first_key, revision FROM planted;
 INSERT INTO draft (job_no, draft_no, step_no, seal, n_hard_failed, n_failed)
@@ -191,6 +196,33 @@ def test_no_operation_on_a_mailing_reads_the_other_jobs(stack, statistics):
             life.correct()
             life.deliver()
             life.audit(erase_address=False)
+    assert not meter.faults, "\n".join(meter.faults)
+
+
+@pytest.mark.parametrize("statistics", ["stale", "fresh"])
+def test_no_night_that_stops_emails_reads_the_other_jobs(stack, statistics):
+    stack.start_broker()
+    rows = [invoice(f"INV-{i}", to=f"p{i // 2}") for i in range(N_ROWS)]
+    tonight = [row | {"opted_out": "yes"} for row in rows[:10:2]] + rows[1:10:2]
+    tonight += [row | {"id": row["id"].lower(), "amount": "45"} for row in rows[10:20]]
+    tonight += rows[20:30] + [rows[20] | {"amount": "45"}]
+    with stack.copied_database(), Relay() as relay:
+        if statistics == "fresh":
+            stack.sql("ANALYZE")
+        # Keep the test's own polling from reading whole tables.
+        stack.sql("TRUNCATE draftmill.output_queue")
+        (database,) = stack.sql("SELECT current_database()")[0]
+        stack.sql(f"ALTER ROLE postgres IN DATABASE {database} SET enable_seqscan = off")
+        stack.close_idle()
+        mails, worker = Export(stack, "nights"), stack.start_worker()
+        mails.submit("mon", rows)
+        meter = Meter(stack)
+        with meter.measure("night"):
+            assert mails.submit("tue", tonight, "--complete", REFUSED)["stopped_emails"] == 25
+        mails.decide("INV-1")
+        with meter.measure("send"):
+            assert len(mails.send(relay)) == 20
+        assert worker.terminate() == 0
     assert not meter.faults, "\n".join(meter.faults)
 
 
