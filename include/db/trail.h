@@ -55,6 +55,7 @@ enum followed {
 	FOLLOWED_CANCELED,
 	FOLLOWED_STORE,
 	FOLLOWED_COMPARE,
+	FOLLOWED_STOPPED,
 };
 
 /* Details of a write's result, valid only during the callback. */

@@ -33,6 +33,8 @@ struct jobfile_line {
 	struct str identity[2];
 	bool is_id_doubtful; /* it has both, and the id is not in the first column */
 	struct str content;  /* of any other such row: as much of its message as can be written */
+	/* The message if marks of sending are ignored. It is absent unless those drop a row. */
+	struct str unmarked;
 	const struct input *input; /* what it was read with; NULL if it came as a message */
 	struct str filter_of; /* the name of the profile whose filter it has passed, or absent */
 	struct filter_findings findings;

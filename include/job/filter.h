@@ -68,6 +68,9 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *,
 				struct filter_drops *, struct filter_findings *,
 				struct err *why) MUST_CHECK;
 
+/* Whether a row was dropped, but only by conditions that record the sending. */
+bool filter_is_only_marked(const struct input *, const struct filter_findings *);
+
 /* Whether @row has the column of a condition, even if its value is null. */
 bool filter_finds_column(const struct filter_condition *, const struct json *row);
 

@@ -111,6 +111,7 @@ struct input_row {
 	const struct json *object;
 	int64_t no;	 /* for errors */
 	bool is_dropped; /* it adds no item, and other values only where no other row has them */
+	bool is_marked;	 /* it is dropped only by conditions that record the sending */
 };
 
 /*

@@ -21,6 +21,8 @@ struct newer_row {
 	/* If the filter has dropped it: with which input, and for which conditions. */
 	const struct input *input;
 	uint32_t failed;
+	/* The message ignores marks of sending, so a group may have rows of earlier emails too. */
+	bool is_unmarked;
 };
 
 /* Whether the row changes the recipient of the @stored job's email, or a value that it prints.

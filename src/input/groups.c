@@ -298,6 +298,22 @@ static enum dead_reason check_doubtful(struct groups *g, struct arena *a,
 	return reason;
 }
 
+/* Returns the job that a filtered part would be without its marks of sending, if it has any. */
+static struct str unmarked_job(const struct groups *g, struct arena *a, struct part *part)
+{
+	struct str message;
+	struct err unused;
+	bool has_mark = false;
+
+	for (int i = 0; i < part->n; i++) {
+		has_mark |= part->row[i].is_marked;
+		part->row[i].is_dropped &= !part->row[i].is_marked;
+	}
+	if (!has_mark || input_job(a, g->input, part->row, part->n, &message, &unused) != DEAD_NONE)
+		return str_c(NULL);
+	return message;
+}
+
 /* Makes the job of the rows from *next on that are in the same file, and advances *next. If the
  * filter drops them all, there is neither an error nor a text. */
 static enum dead_reason job_of_part(struct groups *g, struct arena *a,
@@ -344,6 +360,8 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 				(long long)row->no);
 		else if (may_be_subtotal(g, row))
 			reason = reject_for(g, row, err);
+	if (reason == DEAD_NONE && !out->findings.opt_out && !out->findings.is_opt_out_unreadable)
+		out->unmarked = unmarked_job(g, a, &part);
 	while (part.n > 0)
 		json_free(part.object[--part.n]);
 	return reason;

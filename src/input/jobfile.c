@@ -225,6 +225,9 @@ static enum jobfile_result job_of_object(struct jobfile *j, const struct json *o
 	if (verdict != FILTER_KEEP)
 		line->text = str_c(NULL);
 	groups_identify(j->line_arena, &row, 1, line);
+	if (row.is_marked &&
+	    columns_check_digits(j->profile, line->input, object, &(struct err){0}) == ST_OK)
+		line->unmarked = line->content;
 	line->error = verdict == FILTER_DROP ? "filtered" : dead_names[reason];
 	return verdict == FILTER_DROP ? JOBFILE_FILTERED : JOBFILE_INVALID;
 }
@@ -342,6 +345,9 @@ enum jobfile_result jobfile_next(struct jobfile *j, struct jobfile_line *out)
 		if (result == JOBFILE_JOB)
 			out->text = format_survey_mark(&j->formats[out->file], j->line_arena,
 						       out->text);
+		if (out->unmarked.p)
+			out->unmarked = format_survey_mark(&j->formats[out->file], j->line_arena,
+							   out->unmarked);
 		if (out->input && out->input->n_filter)
 			out->filter_of = j->profile->name;
 		j->is_partial |= result == JOBFILE_REFUSED || result == JOBFILE_IO_ERROR;

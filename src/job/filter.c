@@ -563,6 +563,14 @@ static enum filter_verdict spread_opt_out(struct mapper *m, const struct context
 	return verdict;
 }
 
+bool filter_is_only_marked(const struct input *input, const struct filter_findings *findings)
+{
+	for (int i = 0; i < input->n_filter; i++)
+		if ((findings->failed & 1U << i) && input->filter[i].role != FILTER_MARKS_SENT)
+			return false;
+	return findings->failed && !findings->is_opt_out_unreadable;
+}
+
 enum filter_verdict filter_rows(struct arena *scratch, const struct input *input,
 				const struct filter_survey *survey, struct input_row *row,
 				int n_row, struct filter_drops *drops,
@@ -581,11 +589,16 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 					(struct context){true, &row[i], .above = TRUTH_UNKNOWN};
 	}
 	for (int i = 0; i < n_row; i++) {
+		const uint32_t failed_above = m.findings.failed;
 		struct err problem;
+
+		m.findings.failed = 0;
 		const enum filter_verdict own =
 			filter_row(&m, survey, &row[i], context, drops, &problem);
 
 		row[i].is_dropped = own == FILTER_DROP;
+		row[i].is_marked = filter_is_only_marked(input, &m.findings);
+		m.findings.failed |= failed_above;
 		if (verdict == FILTER_INVALID) /* the other rows are read only for an opt-out */
 			continue;
 		verdict = own == FILTER_DROP ? verdict : own;

@@ -21,6 +21,7 @@
 #include "job/variables.h"
 #include "loop/standard.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 
 enum { WORD_BYTES_MIN = 4 }; /* shorter words are in any text, unless they are names */
@@ -31,6 +32,7 @@ struct comparison {
 	const struct profile *profile; /* of the next two */
 	const struct job *then, *now;  /* the row on the email's day, and on its own */
 	int64_t days;		       /* between those */
+	bool has_other_items;	       /* than the email was written for, perhaps */
 	struct checked *draft;
 	struct str text;	    /* the draft, folded */
 	struct occurrences figures; /* of the draft */
@@ -49,8 +51,9 @@ static bool counts_days(struct arena *a, const struct declaration *declared)
 		a, arena_printf(a, "%.*s %.*s", STR_ARG(declared->name), STR_ARG(declared->from)));
 
 	for (const char *const *word = words; *word; word++)
-		if (str_has(names, *word))
-			return true;
+		for (int64_t at = 0; (at = str_find(names, str_c(*word), (size_t)at)) >= 0; at++)
+			if (!at || !isalpha((unsigned char)names.p[at - 1])) /* not "percentage" */
+				return true;
 	return false;
 }
 
@@ -77,7 +80,7 @@ bool unsent_is_forbidden(struct arena *scratch, const struct input *input,
 /* ---- what has changed ---- */
 
 /* A variable that the job lacks is like an empty one. */
-static const struct job_variable no_variable = {.typed.value = STR("")};
+static const struct job_variable no_variable = {.typed.value = STR(""), .item = -1};
 
 static const struct job_variable *variable_of(const struct job *job, struct str name)
 {
@@ -86,15 +89,41 @@ static const struct job_variable *variable_of(const struct job *job, struct str 
 	return found ? found : &no_variable;
 }
 
+/* A column such as "Age" does not say what it counts, but the draft may. */
+static bool is_printed_as_days(const struct comparison *c, const struct job_variable *v)
+{
+	static const char *const units[] = {" day", "-day", " tag", " jour", " día", "日", NULL};
+
+	for (const char *const *unit = units; *unit; unit++)
+		if (str_has(c->text,
+			    arena_printf(c->a, "%.*s%s", STR_ARG(v->typed.exact), *unit).p))
+			return v->typed.type == VARIABLE_NUMBER;
+	return false;
+}
+
 static bool has_moved_with_days(const struct comparison *c, const struct job_variable *old,
 				const struct job_variable *new)
 {
 	int64_t before, after;
 
-	return counts_days(c->a, new->declaration) &&
-	       str_to_int(old->typed.exact, INT32_MIN, INT32_MAX, &before) &&
+	return str_to_int(old->typed.exact, INT32_MIN, INT32_MAX, &before) &&
 	       str_to_int(new->typed.exact, INT32_MIN, INT32_MAX, &after) &&
-	       llabs(after - before) == c->days;
+	       llabs(after - before) == c->days &&
+	       (counts_days(c->a, new->declaration) || is_printed_as_days(c, old));
+}
+
+/* Whether any item of the newer list has the value that the item @old had. */
+static bool is_still_listed(const struct comparison *c, const struct job_variable *old)
+{
+	for (int i = 0; i < c->then->n_variable; i++) {
+		const struct job_variable *new = &c->then->variable[i];
+
+		if (new->item >= 0 && str_eq(new->declaration->name, old->declaration->name) &&
+		    (str_eq(old->typed.value, new->typed.value) ||
+		     has_moved_with_days(c, old, new)))
+			return true;
+	}
+	return false;
 }
 
 /* A value that is computed from such a count and from `today` is only the same on the later day. */
@@ -103,6 +132,10 @@ static bool has_changed(const struct comparison *c, struct str name)
 	const struct job_variable *old = variable_of(c->old.job, name);
 	const struct job_variable *new = variable_of(c->then, name);
 
+	if (c->has_other_items && (old->item >= 0 || new->item >= 0))
+		return old->item >= 0 && !is_still_listed(c, old);
+	if (c->has_other_items && old->declaration && old->declaration->operand)
+		return false; /* it may be their total */
 	return !str_eq(old->typed.value, new->typed.value) &&
 	       !str_eq(old->typed.value, variable_of(c->now, name)->typed.value) &&
 	       !has_moved_with_days(c, old, new);
@@ -340,7 +373,8 @@ static bool compare(struct comparison *c, const struct newer_row *row)
 	}
 	c->now = bound(c->a, c->profile, message, row->today);
 	if (!c->then || !c->now) /* a dropped row may be invalid, which stops nothing */
-		return !row->failed;
+		return !row->failed && !row->is_unmarked;
+	c->has_other_items = row->is_unmarked && c->profile->input && c->profile->input->group_rows;
 	c->days = days_between(old_day, row->today);
 	c->draft = arena_alloc(c->a, sizeof(*c->draft));
 	*c->draft = (struct checked){.scratch = c->a, .text = c->old.text.text};
@@ -356,7 +390,7 @@ bool unsent_is_outdated(struct profiles *profiles, struct str stored, const stru
 	struct comparison c = {.a = arena_new()};
 
 	c.old = revision_read(c.a, profiles, json);
-	const bool is_outdated = c.old.job ? compare(&c, row) : !row->failed;
+	const bool is_outdated = c.old.job ? compare(&c, row) : !row->failed && !row->is_unmarked;
 
 	arena_free(c.a);
 	json_free(json);

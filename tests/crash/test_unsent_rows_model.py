@@ -28,6 +28,7 @@ class Email:
     row: dict
     state: str = "queued"
     is_confirmed: bool = False
+    is_owed: bool = False  # A row has stopped it, so a mark of sending does not count.
 
     @property
     def is_unsent(self):
@@ -51,7 +52,8 @@ class Model:
             own = {id for id, one in current.items() if one.batch == batch}
             gone = own & dropped
             has_queued = any(current[id].state == "queued" for id in gone)
-            if has_queued and len(gone) > 1 and 10 * len(gone) >= 9 * len(own):
+            was_mass = any(current[id].is_confirmed and current[id].is_unsent for id in gone)
+            if has_queued and len(gone) > 1 and len(gone) / len(own) >= (0.5 if was_mass else 0.9):
                 waiting |= {id for id in gone if current[id].is_unsent}
         return waiting
 
@@ -66,14 +68,18 @@ class Model:
             if old and old.is_unsent and id not in waiting:
                 has_changed = (is_valid or event == "reminded") and old.row != row
                 if has_changed or event in drops | {"opted out", "unreadable"}:
-                    old.state = "canceled"
+                    old.state, old.is_owed = "canceled", True
                 if event not in ("invalid", "absent"):
                     old.is_confirmed = False
-            if is_valid and id not in self.current():
+            is_owed = event == "reminded" and self.emails[id] and self.emails[id][-1].is_owed
+            if (is_valid or is_owed) and id not in self.current():
                 self.emails[id].append(Email(batch, row))
         return [current[id] for id in waiting if not current[id].is_confirmed]
 
     def cancel(self, batch):
+        for own in self.emails.values():
+            if own and own[-1].batch == batch:
+                own[-1].is_owed = False
         for one in self.current().values():
             if one.batch == batch and one.is_unsent:
                 one.state = "canceled"

@@ -460,6 +460,7 @@ static bool plays_format(const struct trace *t, enum trace_format format,
 		add_kept(a, job, setting.profile, t->kept);
 	job->round = t->is_revised;
 	job->failed_spot_check = t->failed_spot_check;
+	job->returned_for = t->returned_for;
 	setting.job = job;
 	play_begin(&p, &setting);
 	bool ok = play_through(&p) && (setting.profile->disputes || replays_old_journals(&p));

@@ -246,6 +246,8 @@ static void read_other(struct reader *r)
 		t->is_revised = true;
 	else if (str_is(name, "failed_spot_check"))
 		t->is_revised = t->failed_spot_check = true;
+	else if (str_is(name, "returned_for"))
+		t->returned_for = word(r);
 	else if (str_is(name, "kept"))
 		t->kept = word(r);
 	else if (str_is(name, "job"))

@@ -7,6 +7,7 @@
  *	job {"stakes":"low"}                   patches the job
  *	revised                                the job is in round 1
  *	failed_spot_check                      that round only takes its draft to review
+ *	returned_for opted_out                 and does so for this doubt
  *	kept {"plan":"check","parts":["Hi."]}  the job is a revision that keeps this; see job/kept.h
  *	format json | format delimiters        runs only this format; the default is both
  *
@@ -110,6 +111,7 @@ struct trace {
 	struct trace_step step[TRACE_STEPS_MAX];
 	int n_step;
 	bool is_revised, failed_spot_check;
+	struct str returned_for;
 	int64_t best_draft_no;					    /* -1: none */
 	int64_t n_iterations, n_calls, used_tokens, cost_micro_usd; /* -1: not checked */
 };

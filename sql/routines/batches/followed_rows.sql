@@ -232,14 +232,21 @@ return row(e.recipients, e.campaign,
 create or replace function apply_event(e row_event, inout r followed_row, out result row_plan)
 language plpgsql as $$
 declare
+	identity constant uuid := coalesce(delivery_key(e.source, e.id, 0), r.first_key,
+		delivery_key(e.source, e.old_id, 0));
 	inputs input_row[];
 	input input_row;
 	p row_plan;
 begin
-	result.job_no := email_to_compare(e,
-		coalesce(delivery_key(e.source, e.id, 0), r.first_key));
+	result.job_no := email_to_compare(e, identity);
 	if result.job_no is not null then
 		result.action := 'compare';
+		return;
+	elsif e.kind = 'filtered' and e.compared_no = 0 and exists (
+		select from plan_rows(array[dropped_row(identity, e.kind, false)], false)
+		where email_state = 'stopped')
+	then
+		result.action := 'stopped';
 		return;
 	end if;
 
@@ -272,7 +279,9 @@ begin
 				record_row_doubts('{}', array[input.first_key], may_wait => false);
 		end if;
 	end loop;
-	r.first_key := case input.kind when 'valid' then input.first_key end;
+	-- A row that no longer matches still owns an email that it has not stopped.
+	r.first_key := case when input.kind = 'valid' or p.email_state in ('queued', 'failed')
+		then input.first_key end;
 	update followed_row set first_key = null
 	where first_key = r.first_key and row_key <> r.row_key;
 	r.is_applied := e.kind = 'valid';
@@ -285,6 +294,7 @@ end $$;
 --   ignored    The event is stale, or the row has not qualified for a job yet. An invalid event
 --              for an erased job is also ignored.
 --   compare    Job `job_no` has an unsent email. Try again with `compared_no` and `stops_email`.
+--   stopped    The id's last email was stopped. Try again, as valid or without `compared_no`.
 --   later      Try again, because a person or another worker has locked a job or a batch.
 create or replace function follow_event(e row_event) returns row_plan language plpgsql as $$
 declare

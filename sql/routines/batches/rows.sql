@@ -71,12 +71,13 @@ language sql stable as $$
 	order by n, live_state is null, revision desc
 $$;
 
--- Tells whether a doubt is recorded that an input row may end; see core/doubts.sql. It is
--- `confirmed` if the row was missing and a person has resumed its batch, and otherwise `open`.
+-- Tells whether a doubt is recorded that an input row may end; see core/doubts.sql. If the row was
+-- missing, it is `missing`, or `confirmed` once a person has resumed its batch. Others are `open`.
 create or replace function doubt_of_row(input input_row) returns table (doubt text)
 language sql stable as $$
 	select coalesce(
-		(select min(case when is_confirmed then 'confirmed' else 'open' end)
+		(select min(case when is_confirmed then 'confirmed'
+			when cause = 'row_missing' then 'missing' else 'open' end)
 		from draftmill.row_doubt
 		where first_key = (input).first_key and cause in ('same_id', 'row_missing')),
 		(select 'open' from string_to_table((input).recipients, E'\n') as line
@@ -129,8 +130,14 @@ begin
 			and requested.budget is null
 			and not (input).has_budget as leaves_budget,
 		(settled_at < requested.again_at) is not false as predates_again,
-		case when coalesce(job_state, 'released') = 'released'
-			then (select email_state from unsent_email(matched.job_no))
+		case
+			when (input).kind = 'filtered' and job_revision is not null
+				and coalesce(job_state, 'pending') = 'pending'
+				and previous.state is distinct from 'canceled'
+				and last_stopped_email((input).first_key) is not null
+				then 'stopped'
+			when coalesce(job_state, 'released') = 'released'
+				then (select email_state from unsent_email(matched.job_no))
 		end as email_state,
 		case when has_doubts then (select doubt from doubt_of_row(input)) end
 	from matched
@@ -240,7 +247,8 @@ drop function if exists plan_rows(input_row[], boolean), plan_rows(input_row[], 
 --                             the id already has data from after @past_day.
 --   revision, batch, is_held  The values to put in the job's Kafka message.
 --   needs_again               The row is skipped, but would get a job with `--again`.
---   email_state, doubt        See unsent_email() and doubt_of_row().
+--   email_state, doubt        See unsent_email() and doubt_of_row(). For a filtered row, the
+--                             state is `stopped` if last_stopped_email() is still owed.
 create or replace function plan_rows(rows input_row[], again boolean, past_day date default null,
 	retries boolean default false) returns setof row_plan
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$

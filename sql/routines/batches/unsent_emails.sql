@@ -10,13 +10,31 @@ create or replace function unsent_row_action(action text, input input_row, email
 returns text language sql immutable
 return case
 	when action not in ('skip', 'none') or (input).stops_email is not true then action
-	when email_state is null or email_state = 'canceled' then action
+	when email_state is null or email_state in ('canceled', 'stopped') then action
 	when (input).profile <> job_profile then action
 	when (input).kind <> 'valid' then 'stop'
 	when not is_changed or (input).revision is not null then action
 	when email_state = 'in_flight' then 'stop'
 	else 'replace'
 end;
+
+-- Returns the job of the id's last email, if a row or a doubt has stopped that before any relay got
+-- it. The user's system may have marked the row at the release, but nobody has received anything.
+create or replace function last_stopped_email(identity uuid) returns bigint
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return (
+		select job_no from (
+			select email.* from jobs_of_id(identity) stored
+			cross join lateral (
+				select * from email where job_no = stored.job_no offset 0
+			) email
+			order by revision desc, round desc limit 1
+		) last
+		where state = 'canceled'
+			and (reason in ('superseded', stopped_for) or is_doubt(reason))
+			and not was_unknown(job_no));
+end $$;
 
 -- Whether a row's new job replaces an unsent email, or brings back one that a row has stopped.
 create or replace function takes_place_of_email(action text, email_state text, job_batch text)

@@ -34,12 +34,13 @@ end $$;
 -- Records that the rows @refusals have opted out, and sends the other outputs for their addresses
 -- to review. A row among @consents ends its own earlier opt-out. It also ends one that a person has
 -- overruled, because the row that had it may never be exported again. In both arguments, `address`
--- has the row's addresses themselves, one per line.
-create or replace function record_opt_outs(refusals opt_out[], consents opt_out[]) returns void
+-- has the row's addresses themselves, one per line. Returns how many outputs it has taken back.
+create or replace function record_opt_outs(refusals opt_out[], consents opt_out[]) returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
 declare
 	newly_refusing text[];
+	doubtful bigint[];
 begin
 	with refused as materialized (
 		select line, address_key(line) as address, campaign, id_key, cell
@@ -73,8 +74,10 @@ begin
 	select array_agg(distinct line) into newly_refusing
 	from refused join stored using (address);
 
-	perform return_doubtful_outputs(array(select jobs_near_addresses(newly_refusing)), false)
-	where newly_refusing is not null;
+	select return_doubtful_outputs(array(select jobs_near_addresses(newly_refusing)), false)
+	into doubtful where newly_refusing is not null;
+	return (select count(*) from withdrawal
+		where job_no = any(doubtful) and reason = 'opted_out' and at >= now() - interval '1 ms');
 end $$;
 
 -- Pauses a batch for its missing rows, whatever else it is paused for, and keeps that in `detail`.

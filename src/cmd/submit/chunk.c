@@ -148,9 +148,13 @@ static void compare_emails(struct chunk *chunk)
 {
 	struct newer_row *row = arena_array(chunk->arena, struct newer_row, chunk->n);
 
-	for (int i = 0; i < chunk->n; i++)
-		row[i] = (struct newer_row){chunk->line[i].profile, chunk->line[i].value,
-					    .today = chunk->submit->day};
+	for (int i = 0; i < chunk->n; i++) {
+		const struct str unmarked = chunk->unmarked[i];
+
+		row[i] = (struct newer_row){chunk->line[i].profile,
+					    unmarked.p ? unmarked : chunk->line[i].value,
+					    chunk->submit->day, .is_unmarked = unmarked.p != NULL};
+	}
 	emails_compare(chunk->submit, chunk->arena, chunk->item, row, chunk->n);
 }
 
@@ -158,11 +162,6 @@ void chunk_end(struct chunk *chunk)
 {
 	struct submit *s = chunk->submit;
 
-	if (chunk->n_dropped) {
-		rows_plan(s, chunk->arena, chunk->dropped, chunk->n_dropped);
-		emails_compare(s, chunk->arena, chunk->dropped, chunk->dropped_row,
-			       chunk->n_dropped);
-	}
 	if (chunk->n) {
 		store_versions(s, chunk);
 		if (compare_under_owners(chunk, rows_plan(s, chunk->arena, chunk->item, chunk->n)))

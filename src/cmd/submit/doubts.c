@@ -229,7 +229,9 @@ void doubts_record(struct submit *s)
 {
 	struct doubts *d = s->doubts;
 
-	command_execute(s->cmd, SQL(submit_opt_outs), closed(s, &d->refusals),
-			closed(s, &d->consents));
+	const struct pg_rows *n_returned = command_rows(
+		s->cmd, SQL(submit_opt_outs), closed(s, &d->refusals), closed(s, &d->consents));
+
+	s->counts->n[TALLY_opted_out] += pg_int(n_returned, 0, 0);
 	command_execute(s->cmd, SQL(submit_row_doubts), closed(s, &d->rows), list_answered(s));
 }

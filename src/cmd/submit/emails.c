@@ -11,7 +11,8 @@
 
 #include <search.h>
 
-enum { DROPPED_PERCENT_MIN = 90 };
+/* Emails that wait, or were confirmed, are not canceled just because a few rows return. */
+enum { DROPPED_PERCENT_MIN = 90, STILL_DROPPED_PERCENT_MIN = 50 };
 
 /* ---- changed rows ---- */
 
@@ -57,7 +58,7 @@ void emails_compare(struct submit *s, struct arena *a, struct item *const *item,
 struct drop {
 	const char *batch; /* first, for rows_compare_batches(); NULL: the jobs without one */
 	int64_t n_dropped, n_kept;
-	bool stops_queued_email, is_judged, is_mass;
+	bool stops_queued_email, was_mass, is_judged, is_mass;
 };
 
 static struct drop *drop_of(struct submit *s, void **tree, const struct item *item)
@@ -82,6 +83,7 @@ static bool is_mass(struct submit *s, struct drop *drop)
 {
 	if (drop->is_judged || !drop->stops_queued_email)
 		return drop->is_mass;
+	const int percent_min = drop->was_mass ? STILL_DROPPED_PERCENT_MIN : DROPPED_PERCENT_MIN;
 	int64_t n_released = drop->n_dropped + drop->n_kept, n_dropped = drop->n_dropped;
 
 	if (drop->batch) {
@@ -89,7 +91,7 @@ static bool is_mass(struct submit *s, struct drop *drop)
 		n_dropped = absent_covers(s, drop->batch) ? n_released - drop->n_kept : n_dropped;
 	}
 	drop->is_judged = true;
-	drop->is_mass = n_dropped > 1 && 100 * n_dropped >= DROPPED_PERCENT_MIN * n_released;
+	drop->is_mass = n_dropped > 1 && 100 * n_dropped >= percent_min * n_released;
 	return drop->is_mass;
 }
 
@@ -104,6 +106,7 @@ void emails_suspend_mass_drops(struct submit *s)
 
 		drop->n_dropped += item->is_deselected;
 		drop->n_kept += !item->is_deselected;
+		drop->was_mass |= is_stopped_by_drop(item) && item->doubt >= DOUBT_MISSING;
 		drop->stops_queued_email |=
 			is_stopped_by_drop(item) && item->email_state != EMAIL_failed;
 	}

@@ -41,9 +41,11 @@ static struct item item_of(struct reader *r, const struct job_line *line, enum r
 /* Notes that the id of @line needs no output, and returns its item. NULL: it has no id. */
 static struct item *add_unwanted(struct reader *r, const struct job_line *line, enum row_kind kind)
 {
-	/* A made id is the hash of the row's values, which an opt-out leaves as they were. */
+	/* A made id is the hash of the row's values, so a filtered row can name an email. */
+	const bool names_email = kind == KIND_filtered && r->submit->config->profile->send;
+
 	if (!line->job.id.p || !line->job.source.p ||
-	    (line->is_id_made && !r->line->findings.opt_out) ||
+	    (line->is_id_made && !names_email && !r->line->findings.opt_out) ||
 	    settings_reserve(r->submit->config->settings, &line->job, NULL))
 		return NULL;
 	struct item item = item_of(r, line, kind);
@@ -80,16 +82,22 @@ static void judge_unwanted(struct reader *r, struct item *item)
 
 	if (item->kind == KIND_valid || !item->profile->send)
 		return;
-	if (unsent_is_forbidden(chunk->arena, chunk->input, &line->findings)) {
+	item->is_grouped = line->n_rows > 1;
+	if (is_first && line->unmarked.p) {
+		chunk->dropped[chunk->n_dropped] = item;
+		chunk->dropped_row[chunk->n_dropped++] =
+			(struct newer_row){item->profile, arena_str(chunk->arena, line->unmarked),
+					   r->submit->day, .is_unmarked = true};
+	} else if (unsent_is_forbidden(chunk->arena, chunk->input, &line->findings)) {
 		item->is_deselected = (is_first || item->is_deselected) &&
 				      is_deselected(chunk->input, &line->findings);
 		item->stops_email = true;
 		item->is_planned = false;
 	} else if (is_first && line->findings.failed && line->content.p) {
 		chunk->dropped[chunk->n_dropped] = item;
-		chunk->dropped_row[chunk->n_dropped++] =
-			(struct newer_row){item->profile, arena_str(chunk->arena, line->content),
-					   r->submit->day, chunk->input, line->findings.failed};
+		chunk->dropped_row[chunk->n_dropped++] = (struct newer_row){
+			item->profile, arena_str(chunk->arena, line->content), r->submit->day,
+			chunk->input, .failed = line->findings.failed};
 	}
 }
 
@@ -106,7 +114,8 @@ static struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 		struct job_line line = {0};
 		struct err unused;
 
-		if (!identity.p && is_refusal)
+		if (!identity.p &&
+		    (is_refusal || (i == 0 && kind == KIND_filtered && config->profile->send)))
 			identity = r->line->content;
 		if (!identity.p)
 			continue;
@@ -234,9 +243,12 @@ static bool asks_again(struct reader *r, struct str id)
 	return is_named;
 }
 
-static void add_valid(struct reader *r, const struct job_line *line)
+static void add_valid(struct reader *r, struct job_line *line)
 {
 	struct submit *s = r->submit;
+
+	if (s->config->batch_api)
+		batch_api_apply(r->chunk.arena, line);
 	struct item item = item_of(r, line, KIND_valid);
 
 	item.named_revision = line->job.revision;
@@ -274,6 +286,7 @@ static void add_valid(struct reader *r, const struct job_line *line)
 	if (s->config->preview)
 		preview_valid(s->config->preview, line);
 	value_doubts_count_past(s->arena, &s->past_dates, item.file, &line->job, line->profile);
+	r->chunk.unmarked[r->chunk.n] = arena_str(r->chunk.arena, r->line->unmarked);
 	r->chunk.item[r->chunk.n] = rows_add(s, &item);
 	r->chunk.line[r->chunk.n++] = *line;
 }
@@ -295,9 +308,56 @@ static void process_job(struct reader *r)
 		reject(r, add_unwanted(r, &line, if_rejected), dead_names[reason], &err, 0);
 		return;
 	}
-	if (config->batch_api)
-		batch_api_apply(r->chunk.arena, &line);
 	add_valid(r, &line);
+}
+
+/* ---- marks of sending ---- */
+
+/* The mark on a row is about an email that never left, if that is outdated now or was stopped. */
+static bool has_void_mark(const struct item *item)
+{
+	return item->kind == KIND_filtered &&
+	       (item->email_state == EMAIL_stopped ||
+		(item->action == ACTION_stop && item->email_state != EMAIL_in_flight));
+}
+
+/* Lets a row that was counted as filtered take its job after all, unless it is invalid. */
+static void ignore_mark(struct reader *r, struct item *filtered, struct str message)
+{
+	const struct submit_config *config = r->submit->config;
+	const struct jobfile_line row = {.file = filtered->file,
+					 .row_no = filtered->row_no,
+					 .n_rows = 1 + filtered->is_grouped,
+					 .text = message,
+					 .input = r->chunk.input,
+					 .filter_of = config->profile->name};
+	struct job_line line = {0};
+	struct err unused;
+
+	r->line = &row;
+	if (job_line_read(r->chunk.arena, config->profiles, &config->defaults, message, &line,
+			  &unused) == DEAD_NONE &&
+	    check_options(r, &line, &unused) == DEAD_NONE) {
+		r->submit->counts->n[TALLY_filtered]--;
+		filtered->has_filtered_row = false;
+		add_valid(r, &line);
+	}
+	r->line = NULL;
+}
+
+static void end_chunk(struct reader *r)
+{
+	struct chunk *chunk = &r->chunk;
+
+	if (chunk->n_dropped) {
+		rows_plan(r->submit, chunk->arena, chunk->dropped, chunk->n_dropped);
+		emails_compare(r->submit, chunk->arena, chunk->dropped, chunk->dropped_row,
+			       chunk->n_dropped);
+	}
+	for (int i = 0; i < chunk->n_dropped; i++)
+		if (chunk->dropped_row[i].is_unmarked && has_void_mark(chunk->dropped[i]))
+			ignore_mark(r, chunk->dropped[i], chunk->dropped_row[i].message);
+	chunk_end(chunk);
 }
 
 /* ---- the files ---- */
@@ -369,7 +429,7 @@ void submit_read(struct submit *s)
 	while ((got = jobfile_next(jobs, &line)) != JOBFILE_END) {
 		take_line(r, got, &line);
 		if (chunk_is_full(&r->chunk))
-			chunk_end(&r->chunk);
+			end_chunk(r);
 		progress_show(&s->cmd->progress, jobfile_bytes(jobs), all_bytes, "%lld read",
 			      (long long)s->counts->n_read);
 	}
@@ -378,7 +438,7 @@ void submit_read(struct submit *s)
 	s->is_whole = jobfile_is_whole(jobs);
 	s->counts->filtered_by = jobfile_filtered_by(jobs, s->arena);
 	jobfile_close(jobs);
-	chunk_end(&r->chunk);
+	end_chunk(r);
 	for (int i = 0; i < s->cmd->n_option; i++)
 		if (strcmp(s->cmd->option[i].key, "again-id") == 0 && !r->is_option_found[i]) {
 			(void)ERR_CODE(&s->cmd->err, false, "unknown_again_id",

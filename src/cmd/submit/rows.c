@@ -35,8 +35,9 @@ static const char *const action_names[] = {"none",    "keep",	"skip",	  "later_d
 static const char *const state_names[] = {"",	    "pending", "released", "rejected", "withdrawn",
 					  "failed", "expired", "erased",   NULL};
 
-static const char *const email_names[] = {"", "canceled", "queued", "failed", "in_flight", NULL};
-static const char *const doubt_names[] = {"", "open", "confirmed", NULL};
+static const char *const email_names[] = {"",	    "canceled",	 "stopped", "queued",
+					  "failed", "in_flight", NULL};
+static const char *const doubt_names[] = {"", "open", "missing", "confirmed", NULL};
 
 /* ---- the items ---- */
 

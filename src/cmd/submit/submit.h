@@ -217,9 +217,16 @@ enum job_state {
 	JOB_erased,
 };
 
-enum email_state { EMAIL_none, EMAIL_canceled, EMAIL_queued, EMAIL_failed, EMAIL_in_flight };
+enum email_state {
+	EMAIL_none,
+	EMAIL_canceled,
+	EMAIL_stopped,
+	EMAIL_queued,
+	EMAIL_failed,
+	EMAIL_in_flight,
+};
 
-enum row_doubt { DOUBT_NONE, DOUBT_OPEN, DOUBT_CONFIRMED };
+enum row_doubt { DOUBT_NONE, DOUBT_OPEN, DOUBT_MISSING, DOUBT_CONFIRMED };
 
 enum delivery { DELIVERY_NONE, DELIVERY_SPOOLED, DELIVERY_PENDING, DELIVERY_ENDED };
 
@@ -410,7 +417,8 @@ struct chunk {
 	struct arena *arena; /* for the lines */
 	struct item *item[CHUNK_JOBS];
 	struct job_line line[CHUNK_JOBS];
-	const struct input *input; /* the columns that the profile reads */
+	struct str unmarked[CHUNK_JOBS]; /* as in struct jobfile_line */
+	const struct input *input;	 /* the columns that the profile reads */
 	int n;
 
 	/* The dropped rows that stop their emails only if their values have changed. */
@@ -421,8 +429,7 @@ struct chunk {
 
 static inline bool chunk_is_full(const struct chunk *chunk)
 {
-	return chunk->n == CHUNK_JOBS || chunk->n_dropped == CHUNK_JOBS ||
-	       arena_bytes(chunk->arena) > CHUNK_BYTES;
+	return chunk->n + chunk->n_dropped >= CHUNK_JOBS || arena_bytes(chunk->arena) > CHUNK_BYTES;
 }
 
 /* Passes each job that will be sent to plan_add(), and empties the chunk. */

@@ -440,8 +440,8 @@ static void read_daily_batch(struct commit *c, const struct pg_rows *rows, int i
 static void read_followed(struct commit *c, const struct pg_rows *rows, int i)
 {
 	enum { POSITION, ACTION, REVISION, BATCH, IS_HELD, JOB_NO, JOB };
-	static const char *const actions[] = {"ignored", "unchanged", "canceled",
-					      "store",	 "compare",   NULL};
+	static const char *const actions[] = {"ignored", "unchanged", "canceled", "store",
+					      "compare", "stopped",   NULL};
 	struct write *w = c->follow[pg_int(rows, i, POSITION) - 1];
 	const int action = str_among(pg_text(rows, i, ACTION), actions);
 

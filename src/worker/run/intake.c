@@ -43,6 +43,7 @@
 #include "config/job_line.h"
 #include "job/content.h"
 #include "job/email.h"
+#include "job/filter.h"
 #include "job/given.h"
 #include "job/opt_out.h"
 #include "job/variables.h"
@@ -635,8 +636,9 @@ static void describe_drop(struct run *r, const struct profile *profile, struct s
 
 	*input = mapping_input_of(r->arena, r->mapping, profile);
 	if (!unsent_is_forbidden(r->arena, input, &f->findings)) {
-		f->row = (struct newer_row){profile, message, .input = input,
-					    .failed = f->findings.failed};
+		f->row = (struct newer_row){
+			profile, message, .input = input, .failed = f->findings.failed,
+			.is_unmarked = filter_is_only_marked(input, &f->findings)};
 		f->event.stops_email = false;
 		f->event.compared_no = 0;
 	}
@@ -704,6 +706,13 @@ static enum run_state follow_job(const struct run *r)
 	return RUN_FOLLOWING;
 }
 
+/* The mark on the row is about an email that never left, so the event is a job after all. */
+static enum run_state ignore_mark(struct run *r)
+{
+	set_value(r, r->following->row.message);
+	return intake_read(r, &(struct run_event){0});
+}
+
 /* The row's email is still unsent, so the database needs to know whether the event outdates it. */
 static enum run_state compare_email(struct run *r, const struct stored_detail *emailed)
 {
@@ -715,7 +724,13 @@ static enum run_state compare_email(struct run *r, const struct stored_detail *e
 	f->event.stops_email = unsent_is_outdated(c->profiles, emailed->emailed_job, &f->row);
 	run_end_processing(r);
 	f->event.compared_no = emailed->emailed_no;
-	return RUN_FOLLOWING;
+	return f->event.stops_email && f->row.is_unmarked ? ignore_mark(r) : RUN_FOLLOWING;
+}
+
+static enum run_state follow_stopped_email(struct run *r)
+{
+	r->following->event.compared_no = ROW_NULL;
+	return r->following->row.is_unmarked ? ignore_mark(r) : RUN_FOLLOWING;
 }
 
 /* Reads the message again with its batch and hold. Only valid jobs get this far, so a dead letter
@@ -743,6 +758,8 @@ enum run_state intake_followed(struct run *r, const struct run_event *event)
 		return reject_for_database(r, event->detail);
 	if (how == FOLLOWED_COMPARE)
 		return compare_email(r, event->detail);
+	if (how == FOLLOWED_STOPPED)
+		return follow_stopped_email(r);
 	if (how == FOLLOWED_IGNORED)
 		return skip_event(r, f->start == START_NO
 					     ? f->why_no_start

@@ -251,9 +251,17 @@ def test_events_stop_and_replace_queued_emails(stack, table):
     )
     table.make_overdue(*range(1, 10), opted_out=False, reminded=False)
     table.make_overdue(10, email="dana7@example.net", opted_out=False, reminded=False)
+    table.make_overdue(11, 12, 13, opted_out=False, reminded=False)
     stack.start_worker()
     table.settle()
     release(table)
+    for no in 11, 12, 13:
+        table.update(no, reminded=True)
+    table.update(11, status="paid")
+    table.update(12, amount_cents=4500)
+    table.update(12, updated_by="crm")
+    table.update(13, status="paid")
+    table.update(13, status="overdue")
     table.update(1, status="paid")
     table.update(2, amount_cents=4500)
     table.update(3, email="moved@example.net")
@@ -266,7 +274,9 @@ def test_events_stop_and_replace_queued_emails(stack, table):
     table.update(9, status="overdue")
     with Relay() as relay:
         sent = release_and_send(stack, table, relay)
-    assert sent == [("dana2", 45), ("dana5", 100), ("dana6", 100), ("dana9", 100), ("moved", 100)]
+    assert sent == [("dana12", 45), ("dana13", 100), ("dana2", 45)] + [
+        (mailbox, 100) for mailbox in ("dana5", "dana6", "dana9", "moved")
+    ]
     in_review = stack.sql("SELECT id, stop_reason FROM draftmill.v_review")
     assert in_review == [(f"10:{NOVEMBER}", "opted_out")]
 

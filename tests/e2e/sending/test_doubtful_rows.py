@@ -33,7 +33,7 @@ def test_opt_out_belongs_to_the_address(mails, relay):
     mails.submit("mon", [invoice("queued", to="ann"), invoice("own", to="ann"), invoice("bob")])
     mails.submit("tue", [invoice("held", to="Ann")], "--hold")
     tonight = [invoice("new", to="ann", amount="7"), invoice("own", to="ANN", opted_out="Y")]
-    assert mails.submit("wed", tonight)["opted_out"] == 1
+    assert mails.submit("wed", tonight)["opted_out"] == 4
     mails.submit("thu", [invoice("later", to="ann")])
     assert mails.reviews() == dict.fromkeys("failed queued held new later".split(), "opted_out")
     assert mails.send(relay) == [("bob", 540)]

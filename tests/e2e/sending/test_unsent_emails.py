@@ -63,6 +63,73 @@ def test_harmless_changes_keep_them(mails, relay):
     assert mails.send(relay) == sorted((id, 540) for id in ids)
 
 
+def test_a_mark_does_not_lose_the_email(mails, relay):
+    ids = "cheaper moved broken paid doubted".split()
+    mails.submit("mon", map(invoice, ids), "--hold")
+    mails.release("mon")
+    marked = {id: invoice(id, reminded="yes") for id in ids}
+    tonight = marked | {
+        "cheaper": marked["cheaper"] | {"amount": "45"},
+        "moved": marked["moved"] | {"email": "elsewhere@example.com"},
+        "paid": marked["paid"] | {"status": "paid"},
+    }
+    spoiled = tonight | {"broken": marked["broken"] | {"opted_out": "#REF!"}}
+    refusal = invoice("out", to="doubted", opted_out="yes")
+    counts = mails.submit("tue", [*spoiled.values(), refusal])
+    assert only(counts, "replacing", "filtered", "opted_out") == dict(
+        replacing=2, filtered=4, opted_out=1
+    )
+    for night in "wed", "thu":
+        mails.submit(night, tonight.values())
+    mails.release("mon-corrections")
+    mails.decide("doubted")
+    sent = [("broken", 540), ("cheaper", 45), ("doubted", 540), ("elsewhere", 540)]
+    assert mails.send(relay) == sent
+    assert "sent" not in mails.submit(
+        "fri", [row | {"amount": "7"} for row in tonight.values()][:3]
+    )
+
+
+def test_a_mark_outlasts_a_canceled_batch(mails, relay):
+    mails.submit("mon", map(invoice, "abc"))
+    mails.submit("tue", [invoice("a", status="paid")])
+    mails.run("batch", "cancel", mails.batch("mon"))
+    mails.submit("wed", [invoice(id, reminded="yes") for id in "abc"])
+    assert mails.send(relay) == []
+
+
+def test_marks_in_grouped_rows(mails, relay):
+    amounts = {"type": "list", "items": {"type": "money", "currency": "USD", "from": "amount"}}
+    mails.change(
+        variables={"email": {"type": "email"}, "due": {"type": "date"}, "amounts": amounts},
+        input=PROFILE["input"] | {"group_rows": True},
+        standard_text={"draft": {"subject": "Open", "body": "Please pay:\n{{amounts}}"}},
+    )
+
+    def group(id, *rows):
+        old = [dict(amount=1, reminded="yes"), dict(amount=2, status="paid")]
+        return [invoice(id, **{"reminded": "no"} | cells) for cells in old + list(rows)]
+
+    def due(amount, **cells):
+        return dict(amount=amount, reminded="yes", **cells)
+
+    ids = "all some longer paid".split()
+    mails.submit("mon", sum((group(id, dict(amount=10), dict(amount=20)) for id in ids), []))
+    tonight = group("all", due(10), due(20)) + group("some", due(10), dict(amount=20))
+    tonight += group("longer", due(10), due(20), dict(amount=30))
+    tonight += group("paid", due(10, status="paid"), dict(amount=20))
+    assert mails.submit("tue", tonight)["stopped_emails"] == 1
+    assert mails.send(relay) == [("all", 10), ("longer", 10), ("paid", 20), ("some", 10)]
+
+
+def test_filtered_rows_without_ids(mails, relay):
+    mails.change(input=PROFILE["input"] | {"id": []})
+    mails.submit("mon", map(invoice, ["ann", "bob", "cy"]))
+    tonight = [invoice("ann", reminded="yes"), invoice("ann", amount="15"), invoice("bob")]
+    mails.submit("tue", tonight + [invoice("cy", status="paid")])
+    assert mails.send(relay) == [("ann", 15), ("ann", 540), ("bob", 540)]
+
+
 def test_a_bound_on_today_needs_a_change(mails, relay):
     mails.change(input={"id": "id", "filter": [{"column": "due", "at_least": "today"}]})
     rows = [invoice(id, due=day(-1)) for id in "abc"]
@@ -122,6 +189,18 @@ def test_mass_drop_waits_for_a_person(stack, relay, answer):
         assert "waiting" not in mails.submit("wed", tonight, "--complete")
     # The row that is still open returns, as after any canceled batch.
     assert len(mails.send(relay)) == (1 if answer == "cancel" else 10)
+
+
+@pytest.mark.parametrize("is_resumed", [False, True])
+def test_a_few_returning_rows_decide_nothing(stack, relay, is_resumed):
+    mails = Export(stack, f"few-{is_resumed:d}")
+    mails.submit("mon", [invoice(f"r{i}") for i in range(10)])
+    mails.submit("tue", [invoice("new")], "--complete", PAUSED)
+    if is_resumed:
+        mails.run("batch", "resume", mails.batch("mon"))
+    tonight = [invoice("new"), invoice("r0", opted_out="yes"), invoice("r1", opted_out="yes")]
+    assert mails.submit("wed", tonight, "--complete", 0 if is_resumed else PAUSED)["canceled"] == 2
+    assert len(mails.send(relay)) == (9 if is_resumed else 1)
 
 
 def test_mass_opt_out_does_not_wait(mails, relay):
