@@ -60,7 +60,6 @@ end
 
 -- fragment: selected_outputs
 -- The outputs released in the period [$2, $3), from batch $1 and source $4 unless those are null.
--- Do not order them by a plain ready_at, or the planner may read every release to avoid a sort.
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 	and ($4::text is null or source = $4)
 	and (sender is null or not is_email_replaced(job_no))
@@ -73,7 +72,7 @@ select case when is_intact then
 	end, job_no, to_json(id), count(*) over ()
 from v_output o join v_output_integrity using (job_no)
 :selected_outputs
-order by ready_at + interval '0', job_no;
+order by ready_at, job_no;
 
 -- fragment: output_files
 -- The outputs to export as files, each as the JSON that admin/output_file.h describes. The language
@@ -94,7 +93,7 @@ from v_output o join v_output_integrity using (job_no)
 :output_files
 :selected_outputs
 	and not has_newer_release(source, id, revision)
-order by ready_at + interval '0', job_no;
+order by ready_at, job_no;
 
 -- name: export_count_outdated
 -- Counts the outputs that export_files leaves out, because a newer revision was released.

@@ -192,6 +192,8 @@ $$;
 -- One row for each finished job, except evaluation jobs and earlier rounds. The output's text is
 -- shown only if it is released and not withdrawn. If draftmill sends the email itself,
 -- `delivery_key` is null, so that the user's own systems do not send it too.
+-- Each `order by 1` allows an index scan. Where sequential scans are off, their penalty would dwarf
+-- all other costs, and the planner could no longer tell a good join from a bad one.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	coalesce(p.verdict, k.verdict) as verdict, coalesce(p.reviewer, k.reviewer) as reviewer,
@@ -201,11 +203,11 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.st
 		then delivery_key(j.source, j.id, j.revision) end as delivery_key,
 	coalesce(p.login, k.login) as login, coalesce(p.override::json, k.override) as override,
 	case when j.profile_sha in (select v.profile_sha from profile v
-		where v.body::json ->> 'format' = 'markdown')
+		where v.body::json ->> 'format' = 'markdown' order by 1)
 		then 'markdown' else 'text' end as format, sender
 from job j
 cross join lateral (select case when j.profile_sha in (select v.profile_sha from profile v
-	where v.send is not null) then 'draftmill' end) s (sender)
+	where v.send is not null order by 1) then 'draftmill' end) s (sender)
 join outcome o using (job_no)
 left join review_end e using (job_no)
 left join decision p using (job_no, n)

@@ -95,6 +95,14 @@ end $$;
 create or replace function replaced_measure(measure text) returns text language sql immutable as
 $$ select case measure when 'end' then 'replaced' else 'replaced_' || measure end $$;
 
+-- Whether job @number was released, and still counts. One whose email was replaced does not.
+create or replace function is_counted_release(number bigint) returns boolean
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return exists (select from release where job_no = number)
+		and not exists (select from replacement where job_no = number);
+end $$;
+
 -- For kept_rollups(): returns the job that wrote the text that job @number reuses. Returns null if
 -- an earlier job released that text, because the rollups then already count it.
 create or replace function counted_writer_of(number bigint) returns bigint
@@ -107,7 +115,7 @@ begin
 			then (kept::json ->> 'from_no')::bigint else parent_no end
 			from draftmill.job where job_no = earlier_no);
 		exit when earlier_no is null;
-		if exists (select from draftmill.release where job_no = earlier_no) then
+		if draftmill.is_counted_release(earlier_no) then
 			return null;
 		end if;
 	end loop;
@@ -150,7 +158,7 @@ begin
 		from job join outcome using (job_no)
 		where job_no = judged_no and outcome in ('passed', 'direct')
 			and not has_kept_text(kept, round) and standard is distinct from 'used'
-			and not exists (select from release where job_no = judged_no));
+			and not is_counted_release(judged_no));
 end $$;
 
 -- The rollups that count the jobs @numbers by kept_outcome(). They are missing for jobs that
@@ -543,7 +551,7 @@ grant execute on routine try_process_rollup_queue to draftmill_worker;
 grant execute on routine pending_rollups, rollups, counted_rollups, quality_rollups,
 	replaced_measure, batch_rollups, text_counts
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine counted_writer_of, is_recounting_flags, kept_outcome
+grant execute on routine is_counted_release, counted_writer_of, is_recounting_flags, kept_outcome
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_cancellation to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine process_rollup_queue to draftmill_privacy;

@@ -28,7 +28,7 @@
 	  "a spot check missed its target (`batch spot-check`), an address remains (`erase`), " \
 	  "the audit trail fails verification (`verify`, `show`, `export`), access to a " \
 	  "topic is denied (`topics`), or a person declined to continue.") \
-	X(PAUSED, 3, "The batch is paused (`submit --wait`, `eval`, `batch release`), or a " \
+	X(PAUSED, 3, "The batch is paused (`submit`, `eval`, `batch release`), or a " \
 	  "spending cap was reached (`judge`, `eval`, `profile test`).") \
 	X(USAGE, 64, "Invalid command line.") \
 	X(DATA, 65, "Some input was invalid or became a dead letter, and the rest was processed; " \

@@ -469,7 +469,12 @@ def test_submit_counts_and_names_the_lines(run, stack, tmp_path):
         and "customer-email" in told[8]
     )
     drain(stack)
-    assert ends(stack, "s-") == {id: ("passed", "no_issues") for id in ("s-1", "s-2", "s-6")}
+    ended = "SELECT id, stop_reason FROM draftmill.v_output WHERE batch = 's'"
+    assert dict(stack.sql(ended)) == {
+        "s-1": "conflicting_rows",
+        "s-2": "no_issues",
+        "s-6": "no_issues",
+    }
     assert stack.sql(
         "SELECT DISTINCT batch, source FROM draftmill.job WHERE starts_with(id, 's-')"
     ) == [("s", "")]
@@ -478,7 +483,7 @@ def test_submit_counts_and_names_the_lines(run, stack, tmp_path):
         key: json.loads(again.stdout)[key] for key in ("read", "sent", "duplicates", "invalid")
     } == {"read": 8, "sent": 0, "duplicates": 4, "invalid": 4}
     drain(stack)
-    assert len(ends(stack, "s-")) == 3
+    assert len(stack.sql(ended)) == 3
     verify.everything(stack)
 
 
@@ -730,15 +735,15 @@ def test_a_request_that_cannot_be_met_says_why(run, shown, line, status):
     golden(run(line, status=status).stderr.splitlines()[-1])
 
 
-@pytest.mark.parametrize("line, status", [(f"{SUBMIT} -", 75), ("export", 74)])
-def test_a_full_temporary_directory_is_an_error(stack, shown, line, status):
+@pytest.mark.parametrize("line, status", [(f"{SUBMIT} JOBS", 75), ("export", 74)])
+def test_a_full_temporary_directory_is_an_error(stack, shown, tmp_path, line, status):
     def allow_no_files():
         signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
         resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0))
 
+    (tmp_path / "jobs").write_text(lines(bare("no-space")))
     done = subprocess.run(
-        [DRAFTMILL, *line.split()],
-        input=lines(bare("no-space")),
+        [DRAFTMILL, *line.replace("JOBS", str(tmp_path / "jobs")).split()],
         env=stack.environment(),
         cwd=ROOT,
         capture_output=True,

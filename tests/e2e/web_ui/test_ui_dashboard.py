@@ -267,7 +267,7 @@ def test_a_text_that_is_kept_for_a_corrected_address_counts_once(billed):
     with WebUI(stack, operators=["olga"]) as ui:
         counts = assert_links(ui.person("olga"))
     assert [n for query, n in counts.items() if "figure=drafted" in query] == [1]
-    assert counts["batch=a&status=dropped"] == counts["batch=a&email=queued"] == 1
+    assert counts["batch=a"] == counts["batch=a&email=queued"] == 1
 
 
 def test_unfinished_jobs_count_and_lost_responses_are_told_apart(billed):
