@@ -77,7 +77,8 @@ begin
 	select return_doubtful_outputs(array(select jobs_near_addresses(newly_refusing)), false)
 	into doubtful where newly_refusing is not null;
 	return (select count(*) from withdrawal
-		where job_no = any(doubtful) and reason = 'opted_out' and at >= now() - interval '1 ms');
+		where job_no = any(doubtful) and reason = 'opted_out'
+			and at >= date_trunc('milliseconds', now()));
 end $$;
 
 -- Pauses a batch for its missing rows, whatever else it is paused for, and keeps that in `detail`.
