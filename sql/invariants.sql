@@ -505,6 +505,11 @@ from v_kept k join job j using (job_no) join outcome using (job_no)
 where approval_no is not null and outcome in ('passed', 'direct')
 	and j.at > (select approvals_at from rules_start)
 	and j.profile_sha <> (select profile_sha from job where job_no = k.from_no)
+	-- An upgrade may add default checks.
+	and (select count(distinct (body::jsonb - 'checks',
+			jsonb_path_query_array(body::jsonb, '$.checks[*] ? (!exists(@.default))')))
+		from profile where profile_sha in (j.profile_sha,
+			(select profile_sha from job where job_no = k.from_no))) <> 1
 	and not (k.cause = 'rerun' and exists (select from rerun r
 		where r.batch in (j.batch, '')
 			and strpos(versions, encode(j.profile_sha, 'hex')) > 0))

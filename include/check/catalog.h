@@ -25,6 +25,7 @@
 	X(unknown_source) X(unknown_quotation)                                                     \
 	X(visible_markdown) X(visible_html) X(subject_line_break) X(encoded_subject)               \
 	X(visible_escape) X(invisible_character) X(look_alike)                                     \
+	X(subject_in_body) X(label_in_subject)                                                     \
 	/* why a check is skipped */                                                               \
 	X(japanese_only) X(english_and_japanese_only) X(too_short_to_judge)                        \
 	X(unknown_language) X(unknown_script) X(too_many_quotations)                               \

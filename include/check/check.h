@@ -39,6 +39,7 @@ struct check {
 	bool overridable; /* a reviewer may release a draft that fails it; if not, it is hard */
 	struct str field; /* the draft field to check; absent for the whole draft */
 	bool is_from_job; /* and not from a profile */
+	bool is_default;  /* its profile does not list it; see check_applies() */
 	int n_value;	  /* the items in all of its lists */
 
 	/* BCP 47 tags, see check_applies(). At most one of the two lists is set. */
@@ -90,9 +91,9 @@ struct check_usage {
 struct checked {
 	struct arena *scratch; /* the caller frees it after the last check */
 	struct str text;
-	struct markdown_parts markdown;	  /* checks read a view of these; see check/view.h */
-	struct span subject;		  /* the `subject` field, if it is part of `text` */
-	struct evidence *evidence;	  /* if NULL, built from the job spec */
+	struct markdown_parts markdown; /* checks read a view of these; see check/view.h */
+	struct span subject, body;	/* the fields of these names, if they are parts of `text` */
+	struct evidence *evidence;	/* if NULL, built from the job spec */
 	struct check_usage *shared_usage; /* for a field, that of the whole draft; or NULL */
 	enum derived_policy derived;
 	struct calculations calculations;
@@ -192,7 +193,8 @@ enum status check_read_list(struct arena *a, const struct json *array, const str
 /* Returns the name of the @i-th variable that the check refers to, or absent past the end. */
 struct str check_variable(const struct check *, int i);
 
-/* Whether the check is meant for the job's language. If not, callers neither run nor report it. */
+/* Whether the check is meant for the job's language. A default check also gives way to a check of
+ * the job that has its name. Callers neither run nor report a check that does not apply. */
 bool check_applies(const struct check *, const struct job_spec *);
 
 /* Whether the check applies to the job and, with DERIVED_TO_CRITIC, verifies formulas. */

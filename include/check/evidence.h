@@ -61,6 +61,9 @@ void evidence_add_checks(struct evidence *, const struct check *, int n, struct 
  * in a trusted text, or be the bare host of a link there. An email address may be in any text. */
 struct str evidence_link_source(struct evidence *, const struct link *);
 
+/* Likewise, but any text may have the link. */
+struct str evidence_any_link_source(struct evidence *, const struct link *);
+
 /* Returns all of the job's sources that have a link. */
 source_set evidence_link_sources(struct evidence *, const struct link *);
 

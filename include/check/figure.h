@@ -32,7 +32,7 @@ struct figure {
 	struct span span; /* bytes of the checked text */
 	struct str value; /* a normal form, which is the same for equal figures */
 	/* Where it was copied from: "variables.NAME", "sources.ID", "task", "constraints",
-	 * "issues", "profile" or CONFIRMED_SOURCE. Absent if it is derived. */
+	 * "issues", "draft", "profile" or CONFIRMED_SOURCE. Absent if it is derived. */
 	struct str source;
 	struct str formula; /* for people to read; absent unless it is computed */
 	/* If the figure is rounded or has another sign: the result of its formula, or else the

@@ -6,6 +6,8 @@
 
 #include "check/check.h"
 
+bool grounding_is_lenient(const struct check *); /* false for a check of another type */
+
 /* Returns the terms in `allow`. A check of another type has none. */
 struct texts grounding_allowed_terms(const struct check *);
 

@@ -4,7 +4,7 @@
  * The text may come from an attacker, so a link is whatever a browser or an email client would
  * follow: a scheme with or without slashes, "//host" as a link target, "www.", or a bare host under
  * any top-level domain. Full-width and invisible characters do not hide one. "mailto:" is not part
- * of the address that follows it, and "tel:" introduces a phone number, not a link.
+ * of the address that follows it.
  *
  *	struct link_finder finder = {.arena = a, .text = text};
  *	for (struct link link; link_next(&finder, &link);)
@@ -23,13 +23,14 @@ enum link_kind {
 	LINK_EMAIL,
 	LINK_WITH_USER, /* https://bank.example@evil.example, which disguises its host */
 	LINK_SCRIPT,	/* javascript:, data: or the like as a link target */
+	LINK_PHONE,	/* tel: or sms:, whose key is the number without its separators */
 };
 
 struct link {
 	enum link_kind kind;
 	struct span span; /* without the punctuation and markup around it; a script's scheme only */
 
-	/* The host as written and after text_fold(). Punycode is not decoded. For the last two
+	/* The host as written and after text_fold(). Punycode is not decoded. For the last three
 	 * kinds, this is the part that a message should quote. */
 	struct span host_span;
 	struct str host;
@@ -42,6 +43,7 @@ struct link {
 struct link_finder {
 	struct arena *arena; /* for the strings of the links, and for temporary ones */
 	struct str text;
+	bool with_phones; /* LINK_PHONE is found too */
 
 	size_t at;
 	size_t prose_end, no_email_end, no_host_end, no_user_end; /* of searches not to repeat */

@@ -28,8 +28,9 @@ struct str field_text(const struct field *, struct str whole);
 /* Returns the field @name, or the whole text if there are no fields or @name is absent. A draft's
  * part of a fixed field is empty. */
 struct str answer_part(const struct answer *, struct str name);
-/* Returns the span of the field "subject"; n is 0 if there is no such field. */
+/* These return the span of the field of that name; n is 0 if there is no such field. */
 struct span subject_of(const struct field *, int n_field);
+struct span body_span_of(const struct field *, int n_field);
 
 /* Joins one string per entry of profile_parts() into a draft, allocated in @a. */
 void answer_join(struct arena *a, const struct profile *, const struct str *text,

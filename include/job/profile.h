@@ -92,6 +92,7 @@ struct profile {
 	uint8_t sha[SHA_BYTES]; /* of that text */
 	/* The hash of only those keys that the critic's verdict depends on. */
 	uint8_t critique_sha[SHA_BYTES];
+	uint8_t own_sha[SHA_BYTES]; /* of all but the default checks, which an upgrade may add */
 	enum mode mode;
 	struct limits limits;
 	enum events events;
@@ -176,6 +177,9 @@ const struct str *profile_parts(const struct profile *, int *n);
 
 /* The names of the parts of an output: those of a draft, and the fields that a template fixes. */
 const struct str *profile_output_parts(const struct profile *, int *n);
+
+/* Whether the profile has `send`, or its outputs have both a subject and a body. */
+bool profile_writes_emails(const struct profile *);
 
 /* Whether a template is the whole text of this field, so that no draft has the field. */
 bool profile_fixes(const struct profile *, struct str field);

@@ -276,17 +276,17 @@ bool check_is_displayed(struct checked *source, const struct job_spec *spec, str
 /* Whether a check that reads @target as prose finds the place that it leads to. */
 static bool is_readable_target(struct arena *a, struct str target)
 {
-	struct link_finder finder = {.arena = a, .text = target};
+	struct link_finder finder = {.arena = a, .text = target, .with_phones = true};
 	struct link link;
 
 	if (target.n == 0 || str_starts(target, "#"))
 		return true;
-	if (str_starts(target, "tel:"))
-		return str_only(str_sub(target, strlen("tel:"), target.n), "+0123456789-.()");
 	if (!link_next(&finder, &link))
 		return false;
 	const struct str rest = str_sub(target, (size_t)span_end(link.span), target.n);
 
+	if (link.kind == LINK_PHONE)
+		return link.span.at == 0 && (rest.n == 0 || str_starts(rest, "?body="));
 	if (link.kind == LINK_EMAIL)
 		return str_is(str_sub(target, 0, (size_t)link.span.at), "mailto:") &&
 		       (rest.n == 0 ||
@@ -372,6 +372,8 @@ static bool covers(const struct str *range, int n, struct str tag)
 
 bool check_applies(const struct check *check, const struct job_spec *spec)
 {
+	if (check->is_default && str_row(check->name, spec->check, spec->n_check))
+		return false;
 	if (check->n_language > 0)
 		return covers(check->language, check->n_language, spec->locale);
 	return !covers(check->except_language, check->n_except_language, spec->locale);

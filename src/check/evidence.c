@@ -151,6 +151,13 @@ struct str evidence_link_source(struct evidence *e, const struct link *link)
 	return known && known->vouched ? known->text->source : str_c(NULL);
 }
 
+struct str evidence_any_link_source(struct evidence *e, const struct link *link)
+{
+	const struct known_link *known = find_link(e, link->key);
+
+	return known ? known->text->source : str_c(NULL);
+}
+
 source_set evidence_link_sources(struct evidence *e, const struct link *link)
 {
 	const struct known_link *known = find_link(e, link->key);

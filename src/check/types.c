@@ -13,15 +13,17 @@ enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
 extern const struct check_type check_type_characters, check_type_words, check_type_must_include,
 	check_type_forbidden, check_type_regex, check_type_json, check_type_register,
 	check_type_glyphs, check_type_markdown, check_type_urls, check_type_no_placeholders,
-	check_type_grounding, check_type_citations, check_type_plain_text, check_type_language;
+	check_type_grounding, check_type_citations, check_type_plain_text, check_type_language,
+	check_type_subject_line;
 
 /* The manuals list the types in this order. */
 static const struct check_type *const types[] = {
-	&check_type_characters, &check_type_words,	     &check_type_must_include,
-	&check_type_forbidden,	&check_type_regex,	     &check_type_json,
-	&check_type_register,	&check_type_glyphs,	     &check_type_markdown,
-	&check_type_urls,	&check_type_no_placeholders, &check_type_grounding,
-	&check_type_citations,	&check_type_plain_text,	     &check_type_language,
+	&check_type_characters,	  &check_type_words,	       &check_type_must_include,
+	&check_type_forbidden,	  &check_type_regex,	       &check_type_json,
+	&check_type_register,	  &check_type_glyphs,	       &check_type_markdown,
+	&check_type_urls,	  &check_type_no_placeholders, &check_type_grounding,
+	&check_type_citations,	  &check_type_plain_text,      &check_type_language,
+	&check_type_subject_line,
 };
 
 const struct check_type *check_type_at(size_t i)
@@ -93,6 +95,7 @@ const struct field_row check_rows[] = {
 	 LIST(struct check, language, n_language), .min_items = 1},
 	{"except_languages", &as_language, "Applies the check only to jobs in other languages.",
 	 LIST(struct check, except_language, n_except_language), .min_items = 1},
+	{"default", &as_flag, MEMBER(struct check, is_default), .form = FIELD_STORED},
 	{0},
 };
 

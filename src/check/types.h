@@ -60,6 +60,13 @@ bool check_is_given(struct checked *, const struct job_spec *, struct str passag
 /* Returns true, for a predicate of check_type that does not depend on the arguments. */
 bool check_always(const void *args);
 
+/* ---- link/phone.c ---- */
+
+/* Returns the source of a LINK_PHONE's number, or an absent string. A text must have at least this
+ * @trust, or else be nothing but a number. */
+struct str check_phone_source(struct checked *, const struct job_spec *, const struct link *,
+			      enum trust trust);
+
 /* ---- limit.c ---- */
 
 /* Whether the text is short enough for one more of the job's own checks. */

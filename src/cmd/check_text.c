@@ -314,6 +314,7 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 		part[i].text = field_text(&answer->field[i], answer->text);
 	}
 	whole.subject = subject_of(answer->field, answer->n_field);
+	whole.body = body_span_of(answer->field, answer->n_field);
 	for (int i = 0; i < list->n_check; i++) {
 		const struct field *f =
 			str_row(list->check[i]->field, answer->field, answer->n_field);

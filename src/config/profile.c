@@ -236,8 +236,14 @@ const struct field_row profile_rows[] = {
 	 "Your own text for ordinary jobs, which then cost no model call. For all other jobs, it "
 	 "shows the models which voice to keep.",
 	 PROFILE(standard), .rows = standard_rows},
-	{"checks", &as_check, "Deterministic checks run on every draft.",
+	{"checks", &as_check, 
+	 "Deterministic checks run on every draft. A profile with `send`, or with both `subject` "
+	 "and `body`, also gets those of `grounding`, `no_placeholders` and `subject_line` that "
+	 "it does not list.",
 	 PROFILE_LIST(check), .rows = check_rows, .max_items = CHECKS_MAX, .is_unique = true},
+	{"disabled_checks", &as_text, "Default checks that the profile does without.",
+	 LIST(struct profile_keys, disabled_checks.text, disabled_checks.n),
+	 .choices = default_check_names, .is_unique = true, .form = FIELD_GIVEN},
 	{"tools", &as_tool, "External commands run on every draft, in the order listed.",
 	 PROFILE_LIST(tool), .rows = tool_rows, .max_items = TOOLS_MAX, .is_unique = true},
 	{"categories", &as_text, "Issue categories that the critic looks for.",
@@ -425,6 +431,21 @@ static const char *const keys_without_critique[] = {
 	"disputes",	 NULL,
 };
 
+static void hash_without_defaults(const struct json *version, uint8_t sha[SHA_BYTES])
+{
+	const struct json *checks = json_get(version, "checks");
+	struct buf own = BUF(JSON_BYTES_MAX);
+
+	json_put_members(&(struct json_out){.buf = &own}, version,
+			 (const char *const[]){"checks", NULL});
+	for (size_t i = 0; i < json_size(checks); i++)
+		if (!json_get(json_item(checks, i), "default"))
+			json_put_members(&(struct json_out){.buf = &own}, json_item(checks, i),
+					 (const char *const[]){NULL});
+	sha256(buf_view(&own), sha);
+	buf_release(&own);
+}
+
 static void set_hashes(struct profile *profile)
 {
 	struct json *version = json_or_null(profile->json);
@@ -433,6 +454,7 @@ static void set_hashes(struct profile *profile)
 	json_put_members(&(struct json_out){.buf = &rules}, version, keys_without_critique);
 	sha256(profile->json, profile->sha);
 	sha256(buf_view(&rules), profile->critique_sha);
+	hash_without_defaults(version, profile->own_sha);
 	buf_release(&rules);
 	json_free(version);
 }

@@ -187,6 +187,7 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 		resolve_prompts(l, root, keys, language);
 	if (profile->send)
 		profile_read_layout(r, root, l->settings, profile);
+	profile_add_default_checks(r, root, keys);
 	if (r->errors->n > n_before || !profile_check_rules(r, root, profile))
 		return NULL;
 	if (profile->mode == MODE_CRITIC_REFINER)

@@ -16,6 +16,7 @@ struct profile_keys {
 
 	/* Set only from a file. A file also sets only the `name` of each model in `profile`. */
 	struct str prompt_file[N_ROLES], repair_file, approach_file[CANDIDATES_MAX], compare_file;
+	struct texts disabled_checks;
 	struct profile_arm *arm;
 	int n_arm;
 };
@@ -28,6 +29,14 @@ bool profile_check_rules(struct field_reader *, const struct node *root, const s
 
 /* Writes the stored JSON and its hash into the profile. Returns false on error. */
 bool profile_write_version(struct field_reader *, const struct node *root, struct profile_keys *);
+
+/* ---- profile_defaults.c ---- */
+
+extern const char *const default_check_names[]; /* NULL at the end */
+
+/* Only for a profile from a file, once it has its prompts. May report errors. */
+void profile_add_default_checks(struct field_reader *, const struct node *root,
+				struct profile_keys *);
 
 /* ---- profile_input.c ---- */
 

@@ -17,11 +17,21 @@ struct str answer_part(const struct answer *answer, struct str name)
 	return name.p && answer->n_field ? str_sub(answer->text, 0, 0) : answer->text;
 }
 
-struct span subject_of(const struct field *field, int n_field)
+static struct span span_of_field(const struct field *field, int n_field, struct str name)
 {
-	const struct field *f = str_row(STR_OF("subject"), field, n_field);
+	const struct field *f = str_row(name, field, n_field);
 
 	return f ? (struct span){f->at, f->n} : (struct span){0, 0};
+}
+
+struct span subject_of(const struct field *field, int n_field)
+{
+	return span_of_field(field, n_field, STR_OF("subject"));
+}
+
+struct span body_span_of(const struct field *field, int n_field)
+{
+	return span_of_field(field, n_field, STR_OF("body"));
 }
 
 struct answer answer_of_fields(struct arena *a, const struct str *name, int n,

@@ -9,6 +9,7 @@
 #include "base/text/text.h"
 #include "base/time/duration.h"
 #include "base/time/zone.h"
+#include "check/grounding.h"
 #include "job/email.h"
 #include "job/given.h"
 #include "job/kept.h"
@@ -52,9 +53,10 @@ static bool bind_limits(struct limits *own, const struct limits *allowed, struct
 static bool is_own_check_valid(const struct check *check, const struct profile *profile,
 			       struct err *err)
 {
+	const struct check *namesake = str_row(check->name, profile->check, profile->n_check);
 	struct str name;
 
-	if (str_row(check->name, profile->check, profile->n_check))
+	if (namesake && !namesake->is_default)
 		return ERR_SET(err, false,
 			       "name: the profile has a check with this name; choose another");
 	if (check->field.p && profile_fixes(profile, check->field))
@@ -285,6 +287,31 @@ static struct texts wording_of(struct arena *a, const struct job *job,
 	return (struct texts){text, n};
 }
 
+static bool has_figures(const struct job *job)
+{
+	const struct job_spec *spec = &job->spec;
+	bool has = spec->n_source > 0;
+
+	for (int i = 0; i < spec->n_variable - (job->today_variable != NULL); i++)
+		has |= str_has_any(spec->variable[i].value, "0123456789");
+	return has;
+}
+
+/* A lenient check must not repair away what a person has submitted for proofreading. So that draft
+ * supports its links, and its figures too unless the job has some to compare them with. */
+static void add_submitted_draft(struct evidence *e, const struct job *job)
+{
+	for (int i = 0; i < job->submitted_draft.n; i++) {
+		const struct str text = job->submitted_draft.text[i];
+		struct link_finder finder = {e->arena, text, .with_phones = true};
+
+		if (!has_figures(job))
+			evidence_add(e, text, STR_OF("draft"), UNTRUSTED);
+		for (struct link link; link_next(&finder, &link);)
+			evidence_add(e, span_text(text, link.span), STR_OF("draft"), UNTRUSTED);
+	}
+}
+
 struct evidence *job_evidence(struct arena *a, const struct job *job, const struct profile *profile)
 {
 	struct evidence *e = evidence_new(a, &job->spec);
@@ -306,6 +333,9 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 	standard_add_evidence(e, job, profile);
 	computed_add_evidence(e, job, profile);
 	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
+	for (int i = 0; i < profile->n_check; i++)
+		if (grounding_is_lenient(&profile->check[i]))
+			add_submitted_draft(e, job);
 	e->wording = wording_of(a, job, profile);
 	return e;
 }

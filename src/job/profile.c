@@ -35,6 +35,15 @@ bool profile_allows_objections(const struct profile *profile)
 	       profile->critique == CRITIQUE_JSON;
 }
 
+bool profile_writes_emails(const struct profile *profile)
+{
+	int n;
+	const struct str *part = profile_output_parts(profile, &n);
+
+	return profile->send ||
+	       (str_row(STR_OF("subject"), part, n) && str_row(STR_OF("body"), part, n));
+}
+
 bool profile_uses(const struct profile *profile, struct str model_name)
 {
 	for (int role = 0; role < N_ROLES; role++)

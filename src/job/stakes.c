@@ -194,7 +194,7 @@ static bool matches_field(struct arena *a, const struct profile *profile,
 static bool judges_links(const struct check *check, int n)
 {
 	for (int i = 0; i < n; i++)
-		if (check[i].type->judges_links)
+		if (check[i].type->judges_links && !grounding_is_lenient(&check[i]))
 			return true;
 	return false;
 }

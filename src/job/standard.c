@@ -177,12 +177,13 @@ void standard_add_evidence(struct evidence *e, const struct job *job, const stru
 	if (!job->is_standard_safe)
 		return;
 
-	struct link_finder finder = {.arena = e->arena, .text = job->standard_text->text};
+	struct link_finder finder = {e->arena, job->standard_text->text, .with_phones = true};
 
 	if (profile->format == OUTPUT_MARKDOWN)
 		finder.text = markdown_restore_less_than(e->arena, finder.text);
 	evidence_add(e, finder.text, source, UNTRUSTED);
 	for (struct link link; link_next(&finder, &link);)
-		if (link.kind == LINK_URL && !link_is_bare_domain(&link))
+		if (link.kind == LINK_PHONE ||
+		    (link.kind == LINK_URL && !link_is_bare_domain(&link)))
 			evidence_add(e, span_text(finder.text, link.span), source, TRUSTED);
 }

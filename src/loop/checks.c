@@ -177,6 +177,7 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 		whole.supplied = view_of(scratch, given.text, parts, VIEW_ALL).text;
 	}
 	whole.subject = subject_of(draft->field, draft->n_field);
+	whole.body = body_span_of(draft->field, draft->n_field);
 	for (int i = 0; i < draft->n_field; i++)
 		fields[i] = (struct checked){.scratch = scratch,
 					     .evidence = whole.evidence,

@@ -87,7 +87,7 @@ bool has_same_output(struct arena *a, struct revision before, struct revision la
 
 bool is_same_version(const struct profile *before, const struct profile *later)
 {
-	return memcmp(before->sha, later->sha, SHA_BYTES) == 0;
+	return memcmp(before->own_sha, later->own_sha, SHA_BYTES) == 0;
 }
 
 bool has_same_critique_rules(const struct profile *before, const struct profile *later)

@@ -60,6 +60,8 @@ static const struct example {
 	{TYPE("plain_text", ", \"field\": \"subject\""), "**a** <br> S\u0410VE20 b\u200B"},
 	{TYPE("plain_text", ", \"field\": \"subject\""), "=?utf-8?q?x?=\nb"},
 	{TYPE("plain_text", ""), "We\\u2019re glad"},
+	{TYPE("subject_line", ""), "Subject: Hello\n\nPay now"},
+	{TYPE("subject_line", ", \"field\": \"subject\""), "Subject: Hello"},
 	{TYPE("language", ""), GERMAN},
 };
 

@@ -77,28 +77,62 @@ static void a_closing_is_dropped(void **state)
 		"Cheers,\nDana,\nAcme 🎉",
 		"Best,\nA\nB\nC\nD\nE\nF\nG\nH",
 		"Thank You,\nAcme Inc.",
-		"Cordialement,\nMarie de la Tour\nResponsable du service client\nAcme S.A.S.",
-		"Mit freundlichen Grüßen\nIhr Acme-Team",
-		"Avec toute ma gratitude,\n[Votre nom]",
-		"Atentamente,\nEl equipo de atención al cliente",
-		"С уважением,\nслужба поддержки",
-		"С уважением,\nАнна\nМенеджер по работе с клиентами\nООО «Акме»",
-		"最诚挚的祝福，\n张伟",
-		"诚挚的，\nAcme 客户服务团队",
-		"此致\n敬礼！\n\n[您的姓名]",
-		"감사합니다,\n김민수 드림",
-		"진심을 담아,\nAcme 팀 드림",
-		"مع أطيب التحيات،\nفريق الدعم",
 	};
 
 	start(SIGNS, "");
 	for (size_t i = 0; i < ARRAY_LEN(closings); i++)
 		assert_string_equal(draft_of(after_body(closings[i])), BODY);
 	assert_string_equal(draft_of(BODY "\nStay awesome,\nDana"), BODY);
-	assert_string_equal(draft_of(after_body("Merci de votre patience,\nCordialement,\nDana")),
-			    after_body("Merci de votre patience,"));
+	assert_string_equal(draft_of(after_body("Thanks for waiting,\nBest regards,\nDana")),
+			    after_body("Thanks for waiting,"));
 	assert_string_equal(draft_of(after_body("It is \"new\".\n\n> Why?\n\n```\nx\n```" SIGNED)),
 			    after_body("It is \"new\".\n\n> Why?\n\n```\nx\n```"));
+}
+
+static const char *signed_with(const char *phrase)
+{
+	return arena_printf(arena, "{{text}}\n\n%s\nAcme", phrase).p;
+}
+
+static void a_signature_replaces_only_a_closing_in_its_language(void **state)
+{
+	static const char *const cases[][3] = {
+		{"fr", "Bien à vous,",
+		 "Cordialement,\nMarie de la Tour\nResponsable du service client\nAcme S.A.S."},
+		{"de", "Freundliche Grüße", "Mit freundlichen Grüßen\nIhr Acme-Team"},
+		{"de", "Herzlichst,", "Mit freundlichen Grüßen\nIhr Acme-Team"},
+		{"fr", "Cordialement,", "Avec toute ma gratitude,\n[Votre nom]"},
+		{"es", "Un saludo,", "Atentamente,\nEl equipo de atención al cliente"},
+		{"ru", "Всего доброго,", "С уважением,\nслужба поддержки"},
+		{"ru", "С наилучшими пожеланиями,",
+		 "С уважением,\nАнна\nМенеджер по работе с клиентами\nООО «Акме»"},
+		{"zh", "祝好，", "最诚挚的祝福，\n张伟"},
+		{"zh", "祝好，", "诚挚的，\nAcme 客户服务团队"},
+		{"zh", "祝好，", "此致\n敬礼！\n\n[您的姓名]"},
+		{"ko", "고맙습니다,", "감사합니다,\n김민수 드림"},
+		{"ko", "감사합니다,", "진심을 담아,\nAcme 팀 드림"},
+		{"ar", "شكرا لكم،", "مع أطيب التحيات،\nفريق الدعم"},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		const char *const text = after_body(cases[i][2]);
+
+		start(signed_with(cases[i][1]), "");
+		job.spec.language_code = str_c(cases[i][0]);
+		assert_string_equal(draft_of(text), BODY);
+		start(SIGNS, "");
+		job.spec.language_code = str_c(cases[i][0]);
+		assert_string_equal(draft_of(text), text);
+	}
+	/* Without a language, the phrases decide. */
+	start(SIGNS, "");
+	assert_string_equal(draft_of(after_body(cases[1][2])), after_body(cases[1][2]));
+	assert_string_equal(draft_of(after_body(cases[10][2])), after_body(cases[10][2]));
+	start(signed_with("Freundliche Grüße"), "");
+	assert_string_equal(draft_of(BODY SIGNED), BODY SIGNED);
+	/* The reader knows the job's language, so a closing that strays from it can go. */
+	job.spec.language_code = STR_OF("de");
+	assert_string_equal(draft_of(BODY SIGNED), BODY);
 }
 
 static void outside_english_a_team_has_one_capital(void **state)
@@ -115,7 +149,7 @@ static void outside_english_a_team_has_one_capital(void **state)
 		{"zh", "如有问题，\n请联系客服"},
 	};
 
-	start(SIGNS, "");
+	start(signed_with("Adieu,"), "");
 	for (size_t i = 0; i < ARRAY_LEN(closings); i++) {
 		job.spec.language_code = str_c(closings[i][0]);
 		assert_string_equal(draft_of(after_body(closings[i][1])), BODY);
@@ -241,13 +275,14 @@ static void only_a_closing_phrase_signs_a_template(void **state)
 	static const struct {
 		const char *after;
 		bool signs;
+		const char *language;
 	} cases[] = {
-		{"Freundliche Grüße\nAcme", true},
-		{"Pay online.\n\nS pozdravem\nfakturační oddělení Acme\nAcme Ltd, no. 1.", true},
-		{"Mit freundlichen Grüßen\nIhre Acme-Buchhaltung", true},
-		{"Cordialement,\nLe service facturation d’Acme", true},
+		{"Freundliche Grüße\nAcme", true, "de"},
+		{"Pay online.\n\nS pozdravem\nfakturační oddělení Acme\nAcme Ltd, no. 1.", true,
+		 "cs"},
+		{"Mit freundlichen Grüßen\nIhre Acme-Buchhaltung", true, "de"},
+		{"Cordialement,\nLe service facturation d’Acme", true, "fr"},
 		{"Happy furnishing,\nYour friends at Acme\n12 Harbour Road", true},
-		{"감사합니다,\n아크메", true},
 		{"Take care,\nStudio 54", true},
 		{"Best regards,\n\nDana", true}, /* although its name gives way to the draft's */
 		{"Pay online: https://acme.com/pay", false},
@@ -263,6 +298,7 @@ static void only_a_closing_phrase_signs_a_template(void **state)
 
 	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
 		start(arena_printf(arena, "{{text}}\n\n%s", cases[i].after).p, "");
+		job.spec.language_code = str_c(cases[i].language);
 		assert_string_equal(draft_of(BODY "\n\nCheers,\nDana"),
 				    cases[i].signs ? BODY : BODY "\n\nCheers,\nDana");
 	}
@@ -275,13 +311,14 @@ static void a_greeting_is_dropped_if_the_template_greets(void **state)
 	static const char *const cases[][3] = {
 		{GREETS, "Hi Maria,\n\n" BODY, BODY},
 		{GREETS, "**Good morning,**\r\n\r\n" BODY, BODY},
-		{GREETS, "Sehr geehrte Frau Maria Lopez,\n\nes ist unterwegs.",
-		 "es ist unterwegs."},
+		{"Hallo {{customer}},\n\n{{text}}",
+		 "Sehr geehrte Frau Maria Lopez,\n\nes ist unterwegs.", "es ist unterwegs."},
 		{"Acme\n\nHello {{customer}}!\n\n{{text}}", "Maria,\n\n" BODY, BODY},
 		{GREETS, "Geachte heer De Vries,\n\n" BODY, BODY},
 		{"Cara {{customer}},\n{{text}}", "Hi,\n\n" BODY, BODY},
 		{"Dear {{customer}},\n\n" SIGNS, "Hi Maria,\n\n" BODY SIGNED, BODY},
 		/* These stay. */
+		{GREETS, "Sehr geehrte Frau Lopez,\n\nes ist unterwegs."},
 		{GREETS, "Dear Maria,\n\n" BODY}, /* the template gives way instead */
 		{GREETS, "Hi Maria,\n" BODY},
 		{GREETS, "Hi Maria!\n\n" BODY},
@@ -383,6 +420,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_closing_is_dropped),
+		cmocka_unit_test(a_signature_replaces_only_a_closing_in_its_language),
 		cmocka_unit_test(outside_english_a_team_has_one_capital),
 		cmocka_unit_test(a_message_after_a_colon_keeps_its_closing),
 		cmocka_unit_test(a_postscript_stays),

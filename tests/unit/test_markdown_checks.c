@@ -63,7 +63,7 @@ static void checks_read_the_parsed_text_and_mark_its_source(void **state)
 		{GROUNDING, "Pay $12*12* now.", "$12*12"},
 		{GROUNDING, "Pay $12\nmillion.", "$12\nmillion"},
 		{GROUNDING, "[a](https://example.com/a_b]/../x)", "https://example.com/a_b]/../x"},
-		{GROUNDING, "[Call](tel:+12025550123)", "+12025550123"},
+		{GROUNDING, "[Call](tel:+12025550123)", "tel:+12025550123"},
 		{GROUNDING, "## 1. A\n\n1. **\\$12**\n1. [B](https://example.com/a\\_b)", "passes"},
 		{REQUIRED, "G*ol*d", "passes"},
 		{REQUIRED, "[a](#a 'Gold') ![b](Gold)\n\n[c]: Gold", "fails"},

@@ -23,7 +23,6 @@ enum { ENTRIES_MAX = 400000 /* enough for a message full of numbers */, SAME_KEY
 enum { SERIES_DIGITS_MIN = 3, LEAP_YEAR = 2000 };
 enum { EVERYDAY_NUMBER_MAX = 12 }; /* any prose has these in words, so they need their unit */
 enum { DURATION_YEAR = DURATION_DAY << 3 };
-enum { NO_DURATION = 1 << 30 }; /* in interpretation.durations; it matches no unit of time */
 
 enum key_kind {
 	KEY_AMOUNT,   /* by value */

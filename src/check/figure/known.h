@@ -8,6 +8,8 @@
 #include "check/evidence.h"
 #include "periods.h"
 
+enum { NO_DURATION = 1 << 30 }; /* in interpretation.durations; it matches no unit of time */
+
 const struct vocabulary *known_vocabulary(struct evidence *);
 
 /* Returns the source of a figure, as in struct figure, or an absent string unless the job certainly
@@ -68,6 +70,15 @@ bool known_resembles(struct evidence *, const struct interpretation *);
 
 /* Whether a variable has a code of this length and with these first letters, so this is one too. */
 bool known_has_series(struct evidence *, const struct interpretation *code);
+
+/* In lenient.c. A month alone, such as "5月", is no date, because it is a word in other languages. */
+bool scanned_is_date(const struct scanned *);
+/* Whether a figure is an amount, a percentage, a date or a reference number. */
+bool lenient_matters(const struct job_spec *, const struct scanner *, const struct scanned *);
+/* Returns the variable that has an amount or a percentage as a bare number, as a source in @a. */
+struct str lenient_source(struct arena *a, struct evidence *, const struct scanned *);
+/* Whether the job may have the figure in words, or as a date in a doubtful form. */
+bool lenient_may_be_given(struct arena *a, struct evidence *, const struct scanned *);
 
 /* For known.c, in cells.c. Returns a copy of @text in which the scanner reads each cell of a CSV or
  * TSV row by itself. */

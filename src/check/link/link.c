@@ -5,6 +5,7 @@
  * tries the forms of a link in this order, and the first that matches wins:
  *
  *	javascript:alert(1)	take_script(), only where Markdown or HTML expects an address
+ *	tel:+15550100		take_phone(), only if the caller asks for them
  *	https://example.com/a	take_url()
  *	name@example.com	take_email()
  *	www.example.com		take_url()
@@ -17,6 +18,7 @@
 #include "host.h"
 
 enum { BRACKET_DEPTH_MAX = 2 }; /* limits how often text after an unclosed bracket is read */
+enum { PHONE_DIGITS_MIN = 9 };
 
 /* Browsers need no slashes after these schemes. */
 static const char *const web_schemes[] = {"http", "https", "ftp", "ws", "wss", NULL};
@@ -173,6 +175,35 @@ static bool take_script(struct link_finder *f, size_t colon, struct link *out)
 	       found(f, LINK_SCRIPT, (struct host){f->at, end, f->at}, end, out);
 }
 
+/* "Tel:030 123456" is only a label, because a link has a lowercase scheme and no spaces. Commas are
+ * part of the key, because they add a recipient or dial further digits. */
+static bool take_phone(struct link_finder *f, size_t colon, struct link *out)
+{
+	const struct str scheme = str_sub(f->text, f->at, colon - f->at);
+	struct buf number = BUF(INT32_MAX);
+	size_t end = colon;
+
+	if (!f->with_phones || !(str_is(scheme, "tel") || str_is(scheme, "sms")))
+		return false;
+	for (struct link_char ch = peek(f, peek(f, colon).end); is_among(ch, "+0123456789-./(),*#");
+	     ch = peek(f, ch.end)) {
+		if (is_among(ch, "+0123456789") ||
+		    (is_among(ch, ",*#") && is_among(peek(f, ch.end), "+0123456789,")))
+			buf_putc(&number, (char)ch.c);
+		if (is_among(ch, "0123456789"))
+			end = ch.end;
+	}
+
+	const struct str key = arena_take(f->arena, &number);
+
+	if (end == colon || (peek(f, end).c == ' ' && key.n < PHONE_DIGITS_MIN &&
+			     is_among(peek(f, end + 1), "0123456789(")))
+		return false;
+	found(f, LINK_PHONE, (struct host){f->at, end, f->at}, end, out);
+	out->key = key;
+	return true;
+}
+
 static bool take_email(struct link_finder *f, struct link *out)
 {
 	if (f->at < f->no_email_end)
@@ -240,7 +271,7 @@ static bool take_word(struct link_finder *f, size_t end, bool is_target, struct 
 	if (next.c == ':') {
 		const size_t host_at = scheme_end(f, f->at);
 
-		return (is_target && take_script(f, end, out)) ||
+		return (is_target && take_script(f, end, out)) || take_phone(f, end, out) ||
 		       (host_at > f->at && take_url(f, host_at, out));
 	}
 	if (take_email(f, out))

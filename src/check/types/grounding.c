@@ -11,6 +11,9 @@
  * If the writer was asked for formulas, a figure also fails when it contradicts its formula, and a
  * derived amount, percentage or date fails unless it is computed, or proposed where the check
  * allows that. One that the job has in words needs no formula, but is still derived.
+ *
+ * A lenient check trusts every variable. Where a derived figure would fail, it fails only those
+ * that figure/lenient.c picks.
  */
 #include "check/grounding.h"
 
@@ -33,7 +36,7 @@ enum derived_rule { RULE_CRITIC, RULE_NEVER };
 static const char *const derived_rules[] = {"critic", "never", NULL};
 
 struct grounding {
-	bool proposals;
+	bool proposals, is_lenient;
 	struct texts allow;
 	enum derived_rule derived;
 	bool sets_derived; /* or allows proposals, which need formulas */
@@ -187,14 +190,22 @@ static void reject(struct search *s, struct span span)
 	result_add_span(s->scratch, s->out, span);
 }
 
-static void record(struct search *s, struct figure figure)
+static bool allows_only_copies(const struct search *s)
 {
 	const enum derived_policy policy = s->checked->derived;
 
+	return policy == DERIVED_FAILS ||
+	       (policy == DERIVED_TO_CRITIC && s->args->derived == RULE_NEVER);
+}
+
+/* A derived figure that @is_tolerated does not fail. It goes to the critic, if there is one. */
+static void record(struct search *s, struct figure figure, bool is_tolerated)
+{
+	if (!figure.source.p && is_tolerated && s->checked->derived == DERIVED_FAILS)
+		return;
 	if ((figure.source.p ? ++s->n_copied : ++s->n_derived) <= RECORDED_MAX)
 		buf_put(&s->figures, &figure, sizeof(figure));
-	if (!figure.source.p && (policy == DERIVED_FAILS ||
-				 (policy == DERIVED_TO_CRITIC && s->args->derived == RULE_NEVER)))
+	if (!figure.source.p && !is_tolerated && allows_only_copies(s))
 		reject(s, figure.span);
 }
 
@@ -220,8 +231,13 @@ static struct str link_source(struct search *s, const struct link *link)
 
 	if (str_row(written, s->args->allow.text, s->args->allow.n))
 		return STR_OF("profile");
+	if (link->kind == LINK_PHONE)
+		return check_phone_source(s->checked, s->evidence->spec, link,
+					  s->args->is_lenient ? UNTRUSTED : TRUSTED);
 	const struct str source = evidence_link_source(s->evidence, link);
 
+	if (!source.p && s->args->is_lenient)
+		return evidence_any_link_source(s->evidence, link);
 	if (!source.p)
 		return evidence_name_source(s->evidence, link);
 	return attribute(s, link->span, source, evidence_link_sources(s->evidence, link));
@@ -239,7 +255,7 @@ static bool may_be_abbreviation(const struct link *link)
 /* Also hides the links from the scanner. */
 static void ground_links(struct search *s)
 {
-	struct link_finder finder = {.arena = s->scratch, .text = s->checked->text};
+	struct link_finder finder = {s->scratch, s->checked->text, .with_phones = true};
 
 	for (struct link link; link_next(&finder, &link);) {
 		const struct str source = link_source(s, &link);
@@ -247,7 +263,8 @@ static void ground_links(struct search *s)
 		scanner_hide(&s->scanner, link.span);
 		if (source.p || may_be_abbreviation(&link) ||
 		    evidence_may_be_prose(s->evidence, s->checked->text, &link)) {
-			record(s, (struct figure){link.span, link.key, .source = source});
+			record(s, (struct figure){link.span, link.key, .source = source},
+			       s->args->is_lenient);
 			continue;
 		}
 		reject(s, link.span);
@@ -276,13 +293,11 @@ static bool is_confirmed(const struct search *s, struct span span)
 	return str_row(span_text(s->checked->text, span), confirmed.text, confirmed.n) != NULL;
 }
 
-/* A month alone, such as "5月", is a word in other languages. */
-static bool is_date(const struct scanned *f)
+static bool is_tolerated(struct search *s, const struct scanned *f)
 {
-	const struct interpretation *r = &f->interpretation[0];
-
-	return r->kind == INTERPRETATION_DATE && (r->date.day || r->date.year) &&
-	       (!f->may_be_no_date || f->weekday_is_certain);
+	return s->args->is_lenient && allows_only_copies(s) &&
+	       (!lenient_matters(s->evidence->spec, &s->scanner, f) ||
+		lenient_may_be_given(s->scratch, s->evidence, f));
 }
 
 /* Returns the sources of the next citation after a figure, and of one that leads it. Returns all if
@@ -310,6 +325,8 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		source = copy_source(s, f);
 	if (!source.p)
 		source = cell_source(s, f);
+	if (!source.p && s->args->is_lenient && allows_only_copies(s))
+		source = lenient_source(s->scratch, s->evidence, f);
 	if (!source.p && is_invented(s, f)) {
 		reject(s, f->span);
 		return;
@@ -328,9 +345,10 @@ static void ground_figure(struct search *s, const struct scanned *f)
 
 	struct figure figure = {f->span, scanned_value(&s->scanner, f), .source = source,
 				.is_loose = source.p && !is_given};
-	const struct candidate candidate = {
-		s->figures.n / sizeof(struct figure), f->weekdays, f->weekday_is_certain,
-		is_date(f), is_given ? str_c(NULL) : known_opposite(s->scratch, s->evidence, f)};
+	const struct candidate candidate = {s->figures.n / sizeof(struct figure), f->weekdays,
+					    f->weekday_is_certain, scanned_is_date(f),
+					    is_given ? str_c(NULL)
+						     : known_opposite(s->scratch, s->evidence, f)};
 
 	/* The critic must see a weekday that the calendar does not confirm. */
 	if (!source.p && is_dated &&
@@ -340,7 +358,7 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		figure.value = arena_printf(s->scratch, "%s/%d", figure.value.p,
 					    __builtin_ctz((unsigned)f->weekdays) + 1);
 	}
-	record(s, figure);
+	record(s, figure, !source.p && is_tolerated(s, f));
 	if (s->has_formulas && s->figures.n / sizeof(struct figure) > candidate.index) {
 		const struct claim claim = claim_of(&s->scanner, f, is_given);
 
@@ -627,6 +645,11 @@ static const struct field_row grounding_rows[] = {
 	 TEXTS(struct grounding, allow), .max_items = ALLOW_MAX},
 	{"proposals", &as_flag, "Whether the model may propose figures of its own.",
 	 MEMBER(struct grounding, proposals), .fallback = "false"},
+	{"lenient", &as_flag,
+	 "Whether links and figures may be copied from a variable of any type. Without a critic, "
+	 "only amounts, percentages, dates, links and codes then need support. The default check "
+	 "of an email is lenient.",
+	 MEMBER(struct grounding, is_lenient), .fallback = "false"},
 	{0},
 };
 
@@ -656,6 +679,12 @@ void checks_prefer_copying(const struct check *check, int n)
 		if (check[i].type == &check_type_grounding && !args->sets_derived)
 			args->derived = RULE_NEVER;
 	}
+}
+
+bool grounding_is_lenient(const struct check *check)
+{
+	return check->type == &check_type_grounding &&
+	       ((const struct grounding *)check->args)->is_lenient;
 }
 
 struct texts grounding_allowed_terms(const struct check *check)

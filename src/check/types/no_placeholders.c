@@ -17,6 +17,7 @@
 
 #include "base/core/array.h"
 #include "base/text/text.h"
+#include "check/placeholders.h"
 
 #include <ctype.h>
 
@@ -445,6 +446,19 @@ static void search_definitions(struct search *s)
 	}
 }
 
+/* Likewise, Markdown takes the stars of *|FNAME|* for emphasis, and displays |FNAME|. */
+static void search_emphasis(struct search *s)
+{
+	for (int64_t at = 0; (at = str_find(s->text, STR_OF("*|"), (size_t)at)) >= 0; at++) {
+		const struct placeholder found = placeholder_at(s, (size_t)at, '*');
+
+		if (found.text.n > 0 && !str_has(found.text, " ") &&
+		    !check_is_displayed(s->checked, s->spec, found.text) &&
+		    !is_allowed(s, found.text))
+			report(s, found);
+	}
+}
+
 /* ---- the messages ---- */
 
 static bool is_katakana(int32_t c)
@@ -534,6 +548,54 @@ static void add_messages(const struct search *s)
 	out->needs_data = in_data.list.n > 0; /* to tell whether they are the real words */
 }
 
+/* ---- merge fields ---- */
+
+#define NEGATION                                                                                   \
+	"(?i).*(?:\\b(?:no|not|never|avoid|without|nicht|nie|kein\\w*|pas|jamais|nunca)|n['’]t)\\b"
+#define JAPANESE_NEGATION "[^。\\n]*(?:書かない|使わない|残さない|禁止)"
+
+/* "Never write [Customer Name]" quotes words in brackets only to forbid them. */
+static bool is_negated(struct arena *a, struct str text, size_t at)
+{
+	size_t start = at;
+
+	while (start > 0 && !strchr(".!?\n", text.p[start - 1]))
+		start--;
+	return matches(compile(a, NEGATION), str_cut(text, at), start) ||
+	       matches(compile(a, JAPANESE_NEGATION), text, at);
+}
+
+struct texts placeholders_merge_fields(struct arena *a, struct str text)
+{
+	struct arena *scratch = arena_new();
+	struct placeholders patterns = {.allow = {0}};
+	const struct search s = {.placeholders = &patterns, .text = text};
+	struct buf fields = BUF(INT32_MAX); /* the size of a profile is the real limit */
+
+	prepare_no_placeholders(&(struct field_reader){.a = scratch}, NULL, &patterns);
+	for (size_t at = 0; at < text.n; at++) {
+		for (const struct pair *pair = pairs; pair < pairs + N_PAIRS; pair++) {
+			if (!str_starts(str_sub(text, at, text.n), pair->open))
+				continue;
+			const struct placeholder found = enclosed_by(&s, pair, at);
+			const bool is_prose = pair->use & (SQUARE | JAPANESE | ANGLES);
+
+			if (!found.text.n)
+				continue;
+			if (found.kind == KIND_CERTAIN &&
+			    !(is_prose && is_negated(scratch, text, at)))
+				buf_put(&fields, &found.text, sizeof(found.text));
+			at += found.text.n - 1;
+			break;
+		}
+	}
+	arena_free(scratch);
+
+	const int n = (int)(fields.n / sizeof(struct str));
+
+	return (struct texts){(const void *)arena_take(a, &fields).p, n};
+}
+
 /* ---- the check type ---- */
 
 static void run_no_placeholders(struct arena *scratch, const void *args,
@@ -545,10 +607,13 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 
 	s.brackets = bracket_reader_new(scratch, placeholders->brackets, spec, checked,
 					check_subject(checked, out->check));
-	if (checked->markdown.n > 0 && !checked->own_view)
+	if (checked->markdown.n > 0 && !checked->own_view) {
 		search_definitions(&s);
-	else
+		if (out->n_span == 0)
+			search_emphasis(&s);
+	} else {
 		search_text(&s);
+	}
 	add_messages(&s);
 	out->only_presumed = out->status == CHECK_FAILED && s.certain.list.n == 0;
 }

@@ -2,7 +2,7 @@
  * check/types/urls.c - the `urls` check: requires every link to point to an allowed host.
  *
  * check/link.h defines what counts as a link. A script as a link target always fails, as does a
- * user name before the host.
+ * user name before the host. A `tel:` or `sms:` link has no host, so the job must have its number.
  */
 #include "check/types.h"
 
@@ -24,7 +24,7 @@ static bool is_within(struct str host, struct str domain)
 /* @job is NULL unless the check has `from_job`. */
 static bool is_allowed(const struct urls *urls, struct evidence *job, const struct link *link)
 {
-	if (link->kind == LINK_WITH_USER || link->kind == LINK_SCRIPT)
+	if (link->kind != LINK_URL && link->kind != LINK_EMAIL)
 		return false;
 	for (int i = 0; i < urls->host.n; i++) {
 		if (is_within(link->host, urls->host.text[i]))
@@ -53,13 +53,15 @@ static void run_urls(struct arena *scratch, const void *args, const struct job_s
 {
 	const struct urls *urls = args;
 	struct evidence *job = urls->from_job ? check_evidence(checked, spec) : NULL;
-	struct link_finder finder = {.arena = scratch, .text = checked->text};
+	struct link_finder finder = {scratch, checked->text, .with_phones = true};
 	struct quotes hosts = {0}, with_user = {0}, scripts = {0};
 	bool is_certain = checked->derived == DERIVED_FAILS; /* nobody would settle a doubt */
 
 	for (struct link link, before = {0}; link_next(&finder, &link); before = link) {
 		if (link.kind == LINK_EMAIL && !urls->email &&
 		    !continues_url(checked->text, &before, &link))
+			continue;
+		if (link.kind == LINK_PHONE && check_phone_source(checked, spec, &link, TRUSTED).p)
 			continue;
 		if (is_allowed(urls, job, &link) ||
 		    evidence_name_source(check_evidence(checked, spec), &link).p)
@@ -136,7 +138,8 @@ const struct check_type check_type_urls = {
 	.name = "urls",
 	.about = "Requires every URL to point to an allowed host. A bare host under any "
 		 "top-level domain counts as a URL. Links to javascript: or data:, and URLs "
-		 "with a user name before the host, always fail.",
+		 "with a user name before the host, always fail. A tel: or sms: link needs a "
+		 "number that the job has.",
 	.arg = urls_rows,
 	DEFAULTS(struct urls, .email = false),
 	.prepare = prepare_urls,

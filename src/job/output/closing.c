@@ -4,9 +4,12 @@
  * A closing is a phrase on a line of its own, with only names and titles below it. No list has all
  * the phrases that models write, so a short line that ends in a comma will do. But a lost fact is
  * worse than a second closing, so such a line has stricter rules than a standard phrase.
+ *
+ * A template's phrase does not replace one in another language, which the reader may not know.
  */
 #include "job/output.h"
 
+#include "base/core/array.h"
 #include "base/text/text.h"
 #include "check/text/quotation.h"
 
@@ -16,20 +19,38 @@ enum { FEW_WORDS = 3, STANDARD_WORDS_MAX = 4, GREETING_WORDS_MAX = 5, PARTICLE_L
 #define COMMAS ",，、،"
 #define COLONS ":："
 
-/* These are in the form of text_fold(). A standard phrase needs no comma. */
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* These are in the form of text_fold(). */
 /* clang-format off */
-static const char *const standard_phrase_ends[] = {
-	"regards", "sincerely", "faithfully", "yours truly", "best wishes", "warm wishes", "cheers",
-	"many thanks", "grüsse", "grüssen", "gruss", "vielen dank", "cordialement", "bien à vous",
-	"salutations", "atentamente", "cordiales", "cordialmente", "saludo", "saludos", "saluti",
-	"atenciosamente", "groet", "groeten", "hilsen", "hälsningar", "terveisin", "pozdravem",
-	"poważaniem", "уважением", "пожеланиями", "此致", "敬礼", "祝好", "祝福", "问候", NULL};
+static const struct phrases {
+	const char *const *languages;
+	const char *const *closing_ends; /* of the standard phrases, which need no comma */
+	const char *const *greeting_starts;
+} phrases[] = {
+	{WORDS("en"), WORDS("regards", "sincerely", "faithfully", "yours truly", "best wishes",
+			    "warm wishes", "cheers", "many thanks"), WORDS("dear ", "hello ", "hi ")},
+	{WORDS("de", "gsw"), WORDS("grüsse", "grüssen", "gruss", "vielen dank"),
+	 WORDS("guten ", "hallo ", "liebe", "sehr ")},
+	{WORDS("fr"), WORDS("cordialement", "bien à vous", "salutations"), WORDS("bonjour ")},
+	{WORDS("es"), WORDS("cordiales", "saludo", "saludos"), WORDS("estimad")},
+	{WORDS("es", "pt", "gl", "it"), WORDS("atentamente", "cordialmente"), WORDS("estimad")},
+	{WORDS("it"), WORDS("saluti"), WORDS("buongiorno", "ciao ", "gentile ")},
+	{WORDS("pt"), WORDS("atenciosamente"), WORDS("prezad")},
+	{WORDS("nl", "af"), WORDS("groet", "groeten"), WORDS("hallo ")},
+	{WORDS("da", "no", "nb", "nn"), WORDS("hilsen"), WORDS("hallo ")},
+	{WORDS("sv"), WORDS("hälsningar"), WORDS(NULL)},
+	{WORDS("fi"), WORDS("terveisin"), WORDS(NULL)},
+	{WORDS("cs", "sk"), WORDS("pozdravem"), WORDS("dobrý ", "vážen")},
+	{WORDS("pl"), WORDS("poważaniem"), WORDS("szanown")},
+	{WORDS("ru", "bg"), WORDS("уважением", "пожеланиями"), WORDS(NULL)},
+	{WORDS("zh", "yue"), WORDS("此致", "敬礼", "祝好", "祝福", "问候"), WORDS(NULL)},
+};
+/* These are also ordinary words, so they only tell the language of a line that is a closing. */
+static const char *const english_ends[] = {"best", "thanks", "thank you", "warmly", "soon", NULL};
 static const char *const unfinished_ends[] = {
 	"is", "are", "has", "includes", "contains", "at", "by", "from", "to", "with", NULL};
 static const char *const abbreviations[] = {"co.", "corp.", "inc.", "jr.", "ltd.", "ltda.", NULL};
-static const char *const greeting_starts[] = {
-	"dear ", "hello ", "hi ", "guten ", "hallo ", "liebe", "sehr ", "bonjour ", "estimad",
-	"buongiorno", "ciao ", "gentile ", "dobrý ", "vážen", "szanown", NULL};
 static const char *const postscript_starts[] = {
 	"p.s", "p. s.", "p.-s", "p/s", "p.p.s", "ps:", "ps.", "ps ", "p.d.", "p. d.", "pd:", "n.b.",
 	"nb:", "追伸", "附言", "又及", "추신", NULL};
@@ -148,15 +169,79 @@ static struct str without_period(struct str name)
 	return str_sub(name, 0, name.n - ends_with(name, "."));
 }
 
+/* ---- languages: a set has a bit for each row of `phrases`, and is 0 if nothing is known ---- */
+
+static struct str folded_phrase(struct arena *a, struct str line)
+{
+	if (ends_with(line, COMMAS "！"))
+		text_before(line, &line.n);
+	return text_fold(a, bare(line));
+}
+
+static unsigned languages_of_standard_phrase(struct arena *a, struct str line)
+{
+	const struct str folded = folded_phrase(a, line);
+	unsigned set = 0;
+
+	for (size_t i = 0; i < ARRAY_LEN(phrases); i++)
+		set |= (unsigned)ends_with_any(folded, phrases[i].closing_ends) << i;
+	return set;
+}
+
+static unsigned languages_of_greeting(struct arena *a, struct str line)
+{
+	unsigned set = 0;
+
+	for (size_t i = 0; i < ARRAY_LEN(phrases); i++)
+		set |= (unsigned)starts_with_any(a, line, phrases[i].greeting_starts) << i;
+	return set;
+}
+
+/* What a closing or a greeting shows of its language. */
+struct origin {
+	unsigned languages, scripts;
+};
+
+static struct origin origin_of_closing(struct arena *a, struct str line)
+{
+	const bool is_english = ends_with_any(folded_phrase(a, line), english_ends);
+
+	return (struct origin){languages_of_standard_phrase(a, line) | is_english,
+			       text_script(text_at(line, 0))};
+}
+
+static struct origin origin_of_greeting(struct arena *a, struct str line)
+{
+	return (struct origin){languages_of_greeting(a, line), text_script(text_at(line, 0))};
+}
+
+/* Whether the template's phrase may replace the model's. If the job names no language, the model
+ * may have taken one from the task, so only the phrases themselves can tell. */
+static bool may_replace(const struct job *job, struct origin template, struct origin model)
+{
+	const struct str language = job->spec.language_code;
+
+	for (size_t i = 0; i < ARRAY_LEN(phrases); i++)
+		if (template.languages & 1U << i && str_among(language, phrases[i].languages) >= 0)
+			return true;
+	if (template.languages && model.languages)
+		return template.languages & model.languages;
+	if (template.languages && language.p)
+		return false;
+	return template.scripts & model.scripts ||
+	       (template.scripts | model.scripts) & SCRIPT_COMMON;
+}
+
+/* ---- closings ---- */
+
 static bool is_standard_phrase(struct arena *a, struct str line)
 {
 	if (!is_plain(line, PHRASE_COLUMNS_MAX) || text_words(line) > STANDARD_WORDS_MAX)
 		return false;
-	if (ends_with(line, COMMAS "！"))
-		text_before(line, &line.n);
-	line = text_fold(a, bare(line));
-	return ends_with_any(line, standard_phrase_ends) && !str_has_any(line, ",.!?") &&
-	       !str_has(line, "。");
+	const struct str folded = folded_phrase(a, line);
+
+	return languages_of_standard_phrase(a, line) && !str_has_any(folded, ",.!?") &&
+	       !str_has(folded, "。");
 }
 
 /* Whether a line has the shape of a phrase, and is no part of a sentence. A capital after its first
@@ -178,18 +263,22 @@ static bool has_phrase_shape(struct str above, struct str line)
 	return text_is_stop(text_ending_at(previous, previous.n));
 }
 
-/* Whether the text @after a draft has a closing phrase. The line below tells it from an address. */
-static bool signs(struct arena *a, struct str after)
+/* Whether the text @after a draft has a closing phrase, and its *origin. The line below
+ * tells a phrase from an address. */
+static bool signs(struct arena *a, struct str after, struct origin *origin)
 {
+	*origin = (struct origin){0};
 	for (struct str line, below = STR(""); after.n > 0; below = line) {
 		line = take_last_line(&after);
 		if (is_standard_phrase(a, line) ||
 		    (has_phrase_shape(after, line) && !ends_with(line, "、") &&
 		     !text_is_lower(text_at(below, 0)) && !text_is_digit(text_at(below, 0)) &&
-		     !ends_with(below, COMMAS)))
-			return true;
+		     !ends_with(below, COMMAS))) {
+			origin->languages |= origin_of_closing(a, line).languages;
+			origin->scripts |= origin_of_closing(a, line).scripts;
+		}
 	}
-	return false;
+	return origin->scripts != 0;
 }
 
 /* Whether @text ends in a short message that a colon introduces, as on a gift card. A colon in the
@@ -242,8 +331,10 @@ static bool has_only_names(struct arena *a, const struct str *line, int n, bool 
 	       (is_name(a, sender, may_be_team ? FEW_WORDS : 1) && !ends_with(sender, COMMAS));
 }
 
-/* Returns the part of @text above its closing, or all of it if it has none. */
-static struct str above_closing(struct arena *a, const struct job *job, struct str text)
+/* Returns the part of @text above its closing, or all of it if it has none that the
+ * template's @signature can replace. */
+static struct str above_closing(struct arena *a, const struct job *job, struct str text,
+				struct origin signature)
 {
 	const bool is_english = str_is(job_spec_language_code(&job->spec), "en");
 	struct str above = text, line[NAME_LINES_MAX + 1];
@@ -262,7 +353,7 @@ static struct str above_closing(struct arena *a, const struct job *job, struct s
 	const bool is_only_greeting = ends_with(body, COMMAS) && !str_has(body, "\n");
 
 	if (body.n == 0 || is_only_greeting || is_content(above, line[n]) ||
-	    ends_in_message(a, body))
+	    ends_in_message(a, body) || !may_replace(job, signature, origin_of_closing(a, line[n])))
 		return text;
 	return has_only_names(a, line, n, is_english) ? body : text;
 }
@@ -270,31 +361,37 @@ static struct str above_closing(struct arena *a, const struct job *job, struct s
 struct str output_without_closing(struct arena *a, const struct profile *profile,
 				  const struct job *job, struct str field, struct str draft)
 {
-	if (!signs(a, output_frame_around(a, profile, job, field, draft).after))
+	struct origin signature;
+
+	if (!signs(a, output_frame_around(a, profile, job, field, draft).after, &signature))
 		return draft;
 	for (struct str line, rest = draft; str_part(&rest, "\n", &line);) {
 		if (!starts_with_any(a, bare(line), postscript_starts))
 			continue;
 		const struct str letter = {draft.p, (size_t)(line.p - draft.p)};
-		const struct str body = above_closing(a, job, letter);
+		const struct str body = above_closing(a, job, letter, signature);
 
 		if (body.n == letter.n)
 			break; /* a closing may also follow the postscript */
 		return arena_printf(a, "%.*s\n\n%.*s", STR_ARG(body),
 				    STR_ARG(str_sub(draft, letter.n, draft.n)));
 	}
-	return above_closing(a, job, draft);
+	return above_closing(a, job, draft, signature);
 }
 
-/* Whether the text @before a draft has a greeting. An address goes on right below its comma. */
-static bool greets(struct arena *a, struct str before)
+/* ---- greetings ---- */
+
+/* Whether the text @before a draft has a greeting that can replace the model's line @own. An address
+ * goes on right below its comma. */
+static bool greets(struct arena *a, const struct job *job, struct str before, struct str own)
 {
 	for (struct str line; str_part(&before, "\n", &line);) {
 		line = bare(line);
-		if (starts_with_any(a, line, greeting_starts) ||
+		if (languages_of_greeting(a, line) ||
 		    (ends_with(line, COMMAS) && is_plain(line, LINE_COLUMNS_MAX) &&
 		     !text_is_word(text_at(before, 0))))
-			return true;
+			return may_replace(job, origin_of_greeting(a, line),
+					   origin_of_greeting(a, own));
 	}
 	return false;
 }
@@ -313,8 +410,10 @@ struct str output_without_greeting(struct arena *a, const struct profile *profil
 	/* It may begin a sentence, as in "If you paid twice,", or be a closing above a name. */
 	const bool may_be_clause = text_words(first) > FEW_WORDS && !is_name(a, first, 1);
 
-	if (!starts_with_any(a, first, greeting_starts) &&
+	if (!languages_of_greeting(a, first) &&
 	    (may_be_clause || text_is_lower(text_at(rest, 0)) || is_name(a, rest, 1)))
 		return draft;
-	return greets(a, output_frame_around(a, profile, job, field, draft).before) ? rest : draft;
+	return greets(a, job, output_frame_around(a, profile, job, field, draft).before, first)
+		       ? rest
+		       : draft;
 }

@@ -1,0 +1,98 @@
+/*
+ * check/figure/lenient.c - which figures a lenient `grounding` check is concerned with.
+ *
+ * Such a check is a default, so its profile may not declare any types, and nobody has told the
+ * model to avoid numbers. It fails what a reader would act on, and leaves "3 tips" alone.
+ */
+#include "known.h"
+
+#include "base/text/text.h"
+
+enum { REFERENCE_DIGITS_MIN = 5, SERIES_DIGITS_MIN = 4, CURRENCY_LETTERS = 3, CENTS = -2 };
+
+#define DIGITS "0123456789"
+
+bool scanned_is_date(const struct scanned *f)
+{
+	const struct interpretation *r = &f->interpretation[0];
+
+	return r->kind == INTERPRETATION_DATE && (r->date.day || r->date.year) &&
+	       (!f->may_be_no_date || f->weekday_is_certain);
+}
+
+static bool may_be_time(const struct scanned *f)
+{
+	for (int i = 0; i < f->n_interpretation; i++)
+		if (f->interpretation[i].kind == INTERPRETATION_TIME)
+			return true;
+	return false;
+}
+
+/* Whether a plain row of digits is the number of an order or the like, and not a count or a year. */
+static bool is_reference(const struct job_spec *spec, struct str written)
+{
+	if (!str_only(written, DIGITS) || str_ends(written, STR_OF("00")))
+		return false;
+	if (written.n >= REFERENCE_DIGITS_MIN)
+		return true;
+	if (written.n < SERIES_DIGITS_MIN || str_starts(written, "19") || str_starts(written, "20"))
+		return false;
+	for (int i = 0; i < spec->n_variable; i++)
+		if (spec->variable[i].value.n == written.n &&
+		    str_only(spec->variable[i].value, DIGITS))
+			return true;
+	return false;
+}
+
+bool lenient_matters(const struct job_spec *spec, const struct scanner *s, const struct scanned *f)
+{
+	const struct interpretation *r = &f->interpretation[0];
+
+	if (r->kind == INTERPRETATION_MONEY || r->kind == INTERPRETATION_PERCENT)
+		return true;
+	if (r->kind == INTERPRETATION_NUMBER && r->exponent == CENTS && !r->scale)
+		return !may_be_time(f);
+	return scanned_is_date(f) || is_reference(spec, plain_between(s, f->at, f->end));
+}
+
+/* Whether a variable such as `currency` has the code of another currency than @amount. */
+static bool has_other_currency(struct arena *a, const struct job_spec *spec,
+			       const struct interpretation *amount)
+{
+	bool has_other = false;
+
+	for (const struct variable *v = spec->variable; v < spec->variable + spec->n_variable;
+	     v++) {
+		if (v->value.n != CURRENCY_LETTERS || !str_has(text_lower(a, v->name), "currency"))
+			continue;
+		if (currencies_overlap(text_lower(a, amount->currencies), text_lower(a, v->value)))
+			return false;
+		has_other = amount->currencies.n > 0;
+	}
+	return has_other;
+}
+
+struct str lenient_source(struct arena *a, struct evidence *e, const struct scanned *f)
+{
+	const struct interpretation *r = &f->interpretation[0];
+	struct known_figure known;
+
+	if (r->kind > INTERPRETATION_MONEY || has_other_currency(a, e->spec, r))
+		return str_c(NULL);
+	for (size_t i = 0; known_figure(e, r, i, &known); i++)
+		if (known.variable && known.interpretation->kind == INTERPRETATION_NUMBER &&
+		    !(known.interpretation->durations & ~NO_DURATION))
+			return arena_printf(a, "variables.%.*s", STR_ARG(known.variable->name));
+	return str_c(NULL);
+}
+
+bool lenient_may_be_given(struct arena *a, struct evidence *e, const struct scanned *f)
+{
+	const struct interpretation *r = &f->interpretation[0];
+
+	if (scanned_is_date(f))
+		return known_may_have(e, r->date) || known_has_in_words(a, e, r);
+	/* An amount that the job has in digits has lost its sign, or is in another currency. */
+	return r->kind <= INTERPRETATION_MONEY && !has_other_currency(a, e->spec, r) &&
+	       !known_opposite(a, e, f).p && known_has_in_words(a, e, r);
+}

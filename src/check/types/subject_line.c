@@ -1,0 +1,89 @@
+/*
+ * check/types/subject_line.c - the `subject_line` check: finds a subject line in the wrong place,
+ * and characters that make a reader see another text than the checks do.
+ *
+ * Models often begin a body with "Subject: ...", even if they have a field for the subject. A later
+ * line may quote the subject of a ticket, so only the start of the body counts, with a chat model's
+ * preamble.
+ */
+#include "check/types.h"
+
+#include "base/text/text.h"
+
+#define MARKUP "[\\h*_#>\"-]*+"
+#define COLON "[\\h*_]*+[:：][\\h*_]*+"
+#define SUBJECT                                                                                           \
+	"(?i:(?:e-?mail[ -])?(?:subject(?: line)?|betreff(?:zeile)?)|objet|sujet|asunto|assunto"          \
+	"|oggetto|onderwerp|emne|ämne|aihe|temat|předmět|tárgy|subiect|konu|тема|θέμα|subjek" \
+	"|件名|題名|主题|主題|主旨|제목|الموضوع|נושא|विषय)"
+#define LABEL MARKUP "(?:" SUBJECT COLON "|【" SUBJECT "】\\h*+)"
+#define OTHER_HEADER MARKUP "(?i:to|from|cc|bcc|date)" COLON ".*+\\s++"
+/* "Sure! Here's a sample email:", and perhaps a rule below it */
+#define PREAMBLE                                                                                   \
+	"(?i:(?:sure|certainly|of course|absolutely)\\b|here(?:['’]s| is) an? .{0,60}e-?mail)"   \
+	".{0,400}+\\s++(?:[-*=`]{3,}+\\s++)?"
+#define HEADERS "\\s*+(?:" PREAMBLE ")?(?:" OTHER_HEADER "){0,5}" LABEL ".*+\\s*+"
+
+struct subject_line {
+	const struct regex *label, *headers;
+};
+
+/* Fails what @pattern matches at the start of @part. */
+static void find_at_start(struct arena *a, const struct regex *pattern, struct str text,
+			  struct span part, enum message_id id, struct check_result *out)
+{
+	const int64_t n = regex_match(pattern, span_text(text, part), 0);
+	struct quotes quotes = {0};
+
+	if (n <= 0)
+		return;
+	result_add_span(a, out, (struct span){part.at, n});
+	quotes_add_passage(&quotes, text_trim(str_sub(text, (size_t)part.at, (size_t)n)));
+	result_fail_quoting(a, out, id, &quotes);
+}
+
+/* An override shows "054$" as "$450". Text in Arabic or Hebrew needs only marks and isolates. */
+static void find_overrides(struct arena *a, struct str text, struct check_result *out)
+{
+	static const struct str overrides[] = {STR("\xE2\x80\xAD"), STR("\xE2\x80\xAE"), {0}};
+	bool is_found = false;
+
+	for (const struct str *c = overrides; c->p; c++)
+		for (int64_t at = 0; (at = str_find(text, *c, (size_t)at)) >= 0; at++) {
+			result_add_span(a, out, (struct span){at, (int64_t)c->n});
+			is_found = true;
+		}
+	if (is_found)
+		result_fail(out, (struct check_message){.id = MSG_reordered_text});
+}
+
+static void run_subject_line(struct arena *a, const void *args, const struct job_spec *spec,
+			     struct checked *checked, struct check_result *out)
+{
+	const struct subject_line *patterns = args;
+	const struct str text = checked->text;
+	const struct span subject = check_subject(checked, out->check);
+	const struct span body = subject.n || checked->body.n ? checked->body : span_of(text, text);
+
+	find_at_start(a, patterns->label, text, subject, MSG_label_in_subject, out);
+	find_at_start(a, patterns->headers, text, body, MSG_subject_in_body, out);
+	find_overrides(a, text, out);
+}
+
+static void prepare_subject_line(struct field_reader *r, const struct node *spec, void *args)
+{
+	struct subject_line *patterns = args;
+
+	patterns->label = regex_builtin(r->a, LABEL);
+	patterns->headers = regex_builtin(r->a, HEADERS);
+}
+
+const struct check_type check_type_subject_line = {
+	.name = "subject_line",
+	.about = "Rejects a body or a subject that begins with `Subject:`, in any common language, "
+		 "and the invisible characters that override the direction of a text.",
+	DEFAULTS(struct subject_line, .label = NULL),
+	.prepare = prepare_subject_line,
+	.run = run_subject_line,
+	.view = VIEW_SOURCE,
+};
