@@ -242,10 +242,11 @@ def show(review):
     show_issues(review)
 
 
-def ask():
+def ask(has_draft):
     """Returns the members of a decision that the person chooses."""
+    approvals = "approve, override CHECK..., " if has_draft else ""
     while True:
-        match input("approve, override CHECK..., reject or revise NOTE? ").split():
+        match input(f"{approvals}reject or revise NOTE? ").split():
             case ["approve" | "reject" as verdict]:
                 return {"verdict": verdict}
             case ["approve" | "reject" | "revise" as verdict, *words] if words:
@@ -264,7 +265,7 @@ def main(properties_path, name):
             show(review)
             if review in queue.sent.values():
                 say("This review is still open, although you have answered it.")
-            queue.decide(review, {"reviewer": name, **ask()})
+            queue.decide(review, {"reviewer": name, **ask("best_draft_no" in review)})
 
 
 if __name__ == "__main__":

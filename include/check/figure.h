@@ -41,6 +41,7 @@ struct figure {
 	/* A source has this small integer, but beside other words, so a critic must read it. */
 	bool is_loose;
 	bool is_proposed;
+	bool is_doubtful, is_malformed; /* see figures_uncopied() */
 };
 
 /* What a writer says about a figure that it has calculated. Both texts are untrusted, and
@@ -81,8 +82,11 @@ const struct str *figures_lost(struct arena *a, const struct job_spec *, struct 
 
 struct evidence;
 
-/* Returns the amounts of money, percentages and dates of @text that the job lacks, in @a. */
-struct figures figures_uncopied(struct arena *a, struct evidence *, struct str text);
+/* Returns the figures of @text that the job lacks, except links, in @a. Those that a person should
+ * confirm if they have typed them over the text @before, which may be empty, are doubtful. A
+ * malformed amount is doubtful too, and never a copy. */
+struct figures figures_uncopied(struct arena *a, struct evidence *, struct str text,
+				struct str before);
 
 /* Whether `grounding` would take the text of one figure for a copy from this evidence. */
 bool figure_is_copied(struct arena *a, struct evidence *, struct str figure);

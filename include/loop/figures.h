@@ -26,8 +26,8 @@ struct draft_figure {
 
 	/* Only in a reviewer's edit. */
 	struct str draft_text; /* as the draft writes it; absent if it is copied or was added */
-	/* It is an amount, a percentage or a date that is neither copied nor computed, and the
-	 * draft lacks it or has failed a check on it. */
+	/* It is neither copied nor computed, and it is new and doubtful (see figures_uncopied()) or
+	 * has failed a check in the draft. */
 	bool needs_confirmation;
 };
 

@@ -17,6 +17,8 @@
 /* In a decision's `override`, it says that the reviewer has confirmed the figures of the edit that
  * need it (loop/figures.h). No check can have this name. */
 #define CONFIRMED_FIGURES "confirmed:figures"
+/* There, this stands for the serious issues that the critic or a tool has found in the draft. */
+#define SERIOUS_ISSUES "serious-issues"
 
 /* The values of review_end.reason; NULL at the end. */
 enum { N_REVIEW_ENDS = 9 };

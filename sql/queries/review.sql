@@ -71,6 +71,12 @@ select json_build_object('open', json_agg(shown order by rank) filter (where not
 			and (is_list_full or n_cut > 0) offset 0) c))
 from issues;
 
+-- name: review_flagging_tools
+select to_json(tools) from flagging_tools($1) tools where tools is not null;
+
+-- name: review_last_error
+select error from last_error($1) error where error is not null;
+
 -- name: review_earlier
 -- When job $1 is reviewed, the page may show an earlier job's text for comparison. This returns the
 -- earlier job, who approved its text, and who last edited that text.

@@ -13,7 +13,7 @@
 struct earlier {
 	struct str value; /* first, for str_order() */
 	struct str text;
-	bool has_failed;
+	bool has_failed, is_doubtful;
 };
 
 struct earlier_values {
@@ -33,20 +33,27 @@ static int earlier_order(const void *a, const void *b)
 	return (x->text.p > y->text.p) - (x->text.p < y->text.p);
 }
 
-static struct figures uncopied_in(const struct history *history, const struct draft *draft)
+static struct view view_of_draft(const struct history *history, const struct draft *draft)
 {
 	struct arena *a = history->arena;
 	const struct answer answer = answer_of_draft(draft);
-	const struct markdown_parts parts =
-		output_markdown_parts(a, history->profile, &answer, NULL);
-	const struct view view = view_of(a, draft->text, parts, VIEW_ALL);
 
-	return view_source_figures(a, &view, figures_uncopied(a, history->evidence, view.text));
+	return view_of(a, draft->text, output_markdown_parts(a, history->profile, &answer, NULL),
+		       VIEW_ALL);
 }
 
-static struct earlier_values values_of(const struct history *history, const struct draft *draft)
+static struct figures uncopied_in(const struct history *history, struct view view,
+				  struct str before)
 {
-	const struct figures found = uncopied_in(history, draft);
+	struct arena *a = history->arena;
+
+	return view_source_figures(a, &view,
+				   figures_uncopied(a, history->evidence, view.text, before));
+}
+
+static struct earlier_values values_of(const struct history *history, const struct draft *draft,
+				       struct figures found)
+{
 	struct earlier *item =
 		arena_array(history->arena, struct earlier, draft->figures.n + found.n);
 	size_t n = 0, n_distinct = 0;
@@ -56,14 +63,17 @@ static struct earlier_values values_of(const struct history *history, const stru
 
 		if (!f->source.p)
 			item[n++] = (struct earlier){f->value, span_text(draft->text, f->span),
-						     f->has_failed};
+						     .has_failed = f->has_failed};
 	}
 	for (const struct figure *f = found.figure; f < found.figure + found.n; f++)
-		item[n++] = (struct earlier){f->value, .text = span_text(draft->text, f->span)};
+		item[n++] = (struct earlier){f->value, span_text(draft->text, f->span),
+					     .is_doubtful = f->is_doubtful};
 	qsort(item, n, sizeof(*item), earlier_order);
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
 		if (i == 0 || !str_eq(item[i].value, item[n_distinct - 1].value))
 			item[n_distinct++] = item[i];
+		item[n_distinct - 1].is_doubtful |= item[i].is_doubtful;
+	}
 	return (struct earlier_values){item, n_distinct};
 }
 
@@ -72,35 +82,53 @@ static const struct earlier *find(struct earlier_values all, struct str value)
 	return bsearch(&value, all.item, all.n, sizeof(*all.item), str_order);
 }
 
-/* A figure that has failed in the draft counts as new. Otherwise any edit would release it without
- * a question, although an approval needs an override. */
-static bool is_new(struct earlier_values all, struct str value)
+/* A figure that has failed in the draft counts as new, unless it is an everyday number. Otherwise
+ * any edit would release it without a question, although an approval needs an override. */
+static bool is_in_question(struct earlier_values all, const struct figure *f)
 {
-	const struct earlier *earlier = find(all, value);
+	const struct earlier *earlier = find(all, f->value);
 
-	return !earlier || earlier->has_failed;
+	if (!earlier)
+		return f->is_doubtful;
+	return earlier->has_failed && earlier->is_doubtful;
+}
+
+/* The checks have read a malformed amount in pieces, which are the last of the @n figures. Returns
+ * how many figures remain without those. */
+static int drop_pieces(const struct draft_figure *figure, int n, struct span amount)
+{
+	while (n > 0 && !figure[n - 1].has_failed && span_overlap(figure[n - 1].span, amount).n > 0)
+		n--;
+	return n;
 }
 
 struct draft_figures edited_figures(const struct history *history, const struct draft *draft,
 				    const struct draft *edit)
 {
-	const struct earlier_values before = values_of(history, draft);
-	const struct figures found = uncopied_in(history, edit);
+	const struct view draft_view = view_of_draft(history, draft);
+	const struct earlier_values before =
+		values_of(history, draft, uncopied_in(history, draft_view, STR_OF("")));
+	const struct figures found =
+		uncopied_in(history, view_of_draft(history, edit), draft_view.text);
 	const struct draft_figure *checked = edit->figures.figure;
 	struct draft_figure *figure =
 		arena_array(history->arena, struct draft_figure, edit->figures.n + found.n);
 	int n = 0, next = 0;
 
 	for (const struct figure *f = found.figure; f < found.figure + found.n; f++) {
-		if (!is_new(before, f->value))
+		if (!is_in_question(before, f))
 			continue;
 		while (next < edit->figures.n && checked[next].span.at < span_end(f->span))
 			figure[n++] = checked[next++];
+		if (f->is_malformed)
+			n = drop_pieces(figure, n, f->span);
 		if (n == 0 || span_overlap(figure[n - 1].span, f->span).n <= 0)
 			figure[n++] = (struct draft_figure){.span = f->span, .value = f->value};
 
 		struct draft_figure *last = &figure[n - 1];
 
+		if (last->is_loose) /* no critic will read it */
+			*last = (struct draft_figure){.span = last->span, .value = last->value};
 		last->needs_confirmation = !last->source.p && !last->formula.p && !last->has_failed;
 	}
 	while (next < edit->figures.n)

@@ -43,12 +43,16 @@ static struct texts parts_of(struct arena *a, const struct profile *profile,
 }
 
 /* Whether a held text may stay held after words are replaced in it. Nobody reads it, so that must
- * not take the place of a review, or of an approval that 0.4.0 has carried too far. */
+ * not take the place of a review, of the override of a tool's finding, or of an approval that 0.4.0
+ * has carried too far. */
 static bool needs_no_reader(struct arena *a, const struct current_text *before,
 			    const struct answer *edit)
 {
 	const struct revision own = {before->profile, &before->job, before->text};
+	const struct texts override = before->standing.approval.override;
 
+	if (own.profile->n_tool > 0 && str_row(STR_OF(SERIOUS_ISSUES), override.text, override.n))
+		return false;
 	return stakes_of_draft(own.job, own.profile, edit) != STAKES_HIGH &&
 	       !(before->standing.approval.job_no &&
 		 approval_find_gaps(a, before->approved, own).n);

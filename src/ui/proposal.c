@@ -6,7 +6,6 @@
 #include "base/text/text.h"
 #include "job/output.h"
 #include "loop/format.h"
-#include "record/decision.h"
 
 enum { EDIT_BYTES_MAX = 2000000 }; /* as in decide() */
 enum { ADDED_FIGURES_MAX = 1000, CONFIRMATION_BYTES = 8, OVERRIDE_BYTES = 12 };
@@ -57,8 +56,7 @@ static void find_added(struct ui_request *req, struct proposal *edit)
 	}
 	edit->added = added;
 	if (edit->n_added > ADDED_FIGURES_MAX && !edit->fatal_error)
-		edit->fatal_error = tr(
-			req, "An edit can add at most 1,000 amounts, percentages and dates.", NULL);
+		edit->fatal_error = tr(req, "An edit can add at most 1,000 figures.", NULL);
 }
 
 /* Returns the value of the `confirm` field that confirms exactly the figures of this edit. */
@@ -105,6 +103,11 @@ static bool has_override(struct ui_request *req, const struct proposal *p)
 	       (!p->has_serious_issue || has_token(req, "override", SERIOUS_ISSUES));
 }
 
+static bool overrides_findings(struct ui_request *req, const struct proposal *p)
+{
+	return !p->flagging_tools || has_token(req, "findings", SERIOUS_ISSUES);
+}
+
 static bool has_confirmation(struct ui_request *req, const struct proposal *p)
 {
 	return has_token(req, "confirm", confirmation_token(req, p));
@@ -138,6 +141,12 @@ struct proposal proposal_of_edit(struct ui_request *req, const struct job_view *
 	if (!edit.fatal_error)
 		edit.fatal_error = proposal_override_refusal(req, edit.checks);
 	find_added(req, &edit);
+	if (view->profile->n_tool > 0) {
+		const struct json *tools =
+			request_query(req, SQL(review_flagging_tools), view->job_no);
+
+		edit.flagging_tools = tools ? json_str(tools).p : NULL;
+	}
 	return edit;
 }
 
@@ -192,6 +201,9 @@ void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 		request_put(req, "override",
 			    proposal_override_token(req, edit->checks, edit->text.text));
 	json_put_bool(&req->data, "is_overridden", has_override(req, edit));
+	json_put_bool(&req->data, "has_tools", view->profile->n_tool > 0);
+	request_put(req, "flagging_tools", edit->flagging_tools);
+	json_put_bool(&req->data, "overrides_findings", overrides_findings(req, edit));
 	if (!edit->fatal_error && edit->n_added > 0)
 		put_question(req, edit);
 	if (edit->unchanged.n > 0)
@@ -211,6 +223,8 @@ const char *proposal_refusal(struct ui_request *req, const struct proposal *p)
 
 	if (refusal || p->fatal_error || !has_override(req, p))
 		return refusal ? refusal : translate_name(req, "refusals", "failed_check");
+	if (!overrides_findings(req, p))
+		return translate_name(req, "refusals", "failed_check");
 	if (!has_token(req, "unchanged", unchanged_token(req, p)))
 		return translate_name(req, "refusals", "unchanged_issue");
 	return has_confirmation(req, p) ? NULL
@@ -223,7 +237,7 @@ struct str proposal_override_json(struct ui_request *req, const struct proposal 
 	struct json_out out = {.buf = &json};
 
 	json_open(&out, NULL, '[');
-	if (p->has_serious_issue || p->unchanged.n > 0)
+	if (p->has_serious_issue || p->unchanged.n > 0 || p->flagging_tools)
 		json_put_str(&out, NULL, STR_OF(SERIOUS_ISSUES));
 	for (int i = 0; i < p->checks.n; i++)
 		if (p->checks.failed[i].hard)

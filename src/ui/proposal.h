@@ -9,9 +9,7 @@
 #define UI_PROPOSAL_H
 
 #include "job_view.h"
-
-/* The name in a decision's `override` that stands for the serious issues of the draft. */
-#define SERIOUS_ISSUES "serious-issues"
+#include "record/decision.h"
 
 struct proposal {
 	struct answer text;
@@ -20,6 +18,7 @@ struct proposal {
 	int n_added;
 	bool has_serious_issue;		/* of a draft that is approved without an edit */
 	struct issue_numbers unchanged; /* the serious issues that a review's edit leaves */
+	const char *flagging_tools;	/* with an open finding in an edit's draft, or NULL */
 	const char *fatal_error;	/* an error that cannot be overridden, or NULL */
 };
 

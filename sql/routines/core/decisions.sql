@@ -169,6 +169,18 @@ begin
 	end;
 end $$;
 
+-- Returns {reason, message} if decision @d would release a text over a tool's open finding without
+-- an override, and otherwise null.
+create or replace function validate_findings(d decision) returns text[] language plpgsql as $$
+begin
+	if d.verdict not in ('approve', 'edit') or d.override::jsonb ? 'serious-issues' then
+		return null;
+	end if;
+	return (select array['failed_check', format('These tools have an open finding: %s. Tools do '
+			'not run on a decision, so add `serious-issues` to `override`.', tools)]
+		from draftmill.flagging_tools(d.job_no) as tools where tools is not null);
+end $$;
+
 -- An approval covers only what its approver saw, so the first one after a doubt is refused. Returns
 -- {reason, message} in that case, and otherwise null.
 create or replace function validate_doubts(d decision) returns text[] language sql as $$
@@ -252,6 +264,7 @@ begin
 	problem := coalesce(
 		validate_review(new, reviewed),
 		validate_verdict(new, reviewed, has_edit, field_names),
+		validate_findings(new),
 		validate_doubts(new));
 	if problem is not null then
 		insert into refusal values (new.decision_id, new.job_no, problem[1], problem[2])
@@ -354,8 +367,8 @@ begin
 			when 'failed_check' then failed_checks_message(detail)
 			when 'invalid' then detail
 			when 'unconfirmed_figures' then
-				'The edit has an amount, percentage or date that the job''s data '
-				'does not support' || coalesce(detail, '') || '. Correct it, or '
+				'The edit has a figure that the job''s data does not support'
+				|| coalesce(detail, '') || '. Correct it, or '
 				'add `confirmed:figures` to `override`.'
 			else 'The worker could not check or render the draft. Its log says why.'
 			end);

@@ -134,6 +134,11 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	where is_open_to_reviewers(number) and (from_no = number or is_open_to_reviewers(from_no))
 $$;
 
+create or replace function draftmill_reviewer.last_error(number bigint) returns json
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select last_error(number) where is_open_to_reviewers(number)
+$$;
+
 -- These two show the history of a text that reviewers may read, without opening the earlier jobs.
 create or replace function draftmill_reviewer.loop_changes(number bigint)
 returns table (age int, from_no bigint, before text, after text, reasons jsonb, request jsonb)
@@ -178,6 +183,6 @@ from spot_check;
 
 grant execute on routine is_open_to_reviewers, draftmill_reviewer.final_text,
 	draftmill_reviewer.standing_issues, draftmill_reviewer.loop_changes,
-	draftmill_reviewer.earlier_overrulings, draftmill_reviewer.describe_doubts
-	to draftmill_reviewer;
+	draftmill_reviewer.earlier_overrulings, draftmill_reviewer.describe_doubts,
+	draftmill_reviewer.last_error to draftmill_reviewer;
 grant select on all tables in schema draftmill_reviewer to draftmill_reviewer;

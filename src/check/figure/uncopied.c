@@ -1,33 +1,305 @@
 /*
- * check/figure/uncopied.c - tells which figures of a text the job lacks.
+ * check/figure/uncopied.c - tells which figures of a text the job lacks, and which of them a person
+ * who has typed them may have got wrong.
+ *
+ * Amounts, percentages and dates are always doubtful. So is a number that is written like an
+ * amount, and one that takes the place of a figure which the text had before. Everyday numbers, as
+ * in "within 14 days", are not.
  */
 #include "known.h"
 
+#include "base/text/text.h"
 #include "check/figure.h"
 #include "check/link.h"
 
-struct figures figures_uncopied(struct arena *a, struct evidence *evidence, struct str text)
+#include <stdlib.h>
+
+enum { NEIGHBOR_LETTERS = 3, NEIGHBOR_BYTES_MAX = 16, SMALL_DIGITS_MAX = 2 };
+enum { LOST_MAX = 200 }; /* with more, any new figure may have replaced one */
+
+#define SEPARATORS ".,'"
+
+/* A figure in its place. */
+struct placed {
+	struct str key; /* its value without a unit; first, for str_order() */
+	struct figure figure;
+	enum interpretation_kind kind;
+	int n_digit; /* before the decimal mark */
+	bool is_duration;
+	bool is_copied, is_given; /* the latter also if only a source has it, beside other words */
+	struct str unit, before, after; /* the last two reach into the adjacent words */
+};
+
+struct placed_list {
+	struct placed *item;
+	size_t n;
+};
+
+/* ---- how a figure is written ---- */
+
+static size_t first_digit(const struct scanner *s, const struct scanned *f)
+{
+	size_t at = f->at;
+
+	while (at < f->end && !digit_at(s, at))
+		at++;
+	return at;
+}
+
+static int count_whole_digits(const struct interpretation *r)
+{
+	const struct str value = interpretation_magnitude(r);
+	const int64_t point = r->kind > INTERPRETATION_MONEY ? -1 : str_find(value, STR_OF("."), 0);
+
+	return point < 0 ? (int)value.n : (int)point;
+}
+
+/* The "9.30" of "9.30 to 5 pm" and of "9.30-17.00 Uhr". */
+static bool opens_hours(const struct scanner *s, const struct scanned *f)
+{
+	static const char *const joints[] = {"-", "~", "to", "until", "and", "bis", "und", NULL};
+	bool may_be_time = false;
+
+	for (int i = 0; i < f->n_interpretation; i++)
+		may_be_time |= f->interpretation[i].kind == INTERPRETATION_TIME;
+	return may_be_time && s->has_ahead &&
+	       s->ahead.interpretation[0].kind == INTERPRETATION_TIME &&
+	       str_among(str_trim(plain_between(s, f->end, s->ahead.at)), joints) >= 0;
+}
+
+/* Whether a number has cents or groups: "450.00", "365,000", "36万5千", but not "4K". */
+static bool looks_like_amount(const struct scanner *s, const struct scanned *f)
+{
+	const struct interpretation *r = &f->interpretation[0];
+	const struct digits first = digits_at(s, first_digit(s, f));
+
+	if (r->kind != INTERPRETATION_NUMBER || opens_hours(s, f) ||
+	    (r->scale > 0 && f->end - first.end <= strlen(" K")))
+		return false;
+	return r->exponent <= -2 || first.n < count_whole_digits(r);
+}
+
+/* Returns the end of the digits and separators that follow @at without a space. */
+static size_t numeral_end(const struct scanner *s, size_t at)
+{
+	size_t end = at;
+
+	for (; digit_at(s, at); at = skip_over(s, end, SEPARATORS))
+		end = digits_at(s, at).end;
+	return end;
+}
+
+/* The scanner reads "$540,00" and "540,000 €" in German as 540, but a customer may not. */
+static bool has_odd_decimals(const struct scanner *s, const struct interpretation *r, size_t end)
+{
+	if (r->kind != INTERPRETATION_MONEY || r->scale > 0 || r->exponent >= 0)
+		return false;
+	return (r->exponent != -2 && peek(s, end - 1) == '0') ||
+	       (s->vocabulary->decimal_mark == '.' &&
+		peek(s, end - 1 + (size_t)r->exponent) == ',');
+}
+
+/* Groups of two, as in 1,54,725, are right only in South Asia. */
+static bool has_odd_groups(const struct scanner *s, const struct interpretation *r, size_t at)
+{
+	static const char rupees[] = "INR BDT NPR BTN PKR LKR";
+	const struct digits first = digits_at(s, at), second = digits_at(s, first.end + 1);
+
+	return r->kind == INTERPRETATION_MONEY && peek(s, first.end) == ',' && second.n == 2 &&
+	       count_whole_digits(r) > first.n + second.n && r->scale == 0 &&
+	       !currencies_overlap(r->currencies, str_c(rupees));
+}
+
+/* If the figure is, or begins, a malformed amount such as "$540,00,0", extends it over that. The
+ * scanner would find the job's amount there, and a harmless number after it. */
+static bool read_malformed(struct scanner s, struct scanned *f)
+{
+	const struct interpretation *r = &f->interpretation[0];
+	const size_t at = first_digit(&s, f), end = numeral_end(&s, at);
+
+	if (r->kind == INTERPRETATION_DATE && f->is_certain)
+		return false;
+	s.floor = 0;
+
+	const size_t start = skip_back(&s, at, SEPARATORS);
+	const struct word_match before = word_before(&s, WORD_CURRENCY, start);
+	const struct word_match after = word_after(&s, WORD_CURRENCY, end);
+	const bool has_prefix = before.word && before.word->form == FORM_ABBREVIATED;
+	const bool has_stray_mark = has_prefix && start < at && r->kind != INTERPRETATION_MONEY &&
+				    !digit_at(&s, skip_back(&s, before.at, " ") - 1);
+	const bool has_comma = str_has(plain_between(&s, at, end), ",");
+	const bool runs_on = end > f->end &&
+			     (has_prefix || after.word || (has_comma && looks_like_amount(&s, f)));
+
+	if (!runs_on && !has_stray_mark && !has_odd_decimals(&s, r, end) &&
+	    !has_odd_groups(&s, r, at))
+		return false;
+	f->at = has_prefix ? before.at : f->at;
+	f->end = after.word ? after.end : end;
+	f->span = original_span(&s, f->at, f->end);
+	return true;
+}
+
+/* ---- reading a text ---- */
+
+/* Returns the text beside @from up to the first letters of the next word. */
+static struct str neighbor(const struct scanner *s, size_t from, bool is_after)
+{
+	size_t at = from;
+
+	for (int n = 0; n < NEIGHBOR_LETTERS && labs((long)(at - from)) < NEIGHBOR_BYTES_MAX;) {
+		size_t next = at;
+		const int32_t c =
+			is_after ? text_next(s->plain, &next) : text_before(s->plain, &next);
+
+		if (c < 0 || (n > 0 && !locale_is_letter(c)))
+			break;
+		n += locale_is_letter(c);
+		at = next;
+	}
+	return str_trim(is_after ? plain_between(s, from, at) : plain_between(s, at, from));
+}
+
+static struct placed place(const struct scanner *s, struct evidence *evidence, struct scanned f)
+{
+	const struct interpretation *r = &f.interpretation[0];
+	const bool is_malformed = read_malformed(*s, &f);
+	const struct str value = is_malformed ? arena_str(s->arena, plain_between(s, f.at, f.end))
+					      : scanned_value(s, &f);
+	const bool is_doubtful = is_malformed || r->kind == INTERPRETATION_MONEY ||
+				 r->kind == INTERPRETATION_PERCENT ||
+				 r->kind == INTERPRETATION_DATE || looks_like_amount(s, &f);
+
+	return (struct placed){
+		.key = r->kind <= INTERPRETATION_MONEY ? r->value : value,
+		.figure = {f.span, value, .is_doubtful = is_doubtful, .is_malformed = is_malformed},
+		.kind = r->kind,
+		.n_digit = count_whole_digits(r),
+		.is_duration = r->durations != 0,
+		.is_copied = !is_malformed && known_source(s->arena, evidence, &f, 0).p,
+		.is_given = known_source(s->arena, evidence, &f, ALL_SOURCES).p != NULL,
+		.unit = r->unit,
+		.before = neighbor(s, f.at, false),
+		.after = neighbor(s, f.end, true)};
+}
+
+static struct placed_list read_figures(struct arena *a, struct evidence *evidence, struct str text)
 {
 	struct scanner scanner = scanner_of(a, known_vocabulary(evidence), text);
 	struct link_finder finder = {.arena = a, .text = text};
 	struct buf all = BUF(INT32_MAX); /* the size of the text is the real limit */
+	int64_t malformed_end = 0;
 
 	for (struct link link; link_next(&finder, &link);)
 		scanner_hide(&scanner, link.span);
+	scanner_hide_citations(&scanner, evidence->spec);
 	for (struct scanned f; scan_next(&scanner, &f);) {
-		const enum interpretation_kind kind = f.interpretation[0].kind;
+		if (f.span.at < malformed_end)
+			continue;
+		const struct placed one = place(&scanner, evidence, f);
 
-		if ((kind == INTERPRETATION_MONEY || kind == INTERPRETATION_PERCENT ||
-		     kind == INTERPRETATION_DATE) &&
-		    !known_source(a, evidence, &f, 0).p)
-			buf_put(&all,
-				&(struct figure){f.span, .value = scanned_value(&scanner, &f)},
-				sizeof(struct figure));
+		if (one.figure.is_malformed)
+			malformed_end = span_end(one.figure.span);
+		buf_put(&all, &one, sizeof(one));
 	}
 
-	const int n = (int)(all.n / sizeof(struct figure));
+	const size_t n = all.n / sizeof(struct placed);
 
-	return (struct figures){(const void *)arena_take(a, &all).p, n};
+	return (struct placed_list){(void *)arena_take(a, &all).p, n};
+}
+
+/* ---- figures that take the place of others ---- */
+
+static bool is_small(const struct placed *p)
+{
+	return p->kind == INTERPRETATION_NUMBER && p->n_digit <= SMALL_DIGITS_MAX;
+}
+
+/* The "48 hours" that a model has made up are a person's to change. */
+static bool is_worth_guarding(const struct placed *p)
+{
+	return p->kind != INTERPRETATION_DATE &&
+	       (p->is_given || (p->kind <= INTERPRETATION_MONEY && !is_small(p)));
+}
+
+/* Returns the figures of @before whose value occurs less often in @after. It reorders @before. */
+static struct placed_list find_lost(struct arena *a, struct placed_list before,
+				    struct placed_list after)
+{
+	struct placed_list lost = {.item = before.item};
+	struct str *key = arena_array(a, struct str, after.n);
+
+	for (size_t i = 0; i < after.n; i++)
+		key[i] = after.item[i].key;
+	qsort(key, after.n, sizeof(*key), str_order);
+	qsort(before.item, before.n, sizeof(*before.item), str_order);
+	for (size_t i = 0, k = 0, end = 0; i < before.n; i = end) {
+		const struct str value = before.item[i].key;
+		size_t n_kept = 0;
+
+		while (end < before.n && str_eq(before.item[end].key, value))
+			end++;
+		for (; k < after.n && str_order(&key[k], &value) <= 0; k++)
+			n_kept += str_eq(key[k], value);
+		for (size_t j = i; j < end && n_kept < end - i; j++)
+			if (is_worth_guarding(&before.item[j]))
+				lost.item[lost.n++] = before.item[j];
+	}
+	return lost;
+}
+
+/* A sentence may have been rewritten around it, so a figure of the same sort needs no neighbor. */
+static bool replaces(const struct placed *new, const struct placed *old)
+{
+	const int n_neighbor = str_eq(new->before, old->before) + str_eq(new->after, old->after);
+	const int size_gap = abs(new->n_digit - old->n_digit);
+
+	if (new->kind == INTERPRETATION_TIME || old->kind == INTERPRETATION_TIME)
+		return new->kind == old->kind;
+	if (new->is_duration)
+		return old->is_duration || (old->kind == INTERPRETATION_NUMBER && n_neighbor == 2);
+	if (is_small(new))
+		return n_neighbor + (size_gap == 0) >= 2 ||
+		       (new->unit.n &&str_eq(new->unit, old->unit));
+	if (new->kind == INTERPRETATION_CODE && old->kind < INTERPRETATION_CODE)
+		return n_neighbor > 0;
+	return n_neighbor > 0 || size_gap <= 1;
+}
+
+static bool replaces_any(const struct placed *new, struct placed_list lost)
+{
+	for (size_t i = 0; i < lost.n; i++)
+		if (i == LOST_MAX || replaces(new, &lost.item[i]))
+			return true;
+	return false;
+}
+
+/* Without an earlier text, a large number may stand for any figure of the job. */
+static bool is_large(const struct placed *p)
+{
+	return p->kind == INTERPRETATION_NUMBER && !is_small(p) && !p->is_duration;
+}
+
+struct figures figures_uncopied(struct arena *a, struct evidence *evidence, struct str text,
+				struct str before)
+{
+	struct arena *scratch = arena_new();
+	const struct placed_list all = read_figures(scratch, evidence, text);
+	struct figure *figure = arena_array(a, struct figure, all.n);
+	struct placed_list lost = {.n = 0};
+	int n = 0;
+
+	if (before.n)
+		lost = find_lost(scratch, read_figures(scratch, evidence, before), all);
+	for (const struct placed *p = all.item; p < all.item + all.n; p++) {
+		if (p->is_copied)
+			continue;
+		figure[n] = p->figure;
+		figure[n].value = arena_str(a, p->figure.value);
+		figure[n++].is_doubtful |= before.n ? replaces_any(p, lost) : is_large(p);
+	}
+	arena_free(scratch);
+	return (struct figures){figure, n};
 }
 
 bool figure_is_copied(struct arena *a, struct evidence *evidence, struct str figure)

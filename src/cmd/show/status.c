@@ -286,8 +286,10 @@ void show_status(const struct page *p)
 	if (str_is(exact, "needs_review") && last_error(p))
 		put_rerun_command(p);
 	if (str_is(exact, "needs_review"))
-		terminal_printf(p->term,
-				"A reviewer can approve, edit or reject it in `draftmill ui`.\n");
+		terminal_printf(p->term, "A reviewer can %s or reject it in `draftmill ui`.\n",
+				show_draft_of(p, json_get(p->record, "outcome"), "draft_no")
+					? "approve, edit"
+					: "write the text, request a new draft");
 	if (!show_has_ended(p) && !state->has_outcome && !is_withdrawn(p))
 		put_progress(p);
 	put_email(p);

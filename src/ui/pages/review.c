@@ -127,6 +127,8 @@ static struct answer put_changes(struct ui_request *req, const struct job_view *
 	if (revised_no && job_view_load_revision(req, revised_no, &revised))
 		passages_put_brief_changes(req, "requested_changes", view->profile->format,
 					   revised.text.text, view->draft.text);
+	json_put_bool(&req->data, "is_unrevised",
+		      revised.text.text.n > 0 && str_eq(revised.text.text, view->draft.text));
 	earlier_put_loop_changes(req, view, revised.text.text.p != NULL);
 	return revised.text;
 }
@@ -157,6 +159,8 @@ static void put_reason(struct ui_request *req, const struct job_view *view,
 	request_put(req, "reason",
 		    is_stale ? translate_stop_reason(req, STR_OF("needs_approval"))
 			     : reason_text(req, view));
+	request_put_json(req, "last_error",
+			 request_query(req, SQL(review_last_error), view->job_no));
 	if (kept && kept->sent_to_review_by.p && !view->job.returned_for.p) {
 		request_put_json(req, "sent_by",
 				 request_query(req, SQL(review_sent_by), view->job_no,

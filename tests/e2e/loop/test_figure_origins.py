@@ -392,6 +392,20 @@ def test_every_way_to_decide_needs_the_confirmation(stack, ui, decide, profile):
     assert origins(ui, id, review)["$9,999.00"] == "confirmed"
 
 
+@pytest.mark.parametrize("decide", [edit_through_kafka, edit_in_sql])
+def test_a_mistyped_amount_needs_the_confirmation(stack, ui, decide):
+    id = f"mistyped-{decide.__name__}"
+    review, ana, page = open_review(ui, id)
+    for typed in "1,158.00", "1158", "$1,185,00,0":
+        text = RIGHT.replace("$1,185.00", typed)
+        assert asked(edit(ana, page, text)) == [typed]
+        refused = decide(stack, review, text=text)
+        wait_until(lambda: reviews.state_of(stack, refused) == ("refused", "unconfirmed_figures"))
+    confirmed = decide(stack, review, text=text, override=["confirmed:figures"])
+    wait_until(lambda: reviews.state_of(stack, confirmed) == ("final", None))
+    assert origins(ui, id, review)[typed] == "confirmed"
+
+
 @pytest.mark.parametrize(
     "given, language, not_after",
     [
@@ -420,6 +434,7 @@ def test_the_live_check_keeps_a_confirmation_until_a_figure_changes(stack, ui, t
             (" We refund $20.00. ", "$20.00", None),
             ("It is guaranteed. ", "guaranteed", True),
             ("Or 15%. ", "15%", False),
+            ("Or 450.00. ", "450.00", False),
         ):
             tab.value("document.querySelector('#field-text').focus()")
             tab.type(typed)

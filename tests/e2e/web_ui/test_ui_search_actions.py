@@ -106,6 +106,7 @@ def test_texts_that_a_replacement_would_break_are_left_alone(stack, olga):
     assert results(page) == dict(failed_check=both) and "bh (wording)" in page.text
     assert "/matches/apply" not in page.html
     assert results(preview(olga, m, replacement="20% discount")) == dict(unconfirmed_figures=both)
+    assert results(preview(olga, m, replacement="450.00")) == dict(unconfirmed_figures=both)
     assert results(preview(olga, m, replacement="{{portal}}")) == dict(invalid=both)
     assert results(preview(olga, m, text="no such words")) == {}
     assert results(preview(olga, m, text="acme ltd")) == dict(only_in_template=["b0", "bh"])
