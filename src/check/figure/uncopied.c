@@ -15,6 +15,7 @@
 #include <stdlib.h>
 
 enum { NEIGHBOR_LETTERS = 3, NEIGHBOR_BYTES_MAX = 16, SMALL_DIGITS_MAX = 2 };
+enum { NUMERAL_BYTES_MAX = 64 };
 enum { LOST_MAX = 200 }; /* with more, any new figure may have replaced one */
 
 #define SEPARATORS ".,'"
@@ -79,12 +80,13 @@ static bool looks_like_amount(const struct scanner *s, const struct scanned *f)
 	return r->exponent <= -2 || first.n < count_whole_digits(r);
 }
 
-/* Returns the end of the digits and separators that follow @at without a space. */
-static size_t numeral_end(const struct scanner *s, size_t at)
+/* Returns the end of the digits and separators that follow @at without a space, within reason. */
+static size_t numeral_end(const struct scanner *s, size_t start)
 {
-	size_t end = at;
+	size_t end = start;
 
-	for (; digit_at(s, at); at = skip_over(s, end, SEPARATORS))
+	for (size_t at = start; digit_at(s, at) && at - start < NUMERAL_BYTES_MAX;
+	     at = skip_over(s, end, SEPARATORS))
 		end = digits_at(s, at).end;
 	return end;
 }

@@ -261,6 +261,15 @@ static void put_rejected_response(const struct page *p, const struct json *call)
 	arena_free(a);
 }
 
+static const char *override_line(struct str name)
+{
+	if (str_is(name, CONFIRMED_FIGURES))
+		return "    Confirmed the figures that are not in the job\n";
+	if (str_is(name, SERIOUS_ISSUES))
+		return "    Overrode an open serious issue\n";
+	return "    Overrode the failed check \"{}\"\n";
+}
+
 static void put_decision(const struct page *p, const struct json *decision)
 {
 	const struct json *override = json_get(decision, "override");
@@ -273,9 +282,7 @@ static void put_decision(const struct page *p, const struct json *decision)
 	terminal_fill(p->term, decision, "\n[    {detail}\n][    Note: {note}\n]");
 	for (size_t i = 0; i < json_size(override); i++)
 		terminal_fill(p->term, json_item(override, i),
-			      str_is(json_str(json_item(override, i)), CONFIRMED_FIGURES)
-				      ? "    Confirmed the figures that are not in the job\n"
-				      : "    Overrode the failed check \"{}\"\n");
+			      override_line(json_str(json_item(override, i))));
 	show_version(p, show_draft_of(p, json_get(p->record, "outcome"), "draft_no"), decision);
 	if (p->is_full)
 		terminal_fill(p->term, decision,

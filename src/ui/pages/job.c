@@ -82,6 +82,7 @@ static enum output_format put_output(struct ui_request *req, const char *job_no,
 	email_put_preview_link(req, &view, request_link(req, "/job", "no", job_no));
 	job_view_put_request(req, &view);
 	job_view_put_output(req, &view, stored, timeline, NULL, typed);
+	json_put_bool(&req->data, "has_tools", view.profile->n_tool > 0);
 	return view.profile->format;
 }
 

@@ -288,7 +288,9 @@ def test_a_derived_figure_does_not_block_a_reviewers_edit(stack):
             ana.decide(page, "edit", **{"field.text": text + " See evil.example/pay."}).status
             == 422
         )
-        assert ana.decide(page, "edit", **{"field.text": text}).status == 303
+        asked = ana.decide(page, "edit", **{"field.text": text})
+        (confirm,) = re.findall(r'name="confirm" value="([^"]*)"', asked.html)
+        assert ana.decide(asked, "edit", confirm=confirm, **{"field.text": text}).status == 303
     drain(stack, env=QUICK_GROUP)
     assert stack.sql("SELECT FROM draftmill.release WHERE job_no = %s", [review.job_no])
     golden(lines_with(show(stack, "edit"), '"5,300"'))

@@ -91,6 +91,7 @@ def test_a_finding_needs_an_override_in_sql_and_in_kafka(stack, verdict, edit):
         stack.produce("draftmill.decisions", json.dumps(message))
         wait_until(lambda: state in (reviews.state_of(stack, message["decision_id"]) or ()))
     assert decisions(stack, review.job_no, columns="override") == OVERRIDDEN
+    assert "Overrode an open serious issue" in stack.draftmill("show", f"finding-{verdict}").stdout
 
 
 @needs_bubblewrap
