@@ -18,6 +18,7 @@ static const char *const profiles[] = {
 	"{'checks': []}",
 	"{'checks': [{'name': 'g', 'type': 'grounding'}]}",
 	"{'mode': 'oneshot', 'checks': [{'name': 'g', 'type': 'grounding'}]}",
+	"{'mode': 'repair', 'checks': [{'name': 'g', 'type': 'grounding', 'lenient': true}]}",
 };
 
 static struct answer answer_of(struct str text)

@@ -44,11 +44,23 @@ static bool is_reference(const struct job_spec *spec, struct str written)
 	return false;
 }
 
+/* The scanner reads "$540,00,0" as an amount, and then a harmless 0. */
+static bool continues_amount(struct scanner s, size_t at)
+{
+	s.floor = 0;
+	if (!among_at(&s, at - 1, ",.") || !digit_at(&s, at - 2))
+		return false;
+	while (digit_at(&s, at - 1) || (among_at(&s, at - 1, ",.") && digit_at(&s, at - 2)))
+		at--;
+	return word_before(&s, WORD_CURRENCY, at).word != NULL;
+}
+
 bool lenient_matters(const struct job_spec *spec, const struct scanner *s, const struct scanned *f)
 {
 	const struct interpretation *r = &f->interpretation[0];
 
-	if (r->kind == INTERPRETATION_MONEY || r->kind == INTERPRETATION_PERCENT)
+	if (r->kind == INTERPRETATION_MONEY || r->kind == INTERPRETATION_PERCENT ||
+	    continues_amount(*s, f->at))
 		return true;
 	if (r->kind == INTERPRETATION_NUMBER && r->exponent == CENTS && !r->scale)
 		return !may_be_time(f);
@@ -72,16 +84,31 @@ static bool has_other_currency(struct arena *a, const struct job_spec *spec,
 	return has_other;
 }
 
+/* In a job that declares its amounts or percentages as such, a `number` is none. */
+static bool is_only_count(const struct job_spec *spec, const struct variable *v,
+			  const struct interpretation *r)
+{
+	const enum variable_type type =
+		r->kind == INTERPRETATION_MONEY ? VARIABLE_MONEY : VARIABLE_PERCENT;
+
+	for (int i = 0; i < spec->n_variable && v->type == VARIABLE_NUMBER; i++)
+		if (spec->variable[i].type == type)
+			return true;
+	return false;
+}
+
 struct str lenient_source(struct arena *a, struct evidence *e, const struct scanned *f)
 {
 	const struct interpretation *r = &f->interpretation[0];
 	struct known_figure known;
 
-	if (r->kind > INTERPRETATION_MONEY || has_other_currency(a, e->spec, r))
+	if ((r->kind != INTERPRETATION_MONEY && r->kind != INTERPRETATION_PERCENT) ||
+	    has_other_currency(a, e->spec, r))
 		return str_c(NULL);
 	for (size_t i = 0; known_figure(e, r, i, &known); i++)
 		if (known.variable && known.interpretation->kind == INTERPRETATION_NUMBER &&
-		    !(known.interpretation->durations & ~NO_DURATION))
+		    !(known.interpretation->durations & ~NO_DURATION) &&
+		    !is_only_count(e->spec, known.variable, r))
 			return arena_printf(a, "variables.%.*s", STR_ARG(known.variable->name));
 	return str_c(NULL);
 }
@@ -89,10 +116,13 @@ struct str lenient_source(struct arena *a, struct evidence *e, const struct scan
 bool lenient_may_be_given(struct arena *a, struct evidence *e, const struct scanned *f)
 {
 	const struct interpretation *r = &f->interpretation[0];
+	struct known_figure known;
 
 	if (scanned_is_date(f))
 		return known_may_have(e, r->date) || known_has_in_words(a, e, r);
-	/* An amount that the job has in digits has lost its sign, or is in another currency. */
-	return r->kind <= INTERPRETATION_MONEY && !has_other_currency(a, e->spec, r) &&
-	       !known_opposite(a, e, f).p && known_has_in_words(a, e, r);
+	/* lenient_source() has already refused a variable's number. */
+	if (r->kind > INTERPRETATION_MONEY || (known_figure(e, r, 0, &known) && known.variable))
+		return false;
+	return !has_other_currency(a, e->spec, r) && !known_opposite(a, e, f).p &&
+	       known_has_in_words(a, e, r);
 }

@@ -325,7 +325,8 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		source = copy_source(s, f);
 	if (!source.p)
 		source = cell_source(s, f);
-	if (!source.p && s->args->is_lenient && allows_only_copies(s))
+	if (!source.p && s->args->is_lenient &&
+	    (allows_only_copies(s) || s->checked->derived == DERIVED_RECORDED))
 		source = lenient_source(s->scratch, s->evidence, f);
 	if (!source.p && is_invented(s, f)) {
 		reject(s, f->span);

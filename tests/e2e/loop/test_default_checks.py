@@ -53,6 +53,7 @@ WRONG = {
         "Please pay the 450.00.",
         "You owe €540.00.",
         "You owe $0.",
+        "You owe $540,00,0.",
         "Your discount is 25%.",
         "It was due on March 5, 2027.",
         "It was due on Friday, March 4.",
@@ -131,6 +132,12 @@ def test_an_amount_passes_only_with_the_value_of_its_variable(project):
     write(project, {"variables": variables})
     drafts = [f"Pay {rng.choice(forms).format(cents / 100)} today." for cents in amounts]
     assert failures(project, drafts) == [[]] * 30 + [["grounding"]] * 30
+
+
+def test_a_declared_count_is_no_amount(project):
+    declared = {"fee": {"type": "money", "currency": "USD"}, "seats": {"type": "number"}}
+    write(project, {"variables": {"fee": "540", "seats": "450"}}, variables=declared)
+    assert failures(project, ["450 seats cost $540.", "Pay $450."]) == [[], ["grounding"]]
 
 
 def test_a_subject_has_neither_a_label_nor_an_override(project):

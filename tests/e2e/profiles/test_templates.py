@@ -220,9 +220,8 @@ def test_an_edit_changes_only_the_draft(stack):
         wait_settled(stack)
         assert state_of(stack, answer.decision_id) == ("refused", "invalid")
     fields = {"subject": "Your invoice", "body": "Please pay $1,298.00. {{other}}"}
-    assert (
-        decide(stack, review, "edit", fields=fields, override=["confirmed:figures"]).reason is None
-    )
+    override = ["confirmed:figures", "no_placeholders"]
+    assert decide(stack, review, "edit", fields=fields, override=override).reason is None
     assert_released(stack, "edited", "reviewed", rendered("edited", fields))
     [(figure,)] = stack.sql(
         "SELECT text FROM draftmill.v_figure WHERE job_no = %s AND draft_no IS NULL",
