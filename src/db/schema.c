@@ -75,7 +75,6 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/core, doubtful_outputs) \
 	X(routines/core, approvals) \
 	X(routines/core, outputs) \
-	X(routines/core, decisions) \
 	X(routines/core, queue) \
 	X(routines/core, waits) \
 	X(routines/core, holds) \
@@ -88,6 +87,7 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/core, objections) \
 	X(routines/core, calls) \
 	X(routines/core, earlier_texts) \
+	X(routines/core, decisions) \
 	X(routines/core, job_views) \
 	X(routines/email, emails) \
 	X(routines/email, sending) \

@@ -4,18 +4,6 @@
 -- it. A worker then runs the checks, and calls settle_decision() or refuse_decision(). An invalid
 -- decision raises no SQL error: the reason is stored in `refusal` and returned to the caller.
 
--- One row for each decision id. state: pending, final, undone or refused.
-create or replace view v_decision as
-select d.decision_id, d.job_no,
-	case when r.reason = 'undone' then 'undone' when r.reason is not null then 'refused'
-		when e.n is not null then 'final' else 'pending' end as state,
-	nullif(r.reason, 'undone') as reason, r.detail,
-	d.n, d.verdict, d.reviewer, d.login, d.at, d.due_at
-from decision d left join revocation r using (job_no, n) left join review_end e using (job_no, n)
-union all
-select decision_id, job_no, 'refused', reason, detail, null, null, null, login, at, null
-from refusal;
-
 create or replace function decision_by_id(id uuid) returns v_decision
 language plpgsql as $$
 begin
@@ -176,8 +164,8 @@ begin
 	if d.verdict not in ('approve', 'edit') or d.override::jsonb ? 'serious-issues' then
 		return null;
 	end if;
-	return (select array['failed_check', format('These tools have an open finding: %s. Tools do '
-			'not run on a decision, so add `serious-issues` to `override`.', tools)]
+	return (select array['failed_check', format('These tools have an open finding: %s. Tools '
+			'do not run on a decision, so add `serious-issues` to `override`.', tools)]
 		from draftmill.flagging_tools(d.job_no) as tools where tools is not null);
 end $$;
 

@@ -224,6 +224,18 @@ from outcome o, lateral (
 	where job_no = o.job_no order by step_no desc limit 1) s
 where o.outcome = 'escalated' and s.rejected is not null;
 
+-- One row for each decision id. state: pending, final, undone or refused.
+create or replace view v_decision as
+select d.decision_id, d.job_no,
+	case when r.reason = 'undone' then 'undone' when r.reason is not null then 'refused'
+		when e.n is not null then 'final' else 'pending' end as state,
+	nullif(r.reason, 'undone') as reason, r.detail,
+	d.n, d.verdict, d.reviewer, d.login, d.at, d.due_at
+from decision d left join revocation r using (job_no, n) left join review_end e using (job_no, n)
+union all
+select decision_id, job_no, 'refused', reason, detail, null, null, null, login, at, null
+from refusal;
+
 -- One row for each open review. The subqueries run only for the columns that a query selects.
 create or replace view v_review as
 select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,

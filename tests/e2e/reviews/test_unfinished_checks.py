@@ -19,7 +19,8 @@ TOOL = """
 import json, sys
 text = sys.stdin.read()
 words = {"wrong": 5, "odd": 1}
-print(json.dumps([{"severity": words[w], "snippet": w, "message": "No."} for w in words if w in text]))
+found = [{"severity": words[w], "snippet": w, "message": "No."} for w in words if w in text]
+print(json.dumps(found))
 """
 PLAIN = "models: {generator: drafting, critic: critiquing}\nlimits: {max_cost_usd: 1.00}\n"
 TOOLED = """
