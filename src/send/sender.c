@@ -512,6 +512,8 @@ enum status sender_run(const struct settings *settings, struct err *err)
 	signal(SIGPIPE, SIG_IGN);
 	sigaction(SIGINT, &stop, NULL);
 	sigaction(SIGTERM, &stop, NULL);
+	if (signal(SIGHUP, SIG_IGN) != SIG_IGN) /* unless it runs under nohup */
+		sigaction(SIGHUP, &stop, NULL);
 	for (int i = 0; i < CONNECTIONS_MAX; i++)
 		connection_start(&s->connection[i], &s->board, &settings->smtp);
 

@@ -8,6 +8,7 @@
  */
 #include "try.h"
 
+#include "base/core/array.h"
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
 #include "base/time/duration.h"
@@ -43,7 +44,8 @@ struct driver {
 	int64_t announced_mono_ms;	    /* the end of the last wait that was announced */
 	bool has_reported[N_RESPONSE_CLASSES];
 	bool has_reported_slow_call;
-	bool is_interrupted, is_over;
+	bool is_over;
+	int signal_no; /* that has interrupted the run, or 0 */
 	int exit_status;
 };
 
@@ -94,7 +96,8 @@ static void interrupt(void *owner, int signal_no)
 {
 	struct driver *d = owner;
 
-	d->is_interrupted = true;
+	if (!d->signal_no)
+		d->signal_no = signal_no;
 	stop(d, EXIT_TEMPORARY);
 }
 
@@ -415,13 +418,24 @@ static enum status connect_models(const struct driver *d, struct err *err)
 	return status;
 }
 
+/* SIGPIPE comes if the reader of our output ends first. Under nohup, SIGHUP stays ignored. */
+static void watch_signals(struct driver *d)
+{
+	static const int others[] = {SIGTERM, SIGHUP, SIGPIPE};
+
+	reactor_signal(d->reactor, SIGINT, interrupt, d);
+	for (size_t i = 0; i < ARRAY_LEN(others); i++)
+		if (signal(others[i], SIG_IGN) != SIG_IGN)
+			reactor_signal(d->reactor, others[i], interrupt, d);
+}
+
 static void run_to_end(struct driver *d)
 {
 	struct timer *progress_timer = timer_new(d->reactor, show_progress, d);
 
 	if (d->progress.is_terminal) /* elsewhere, the printed jobs show the progress */
 		timer_start(progress_timer, PROGRESS_MS, PROGRESS_MS);
-	reactor_signal(d->reactor, SIGINT, interrupt, d);
+	watch_signals(d);
 	reactor_turn(d->reactor, advance, d);
 	reactor_wake(d->reactor);
 	reactor_run(d->reactor);
@@ -432,7 +446,7 @@ static void run_to_end(struct driver *d)
 	for (int64_t i = 0; i < d->n_started; i++)
 		calls_end(d->trial, &d->trial->job[i], NULL);
 
-	/* After an error or Ctrl-C, finished jobs may be waiting behind an unfinished one. */
+	/* After an error or a signal, finished jobs may be waiting behind an unfinished one. */
 	for (; d->n_printed < d->n_started; d->n_printed++)
 		print_job(d, &d->trial->job[d->n_printed]);
 }
@@ -469,7 +483,7 @@ int try_run_jobs(struct trial *trial)
 	trail_free(config.trail);
 	runs_free(d.runs);
 	reactor_free(d.reactor);
-	if (d.is_interrupted) /* so that the shell sees why the command ended */
-		raise(SIGINT);
+	if (d.signal_no) /* so that the shell sees why the command ended */
+		raise(d.signal_no);
 	return d.exit_status;
 }

@@ -366,7 +366,8 @@ def test_try_keeps_the_jobs_that_ended_before_a_fatal_error(only_model, model, t
     golden(without_progress(trying.log()).splitlines()[-1])
 
 
-def test_ctrl_c_keeps_the_jobs_that_have_ended(only_model, model, tmp_path):
+@pytest.mark.parametrize("name", ["SIGINT", "SIGTERM", "SIGHUP", "SIGPIPE"])
+def test_a_signal_keeps_the_jobs_that_have_ended(only_model, model, tmp_path, name):
     """The 33rd job starts only when another has ended, and the first never ends."""
     ids, out = ["stuck", *(f"i-{n}" for n in range(32))], tmp_path / "out.jsonl"
     model.control(fail="hang", of="R-stuck")
@@ -376,8 +377,8 @@ def test_ctrl_c_keeps_the_jobs_that_have_ended(only_model, model, tmp_path):
         env=only_model.environment(),
     )
     wait_until(lambda: any(answer["reference"] == "R-i-31" for answer in model.ledger()))
-    trying.child.send_signal(signal.SIGINT)
-    assert trying.child.wait(PATIENCE_S) == -signal.SIGINT
+    trying.child.send_signal(signal.Signals[name])
+    assert trying.child.wait(PATIENCE_S) == -signal.Signals[name]
     saved = [json.loads(line)["job"]["id"] for line in out.read_text().splitlines()]
     assert saved and titles(trying.log()) == saved
 
