@@ -4,6 +4,9 @@
  * --complete cancels them. Without it, they are only named, and only if the input corrects their
  * batch, because most inputs are meant to be partial. A row without an id gets a new one when it is
  * corrected, so an absent row and a new one for the same person put each other in doubt.
+ *
+ * Without a campaign or a source, a profile may serve unrelated inputs, so an input then stands
+ * only for the batches that it corrects.
  */
 #include "submit.h"
 
@@ -12,14 +15,19 @@
 
 #include <search.h>
 
+static bool has_source(const struct submit_config *config)
+{
+	return config->profile->campaign.p || config->defaults.source.p;
+}
+
 static bool is_possible(const struct submit_config *config, struct err *why)
 {
 	const struct profile *profile = config->profile;
 
-	if (!profile->campaign.p && !config->defaults.source.p)
+	if (!has_source(config) && !config->defaults.batch.n)
 		return ERR_SET(why, false,
-			       "--complete needs to know which jobs the input stands for; give the "
-			       "profile a `campaign`, or add --source");
+			       "--complete needs to know which jobs the input stands for; add "
+			       "--batch, or give the profile a `campaign`");
 	if (profile->once_per == ONCE_PER_BATCH && !config->defaults.batch.n)
 		return ERR_SET(why, false, "--complete requires --batch under `once_per: batch`");
 	if (profile->input && !input_member(profile->input, "id"))
@@ -39,6 +47,17 @@ static bool lacks_ids(const struct submit *s)
 	return s->notices.n_without_id || (s->counts->n_read && !s->first);
 }
 
+/* The jobs that an input lacks are looked for in one source only. */
+static bool names_sources(const struct submit *s)
+{
+	if (has_source(s->config) || s->config->profile->once_per == ONCE_PER_BATCH)
+		return false;
+	for (const struct item *item = s->first; item; item = item->next)
+		if (str_c(item->source).n)
+			return true;
+	return false;
+}
+
 void absent_check_input(struct submit *s)
 {
 	struct err *why = &s->cmd->err;
@@ -52,6 +71,10 @@ void absent_check_input(struct submit *s)
 		(void)ERR_CODE(why, false, "input_without_ids",
 			       "--complete cancels nothing, because %s; check the id column",
 			       s->first ? "some valid rows have no id" : "no row has an id");
+	else if (names_sources(s))
+		(void)ERR_SET(
+			why, false,
+			"--complete cancels nothing, because rows name their source; add --source");
 	else
 		return;
 	command_die_with(s->cmd, s->counts->n_unread ? EXIT_TEMPORARY : EXIT_DATA, why);
@@ -162,11 +185,34 @@ static struct item *find_absent(struct submit *s, const char *batch)
 	return first;
 }
 
+/* Returns those of the @absent items whose jobs are in a batch that the input corrects. */
+static struct item *in_corrected_batches(struct submit *s, struct item *absent)
+{
+	void *corrected = NULL; /* the batches, as a tree */
+
+	for (struct item *item = s->first; item; item = item->next)
+		if (item->job_batch &&
+		    (item->job_state == JOB_pending || item_has_unsent_email(item)))
+			mem_must(tsearch(&item->job_batch, &corrected, rows_compare_batches));
+	for (struct item **at = &absent; *at;) {
+		const char **batch = &(*at)->job_batch;
+
+		if (batches_is_own(s, *batch) ||
+		    (*batch && tfind(batch, &corrected, rows_compare_batches)))
+			at = &(*at)->next;
+		else
+			*at = (*at)->next;
+	}
+	rows_forget_tree(corrected);
+	return absent;
+}
+
 void absent_add(struct submit *s)
 {
 	const struct submit_config *config = s->config;
 
-	s->counts->can_complete = s->is_whole && !lacks_ids(s) && is_possible(config, NULL);
+	s->counts->can_complete =
+		s->is_whole && !lacks_ids(s) && !names_sources(s) && is_possible(config, NULL);
 	/* A preview says what --complete would do, so that the page can offer it. */
 	const bool is_wide = config->is_complete || (config->preview && s->counts->can_complete);
 
@@ -174,6 +220,8 @@ void absent_add(struct submit *s)
 		return;
 	struct item *first = find_absent(s, is_wide ? NULL : config->defaults.batch.p);
 
+	if (!has_source(config))
+		first = in_corrected_batches(s, first);
 	name_ids(s, first);
 	if (config->is_dry_run)
 		add_recipients(s, first);

@@ -125,7 +125,7 @@ def test_options_that_cannot_work_are_refused(stack):
         (m, "1", "--changed=skip"),
         (m, "1", "--source crm"),
         (m, None, "--again"),
-        (shared, "1", "--complete"),
+        (shared, None, "--complete"),
         (monthly, None, ""),
     ]:
         golden(said(one.say(batch, [row("a")], options, USAGE)))

@@ -4,6 +4,7 @@ input/test_row_corrections.py has the rules themselves. No worker runs unless a 
 queues."""
 import csv
 import io
+import json
 import pathlib
 import re
 
@@ -12,7 +13,7 @@ import reviews
 from golden import golden, without_numbers
 from invoices import HEADER, Mailing, decide, row, said
 from jobs import drain
-from stack import own_config, wait_until
+from stack import ROOT, own_config, wait_until
 from ui import WebUI, row_counts, suggested_budget
 
 NO_CHANGE = 200  # the status of a start that shows the preview instead
@@ -148,11 +149,44 @@ def test_an_output_that_appears_after_the_preview_needs_an_answer_too(stack, olg
 
 
 def test_a_file_that_cannot_cancel_says_so_instead_of_asking(stack, olga):
-    m = Mailing(stack, "plain", campaign=None, hold=True)
-    m.submit("1", [row("plain-a"), row("plain-b")])
-    page = preview(olga, m, "1", [row("plain-a", "Pro")])
-    golden(page.text_of("#absent"))
+    header, options = "customer,plan,reference\n", dict(profile="customer-letter", name="plain")
+    rows = ["Baker,Team,R-1\n", "Cole,Team,R-2\n", "Dunn,Team,R-3\n"]
+    page = olga.follow(olga.upload(header + rows[0] + rows[1], **options))
+    assert start(olga, page, budget="5", hold="on").status == 303
+    page = olga.follow(olga.upload(header + rows[0] + rows[2], **options))
+    golden(page.text_of("legend", ".notice"))
     assert not answers(page) and start(olga, page).status == 303
+
+
+def test_the_shipped_reminder_drops_a_customer_whose_row_is_deleted(stack, olga):
+    """It has no campaign, so a file stands only for the batches that it corrects."""
+    sample = pathlib.Path(ROOT, "config/profiles/payment-reminder/invoices.csv")
+    header, *rows = sample.read_text().splitlines(keepends=True)
+
+    def submit(batch, rows, *words):
+        words = ["--profile=payment-reminder", "--format=csv", "--hold", "--json", *words]
+        done = stack.draftmill(
+            "submit", "--batch", batch, *words, "-", input=header + "".join(rows)
+        )
+        return json.loads(done.stdout)["canceled"]
+
+    def correct(name, rows):
+        return olga.follow(
+            olga.upload(header + "".join(rows), profile="payment-reminder", name=name)
+        )
+
+    assert submit("due", rows[:5]) == submit("unrelated", rows[5:7], "--complete") == 0
+    assert not correct("third", rows[7:9]).texts_of("#absent")
+    page = correct("due", rows[:4])
+    assert answers(page) == UNANSWERED
+    assert start(olga, update(olga, page, absent="cancel"), absent="cancel").status == 303
+    assert submit("due", rows[:3]) == 0
+    assert submit("due", rows[:3], "--complete") == submit("fix", rows[:2], "--complete") == 1
+    drain(stack)
+    left = "SELECT id FROM draftmill.v_job_status WHERE batch IN ('due', 'unrelated')"
+    assert {id for id, in stack.sql(f"{left} AND state <> 'canceled'")} == {
+        line.split(",")[0] for line in rows[:2] + rows[5:7]
+    }
 
 
 @pytest.mark.parametrize("accident", ["old-file", "renamed"])
