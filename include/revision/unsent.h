@@ -10,6 +10,9 @@
 #include "config/profiles.h"
 #include "job/input.h"
 
+/* Whether the variable, which may be NULL, is named like a count of days. */
+bool unsent_counts_days(struct arena *scratch, const struct declaration *);
+
 /* Whether a row that the filter has dropped, or found invalid, stops its email whatever values it
  * has. If not, unsent_is_outdated() decides for a dropped row. @input has its variables. */
 bool unsent_is_forbidden(struct arena *scratch, const struct input *input,

@@ -124,6 +124,14 @@ select draftmill.record_opt_outs(
 	array(select r from json_populate_recordset(null::draftmill.opt_out, $1) r),
 	array(select r from json_populate_recordset(null::draftmill.opt_out, $2) r));
 
+-- name: submit_count_opted_out
+select draftmill.count_opted_out(
+	array(select r from json_populate_recordset(null::draftmill.opt_out, $1) r), $2);
+
+-- name: submit_approved_doubts
+select translate(string_agg(first_key::text, ' '), '-', '') from draftmill.approved_doubts(
+	array(select r from json_populate_recordset(null::draftmill.row_doubt, $1) r)) first_key;
+
 -- name: submit_row_doubts
 -- Records the doubts in the JSON array $1, and ends those of the first keys $2.
 select draftmill.record_row_doubts(

@@ -40,7 +40,7 @@ struct comparison {
 
 /* ---- the filter ---- */
 
-static bool counts_days(struct arena *a, const struct declaration *declared)
+bool unsent_counts_days(struct arena *a, const struct declaration *declared)
 {
 	static const char *const words[] = {"day",  "overdue", "dpd",  "tage", "verzug",
 					    "jour", "dias",    "días", "日",   NULL};
@@ -61,7 +61,7 @@ static bool counts_days(struct arena *a, const struct declaration *declared)
 static bool depends_on_day(struct arena *a, const struct filter_condition *c)
 {
 	return filter_counts_days(&c->test) || (predicate_has_bounds(&c->test) && c->reader &&
-						counts_days(a, c->reader->declaration));
+						unsent_counts_days(a, c->reader->declaration));
 }
 
 bool unsent_is_forbidden(struct arena *scratch, const struct input *input,
@@ -109,7 +109,7 @@ static bool has_moved_with_days(const struct comparison *c, const struct job_var
 	return str_to_int(old->typed.exact, INT32_MIN, INT32_MAX, &before) &&
 	       str_to_int(new->typed.exact, INT32_MIN, INT32_MAX, &after) &&
 	       llabs(after - before) == c->days &&
-	       (counts_days(c->a, new->declaration) || is_printed_as_days(c, old));
+	       (unsent_counts_days(c->a, new->declaration) || is_printed_as_days(c, old));
 }
 
 /* Whether any item of the newer list has the value that the item @old had. */

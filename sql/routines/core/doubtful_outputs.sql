@@ -3,6 +3,16 @@
 -- Missing rows come by the thousand, so their batch is paused instead. Resuming it confirms them
 -- all. Only an output that is about to leave anyway goes to review for a missing row.
 
+-- Whether job @number has an output that is on hold, or whose email no relay has yet.
+create or replace function can_stop_output(number bigint) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return review_blocker(number) is null and exists (select from output where job_no = number)
+		and (not exists (select from release where job_no = number)
+			or exists (select from email where job_no = number
+				and state in ('queued', 'failed') and stopped_for is null));
+end $$;
+
 -- Withdraws those outputs of @jobs that are in doubt and can still be stopped, so that a worker
 -- takes them to review. Returns their jobs, and also the ones that it has skipped for a lock.
 create or replace function return_doubtful_outputs(jobs bigint[], is_leaving boolean)
@@ -18,12 +28,7 @@ begin
 	loop
 		doubtful := doubtful || doubt.job_no;
 		perform from job where job_no = doubt.job_no for update skip locked;
-		continue when not found
-			or review_blocker(doubt.job_no) is not null
-			or not exists (select from output where job_no = doubt.job_no);
-		continue when exists (select from release where job_no = doubt.job_no)
-			and not exists (select from email where job_no = doubt.job_no
-				and state in ('queued', 'failed') and stopped_for is null);
+		continue when not found or not can_stop_output(doubt.job_no);
 		if add_withdrawal(doubt.job_no, doubt.reason, 'draftmill', null) then
 			perform show_doubts(doubt.job_no);
 		end if;
@@ -80,6 +85,36 @@ begin
 		where job_no = any(doubtful) and reason = 'opted_out'
 			and at >= date_trunc('milliseconds', now()));
 end $$;
+
+-- For a dry run: how many outputs record_opt_outs() would take back, once the ids with the first
+-- keys @changed have lost theirs.
+create or replace function count_opted_out(refusals opt_out[], changed uuid[]) returns bigint
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan as $$
+begin
+	return (with refused as materialized (
+		select line, address_key(line) as address, campaign
+		from unnest(refusals) new, string_to_table(address, E'\n') as line
+		where not exists (select from opt_out where (address, campaign, cell)
+			= (address_key(line), new.campaign, new.cell) offset 0))
+	select count(distinct job_no)
+	from recipients_of(array(select jobs_near_addresses(array(select line from refused)))) r
+	cross join lateral (select campaign_of(profile_sha, source, profile) as campaign
+		from job where job_no = r.job_no offset 0) j
+	where (address_key(r.address), j.campaign) in (select address, campaign from refused)
+		and (select first_key from job_key where job_no = r.job_no)
+			not in (select unnest(changed))
+		and not exists (select from withdrawal where job_no = r.job_no offset 0)
+		and can_stop_output(job_no));
+end $$;
+
+-- Returns the first keys for which a person has already approved all of @doubts.
+create or replace function approved_doubts(doubts row_doubt[]) returns setof uuid
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select first_key from unnest(doubts) group by first_key
+	having bool_and(exists (select from shown_doubt
+		where key = sha256(uuid_send(first_key) || sha) and is_approved))
+$$;
 
 -- Pauses a batch for its missing rows, whatever else it is paused for, and keeps that in `detail`.
 -- Its queued emails then expire only at their deadlines.
@@ -176,4 +211,5 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine record_opt_outs, record_row_doubts to draftmill_worker, draftmill_operator;
+grant execute on routine record_opt_outs, count_opted_out, approved_doubts, record_row_doubts
+	to draftmill_worker, draftmill_operator;

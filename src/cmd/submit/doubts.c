@@ -203,13 +203,13 @@ static bool answers_doubt(const struct item *item)
 		item->action == ACTION_cancel || item->action == ACTION_stop);
 }
 
-static const char *list_answered(struct submit *s)
+static const char *list_keys(struct submit *s, bool (*wants)(const struct item *))
 {
 	struct buf keys = BUF(LIST_BYTES_MAX);
 	char key[2 * UUID_BYTES + 1];
 
 	for (const struct item *item = s->first; item; item = item->next) {
-		if (!answers_doubt(item))
+		if (!wants(item))
 			continue;
 		hex_text(item_key(item), UUID_BYTES, key);
 		buf_printf(&keys, "%s%s", keys.n ? "," : "", key);
@@ -225,13 +225,47 @@ bool doubts_have_effect(const struct submit *s)
 	return s->doubts->refusing != NULL;
 }
 
-void doubts_record(struct submit *s)
+static bool ends_job(const struct item *item)
+{
+	return item->action == ACTION_cancel || item->action == ACTION_stop ||
+	       item->action == ACTION_replace;
+}
+
+/* A conflict that a person has approved sends nothing to review again. */
+static void forget_approved(struct submit *s, const char *doubts)
+{
+	const struct str approved =
+		pg_text(command_rows(s->cmd, SQL(submit_approved_doubts), doubts), 0, 0);
+	char key[2 * UUID_BYTES + 1];
+
+	for (struct item *item = s->first; item && approved.p; item = item->next) {
+		if (!item->is_conflicting)
+			continue;
+		hex_text(item_key(item), UUID_BYTES, key);
+		item->is_conflicting = !str_has(approved, key);
+	}
+}
+
+void doubts_forecast(struct submit *s)
 {
 	struct doubts *d = s->doubts;
 
+	if (d->refusing)
+		s->counts->n[TALLY_opted_out] +=
+			pg_int(command_rows(s->cmd, SQL(submit_count_opted_out),
+					    closed(s, &d->refusals), list_keys(s, ends_job)),
+			       0, 0);
+	forget_approved(s, closed(s, &d->rows));
+}
+
+void doubts_record(struct submit *s)
+{
+	struct doubts *d = s->doubts;
+	const char *rows = closed(s, &d->rows);
 	const struct pg_rows *n_returned = command_rows(
 		s->cmd, SQL(submit_opt_outs), closed(s, &d->refusals), closed(s, &d->consents));
 
 	s->counts->n[TALLY_opted_out] += pg_int(n_returned, 0, 0);
-	command_execute(s->cmd, SQL(submit_row_doubts), closed(s, &d->rows), list_answered(s));
+	command_execute(s->cmd, SQL(submit_row_doubts), rows, list_keys(s, answers_doubt));
+	forget_approved(s, rows);
 }

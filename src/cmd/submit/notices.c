@@ -150,7 +150,9 @@ static void compare(const struct chunk *chunk, struct item *item, struct str nam
 
 	if (str_eq(was, is))
 		return;
-	if (change_is_paid_for(item))
+	/* The passing of days replaces no email. */
+	if (change_is_paid_for(item) &&
+	    !(item_has_unsent_email(item) && b && unsent_counts_days(a, b->declaration)))
 		count_change(chunk->submit, column);
 	item->detail = arena_printf(chunk->submit->arena, "%s%.*s: %.*s → %.*s\n",
 				    item->detail ? item->detail : "", STR_ARG(column),

@@ -9,8 +9,10 @@
 #include "base/core/array.h"
 #include "base/core/memory.h"
 #include "base/os/clock.h"
+#include "job/content.h"
 #include "job/opt_out.h"
 #include "job/value_doubts.h"
+#include "job/variables.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -147,18 +149,41 @@ static void reject(struct reader *r, struct item *id, const char *reason, const 
 		preview_invalid(s->config->preview, why, same_id_row_no);
 }
 
+/* Rows with 540 and 540.00 ask for the same output. */
+static uint64_t typed_hash(struct arena *a, const struct job_line *line)
+{
+	struct digest *digest = digest_begin("draftmill/typed/1");
+	uint8_t sha[SHA_BYTES];
+	uint64_t hash;
+
+	content_sha(message_with_members(a, line->value, (const char *const[]){"variables", NULL},
+					 &STR_OF("{}")),
+		    sha);
+	digest_bytes(digest, (struct str){(const char *)sha, SHA_BYTES});
+	for (int i = 0; i < line->job.n_variable; i++) {
+		const struct variable *v = &line->job.variable[i].typed;
+
+		digest_bytes(digest, v->name);
+		digest_bytes(digest, v->exact.p ? v->exact : v->value);
+		digest_bytes(digest, v->currency);
+	}
+	digest_end(digest, sha);
+	memcpy(&hash, sha, sizeof(hash));
+	return hash;
+}
+
 /* Counts an item whose identity came earlier in the input, as @first. */
 static void count_repeat(struct reader *r, struct item *first, const struct item *item,
 			 const struct job_line *line)
 {
 	struct submit *s = r->submit;
-	const bool is_same = memcmp(first->sha, item->sha, SHA_BYTES) == 0;
+	const bool is_same = memcmp(first->sha, item->sha, SHA_BYTES) == 0 ||
+			     first->typed_hash == item->typed_hash;
 	struct err why;
 
 	(void)ERR_CODE(&why, false, "same_id", "%s:%lld %s", submit_file_name(s, first->file),
 		       (long long)first->row_no,
-		       is_same ? "is the same"
-			       : "has the same id but different content; its job goes to review");
+		       is_same ? "is the same" : "has the same id but different content");
 	if (!is_same) {
 		doubts_add_same_id(s, first, item, line);
 		reject(r, add_unwanted(r, line, KIND_invalid), dead_names[DEAD_conflict], &why,
@@ -265,6 +290,7 @@ static void add_valid(struct reader *r, struct job_line *line)
 		item.campaign =
 			rows_batch_name(s, opt_out_campaign(item.profile, line->job.source));
 	memcpy(item.sha, line->sha, SHA_BYTES);
+	item.typed_hash = typed_hash(r->chunk.arena, line);
 	item.asks_again = asks_again(r, line->job.id);
 	struct item *known = rows_find(s, item.first_key);
 

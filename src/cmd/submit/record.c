@@ -223,6 +223,7 @@ void record_submission(struct submit *s)
 	command_script(s->cmd, SQL(begin));
 	if (s->config->is_dry_run) {
 		hold_batches(s);
+		doubts_forecast(s);
 		command_script(s->cmd, SQL(rollback));
 		return;
 	}

@@ -235,6 +235,7 @@ struct item {
 	uint8_t first_key[UUID_BYTES]; /* first, as the tree sorts by it */
 	int64_t named_revision;	       /* by the line, or 0 */
 	uint8_t sha[SHA_BYTES];	       /* of the content */
+	uint64_t typed_hash;	       /* of the same, however its numbers and dates are spelled */
 	const uint8_t *compared_sha;   /* under another profile or row order, or NULL */
 	const char *id;		       /* of a valid row, only if it may be reported */
 	const char *name, *detail; /* for a preview: whom it is about, and its changes or problem */
@@ -499,6 +500,8 @@ void doubts_add_missing(struct submit *, struct item *);
 /* Whether doubts_record() has anything to store or to end. */
 bool doubts_have_effect(const struct submit *);
 /* Stores them in the open transaction, and ends those that the input answers. */
+/* For a dry run: counts what doubts_record() would. */
+void doubts_forecast(struct submit *);
 void doubts_record(struct submit *);
 
 /* Whether the input has no valid or filtered row. */
