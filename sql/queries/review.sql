@@ -50,6 +50,27 @@ select to_json(t) from (
 	order by at desc) t
 where reason is distinct from 'undone' limit 1;
 
+-- name: ui_unsaved
+-- What people have done with job $1, for which a browser keeps text from a form with the action $3.
+-- $2 is the author if they submitted that page, and $4 the job that a spot check drew. Their own
+-- act is final a minute after it took effect, so that an undo or a refusal still finds the text.
+with acts as (
+	select 'decided' as act, reviewer as name, login, due_at as at from decision
+	where $3 = 'decide' and job_no = $1
+		and n > (select coalesce(max(n), -1) from revocation where job_no = $1)
+	union all
+	select reason, actor, login, at from withdrawal
+	where $3 <> 'decide' and job_no = $1 and reason in ('withdrawn', 'defect')
+	union all
+	select 'scored', reviewer, login, at from v_score
+	where job_no = case $3 when 'score' then $1 else $4 end)
+select json_build_object('has_acted', bool_or(name = $2),
+	'is_final', bool_or(name = $2 and at < now() - interval '1 minute'),
+	'withdrawal', min(act) filter (where act in ('withdrawn', 'defect')),
+	'withdrawn_by', min(with_login(name, login)) filter (where act in ('withdrawn', 'defect')),
+	'read_by', min(with_login(name, login)) filter (where act = 'scored' and $3 <> 'score'))
+from acts;
+
 -- name: review_count_decided
 select count(*) from v_decision
 where reviewer = $1 and at >= current_date and state in ('pending', 'final');

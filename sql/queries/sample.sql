@@ -22,6 +22,9 @@ lateral (select batch, n_total_planned + n_standard as n_planned, n_total_defect
 		n_total_checked + n_standard_checked as n_checked from v_spot_check
 	where batch = b.batch and state = 'scoring' and not is_out_of_reach offset 0) c;
 
+-- name: sample_email
+select to_json(sampled_email_state($1));
+
 -- name: sample_score
 -- Saves the score $4 of reviewer $3 for job $1. Returns no row if add_score() refuses it.
 select 1 where add_score($1, $2, $3, $4, $5);

@@ -59,10 +59,17 @@ where j.job_no = $1 and l.job_no = $1;
 select to_json(withdraw($1::bigint, $2, $3));
 
 -- name: ui_job_not_held
--- Why job $1 cannot be edited. Returns a code, which the web UI turns into an error message.
-select to_json(case when exists (select from replacement where job_no = $1) then 'replaced'
+-- Why job $1 cannot be edited, as a code for the web UI's message, and who is the cause.
+select json_build_object('who', coalesce(editor, withdrawer, ''), 'code', case
+	when editor is not null then 'edited' when withdrawer is not null then w.reason
+	when r.job_no is not null then 'replaced'
 	when hold_of(batch) = 'released' then 'released' else 'other' end)
-from job where job_no = $1;
+from job j left join v_replacement r on r.job_no = $1
+left join lateral (select with_login(actor, login) as editor from v_kept
+	where job_no = r.by_job_no and cause = 'edit' offset 0) k on true
+left join lateral (select with_login(actor, login) as withdrawer, reason from withdrawal
+	where job_no = $1 and reason in ('withdrawn', 'defect')) w on true
+where j.job_no = $1;
 
 -- name: ui_job_next_edit
 -- If the person $2 has edited job $1, returns the job_no of the revision that their edit created.

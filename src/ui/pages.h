@@ -25,6 +25,7 @@
 	X(review) \
 	X(read) \
 	X(sample) \
+	X(unsaved) \
 	X(spending) \
 	X(quality)
 /* clang-format on */

@@ -34,6 +34,14 @@ begin
 				select critique_no from standing_critiques(later.job_no)));
 end $$;
 
+-- The state of a job's email, which tells a reviewer whether a defect can still stop it.
+create or replace function sampled_email_state(number bigint) returns text
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return (select state from v_email_state
+		where job_no = number and is_open_to_reviewers(number));
+end $$;
+
 -- In these views, `offset 0` protects hidden rows: it keeps a reviewer's WHERE conditions from
 -- being evaluated before the access check. A security_barrier view is not enough, because it still
 -- pushes down simple comparisons, and EXPLAIN ANALYZE would show how many hidden rows they match.
@@ -185,4 +193,5 @@ grant execute on routine is_open_to_reviewers, draftmill_reviewer.final_text,
 	draftmill_reviewer.standing_issues, draftmill_reviewer.loop_changes,
 	draftmill_reviewer.earlier_overrulings, draftmill_reviewer.describe_doubts,
 	draftmill_reviewer.last_error to draftmill_reviewer;
+grant execute on routine sampled_email_state to draftmill_operator, draftmill_reviewer;
 grant select on all tables in schema draftmill_reviewer to draftmill_reviewer;

@@ -500,9 +500,9 @@ void doubts_add_missing(struct submit *, struct item *);
 /* Whether doubts_record() has anything to store or to end. */
 bool doubts_have_effect(const struct submit *);
 /* Stores them in the open transaction, and ends those that the input answers. */
+void doubts_record(struct submit *);
 /* For a dry run: counts what doubts_record() would. */
 void doubts_forecast(struct submit *);
-void doubts_record(struct submit *);
 
 /* Whether the input has no valid or filtered row. */
 bool empty_is_input(const struct submit *);

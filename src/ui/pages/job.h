@@ -19,6 +19,9 @@ job_show_fn job_show;
 const char *job_edit(struct ui_request *, job_show_fn *show,
 		     const char *(*also)(struct ui_request *));
 
+/* Returns why the output can no longer be edited, or NULL if it can. */
+const char *job_edit_obstacle(struct ui_request *, struct job_view *);
+
 void job_edit_post(struct ui_request *);
 void job_check_post(struct ui_request *);
 

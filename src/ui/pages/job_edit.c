@@ -44,7 +44,15 @@ static const char *why_not_held(struct ui_request *req, const struct job_view *v
 {
 	const struct json *why = request_query(req, SQL(ui_job_not_held), view->job_no);
 
-	return translate_name(req, "not_held", why ? json_str(why).p : "other");
+	return tr(req, translate_name(req, "not_held", why ? member_str(why, "code").p : "other"),
+		  "who", member_str(why, "who").p, NULL);
+}
+
+const char *job_edit_obstacle(struct ui_request *req, struct job_view *view)
+{
+	struct pending_text pending;
+
+	return load_held(req, false, view, &pending) ? NULL : why_not_held(req, view);
 }
 
 void job_check_post(struct ui_request *req)

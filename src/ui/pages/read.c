@@ -140,6 +140,16 @@ static bool has_changed(struct ui_request *req)
 	       !str_eq(member_str(text, "shown_no"), str_c(request_field(req, "job_no")));
 }
 
+/* A defect sends a held output to review, but withdraws a released one for good. */
+static bool is_released_since(struct ui_request *req)
+{
+	struct job_view view;
+
+	return request_field(req, "was_held") &&
+	       job_view_load(req, request_number(req, "job_no", INT64_MAX), &view) &&
+	       !member_bool(view.row, "is_held");
+}
+
 static void read_post(struct ui_request *req)
 {
 	const char *undone = request_number(req, "undo", INT64_MAX), *refusal = NULL;
@@ -154,6 +164,9 @@ static void read_post(struct ui_request *req)
 		refusal = tr(req, "Nothing was saved, because that output has changed.", NULL);
 	} else if (str_is(verdict, "fine")) {
 		refusal = add_score(req, FINE);
+	} else if ((withdraws || str_is(verdict, "defect")) && is_released_since(req)) {
+		refusal = tr(req, "Nothing was saved, because the batch has been released since.",
+			     NULL);
 	} else if (withdraws || str_is(verdict, "defect")) {
 		refusal = add_score(req, DEFECT);
 		if (withdraws && !refusal)
@@ -164,11 +177,13 @@ static void read_post(struct ui_request *req)
 		request_bad_form(req);
 		return;
 	}
-	request_put(req, "notice", refusal);
-	if (refusal)
-		show(req, HTTP_CONFLICT, NULL, NULL);
-	else
+	if (!refusal) {
 		request_redirect(req, request_link(req, next_link(req, undone), "did", did));
+		return;
+	}
+	request_put(req, "notice", refusal);
+	request_put_typed(req);
+	show(req, HTTP_CONFLICT, NULL, NULL);
 }
 
 static const char *add_defect(struct ui_request *req)

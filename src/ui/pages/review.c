@@ -83,7 +83,6 @@ static bool put_last(struct ui_request *req)
 	request_put(req, "caption", job_view_caption(req, job_no));
 	request_put(req, "link", queue_link_to(req, job_no));
 	request_put(req, "undo_path", "/undo");
-	json_put_bool(&req->data, "is_refused", is_refused);
 	json_put_bool(&req->data, "may_undo",
 		      !is_refused && member_bool(last, "is_ours") && seconds > 0);
 	json_put_int(&req->data, "seconds", seconds);

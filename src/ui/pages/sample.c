@@ -34,6 +34,7 @@ void sample_put_output(struct ui_request *req, const struct job_view *view, cons
 {
 	const struct failed_checks none = {.figures = job_view_check(req, view).figures};
 
+	request_put_json(req, "email_state", request_query(req, SQL(sample_email), view->job_no));
 	email_put_preview_link(req, view, here);
 	job_view_put_request(req, view);
 	job_view_put_context(req, view);

@@ -27,6 +27,7 @@ FOR_EVERYONE = {
     "/read",
     "/sample",
     "/score",
+    "/unsaved",
     "/quality",
 }
 OURS = "('draftmill'::regnamespace, 'draftmill_reviewer'::regnamespace)"

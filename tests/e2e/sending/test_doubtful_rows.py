@@ -1,9 +1,13 @@
 """Opt-outs, look-alike ids and conflicting rows reach other jobs than their own."""
 import pytest
-from exports import PROFILE, Export, export_stack, invoice
+from emails import sending
+from exports import PROFILE, Export, day, export_stack, invoice
+from golden import golden
 from invoices import REFUSED, mailing_stack, only
 from jobs import drain
 from relay import Relay
+from stack import wait_until
+from ui import WebUI
 
 GOLD = [{"variable": "owner", "one_of": ["gold"], "stakes": "high"}]
 
@@ -33,7 +37,8 @@ def test_opt_out_belongs_to_the_address(mails, relay):
     mails.submit("mon", [invoice("queued", to="ann"), invoice("own", to="ann"), invoice("bob")])
     mails.submit("tue", [invoice("held", to="Ann")], "--hold")
     tonight = [invoice("new", to="ann", amount="7"), invoice("own", to="ANN", opted_out="Y")]
-    assert mails.submit("wed", tonight)["opted_out"] == 4
+    for options, n in (("--dry-run", 4), ("", 4), ("--dry-run", 0)):
+        assert mails.submit("wed", tonight, options).get("opted_out", 0) == n
     mails.submit("thu", [invoice("later", to="ann")])
     assert mails.reviews() == dict.fromkeys("failed queued held new later".split(), "opted_out")
     assert mails.send(relay) == [("bob", 540)]
@@ -52,6 +57,35 @@ def test_doubts_after_the_release_of_a_held_batch(mails, relay):
     assert mails.send(relay) == [("c", 540)]
     mails.decide("a")
     assert mails.send(relay) == [("ann", 540), ("c", 540)]
+
+
+def test_only_an_open_conflict_is_announced(mails, relay):
+    rows = [invoice("a"), invoice("a", amount="45"), invoice("b"), invoice("b", amount="540.00")]
+    counts = mails.submit("mon", rows, status=REFUSED)
+    assert (counts["conflicting"], counts["repeated"]) == (1, 1)
+    assert mails.reviews() == {"a": "conflicting_rows"}
+    assert mails.submit("mon", rows, "--dry-run", REFUSED)["conflicting"] == 1
+    mails.decide("a")
+    for options in ("--dry-run", ""):
+        assert "conflicting" not in mails.submit("mon", rows, options, REFUSED)
+    assert mails.send(relay) == [("a", 540), ("b", 540)]
+
+
+def test_a_count_of_days_is_not_blamed_for_a_replacement(mails, relay):
+    mails.submit("mon", [invoice("a")], f"--today {day(-1)}")
+    counts = mails.submit("tue", [invoice("a", amount="45", days_overdue="11")])
+    assert counts["changed_column"] == "amount"
+    assert mails.send(relay) == [("a", 45)]
+
+
+def test_a_defect_says_whether_the_email_can_still_be_stopped(stack, mails, relay):
+    mails.change(standard_text=None)
+    mails.submit("mon", [invoice("a")])
+    with WebUI(stack) as ui:
+        for _ in ("queued", "sent"):
+            golden(ui.person("ana").get("/sample").text_of("#wrong"))
+            with sending(stack, relay):
+                wait_until(lambda: relay.ledger)
 
 
 def test_approval_ends_with_the_cell(mails, relay):

@@ -255,8 +255,15 @@ def test_a_score_with_a_note_by_keys(stack, sit):
     tab.type("1 slip")
     tab.press("Enter")
     tab.press("Escape")
-    for key in "5u2":
+    for key in "5u":
         tab.submit(key)
+    for key, panel in (("1", "#harmful"), ("2", "#wrong")):
+        tab.press("Escape")
+        tab.press(key)
+        tab.press(key)
+        assert is_visible(tab, panel)
+    assert not stack.sql("SELECT FROM draftmill.withdrawal WHERE actor = 'sam'")
+    tab.submit("Ctrl+Enter")
     assert stack.sql("SELECT score, note FROM draftmill.v_score WHERE reviewer = 'sam'") == [
         (2, "1 slip")
     ]
@@ -274,7 +281,107 @@ def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack,
     golden(ana.text("main .notice"))
     ana.submit("s")
     assert job_of(ana) == other
+    with ana.loading():
+        ana.value("history.back()")
+    ana.wait_text("#unsaved", "My words.")
+    assert job_of(ana) == number
     assert decisions(stack, number, columns="reviewer") == [("ben",)]
+
+
+def cards(tab):
+    """Returns the unsaved texts on the page, once the server has answered for each stored one."""
+    tab.wait("performance.getEntriesByType('resource').some(one => /unsaved/.test(one.name))")
+    tab.value("new Promise(done => setTimeout(done, 100))")
+    return tab.text("#unsaved")
+
+
+def test_text_outlasts_its_review_but_not_an_erasure(stack, ui, sit):
+    run_jobs(stack, "lost", email(), email(), email())
+    tab, ben = sit("/review?batch=lost"), ui.person("ben")
+    number = job_of(tab)
+    tab.press("c")
+    tab.type("Shorter.")
+    tab.press("Escape")
+    tab.press("e")
+    tab.commit("<b>My words.</b> ")
+    ben.decide(ben.get(f"/review/{number}"), "reject")
+    tab.reload()
+    tab.wait_text("#unsaved", "<b>My words.</b>")
+    assert job_of(tab) == number
+    assert all(part in cards(tab) for part in ("Shorter.", "ben", "rejected"))
+    tab.submit("s")
+    tab.wait_text("#unsaved", "My words.")
+    with tab.loading():
+        tab.value("history.back()")
+    tab.wait_text("#unsaved", "My words.")
+
+    def become(name):
+        tab.call("Network.setExtraHTTPHeaders", headers=proxy_headers(name))
+        tab.open(f"{ui.url}/review?batch=lost")
+
+    become("nils")  # in the same browser
+    assert not cards(tab) and tab.value("localStorage.length") == 2
+    privacy = stack.conninfo_of("draftmill_privacy")
+    stack.draftmill("erase", "--job", str(number), "--database.conninfo", privacy)
+    tab.reload()
+    tab.wait("localStorage.length == 0")
+
+    # Text that is saved, or whose review is still open, is not reported.
+    become("ana")
+    for key in ("Escape", "Ctrl+Enter"):
+        tab.press("e")
+        tab.type("Hello. ")
+        with tab.loading():
+            tab.press(key)
+            if key == "Escape":
+                tab.press("s")
+        assert not cards(tab)
+    stack.sql("SELECT draftmill.change_batch('lost', 'canceled')")
+    tab.reload()
+    tab.wait_text("#unsaved", "canceled")
+    tab.value("confirm = () => true")
+    while tab.text("#unsaved"):
+        tab.value("document.querySelector('#unsaved button').click()")
+    assert tab.value("localStorage.length") <= 1
+
+
+def test_the_edit_of_a_held_output_outlasts_another_operators(stack, sit):
+    (number,) = run_jobs(stack, "held-lost", {"hold": True})
+    ana, nils = (sit(f"/job?no={number}", name) for name in ("ana", "nils"))
+    for tab, words in ((ana, "My words. "), (nils, "His words. ")):
+        tab.press("e")
+        tab.tab_to("#edit textarea")
+        tab.type(words)
+    nils.submit("Ctrl+Enter")
+    nils.wait("localStorage.length == 0")
+    ana.reload()
+    ana.wait_text("#unsaved", "My words.")
+    assert "nils" in cards(ana) and not nils.text("#unsaved")
+
+
+def test_reading_withdraws_only_after_a_question(stack, sit):
+    run_jobs(stack, "asks", *[{"hold": True}] * 3)
+    stack.sql("SELECT draftmill.start_spot_check('asks')")
+    withdrawn = "SELECT count(*) FROM draftmill.withdrawal JOIN draftmill.job USING (job_no)"
+    withdrawn += " WHERE batch = 'asks'"
+    tab = sit("/read?batch=asks")
+    tab.press("e")
+    assert not is_visible(tab, "[value=withdraw]")
+    tab.tab_to("#withdraw summary")
+    tab.press("Enter")
+    assert stack.sql(withdrawn) == [(0,)]
+    tab.press("Tab")
+    tab.submit("Enter")
+    assert stack.sql(withdrawn) == [(1,)]
+
+    # After a release, "Send to review" would withdraw the output for good.
+    tab.press("e")
+    tab.tab_to("[name=note]")
+    tab.type("Too curt.")
+    stack.draftmill("batch", "release", "asks", "--override")
+    tab.tab_to("[value=defect]")
+    tab.submit("Enter")
+    assert stack.sql(withdrawn) == [(1,)] and "Too curt." in tab.text("#kept")
 
 
 def test_the_server_is_killed_while_somebody_types(stack, ui, sit):
