@@ -12,6 +12,7 @@
 -- The status of batch $1, or of all batches if $1 is null, with the newest last.
 --   actor, since        Who last changed the batch's state, and when.
 --   may_resend          The database lost commits, so the batch's emails might be sent again.
+--   n_released          Null in the list of all batches, where it would cost too much.
 --   n_escalated_before  Jobs that keep a text which was escalated, and then approved.
 select coalesce(json_agg(b order by started_at, batch), '[]') from (
 	select batch, status, state, reason,
@@ -25,6 +26,8 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 			from draftmill.v_spot_check s
 			where s.batch = v.batch and v.hold = 'held') s) as spot_check,
 		draftmill.count_held_outputs(batch) as n_held,
+		case when $1::text is not null then
+			(select n_released from draftmill.job_counts($1, false)) end as n_released,
 		coalesce(provider_waits, '[]') as provider_waits, n_unread, n_missing,
 		missing_keys,
 		(select to_json(r) from draftmill.unfinished_rerun(batch) r) as rerun,

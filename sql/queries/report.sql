@@ -274,6 +274,7 @@ select json_build_object(
 	'batch', $1::text,
 	'n_jobs', n_jobs,
 	'n_released', n_released,
+	'n_stopped_emails', draftmill.count_stopped_emails($1),
 	'n_held', n_held,
 	'n_needs_review', n_needs_review,
 	'n_rejected', n_rejected,
@@ -288,6 +289,7 @@ select json_build_object(
 		where kind = 'passed' and mode = 'reflect'),
 	'texts', (select counts from draftmill.text_counts($1) counts),
 	'passed', (select counts from draftmill.pass_counts($1) counts),
+	'needed_person', (select counts from draftmill.person_counts($1, null, null) counts),
 	'outcomes', array(select to_json(outcomes) from outcomes),
 	'reviews', array(select to_json(reviews) from reviews),
 	'review_causes', array(
@@ -321,6 +323,23 @@ select json_build_object(
 		select to_json(advice) from draftmill.quality_advice($1) advice),
 	'panels', draftmill.report_panels($1, null, $2::bigint / 1e6))
 from jobs;
+
+-- name: report_period
+-- What the dashboard shows for the period $3 of v_period. $1 and $2 are as in report_metrics.
+select json_build_object(
+	'batch', $1::text,
+	'first_day', first_day,
+	'last_day', last_day,
+	'needed_person', (select counts from draftmill.person_counts($1, null, first_day) counts),
+	'spending', (
+		select json_build_object('usd', coalesce(sum(usd), 0), 'purposes', json_agg(part))
+		from draftmill.spending_purposes(array(
+			select cost from draftmill.v_daily_cost cost
+			where day >= first_day and ($1::text is null or batch = $1))) part),
+	'critic', draftmill.critic_figures($1, null, first_day, $2::bigint / 1e6))
+from draftmill.v_period
+where name = $3
+	and ($1::text is null or exists (select from draftmill.v_batch where batch = $1));
 
 -- ---- warnings and alerts ----
 

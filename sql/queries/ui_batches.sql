@@ -52,13 +52,112 @@ cross join lateral (select case when rejected_keys is null then obstacle else 'r
 
 -- fragment: is_live
 -- Whether a batch is still progressing on its own. If so, its web pages refresh automatically.
-(status in ('running', 'incomplete', 'empty', 'releasing') or is_sending)
+-- Workers also apply decisions, write requested changes, and end what was withdrawn or canceled.
+(status in ('running', 'incomplete', 'empty', 'releasing') or is_sending
+	or status = 'canceled' and (n_done < n_jobs or batch = (
+		select min(q.batch) from output_queue q where q.batch >= b.batch))
+	or batch in (select batch from open_review where state in ('pending', 'closing'))
+	or batch in (select batch from output_queue where due_at <= now())
+	or batch in (select batch from job where parent_no is not null
+		and (select true from queue where job_no = job.job_no and kind = 'run')))
 
 -- fragment: sender_status
 -- How many email senders are running, for partials/email_senders.html. `pause` is set only if all
 -- of them are paused.
 (select json_build_object('n_running', count(*), 'pause', case when count(*) = count(paused_at)
 	then json_agg(s order by paused_at desc) -> 0 end) as sender from v_sender s) senders
+
+-- fragment: batch_needs
+-- `needs` has those of `batches` that need a person's attention, because they are stuck, are on
+-- hold, or have undelivered emails. The dashboard lists them.
+unsent_emails as materialized (
+	select shown.batch, shown.state, count(*) as n, max(queued_at) as at
+	from v_email_state shown
+	join email using (job_no)
+	where shown.stored_state in ('queued', 'sending', 'failed', 'unknown')
+		and email.state <> 'sent'
+		and shown.state <> 'canceled'
+		and case when shown.stored_state = 'unknown'
+			then exists (select from v_current_job job
+				where job.job_no = shown.job_no offset 0)
+			else true end
+	group by shown.batch, shown.state
+),
+queued_emails as (
+	select coalesce(sum(n), 0) as n_queued
+	from unsent_emails
+	where state = 'queued'
+),
+sending as (
+	select n_queued, sender,
+		n_queued > 0 and (sender ->> 'n_running' = '0'
+			or sender ->> 'pause' is not null) as is_sender_down
+	from queued_emails
+	cross join
+		:sender_status
+),
+stalled as (
+	select distinct on (batch) batch, started_at,
+		batches.n_jobs - n_done as n_left,
+		case when waiting_for = 'model'
+				and exists (select from v_worker where rejected_keys <> '{}')
+			then 'rejected_key' else waiting_for end as cause
+	from v_batch_wait
+	join batches using (batch)
+	cross join lateral array_position(
+		'{no_worker, api_key, model, day, settings}'::text[],
+		waiting_for) as urgency
+	-- The first condition avoids reading v_batch_wait when no batch is running.
+	where (select bool_or(status = 'running') from batches)
+		and status = 'running'
+		and urgency > 0
+	order by batch, urgency
+),
+needs (need, batch, n, at, cause) as (
+	select 'stalled', batch, n_left, started_at, cause
+	from stalled
+	union all
+	select 'paused', batch, n_jobs - n_done, started_at, reason
+	from batches
+	where status = 'paused'
+	union all
+	select 'incomplete', batch, n_missing, started_at, reason
+	from batches
+	where status = 'incomplete'
+	union all
+	-- A held batch needs a person once it has an output. The subquery is written so that
+	-- it takes a single index lookup.
+	select 'ready', batch, null, started_at, reason
+	from batches
+	where status = 'held' and batch = (
+		select queued.batch from output_queue queued
+		where queued.batch >= batches.batch
+		order by queued.batch limit 1)
+	union all
+	select 'email_' || state, batch, n, at, null
+	from unsent_emails
+	where state = 'unknown' or (state = 'failed' and at >= current_date - 29)
+),
+
+-- fragment: batch_tabs
+-- Adds the tabs that list each batch. `needs-attention` covers all that the dashboard asks for.
+needy as (
+	select batch from needs
+	union
+	select batch from open_review where state = 'open'
+	union
+	select batch from unsent_emails, sending where state = 'queued' and is_sender_down
+),
+tabbed as materialized (
+	select *,
+		array['all',
+			case when status in ('running', 'empty', 'releasing') or is_sending
+				then 'active' end,
+			case when status = 'held' or batch in (table needy)
+				then 'needs-attention' end,
+			case when is_evaluation then 'evaluations' end] as tabs
+	from batches
+),
 
 -- name: ui_batches
 -- One page of the list of batches in tab $1, newest first. It begins with batch $2.
@@ -68,25 +167,20 @@ with statuses as (
 	from v_batch_status b offset 0
 ),
 batches as materialized (
-	select *,
-		row_number() over (order by started_at desc, batch) as rank,
-		array['all',
-			case when status in ('running', 'empty', 'releasing') or is_sending
-				then 'active' end,
-			case when status in ('held', 'paused', 'incomplete')
-				then 'needs-attention' end,
-			case when is_evaluation then 'evaluations' end] as tabs
+	select *, row_number() over (order by started_at desc, batch) as rank
 	from statuses
 ),
+:batch_needs
+:batch_tabs
 tab_counts as (
 	select tab,
 		tab = $1 as is_current,
-		(select count(*) from batches where tab = any(tabs)) as n
+		(select count(*) from tabbed where tab = any(tabs)) as n
 	from unnest(array['all', 'active', 'needs-attention', 'evaluations']) as tab
 ),
 in_tab as (
 	select *, row_number() over (order by rank) as place
-	from batches
+	from tabbed
 	where $1 = any(tabs)
 ),
 page as (
@@ -97,6 +191,8 @@ page as (
 detailed as (
 	select *,
 		provider_waits -> 0 as provider_wait,
+		case when status in ('released', 'finished', 'canceled') then
+			(select n_released from job_counts(batch, false)) end as n_released,
 		(select to_json(counts)
 		from (
 			select *, queued + sent + failed + unknown + canceled as n
@@ -111,7 +207,7 @@ select json_build_object(
 	'show', $1::text,
 	'n_batches', (select count(*) from batches),
 	'tabs', array(select to_json(tab_counts) from tab_counts),
-	'is_live', exists (select from batches where
+	'is_live', exists (select from batches b where
 		:is_live
 	),
 	'first', first,
@@ -145,7 +241,9 @@ select to_json(x) from (
 		state = 'running' and n_done = n_jobs and n_jobs > 0 and rerun is null
 			as is_complete,
 		hold = 'held' and state <> 'canceled' as is_on_hold,
+		(hold = 'held' or n_left > 0) and state <> 'canceled' as is_unfinished,
 		status = 'held' and is_fully_approved($1) as is_fully_approved,
+		n_released > 0 or n_finished > 0 and hold is distinct from 'held' as has_downloads,
 		can_rerun or has_revisions as has_fixes,
 		status = 'held' or exists (select from spot_check where batch = $1)
 			as has_panel_actions,
@@ -171,6 +269,9 @@ select to_json(x) from (
 		:is_sending
 		from v_batch_status b where batch = $1 offset 0) b
 	:batch_details
+	cross join (select n_released, n_running as n_revising,
+			count_stopped_emails($1) as n_stopped
+		from job_counts($1, reads_backlog => false)) counts
 	cross join lateral (select n_finished - n_standard as n_written,
 		state <> 'canceled' and (n_reviews > 0 or (hold = 'held' and n_held > 0))
 			as can_rerun,
@@ -218,53 +319,22 @@ select json_agg(x) from (
 	where state in ('held', 'released', 'needs_review')
 	order by j.job_no limit 5) x;
 
--- fragment: reopened_outputs
--- Defines the CTE `reopened`: the outputs of batch $1 that went back to review because a person
--- found a defect. `outcome` is how each job had originally ended.
---
--- Reopening creates a child job (with parent_no set). Child jobs are rare, so the query finds them
--- first, and `offset 0` keeps the planner from scanning all jobs instead.
-first_job as (
-	select job_no from job
-	where batch between $1 and $1 -- with `=`, the planner may scan the primary key
-	order by batch, job_no limit 1
-), last_job as (
-	select job_no from job
-	where batch between $1 and $1
-	order by batch desc, job_no desc limit 1
-), later_round as (
-	select parent_no, batch from job
-	where parent_no between (table first_job) and (table last_job)
-	offset 0
-), defective as (
-	select parent.*
-	from later_round
-	cross join lateral (
-		select job_no, batch, kept, round, standard, draft_no
-		from v_withdrawn_output
-		join job using (job_no)
-		join outcome using (job_no)
-		where job_no = later_round.parent_no
-			and returns_to_review(reason, false)
-		offset 0
-	) parent
-	where later_round.batch = $1
-		and parent.batch = $1
-), reopened as (
-	select case
-		when exists (
-			select from v_approval
-			where job_no = defective.job_no offset 0
-		) then 'approved'
-		when has_kept_text(kept, round) then coalesce(kept_outcome(job_no), 'kept')
-		when standard = 'used' then 'standard'
-		when draft_no = (
-			select coalesce(max(chosen_draft_no), 0) from step
-			where job_no = defective.job_no
-		) then 'first_draft'
-		else 'refined'
-	end as outcome
-	from defective
+-- fragment: withdrawn_outcomes
+-- Defines the CTE `withdrawn`, which counts the withdrawn outputs of batch $1 by the `outcome` that
+-- they had, and by their `fate`. That is null if a later round stands for the job by now.
+withdrawn (outcome, fate, n) as materialized (
+	select outcome, case
+			when not returns_to_review(reason, false) then 'withdrawn'
+			when last_round(job_no) <> job_no then null
+			else (select public_state from v_job_state where job_no = output.job_no)
+		end, count(*)
+	from withdrawn_outputs($1) output
+	cross join lateral output_outcome(job_no)
+	group by 1, 2
+	union all
+	-- These were pruned. Versions before 0.7.0 did not record their outcomes.
+	select coalesce(nullif(kind, ''), 'first_draft'), 'withdrawn', n
+	from rollups('withdrawal', $1, null)
 )
 
 -- fragment: outcome_counts
@@ -305,10 +375,9 @@ union all
 select kind, n
 from rollups('canceled', $1, null)
 union all
-select canceled_for, 1
+select case when round = 0 then canceled_for when canceled_for is null then 'revising' end, 1
 from v_unfinished_job
 where batch = $1
-	and round = 0
 
 -- name: ui_batch_outcomes
 -- Data for the stacked bar chart of how the jobs of batch $1 ended. Each segment has a color
@@ -320,6 +389,7 @@ with legend (place, outcome, series, filter) as (values
 	(2, 'refined', 's2', 'passed=refined&decision=not_needed'),
 	(3, 'approved', 's4', 'decision=approved'),
 	(4, 'needs_review', 's3', 'status=needs_review'),
+	(4, 'revising', 's3', 'status=unfinished'),
 	(5, 'rejected', 's5', 'status=rejected'),
 	(6, 'closed', 's5', 'status=closed'),
 	(7, 'canceled', 's5', 'status=canceled'),
@@ -330,13 +400,11 @@ with legend (place, outcome, series, filter) as (values
 	(8, 'invalid', 's5', 'status=canceled'),
 	(8, 'withdrawn', 's5', 'status=withdrawn')
 ),
-:reopened_outputs
+:withdrawn_outcomes
 , counts (outcome, n) as (
 	:outcome_counts
 	union all
-	-- A job that was sent back to review for a defect is counted twice above: under its
-	-- original outcome, and under that of the review. Subtract the original one.
-	select outcome, -1 from reopened
+	select moved.* from withdrawn, lateral (values (outcome, -n), (fate, n)) moved
 ), totals as (
 	select outcome, sum(n) as n
 	from counts
@@ -357,6 +425,7 @@ select json_build_object(
 	'n_first', n_first,
 	'n_ended', n_ended,
 	'has_old_rollups', n_first is null,
+	'people', (select people from person_counts($1, null, null) people),
 	'has_parts', exists (select from part),
 	'parts', array(select to_json(part) from part order by place, outcome))
 from pass_counts($1);

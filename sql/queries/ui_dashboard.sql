@@ -3,50 +3,7 @@
 -- ---- the dashboard ----
 
 -- fragment: dashboard_needs
--- The batches that need a person's attention, because they are stuck, are on hold, or
--- have undelivered emails. `listed_needs` has the newest three batches for each reason.
-stalled as (
-	select distinct on (batch) batch, started_at,
-		batches.n_jobs - n_done as n_left,
-		case when waiting_for = 'model'
-				and exists (select from v_worker where rejected_keys <> '{}')
-			then 'rejected_key' else waiting_for end as cause
-	from v_batch_wait
-	join batches using (batch)
-	cross join lateral array_position(
-		'{no_worker, api_key, model, day, settings}'::text[],
-		waiting_for) as urgency
-	-- The first condition avoids reading v_batch_wait when no batch is running.
-	where (select bool_or(status = 'running') from batches)
-		and status = 'running'
-		and urgency > 0
-	order by batch, urgency
-),
-needs (need, batch, n, at, cause) as (
-	select 'stalled', batch, n_left, started_at, cause
-	from stalled
-	union all
-	select 'paused', batch, n_jobs - n_done, started_at, reason
-	from batches
-	where status = 'paused'
-	union all
-	select 'incomplete', batch, n_missing, started_at, reason
-	from batches
-	where status = 'incomplete'
-	union all
-	-- A held batch needs a person once it has an output. The subquery is written so that
-	-- it takes a single index lookup.
-	select 'ready', batch, null, started_at, reason
-	from batches
-	where status = 'held' and batch = (
-		select queued.batch from output_queue queued
-		where queued.batch >= batches.batch
-		order by queued.batch limit 1)
-	union all
-	select 'email_' || state, batch, n, at, null
-	from unsent_emails
-	where state = 'unknown' or (state = 'failed' and at >= current_date - 29)
-),
+-- The newest three batches for each reason in `needs`.
 ranked_needs as (
 	select *,
 		row_number() over (partition by need order by at desc, batch) as place,
@@ -65,7 +22,7 @@ listed_needs as (
 
 -- fragment: dashboard_summaries
 -- The six newest batches with their progress bars, the spending of this month and the previous
--- one, and the three most frequent issues of the last 30 days.
+-- one, and the three most frequent issues of the period.
 newest_batches as (
 	select batch, status, reason, is_evaluation, n_jobs, started_at,
 		is_sending and status <> 'releasing' as is_only_sending,
@@ -95,13 +52,15 @@ most_common as (
 		case kind when 'check' then 'check' else 'category' end as filter,
 		upper(left(item, 1)) || translate(substr(item, 2), '_-', '  ') as label
 	from rollups('top_issue', null, null)
-	where day >= current_date - 29
+	where day >= (select first_day from period)
 	group by kind, item
 	having sum(n) > 0
 	order by n_jobs desc, source, name
 	limit 3
 ),
-overruled as materialized (select * from overruled_counts(null, current_date - 29)),
+overruled as materialized (
+	select * from overruled_counts(null, (select first_day from period))
+),
 top_issues as (
 	select most_common.*, n_overruled, reviewer as overruled_by,
 		left(note, 300) as overruling_note
@@ -112,8 +71,11 @@ top_issues as (
 )
 
 -- name: ui_dashboard
--- Everything that the dashboard shows, as one JSON object from one snapshot.
-with statuses as (
+-- Everything that the dashboard shows, as one JSON object from one snapshot. $1 names a period.
+with period as materialized (
+	select * from chosen_period($1)
+),
+statuses as (
 	select *,
 		:is_sending
 	from v_batch_status b
@@ -135,38 +97,15 @@ open_reviews as (
 		) end as reviews
 	from v_review
 ),
-unsent_emails as materialized (
-	select shown.batch, shown.state, count(*) as n, max(queued_at) as at
-	from v_email_state shown
-	join email using (job_no)
-	where shown.stored_state in ('queued', 'sending', 'failed', 'unknown')
-		and email.state <> 'sent'
-		and shown.state <> 'canceled'
-		and case when shown.stored_state = 'unknown'
-			then exists (select from v_current_job job
-				where job.job_no = shown.job_no offset 0)
-			else true end
-	group by shown.batch, shown.state
-),
-queued_emails as (
-	select coalesce(sum(n), 0) as n_queued
-	from unsent_emails
-	where state = 'queued'
-),
-sending as (
-	select n_queued, sender,
-		n_queued > 0 and (sender ->> 'n_running' = '0'
-			or sender ->> 'pause' is not null) as is_sender_down
-	from queued_emails
-	cross join
-		:sender_status
-),
+:batch_needs
 :dashboard_needs
 :dashboard_summaries
 select json_build_object(
-	'since', current_date - 29,
+	'since', first_day,
+	'period', to_json(period),
+	'people', (select people from person_counts(null, null, first_day) people),
 	'is_empty', n_batches = 0 and not exists (select from job),
-	'is_live', exists (select from batches where
+	'is_live', exists (select from batches b where
 		:is_live
 		),
 	'reviews', reviews,
@@ -180,12 +119,13 @@ select json_build_object(
 	'batches', (select json_agg(newest_batches) from newest_batches),
 	'spending', spending_chart(
 		array(select row(costs.*)::v_daily_cost from costs
-			where day >= current_date - 29),
-		current_date - 29, current_date),
+			where day >= first_day),
+		first_day, current_date),
 	'months', (select json_agg(months order by is_current desc) from months),
-	'figures', critic_figures(null, null, current_date - 29, null),
+	'figures', critic_figures(null, null, first_day, null),
 	'issues', (select json_agg(top_issues) from top_issues))
 from (select count(*) as n_batches from batches) counted
+cross join period
 cross join open_reviews
 cross join sending;
 
@@ -193,21 +133,23 @@ cross join sending;
 
 -- fragment: chosen_costs
 -- `costs` has the rows of v_daily_cost that match the filter $1, a JSON object with the optional
--- keys `from`, `to`, `batch` and `model`. By default, the period ends today and is 30 days long. If
--- a batch is given, the default period starts on the batch's first day.
+-- keys `from`, `to`, `period`, `batch` and `model`. By default, the period ends today and is 30
+-- days long. If a batch is given, the default period starts on the batch's first day.
 all_costs as materialized (
 	select * from v_daily_cost
 ),
 period as materialized (
-	select least(last_day, coalesce(
+	select least(until, coalesce(
 			(chosen ->> 'from')::date,
+			preset.first_day,
 			(select min(day) from all_costs where batch = chosen ->> 'batch'),
-			last_day - 29)) as first_day,
-		last_day,
+			until - 29)) as first_day,
+		until as last_day,
 		chosen ->> 'batch' as of_batch,
 		chosen ->> 'model' as of_model
 	from cast($1 as jsonb) chosen
-	cross join lateral coalesce((chosen ->> 'to')::date, current_date) as last_day
+	left join v_period preset on preset.name = chosen ->> 'period'
+	cross join lateral coalesce((chosen ->> 'to')::date, preset.last_day, current_date) as until
 ),
 costs as materialized (
 	select all_costs.*
@@ -221,25 +163,14 @@ costs as materialized (
 -- Everything that the spending page shows for the filter $1, as one JSON object.
 with
 :chosen_costs
-, preset_periods as (
-	select preset.*
-	from cast(date_trunc('month', now()) as date) as start
-	cross join lateral (values
-		(1, 'recent', current_date - 29, current_date),
-		(2, 'this_month', start, current_date),
-		(3, 'last_month', (start - interval '1 month')::date, start - 1),
-		(4, 'this_year', date_trunc('year', now())::date, current_date)
-	) preset (place, name, since, until)
-),
--- The links to preset periods, such as "this month". Two presets can have the same dates (in
--- January, this month and this year), in which case only the first can be highlighted.
-period_links as (
-	select name, since as first_day, until as last_day,
-		(since, until) = (period.first_day, period.last_day)
-			and row_number() over same_days = 1 as is_current
-	from preset_periods
-	cross join period
-	window same_days as (partition by since, until order by place)
+-- The links to preset periods. Several can have the same dates, as this month and this year have in
+-- January, so the one that was asked for is highlighted.
+, period_links as (
+	select name, name = (
+		select name from v_period join period using (first_day, last_day)
+		order by name is distinct from coalesce($1::jsonb ->> 'period', 'recent'), place
+		limit 1) as is_current
+	from v_period
 	order by place
 ),
 batch_costs as (
@@ -310,5 +241,5 @@ select to_json(costs) from costs order by day, batch, model, purpose;
 
 -- name: ui_quality
 -- The data for the quality page. If $1 is set, it covers only that profile. $2 is the price of a
--- review in micro-USD.
-select ui_quality($1, $2::bigint / 1e6);
+-- review in micro-USD, and $3 names a period.
+select ui_quality($1, $2::bigint / 1e6, $3);

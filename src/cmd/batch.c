@@ -231,6 +231,8 @@ static void put_text(const struct json *list, struct terminal *term)
 static void put_canceled(const struct json *list, struct terminal *term)
 {
 	put_text(list, term);
+	terminal_fill(term, json_item(list, 0),
+		      "[\nCanceling does not take back {n_released,#released output}.\n]");
 	terminal_fill(term, json_get(json_item(list, 0), "emails"),
 		      "[\n{canceled,#canceled email} will never be sent.\n]"
 		      "[It is too late for {queued#email} that the relay is about to answer.\n]");

@@ -77,16 +77,38 @@ static void report_metrics(struct invocation *cmd, const char *batch)
 	command_print(cmd, report, report_text);
 }
 
+static void report_period(struct invocation *cmd, const char *batch, const char *period)
+{
+	static const char *const periods[] = {"week", "month", "year", NULL};
+	const char *price = arena_int(cmd->a, cmd->settings.review_cost_micro_usd).p;
+
+	if (str_among(str_c(period), periods) < 0)
+		command_die(cmd, EXIT_USAGE, "--period: expected week, month or year");
+	warn_if_slow(cmd);
+	const struct json *report = command_query(cmd, SQL(report_period), batch, price,
+						  arena_printf(cmd->a, "this_%s", period).p);
+
+	if (json_kind(report) != JSON_OBJECT)
+		command_die(cmd, EXIT_DATA, "--batch: no jobs found in this batch");
+	command_print(cmd, report, report_period_text);
+}
+
 static int run(struct invocation *cmd)
 {
-	const char *batch = command_value(cmd, "batch");
+	const char *batch = command_value(cmd, "batch"), *period = command_value(cmd, "period");
 	const bool wants_alerts = command_value(cmd, "alerts");
 
 	if (batch && wants_alerts)
 		command_die(cmd, EXIT_USAGE, "--alerts covers all batches; remove --batch");
+	if (period && wants_alerts)
+		command_die(cmd, EXIT_USAGE, "--alerts covers the latest jobs; remove --period");
 	cmd->activity = ACTIVITY_READ;
 	if (wants_alerts)
 		return report_alerts(cmd);
+	if (period) {
+		report_period(cmd, batch, period);
+		return EXIT_DONE;
+	}
 
 	/* An evaluation is not in the rollups. Its report compares it with its baseline. */
 	const struct json *comparison =
@@ -101,6 +123,7 @@ static int run(struct invocation *cmd)
 
 static const struct option options[] = {
 	{"batch", "BATCH", "report only on this batch or evaluation"},
+	{"period", "PERIOD", "summarize this week, month or year"},
 	{"alerts", NULL, "print only alerts and advice; exit with 1 if any fires"},
 	{"json", NULL, "print all metrics as JSON"},
 	{.name = NULL},
@@ -108,7 +131,7 @@ static const struct option options[] = {
 
 const struct command report_command = {
 	.name = "report",
-	.usage = "[--batch BATCH | --alerts] [--json]",
+	.usage = "[--batch BATCH] [--period PERIOD] [--alerts] [--json]",
 	.summary = "Show outcomes, cost and quality metrics",
 	.option = options,
 	.run = run,

@@ -345,6 +345,8 @@ static void read_options(struct invocation *cmd, struct submit_config *config)
 		.is_for_own_batch = !command_value(cmd, "complete"),
 		.allows_empty = command_value(cmd, "allow-empty") != NULL,
 		.omits_empty_batch = command_value(cmd, "no-empty-batch") != NULL,
+		.counts_absent =
+			command_value(cmd, "count-absent") || command_value(cmd, "preview"),
 		.holds = command_value(cmd, "hold") != NULL,
 		.batch_api = command_value(cmd, "batch-api") != NULL,
 		.wait = command_value(cmd, "wait") != NULL,
@@ -477,6 +479,7 @@ static const struct option options[] = {
 	INPUT_OPTIONS,
 	{"changed", "MODE", NULL},
 	{"no-empty-batch", NULL, NULL}, /* for the web UI */
+	{"count-absent", NULL, NULL},	/* likewise */
 	{.name = NULL},
 };
 

@@ -12,16 +12,18 @@
 #include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
+#include "base/text/text.h"
 #include "commands.h"
 #include "db/snapshot.h"
 #include "pool.h"
 
-#include <ctype.h>
 #include <stdatomic.h>
 
 enum { DOWNLOADS_MAX = 4 }; /* each holds a connection, and the pages need some too */
 
 enum { LIFE_MS = 30 * 60 * 1000 }; /* its snapshot keeps VACUUM from removing rows */
+
+enum { STEM_BYTES_MAX = 200 }; /* a file's whole name may have 255 */
 
 static atomic_int n_downloads;
 
@@ -117,16 +119,23 @@ static enum status start(struct download *d, const char *columns_sql, const char
 	return status == ST_OK ? cursor_open(c, d->pg, "rows", rows_sql, &param, 1, err) : status;
 }
 
-/* Keeps only the characters that are safe in a header and on every file system. */
-static const char *file_name(struct arena *a, const char *name)
+/* Keeps the name as it is, except for what a file system refuses or a reader cannot see. */
+const char *download_name(struct arena *a, const char *name, const char *ending)
 {
-	char *safe = (char *)arena_printf(a, "%.100s.csv", name).p;
+	const struct str stem = str_cut(str_c(name), STEM_BYTES_MAX);
+	struct buf safe = BUF(STEM_BYTES_MAX + 1);
+	int32_t c;
 
-	for (char *c = safe; *c; c++) {
-		if (!isalnum((unsigned char)*c) && (*c != '.' || c == safe) && *c != '_')
-			*c = '-';
+	for (size_t at = 0; (c = text_next(stem, &at)) >= 0;) {
+		if (c == '"')
+			buf_putc(&safe, '\'');
+		else if (text_is_among(c, "/\\:*?<>|") || text_is_control(c) ||
+			 (c == '.' && !safe.n))
+			buf_putc(&safe, '-');
+		else if (!text_is_invisible(c))
+			text_put(&safe, c);
 	}
-	return safe;
+	return arena_printf(a, "%s%s.csv", arena_take(a, &safe).p, ending).p;
 }
 
 void download_log(const struct ui_request *req, const char *batch, const char *job_no)
@@ -155,7 +164,7 @@ static void respond(struct ui_request *req, struct download *d, const char *name
 		req->pg = NULL;
 		x->status = HTTP_OK;
 		x->type = "text/csv; charset=utf-8";
-		x->file_name = file_name(req->a, name);
+		x->file_name = name;
 		x->stream = (struct http_stream){download_read, download_free, d};
 		return;
 	}

@@ -6,8 +6,11 @@
 
 #include "request.h"
 
+/* Returns NAME + ENDING + ".csv", for a @name that a user has chosen. */
+const char *download_name(struct arena *, const char *name, const char *ending);
+
 /* Both queries take @param, run in one snapshot, and return rows as admin/export.h describes them.
- * Those of @columns_sql only name the columns. The file is called NAME.csv. This takes over an
+ * Those of @columns_sql only name the columns. The file is called @name. This takes over an
  * operator's database connection, so it must be the handler's last call. */
 void download_csv(struct ui_request *, const char *name, const char *batch, const char *columns_sql,
 		  const char *rows_sql, const char *param);

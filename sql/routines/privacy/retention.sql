@@ -196,8 +196,8 @@ language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	insert into daily_rollup as old
 	select scope, measure, kind, '', day, profile, profile_sha, coalesce(arm, ''), 0,
 		count(*), sum(total)
-	from (select job_no, 'withdrawal', '', coalesce(day, '-infinity'), 0
-		from v_withdrawn_output
+	from (select job_no, 'withdrawal', coalesce(outcome, ''), coalesce(day, '-infinity'), 0
+		from v_withdrawn_output left join output_outcome(job_no) on true
 		union all
 		select job_no, 'score', case when score < 3 then 'defect' else 'acceptable' end,
 			(at at time zone 'UTC')::date, score

@@ -40,6 +40,24 @@ language sql stable set search_path = draftmill, pg_temp as $$
 	where (select batch from job where job_no = rest.job_no) = name
 $$;
 
+-- Under which of the batch page's outcomes the rollups count the output of job @number.
+create or replace function output_outcome(number bigint) returns table (outcome text)
+language sql stable as $$
+	select case
+		when outcome = 'escalated' then 'approved'
+		when draftmill.has_kept_text(kept, round) then case
+			when kept::json ->> 'approval_no' is not null and draft_no = 0
+				then 'approved'
+			else coalesce(draftmill.kept_outcome(job_no), 'kept') end
+		when standard = 'used' then 'standard'
+		when draft_no = 0 or draft_no = (
+			select max(chosen_draft_no) from draftmill.step where job_no = number
+		) then 'first_draft'
+		else 'refined' end
+	from draftmill.job join draftmill.outcome using (job_no)
+	where job_no = number offset 0
+$$;
+
 -- The state and totals of each batch that has a job or a row in `batch`. n_jobs includes submitted
 -- jobs that are still in Kafka, but not replaced jobs. spent_usd is the amount charged to the
 -- budget.
@@ -143,7 +161,7 @@ $$;
 
 grant select on v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine spending_purposes, withdrawals_around, withdrawn_outputs
+grant execute on routine spending_purposes, withdrawals_around, withdrawn_outputs, output_outcome
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_daily_cost, v_withdrawn_output, v_batch_status
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -192,7 +192,12 @@ begin
 		+ (select count(*) from withdrawn_outputs(of_batch))
 		+ (select coalesce(sum(n), 0) from rollups('withdrawal', of_batch, null));
 	n_needs_review := (select count(*) from open_review
-		where state <> 'closing' and (of_batch is null or batch = of_batch));
+		where state <> 'closing' and (of_batch is null or batch = of_batch))
+		-- These outputs are on their way back to review.
+		+ (select count(*) from output_queue queued
+		where due_at = '-infinity' and (of_batch is null or batch = of_batch)
+			and (select public_state = 'needs_review' from v_current_job
+				where job_no = queued.job_no));
 	n_held := cardinality(held_jobs) - (select count(*) from dropped_jobs(held_jobs));
 
 	n_released := n_passed + n_approved - n_withdrawn_outputs - n_held;
@@ -200,6 +205,64 @@ begin
 		- n_rejected - n_failed - n_running - n_canceled;
 	return next;
 end $$;
+
+-- Counts the released outputs whose email was stopped by a newer row or with its batch, and has no
+-- successor. If @of_batch is set, only its jobs count.
+create or replace function count_stopped_emails(of_batch text) returns bigint
+language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan as $$
+begin
+	return (select count(*) from email
+		where (of_batch is null or batch = of_batch) and state <> 'sent'
+			and (state = 'canceled' and reason in ('canceled', 'superseded', stopped_for)
+				or state in ('queued', 'failed') and batch in (
+					select batch from batch where state = 'canceled'))
+			and not exists (select from withdrawal where job_no = email.job_no offset 0)
+			and not exists (
+				select from replacement where job_no = email.job_no offset 0));
+end $$;
+
+-- The periods that pages and `report` offer, in the order of their menus. Days are in UTC.
+create or replace view v_period as
+select period.*, last_day = today as is_ongoing
+from cast(now() at time zone 'UTC' as date) as today, week_of(today) as monday,
+	cast(date_trunc('month', today::timestamp) as date) as month_start,
+	lateral (values
+		(1, 'this_week', monday, today),
+		(2, 'last_week', monday - 7, monday - 1),
+		(3, 'this_month', month_start, today),
+		(4, 'last_month', (month_start - interval '1 month')::date, month_start - 1),
+		(5, 'recent', today - 29, today),
+		(6, 'this_year', date_trunc('year', today::timestamp)::date, today)
+	) period (place, name, first_day, last_day);
+
+-- How many of the finished jobs needed a person: they went to review for any reason, also after
+-- they had passed, or have a text that a person approved or edited in an earlier revision. The
+-- arguments are optional filters. @since is the first day on which a job may have ended.
+create or replace function person_counts(of_batch text, of_profile text, since date)
+returns table (n numeric, n_finished numeric, rate numeric)
+language sql stable set search_path = draftmill as $$
+	with parts (day, n_needed, n_ended) as (
+		select day, n * (kind = 'escalated')::int, n
+		from counted_rollups('end', of_batch, of_profile)
+		where not is_canceled_or_superseded(item)
+		union all
+		select day, n, 0 from counted_rollups('result', of_batch, of_profile)
+		where kind = 'kept_approved'
+		union all
+		-- An output that went back to review has a later round, and those are rare.
+		select day, 1, 0
+		from (select parent_no, batch from job where parent_no is not null and round = 1
+			offset 0) later
+		cross join lateral (
+			select * from v_withdrawn_output where job_no = parent_no offset 0) returned
+		cross join lateral output_outcome(job_no)
+		where (of_batch is null or batch = of_batch)
+			and (of_profile is null or profile = of_profile) and outcome <> 'approved'
+	)
+	select coalesce(sum(n_needed), 0), coalesce(sum(n_ended), 0),
+		sum(n_needed) / nullif(sum(n_ended), 0)
+	from parts where since is null or day >= since
+$$;
 
 -- ---- is the loop worth it? ----
 
@@ -610,8 +673,9 @@ $$;
 
 grant execute on routine report_panels, job_counts, pass_counts, figure_counts, critic_summary,
 	critic_figures, top_issues, latest_overruling, top_issues_shown, review_causes, arms,
-	overruled_counts, critic_input
+	overruled_counts, critic_input, count_stopped_emails, person_counts
 	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_period to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost,
 	loop_comparison
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -64,6 +64,8 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 		select 'email_' || state, n, 'email=' || state
 		from emails
 		where state <> 'canceled'
+		union all
+		select 'email_stopped', count_stopped_emails(name), 'status=released&email=canceled'
 	),
 	all_stages as (
 		select * from stages
@@ -73,7 +75,7 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	select array_position(array['email_sent', 'released', 'email_queued',
 			'held', 'needs_review', 'running', 'submitted',
 			'email_unknown', 'email_failed', 'failed', 'rejected',
-			'dropped'], stage),
+			'email_stopped', 'dropped'], stage),
 		stage, n, filter
 	from all_stages
 	where n > 0

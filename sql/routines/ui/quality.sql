@@ -57,7 +57,7 @@ create or replace function quality_panels(of_profile text, first_day date)
 returns json language sql stable set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 	with points as materialized (
-		select *, least(min(day) over (), current_date - 6) as start,
+		select *, greatest(first_day, least(min(day) over (), current_date - 6)) as start,
 			case unit when 'count' then sum(value) over stack - value else 0 end as base
 		from quality_values(of_profile, first_day) join (values
 			('outcomes', 'count', '{passed, high_stakes, escalated, failed}'::text[]),
@@ -104,22 +104,38 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		order by name)
 $$;
 
+-- The period of the dashboard or the quality page, and the menu of all that end today. Unless
+-- @wanted names one of those, it is the last 30 days.
+create or replace function chosen_period(wanted text)
+returns table (name text, first_day date, menu json) language sql stable as $$
+	select name, first_day, (
+		select json_agg(json_build_object('name', name, 'is_current', name = chosen.name)
+			order by place)
+		from draftmill.v_period where is_ongoing)
+	from draftmill.v_period chosen
+	where is_ongoing and name in (wanted, 'recent')
+	order by name = 'recent' limit 1
+$$;
+
 -- Returns everything that the quality page shows, from one snapshot. Alerts about reviews, cost and
 -- latency are listed first. The remaining alerts are meant for engineers, so each includes a
 -- command to investigate it, unless that would only start the web UI.
-drop function if exists ui_quality(text);
-create or replace function ui_quality(of_profile text, review_price_usd numeric default null)
+drop function if exists ui_quality(text), ui_quality(text, numeric);
+create or replace function ui_quality(of_profile text, review_price_usd numeric default null,
+	period_name text default null)
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
 set timezone = 'UTC' set plan_cache_mode = force_custom_plan set work_mem = '32MB'
 set enable_seqscan = on as $$
 declare
-	first_day constant date := current_date - 29;
+	first_day constant date := (select p.first_day from chosen_period(period_name) p);
 	panels constant json := quality_panels(of_profile, first_day);
 	n_wins constant bigint := coalesce((panels #>> '{wins, totals, win}')::bigint, 0);
 	n_untied constant bigint :=
 		n_wins + coalesce((panels #>> '{wins, totals, loss}')::bigint, 0);
 begin
 	return (select json_build_object('first_day', first_day, 'last_day', current_date,
+		'period', (select p from chosen_period(period_name) p),
+		'people', (select p from person_counts(null, of_profile, first_day) p),
 		'profiles', quality_profiles(of_profile), 'panels', panels,
 		'figures', critic_figures(null, of_profile, first_day, review_price_usd),
 		'reasons', json_agg(r), 'pass_rate', coalesce(sum(share * has_passed::int), 0),
@@ -141,4 +157,4 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine ui_quality to draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine chart_axis to draftmill_operator, draftmill_reader;
+grant execute on routine chart_axis, chosen_period to draftmill_operator, draftmill_reader;

@@ -7,7 +7,7 @@
 --   language  the job's language
 --   status    a status in v_job_list, or one of:
 --               unfinished  running or parked
---               dropped     withdrawn, canceled or closed, or its email was canceled
+--               dropped     withdrawn, canceled or closed, with no email or a canceled one
 --   check     the name of a failed check, as top_issues() reports it
 --   category  the category of an issue, as top_issues() reports it
 --   passed    how the loop ended: a `result` of first_draft_of()
@@ -262,10 +262,9 @@ language sql stable as $$
 		select profile from draftmill.job where job_no = listed.job_no))
 	and (not filter ? 'status' or case filter ->> 'status'
 		when 'unfinished' then status in ('parked', 'running')
-		when 'dropped' then coalesce(
+		when 'dropped' then status in ('withdrawn', 'canceled', 'closed') and coalesce(
 			(select state = 'canceled' from draftmill.v_email_state
-				where job_no = listed.job_no),
-			status in ('withdrawn', 'canceled', 'closed'))
+				where job_no = listed.job_no), true)
 		else status = filter ->> 'status' end)
 	and (not filter ? 'reason' or reason = filter ->> 'reason')
 	and (not filter ? 'reviewed' or job_no in (
@@ -280,6 +279,7 @@ language sql stable as $$
 
 	and (not filter ? 'decision' or canceled_for is null and filter ->> 'decision' = (
 		select case
+			when status = 'withdrawn' then null
 			when exists (
 				select from draftmill.open_review
 				where job_no = listed.job_no and state = 'pending' offset 0)
@@ -380,9 +380,7 @@ return case
 		union all
 		select job_no, true from outcome where stop_reason = 'canceled'
 		union all
-		select job_no, n is null from review_end
-		union all
-		select job_no, true from email where state <> 'sent' $$
+		select job_no, n is null from review_end $$
 	else $$
 		select 0::bigint, false $$
 end;

@@ -10,6 +10,8 @@
  * columns, then the top issues, the review decisions, spending, the critic's figures, the judge's
  * answer, and the comparison of A/B arms. */
 void report_text(const struct json *report, struct terminal *);
+/* The same for the query report_period. */
+void report_period_text(const struct json *report, struct terminal *);
 
 /* ---- the parts of a report ---- */
 

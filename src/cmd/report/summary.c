@@ -34,10 +34,13 @@ static void put_jobs(struct terminal *term, struct arena *a, const struct json *
 	terminal_style(term, TERMINAL_BOLD);
 	terminal_say(term, "{}{}: ", name, str_c(name.n < batch.n ? "..." : ""));
 	terminal_style(term, TERMINAL_PLAIN);
+	terminal_fill(term, report,
+		      "*{n_jobs,#job}*\n"
+		      "[  Released      {n_released,:11}]");
+	terminal_fill(term, report, "[  ({n_stopped_emails,#email} stopped before sending)]");
+	terminal_fill(term, report, member_int(report, "n_released") ? "\n" : "");
 	terminal_fill(
 		term, report,
-		"*{n_jobs,#job}*\n"
-		"[  Released      {n_released,:11}\n]"
 		"[  On hold       {n_held,:11}\n]"
 		"[  Needs review  {n_needs_review,:11}\n]"
 		"[  Rejected      {n_rejected,:11}\n]"
@@ -90,6 +93,14 @@ static void put_pass_rates(struct terminal *term, const struct json *counts)
 				  "counts them under \"Not passed\". " RECOUNT_ADVICE);
 }
 
+static void put_people(struct terminal *term, const struct json *counts)
+{
+	if (member_int(counts, "n_finished") <= 0)
+		return;
+	terminal_fill(term, counts, "*People*         {n,} of {n_finished,#finished job}");
+	terminal_printf(term, " (%.1f%%) needed a person\n", 100 * member_double(counts, "rate"));
+}
+
 static void put_totals(struct terminal *term, const struct json *report)
 {
 	const struct json *checks = json_get(report, "violations");
@@ -107,6 +118,7 @@ static void put_totals(struct terminal *term, const struct json *report)
 	terminal_fill(term, json_get(report, "texts"),
 		      "[*Standard text*  {n_standard,#job}, which the rates leave out\n]");
 	put_pass_rates(term, json_get(report, "passed"));
+	put_people(term, json_get(report, "needed_person"));
 	terminal_fill(
 		term, report,
 		"[*Self-review*    {n_reflect,} passed in mode reflect, with no other critic\n]");
@@ -215,5 +227,19 @@ void report_text(const struct json *report, struct terminal *term)
 	report_worth(term, a, report);
 	report_advice(term, json_get(report, "advice"));
 	report_arms(term, a, json_get(report, "arms"));
+	arena_free(a);
+}
+
+void report_period_text(const struct json *report, struct terminal *term)
+{
+	struct arena *a = arena_new();
+
+	terminal_fill(term, report,
+		      member_str(report, "batch").n ? "*Batch {batch}*" : "*All batches*");
+	terminal_fill(term, report, ", {first_day} to {last_day} (UTC)\n\n");
+	terminal_fill(term, json_get(report, "spending"), "*Spent*          {usd$}\n");
+	put_people(term, json_get(report, "needed_person"));
+	report_spending(term, json_get(report, "spending"));
+	report_flags(term, a, report);
 	arena_free(a);
 }

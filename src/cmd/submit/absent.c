@@ -213,8 +213,9 @@ void absent_add(struct submit *s)
 
 	s->counts->can_complete =
 		s->is_whole && !lacks_ids(s) && !names_sources(s) && is_possible(config, NULL);
-	/* A preview says what --complete would do, so that the page can offer it. */
-	const bool is_wide = config->is_complete || (config->preview && s->counts->can_complete);
+	/* A preview says what --complete would do, and the page of the result what was kept. */
+	const bool is_wide =
+		config->is_complete || (config->counts_absent && s->counts->can_complete);
 
 	if (!is_wide && !corrects_batch(s))
 		return;

@@ -54,6 +54,7 @@ struct submit_config {
 	bool wait;
 	int64_t timeout_ms;	 /* of the wait; 0: none */
 	bool is_dry_run;	 /* forecast only; nothing is stored or sent */
+	bool counts_absent;	 /* in all batches, even if it cancels none */
 	struct preview *preview; /* NULL without --preview */
 	bool has_budget;
 	int64_t budget_micro_usd; /* of defaults.batch */

@@ -47,6 +47,7 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 		{"wait", !member_bool(batch, "is_complete") || str_is(status, "releasing")},
 		{"rerun", n_changed > 0},
 		{"review", member_int(batch, "n_reviews") > 0},
+		{"revising", member_int(batch, "n_revising") > 0},
 		{"release", is_held && member_bool(check, "is_target_met")},
 		{"release", member_bool(batch, "is_fully_approved")},
 		{undrawn || !member_bool(check, "is_complete") ? "fix" : "override",
@@ -54,6 +55,7 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 		{"read", is_held},
 		{"send", member_int(emails, "n_queued") > 0},
 		{"emails", member_bool(emails, "may_retry")},
+		{"deciding", member_int(batch, "n_pending") > 0},
 		{"done", true},
 	};
 	const struct step *step = steps;

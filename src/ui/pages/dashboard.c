@@ -6,7 +6,9 @@
 
 static void dashboard_get(struct ui_request *req)
 {
-	request_put_json(req, "dashboard", request_query(req, SQL(ui_dashboard)));
+	const char *period = request_field(req, "period");
+
+	request_put_json(req, "dashboard", request_query(req, SQL(ui_dashboard), period));
 	request_page(req, HTTP_OK, "dashboard", tr(req, "Dashboard", NULL));
 }
 

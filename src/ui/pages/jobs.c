@@ -114,15 +114,15 @@ static void download_outputs(struct ui_request *req)
 {
 	const char *batch = request_batch(req, "batch");
 
-	download_csv(req, batch ? batch : "jobs", batch, SQL(export_download_columns),
-		     SQL(export_download), jobs_filter(req).json);
+	download_csv(req, download_name(req->a, batch ? batch : "jobs", ""), batch,
+		     SQL(export_download_columns), SQL(export_download), jobs_filter(req).json);
 }
 
 static void download_missing(struct ui_request *req)
 {
 	const char *batch = request_batch(req, "batch");
 
-	download_csv(req, arena_printf(req->a, "%.90s-missing", batch ? batch : "jobs").p, batch,
+	download_csv(req, download_name(req->a, batch ? batch : "jobs", "-missing"), batch,
 		     SQL(export_download_missing_columns), SQL(export_download_missing),
 		     jobs_filter(req).json);
 }
@@ -131,7 +131,7 @@ static void download_held(struct ui_request *req)
 {
 	const char *batch = request_batch(req, "batch");
 
-	download_to_read(req, arena_printf(req->a, "%.90s-held", batch ? batch : "jobs").p, batch,
+	download_to_read(req, download_name(req->a, batch ? batch : "jobs", "-held"), batch,
 			 jobs_filter(req).json);
 }
 
@@ -140,7 +140,8 @@ static void download_comparison(struct ui_request *req)
 	const char *name = request_batch(req, "name");
 
 	if (request_query(req, SQL(export_find_evaluation), name))
-		download_csv(req, name, name, SQL(export_pairs_columns), SQL(export_pairs), name);
+		download_csv(req, download_name(req->a, name, ""), name, SQL(export_pairs_columns),
+			     SQL(export_pairs), name);
 	else
 		request_error_page(req, HTTP_NOT_FOUND,
 				   tr(req, "No evaluation has this name.", NULL));

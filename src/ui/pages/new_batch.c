@@ -173,6 +173,20 @@ static enum status decompress(int fd, struct err *err)
 	return status;
 }
 
+/* Browsers send each quotation mark in a file's name as %22. */
+static struct str restore_quotes(struct arena *a, struct str name)
+{
+	struct buf restored = BUF(name.n + 1);
+
+	for (size_t i = 0; i < name.n; i++) {
+		const bool is_quote = str_starts(str_sub(name, i, name.n), "%22");
+
+		buf_str(&restored, is_quote ? STR_OF("\"") : str_sub(name, i, 1));
+		i += is_quote ? strlen("22") : 0;
+	}
+	return arena_take(a, &restored);
+}
+
 static struct str base_name(struct str path)
 {
 	for (size_t i = path.n; i > 0; i--)
@@ -187,7 +201,7 @@ const struct json *new_batch_submit(struct ui_request *req, const struct upload 
 				    const char *const option[SUBMIT_OPTIONS_MAX], struct buf *text,
 				    struct err *err)
 {
-	enum { N_OWN = 8 };
+	enum { N_OWN = 9 };
 	static const char input[] = "/dev/stdin"; /* unlike "-", it has its format detected */
 	char directory[] = P_tmpdir "/draftmill-upload-XXXXXX";
 	const bool has_directory = mkdtemp(directory);
@@ -202,6 +216,7 @@ const struct json *new_batch_submit(struct ui_request *req, const struct upload 
 	word[n++] = has_link ? link : input;
 	word[n++] = command_option(req, "profile", upload->profile);
 	word[n++] = command_option(req, "batch", upload->batch);
+	word[n++] = "--count-absent";
 	if (!text)
 		word[n++] = "--json";
 	while (ids.p && str_part(&ids, "\n", &id))
@@ -305,7 +320,7 @@ static bool is_batch_name(struct str name)
 static const char *take_file(struct ui_request *req, struct upload *upload)
 {
 	const char *path = request_field(req, "file");
-	const struct str base = base_name(str_c(path ? path : ""));
+	const struct str base = restore_quotes(req->a, base_name(str_c(path ? path : "")));
 	struct err err;
 
 	*upload = (struct upload){.file_name = arena_str(req->a, str_cut(base, NAME_BYTES_MAX)).p,

@@ -11,6 +11,7 @@ static const char *read_filter(struct ui_request *req, const char **query)
 	const char *from = request_date(req, "from"), *to = request_date(req, "to");
 	const char *const members[][2] = {{"from", from},
 					  {"to", to},
+					  {"period", request_field(req, "period")},
 					  {"batch", request_batch(req, "batch")},
 					  {"model", request_field(req, "model")}};
 	struct buf json = BUF(PAGE_BYTES_MAX);
@@ -54,8 +55,8 @@ static void download(struct ui_request *req)
 	const char *query, *filter = read_filter(req, &query);
 
 	if (filter)
-		download_csv(req, "spending", NULL, SQL(ui_spending_columns), SQL(ui_spending_rows),
-			     filter);
+		download_csv(req, "spending.csv", NULL, SQL(ui_spending_columns),
+			     SQL(ui_spending_rows), filter);
 }
 
 const struct page spending_page = {

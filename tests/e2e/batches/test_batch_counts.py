@@ -109,8 +109,12 @@ def assert_batch(stack, olga, listed, revisions):
     if jobs:
         assert re.search(rf" of {len(jobs)} jobs?\b", page.text_of("dl"))
     parts = re.findall(r'class="num push" href="[^"]*?&amp;([^"]*)">(\d+)<', page.html)
-    for state in ("needs_review", "rejected", "canceled"):
+    for state in ("needs_review", "rejected", "canceled", "withdrawn"):
         assert sum(int(n) for link, n in parts if link.endswith(state)) == states[state], state
+    n_good = sum(int(n) for link, n in parts if "decision=" in link)
+    assert n_good == states["released"] + states["held"]
+    counts = dashboard.counts_of(page)
+    assert counts.get(f"batch={batch}&status=released", 0) == states["released"]
     for state in ("canceled", "withdrawn", "needs_review", "failed"):
         links = re.findall(
             r'href="/job\?no=(\d+)"', olga.get(f"/jobs?batch={batch}&status={state}").html

@@ -44,9 +44,12 @@ def test_each_id_counts_once(batch):
         assert sorted(statuses) == sorted(STATES.items())
         assert stack.sql("SELECT sum(n_jobs), sum(n_done) FROM draftmill.v_batch") == [(8, 8)]
         assert stack.sql(EMAILS) == [(4, 1)]
-        assert dict(stack.sql(STAGES)) == dict(email_sent=4, needs_review=1, rejected=1, dropped=2)
+        assert dict(stack.sql(STAGES)) == dict(
+            email_sent=4, needs_review=1, rejected=1, email_stopped=1, dropped=1
+        )
         report = mails.run("report").stdout.split()
-        assert report[report.index("Released") + 1] == "5"
+        assert report[report.index("Released") + 1 :][:4] == ["5", "(1", "email", "stopped"]
+        assert report[report.index("People") + 1 :][:3] == ["3", "of", "7"]
 
         exported = csv.DictReader(io.StringIO(mails.run("export").stdout.lstrip("\ufeff")))
         assert sorted((row["id"], row["email_state"]) for row in exported) == [

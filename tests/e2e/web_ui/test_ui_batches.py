@@ -56,8 +56,8 @@ def plant_held(stack, name, n):
     stack.sql(
         """UPDATE draftmill.job SET held = true WHERE job_no >= %(first)s;
         DELETE FROM draftmill.release WHERE job_no >= %(first)s;
-        INSERT INTO draftmill.output_queue SELECT job_no, batch FROM draftmill.job
-        WHERE job_no >= %(first)s""",
+        INSERT INTO draftmill.output_queue SELECT job_no, batch, null, profile, at
+        FROM draftmill.job WHERE job_no >= %(first)s""",
         {"first": first},
     )
     return first
@@ -144,6 +144,20 @@ def test_a_batch_is_paused_resumed_and_canceled(stack, olga):
     assert stack.sql(
         "SELECT state FROM draftmill.batch_change WHERE actor = 'olga' ORDER BY change_no"
     ) == [("paused",), ("running",), ("canceled",)]
+
+
+def test_a_download_is_named_after_its_batch(stack, olga):
+    names = {
+        "Überfällig": "Überfällig",
+        "１月の督促 (東京)": "１月の督促 (東京)",
+        'Q1 "final"; l\'été 100%': "Q1 'final'; l'été 100%",
+        "../a\\b:c": "-.-a-b-c",
+        "あ" * 100: "あ" * 66,
+    }
+    for name, stem in names.items():
+        for ending in ("", "-missing", "-held"):
+            got = olga.get(f"/jobs{ending}.csv?batch={urllib.parse.quote(name)}")
+            assert got.headers.get_filename() == f"{stem}{ending}.csv"
 
 
 def test_a_change_that_fails_gets_the_error_page(stack, olga):
@@ -291,8 +305,8 @@ def test_pending_decisions_are_mentioned(stack, olga):
     page = olga.get(link("deciding"))
     assert_says(page)
     assert page.texts_of(".big")[1] == "0", "the number of open reviews"
-    golden(page.texts_of("dd")[3] + "\n" + page.texts_of("li")[-1])
-    assert jobs_behind(olga, page, "decision=pending") == [first]
+    golden(lines_with(page.text_of("dd"), "decided") + "\n" + page.texts_of("li")[-1])
+    assert jobs_behind(olga, page, "decision=pending") == [first] and "data-live" in page.html
     assert "1 review decision" in olga.get(link("deciding", "batch/release")).text
 
 
@@ -350,7 +364,7 @@ def test_outcomes_and_top_issues_link_to_their_jobs(live):
     golden(page.text_of("li", "[scope=row]"))
     assert "<mark" in page.html
     counts = re.findall(r'href="(/jobs\?batch=mixed&[^"]*)"\s*>(\d+)\b', page.html)
-    assert len(counts) == 5
+    assert len(counts) == 6
     for path, n in counts:
         listed = olga.get(path.replace("&amp;", "&"))
         assert len(set(re.findall(r"/job\?no=\d+", listed.html))) == int(n), path

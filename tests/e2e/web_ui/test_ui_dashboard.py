@@ -9,7 +9,7 @@ import re
 import money
 import pytest
 import recount
-from dashboard import assert_costs, assert_links, by_purpose, dollars
+from dashboard import assert_costs, assert_links, by_purpose, counts_of, dollars, n_listed
 from emails import Emails, reminder, sending
 from fixes import FORBID, Month, letter
 from golden import golden, without_numbers
@@ -90,6 +90,8 @@ def test_the_dashboard_agrees_with_the_tables_and_with_report(planted):
         ("from={30}&to={8}", range(8, 31), None),
         ("from={29}&to={29}", [29], None),
         ("from={400}", range(401), None),
+        ("period=this_week", range(today().weekday() + 1), None),
+        ("period=this_month&batch=b", range(today().day), "b"),
         ("batch=%22%3E%3Cb%3Ex", range(401), HOSTILE),
         ("from={3}&to={1}&batch=b&model=writer", [3], "b"),
     ],
@@ -125,6 +127,45 @@ def test_spending_covers_the_chosen_days(planted, query, ages, batch):
         assert amounts(page.text_of(place)) == sorted(totals.values(), reverse=True)
     heights = re.findall(r'<rect class="m\d" y="[\d.]+" width="1" height="([\d.]+)"', page.html)
     assert sum(map(float, heights)) == pytest.approx(sum(expected.values()) / 1e6)
+
+
+@pytest.mark.parametrize("period", ["week", "month"])
+def test_a_manager_can_choose_this_week_or_month(planted, period):
+    stack = planted.ui.stack
+    n_days = today().weekday() + 1 if period == "week" else today().day
+    jobs = [one for one in recount.finished_jobs(stack) if one["age"] < n_days]
+    n_needed = sum(one["outcome"] == "escalated" for one in jobs)
+    usd = sum(one["cost_micro_usd"] for one in jobs) / 1e6
+    share = f"{100 * n_needed / len(jobs):.1f}%"
+    pages = {
+        name: planted.get(f"/{name}?period=this_{period}")
+        for name in ("dashboard", "quality", "spending")
+    }
+    for name in ("dashboard", "quality"):
+        assert f" {n_needed} {share} of {len(jobs)} finished" in pages[name].text_of("#people")
+    for name in ("dashboard", "spending"):
+        assert pages[name].texts_of("[aria-current=true]") == [f"This {period}"]
+        assert amounts(pages[name].text_of(".big"))[0] == usd
+    assert f" of {len(jobs)} jobs passed" in pages["quality"].text_of("#outcomes")
+    for query, n in counts_of(pages["dashboard"]).items():
+        assert n == n_listed(planted, f"/jobs?{query}"), query
+
+    told = json.loads(stack.draftmill("report", "--period", period, "--json").stdout)
+    assert (told["first_day"], told["spending"]["usd"]) == (
+        str(day(n_days - 1)),
+        pytest.approx(usd),
+    )
+    text = stack.draftmill("report", "--period", period).stdout
+    assert f"{n_needed} of {len(jobs)} finished jobs ({share}) needed a person" in text
+
+
+def test_an_unknown_period_is_the_default_or_an_error(planted):
+    for name in ("dashboard", "spending"):
+        page = planted.get(f"/{name}?period=soon")
+        assert page.texts_of("[aria-current=true]") == ["Last 30 days"]
+    for words, status in ((["soon"], 64), (["week", "--alerts"], 64), (["week", "--batch=x"], 65)):
+        done = planted.ui.stack.draftmill("report", "--period", *words, check=False)
+        assert done.returncode == status, done.stderr
 
 
 def test_an_empty_or_invalid_period_says_so(planted):

@@ -125,7 +125,9 @@ def test_the_pages_and_report_show_the_same_rates(stack, ui):
         ]
 
     recent = [job for job in jobs if job["age"] < 30]
-    assert olga.get("/quality").text_of(".big").startswith(f"{rates(recent)[1]} of {len(recent)} ")
+    assert (
+        olga.get("/quality").texts_of(".big")[1].startswith(f"{rates(recent)[1]} of {len(recent)} ")
+    )
     batch = [job for job in jobs if job["batch"] == HOSTILE]
     assert n_high_stakes(batch) > 0
     for text in (

@@ -67,6 +67,7 @@ def test_a_correction_of_north_reaches_south_only_on_request(stack, olga, answer
     result = start(olga, m, page, absent=answer)
     golden(page.text_of("#by-batch", ".choice", ".primary"))
     golden(result.text_of("#by-batch"))
+    assert result.text_of("#by-batch") == page.text_of("#by-batch")
     m.release("north")
     m.release("south")
     assert queued(m) == left
