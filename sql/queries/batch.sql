@@ -26,8 +26,8 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 			from draftmill.v_spot_check s
 			where s.batch = v.batch and v.hold = 'held') s) as spot_check,
 		draftmill.count_held_outputs(batch) as n_held,
-		case when $1::text is not null then
-			(select n_released from draftmill.job_counts($1, false)) end as n_released,
+		case when $1::text is not null
+			then draftmill.count_released_outputs($1) end as n_released,
 		coalesce(provider_waits, '[]') as provider_waits, n_unread, n_missing,
 		missing_keys,
 		(select to_json(r) from draftmill.unfinished_rerun(batch) r) as rerun,

@@ -50,6 +50,11 @@ cross join lateral (select case when rejected_keys is null then obstacle else 'r
 (status in ('releasing', 'released', 'finished') and exists (select from email e
 	where e.batch = b.batch and e.state in ('queued', 'sending') offset 0)) as is_sending
 
+-- fragment: is_revising
+-- Whether a job of batch `b` is being changed as a reviewer has requested.
+b.batch in (select batch from job where parent_no is not null and batch is not null
+	and (select true from queue where job_no = job.job_no and kind = 'run'))
+
 -- fragment: is_live
 -- Whether a batch is still progressing on its own. If so, its web pages refresh automatically.
 -- Workers also apply decisions, write requested changes, and end what was withdrawn or canceled.
@@ -57,9 +62,11 @@ cross join lateral (select case when rejected_keys is null then obstacle else 'r
 	or status = 'canceled' and (n_done < n_jobs or batch = (
 		select min(q.batch) from output_queue q where q.batch >= b.batch))
 	or batch in (select batch from open_review where state in ('pending', 'closing'))
-	or batch in (select batch from output_queue where due_at <= now())
-	or batch in (select batch from job where parent_no is not null
-		and (select true from queue where job_no = job.job_no and kind = 'run')))
+	or batch in (select batch from output_queue q where due_at <= now()
+		and not exists (select from release where job_no = q.job_no offset 0))
+	or
+		:is_revising
+	)
 
 -- fragment: sender_status
 -- How many email senders are running, for partials/email_senders.html. `pause` is set only if all
@@ -191,8 +198,8 @@ page as (
 detailed as (
 	select *,
 		provider_waits -> 0 as provider_wait,
-		case when status in ('released', 'finished', 'canceled') then
-			(select n_released from job_counts(batch, false)) end as n_released,
+		case when status in ('released', 'finished', 'canceled')
+			then count_released_outputs(batch) end as n_released,
 		(select to_json(counts)
 		from (
 			select *, queued + sent + failed + unknown + canceled as n
@@ -245,6 +252,8 @@ select to_json(x) from (
 		status = 'held' and is_fully_approved($1) as is_fully_approved,
 		n_released > 0 or n_finished > 0 and hold is distinct from 'held' as has_downloads,
 		can_rerun or has_revisions as has_fixes,
+		:is_revising
+			as is_revising,
 		status = 'held' or exists (select from spot_check where batch = $1)
 			as has_panel_actions,
 		status in ('running', 'incomplete', 'empty', 'paused', 'held', 'releasing')
@@ -269,9 +278,8 @@ select to_json(x) from (
 		:is_sending
 		from v_batch_status b where batch = $1 offset 0) b
 	:batch_details
-	cross join (select n_released, n_running as n_revising,
-			count_stopped_emails($1) as n_stopped
-		from job_counts($1, reads_backlog => false)) counts
+	cross join count_released_outputs($1) as n_released
+	cross join count_stopped_emails($1) as n_stopped
 	cross join lateral (select n_finished - n_standard as n_written,
 		state <> 'canceled' and (n_reviews > 0 or (hold = 'held' and n_held > 0))
 			as can_rerun,
@@ -322,13 +330,29 @@ select json_agg(x) from (
 -- fragment: withdrawn_outcomes
 -- Defines the CTE `withdrawn`, which counts the withdrawn outputs of batch $1 by the `outcome` that
 -- they had, and by their `fate`. That is null if a later round stands for the job by now.
+--
+-- Canceling a batch can withdraw a million outputs. If it has left none, `is_emptied` says that all
+-- were withdrawn, so only those with a later round are read.
+whole as materialized (
+	select exists (select from batch where batch = $1 and state = 'canceled')
+		and (select min(batch) from output_queue where batch >= $1) is distinct from $1
+		and count_released_outputs($1) = 0 as is_emptied
+),
 withdrawn (outcome, fate, n) as materialized (
 	select outcome, case
 			when not returns_to_review(reason, false) then 'withdrawn'
 			when last_round(job_no) <> job_no then null
 			else (select public_state from v_job_state where job_no = output.job_no)
 		end, count(*)
-	from withdrawn_outputs($1) output
+	from (
+		select * from withdrawn_outputs($1) where not (table whole)
+		union all
+		select parent.*
+		from (select parent_no, batch from job where parent_no is not null offset 0) later,
+			lateral (select * from v_withdrawn_output
+				where job_no = parent_no offset 0) parent
+		where (table whole) and batch = $1
+	) output
 	cross join lateral output_outcome(job_no)
 	group by 1, 2
 	union all
@@ -382,6 +406,7 @@ where batch = $1
 -- name: ui_batch_outcomes
 -- Data for the stacked bar chart of how the jobs of batch $1 ended. Each segment has a color
 -- (`series`), a URL query that lists its jobs (`filter`), and an `x` and `width` from 0 to 1.
+-- The jobs up to place 3 have an output.
 with legend (place, outcome, series, filter) as (values
 	(0, 'standard', 's2', 'kind=standard&decision=not_needed'),
 	(1, 'first_draft', 's1', 'passed=first&decision=not_needed'),
@@ -406,9 +431,10 @@ with legend (place, outcome, series, filter) as (values
 	union all
 	select moved.* from withdrawn, lateral (values (outcome, -n), (fate, n)) moved
 ), totals as (
-	select outcome, sum(n) as n
-	from counts
-	group by outcome
+	select case when is_emptied and place <= 3 then 'withdrawn'
+		else outcome end as outcome, sum(n) as n
+	from counts join legend using (outcome) cross join whole
+	group by 1
 ), part as (
 	select place, outcome, series, filter, n,
 		n / sum(n) over () as width,

@@ -206,6 +206,27 @@ begin
 	return next;
 end $$;
 
+-- job_counts().n_released for batch @name. A batch on hold seldom has any, and finding that out
+-- first saves reading each withdrawal of one that was canceled.
+create or replace function count_released_outputs(name text) returns numeric
+language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan as $$
+declare
+	low constant bigint := (
+		select job_no from job where batch between name and name
+		order by batch, job_no limit 1);
+	high constant bigint := (
+		select job_no from job where batch between name and name
+		order by batch desc, job_no desc limit 1);
+begin
+	if hold_of(name) = 'held' and not exists (
+		select from release where job_no between low and high
+			and (select batch from job where job_no = release.job_no) = name)
+	then
+		return 0;
+	end if;
+	return (select n_released from job_counts(name, reads_backlog => false));
+end $$;
+
 -- Counts the released outputs whose email was stopped by a newer row or with its batch, and has no
 -- successor. If @of_batch is set, only its jobs count.
 create or replace function count_stopped_emails(of_batch text) returns bigint
@@ -213,7 +234,8 @@ language plpgsql stable set search_path = draftmill set plan_cache_mode = force_
 begin
 	return (select count(*) from email
 		where (of_batch is null or batch = of_batch) and state <> 'sent'
-			and (state = 'canceled' and reason in ('canceled', 'superseded', stopped_for)
+			and (state = 'canceled'
+					and reason in ('canceled', 'superseded', stopped_for)
 				or state in ('queued', 'failed') and batch in (
 					select batch from batch where state = 'canceled'))
 			and not exists (select from withdrawal where job_no = email.job_no offset 0)
@@ -673,7 +695,7 @@ $$;
 
 grant execute on routine report_panels, job_counts, pass_counts, figure_counts, critic_summary,
 	critic_figures, top_issues, latest_overruling, top_issues_shown, review_causes, arms,
-	overruled_counts, critic_input, count_stopped_emails, person_counts
+	overruled_counts, critic_input, count_released_outputs, count_stopped_emails, person_counts
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_period to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost,

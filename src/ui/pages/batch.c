@@ -47,7 +47,7 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 		{"wait", !member_bool(batch, "is_complete") || str_is(status, "releasing")},
 		{"rerun", n_changed > 0},
 		{"review", member_int(batch, "n_reviews") > 0},
-		{"revising", member_int(batch, "n_revising") > 0},
+		{"revising", member_bool(batch, "is_revising")},
 		{"release", is_held && member_bool(check, "is_target_met")},
 		{"release", member_bool(batch, "is_fully_approved")},
 		{undrawn || !member_bool(check, "is_complete") ? "fix" : "override",

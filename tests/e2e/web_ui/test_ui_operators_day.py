@@ -12,10 +12,11 @@ from typing import Any
 
 import dashboard
 import pytest
+import reviews
 from browser import Browser, Tab
 from exports import Export, as_csv, export_stack, invoice
 from patience import avoid_midnight, wait_until
-from stack import Stack
+from stack import HELD_MS, Stack
 from ui import WebUI, proxy_headers
 
 OUTCOMES = "[...document.querySelectorAll('a.num.push')].map(a => [a.search, Number(a.innerText)])"
@@ -79,8 +80,8 @@ def assert_agrees(tab: Tab, ui: WebUI, name: str, n_needed: int, **expected: int
     outcomes: collections.Counter[str] = collections.Counter()
     for link, n in tab.value(OUTCOMES):
         outcomes[link.partition("&status=")[2] or "good"] += n
-    good = collections.Counter(good=states["released"] + states["held"])
-    assert outcomes == good + states - collections.Counter(released=99, held=99)
+    others = {state: n for state, n in expected.items() if state not in ("released", "held")}
+    assert outcomes == collections.Counter(others, good=states["released"] + states["held"])
     for link, n in dashboard.counts_of(olga.get(f"/batch?name={quoted}")).items():
         assert n == dashboard.n_listed(olga, f"/jobs?{link}"), link
     if states["released"]:
@@ -153,6 +154,34 @@ def test_a_day_from_the_upload_to_the_cancellation(
     for page in ("batches", "dashboard?period=this_week", "quality", "spending"):
         tab.open(f"{ui.url}/{page}", guard_ms=0)
         save_pictures(tab, page.partition("?")[0])
+
+
+def test_a_batch_that_is_canceled_on_hold_has_no_good_outcome(
+    stack: Stack, ui: WebUI, tab: Tab
+) -> None:
+    m = Export(stack, "never", hold=True, **GOLD)
+    m.submit("may", [*map(invoice, ["n1", "n2", "n3"]), invoice("n4", owner="gold")])
+    m.decide("n4")
+    m.submit("june", [invoice("n5", to="n1", opted_out="yes")])
+    assert_agrees(tab, ui, m.batch("may"), 2, held=3, needs_review=1)
+    press(tab, "[action='/batch/cancel'] button")
+    assert_agrees(tab, ui, m.batch("may"), 2, withdrawn=3, closed=1)
+    assert "Nothing was released" in tab.text("#next")
+
+
+def test_a_job_that_was_sent_back_is_counted_while_it_runs(
+    stack: Stack, ui: WebUI, tab: Tab
+) -> None:
+    m = Export(stack, "back", send=None, **GOLD)
+    m.submit("may", [invoice("b1"), invoice("b2", owner="gold")])
+    stack.model.control(latency_ms=HELD_MS)
+    reviews.decide(stack, reviews.review_of(stack, "b2"), "revise", note="Be warmer.")
+    wait_until(lambda: stack.model.stats()["in_flight"])
+    tab.open(f"{ui.url}/batch?name={m.batch('may')}", guard_ms=0)
+    assert [n for link, n in tab.value(OUTCOMES) if "unfinished" in link] == [1]
+    stack.model.control(latency_ms=-1)
+    tab.wait_text("#next", "1 job needs review")
+    assert_agrees(tab, ui, m.batch("may"), 1, released=1, needs_review=1)
 
 
 def test_open_reviews_need_attention_after_the_release(stack: Stack, ui: WebUI) -> None:
