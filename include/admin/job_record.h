@@ -16,6 +16,9 @@
  * `overrulings` are the earlier approvals despite some of those issues; see earlier_overrulings().
  * `doubts` are the open ones of a job that can still be stopped, and `job.returned_for` is the
  * reason of the doubt that began its round.
+ * `refusals` are the decisions that were never stored, whereas a stored one can have `revoked_at`.
+ * `scores` are those of samples and spot checks, and a null `score` retracts an earlier one.
+ * `batch_release` is null unless the output was released with its batch.
  * `email` is the row of v_email, or null, and `email_events` are those of email_event.
  * `test_copies` are the rows of test_copy. Each name of a person comes with its database login.
  * Money is in dollars, and durations are in milliseconds.

@@ -114,9 +114,13 @@ void variables_select(struct arena *a, struct job *, const struct profile *);
 /* Returns the column job.formatted_values of a bound job, in @a; absent if it would be empty. */
 struct str variables_formatted_json(struct arena *a, const struct job *);
 
-/* Returns the column job.contacts of a bound job, in @a: its first name, its first email address
- * and then all other values of those two types, one per line. Absent if it has none. */
+/* Returns the first name of a bound job, its first email address and then all other values of those
+ * two types, one per line and in @a. Absent if it has none. */
 struct str variables_contacts(struct arena *a, const struct job *);
+
+/* Returns the column job.contacts, which a search reads: those lines, and then the other values
+ * that can identify the job, such as an invoice number. */
+struct str variables_search_lines(struct arena *a, const struct job *);
 
 /* Returns the name of a private variable of @before that models would see in @after, or else the
  * absent string. Both jobs are bound, usually to two versions of a profile. */

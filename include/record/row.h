@@ -90,7 +90,7 @@ struct table {
 	H(BIGINT, worker_id) T(at) \
 	P(BYTES, payload)   /* the record's value, without undeclared variables */ \
 	P(TEXT, formatted_values) /* see variables_formatted_json() */ \
-	P(TEXT, contacts)   /* see variables_contacts() */ \
+	P(TEXT, contacts)   /* see variables_search_lines() */ \
 	H(SHA, seal) \
 	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, has_initial_draft) H(TEXT, language) \
 	H(BIGINT, baseline_no) /* NULL unless it is an evaluation job */ \

@@ -149,7 +149,9 @@ select to_json(t) from (
 -- name: review_revoked_for_doubt
 -- Returns a row if a doubt has revoked the last decision on job $1, and that was by reviewer $2. If
 -- it was an edit, the row has its `text`, and its `fields` if the profile has any.
-select json_build_object('reason', reason, 'text', body, 'fields', split_fields(body, fields))
+-- `reason` is null once that doubt has ended.
+select json_build_object('text', body, 'fields', split_fields(body, fields), 'reason',
+	(select reason from describe_doubts($1) open where open.reason = revocation.reason limit 1))
 from (select * from decision where job_no = $1 order by n desc limit 1) last
 join revocation using (job_no, n)
 where reviewer = $2 and is_doubt(reason);

@@ -31,16 +31,17 @@ limit 100
 --   $1  NAME as a number, or null if it is not numeric
 --   $2  NAME as text
 --   $3  the source to search, or null for all
--- Only the best matches are returned. An exact id ranks first, an exact data subject, name or email
--- address second, and a partial match last.
+-- Only the best matches are returned. An exact id ranks first, an id in another case second, a
+-- whole data subject, name or other value third, and a partial match last.
 -- In the result, `state_at` is when the job or its email last changed state.
 with matches as materialized (
-	select job_no, source, revision,
+	select job_no, source, id, revision,
 		case
 			when id = $2 then 1
-			when data_subject = $2 then 2
-			when lower($2) = any(string_to_array(lower(contacts), E'\n')) then 2
-			else 3
+			when draftmill.any_case(id) = draftmill.any_case($2) then 2
+			when draftmill.any_case($2) = any(string_to_array(draftmill.any_case(
+				concat_ws(E'\n', data_subject, contacts)), E'\n')) then 3
+			else 4
 		end as rank
 	from draftmill.job
 	where job_no = any(array(select draftmill.jobs_named($2)))
@@ -77,9 +78,9 @@ jobs as (
 			) then false
 			-- Skip an older revision if it was replaced or its email was canceled.
 			-- Under `once_per: change`, a newer release replaces it too.
-			when job.id = $2 and exists (
+			when exists (
 				select from matches newer
-				where newer.rank = 1
+				where newer.rank <= 2 and newer.id = job.id
 					and newer.source = job.source
 					and newer.revision > job.revision
 			) then
@@ -429,6 +430,8 @@ ending as (
 decisions as (
 	select n, decision.decision_id, decision.verdict, decision.reviewer,
 		decision.login, decision.at, decision.due_at, state, reason, detail,
+		(select at from draftmill.revocation
+			where job_no = $1::bigint and n = decision.n) as revoked_at,
 		note, override::json, body as text, fields::json
 	from draftmill.v_decision
 	join draftmill.decision using (job_no, n)
@@ -441,6 +444,30 @@ stored_output as (
 			as is_released
 	from draftmill.output
 	where job_no = $1::bigint
+),
+
+-- fragment: record_actions
+-- What else people did: decisions that were refused at once, scores, and the batch's release.
+refusals as (
+	select decision_id, reason, detail, login, at
+	from draftmill.refusal
+	where job_no = $1::bigint
+	order by at limit 100
+),
+scores as (
+	select score, reviewer, login, note, at
+	from draftmill.score
+	where job_no = $1::bigint
+),
+batch_release as (
+	select actor, login, batch_release.at, check_state, is_override,
+		coalesce(n_total_checked, n_checked) as n_checked, -- 0.4.0 recorded no totals
+		coalesce(n_total_defects, n_defects) as n_defects,
+		n_total_standard_defects, is_all_fixed
+	from draftmill.job
+	join draftmill.release using (job_no)
+	join draftmill.batch_release using (batch)
+	where job_no = $1::bigint and held
 ),
 
 -- fragment: record_deliveries
@@ -544,6 +571,7 @@ with
 :record_critiques
 :record_calls
 :record_result
+:record_actions
 :record_deliveries
 :record_waits
 :record_doubts
@@ -590,6 +618,9 @@ select json_build_object(
 	'decisions', (
 		select coalesce(json_agg(decisions order by n), '[]')
 		from decisions),
+	'refusals', array(select to_json(refusals) from refusals order by at),
+	'scores', array(select to_json(scores) from scores order by at),
+	'batch_release', (select row_to_json(batch_release) from batch_release),
 	'email', (select row_to_json(email) from email),
 	'email_events', (
 		select coalesce(json_agg(email_events order by n), '[]')

@@ -303,17 +303,14 @@ select json_build_object('versions', json_agg(version))
 from pending_versions($1) version;
 
 -- name: ui_batch_texts
--- Previews of five texts of batch $1: about 200 characters each, without Markdown syntax or tables.
+-- Previews of five texts of batch $1, for job_view_put_heading().
 -- They normally come from the batch's first jobs. A rerun may have replaced all of those, so the
 -- query also considers the newest jobs, held outputs and open reviews.
 select json_agg(x) from (
-	select job_no::text as no, id, state, customer, headline, lacks_fixed_subject,
+	select job_no::text as no, id, state, customer, subject, opening, is_markdown,
+		lacks_fixed_subject,
 		(select language from job where job_no = j.job_no),
-		(select state from v_email_state where job_no = j.job_no) as email_state,
-		regexp_replace(btrim(regexp_replace(case when starts_with(plain, headline)
-				and not lacks_fixed_subject
-			then substr(plain, length(headline) + 1) else plain end, '\s+', ' ', 'g')),
-			'^(.{200}).+', '\1…') as beginning
+		(select state from v_email_state where job_no = j.job_no) as email_state
 	from ((select job_no from job where batch = $1 order by batch, job_no limit 1000)
 		union (select job_no from job where batch = $1
 			order by batch desc, job_no desc limit 100)
@@ -322,8 +319,7 @@ select json_agg(x) from (
 		union (select job_no from open_review where batch = $1 limit 100) order by 1) j,
 		lateral (select id, state from v_current_job where job_no = j.job_no offset 0) s,
 		lateral (select customer from v_job_label where job_no = j.job_no offset 0) l,
-		shown_text(j.job_no), lacks_fixed_subject(j.job_no),
-		regexp_replace(left(body, 1000), '^#+ |^\|.*|\*\*|\\(?=\W)', '', 'gn') as plain
+		shown_text(j.job_no), lacks_fixed_subject(j.job_no)
 	where state in ('held', 'released', 'needs_review')
 	order by j.job_no limit 5) x;
 
@@ -479,8 +475,7 @@ from (select source, name, n_jobs, n_reviews, n_not_passed, n_overruled, overrul
 having count(*) > 0;
 
 -- name: ui_batch_review_causes
-select json_agg(x) from (
-	select *, 'stakes_rules[' || rule_no || ']' as rule from review_causes($1)) x;
+select json_agg(x) from (select *, rule_no + 1 as rule from review_causes($1)) x;
 
 -- name: ui_batch_spot_check
 -- The latest spot check of batch $1, for the batch page. `sample` normally lists only the outputs

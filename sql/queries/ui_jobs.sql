@@ -5,7 +5,8 @@
 -- job's text as `body`, and the positions of the matches as `marks`.
 listed as (
 	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at,
-		headline, case when pattern is not null then body end as body,
+		subject, opening, is_markdown,
+		case when pattern is not null then body end as body,
 		find_words(body, pattern) as marks, lacks_fixed_subject(job_no),
 		(select state from v_email_state e where e.job_no = job_no.job_no) as email_state,
 		(select json_build_object('reason', reason,
@@ -48,11 +49,18 @@ found as materialized (
 	from start, find_jobs($1, after, false, 2000)),
 :listed_jobs
 select json_build_object(
-	'jobs', (select json_agg(to_jsonb(listed) - 'job_no' order by case id when $1::jsonb ->> 'q'
-		then coalesce(finished_at, now()) end desc nulls last, job_no desc) from listed),
+	'jobs', (select json_agg(to_jsonb(listed) - 'job_no' order by
+		case any_case(id) when any_case($1::jsonb ->> 'q')
+			then coalesce(finished_at, now()) end desc nulls last,
+		job_no desc) from listed),
 	'has_jobs', page <> '{}',
-	'exact', (select min(no) from listed
-		where id = $1::jsonb ->> 'q' and after is null having count(*) = 1),
+	'exact', case when after is null then coalesce(
+		(select min(no) from listed where id = $1::jsonb ->> 'q' having count(*) = 1),
+		(select min(no) from listed
+			where any_case(id) = any_case($1::jsonb ->> 'q') having count(*) = 1),
+		-- A number also opens an earlier round or a replaced job, which no list has.
+		(select job_no::text from job where job_no = substring(
+			normalize($1::jsonb ->> 'q', nfkc) from '^#?([0-9]{1,18})$')::bigint)) end,
 	'first', n_before + 1, 'last', n_before + cardinality(page),
 	'total', case when stopped_at is null then n end,
 	'at_least', case when n >= 1000 then n / 1000 * 1000 else n end,

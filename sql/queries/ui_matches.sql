@@ -23,7 +23,8 @@ select to_json(withdraw($1, $2, $3));
 -- name: ui_matches_example
 -- Job $1, with the matches of the pattern $2 in its text.
 select to_json(x) from (
-	select job_no::text as no, id, customer, language, body, find_words(body, $2) as marks
+	select job_no::text as no, id, customer, language, body, is_markdown,
+		find_words(body, $2) as marks
 	from job join v_job_label using (job_no), shown_text(job_no) where job_no = $1) x;
 
 -- name: ui_matches_ids

@@ -46,15 +46,13 @@ marks as (
 entries (kind, x) as (
 	select 'submission', jsonb_build_object(
 		'at', at,
-		'no', round + 1,
-		'is_from_topic', coalesce(r #>> '{kept,cause}', 'row') = 'row',
+		'no', round,
 		'note', case when round = 0 then r #> '{request,kept,note}' end,
 		'replaces', (select min(job_no)::text from replaced_jobs),
 		'requested', (select jsonb_agg(change) from requested_changes))
 	from this
 	union all
 	select 'outcome', r -> 'outcome' || jsonb_build_object(
-		'cap', cap,
 		'no', draft_no + 1,
 		'remarks', (select jsonb_agg(remark order by remark -> 'no') from remarks),
 		'text', case when exists (select from remarks)
@@ -222,26 +220,21 @@ entries (kind, x) as (
 			where f ->> 'origin' = 'confirmed' and x ->> 'state' = 'final'))
 	from this, jsonb_array_elements(r -> 'decisions') x
 	union all
-	select case reason when 'undone' then 'undo' else 'refusal' end,
-		jsonb_build_object('at', at, 'detail', detail, 'login', null)
-	from revocation where job_no = $1
+	select case x ->> 'state' when 'undone' then 'undo' else 'refusal' end,
+		jsonb_build_object('at', x -> 'revoked_at', 'reason', x -> 'reason',
+			'detail', x -> 'detail', 'login', null)
+	from this, jsonb_array_elements(r -> 'decisions') x where x -> 'revoked_at' <> 'null'
 	union all
-	(select 'refusal', jsonb_build_object('at', at, 'detail', detail, 'login', login)
-	from refusal where job_no = $1 order by at limit 100)
+	select 'refusal', x from this, jsonb_array_elements(r -> 'refusals') x
 	union all
 	select 'closed', jsonb_build_object('at', at, 'reason', case reason
 		when 'canceled' then coalesce(cancellation_reason($1), reason) else reason end)
 	from review_end where job_no = $1 and n is null
 	union all
-	select 'score', jsonb_build_object('at', at, 'reviewer', reviewer, 'login', login,
-		'score', score, 'note', note, 'has_failed', score between 1 and 2)
-	from score where job_no = $1
+	select 'score', x || jsonb_build_object('has_failed', (x ->> 'score')::int between 1 and 2)
+	from this, jsonb_array_elements(r -> 'scores') x
 	union all
-	select 'release', jsonb_build_object('at', ready_at, 'batch_release',
-		(select to_jsonb(b) || jsonb_build_object( -- 0.4.0 recorded no totals
-				'n_checked', coalesce(n_total_checked, n_checked),
-				'n_defects', coalesce(n_total_defects, n_defects))
-			from batch_release b where held and b.batch = this.batch))
+	select 'release', jsonb_build_object('at', ready_at, 'batch_release', r -> 'batch_release')
 	from this join release using (job_no)
 	union all
 	select 'withdrawal', to_jsonb(w) from withdrawal w
@@ -273,7 +266,7 @@ entries (kind, x) as (
 relatives (kind, at, other_no, no) as (
 	select 'replaced', at, by_job_no, null::bigint from v_replacement where job_no = $1
 	union all
-	select 'round', at, job_no, round + 1 from job where parent_no = $1
+	select 'round', at, job_no, round from job where parent_no = $1
 	union all
 	(select 'revision', n.at, n.job_no, n.revision from this, job n
 	where n.id = this.id and n.source = this.source and n.revision <> this.revision

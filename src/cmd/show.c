@@ -50,18 +50,34 @@ static void put_warning(const struct json *result, struct terminal *term)
 	terminal_printf(term, "\n");
 }
 
+/* Verification knows only ids and numbers, so a job that was found otherwise goes by its number. */
+static const char *job_to_verify(struct invocation *cmd)
+{
+	struct json *found;
+
+	command_check(cmd, job_record_find(command_connect(cmd), cmd->operand[0],
+					   command_value(cmd, "source"), &found, &cmd->err));
+
+	const struct json *jobs = json_get(command_keep(cmd, found), "jobs");
+
+	if (json_size(jobs) != 1 || str_is(member_str(json_item(jobs, 0), "id"), cmd->operand[0]))
+		return cmd->operand[0];
+	return member_str(json_item(jobs, 0), "job_no").p;
+}
+
 /* Verifies first, because a tampered row may keep the record from loading. They share a
  * snapshot. */
 static int run(struct invocation *cmd)
 {
-	const struct verify_scope scope = {.job = cmd->operand[0],
+	cmd->activity = ACTIVITY_READ;
+
+	const struct verify_scope scope = {.job = job_to_verify(cmd),
 					   .check_approval = approval_verify,
 					   .source = command_value(cmd, "source")};
 	struct json *result;
 	struct err err;
 
-	cmd->activity = ACTIVITY_READ;
-	command_check(cmd, verify_run(command_connect(cmd), &scope, &result, &cmd->err));
+	command_check(cmd, verify_run(cmd->pg, &scope, &result, &cmd->err));
 	const bool is_altered = member_int(command_keep(cmd, result), "n_errors") != 0;
 
 	if (is_altered && !command_value(cmd, "json"))
@@ -94,8 +110,9 @@ const struct command show_command = {
 	.operands = "expected one job id or number",
 	.run = run,
 	.notes = "JOB is the id or number of a job or a dead letter, or a job's data subject, or\n"
-		 "its email address, one column of its id, or any word of a name in it. Several\n"
-		 "matches are listed with their batch, date and state, up to the newest 100.\n"
+		 "its email address, one column of its id, or any word of a name or other short\n"
+		 "value in it, such as an invoice number. Case is ignored. Several matches are\n"
+		 "listed with their batch, date and state, up to the newest 100.\n"
 		 "Invalid and filtered rows are listed first.\n"
 		 "A warning is printed if the job's audit trail fails verification.\n"
 		 "\n"

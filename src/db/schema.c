@@ -50,7 +50,8 @@ enum { ROUTINES_VERSION = 9 };
 	X(migrations, 0038_retried_rows) \
 	X(migrations, 0039_no_jit) \
 	X(migrations, 0040_erased_bystanders) \
-	X(migrations, 0041_doubts)
+	X(migrations, 0041_doubts) \
+	X(migrations, 0042_search_case)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \

@@ -488,6 +488,36 @@ struct str variables_contacts(struct arena *a, const struct job *job)
 			    arena_take(a, &others).p);
 }
 
+/* Returns a short string or a whole number of several digits, and nothing for any other value. */
+static struct str identifier_of(const struct variable *v)
+{
+	enum { STRING_BYTES_MAX = 64, DIGITS_MIN = 3 };
+
+	if (v->type == VARIABLE_STRING && v->value.n <= STRING_BYTES_MAX)
+		return str_sub(v->value, str_starts(v->value, "#"), v->value.n);
+	if (v->type == VARIABLE_NUMBER && v->exact.n >= DIGITS_MIN && !str_has(v->exact, "."))
+		return v->exact;
+	return str_c(NULL);
+}
+
+struct str variables_search_lines(struct arena *a, const struct job *job)
+{
+	const struct str contacts = variables_contacts(a, job);
+	struct buf lines = BUF(4 * MESSAGE_BYTES_MAX);
+
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct str value = identifier_of(&job->variable[i].typed);
+
+		if (!value.n || variable_is_implied(&job->variable[i]))
+			continue;
+		if (!lines.n)
+			buf_str(&lines, contacts.p ? contacts : STR_OF("\n"));
+		buf_putc(&lines, '\n');
+		buf_str(&lines, value);
+	}
+	return lines.n ? arena_take(a, &lines) : contacts;
+}
+
 static struct str stored_part(struct arena *a, const struct json *parts, size_t i)
 {
 	return json_kind(parts) == JSON_ARRAY && i < json_size(parts)

@@ -188,7 +188,7 @@ struct job_row job_row_of(struct arena *a, const struct job *job, const struct p
 			      .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
 			      .payload = kept_payload(a, job->payload, job->kept),
 			      .formatted_values = variables_formatted_json(a, job),
-			      .contacts = variables_contacts(a, job)};
+			      .contacts = variables_search_lines(a, job)};
 
 	memcpy(row.profile_sha, profile->sha, SHA_BYTES);
 	memcpy(row.salt, job->salt, SALT_BYTES);

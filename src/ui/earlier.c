@@ -5,6 +5,7 @@
 #include "earlier.h"
 
 #include "config/profile.h"
+#include "format.h"
 #include "job/email.h"
 #include "job/output.h"
 #include "job/variables.h"
@@ -127,7 +128,9 @@ static void compare_profiles(struct ui_request *req, struct differences *all,
 		str_c(output_format_names[before->profile->format]),
 		str_c(output_format_names[view->profile->format]));
 	for (int i = 0; i < n; i++)
-		compare(all, str_c(tr(req, "Template of {field}", "field", field[i].p, NULL)),
+		compare(all,
+			str_c(tr(req, "Template of {field}", "field", format_words(req, field[i]).p,
+				 NULL)),
 			output_template(before->profile, &before->job, field[i]),
 			output_template(view->profile, &view->job, field[i]));
 	if (all->n == 0 && view->job.kept->cause == KEPT_BY_row)

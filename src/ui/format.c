@@ -10,6 +10,7 @@
 #include "base/time/duration.h"
 #include "base/time/timestamp.h"
 #include "base/time/zone.h"
+#include "rendering.h"
 
 #include <math.h>
 #include <time.h>
@@ -125,6 +126,35 @@ static struct str language_of(struct ui_request *req, struct str code)
 	return locale_language_name(req->a, code, language_names[req->language]);
 }
 
+/* Keep in sync with with_login() in sql/routines/base/names.sql. */
+static struct str login_of(struct ui_request *req, struct str login)
+{
+	return str_starts(login, "draftmill") ? STR_OF("")
+					      : arena_printf(req->a, " (%.*s)", STR_ARG(login));
+}
+
+struct str format_words(struct ui_request *req, struct str name)
+{
+	struct buf words = BUF(PAGE_BYTES_MAX);
+
+	for (size_t i = 0; i < name.n; i++)
+		buf_putc(&words, name.p[i] == '_' ? ' ' : name.p[i]);
+	return name.n ? arena_take(req->a, &words) : name;
+}
+
+/* An error begins with its place in the job's message, which a person with a file never sees. */
+static struct str row_error_of(struct ui_request *req, struct str error)
+{
+	const struct str path = STR("variables.");
+
+	return str_sub(error, str_starts(error, path.p) ? path.n : 0, error.n);
+}
+
+static struct str quote_of(struct ui_request *req, struct str text)
+{
+	return req->is_markdown ? rendering_plain(req->a, text) : text;
+}
+
 /* Each format has one of the three functions. */
 static const struct {
 	const char *name;
@@ -141,6 +171,10 @@ static const struct {
 	{"clock", .of_time = clock_of},
 	{"language", .of_text = language_of},
 	{"url", .of_text = format_url},
+	{"login", .of_text = login_of},
+	{"words", .of_text = format_words},
+	{"quote", .of_text = quote_of},
+	{"row_error", .of_text = row_error_of},
 	{"short_usd", .of_number = short_usd_of},
 	{"rough_usd", .of_number = rough_usd_of},
 	{"cents", .of_number = cents_of},
@@ -174,5 +208,8 @@ struct str format_value(struct ui_request *req, const char *format, const struct
 			return str_c(formats[i].of_time(req, &time));
 		return STR_OF("");
 	}
-	return str_c(translate_name(req, format, text.p));
+
+	const char *name = translate_name(req, format, text.p);
+
+	return name == text.p ? format_words(req, text) : str_c(name);
 }

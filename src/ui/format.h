@@ -13,9 +13,14 @@
  *	clock      RFC 3339                 15:02:41
  *	language   an ISO 639 code          German
  *	url        a string                 percent-encoded, for a query parameter
+ *	login      a database login         " (ana)", or nothing for one of draftmill's own roles
+ *	words      a name such as pay_by    pay by
+ *	quote      part of the job's draft  without its Markdown
+ *	row_error  variables.due: is empty  due: is empty
  *	job/jobs   a number                 the first word for 1, else the second
  *
- * Any other name is a table in translations/, such as `batch_states`.
+ * Any other name is a table in translations/, such as `batch_states`. A value that the table lacks
+ * is shown as `words`.
  */
 #ifndef UI_FORMAT_H
 #define UI_FORMAT_H
@@ -26,5 +31,6 @@
  * type. */
 struct str format_value(struct ui_request *, const char *format, const struct json *value);
 struct str format_url(struct ui_request *, struct str);
+struct str format_words(struct ui_request *, struct str name);
 
 #endif

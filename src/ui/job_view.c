@@ -4,11 +4,14 @@
 #include "job_view.h"
 
 #include "base/os/log.h"
+#include "base/text/text.h"
 #include "config/profile.h"
+#include "format.h"
 #include "job/kept.h"
 #include "job/output.h"
 #include "job/variables.h"
 #include "record/decision.h"
+#include "rendering.h"
 
 static struct answer read_text(struct ui_request *req, const struct job_view *view, struct str body,
 			       const struct json *spans)
@@ -85,7 +88,7 @@ const char *job_view_label(struct ui_request *req, const struct job_view *view, 
 {
 	const char *own = profile_label(req, view, name);
 
-	return own ? own : translate_name(req, "parts", name.p);
+	return own ? own : format_words(req, str_c(translate_name(req, "parts", name.p))).p;
 }
 
 const char *job_view_check_message(struct ui_request *req, const struct job_view *view,
@@ -100,11 +103,49 @@ const char *job_view_check_message(struct ui_request *req, const struct job_view
 		.p;
 }
 
+enum output_format job_view_format_of(const struct json *row)
+{
+	return member_bool(row, "is_markdown") ? OUTPUT_MARKDOWN : OUTPUT_TEXT;
+}
+
+static struct str plain_opening(struct arena *a, const struct json *row)
+{
+	const struct str text = member_str(row, "opening");
+
+	return str_trim(text.n && member_bool(row, "is_markdown") ? rendering_plain(a, text)
+								  : text);
+}
+
+static struct str first_line(struct str text)
+{
+	struct str line = text;
+
+	str_part(&text, "\n", &line);
+	return str_trim(line);
+}
+
+static struct str shortened(struct arena *a, struct str text, int n_characters)
+{
+	size_t at = 0;
+
+	while (n_characters-- > 0 && at < text.n)
+		text_next(text, &at);
+	return at < text.n ? arena_printf(a, "%.*s…", (int)at, text.p) : text;
+}
+
 const char *job_view_caption(struct ui_request *req, const char *job_no)
 {
-	const struct json *caption = request_query(req, SQL(ui_job_caption), job_no);
+	enum { LINE_CHARACTERS_MAX = 60 };
+	const struct json *row = request_query(req, SQL(ui_job_caption), job_no);
+	const struct str who = member_str(row, "who");
+	const struct str line =
+		shortened(req->a, first_line(plain_opening(req->a, row)), LINE_CHARACTERS_MAX);
 
-	return caption && json_str(caption).n ? json_str(caption).p : job_no;
+	if (!who.n && !line.n)
+		return job_no;
+	return arena_printf(req->a, "%.*s%s%.*s", STR_ARG(who), who.n && line.n ? " · " : "",
+			    STR_ARG(line))
+		.p;
 }
 
 struct str job_view_variable(const struct job_view *view, enum variable_type type)
@@ -163,12 +204,23 @@ static struct str find_subject(struct arena *a, const struct job_view *view)
 
 void job_view_put_heading(struct ui_request *req, const struct json *row)
 {
+	enum { CHARACTERS_MAX = 200 };
 	struct job_view view;
-	const bool is_fixed = member_bool(row, "lacks_fixed_subject") &&
-			      job_view_load(req, member_str(row, "no").p, &view);
+	struct str rest = plain_opening(req->a, row), heading = member_str(row, "subject");
 
-	json_put_str(&req->data, "heading",
-		     is_fixed ? find_subject(req->a, &view) : member_str(row, "headline"));
+	if (member_bool(row, "lacks_fixed_subject") &&
+	    job_view_load(req, member_str(row, "no").p, &view)) {
+		heading = find_subject(req->a, &view);
+	} else {
+		const struct str line = first_line(rest);
+
+		if (!heading.p)
+			heading = line;
+		if (str_eq(heading, line))
+			rest = str_trim(str_sub(rest, line.n, rest.n));
+	}
+	json_put_str(&req->data, "heading", shortened(req->a, heading, CHARACTERS_MAX));
+	json_put_str(&req->data, "beginning", shortened(req->a, rest, CHARACTERS_MAX));
 }
 
 enum { WORD_BYTES_MAX = 20 }; /* a longer value may wrap in its cell */
@@ -177,7 +229,7 @@ static struct str label_of(struct ui_request *req, const struct job_view *view, 
 {
 	const char *label = view ? profile_label(req, view, name) : NULL;
 
-	return label ? str_c(label) : name;
+	return label ? str_c(label) : format_words(req, name);
 }
 
 /* The parts of a name such as "invoices[0].total". `list` is absent if it names no item. */
@@ -204,7 +256,7 @@ struct str job_view_variable_label(struct ui_request *req, const struct job_view
 	const struct list_path path = list_path_of(name);
 
 	if (!path.list.p)
-		return name;
+		return name.n ? label_of(req, view, name) : name;
 	return arena_printf(req->a, "%.*s #%lld%s%.*s", STR_ARG(label_of(req, view, path.list)),
 			    (long long)path.item + 1, path.member.n ? ", " : "",
 			    STR_ARG(label_of(req, view, path.member)));
@@ -355,6 +407,7 @@ void job_view_put_request(struct ui_request *req, const struct job_view *view)
 	struct shown_variable *shown = arena_array(req->a, struct shown_variable, job->n_variable);
 	int n_shown = 0;
 
+	req->is_markdown = view->profile->format == OUTPUT_MARKDOWN;
 	json_put_str(&req->data, "job_id", job->id);
 	json_put_str(&req->data, "customer", job_view_variable(view, VARIABLE_NAME));
 	json_put_str(&req->data, "subject", find_subject(req->a, view));

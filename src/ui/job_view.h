@@ -35,7 +35,9 @@ const char *job_view_check_message(struct ui_request *, const struct job_view *,
 				   const struct failed_check *);
 /* Returns a short caption for a job: the customer, and the subject or first words of the draft. */
 const char *job_view_caption(struct ui_request *, const char *job_no);
-/* Adds `heading` for a row of a list that has `no`, `headline` and `lacks_fixed_subject`. */
+/* The format of a row of a list, which has the columns of shown_text(). */
+enum output_format job_view_format_of(const struct json *row);
+/* Adds `heading` and `beginning` for such a row, which also has `no` and `lacks_fixed_subject`. */
 void job_view_put_heading(struct ui_request *, const struct json *row);
 
 /* Returns the job's first value of this type, or the absent string. */

@@ -294,9 +294,10 @@ struct str rendering_quote(struct arena *a, struct markdown_pieces *rest, struct
 		const struct str markup = span_text(source, span_between(done, own.at));
 
 		if (text.n)
-			buf_puts(&text, str_has(markup, "\n")  ? "\n"
-					: str_has(markup, "|") ? " · "
-							       : "");
+			buf_puts(&text, str_has(markup, "\n")	? "\n"
+					: str_has(markup, "|")	? " · "
+					: str_has(markup, "](") ? " "
+								: "");
 		buf_str(&text, piece->text.n == (size_t)piece->span.n
 				       ? str_sub(piece->text, (size_t)(own.at - piece->span.at),
 						 (size_t)own.n)
@@ -306,4 +307,37 @@ struct str rendering_quote(struct arena *a, struct markdown_pieces *rest, struct
 	if (text.n && str_has(span_text(source, span_between(done, span_end(span))), "\n"))
 		buf_putc(&text, '\n');
 	return text.n ? arena_take(a, &text) : span_text(source, span);
+}
+
+/* What separates the text of an element from the text before it. */
+static const char *gap_before(struct str tag)
+{
+	static const char *const inline_tags[] = {"u", "em", "strong", "code", "s", NULL};
+
+	if (str_is(tag, "td") || str_is(tag, "th"))
+		return " · ";
+	return str_among(tag, inline_tags) >= 0 ? "" : "\n";
+}
+
+struct str rendering_plain(struct arena *a, struct str source)
+{
+	const struct markdown_pieces all = markdown_walk(a, source);
+	struct buf text = BUF(PAGE_BYTES_MAX);
+	const char *gap = "";
+	bool is_destination = false;
+
+	for (const struct markdown_piece *one = all.piece; one && one < all.piece + all.n; one++) {
+		if (one->kind == MARKDOWN_TEXT) {
+			if (is_destination)
+				continue;
+			buf_puts(&text, text.n ? gap : "");
+			buf_str(&text, one->text);
+			gap = "";
+		} else if (str_is(str_c(one->tag), "small")) {
+			is_destination = one->kind == MARKDOWN_START;
+		} else if (one->kind == MARKDOWN_START && !*gap) {
+			gap = gap_before(str_c(one->tag));
+		}
+	}
+	return text.n ? arena_take(a, &text) : source;
 }

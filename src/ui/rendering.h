@@ -34,4 +34,8 @@ bool rendering_put(struct rendering *);
 struct str rendering_quote(struct arena *, struct markdown_pieces *rest, struct str source,
 			   struct span span);
 
+/* Returns the words of @source for a list or a caption, with a line for each block or row, and
+ * without the destinations of links. Returns @source if it has none. */
+struct str rendering_plain(struct arena *, struct str source);
+
 #endif

@@ -46,6 +46,7 @@ struct ui_request {
 	enum language language;	 /* of the page */
 	const char *reads;	 /* the browser's languages as an SQL array; NULL means all */
 	struct json_out data;	 /* builds the JSON object that is passed to the template */
+	bool is_markdown;	 /* the format of the page's job */
 	bool failed;
 	struct document *documents; /* the query results, which request.c frees */
 	const struct json *counts;  /* the queue counts, cached by queue.c */

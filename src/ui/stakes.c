@@ -78,46 +78,47 @@ static const char *state_rule(struct ui_request *req, const struct job_view *vie
 	const struct stakes_rule *rule = &view->profile->stakes_rule[cause.rule_no];
 	const struct predicate *test = &rule->test;
 	const bool is_field = rule->field.p != NULL;
-	const struct str name = rule->cause.name;
-	const struct values found = values_of(req, view, name, is_field);
-	const char *key = arena_printf(req->a, "stakes_rules[%d]", cause.rule_no).p;
+	const struct str name = job_view_variable_label(req, view, rule->cause.name);
+	const struct values found = values_of(req, view, rule->cause.name, is_field);
+	const char *key = format_count(req, cause.rule_no + 1);
 	const char *separator = arena_printf(req->a, " %s ", tr(req, "or", NULL)).p;
 	const struct values given = {test->n_none_of ? test->none_of : test->one_of, test->n_value};
 	const char *listed = quoted_list(req, given, separator);
 	const char *text;
 
-	if (!str_eq(name, cause.name))
+	if (!str_eq(rule->cause.name, cause.name))
 		return NULL;
 	if (cause.code == STAKES_BY_overlong_value)
-		text = tr(req, "The rule {rule} cannot judge so long a value of {name}.", "rule",
+		text = tr(req, "Stakes rule {rule} cannot judge so long a value of {name}.", "rule",
 			  key, "name", name.p, NULL);
 	else if (cause.code == STAKES_BY_not_a_number)
-		text = tr(req, "The rule {rule} applies because {name} cannot be read as a number.",
+		text = tr(req,
+			  "Stakes rule {rule} applies because {name} cannot be read as a number.",
 			  "rule", key, "name", name.p, NULL);
 	else if (test->empty == EMPTY_REQUIRED)
-		text = tr(req, "The rule {rule} applies if a value of {name} is missing.", "rule",
-			  key, "name", name.p, NULL);
+		text = tr(req, "Stakes rule {rule} applies if a value of {name} is missing.",
+			  "rule", key, "name", name.p, NULL);
 	else if (test->empty)
-		text = tr(req, "The rule {rule} applies if {name} has a value.", "rule", key,
+		text = tr(req, "Stakes rule {rule} applies if {name} has a value.", "rule", key,
 			  "name", name.p, NULL);
 	else if (test->at_least.p && test->at_most.p)
-		text = tr(req, "The rule {rule} applies if {name} is from {least} to {most}.",
+		text = tr(req, "Stakes rule {rule} applies if {name} is from {least} to {most}.",
 			  "rule", key, "name", name.p, "least", test->at_least.p, "most",
 			  test->at_most.p, NULL);
 	else if (test->at_least.p)
-		text = tr(req, "The rule {rule} applies if {name} is at least {least}.", "rule",
+		text = tr(req, "Stakes rule {rule} applies if {name} is at least {least}.", "rule",
 			  key, "name", name.p, "least", test->at_least.p, NULL);
 	else if (test->at_most.p)
-		text = tr(req, "The rule {rule} applies if {name} is at most {most}.", "rule", key,
-			  "name", name.p, "most", test->at_most.p, NULL);
+		text = tr(req, "Stakes rule {rule} applies if {name} is at most {most}.", "rule",
+			  key, "name", name.p, "most", test->at_most.p, NULL);
 	else if (test->n_none_of)
-		text = tr(req, "The rule {rule} applies unless {name} is {values}.", "rule", key,
+		text = tr(req, "Stakes rule {rule} applies unless {name} is {values}.", "rule", key,
 			  "name", name.p, "values", listed, NULL);
 	else if (given.n == 1 && are_all(found, given.value[0]))
-		return tr(req, "The rule {rule} applies because {name} is {values}.", "rule", key,
-			  "name", name.p, "values", listed, NULL);
+		return tr(req, "Stakes rule {rule} applies because {name} is {values}.", "rule",
+			  key, "name", name.p, "values", listed, NULL);
 	else
-		text = tr(req, "The rule {rule} applies if {name} is {values}.", "rule", key,
+		text = tr(req, "Stakes rule {rule} applies if {name} is {values}.", "rule", key,
 			  "name", name.p, "values", listed, NULL);
 	if (is_field && member_str(view->row, "edited_body").p)
 		return text; /* the view has the reviewer's value, which the rule never saw */
@@ -165,20 +166,15 @@ const char *stakes_state_cause(struct ui_request *req, const struct job_view *vi
 	}
 	if (!cause.name.p)
 		return doubt;
-	return join_sentences(
-		req, doubt, state_values(req, cause.name, values_of(req, view, cause.name, false)));
+	return join_sentences(req, doubt,
+			      state_values(req, job_view_variable_label(req, view, cause.name),
+					   values_of(req, view, cause.name, false)));
 }
 
 const char *stakes_cause(struct ui_request *req, const struct job_view *view)
 {
-	const struct str source = member_str(view->row, "stakes_source");
-
-	if (!source.p)
+	if (!member_str(view->row, "stakes_source").p)
 		return NULL;
-
-	const char *text = stakes_state_cause(
-		req, view, stakes_cause_read(json_get(view->row, "stakes_cause")));
-
-	/* Versions up to 0.2.0 stored only the text. */
-	return text ? text : tr(req, "Stakes set by: {source}.", "source", source.p, NULL);
+	return stakes_state_cause(req, view,
+				  stakes_cause_read(json_get(view->row, "stakes_cause")));
 }

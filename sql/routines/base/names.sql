@@ -30,9 +30,11 @@ begin
 	end if;
 end $$;
 
--- Formats a person as "name (login)". Anyone can claim a name, so the database login is shown too.
+-- Formats a person for a page. Anyone can claim a name, so a personal database login is shown too,
+-- but not one of draftmill's own roles. Keep in sync with login_of() in src/ui/format.c.
 create or replace function with_login(name text, login text) returns text language sql immutable
-	return name || coalesce(' (' || login || ')', '');
+	return name || case when not starts_with(login, 'draftmill')
+		then ' (' || login || ')' else '' end;
 
 -- ---- privileges ----
 

@@ -2,12 +2,6 @@
 -- or INV-1 and inv-1. Two such ids are *look-alikes* if they have the same source and recipient.
 -- Stored ids are never normalized, because those of different people may differ in just that way.
 
--- What look-alikes have in common. It must match the index job_id_likeness, which serves only
--- comparisons with `collate "C"`.
-create or replace function id_likeness(id text) returns text language sql immutable
-return regexp_replace(upper(id collate "und-x-icu") collate "C",
-	'(?<![0-9.])0+(?=[0-9])|\.0+(?=$|:)', '', 'g');
-
 -- Returns the address_key() of each recipient and of the data subject of these ids' jobs.
 create or replace function people_of(identities uuid[]) returns table (first_key uuid, person text)
 language plpgsql stable security definer set search_path = draftmill, pg_temp
@@ -79,5 +73,5 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine id_likeness, address_key, address_keys, subject_hash, fold_case, people_of,
-	look_alikes to draftmill_worker, draftmill_operator;
+grant execute on routine address_key, address_keys, subject_hash, fold_case, people_of, look_alikes
+	to draftmill_worker, draftmill_operator;

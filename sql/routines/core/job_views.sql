@@ -55,34 +55,61 @@ create or replace function unaccented_words(names text) returns text[] language 
 		' \1 ', 'g'), ' '), '')
 $$;
 
--- Splits an id that was built from several input columns: `acme:42` gives {acme,42}. Backslash
--- escapes are removed. Keep this expression identical to that of the index job_id_parts.
-create or replace function id_parts(id text) returns text[] language sql immutable as
-$$ select string_to_array(replace(id, '\', ''), ':') $$;
+-- The form in which a search compares ids and data subjects.
+create or replace function any_case(name text) returns text language sql immutable
+return upper(name collate "und-x-icu") collate "C";
 
--- Searches for jobs by id, part of an id, data subject, or the words in their `name` and `email`
--- variables. Only the search by words ignores case and accents. work_mem is raised because a lossy
--- bitmap scan for a common word would have to split every name again.
+-- What ids such as INV-042 and inv-42 have in common. It must match the index job_id_likeness,
+-- which serves only comparisons with `collate "C"`.
+create or replace function id_likeness(id text) returns text language sql immutable
+return regexp_replace(any_case(id) collate "C", '(?<![0-9.])0+(?=[0-9])|\.0+(?=$|:)', '', 'g');
+
+-- Splits an id that was built from several input columns: `acme:42` gives {ACME,42}. Backslash
+-- escapes are removed. Keep this expression identical to that of the index job_id_parts.
+create or replace function id_parts(id text) returns text[] language sql immutable
+return string_to_array(replace(any_case(id) collate "C", '\', ''), ':');
+
+-- Searches for jobs by number, id, part of an id, data subject, or the words in job.contacts. It
+-- ignores case, and in those words also accents. work_mem is raised because a lossy bitmap scan for
+-- a common word would have to split every name again.
 create or replace function jobs_named(name text) returns setof bigint language plpgsql stable strict
 rows 10 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set work_mem = '32MB' as $$
 declare
 	narrow constant text := normalize(name, nfkc); -- a Japanese keyboard types wide digits
-	words constant text[] collate "C" := unaccented_words(name);
+	bare constant text := ltrim(narrow, '#');
+	number constant bigint := substring(bare from '^[0-9]{1,18}$');
+	spellings constant text[] collate "C" :=
+		array[any_case(name), any_case(narrow), any_case(bare)];
+	words constant text[] collate "C" := unaccented_words(bare);
 	han_runs constant text[] := array(
 		select '%' || run[1] || '%' from regexp_matches(name, '[\u3400-\u9fff]+', 'g') run);
+	-- The words of a code such as INV-2-7 must be adjacent and in order, unlike a name's.
+	codes constant text[] collate "C" := array(
+		select ' ' || array_to_string(parts, ' ') || ' '
+		from regexp_split_to_table(bare, '\s+') token, unaccented_words(token) parts
+		where token ~ '[0-9]' and cardinality(parts) > 1);
 begin
-	return query select job_no from job where id in (name, narrow)
-	union select job_no from job_key where data_subject in (name, narrow)
+	return query select job_no from job where job_no = number
+	union select job_no from job
+	where id_likeness(id) collate "C"
+			in (id_likeness(name), id_likeness(narrow), id_likeness(bare))
+		and any_case(id) collate "C" = any(spellings)
+	union select job_no from job_key
+	where data_subject is not null and any_case(data_subject) collate "C" = any(spellings)
 	union select job_no from job
 	where strpos(id, ':') > 0 and id_parts(narrow) <> '{}'
-		and (id_parts(id) @> id_parts(name) or id_parts(id) @> id_parts(narrow))
-		and strpos(normalize(replace(id, '\', ''), nfkc), replace(narrow, '\', '')) > 0
+		and (id_parts(id) collate "C" @> id_parts(name)
+			or id_parts(id) collate "C" @> id_parts(narrow))
+		and strpos(any_case(normalize(replace(id, '\', ''), nfkc)) collate "C",
+			any_case(replace(narrow, '\', ''))) > 0
 	union select job_no from job
 	where words <> '{}' and (contacts is not null and contact_words(contacts) @> words
 			or contacts collate "C" ~ '[\u00a8-\u1fff]'
 				and unaccented_words(contacts) @> words)
-		and translate(contacts, U&' \3000\000A', '') like all(han_runs);
+		and translate(contacts, U&' \3000\000A', '') like all(han_runs)
+		and not exists (select from unnest(codes) code where strpos(
+			' ' || array_to_string(unaccented_words(contacts), ' ') || ' ', code) = 0);
 end $$;
 
 -- One row for each figure, such as an amount or a date, in a draft or in a reviewer's final edit.
@@ -324,7 +351,7 @@ comment on column v_trail.open_issues is 'For the final draft of an escalated jo
 -- ---- privileges ----
 
 grant execute on routine event_may_have_batch, failed_checks, cleared_issues, job_issues,
-	contact_words, unaccented_words, id_parts, jobs_named
+	contact_words, unaccented_words, any_case, id_likeness, id_parts, jobs_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

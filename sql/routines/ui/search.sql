@@ -1,6 +1,7 @@
 -- Searching and filtering for the web UI's list of jobs. A filter is a JSON object, in which each
 -- key adds one condition:
---   q         an id, a data subject or a person's name; see jobs_named()
+--   q         a job number, an id, a data subject, a name or another short value;
+--             see jobs_named()
 --   batch     the name of the job's batch
 --   reason    the job's stop reason, as in v_job_list
 --   reviewed  the stop reason of a decided review; see reviewed_jobs(), which also needs `batch`
@@ -116,12 +117,15 @@ end $$;
 -- ---- texts ----
 
 -- The text that the web UI's lists show for a job: its output, or its final draft if it has no
--- output. `headline` is the subject, or the first line if there is none, with Markdown removed.
+-- output. `opening` is enough of it for a preview.
+drop function if exists shown_text(bigint);
 create or replace function shown_text(number bigint)
-returns table (body text, headline text) language sql stable as $$
-	select body::text, left(regexp_replace(
-		coalesce(draftmill.split_fields(body, fields) ->> 'subject',
-			substring(body from '\S[^\r\n]*')), '^#+ |\*\*', '', 'g'), 200)
+returns table (body text, subject text, opening text, is_markdown boolean)
+language sql stable as $$
+	select body::text, left(draftmill.split_fields(body, fields) ->> 'subject', 200),
+		left(body, 2000), (select p.body::jsonb @> '{"format": "markdown"}'
+			from draftmill.job join draftmill.profile p using (profile_sha)
+			where job_no = number)
 	from (select body, fields, 1 as place from draftmill.output where job_no = number
 		union all
 		select body, fields, 2 from draftmill.draft
@@ -634,8 +638,7 @@ language sql stable strict set search_path = draftmill, pg_temp as $$
 				array(select jobs_named(name) order by 1 desc limit 100))
 			union
 			select * from v_skipped_row
-			where strpos(id, ':') > 0 and name <> ''
-				and id_parts(id) @> id_parts(name)) s
+			where name <> '' and id_parts(id) collate "C" @> id_parts(name)) s
 		order by at desc limit 100) r
 $$;
 

@@ -4,6 +4,7 @@
 #include "page.h"
 
 #include "base/core/array.h"
+#include "base/time/timestamp.h"
 #include "check/check.h"
 #include "loop/compare.h"
 #include "loop/rejection.h"
@@ -290,6 +291,38 @@ static void put_decision(const struct page *p, const struct json *decision)
 			      "    Made at {at@}, undo deadline {due_at@}\n");
 }
 
+static void put_refusal(const struct page *p, const struct json *refusal)
+{
+	terminal_fill(p->term, refusal,
+		      "  *A decision was refused* ({login}) at {at@}\n    {detail}\n");
+}
+
+static void put_score(const struct page *p, const struct json *score)
+{
+	terminal_fill(p->term, score,
+		      member_int(score, "score") > 0 ? "  *Scored {score} of 5*"
+						     : "  *Score retracted*");
+	terminal_fill(p->term, score, " by {reviewer} ({login}) at {at@}\n[    Note: {note}\n]");
+}
+
+static void put_batch_release(const struct page *p, const struct json *release)
+{
+	terminal_fill(p->term, release, "  *Batch released* by {actor} ({login}) at {at@}");
+	terminal_fill(p->term, release,
+		      str_is(member_str(release, "check_state"), "none")
+			      ? ", without a spot check\n"
+			      : ", after a spot check of {n_checked#output} "
+				"found {n_defects#defect}\n");
+	if (member_bool(release, "is_override"))
+		terminal_printf(p->term, "    Override: the spot check had not met its target\n");
+}
+
+static void put_test_copy(const struct page *p, const struct json *copy)
+{
+	terminal_fill(p->term, copy,
+		      "  *Test copy*[ to {address}] requested by {actor} ({login}) at {at@}\n");
+}
+
 static void put_email_event(const struct page *p, const struct json *event)
 {
 	terminal_fill(p->term, event,
@@ -299,40 +332,76 @@ static void put_email_event(const struct page *p, const struct json *event)
 	show_reply(p, event, "    ");
 }
 
-/* Merges the lists of the record by step number. Within a step, the order below applies. */
-static void put_steps(const struct page *p)
-{
-	struct list {
-		const struct json *rows;
-		void (*put)(const struct page *, const struct json *row);
-		size_t next;
-	} lists[] = {
-		{json_get(p->record, "calls"), put_questions, 0},
-		{json_get(p->record, "drafts"), put_draft, 0},
-		{json_get(p->record, "comparisons"), put_comparison, 0},
-		{json_get(p->record, "critiques"), put_critique, 0},
-		{json_get(p->record, "calls"), put_rejected_response, 0},
-	};
+/* A member of the record, which is an array or a single row. */
+struct list {
+	const char *name;
+	void (*put)(const struct page *, const struct json *row);
+	size_t next;
+};
 
+static const struct json *next_row(const struct page *p, const struct list *list)
+{
+	const struct json *rows = json_get(p->record, list->name);
+
+	if (json_kind(rows) == JSON_OBJECT)
+		return list->next == 0 ? rows : NULL;
+	return list->next < json_size(rows) ? json_item(rows, list->next) : NULL;
+}
+
+/* Merges @lists by the @place of their rows. At the same place, the order of @lists applies. */
+static void put_merged(const struct page *p, struct list *lists, size_t n,
+		       int64_t (*place)(const struct json *row))
+{
 	for (;;) {
 		struct list *first = NULL;
-		int64_t first_step = INT64_MAX;
 
-		for (struct list *l = lists; l < lists + ARRAY_LEN(lists); l++) {
-			if (l->next == json_size(l->rows))
-				continue;
-
-			const int64_t step = member_int(json_item(l->rows, l->next), "step_no");
-
-			if (step < first_step) {
+		for (struct list *l = lists; l < lists + n; l++)
+			if (next_row(p, l) &&
+			    (!first || place(next_row(p, l)) < place(next_row(p, first))))
 				first = l;
-				first_step = step;
-			}
-		}
 		if (!first)
 			return;
-		first->put(p, json_item(first->rows, first->next++));
+		first->put(p, next_row(p, first));
+		first->next++;
 	}
+}
+
+static int64_t step_of(const struct json *row)
+{
+	return member_int(row, "step_no");
+}
+
+static int64_t time_of(const struct json *row)
+{
+	int64_t unix_ms;
+
+	return timestamp_read(member_str(row, "at"), &unix_ms) ? unix_ms : 0;
+}
+
+static void put_steps(const struct page *p)
+{
+	struct list lists[] = {
+		{"calls", put_questions, 0},	     {"drafts", put_draft, 0},
+		{"comparisons", put_comparison, 0},  {"critiques", put_critique, 0},
+		{"calls", put_rejected_response, 0},
+	};
+
+	put_merged(p, lists, ARRAY_LEN(lists), step_of);
+}
+
+/* Prints what happened after the loop. */
+static void put_actions(const struct page *p)
+{
+	struct list lists[] = {
+		{"decisions", put_decision, 0},
+		{"refusals", put_refusal, 0},
+		{"scores", put_score, 0},
+		{"batch_release", put_batch_release, 0},
+		{"email_events", put_email_event, 0},
+		{"test_copies", put_test_copy, 0},
+	};
+
+	put_merged(p, lists, ARRAY_LEN(lists), time_of);
 }
 
 static bool has_rejected_response(const struct page *p)
@@ -362,14 +431,13 @@ void show_history(const struct page *p)
 	const struct json *requested = json_get(json_get(p->record, "request"), "issues");
 	const struct json *decisions = json_get(p->record, "decisions");
 	const struct json *approval = json_get(json_get(p->record, "kept"), "approval");
-	const struct json *email_events = json_get(p->record, "email_events");
 	const struct json *job = json_get(p->record, "job");
 	const bool is_note =
 		member_bool(job, "failed_spot_check") || member_str(job, "returned_for").p;
 	const bool shows_outcome = show_has_ended(p) && !show_status_has_outcome(p);
 
 	if (!json_size(json_get(p->record, "drafts")) && !json_size(decisions) && !shows_outcome &&
-	    !has_rejected_response(p))
+	    !has_rejected_response(p) && !json_size(json_get(p->record, "refusals")))
 		return;
 	terminal_fill(p->term, NULL, "\n*HISTORY*\n");
 	put_earlier_rejection(p);
@@ -387,15 +455,9 @@ void show_history(const struct page *p)
 	put_skipped_checks(p);
 	if (shows_outcome)
 		show_outcome(p, "  ");
-	for (size_t i = 0; i < json_size(decisions); i++)
-		put_decision(p, json_item(decisions, i));
 	terminal_fill_each(p->term, json_get(approval, "fixed_text_changes"),
 			   "  *Fixed text changed* by {actor} ({login}) after the approval, "
 			   "in a rerun at {at@}\n");
-	for (size_t i = 0; i < json_size(email_events); i++)
-		put_email_event(p, json_item(email_events, i));
-	terminal_fill_each(
-		p->term, json_get(p->record, "test_copies"),
-		"  *Test copy*[ to {address}] requested by {actor} ({login}) at {at@}\n");
+	put_actions(p);
 	p->term->indent = 0;
 }

@@ -5,15 +5,22 @@
 
 #include "page.h"
 
-enum status job_record_load(struct pg *pg, const char *name, const char *source,
-			    enum job_record_extent extent, struct json **out, struct err *err)
+enum status job_record_find(struct pg *pg, const char *name, const char *source, struct json **out,
+			    struct err *err)
 {
 	int64_t number;
 	bool is_number = str_to_int(str_c(name), 0, INT64_MAX, &number);
 	const char *param[] = {is_number ? name : NULL, name, source};
+
+	return query_json(pg, SQL(show_candidates), param, 3, out, err);
+}
+
+enum status job_record_load(struct pg *pg, const char *name, const char *source,
+			    enum job_record_extent extent, struct json **out, struct err *err)
+{
 	struct json *found;
 	struct str job_no;
-	enum status status = query_json(pg, SQL(show_candidates), param, 3, &found, err);
+	enum status status = job_record_find(pg, name, source, &found, err);
 
 	if (status != ST_OK)
 		return status;

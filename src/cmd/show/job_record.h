@@ -15,6 +15,9 @@ enum job_record { JOB_RECORD_JOB, JOB_RECORD_DEAD_LETTER, JOB_RECORD_NONE, JOB_R
  * *out with json_free(). Errors are those of pg_query(). */
 enum status job_record_load(struct pg *, const char *name, const char *source,
 			    enum job_record_extent, struct json **out, struct err *err) MUST_CHECK;
+/* The same, but always lists the matches. */
+enum status job_record_find(struct pg *, const char *name, const char *source, struct json **out,
+			    struct err *err) MUST_CHECK;
 
 enum job_record job_record_kind(const struct json *record);
 

@@ -237,6 +237,7 @@ void preview_kind(struct preview *p, const struct kinds *kinds, const struct ite
 	json_put_strs(o, "to", email.to, email.n_to);
 	json_put_str(o, "subject", email.subject);
 	json_put_str(o, "text", email.text);
+	json_put_str(o, "format", str_c(output_format_names[line->profile->format]));
 	json_put_str(o, "language", line->job.spec.language_code);
 	json_close(o, '}');
 }

@@ -119,11 +119,9 @@ static void put_pairs(struct ui_request *req, const struct json *list)
 			request_put_json(req, "result", side);
 			json_put_str(&req->data, "text_lang", member_str(side, "language"));
 			if (member_str(side, "body").n)
-				passages_put_marks(
-					req, "draft",
-					member_bool(side, "is_markdown") ? OUTPUT_MARKDOWN
-									 : OUTPUT_TEXT,
-					member_str(side, "body"), json_get(side, "marks"), false);
+				passages_put_marks(req, "draft", job_view_format_of(side),
+						   member_str(side, "body"),
+						   json_get(side, "marks"), false);
 			json_close(&req->data, '}');
 		}
 		json_close(&req->data, ']');

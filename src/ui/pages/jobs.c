@@ -76,8 +76,8 @@ static void put_rows(struct ui_request *req, const struct json *jobs)
 		request_put_json(req, "job", job);
 		job_view_put_heading(req, job);
 		if (member_str(job, "body").p)
-			passages_put_marks(req, "excerpt", OUTPUT_TEXT, member_str(job, "body"),
-					   json_get(job, "marks"), true);
+			passages_put_marks(req, "excerpt", job_view_format_of(job),
+					   member_str(job, "body"), json_get(job, "marks"), true);
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');

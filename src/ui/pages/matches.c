@@ -9,6 +9,7 @@
  * Any request can be repeated. A change makes a new job, which is not on the list, and the listed
  * job is then no longer pending. A decision keeps the job, so the list also says if it was held.
  */
+#include "ui/job_view.h"
 #include "ui/pages.h"
 
 #include "admin/revise.h"
@@ -277,10 +278,10 @@ static void put_examples(const struct pass *p)
 		request_put_json(req, "job", job);
 		request_put(req, "result", result_names[m->result]);
 		if (p->action != REPLACE)
-			passages_put_marks(req, "excerpt", OUTPUT_TEXT, member_str(job, "body"),
-					   json_get(job, "marks"), true);
+			passages_put_marks(req, "excerpt", job_view_format_of(job),
+					   member_str(job, "body"), json_get(job, "marks"), true);
 		else if (plan_text(p, req->a, m->job_no, &plan) < OVERTAKEN)
-			passages_put_changes(req, "excerpt", OUTPUT_TEXT,
+			passages_put_changes(req, "excerpt", job_view_format_of(job),
 					     plan.before.current.text.text, plan.change.text.text);
 		json_close(&req->data, '}');
 	}

@@ -9,6 +9,7 @@
 
 #include "base/number/decimal.h"
 #include "ui/commands.h"
+#include "ui/passages.h"
 
 #include <math.h>
 
@@ -337,6 +338,16 @@ static void put_options(struct ui_request *req, const struct upload *upload,
 	json_close(&req->data, '}');
 }
 
+/* Any other text is shown as it is. */
+static void put_standard_markdown(struct ui_request *req, const struct json *emails)
+{
+	const struct json *email = json_size(emails) ? json_item(emails, 0) : NULL;
+
+	if (str_is(member_str(email, "format"), "markdown"))
+		passages_put_marks(req, "standard_markdown", OUTPUT_MARKDOWN,
+				   member_str(email, "text"), NULL, false);
+}
+
 static void respond(struct ui_request *req, const struct upload *upload, const char *error,
 		    const char *typed_budget)
 {
@@ -362,6 +373,7 @@ static void respond(struct ui_request *req, const struct upload *upload, const c
 	put_has_effects(req, o.preview);
 	put_options(req, upload, &o);
 	put_example(req, json_get(o.preview, "examples"));
+	put_standard_markdown(req, json_get(o.preview, "standard_email"));
 	put_invalid_rows(req, json_get(o.preview, "invalid_rows"));
 	put_cost(req, &o, typed_budget);
 	request_page(req, error ? HTTP_UNPROCESSABLE : HTTP_OK, "new_batch_preview",

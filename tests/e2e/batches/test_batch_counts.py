@@ -221,7 +221,7 @@ def test_a_job_in_review_can_be_withdrawn_on_its_page(stack, olga):
     page = olga.get(f"/job?no={no}")
     assert 'action="/withdraw"' in page.html
     page = olga.follow(olga.post("/withdraw", page, no=no, note="Paid by phone."))
-    assert "by olga (draftmill_operator): Paid by phone." in page.text_of(".notice")
+    assert "by olga: Paid by phone." in page.text_of(".notice")
     assert_counts(stack, olga)
 
 

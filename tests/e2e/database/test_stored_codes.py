@@ -44,32 +44,32 @@ CAUSES = {  # id: verdict, variables, members, the stored cause, the page's sent
         {"team": "legal"},
         {},
         {"code": "rule", "rule_no": 1, "name": "team"},
-        "The rule {rule} applies because {name} is {values}.",
-        {"rule": "stakes_rules[1]", "name": "team", "values": "「legal」"},
+        "Stakes rule {rule} applies because {name} is {values}.",
+        {"rule": "2", "name": "team", "values": "「legal」"},
     ),
     "field": (
         "unsure",
         {},
         {},
         {"code": "rule", "rule_no": 0, "name": "verdict"},
-        "The rule {rule} applies unless {name} is {values}.",
-        {"rule": "stakes_rules[0]", "name": "verdict", "values": "「real」"},
+        "Stakes rule {rule} applies unless {name} is {values}.",
+        {"rule": "1", "name": "verdict", "values": "「real」"},
     ),
     "amount": (
         "real",
         {"cents": 100000},
         {},
         {"code": "rule", "rule_no": 2, "name": "cents"},
-        "The rule {rule} applies if {name} is at least {least}.",
-        {"rule": "stakes_rules[2]", "name": "cents", "least": "1000"},
+        "Stakes rule {rule} applies if {name} is at least {least}.",
+        {"rule": "3", "name": "cents", "least": "1000"},
     ),
     "no-number": (
         "real",
         {"cents": 99999, "count": "many"},
         {},
         {"code": "not_a_number", "rule_no": 3, "name": "count"},
-        "The rule {rule} applies because {name} cannot be read as a number.",
-        {"rule": "stakes_rules[3]", "name": "count"},
+        "Stakes rule {rule} applies because {name} cannot be read as a number.",
+        {"rule": "4", "name": "count"},
     ),
     "domain": (
         "real",
@@ -123,7 +123,7 @@ def test_high_stakes_are_explained_from_their_code(own_stack):
         # A row of 0.2.0 has no code, and one of a later version may have an unknown one.
         for cause in (None, '{"code": "weather"}'):
             stack.sql("UPDATE draftmill.job SET stakes_cause = %s", [cause])
-            assert "other words" in reason("variable")
+            assert "重要度" in reason("variable") and "ルール" not in reason("variable")
 
 
 def test_the_cause_of_the_stakes_is_hashed(own_stack):

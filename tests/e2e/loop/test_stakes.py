@@ -139,9 +139,9 @@ def test_a_field_escalates_its_job_and_is_named_as_the_cause(stack):
 
 def test_the_web_ui_names_the_rule_and_the_value(stack):
     expected = {
-        "stakes-segment": ["stakes_rules[0]", "segment", "Churn-Risk"],
-        "stakes-court": ["stakes_rules[1]", "規制当局", "COURT"],
-        "field-open": ["stakes_rules[0]", "harmless", "needs a person"],
+        "stakes-segment": ["Stakes rule 1", "segment", "Churn-Risk"],
+        "stakes-court": ["Stakes rule 2", "規制当局", "COURT"],
+        "field-open": ["Stakes rule 1", "harmless", "needs a person"],
         "stakes-own": [],
     }
     numbers = dict(stack.sql("SELECT id, job_no FROM draftmill.job"))

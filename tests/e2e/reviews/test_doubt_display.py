@@ -128,3 +128,6 @@ def test_a_revocation_keeps_the_edit(stack, mails, ui):
     assert "If it should be released anyway" in page.text
     assert EDIT["field.body"] in page.texts_of("textarea")
     assert EDIT["field.body"] not in review_page(ui.person("ana"), mails).html
+    stack.sql("DELETE FROM draftmill.opt_out WHERE campaign = %s", [mails.name])
+    page = review_page(bo, mails)
+    assert "Not approved" not in page.text and EDIT["field.body"] in page.texts_of("textarea")

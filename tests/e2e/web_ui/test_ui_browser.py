@@ -152,10 +152,28 @@ def test_an_edit_is_checked_as_it_is_typed_and_an_override_does_not_carry_over(s
     tab.type(" guaranteed")
     tab.submit("Ctrl+Enter")
     assert "guaranteed" in tab.text("#checks") and decisions(stack, number) == []
+    assert "Not approved" in tab.text("main")
     tab.tab_to("#checks [name=override]")
     tab.press(" ")
+    assert "Not approved" not in tab.text("main")
     tab.submit("Ctrl+Enter")
     assert decisions(stack, number) == [("edit",)]
+
+
+def test_a_refusal_is_gone_once_the_edit_is_fixed(stack, sit):
+    run_jobs(stack, "refused", email(FAILING_BODY))
+    tab = sit("/review?batch=refused")
+    tab.press("e")
+    tab.type("risk-free")
+    tab.submit("Ctrl+Enter")
+    assert "Not approved" in tab.text("main")
+    tab.value(
+        "(f => (f.focus(), f.setSelectionRange(f.value.indexOf('risk'), f.value.indexOf(' to h'))))"
+        "(document.querySelector('#edit textarea'))"
+    )
+    tab.type("glad")
+    wait_for(tab, "#checks .good")
+    assert "Not approved" not in tab.text("main")
 
 
 def test_one_key_saves_an_edit_once_its_unchanged_issue_is_named(stack, sit):

@@ -99,6 +99,32 @@ def wait_state(stack, no, state):
     )
 
 
+def agreed_page(stack, person, no):
+    """Returns the page of a job at rest, after comparing it with `show` and the database."""
+    page, shown = page_of(person, no), stack.draftmill("show", str(no)).stdout
+    assert page.texts_of(".badge")[0].lower() in shown.splitlines()[0]
+    told = page.text_of("h3", "dl")
+    ((round, n_scores),) = stack.sql(
+        "SELECT round, (SELECT count(score) FROM draftmill.score WHERE job_no = job.job_no)"
+        " FROM draftmill.job WHERE job_no = %s",
+        [no],
+    )
+    rounds = re.findall(r"Round +(\d+)", page.text_of("dl"))
+    assert rounds == re.findall(r"Round +(\d+)", shown) == ([str(round)] if round else [])
+    assert not round or f"Round {round} started" in told
+    scores = re.compile(r"(Scored \d of 5|Score retracted) by (\w+)")
+    assert scores.findall(told) == scores.findall(shown) and told.count("Scored") == n_scores
+    refusals = stack.sql(
+        "SELECT detail FROM draftmill.v_decision WHERE job_no = %s AND state = 'refused'", [no]
+    )
+    assert told.count("was refused") == len(refusals)
+    assert len(re.findall(r"was refused|\(refused\)", shown)) == len(refusals)
+    assert all(detail in shown and detail in page.text for detail, in refusals)
+    page.omit(".refusal")
+    assert not re.findall(r"`|\b[a-z]+_[a-z]+|\w\[\d+\]", page.text_of("main"))
+    return page
+
+
 def withdraw(person, no, note="The invoice was paid."):
     return person.post("/withdraw", page_of(person, no), note=note)
 
@@ -154,7 +180,7 @@ def test_failed_calls_and_a_running_job(stack, olga):
     assert "R-slow" in page.text and "/withdraw" in page.html
 
 
-def test_decisions_show_their_undo_override_and_login(stack, olga):
+def test_decisions_show_their_undo_refusal_and_override(stack, olga):
     no, id = run(stack, "decided", **email(FAILING_BODY))
     page = page_of(olga, no)
     assert f'href="/review/{no}"' in page.html
@@ -162,7 +188,7 @@ def test_decisions_show_their_undo_override_and_login(stack, olga):
     review = review_of(stack, id)
     set_undo_seconds(stack, 3600)
     answer = decide(stack, review, "reject", reviewer="Ana", note=HOSTILE)
-    golden(story(page_of(olga, no)))
+    golden(story(agreed_page(stack, olga, no)))
     undo(stack, answer.decision_id, reviewer="Ana")
     set_undo_seconds(stack, 0)
     failed = [
@@ -172,6 +198,10 @@ def test_decisions_show_their_undo_override_and_login(stack, olga):
         )
         if check["status"] == "failed"
     ]
+    assert decide(stack, review._replace(draft_sha256="0" * 64), "approve").state == "refused"
+    decide(stack, review, "approve", reviewer="Cy")  # without an override
+    wait_settled(stack)
+    assert steps(agreed_page(stack, olga, no)).count("A decision was refused") == 2
     decide(
         stack,
         review,
@@ -181,22 +211,31 @@ def test_decisions_show_their_undo_override_and_login(stack, olga):
         fields={"subject": "Your plan", "body": FAILING_BODY.replace("changed", "moved")},
     )
     wait_settled(stack)
-    page = page_of(olga, no)
+    page = agreed_page(stack, olga, no)
     golden(story(page))
     assert texts(page, r"<ins>(.*?)</ins>") == ["moved"]
     assert f"“{failed[0]}”" in page.text
-    assert "draftmill_reviewer" in page.text
     assert HOSTILE in page.text and "<img" not in page.html
+
+
+def test_only_a_personal_login_is_shown_beside_a_name(stack, olga):
+    no, id = run(stack, "login", stakes="high")
+    ((login,),) = stack.sql("SELECT session_user")
+    decide(stack, review_of(stack, id), "reject", role=None, reviewer="Ana")
+    wait_settled(stack)
+    assert f"Rejected by Ana ({login})" in steps(page_of(olga, no))
+    assert f"Ana ({login})" in olga.get(f"/review/{no}").text_of(".notice")
 
 
 def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
     first, id = run(stack, "rounds", stakes="high")
     decide(stack, review_of(stack, id), "revise", reviewer="Ana", note="Be warmer.")
     second = wait_until(lambda: review_of(stack, id)).job_no
-    page = page_of(olga, first)
+    page = agreed_page(stack, olga, first)
     golden(story(page))
     assert f'href="/job?no={second}"' in page.html
-    page = page_of(olga, second)
+    assert olga.get(f"/jobs?q={first}").headers["Location"] == f"/job?no={first}"
+    page = agreed_page(stack, olga, second)
     assert "Be warmer." in page.text and f'href="/job?no={first}"' in page.html
 
     send(stack, job(id, profile="customer-email", revision=7))
@@ -208,7 +247,7 @@ def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
     new = wait_until(
         lambda: (review := review_of(stack, id)) and review.job_no != old and review.job_no
     )
-    page = page_of(olga, old)
+    page = agreed_page(stack, olga, old)
     assert f'href="/job?no={new}"' in page.html
     golden(story(page).splitlines()[0])
     assert f'href="/job?no={old}"' in page_of(olga, new).html
@@ -216,7 +255,7 @@ def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
 
 def test_a_held_output_is_not_shown_as_released_until_it_is(stack, olga):
     kept, taken = run_jobs(stack, "held", {"hold": True}, {"hold": True})
-    page = page_of(olga, taken)
+    page = agreed_page(stack, olga, taken)
     golden(story(page) + "\n" + page.text_of("[action=/withdraw]"))
     assert withdraw(olga, taken, " ").status == 400
     page = olga.follow(withdraw(olga, taken, HOSTILE))
@@ -233,20 +272,27 @@ def test_a_held_output_is_not_shown_as_released_until_it_is(stack, olga):
 
     stack.sql("SELECT draftmill.release_batch('held', 'Maya')")
     wait_state(stack, kept, "released")
-    page = page_of(olga, kept)
+    page = agreed_page(stack, olga, kept)
+    assert "Batch released by Maya" in stack.draftmill("show", str(kept)).stdout
     golden(story(page) + "\n" + page.text_of("[action=/withdraw]"))
     page = olga.follow(withdraw(olga, kept))
     golden(story(page))
+    agreed_page(stack, olga, kept)
 
 
 def test_a_defect_in_a_spot_check_leads_to_its_review(stack, olga):
     no, _ = run(stack, "scored", hold=True)
     stack.sql("SELECT draftmill.start_spot_check('scored')")
-    stack.sql("SELECT draftmill.add_score(%s, gen_random_uuid(), 'Ana', 2, 'Wrong plan.')", [no])
+    for given in (("Bo", 4, None), ("Bo", None, None), ("Ana", 2, "Wrong plan.")):
+        stack.sql(
+            "SELECT draftmill.add_score(%s, gen_random_uuid(), %s, %s, %s)",
+            [no, *given],
+            role="draftmill_reviewer",
+        )
     wait_until(lambda: stack.sql("SELECT FROM draftmill.v_review WHERE batch = 'scored'"))
-    page = page_of(olga, no)
+    page = agreed_page(stack, olga, no)
     golden(story(page))
-    assert "Wrong plan." in page.text
+    assert "Wrong plan." in page.text and "Wrong plan." in stack.draftmill("show", str(no)).stdout
 
 
 def test_a_parked_job_says_why_and_ends_when_it_is_canceled(stack, olga):
@@ -258,11 +304,11 @@ def test_a_parked_job_says_why_and_ends_when_it_is_canceled(stack, olga):
         return stack.sql("SELECT job_no FROM draftmill.queue WHERE parked_for = 'pause'")
 
     (no,), *_ = wait_until(park_one, every_s=0.5)
-    page = page_of(olga, no)
+    page = agreed_page(stack, olga, no)
     golden(page.text_of(".notice"))
     stack.draftmill("batch", "cancel", "paused")
     wait_until(lambda: stack.sql("SELECT FROM draftmill.outcome WHERE job_no = %s", [no]))
-    golden(page_of(olga, no).text_of(".notice"))
+    golden(agreed_page(stack, olga, no).text_of(".notice"))
 
 
 def test_candidates_and_evaluations(stack, olga):

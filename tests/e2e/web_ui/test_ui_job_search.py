@@ -26,6 +26,8 @@ variables:
   reference: {type: string}
   scenario:  {type: string}
   email:     {type: email, private: true}
+  order:     {type: number, optional: true}
+  remark:    {type: string, optional: true}
 categories: [fact, instruction, tone, register, clarity]
 checks:
   - {type: must_include, variables: [plan, reference]}
@@ -178,6 +180,48 @@ def test_any_whole_word_of_a_name_finds_its_jobs(olga, people, text, expected):
     assert sorted(find(olga, q=text)) == sorted(people[i] for i in expected)
 
 
+@pytest.fixture(scope="module")
+def invoices(stack, numbers):
+    jobs = [job("Voss", data_subject="Kundé-Ω"), job("Webb"), job("Xu")]
+    jobs[0]["variables"] |= {"reference": "RÄ-2027-0041", "order": 880412}
+    jobs[1]["variables"] |= {"reference": "RÄ-0041-2027", "remark": "#77123"}
+    jobs[2]["variables"] |= {"reference": "QXZTPL", "remark": "A remark is no identifier. " * 3}
+    found = run_jobs(stack, "Übergröß", *jobs)
+    return found, stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", found[:1])[0][0]
+
+
+@pytest.mark.parametrize(
+    "text, expected",
+    [
+        ("RÄ-2027-0041", [0]),
+        ("rä-2027-0041", [0]),
+        ("ｒä－００４１－２０２７", [1]),
+        ("0041", [0, 1]),
+        ("voss rä-2027-0041", [0]),
+        ("webb rä-2027-0041", []),
+        ("RÄ-2027-004", []),
+        ("880412", [0]),
+        ("77123", [1]),
+        ("#77123", [1]),
+        ("qxztpl", [2]),
+        ("KUNDÉ-ω", [0]),
+        ("identifier", []),
+        ("9" * 30, []),
+    ],
+)
+def test_any_short_value_finds_its_jobs(olga, invoices, text, expected):
+    assert sorted(find(olga, q=text)) == sorted(invoices[0][i] for i in expected)
+
+
+def test_a_number_or_an_id_in_any_case_opens_its_job(stack, olga, invoices):
+    (no, *_), id = invoices
+    for text in (str(no), f"#{no}", id.upper(), id.lower()):
+        page = olga.get("/jobs?" + urllib.parse.urlencode({"q": text}))
+        assert page.headers["Location"] == f"/job?no={no}"
+    for text in (id.upper(), "rä-2027-0041"):
+        assert json.loads(stack.draftmill("show", "--json", text).stdout)["job"]["id"] == id
+
+
 def test_each_column_of_an_id_finds_its_jobs(stack, olga, numbers):
     ids = ["P-17:2027-01-15", "P-18:2027-01-15", r"A\:1:P-17"]
     send(stack, *(any_job(id, batch="parts") for id in ids))
@@ -188,6 +232,7 @@ def test_each_column_of_an_id_finds_its_jobs(stack, olga, numbers):
         ("P-17", {first, escaped}),
         ("Ｐ－１８", {second}),
         ("2027-01-15", {first, second}),
+        ("p-17", {first, escaped}),
         ("A:1", {escaped}),
         ("P-1", set()),
         ("2027-01-15:P-17", set()),
@@ -204,7 +249,7 @@ def test_each_column_of_an_id_finds_its_jobs(stack, olga, numbers):
     [
         'contacts IS NOT NULL AND contact_words(contacts) COLLATE "C"',
         r"""contacts COLLATE "C" ~ '[\u00a8-\u1fff]' AND unaccented_words(contacts) COLLATE "C" """,
-        "strpos(id, ':') > 0 AND id_parts(id)",
+        """strpos(id, ':') > 0 AND id_parts(id) COLLATE "C" """,
     ],
 )
 def test_the_search_can_use_its_indexes(own_stack, condition):
@@ -284,15 +329,15 @@ def test_a_comparison_has_both_drafts_and_no_private_value(stack, olga):
 
 
 def test_erasure_clears_the_index(stack, olga):
-    evaluate(stack, "apr", job("Kerr"), job("Lund"))
+    evaluate(stack, "apr", job("Kerr", plan="K-905"), job("Lund"))
     wait_settled(stack)
     named = (
-        "SELECT count(*) FROM unnest('{kerr@tidewater.com, kerr}'::text[]) n,"
+        "SELECT count(*) FROM unnest('{kerr@tidewater.com, kerr, k-905}'::text[]) n,"
         " draftmill.jobs_named(n)"
     )
-    assert stack.sql(named) == [(4,)]  # with its evaluation job
+    assert stack.sql(named) == [(6,)]  # with its evaluation job
     erase(stack, "subject-Kerr")
-    assert stack.sql(named) == [(0,)] and not find(olga, q="Kerr") + find(olga, q="subject-Kerr")
+    assert stack.sql(named) == [(0,)] and not find(olga, q="Kerr") + find(olga, q="SUBJECT-KERR")
     stack.sql("ANALYZE")
     assert not stack.sql(
         "SELECT FROM pg_stats s WHERE schemaname = 'draftmill' AND s::text ILIKE '%%tidewater%%'"
@@ -306,6 +351,7 @@ def test_only_intact_released_outputs_have_a_text(stack, olga):
     earlier = find(olga, status="withdrawn")
     stack.draftmill("withdraw", str(withdrawn), "--note", "paid")
     stack.sql("UPDATE draftmill.job SET contacts = 'Mallory' WHERE job_no = %s", [altered])
+    assert stack.draftmill("show", "mallory", check=False).returncode == 1
     erase(stack, "subject-Pike")
     rows = rows_of(olga.get("/jobs.csv?batch=may").html)
     assert [row["customer"] for row in rows] == ["Moss"]

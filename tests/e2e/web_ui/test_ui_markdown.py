@@ -112,6 +112,11 @@ def ui(stack):
     profiles = pathlib.Path(stack.config).with_name("profiles")
     (profiles / "account.yaml").write_text(PROFILE)
     (profiles / "undeclared.yaml").write_text(PROFILE.split("variables:")[0])
+    (profiles / "notice.yaml").write_text(
+        PROFILE.split("variables:")[0]
+        + "variables: {account: {type: string}}\n"
+        + 'standard_text: {draft: {text: "## Notice\\n\\nThe account {{account}} is **open**."}}\n'
+    )
     stack.start_worker()
     with WebUI(stack, operators=["ana"]) as started:
         yield started
@@ -287,6 +292,36 @@ def test_marks_and_edits_in_random_markup(stack, ui):
         assert "NEW" in "".join(job.texts_of("ins")) and "excess" in "".join(
             job.texts_of("del")
         ), draft
+
+
+@pytest.mark.parametrize("is_phone", [False, True])
+def test_lists_and_previews_have_no_markup(stack, ui, browser, is_phone):
+    batch = f"previews-{is_phone}"
+    draft = (
+        "> The *Acme* [portal](https://a.example/p) is `open`\n\n## Due\n\n- A **late** fee\n\n"
+        "| Item | Price |\n|---|---|\n| snake\\_case | 2 \\* 3 |\n\nThat is all."
+    )
+    store_unchecked(stack, batch, [draft])
+    tab = open_tab(browser, ui, f"/batch?name={batch}", is_phone)
+    assert texts(tab, "#texts h3") == ["The Acme portal is open"]
+    assert texts(tab, "#texts article p") == [
+        "Due\nA late fee\nItem · Price\nsnake_case · 2 * 3\nThat is all."
+    ]
+    for name, path in (
+        ("search", f"/jobs?batch={batch}&text=late"),
+        ("matches", f"/matches?batch={batch}&text=late&action=withdraw"),
+    ):
+        tab.open(ui.url + path)
+        assert tab.value("getComputedStyle(document.querySelector('mark')).whiteSpace") != "nowrap"
+        assert texts(tab, "mark") == ["late"] and not re.search("[*`|#]", tab.text("main"))
+        picture(tab, f"{name}-{is_phone}")
+        audit(tab)
+
+
+def test_the_preview_of_a_standard_text_is_rendered(ui):
+    ana = ui.person("ana")
+    page = ana.follow(ana.upload("id,account\nn-1,Acme\n", profile="notice", name="notices"))
+    assert page.text_of("#standard-email").endswith("Notice The account Acme is open.")
 
 
 def test_a_list_is_a_table(ui, number):

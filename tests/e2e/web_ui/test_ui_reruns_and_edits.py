@@ -342,7 +342,7 @@ def test_a_job_says_where_its_text_verdict_and_approval_came_from(stack, olga):
         assert record["status"]["reviewer"] == record["kept"]["approval"]["by"] == "Ana"
     assert job_page(olga, m, "jderived").texts_of("[data-origin=accepted]")
     review = olga.get(f"/review/{m.numbers()['jreturned']}")
-    assert "Ben (draftmill_reviewer)" in review.text_of("#sent-by")
+    assert review.text_of("#sent-by").endswith("by Ben")
     assert review.text_of("#sent-note") == "Be warmer."
 
 
