@@ -485,8 +485,8 @@ where source_no is not null and (not is_earlier or s.salt is not null and (
 			group by field, value) parts (value, is_fixed)) is not true
 	or what = 'verdict' and has_passed((t.ended).outcome, (t.ended).stop_reason) is not true
 	or what = 'approval' and (j.salt is not null
-			and (string_to_array(j.contacts, E'\n'))[:2]
-				is distinct from (string_to_array(s.contacts, E'\n'))[:2]
+			and (string_to_array(coalesce(j.contacts, E'\n'), E'\n'))[:2]
+				<> (string_to_array(coalesce(s.contacts, E'\n'), E'\n'))[:2]
 		or not exists (select from (
 				select reviewer, login, override, false
 				from review_end join decision using (job_no, n)
