@@ -55,11 +55,18 @@ struct batch_request {
 	int64_t live_at_ms; /* Unix time; ROW_NULL: never */
 };
 
+/* What a parked job will need from its batch's budget, in micro-USD. Each member is a column of
+ * `queue`, and ROW_NULL if it is unknown. */
+struct budget_need {
+	int64_t probable_cost, call_reserve;
+};
+
 struct parking {
 	int64_t job_no, worker_id;
 	struct park_key key;
 	int64_t until_ms;     /* earliest Unix time to resume */
 	int64_t not_after_ms; /* Unix time of a forced takeover; ROW_NULL: never */
+	struct budget_need need;
 	struct batch_request call;
 };
 
@@ -75,6 +82,7 @@ struct park_row {
 	struct str reason, batch, name;
 	int64_t variant, rank;
 	int64_t until_ms, not_after_ms;
+	struct budget_need need;
 	struct batch_request call;
 };
 struct park_row park_row_of(const struct parking *); /* borrows the strings */

@@ -19,6 +19,7 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 		case when reason <> 'rows_missing' then detail end as commonest_reason,
 		n_jobs, n_done,
 		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.login, c.since, hold,
+		draftmill.budget_to_finish(batch)::text as budget_to_finish,
 		greatest(kept.n, 0) as n_escalated_before,
 		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned,
 				is_out_of_reach, n_total_checked, n_total_planned, n_total_defects,

@@ -174,12 +174,9 @@ select draftmill.record_submit_again($1, $2);
 -- name: submit_unchanged
 select draftmill.record_unchanged_rows($1, $2);
 
--- name: submit_probable_cost
--- Estimates what $3 new jobs of profile $1 will cost, from recently finished jobs. It prefers jobs
--- that used the same profile version, whose hash is $2. Returns:
---   * how many jobs the estimate is based on;
---   * the generator's cost and the refiner's cost, in micro-USD before discounts;
---   * all other costs, in micro-USD.
+-- name: submit_usual_calls
+-- The sum_calls() of recently finished jobs of profile $1. It prefers jobs that used the same
+-- profile version, whose hash is $2.
 -- Jobs are not indexed by profile, so the query searches only the profile's last ten batches and
 -- the newest jobs overall.
 with batches as (
@@ -193,23 +190,19 @@ candidates as (
 		order by batch desc, job_no desc limit 1000) of_batch
 	union (select job_no from draftmill.job order by job_no desc limit 1000)),
 recent as (
-	select c.job_no, o.cost_micro_usd, j.profile_sha = decode($2, 'hex') as is_same
+	select c.job_no, j.profile_sha = decode($2, 'hex') as is_same
 	from candidates c, lateral (select * from draftmill.job where job_no = c.job_no offset 0) j,
 		lateral (select * from draftmill.outcome where job_no = c.job_no offset 0) o
 	where j.profile = $1 and j.round = 0 and j.baseline_no is null and o.outcome <> 'failed'
 		and o.stop_reason <> 'expired' and o.cost_micro_usd > 0
 		and (j.kept is null or not j.has_initial_draft) -- a kept text costs less
 	order by c.job_no desc limit 1000)
-select count(*), coalesce(ceil(avg(generator) * $3::bigint), 0),
-	coalesce(ceil(avg(refiner) * $3), 0), coalesce(ceil(avg(cost_micro_usd - paid) * $3), 0)
-from recent r, lateral (
-	select coalesce(sum(list) filter (where role = 'generator'), 0) as generator,
-		coalesce(sum(list) filter (where role = 'refiner'), 0) as refiner,
-		coalesce(sum(s.cost_micro_usd), 0) as paid
-	from draftmill.step s, lateral (
-		select s.cost_micro_usd + coalesce(saved_micro_usd, 0) as list) l
-	where s.job_no = r.job_no and role in ('generator', 'refiner')) writers
-where is_same or (select count(*) from recent where is_same) < 20;
+select draftmill.sum_calls(array(
+	select job_no from recent
+	where is_same or (select count(*) from recent where is_same) < 20));
+
+-- name: submit_check_budget
+select draftmill.require_valid_budget($1, $2);
 
 -- name: submit_budget
 -- The spending limits that apply to batch $1, in micro-USD. Returns:

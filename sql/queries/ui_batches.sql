@@ -19,12 +19,7 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 		where c.batch = b.batch and at <= started_at order by change_no limit 1) as creator,
 	(select to_jsonb(r) || jsonb_build_object('actor', with_login(actor, login))
 		from batch_release r where r.batch = b.batch) as release,
-	-- Estimate how much more budget the batch needs, from the average cost per job so far.
-	-- Prefer the cost in the rollups, because spent_usd is inflated by interrupted calls.
-	case when budget_usd is not null then nullif(greatest(0, ceil(spent_usd - budget_usd
-		+ coalesce((select sum(total) / 1e6 from rollups('call', b.batch, null)
-			where item = 'cost'), spent_usd)
-		/ nullif(n_done - n_standard, 0) * (n_jobs - n_done))), 0) end as shortfall_usd,
+	budget_to_finish(b.batch) as enough_usd,
 	(select waiting_for from v_batch_wait w, array_position('{no_worker, api_key, model, day,
 			daily_cap, settings, sending}'::text[], waiting_for) as urgency
 		where status in ('running', 'incomplete') and w.batch = b.batch and urgency > 0
@@ -264,8 +259,8 @@ select to_json(x) from (
 				where batch = $1 and send is not null)) as may_send_twice,
 		:is_live
 			or rerun is not null as is_live,
-		round(greatest(1, 1.5 * budget_usd, 1.2 * spent_usd,
-			1.1 * (budget_usd + shortfall_usd)), 2)::text as suggested_budget,
+		coalesce(enough_usd, round(greatest(1, 1.5 * budget_usd, 1.2 * spent_usd), 2))::text
+			as suggested_budget,
 		(select json_build_object('actor', with_login(actor, login), 'at', at)
 			from batch_change c
 			where c.batch = $1 and change_no > coalesce((select max(change_no)

@@ -18,7 +18,7 @@ select coalesce(json_agg(x order by cause), '[]') from (
 			when 'model' then (select string_agg(distinct line, '; ')
 				from draftmill.v_worker,
 				string_to_table(rtrim(unavailable_models, E'\n'), E'\n') as line)
-			end as detail,
+			end as detail, draftmill.budget_to_finish(batch)::text as budget_to_finish,
 		(select json_agg(p order by p.waiting_for in ('provider', 'gathering'), since)
 			from draftmill.v_provider_wait p where p.batch = $1) as provider_waits
 	from (select batch, waiting_for, sum(n_jobs) as n_jobs, max(missing_keys) as missing_keys

@@ -90,8 +90,10 @@ static void put_pause_reason(struct terminal *term, const struct json *batch)
 			      "\n*{batch}* was paused by {actor} ({login}) at {since@}.\n");
 	} else if (str_is(why, "budget")) {
 		terminal_fill(term, batch,
-			      "\n*{batch}* has reached its budget. To continue, raise it:\n"
-			      "  draftmill batch budget '{batch}' DOLLARS\n");
+			      "\n*{batch}* is paused, because the rest of its budget cannot cover "
+			      "the worst case of the next call.\nThis budget would finish it, and "
+			      "only what is used is charged:\n"
+			      "  draftmill batch budget '{batch}' {budget_to_finish}\n");
 	} else if (str_is(why, "lost_commits")) {
 		put_loss(term, batch);
 	} else if (lacks_rows(batch)) {

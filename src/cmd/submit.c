@@ -247,10 +247,7 @@ static void put_forecast(struct json_out *o, const struct forecast *forecast)
 		json_put_int(o, "fixed_one_in", ESTIMATE_FIXED_ONE_IN);
 		json_close(o, '}');
 	}
-	if (forecast->budget_micro_usd != ROW_NULL)
-		json_put_usd(o, "budget_usd", forecast->budget_micro_usd);
-	if (plan_days(forecast) > 1)
-		json_put_int(o, "days", plan_days(forecast));
+	budget_put(forecast, o);
 	batch_api_put(forecast, o);
 	json_close(o, '}');
 }

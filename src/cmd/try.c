@@ -118,13 +118,21 @@ static struct str title_of(struct arena *a, const struct job_line *line, int64_t
 	return arena_printf(a, "%.*s (arm %.*s)", STR_ARG(name), STR_ARG(line->arm));
 }
 
-static struct trial_job job_of_line(struct arena *a, const struct job_line *line, int64_t row_no)
+static struct size_group *add_to_estimate(struct trial *trial, const struct job_line *line)
+{
+	return standard_is_used(&line->job) ? NULL
+					    : estimate_add(trial->cmd->a, &trial->groups, line);
+}
+
+static struct trial_job job_of_line(struct arena *a, const struct job_line *line, int64_t row_no,
+				    struct size_group *group)
 {
 	return (struct trial_job){.title = arena_str(a, title_of(a, line, row_no)),
 				  .id = arena_str(a, line->job.id),
 				  .message = arena_str(a, line->value),
 				  .profile = line->profile,
 				  .is_standard = standard_is_used(&line->job),
+				  .group = group,
 				  .text = TERMINAL(false),
 				  .draft_text = TERMINAL(false)};
 }
@@ -171,10 +179,12 @@ static void add_job(struct trial *trial, struct arena *a, const struct jobfile_l
 	kinds_add(&trial->kinds, &line, row_no);
 	if (!trial->mapping)
 		value_doubts_count_past(cmd->a, &trial->past_dates, 0, &line.job, line.profile);
+	struct size_group *group = add_to_estimate(trial, &line);
+
 	if (trial->is_dry_run)
 		try_dry_run(trial, a, title_of(a, &line, row_no), &line);
 	else
-		trial->job[trial->n_job] = job_of_line(cmd->a, &line, row_no);
+		trial->job[trial->n_job] = job_of_line(cmd->a, &line, row_no, group);
 	trial->n_job++;
 }
 
@@ -243,7 +253,8 @@ static void count_filtered(struct trial *trial, enum jobfile_result got,
 }
 
 /* A later row replaces the last job of the other kind, until its own kind has half of the jobs. */
-static void offer_job(struct trial *trial, const struct job_line *line, int64_t row_no)
+static void offer_job(struct trial *trial, const struct job_line *line, int64_t row_no,
+		      struct size_group *group)
 {
 	int64_t n_alike = 0, last_other = 0;
 
@@ -257,7 +268,7 @@ static void offer_job(struct trial *trial, const struct job_line *line, int64_t 
 		return;
 	memmove(&trial->job[last_other], &trial->job[last_other + 1],
 		(size_t)(trial->n_job - last_other - 1) * sizeof(*trial->job));
-	trial->job[trial->n_job - 1] = job_of_line(trial->cmd->a, line, row_no);
+	trial->job[trial->n_job - 1] = job_of_line(trial->cmd->a, line, row_no, group);
 }
 
 static void count_untried(struct trial *trial, const struct jobfile_line *row)
@@ -270,11 +281,13 @@ static void count_untried(struct trial *trial, const struct jobfile_line *row)
 
 	if (job_line_read(a, trial->cmd->profiles, &defaults, row->text, &line, &unused) ==
 	    DEAD_NONE) {
+		struct size_group *group = add_to_estimate(trial, &line);
+
 		value_doubts_count_past(trial->cmd->a, &trial->past_dates, 0, &line.job,
 					line.profile);
 		if (trial->kinds.has_standard) {
 			kinds_add(&trial->kinds, &line, row->row_no);
-			offer_job(trial, &line, row->row_no);
+			offer_job(trial, &line, row->row_no, group);
 		}
 	}
 	arena_free(a);
@@ -323,7 +336,7 @@ static void read_input(struct trial *trial)
 		while ((got = jobfile_next(file, &line)) != JOBFILE_END) {
 			count_filtered(trial, got, &line);
 			trial->n_untried += got == JOBFILE_JOB;
-			if (got == JOBFILE_JOB && (trial->kinds.has_standard || trial->past_dates))
+			if (got == JOBFILE_JOB)
 				count_untried(trial, &line);
 		}
 	for (int64_t i = 0; i < trial->n_job && !trial->is_dry_run; i++)
@@ -355,7 +368,8 @@ static void put_estimate(struct terminal *term, const struct trial *trial)
 
 	if (n_paid && !n_seen)
 		return;
-	const int64_t micro_usd = n_paid ? trial->ended_micro_usd * n_paid / n_seen : 0;
+	const int64_t micro_usd =
+		trial->ended_micro_usd + estimate_total(trial->groups, &trial->past, false);
 
 	terminal_printf(term, " All ");
 	buf_number(&term->text, n_all);
@@ -364,17 +378,15 @@ static void put_estimate(struct terminal *term, const struct trial *trial)
 
 static void put_dry_run_notes(struct terminal *term, const struct trial *trial)
 {
-	const struct estimate *e = &trial->estimate;
-	int64_t micro_usd = 0;
+	const int64_t micro_usd = estimate_total(trial->groups, NULL, false);
 
-	for (int role = 0; role < N_ROLES; role++)
-		micro_usd += e->sum.probable[role];
 	if (trial->n_printed < trial->n_job)
 		terminal_printf(term, "Jobs shown: %lld. To see more, use --first N.\n",
 				(long long)trial->n_printed);
 	if (micro_usd)
 		terminal_printf(term, "Cost: probably %s\n  Estimated " ESTIMATE_BASIS ".\n",
-				usd_format(micro_usd).text, (long long)e->draft_tokens,
+				usd_format(micro_usd).text,
+				(long long)estimate_assumed_tokens(trial->groups, NULL),
 				ESTIMATE_FIXED_ONE_IN);
 }
 

@@ -21,6 +21,7 @@ struct park_row park_row_of(const struct parking *parking)
 				 .rank = key->rank,
 				 .until_ms = parking->until_ms,
 				 .not_after_ms = parking->not_after_ms,
+				 .need = parking->need,
 				 .call = parking->call};
 }
 

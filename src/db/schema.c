@@ -51,7 +51,8 @@ enum { ROUTINES_VERSION = 9 };
 	X(migrations, 0039_no_jit) \
 	X(migrations, 0040_erased_bystanders) \
 	X(migrations, 0041_doubts) \
-	X(migrations, 0042_search_case)
+	X(migrations, 0042_search_case) \
+	X(migrations, 0043_money)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -65,6 +66,7 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/base, chain) \
 	X(routines/base, statistics) \
 	X(routines/base, addresses) \
+	X(routines/core, spend) \
 	X(routines/core, batches) \
 	X(routines/core, budgets) \
 	X(routines/core, expected_jobs) \

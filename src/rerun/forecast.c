@@ -2,50 +2,38 @@
  * rerun/forecast.c - runs the checks on each kept text, to tell which calls it will need.
  *
  * The estimate assumes that one repair is enough and that the critic then passes the text. It
- * prices the batch's usual calls with the current models, or the job's prompts if it had none.
+ * prices each job's own prompts with the current models, at the rates of the batch's earlier jobs.
  */
 #include "private.h"
 
 #include "base/os/clock.h"
-#include "config/estimate.h"
-#include "db/query.h"
-#include "job/cost.h"
 #include "job/stakes.h"
 #include "job/standard.h"
 #include "loop/loop.h"
 
 struct forecast forecast_begin(struct str usual_calls, int64_t count[N_RERUN_COUNTS])
 {
-	struct forecast forecast = {.count = count};
-	struct json *calls;
-
-	if (!usual_calls.p || json_read(usual_calls, &calls, &(struct err){0}) != JSON_OK)
-		return forecast;
-	for (int role = 0; role < N_ROLES; role++) {
-		const struct json *call = json_get(calls, role_names[role]);
-
-		if (call)
-			forecast.usual[role] = (struct usage){.in = member_int(call, "in"),
-							      .cached = member_int(call, "cached"),
-							      .out = member_int(call, "out")};
-	}
-	json_free(calls);
-	return forecast;
+	return (struct forecast){.count = count, .past = estimate_read_past(usual_calls)};
 }
 
+static void add_job(struct forecast *f, const struct job_line *line)
+{
+	const struct job_size size = estimate_size(&line->job, line->profile);
+
+	f->count[COUNT_cost_micro_usd] += estimate_cost(&size, &f->past, line->job.batch_api);
+}
+
+/* The calls for a kept text are like those that the batch made for its own drafts. */
 static void add_call(struct forecast *f, const struct job_line *line, enum role role)
 {
 	if (!profile_has_role(line->profile, role))
 		return;
-	if (!f->usual[role].in && !f->usual[ROLE_GENERATOR].in)
-		estimate_usage(line, f->usual);
-
-	const struct usage usage = f->usual[f->usual[role].in ? role : ROLE_GENERATOR];
-	const int64_t cost =
-		cost_micro_usd(profile_model(line->profile, role), usage, clock_unix_ms());
+	const struct job_size size = estimate_size(&line->job, line->profile);
+	const struct estimate_past past = {.supplied = f->past.written.n_jobs ? f->past.written
+									      : f->past.supplied};
 
 	f->count[COUNT_cost_micro_usd] +=
-		line->job.batch_api && role != ROLE_CRITIC ? cost_at_batch_price(cost) : cost;
+		estimate_call_cost(&size, &past, role, line->job.batch_api);
 }
 
 struct loop_output forecast_first_step(struct arena *a, const struct job_line *line)
@@ -78,11 +66,8 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 		f->count[COUNT_rewritten] += !standard_is_used(job);
 		f->count[COUNT_edits_discarded] += is_edited;
 		f->count[COUNT_to_review] += is_held && needs_decision;
-		if (standard_is_used(job))
-			return;
-		for (int i = 0; i < line->profile->candidates; i++)
-			add_call(f, line, ROLE_GENERATOR);
-		add_call(f, line, ROLE_CRITIC);
+		if (!standard_is_used(job))
+			add_job(f, line);
 		return;
 	}
 

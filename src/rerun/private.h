@@ -4,14 +4,15 @@
 #ifndef RERUN_PRIVATE_H
 #define RERUN_PRIVATE_H
 
+#include "config/estimate.h"
 #include "config/job_line.h"
 #include "loop/step.h"
 #include "rerun/rerun.h"
 #include "revision/revision.h"
 
 struct forecast {
-	struct usage usual[N_ROLES]; /* of a call in this batch; `in` is 0 if that is unknown */
-	int64_t *count;		     /* by enum rerun_count */
+	struct estimate_past past; /* of this batch */
+	int64_t *count;		   /* by enum rerun_count */
 };
 
 struct chunk {

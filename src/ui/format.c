@@ -25,36 +25,16 @@ static const char *count_of(struct ui_request *req, double n)
 		.p;
 }
 
-static const char *short_usd_of(struct ui_request *req, double usd)
-{
-	return arena_printf(req->a, "%s", usd_format(llround(usd * 1e6)).text).p;
-}
-
-/* The cost of one job is a few cents, so small amounts get four decimals. */
 static const char *usd_of(struct ui_request *req, double usd)
 {
-	const char *sign = usd < 0 ? MINUS : "";
+	const struct usd_text amount = usd_format(llround(fabs(usd) * ONE_USD));
 
-	if (usd != 0 && fabs(usd) < 0.1)
-		return arena_printf(req->a, "%s$%.4f", sign, fabs(usd)).p;
-	return arena_printf(req->a, "%s%s", sign, short_usd_of(req, fabs(usd))).p;
+	return arena_printf(req->a, "%s%s", usd < 0 ? MINUS : "", amount.text).p;
 }
 
-static const char *rough_usd_of(struct ui_request *req, double usd)
+static const char *signed_usd_of(struct ui_request *req, double usd)
 {
-	return usd < 10 ? short_usd_of(req, usd)
-			: arena_printf(req->a, "$%s", count_of(req, usd)).p;
-}
-
-/* For amounts that are compared in a column. */
-static const char *cents_of(struct ui_request *req, double usd)
-{
-	return arena_printf(req->a, "$%.2f", fabs(usd)).p;
-}
-
-static const char *signed_cents_of(struct ui_request *req, double usd)
-{
-	return arena_printf(req->a, "%s%s", usd <= -0.005 ? MINUS : "+", cents_of(req, usd)).p;
+	return arena_printf(req->a, "%s%s", usd < 0 ? "" : "+", usd_of(req, usd)).p;
 }
 
 static const char *percent_of(struct ui_request *req, double fraction)
@@ -175,10 +155,7 @@ static const struct {
 	{"words", .of_text = format_words},
 	{"quote", .of_text = quote_of},
 	{"row_error", .of_text = row_error_of},
-	{"short_usd", .of_number = short_usd_of},
-	{"rough_usd", .of_number = rough_usd_of},
-	{"cents", .of_number = cents_of},
-	{"signed_cents", .of_number = signed_cents_of},
+	{"signed_usd", .of_number = signed_usd_of},
 	{"points", .of_number = points_of},
 };
 

@@ -2,9 +2,7 @@
  * ui/format.h - formats a value for the reader's language. Templates name these formats:
  *
  *	count      1234                     1,234
- *	usd        dollars                  $1,200.00, $0.0112
- *	short_usd  dollars, as in `report`  $1,200.00, $0.011
- *	rough_usd  dollars, as in `report`  $1,200, $1.50
+ *	usd        dollars, as in commands  $1,200.00, $0.03, $0.011
  *	percent    a fraction               71.3%
  *	points     a change in a fraction   +12.5
  *	duration   seconds                  3.1 s, 19 h

@@ -40,6 +40,7 @@ struct reservation {
 	int64_t micro_usd;
 	struct budget_grant *grant[N_CAP_KINDS];
 	int n_grant;
+	bool goes_first;   /* while it waits */
 	int64_t commit_no; /* the first commit that includes it */
 	TAILQ_ENTRY(reservation) link;
 	TAILQ_HEAD(reservations, reservation) * queue;

@@ -342,21 +342,37 @@ begin
 	order by number;
 end $$;
 
--- For a rerun's cost forecast: the mean input, cached and output tokens per call of each model
--- role, such as the critic. Only the batch's first 2,000 jobs are read.
+-- Sums the model calls of the finished jobs @numbers, from which src/config/estimate.c takes its
+-- rates. The jobs that brought their draft are summed separately.
+create or replace function sum_calls(numbers bigint[]) returns json
+language sql stable security definer set search_path = draftmill, pg_temp
+set enable_bitmapscan = off as $$
+	with jobs as materialized (
+		select job_no,
+			case when has_initial_draft then 'supplied' else 'written' end as kind,
+			(select n_bytes from draft where job_no = n and draft_no = 0) as n_bytes
+		from unnest(numbers) n, lateral (select * from job where job_no = n offset 0) j),
+	calls as (
+		select kind, role, json_build_object('n', count(*), 'in', sum(s.input_tokens),
+			'cached', sum(s.cached_tokens), 'out', sum(s.output_tokens)) as sums
+		from jobs j, lateral (select * from step where job_no = j.job_no offset 0) s
+		where role <> 'tool' and s.input_tokens is not null and s.output_tokens is not null
+		group by kind, role)
+	select json_object_agg(kind, json_build_object('jobs', n_jobs, 'draft_bytes', n_bytes,
+		'roles', (select json_object_agg(role, sums) from calls c where c.kind = k.kind)))
+	from (select kind, count(*) as n_jobs, sum(n_bytes) as n_bytes from jobs group by kind) k
+$$;
+
+-- The sum_calls() of the first jobs of batch @name that a model has worked on.
 create or replace function usual_calls(name text) returns json
 language sql stable security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off as $$
-	select json_object_agg(role, usage) from (
-		select role, json_build_object('in', avg(s.input_tokens)::bigint,
-			'cached', avg(coalesce(s.cached_tokens, 0))::bigint,
-			'out', avg(s.output_tokens)::bigint) as usage
+	select sum_calls(array(select j.job_no
 		-- With `=` instead of `between`, the planner may scan all jobs.
-		from (select job_no from job where batch between name and name
+		from (select job_no, round from job where batch between name and name
 				order by batch, job_no limit 2000) j,
-			lateral (select * from step where job_no = j.job_no offset 0) s
-		where role <> 'tool' and s.input_tokens is not null and s.output_tokens is not null
-		group by role) roles
+			lateral (select * from outcome where job_no = j.job_no offset 0) o
+		where j.round = 0 and o.outcome <> 'failed' and o.cost_micro_usd > 0))
 $$;
 
 -- ---- the request and its chunks ----
@@ -631,5 +647,5 @@ $$;
 grant execute on routine awaits_rerun, open_reruns, claim_rerun to draftmill_worker;
 grant execute on routine unfinished_rerun to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine lock_for_rerun, pending_text, rerun_jobs, queued_jobs, rerun_targets,
-	needs_own_rerun, usual_calls, request_rerun, begin_rerun_chunk, end_rerun_chunk
+	needs_own_rerun, sum_calls, usual_calls, request_rerun, begin_rerun_chunk, end_rerun_chunk
 	to draftmill_worker, draftmill_operator;

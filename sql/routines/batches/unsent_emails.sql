@@ -99,7 +99,8 @@ declare
 	spent constant bigint := (select spent_usd * 1e6 from v_spend where batch = previous);
 begin
 	perform hold_batch(name, 'draftmill');
-	perform change_batch(name, null, greatest(budget - coalesce(spent, 0), 0), 'draftmill')
+	perform change_batch(name, null, greatest(budget - coalesce(spent, 0), 0,
+		(select (spent_usd * 1e6)::bigint from v_spend where batch = name)), 'draftmill')
 	from batch
 	where batch = previous and budget is not null
 		and (select budget from batch where batch = name) is null;

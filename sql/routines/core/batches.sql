@@ -56,8 +56,6 @@ begin
 	if new_state not in ('running', 'paused', 'canceled') then
 		raise exception 'the state of a batch must be running, paused or canceled, not %',
 			new_state;
-	elsif new_budget < 0 then
-		raise exception 'the budget of a batch cannot be negative';
 	elsif coalesce(length(name), 0) not between 1 and 256 then
 		raise exception 'the name of a batch must have 1 to 256 characters';
 	end if;
@@ -65,6 +63,7 @@ begin
 	if b.state = 'canceled' then
 		return b.state;
 	end if;
+	perform require_valid_budget(name, new_budget);
 	if new_state is not null or (b.reason = 'budget' and new_budget > b.budget) then
 		b.state := coalesce(new_state, 'running');
 		b.reason := case when b.state = 'running' then null

@@ -2,57 +2,6 @@
 -- grant is a part of a cap that one worker may spend without taking a lock. Workers acquire grants
 -- one at a time, and the grants never add up to more than the cap. Amounts are in micro-USD.
 
--- Returns the date of @at in the configured time_zone. The daily spending cap uses these days.
-create or replace function local_day(at timestamptz default clock_timestamp()) returns date
-language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
-declare
-	zone day_zone;
-begin
-	select * into zone from day_zone;
-	return greatest((at at time zone coalesce(zone.name, 'UTC'))::date, zone.first_day);
-end $$;
-
--- Stores a worker's time_zone setting at startup, so that all workers and commands agree on today's
--- date. Returns false if PostgreSQL does not know the zone. Changing the zone never moves the date
--- backward, so nobody can keep resetting the daily spending cap by switching back and forth. But
--- the first worker of an unused database may start in a zone whose date is behind that of UTC.
-create or replace function set_time_zone(new_name text) returns boolean
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
-declare
-	is_used constant boolean := exists (select from worker) or exists (select from submission);
-begin
-	perform now() at time zone new_name;
-	update day_zone set name = new_name, first_day = case when is_used then local_day() end
-	where name <> new_name;
-	return true;
-exception when invalid_parameter_value then
-	return false;
-end $$;
-
--- One row for each grant: money that is set aside for a worker or for a provider batch. A grant
--- comes from the budget of the batch named in `batch`, or from the daily cap if that is null. A
--- provider batch has one grant of each kind, marked `is_durable`. When a worker dies, its
--- unfinished calls count as spent, and the rest of its grant is freed.
-create or replace view v_budget_grant as
-select worker_id, grant_no, batch, day, spent_earlier,
-	case when is_alive then spent else spent + reserved end as spent,
-	case when is_alive then reserved else 0 end as reserved,
-	case when is_alive then granted else spent + reserved end as granted,
-	false as is_durable
-from (select *, worker_id in (select worker_id from worker_lease) as is_alive from budget_grant) s
-union all
-select 0, -provider_batch_no, batch, day, 0, spent, reserved, spent + reserved, true
-from provider_batch where batch <> ''
-union all
-select 0, -provider_batch_no, null, day, 0, spent, reserved, spent + reserved, true
-from provider_batch where day >= (select local_day(now()));
-
--- The dollars of each batch's budget that are spent, and that are reserved for open calls.
-create or replace view v_spend as
-select batch, trim_scale(sum(spent) / 1e6) as spent_usd,
-	trim_scale(sum(reserved) / 1e6) as reserved_usd
-from v_budget_grant where batch is not null group by batch;
-
 -- The lowest spend.daily_cap_usd among the workers that have not ended, or null if none sets it.
 create or replace function daily_cap() returns bigint language plpgsql stable as $$
 begin
@@ -252,10 +201,5 @@ where batch is null and day >= today - 1;
 
 -- ---- privileges ----
 
-grant execute on routine acquire_budget_grant, set_time_zone to draftmill_worker;
-grant execute on routine local_day
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_budget_grant to draftmill_reader;
+grant execute on routine acquire_budget_grant to draftmill_worker;
 grant select on v_spend_today to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_spend
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

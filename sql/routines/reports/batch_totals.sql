@@ -126,6 +126,40 @@ left join (select batch, sum(n_jobs) as n_missing from v_batch_wait
 	where stage = 'intake' and waiting_for in ('interrupted', 'dead_letter')
 	group by batch) missing using (batch), hold_of(batch) as hold;
 
+-- The budget in dollars that would finish batch @name, or null unless its budget has paused it.
+--
+-- Workers estimate each job that they park at assumed rates: 1.25 calls to a writing model, and no
+-- reasoning. The finished jobs correct those rates, or else the margin is wider. Their cost is
+-- taken from the rollups, because spent_usd is inflated by interrupted calls. The last call must
+-- still find room for its worst case.
+create or replace function budget_to_finish(name text) returns numeric
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	margin constant numeric := 1.5;
+	b record;
+	parked record;
+	done record;
+	job_cost numeric;
+begin
+	if not exists (select from batch where batch = name and reason = 'budget') then
+		return null;
+	end if;
+	select n_jobs - n_done as n_left, spent_usd * 1e6 as spent, budget_usd * 1e6 as budget,
+		n_done - n_standard as n_written into b
+	from v_batch, text_counts(name) where batch = name;
+	select count(*) as n, avg(probable_cost) as cost, max(call_reserve) as reserve into parked
+	from queue where job_batch = name and kind = 'run';
+	select sum(total) / nullif(b.n_written, 0) as cost,
+		sum(n) filter (where kind in ('generator', 'refiner'))::numeric
+			/ nullif(b.n_written, 0) as n_calls into done
+	from rollups('call', name, null) where item = 'cost';
+
+	job_cost := greatest(0, done.cost, parked.cost * greatest(done.n_calls / 1.25,
+		case when b.n_written >= 5 then 1 else 2 end));
+	return round(ceil((b.spent + margin * (job_cost * greatest(b.n_left, parked.n)
+		+ greatest(parked.reserve, b.budget - b.spent, 1))) / 1e4) / 100, 2);
+end $$;
+
 -- The cost of model calls by day, batch, model and purpose (see reports/spending.sql). The cost of
 -- jobs without a batch is computed as the overall cost minus the cost of all batches.
 create or replace view v_daily_cost as
@@ -161,7 +195,8 @@ $$;
 
 grant select on v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine spending_purposes, withdrawals_around, withdrawn_outputs, output_outcome
+grant execute on routine spending_purposes, withdrawals_around, withdrawn_outputs, output_outcome,
+	budget_to_finish
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_daily_cost, v_withdrawn_output, v_batch_status
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -8,10 +8,8 @@ create or replace function chart_axis(largest numeric, n_steps int, min_step num
 returns json language sql immutable as $$
 	select json_build_object('top', trim_scale(step * n_steps)::text, 'unit', unit,
 		'ticks', array(select json_build_object('y', 100 - 100.0 * i / n_steps,
-				'value', step * i, 'label', case
-					when unit = 'percent' then trim_scale(100 * step * i)
-					when (unit, min_scale(step)) = ('usd', 1) and i > 0
-					then round(step * i, 2) else trim_scale(step * i) end::text)
+				'value', step * i, 'label', trim_scale(step * i
+					* case unit when 'percent' then 100 else 1 end)::text)
 			from generate_series(0, n_steps) i))
 	from greatest(largest / n_steps, min_step) as exact,
 		power(10, floor(log(exact))) as magnitude,

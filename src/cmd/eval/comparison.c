@@ -9,6 +9,8 @@
 #include "base/core/array.h"
 #include "db/query.h"
 
+#include "base/number/decimal.h"
+
 #include <math.h>
 
 enum { SCREEN_COLUMNS = 100, CHANGES_SHOWN = 8, CHANGE_BYTES = 4 * SCREEN_COLUMNS };
@@ -161,7 +163,8 @@ struct cell {
 
 static const char *signed_usd(struct arena *a, double usd)
 {
-	return arena_printf(a, "%c$%.2f", usd <= -0.005 ? '-' : '+', fabs(usd)).p;
+	return arena_printf(a, "%s%s", usd < 0 ? "" : "+", usd_format(llround(usd * ONE_USD)).text)
+		.p;
 }
 
 /* Formats the members @key, @key_low and @key_high of a finding. */
@@ -174,7 +177,8 @@ static struct cell cell_of(struct arena *a, const struct json *row, const char *
 	const bool is_difference = strcmp(key, "difference") == 0;
 
 	if (is_cost && !is_difference)
-		return (struct cell){arena_printf(a, "$%.2f", value).p, ""};
+		return (struct cell){
+			arena_printf(a, "%s", usd_format(llround(value * ONE_USD)).text).p, ""};
 	if (is_cost)
 		return (struct cell){signed_usd(a, value),
 				     isnan(low) ? "too few pairs"

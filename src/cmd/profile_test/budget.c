@@ -22,13 +22,11 @@ static void estimate_prices(struct profile_test *test)
 
 	for (int i = 0; i < n; i++) {
 		const struct job *job = test->n_row ? test->row[i].text.job : test->text[i].job;
-		struct usage usage[N_ROLES];
+		const struct job_size size = estimate_size(job, &test->profile);
 
-		estimate_usage(&(struct job_line){.job = *job, .profile = &test->profile}, usage);
 		for (enum role role = 0; role < N_ROLES; role++)
 			if (role != ROLE_GENERATOR || !job->n_draft_part)
-				test->price[role] += cost_micro_usd(&test->profile.model[role],
-								    usage[role], clock_unix_ms());
+				test->price[role] += estimate_call_cost(&size, NULL, role, false);
 	}
 	for (enum role role = 0; role < N_ROLES; role++)
 		test->price[role] = howmany(test->price[role], n);

@@ -44,8 +44,8 @@ static const struct explanation {
 	 "the database is read-only, and workers need one that accepts writes"},
 	{"paused manual", "paused", "the batch was paused manually; to continue: "
 				    "draftmill batch resume '{batch}'"},
-	{"paused budget", "paused", "the batch has reached its budget; to raise it: "
-				    "draftmill batch budget '{batch}' DOLLARS"},
+	{"paused budget", "paused", "the budget cannot cover the worst case of the next call; to "
+				    "finish: draftmill batch budget '{batch}' {budget_to_finish}"},
 	{"paused lost_commits", "paused",
 	 "the database may have lost commits in a failover or restore; check the budget and "
 	 "`draftmill verify --results`, then: draftmill batch resume '{batch}'"},
@@ -57,7 +57,7 @@ static const struct explanation {
 	{"paused escalations", "paused",
 	 "too many jobs need review[ (mostly {detail})]; fix the profile, then: "
 	 "draftmill rerun --batch '{batch}'"},
-	{"budget", "waiting", "the batch has reached its budget"},
+	{"budget", "waiting", "the budget cannot cover the worst case of the next call"},
 	{"day", "waiting", "spend.daily_cap_usd is reached; jobs resume at midnight, or when it is "
 			   "raised on all workers"},
 	{"daily_cap", "waiting", "spend.daily_cap_usd is reached, unless open calls cost less than "

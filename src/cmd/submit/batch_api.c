@@ -41,18 +41,6 @@ void batch_api_apply(struct arena *a, struct job_line *line)
 					   &STR_OF("true"));
 }
 
-/* Converts a list price to what the model charges a job with or without `batch_api`. */
-static int64_t price_of(const struct model *model, int64_t micro_usd, bool batch_api)
-{
-	const enum discount discount = batch_api ? model_discount(model) : DISCOUNT_NONE;
-
-	if (discount == DISCOUNT_BATCH)
-		return cost_at_batch_price(micro_usd);
-	if (discount == DISCOUNT_FLEX || model->tier == TIER_FLEX)
-		return micro_usd * model->flex_price_percent / PERCENT;
-	return micro_usd;
-}
-
 static void add_demand(struct submit *s, struct str batch)
 {
 	struct batch_demand **at = &s->counts->forecast.batch_api.demands;
@@ -92,38 +80,31 @@ void batch_api_add(struct submit *s, struct share *share, const struct job_line 
 		add_demand(s, job->batch);
 }
 
-/* A refinement costs about as much as a draft, so their costs tell how many there are. */
-static double refinements_per_job(const struct profile *profile, const struct share_cost *seen)
-{
-	if (profile->mode == MODE_ONESHOT ||
-	    model_discount(profile_model(profile, ROLE_REFINER)) != DISCOUNT_BATCH)
-		return 0;
-	if (!seen->generator)
-		return 1.0 / ESTIMATE_FIXED_ONE_IN;
-	return (double)seen->refiner / (double)seen->generator;
-}
-
-void batch_api_add_share(struct forecast *forecast, const struct share *share,
-			 const struct share_cost *seen)
+void batch_api_add_share(struct forecast *forecast, const struct share *share)
 {
 	struct batch_api_forecast *f = &forecast->batch_api;
-	const struct model *generator = &share->profile->model[ROLE_GENERATOR];
 	const struct model *refiner = profile_model(share->profile, ROLE_REFINER);
 	const int64_t n = f->is_chosen ? share->n_chosen : share->n_offered;
-	const int64_t first = n * (share->estimate.sum.worst_draft / share->n_jobs);
-	const int64_t live = seen->other + price_of(generator, seen->generator, false) +
-			     price_of(refiner, seen->refiner, false);
-	const int64_t slow = seen->other + price_of(generator, seen->generator, true) +
-			     price_of(refiner, seen->refiner, true);
+	const double part = (double)n / (double)share->n_jobs;
+	const int64_t live = estimate_total(share->groups, &share->past, false);
+	const int64_t slow = estimate_total(share->groups, &share->past, true);
+	double reserve = 0, n_refinements = 0;
 
 	f->n_jobs += n;
 	f->live_micro_usd += live;
-	f->micro_usd += live - (int64_t)((double)(live - slow) * (double)n / (double)share->n_jobs);
-	if (model_discount(generator) == DISCOUNT_BATCH) {
-		f->n_reserving += n;
-		f->reserve_micro_usd += cost_at_batch_price(first);
-		f->n_refinements += llround((double)n * refinements_per_job(share->profile, seen));
+	f->micro_usd += live - (int64_t)(part * (double)(live - slow));
+	if (model_discount(&share->profile->model[ROLE_GENERATOR]) != DISCOUNT_BATCH)
+		return;
+	for (const struct size_group *g = share->groups; g; g = g->next) {
+		const double n_jobs = part * (double)g->n_jobs;
+
+		reserve += n_jobs * (double)cost_at_batch_price(g->size.draft_reserve);
+		n_refinements += n_jobs * estimate_calls(&g->size, &share->past, ROLE_REFINER);
 	}
+	f->n_reserving += n;
+	f->reserve_micro_usd += llround(reserve);
+	if (model_discount(refiner) == DISCOUNT_BATCH)
+		f->n_refinements += llround(n_refinements);
 }
 
 /* ---- rounds ---- */
@@ -237,6 +218,9 @@ void batch_api_check_rounds(struct submit *s)
 		if (d->n_rounds > (f->slowest ? f->slowest->n_rounds : 0))
 			f->slowest = d;
 	}
+	if (f->slowest) /* a smaller budget might be refused */
+		s->counts->forecast.enough_micro_usd =
+			MAX(s->counts->forecast.enough_micro_usd, f->slowest->enough_micro_usd);
 	if (!f->slowest || f->slowest->n_rounds <= ROUNDS_MAX || s->config->is_dry_run)
 		return;
 

@@ -51,7 +51,7 @@ static void add_to_forecast(struct submit *s, const struct job_line *line)
 		s->shares = share;
 	}
 	batch_api_add(s, share, line);
-	estimate_add(&share->estimate, line);
+	estimate_add(s->arena, &share->groups, line);
 	share->n_jobs++;
 }
 
@@ -123,74 +123,22 @@ void plan_each(struct submit *s, plan_job_fn *fn, void *owner)
 
 /* ---- the forecast ---- */
 
-/* Goes by the profile's earlier jobs, or else by the prompts. */
-static struct share_cost cost_of(struct submit *s, const struct share *share)
-{
-	struct forecast *forecast = &s->counts->forecast;
-	const int64_t *assumed = share->estimate.sum.probable;
-	const struct pg_rows *rows =
-		command_rows(s->cmd, SQL(submit_probable_cost), share->profile->name.p,
-			     arena_hex(s->arena, share->profile->sha, SHA_BYTES).p,
-			     arena_int(s->arena, share->n_jobs).p);
-
-	forecast->n_seen += pg_int(rows, 0, 0);
-	if (pg_int(rows, 0, 0))
-		return (struct share_cost){.generator = pg_int(rows, 0, 1),
-					   .refiner = pg_int(rows, 0, 2),
-					   .other = pg_int(rows, 0, 3)};
-	forecast->draft_tokens = MAX(forecast->draft_tokens, share->estimate.draft_tokens);
-	return (struct share_cost){.generator = assumed[ROLE_GENERATOR],
-				   .refiner = assumed[ROLE_REFINER],
-				   .other = assumed[ROLE_CRITIC]};
-}
-
 static void find_probable(struct submit *s, struct forecast *forecast)
 {
 	struct batch_api_forecast *both = &forecast->batch_api;
 
-	for (const struct share *share = s->shares; share; share = share->next) {
-		const struct share_cost cost = cost_of(s, share);
+	for (struct share *share = s->shares; share; share = share->next) {
+		const struct pg_rows *rows =
+			command_rows(s->cmd, SQL(submit_usual_calls), share->profile->name.p,
+				     arena_hex(s->arena, share->profile->sha, SHA_BYTES).p);
 
-		batch_api_add_share(forecast, share, &cost);
-		forecast->worst_drafts_micro_usd += share->estimate.sum.worst_draft;
+		share->past = estimate_read_past(pg_text(rows, 0, 0));
+		forecast->n_seen += share->past.written.n_jobs + share->past.supplied.n_jobs;
+		forecast->draft_tokens = MAX(forecast->draft_tokens,
+					     estimate_assumed_tokens(share->groups, &share->past));
+		batch_api_add_share(forecast, share);
 	}
-	both->micro_usd = MIN(both->micro_usd, forecast->most_micro_usd);
-	both->live_micro_usd = MIN(both->live_micro_usd, forecast->most_micro_usd);
 	forecast->probable_micro_usd = both->is_chosen ? both->micro_usd : both->live_micro_usd;
-}
-
-/* A scheduler repeats its command after someone has raised the budget, and must not undo that. */
-static void find_budget(struct submit *s, struct forecast *forecast)
-{
-	const struct submit_config *config = s->config;
-	const struct pg_rows *rows =
-		command_rows(s->cmd, SQL(submit_budget), config->defaults.batch.p,
-			     arena_int(s->arena, config->settings->daily_cap_micro_usd).p,
-			     arena_int(s->arena, config->budget_micro_usd).p);
-	const int64_t stored = pg_int(rows, 0, 0);
-	const bool was_raised = pg_bool(rows, 0, 4) && stored > config->budget_micro_usd;
-
-	if (config->has_budget && was_raised)
-		submit_log(s, NULL, "--budget",
-			   "ignored, because it has since been raised; to lower it, use "
-			   "`draftmill batch budget`");
-	forecast->sets_budget = config->has_budget && !was_raised;
-	forecast->budget_micro_usd = forecast->sets_budget ? config->budget_micro_usd : stored;
-	forecast->spent_micro_usd = pg_int(rows, 0, 1);
-	forecast->daily_cap_micro_usd = pg_int(rows, 0, 2);
-	forecast->spent_today_micro_usd = pg_int(rows, 0, 3);
-}
-
-int64_t plan_days(const struct forecast *forecast)
-{
-	const int64_t cap = forecast->daily_cap_micro_usd;
-	int64_t cost = forecast->probable_micro_usd;
-
-	if (forecast->budget_micro_usd != ROW_NULL)
-		cost = MIN(cost, forecast->budget_micro_usd - forecast->spent_micro_usd);
-	if (cap == ROW_NULL || cost <= 0)
-		return 1;
-	return howmany(MIN(forecast->spent_today_micro_usd, cap) + cost, cap);
 }
 
 static void print_cost(const struct forecast *forecast, FILE *out)
@@ -211,8 +159,8 @@ static void print_cost(const struct forecast *forecast, FILE *out)
 			usd_format(usd_ceil_to_cent(forecast->most_micro_usd)).text);
 	fputc('\n', out);
 	if (forecast->n_seen)
-		fprintf(out, "estimate: from %lld earlier job%s\n", (long long)forecast->n_seen,
-			plural(forecast->n_seen));
+		fprintf(out, "estimate: from the prompts, at the rates of %lld earlier job%s\n",
+			(long long)forecast->n_seen, plural(forecast->n_seen));
 	if (forecast->draft_tokens)
 		fprintf(out, "estimate: " ESTIMATE_BASIS "\n", (long long)forecast->draft_tokens,
 			ESTIMATE_FIXED_ONE_IN);
@@ -221,23 +169,7 @@ static void print_cost(const struct forecast *forecast, FILE *out)
 void plan_print_forecast(const struct forecast *forecast, FILE *out)
 {
 	print_cost(forecast, out);
-	if (forecast->budget_micro_usd != ROW_NULL) {
-		fprintf(out, "budget: the batch pauses at %s",
-			usd_format(forecast->budget_micro_usd).text);
-		if (forecast->spent_micro_usd)
-			fprintf(out, "; it has spent %s",
-				usd_format(forecast->spent_micro_usd).text);
-		if (forecast->spent_micro_usd + forecast->probable_micro_usd >
-		    forecast->budget_micro_usd)
-			fputs("; that is probably not enough", out);
-		fputc('\n', out);
-	}
-	if (plan_days(forecast) > 1)
-		fprintf(out,
-			"daily cap: probably %lld days including today, at %s a day "
-			"(spend.daily_cap_usd)\n",
-			(long long)plan_days(forecast),
-			usd_format(forecast->daily_cap_micro_usd).text);
+	budget_print(forecast, out);
 	batch_api_print(forecast, out);
 }
 
@@ -246,6 +178,6 @@ void plan_finish(struct submit *s)
 	if (fflush(s->spool) != 0 || ferror(s->spool))
 		command_die(s->cmd, EXIT_TEMPORARY, "/tmp has no space for the jobs");
 	find_probable(s, &s->counts->forecast);
-	find_budget(s, &s->counts->forecast);
+	budget_forecast(s);
 	batch_api_check_rounds(s);
 }

@@ -11,6 +11,7 @@
  *	notices.c    points out what may surprise the sender
  *	preview.c    with --preview, describes the columns, and lists the rows of each count
  *	plan.c       spools the new jobs to a file, and forecasts their cost
+ *	budget.c     adds how far the budget and the daily cap go
  *	batch_api.c  adds what --batch-api saves to the forecast, and how long it takes
  *	record.c     commits the submission, with the rows of absent.c and invalid.c and the holds
  *	             of hold.c, and cancels what earlier_reviews.c finds outdated
@@ -83,6 +84,9 @@ struct forecast {
 	int64_t draft_tokens;		/* it assumes for a profile without any; otherwise 0 */
 	int64_t budget_micro_usd;	/* of the batch; ROW_NULL: it has none */
 	int64_t spent_micro_usd;
+	int64_t reserve_micro_usd;   /* the worst case of the most expensive call */
+	int64_t enough_micro_usd;    /* a budget that finishes the jobs, with room to spare */
+	int64_t n_covered;	     /* jobs that will probably finish within the batch's budget */
 	int64_t daily_cap_micro_usd; /* ROW_NULL: there is none */
 	int64_t spent_today_micro_usd;
 	struct batch_api_forecast batch_api;
@@ -330,14 +334,9 @@ struct share {
 	const struct profile *profile;
 	int64_t n_jobs;
 	int64_t n_offered, n_chosen; /* those that can use `batch_api`, and that do */
-	struct estimate estimate;
+	struct size_group *groups;
+	struct estimate_past past; /* of the profile */
 	struct share *next;
-};
-
-/* What a share will probably cost, in micro-USD. */
-struct share_cost {
-	int64_t generator, refiner; /* at the list price */
-	int64_t other;
 };
 
 enum { IGNORED_NAMED_MAX = 50 };
@@ -579,9 +578,6 @@ void plan_add(struct submit *, struct item *, const struct job_line *);
 /* Completes the forecast. */
 void plan_finish(struct submit *);
 void plan_print_forecast(const struct forecast *, FILE *);
-/* Returns the number of days, including today, over which the daily cap spreads the probable
- * cost. */
-int64_t plan_days(const struct forecast *);
 /* Passes each message that is to be sent to @fn, in order, with the revision, the batch and the
  * hold of its item. It stops at a read error. */
 struct planned_job {
@@ -591,11 +587,16 @@ struct planned_job {
 typedef void plan_job_fn(void *owner, const struct planned_job *);
 void plan_each(struct submit *, plan_job_fn *fn, void *owner);
 
+/* Call this once the probable cost is known. Dies if the batch has spent more than --budget. */
+void budget_forecast(struct submit *);
+void budget_print(const struct forecast *, FILE *);
+void budget_put(const struct forecast *, struct json_out *);
+
 /* Sets `batch_api` in the line's job and message, unless the line has that member. */
 void batch_api_apply(struct arena *, struct job_line *);
 void batch_api_add(struct submit *, struct share *, const struct job_line *);
 /* Call this for each share, after all jobs were added. */
-void batch_api_add_share(struct forecast *, const struct share *, const struct share_cost *);
+void batch_api_add_share(struct forecast *, const struct share *);
 /* Forecasts the rounds of each batch that has a budget. Dies if one needs too many, unless this is
  * a dry run. */
 void batch_api_check_rounds(struct submit *);

@@ -174,6 +174,33 @@ static void replied(void *owner, int64_t job_no, const struct response *response
 	try_keep_response(d->trial, job_of(d, job_no), response, body);
 }
 
+/* The jobs that have run give the rates for the rest of the file. */
+static void add_to_rates(struct trial *trial, const struct trial_job *job,
+			 const struct step_rows *rows, const struct history *h)
+{
+	const struct step_row *step = &rows->step;
+	const int role = str_among(step->role, role_names);
+
+	if (!job->group)
+		return;
+	struct estimate_rates *rates =
+		job->group->size.has_draft ? &trial->past.supplied : &trial->past.written;
+
+	if (role >= 0 && role < N_ROLES && step->input_tokens >= 0 && step->output_tokens >= 0) {
+		rates->n_calls[role]++;
+		rates->usage[role].in += step->input_tokens;
+		rates->usage[role].cached += MAX(step->cached_tokens, 0);
+		rates->usage[role].out += step->output_tokens;
+	}
+	if (!rows->outcome)
+		return;
+	job->group->n_jobs--;
+	if (h->n_draft) {
+		rates->n_jobs++;
+		rates->draft_bytes += (int64_t)h->draft[0].text.n;
+	}
+}
+
 static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,
 		    const struct history *h)
 {
@@ -183,6 +210,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 
 	job->sent_mono_ms = 0; /* a deadline may have stopped the job during its call */
 	trial->spent_micro_usd += out->cost_micro_usd;
+	add_to_rates(trial, job, rows, h);
 	if (input_read(rows->step.input) == INPUT_responded) {
 		job->failure = job->error_body = str_c(NULL);
 		d->limited_mono_ms = 0;

@@ -82,12 +82,10 @@ void try_dry_run(struct trial *trial, struct arena *a, struct str title, struct 
 	put_values(&term, &line->job);
 	if (line->job.standard.p)
 		terminal_say(&term, "  Written {}\n", kinds_explain(a, line->job.standard));
-	if (is_standard) {
+	if (is_standard)
 		terminal_block(&term, line->job.standard_text->text);
-	} else {
+	else
 		take_first_step(trial, a, title, line, &term);
-		estimate_add(&trial->estimate, line);
-	}
 	terminal_printf(&term, "\n");
 
 	const bool is_first_of_its_kind = n_alike == 1 || (trial->n_stopped && !had_stopped);

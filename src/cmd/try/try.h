@@ -33,7 +33,8 @@ struct trial_job {
 	struct str id, message;
 	const struct profile *profile;
 	bool is_standard;
-	struct buf call_line; /* for --calls: the start of the line of the attempt in flight */
+	struct size_group *group; /* that counts it until it ends; NULL for a standard text */
+	struct buf call_line;	  /* for --calls: the start of the line of the attempt in flight */
 
 	/* These three are printed in this order. */
 	struct terminal text;
@@ -76,19 +77,20 @@ struct trial {
 	int64_t n_untried;	       /* the rest of the file; 0 if that is unknown */
 	struct kinds kinds;	       /* with a standard text, it includes the rest of the file */
 	struct past_dates *past_dates; /* of the whole file */
+	struct size_group *groups;     /* of its jobs that need a model, and have not ended */
 	bool has_named_ignored, has_named_empty_job;
 	struct str dropped[TRIAL_DROPPED_MAX]; /* null markers that were reported, as NAME=VALUE */
 	int n_dropped;
 
 	/* What a dry run finds. */
 	struct terminal first_prompt;
-	struct estimate estimate;
 	int64_t n_printed;
 	int64_t n_stopped; /* they would end before their first call */
 
 	/* What the jobs came to. */
 	int64_t n_ended, n_passed;
 	int64_t n_standard_ended;
+	struct estimate_past past;
 	struct str *tier_warning; /* services_tier_warnings(), or NULL */
 	int64_t n_high_stakes;	  /* these passed too, but need review and so have no output */
 	int64_t ended_micro_usd, spent_micro_usd; /* the latter includes unfinished jobs */

@@ -25,7 +25,9 @@ static const struct table park_table = TABLE("queue",
 	COLUMN(TEXT, struct park_row, reason), COLUMN(TEXT, struct park_row, batch),
 	COLUMN(TEXT, struct park_row, name), COLUMN(BIGINT, struct park_row, variant),
 	COLUMN(INTEGER, struct park_row, rank), COLUMN(TIME, struct park_row, until_ms),
-	COLUMN(TIME, struct park_row, not_after_ms));
+	COLUMN(TIME, struct park_row, not_after_ms),
+	COLUMN(BIGINT, struct park_row, need.probable_cost),
+	COLUMN(BIGINT, struct park_row, need.call_reserve));
 static const struct table batch_call_table = TABLE("batch_call",
 	COLUMN(BIGINT, struct park_row, job_no), COLUMN(TIME, struct park_row, until_ms),
 	COLUMN(INTEGER, struct park_row, call.step_no),
@@ -164,10 +166,13 @@ static const char park_sql[] =
 	" set worker_id = null, parked_for = t.reason, parked_batch = t.batch,"
 	"     parked_name = t.name, parked_variant = t.variant, parked_rank = t.rank,"
 	"     parked_until = t.until, not_after = t.not_after,"
+	"     probable_cost = t.cost, call_reserve = t.reserve,"
 	"     job_batch = (select j.batch from draftmill.job j where j.job_no = d.job_no)"
 	" from unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[], $5::text[], $6::bigint[],"
-	"             $7::integer[], $8::timestamptz[], $9::timestamptz[])"
-	"      as t (job_no, worker_id, reason, batch, name, variant, rank, until, not_after)"
+	"             $7::integer[], $8::timestamptz[], $9::timestamptz[], $10::bigint[],"
+	"             $11::bigint[])"
+	"      as t (job_no, worker_id, reason, batch, name, variant, rank, until, not_after, cost,"
+	"            reserve)"
 	" where d.job_no = any($1) and d.job_no = t.job_no and d.kind = 'run'"
 	"   and d.worker_id = t.worker_id and d.parked_until is distinct from t.until";
 
@@ -271,7 +276,7 @@ static const struct spec specs[N_STATEMENTS] = {
 	[OUTBOX] = {.name = "outbox", .table = &outbox_table},
 	[RUN_DEQUEUE] = {.name = "run_dequeue", .table = &outcome_table,
 		.sql = run_dequeue_sql, .n_param = 1},
-	[PARK] = {.name = "park", .table = &park_table, .sql = park_sql, .n_param = 9},
+	[PARK] = {.name = "park", .table = &park_table, .sql = park_sql, .n_param = 11},
 	[BATCH_CALL] = {.name = "batch_call", .table = &batch_call_table, .n_param = 10,
 		.sql = "select draftmill.add_batch_calls($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)"},
 	[BATCH_CALL_GONE] = {.name = "batch_call_gone", .table = &step_hash_table, .n_param = 2,

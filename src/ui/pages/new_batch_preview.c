@@ -253,9 +253,9 @@ static double one_round_usd(const struct json *preview)
 			 "one_round_budget_usd");
 }
 
-static const char *budget_text(struct ui_request *req, double usd)
+static int64_t whole_cents(double usd)
 {
-	return arena_printf(req->a, "%.2f", fmax(1, ceil(usd * 100 - 1e-6)) / 100).p;
+	return usd_ceil_to_cent(llround(fmax(usd * ONE_USD, 1)));
 }
 
 /* The new jobs that cost money, or 1 if none does. */
@@ -278,16 +278,20 @@ static void put_cost(struct ui_request *req, const struct outlook *o, const char
 	const bool is_batched =
 		member_bool(json_get(json_get(o->preview, "forecast"), "batch_api"), "chosen") ||
 		request_field(req, "batch_api");
-	const double least = is_batched ? one_round_usd(o->preview) : 0;
+	const double least = fmax(forecast_of(o->preview, "enough_usd"),
+				  is_batched ? one_round_usd(o->preview) : 0);
 	const double most = n_jobs * limit;
 	const double worst_call = forecast_of(o->preview, "max_first_drafts_usd") / n_new;
 	const double spare = fmax(limit, SPARE_CALLS * worst_call);
-	const double ample = fmax(least, spent + fmin(ceil(probable + spare), most));
+	const int64_t ample = whole_cents(fmax(least, spent + fmin(ceil(probable + spare), most)));
 	const double needed = fmax(least, spent + fmin(probable + limit, most));
 
 	json_put_usd(&req->data, "mean_usd", llround(mean * ONE_USD));
 	json_put_usd(&req->data, "limit_usd", llround(limit * ONE_USD));
-	request_put(req, "budget", typed && !o->batch ? typed : budget_text(req, ample));
+	json_put_usd(&req->data, "ample_usd", ample);
+	request_put(req, "budget",
+		    typed && !o->batch ? typed
+				       : arena_printf(req->a, "%.2f", (double)ample / ONE_USD).p);
 	json_put_bool(&req->data, "is_short", number_of(o->batch, "budget_usd") < needed);
 	json_put_bool(&req->data, "raises", typed);
 	json_put_bool(&req->data, "holds",
@@ -444,23 +448,24 @@ static void download_rows(struct ui_request *req)
 /* ---- starting ---- */
 
 /* Returns true after it has added a warning that the user has not seen for this amount. */
-static bool warn_of_budget(struct ui_request *req, const struct json *preview, int64_t micro_usd)
+static bool warn_of_budget(struct ui_request *req, const struct upload *upload,
+			   const struct json *preview, int64_t micro_usd)
 {
-	const struct json *discounted =
-		json_get(json_get(json_get(preview, "forecast"), "batch_api"), "with_usd");
-	const double usd = (double)micro_usd / ONE_USD;
-	const double expected = discounted && request_field(req, "batch_api")
-					? json_double(discounted)
-					: forecast_of(preview, "expected_usd");
+	const char *budget = request_field(req, "budget");
+	const char *const option[SUBMIT_OPTIONS_MAX] = {
+		"--dry-run", command_option(req, "budget", budget),
+		request_field(req, "batch_api") ? "--batch-api" : NULL};
 
-	if (usd >= expected ||
-	    str_is(str_c(request_field(req, "warned_budget")), request_field(req, "budget")))
+	if (micro_usd >= llround(forecast_of(preview, "enough_usd") * ONE_USD) ||
+	    str_is(str_c(request_field(req, "warned_budget")), budget))
 		return false;
-	json_open(&req->data, "warning", '{');
-	json_put_int(&req->data, "n_covered",
-		     (int64_t)(forecast_of(preview, "standard_jobs") +
-			       paid_jobs(preview) * usd / expected));
-	json_close(&req->data, '}');
+	/* If this fails, so does the next preview, which explains why. */
+	const struct json *forecast =
+		json_get(new_batch_submit(req, upload, option, NULL, &(struct err){0}), "forecast");
+
+	if (member_int(forecast, "covered_jobs") == member_int(forecast, "jobs"))
+		return false;
+	request_put_json(req, "warning", forecast);
 	return true;
 }
 
@@ -572,7 +577,7 @@ static void start(struct ui_request *req)
 			   "Choose whether to keep or cancel the pending outputs that have no row.",
 			   NULL);
 	else if (shown.can_start &&
-		 !(needs_budget && warn_of_budget(req, shown.preview, micro_usd)))
+		 !(needs_budget && warn_of_budget(req, &upload, shown.preview, micro_usd)))
 		error = submit_as_shown(req, &upload, &shown, micro_usd);
 	uploads_return(req, &upload);
 	if (upload.fd < 0)

@@ -234,6 +234,7 @@ void spend_wait(struct spend *spend, struct bill bill, bool goes_first, struct r
 {
 	open_reservation(spend, bill, res);
 	res->state = RESERVATION_WAITING;
+	res->goes_first = goes_first;
 	res->wake = wake;
 	res->owner = owner;
 	for (int i = 0; i < res->n_grant; i++)
@@ -241,20 +242,23 @@ void spend_wait(struct spend *spend, struct bill bill, bool goes_first, struct r
 	join_queue(&spend->waiting, res, goes_first);
 }
 
-/* Whether the reservation's wait is over. The same budget is never offered to two calls. */
+/* Whether the reservation's wait is over. The same budget is never offered to two calls. One that
+ * goes first keeps what it lacks from the later ones, or cheaper calls would always overtake it. */
 static bool offer(const struct spend *spend, const struct reservation *res)
 {
-	bool fits = true;
+	bool fits = true, lacks[N_CAP_KINDS];
 
 	if (res->state == RESERVATION_RESERVED)
 		return res->commit_no <= spend->stored_no;
 	for (int i = 0; i < res->n_grant; i++) {
 		if (exceeds_unspent(res->grant[i], res->micro_usd))
 			return true;
-		fits &= can_reserve(res->grant[i], res->grant[i]->offered + res->micro_usd);
+		lacks[i] = !can_reserve(res->grant[i], res->grant[i]->offered + res->micro_usd);
+		fits &= !lacks[i];
 	}
-	for (int i = 0; fits && i < res->n_grant; i++)
-		res->grant[i]->offered += res->micro_usd;
+	for (int i = 0; i < res->n_grant; i++)
+		if (fits || (lacks[i] && res->goes_first))
+			res->grant[i]->offered += res->micro_usd;
 	return fits;
 }
 

@@ -19,9 +19,12 @@
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
+#include "config/estimate.h"
+#include "job/standard.h"
 #include "llm/retry.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* A job without a deadline is parked until it is woken. */
 #define FOREVER_MS (INT64_C(100) * 365 * 24 * 60 * 60 * 1000)
@@ -117,6 +120,22 @@ static void spent_daily_cap(const struct runs *runs, struct park_keys *keys)
 
 /* ---- parking and waking ---- */
 
+/* A batch that stops at its budget names the one that would finish it. Its jobs then wait for one
+ * of these reasons. */
+static struct budget_need need_of(const struct run *r, enum park_reason reason)
+{
+	if (!r->job->batch.n ||
+	    (reason != PARK_budget && reason != PARK_pause && reason != PARK_batch_api))
+		return (struct budget_need){ROW_NULL, ROW_NULL};
+	if (standard_is_used(r->job))
+		return (struct budget_need){.call_reserve = r->permit.bill.micro_usd};
+	const struct job_size size = estimate_size(r->job, r->profile);
+
+	return (struct budget_need){.probable_cost = estimate_cost(&size, NULL, r->job->batch_api),
+				    .call_reserve =
+					    MAX(size.fix_reserve, r->permit.bill.micro_usd)};
+}
+
 enum run_state run_park(struct run *r, struct park_key key)
 {
 	const struct reason *reason = &reasons[key.reason];
@@ -129,6 +148,7 @@ enum run_state run_park(struct run *r, struct park_key key)
 	r->parking = (struct parking){.job_no = r->job_no,
 				      .worker_id = trail_worker_id(r->runs->config.trail),
 				      .key = key,
+				      .need = need_of(r, key.reason),
 				      .until_ms = clock_unix_ms() + delay_ms,
 				      .not_after_ms = r->job->not_after_ms ? r->job->not_after_ms
 									   : ROW_NULL};

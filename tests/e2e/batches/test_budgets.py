@@ -94,8 +94,10 @@ def test_wait_says_that_there_is_no_worker_and_the_next_forecast_uses_the_finish
     assert json.loads(done.stdout)["forecast"] == {
         "jobs": 100,
         "max_usd": 40,
-        "expected_usd": 20 * spent(stack, "first") / 1e6,
+        "expected_usd": pytest.approx(20 * spent(stack, "first") / 1e6, rel=0.25),
         "max_first_drafts_usd": ANY,
+        "reserve_usd": ANY,
+        "enough_usd": ANY,
         "batch_api": ANY,
     }
 

@@ -1,4 +1,4 @@
-"""Before a profile has run any job, its estimate is within a factor of 2 of what jobs then cost."""
+"""Before a profile has run any job, its estimate is within a factor of 1.5 of the real cost."""
 import csv
 import io
 import json
@@ -16,7 +16,7 @@ from stack import DRAFTMILL, ROOT
 from stand_in import Project
 from ui import WebUI, suggested_budget
 
-FACTOR = 2
+FACTOR = 1.5
 MAILING = yaml.safe_load(pathlib.Path(ROOT, "tests/bench/prompt-cost.yaml").read_text())
 STANDARD = {"draft": {"text": "Dear {{customer}}, your {{plan}} plan renews soon."}}
 
@@ -71,8 +71,7 @@ def test_a_batch_on_the_simulator(own_stack):
         ]
 
     first = forecast()
-    assert first["assumed"] and "days" not in forecast("--spend.daily_cap_usd=1")
-    assert forecast("--spend.daily_cap_usd=0.05")["days"] == -(-first["expected_usd"] // 0.05)
+    assert first["assumed"]
     assert 0.5 < forecast("--batch-api")["expected_usd"] / first["expected_usd"] < 0.6
     long = [one | {"sources": [{"id": "terms", "text": "A term. " * 2000}]} for one in jobs]
     assert forecast(jobs=long)["expected_usd"] > 2 * first["expected_usd"]

@@ -68,7 +68,7 @@ def test_the_forecast_applies_the_shipped_cap_without_a_worker(stack):
             "--dry-run",
             *words,
             "-",
-            jobs=[job(f"f-{i}") for i in range(600)],
+            jobs=[job(f"f-{i}") for i in range(900)],
         ).stdout
 
     days = -(-json.loads(forecast("--json"))["forecast"]["expected_usd"] // 100)

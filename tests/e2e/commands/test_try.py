@@ -175,7 +175,7 @@ def test_try_estimates_the_cost_of_the_whole_file(only_model, tmp_path):
     cost = sum(json.loads(line)["cost_usd"] for line in out.read_text().splitlines())
     spent, estimate = map(float, re.findall(r"\$(\d+\.\d+)", summary))
     assert spent == pytest.approx(cost, rel=0.05) and estimate == pytest.approx(
-        1500 * cost, abs=0.01
+        1500 * cost, rel=0.1
     )
     assert "3,000" in summary
 

@@ -1,8 +1,8 @@
 """The web UI's budgets allow for the calls that a crash interrupts."""
 import json
-import math
 import re
 
+import pytest
 from jobs import QUICK_GROUP, job
 from stack import HELD_MS, wait_until
 from ui import WebUI, suggested_budget
@@ -66,5 +66,5 @@ def test_the_suggested_budget_survives_crashes_and_the_projection_ignores_them(s
             ),
             [round(spent_usd * 1e6)],
         )
-        (projection,) = re.findall(r"\$(\d+(?:\.\d+)?) more", olga.get("/batch?name=may").text)
-        assert float(projection) == math.ceil(N_JOBS * job_usd)
+        (named,) = re.findall(r"A budget of \$([\d.]+)", olga.get("/batch?name=may").text)
+        assert float(named) - spent_usd == pytest.approx(1.5 * N_JOBS * job_usd, rel=0.1)
