@@ -142,20 +142,13 @@ static const struct {
 	const char *(*of_time)(struct ui_request *, const struct tm *);
 	struct str (*of_text)(struct ui_request *, struct str);
 } formats[] = {
-	{"count", .of_number = count_of},
-	{"usd", .of_number = usd_of},
-	{"percent", .of_number = percent_of},
-	{"duration", .of_number = duration_of},
-	{"date", .of_time = date_of},
-	{"time", .of_time = time_of},
-	{"clock", .of_time = clock_of},
-	{"language", .of_text = language_of},
-	{"url", .of_text = format_url},
-	{"login", .of_text = login_of},
-	{"words", .of_text = format_words},
-	{"quote", .of_text = quote_of},
-	{"row_error", .of_text = row_error_of},
-	{"signed_usd", .of_number = signed_usd_of},
+	{"count", .of_number = count_of},	{"usd", .of_number = usd_of},
+	{"percent", .of_number = percent_of},	{"duration", .of_number = duration_of},
+	{"date", .of_time = date_of},		{"time", .of_time = time_of},
+	{"clock", .of_time = clock_of},		{"language", .of_text = language_of},
+	{"url", .of_text = format_url},		{"login", .of_text = login_of},
+	{"words", .of_text = format_words},	{"quote", .of_text = quote_of},
+	{"row_error", .of_text = row_error_of}, {"signed_usd", .of_number = signed_usd_of},
 	{"points", .of_number = points_of},
 };
 

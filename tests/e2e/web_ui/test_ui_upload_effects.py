@@ -167,6 +167,7 @@ def test_emails_whose_rows_are_missing_wait_for_a_person(stack, olga, answer):
     m.say("may", [invoice(id, status="done") for id in "abc"], "--wait", status=PAUSED)
 
     assert f'action="/batch/{answer}"' in result.html
+    assert "cannot be taken back" in result.text_of("#resume")
     assert olga.post(f"/batch/{answer}", result).status == 303
     m.settle()
     assert queued(m) == ("a b c" if answer == "resume" else "")
