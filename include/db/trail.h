@@ -56,6 +56,7 @@ enum followed {
 	FOLLOWED_STORE,
 	FOLLOWED_COMPARE,
 	FOLLOWED_STOPPED,
+	FOLLOWED_COMPARE_OUTPUT,
 };
 
 /* Details of a write's result, valid only during the callback. */
@@ -73,8 +74,8 @@ struct stored_detail {
 	int64_t previous_revision;    /* FOLLOWS: as in struct placement */
 	enum followed followed;	      /* from trail_follow(), unless rejected */
 	int64_t revision;	      /* FOLLOWED_STORE, which also sets the batch and the hold */
-	int64_t emailed_no;	      /* FOLLOWED_COMPARE: the job with the unsent email, */
-	struct str emailed_job;	      /* and its text_to_load() in SQL */
+	int64_t compared_no;	      /* the job with the unsent email or the output, */
+	struct str compared_job;      /* and its text_to_load() in SQL */
 };
 
 /* Runs once for each write, from the event loop. It never runs inside the call that queued it. */
@@ -168,6 +169,11 @@ struct row_event {
 	bool stops_email; /* as in input_row */
 	/* The job whose email that is about. 0: none yet. ROW_NULL: it holds for any. */
 	int64_t compared_no;
+
+	/* As in the table row_comparison. 0: none yet. ROW_NULL: it is not `once_per: change`. */
+	int64_t output_no;
+	struct str row_state;
+	int64_t states_old_value; /* 0, 1 or ROW_NULL */
 };
 /* Replaces or cancels the job of the event's row. A commit applies events in the order of their
  * offsets. */

@@ -1,5 +1,6 @@
 /*
  * rerun/rerun.h - replaces a batch's unreleased jobs with revisions under other profile versions.
+ * Under `once_per: change`, it can instead repair the released outputs of a source.
  *
  * rerun_record() commits the request. The command and the workers then call rerun_advance() until
  * the rerun has ended. It needs nothing but the database, so any of them can be killed at any time.
@@ -20,20 +21,25 @@ struct rerun_request {
 	bool includes_started; /* also the unfinished jobs that have a response */
 	bool from_scratch;
 	const char *actor; /* may be NULL */
+
+	const char *source; /* instead of all those: its released outputs; may be NULL */
+	const char *budget; /* of their new batch, in millionths of a dollar; may be NULL */
 };
 
 /* What a rerun counts, by the names that the database and `rerun --json` use. */
 /* clang-format off */
 #define RERUN_COUNTS(X) \
 	/* The jobs that are replaced. */ \
-	X(held) X(reviews) X(waiting) \
+	X(held) X(reviews) X(waiting) X(released) \
 	/* The others: just decided, rejected by the profile, or begun earlier. */ \
 	X(overtaken) X(invalid) X(started) \
+	/* Released outputs that stay: they pass, or have a newer row or job. */ \
+	X(passed) X(outdated) \
 	/* Each text of a replaced job is in one of these. */ \
 	X(unchanged) X(standard_text) X(repaired) X(critiqued) X(rewritten) \
 	X(edits_kept)           /* among the unchanged ones */ \
 	X(edits_discarded)      /* among those that are filled in or rewritten */ \
-	X(to_review)            /* held outputs that need a person's decision afterward */ \
+	X(to_review)            /* outputs that need a person's decision afterward */ \
 	X(to_review_if_changed) /* approved outputs that need one if the critic objects */ \
 	X(approved_changed)     /* outputs that keep their approval with other fixed text */ \
 	X(cost_micro_usd)       /* of the calls that the texts will probably need */
@@ -74,9 +80,10 @@ enum status rerun_forecast(const struct rerun_client *, struct profiles *,
 			   const struct rerun_request *, struct rerun_status *out,
 			   struct err *err) MUST_CHECK;
 
-/* Commits the current versions of the batch's profiles and the request, and sets *rerun_no. */
-enum status rerun_record(struct pg *, const struct profiles *, const struct rerun_request *,
-			 int64_t *rerun_no, struct err *err) MUST_CHECK;
+/* Commits the current versions of the jobs' profiles and the request, and sets *rerun_no. For a
+ * source, it sets the request's batch to a new one, in @a. */
+enum status rerun_record(struct arena *a, const struct rerun_client *, const struct profiles *,
+			 struct rerun_request *, int64_t *rerun_no, struct err *err) MUST_CHECK;
 
 /* Does the next chunk of a rerun in one transaction, if there is one. It waits for the lock of the
  * batch, and leaves that free for a moment afterward. *out has the counts of all chunks.

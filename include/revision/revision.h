@@ -41,6 +41,11 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 void revision_plan(struct arena *a, const struct current_text *before, enum kept_cause,
 		   int64_t rerun_no, const struct profile *, struct job *);
 
+/* Gives a bound job the text of @before, only to run its checks. Returns false if the job's profile
+ * would make another output of that text. */
+bool revision_keep_unchanged(struct arena *a, const struct current_text *before,
+			     const struct profile *, struct job *);
+
 /*
  * What a person does to a text that is held or in review:
  *

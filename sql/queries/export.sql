@@ -44,8 +44,15 @@ select advance_export_cursor($1, $2, $3);
 
 -- fragment: output_json
 -- The JSON that is exported for an output. If draftmill emails the output itself, nobody else
--- should deliver it, so the JSON has the email's status instead of `delivery_key`.
-case when sender is null then json_build_object(
+-- should deliver it, so the JSON has the email's status instead of `delivery_key`. Under
+-- `once_per: change`, it also says whether the output is out of date.
+case when sender is null and profile in (table v_backfill_profile) then (select json_build_object(
+	:output_members
+	'delivery_key', delivery_key, 'format', format,
+	'row_state', row_state, 'states_old_value', states_old_value,
+	'successor_state', successor_state, 'successor_reason', successor_reason)
+	from output_freshness(o.job_no))
+when sender is null then json_build_object(
 	:output_members
 	'delivery_key', delivery_key, 'format', format)
 else (select json_build_object(
@@ -114,6 +121,13 @@ where exists (select from withdrawal where job_no = number offset 0)
 			and exists (select from withdrawal where job_no = newer.job_no offset 0)
 			and exists (select from release where job_no = newer.job_no offset 0)
 		offset 0);
+
+-- name: export_outdated_files
+-- Finds the jobs in the array $1 whose output is out of date, with their zero-based positions.
+select n - 1, row_state = 'invalid', states_old_value
+from unnest($1::bigint[]) with ordinality as exported (number, n), output_freshness(number)
+where (select profile from job where job_no = number) in (table v_backfill_profile)
+	and row_state <> 'unchanged';
 
 -- name: export_file
 -- The file for the output of job $1. Returns no row unless the output is released.
@@ -238,14 +252,16 @@ set local plan_cache_mode = force_custom_plan;
 select (select
 	:output_json
 	from v_output o where o.job_no = shapes.job_no)
-from (select distinct on (3, 4, 5) job_no, ready_at,
+from (select distinct on (3, 4, 5, 6) job_no, ready_at,
 		(select json_object_agg(key, null)::text from json_object_keys(t.fields::json) key),
 		:variable_names
-		, profile_sha in (select profile_sha from profile where send is not null)
+		, profile_sha in (select profile_sha from profile where send is not null),
+		j.profile in (table v_backfill_profile)
 	from matching_jobs($1) l join job j using (job_no) join release using (job_no)
 		join output t using (job_no)
 	where l.status = 'released' and not is_erased(j.salt)
-	order by 3, 4, 5, ready_at, job_no) shapes (job_no, first_at, field_names, variable_names)
+	order by 3, 4, 5, 6, ready_at, job_no
+	) shapes (job_no, first_at, field_names, variable_names)
 order by first_at, job_no;
 
 -- name: export_download

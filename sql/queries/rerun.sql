@@ -5,6 +5,16 @@
 select exists (select from draftmill.job where batch = $1), state = 'paused', draftmill.hold_of($1)
 from (select) one left join draftmill.batch on batch = $1;
 
+-- name: rerun_source_of_batch
+-- The source of batch $1 as JSON, if its profile has `once_per: change`.
+select to_json(source) from (select source, profile from draftmill.job
+	where batch between $1 and $1 order by batch, job_no limit 1) first
+where draftmill.follows_changes(profile);
+
+-- name: rerun_has_outputs
+select from draftmill.job where source = $1 and profile in (table draftmill.v_backfill_profile)
+	and draftmill.is_live_output(job_no) limit 1;
+
 -- name: rerun_unfinished
 -- Returns a row if a rerun keeps batch $1 from being released.
 select from draftmill.unfinished_rerun($1) where draftmill.hold_of($1) = 'held';
@@ -18,7 +28,11 @@ where draftmill.needs_own_rerun(batch);
 
 -- fragment: rerun_candidates
 -- The pending jobs of batch $1, or if that is null, the open reviews with stop reason $2. The fence
--- ensures that each batch is tested only once.
+-- ensures that each batch is tested only once. With a source $3, they are its current outputs.
+select job_no as number, profile as profile_name from draftmill.job
+where $3::text is not null and source = $3 and profile in (table draftmill.v_backfill_profile)
+	and draftmill.is_live_output(job_no)
+union all
 select number, profile_name from draftmill.queued_jobs($1) where $1 is not null
 union all
 select unnest(numbers), profile
@@ -32,19 +46,22 @@ select profile_name, count(*) from (
 	:rerun_candidates
 ) queued group by 1 order by 1;
 
+-- name: rerun_open_batch
+select draftmill.open_output_batch($1, $2, $3, $4);
+
 -- name: rerun_request
 -- Requests a rerun of a batch that has $2 pending jobs. $1 is the row for table `rerun`, as JSON.
 select draftmill.request_rerun(json_populate_record(null::draftmill.rerun, $1), $2);
 
 -- name: rerun_sample
--- For the preview of a rerun: a repeatable sample of up to $3 of the rerun_candidates, as arrays
+-- For the preview of a rerun: a repeatable sample of up to $4 of the rerun_candidates, as arrays
 -- of up to 200 job numbers. The other columns serve to estimate the cost of the whole rerun.
 with queued as materialized (
 	:rerun_candidates
 ),
 sample as (
 	select draftmill.first_round(number) as number, (row_number() over () - 1) / 200 as part
-	from (select number from queued order by hashint8(number) limit $3) drawn)
+	from (select number from queued order by hashint8(number) limit $4) drawn)
 select array_agg(number), (select count(*) from sample), (select count(*) from queued),
 	(select draftmill.usual_calls($1)), (select draftmill.hold_of($1))
 from sample group by part;
@@ -63,7 +80,8 @@ select * from draftmill.begin_rerun_chunk($1);
 -- name: rerun_read
 -- The options and the progress of rerun $1, as JSON. rerun/rerun.h explains the values of `state`.
 select json_build_object('request', to_json(r)::text, 'from_scratch', cause = 'from_scratch',
-	'names_batch', r.batch <> '', 'n_examined', n_examined, 'n_jobs', n_jobs, 'counts', counts,
+	'batch', r.batch, 'names_source', source is not null,
+	'n_examined', n_examined, 'n_jobs', n_jobs, 'counts', counts,
 	'usual_calls', usual_calls::text, 'state', case
 		when ended is not null then ended
 		when draftmill.has_lost_commits(r.batch) then 'blocked'
@@ -81,16 +99,30 @@ where rerun_no = $1;
 -- name: rerun_targets
 -- Selects which of the jobs $2 a rerun applies to. $1 is a row of table `rerun`, as JSON. The `@`
 -- is a placeholder, which query_jobs() in C replaces with the columns of `job`.
-select @, state, is_first_review, has_new_edit, version, text
+select @, state, is_first_review, has_new_edit, version, text, revision + 1
 from draftmill.rerun_targets(json_populate_record(null::draftmill.rerun, $1), $2) t,
 	lateral (select (t.old).*) job;
 
--- name: rerun_jobs
--- Replaces jobs with new revisions, for a rerun. rerun_put_revision() in C builds the JSON in $1.
-select draftmill.rerun_jobs(array_agg(old_no), array_agg(job), array_agg(decode(sha, 'hex')),
-	array_agg(rank))
+-- name: rerun_output_targets
+-- The same for the released jobs $1.
+select @, state, false, false, version, text, next_revision
+from draftmill.output_targets($1) t, lateral (select (t.old).*) job;
+
+-- fragment: new_revisions
+-- The rest of a call that stores new revisions. rerun_put_revision() in C builds the JSON in $1.
+(array_agg(old_no), array_agg(job), array_agg(decode(sha, 'hex')), array_agg(rank))
 from json_to_recordset($1) as (old_no bigint, job draftmill.job, sha text, rank int)
-having count(*) > 0;
+having count(*) > 0
+
+-- name: rerun_jobs
+select draftmill.rerun_jobs
+:new_revisions
+;
+
+-- name: rerun_outputs
+select draftmill.rerun_outputs
+:new_revisions
+;
 
 -- name: rerun_end_chunk
 select draftmill.end_rerun_chunk($1, $2,

@@ -83,6 +83,19 @@ select array_position($1::uuid[], first_key) - 1 from draftmill.outputs_of($1) w
 select draftmill.text_to_load(job_no, array[decode($2, 'hex')])
 from unnest($1::bigint[]) with ordinality as wanted (job_no, n) order by n;
 
+-- name: submit_outputs
+-- The outputs_to_compare() for the input rows in the JSON array $1, with zero-based positions.
+-- Each job that differs from its row comes as in submit_emailed_jobs.
+select n - 1, job_no,
+	case when not is_same then draftmill.text_to_load(job_no, array[decode($2, 'hex')]) end
+from draftmill.outputs_to_compare(
+	:input_rows
+	);
+
+-- name: submit_comparisons
+select draftmill.record_comparisons(
+	array(select r from json_populate_recordset(null::draftmill.row_comparison, $1) r), $2);
+
 -- name: submit_released
 select draftmill.count_released_emails($1);
 

@@ -397,5 +397,7 @@ const struct command export_command = {
 		 "has cursors of its own.\n"
 		 "With --missing, the times refer to when the jobs were received.\n"
 		 "Outputs that are on hold or withdrawn are left out; --missing lists them.\n"
+		 "Under `once_per: change`, row_state and states_old_value say whether an output\n"
+		 "is out of date. With --dir, a warning names each such file.\n"
 		 "An output that does not match its seal is left out, and the exit status is 1.",
 };

@@ -1,6 +1,7 @@
 /*
  * cmd/rerun.c - `draftmill rerun` runs a batch's unreleased jobs with the current profile.
- * Without a batch, it runs the jobs that are in review for one stop reason.
+ * Without a batch, it runs the jobs that are in review for one stop reason, or repairs the
+ * released outputs of a source.
  *
  * It waits until the submitted jobs are stored, records the request, and then does its chunks while
  * it shows the progress; see rerun/rerun.h. If it is interrupted, the workers do the rest. Running
@@ -8,6 +9,7 @@
  */
 #include "cmd/shared/command.h"
 
+#include "base/number/decimal.h"
 #include "cmd/shared/wait.h"
 #include "loop/stop_reason.h"
 #include "rerun/rerun.h"
@@ -45,6 +47,16 @@ static void require_jobs(struct invocation *cmd, const char *batch)
 					       .text = "--batch: no jobs found in this batch"});
 }
 
+/* It has none if its profile sends emails, because `once_per: change` excludes that. */
+static void require_outputs(struct invocation *cmd, const char *source)
+{
+	if (!pg_n(command_rows(cmd, SQL(rerun_has_outputs), source)))
+		command_die_with(cmd, EXIT_DATA,
+				 &(struct err){.code = "source_has_no_outputs",
+					       .text = "--source: it has no released outputs of a "
+						       "profile with `once_per: change`"});
+}
+
 static void report_rejected(struct str id, const char *why)
 {
 	terminal_error(NULL, 0, id.p, why);
@@ -73,11 +85,12 @@ static void warn_of_discarding(struct invocation *cmd, const struct rerun_reques
 /* Records the request, and does its chunks. With --no-wait it does only the first, which is all
  * that a small batch needs. */
 static void rerun(struct invocation *cmd, const struct rerun_client *client,
-		  const struct rerun_request *request, struct rerun_status *status)
+		  struct rerun_request *request, struct rerun_status *status)
 {
 	int64_t rerun_no;
 
-	command_check(cmd, rerun_record(cmd->pg, cmd->profiles, request, &rerun_no, &cmd->err));
+	command_check(cmd,
+		      rerun_record(cmd->a, client, cmd->profiles, request, &rerun_no, &cmd->err));
 	cmd->consequence = "the rerun is recorded, and workers will go on with it";
 	cmd->progress = progress_start();
 	/* From here on, the recorded versions apply instead of the files. */
@@ -118,10 +131,14 @@ static void put_forecast(const struct json *counts, struct terminal *term)
 		"[Kept drafts with a person's edit: {edits_kept,}\n]"
 		"[*Edited drafts that are discarded: {edits_discarded,}*\n]"
 		"[*Approved outputs whose fixed text changes without a review: "
-		"{approved_changed,}*\n]"
-		"[Held outputs that return to review: {to_review,}\n]"
-		"[Approved outputs that return to review if they change: "
-		"{to_review_if_changed,}\n]");
+		"{approved_changed,}*\n]");
+	terminal_fill(term, counts,
+		      json_get(counts, "source")
+			      ? "[New drafts that need a review: {to_review,}\n]"
+			      : "[Held outputs that return to review: {to_review,}\n]");
+	terminal_fill(term, counts,
+		      "[Approved outputs that return to review if they change: "
+		      "{to_review_if_changed,}\n]");
 	if (json_get(counts, "sampled") && !member_int(counts, "approved_changed"))
 		terminal_printf(term,
 				"The sample may miss approved outputs whose fixed text changes.\n");
@@ -138,6 +155,34 @@ static void put_skipped_batches(const struct json *batches, struct terminal *ter
 		terminal_fill(term, json_item(batches, i),
 			      "  draftmill rerun --reason {reason} --batch '{batch}'"
 			      "  # {reviews#open review}\n");
+}
+
+static void put_outputs(const struct json *counts, struct terminal *term)
+{
+	terminal_fill(term, counts,
+		      "[These counts are estimates, from a sample of {sampled,} outputs.\n]"
+		      "Pass the current profile, and stay as they are at no cost: "
+		      "{passed#released output}.\n");
+	terminal_fill(term, counts,
+		      member_bool(counts, "dry_run")
+			      ? "Would get a new revision: {released#released output}.\n"
+			      : "Got a new revision: {released#released output}.\n");
+	put_forecast(counts, term);
+	terminal_fill(
+		term, counts,
+		"[Skipped because of a changed or invalid row, or a newer job: {outdated,}.\n]"
+		"[Skipped as invalid under the current profile: {invalid,}.\n]");
+	if (member_bool(counts, "unfinished"))
+		terminal_printf(term, "The rerun has not ended, and workers will go on with it.\n");
+	if (member_bool(counts, "superseded"))
+		terminal_printf(term, "A later rerun has taken over the other outputs.\n");
+	if (member_int(counts, "released") || member_bool(counts, "unfinished"))
+		terminal_fill(
+			term, counts,
+			"[An output stays current until its new revision is released. To follow "
+			"that: draftmill batch '{batch}'\n]");
+	if (member_int(counts, "released") && member_bool(counts, "on_hold"))
+		terminal_printf(term, "That batch is on hold.\n");
 }
 
 static void put_text(const struct json *counts, struct terminal *term)
@@ -181,6 +226,8 @@ static void put_text(const struct json *counts, struct terminal *term)
 		terminal_fill(term, counts,
 			      "The batch is still paused. To continue: draftmill batch resume "
 			      "'{batch}'\n");
+	terminal_fill(term, counts,
+		      "[For released outputs, use: draftmill rerun --source '{batch_source}'\n]");
 	put_skipped_batches(json_get(counts, "skipped_batches"), term);
 }
 
@@ -192,6 +239,14 @@ static struct str result_json(struct invocation *cmd, const struct rerun_request
 	struct json_out o = {.buf = &text};
 
 	json_open(&o, NULL, '{');
+	json_put_optional(&o, "source", str_c(request->source));
+	if (request->batch && !request->source) {
+		const struct pg_rows *source =
+			command_rows(cmd, SQL(rerun_source_of_batch), request->batch);
+
+		if (pg_n(source))
+			json_put_raw(&o, "batch_source", pg_text(source, 0, 0));
+	}
 	if (request->batch) {
 		const struct pg_rows *state =
 			command_rows(cmd, SQL(rerun_batch_state), request->batch);
@@ -200,7 +255,7 @@ static struct str result_json(struct invocation *cmd, const struct rerun_request
 		json_put_bool(&o, "paused", pg_bool(state, 0, IS_PAUSED));
 		if (str_is(pg_text(state, 0, HOLD), "held"))
 			json_put_bool(&o, "on_hold", true);
-	} else {
+	} else if (request->reason) {
 		const struct pg_rows *skipped =
 			command_rows(cmd, SQL(rerun_skipped_batches), request->reason);
 
@@ -214,7 +269,9 @@ static struct str result_json(struct invocation *cmd, const struct rerun_request
 		json_put_bool(&o, status->state < RERUN_FINISHED ? "unfinished" : "superseded",
 			      true);
 	for (int i = 0; i < COUNT_cost_micro_usd; i++)
-		json_put_int(&o, rerun_count_names[i], status->count[i]);
+		if (request->source ||
+		    (i != COUNT_released && i != COUNT_passed && i != COUNT_outdated))
+			json_put_int(&o, rerun_count_names[i], status->count[i]);
 	json_put_usd(&o, "estimated_cost_usd", status->count[COUNT_cost_micro_usd]);
 	json_close(&o, '}');
 	return arena_take(cmd->a, &text);
@@ -229,18 +286,26 @@ static bool opens_review(const char *name)
 	return reason != STOP_NONE && stop_reason_outcome(reason) == OUTCOME_escalated;
 }
 
-static int run(struct invocation *cmd)
+static struct rerun_request read_request(struct invocation *cmd)
 {
-	const struct rerun_request request = {.batch = command_value(cmd, "batch"),
-					      .reason = command_value(cmd, "reason"),
-					      .includes_started = command_value(cmd, "started"),
-					      .from_scratch = command_value(cmd, "from-scratch"),
-					      .actor = command_user_name()};
-	const bool is_dry_run = command_value(cmd, "dry-run");
-	struct rerun_status status;
+	struct rerun_request request = {.batch = command_value(cmd, "batch"),
+					.reason = command_value(cmd, "reason"),
+					.includes_started = command_value(cmd, "started"),
+					.from_scratch = command_value(cmd, "from-scratch"),
+					.actor = command_user_name(),
+					.source = command_value(cmd, "source")};
+	const char *budget = command_value(cmd, "budget");
+	int64_t budget_micro_usd = 0;
 
-	if (!request.batch && !request.reason)
-		command_die(cmd, EXIT_USAGE, "--batch or --reason is required");
+	if (!request.batch && !request.reason && !request.source)
+		command_die(cmd, EXIT_USAGE, "--batch, --reason or --source is required");
+	if (request.source && (request.batch || request.reason))
+		command_die(cmd, EXIT_USAGE, "--source: cannot be used with --batch or --reason");
+	if (budget && !request.source)
+		command_die(cmd, EXIT_USAGE, "--budget needs --source");
+	if (budget && !usd_read(str_c(budget), &budget_micro_usd))
+		command_die(cmd, EXIT_USAGE, "--budget: expected US dollars, such as 120 or 0.50");
+	request.budget = budget ? arena_int(cmd->a, budget_micro_usd).p : NULL;
 	if (!request.batch && request.includes_started)
 		command_die(cmd, EXIT_USAGE, "--started needs --batch");
 	/* A draft that is written again loses its referral, its objections and its edits. */
@@ -253,6 +318,15 @@ static int run(struct invocation *cmd)
 		command_die(cmd, EXIT_USAGE,
 			    "--reason: expected the stop reason of a review, such as "
 			    "max_iterations; `draftmill report --json` lists those of a batch");
+	return request;
+}
+
+static int run(struct invocation *cmd)
+{
+	struct rerun_request request = read_request(cmd);
+	const bool is_dry_run = command_value(cmd, "dry-run");
+	struct rerun_status status;
+
 	command_profiles(cmd, NULL);
 	command_connect(cmd);
 	cmd->activity = ACTIVITY_REPEATABLE;
@@ -260,6 +334,8 @@ static int run(struct invocation *cmd)
 		await_intake(cmd, request.batch);
 	if (request.batch)
 		require_jobs(cmd, request.batch);
+	if (request.source)
+		require_outputs(cmd, request.source);
 
 	const struct rerun_client client = {cmd->pg, &cmd->settings, report_rejected,
 					    .goes_on = !command_value(cmd, "no-wait")};
@@ -274,7 +350,8 @@ static int run(struct invocation *cmd)
 	}
 	if (status.state == RERUN_CANCELED)
 		command_die(cmd, EXIT_DATA, "the batch was canceled during the rerun");
-	command_print_json(cmd, result_json(cmd, &request, &status), put_text);
+	command_print_json(cmd, result_json(cmd, &request, &status),
+			   request.source ? put_outputs : put_text);
 	if (status.state == RERUN_BLOCKED && client.goes_on)
 		return EXIT_TEMPORARY;
 	return status.count[COUNT_invalid] ? EXIT_DATA : EXIT_DONE;
@@ -283,6 +360,8 @@ static int run(struct invocation *cmd)
 static const struct option options[] = {
 	{"batch", "BATCH", "the batch to rerun"},
 	{"reason", "REASON", "rerun only the open reviews with this stop reason"},
+	{"source", "SOURCE", "check the released outputs of this source or campaign"},
+	{"budget", "DOLLARS", "with --source, pause before the repairs cost more"},
 	{"started", NULL, "also restart unfinished jobs that already have a draft"},
 	{"from-scratch", NULL, "write every draft again, and discard all edits"},
 	{"dry-run", NULL, "say what would change and about what it would cost"},
@@ -293,7 +372,7 @@ static const struct option options[] = {
 
 const struct command rerun_command = {
 	.name = "rerun",
-	.usage = "[--batch BATCH] [--reason REASON] [OPTION...]",
+	.usage = "[--batch BATCH | --source SOURCE] [OPTION...]",
 	.summary = "Rerun unreleased jobs with the current profile",
 	.option = options,
 	.reports_codes = true,
@@ -308,6 +387,9 @@ const struct command rerun_command = {
 		 "With --reason alone, such as request_failed, it reruns all open reviews with\n"
 		 "that stop reason, including those without a batch. It skips and lists the\n"
 		 "batches that have a hold, even a released one, or are paused.\n"
+		 "With --source, it checks released outputs under `once_per: change`. Those that\n"
+		 "pass cost nothing. The others are repaired in a new batch, with a review if a\n"
+		 "person had edited or approved them.\n"
 		 "If this command is interrupted, workers finish the rerun, and the batch cannot\n"
 		 "be released until then. A later rerun takes over from an unfinished one.",
 };

@@ -52,7 +52,8 @@ enum { ROUTINES_VERSION = 9 };
 	X(migrations, 0040_erased_bystanders) \
 	X(migrations, 0041_doubts) \
 	X(migrations, 0042_search_case) \
-	X(migrations, 0043_money)
+	X(migrations, 0043_money) \
+	X(migrations, 0044_backfill)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -105,6 +106,7 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/batches, submissions) \
 	X(routines/batches, earlier_reviews) \
 	X(routines/batches, daily_batches) \
+	X(routines/batches, outdated_outputs) \
 	X(routines/batches, followed_rows) \
 	X(routines/batches, reruns) \
 	X(routines/batches, evaluations) \

@@ -3,7 +3,7 @@
  *
  * Each job's message is read again under the rerun's profile version, and keeps what
  * revision/revision.h allows. A job that already has that version is left alone, unless another
- * pass through the loop could end its review.
+ * pass through the loop could end its review. So is a released output that passes its checks.
  */
 #include "private.h"
 
@@ -11,13 +11,14 @@
 #include "db/query.h"
 
 /* The columns of rerun_targets that follow those of the job. */
-enum { STATE, IS_FIRST_REVIEW, HAS_NEW_EDIT, VERSION, CURRENT_TEXT };
+enum { STATE, IS_FIRST_REVIEW, HAS_NEW_EDIT, VERSION, CURRENT_TEXT, NEXT_REVISION };
 
 struct target {
 	struct job_row old;
 	struct str state; /* as in rerun_targets() */
 	bool is_first_review, has_new_edit;
 	struct str current_text;
+	int64_t next_revision;
 };
 
 void rerun_put_revision(struct arena *a, struct json_out *o, int64_t old_no,
@@ -32,25 +33,35 @@ void rerun_put_revision(struct arena *a, struct json_out *o, int64_t old_no,
 }
 
 /* The record's headers may have carried the old job's source and id. */
-static struct str next_message(struct arena *a, const struct job_row *old)
+static struct str next_message(const struct chunk *c, struct arena *a, const struct target *t)
 {
+	const struct job_row *old = &t->old;
 	static const char *const keys[] = {"revision", "id",	    "source",
 					   "replaces", KEPT_MEMBER, NULL};
-	const struct str values[] = {arena_printf(a, "%lld", (long long)old->revision + 1),
-				     json_quote(a, old->id), json_quote(a, old->source),
-				     str_c(NULL), str_c(NULL)};
+	const struct str values[] = {arena_int(a, t->next_revision), json_quote(a, old->id),
+				     json_quote(a, old->source), str_c(NULL), str_c(NULL)};
 
-	return message_with_members(a, old->payload, keys, values);
+	const struct str message = message_with_members(a, old->payload, keys, values);
+
+	if (!c->names_source)
+		return message;
+	/* The old batch, its hold and the deadline have ended with the release. */
+	return message_with_members(a, message,
+				    (const char *const[]){"batch", "hold", "not_after", NULL},
+				    (const struct str[]){json_quote(a, c->batch), {0}, {0}});
 }
 
 /* Returns false if the rerun's profile rejects the job, or needs a batch in which to hold it. */
-static bool reread_job(const struct chunk *c, struct arena *a, const struct job_row *old,
+static bool reread_job(const struct chunk *c, struct arena *a, const struct target *t,
 		       struct job_line *line, struct err *why)
 {
-	if (!job_line_reread(a, c->profiles, old, str_c(NULL), next_message(a, old), str_c(NULL),
-			     line, why))
+	if (!job_line_reread(a, c->profiles, &t->old, str_c(NULL), next_message(c, a, t),
+			     str_c(NULL), line, why))
 		return false;
-	return old->batch.p || job_settle_hold(&line->job, line->profile, why) == DEAD_NONE;
+	if (c->names_source)
+		return line->profile->once_per == ONCE_PER_CHANGE ||
+		       ERR_SET(why, false, "its profile no longer has `once_per: change`");
+	return t->old.batch.p || job_settle_hold(&line->job, line->profile, why) == DEAD_NONE;
 }
 
 static bool will_be_held(const struct chunk *c, const struct job_line *line)
@@ -102,7 +113,7 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 	struct job_line line;
 	struct err why;
 
-	if (!reread_job(c, a, &t->old, &line, &why)) {
+	if (!reread_job(c, a, t, &line, &why)) {
 		reject_job(c, &t->old, why.text);
 		return;
 	}
@@ -149,6 +160,38 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 		forecast_add(&c->forecast, &before, &line, &first, is_held);
 }
 
+/* Gives a released output a new revision, unless it passes. */
+static void plan_output(struct chunk *c, struct arena *a, const struct target *t)
+{
+	int64_t *count = c->forecast.count;
+	struct job_line line;
+	struct err why;
+
+	if (str_is(t->state, "outdated")) {
+		count[COUNT_outdated]++;
+		return;
+	}
+	if (!reread_job(c, a, t, &line, &why)) {
+		reject_job(c, &t->old, why.text);
+		return;
+	}
+	const struct current_text before = current_text_read(a, c->profiles, t->current_text);
+
+	if (memcmp(t->old.profile_sha, line.profile->sha, SHA_BYTES) == 0 ||
+	    forecast_passes(a, &before, &line)) {
+		count[COUNT_passed]++;
+		return;
+	}
+	revision_plan(a, &before, KEPT_BY_rerun, c->rerun_no, line.profile, &line.job);
+
+	const struct loop_output first = forecast_first_step(a, &line);
+
+	if (c->next_no)
+		add_revision(c, a, &t->old, &line);
+	count[COUNT_released]++;
+	forecast_add(&c->forecast, &before, &line, &first, true);
+}
+
 /* These come first, because a job's text may have the version of a later row. If one cannot be
  * read, its jobs are rejected. */
 static void load_old_versions(struct chunk *c, const struct pg_rows *rows)
@@ -171,8 +214,11 @@ enum status chunk_plan(struct chunk *c, const char *numbers, struct err *err)
 {
 	const int after = job_table.n_column;
 	struct pg_rows *rows;
-	const enum status status = query_jobs(c->client->pg, SQL(rerun_targets),
-					      QUERY_PARAMS(c->request, numbers), &rows, err);
+	const enum status status =
+		c->names_source ? query_jobs(c->client->pg, SQL(rerun_output_targets),
+					     QUERY_PARAMS(numbers), &rows, err)
+				: query_jobs(c->client->pg, SQL(rerun_targets),
+					     QUERY_PARAMS(c->request, numbers), &rows, err);
 
 	load_old_versions(c, rows);
 	for (int i = 0; i < pg_n(rows); i++) {
@@ -182,9 +228,13 @@ enum status chunk_plan(struct chunk *c, const char *numbers, struct err *err)
 			.state = pg_text(rows, i, after + STATE),
 			.is_first_review = pg_bool(rows, i, after + IS_FIRST_REVIEW),
 			.has_new_edit = pg_bool(rows, i, after + HAS_NEW_EDIT),
-			.current_text = pg_text(rows, i, after + CURRENT_TEXT)};
+			.current_text = pg_text(rows, i, after + CURRENT_TEXT),
+			.next_revision = pg_int(rows, i, after + NEXT_REVISION)};
 
-		plan_job(c, a, &target);
+		if (c->names_source)
+			plan_output(c, a, &target);
+		else
+			plan_job(c, a, &target);
 		arena_free(a);
 	}
 	pg_rows_free(rows);

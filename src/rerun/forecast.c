@@ -53,8 +53,25 @@ bool forecast_opens_review(const struct loop_output *first)
 	return first->finished && stop_reason_outcome(first->finish.reason) == OUTCOME_escalated;
 }
 
+bool forecast_passes(struct arena *a, const struct current_text *before,
+		     const struct job_line *line)
+{
+	struct job_line probe = *line;
+
+	if (!revision_keep_unchanged(a, before, probe.profile, &probe.job))
+		return false;
+	const struct draft *draft = forecast_first_step(a, &probe).draft;
+	const struct texts changed = probe.job.kept->changed_checks;
+
+	/* The critic or a person has already accepted what an unchanged soft check finds. */
+	for (const struct check_result *r = draft->result; r < draft->result + draft->n_result; r++)
+		if (r->status == CHECK_FAILED && str_row(r->check->name, changed.text, changed.n))
+			return false;
+	return draft->n_hard_failed == 0;
+}
+
 void forecast_add(struct forecast *f, const struct current_text *before,
-		  const struct job_line *line, const struct loop_output *first, bool is_held)
+		  const struct job_line *line, const struct loop_output *first, bool has_output)
 {
 	const struct job *job = &line->job;
 	const bool is_edited = before->standing.edit_no;
@@ -65,7 +82,7 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 		f->count[COUNT_standard_text] += standard_is_used(job);
 		f->count[COUNT_rewritten] += !standard_is_used(job);
 		f->count[COUNT_edits_discarded] += is_edited;
-		f->count[COUNT_to_review] += is_held && needs_decision;
+		f->count[COUNT_to_review] += has_output && needs_decision;
 		if (!standard_is_used(job))
 			add_job(f, line);
 		return;
@@ -78,7 +95,7 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 	    (standard_is_used(job) && !is_edited && first->call->role == ROLE_TOOL)) {
 		f->count[COUNT_unchanged]++;
 		f->count[COUNT_edits_kept] += is_edited;
-		f->count[COUNT_to_review] += is_held && forecast_opens_review(first);
+		f->count[COUNT_to_review] += has_output && forecast_opens_review(first);
 		f->count[COUNT_approved_changed] +=
 			changes_approved && !forecast_opens_review(first);
 		return;
@@ -92,7 +109,8 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 	f->count[COUNT_critiqued] += !is_repaired;
 	f->count[COUNT_to_review_if_changed] += may_stay_approved;
 	f->count[COUNT_approved_changed] += changes_approved && may_stay_approved;
-	f->count[COUNT_to_review] += is_held && !may_stay_approved && (needs_decision || is_high);
+	f->count[COUNT_to_review] +=
+		has_output && !may_stay_approved && (needs_decision || is_high);
 	if (is_repaired)
 		add_call(f, line, ROLE_REFINER);
 	add_call(f, line, ROLE_CRITIC);

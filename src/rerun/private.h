@@ -19,7 +19,8 @@ struct chunk {
 	const struct rerun_client *client;
 	struct profiles *profiles; /* what its profiles' names mean to this rerun */
 	const char *request;	   /* its row of the table `rerun`, as JSON */
-	bool names_batch;
+	bool names_batch, names_source;
+	struct str batch; /* for the new jobs of a source */
 	bool is_on_hold, is_released;
 	enum kept_cause cause;
 	struct forecast forecast;
@@ -48,8 +49,12 @@ struct loop_output forecast_first_step(struct arena *a, const struct job_line *)
 /* Whether that step ends the job with a review. */
 bool forecast_opens_review(const struct loop_output *first);
 
-/* Adds the job that follows @before, given its first step. */
+/* Whether the released text @before passes the checks of the job's profile, and would give the same
+ * output. Its critic is not asked. */
+bool forecast_passes(struct arena *a, const struct current_text *before, const struct job_line *);
+
+/* Adds the job that follows @before, given its first step. @has_output: it is held or released. */
 void forecast_add(struct forecast *, const struct current_text *before, const struct job_line *,
-		  const struct loop_output *first, bool is_held);
+		  const struct loop_output *first, bool has_output);
 
 #endif

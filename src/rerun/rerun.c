@@ -38,6 +38,7 @@ static const char *request_json(struct arena *a, const struct rerun_request *req
 	json_put_bool(&o, "includes_started", request->includes_started);
 	json_put_str(&o, "versions", versions);
 	json_put_str(&o, "actor", str_c(request->actor));
+	json_put_str(&o, "source", str_c(request->source));
 	json_close(&o, '}');
 	return arena_take(a, &text).p;
 }
@@ -66,16 +67,50 @@ static enum status store_versions(struct arena *a, struct pg *pg, const struct p
 	return status;
 }
 
-enum status rerun_record(struct pg *pg, const struct profiles *profiles,
-			 const struct rerun_request *request, int64_t *rerun_no, struct err *err)
+/* Whether the new outputs of a source must wait for a release, as its first ones did. */
+static bool needs_hold(const struct settings *settings, const struct profiles *profiles,
+		       const struct pg_rows *used, const char *source)
 {
-	struct arena *a = arena_new();
+	bool holds = false;
+
+	for (int i = 0; i < settings->n_mapping; i++)
+		holds |= settings->mapping[i].hold && str_is(settings->mapping[i].source, source);
+	for (int i = 0; i < pg_n(used); i++) {
+		const struct profile *profile =
+			profiles_named(profiles, pg_text(used, i, 0), &(struct err){0});
+
+		holds |= profile && profile->hold;
+	}
+	return holds;
+}
+
+static enum status open_batch(struct arena *a, struct pg *pg, struct rerun_request *request,
+			      bool holds, struct err *err)
+{
+	struct pg_rows *rows;
+	const enum status status = pg_query(pg, SQL(rerun_open_batch),
+					    QUERY_PARAMS(request->source, holds ? "true" : "false",
+							 request->budget, request->actor),
+					    &rows, err);
+
+	if (status == ST_OK)
+		request->batch = arena_str(a, pg_text(rows, 0, 0)).p;
+	pg_rows_free(rows);
+	return status;
+}
+
+enum status rerun_record(struct arena *a, const struct rerun_client *client,
+			 const struct profiles *profiles, struct rerun_request *request,
+			 int64_t *rerun_no, struct err *err)
+{
+	struct pg *pg = client->pg;
 	struct buf text = BUF(JSON_BYTES_MAX);
 	struct json_out versions = {.buf = &text};
 	struct pg_rows *used, *recorded = NULL;
 	int64_t n_jobs = 0;
-	enum status status = pg_query(pg, SQL(rerun_profiles),
-				      QUERY_PARAMS(request->batch, request->reason), &used, err);
+	enum status status = pg_query(
+		pg, SQL(rerun_profiles),
+		QUERY_PARAMS(request->batch, request->reason, request->source), &used, err);
 
 	/* Each version is committed at once, because workers postpone its jobs until then. */
 	json_open(&versions, NULL, '[');
@@ -85,10 +120,15 @@ enum status rerun_record(struct pg *pg, const struct profiles *profiles,
 		n_jobs += pg_int(used, i, 1);
 	}
 	json_close(&versions, ']');
-	const char *json = request_json(a, request, arena_take(a, &text));
-
 	if (status == ST_OK)
 		status = pg_script(pg, SQL(begin), err);
+	if (status == ST_OK && request->source)
+		status = open_batch(a, pg, request,
+				    needs_hold(client->settings, profiles, used, request->source),
+				    err);
+
+	const char *json = request_json(a, request, arena_take(a, &text));
+
 	if (status == ST_OK)
 		status = pg_query(pg, SQL(rerun_request),
 				  QUERY_PARAMS(json, arena_int(a, n_jobs).p), &recorded, err);
@@ -98,7 +138,6 @@ enum status rerun_record(struct pg *pg, const struct profiles *profiles,
 	}
 	pg_rows_free(used);
 	pg_rows_free(recorded);
-	arena_free(a);
 	return status;
 }
 
@@ -122,7 +161,9 @@ static enum status read_rerun(struct arena *a, struct chunk *c, const char *no,
 		(void)json_get_int(json_get(row, "counts"), rerun_count_names[i], 0, INT64_MAX,
 				   &out->count[i]);
 	c->request = arena_str(a, member_str(row, "request")).p;
-	c->names_batch = member_bool(row, "names_batch");
+	c->batch = arena_str(a, member_str(row, "batch"));
+	c->names_batch = c->batch.n;
+	c->names_source = member_bool(row, "names_source");
 	c->cause = member_bool(row, "from_scratch") ? KEPT_BY_from_scratch : KEPT_BY_rerun;
 	c->forecast = forecast_begin(member_str(row, "usual_calls"), out->count);
 	json_free(row);
@@ -177,8 +218,8 @@ static enum status replace_jobs(struct arena *a, struct chunk *c, const char *no
 	json_close(&c->revisions, ']');
 	json_close(&c->deferred, ']');
 	if (status == ST_OK)
-		status = pg_query(pg, SQL(rerun_jobs), QUERY_PARAMS(buf_view(&revisions).p), NULL,
-				  err);
+		status = pg_query(pg, c->names_source ? SQL(rerun_outputs) : SQL(rerun_jobs),
+				  QUERY_PARAMS(buf_view(&revisions).p), NULL, err);
 	if (status == ST_OK)
 		status = pg_query(pg, SQL(rerun_end_chunk),
 				  QUERY_PARAMS(no, pg_text(locked, 0, IS_LAST).p,
@@ -243,12 +284,15 @@ enum status rerun_forecast(const struct rerun_client *client, struct profiles *p
 			      .profiles = profiles,
 			      .request = request_json(a, request, str_c(NULL)),
 			      .names_batch = request->batch,
+			      .names_source = request->source,
+			      .batch = STR("forecast"),
 			      .cause =
 				      request->from_scratch ? KEPT_BY_from_scratch : KEPT_BY_rerun};
 	struct pg_rows *parts;
 	enum status status = pg_query(
 		client->pg, SQL(rerun_sample),
-		QUERY_PARAMS(request->batch, request->reason, SAMPLE_JOBS_MAX), &parts, err);
+		QUERY_PARAMS(request->batch, request->reason, request->source, SAMPLE_JOBS_MAX),
+		&parts, err);
 
 	*out = (struct rerun_status){.state = RERUN_FINISHED};
 	if (pg_n(parts)) {

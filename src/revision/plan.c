@@ -356,6 +356,27 @@ static void set_today(struct arena *a, struct job *job, const struct profile *pr
 	standard_choose(a, job, profile);
 }
 
+bool revision_keep_unchanged(struct arena *a, const struct current_text *before,
+			     const struct profile *profile, struct job *job)
+{
+	struct kept *kept = arena_alloc(a, sizeof(*kept));
+	const struct current_text current = with_fields_of(a, before, profile);
+	const struct change change = {.scratch = a,
+				      .current = &current,
+				      .before = {current.profile, &current.job, before->text},
+				      .later = {profile, job, current.text},
+				      .kept = kept};
+
+	if (has_no_text(&change))
+		return false;
+	set_today(a, job, profile, current.job.today);
+	*kept = current.standing;
+	kept->plan = PLAN_check;
+	keep_text(a, &change, kept);
+	return !(current.is_standard && standard_text_changed(&change)) &&
+	       has_same_output(a, change.before, change.later) && kept_attach(a, job, kept);
+}
+
 void revision_plan(struct arena *a, const struct current_text *before, enum kept_cause cause,
 		   int64_t rerun_no, const struct profile *profile, struct job *job)
 {

@@ -43,6 +43,21 @@ struct texts changed_checks(struct arena *a, struct revision before, struct revi
 struct current_text with_fields_of(struct arena *a, const struct current_text *before,
 				   const struct profile *profile);
 
+/* ---- stated.c ---- */
+
+/* Returns the job of @message on the day @today, or NULL if this profile version rejects it. */
+const struct job *revision_bind(struct arena *a, const struct profile *, struct str message,
+				struct str today);
+
+/* Returns the texts that a job has besides its variables: its draft, or its sources and task. */
+struct str revision_prose(struct arena *a, const struct job *, bool is_draft);
+
+/* Whether a template, the standard text or the email's own parts print this value of the job. */
+bool is_in_fixed_text(const struct profile *, const struct job *, const struct job_variable *);
+
+/* Counts how often @text has @phrase as whole words. Both are folded. */
+int count_phrase(struct str text, struct str phrase);
+
 /* ---- plan.c ---- */
 
 /* Returns the stop reason with which a text that needs a person's decision goes to review, or the

@@ -19,7 +19,6 @@
 #include "job/filter.h"
 #include "job/standard.h"
 #include "job/variables.h"
-#include "loop/standard.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -143,14 +142,6 @@ static bool has_changed(const struct comparison *c, struct str name)
 
 /* ---- what the email prints ---- */
 
-static bool has_word(struct str folded, struct str word)
-{
-	for (int64_t at = 0; word.n && (at = str_find(folded, word, (size_t)at)) >= 0; at++)
-		if (!text_in_word(folded, (size_t)at) && !text_in_word(folded, (size_t)at + word.n))
-			return true;
-	return false;
-}
-
 static bool has_key(struct occurrences all, struct str key)
 {
 	return str_row(key, all.item, all.n) != NULL;
@@ -175,7 +166,7 @@ static bool has_lost_word(const struct comparison *c, struct str old, struct str
 {
 	const struct str before = text_fold(c->a, old), after = text_fold(c->a, new);
 
-	if (!str_eq(before, after) && has_word(c->text, before))
+	if (!str_eq(before, after) && count_phrase(c->text, before))
 		return true;
 	for (size_t start = 0, end = 0; end < before.n; start = end) {
 		(void)text_next(before, &end);
@@ -184,7 +175,7 @@ static bool has_lost_word(const struct comparison *c, struct str old, struct str
 		const struct str word = str_sub(before, start, end - start);
 
 		if (text_is_word(text_at(word, 0)) && (is_name || word.n >= WORD_BYTES_MIN) &&
-		    has_word(c->text, word) && !has_word(after, word))
+		    count_phrase(c->text, word) && !count_phrase(after, word))
 			return true;
 	}
 	return false;
@@ -217,20 +208,6 @@ static bool has_derived_figure(const struct comparison *c)
 		is_known = false;
 	}
 	return false;
-}
-
-static bool is_in_fixed_text(const struct profile *profile, const struct job *job,
-			     const struct job_variable *v)
-{
-	int n_part;
-	const struct str *part = profile_parts(profile, &n_part);
-
-	if (!v->typed.value.n)
-		return false;
-	for (int i = 0; i < n_part && standard_is_used(job); i++)
-		if (template_prints(standard_template(profile, job, part[i]), job, v))
-			return true;
-	return output_prints(profile, job, v) || email_prints(profile, job, v);
 }
 
 /* Whether the draft has the value @old, and would not have it so if that were @new. */
@@ -286,26 +263,13 @@ static bool prints_changed_variable(const struct comparison *c)
 	return false;
 }
 
-/* Returns the texts that a job has besides its variables. */
-static struct str prose_of(struct arena *a, const struct job *job, bool is_draft)
-{
-	struct buf text = BUF(SIZE_MAX / 2);
-
-	for (int i = 0; is_draft && i < job->n_draft_part; i++)
-		buf_printf(&text, "%.*s\n", STR_ARG(job->draft[i].value));
-	for (int i = 0; !is_draft && i < job->spec.n_source; i++)
-		buf_printf(&text, "%.*s\n", STR_ARG(job->spec.sources[i].text));
-	if (!is_draft)
-		buf_str(&text, job->spec.task);
-	return arena_take(a, &text);
-}
-
 static bool prints_changed_prose(const struct comparison *c)
 {
-	const struct str old = prose_of(c->a, c->old.job, false),
-			 new = prose_of(c->a, c->then, false);
+	const struct str old = revision_prose(c->a, c->old.job, false),
+			 new = revision_prose(c->a, c->then, false);
 
-	return !str_eq(prose_of(c->a, c->old.job, true), prose_of(c->a, c->then, true)) ||
+	return !str_eq(revision_prose(c->a, c->old.job, true),
+		       revision_prose(c->a, c->then, true)) ||
 	       has_lost_figure(c, old, new) || has_lost_word(c, old, new, false);
 }
 
@@ -333,22 +297,6 @@ static bool has_left_bounds(const struct comparison *c, const struct newer_row *
 	return false;
 }
 
-/* Returns NULL if the message is not valid with this profile version. */
-static const struct job *bound(struct arena *a, const struct profile *profile, struct str message,
-			       struct str today)
-{
-	struct job *job = arena_alloc(a, sizeof(*job));
-	struct err unused;
-
-	if (job_read(a, &(struct record){.value = message}, job, &unused) != DEAD_NONE)
-		return NULL;
-	job->today = today;
-	if (job_bind(a, job, profile, &unused) != DEAD_NONE)
-		return NULL;
-	standard_choose(a, job, profile);
-	return job;
-}
-
 static int64_t days_between(struct str first, struct str last)
 {
 	int64_t first_s, last_s;
@@ -366,12 +314,12 @@ static bool compare(struct comparison *c, const struct newer_row *row)
 		c->a, row->message, (const char *const[]){"profile", NULL}, &name);
 
 	c->profile = c->old.profile;
-	c->then = bound(c->a, c->profile, message, old_day);
+	c->then = revision_bind(c->a, c->profile, message, old_day);
 	if (!c->then) {
 		c->profile = row->profile;
-		c->then = bound(c->a, c->profile, message, old_day);
+		c->then = revision_bind(c->a, c->profile, message, old_day);
 	}
-	c->now = bound(c->a, c->profile, message, row->today);
+	c->now = revision_bind(c->a, c->profile, message, row->today);
 	if (!c->then || !c->now) /* a dropped row may be invalid, which stops nothing */
 		return !row->failed && !row->is_unmarked;
 	c->has_other_items = row->is_unmarked && c->profile->input && c->profile->input->group_rows;

@@ -137,6 +137,8 @@ begin
 		into j.revision, j.batch, j.sha, j.source, j.id, j.profile_sha, j.recipients;
 	perform expect_jobs(number, array[j], person);
 	perform update_submission(number, 'sent');
+	update row_comparison set revision = p.revision -- this event has just been compared
+	where first_key = j.first_key and e.output_no is not null;
 	insert into followed_batch values (p.batch, e.topic) on conflict do nothing;
 	return true;
 end $$;
@@ -228,6 +230,30 @@ return row(e.recipients, e.campaign,
 	coalesce(delivery_key('', coalesce(e.id, e.old_id), 0), e.row_key),
 	e.opt_out, null, null)::opt_out;
 
+-- Records how @e compares with the released output of the id @identity. If the worker has yet to
+-- compare the two, it returns that output's job instead.
+create or replace function compare_with_output(e row_event, identity uuid) returns bigint
+language plpgsql as $$
+declare
+	input input_row := dropped_row(identity, e.kind, false);
+	output record;
+	result row_comparison;
+begin
+	input.sha := case e.kind when 'valid' then e.sha end;
+	select * into output from outputs_to_compare(array[input]);
+	if not found then
+		return null;
+	elsif output.is_same then
+		e.row_state := 'unchanged';
+		e.states_old_value := false;
+	elsif output.job_no <> e.output_no then
+		return output.job_no;
+	end if;
+	result := row(identity, output.job_no, e.row_state, e.states_old_value, null, null);
+	perform record_comparisons(array[result], local_day());
+	return null;
+end $$;
+
 -- Applies @e, the newest change event of source row @r, by creating, replacing or canceling a job.
 create or replace function apply_event(e row_event, inout r followed_row, out result row_plan)
 language plpgsql as $$
@@ -238,6 +264,13 @@ declare
 	input input_row;
 	p row_plan;
 begin
+	if e.output_no is not null and e.kind <> 'deleted' then
+		result.job_no := compare_with_output(e, identity);
+	end if;
+	if result.job_no is not null then
+		result.action := 'compare_output';
+		return;
+	end if;
 	result.job_no := email_to_compare(e, identity);
 	if result.job_no is not null then
 		result.action := 'compare';
@@ -294,6 +327,7 @@ end $$;
 --   ignored    The event is stale, or the row has not qualified for a job yet. An invalid event
 --              for an erased job is also ignored.
 --   compare    Job `job_no` has an unsent email. Try again with `compared_no` and `stops_email`.
+--   compare_output  Job `job_no` has the id's output. Try again with `output_no` and the result.
 --   stopped    The id's last email was stopped. Try again, as valid or without `compared_no`.
 --   later      Try again, because a person or another worker has locked a job or a batch.
 create or replace function follow_event(e row_event) returns row_plan language plpgsql as $$

@@ -59,8 +59,12 @@ begin
 					offset 0
 				) with_text),
 				-- If a person created this revision, for example by editing, it
-				-- already contains a text before any worker has run it.
+				-- already contains a text before any worker has run it. So does
+				-- one that repairs a released output.
 				case when kept::json ->> 'cause' not in ('rerun', 'row')
+					or (select true from release
+						where job_no = (kept::json ->> 'from_no')::bigint
+							and kept::json ->> 'cause' = 'rerun')
 					then first_round(job_no) end)
 			end as source_no
 		from earlier
@@ -160,12 +164,18 @@ begin
 		having min(r.revision) < min(own.revision)) different);
 end $$;
 
--- Returns job @number as JSON for C, with the `body` and `fields` of the text that it ended with.
+-- Returns job @number as JSON for C, with the `body` and `fields` of the text that it ended with,
+-- and the `formulas` of its derived figures.
 create or replace function text_to_load(number bigint, known_versions bytea[] default '{}')
 returns jsonb language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	return job_to_load(number, known_versions)::jsonb || coalesce((
-		select jsonb_build_object('body', body, 'fields', fields)
+		select jsonb_build_object('body', body, 'fields', fields, 'formulas', (
+			select string_agg(figure ->> 'formula', E' ;\n')
+			from json_array_elements(case when (decided).body is null
+				then (final_draft).figures
+				else (select figures from output where job_no = number)
+				end::json) figure))
 		from final_text(number)), '{}');
 end $$;
 

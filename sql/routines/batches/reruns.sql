@@ -22,6 +22,10 @@
 -- chunks has jobs of one batch, or jobs without a batch. It leaves a job alone once a reviewer has
 -- decided on it, so it needs none of those rules.
 --
+-- A rerun with a `source` takes its released outputs, under `once_per: change`. Only those that the
+-- profile would change get a new revision, in a batch of their own. A chunk locks its ids as an
+-- erasure does, so a changed row comes either before it or after it, and wins in both cases.
+--
 -- Functions that read only the next few jobs disable bitmap scans, which would fetch the
 -- whole batch.
 
@@ -125,10 +129,13 @@ begin
 	end if;
 end $$;
 
+drop function if exists require_next_revisions(text, bigint[], job[]);
+
 -- Raises an error unless each of @jobs is a valid next revision, in batch @name, of the
 -- corresponding job in @numbers. Operators can call rerun_jobs() directly, and must not be able to
--- forge an approval or to bypass a hold.
-create or replace function require_next_revisions(name text, numbers bigint[], jobs job[])
+-- forge an approval or to bypass a hold. The caller checks the revision if they @are_released.
+create or replace function require_next_revisions(name text, numbers bigint[], jobs job[],
+	are_released boolean default false)
 returns void language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	is_on_hold constant boolean := hold_of(name) = 'held';
@@ -141,9 +148,10 @@ begin
 	json_to_record(coalesce(j.kept, '{}')::json) k (cause text, actor text, login text,
 		approval_no bigint, approved_by text, approved_login text),
 	lateral (select k.cause in ('edit', 'replace', 'review')) c (is_by_person)
-	where (j.source, j.id, j.revision - 1, j.round, j.batch, j.batch, j.profile)
-			is distinct from (old.source, old.id, old.revision, 0::smallint, old.batch,
-				name, old.profile)
+	where (j.source, j.id, j.round, j.batch, j.profile)
+			is distinct from (old.source, old.id, 0::smallint, name, old.profile)
+		or (not are_released
+			and (j.revision - 1, j.batch) is distinct from (old.revision, old.batch))
 		or (is_on_hold and not j.held) or (name is null and j.held)
 		or (is_by_person and (is_name(k.actor) and k.login = session_user) is not true)
 		or (k.approval_no = j.job_no and (is_by_person
@@ -157,6 +165,24 @@ begin
 		raise exception 'this is not the next revision of job %', wrong.number
 			using hint = 'use `draftmill rerun`';
 	end if;
+end $$;
+
+-- Stores and queues @jobs, which are new revisions of the jobs @numbers.
+create or replace function store_revisions(numbers bigint[], jobs job[], content_shas bytea[],
+	ranks int[]) returns void
+language plpgsql set search_path = draftmill, pg_temp set enable_hashjoin = off as $$
+begin
+	insert into job_key (key, sha, job_no, data_subject, is_content_id, revision, first_key)
+	select delivery_key(j.source, j.id, j.revision), content_shas[ordinality], j.job_no,
+		j.data_subject, is_content_id, j.revision, first_key
+	from unnest(jobs) with ordinality j, lateral (select is_content_id, first_key from job_key
+		where job_no = numbers[ordinality] offset 0) old;
+	insert into job select * from unnest(jobs);
+	insert into queue (job_no, kind, parked_for, parked_batch, parked_name, parked_variant,
+		parked_rank, parked_until, not_after, job_batch)
+	select job_no, 'run', 'turn', coalesce(batch, ''), '', 0, ranks[ordinality], now(),
+		not_after, batch
+	from unnest(jobs) with ordinality;
 end $$;
 
 -- Replaces the jobs @numbers, all from one batch or none, with their next revisions (@jobs), and
@@ -196,18 +222,7 @@ begin
 		returning job_no, profile, day)
 	insert into withdrawal (job_no, reason, actor, profile, day)
 	select job_no, why, 'draftmill', profile, day from ended;
-
-	insert into job_key (key, sha, job_no, data_subject, is_content_id, revision, first_key)
-	select delivery_key(j.source, j.id, j.revision), content_shas[ordinality], j.job_no,
-		j.data_subject, is_content_id, j.revision, first_key
-	from unnest(jobs) with ordinality j, lateral (select is_content_id, first_key from job_key
-		where job_no = numbers[ordinality] offset 0) old;
-	insert into job select * from unnest(jobs);
-	insert into queue (job_no, kind, parked_for, parked_batch, parked_name, parked_variant,
-		parked_rank, parked_until, not_after, job_batch)
-	select job_no, 'run', 'turn', coalesce(batch, ''), '', 0, ranks[ordinality], now(),
-		not_after, batch
-	from unnest(jobs) with ordinality;
+	perform store_revisions(numbers, jobs, content_shas, ranks);
 end $$;
 
 -- ---- what a rerun replaces ----
@@ -375,6 +390,119 @@ set enable_bitmapscan = off as $$
 		where j.round = 0 and o.outcome <> 'failed' and o.cost_micro_usd > 0))
 $$;
 
+-- ---- released outputs ----
+
+-- Whether job @number has the current output of its id, which is no email, and still has its text.
+create or replace function is_live_output(number bigint) returns boolean
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return exists (select from v_latest_release
+		where job_no = number and not is_withdrawn
+			and (select not is_erased(salt) from job where job_no = number)
+			and (select true from email where job_no = number) is null);
+end $$;
+
+-- Returns the number for the next revision after the released job @number. That is null if newer
+-- data or a newer job has overtaken it, because a repair would then bring back old data.
+create or replace function revision_after_output(number bigint) returns bigint
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	own constant job_key := (select k from job_key k where job_no = number);
+begin
+	return (select max(revision) + 1 from revisions_of(array[own.first_key], true)
+		having every(revision <> own.revision or state = 'released')
+			and every(revision <= own.revision or state is null)
+			and (output_freshness(number)).row_state = 'unchanged');
+end $$;
+
+-- Keeps the outputs of the released jobs @numbers from being withdrawn, and their ids from getting
+-- a new revision; see delay_erasure().
+create or replace function lock_outputs(numbers bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp set enable_hashjoin = off as $$
+begin
+	perform lock_rounds(numbers);
+	perform from job_key where key = any(array(
+		select stored.key
+		from (select first_key from job_key where job_no = any(numbers) offset 0) own,
+			lateral (select key from jobs_of_id(first_key) offset 0) stored))
+	order by job_no for update;
+end $$;
+
+-- Like rerun_targets(), for the released jobs @numbers, which are first rounds. `state` is
+-- `released`, or `outdated` if there is no `next_revision`.
+create or replace function output_targets(numbers bigint[])
+returns table (old job, state text, version text, text json, next_revision bigint)
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+begin
+	return query
+	with outputs as materialized (
+		select number, last_no, stored.*, revision_after_output(last_no) as next_revision
+		from unnest(numbers) as number, last_round(number) as last_no, lateral (
+			select job as old, profile_sha as version_sha
+			from job where job_no = number offset 0) stored
+		where is_live_output(last_no)
+	)
+	select old, case when next_revision is null then 'outdated' else 'released' end,
+		case when outputs.number = min(outputs.number) over (partition by version_sha)
+			then (select body from profile where profile_sha = version_sha) end,
+		texts.text, next_revision
+	from outputs
+	left join current_texts(array(select last_no from outputs where next_revision is not null),
+		array(select distinct version_sha from outputs)) texts on texts.number = last_no
+	order by outputs.number;
+end $$;
+
+-- Like rerun_jobs(), for the released jobs @numbers. Their outputs stay current for now.
+create or replace function rerun_outputs(numbers bigint[], jobs job[], content_shas bytea[],
+	ranks int[]) returns void
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	name constant text := (jobs[1]).batch;
+begin
+	perform lock_batch(name), lock_outputs(numbers);
+	perform require_next_revisions(name, numbers, jobs, are_released => true);
+	if exists (select from unnest(jobs) with ordinality j,
+			last_round(numbers[ordinality]) as last_no
+		where (is_live_output(last_no) and j.revision = revision_after_output(last_no)
+			and j.kept::json ->> 'cause' = 'rerun'
+			and (select body::json ->> 'once_per' = 'change' from profile
+				where profile_sha = j.profile_sha)) is not true)
+	then
+		raise object_in_use using message = 'an output is no longer current';
+	end if;
+	perform store_revisions(numbers, jobs, content_shas, ranks);
+end $$;
+
+-- Creates the batch for a rerun of the source @of_source, and returns its name. It ends an
+-- unfinished rerun of that source, whose new jobs go on.
+create or replace function open_output_batch(of_source text, holds boolean, budget bigint,
+	actor text) returns text
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	name text;
+	n int := 0;
+begin
+	for name in select p.batch from rerun_progress p
+		where ended is null
+			and (select source from rerun where rerun_no = p.rerun_no) = of_source
+	loop
+		perform lock_batch(name);
+		update rerun_progress set ended = 'superseded' where batch = name and ended is null;
+	end loop;
+	loop
+		n := n + 1;
+		name := clean_batch_name(ltrim(regexp_replace(
+			left(of_source, 200) || '-rerun-' || n, '\W+', '-', 'g'), '-'));
+		continue when exists (select from job where batch = name);
+		insert into batch (batch) values (name) on conflict do nothing;
+		exit when found;
+	end loop;
+	perform change_batch(name, null, budget, actor) where budget is not null;
+	perform hold_batch(name, actor) where holds;
+	return name;
+end $$;
+
 -- ---- the request and its chunks ----
 
 -- Records the rerun request @r for a batch with @n_jobs pending jobs, and returns its rerun_no. The
@@ -396,12 +524,16 @@ begin
 		newest_no := (select max(job_no) from open_review);
 	else
 		perform lock_for_rerun(r.batch);
-		newest_no := (select job_no from job where batch between r.batch and r.batch
-			order by batch desc, job_no desc limit 1);
+		newest_no := case when r.source is not null then (select max(job_no) from release)
+			else (select job_no from job where batch between r.batch and r.batch
+				order by batch desc, job_no desc limit 1) end;
 	end if;
 	select * into earlier from rerun where rerun_no = (
 		select rerun_no from rerun_progress where batch = r.batch and ended is null);
-	if found and r.reason is not null and r.reason is distinct from earlier.reason then
+	if earlier.source is not null then
+		raise object_in_use using constraint = 'rerun_unfinished',
+			message = 'the rerun that fills this batch has not ended; wait for it';
+	elsif found and r.reason is not null and r.reason is distinct from earlier.reason then
 		raise object_in_use using message = case r.batch
 			when '' then format('the rerun for %s has not ended; wait for it',
 				earlier.reason)
@@ -409,9 +541,9 @@ begin
 				'wait for it, or omit --reason' end;
 	end if;
 	update rerun_progress set ended = 'superseded' where rerun_no = earlier.rerun_no;
-	insert into rerun (batch, cause, reason, includes_started, versions, since, actor)
+	insert into rerun (batch, cause, reason, includes_started, versions, since, actor, source)
 	values (r.batch, r.cause, r.reason, r.includes_started or earlier.includes_started is true,
-		r.versions, coalesce(earlier.since, clock_timestamp()), r.actor)
+		r.versions, coalesce(earlier.since, clock_timestamp()), r.actor, r.source)
 	returning rerun_no into r.rerun_no;
 	insert into rerun_progress (rerun_no, batch, shas, last_no, n_jobs, usual_calls, due_at)
 	values (r.rerun_no, r.batch,
@@ -494,29 +626,41 @@ begin
 	return next;
 end $$;
 
+-- Locks the batch of rerun @number, and returns its progress, or null if it cannot go on now.
+create or replace function lock_progress(number bigint) returns rerun_progress
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	b constant batch := lock_batch((select batch from rerun where rerun_no = number));
+	p rerun_progress;
+begin
+	select * into p from rerun_progress where rerun_no = number and ended is null;
+	if not found then
+		return null;
+	elsif b.state = 'canceled' then
+		update rerun_progress set ended = 'canceled' where rerun_no = number;
+		return null;
+	elsif has_lost_commits(b.batch) then
+		return null;
+	end if;
+	perform require_active_profile(sha) from unnest(p.shas) sha;
+	return p;
+end $$;
+
 -- begin_rerun_chunk() for the rerun of a batch.
 create or replace function begin_batch_chunk(number bigint)
 returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
 language plpgsql set search_path = draftmill, pg_temp
 set enable_bitmapscan = off set enable_sort = off as $$
 declare
-	b constant batch := lock_batch((select batch from rerun where rerun_no = number));
-	p rerun_progress;
+	p rerun_progress := lock_progress(number);
 	j record;
 	n_max int;
 	n_read int := 0;
 	n_bytes bigint := 0;
 begin
-	select * into p from rerun_progress where rerun_no = number and ended is null;
-	if not found then
-		return;
-	elsif b.state = 'canceled' then
-		update rerun_progress set ended = 'canceled' where rerun_no = number;
-		return;
-	elsif has_lost_commits(b.batch) then
+	if p.rerun_no is null then
 		return;
 	end if;
-	perform require_active_profile(sha) from unnest(p.shas) sha;
 	n_max := rerun_chunk_size(p);
 	numbers := '{}';
 	is_last := true;
@@ -526,7 +670,7 @@ begin
 			and (select true from replacement x where x.job_no = job.job_no) is null
 			and (select true from release x where x.job_no = job.job_no) is null
 			as is_wanted
-		from job where (batch, job_no) > (b.batch, p.done_no) and batch <= b.batch
+		from job where (batch, job_no) > (p.batch, p.done_no) and batch <= p.batch
 		order by batch, job_no
 	loop
 		is_last := cardinality(numbers) < n_max and n_bytes < 4 << 20 and n_read < 10000;
@@ -546,7 +690,50 @@ begin
 	update rerun_progress set done_no = p.done_no, n_examined = p.n_examined,
 		deferred = p.deferred where rerun_no = number;
 	first_new_no := allocate_job_numbers();
-	hold := hold_of(b.batch);
+	hold := hold_of(p.batch);
+	return next;
+end $$;
+
+-- begin_rerun_chunk() for the rerun of a source. No index has the source, so it reads all releases.
+create or replace function begin_output_chunk(r rerun)
+returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
+language plpgsql set search_path = draftmill, pg_temp
+set enable_bitmapscan = off set enable_sort = off as $$
+declare
+	p constant rerun_progress := lock_progress(r.rerun_no);
+	profiles constant text[] := array(table v_backfill_profile);
+	reached_no bigint := p.done_no;
+	j record;
+	n_read int := 0;
+	n_bytes bigint := 0;
+begin
+	if p.rerun_no is null then
+		return;
+	end if;
+	numbers := '{}';
+	is_last := true;
+	for j in
+		select job_no, own.* from release, lateral (
+			select source, profile, octet_length(payload) as n_bytes from job
+			where job_no = release.job_no offset 0) own
+		where job_no > p.done_no and job_no <= p.last_no order by job_no
+	loop
+		is_last := cardinality(numbers) < rerun_chunk_size(p) and n_bytes < 4 << 20
+			and n_read < 10000;
+		exit when not is_last;
+		reached_no := j.job_no;
+		n_read := n_read + 1;
+		continue when j.source <> r.source or j.profile <> all(profiles)
+			or not is_live_output(j.job_no);
+		numbers := numbers || first_round(j.job_no);
+		n_bytes := n_bytes + j.n_bytes;
+	end loop;
+	perform lock_outputs(numbers);
+	update rerun_progress set done_no = reached_no,
+		n_examined = least(n_examined + cardinality(numbers), n_jobs)
+	where rerun_no = r.rerun_no;
+	first_new_no := allocate_job_numbers();
+	hold := hold_of(r.batch);
 	return next;
 end $$;
 
@@ -556,8 +743,12 @@ end $$;
 create or replace function begin_rerun_chunk(number bigint)
 returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	r constant rerun := (select rerun from rerun where rerun_no = number);
 begin
-	if (select batch from rerun where rerun_no = number) = '' then
+	if r.source is not null then
+		return query select * from begin_output_chunk(r);
+	elsif r.batch = '' then
 		return query select * from begin_review_chunk(number);
 	else
 		return query select * from begin_batch_chunk(number);
@@ -647,5 +838,6 @@ $$;
 grant execute on routine awaits_rerun, open_reruns, claim_rerun to draftmill_worker;
 grant execute on routine unfinished_rerun to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine lock_for_rerun, pending_text, rerun_jobs, queued_jobs, rerun_targets,
-	needs_own_rerun, sum_calls, usual_calls, request_rerun, begin_rerun_chunk, end_rerun_chunk
+	needs_own_rerun, sum_calls, usual_calls, request_rerun, begin_rerun_chunk, end_rerun_chunk,
+	is_live_output, output_targets, rerun_outputs, open_output_batch
 	to draftmill_worker, draftmill_operator;

@@ -250,12 +250,6 @@ where not has_newer_release(source, id, revision)
 		and (select true from release where job_no = last_round(w.job_no)
 			and job_no <> w.job_no));
 
--- The output to use for each id: the newest released one. If that was withdrawn, erased or pruned,
--- the id has no row, because an older output would be out of date.
-create or replace view v_current_output as
-select * from v_output
-where text is not null and not has_newer_release(source, id, revision);
-
 -- ---- privileges ----
 
 grant execute on routine ending_obstacles to draftmill_worker;
@@ -263,5 +257,5 @@ grant execute on routine output_horizon, has_newer_release
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine lock_export_cursor, advance_export_cursor
 	to draftmill_worker, draftmill_operator;
-grant select on v_output, v_latest_release, v_current_output
+grant select on v_output, v_latest_release
 	to draftmill_worker, draftmill_operator, draftmill_reader;

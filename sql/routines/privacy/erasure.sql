@@ -366,6 +366,8 @@ begin
 				or exists (select from job_key k where k.key = e.key)));
 	delete from unchanged_row where first_key = any(array(
 		select first_key from job_key where job_no = any(numbers)));
+	delete from row_comparison where first_key = any(array(
+		select first_key from job_key where job_no = any(numbers)));
 	delete from submitted_row where first_key = any(array(
 		select first_key from job_key where job_no = any(numbers)));
 	-- The key of a generated id is a hash of its row too.

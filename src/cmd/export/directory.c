@@ -382,7 +382,7 @@ void directory_add(struct directory *d, int64_t job_no, struct str output)
 	arena_free(a);
 }
 
-/* ---- removing outputs ---- */
+/* ---- outputs that are withdrawn or out of date ---- */
 
 static void remove_file(struct directory *d, struct file_entry *entry)
 {
@@ -400,7 +400,30 @@ static void remove_file(struct directory *d, struct file_entry *entry)
 	d->needs_compacting = true;
 }
 
-static void remove_if_withdrawn(struct directory *d, struct file_entry *const *entry, int n)
+/* A file has no place for the sign that a row has, and may be published as it is. */
+static void warn_of_outdated(struct directory *d, struct file_entry *const *entry,
+			     const char *numbers)
+{
+	enum { POSITION, IS_INVALID, STATES_OLD_VALUE };
+	const struct pg_rows *rows = command_loop_rows(d->cmd, SQL(export_outdated_files), numbers);
+
+	progress_clear(&d->cmd->progress);
+	for (int i = 0; i < pg_n(rows); i++) {
+		const struct file_entry *file = entry[pg_int(rows, i, POSITION)];
+		const bool is_known = pg_text(rows, i, STATES_OLD_VALUE).p;
+
+		if (!file->origin.job_no) /* it has just been removed */
+			continue;
+		fprintf(stderr, "warning: %s/%s is out of date: its row %s%s\n", d->path,
+			file->name, pg_bool(rows, i, IS_INVALID) ? "is invalid" : "has changed",
+			!is_known ? ""
+			: pg_bool(rows, i, STATES_OLD_VALUE)
+				? ", and it states a value that is no longer true"
+				: ", but it states no old value");
+	}
+}
+
+static void check_files(struct directory *d, struct file_entry *const *entry, int n)
 {
 	struct buf list = BUF(LIST_BYTES_MAX);
 	struct arena *a = arena_new();
@@ -408,16 +431,18 @@ static void remove_if_withdrawn(struct directory *d, struct file_entry *const *e
 	for (int i = 0; i < n; i++)
 		buf_printf(&list, "%c%lld", i ? ',' : '{', (long long)entry[i]->origin.job_no);
 	buf_putc(&list, '}');
+	const char *numbers = arena_take(a, &list).p;
 	const struct pg_rows *rows =
-		command_loop_rows(d->cmd, SQL(export_withdrawn_files), arena_take(a, &list).p);
+		command_loop_rows(d->cmd, SQL(export_withdrawn_files), numbers);
 
 	for (int i = 0; i < pg_n(rows); i++)
 		remove_file(d, entry[pg_int(rows, i, 0)]);
+	warn_of_outdated(d, entry, numbers);
 	arena_free(a);
 }
 
-/* Checks every file, because a withdrawal belongs to no batch or period of the export. */
-static void remove_withdrawn(struct directory *d)
+/* A withdrawal or a changed row belongs to no batch or period of the export. */
+static void check_all_files(struct directory *d)
 {
 	struct file_entry *chunk[JOBS_AT_ONCE];
 	long long n_checked = 0;
@@ -428,13 +453,13 @@ static void remove_withdrawn(struct directory *d)
 			chunk[n++] = entry;
 		if (n < JOBS_AT_ONCE)
 			continue;
-		remove_if_withdrawn(d, chunk, n);
+		check_files(d, chunk, n);
 		n_checked += n;
 		n = 0;
 		progress_show(&d->cmd->progress, 0, 0, "%lld files checked", n_checked);
 	}
 	if (n)
-		remove_if_withdrawn(d, chunk, n);
+		check_files(d, chunk, n);
 	progress_clear(&d->cmd->progress);
 }
 
@@ -445,7 +470,7 @@ static void keep_node(void *node)
 
 long long directory_close(struct directory *d)
 {
-	remove_withdrawn(d);
+	check_all_files(d);
 	if (d->manifest_fd >= 0)
 		(void)close(d->manifest_fd);
 	if (d->needs_compacting)

@@ -144,7 +144,7 @@ static void sort_repeated_messages(struct chunk *chunk)
 
 /* ---- the whole chunk ---- */
 
-static void compare_emails(struct chunk *chunk)
+static void compare_texts(struct chunk *chunk)
 {
 	struct newer_row *row = arena_array(chunk->arena, struct newer_row, chunk->n);
 
@@ -156,6 +156,7 @@ static void compare_emails(struct chunk *chunk)
 					    chunk->submit->day, .is_unmarked = unmarked.p != NULL};
 	}
 	emails_compare(chunk->submit, chunk->arena, chunk->item, row, chunk->n);
+	outputs_compare(chunk->submit, chunk->arena, chunk->item, row, chunk->n);
 }
 
 void chunk_end(struct chunk *chunk)
@@ -173,7 +174,7 @@ void chunk_end(struct chunk *chunk)
 			rows_plan(s, chunk->arena, chunk->item, chunk->n);
 			sort_repeated_messages(chunk);
 		}
-		compare_emails(chunk);
+		compare_texts(chunk);
 		look_alikes_add(s, chunk);
 		accidents_add(s, chunk);
 		notices_add_changes(s, chunk);

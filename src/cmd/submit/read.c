@@ -40,6 +40,19 @@ static struct item item_of(struct reader *r, const struct job_line *line, enum r
 	return item;
 }
 
+/* The values of a row that is not valid may still contradict the output of its id. */
+static void compare_with_output(struct reader *r, struct item *item)
+{
+	struct chunk *chunk = &r->chunk;
+	const struct str message = r->line->content.p ? r->line->content : r->line->text;
+
+	if (!item_follows_changes(item))
+		return;
+	chunk->dropped[chunk->n_dropped] = item;
+	chunk->dropped_row[chunk->n_dropped++] =
+		(struct newer_row){item->profile, .message = arena_str(chunk->arena, message)};
+}
+
 /* Notes that the id of @line needs no output, and returns its item. NULL: it has no id. */
 static struct item *add_unwanted(struct reader *r, const struct job_line *line, enum row_kind kind)
 {
@@ -54,6 +67,8 @@ static struct item *add_unwanted(struct reader *r, const struct job_line *line, 
 	struct item *known = rows_find(r->submit, item.first_key);
 	struct item *found = known ? known : rows_add(r->submit, &item);
 
+	if (!known)
+		compare_with_output(r, found);
 	found->has_filtered_row |= kind == KIND_filtered;
 	if (!r->line->is_id_doubtful) /* or it may be the value of another column */
 		found->id = arena_str(r->submit->arena, line->job.id).p;
@@ -379,6 +394,8 @@ static void end_chunk(struct reader *r)
 		rows_plan(r->submit, chunk->arena, chunk->dropped, chunk->n_dropped);
 		emails_compare(r->submit, chunk->arena, chunk->dropped, chunk->dropped_row,
 			       chunk->n_dropped);
+		outputs_compare(r->submit, chunk->arena, chunk->dropped, chunk->dropped_row,
+				chunk->n_dropped);
 	}
 	for (int i = 0; i < chunk->n_dropped; i++)
 		if (chunk->dropped_row[i].is_unmarked && has_void_mark(chunk->dropped[i]))

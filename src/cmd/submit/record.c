@@ -242,6 +242,7 @@ void record_submission(struct submit *s)
 	hold_batches(s);
 	store_batch(s);
 	expect_jobs(s);
+	outputs_record(s);
 	doubts_record(s);
 	s->recorded_mono_ms = clock_mono_ms();
 	command_script(s->cmd, SQL(commit));

@@ -169,7 +169,7 @@ static void find_sources(struct submit *s, struct arena *a, struct item *const *
 		item[pg_int(found, i, 0)]->is_sourceless = true;
 }
 
-static void put_row(const struct submit *s, struct json_out *o, const struct item *item)
+void rows_put(const struct submit *s, struct json_out *o, const struct item *item)
 {
 	json_open(o, NULL, '{');
 	rows_put_key(o, "first_key", item_key(item));
@@ -285,7 +285,7 @@ static const struct pg_rows *ask(struct submit *s, struct item *const *item, int
 	find_sources(s, a, item, n);
 	json_open(&o, NULL, '[');
 	for (int i = 0; i < n; i++)
-		put_row(s, &o, item[i]);
+		rows_put(s, &o, item[i]);
 	json_close(&o, ']');
 	const char *rows = arena_take(a, &list).p;
 	const struct pg_rows *plan =

@@ -381,10 +381,11 @@ struct submit {
 	struct look_alike *look_alikes, **look_alikes_end;
 	void *spellings;      /* a tree; see look_alikes.c */
 	bool repeats_mailing; /* the input has an accident, which --again may have allowed */
-	struct invalid_row *invalid_rows; /* the last one first */
-	bool is_whole;			  /* see jobfile_is_whole() */
-	struct target *targets;		  /* the batches of the items; see hold.c */
-	void *by_batch;			  /* the same as a tree */
+	struct invalid_row *invalid_rows;      /* the last one first */
+	struct output_comparison *comparisons; /* see outputs.c */
+	bool is_whole;			       /* see jobfile_is_whole() */
+	struct target *targets;		       /* the batches of the items; see hold.c */
+	void *by_batch;			       /* the same as a tree */
 };
 
 /* ---- cmd/submit.c ---- */
@@ -422,9 +423,9 @@ struct chunk {
 	const struct input *input;	 /* the columns that the profile reads */
 	int n;
 
-	/* The dropped rows that stop their emails only if their values have changed. */
-	struct item *dropped[CHUNK_JOBS];
-	struct newer_row dropped_row[CHUNK_JOBS];
+	/* The dropped rows whose values must be compared with an email or an output. */
+	struct item *dropped[CHUNK_JOBS + 1]; /* the last row may have two possible ids */
+	struct newer_row dropped_row[CHUNK_JOBS + 1];
 	int n_dropped;
 };
 
@@ -458,6 +459,8 @@ void rows_forget_tree(void *tree);
 /* Write a uuid and a bytea as PostgreSQL reads them from JSON. */
 void rows_put_key(struct json_out *, const char *name, const uint8_t key[UUID_BYTES]);
 void rows_put_sha(struct json_out *, const char *name, const uint8_t sha[SHA_BYTES]);
+/* Adds the item to an array, as an input_row. */
+void rows_put(const struct submit *, struct json_out *, const struct item *);
 
 /* Sets what up to CHUNK_JOBS items would do, and dies if one of them cannot be submitted. Returns
  * the profile of each one's job, in @a; that is absent if it has no job. */
@@ -467,6 +470,12 @@ const struct str *rows_plan(struct submit *, struct arena *a, struct item *const
 void rows_plan_all(struct submit *, bool (*wants)(const struct item *), bool applies);
 void rows_plan_list(struct submit *, struct item *first, bool (*wants)(const struct item *),
 		    bool applies);
+
+/* Compares the planned items with the released outputs of their ids, under `once_per: change`. */
+void outputs_compare(struct submit *, struct arena *a, struct item *const *,
+		     const struct newer_row *, int n);
+/* Stores the results. Call it in the submission's transaction, once its jobs are expected. */
+void outputs_record(struct submit *);
 
 /* Sets `stops_email` of the planned items that have an unsent email and may have changed, and plans
  * them again. */

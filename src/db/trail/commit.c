@@ -440,8 +440,8 @@ static void read_daily_batch(struct commit *c, const struct pg_rows *rows, int i
 static void read_followed(struct commit *c, const struct pg_rows *rows, int i)
 {
 	enum { POSITION, ACTION, REVISION, BATCH, IS_HELD, JOB_NO, JOB };
-	static const char *const actions[] = {"ignored", "unchanged", "canceled", "store",
-					      "compare", "stopped",   NULL};
+	static const char *const actions[] = {"ignored", "unchanged", "canceled",	"store",
+					      "compare", "stopped",   "compare_output", NULL};
 	struct write *w = c->follow[pg_int(rows, i, POSITION) - 1];
 	const int action = str_among(pg_text(rows, i, ACTION), actions);
 
@@ -450,8 +450,8 @@ static void read_followed(struct commit *c, const struct pg_rows *rows, int i)
 	w->why.revision = pg_int(rows, i, REVISION);
 	w->why.batch = arena_str(c->arena, pg_text(rows, i, BATCH));
 	w->why.is_batch_held = pg_bool(rows, i, IS_HELD);
-	w->why.emailed_no = pg_int(rows, i, JOB_NO);
-	w->why.emailed_job = arena_str(c->arena, pg_text(rows, i, JOB));
+	w->why.compared_no = pg_int(rows, i, JOB_NO);
+	w->why.compared_job = arena_str(c->arena, pg_text(rows, i, JOB));
 }
 
 static void read_grant(struct commit *c, const struct pg_rows *rows, int i)

@@ -80,7 +80,9 @@ static const struct table row_event_table = TABLE("followed_row",
 	COLUMN(BOOLEAN, struct row_event, daily.hold), COLUMN(TEXT, struct row_event, recipients),
 	COLUMN(BOOLEAN, struct row_event, stops_email),
 	COLUMN(BIGINT, struct row_event, compared_no), COLUMN(TEXT, struct row_event, campaign),
-	COLUMN(BIGINT, struct row_event, opt_out));
+	COLUMN(BIGINT, struct row_event, opt_out), COLUMN(BIGINT, struct row_event, output_no),
+	COLUMN(TEXT, struct row_event, row_state),
+	COLUMN(INTEGER, struct row_event, states_old_value));
 static const struct table grant_table = TABLE("budget_grant",
 	COLUMN(BIGINT, struct grant_row, worker_id), COLUMN(BIGINT, struct grant_row, grant_no),
 	COLUMN(BIGINT, struct grant_row, commit_no), COLUMN(TEXT, struct grant_row, batch),
@@ -204,13 +206,13 @@ static const char daily_batch_sql[] = "select n, d.name, d.is_held"
 
 static const char follow_sql[] =
 	"select n, action, revision, batch, is_held, job_no,"
-	"  case action when 'compare' then draftmill.text_to_load(job_no)::text end"
+	"  case when action like 'compare%' then draftmill.text_to_load(job_no)::text end"
 	" from draftmill.follow_events(array(select t::draftmill.row_event from unnest("
 	"          $1::uuid[], $2::text[], $3::integer[], $4::bigint[], $5::bigint[], $6::bigint[],"
 	"          $7::bigint[], $8::text[], $9::boolean[], $10::text[], $11::text[], $12::text[],"
 	"          $13::bytea[], $14::bytea[], $15::boolean[], $16::text[], $17::bigint[],"
 	"          $18::boolean[], $19::text[], $20::boolean[], $21::bigint[], $22::text[],"
-	"          $23::bigint[]) t))";
+	"          $23::bigint[], $24::bigint[], $25::text[], $26::integer[]) t))";
 
 /* A statement is either @sql, or an insert of all columns of its table. */
 struct spec {
@@ -292,7 +294,7 @@ static const struct spec specs[N_STATEMENTS] = {
 	[GRANT] = {.name = "budget_grant", .table = &grant_table, .sql = grant_sql, .n_param = 10},
 	[DAILY_BATCH] = {.name = "daily_batch", .table = &daily_batch_table,
 		.sql = daily_batch_sql, .n_param = 3},
-	[FOLLOW] = {.name = "follow", .table = &row_event_table, .sql = follow_sql, .n_param = 23},
+	[FOLLOW] = {.name = "follow", .table = &row_event_table, .sql = follow_sql, .n_param = 26},
 };
 /* clang-format on */
 

@@ -93,6 +93,8 @@ static void put_batch(struct ui_request *req, const char *name, const struct jso
 			 request_query(req, SQL(ui_batch_review_causes), name));
 	request_put_json(req, "issues", request_query(req, SQL(ui_batch_issues), name));
 	request_put_profiles(req, member_str(batch, "profile").p, NULL);
+	json_put_bool(&req->data, "has_outputs",
+		      request_query(req, SQL(rerun_source_of_batch), name));
 	request_put(req, "takes_no_file", new_batch_refusal(req, name, batch));
 	json_put_bool(&req->data, "is_of_topic", new_batch_refusal(req, name, NULL));
 	new_batch_put_corrections(req, name);

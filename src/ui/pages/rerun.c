@@ -2,7 +2,8 @@
  * ui/pages/rerun.c - runs a batch's jobs again, to replace them or to evaluate a profile.
  *
  * A rerun begins with a page that says what it will do, from a dry run of the same command. The
- * command then only starts it, and the batch's page shows how far the workers have come.
+ * command then only starts it, and the batch's page shows how far the workers have come. With
+ * `outputs`, it is a rerun of the released outputs of the batch's source.
  */
 #include "ui/pages.h"
 
@@ -13,8 +14,8 @@
 enum { SAMPLE_MAX = 100000 };
 
 /* The members of the result of `rerun --json` that the page shows. */
-static const char *const counts[] = {"held",	"reviews", "waiting", "overtaken",
-				     "invalid", "started", NULL};
+static const char *const counts[] = {"held",	"reviews",  "waiting", "overtaken", "invalid",
+				     "started", "released", "passed",  "outdated",  NULL};
 
 static void respond(struct ui_request *req, int status, const char *title, const char *error)
 {
@@ -32,11 +33,12 @@ static void show_result(struct ui_request *req)
 
 		(void)str_to_int(str_c(request_field(req, counts[i])), 0, INT32_MAX, &n);
 		json_put_int(&req->data, counts[i], n);
-		if (str_among(str_c(counts[i]),
-			      (const char *[]){"held", "reviews", "waiting", NULL}) >= 0)
+		if (str_among(str_c(counts[i]), (const char *[]){"held", "reviews", "waiting",
+								 "released", NULL}) >= 0)
 			n_requeued += n;
 	}
 	json_put_int(&req->data, "n_requeued", n_requeued);
+	request_put(req, "source", request_field(req, "source"));
 	request_put(req, "paused", request_field(req, "paused"));
 	respond(req, HTTP_OK, tr(req, "Result of the rerun", NULL), NULL);
 }
@@ -45,14 +47,19 @@ static void show_result(struct ui_request *req)
 static const struct json *run_command(struct ui_request *req, bool is_dry_run)
 {
 	const char *name = request_batch(req, "name"), *word[6] = {"rerun", "--json"};
+	const bool is_for_source = name && request_field(req, "outputs");
+	const struct json *source =
+		is_for_source ? request_query(req, SQL(rerun_source_of_batch), name) : NULL;
 	struct err err;
 	int n = 2;
 
-	if (!name) {
-		request_bad_form(req);
+	if (!name || (is_for_source && !source)) {
+		if (!req->failed)
+			request_bad_form(req);
 		return NULL;
 	}
-	word[n++] = command_option(req, "batch", name);
+	word[n++] = source ? command_option(req, "source", json_str(source).p)
+			   : command_option(req, "batch", name);
 	word[n++] = is_dry_run ? "--dry-run" : "--no-wait";
 	if (request_field(req, "from_scratch"))
 		word[n++] = "--from-scratch";
@@ -70,8 +77,11 @@ static const struct json *run_command(struct ui_request *req, bool is_dry_run)
 static void show_forecast(struct ui_request *req, const struct json *forecast, const char *error)
 {
 	const bool from_scratch = request_field(req, "from_scratch");
-	const int64_t n_jobs = member_int(forecast, "held") + member_int(forecast, "reviews") +
-			       member_int(forecast, "waiting");
+	const bool is_for_source = json_get(forecast, "source");
+	const int64_t n_jobs = is_for_source ? member_int(forecast, "released")
+					     : member_int(forecast, "held") +
+						       member_int(forecast, "reviews") +
+						       member_int(forecast, "waiting");
 	const int64_t n_paid =
 		n_jobs - member_int(forecast, "unchanged") - member_int(forecast, "standard_text");
 
@@ -79,6 +89,8 @@ static void show_forecast(struct ui_request *req, const struct json *forecast, c
 	request_put(req, "error", error);
 	request_put_json(req, "forecast", forecast);
 	json_put_bool(&req->data, "from_scratch", from_scratch);
+	json_put_bool(&req->data, "outputs", is_for_source);
+	json_put_bool(&req->data, "has_outputs", json_get(forecast, "batch_source"));
 	json_put_int(&req->data, "n_jobs", n_jobs);
 	json_put_bool(&req->data, "may_start", n_jobs > 0 || json_get(forecast, "sampled"));
 	json_put_int(&req->data, "n_unwritten",
@@ -120,18 +132,20 @@ static void rerun_post(struct ui_request *req)
 
 	if (!result)
 		return;
+	const char *batch = member_str(result, "batch").p; /* a new one, for a source */
+
 	if (member_bool(result, "unfinished")) {
-		request_redirect(req,
-				 request_link(req, "/batch", "name", request_batch(req, "name")));
+		request_redirect(req, request_link(req, "/batch", "name", batch));
 		return;
 	}
 
-	const char *link = request_link(req, "/rerun/result", "name", request_batch(req, "name"));
+	const char *link = request_link(req, "/rerun/result", "name", batch);
 
+	link = request_link(req, link, "source", json_get(result, "source") ? "1" : NULL);
 	for (int i = 0; counts[i]; i++)
-		link = request_link(
-			req, link, counts[i],
-			arena_printf(req->a, "%lld", (long long)member_int(result, counts[i])).p);
+		if (json_get(result, counts[i]))
+			link = request_link(req, link, counts[i],
+					    arena_int(req->a, member_int(result, counts[i])).p);
 	request_redirect(
 		req, request_link(req, link, "paused", member_bool(result, "paused") ? "1" : NULL));
 }

@@ -48,6 +48,7 @@
 #include "job/opt_out.h"
 #include "job/variables.h"
 #include "loop/standard.h"
+#include "revision/outdated.h"
 
 #include <stdlib.h>
 
@@ -608,6 +609,7 @@ static void begin_following(struct run *r, const struct record *event)
 						 .offset = event->offset,
 						 .timestamp_ms = event->timestamp_ms,
 						 .source = r->mapping->source,
+						 .output_no = ROW_NULL,
 						 .daily = intake_daily_batch(r)};
 	mapping_row_key(r->mapping, event->key, r->following->event.row_key);
 }
@@ -679,6 +681,12 @@ static enum run_state map_event(struct run *r, const struct record *event)
 		*n_skipped_of(r) = -1;
 	if (r->following)
 		describe_change(r->following, verdict, &result);
+	if (r->following && input.profile && input.profile->once_per == ONCE_PER_CHANGE) {
+		r->following->event.output_no = 0;
+		r->following->row = (struct newer_row){
+			input.profile,
+			.message = result.message.p ? result.message : result.dropped};
+	}
 	if (verdict == MAPPING_INVALID)
 		return intake_reject(r, result.reason, str_c(err.text));
 	if (verdict == MAPPING_JOB)
@@ -721,10 +729,26 @@ static enum run_state compare_email(struct run *r, const struct stored_detail *e
 
 	f->row.today = job_day(r->arena, clock_unix_ms(), c->settings->time_zone);
 	run_begin_processing(r);
-	f->event.stops_email = unsent_is_outdated(c->profiles, emailed->emailed_job, &f->row);
+	f->event.stops_email = unsent_is_outdated(c->profiles, emailed->compared_job, &f->row);
 	run_end_processing(r);
-	f->event.compared_no = emailed->emailed_no;
+	f->event.compared_no = emailed->compared_no;
 	return f->event.stops_email && f->row.is_unmarked ? ignore_mark(r) : RUN_FOLLOWING;
+}
+
+/* The row has a released output, which the event may make out of date. */
+static enum run_state compare_output(struct run *r, const struct stored_detail *released)
+{
+	struct following *f = r->following;
+
+	run_begin_processing(r);
+	const enum staleness staleness = outdated_compare(
+		r->runs->config.profiles, released->compared_job, f->row.profile, f->row.message);
+	run_end_processing(r);
+	f->event.output_no = released->compared_no;
+	f->event.row_state = str_c(outdated_row_state(f->reason != DEAD_NONE, staleness));
+	f->event.states_old_value =
+		staleness == ROW_UNREADABLE ? ROW_NULL : staleness == ROW_CONTRADICTS_TEXT;
+	return RUN_FOLLOWING;
 }
 
 static enum run_state follow_stopped_email(struct run *r)
@@ -751,6 +775,8 @@ enum run_state intake_followed(struct run *r, const struct run_event *event)
 	const enum followed how = event->detail->followed;
 	const bool is_rejected = event->stored == STORED_REJECTED;
 
+	if (how == FOLLOWED_COMPARE_OUTPUT && !is_rejected)
+		return compare_output(r, event->detail);
 	if (f->reason != DEAD_NONE &&
 	    (is_rejected || how != FOLLOWED_IGNORED || f->start != START_NO))
 		return reject(r, f->reason, f->detail, NULL);
