@@ -28,7 +28,8 @@ struct comparison {
 	const struct job *before, *after; /* the old job bound anew, and with the row's values */
 	struct str *unreadable; /* for each declaration: the row's invalid value, or absent */
 	bool is_changed;
-	struct str text; /* the draft, and the formulas of its derived figures */
+	struct str formulas; /* of the draft's derived figures, folded */
+	struct str text; /* the draft and those, because they may have numbers instead of names */
 };
 
 /* ---- the row's values ---- */
@@ -291,6 +292,14 @@ static bool states_words(const struct comparison *c, const struct loss *plain)
 	return false;
 }
 
+static bool is_in_formula(const struct comparison *c, const struct job_variable *v)
+{
+	const bool is_member = v->item >= 0 && v->declaration; /* as in sum(items.price) */
+
+	return count_phrase(c->formulas, text_fold(c->a, v->typed.name)) ||
+	       (is_member && count_phrase(c->formulas, text_fold(c->a, v->declaration->name)));
+}
+
 /* @old is as the output's job has stored it. In words, a 1 is in any text. */
 static bool draft_states(const struct comparison *c, const struct job_variable *old,
 			 const struct loss *loss)
@@ -300,7 +309,8 @@ static bool draft_states(const struct comparison *c, const struct job_variable *
 
 	if (old->typed.type == VARIABLE_BOOLEAN)
 		return false;
-	return states_figure(c, loss) || (!old->typed.exact.p && states_words(c, loss)) ||
+	return is_in_formula(c, old) || states_figure(c, loss) ||
+	       (!old->typed.exact.p && states_words(c, loss)) ||
 	       (!str_is(old->typed.exact, "1") && has_value_unlike(c, c->text, now, old));
 }
 
@@ -366,8 +376,8 @@ enum staleness outdated_compare(struct profiles *profiles, struct str stored,
 	struct comparison c = {.a = arena_new()};
 
 	c.old = revision_read(c.a, profiles, json);
-	c.text = arena_printf(c.a, "%.*s\n%.*s", STR_ARG(c.old.text.text),
-			      STR_ARG(member_str(json, "formulas")));
+	c.formulas = text_fold(c.a, member_str(json, "formulas"));
+	c.text = arena_printf(c.a, "%.*s\n%.*s", STR_ARG(c.old.text.text), STR_ARG(c.formulas));
 	const enum staleness staleness =
 		c.old.job && message.p ? compare(&c, member_str(json, "payload"), profile, message)
 				       : ROW_UNREADABLE;

@@ -501,3 +501,21 @@ def test_no_event_has_the_raw_calculations(stack):
         [review.job_no],
     )
     assert opened_event(stack, review) and not events_with_raw_calculations(stack)
+
+
+def test_a_derived_figure_is_out_of_date_with_its_operands(stack):
+    path = pathlib.Path(stack.config).parent / "profiles/backfill.yaml"
+    keys = "task: 'Ask for the rest. Case: right'\nonce_per: change\ninput: {id: id}\n"
+    path.write_text(PROFILES["grounded"] + keys)
+
+    def submit(batch, option, by_number, by_name):
+        rows = f"number,1185.00,{by_number},2020-12-28,10\nname,1185.00,1125.75,{by_name},10\n"
+        words = f"submit --profile backfill --batch {batch} {option} --format csv -".split()
+        stack.draftmill(*words, input="id,price,paid,sent,terms\n" + rows)
+
+    submit("first", "--wait", "1125.75", "2020-12-28")
+    submit("second", "--hold", "1000.00", "2020-12-29")
+    stack.draftmill("batch", "cancel", "second")
+    assert stack.sql(
+        "SELECT states_old_value FROM draftmill.v_current_output WHERE profile = 'backfill'"
+    ) == [(True,), (True,)]
