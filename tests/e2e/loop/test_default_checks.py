@@ -231,3 +231,17 @@ def test_the_loop_passes_a_correct_email_at_once_and_never_a_wrong_one(project, 
     for bodies in WRONG.values():
         reason, roles = outcome(bodies[0])
         assert reason == "checks_failed" and "critic" not in roles
+
+
+def test_a_repair_deletes_a_subject_line_without_a_trace(project):
+    def writer(prompt, schema):
+        if "edits" in schema["properties"]:
+            return {"edits": [{"span": 1, "text": ""}]}
+        body = "Subject: Your invoice\n\nDear Dana,\n\nYou owe $540.00."
+        return {"subject": "Your invoice", "body": body, "do_not_send": None}
+
+    project.writer = writer
+    write(project)
+    project.run("try", "job.jsonl", "--profile=reminder", "--out=out.jsonl")
+    event = json.loads((project.folder / "out.jsonl").read_text())
+    assert event["fields"]["body"] == "Dear Dana,\n\nYou owe $540.00."
