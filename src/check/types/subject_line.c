@@ -45,14 +45,16 @@ static void find_at_start(struct arena *a, const struct regex *pattern, struct s
 /* An override shows "054$" as "$450". Text in Arabic or Hebrew needs only marks and isolates. */
 static void find_overrides(struct arena *a, struct str text, struct check_result *out)
 {
-	static const struct str overrides[] = {STR("\xE2\x80\xAD"), STR("\xE2\x80\xAE"), {0}};
+	enum { LEFT_TO_RIGHT = 0x202D, RIGHT_TO_LEFT = 0x202E };
 	bool is_found = false;
+	int32_t c;
 
-	for (const struct str *c = overrides; c->p; c++)
-		for (int64_t at = 0; (at = str_find(text, *c, (size_t)at)) >= 0; at++) {
-			result_add_span(a, out, (struct span){at, (int64_t)c->n});
-			is_found = true;
-		}
+	for (size_t at = 0, end = 0; (c = text_next(text, &end)) >= 0; at = end) {
+		if (c != LEFT_TO_RIGHT && c != RIGHT_TO_LEFT)
+			continue;
+		result_add_span(a, out, span_between((int64_t)at, (int64_t)end));
+		is_found = true;
+	}
 	if (is_found)
 		result_fail(out, (struct check_message){.id = MSG_reordered_text});
 }
