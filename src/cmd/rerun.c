@@ -180,7 +180,7 @@ static void put_outputs(const struct json *counts, struct terminal *term)
 		terminal_fill(
 			term, counts,
 			"[An output stays current until its new revision is released. To follow "
-			"that: draftmill batch '{batch}'\n]");
+			"that: draftmill report --batch '{batch}'\n]");
 	if (member_int(counts, "released") && member_bool(counts, "on_hold"))
 		terminal_printf(term, "That batch is on hold.\n");
 }

@@ -4,6 +4,7 @@ import io
 import json
 import os
 import random
+import shlex
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
@@ -319,6 +320,15 @@ def test_the_commands_of_the_manual(page, stack):
     page.run(lambda line: shop.run(*line.split()[1:]).stdout, replace={"products": "manual"})
     shop.settle()
     assert shop.current("batch") == dict(M="manual-rerun-1")
+
+
+def test_a_rerun_names_a_command_that_follows_the_repairs(stack):
+    shop = Shop(stack, "hinted")
+    shop.night(dict(H=dict(text=PROMISE)))
+    shop.change(checks=NO_PROMISES)
+    hint = shop.run("rerun", "--source", shop.name).stdout.split("draftmill ")[-1]
+    assert "hinted-rerun-1" in shop.run(*shlex.split(hint)).stdout
+    shop.settle()
 
 
 def test_a_rerun_takes_no_email(stack):
