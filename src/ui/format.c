@@ -115,8 +115,12 @@ static struct str login_of(struct ui_request *req, struct str login)
 
 struct str format_words(struct ui_request *req, struct str name)
 {
+	const struct str tool = STR("tool:"); /* begins a tool's ID, and its findings' category */
 	struct buf words = BUF(PAGE_BYTES_MAX);
 
+	if (str_starts(name, tool.p))
+		return str_c(tr(req, "Tool “{name}”", "name",
+				format_words(req, str_sub(name, tool.n, name.n)).p, NULL));
 	for (size_t i = 0; i < name.n; i++)
 		buf_putc(&words, name.p[i] == '_' ? ' ' : name.p[i]);
 	return name.n ? arena_take(req->a, &words) : name;

@@ -44,6 +44,7 @@ def stack(tmp_path_factory):
     folder = tmp_path_factory.mktemp("unfinished")
     config = own_config(folder)
     (folder / "config/profiles/plain.yaml").write_text(PLAIN)
+    (folder / "config/profiles/one-check.yaml").write_text(PLAIN + "checks: [{type: plain_text}]")
     if HAS_SANDBOX:
         (folder / "config/profiles/tooled.yaml").write_text(TOOLED)
         (folder / "config/tools/sums.py").write_text(TOOL)
@@ -107,6 +108,8 @@ def test_a_minor_finding_needs_no_override_but_is_no_pass(stack, ui):
 def test_the_editor_asks_for_the_override_even_if_the_passage_is_gone(stack, ui, browser):
     review = escalate(stack, "editor", "tooled", draft=DRAFT)
     tab = open_review(browser, ui, review)
+    assert tab.text(".issues .category") == "Tool “sums”"
+    assert "Tool “sums”" in ui.person("olga").get(f"/job?no={review.job_no}").texts_of("h3")
     tab.press("1")
     tab.wait_text("#checks", "Open finding of a tool: sums")
     assert "wrong" not in tab.value("document.querySelector('#field-text').value")
@@ -139,6 +142,11 @@ def test_a_held_output_keeps_its_finding(stack, ui, tmp_path):
     olga.post("/matches/apply", page)
     again = wait_until(lambda: reviews.review_of(stack, "h2"))
     assert "good" in again.text and reviews.decide(stack, again, "approve").reason == "failed_check"
+
+
+def test_a_single_check_is_not_counted(stack, ui):
+    review = escalate(stack, "single", "one-check", draft="Hello.")
+    assert "The check passed." in ui.person("olga").get(f"/job?no={review.job_no}").text
 
 
 def test_a_review_without_a_draft_explains_the_call_and_offers_no_approval(stack, ui, browser):
