@@ -99,6 +99,7 @@ struct checked {
 	struct calculations calculations;
 	struct str supplied;	/* a draft that came with the job, whose figures need no formulas */
 	struct texts confirmed; /* figures that a person has vouched for, as they are written */
+	bool is_approved;	/* a person has approved this text for an earlier revision */
 
 	/* Computed on demand: the text after text_fold(), then without surplus spaces. */
 	struct str folded, closed;

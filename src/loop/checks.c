@@ -168,6 +168,7 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	whole.calculations.use = arena_array(scratch, enum result_use, draft->calculations.n);
 	if (job->kept)
 		whole.confirmed = job->kept->confirmed_figures;
+	whole.is_approved = job->kept && draft->origin == ORIGIN_kept && job->kept->approval.job_no;
 	/* In a later round, the job's draft is the one that a model wrote in the round before. */
 	if (draft->calculations.are_required && job->n_draft_part > 0 && job->round == 0) {
 		const struct answer given = given_draft(scratch, job, profile);
@@ -185,6 +186,7 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 					     .calculations = whole.calculations,
 					     .supplied = whole.supplied,
 					     .confirmed = whole.confirmed,
+					     .is_approved = whole.is_approved,
 					     .shared_usage = &whole.usage,
 					     .markdown = output_markdown_parts(
 						     scratch, profile, &answer, &draft->field[i]),

@@ -71,7 +71,7 @@ bool known_resembles(struct evidence *, const struct interpretation *);
 /* Whether a variable has a code of this length and with these first letters, so this is one too. */
 bool known_has_series(struct evidence *, const struct interpretation *code);
 
-/* In lenient.c. A month alone, such as "5月", is no date, because it is a word in other languages. */
+/* In lenient.c. A month alone, such as "5月", is no date: other languages have a word for it. */
 bool scanned_is_date(const struct scanned *);
 /* Whether a figure is an amount, a percentage, a date or a reference number. */
 bool lenient_matters(const struct job_spec *, const struct scanner *, const struct scanned *);

@@ -9,6 +9,7 @@
 #include "base/text/text.h"
 
 enum { REFERENCE_DIGITS_MIN = 5, SERIES_DIGITS_MIN = 4, CURRENCY_LETTERS = 3, CENTS = -2 };
+enum { GROUP_DIGITS = 3 };
 
 #define DIGITS "0123456789"
 
@@ -28,7 +29,7 @@ static bool may_be_time(const struct scanned *f)
 	return false;
 }
 
-/* Whether a plain row of digits is the number of an order or the like, and not a count or a year. */
+/* Whether plain digits are the number of an order or the like, and not a count or a year. */
 static bool is_reference(const struct job_spec *spec, struct str written)
 {
 	if (!str_only(written, DIGITS) || str_ends(written, STR_OF("00")))
@@ -55,6 +56,20 @@ static bool continues_amount(struct scanner s, size_t at)
 	return word_before(&s, WORD_CURRENCY, at).word != NULL;
 }
 
+/* "365,000" is exact enough to be acted on, unlike the "10,000" of a slogan. */
+static bool is_exact_and_grouped(const struct interpretation *r, struct str written)
+{
+	return r->kind == INTERPRETATION_NUMBER && r->exponent == 0 && written.n > r->value.n &&
+	       r->value.n > GROUP_DIGITS && !str_only(str_sub(r->value, 1, r->value.n), "0");
+}
+
+static bool names_standard(const struct scanner *s, size_t at)
+{
+	const struct str before = plain_between(s, 0, at);
+
+	return str_ends(before, STR_OF("iso ")) || str_ends(before, STR_OF("iec "));
+}
+
 bool lenient_matters(const struct job_spec *spec, const struct scanner *s, const struct scanned *f)
 {
 	const struct interpretation *r = &f->interpretation[0];
@@ -64,7 +79,11 @@ bool lenient_matters(const struct job_spec *spec, const struct scanner *s, const
 		return true;
 	if (r->kind == INTERPRETATION_NUMBER && r->exponent == CENTS && !r->scale)
 		return !may_be_time(f);
-	return scanned_is_date(f) || is_reference(spec, plain_between(s, f->at, f->end));
+
+	const struct str written = plain_between(s, f->at, f->end);
+
+	return scanned_is_date(f) || is_exact_and_grouped(r, written) ||
+	       (is_reference(spec, written) && !names_standard(s, f->at));
 }
 
 /* Whether a variable such as `currency` has the code of another currency than @amount. */
@@ -97,6 +116,13 @@ static bool is_only_count(const struct job_spec *spec, const struct variable *v,
 	return false;
 }
 
+/* The 42 of "INV-42" or of a link is no amount, and a small number in a sentence is rarely one. */
+static bool is_only_part(const struct variable *v, const struct interpretation *r)
+{
+	return v->type != VARIABLE_NUMBER && !str_only(v->value, DIGITS ".,' -") &&
+	       (!str_has(v->value, " ") || r->value.n < GROUP_DIGITS);
+}
+
 struct str lenient_source(struct arena *a, struct evidence *e, const struct scanned *f)
 {
 	const struct interpretation *r = &f->interpretation[0];
@@ -108,7 +134,7 @@ struct str lenient_source(struct arena *a, struct evidence *e, const struct scan
 	for (size_t i = 0; known_figure(e, r, i, &known); i++)
 		if (known.variable && known.interpretation->kind == INTERPRETATION_NUMBER &&
 		    !(known.interpretation->durations & ~NO_DURATION) &&
-		    !is_only_count(e->spec, known.variable, r))
+		    !is_only_count(e->spec, known.variable, r) && !is_only_part(known.variable, r))
 			return arena_printf(a, "variables.%.*s", STR_ARG(known.variable->name));
 	return str_c(NULL);
 }

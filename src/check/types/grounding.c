@@ -198,10 +198,12 @@ static bool allows_only_copies(const struct search *s)
 	       (policy == DERIVED_TO_CRITIC && s->args->derived == RULE_NEVER);
 }
 
-/* A derived figure that @is_tolerated does not fail. It goes to the critic, if there is one. */
+/* A derived figure that @is_tolerated does not fail. It goes to the critic, unless there is none or
+ * a person has approved the text. */
 static void record(struct search *s, struct figure figure, bool is_tolerated)
 {
-	if (!figure.source.p && is_tolerated && s->checked->derived == DERIVED_FAILS)
+	if (!figure.source.p && is_tolerated &&
+	    (s->checked->derived == DERIVED_FAILS || s->checked->is_approved))
 		return;
 	if ((figure.source.p ? ++s->n_copied : ++s->n_derived) <= RECORDED_MAX)
 		buf_put(&s->figures, &figure, sizeof(figure));
@@ -295,9 +297,10 @@ static bool is_confirmed(const struct search *s, struct span span)
 
 static bool is_tolerated(struct search *s, const struct scanned *f)
 {
-	return s->args->is_lenient && allows_only_copies(s) &&
-	       (!lenient_matters(s->evidence->spec, &s->scanner, f) ||
-		lenient_may_be_given(s->scratch, s->evidence, f));
+	if (!s->args->is_lenient)
+		return false;
+	return !lenient_matters(s->evidence->spec, &s->scanner, f) ||
+	       (allows_only_copies(s) && lenient_may_be_given(s->scratch, s->evidence, f));
 }
 
 /* Returns the sources of the next citation after a figure, and of one that leads it. Returns all if
@@ -325,8 +328,7 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		source = copy_source(s, f);
 	if (!source.p)
 		source = cell_source(s, f);
-	if (!source.p && s->args->is_lenient &&
-	    (allows_only_copies(s) || s->checked->derived == DERIVED_RECORDED))
+	if (!source.p && s->args->is_lenient)
 		source = lenient_source(s->scratch, s->evidence, f);
 	if (!source.p && is_invented(s, f)) {
 		reject(s, f->span);

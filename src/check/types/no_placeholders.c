@@ -180,6 +180,7 @@ static const struct rule {
 	/* The name in a greeting, in any language: [お客]様, "Hallo [Vorname]," */
 	{SQUARE | JAPANESE, APART, .after = HONORIFIC},
 	{SQUARE | JAPANESE, APART, "\\p{Upper}", .after = ",\\n"},
+	{ANGLES, "(?<= )", "\\p{Upper}\\p{Lower}[\\p{L} ]+$", .after = ",(?![^\\n])"},
 
 	/* (insert date), (Your Name), （ここに理由を記入）; not (your username) */
 	{ROUND, APART, INSERT, .kind = KIND_PRESUMED},

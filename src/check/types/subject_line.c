@@ -12,10 +12,11 @@
 
 #define MARKUP "[\\h*_#>\"-]*+"
 #define COLON "[\\h*_]*+[:：][\\h*_]*+"
-#define SUBJECT                                                                                           \
-	"(?i:(?:e-?mail[ -])?(?:subject(?: line)?|betreff(?:zeile)?)|objet|sujet|asunto|assunto"          \
-	"|oggetto|onderwerp|emne|ämne|aihe|temat|předmět|tárgy|subiect|konu|тема|θέμα|subjek" \
-	"|件名|題名|主题|主題|主旨|제목|الموضوع|נושא|विषय)"
+#define SUBJECT                                                                                    \
+	"(?i:(?:e-?mail[ -])?(?:subject(?: line)?|betreff(?:zeile)?)|objet|sujet|asunto|assunto"   \
+	"|oggetto|onderwerp|emne|ämne|aihe|temat|předmět|tárgy|subiect|konu|subjek"            \
+	"|тема|θέμα|件名|題名|主题|主題|主旨|제목"                             \
+	"|الموضوع|נושא|विषय)"
 #define LABEL MARKUP "(?:" SUBJECT COLON "|【" SUBJECT "】\\h*+)"
 #define OTHER_HEADER MARKUP "(?i:to|from|cc|bcc|date)" COLON ".*+\\s++"
 /* "Sure! Here's a sample email:", and perhaps a rule below it */

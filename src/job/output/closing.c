@@ -29,7 +29,8 @@ static const struct phrases {
 	const char *const *greeting_starts;
 } phrases[] = {
 	{WORDS("en"), WORDS("regards", "sincerely", "faithfully", "yours truly", "best wishes",
-			    "warm wishes", "cheers", "many thanks"), WORDS("dear ", "hello ", "hi ")},
+			    "warm wishes", "cheers", "many thanks"),
+	 WORDS("dear ", "hello ", "hi ")},
 	{WORDS("de", "gsw"), WORDS("grüsse", "grüssen", "gruss", "vielen dank"),
 	 WORDS("guten ", "hallo ", "liebe", "sehr ")},
 	{WORDS("fr"), WORDS("cordialement", "bien à vous", "salutations"), WORDS("bonjour ")},
@@ -381,8 +382,8 @@ struct str output_without_closing(struct arena *a, const struct profile *profile
 
 /* ---- greetings ---- */
 
-/* Whether the text @before a draft has a greeting that can replace the model's line @own. An address
- * goes on right below its comma. */
+/* Whether the text @before a draft has a greeting that can replace the model's line @own. An
+ * address goes on right below its comma. */
 static bool greets(struct arena *a, const struct job *job, struct str before, struct str own)
 {
 	for (struct str line; str_part(&before, "\n", &line);) {

@@ -371,8 +371,9 @@ def test_a_signal_keeps_the_jobs_that_have_ended(only_model, model, tmp_path, na
     """The 33rd job starts only when another has ended, and the first never ends."""
     ids, out = ["stuck", *(f"i-{n}" for n in range(32))], tmp_path / "out.jsonl"
     model.control(fail="hang", of="R-stuck")
+    words = ["try", "--first=33", "--out", out, job_file(tmp_path, *map(job, ids))]
     trying = Process(
-        [DRAFTMILL, "try", "--first=33", "--out", out, job_file(tmp_path, *map(job, ids))],
+        ["env", "--default-signal=HUP", DRAFTMILL, *words],  # the tests may run under nohup
         tmp_path / "log",
         env=only_model.environment(),
     )

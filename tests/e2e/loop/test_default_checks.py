@@ -41,6 +41,7 @@ CORRECT = [
     "Pay at https://pay.example.com/i/1042 or on shoply.com.",
     "Here are 3 tips. We answer within 14 days, from 9 to 5, and open at 9.30 am.",
     "We have offered 24/7 support and 2FA since 1999, to 10,000 customers.",
+    "We follow ISO 27001.",
     "Call tel:+12025550123 or text sms:+49301234567.",
     "Subject to approval, we can wait.",
     "Here is the email that you sent us:\n\nSubject: Printer",
@@ -53,6 +54,8 @@ WRONG = {
         "Please pay the 450.00.",
         "You owe €540.00.",
         "You owe $0.",
+        "Pay 5,400 now.",
+        "You owe $1042.",
         "You owe $540,00,0.",
         "Your discount is 25%.",
         "It was due on March 5, 2027.",
@@ -67,7 +70,11 @@ WRONG = {
         "Text sms:12345?body=YES",
         "Call tel:+12025550123,99.",
     ],
-    "no_placeholders": ["Dear [Customer Name],", "Dear {{first_name}},", "Dear *|FNAME|*,"],
+    "no_placeholders": [
+        "Dear [Customer Name],",
+        "Dear {{first_name}},",
+        "Dear *|FNAME|*,",
+    ],
     "subject_line": [
         "Subject: Your invoice\n\nDear Dana,",
         "**Subject:** Your invoice\n\nDear Dana,",
@@ -134,6 +141,12 @@ def test_an_amount_passes_only_with_the_value_of_its_variable(project):
     assert failures(project, drafts) == [[]] * 30 + [["grounding"]] * 30
 
 
+def test_a_critic_is_not_asked_about_a_copy(project):
+    write(project, **WITH_CRITIC)
+    grounding = results(project, ["You owe $540.00."])[0][0]
+    assert [one["source"] for one in grounding["figures"]] == ["variables.amount"]
+
+
 def test_a_declared_count_is_no_amount(project):
     declared = {"fee": {"type": "money", "currency": "USD"}, "seats": {"type": "number"}}
     write(project, {"variables": {"fee": "540", "seats": "450"}}, variables=declared)
@@ -198,9 +211,9 @@ def test_merge_fields_pass_if_the_profile_quotes_them(project):
         template={"body": "{{body}}\n\n{{customer}} %UNSUBSCRIBE%"},
     )
     quoted = ["*|FNAME|*", "{{ticket.id}}", "[FirstName]", "%%city%%", "%UNSUBSCRIBE%"]
-    others = ["*|LNAME|*", "[Customer Name]", "{{customer}}", "{{task}}"]
+    others = ["*|LNAME|*", "[Customer Name]", "{{customer}}", "{{task}}", "<Name>,\n"]
     drafts = [f"Hello {field} and welcome." for field in quoted + others]
-    assert failures(project, drafts) == [[]] * 5 + [["no_placeholders"]] * 4
+    assert failures(project, drafts) == [[]] * 5 + [["no_placeholders"]] * 5
 
 
 def test_a_submitted_draft_is_not_robbed_of_its_links_and_figures(project):

@@ -267,24 +267,27 @@ def test_only_a_rerun_carries_an_approval_to_another_version(stack, ui, ana):
         golden("\n".join(re.findall(r"(?im)^.*fixed text.* approval", text)))
 
 
-def test_an_approval_survives_the_default_checks(stack):
+@pytest.mark.parametrize("mode", ["oneshot", "reflect"])
+def test_an_approval_survives_the_default_checks(stack, mode):
     """Without them, a profile has the version that it had before there were any."""
     defaults = ["grounding", "no_placeholders", "subject_line"]
-    mails = Reminders(stack, "checked", disabled_checks=defaults)
-    ids = ("checked-file", "checked-row", "checked-rerun", "checked-wrong")
-    bodies = ["Here are 3 tips."] * 3 + ["Dear [Customer Name], please pay."]
-    jobs = [row(id, body=body) for id, body in zip(ids, bodies)]
-    mails.submit(*jobs)
-    approve(stack, ids)
-    before = mails.record("checked-row")["job"]["profile_sha"]
+    mails = Reminders(stack, mode, mode=mode, disabled_checks=defaults)
+    ids = [f"{mode}-{kind}" for kind in ("file", "row", "rerun", "wrong")]
+    bodies = ["Here are 3 tips."] * 3 + ["Subject: Hello\n\nPlease pay."]
+    jobs = list(map(row, ids))
+    mails.write(*jobs)
+    for id, body in zip(ids, bodies):
+        decide(stack, id, "edit", fields={"subject": "Your invoice", "body": body})
+    drain(stack)
+    before = mails.record(ids[1])["job"]["profile_sha"]
     mails.change(disabled_checks=None)
     mails.write(jobs[0], jobs[1] | {"revision": 5})
-    assert mails.record("checked-row")["job"]["profile_sha"] != before
+    assert mails.record(ids[1])["job"]["profile_sha"] != before
     assert states(stack, ids) == dict.fromkeys(ids, STANDS)
-    mails.rerun()
+    assert not mails.rerun().get("critiqued")
     drain(stack)
     after = states(stack, ids)
-    assert after.pop("checked-wrong") != STANDS and set(after.values()) == {STANDS}
+    assert after.pop(ids[3]) != STANDS and set(after.values()) == {STANDS}
 
 
 def as_operator(stack, name):

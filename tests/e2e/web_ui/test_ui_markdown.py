@@ -378,8 +378,9 @@ def test_a_citation_opens_its_source_in_place(ui, browser, number, is_phone, scr
     tab = open_tab(browser, ui, f"/review/{number}", is_phone, script=script)
     assert is_in_view(tab, "#flag-1")
     assert texts(tab, ".citation")[:3] == ["S1", "S2", "[S1]"]
-    tab.click("mark ~ .citation")
-    tab.wait("document.querySelector('#source-2').checkVisibility()")
+    # A busy browser can miss a click that directly follows its scroll to the flag.
+    is_open = "document.querySelector('#source-2').checkVisibility()"
+    wait_until(lambda: tab.value(is_open) or tab.click("mark ~ .citation"), every_s=1)
     picture(tab, f"citation-{is_phone}")
     assert is_in_view(tab, "#source-2") and "it rose" in tab.text("#source-2")
     tab.click("#source-2 .button")
