@@ -168,7 +168,8 @@ static const struct field_row *section_with(const struct field_row *rows, struct
 static void put_keys(const struct field_row *rows, struct buf *out)
 {
 	for (const struct field_row *row = rows; row && row->key; row++)
-		buf_printf(out, "%s%s", out->n ? ", " : "", row->key);
+		if (field_key(row, false))
+			buf_printf(out, "%s%s", out->n ? ", " : "", row->key);
 }
 
 /* @suggestion is the most similar key, or absent. */

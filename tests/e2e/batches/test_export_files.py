@@ -21,6 +21,7 @@ models: {generator: drafting}
 variables: {client: {type: string}}
 limits: {max_cost_usd: 0.40}
 fields: [subject, body]
+disabled_checks: [grounding, no_placeholders]
 template: {body: "{{body}}\\n\\nFor {{client}}"}
 """
 SUBJECT = "Q1 *draft* <i>"

@@ -229,7 +229,7 @@ def test_reviewers_see_formatted_and_private_values(stack):
     with WebUI(stack) as ui:
         page = ui.person("Ann").get(f"/review/{review_of(stack, 'csv-stuck').job_no}")
     (public,), (private,) = (
-        [one for one in page.texts_of("dl") if value in one] for value in ("$49.00", "pay_url")
+        [one for one in page.texts_of("dl") if value in one] for value in ("$49.00", "pay url")
     )
     assert f"email csv-stuck@{PRIVATE}.com" in private and PRIVATE not in public
 

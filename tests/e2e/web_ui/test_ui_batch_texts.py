@@ -166,7 +166,8 @@ def test_the_download_has_the_held_texts_and_nothing_to_send_them_with(month, ol
 
 def test_the_download_masks_what_a_draft_repeats(stack, olga):
     m = Month(stack, "d", fields=["subject", "body"], template={"body": "{{body}}"}, checks=[])
-    m.change(variables=m.profile["variables"] | {"pay": {"type": "url"}})
+    variables = m.profile["variables"] | {"pay": {"type": "url"}}
+    m.change(variables=variables, disabled_checks=["grounding"])
     draft = {"subject": "=1+1", "body": "Pay at https://example.com/p/7 now."}
     m.send(letter("d1", review=True, pay="https://example.com/p/7") | {"draft": draft})
     m.work()
