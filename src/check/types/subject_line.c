@@ -23,7 +23,7 @@
 #define PREAMBLE                                                                                   \
 	"(?i:(?:sure|certainly|of course|absolutely)\\b|here(?:['’]s| is) an? .{0,60}e-?mail)"   \
 	".{0,400}+\\s++(?:[-*=`]{3,}+\\s++)?"
-#define HEADERS "\\s*+(?:" PREAMBLE ")?(?:" OTHER_HEADER "){0,5}" LABEL ".*+\\s*+"
+#define HEADERS "\\s*+(?:" PREAMBLE ")?(?:" OTHER_HEADER "){0,5}" LABEL ".*+"
 
 struct subject_line {
 	const struct regex *label, *headers;
@@ -38,8 +38,10 @@ static void find_at_start(struct arena *a, const struct regex *pattern, struct s
 
 	if (n <= 0)
 		return;
-	result_add_span(a, out, (struct span){part.at, n});
-	quotes_add_passage(&quotes, text_trim(str_sub(text, (size_t)part.at, (size_t)n)));
+	const struct str found = text_trim(str_sub(text, (size_t)part.at, (size_t)n));
+
+	result_add_span(a, out, span_of(text, found));
+	quotes_add_passage(&quotes, found);
 	result_fail_quoting(a, out, id, &quotes);
 }
 
@@ -47,17 +49,16 @@ static void find_at_start(struct arena *a, const struct regex *pattern, struct s
 static void find_overrides(struct arena *a, struct str text, struct check_result *out)
 {
 	enum { LEFT_TO_RIGHT = 0x202D, RIGHT_TO_LEFT = 0x202E };
-	bool is_found = false;
+	struct quotes quotes = {0};
 	int32_t c;
 
 	for (size_t at = 0, end = 0; (c = text_next(text, &end)) >= 0; at = end) {
 		if (c != LEFT_TO_RIGHT && c != RIGHT_TO_LEFT)
 			continue;
 		result_add_span(a, out, span_between((int64_t)at, (int64_t)end));
-		is_found = true;
+		quotes_add_character(a, &quotes, str_sub(text, at, end - at), c);
 	}
-	if (is_found)
-		result_fail(out, (struct check_message){.id = MSG_reordered_text});
+	result_fail_quoting(a, out, MSG_invisible_character, &quotes);
 }
 
 static void run_subject_line(struct arena *a, const void *args, const struct job_spec *spec,

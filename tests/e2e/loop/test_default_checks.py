@@ -258,3 +258,13 @@ def test_a_repair_deletes_a_subject_line_without_a_trace(project):
     project.run("try", "job.jsonl", "--profile=reminder", "--out=out.jsonl")
     event = json.loads((project.folder / "out.jsonl").read_text())
     assert event["fields"]["body"] == "Dear Dana,\n\nYou owe $540.00."
+
+
+def test_each_span_of_a_repair_gets_only_its_own_instruction(project):
+    draft = {"subject": "Your \u202einvoice", "body": "Subject: Hello\n\nDear Dana,\n\nThanks."}
+    edits = [{"span": 1, "text": "Your invoice"}, {"span": 2, "text": ""}]
+    project.writer = lambda prompt, schema: {"edits": edits}
+    write(project, {"draft": draft})
+    assert project.run("try", "job.jsonl", "--profile=reminder").returncode == 0
+    (call,) = project.calls
+    assert call.prompt.count("U+202E") == call.prompt.count('Delete "Subject: Hello"') == 1
