@@ -66,7 +66,7 @@ C11          = -std=c11 -D_GNU_SOURCE $(PKG_CFLAGS) $(WARNINGS)
 INCLUDES     = -Iinclude -Isrc
 for_test     = $(filter-out -O% -g -D_FORTIFY_SOURCE%,$(1))
 COMPILE      = $(CC) $(C11) $(HARDEN) $(INCLUDES) $(CPPFLAGS) $(CFLAGS)
-COMPILE_TEST = $(CC) $(C11) $(SANITIZE) -DDRAFTMILL_FAILPOINTS $(INCLUDES) \
+COMPILE_TEST = $(CC) $(C11) $(SANITIZE) -DDRAFTMILL_FAILPOINTS $(INCLUDES) -iquote tests/unit \
 	$(call for_test,$(CPPFLAGS) $(CFLAGS))
 COMPILE_TOOL = $(CC) $(C11) $(HARDEN) -pthread $(CPPFLAGS) $(CFLAGS)
 LINK         = $(CC) $(HARDEN_LD) $(COVER_LD) $(CFLAGS) $(LDFLAGS)
@@ -80,9 +80,11 @@ ALLOCATOR = $(if $(filter 0,$(JEMALLOC)),,$(or $(FOUND_JEMALLOC),$(if $(JEMALLOC
 
 # Sources, objects and programs.
 MAIN_C := src/cmd/main.c
-SOURCE_C := $(wildcard src/*/*.c src/*/*/*.c)
+SOURCE_C := $(wildcard src/*/*.c src/*/*/*.c src/*/*/*/*.c)
+UNIT_C := $(wildcard tests/unit/test_*.c tests/unit/*/*.c tests/unit/*/*/*.c)
 MODULE_C := $(filter-out $(MAIN_C),$(SOURCE_C)) $(BUILD)/queries.c $(BUILD)/ui_files.c
-TEST_C := $(wildcard tests/unit/*.c tests/trace/*.c tests/property/*.c tests/fuzz/*.c)
+FAKE_C := $(filter-out $(UNIT_C),$(wildcard tests/unit/*.c))
+TEST_C := $(UNIT_C) $(FAKE_C) $(wildcard tests/trace/*.c tests/property/*.c tests/fuzz/*.c)
 UPGRADE_C := tests/upgrade/next_version.c
 TOOL_C := $(wildcard tests/lib/*.c)
 BENCH_C := $(wildcard tests/bench/*.c)
@@ -93,13 +95,12 @@ OBJECTS  := $(call objects,$(BUILD),$(MODULE_C) $(MAIN_C))
 TEST_OBJ := $(call objects,$T,$(MODULE_C) $(MAIN_C) $(TEST_C) $(UPGRADE_C))
 TOOLS    := $(patsubst tests/lib/%.c,$T/lib/%,$(TOOL_C))
 programs  = $(patsubst tests/%.c,$T/%,$(wildcard $(1)))
-UNIT     := $(call programs,tests/unit/test_*.c)
+UNIT     := $(call programs,$(UNIT_C))
 TRACE    := $(call programs,tests/trace/run_trace.c)
 PROPERTY := $(call programs,tests/property/*.c)
 FUZZ     := $(call programs,tests/fuzz/*.c)
 # The other files in tests/unit are helpers and fakes. A test that includes "fake_x.h" is linked
 # with fake_x.c, which then replaces the real module.
-FAKE_C   := $(filter-out $(wildcard tests/unit/test_*.c),$(wildcard tests/unit/*.c))
 FAKES    := $(call objects,$T,$(FAKE_C))
 included  = $(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))
 # Every test gets runner.c, and golden.c, which it calls.
@@ -264,7 +265,7 @@ kafka: e2e # plus a second binary with a newer librdkafka; they compile faster w
 # tests and each header on its own. gcc's warnings come from the regular builds, which CI runs with
 # WERROR=1. clang-tidy gets one file at a time, because its va_list check goes wrong from the second
 # file on.
-LINT_FLAGS   = $(C11) $(INCLUDES) $(CPPFLAGS) $(BUILD_INFO)
+LINT_FLAGS   = $(C11) $(INCLUDES) -iquote tests/unit $(CPPFLAGS) $(BUILD_INFO)
 FIND_TEST_C  = find tests -name '*.c' ! -path 'tests/data/*'
 IN_PARALLEL  = xargs -P $(shell nproc)
 SYNTAX_CHECK = $(IN_PARALLEL) -n 16 clang $(LINT_FLAGS) -Werror -fsyntax-only
@@ -366,15 +367,15 @@ compile_commands.json: FORCE ## write the compilation database for clangd and ot
 
 # Files that base/core/embed.h embeds into an object.
 embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
-$(call embedder,check/catalog/catalog.c): $(wildcard src/check/catalog/*.txt)
-$(call embedder,check/text/language.c): src/check/text/language.data
-$(call embedder,loop/prompt/builtin.c): $(shell find config/prompts/builtin -type f)
-$(call embedder,config/profile_send.c): config/layout.html
-$(call embedder,db/schema.c): $(wildcard sql/*.sql sql/migrations/* sql/routines/*.sql \
+$(call embedder,core/check/catalog/catalog.c): $(wildcard src/core/check/catalog/*.txt)
+$(call embedder,core/check/text/language.c): src/core/check/text/language.data
+$(call embedder,core/loop/prompt/builtin.c): $(shell find config/prompts/builtin -type f)
+$(call embedder,io/config/profile_send.c): config/layout.html
+$(call embedder,io/db/schema.c): $(wildcard sql/*.sql sql/migrations/* sql/routines/*.sql \
 	sql/routines/*/*)
 $(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
-$(call embedder,admin/output_file.c): src/admin/output_page.css
-$(call embedder,db/snapshot.c): sql/invariants.sql
+$(call embedder,tools/export/output_file.c): src/tools/export/output_page.css
+$(call embedder,io/db/snapshot.c): sql/invariants.sql
 
 # Before the first file is compiled, this names everything that is missing or too old.
 $(BUILD)/flags $T/flags $(BUILD)/link-flags: | requirements

@@ -1,5 +1,5 @@
 /*
- * job/filter.h - decides which rows of an export a profile's `input.filter` keeps.
+ * mapping/filter.h - decides which rows of an export a profile's `input.filter` keeps.
  *
  * A row is kept if it meets every condition. It is dropped if it fails one, whatever else is wrong
  * with it. Otherwise a cell cannot be compared, and the row is invalid. No message quotes a cell,
@@ -11,10 +11,10 @@
  * tells which if a variable reads the column, and otherwise the whole export has to. A group is one
  * email, so an opt-out in any of its rows drops them all.
  */
-#ifndef JOB_FILTER_H
-#define JOB_FILTER_H
+#ifndef MAPPING_FILTER_H
+#define MAPPING_FILTER_H
 
-#include "job/input.h"
+#include "mapping/input.h"
 
 /* Whether @bound is "today", "today - 14" or "today + 30". If so, sets *days unless it is NULL. */
 bool filter_bound_is_day(struct str bound, int *days);

@@ -1,13 +1,13 @@
 /*
- * job/filter_role.h - tells what a condition of the filter means, from its keys or its heading.
+ * mapping/filter_role.h - tells what a condition of the filter means, from its keys or its heading.
  *
  * The role is derived whenever a profile is read, and is never stored, so it applies to every
  * version without changing its hash.
  */
-#ifndef JOB_FILTER_ROLE_H
-#define JOB_FILTER_ROLE_H
+#ifndef MAPPING_FILTER_ROLE_H
+#define MAPPING_FILTER_ROLE_H
 
-#include "job/input.h"
+#include "mapping/input.h"
 
 /* What a yes in a column says. */
 enum heading { HEADING_OTHER, HEADING_REFUSAL, HEADING_CONSENT, HEADING_SENT };

@@ -1,6 +1,6 @@
 /*
- * job/formats.h - tells whether a file is in the other format than its profile expects: the other
- * order of day and month, or the other decimal mark.
+ * mapping/formats.h - tells whether a file is in the other format than its profile expects: the
+ * other order of day and month, or the other decimal mark.
  *
  * Some rows of such a file are invalid, and the others have wrong values that no check and no
  * critic can notice. A file is taken to be one if, among the cells of all variables with the same
@@ -15,10 +15,10 @@
  * An amount without a format has no other one. Its column's decimal mark is surveyed only if a row
  * has an amount such as "€1.789", and then in a pass of its own; see job/value_doubts.h.
  */
-#ifndef JOB_FORMATS_H
-#define JOB_FORMATS_H
+#ifndef MAPPING_FORMATS_H
+#define MAPPING_FORMATS_H
 
-#include "job/input.h"
+#include "mapping/input.h"
 
 enum convention { DAY_FIRST, MONTH_FIRST, DECIMAL_POINT, DECIMAL_COMMA, N_CONVENTIONS };
 

@@ -1,20 +1,20 @@
 /*
- * job/input.h - turns the rows of an export into a job message.
+ * mapping/input.h - turns the rows of an export into a job message.
  *
  * A row is a JSON object. An input binds the job's members and variables to the columns of a row.
  * It comes from a profile's `input` and `from`, from the names in a CSV header, or from the mapping
- * of a topic (job/mapping.h). config/manual/input.md is the manual.
+ * of a topic (mapping/mapping.h). config/manual/input.md is the manual.
  *
  * A column is named by its key, by a path such as "company.contacts.0.name", or by a JSON Pointer.
  * A path continues into a string that holds JSON. Unless it is a pointer, a key that differs only
  * in ASCII case matches if none matches exactly.
  */
-#ifndef JOB_INPUT_H
-#define JOB_INPUT_H
+#ifndef MAPPING_INPUT_H
+#define MAPPING_INPUT_H
 
-#include "job/message.h"
-#include "job/predicate.h"
-#include "job/profile.h"
+#include "core/job/message.h"
+#include "core/job/predicate.h"
+#include "core/job/profile.h"
 
 #define DRAFT_FIELD_PREFIX "draft."
 
@@ -51,7 +51,7 @@ struct filter_findings {
 
 enum yes_no { ANSWER_NONE, ANSWER_NO, ANSWER_YES };
 
-/* See job/filter.h. */
+/* See mapping/filter.h. */
 struct filter_condition {
 	struct str column;
 	struct predicate test;
@@ -93,9 +93,6 @@ const struct binding *input_member(const struct input *, const char *name);
 bool column_is_in(struct str column, struct str key);
 /* Whether a binding or the filter reads such a column. */
 bool input_reads(const struct input *, struct str key);
-
-/* Whether a job message may have a member with this key. */
-bool job_has_member(struct str key);
 
 /* Whether @object is a job message and not a row. It is a row if the input reads a key of it that
  * no message has. Otherwise it is a message if it has `variables`, or only a message's keys, of

@@ -1,19 +1,19 @@
 /*
- * job/mapping.h - turns an event that knows nothing of draftmill into a job message.
+ * mapping/mapping.h - turns an event that knows nothing of draftmill into a job message.
  *
  * A mapping (see config/manual/mappings.md) names the event's members by JSON Pointers (RFC 6901).
- * If its profile describes an input (job/input.h), that supplies the rest. The job has only those
- * members, and takes its profile, source, batch and hold from the mapping. Errors never quote the
- * event, because its other members must not be stored.
+ * If its profile describes an input (mapping/input.h), that supplies the rest. The job has only
+ * those members, and takes its profile, source, batch and hold from the mapping. Errors never quote
+ * the event, because its other members must not be stored.
  *
  * If the mapping follows its rows, an event that fails its filter is mapped too, because only the
  * database knows whether the row has started; see sql/routines/batches/followed_rows.sql.
  */
-#ifndef JOB_MAPPING_H
-#define JOB_MAPPING_H
+#ifndef MAPPING_MAPPING_H
+#define MAPPING_MAPPING_H
 
 #include "base/core/digest.h"
-#include "job/input.h"
+#include "mapping/input.h"
 
 /* Follows the name of a profile that no mapping can use. */
 #define ONCE_PER_BATCH_ERROR                                                                       \

@@ -1,12 +1,12 @@
 /*
- * job/opt_out.h - whose opt-out a row records, and in which campaign. An opt-out belongs to the
+ * mapping/opt_out.h - whose opt-out a row records, and in which campaign. An opt-out belongs to the
  * address, and sql/routines/core/doubts.sql applies it to that address's other jobs.
  */
-#ifndef JOB_OPT_OUT_H
-#define JOB_OPT_OUT_H
+#ifndef MAPPING_OPT_OUT_H
+#define MAPPING_OPT_OUT_H
 
-#include "job/input.h"
-#include "job/job.h"
+#include "core/job/job.h"
+#include "mapping/input.h"
 
 /* Whether the profile's filter has an opt-out, so that a row which it keeps has consented. */
 bool opt_out_is_tested(const struct profile *);

@@ -9,8 +9,8 @@
 #ifndef REVISION_APPROVAL_H
 #define REVISION_APPROVAL_H
 
-#include "job/kept.h"
-#include "job/stakes.h"
+#include "core/job/kept.h"
+#include "core/job/stakes.h"
 
 /* A bound job with its profile version. Both are NULL if the job is gone or cannot be read. */
 struct revision {

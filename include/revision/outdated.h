@@ -7,7 +7,7 @@
 #ifndef REVISION_OUTDATED_H
 #define REVISION_OUTDATED_H
 
-#include "config/profiles.h"
+#include "io/config/profiles.h"
 
 enum staleness {
 	ROW_UNREADABLE, /* or the job is, so nothing is known */

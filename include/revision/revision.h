@@ -8,8 +8,8 @@
 #ifndef REVISION_REVISION_H
 #define REVISION_REVISION_H
 
-#include "config/profiles.h"
-#include "record/decision.h"
+#include "core/record/decision.h"
+#include "io/config/profiles.h"
 #include "revision/approval.h"
 
 /* The text that a revision has ended with, and what people and the loop have said about it. */

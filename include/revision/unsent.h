@@ -7,8 +7,8 @@
 #ifndef REVISION_UNSENT_H
 #define REVISION_UNSENT_H
 
-#include "config/profiles.h"
-#include "job/input.h"
+#include "io/config/profiles.h"
+#include "mapping/input.h"
 
 /* Whether the variable, which may be NULL, is named like a count of days. */
 bool unsent_counts_days(struct arena *scratch, const struct declaration *);

@@ -12,7 +12,7 @@
 #ifndef WORKER_WORKER_H
 #define WORKER_WORKER_H
 
-#include "config/profiles.h"
+#include "io/config/profiles.h"
 
 struct worker_options {
 	/* Exit once every job that was on the topics at startup has an outcome, no matter which

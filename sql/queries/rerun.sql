@@ -1,4 +1,4 @@
--- The queries of `draftmill rerun`, rerun/rerun.h and admin/revise.h.
+-- The queries of `draftmill rerun`, rerun/rerun.h and mailing/rerun/revise.h.
 
 -- name: rerun_batch_state
 -- Whether batch $1 has jobs, whether it is paused, and the state of its hold.

@@ -1,4 +1,4 @@
--- The queries of `draftmill show`. For the JSON of a job, see include/admin/job_record.h.
+-- The queries of `draftmill show`. For the JSON of a job, see include/tools/history/job_record.h.
 
 -- fragment: candidate_dead_letters
 -- For `draftmill show NAME`: the dead letters whose dead_letter_no, id or Kafka key equals NAME.

@@ -2,12 +2,12 @@
  * cmd/batch.c - `draftmill batch` lists batches. It also pauses, resumes or cancels one, or sets
  * its budget.
  */
-#include "cmd/shared/command.h"
-#include "cmd/shared/provider_wait.h"
+#include "cmd/command.h"
+#include "mailing/batch/provider_wait.h"
 
 #include "base/number/decimal.h"
-#include "loop/stop_reason.h"
-#include "record/row.h"
+#include "core/loop/stop_reason.h"
+#include "core/record/row.h"
 
 #include <stdio.h>
 

@@ -5,12 +5,12 @@
  * The release itself is one transaction, and workers do the rest; see sql/routines/core/holds.sql.
  * The command then only watches them, so it is safe to interrupt and to repeat.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
-#include "admin/catch_up.h"
-#include "admin/release_outlook.h"
-#include "cmd/shared/addresses.h"
-#include "cmd/shared/wait.h"
+#include "mailing/batch/addresses.h"
+#include "mailing/batch/catch_up.h"
+#include "mailing/batch/release_outlook.h"
+#include "mailing/batch/wait.h"
 
 #include <stdio.h>
 #include <unistd.h>

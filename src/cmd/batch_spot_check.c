@@ -4,7 +4,7 @@
  *
  * The rules and the statistics are in sql/routines/batches/spot_checks.sql.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/number/decimal.h"
 

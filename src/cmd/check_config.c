@@ -2,13 +2,13 @@
  * cmd/check_config.c - `draftmill check config` validates the configuration before the first job
  * runs. Each problem is printed as it is found, as "location: problem; fix".
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/number/decimal.h"
 #include "base/os/clock.h"
-#include "cmd/check_config/check_config.h"
-#include "db/pg/pg.h"
-#include "job/cost.h"
+#include "core/job/cost.h"
+#include "io/db/pg/pg.h"
+#include "tools/check_config/check_config.h"
 #include "worker/process/preflight.h"
 #include "worker/process/state_dir.h"
 

@@ -2,14 +2,14 @@
  * cmd/check_text.c - `draftmill check text` runs checks on text files, without a model, a database
  * or a broker.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/os/file.h"
 #include "base/text/decode.h"
 #include "base/text/text.h"
-#include "config/job_line.h"
-#include "job/output.h"
-#include "loop/answer.h"
+#include "core/job/output.h"
+#include "core/loop/answer.h"
+#include "io/config/job_line.h"
 
 #include <errno.h>
 #include <limits.h>

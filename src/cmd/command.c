@@ -1,13 +1,13 @@
 /*
- * cmd/shared/command.c - reads a command's options and settings, prints its help, and runs it.
+ * cmd/command.c - reads a command's options and settings, prints its help, and runs it.
  */
 #include "command.h"
 
 #include "base/os/file.h"
 #include "base/os/log.h"
 #include "base/text/suggest.h"
-#include "job/content.h"
-#include "job/job.h"
+#include "core/job/content.h"
+#include "core/job/job.h"
 #include "ui/ui.h"
 
 #include <pwd.h>

@@ -1,5 +1,5 @@
 /*
- * cmd/shared/command.h - describes a command, and gives it its options, settings and resources.
+ * cmd/command.h - describes a command, and gives it its options, settings and resources.
  *
  * Every command gets --config, --help and a flag for each setting from here. Whatever a function
  * of this header returns belongs to the invocation, and is freed when the command has returned.
@@ -10,13 +10,13 @@
  *	command_print(cmd, command_query(cmd, SQL(name), cmd->operand[0]), put_text);
  *	return EXIT_DONE;
  */
-#ifndef CMD_SHARED_COMMAND_H
-#define CMD_SHARED_COMMAND_H
+#ifndef CMD_COMMAND_H
+#define CMD_COMMAND_H
 
-#include "config/profiles.h"
-#include "db/query.h"
-#include "progress.h"
-#include "terminal.h"
+#include "base/os/progress.h"
+#include "base/os/terminal.h"
+#include "io/config/profiles.h"
+#include "io/db/query.h"
 
 /* The exit statuses, for the code and the man page. 64 and above follow <sysexits.h>. */
 /* clang-format off */

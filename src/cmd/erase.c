@@ -5,7 +5,7 @@
  * no worker can write or send the data anymore. Only then does the command exit with 0, unless the
  * person's address remains in a column that cannot be erased.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/os/clock.h"
 #include "base/text/text.h"

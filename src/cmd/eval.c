@@ -4,12 +4,12 @@
  * It stores the evaluation jobs, waits for the workers, and prints the comparison. Once the jobs
  * are stored, nothing depends on this process, and `report` can print the same comparison later.
  */
-#include "cmd/eval/comparison.h"
+#include "tools/eval/comparison.h"
 
-#include "admin/evaluation.h"
 #include "base/number/decimal.h"
-#include "cmd/shared/wait.h"
-#include "db/query.h"
+#include "io/db/query.h"
+#include "mailing/batch/wait.h"
+#include "tools/eval/evaluation.h"
 
 #include <stdio.h>
 

@@ -8,15 +8,15 @@
  * With --since-last, one transaction locks the cursor, reads the rows, and advances the cursor
  * after they are written. A run that fails therefore leaves its window to the next one.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
-#include "admin/export.h"
 #include "base/time/duration.h"
 #include "base/time/timestamp.h"
 #include "base/time/zone.h"
-#include "cmd/export/directory.h"
-#include "db/snapshot.h"
-#include "loop/stop_reason.h"
+#include "core/loop/stop_reason.h"
+#include "io/db/snapshot.h"
+#include "tools/export/directory.h"
+#include "tools/export/export.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -2,10 +2,10 @@
  * cmd/help.c - `draftmill help` prints the command and configuration reference as text, Markdown, a
  * sample settings file, a man page or a bash completion script.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
-#include "config/critic_test.h"
-#include "config/profile.h"
+#include "io/config/critic_test.h"
+#include "io/config/profile.h"
 
 #include <stdio.h>
 

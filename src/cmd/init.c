@@ -4,14 +4,14 @@
  * It asks only what the file cannot answer, and proposes an answer only if a wrong one is harmless
  * or plain to see. Nothing is written before the last answer. run() has the order of the questions.
  */
-#include "cmd/init/init.h"
+#include "mailing/init/init.h"
 
 #include "base/locale/locale.h"
 #include "base/os/file.h"
 #include "base/text/decode.h"
 #include "base/text/text.h"
-#include "job/email.h"
-#include "job/recipes.h"
+#include "core/job/email.h"
+#include "core/job/recipes.h"
 
 #include <errno.h>
 #include <strings.h>

@@ -1,11 +1,11 @@
 /*
- * cmd/shared/input_options.c - reads the options that say how to read an export.
+ * cmd/input_options.c - reads the options that say how to read an export.
  */
 #include "input_options.h"
 
 #include "base/os/clock.h"
 #include "base/time/timestamp.h"
-#include "job/job.h"
+#include "core/job/job.h"
 
 enum row_format input_options_format(struct invocation *cmd)
 {

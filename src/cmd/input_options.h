@@ -1,12 +1,12 @@
 /*
- * cmd/shared/input_options.h - the options and the help that `submit` and `try` share, because
+ * cmd/input_options.h - the options and the help that `submit` and `try` share, because
  * both read exports.
  */
-#ifndef CMD_SHARED_INPUT_OPTIONS_H
-#define CMD_SHARED_INPUT_OPTIONS_H
+#ifndef CMD_INPUT_OPTIONS_H
+#define CMD_INPUT_OPTIONS_H
 
 #include "command.h"
-#include "input/rowfile.h"
+#include "mailing/files/rowfile.h"
 
 /* clang-format off */
 #define INPUT_OPTIONS \

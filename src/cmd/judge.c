@@ -9,15 +9,15 @@
  *
  * The judge must not be from the generator's model family, and only one judge can run at a time.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/number/decimal.h"
-#include "cmd/judge/drafts.h"
-#include "cmd/judge/summary.h"
-#include "cmd/shared/grader.h"
-#include "config/profile_file.h"
-#include "job/anchor.h"
-#include "record/row.h"
+#include "core/job/anchor.h"
+#include "core/record/row.h"
+#include "io/config/profile_file.h"
+#include "tools/grader.h"
+#include "tools/judge/drafts.h"
+#include "tools/judge/summary.h"
 
 #include <inttypes.h>
 

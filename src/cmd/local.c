@@ -2,7 +2,7 @@
  * cmd/local.c - `draftmill local` checks a project, and then executes scripts/local/run, which runs
  * its servers, a worker, the web UI and, if a relay is set, a sender.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/os/file.h"
 

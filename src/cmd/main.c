@@ -1,7 +1,7 @@
 /*
  * cmd/main.c - the command table, and main(), which dispatches to a command.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/core/array.h"
 #include "base/core/digest.h"
@@ -11,11 +11,11 @@
 #include "base/server/http_server.h"
 #include "base/text/suggest.h"
 #include "base/text/text.h"
-#include "check/check.h"
-#include "db/pg/pg.h"
-#include "kafka/consumer.h"
-#include "llm/client.h"
-#include "send/message.h"
+#include "core/check/check.h"
+#include "io/db/pg/pg.h"
+#include "io/kafka/consumer.h"
+#include "io/llm/client.h"
+#include "mailing/send/message.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /*
  * cmd/migrate.c - `draftmill migrate` creates or updates the database's schema.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
-#include "db/migrate.h"
+#include "io/db/migrate.h"
 
 #include <stdio.h>
 

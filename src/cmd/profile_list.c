@@ -1,7 +1,7 @@
 /*
  * cmd/profile_list.c - `draftmill profile list` lists the stored profile versions.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 static void put_text(const struct json *versions, struct terminal *term)
 {

@@ -1,9 +1,9 @@
 /*
  * cmd/profile_retire.c - `draftmill profile retire` closes a profile version to new jobs.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
-#include "config/profiles.h"
+#include "io/config/profiles.h"
 
 enum { VERSION_DIGITS_MIN = 7 }; /* as many as the web UI shows */
 

@@ -6,7 +6,7 @@
  * difference. The cases come from the profile's critic-test.yaml, or are made from the user's rows
  * or from people's decisions. The critic gets its usual prompt, but no results of checks or tools.
  */
-#include "cmd/profile_test/profile_test.h"
+#include "tools/profile_test/profile_test.h"
 
 #include "base/number/decimal.h"
 #include "base/os/file.h"

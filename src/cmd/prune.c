@@ -4,7 +4,7 @@
  * sql/routines/privacy/retention.sql has the rules. Each query is a short transaction of its own,
  * so the command can be interrupted at any time and run again.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/os/clock.h"
 #include "base/time/timestamp.h"

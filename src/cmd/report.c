@@ -4,9 +4,9 @@
  * One query, report_metrics, returns all metrics as JSON from a single snapshot, and
  * config/manual/database.md defines the main ones. The files in report/ only format them.
  */
-#include "cmd/report/report.h"
+#include "tools/report/report.h"
 
-#include "cmd/eval/comparison.h"
+#include "tools/eval/comparison.h"
 
 enum { RETIREMENTS_BYTES_MAX = 1 << 20 };
 

@@ -7,12 +7,12 @@
  * it shows the progress; see rerun/rerun.h. If it is interrupted, the workers do the rest. Running
  * it twice is safe.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/number/decimal.h"
-#include "cmd/shared/wait.h"
-#include "loop/stop_reason.h"
-#include "rerun/rerun.h"
+#include "core/loop/stop_reason.h"
+#include "mailing/batch/wait.h"
+#include "mailing/rerun/rerun.h"
 
 #include <poll.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /*
- * cmd/send.c - `draftmill send` starts a sender. The implementation is in src/send.
+ * cmd/send.c - `draftmill send` starts a sender. The implementation is in src/mailing/send.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
-#include "llm/credential.h"
-#include "send/sender.h"
+#include "io/llm/credential.h"
+#include "mailing/send/sender.h"
 
 #include <stdio.h>
 #include <unistd.h>

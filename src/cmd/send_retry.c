@@ -3,7 +3,7 @@
  *
  * retry_emails() in sql/routines/email/emails.sql does the work, and a sender does the rest.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include <stdio.h>
 

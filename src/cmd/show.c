@@ -1,12 +1,12 @@
 /*
  * cmd/show.c - `draftmill show` prints a job's status, output and history.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
-#include "cmd/show/job_record.h"
-#include "cmd/verify/errors.h"
-#include "db/verify.h"
+#include "io/db/verify.h"
 #include "revision/approval.h"
+#include "tools/show/job_record.h"
+#include "tools/verify/errors.h"
 
 static void put_skipped_rows(const struct json *found, struct terminal *term)
 {

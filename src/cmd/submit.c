@@ -2,14 +2,14 @@
  * cmd/submit.c - `draftmill submit` sends jobs from CSV or JSON lines to the job topic.
  * submit_run() runs the steps in submit/, which submit/submit.h lists.
  */
-#include "cmd/submit/submit.h"
+#include "mailing/submit/submit.h"
 
 #include "base/number/decimal.h"
 #include "base/os/clock.h"
 #include "base/time/duration.h"
-#include "cmd/shared/input_options.h"
-#include "cmd/shared/wait.h"
-#include "job/variables.h"
+#include "cmd/input_options.h"
+#include "core/job/variables.h"
+#include "mailing/batch/wait.h"
 
 #include <errno.h>
 #include <limits.h>

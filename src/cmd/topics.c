@@ -2,12 +2,12 @@
  * cmd/topics.c - `draftmill topics --create` creates the missing Kafka topics, and `--trim` removes
  * the records that `draftmill local` no longer needs.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/time/duration.h"
-#include "db/startup.h"
-#include "kafka/segments.h"
-#include "kafka/topics.h"
+#include "io/db/startup.h"
+#include "io/kafka/segments.h"
+#include "io/kafka/topics.h"
 
 #include <stdio.h>
 #include <sys/param.h>

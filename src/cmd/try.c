@@ -6,17 +6,17 @@
  * validates every row, and prints the first jobs as they are read. With a standard text, later rows
  * may take the place of some of the first, so that both kinds are tried.
  */
-#include "cmd/try/try.h"
+#include "tools/try/try.h"
 
 #include "base/number/decimal.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "base/text/suggest.h"
 #include "base/time/timestamp.h"
-#include "cmd/shared/input_options.h"
-#include "job/cost.h"
-#include "job/standard.h"
-#include "job/value_doubts.h"
+#include "cmd/input_options.h"
+#include "core/job/cost.h"
+#include "core/job/standard.h"
+#include "core/job/value_doubts.h"
 
 #include <errno.h>
 #include <sys/stat.h>

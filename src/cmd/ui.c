@@ -1,7 +1,7 @@
 /*
  * cmd/ui.c - `draftmill ui` serves the web UI until SIGINT or SIGTERM.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/os/file.h"
 #include "ui/ui.h"

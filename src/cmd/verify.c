@@ -2,13 +2,13 @@
  * cmd/verify.c - `draftmill verify` checks the audit trail for tampering. db/verify/ runs the
  * checks, and this file turns the result into text and an exit status.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "base/time/timestamp.h"
-#include "cmd/verify/errors.h"
-#include "db/verify.h"
-#include "record/event.h"
+#include "core/record/event.h"
+#include "io/db/verify.h"
 #include "revision/approval.h"
+#include "tools/verify/errors.h"
 
 enum { BROKER_TIMEOUT_MS = 10000 };
 

@@ -3,7 +3,7 @@
  *
  * It exits with 0 only if that job is withdrawn in the audit trail.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 /* @email is a result of email_fate() in SQL, or absent if draftmill does not send this output. */
 static const char *describe_release(struct str email)

@@ -1,7 +1,7 @@
 /*
  * cmd/worker.c - `draftmill worker` starts a worker. The implementation is in src/worker.
  */
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 #include "worker/worker.h"
 

@@ -1,9 +1,9 @@
 /*
- * job/bindings.c - lists the columns that a profile reads, and tells a row from a job message.
+ * mapping/bindings.c - lists the columns that a profile reads, and tells a row from a job message.
  */
-#include "job/input.h"
+#include "mapping/input.h"
 
-#include "job/variables.h"
+#include "core/job/variables.h"
 
 #include <strings.h>
 

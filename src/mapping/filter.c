@@ -1,16 +1,16 @@
 /*
- * job/filter.c - applies a profile's filter to a row, to the rows of a group, or to an event.
+ * mapping/filter.c - applies a profile's filter to a row, to the rows of a group, or to an event.
  */
-#include "job/filter.h"
+#include "mapping/filter.h"
 
 #include "base/text/text.h"
 #include "base/time/duration.h"
 #include "base/time/timestamp.h"
 #include "base/time/zone.h"
-#include "job/content.h"
-#include "job/filter_role.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/variables.h"
 #include "mapper.h"
+#include "mapping/filter_role.h"
 
 #include <stdio.h>
 #include <stdlib.h>

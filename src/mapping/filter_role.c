@@ -1,15 +1,15 @@
 /*
- * job/filter_role.c - recognizes opt-outs, and the columns that record that an email was sent.
+ * mapping/filter_role.c - recognizes opt-outs, and the columns that record that an email was sent.
  *
  * A heading alone decides nothing. `Unsubscribed: yes` may be dropped, as for a newsletter, or
  * kept, as for a confirmation, and only the first is an opt-out.
  */
-#include "job/filter_role.h"
+#include "mapping/filter_role.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"
-#include "check/value.h"
-#include "job/content.h"
+#include "core/check/value.h"
+#include "core/job/content.h"
 
 /* ---- headings ---- */
 

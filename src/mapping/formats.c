@@ -1,13 +1,13 @@
 /*
- * job/formats.c - reads the cells of a file in the profile's format and in the other one.
+ * mapping/formats.c - reads the cells of a file in the profile's format and in the other one.
  *
  * An ordinary file confirms its formats within a few rows, and later cells are not looked at.
  */
-#include "job/formats.h"
+#include "mapping/formats.h"
 
-#include "job/content.h"
-#include "job/value_doubts.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/value_doubts.h"
+#include "core/job/variables.h"
 #include "mapper.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /*
- * job/input.c - writes the job message for one row, or for a group of rows.
+ * mapping/input.c - writes the job message for one row, or for a group of rows.
  *
  * After an error, the remaining members are still written, so that the dead letter of a mapped
  * topic can be found and erased.
@@ -7,9 +7,9 @@
 #include "mapper.h"
 
 #include "base/text/text.h"
-#include "bind.h"
-#include "job/content.h"
-#include "job/recipes.h"
+#include "core/job/bind.h"
+#include "core/job/content.h"
+#include "core/job/recipes.h"
 
 #include <stdlib.h>
 

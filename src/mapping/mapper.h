@@ -1,12 +1,12 @@
 /*
- * job/mapper.h - what input.c, which writes the job of some rows, shares with filter.c,
+ * mapping/mapper.h - what input.c, which writes the job of some rows, shares with filter.c,
  * formats.c and mapping.c.
  */
-#ifndef JOB_MAPPER_H
-#define JOB_MAPPER_H
+#ifndef MAPPING_MAPPER_H
+#define MAPPING_MAPPER_H
 
-#include "job/input.h"
-#include "kafka_connect.h"
+#include "core/job/kafka_connect.h"
+#include "mapping/input.h"
 
 struct mapper {
 	struct arena *a;

@@ -1,14 +1,14 @@
 /*
- * job/mapping.c - turns an event into a job message.
+ * mapping/mapping.c - turns an event into a job message.
  *
  * The event is unwrapped and filtered. input.c then reads it as it reads a row of an export, with
  * the bindings of the mapping and those that the mapping leaves to the profile.
  */
-#include "job/mapping.h"
+#include "mapping/mapping.h"
 
 #include "base/core/array.h"
-#include "job/content.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/variables.h"
 #include "mapper.h"
 
 enum { RECORD_BYTES_MAX = 8 * MESSAGE_BYTES_MAX }; /* it may hold a row twice, and a schema */

@@ -1,12 +1,12 @@
 /*
- * job/opt_out.c - finds the campaign and the addresses of a row that has opted out.
+ * mapping/opt_out.c - finds the campaign and the addresses of a row that has opted out.
  */
-#include "job/opt_out.h"
+#include "mapping/opt_out.h"
 
-#include "job/content.h"
-#include "job/email.h"
-#include "job/output.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/email.h"
+#include "core/job/output.h"
+#include "core/job/variables.h"
 
 bool opt_out_is_tested(const struct profile *profile)
 {

@@ -1,11 +1,11 @@
 /*
- * job/path.c - finds a column in a row by its key, its path or its JSON Pointer.
+ * mapping/path.c - finds a column in a row by its key, its path or its JSON Pointer.
  *
  * Only the value that is reached is decoded, so the row's other members cannot make it invalid.
  */
 #include "mapper.h"
 
-#include "job/mapping.h"
+#include "mapping/mapping.h"
 
 #include <strings.h>
 

@@ -3,10 +3,10 @@
  */
 #include "private.h"
 
-#include "db/query.h"
-#include "job/email.h"
-#include "job/output.h"
-#include "job/variables.h"
+#include "core/job/email.h"
+#include "core/job/output.h"
+#include "core/job/variables.h"
+#include "io/db/query.h"
 
 static void add_gap(struct buf *gaps, struct approval_gap gap)
 {

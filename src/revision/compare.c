@@ -6,10 +6,10 @@
  */
 #include "private.h"
 
-#include "config/profile.h"
-#include "job/email.h"
-#include "job/output.h"
-#include "job/variables.h"
+#include "core/job/email.h"
+#include "core/job/output.h"
+#include "core/job/variables.h"
+#include "io/config/profile.h"
 
 #include <stdlib.h>
 

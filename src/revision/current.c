@@ -3,10 +3,10 @@
  */
 #include "private.h"
 
-#include "config/profile.h"
-#include "db/query.h"
-#include "job/variables.h"
-#include "loop/figures.h"
+#include "core/job/variables.h"
+#include "core/loop/figures.h"
+#include "io/config/profile.h"
+#include "io/db/query.h"
 
 static struct texts texts_with(struct arena *a, struct texts first, const struct json *more)
 {

@@ -7,8 +7,8 @@
  */
 #include "private.h"
 
-#include "loop/failed_checks.h"
-#include "loop/stop_reason.h"
+#include "core/loop/failed_checks.h"
+#include "core/loop/stop_reason.h"
 
 /* Returns the name of a check that the edit fails and the text passed, or the absent string. */
 static struct str newly_failed(struct arena *a, const struct current_text *current,

@@ -13,11 +13,11 @@
 #include "private.h"
 
 #include "base/text/text.h"
-#include "check/check.h"
-#include "check/occurrences.h"
-#include "db/query.h"
-#include "job/message.h"
-#include "job/variables.h"
+#include "core/check/check.h"
+#include "core/check/occurrences.h"
+#include "core/job/message.h"
+#include "core/job/variables.h"
+#include "io/db/query.h"
 
 /* In a value of a few words, each word tells. In a sentence, a short one may be in any text. */
 enum { FEW_WORDS = 2, SHORT_WORD_BYTES = 3, LONG_WORD_BYTES = 6 };

@@ -11,10 +11,10 @@
 #include "private.h"
 
 #include "base/core/array.h"
-#include "config/job_line.h"
-#include "job/variables.h"
-#include "loop/standard.h"
-#include "loop/stop_reason.h"
+#include "core/job/variables.h"
+#include "core/loop/standard.h"
+#include "core/loop/stop_reason.h"
+#include "io/config/job_line.h"
 
 #include <sys/param.h>
 

@@ -4,11 +4,11 @@
 #include "private.h"
 
 #include "base/text/text.h"
-#include "job/email.h"
-#include "job/output.h"
-#include "job/standard.h"
-#include "job/variables.h"
-#include "loop/standard.h"
+#include "core/job/email.h"
+#include "core/job/output.h"
+#include "core/job/standard.h"
+#include "core/job/variables.h"
+#include "core/loop/standard.h"
 
 const struct job *revision_bind(struct arena *a, const struct profile *profile, struct str message,
 				struct str today)

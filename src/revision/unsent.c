@@ -12,13 +12,13 @@
 #include "base/text/text.h"
 #include "base/time/duration.h"
 #include "base/time/timestamp.h"
-#include "check/check.h"
-#include "check/occurrences.h"
-#include "db/query.h"
-#include "job/email.h"
-#include "job/filter.h"
-#include "job/standard.h"
-#include "job/variables.h"
+#include "core/check/check.h"
+#include "core/check/occurrences.h"
+#include "core/job/email.h"
+#include "core/job/standard.h"
+#include "core/job/variables.h"
+#include "io/db/query.h"
+#include "mapping/filter.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -1,15 +1,15 @@
 /*
- * cmd/shared/grader.c - sends questions about drafts to a model. Each slot retries its question
+ * tools/grader.c - sends questions about drafts to a model. Each slot retries its question
  * until it is answered or abandoned, and then takes the next.
  */
 #include "grader.h"
 
 #include "base/os/speedup.h"
-#include "job/cost.h"
-#include "llm/retry.h"
-#include "loop/cap.h"
-#include "loop/compare.h"
-#include "loop/prompt.h"
+#include "core/job/cost.h"
+#include "core/loop/cap.h"
+#include "core/loop/compare.h"
+#include "core/loop/prompt.h"
+#include "io/llm/retry.h"
 #include "worker/admit/admit.h"
 
 #include <sys/param.h>

@@ -1,12 +1,12 @@
 /*
- * cmd/shared/grader.h - has one model grade existing drafts, outside the loop. Used by `judge` and
+ * tools/grader.h - has one model grade existing drafts, outside the loop. Used by `judge` and
  * `profile test`. Prompts and responses use the loop's formats.
  */
-#ifndef CMD_SHARED_GRADER_H
-#define CMD_SHARED_GRADER_H
+#ifndef TOOLS_GRADER_H
+#define TOOLS_GRADER_H
 
-#include "config/settings.h"
-#include "loop/history.h"
+#include "core/loop/history.h"
+#include "io/config/settings.h"
 
 enum question_state {
 	QUESTION_FAILED,

@@ -15,7 +15,7 @@
 #include "access.h"
 
 #include "base/text/text.h"
-#include "config/settings.h"
+#include "io/config/settings.h"
 
 #include <stdlib.h>
 #include <unistd.h>

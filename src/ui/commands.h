@@ -7,7 +7,7 @@
 #ifndef UI_COMMANDS_H
 #define UI_COMMANDS_H
 
-#include "config/profiles.h"
+#include "io/config/profiles.h"
 #include "request.h"
 
 /* Reads the profile files afresh. Returns NULL, with a sentence in *error, if they cannot be read

@@ -7,15 +7,15 @@
  */
 #include "download.h"
 
-#include "admin/export.h"
-#include "admin/reading_copy.h"
 #include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "base/text/text.h"
 #include "commands.h"
-#include "db/snapshot.h"
+#include "io/db/snapshot.h"
+#include "mailing/batch/reading_copy.h"
 #include "pool.h"
+#include "tools/export/export.h"
 
 #include <stdatomic.h>
 

@@ -4,11 +4,11 @@
  */
 #include "earlier.h"
 
-#include "config/profile.h"
+#include "core/job/email.h"
+#include "core/job/output.h"
+#include "core/job/variables.h"
 #include "format.h"
-#include "job/email.h"
-#include "job/output.h"
-#include "job/variables.h"
+#include "io/config/profile.h"
 #include "passages.h"
 #include "revision/approval.h"
 #include "stakes.h"

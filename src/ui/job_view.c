@@ -5,12 +5,12 @@
 
 #include "base/os/log.h"
 #include "base/text/text.h"
-#include "config/profile.h"
+#include "core/job/kept.h"
+#include "core/job/output.h"
+#include "core/job/variables.h"
+#include "core/record/decision.h"
 #include "format.h"
-#include "job/kept.h"
-#include "job/output.h"
-#include "job/variables.h"
-#include "record/decision.h"
+#include "io/config/profile.h"
 #include "rendering.h"
 
 static struct answer read_text(struct ui_request *req, const struct job_view *view, struct str body,

@@ -5,7 +5,7 @@
 #ifndef UI_JOB_VIEW_H
 #define UI_JOB_VIEW_H
 
-#include "loop/failed_checks.h"
+#include "core/loop/failed_checks.h"
 #include "request.h"
 
 struct job_view {

@@ -7,12 +7,12 @@
 #include "job_view.h"
 
 #include "base/text/text.h"
+#include "core/job/anchor.h"
+#include "core/job/email.h"
+#include "core/job/kept.h"
+#include "core/job/output.h"
+#include "core/loop/format.h"
 #include "departures.h"
-#include "job/anchor.h"
-#include "job/email.h"
-#include "job/kept.h"
-#include "job/output.h"
-#include "loop/format.h"
 #include "rendering.h"
 #include "sources.h"
 

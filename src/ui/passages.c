@@ -4,7 +4,7 @@
  */
 #include "passages.h"
 
-#include "check/text/excerpt.h"
+#include "core/check/text/excerpt.h"
 #include "rendering.h"
 
 enum { CONTEXT_BYTES = 60, BEGINNING_BYTES = 240, LONG_BYTES = 2000 };

@@ -4,8 +4,8 @@
 #ifndef UI_PASSAGES_H
 #define UI_PASSAGES_H
 
-#include "check/text/similarity.h"
-#include "job/profile.h"
+#include "core/check/text/similarity.h"
+#include "core/job/profile.h"
 #include "request.h"
 
 /* Each adds the member @key for passages.html: {runs, is_long, is_abridged}. A run is {kind, run},

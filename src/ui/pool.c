@@ -4,7 +4,7 @@
 #include "pool.h"
 
 #include "base/core/memory.h"
-#include "db/query.h"
+#include "io/db/query.h"
 
 #include <pthread.h>
 #include <semaphore.h>

@@ -4,7 +4,7 @@
 #ifndef UI_POOL_H
 #define UI_POOL_H
 
-#include "db/pg/pg.h"
+#include "io/db/pg/pg.h"
 
 struct pool;
 

@@ -4,8 +4,8 @@
 #include "proposal.h"
 
 #include "base/text/text.h"
-#include "job/output.h"
-#include "loop/format.h"
+#include "core/job/output.h"
+#include "core/loop/format.h"
 
 enum { EDIT_BYTES_MAX = 2000000 }; /* as in decide() */
 enum { ADDED_FIGURES_MAX = 1000, CONFIRMATION_BYTES = 8, OVERRIDE_BYTES = 12 };

@@ -8,8 +8,8 @@
 #ifndef UI_PROPOSAL_H
 #define UI_PROPOSAL_H
 
+#include "core/record/decision.h"
 #include "job_view.h"
-#include "record/decision.h"
 
 struct proposal {
 	struct answer text;

@@ -7,7 +7,7 @@
 #include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/text/text.h"
-#include "job/content.h"
+#include "core/job/content.h"
 
 #include <pthread.h>
 #include <sys/param.h>

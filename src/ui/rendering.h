@@ -5,7 +5,7 @@
 #define UI_RENDERING_H
 
 #include "base/format/markdown.h"
-#include "job/output.h"
+#include "core/job/output.h"
 #include "request.h"
 
 struct rendering {

@@ -7,10 +7,10 @@
 #include "base/format/template.h"
 #include "base/os/log.h"
 #include "base/time/timestamp.h"
-#include "config/settings.h"
+#include "core/job/content.h"
 #include "files.h"
 #include "format.h"
-#include "job/content.h"
+#include "io/config/settings.h"
 #include "pages.h"
 #include "pool.h"
 

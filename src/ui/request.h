@@ -11,8 +11,8 @@
 
 #include "base/format/http_status.h"
 #include "base/server/http_server.h"
-#include "db/query.h"
-#include "job/job.h"
+#include "core/job/job.h"
+#include "io/db/query.h"
 #include "ui/ui.h"
 
 struct page; /* these two are in pages.h */

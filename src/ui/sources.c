@@ -7,9 +7,9 @@
 #include "sources.h"
 
 #include "base/text/text.h"
-#include "check/link.h"
-#include "check/occurrences.h"
-#include "job/anchor.h"
+#include "core/check/link.h"
+#include "core/check/occurrences.h"
+#include "core/job/anchor.h"
 #include "ranking.h"
 
 #include <sys/param.h>

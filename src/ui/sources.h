@@ -7,7 +7,7 @@
 #ifndef UI_SOURCES_H
 #define UI_SOURCES_H
 
-#include "check/citations.h"
+#include "core/check/citations.h"
 #include "job_view.h"
 
 /* The citations are those of the view's text. Allocates in the request. */

@@ -3,7 +3,7 @@
  */
 #include "stakes.h"
 
-#include "job/variables.h"
+#include "core/job/variables.h"
 
 enum { VALUE_BYTES_MAX = 100 };
 

@@ -4,7 +4,7 @@
 #ifndef UI_STAKES_H
 #define UI_STAKES_H
 
-#include "job/stakes.h"
+#include "core/job/stakes.h"
 #include "job_view.h"
 
 /* Explains one cause of the job's stakes. Returns NULL if it is unknown. */

@@ -4,7 +4,7 @@
  */
 #include "request.h"
 
-#include "loop/stop_reason.h"
+#include "core/loop/stop_reason.h"
 
 #include "base/locale/locale.h"
 #include "base/text/text.h"

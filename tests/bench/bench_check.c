@@ -12,7 +12,7 @@
 #include "../lib/loop_case.h"
 #include "bench_text.h"
 
-#include "check/check.h"
+#include "core/check/check.h"
 
 #include <time.h>
 

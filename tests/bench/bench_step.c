@@ -16,9 +16,9 @@
 #include "bench_text.h"
 
 #include "base/text/text.h"
-#include "check/text/similarity.h"
-#include "loop/loop.h"
-#include "record/event.h"
+#include "core/check/text/similarity.h"
+#include "core/loop/loop.h"
+#include "core/record/event.h"
 
 #include <time.h>
 

@@ -5,12 +5,12 @@
  * Every response must be classified and have a usage that can be priced. Only a response that its
  * API marks as complete yields text. Every request must be valid JSON.
  */
-#include "llm/api/api.h"
+#include "io/llm/api/api.h"
 #include "../lib/fuzz.h"
 
-#include "job/cost.h"
-#include "llm/api/batch_format.h"
-#include "llm/api/stream.h"
+#include "core/job/cost.h"
+#include "io/llm/api/batch_format.h"
+#include "io/llm/api/stream.h"
 
 static const struct str openai[] = {
 	STR("{\"id\":\"c-1\",\"model\":\"m-1\",\"choices\":[{\"index\":0,\"finish_reason\":\"stop\",\"message\":"

@@ -6,9 +6,9 @@
 #include "../lib/loop_case.h"
 
 #include "base/schema/yaml.h"
-#include "config/profile.h"
-#include "config/settings.h"
-#include "loop/prompt.h"
+#include "core/loop/prompt.h"
+#include "io/config/profile.h"
+#include "io/config/settings.h"
 
 static struct arena *kept; /* shared by all rounds */
 static char folder[] = "/tmp/fuzz-config-XXXXXX";

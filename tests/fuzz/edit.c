@@ -4,7 +4,7 @@
  */
 #include "../lib/edit_rules.h"
 
-#include "job/anchor.h"
+#include "core/job/anchor.h"
 
 enum { ISSUES = 4 };
 

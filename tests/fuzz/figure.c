@@ -3,7 +3,7 @@
  */
 #include "../lib/fuzz.h"
 
-#include "check/check.h"
+#include "core/check/check.h"
 
 static const struct str corpus[] = {
 	STR("Dear Ms Lee,\n1. Order R-26 is due Tue, Jan. 5th, 2027, 9-11 a.m. EST: $4.2 million [S1]"),

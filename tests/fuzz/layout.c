@@ -4,8 +4,8 @@
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 
-#include "job/email.h"
-#include "job/email/html.h"
+#include "core/job/email.h"
+#include "core/job/email/html.h"
 
 #define MARK "zq7" /* each value has it, and no layout may */
 #define BODY "Body-" MARK

@@ -3,7 +3,7 @@
  */
 #include "../lib/fuzz.h"
 
-#include "check/link.h"
+#include "core/check/link.h"
 
 static const struct str corpus[] = {
 	STR("See https://www.example.com:8080/a_(b)?c=https://d.example#e. Or bit.ly/pay!"),

@@ -6,9 +6,9 @@
 #include "../lib/fuzz.h"
 #include "../lib/replay.h"
 
-#include "loop/loop.h"
-#include "loop/refine/repair.h"
-#include "record/event.h"
+#include "core/loop/loop.h"
+#include "core/loop/refine/repair.h"
+#include "core/record/event.h"
 
 enum { PROFILES = 6, SOFT_PROFILE = 2 };
 

@@ -4,8 +4,8 @@
  */
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
-#include "job/mapping.h"
-#include "record/row.h"
+#include "core/record/row.h"
+#include "mapping/mapping.h"
 
 static const struct str corpus[] = {
 	STR("{\"id\":\"order-1/welcome\",\"profile\":\"letter\",\"source\":\"crm\",\"revision\":2,\"task\":\"Welcome them.\","

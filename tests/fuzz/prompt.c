@@ -5,8 +5,8 @@
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 
-#include "loop/prompt.h"
-#include "loop/refine/repair.h"
+#include "core/loop/prompt.h"
+#include "core/loop/refine/repair.h"
 
 enum { CALL_NO = 3, ITEMS_MAX = 3 };
 enum { N_TEMPLATES = N_LANGUAGES * (N_ROLES + 1) }; /* one for each role, and one for repairs */

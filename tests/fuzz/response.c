@@ -6,11 +6,11 @@
 #include "../lib/fuzz.h"
 
 #include "base/text/regex.h"
-#include "loop/answer.h"
-#include "loop/compare.h"
-#include "loop/critique.h"
-#include "loop/refinement.h"
-#include "loop/stuck.h"
+#include "core/loop/answer.h"
+#include "core/loop/compare.h"
+#include "core/loop/critique.h"
+#include "core/loop/refinement.h"
+#include "core/loop/stuck.h"
 
 #define NONCE "c0ffee123456"
 #define HEAD(rating) "{\"nonce\":\"" NONCE "\",\"ratings\":{\"fact\":\"" rating "\"},"

@@ -5,8 +5,8 @@
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 
-#include "check/check.h"
-#include "check/text/similarity.h"
+#include "core/check/check.h"
+#include "core/check/text/similarity.h"
 
 /* Whether byte @at of @s begins a character or ends the text. */
 static bool is_border(struct str s, int64_t at)

@@ -5,7 +5,7 @@
 #include "../lib/fuzz.h"
 
 #include "base/locale/locale.h"
-#include "check/value.h"
+#include "core/check/value.h"
 
 #define COUNT(array) (int)(sizeof(array) / sizeof(*(array)))
 

@@ -3,10 +3,10 @@
  * binds must load again unchanged, without undeclared variables, and with no private value in
  * reach of a model.
  */
-#include "job/variables.h"
+#include "core/job/variables.h"
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
-#include "record/row.h"
+#include "core/record/row.h"
 
 static const struct str corpus[] = {
 	STR("{\"note\":\"cc a@b.com\",\"email\":\"a@b.com\",\"ssn\":1,\"address\":{\"city\":\"Ulm\"}}"),

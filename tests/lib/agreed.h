@@ -5,7 +5,7 @@
 #ifndef TESTS_LIB_AGREED_H
 #define TESTS_LIB_AGREED_H
 
-#include "loop/step.h"
+#include "core/loop/step.h"
 
 #include "loop_case.h"
 

@@ -5,7 +5,7 @@
 #ifndef TESTS_LIB_EDIT_RULES_H
 #define TESTS_LIB_EDIT_RULES_H
 
-#include "loop/refinement.h"
+#include "core/loop/refinement.h"
 
 #include "agreed.h"
 #include "fuzz.h"

@@ -5,10 +5,10 @@
 #ifndef TESTS_LIB_LOOP_CASE_H
 #define TESTS_LIB_LOOP_CASE_H
 
-#include "config/profile.h"
-#include "job/job.h"
-#include "llm/api/api.h"
-#include "loop/standard.h"
+#include "core/job/job.h"
+#include "core/loop/standard.h"
+#include "io/config/profile.h"
+#include "io/llm/api/api.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -5,9 +5,9 @@
 #ifndef TESTS_LIB_LOOP_GAME_H
 #define TESTS_LIB_LOOP_GAME_H
 
-#include "loop/loop.h"
-#include "loop/refinement.h"
-#include "loop/tool.h"
+#include "core/loop/loop.h"
+#include "core/loop/refinement.h"
+#include "core/loop/tool.h"
 
 #include "agreed.h"
 

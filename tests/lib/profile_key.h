@@ -5,7 +5,7 @@
 #ifndef PROFILE_KEY_H
 #define PROFILE_KEY_H
 
-#include "config/profile_keys.h"
+#include "io/config/profile_keys.h"
 
 static inline const struct profile *profile_of_key(struct arena *a, const char *key,
 						   const char *json, struct diagnostics *errors)

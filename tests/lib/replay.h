@@ -2,8 +2,8 @@
 #ifndef TESTS_REPLAY_H
 #define TESTS_REPLAY_H
 
-#include "record/replay.h"
-#include "record/step_rows.h"
+#include "core/record/replay.h"
+#include "core/record/step_rows.h"
 
 /* The response is left out, because a replay must not need it. */
 static inline enum status replay_rows(struct loop *loop, const struct step_rows *rows,

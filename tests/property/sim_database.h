@@ -11,8 +11,8 @@
 #define TESTS_PROPERTY_SIM_DATABASE_H
 
 #include "../lib/delta.h"
-#include "db/coordinator/coordinator.h"
-#include "db/trail.h"
+#include "io/db/coordinator/coordinator.h"
+#include "io/db/trail.h"
 #include "sim_process.h"
 #include "worker/run/private.h"
 

@@ -3,7 +3,7 @@
  * seed and job number. SEED=n selects other jobs.
  */
 #include "../lib/loop_game.h"
-#include "record/step_rows.h"
+#include "core/record/step_rows.h"
 
 #include <regex.h>
 #include <setjmp.h>

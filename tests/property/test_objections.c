@@ -5,7 +5,7 @@
  */
 #include "../lib/agreed.h"
 #include "../lib/replay.h"
-#include "loop/refinement.h"
+#include "core/loop/refinement.h"
 
 #include <setjmp.h>
 

@@ -8,7 +8,7 @@
  */
 #include "../lib/order.h"
 #include "../lib/replay.h"
-#include "job/kept.h"
+#include "core/job/kept.h"
 #include "trace.h"
 
 #include <glob.h>

@@ -68,7 +68,7 @@
 #define TRACE_H
 
 #include "../lib/agreed.h"
-#include "loop/step.h"
+#include "core/loop/step.h"
 
 enum { TRACE_STEPS_MAX = 40, TRACE_TEXTS_MAX = 8 };
 

@@ -5,7 +5,7 @@
 #ifndef CHECK_FIXTURE_H
 #define CHECK_FIXTURE_H
 
-#include "check/check.h"
+#include "core/check/check.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -8,8 +8,8 @@
 #ifndef TESTS_COORDINATOR_FIXTURE_H
 #define TESTS_COORDINATOR_FIXTURE_H
 
-#include "db/coordinator/coordinator.h"
-#include "db/pg/pg.h"
+#include "io/db/coordinator/coordinator.h"
+#include "io/db/pg/pg.h"
 
 enum { LEASE_MS = 600000, WORKERS = 2, TAKEN = 400 };
 

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "base/os/clock.h"
-#include "db/migrate.h"
+#include "io/db/migrate.h"
 
 /*
  * The shell stops the server when this process closes the pipe, so even a crashed test leaves no

@@ -5,7 +5,7 @@
 #ifndef TESTS_FAKE_PRODUCER_H
 #define TESTS_FAKE_PRODUCER_H
 
-#include "kafka/producer.h"
+#include "io/kafka/producer.h"
 
 struct fake_record {
 	char topic[64], key[64], value[512];

@@ -2,9 +2,9 @@
  * tests/unit/history_fixture.c - builds the history of one job for the tests of prompts, responses
  * and edits.
  */
-#include "job/anchor.h"
-#include "loop/prompt.h"
-#include "loop/refinement.h"
+#include "core/job/anchor.h"
+#include "core/loop/prompt.h"
+#include "core/loop/refinement.h"
 
 #include "../lib/loop_case.h"
 #include "history_fixture.h"

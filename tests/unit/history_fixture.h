@@ -6,7 +6,7 @@
 #ifndef HISTORY_FIXTURE_H
 #define HISTORY_FIXTURE_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

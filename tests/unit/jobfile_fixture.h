@@ -4,7 +4,7 @@
 
 #include "common.h"
 #include "golden.h"
-#include "input/jobfile.h"
+#include "mailing/files/jobfile.h"
 #include "profile_fixture.h"
 
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef PAYLOADS_H
 #define PAYLOADS_H
 
-#include "loop/format.h"
+#include "core/loop/format.h"
 
 enum { PAYLOADS_MAX = 400, PAYLOADS_CALL_NO = 2 };
 

@@ -4,7 +4,7 @@
 
 #include "../lib/loop_case.h"
 #include "base/schema/yaml.h"
-#include "config/profile_keys.h"
+#include "io/config/profile_keys.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
 #ifndef SETTINGS_FIXTURE_H
 #define SETTINGS_FIXTURE_H
 
-#include "config/settings.h"
+#include "io/config/settings.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

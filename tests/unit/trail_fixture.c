@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
+#include "core/job/profile.h"
 #include "database.h"
-#include "job/profile.h"
 #include "patience.h"
 
 struct slot slot[WRITES];

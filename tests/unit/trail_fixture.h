@@ -5,7 +5,7 @@
 #ifndef TESTS_TRAIL_FIXTURE_H
 #define TESTS_TRAIL_FIXTURE_H
 
-#include "db/trail.h"
+#include "io/db/trail.h"
 
 enum { WRITES = 200 };
 

@@ -3,8 +3,8 @@
  * that parses, judges, words and prices things differently. The Makefile has the linker wrap each
  * function.
  */
-#include "job/cost.h"
-#include "loop/step.h"
+#include "core/job/cost.h"
+#include "core/loop/step.h"
 
 __typeof__(check_run) __real_check_run, __wrap_check_run;
 __typeof__(critique_read) __real_critique_read, __wrap_critique_read;

@@ -1,8 +1,8 @@
 /*
- * cmd/shared/progress.h - reports progress on stderr: a bar on a terminal, and lines elsewhere.
+ * base/os/progress.h - reports progress on stderr: a bar on a terminal, and lines elsewhere.
  */
-#ifndef CMD_SHARED_PROGRESS_H
-#define CMD_SHARED_PROGRESS_H
+#ifndef BASE_OS_PROGRESS_H
+#define BASE_OS_PROGRESS_H
 
 #include "base/core/buf.h"
 

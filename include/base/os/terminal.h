@@ -1,11 +1,11 @@
 /*
- * cmd/shared/terminal.h - buffers and prints human-readable output.
+ * base/os/terminal.h - buffers and prints human-readable output.
  *
  * Job data is untrusted, so it must go through terminal_line(), terminal_say(), terminal_text() or
  * terminal_fill(). These keep it from controlling the terminal or forging lines of output.
  */
-#ifndef CMD_SHARED_TERMINAL_H
-#define CMD_SHARED_TERMINAL_H
+#ifndef BASE_OS_TERMINAL_H
+#define BASE_OS_TERMINAL_H
 
 #include "base/json/json.h"
 

@@ -1,14 +1,14 @@
 /*
- * check/catalog.h - the messages of checks, and their wording in each language.
+ * core/check/catalog.h - the messages of checks, and their wording in each language.
  *
- * Code reports a message: an id with arguments. The files in src/check/catalog/ word it for people
- * and for models, and en.txt describes their format.
+ * Code reports a message: an id with arguments. The files in src/core/check/catalog/ word it for
+ * people and for models, and en.txt describes their format.
  */
 #ifndef CHECK_CATALOG_H
 #define CHECK_CATALOG_H
 
 #include "base/core/arena.h"
-#include "check/job_spec.h"
+#include "core/check/job_spec.h"
 
 /* clang-format off */
 #define CHECK_MESSAGES(X)                                                                          \

@@ -1,12 +1,12 @@
 /*
- * check/check.h - deterministic checks that run on every draft, before and after refinement.
+ * core/check/check.h - deterministic checks that run on every draft, before and after refinement.
  *
  * A check has a name, a type, and that type's arguments. Each type is documented in its file under
  * types/, and `draftmill help checks` prints that documentation.
  *
  * A check reports messages and spans, and check/catalog.h words them. It runs on the worker's only
  * thread and the text may be hostile, so it takes time linear in the size of the text. The length
- * of a text never fails a check of a profile; src/check/limit.c limits those of a job.
+ * of a text never fails a check of a profile; src/core/check/limit.c limits those of a job.
  *
  * All texts must be valid UTF-8.
  */
@@ -14,11 +14,11 @@
 #define CHECK_CHECK_H
 
 #include "base/schema/field.h"
-#include "check/catalog.h"
-#include "check/evidence.h"
-#include "check/figure.h"
-#include "check/job_spec.h"
-#include "check/view.h"
+#include "core/check/catalog.h"
+#include "core/check/evidence.h"
+#include "core/check/figure.h"
+#include "core/check/job_spec.h"
+#include "core/check/view.h"
 
 struct check_type;
 
@@ -82,7 +82,7 @@ struct check_result {
 	int64_t distance; /* 0 unless the type measures it; see check_distance() */
 };
 
-/* How much of the limits in src/check/limit.c has been used. */
+/* How much of the limits in src/core/check/limit.c has been used. */
 struct check_usage {
 	size_t own_checks_bytes, searched_bytes, wording_bytes;
 };

@@ -1,5 +1,5 @@
 /*
- * check/evidence.h - the texts of a job and its profile that a draft may copy from.
+ * core/check/evidence.h - the texts of a job and its profile that a draft may copy from.
  *
  * There is one such object for each job, which all of its drafts and checks share. Its indexes are
  * built at the first lookup, in time linear in the size of the texts, so it is not thread-safe. It
@@ -8,9 +8,9 @@
 #ifndef CHECK_EVIDENCE_H
 #define CHECK_EVIDENCE_H
 
-#include "check/catalog.h"
-#include "check/job_spec.h"
-#include "check/link.h"
+#include "core/check/catalog.h"
+#include "core/check/job_spec.h"
+#include "core/check/link.h"
 
 /* Whether a text can vouch for a link. One that a customer may have written cannot. */
 enum trust { UNTRUSTED, TRUSTED };

@@ -1,5 +1,5 @@
 /*
- * check/figure.h - the figures of a text, and where each of them comes from.
+ * core/check/figure.h - the figures of a text, and where each of them comes from.
  *
  * A figure is a number, amount, date, time, link, email address, code or phone number. It is copied
  * if the job has the same value, and otherwise derived. A derived figure is computed if it equals
@@ -13,8 +13,8 @@
 #define CHECK_FIGURE_H
 
 #include "base/core/arena.h"
-#include "check/catalog.h"
-#include "check/job_spec.h"
+#include "core/check/catalog.h"
+#include "core/check/job_spec.h"
 
 enum { DERIVED_FIGURES_MAX = 200 }; /* distinct values in one text; with more, grounding fails */
 
@@ -45,7 +45,7 @@ struct figure {
 };
 
 /* What a writer says about a figure that it has calculated. Both texts are untrusted, and
- * src/check/figure/formula.h has the grammar of the formula. */
+ * src/core/check/figure/formula.h has the grammar of the formula. */
 struct calculation {
 	struct str figure, formula;
 	int64_t age; /* the number of responses that have changed the draft since */

@@ -1,10 +1,10 @@
 /*
- * check/grounding.h - what other modules need to know about a `grounding` check.
+ * core/check/grounding.h - what other modules need to know about a `grounding` check.
  */
 #ifndef CHECK_GROUNDING_H
 #define CHECK_GROUNDING_H
 
-#include "check/check.h"
+#include "core/check/check.h"
 
 bool grounding_is_lenient(const struct check *); /* false for a check of another type */
 

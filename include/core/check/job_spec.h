@@ -1,5 +1,6 @@
 /*
- * check/job_spec.h - a job's instructions and data, which drafts are written and checked against.
+ * core/check/job_spec.h - a job's instructions and data, which drafts are written and checked
+ * against.
  *
  * A job spec owns no memory. Its strings and arrays belong to the enclosing job.
  */

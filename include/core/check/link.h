@@ -1,5 +1,5 @@
 /*
- * check/link.h - finds the links and email addresses in a text.
+ * core/check/link.h - finds the links and email addresses in a text.
  *
  * The text may come from an attacker, so a link is whatever a browser or an email client would
  * follow: a scheme with or without slashes, "//host" as a link target, "www.", or a bare host under

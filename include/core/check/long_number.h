@@ -1,5 +1,5 @@
 /*
- * check/long_number.h - finds phone and account numbers in a value, as `grounding` reads them.
+ * core/check/long_number.h - finds phone and account numbers in a value, as `grounding` reads them.
  */
 #ifndef CHECK_LONG_NUMBER_H
 #define CHECK_LONG_NUMBER_H

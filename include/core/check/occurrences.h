@@ -1,6 +1,6 @@
 /*
- * check/occurrences.h - where a text has a figure, in whatever notation. This only leads a reader
- * to a passage, so it is more lenient than `grounding`.
+ * core/check/occurrences.h - where a text has a figure, in whatever notation. This only leads a
+ * reader to a passage, so it is more lenient than `grounding`.
  */
 #ifndef CHECK_OCCURRENCES_H
 #define CHECK_OCCURRENCES_H

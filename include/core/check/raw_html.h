@@ -1,10 +1,10 @@
 /*
- * check/raw_html.h - the check that every Markdown draft gets, although no profile lists it.
+ * core/check/raw_html.h - the check that every Markdown draft gets, although no profile lists it.
  */
 #ifndef CHECK_RAW_HTML_H
 #define CHECK_RAW_HTML_H
 
-#include "check/check.h"
+#include "core/check/check.h"
 
 /* It is hard, and no reviewer can override it. */
 extern const struct check raw_html_check;

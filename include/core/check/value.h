@@ -1,5 +1,5 @@
 /*
- * check/value.h - parses one value of a typed variable, and formats it for the reader.
+ * core/check/value.h - parses one value of a typed variable, and formats it for the reader.
  *
  * Nothing ambiguous is guessed. Errors say what is wrong and how to fix it, but name neither the
  * variable nor its value, because they reach dead letters and logs. They read as the continuation
@@ -10,7 +10,7 @@
 
 #include "base/core/arena.h"
 #include "base/core/err.h"
-#include "check/job_spec.h"
+#include "core/check/job_spec.h"
 
 /* Indexed by enum variable_type, and terminated by NULL. */
 extern const char *const variable_type_names[];

@@ -1,15 +1,15 @@
 /*
- * check/variable_formula.h - computes a variable from the formula that its profile declares.
+ * core/check/variable_formula.h - computes a variable from the formula that its profile declares.
  *
- * The grammar is that of a writer's formulas, in src/check/figure/formula.h, but nothing is
+ * The grammar is that of a writer's formulas, in src/core/check/figure/formula.h, but nothing is
  * guessed. An operand is a variable's name, a number such as 12.5 or 19%, or a date such as
  * 2027-01-31. A percentage is a fraction, and a datetime stands for its date in the reader's zone.
  */
 #ifndef CHECK_VARIABLE_FORMULA_H
 #define CHECK_VARIABLE_FORMULA_H
 
-#include "check/check.h"
-#include "check/value.h"
+#include "core/check/check.h"
+#include "core/check/value.h"
 
 /* What a formula can refer to. */
 struct formula_scope {

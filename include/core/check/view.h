@@ -1,5 +1,6 @@
 /*
- * check/view.h - what a reader gets from a draft that has Markdown, and where it is in the source.
+ * core/check/view.h - what a reader gets from a draft that has Markdown, and where it is in the
+ * source.
  *
  * A view has the parsed text: escapes and entities are decoded, inline markup is gone, and lists
  * have the numbers that are displayed. Headings, lists, tables and code blocks keep their usual
@@ -8,7 +9,7 @@
 #ifndef CHECK_VIEW_H
 #define CHECK_VIEW_H
 
-#include "check/figure.h"
+#include "core/check/figure.h"
 
 enum view_kind {
 	VIEW_ALL,     /* the text, and the targets and titles of links and images */

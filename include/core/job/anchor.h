@@ -1,5 +1,5 @@
 /*
- * job/anchor.h - finds the span in a draft that an issue's snippet quotes.
+ * core/job/anchor.h - finds the span in a draft that an issue's snippet quotes.
  *
  * Models do not always quote exactly. The matches of a snippet are
  *

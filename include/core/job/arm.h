@@ -1,5 +1,5 @@
 /*
- * job/arm.h - assigns a job to one arm of an A/B comparison.
+ * core/job/arm.h - assigns a job to one arm of an A/B comparison.
  *
  * The assignment is a hash of the profile's name and the job's id. An id therefore gets the same
  * arm on every worker, after redelivery, and for every revision and source, as long as the shares

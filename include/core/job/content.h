@@ -1,5 +1,5 @@
 /*
- * job/content.h - normalizes and hashes a job's content, ignoring differences between exports.
+ * core/job/content.h - normalizes and hashes a job's content, ignoring differences between exports.
  *
  * Content hashes are stored in the database. Changing a rule here makes previously submitted rows
  * look modified, and rows without an id look new.

@@ -1,5 +1,5 @@
 /*
- * job/cost.h - token estimates and prices of LLM calls.
+ * core/job/cost.h - token estimates and prices of LLM calls.
  *
  * Costs are in micro-USD, rounded up per call. Results saturate at COST_MAX, which exceeds every
  * limit but is small enough that a thousand of them can be summed without overflow.
@@ -7,8 +7,8 @@
 #ifndef JOB_COST_H
 #define JOB_COST_H
 
-#include "job/profile.h"
-#include "job/response.h"
+#include "core/job/profile.h"
+#include "core/job/response.h"
 
 #define COST_MAX (INT64_C(1) << 53)
 

@@ -1,11 +1,11 @@
 /*
- * job/email.h - the email of an output: a profile's key `send`, filled in for one job.
+ * core/job/email.h - the email of an output: a profile's key `send`, filled in for one job.
  */
 #ifndef JOB_EMAIL_H
 #define JOB_EMAIL_H
 
-#include "job/fields.h"
-#include "job/job.h"
+#include "core/job/fields.h"
+#include "core/job/job.h"
 
 /* The profile's key `send`. */
 struct send_rules {

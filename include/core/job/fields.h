@@ -1,5 +1,5 @@
 /*
- * job/fields.h - the text of a draft or an output, and its fields.
+ * core/job/fields.h - the text of a draft or an output, and its fields.
  *
  * A text with several fields is stored as one string, with a blank line between fields, so that
  * the checks, the critic and the refiner all use the same byte offsets.
@@ -7,7 +7,7 @@
 #ifndef JOB_FIELDS_H
 #define JOB_FIELDS_H
 
-#include "job/profile.h"
+#include "core/job/profile.h"
 
 /* The byte range of a named field within a draft. */
 struct field {

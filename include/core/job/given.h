@@ -1,5 +1,5 @@
 /*
- * job/given.h - the draft and issues supplied with a job.
+ * core/job/given.h - the draft and issues supplied with a job.
  *
  * A supplied draft replaces the generator's. It is checked and critiqued like any other, and is not
  * used for grounding. Its issues are fixed before the critic is called. They remain in the prompts
@@ -10,9 +10,9 @@
 #ifndef JOB_GIVEN_H
 #define JOB_GIVEN_H
 
-#include "job/anchor.h"
-#include "job/fields.h"
-#include "job/job.h"
+#include "core/job/anchor.h"
+#include "core/job/fields.h"
+#include "core/job/job.h"
 
 /* The member of a later round's stored payload that has the `draft` of the first round. */
 #define SUBMITTED_DRAFT_MEMBER "submitted_draft"

@@ -1,5 +1,5 @@
 /*
- * job/job.h - a job: a request to generate one output.
+ * core/job/job.h - a job: a request to generate one output.
  *
  * config/schema/job.schema.json describes its JSON. Source, id and revision together identify it.
  * job_read() parses a Kafka record into a job, and job_bind() binds the job to its profile. Once
@@ -9,8 +9,8 @@
 #define JOB_JOB_H
 
 #include "base/core/digest.h"
-#include "job/message.h"
-#include "job/profile.h"
+#include "core/job/message.h"
+#include "core/job/profile.h"
 
 enum {
 	JOB_TAGS_MAX = 8,
@@ -118,6 +118,9 @@ struct job {
  */
 enum dead_reason job_read(struct arena *a, const struct record *, struct job *out,
 			  struct err *err) MUST_CHECK;
+
+/* Whether a job message may have a member with this key. */
+bool job_has_member(struct str key);
 
 /*
  * Binds a new job to its profile: applies the profile's defaults, parses and formats the variables

@@ -1,5 +1,5 @@
 /*
- * job/kafka_connect.h - reads what Confluent's serializers and Kafka Connect put around JSON.
+ * core/job/kafka_connect.h - reads what Confluent's serializers and Kafka Connect put around JSON.
  *
  * Schema Registry's framing is a zero byte and a schema id of four bytes. Connect's envelope is
  * {"schema": ..., "payload": ...}, where the schema names the logical type of each encoded value.
@@ -8,7 +8,7 @@
 #ifndef JOB_KAFKA_CONNECT_H
 #define JOB_KAFKA_CONNECT_H
 
-#include "job/message.h"
+#include "core/job/message.h"
 
 #define BASE64_ALPHABET "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 

@@ -1,5 +1,5 @@
 /*
- * job/kept.h - what a revision keeps of the one before it.
+ * core/job/kept.h - what a revision keeps of the one before it.
  *
  * A revision starts from the current text of its id, including any edits, and does the least work
  * that the change needs. The module `revision` decides how much that is, and this is its result.
@@ -12,8 +12,8 @@
 #ifndef JOB_KEPT_H
 #define JOB_KEPT_H
 
-#include "job/fields.h"
-#include "job/job.h"
+#include "core/job/fields.h"
+#include "core/job/job.h"
 
 #define KEPT_MEMBER "kept"
 

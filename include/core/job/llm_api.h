@@ -1,16 +1,16 @@
 /*
- * job/llm_api.h - the interface of an API adapter, which encodes requests and parses responses for
- * one LLM API.
+ * core/job/llm_api.h - the interface of an API adapter, which encodes requests and parses responses
+ * for one LLM API.
  *
  * The interface is here because each model of a profile points to its adapter. The adapters are in
- * src/llm/api, and their functions do no I/O.
+ * src/io/llm/api, and their functions do no I/O.
  */
 #ifndef JOB_LLM_API_H
 #define JOB_LLM_API_H
 
 #include "base/core/buf.h"
-#include "job/profile.h"
-#include "job/response.h"
+#include "core/job/profile.h"
+#include "core/job/response.h"
 
 /* The messages of one call. loop/prompt.h writes them. */
 struct prompt {

@@ -1,5 +1,5 @@
 /*
- * job/localized.h - a text of a profile that can differ by the job's language.
+ * core/job/localized.h - a text of a profile that can differ by the job's language.
  *
  * Users write one string for all languages, or a map such as {pt-BR: .., pt: .., default: ..}.
  */

@@ -1,5 +1,5 @@
 /*
- * job/message.h - extracts the job from a Kafka record.
+ * core/job/message.h - extracts the job from a Kafka record.
  *
  * A record contains plain JSON, or a CloudEvent 1.0 in one of two modes. In structured mode the
  * value is an object with `specversion`, and the job is its `data`. In binary mode the attributes
@@ -51,7 +51,7 @@ struct header {
 };
 
 /* A record as received; everything is borrowed. */
-struct mapping; /* job/mapping.h */
+struct mapping; /* mapping/mapping.h */
 
 struct record {
 	struct str topic;

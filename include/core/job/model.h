@@ -1,5 +1,5 @@
 /*
- * job/model.h - an LLM's capabilities, request parameters and prices.
+ * core/job/model.h - an LLM's capabilities, request parameters and prices.
  *
  * There is one struct model per `models.NAME` in the settings. A profile copies those it uses.
  */

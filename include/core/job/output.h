@@ -1,5 +1,5 @@
 /*
- * job/output.h - the output: a draft inside the templates of its profile.
+ * core/job/output.h - the output: a draft inside the templates of its profile.
  *
  * A field's template has the placeholder of that field exactly once, and may name variables,
  * including private ones. A line is repeated for each item of the list that it names, and left out
@@ -13,10 +13,10 @@
 #ifndef JOB_OUTPUT_H
 #define JOB_OUTPUT_H
 
-#include "check/catalog.h"
-#include "job/fields.h"
-#include "job/job.h"
-#include "job/localized.h"
+#include "core/check/catalog.h"
+#include "core/job/fields.h"
+#include "core/job/job.h"
+#include "core/job/localized.h"
 
 enum { TEMPLATE_BYTES_MAX = 32 << 10 }; /* of one field in one language */
 enum { FRAME_BYTES_MAX = 64 << 10 };	/* the same with the values filled in */

@@ -1,5 +1,5 @@
 /*
- * job/predicate.h - a condition on one value, as a profile's filter and its stakes rules have.
+ * core/job/predicate.h - a condition on one value, as a profile's filter and its stakes rules have.
  *
  * The lists are compared with the value after trimming and text_fold(). An empty value is listed
  * only if the list has "", or the null marker that stands for it. The bounds are inclusive and

@@ -1,5 +1,6 @@
 /*
- * job/profile.h - a profile: everything other than the job that the loop's decisions depend on.
+ * core/job/profile.h - a profile: everything other than the job that the loop's decisions depend
+ * on.
  *
  * The `config` module builds it. Its canonical JSON includes the prompts, models and prices, and
  * the SHA-256 of that JSON identifies the version. The hash therefore records exactly what a job
@@ -11,9 +12,9 @@
 #include "base/core/digest.h"
 #include "base/locale/locale.h"
 #include "base/schema/diagnostics.h"
-#include "check/check.h"
-#include "job/localized.h"
-#include "job/model.h"
+#include "core/check/check.h"
+#include "core/job/localized.h"
+#include "core/job/model.h"
 
 enum mode {
 	MODE_ONESHOT, /* a draft and its checks, but no critic */
@@ -45,7 +46,7 @@ extern const char *const language_names[];
 
 struct declaration;    /* job/variables.h */
 struct field_template; /* job/output.h */
-struct input;	       /* job/input.h */
+struct input;	       /* mapping/input.h */
 struct send_rules;     /* job/email.h */
 struct standard_text;  /* job/standard.h */
 struct tool;	       /* loop/tool.h */

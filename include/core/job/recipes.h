@@ -1,6 +1,6 @@
 /*
- * job/recipes.h - the endings of errors about data that must be converted first. Each names the
- * section of the manual that has the recipe.
+ * core/job/recipes.h - the endings of errors about data that must be converted first. Each names
+ * the section of the manual that has the recipe.
  */
 #ifndef JOB_RECIPES_H
 #define JOB_RECIPES_H

@@ -1,5 +1,5 @@
 /*
- * job/response.h - the result of one attempt of a call, both raw and parsed.
+ * core/job/response.h - the result of one attempt of a call, both raw and parsed.
  *
  * An API adapter (job/llm_api.h) parses a struct http_response into a struct response, which is
  * all that the loop looks at. The audit trail stores the raw bytes as evidence, and a replay does

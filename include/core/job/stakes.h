@@ -1,5 +1,5 @@
 /*
- * job/stakes.h - determines a job's stakes, which decide how much review it needs.
+ * core/job/stakes.h - determines a job's stakes, which decide how much review it needs.
  *
  * The effective stakes are the maximum of the job's, the profile's, and those of every matching
  * rule, so none of these can lower what another has raised.
@@ -15,9 +15,9 @@
 #ifndef JOB_STAKES_H
 #define JOB_STAKES_H
 
-#include "job/fields.h"
-#include "job/job.h"
-#include "job/predicate.h"
+#include "core/job/fields.h"
+#include "core/job/job.h"
+#include "core/job/predicate.h"
 
 enum { STAKES_RULES_MAX = 20 };
 

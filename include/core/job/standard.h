@@ -1,5 +1,6 @@
 /*
- * job/standard.h - the standard text: the user's own text for ordinary rows, which costs no call.
+ * core/job/standard.h - the standard text: the user's own text for ordinary rows, which costs no
+ * call.
  *
  * It is filled in like a template (job/output.h), with the values that models may see. A job that
  * gets it starts with it as its draft. For any other job, it shows the models which voice to keep.
@@ -20,8 +21,8 @@
 #ifndef JOB_STANDARD_H
 #define JOB_STANDARD_H
 
-#include "job/output.h"
-#include "job/predicate.h"
+#include "core/job/output.h"
+#include "core/job/predicate.h"
 
 #define STANDARD_USED "used"
 #define STANDARD_REVISED "revised"

@@ -1,5 +1,5 @@
 /*
- * job/value_doubts.h - what a file shows about the values that may mean something else.
+ * core/job/value_doubts.h - what a file shows about the values that may mean something else.
  *
  * A job with a doubtful date goes to review, and one with an ambiguous amount is invalid; see enum
  * value_doubt. Two of these depend on the other rows of a file, which a worker never sees. So the
@@ -7,12 +7,12 @@
  *
  *	history_dates  the computed dates that are past in most rows, and so are no deadlines
  *	decimal_marks  NAME=. or NAME=, for the mark of an amount's column, which comes before that
- *	               of the job's language; see job/formats.h
+ *	               of the job's language; see mapping/formats.h
  */
 #ifndef JOB_VALUE_DOUBTS_H
 #define JOB_VALUE_DOUBTS_H
 
-#include "job/job.h"
+#include "core/job/job.h"
 
 #define HISTORY_MEMBER "history_dates"
 #define MARKS_MEMBER "decimal_marks"

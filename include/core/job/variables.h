@@ -1,5 +1,5 @@
 /*
- * job/variables.h - the variables that a profile declares, and their values in a job.
+ * core/job/variables.h - the variables that a profile declares, and their values in a job.
  *
  * A profile that declares variables keeps only those. Each value is parsed and formatted once, at
  * intake, and the result is stored with the job. A variable with a formula is computed then too,
@@ -12,8 +12,8 @@
 #ifndef JOB_VARIABLES_H
 #define JOB_VARIABLES_H
 
-#include "check/value.h"
-#include "job/job.h"
+#include "core/check/value.h"
+#include "core/job/job.h"
 
 enum { DECLARATIONS_MAX = JOB_VARIABLES_MAX, LIST_MEMBERS_MAX = 40 };
 
@@ -29,7 +29,7 @@ struct declaration {
 	const bool *operand; /* for each of the profile's variables; NULL without a formula */
 	const struct declaration *member; /* inherits is_private from the list */
 	int n_member;			  /* 0 unless this is a list */
-	struct str from; /* its column in an export, see job/input.h; absent: its name */
+	struct str from; /* its column in an export, see mapping/input.h; absent: its name */
 };
 
 /* Whether a single text may stand for this list; see value_next_address(). */

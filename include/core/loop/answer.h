@@ -1,5 +1,5 @@
 /*
- * loop/answer.h - extracts the text from a generator's or refiner's response.
+ * core/loop/answer.h - extracts the text from a generator's or refiner's response.
  *
  * The text is either a member of a JSON object or enclosed in delimiters (loop/format.h); the rest
  * of the response is discarded. Extra delimiters or fences around the text are stripped. Text that
@@ -12,8 +12,8 @@
 #ifndef LOOP_ANSWER_H
 #define LOOP_ANSWER_H
 
-#include "job/fields.h"
-#include "loop/rejection.h"
+#include "core/job/fields.h"
+#include "core/loop/rejection.h"
 
 struct call;	/* loop/step.h */
 struct history; /* loop/history.h */

@@ -1,5 +1,6 @@
 /*
- * loop/cap.h - sets the output cap and deadline of a call, and names the limit that ended a job.
+ * core/loop/cap.h - sets the output cap and deadline of a call, and names the limit that ended a
+ * job.
  *
  * LLM APIs apply a single cap to reasoning and text. A profile's `max_output_tokens` covers only
  * the text, so each call adds an allowance for reasoning. A critique also gets space for its
@@ -8,7 +9,7 @@
 #ifndef LOOP_CAP_H
 #define LOOP_CAP_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 /* Returns the cap of a role's first call to this model, ignoring the job's budget. */
 int64_t cap_first(const struct profile *, enum role, const struct model *);

@@ -1,5 +1,5 @@
 /*
- * loop/compare.h - chooses between two candidates for the first draft.
+ * core/loop/compare.h - chooses between two candidates for the first draft.
  *
  * The generator is called twice, with a different approach from the profile each time. The first
  * rule that applies decides:
@@ -17,7 +17,7 @@
 #ifndef LOOP_COMPARE_H
 #define LOOP_COMPARE_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 /* Parses {"nonce", "reasons", "better": "first" | "second" | "tie"}; `reasons` is optional. For any
  * other response, returns false and sets out->invalid_reason. Strings are allocated in @a. */

@@ -1,5 +1,5 @@
 /*
- * loop/critique.h - parses a critic's response. A malformed response is invalid, never a pass.
+ * core/loop/critique.h - parses a critic's response. A malformed response is invalid, never a pass.
  *
  * The response must contain exactly one JSON object (loop/unwrap.h). Types and ranges are strict,
  * members may come in any order, and an unknown member at any level is an error.
@@ -41,12 +41,12 @@
 #ifndef LOOP_CRITIQUE_H
 #define LOOP_CRITIQUE_H
 
-#include "job/anchor.h"
-#include "job/job.h"
-#include "loop/figures.h"
-#include "loop/format.h"
-#include "loop/objection.h"
-#include "loop/unwrap.h"
+#include "core/job/anchor.h"
+#include "core/job/job.h"
+#include "core/loop/figures.h"
+#include "core/loop/format.h"
+#include "core/loop/objection.h"
+#include "core/loop/unwrap.h"
 
 struct draft;
 

@@ -1,11 +1,11 @@
 /*
- * loop/disputed.h - what has become of a disputed issue. The loop itself follows only passages
+ * core/loop/disputed.h - what has become of a disputed issue. The loop itself follows only passages
  * (loop/objection.h), but people are shown issues.
  */
 #ifndef LOOP_DISPUTED_H
 #define LOOP_DISPUTED_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 /* Returns the critic's last issue on an objection's words: the one that is disputed, or one that it
  * raised with its ruling. Returns NULL if a question has none. */

@@ -1,14 +1,15 @@
 /*
- * loop/failed_checks.h - runs the loop's checks on any text, and explains failures to reviewers.
+ * core/loop/failed_checks.h - runs the loop's checks on any text, and explains failures to
+ * reviewers.
  *
  * This is pure and runs no tools, so the result depends only on the profile, job and text.
  */
 #ifndef LOOP_FAILED_CHECKS_H
 #define LOOP_FAILED_CHECKS_H
 
-#include "job/job.h"
-#include "loop/answer.h"
-#include "loop/figures.h"
+#include "core/job/job.h"
+#include "core/loop/answer.h"
+#include "core/loop/figures.h"
 
 struct failed_check {
 	const struct check *check; /* its name and its field */

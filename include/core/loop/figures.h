@@ -1,5 +1,5 @@
 /*
- * loop/figures.h - the figures of a draft, and the critic's accounts of the derived ones.
+ * core/loop/figures.h - the figures of a draft, and the critic's accounts of the derived ones.
  *
  * The `grounding` checks find the figures (check/figure.h). Derived figures with equal values share
  * a number, and the critic gives one account for each number: how the figure or its formula follows
@@ -10,7 +10,7 @@
 #define LOOP_FIGURES_H
 
 #include "base/json/json.h"
-#include "check/check.h"
+#include "core/check/check.h"
 
 struct draft_figure {
 	struct span span;   /* bytes of the whole draft */

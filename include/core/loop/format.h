@@ -1,5 +1,5 @@
 /*
- * loop/format.h - the response formats that models are required to use.
+ * core/loop/format.h - the response formats that models are required to use.
  *
  * Every call has a nonce that the author of a job, source or draft cannot predict. It appears in
  * the fences around untrusted text in a prompt, and the response must repeat it. That tells a
@@ -22,8 +22,8 @@
 #ifndef LOOP_FORMAT_H
 #define LOOP_FORMAT_H
 
-#include "job/job.h"
-#include "loop/rejection.h"
+#include "core/job/job.h"
+#include "core/loop/rejection.h"
 
 enum { FORMAT_ISSUES_USUAL = 5, FORMAT_ISSUES_MAX = 20, NONCE_DIGITS = 12 };
 enum { SCORE_SCALE = 100 }; /* scores are stored as 0..100, whatever the critic's scale */

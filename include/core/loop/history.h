@@ -1,5 +1,5 @@
 /*
- * loop/history.h - a job's progress so far: its drafts, critiques and spending.
+ * core/loop/history.h - a job's progress so far: its drafts, critiques and spending.
  *
  * Prompts, events and audit trail rows are built from the history. Only the loop modifies it, and
  * it is allocated entirely in the job's arena.
@@ -7,8 +7,8 @@
 #ifndef LOOP_HISTORY_H
 #define LOOP_HISTORY_H
 
-#include "loop/step.h"
-#include "loop/tool.h"
+#include "core/loop/step.h"
+#include "core/loop/tool.h"
 
 /* Upper bounds for one job. */
 enum {

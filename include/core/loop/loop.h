@@ -1,5 +1,6 @@
 /*
- * loop/loop.h - the critic-refiner loop: a state machine that maps an input to the next action.
+ * core/loop/loop.h - the critic-refiner loop: a state machine that maps an input to the next
+ * action.
  *
  * The loop is pure: it uses no I/O, clock, randomness or state outside the job's arena. Because it
  * is deterministic, the audit trail can be replayed to resume a job. A replay repeats only the
@@ -20,8 +21,8 @@
 #ifndef LOOP_LOOP_H
 #define LOOP_LOOP_H
 
-#include "loop/parsed_response.h"
-#include "loop/prompt.h"
+#include "core/loop/parsed_response.h"
+#include "core/loop/prompt.h"
 
 struct loop; /* lives in the job's arena, so there is no loop_free() */
 

@@ -1,5 +1,5 @@
 /*
- * loop/objection.h - the refiner's objections to a critique, and the critic's rulings on them.
+ * core/loop/objection.h - the refiner's objections to a critique, and the critic's rulings on them.
  *
  * A critic flags passages that are right, and misses others that are wrong. So the refiner may
  * dispute a flagged span instead of editing it, and may question a passage outside its spans
@@ -18,8 +18,8 @@
 #ifndef LOOP_OBJECTION_H
 #define LOOP_OBJECTION_H
 
-#include "check/catalog.h"
-#include "job/anchor.h"
+#include "core/check/catalog.h"
+#include "core/job/anchor.h"
 
 struct critique; /* loop/critique.h */
 struct draft;	 /* loop/step.h */

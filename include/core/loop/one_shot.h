@@ -1,5 +1,5 @@
 /*
- * loop/one_shot.h - what one-shot mode would have made of a job's responses.
+ * core/loop/one_shot.h - what one-shot mode would have made of a job's responses.
  *
  * This is the control that `report` compares the loop with. Both modes make the same calls until
  * there is a first draft, so the control needs no calls of its own.
@@ -7,7 +7,7 @@
 #ifndef LOOP_ONE_SHOT_H
 #define LOOP_ONE_SHOT_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 /* Marks the step after which one-shot mode would call no model. @draft is the draft that it would
  * judge, or NULL if it would have none. Only a job's first call of this function has an effect. */

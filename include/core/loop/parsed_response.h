@@ -1,5 +1,5 @@
 /*
- * loop/parsed_response.h - a response or a supplied draft, once it is parsed and checked.
+ * core/loop/parsed_response.h - a response or a supplied draft, once it is parsed and checked.
  *
  * The loop decides by the parsed response and never by its text. Parsers, response formats and
  * checks change from version to version, so only a live step parses its input. A replay gets the
@@ -8,7 +8,7 @@
 #ifndef LOOP_PARSED_RESPONSE_H
 #define LOOP_PARSED_RESPONSE_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 /* The replacement for the span of a refinement that begins at byte @at of its draft. */
 struct edit {

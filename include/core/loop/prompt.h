@@ -1,5 +1,5 @@
 /*
- * loop/prompt.h - renders the system and user messages of a call. The audit trail stores each
+ * core/loop/prompt.h - renders the system and user messages of a call. The audit trail stores each
  * request as it was sent; see record/request.h.
  *
  * A role's template (config/prompts/LANGUAGE/ROLE.txt) has two parts, separated by the line
@@ -21,7 +21,7 @@
 #ifndef LOOP_PROMPT_H
 #define LOOP_PROMPT_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 enum { PROMPT_BYTES_MAX = 8 << 20, ANSWER_SCHEMA_BYTES_MAX = 1 << 20 };
 /* The worst-case request body, with every byte of both messages escaped as \u00xx. */

@@ -1,5 +1,5 @@
 /*
- * loop/refinement.h - refines a draft by splicing the refiner's edits into the flagged spans.
+ * core/loop/refinement.h - refines a draft by splicing the refiner's edits into the flagged spans.
  *
  * A span is a passage quoted by the critic or a tool, or a sentence that fails a check or has an
  * unsupported figure. Overlapping spans are merged. If any issue has no span, the refiner rewrites
@@ -25,7 +25,7 @@
 #ifndef LOOP_REFINEMENT_H
 #define LOOP_REFINEMENT_H
 
-#include "loop/parsed_response.h"
+#include "core/loop/parsed_response.h"
 
 enum { FLAGS_MAX = 128 }; /* per refinement; the rest waits for the next iteration */
 

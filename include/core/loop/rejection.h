@@ -1,5 +1,5 @@
 /*
- * loop/rejection.h - why a response was rejected, wholly or in part.
+ * core/loop/rejection.h - why a response was rejected, wholly or in part.
  *
  * The code is stored in step.rejected and is never erased, so it has nothing of the response. The
  * reason is stored in step.rejected_reason, which is personal data. Reviewers can read it, so it

@@ -1,5 +1,5 @@
 /*
- * loop/step.h - one step of a job: an input, its parsed result, and the loop's decision.
+ * core/loop/step.h - one step of a job: an input, its parsed result, and the loop's decision.
  *
  * A step is the unit of storage, of replay and of the hash chain. A struct loop_input goes into
  * loop_step(), and a struct loop_output comes out. record/step_rows.h turns both into rows
@@ -8,12 +8,12 @@
 #ifndef LOOP_STEP_H
 #define LOOP_STEP_H
 
-#include "job/job.h"
-#include "job/llm_api.h"
-#include "job/output.h"
-#include "loop/answer.h"
-#include "loop/critique.h"
-#include "loop/stop_reason.h"
+#include "core/job/job.h"
+#include "core/job/llm_api.h"
+#include "core/job/output.h"
+#include "core/loop/answer.h"
+#include "core/loop/critique.h"
+#include "core/loop/stop_reason.h"
 
 #define INPUTS(X)                                                                                  \
 	X(started)     /* the job has begun */                                                     \

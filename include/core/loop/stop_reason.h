@@ -1,5 +1,5 @@
 /*
- * loop/stop_reason.h - the list of all reasons for which a job can end.
+ * core/loop/stop_reason.h - the list of all reasons for which a job can end.
  *
  * `migrate` fills the SQL table stop_reason from it. `scripts/checks/outcomes --write` copies it
  * into the review reference and the schemas of the events.

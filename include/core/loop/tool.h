@@ -1,5 +1,5 @@
 /*
- * loop/tool.h - tools: external commands that a profile runs on each draft.
+ * core/loop/tool.h - tools: external commands that a profile runs on each draft.
  *
  * A tool reads the draft from standard input and prints exactly one JSON array of findings, or `[]`
  * if there are none. Any other output is an error, and the draft cannot pass. A finding has these
@@ -18,8 +18,8 @@
 #ifndef LOOP_TOOL_H
 #define LOOP_TOOL_H
 
-#include "job/profile.h"
-#include "loop/critique.h"
+#include "core/job/profile.h"
+#include "core/loop/critique.h"
 
 enum {
 	TOOLS_MAX = 4,		/* per profile */

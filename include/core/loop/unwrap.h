@@ -1,5 +1,5 @@
 /*
- * loop/unwrap.h - extracts the single JSON object from a model's response.
+ * core/loop/unwrap.h - extracts the single JSON object from a model's response.
  *
  * The response must contain exactly one complete, valid object. It may be surrounded by any text
  * without braces, such as prose, a Markdown fence, tags or a byte order mark. Reasoning blocks are

@@ -1,5 +1,5 @@
 /*
- * record/audit.h - verifies the stored rows of one job against their hashes (record/row.h).
+ * core/record/audit.h - verifies the stored rows of one job against their hashes (record/row.h).
  *
  *	job -> step 0 -> ... -> [output] -> outcome -> events        dead letter -> event
  *	         ^                            +-> decision 0 -> revocation 0 -> ... -> review_end
@@ -13,7 +13,7 @@
 #ifndef RECORD_AUDIT_H
 #define RECORD_AUDIT_H
 
-#include "record/row.h"
+#include "core/record/row.h"
 
 /* X(NAME, job number column, sort order within a job); see struct NAME_row. */
 #define AUDITED_TABLES(X)                                                                          \

@@ -1,5 +1,6 @@
 /*
- * record/decision.h - a reviewer's decision: parsing it, checking edited text, and building events.
+ * core/record/decision.h - a reviewer's decision: parsing it, checking edited text, and building
+ * events.
  *
  * The SQL function decide() accepts or rejects a decision. The JSON formats are defined in
  * config/schema: decision, reviewed and review-closed.
@@ -7,8 +8,8 @@
 #ifndef RECORD_DECISION_H
 #define RECORD_DECISION_H
 
-#include "job/fields.h"
-#include "record/output.h"
+#include "core/job/fields.h"
+#include "core/record/output.h"
 
 #define DECISIONS_TOPIC "decisions" /* after the topic prefix */
 #define REVIEWED_KIND "reviewed"

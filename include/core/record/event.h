@@ -1,5 +1,5 @@
 /*
- * record/event.h - the events that are published about a job.
+ * core/record/event.h - the events that are published about a job.
  *
  * Each event is an outbox row, stored in the same transaction as the step that causes it. The JSON
  * formats are defined in config/schema: outcome, review-opened and early.
@@ -7,8 +7,8 @@
 #ifndef RECORD_EVENT_H
 #define RECORD_EVENT_H
 
-#include "loop/loop.h"
-#include "record/step_rows.h"
+#include "core/loop/loop.h"
+#include "core/record/step_rows.h"
 
 /* Kafka brokers reject records over 1 MB by default. An event that would exceed this size is
  * published without its content, and with "content_omitted": true. */

@@ -1,11 +1,11 @@
 /*
- * record/output.h - a released output, and its row in the audit trail.
+ * core/record/output.h - a released output, and its row in the audit trail.
  */
 #ifndef RECORD_OUTPUT_H
 #define RECORD_OUTPUT_H
 
-#include "job/output.h"
-#include "record/row.h"
+#include "core/job/output.h"
+#include "core/record/row.h"
 
 /* An output as it is stored and published. */
 struct output {

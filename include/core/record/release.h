@@ -1,5 +1,5 @@
 /*
- * record/release.h - the events about an output that is released after a hold, or withdrawn.
+ * core/record/release.h - the events about an output that is released after a hold, or withdrawn.
  *
  * sql/routines/core/holds.sql decides when they are due. The JSON formats are defined in
  * config/schema: released and withdrawn.
@@ -7,8 +7,8 @@
 #ifndef RECORD_RELEASE_H
 #define RECORD_RELEASE_H
 
-#include "job/fields.h"
-#include "record/row.h"
+#include "core/job/fields.h"
+#include "core/record/row.h"
 
 #define RELEASED_KIND "released"
 #define WITHDRAWN_KIND "withdrawn"

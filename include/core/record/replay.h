@@ -1,5 +1,5 @@
 /*
- * record/replay.h - turns the stored rows of an unfinished job back into inputs for its loop.
+ * core/record/replay.h - turns the stored rows of an unfinished job back into inputs for its loop.
  *
  * A replay repeats only the loop's decisions. Drafts, critiques, check results, estimates and costs
  * all come from the rows. It never looks at a stored response, so a version with other parsers,
@@ -8,8 +8,8 @@
 #ifndef RECORD_REPLAY_H
 #define RECORD_REPLAY_H
 
-#include "loop/loop.h"
-#include "record/row.h"
+#include "core/loop/loop.h"
+#include "core/record/row.h"
 
 /* The child rows of a job's steps, each ordered by step. They may be those of all steps. */
 struct step_children {

@@ -1,5 +1,5 @@
 /*
- * record/request.h - turns the body of a model request into a row of the audit trail.
+ * core/record/request.h - turns the body of a model request into a row of the audit trail.
  *
  * Most of a request is stored already, so its row has only a delta (base/format/delta.h) against
  * these sources, in this order:
@@ -17,7 +17,7 @@
 #define RECORD_REQUEST_H
 
 #include "base/format/delta.h"
-#include "record/step_rows.h"
+#include "core/record/step_rows.h"
 
 /* The stored requests of one job, as far as its next request needs them. */
 struct request_log {

@@ -1,5 +1,5 @@
 /*
- * record/row.h - the rows of the audit trail, each defined by a single list of columns.
+ * core/record/row.h - the rows of the audit trail, each defined by a single list of columns.
  *
  * Each list generates the struct, the INSERT and SELECT statements, and the input to the hash
  * chain. scripts/checks/trail-columns compares the lists with sql/. sql/routines/base/hashes.sql
@@ -14,7 +14,7 @@
 #ifndef RECORD_ROW_H
 #define RECORD_ROW_H
 
-#include "job/job.h"
+#include "core/job/job.h"
 
 #define ROW_NULL INT64_MIN
 

@@ -1,11 +1,11 @@
 /*
- * record/step_rows.h - converts a step of the loop to audit trail rows.
+ * core/record/step_rows.h - converts a step of the loop to audit trail rows.
  */
 #ifndef RECORD_STEP_ROWS_H
 #define RECORD_STEP_ROWS_H
 
-#include "loop/history.h"
-#include "record/output.h"
+#include "core/loop/history.h"
+#include "core/record/output.h"
 
 /* A text that many jobs share, and refer to by its hash: a model set or a request template. */
 struct shared_row {

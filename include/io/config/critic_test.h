@@ -1,13 +1,13 @@
 /*
- * config/critic_test.h - critic test cases: clean drafts, and copies with a seeded defect.
+ * io/config/critic_test.h - critic test cases: clean drafts, and copies with a seeded defect.
  * They are stored in critic-test.yaml in a profile's directory; see `draftmill help critic-test`
  * for the keys.
  */
 #ifndef CONFIG_CRITIC_TEST_H
 #define CONFIG_CRITIC_TEST_H
 
-#include "config/profiles.h"
-#include "loop/history.h"
+#include "core/loop/history.h"
+#include "io/config/profiles.h"
 
 #define CRITIC_TEST_FILE "critic-test.yaml"
 

@@ -1,5 +1,5 @@
 /*
- * config/estimate.h - what jobs will probably cost, and what a budget must reserve for them.
+ * io/config/estimate.h - what jobs will probably cost, and what a budget must reserve for them.
  *
  * The prompts and the prices are the job's own. Earlier jobs give only rates: how many calls a job
  * needs, and how long a response is. Without earlier jobs, those are assumed, and reasoning is left
@@ -9,8 +9,8 @@
 #define CONFIG_ESTIMATE_H
 
 #include "base/json/json.h"
-#include "config/job_line.h"
-#include "job/response.h"
+#include "core/job/response.h"
+#include "io/config/job_line.h"
 
 enum { ESTIMATE_FIXED_ONE_IN = 4 }; /* drafts that get one repair or refinement */
 

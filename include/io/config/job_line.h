@@ -1,5 +1,5 @@
 /*
- * config/job_line.h - converts an input line to a job message pinned to a profile version.
+ * io/config/job_line.h - converts an input line to a job message pinned to a profile version.
  *
  * The profile, batch and source from the command line apply, unless the line is a CloudEvent.
  * A line without an id gets the hash of its content as its id (job/content.h). The source of a
@@ -8,9 +8,9 @@
 #ifndef CONFIG_JOB_LINE_H
 #define CONFIG_JOB_LINE_H
 
-#include "config/profiles.h"
-#include "job/job.h"
-#include "record/row.h"
+#include "core/job/job.h"
+#include "core/record/row.h"
+#include "io/config/profiles.h"
 
 /* Example lines for a profile, in its directory; see settings_profile_path(). It is optional. */
 #define SAMPLE_JOBS "jobs.jsonl"

@@ -1,11 +1,11 @@
 /*
- * config/model.h - model keys, shared by the settings, stored profiles and stored steps.
+ * io/config/model.h - model keys, shared by the settings, stored profiles and stored steps.
  */
 #ifndef CONFIG_MODEL_H
 #define CONFIG_MODEL_H
 
 #include "base/schema/field.h"
-#include "job/profile.h"
+#include "core/job/profile.h"
 
 /* Upper bounds for key ranges. */
 #define MODEL_TOKENS_MAX INT64_C(1000000000)

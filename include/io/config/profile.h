@@ -1,5 +1,5 @@
 /*
- * config/profile.h - profile keys, and the stored form of a profile version.
+ * io/config/profile.h - profile keys, and the stored form of a profile version.
  *
  * A profile file refers to models and prompts by name. The stored form is canonical JSON that
  * embeds them, so the `profile` table is enough to rerun a job. Its SHA-256 identifies the version.
@@ -8,7 +8,7 @@
 #define CONFIG_PROFILE_H
 
 #include "base/schema/field.h"
-#include "job/profile.h"
+#include "core/job/profile.h"
 
 extern const struct field_row profile_rows[];
 

@@ -1,12 +1,12 @@
 /*
- * config/profile_file.h - loads one file in profiles/, producing the base profile and one profile
- * per arm. Every error includes a file name and line number.
+ * io/config/profile_file.h - loads one file in profiles/, producing the base profile and one
+ * profile per arm. Every error includes a file name and line number.
  */
 #ifndef CONFIG_PROFILE_FILE_H
 #define CONFIG_PROFILE_FILE_H
 
-#include "config/settings.h"
-#include "job/arm.h"
+#include "core/job/arm.h"
+#include "io/config/settings.h"
 
 /* The prompts that all profiles share: prompts/LANGUAGE/ROLE.txt and rubric.txt. */
 struct prompt_texts {

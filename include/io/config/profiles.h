@@ -1,5 +1,5 @@
 /*
- * config/profiles.h - the profile versions loaded by a process.
+ * io/config/profiles.h - the profile versions loaded by a process.
  *
  * Versions come from profiles/ and prompts/ next to the settings file, from the user's own profiles
  * (config/settings.h), or from the database when a job is pinned to one. Versions are immutable.
@@ -8,7 +8,7 @@
 #ifndef CONFIG_PROFILES_H
 #define CONFIG_PROFILES_H
 
-#include "config/settings.h"
+#include "io/config/settings.h"
 
 enum { PROFILE_NAME_BYTES_MAX = 64 };
 

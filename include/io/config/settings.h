@@ -1,5 +1,5 @@
 /*
- * config/settings.h - process settings, read once at startup.
+ * io/config/settings.h - process settings, read once at startup.
  *
  * The table in settings.c defines each key's type, default and description. The order of precedence
  * is the flag --a.b, the environment variable DRAFTMILL_A_B, the file, and the default. The file
@@ -10,11 +10,11 @@
 #define CONFIG_SETTINGS_H
 
 #include "base/schema/field.h"
-#include "job/mapping.h"
-#include "job/profile.h"
-#include "kafka/consumer.h"
-#include "kafka/topics.h"
-#include "llm/provider.h"
+#include "core/job/profile.h"
+#include "io/kafka/consumer.h"
+#include "io/kafka/topics.h"
+#include "io/llm/provider.h"
+#include "mapping/mapping.h"
 
 #define SETTINGS_PROJECT "draftmill.yaml"	 /* in a project's directory */
 #define SETTINGS_SHIPPED "config/draftmill.yaml" /* in settings_data_directory() */

@@ -1,5 +1,5 @@
 /*
- * db/epoch.h - asks the database about failovers, restores and lost commits, and gives it the
+ * io/db/epoch.h - asks the database about failovers, restores and lost commits, and gives it the
  * evidence that only a worker has. sql/routines/core/epochs.sql draws the conclusions.
  *
  * Every function blocks, and fails like pg_query().
@@ -9,7 +9,7 @@
 
 #include "base/core/arena.h"
 #include "base/schema/diagnostics.h"
-#include "db/pg/pg.h"
+#include "io/db/pg/pg.h"
 
 struct epoch {
 	int64_t number;

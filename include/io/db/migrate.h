@@ -1,5 +1,6 @@
 /*
- * db/migrate.h - brings the database schema up to date with the SQL files built into the program.
+ * io/db/migrate.h - brings the database schema up to date with the SQL files built into the
+ * program.
  *
  * Migrations define tables; each runs once and must not change afterward. Routine files define
  * functions, views and triggers, and are applied again when they change. Migrating is safe while
@@ -10,7 +11,7 @@
 
 #include "base/core/buf.h"
 #include "base/core/err.h"
-#include "db/pg/pg.h"
+#include "io/db/pg/pg.h"
 
 struct sql_file {
 	const char *name; /* relative to sql/; NULL ends a list */

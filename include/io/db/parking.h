@@ -1,5 +1,5 @@
 /*
- * db/parking.h - what a parked job waits for.
+ * io/db/parking.h - what a parked job waits for.
  *
  * A job that faces a long wait leaves the worker's memory and waits in the table `queue`. Jobs that
  * wait for the same thing share a key. The table in worker/run/parking.c says what each reason

@@ -1,12 +1,12 @@
 /*
- * db/query.h - the queries of the commands and the web UI. Many return a single JSON value, which
- * the caller prints or formats as text.
+ * io/db/query.h - the queries of the commands and the web UI. Many return a single JSON value,
+ * which the caller prints or formats as text.
  */
 #ifndef DB_QUERY_H
 #define DB_QUERY_H
 
 #include "base/json/json.h"
-#include "db/pg/pg.h"
+#include "io/db/pg/pg.h"
 
 struct job;
 struct job_row;

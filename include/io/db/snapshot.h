@@ -1,5 +1,5 @@
 /*
- * db/snapshot.h - reads any number of rows from one snapshot, in bounded memory, for commands.
+ * io/db/snapshot.h - reads any number of rows from one snapshot, in bounded memory, for commands.
  *
  * Calls block, and fail like pg_query(). The snapshot lasts until snapshot_end() or pg_free(), and
  * other queries on the connection see it too.
@@ -7,8 +7,8 @@
 #ifndef DB_SNAPSHOT_H
 #define DB_SNAPSHOT_H
 
-#include "db/pg/pg.h"
-#include "record/row.h"
+#include "core/record/row.h"
+#include "io/db/pg/pg.h"
 
 /* Begins a read-only transaction, in UTC and with search_path set to draftmill. */
 enum status snapshot_begin(struct pg *, struct err *err) MUST_CHECK;

@@ -1,11 +1,11 @@
 /*
- * db/startup.h - what a worker asks the database before its event loop starts. The functions block,
- * and fail like pg_query().
+ * io/db/startup.h - what a worker asks the database before its event loop starts. The functions
+ * block, and fail like pg_query().
  */
 #ifndef DB_STARTUP_H
 #define DB_STARTUP_H
 
-#include "db/pg/pg.h"
+#include "io/db/pg/pg.h"
 
 /* ST_INVALID: the user cannot read and append to the audit trail, or can modify it. */
 enum status startup_check_privileges(struct pg *, struct err *err) MUST_CHECK;

@@ -1,6 +1,6 @@
 /*
- * db/trail.h - a worker's writes to the audit trail. The same transactions maintain the work queue,
- * the intake offsets and the budget grants.
+ * io/db/trail.h - a worker's writes to the audit trail. The same transactions maintain the work
+ * queue, the intake offsets and the budget grants.
  *
  * Writes are queued and committed in groups, with one transaction in flight at a time. Each begins
  * with the fence. A write is retried until it is stored or rejected, so callers never see an
@@ -14,8 +14,8 @@
 
 #include "base/core/err.h"
 #include "base/os/reactor.h"
-#include "db/parking.h"
-#include "record/step_rows.h"
+#include "core/record/step_rows.h"
+#include "io/db/parking.h"
 
 struct trail;
 

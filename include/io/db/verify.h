@@ -1,5 +1,5 @@
 /*
- * db/verify.h - verifies the audit trail, for `verify`, `show` and the job page.
+ * io/db/verify.h - verifies the audit trail, for `verify`, `show` and the job page.
  *
  * It checks the hash chains (record/audit.h, sql/routines/base/chain.sql), sql/invariants.sql, the
  * approvals that revisions have kept and, if asked, the events on the results topic. It is
@@ -10,8 +10,8 @@
 #define DB_VERIFY_H
 
 #include "base/json/json.h"
-#include "db/pg/pg.h"
-#include "kafka/cluster.h"
+#include "io/db/pg/pg.h"
+#include "io/kafka/cluster.h"
 
 /* What to check. At most one of job_no, job, batch and month is set; none means everything. */
 struct verify_scope {

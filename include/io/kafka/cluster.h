@@ -1,5 +1,6 @@
 /*
- * kafka/cluster.h - fetches a Kafka cluster's id, topics, offsets and records, and manages topics.
+ * io/kafka/cluster.h - fetches a Kafka cluster's id, topics, offsets and records, and manages
+ * topics.
  *
  * Every call blocks, for at most the timeout of cluster_open() per request, so use these functions
  * at startup and in commands, never on the event loop. Transient errors, such as a new topic
@@ -12,8 +13,8 @@
 #define KAFKA_CLUSTER_H
 
 #include "base/core/arena.h"
-#include "job/message.h"
-#include "kafka/option.h"
+#include "core/job/message.h"
+#include "io/kafka/option.h"
 
 struct cluster;
 

@@ -1,5 +1,5 @@
 /*
- * kafka/consumer.h - reads jobs and decisions from Kafka, as a member of a consumer group.
+ * io/kafka/consumer.h - reads jobs and decisions from Kafka, as a member of a consumer group.
  *
  * The caller passes an offset to consumer_store() only after PostgreSQL has stored all earlier
  * records. The consumer commits these offsets to the broker once a second.
@@ -19,8 +19,8 @@
 #include "base/core/buf.h"
 #include "base/core/err.h"
 #include "base/os/reactor.h"
-#include "job/message.h"
-#include "kafka/option.h"
+#include "core/job/message.h"
+#include "io/kafka/option.h"
 
 struct consumer;
 

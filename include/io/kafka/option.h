@@ -1,5 +1,5 @@
 /*
- * kafka/option.h - checks the librdkafka properties in kafka.options, and suggests fixes for
+ * io/kafka/option.h - checks the librdkafka properties in kafka.options, and suggests fixes for
  * librdkafka's errors. The names are those of librdkafka's CONFIGURATION.md.
  */
 #ifndef KAFKA_OPTION_H

@@ -1,5 +1,5 @@
 /*
- * kafka/producer.h - sends records to Kafka, idempotently and with acks=all.
+ * io/kafka/producer.h - sends records to Kafka, idempotently and with acks=all.
  *
  * After a fatal error the producer replaces its client in the background. It reports the unsent
  * records as failed, and the caller resends them. Consumers detect duplicates by event id.
@@ -7,7 +7,7 @@
 #ifndef KAFKA_PRODUCER_H
 #define KAFKA_PRODUCER_H
 
-#include "kafka/consumer.h"
+#include "io/kafka/consumer.h"
 
 struct producer;
 

@@ -1,5 +1,5 @@
 /*
- * kafka/segments.h - makes a broker start new log segments.
+ * io/kafka/segments.h - makes a broker start new log segments.
  *
  * A deleted record stays on disk until its whole segment is removed. That never happens to a
  * partition's active segment, and only a write can end that one.
@@ -7,7 +7,7 @@
 #ifndef KAFKA_SEGMENTS_H
 #define KAFKA_SEGMENTS_H
 
-#include "kafka/topics.h"
+#include "io/kafka/topics.h"
 
 enum { SEGMENT_ROLL_MS = 1000 };
 

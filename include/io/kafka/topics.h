@@ -1,11 +1,11 @@
 /*
- * kafka/topics.h - the topics that draftmill needs: their names, required ACLs, and recommended
+ * io/kafka/topics.h - the topics that draftmill needs: their names, required ACLs, and recommended
  * partition counts and retention.
  */
 #ifndef KAFKA_TOPICS_H
 #define KAFKA_TOPICS_H
 
-#include "kafka/cluster.h"
+#include "io/kafka/cluster.h"
 
 /* The topic-related settings. Everything is borrowed. */
 struct topics {

@@ -1,5 +1,5 @@
 /*
- * llm/batch.h - a client for the batch APIs of OpenAI, Azure OpenAI and Anthropic.
+ * io/llm/batch.h - a client for the batch APIs of OpenAI, Azure OpenAI and Anthropic.
  *
  * A session does one operation at a time and never repeats a request by itself. It keeps requests
  * and results in an unlinked temporary file, so its memory does not depend on a batch's size.
@@ -13,7 +13,7 @@
 #ifndef LLM_BATCH_H
 #define LLM_BATCH_H
 
-#include "llm/provider.h"
+#include "io/llm/provider.h"
 
 /* The limits of one provider batch, which every supported provider accepts. */
 enum { PROVIDER_BATCH_ROWS_MAX = 50000, PROVIDER_BATCH_BYTES_MAX = 180 * 1000 * 1000 };

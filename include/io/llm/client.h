@@ -1,5 +1,5 @@
 /*
- * llm/client.h - sends HTTP POST requests to LLM APIs, using libcurl on the event loop.
+ * io/llm/client.h - sends HTTP POST requests to LLM APIs, using libcurl on the event loop.
  *
  * A request is sent at most once: neither this module nor libcurl retries it, because the provider
  * might bill it twice. Redirects are not followed.
@@ -10,7 +10,7 @@
 #include "base/core/buf.h"
 #include "base/core/err.h"
 #include "base/os/reactor.h"
-#include "llm/api/api.h"
+#include "io/llm/api/api.h"
 
 struct call; /* loop/step.h */
 

@@ -1,5 +1,5 @@
 /*
- * llm/credential.h - loads and renews a provider's secrets: its API key and its proxy login.
+ * io/llm/credential.h - loads and renews a provider's secrets: its API key and its proxy login.
  *
  * A key comes from an environment variable, a file or a command. A file is reread when it changes,
  * and a command is rerun after four fifths of its token's lifetime. Both are also retried when the
@@ -11,7 +11,7 @@
 #ifndef LLM_CREDENTIAL_H
 #define LLM_CREDENTIAL_H
 
-#include "llm/provider.h"
+#include "io/llm/provider.h"
 
 struct credential; /* borrows its provider */
 

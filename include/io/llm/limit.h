@@ -1,5 +1,5 @@
 /*
- * llm/limit.h - the rate and concurrency limiter for one model. Each call needs a slot.
+ * io/llm/limit.h - the rate and concurrency limiter for one model. Each call needs a slot.
  *
  * It enforces this worker's concurrency limit and its share of the model's requests and tokens per
  * minute. Calls from the same requester are served in FIFO order.
@@ -8,7 +8,7 @@
 #define LLM_LIMIT_H
 
 #include "base/os/reactor.h"
-#include "llm/api/api.h"
+#include "io/llm/api/api.h"
 
 struct limit;	   /* one per model id and provider */
 struct limit_wait; /* an entry in the wait queue */

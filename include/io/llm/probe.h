@@ -1,13 +1,13 @@
 /*
- * llm/probe.h - a probe is a request with the parameters of a real call and a short fixed prompt.
- * If it succeeds, the URL, API key, model, schema, thinking level and output limit are all valid.
- * The worker and `check config` send the same probes.
+ * io/llm/probe.h - a probe is a request with the parameters of a real call and a short fixed
+ * prompt. If it succeeds, the URL, API key, model, schema, thinking level and output limit are all
+ * valid. The worker and `check config` send the same probes.
  */
 #ifndef LLM_PROBE_H
 #define LLM_PROBE_H
 
-#include "llm/credential.h"
-#include "loop/step.h"
+#include "core/loop/step.h"
+#include "io/llm/credential.h"
 
 struct probe {
 	struct call call; /* it borrows the model */

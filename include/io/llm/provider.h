@@ -1,11 +1,11 @@
 /*
- * llm/provider.h - a provider is a server that hosts models: its URL, API key, TLS and proxy
+ * io/llm/provider.h - a provider is a server that hosts models: its URL, API key, TLS and proxy
  * options. There is one for each `providers.NAME` in the settings.
  */
 #ifndef LLM_PROVIDER_H
 #define LLM_PROVIDER_H
 
-#include "llm/client.h"
+#include "io/llm/client.h"
 
 /* Where a secret comes from. llm/credential.h fetches it. */
 struct key_source {

@@ -1,5 +1,5 @@
 /*
- * llm/redact.h - removes the text from the body of a response that may belong to another job.
+ * io/llm/redact.h - removes the text from the body of a response that may belong to another job.
  *
  * Erasure finds a person's data by job, so such a text must never be stored. A note with the
  * SHA-256 of the whole body takes its place. All functions allocate their result in @a.
@@ -8,7 +8,7 @@
 #define LLM_REDACT_H
 
 #include "base/core/arena.h"
-#include "llm/credential.h"
+#include "io/llm/credential.h"
 
 /* Keeps only numbers, ids and codes, so that the result still has the usage, the model, the finish
  * reason and the error code of @body in any API's format. */

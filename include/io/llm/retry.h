@@ -1,11 +1,11 @@
 /*
- * llm/retry.h - the retry policy: which failures the request may have caused, and backoff delays.
- * All times are in milliseconds.
+ * io/llm/retry.h - the retry policy: which failures the request may have caused, and backoff
+ * delays. All times are in milliseconds.
  */
 #ifndef LLM_RETRY_H
 #define LLM_RETRY_H
 
-#include "llm/api/api.h"
+#include "io/llm/api/api.h"
 
 enum {
 	FLEX_REFUSALS_MAX = 5,	  /* per call; then the fallback model is used */

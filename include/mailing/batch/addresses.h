@@ -1,5 +1,5 @@
 /*
- * cmd/shared/addresses.h - counts emails and their addresses, ignoring case.
+ * mailing/batch/addresses.h - counts emails and their addresses, ignoring case.
  *
  * The result is a JSON object, which count_addresses() in SQL also makes for stored jobs:
  *
@@ -10,11 +10,11 @@
  *
  * `n_other` of an address's `n` emails are pending, but are not among the n_emails.
  */
-#ifndef CMD_SHARED_ADDRESSES_H
-#define CMD_SHARED_ADDRESSES_H
+#ifndef MAILING_BATCH_ADDRESSES_H
+#define MAILING_BATCH_ADDRESSES_H
 
-#include "cmd/shared/terminal.h"
-#include "job/job.h"
+#include "base/os/terminal.h"
+#include "core/job/job.h"
 
 /* Initialize with ADDRESSES(). It borrows the addresses that are added. */
 struct addresses {

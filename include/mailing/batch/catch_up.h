@@ -1,11 +1,12 @@
 /*
- * admin/catch_up.h - lets the workers catch up with a followed topic before a batch is released.
+ * mailing/batch/catch_up.h - lets the workers catch up with a followed topic before a batch is
+ * released.
  */
-#ifndef ADMIN_CATCH_UP_H
-#define ADMIN_CATCH_UP_H
+#ifndef MAILING_BATCH_CATCH_UP_H
+#define MAILING_BATCH_CATCH_UP_H
 
-#include "config/settings.h"
-#include "db/pg/pg.h"
+#include "io/config/settings.h"
+#include "io/db/pg/pg.h"
 
 struct catch_up {
 	const struct settings *settings;

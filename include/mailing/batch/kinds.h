@@ -1,12 +1,12 @@
 /*
- * cmd/shared/kinds.h - counts the rows that get the standard text and those that a model writes,
+ * mailing/batch/kinds.h - counts the rows that get the standard text and those that a model writes,
  * and finds what is wrong with that division, for `try` and `submit`.
  */
-#ifndef CMD_SHARED_KINDS_H
-#define CMD_SHARED_KINDS_H
+#ifndef MAILING_BATCH_KINDS_H
+#define MAILING_BATCH_KINDS_H
 
-#include "cmd/shared/command.h"
-#include "config/job_line.h"
+#include "cmd/command.h"
+#include "io/config/job_line.h"
 
 /* Set `arena`, and zero the rest. */
 struct kinds {

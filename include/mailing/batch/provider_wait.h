@@ -1,12 +1,12 @@
 /*
- * cmd/shared/provider_wait.h - explains what jobs that use a batch API are waiting for.
+ * mailing/batch/provider_wait.h - explains what jobs that use a batch API are waiting for.
  *
  * A wait is a row of the view v_provider_wait, as a JSON object.
  */
-#ifndef CMD_SHARED_PROVIDER_WAIT_H
-#define CMD_SHARED_PROVIDER_WAIT_H
+#ifndef MAILING_BATCH_PROVIDER_WAIT_H
+#define MAILING_BATCH_PROVIDER_WAIT_H
 
-#include "terminal.h"
+#include "base/os/terminal.h"
 
 /* Returns at most 25 characters that complete "waiting for". */
 const char *provider_wait_cause(const struct json *wait);

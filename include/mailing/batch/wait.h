@@ -1,12 +1,12 @@
 /*
- * cmd/shared/wait.h - waits until the workers have brought a batch to a goal.
+ * mailing/batch/wait.h - waits until the workers have brought a batch to a goal.
  *
  * The view v_batch_wait in sql/routines/core/waits.sql says what the batch is waiting for.
  */
-#ifndef CMD_SHARED_WAIT_H
-#define CMD_SHARED_WAIT_H
+#ifndef MAILING_BATCH_WAIT_H
+#define MAILING_BATCH_WAIT_H
 
-#include "command.h"
+#include "cmd/command.h"
 
 enum wait_goal {
 	UNTIL_STORED,	/* workers have stored every submitted job */

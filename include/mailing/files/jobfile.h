@@ -1,15 +1,15 @@
 /*
- * input/jobfile.h - reads files of jobs for a profile, and returns each job as a message.
+ * mailing/files/jobfile.h - reads files of jobs for a profile, and returns each job as a message.
  *
  * `try`, `submit` and the web UI's uploads all read through here. rowfile.h supplies the rows, and
- * job/input.h turns a row, or a group of rows with the same id, into a job. A profile with
+ * mapping/input.h turns a row, or a group of rows with the same id, into a job. A profile with
  * `group_rows` gets its first job after all files have been read.
  */
-#ifndef INPUT_JOBFILE_H
-#define INPUT_JOBFILE_H
+#ifndef MAILING_FILES_JOBFILE_H
+#define MAILING_FILES_JOBFILE_H
 
-#include "input/rowfile.h"
-#include "job/input.h"
+#include "mailing/files/rowfile.h"
+#include "mapping/input.h"
 
 enum jobfile_result {
 	JOBFILE_JOB,
@@ -69,7 +69,7 @@ enum dead_reason jobfile_check_filter(const struct jobfile_line *, const struct 
 bool jobfile_is_whole(const struct jobfile *);
 
 /* Returns ST_INVALID if the rows so far show that a file is in the other format than the profile's
- * (job/formats.h), so that even its valid jobs are wrong. Only after JOBFILE_END is that final. */
+ * (mapping/formats.h), so that even its valid jobs are wrong. Only after JOBFILE_END is that final. */
 enum status jobfile_check_formats(const struct jobfile *, struct err *err) MUST_CHECK;
 
 /* After JOBFILE_END: why rows were filtered out. See filter_drops_json(). */

@@ -1,5 +1,5 @@
 /*
- * input/rowfile.h - reads the rows of an export, each as a JSON object.
+ * mailing/files/rowfile.h - reads the rows of an export, each as a JSON object.
  *
  * In JSON Lines, every line that is not blank is a row, and in a JSON array every item. A row of a
  * CSV file becomes an object with a string for each cell, under the name of its column. The format,
@@ -8,8 +8,8 @@
  * A CSV file or a JSON array is read twice. The first pass finds errors that affect the whole file,
  * such as a wrong encoding or an unclosed quote; such a file has no rows.
  */
-#ifndef INPUT_ROWFILE_H
-#define INPUT_ROWFILE_H
+#ifndef MAILING_FILES_ROWFILE_H
+#define MAILING_FILES_ROWFILE_H
 
 #include "base/core/err.h"
 #include "base/core/str.h"

@@ -1,11 +1,11 @@
 /*
- * input/totals.h - finds the signs that a row is a total of the rows above it.
+ * mailing/files/totals.h - finds the signs that a row is a total of the rows above it.
  *
  * A label can be in any language, and an item can be called "Total Care", so the figures are added
  * up too. No sign is proof by itself, and groups.c weighs them.
  */
-#ifndef INPUT_TOTALS_H
-#define INPUT_TOTALS_H
+#ifndef MAILING_FILES_TOTALS_H
+#define MAILING_FILES_TOTALS_H
 
 #include "base/core/arena.h"
 #include "base/json/json.h"

@@ -1,6 +1,6 @@
 /*
- * rerun/rerun.h - replaces a batch's unreleased jobs with revisions under other profile versions.
- * Under `once_per: change`, it can instead repair the released outputs of a source.
+ * mailing/rerun/rerun.h - replaces a batch's unreleased jobs with revisions under other profile
+ * versions. Under `once_per: change`, it can instead repair the released outputs of a source.
  *
  * rerun_record() commits the request. The command and the workers then call rerun_advance() until
  * the rerun has ended. It needs nothing but the database, so any of them can be killed at any time.
@@ -11,9 +11,9 @@
 #ifndef RERUN_RERUN_H
 #define RERUN_RERUN_H
 
-#include "config/profiles.h"
-#include "db/pg/pg.h"
-#include "record/row.h"
+#include "core/record/row.h"
+#include "io/config/profiles.h"
+#include "io/db/pg/pg.h"
 
 struct rerun_request {
 	const char *batch;     /* NULL: the reviews with `reason`, with or without a batch */

@@ -1,15 +1,15 @@
 /*
- * admin/revise.h - lets a person change one pending text, without a model.
+ * mailing/rerun/revise.h - lets a person change one pending text, without a model.
  *
  * The change is stored as the next revision of the job, under the same profile version, and a
  * worker then checks it once more. From the commit on, the earlier text cannot be released.
  *
  * Call both functions in one transaction. They block, and fail like pg_query().
  */
-#ifndef ADMIN_REVISE_H
-#define ADMIN_REVISE_H
+#ifndef MAILING_RERUN_REVISE_H
+#define MAILING_RERUN_REVISE_H
 
-#include "db/pg/pg.h"
+#include "io/db/pg/pg.h"
 #include "revision/revision.h"
 
 /* A text that is held, or in a review that nobody has decided. */

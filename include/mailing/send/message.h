@@ -1,12 +1,12 @@
 /*
- * send/message.h - writes an email as an Internet message (RFC 5322 and MIME), with GMime.
+ * mailing/send/message.h - writes an email as an Internet message (RFC 5322 and MIME), with GMime.
  *
  * All functions are thread-safe.
  */
 #ifndef SEND_MESSAGE_H
 #define SEND_MESSAGE_H
 
-#include "job/email.h"
+#include "core/job/email.h"
 
 /* An email as it goes to a relay. Domains are in ASCII (RFC 5891). */
 struct mail {

@@ -1,5 +1,5 @@
 /*
- * send/smtp.h - one connection to the SMTP relay (RFC 5321), with libcurl.
+ * mailing/send/smtp.h - one connection to the SMTP relay (RFC 5321), with libcurl.
  *
  * All calls block. A connection belongs to one thread at a time. It is opened when it is needed,
  * and closed after any error, because a late reply would be taken for that of the next email.
@@ -7,8 +7,8 @@
 #ifndef SEND_SMTP_H
 #define SEND_SMTP_H
 
-#include "config/settings.h"
-#include "send/message.h"
+#include "io/config/settings.h"
+#include "mailing/send/message.h"
 
 struct smtp;
 

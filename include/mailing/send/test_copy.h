@@ -1,11 +1,12 @@
 /*
- * send/test_copy.h - sends a marked copy of an email to one address, for a person to look at.
+ * mailing/send/test_copy.h - sends a marked copy of an email to one address, for a person to look
+ * at.
  */
 #ifndef SEND_TEST_COPY_H
 #define SEND_TEST_COPY_H
 
-#include "config/settings.h"
-#include "job/email.h"
+#include "core/job/email.h"
+#include "io/config/settings.h"
 
 /* Whether @address is one address at a domain of smtp.test_domains or, without that setting, at
  * that of @from, the email's sender. */

@@ -1,12 +1,12 @@
 /*
- * admin/evaluation.h - starts an evaluation, which runs past jobs again under another profile.
+ * tools/eval/evaluation.h - starts an evaluation, which runs past jobs again under another profile.
  * sql/routines/batches/evaluations.sql has the rules. It needs PostgreSQL, but not Kafka.
  */
-#ifndef ADMIN_EVALUATION_H
-#define ADMIN_EVALUATION_H
+#ifndef TOOLS_EVAL_EVALUATION_H
+#define TOOLS_EVAL_EVALUATION_H
 
-#include "config/profiles.h"
-#include "db/pg/pg.h"
+#include "io/config/profiles.h"
+#include "io/db/pg/pg.h"
 
 struct evaluation_request {
 	const char *baseline; /* a batch */

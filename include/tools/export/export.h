@@ -1,13 +1,13 @@
 /*
- * admin/export.h - writes rows as JSON lines, or as CSV that Excel opens.
+ * tools/export/export.h - writes rows as JSON lines, or as CSV that Excel opens.
  *
  * A row is a JSON object, usually with an "id". In CSV each of its members is a column, and so is
  * each member of its objects "fields" and "variables". A row with fields has no "text" cell.
  *
  * Rows are spooled to an unnamed temporary file, because the header depends on all of them.
  */
-#ifndef ADMIN_EXPORT_H
-#define ADMIN_EXPORT_H
+#ifndef TOOLS_EXPORT_EXPORT_H
+#define TOOLS_EXPORT_EXPORT_H
 
 #include "base/core/err.h"
 

@@ -1,11 +1,12 @@
 /*
- * admin/output_file.h - one output as a file: plain text, Markdown, or a self-contained HTML page.
+ * tools/export/output_file.h - one output as a file: plain text, Markdown, or a self-contained HTML
+ * page.
  *
  * The output is a JSON object with id, first_key, format, language, text, fields and sources, as
  * the query export_files returns it. The file ends with a list of the sources that the text cites.
  */
-#ifndef ADMIN_OUTPUT_FILE_H
-#define ADMIN_OUTPUT_FILE_H
+#ifndef TOOLS_EXPORT_OUTPUT_FILE_H
+#define TOOLS_EXPORT_OUTPUT_FILE_H
 
 #include "base/json/json.h"
 

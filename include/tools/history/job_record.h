@@ -1,6 +1,6 @@
 /*
- * admin/job_record.h - everything that the audit trail holds about one job, for the job page and
- * for `draftmill show`.
+ * tools/history/job_record.h - everything that the audit trail holds about one job, for the job
+ * page and for `draftmill show`.
  *
  * A job record is one JSON object, read from one snapshot so that it is consistent. Its members are
  * status, job, kept, request, input, drafts, critiques, comparisons, calls, takeovers, outcome,
@@ -23,11 +23,11 @@
  * `test_copies` are the rows of test_copy. Each name of a person comes with its database login.
  * Money is in dollars, and durations are in milliseconds.
  */
-#ifndef ADMIN_JOB_RECORD_H
-#define ADMIN_JOB_RECORD_H
+#ifndef TOOLS_HISTORY_JOB_RECORD_H
+#define TOOLS_HISTORY_JOB_RECORD_H
 
 #include "base/json/json.h"
-#include "db/pg/pg.h"
+#include "io/db/pg/pg.h"
 
 /* With bodies, each call also has `request`, `request_status` and `response` as in v_call, and
  * `earlier_requests`, the {at, request} of attempts that differed. They can take many megabytes. */

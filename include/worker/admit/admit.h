@@ -11,7 +11,7 @@
 #ifndef WORKER_ADMIT_ADMIT_H
 #define WORKER_ADMIT_ADMIT_H
 
-#include "db/parking.h"
+#include "io/db/parking.h"
 #include "worker/admit/request.h"
 #include "worker/admit/service.h"
 #include "worker/admit/spend.h"

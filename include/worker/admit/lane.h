@@ -12,10 +12,10 @@
 #ifndef WORKER_ADMIT_LANE_H
 #define WORKER_ADMIT_LANE_H
 
-#include "config/settings.h"
-#include "db/coordinator/coordinator.h"
-#include "db/parking.h"
-#include "llm/limit.h"
+#include "io/config/settings.h"
+#include "io/db/coordinator/coordinator.h"
+#include "io/db/parking.h"
+#include "io/llm/limit.h"
 #include "worker/admit/request.h"
 
 struct lanes;

@@ -4,7 +4,7 @@
 #ifndef WORKER_ADMIT_REQUEST_H
 #define WORKER_ADMIT_REQUEST_H
 
-#include "loop/step.h"
+#include "core/loop/step.h"
 
 struct lane; /* lane.h */
 

@@ -5,9 +5,9 @@
 #ifndef WORKER_ADMIT_SERVICE_H
 #define WORKER_ADMIT_SERVICE_H
 
-#include "config/settings.h"
-#include "llm/credential.h"
-#include "llm/limit.h"
+#include "io/config/settings.h"
+#include "io/llm/credential.h"
+#include "io/llm/limit.h"
 #include "worker/admit/transport.h"
 
 struct service {

@@ -13,7 +13,7 @@
 #ifndef WORKER_ADMIT_SPEND_H
 #define WORKER_ADMIT_SPEND_H
 
-#include "db/trail.h"
+#include "io/db/trail.h"
 #include "worker/watch/metrics.h"
 
 #include <sys/queue.h>

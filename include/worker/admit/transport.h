@@ -5,7 +5,7 @@
 #ifndef WORKER_ADMIT_TRANSPORT_H
 #define WORKER_ADMIT_TRANSPORT_H
 
-#include "llm/client.h"
+#include "io/llm/client.h"
 
 struct service; /* service.h */
 

@@ -5,7 +5,7 @@
 #ifndef WORKER_PROCESS_PREFLIGHT_H
 #define WORKER_PROCESS_PREFLIGHT_H
 
-#include "config/profiles.h"
+#include "io/config/profiles.h"
 
 struct cluster;
 struct topic;

@@ -15,11 +15,11 @@
 #ifndef WORKER_RUN_RUN_H
 #define WORKER_RUN_RUN_H
 
-#include "config/profiles.h"
-#include "config/settings.h"
-#include "db/coordinator/coordinator.h"
-#include "db/trail.h"
-#include "record/event.h"
+#include "core/record/event.h"
+#include "io/config/profiles.h"
+#include "io/config/settings.h"
+#include "io/db/coordinator/coordinator.h"
+#include "io/db/trail.h"
 #include "worker/admit/admit.h"
 #include "worker/admit/lane.h"
 #include "worker/watch/metrics.h"

@@ -10,7 +10,7 @@
 #ifndef WORKER_WATCH_METRICS_H
 #define WORKER_WATCH_METRICS_H
 
-#include "config/settings.h"
+#include "io/config/settings.h"
 
 /* clang-format off */
 /* The stages whose durations stage_seconds records. */

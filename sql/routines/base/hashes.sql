@@ -1,6 +1,6 @@
 -- The hashes of the audit trail that the database computes or checks itself.
 
--- ---- hashes, as include/record/row.h defines them ----
+-- ---- hashes, as include/core/record/row.h defines them ----
 -- The hash functions below are single expressions, so that the planner inlines them.
 
 create or replace function hash_field(text) returns bytea language sql stable

@@ -80,7 +80,7 @@ $$;
 
 -- The idempotency key of an output, which is also the `delivery_key` in its Kafka event. It stays
 -- the same if the job runs again after a database restore. It must match job_key() in
--- include/job/job.h, and is a single expression so that the planner inlines it.
+-- include/core/job/job.h, and is a single expression so that the planner inlines it.
 create or replace function delivery_key(source text, id text, revision bigint) returns uuid
 language sql stable as $$
 	select case when num_nulls(source, id, revision) = 0 then left(encode(sha256(substr(

@@ -6,7 +6,7 @@
 
 -- Counts the emails of @jobs and their distinct recipient addresses, ignoring case. It also lists
 -- up to ten addresses that would get more than one email from @jobs and @other_jobs combined.
--- src/cmd/shared/addresses.h describes the JSON result.
+-- include/mailing/batch/addresses.h describes the JSON result.
 create or replace function count_addresses(jobs bigint[], other_jobs bigint[]) returns json
 language sql stable as $$
 	with emails as materialized (
@@ -158,7 +158,7 @@ end $$;
 --   n_since_check  how many held outputs have changed since the spot check
 --   has_sender     whether a `draftmill send` process is running and not paused
 --   pause_detail   the reason for the pause, if all those processes are paused
---   versions       the profile versions in use; see include/admin/release_outlook.h
+--   versions       the profile versions in use; see include/mailing/batch/release_outlook.h
 create or replace function release_outlook(name text) returns json language plpgsql stable
 security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set work_mem = '32MB' set enable_seqscan = on as $$

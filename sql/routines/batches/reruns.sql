@@ -357,7 +357,7 @@ begin
 	order by number;
 end $$;
 
--- Sums the model calls of the finished jobs @numbers, from which src/config/estimate.c takes its
+-- Sums the model calls of the finished jobs @numbers, from which src/io/config/estimate.c takes its
 -- rates. The jobs that brought their draft are summed separately.
 create or replace function sum_calls(numbers bigint[]) returns json
 language sql stable security definer set search_path = draftmill, pg_temp

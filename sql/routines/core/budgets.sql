@@ -62,7 +62,7 @@ $$;
 -- Records a worker's spending, and resizes its grant (its share of a spending cap) if needed. The
 -- cap is the budget of batch @name, or the daily cap if @name is null. A worker calls this last in
 -- its transaction. Retries are safe, because the amounts are running totals. `struct grant_row` in
--- include/db/trail.h describes the arguments and results.
+-- include/io/db/trail.h describes the arguments and results.
 create or replace function acquire_budget_grant(worker bigint, number bigint, commit_no bigint,
 	name text, spent bigint, reserved bigint, sent bigint, refused bigint, must_resize boolean,
 	prefetches boolean, out granted bigint, out was_resized boolean, out cap bigint,

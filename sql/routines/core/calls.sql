@@ -1,7 +1,7 @@
 -- Views of model calls: what each model was asked, what it answered, and the attempts that failed.
 
 -- The HTTP body of request @of_request of job @number, byte for byte, or null once it is erased. It
--- is stored as byte ranges of other stored values; see include/record/request.h.
+-- is stored as byte ranges of other stored values; see include/core/record/request.h.
 create or replace function request_body(number bigint, of_request int) returns bytea
 language plpgsql stable strict set search_path = draftmill, pg_temp as $$
 declare

@@ -306,7 +306,7 @@ return jsonb_build_object(
 
 -- Returns what is still open in the text of job @number, for a later job that starts from this
 -- text. A worker writes a job's events before it stores the outcome, so it needs this in advance.
--- The result is JSON for src/record/event/inherited.c, or null if nothing is open:
+-- The result is JSON for src/core/record/event/inherited.c, or null if nothing is open:
 --   body        the text that the positions of the objections refer to
 --   critiques   those of standing_critiques(), each with its open issues
 --   objections  the open ones

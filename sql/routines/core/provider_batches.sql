@@ -735,7 +735,7 @@ language sql stable set search_path = draftmill, pg_temp as $$
 $$;
 
 -- Applies an @event that a worker reports about provider batch @number. The arguments are described
--- in include/db/coordinator/collect.h. A repeated or late report has no effect.
+-- in include/io/db/coordinator/collect.h. A repeated or late report has no effect.
 --
 -- With the event `sending`, the worker asks for permission to create the batch at the provider, and
 -- gets true if it may. In every other case, the result is false and the worker's claim ends.

@@ -72,7 +72,7 @@ begin
 	if e.unconfirmed is not null then
 		perform confirm_epoch(e.epoch_no, id);
 		-- After a failover, workers and senders have 15 seconds to confirm that their
-		-- commits survived. After that, assume a loss, as src/db/epoch.c does.
+		-- commits survived. After that, assume a loss, as src/io/db/epoch.c does.
 		update epoch set unconfirmed = null where epoch_no = e.epoch_no
 			and unconfirmed is not null and began_at <= now() - interval '15 seconds';
 	end if;

@@ -227,7 +227,7 @@ declare
 	idle_batches bigint[];
 begin
 	-- If a worker owns one of these jobs but its lease has expired, fence it. Normally another
-	-- worker does that (see src/db/coordinator/end.c), but none may be running.
+	-- worker does that (see src/io/db/coordinator/end.c), but none may be running.
 	with dead as (
 		select worker_id from worker_lease join worker using (worker_id)
 		where worker_id = any(array(select worker_id from queue where job_no = any(numbers)

@@ -1,7 +1,7 @@
 /*
- * cmd/shared/progress.c - draws the progress bar, or logs progress at a limited rate.
+ * base/os/progress.c - draws the progress bar, or logs progress at a limited rate.
  */
-#include "progress.h"
+#include "base/os/progress.h"
 
 #include "base/os/clock.h"
 

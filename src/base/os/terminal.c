@@ -1,7 +1,7 @@
 /*
- * cmd/shared/terminal.c - escapes text for a terminal, and fills templates from JSON objects.
+ * base/os/terminal.c - escapes text for a terminal, and fills templates from JSON objects.
  */
-#include "terminal.h"
+#include "base/os/terminal.h"
 
 #include "base/number/decimal.h"
 #include "base/text/text.h"

@@ -1,12 +1,12 @@
 /*
- * check/check.c - runs a check, and has the catalog word its result and its rule.
+ * core/check/check.c - runs a check, and has the catalog word its result and its rule.
  */
-#include "check/check.h"
+#include "core/check/check.h"
 #include "types.h"
 
 #include "base/locale/locale.h"
 #include "base/text/text.h"
-#include "check/raw_html.h"
+#include "core/check/raw_html.h"
 
 enum { WHOLE_TEXT_DISTANCE = 10000 };
 enum { WORDING_BYTES_MAX = INT32_MAX }; /* the size of a job is the real limit */

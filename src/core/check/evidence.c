@@ -1,8 +1,8 @@
 /*
- * check/evidence.c - collects the texts that a draft may copy from, and indexes their links.
+ * core/check/evidence.c - collects the texts that a draft may copy from, and indexes their links.
  */
-#include "check/evidence.h"
-#include "check/check.h"
+#include "core/check/evidence.h"
+#include "core/check/check.h"
 
 #include "base/text/text.h"
 

@@ -1,7 +1,7 @@
 /*
- * check/job_spec.c - looks up the variables and the language of a job spec.
+ * core/check/job_spec.c - looks up the variables and the language of a job spec.
  */
-#include "check/job_spec.h"
+#include "core/check/job_spec.h"
 
 #include <ctype.h>
 #include <strings.h>

@@ -1,5 +1,5 @@
 /*
- * check/limit.c - keeps a job from stalling a worker with its checks.
+ * core/check/limit.c - keeps a job from stalling a worker with its checks.
  *
  * A check takes time linear in the size of the text, and messages and responses limit that size.
  * But a job can also multiply the passes: with checks of its own, or with a draft that has

@@ -1,5 +1,5 @@
 /*
- * check/result.c - records the messages and the spans of a failed check.
+ * core/check/result.c - records the messages and the spans of a failed check.
  */
 #include "types.h"
 

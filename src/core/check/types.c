@@ -1,5 +1,5 @@
 /*
- * check/types.c - the list of check types, and the parsing and serialization of checks.
+ * core/check/types.c - the list of check types, and the parsing and serialization of checks.
  */
 #include "types.h"
 

@@ -1,11 +1,11 @@
 /*
- * check/types.h - helpers for implementing a check type: arguments, shared state and results.
+ * core/check/types.h - helpers for implementing a check type: arguments, shared state and results.
  */
 #ifndef CHECK_TYPES_H
 #define CHECK_TYPES_H
 
 #include "base/text/regex.h"
-#include "check/check.h"
+#include "core/check/check.h"
 
 /* Returns the byte at @at, or a space past the end. */
 static inline int byte_at(struct str text, size_t at)

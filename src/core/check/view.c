@@ -1,7 +1,7 @@
 /*
- * check/view.c - writes the pieces of a parsed Markdown document as a text for checks.
+ * core/check/view.c - writes the pieces of a parsed Markdown document as a text for checks.
  */
-#include "check/view.h"
+#include "core/check/view.h"
 
 #include "base/core/array.h"
 #include "base/format/markdown.h"

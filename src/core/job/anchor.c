@@ -1,8 +1,8 @@
 /*
- * job/anchor.c - finds an issue's snippet in the draft, first exactly and then loosely.
+ * core/job/anchor.c - finds an issue's snippet in the draft, first exactly and then loosely.
  * A loose search runs on folded copies of both, and its result is mapped back to the draft's bytes.
  */
-#include "job/anchor.h"
+#include "core/job/anchor.h"
 
 #include "base/text/text.h"
 #include "emphasis.h"

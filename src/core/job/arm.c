@@ -1,7 +1,7 @@
 /*
- * job/arm.c - hashes a job's id to one of a profile's arms, in proportion to their shares.
+ * core/job/arm.c - hashes a job's id to one of a profile's arms, in proportion to their shares.
  */
-#include "job/arm.h"
+#include "core/job/arm.h"
 
 #include "base/core/digest.h"
 

@@ -1,11 +1,11 @@
 /*
- * job/bind.h - the steps of job_bind() and job_restore(). Errors are as for those functions.
+ * core/job/bind.h - the steps of job_bind() and job_restore(). Errors are as for those functions.
  */
 #ifndef JOB_BIND_H
 #define JOB_BIND_H
 
 #include "base/locale/locale.h"
-#include "job/variables.h"
+#include "core/job/variables.h"
 
 /* Like ERR_SET(), for an error whose place is the variable @name, a struct str. */
 #define ERR_IN_VARIABLE(err, result, name, ...)                                                    \

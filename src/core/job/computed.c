@@ -1,5 +1,5 @@
 /*
- * job/computed.c - the variables that a profile computes with a formula.
+ * core/job/computed.c - the variables that a profile computes with a formula.
  *
  * When a profile is loaded, each formula is evaluated without values, which shows its errors and
  * its operands. At intake it is evaluated with those of the job. A formula can use only the
@@ -7,7 +7,7 @@
  */
 #include "bind.h"
 
-#include "check/variable_formula.h"
+#include "core/check/variable_formula.h"
 
 /* Has each declaration at its position, and then `today`. Without @job, none has a value. */
 static struct formula_scope scope_of(struct arena *a, const struct profile *profile,

@@ -1,10 +1,10 @@
 /*
- * job/condition.c - finds the values of a variable, and tests each with a predicate.
+ * core/job/condition.c - finds the values of a variable, and tests each with a predicate.
  */
 #include "condition.h"
 
 #include "base/text/text.h"
-#include "job/variables.h"
+#include "core/job/variables.h"
 
 static struct operand operand_of(struct str text)
 {

@@ -1,13 +1,13 @@
 /*
- * job/condition.h - tests a variable with a predicate, for stakes rules and the standard text.
+ * core/job/condition.h - tests a variable with a predicate, for stakes rules and the standard text.
  *
  * It tests the original values, including private ones. A variable without a value is empty.
  */
 #ifndef JOB_CONDITION_H
 #define JOB_CONDITION_H
 
-#include "job/job.h"
-#include "job/predicate.h"
+#include "core/job/job.h"
+#include "core/job/predicate.h"
 
 enum { CONDITION_VALUE_BYTES_MAX = 1000 };
 

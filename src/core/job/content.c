@@ -1,12 +1,12 @@
 /*
- * job/content.c - normalizes values from data exports, and hashes a job's content. Two
+ * core/job/content.c - normalizes values from data exports, and hashes a job's content. Two
  * messages with the same hash request the same output.
  */
-#include "job/content.h"
+#include "core/job/content.h"
 
 #include "base/locale/locale.h"
 #include "base/text/text.h"
-#include "job/job.h"
+#include "core/job/job.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /*
- * job/declarations.c - matches the names of variables, and decides what may refer to them.
+ * core/job/declarations.c - matches the names of variables, and decides what may refer to them.
  */
-#include "job/variables.h"
+#include "core/job/variables.h"
 
 #include "base/text/suggest.h"
 

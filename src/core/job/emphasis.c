@@ -1,5 +1,5 @@
 /*
- * job/emphasis.c - pairs the marks of each paragraph in one pass, with a stack for each kind.
+ * core/job/emphasis.c - pairs the marks of each paragraph in one pass, with a stack for each kind.
  */
 #include "emphasis.h"
 

@@ -1,5 +1,5 @@
 /*
- * job/emphasis.h - finds Markdown's marks for emphasis, strikethrough and code.
+ * core/job/emphasis.h - finds Markdown's marks for emphasis, strikethrough and code.
  *
  * This is more lenient than a Markdown parser, because a snippet may have only one mark of a pair,
  * and models also use marks in plain text.

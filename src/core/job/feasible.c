@@ -1,5 +1,5 @@
 /*
- * job/feasible.c - rejects a job whose own values keep every draft from passing.
+ * core/job/feasible.c - rejects a job whose own values keep every draft from passing.
  *
  * If a hard check requires a variable, the variable needs a value unless it is optional, and no
  * other hard check may prohibit that value. Without this test, such a job would be paid for and
@@ -9,7 +9,7 @@
 #include "bind.h"
 
 #include "base/number/decimal.h"
-#include "job/cost.h"
+#include "core/job/cost.h"
 #include "screening.h"
 
 #include <sys/param.h>

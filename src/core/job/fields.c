@@ -1,7 +1,7 @@
 /*
- * job/fields.c - joins the fields of a text into one string, and finds them in it.
+ * core/job/fields.c - joins the fields of a text into one string, and finds them in it.
  */
-#include "job/fields.h"
+#include "core/job/fields.h"
 
 struct str field_text(const struct field *f, struct str whole)
 {

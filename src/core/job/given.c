@@ -1,12 +1,12 @@
 /*
- * job/given.c - parses the draft and issues supplied with a job, and converts them to what the
+ * core/job/given.c - parses the draft and issues supplied with a job, and converts them to what the
  * loop would otherwise get from the generator and the critic.
  */
-#include "job/given.h"
+#include "core/job/given.h"
 
-#include "job/content.h"
-#include "job/kept.h"
-#include "job/standard.h"
+#include "core/job/content.h"
+#include "core/job/kept.h"
+#include "core/job/standard.h"
 
 static void add_part(struct arena *a, struct str name, struct str text, struct variable *part,
 		     struct job *job)

@@ -1,5 +1,5 @@
 /*
- * job/job.c - binds a job to its profile, and derives its key, its tags and the data that its
+ * core/job/job.c - binds a job to its profile, and derives its key, its tags and the data that its
  * checks rely on.
  */
 #include "bind.h"
@@ -9,14 +9,14 @@
 #include "base/text/text.h"
 #include "base/time/duration.h"
 #include "base/time/zone.h"
-#include "check/grounding.h"
-#include "job/email.h"
-#include "job/given.h"
-#include "job/kept.h"
-#include "job/output.h"
-#include "job/stakes.h"
-#include "job/standard.h"
-#include "job/value_doubts.h"
+#include "core/check/grounding.h"
+#include "core/job/email.h"
+#include "core/job/given.h"
+#include "core/job/kept.h"
+#include "core/job/output.h"
+#include "core/job/stakes.h"
+#include "core/job/standard.h"
+#include "core/job/value_doubts.h"
 
 #include <inttypes.h>
 

@@ -1,11 +1,11 @@
 /*
- * job/kafka_connect.c - removes Schema Registry's framing and Kafka Connect's envelope, and decodes
- * the logical types of Connect and Debezium.
+ * core/job/kafka_connect.c - removes Schema Registry's framing and Kafka Connect's envelope, and
+ * decodes the logical types of Connect and Debezium.
  *
  * The encodings are those of Connect's JsonConverter, and of "Data type mappings" in the manuals of
  * Debezium's connectors.
  */
-#include "kafka_connect.h"
+#include "core/job/kafka_connect.h"
 
 #include "base/core/array.h"
 #include "base/time/duration.h"

@@ -1,11 +1,11 @@
 /*
- * job/kept.c - the stored form of what a revision keeps, and what follows from it.
+ * core/job/kept.c - the stored form of what a revision keeps, and what follows from it.
  *
  * The two tables map struct kept to JSON. The job's payload gets both, and the column job.kept only
  * the first, which outlasts an erasure. A worker reads the payload back, and the loop then asks the
  * functions at the end for its first draft, and whether a model may see that draft.
  */
-#include "job/kept.h"
+#include "core/job/kept.h"
 
 #include "bind.h"
 

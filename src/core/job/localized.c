@@ -1,7 +1,7 @@
 /*
- * job/localized.c - reads and stores texts by language, and selects the one for a job.
+ * core/job/localized.c - reads and stores texts by language, and selects the one for a job.
  */
-#include "job/localized.h"
+#include "core/job/localized.h"
 
 #include "base/locale/locale.h"
 

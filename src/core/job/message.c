@@ -1,11 +1,11 @@
 /*
- * job/message.c - parses a record's JSON and unwraps its CloudEvents envelope. It also
+ * core/job/message.c - parses a record's JSON and unwraps its CloudEvents envelope. It also
  * rewrites messages with modified members.
  */
-#include "job/message.h"
+#include "core/job/message.h"
 
 #include "base/text/text.h"
-#include "kafka_connect.h"
+#include "core/job/kafka_connect.h"
 
 #include <stdlib.h>
 

@@ -1,11 +1,11 @@
 /*
- * job/predicate.c - tests a value against a list, against bounds, or for being empty.
+ * core/job/predicate.c - tests a value against a list, against bounds, or for being empty.
  */
-#include "job/predicate.h"
+#include "core/job/predicate.h"
 
 #include "base/core/buf.h"
 #include "base/text/text.h"
-#include "check/value.h"
+#include "core/check/value.h"
 
 enum { SHOWN_MAX = 5, TEXT_BYTES_MAX = 4096 };
 

@@ -1,5 +1,5 @@
 /*
- * job/privacy.c - keeps the values of private variables away from the models.
+ * core/job/privacy.c - keeps the values of private variables away from the models.
  *
  * Leaving the variables out of job->spec is not enough, because a task, a source or a reviewer's
  * note may repeat a value. There it is masked. Where masking would damage the output, as in a

@@ -1,7 +1,7 @@
 /*
- * job/profile.c - the names of a profile's enum values, and lookup of its models by role.
+ * core/job/profile.c - the names of a profile's enum values, and lookup of its models by role.
  */
-#include "job/profile.h"
+#include "core/job/profile.h"
 
 const char *const role_names[] = {"generator", "critic", "refiner", "tool", NULL};
 const char *const stakes_names[] = {"low", "normal", "high", NULL};

@@ -1,5 +1,5 @@
 /*
- * job/read.c - parses and validates a job message.
+ * core/job/read.c - parses and validates a job message.
  *
  * `submit` and the worker both use it, so they reject the same jobs. The table job_rows checks the
  * type and the range of each member, and the functions below it apply the rules that involve
@@ -12,11 +12,10 @@
 #include "base/number/decimal.h"
 #include "base/text/text.h"
 #include "base/time/timestamp.h"
-#include "job/content.h"
-#include "job/given.h"
-#include "job/input.h"
-#include "job/kept.h"
-#include "job/value_doubts.h"
+#include "core/job/content.h"
+#include "core/job/given.h"
+#include "core/job/kept.h"
+#include "core/job/value_doubts.h"
 
 #define EXACT_INTEGER_MAX ((INT64_C(1) << 53) - 1) /* exact in every JSON parser */
 

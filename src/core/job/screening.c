@@ -1,5 +1,5 @@
 /*
- * job/screening.c - runs the hard checks that prohibit something on one value of a job.
+ * core/job/screening.c - runs the hard checks that prohibit something on one value of a job.
  */
 #include "screening.h"
 

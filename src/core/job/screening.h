@@ -1,12 +1,12 @@
 /*
- * job/screening.h - runs the hard checks that prohibit something on a job's values, instead of
+ * core/job/screening.h - runs the hard checks that prohibit something on a job's values, instead of
  * on a draft.
  */
 #ifndef JOB_SCREENING_H
 #define JOB_SCREENING_H
 
 #include "bind.h"
-#include "job/stakes.h"
+#include "core/job/stakes.h"
 
 struct screening {
 	struct arena *scratch; /* the caller frees it */

@@ -1,12 +1,12 @@
 /*
- * job/select.c - reduces the variables of a message to those that its profile declares.
+ * core/job/select.c - reduces the variables of a message to those that its profile declares.
  *
  * Nothing is validated here. A declared value of the wrong shape is kept for variables.c to reject.
  */
 #include "bind.h"
 
 #include "base/text/text.h"
-#include "job/content.h"
+#include "core/job/content.h"
 
 #include <strings.h>
 

@@ -1,15 +1,15 @@
 /*
- * job/stakes.c - determines the stakes of a job and of its drafts.
+ * core/job/stakes.c - determines the stakes of a job and of its drafts.
  */
-#include "job/stakes.h"
+#include "core/job/stakes.h"
 
 #include "bind.h"
-#include "check/grounding.h"
-#include "check/long_number.h"
 #include "condition.h"
-#include "job/email.h"
-#include "job/output.h"
-#include "job/variables.h"
+#include "core/check/grounding.h"
+#include "core/check/long_number.h"
+#include "core/job/email.h"
+#include "core/job/output.h"
+#include "core/job/variables.h"
 
 enum { CAUSE_BYTES_MAX = 1 << 16, DOMAINS_MAX = 10 };
 

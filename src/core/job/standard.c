@@ -1,13 +1,13 @@
 /*
- * job/standard.c - fills in a profile's standard text, and tests the conditions for it.
+ * core/job/standard.c - fills in a profile's standard text, and tests the conditions for it.
  */
-#include "job/standard.h"
+#include "core/job/standard.h"
 
 #include "base/format/markdown.h"
 #include "base/text/text.h"
 #include "bind.h"
 #include "condition.h"
-#include "job/stakes.h"
+#include "core/job/stakes.h"
 #include "output/render.h"
 
 /* ---- languages ---- */

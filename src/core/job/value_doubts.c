@@ -1,13 +1,14 @@
 /*
- * job/value_doubts.c - decides what becomes of a value that its parser or its formula has doubted.
+ * core/job/value_doubts.c - decides what becomes of a value that its parser or its formula has
+ * doubted.
  */
-#include "job/value_doubts.h"
+#include "core/job/value_doubts.h"
 
 #include "bind.h"
-#include "job/email.h"
-#include "job/output.h"
-#include "job/stakes.h"
-#include "job/standard.h"
+#include "core/job/email.h"
+#include "core/job/output.h"
+#include "core/job/stakes.h"
+#include "core/job/standard.h"
 
 struct past_dates {
 	int file;

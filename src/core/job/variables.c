@@ -1,5 +1,5 @@
 /*
- * job/variables.c - turns the variables of a message into typed and formatted values.
+ * core/job/variables.c - turns the variables of a message into typed and formatted values.
  *
  * The first pass collects each value with its declaration, and rejects missing values and wrong
  * shapes. For a new job, the second pass parses and formats the values, and then computes those
@@ -10,8 +10,8 @@
 
 #include "base/text/suggest.h"
 #include "base/text/text.h"
-#include "job/content.h"
-#include "job/recipes.h"
+#include "core/job/content.h"
+#include "core/job/recipes.h"
 
 #include <ctype.h>
 

@@ -1,12 +1,12 @@
 /*
- * loop/action.c - ends a step: opens the job's next call within its limits, or ends the job.
+ * core/loop/action.c - ends a step: opens the job's next call within its limits, or ends the job.
  */
 #include "action.h"
 
 #include "charge.h"
-#include "job/kept.h"
-#include "job/stakes.h"
-#include "loop/cap.h"
+#include "core/job/kept.h"
+#include "core/job/stakes.h"
+#include "core/loop/cap.h"
 
 #include <sys/param.h>
 

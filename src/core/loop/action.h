@@ -1,11 +1,11 @@
 /*
- * loop/action.h - the state of a job's loop, and the two ways in which a step ends: it opens a
+ * core/loop/action.h - the state of a job's loop, and the two ways in which a step ends: it opens a
  * call, or it ends the job. loop.c decides which.
  */
 #ifndef LOOP_ACTION_H
 #define LOOP_ACTION_H
 
-#include "loop/loop.h"
+#include "core/loop/loop.h"
 
 struct loop {
 	struct history history;

@@ -1,14 +1,14 @@
 /*
- * loop/cap.c - allocates part of the job's tokens and time to a call, and names the setting to
+ * core/loop/cap.c - allocates part of the job's tokens and time to a call, and names the setting to
  * raise when a limit ends the job.
  */
-#include "loop/cap.h"
+#include "core/loop/cap.h"
 
 #include "base/core/array.h"
 #include "base/number/decimal.h"
-#include "job/cost.h"
-#include "loop/prompt.h"
-#include "loop/refine/repair.h"
+#include "core/job/cost.h"
+#include "core/loop/prompt.h"
+#include "core/loop/refine/repair.h"
 
 #include <sys/param.h>
 

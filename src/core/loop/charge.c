@@ -1,12 +1,12 @@
 /*
- * loop/charge.c - reserves a call's worst-case cost within the job's budget, and charges responses
- * and lost attempts to the job's history.
+ * core/loop/charge.c - reserves a call's worst-case cost within the job's budget, and charges
+ * responses and lost attempts to the job's history.
  */
 #include "charge.h"
 
-#include "job/cost.h"
-#include "loop/cap.h"
-#include "loop/prompt.h"
+#include "core/job/cost.h"
+#include "core/loop/cap.h"
+#include "core/loop/prompt.h"
 
 #include <sys/param.h>
 

@@ -1,10 +1,11 @@
 /*
- * loop/charge.h - reserves the cost of a call, and records actual spending in the job's history.
+ * core/loop/charge.h - reserves the cost of a call, and records actual spending in the job's
+ * history.
  */
 #ifndef LOOP_CHARGE_H
 #define LOOP_CHARGE_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 /* Fills in a call's output cap and reserves before it is opened or reopened. An optional call (a
  * second candidate or a comparison) also sets aside the reserve of the critique that must follow

@@ -1,16 +1,16 @@
 /*
- * loop/checks.c - runs the checks of a profile and a job on a draft.
+ * core/loop/checks.c - runs the checks of a profile and a job on a draft.
  *
  * The loop checks each new draft. The same checks run on the text that a reviewer views or edits,
  * where each failure is explained.
  */
-#include "loop/failed_checks.h"
+#include "core/loop/failed_checks.h"
 
+#include "core/job/given.h"
+#include "core/job/kept.h"
+#include "core/job/output.h"
+#include "core/loop/history.h"
 #include "edited_figures.h"
-#include "job/given.h"
-#include "job/kept.h"
-#include "job/output.h"
-#include "loop/history.h"
 
 /* Makes the spans of a field's result relative to the whole draft. */
 static void shift_result(struct arena *a, const struct field *field, struct check_result *result)

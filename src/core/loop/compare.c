@@ -1,13 +1,13 @@
 /*
- * loop/compare.c - parses the critic's comparison of two candidates, and chooses one of them.
+ * core/loop/compare.c - parses the critic's comparison of two candidates, and chooses one of them.
  * loop/compare.h lists the rules.
  */
-#include "loop/compare.h"
+#include "core/loop/compare.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"
-#include "loop/refine/repair.h"
-#include "loop/unwrap.h"
+#include "core/loop/refine/repair.h"
+#include "core/loop/unwrap.h"
 
 /* The values of choice.reason. */
 static const struct {

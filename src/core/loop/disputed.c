@@ -1,7 +1,7 @@
 /*
- * loop/disputed.c - finds the issue behind a dispute, and whether the rulings have cleared it.
+ * core/loop/disputed.c - finds the issue behind a dispute, and whether the rulings have cleared it.
  */
-#include "loop/disputed.h"
+#include "core/loop/disputed.h"
 
 const struct issue *objection_issue(const struct history *history,
 				    const struct objection *objection)

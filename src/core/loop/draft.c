@@ -1,7 +1,8 @@
 /*
- * loop/draft.c - converts between a draft and its bare text, summarizes it and lists its parts.
+ * core/loop/draft.c - converts between a draft and its bare text, summarizes it and lists its
+ * parts.
  */
-#include "loop/step.h"
+#include "core/loop/step.h"
 
 #include "base/text/text.h"
 

@@ -1,11 +1,11 @@
 /*
- * loop/edited_figures.c - finds out which figures of an edit were kept, and which were added.
+ * core/loop/edited_figures.c - finds out which figures of an edit were kept, and which were added.
  *
  * Figures are compared by value, so one that is only written differently is still the model's.
  */
 #include "edited_figures.h"
 
-#include "job/output.h"
+#include "core/job/output.h"
 
 #include <stdlib.h>
 

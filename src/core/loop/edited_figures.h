@@ -1,10 +1,10 @@
 /*
- * loop/edited_figures.h - compares the figures of a reviewer's edit with those of its draft.
+ * core/loop/edited_figures.h - compares the figures of a reviewer's edit with those of its draft.
  */
 #ifndef LOOP_EDITED_FIGURES_H
 #define LOOP_EDITED_FIGURES_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 /* Returns the figures of @edit with their `draft_text` and `needs_confirmation`. A figure that
  * needs confirmation is included even if no `grounding` check has found it. Both drafts have been

@@ -1,8 +1,8 @@
 /*
- * loop/figures.c - collects the figures of a draft from its check results, numbers the derived
+ * core/loop/figures.c - collects the figures of a draft from its check results, numbers the derived
  * ones, and writes figures, calculations and accounts as JSON for the audit trail and for events.
  */
-#include "loop/figures.h"
+#include "core/loop/figures.h"
 
 #include <stdlib.h>
 

@@ -1,13 +1,13 @@
 /*
- * loop/history.c - stores the drafts, tool findings and critiques of a job. It also picks the best
- * draft, and collects the issues that must be fixed.
+ * core/loop/history.c - stores the drafts, tool findings and critiques of a job. It also picks the
+ * best draft, and collects the issues that must be fixed.
  */
-#include "loop/history.h"
+#include "core/loop/history.h"
 
-#include "job/anchor.h"
-#include "job/given.h"
-#include "job/kept.h"
-#include "loop/refinement.h"
+#include "core/job/anchor.h"
+#include "core/job/given.h"
+#include "core/job/kept.h"
+#include "core/loop/refinement.h"
 
 /* ---- drafts ---- */
 

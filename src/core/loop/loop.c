@@ -1,5 +1,5 @@
 /*
- * loop/loop.c - the critic-refiner loop:
+ * core/loop/loop.c - the critic-refiner loop:
  *
  *	draft = generate(job)                               on_started(), on_draft()
  *	if the generator asks for a person: escalate        on_referral()
@@ -29,13 +29,13 @@
 
 #include "base/number/decimal.h"
 #include "charge.h"
-#include "job/kept.h"
-#include "job/stakes.h"
-#include "job/standard.h"
-#include "loop/cap.h"
-#include "loop/compare.h"
-#include "loop/one_shot.h"
-#include "loop/refine/repair.h"
+#include "core/job/kept.h"
+#include "core/job/stakes.h"
+#include "core/job/standard.h"
+#include "core/loop/cap.h"
+#include "core/loop/compare.h"
+#include "core/loop/one_shot.h"
+#include "core/loop/refine/repair.h"
 #include "stuck.h"
 
 #include <sys/param.h>

@@ -1,10 +1,10 @@
 /*
- * loop/objection.c - keeps a job's objections, and finds those that are still open in a draft.
+ * core/loop/objection.c - keeps a job's objections, and finds those that are still open in a draft.
  * refine/dispute.c reads the objections, and response/rulings.c the rulings.
  */
-#include "loop/objection.h"
+#include "core/loop/objection.h"
 
-#include "loop/refinement.h"
+#include "core/loop/refinement.h"
 #include "place.h"
 
 #include <stdlib.h>

@@ -1,10 +1,11 @@
 /*
- * loop/one_shot.c - applies the rules of one-shot mode to a first draft that was made in any mode.
+ * core/loop/one_shot.c - applies the rules of one-shot mode to a first draft that was made in any
+ * mode.
  */
-#include "loop/one_shot.h"
+#include "core/loop/one_shot.h"
 
-#include "job/stakes.h"
-#include "loop/compare.h"
+#include "core/job/stakes.h"
+#include "core/loop/compare.h"
 
 void one_shot_end(struct history *history, const struct draft *draft)
 {

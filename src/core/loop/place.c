@@ -1,5 +1,5 @@
 /*
- * loop/place.c - finds the words of a passage again after edits.
+ * core/loop/place.c - finds the words of a passage again after edits.
  *
  * A passage that no edit touches just moves. Otherwise its words are searched for in the text that
  * has replaced them, regardless of case, spacing, emphasis and punctuation, because a change of
@@ -8,7 +8,7 @@
 #include "place.h"
 
 #include "base/text/text.h"
-#include "loop/refinement.h"
+#include "core/loop/refinement.h"
 
 static const struct span NOWHERE = {0, 0};
 

@@ -1,10 +1,10 @@
 /*
- * loop/place.h - follows the passage of an objection (loop/objection.h) from draft to draft.
+ * core/loop/place.h - follows the passage of an objection (loop/objection.h) from draft to draft.
  */
 #ifndef LOOP_PLACE_H
 #define LOOP_PLACE_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 struct place {
 	struct span span; /* its length is 0 if the draft does not have the words */

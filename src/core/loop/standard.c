@@ -1,13 +1,13 @@
 /*
- * loop/standard.c - runs the checks on a job's standard text.
+ * core/loop/standard.c - runs the checks on a job's standard text.
  *
  * This happens before the loop starts, so a text that fails is never one of the job's drafts, and
  * the job then runs like any other.
  */
-#include "loop/standard.h"
+#include "core/loop/standard.h"
 
-#include "job/value_doubts.h"
-#include "loop/history.h"
+#include "core/job/value_doubts.h"
+#include "core/loop/history.h"
 
 /* No critic reads the text, so a figure that would be left to one fails too. */
 static bool objects(const struct check_result *result)

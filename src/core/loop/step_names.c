@@ -1,7 +1,7 @@
 /*
- * loop/step_names.c - the names of the inputs, results and actions of a step.
+ * core/loop/step_names.c - the names of the inputs, results and actions of a step.
  */
-#include "loop/step.h"
+#include "core/loop/step.h"
 
 #define X(name) #name,
 const char *const input_names[] = {INPUTS(X) NULL};

@@ -1,7 +1,7 @@
 /*
- * loop/stop_reason.c - the names, outcomes and descriptions of the stop reasons.
+ * core/loop/stop_reason.c - the names, outcomes and descriptions of the stop reasons.
  */
-#include "loop/stop_reason.h"
+#include "core/loop/stop_reason.h"
 
 #define X(name, ...) #name,
 const char *const outcome_names[] = {OUTCOMES(X) NULL};

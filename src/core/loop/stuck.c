@@ -1,12 +1,12 @@
 /*
- * loop/stuck.c - detects a loop that is not making progress: an earlier draft reappears, or the
- * critic repeats itself.
+ * core/loop/stuck.c - detects a loop that is not making progress: an earlier draft reappears, or
+ * the critic repeats itself.
  */
 #include "stuck.h"
 
 #include "base/text/text.h"
-#include "check/text/similarity.h"
-#include "job/anchor.h"
+#include "core/check/text/similarity.h"
+#include "core/job/anchor.h"
 
 enum {
 	REPEATS_OVER_PERMILLE = 900,

@@ -1,10 +1,10 @@
 /*
- * loop/stuck.h - detects a loop that is not making progress.
+ * core/loop/stuck.h - detects a loop that is not making progress.
  */
 #ifndef LOOP_STUCK_H
 #define LOOP_STUCK_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 /* Whether a refinement reproduced an earlier draft, ignoring whitespace and normalization. */
 bool stuck_draft(const struct history *, const struct draft *refined);

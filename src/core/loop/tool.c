@@ -1,12 +1,12 @@
 /*
- * loop/tool.c - presents a tool as a model, and parses the findings that it prints. The `worker`
- * module runs the command.
+ * core/loop/tool.c - presents a tool as a model, and parses the findings that it prints. The
+ * `worker` module runs the command.
  */
-#include "loop/tool.h"
+#include "core/loop/tool.h"
 
 #include "base/text/text.h"
-#include "job/anchor.h"
-#include "job/llm_api.h"
+#include "core/job/anchor.h"
+#include "core/job/llm_api.h"
 
 /* ---- a run as a call ---- */
 

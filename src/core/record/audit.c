@@ -1,12 +1,12 @@
 /*
- * record/audit.c - recomputes the seals and hash chain of one job from its stored rows. Each
+ * core/record/audit.c - recomputes the seals and hash chain of one job from its stored rows. Each
  * link is computed from the previous stored hash, so only the modified row is reported.
  */
-#include "record/audit.h"
+#include "core/record/audit.h"
 
-#include "job/content.h"
-#include "record/decision.h"
-#include "record/event.h"
+#include "core/job/content.h"
+#include "core/record/decision.h"
+#include "core/record/event.h"
 
 static const char CHANGED[] = "the row was changed or added";
 static const char DELETED[] = "the row was deleted";

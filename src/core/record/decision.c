@@ -1,12 +1,12 @@
 /*
- * record/decision.c - parses a reviewer's decision, checks the text of an edit, and builds the
+ * core/record/decision.c - parses a reviewer's decision, checks the text of an edit, and builds the
  * output that an approval or an edit releases.
  */
-#include "record/decision.h"
+#include "core/record/decision.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"
-#include "loop/failed_checks.h"
+#include "core/loop/failed_checks.h"
 
 #include <ctype.h>
 

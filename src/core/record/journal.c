@@ -1,5 +1,5 @@
 /*
- * record/journal.c - the members of a journal, as field tables that both write and read it.
+ * core/record/journal.c - the members of a journal, as field tables that both write and read it.
  *
  * Every step has a journal, so members that are zero or false are left out. Spans are in bytes of
  * the whole draft. Workers of two versions share jobs during an upgrade, so members keep their
@@ -7,7 +7,7 @@
  */
 #include "journal.h"
 
-#include "job/cost.h"
+#include "core/job/cost.h"
 
 /* ---- types that leave out their zero ---- */
 

@@ -1,5 +1,5 @@
 /*
- * record/journal.h - the column step.journal: what a replay needs and no other column has.
+ * core/record/journal.h - the column step.journal: what a replay needs and no other column has.
  *
  * That is the spans and instructions of a draft's failed checks, the edits behind the draft, and
  * the estimates for the next call. A step that ends its job is never replayed, and has no journal.
@@ -7,7 +7,7 @@
 #ifndef RECORD_JOURNAL_H
 #define RECORD_JOURNAL_H
 
-#include "loop/parsed_response.h"
+#include "core/loop/parsed_response.h"
 
 /* The result of a check, with the settings that it had then. Their defaults may have changed. */
 struct journal_check {

@@ -1,9 +1,10 @@
 /*
- * record/objections.c - writes objections and rulings as JSON, and reads them back for a replay.
+ * core/record/objections.c - writes objections and rulings as JSON, and reads them back for a
+ * replay.
  */
 #include "objections.h"
 
-#include "loop/disputed.h"
+#include "core/loop/disputed.h"
 
 /* ---- writing ---- */
 

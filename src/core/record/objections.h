@@ -1,5 +1,5 @@
 /*
- * record/objections.h - the JSON columns for objections and rulings (loop/objection.h).
+ * core/record/objections.h - the JSON columns for objections and rulings (loop/objection.h).
  *
  * sql/migrations/0030_objections.sql gives their shapes. A column without items is NULL. All
  * results are in the history's arena.
@@ -7,7 +7,7 @@
 #ifndef RECORD_OBJECTIONS_H
 #define RECORD_OBJECTIONS_H
 
-#include "loop/history.h"
+#include "core/loop/history.h"
 
 /* Writes the members that the column step.objections and the review event share. */
 void objection_put(struct json_out *, const struct objection *);

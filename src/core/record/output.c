@@ -1,7 +1,7 @@
 /*
- * record/output.c - renders an output, and adds its row to the hash chain.
+ * core/record/output.c - renders an output, and adds its row to the hash chain.
  */
-#include "record/output.h"
+#include "core/record/output.h"
 
 const struct output *output_new(struct arena *a, const struct profile *profile,
 				const struct job *job, const struct output_source *source)

@@ -1,14 +1,14 @@
 /*
- * record/replay.c - rebuilds the input of a stored step and its parsed response; the reverse of
- * step_rows.c. Rows are validated like any input, because their spans index the draft.
+ * core/record/replay.c - rebuilds the input of a stored step and its parsed response; the reverse
+ * of step_rows.c. Rows are validated like any input, because their spans index the draft.
  */
-#include "record/replay.h"
+#include "core/record/replay.h"
 
-#include "job/given.h"
+#include "core/job/given.h"
+#include "core/loop/refinement.h"
+#include "core/record/decision.h"
 #include "journal.h"
-#include "loop/refinement.h"
 #include "objections.h"
-#include "record/decision.h"
 
 #include <sys/param.h>
 

@@ -1,9 +1,9 @@
 /*
- * record/request.c - writes a model request together with the rows that record it.
+ * core/record/request.c - writes a model request together with the rows that record it.
  */
-#include "record/request.h"
+#include "core/record/request.h"
 
-#include "loop/prompt.h"
+#include "core/loop/prompt.h"
 
 enum { SOURCE_TEMPLATE, SOURCE_PROFILE, SOURCE_MESSAGE, SOURCE_FIRST_REQUEST };
 

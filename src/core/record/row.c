@@ -1,13 +1,13 @@
 /*
- * record/row.c - defines the audit trail's tables and hashes their rows. The worker and
+ * core/record/row.c - defines the audit trail's tables and hashes their rows. The worker and
  * `draftmill verify` share these functions.
  */
-#include "record/row.h"
+#include "core/record/row.h"
 
-#include "job/content.h"
-#include "job/given.h"
-#include "job/kept.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/given.h"
+#include "core/job/kept.h"
+#include "core/job/variables.h"
 
 /* Each macro defines a column with one enum column_use. The column lists are in record/row.h. */
 /* clang-format off */

@@ -1,17 +1,17 @@
 /*
- * record/step_rows.c - converts a step to audit trail rows.
+ * core/record/step_rows.c - converts a step to audit trail rows.
  *
  * A step's row has digests of the draft, critique and issues that the step produced, which puts
  * them into the hash chain.
  */
-#include "record/step_rows.h"
+#include "core/record/step_rows.h"
 
 #include "base/json/json.h"
-#include "job/cost.h"
-#include "job/stakes.h"
+#include "core/job/cost.h"
+#include "core/job/stakes.h"
+#include "core/loop/loop.h"
+#include "core/loop/one_shot.h"
 #include "journal.h"
-#include "loop/loop.h"
-#include "loop/one_shot.h"
 #include "objections.h"
 
 #include <sys/param.h>

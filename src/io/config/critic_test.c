@@ -1,14 +1,14 @@
 /*
- * config/critic_test.c - reads and writes critic-test.yaml. Each defect is seeded by replacing a
+ * io/config/critic_test.c - reads and writes critic-test.yaml. Each defect is seeded by replacing a
  * few words of the clean draft, so the two drafts differ only in that defect.
  */
-#include "config/critic_test.h"
+#include "io/config/critic_test.h"
 
 #include "base/os/file.h"
 #include "base/schema/yaml.h"
-#include "config/job_line.h"
-#include "loop/answer.h"
-#include "loop/format.h"
+#include "core/loop/answer.h"
+#include "core/loop/format.h"
+#include "io/config/job_line.h"
 
 enum { ENTRY_BYTES_MAX = 64 * MESSAGE_BYTES_MAX };
 

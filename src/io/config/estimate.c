@@ -1,12 +1,13 @@
 /*
- * config/estimate.c - prices a job's real prompts at the rates of earlier jobs, or at assumed ones.
+ * io/config/estimate.c - prices a job's real prompts at the rates of earlier jobs, or at assumed
+ * ones.
  */
-#include "config/estimate.h"
+#include "io/config/estimate.h"
 
 #include "base/os/clock.h"
-#include "job/cost.h"
-#include "loop/cap.h"
-#include "loop/loop.h"
+#include "core/job/cost.h"
+#include "core/loop/cap.h"
+#include "core/loop/loop.h"
 
 #include <math.h>
 #include <string.h>

@@ -1,18 +1,18 @@
 /*
- * config/job_line.c - builds a job message from an input line and the command-line options.
+ * io/config/job_line.c - builds a job message from an input line and the command-line options.
  * The message is validated with the same functions that the worker uses.
  */
-#include "config/job_line.h"
+#include "io/config/job_line.h"
 
 #include "base/core/array.h"
 #include "base/os/clock.h"
 #include "base/time/duration.h"
 #include "base/time/timestamp.h"
-#include "job/content.h"
-#include "job/recipes.h"
-#include "job/value_doubts.h"
-#include "job/variables.h"
-#include "loop/standard.h"
+#include "core/job/content.h"
+#include "core/job/recipes.h"
+#include "core/job/value_doubts.h"
+#include "core/job/variables.h"
+#include "core/loop/standard.h"
 
 #include <stdlib.h>
 

@@ -1,18 +1,18 @@
 /*
- * config/mapping.c - reads the entries of `kafka.mappings`, and checks them against their profiles.
- * settings_rules.c compares them with each other.
+ * io/config/mapping.c - reads the entries of `kafka.mappings`, and checks them against their
+ * profiles. settings_rules.c compares them with each other.
  */
-#include "config/mapping.h"
+#include "io/config/mapping.h"
 
 #include "base/number/decimal.h"
 #include "base/text/suggest.h"
 #include "base/time/timestamp.h"
-#include "config/profiles.h"
-#include "config/settings_types.h"
-#include "job/content.h"
-#include "job/filter.h"
-#include "job/job.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/job.h"
+#include "core/job/variables.h"
+#include "io/config/profiles.h"
+#include "io/config/settings_types.h"
+#include "mapping/filter.h"
 
 enum { IDS_MAX = 8, CONDITIONS_MAX = 20, SOURCE_BYTES_MAX = 200 };
 

@@ -1,5 +1,5 @@
 /*
- * config/mapping.h - the keys of `kafka.mappings`.
+ * io/config/mapping.h - the keys of `kafka.mappings`.
  */
 #ifndef CONFIG_MAPPING_H
 #define CONFIG_MAPPING_H

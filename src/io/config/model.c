@@ -1,16 +1,16 @@
 /*
- * config/model.c - defines the keys of a model and its prices.
+ * io/config/model.c - defines the keys of a model and its prices.
  *
  * A profile version stores the models that it was created with, except for FIELD_GIVEN keys,
  * which an operator may change without creating a new version.
  */
-#include "config/model.h"
+#include "io/config/model.h"
 
 #include "base/number/decimal.h"
 #include "base/text/text.h"
 #include "base/time/duration.h"
-#include "job/cost.h"
-#include "llm/api/api.h"
+#include "core/job/cost.h"
+#include "io/llm/api/api.h"
 
 #include <stdlib.h>
 

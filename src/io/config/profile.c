@@ -1,23 +1,23 @@
 /*
- * config/profile.c - defines the keys of a profile, including tools, stakes rules and labels, and
- * writes and reads the stored JSON whose hash identifies a profile version.
+ * io/config/profile.c - defines the keys of a profile, including tools, stakes rules and labels,
+ * and writes and reads the stored JSON whose hash identifies a profile version.
  *
  * SQL reads these members of the stored JSON: name, mode, events, candidates, pass_score,
  * severity_threshold, undo_seconds, categories, checks, fields, limits.max_refinements, models,
  * campaign, once_per, send.from and send.to.
  */
-#include "config/profile.h"
+#include "io/config/profile.h"
 
 #include "base/number/decimal.h"
 #include "base/text/text.h"
 #include "base/time/duration.h"
 #include "base/time/timestamp.h"
-#include "config/model.h"
-#include "config/profile_keys.h"
-#include "config/profiles.h"
-#include "config/settings_types.h"
-#include "job/stakes.h"
-#include "loop/tool.h"
+#include "core/job/stakes.h"
+#include "core/loop/tool.h"
+#include "io/config/model.h"
+#include "io/config/profile_keys.h"
+#include "io/config/profiles.h"
+#include "io/config/settings_types.h"
 
 enum { VERSION = 1, JSON_BYTES_MAX = 4 << 20 };
 enum { NAME_BYTES_MAX = 40, HOLIDAYS_MAX = 1000 };

@@ -1,14 +1,15 @@
 /*
- * config/profile_defaults.c - gives a profile that writes emails the checks that it does not list.
+ * io/config/profile_defaults.c - gives a profile that writes emails the checks that it does not
+ * list.
  *
  * They are added when the file is read, and so become part of the stored version. A stored version
  * therefore runs the checks that it had, whatever today's defaults are.
  */
-#include "config/profile_keys.h"
+#include "io/config/profile_keys.h"
 
-#include "check/placeholders.h"
-#include "job/output.h"
-#include "job/standard.h"
+#include "core/check/placeholders.h"
+#include "core/job/output.h"
+#include "core/job/standard.h"
 
 const char *const default_check_names[] = {"grounding", "no_placeholders", "subject_line", NULL};
 

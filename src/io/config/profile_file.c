@@ -1,19 +1,19 @@
 /*
- * config/profile_file.c - turns a profile file into profile versions.
+ * io/config/profile_file.c - turns a profile file into profile versions.
  *
  * Loading reads the keys, resolves the models and prompts that they name, validates the result and
  * hashes it. The same steps are repeated for each arm, with the arm's keys merged in.
  * Any error leaves the file without a profile.
  */
-#include "config/profile_file.h"
+#include "io/config/profile_file.h"
 
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/text/suggest.h"
 #include "base/text/text.h"
-#include "config/profile_keys.h"
-#include "job/model.h"
-#include "loop/prompt.h"
+#include "core/job/model.h"
+#include "core/loop/prompt.h"
+#include "io/config/profile_keys.h"
 
 #include <unistd.h>
 

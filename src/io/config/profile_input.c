@@ -1,12 +1,12 @@
 /*
- * config/profile_input.c - reads and stores the `input` of a profile.
+ * io/config/profile_input.c - reads and stores the `input` of a profile.
  *
  * Users write a key for each member of the job. The stored form is the list of bindings.
  */
-#include "config/profile_keys.h"
+#include "io/config/profile_keys.h"
 
 #include "base/text/decode.h"
-#include "job/filter_role.h"
+#include "mapping/filter_role.h"
 
 enum { COLUMNS_PER_KEY_MAX = 20 };
 

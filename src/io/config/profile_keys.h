@@ -1,13 +1,13 @@
 /*
- * config/profile_keys.h - the struct filled by profile_rows, and the steps that build a profile.
+ * io/config/profile_keys.h - the struct filled by profile_rows, and the steps that build a profile.
  */
 #ifndef CONFIG_PROFILE_KEYS_H
 #define CONFIG_PROFILE_KEYS_H
 
-#include "config/profile.h"
-#include "config/profile_file.h"
-#include "job/predicate.h"
-#include "job/variables.h"
+#include "core/job/predicate.h"
+#include "core/job/variables.h"
+#include "io/config/profile.h"
+#include "io/config/profile_file.h"
 
 /* A profile, and the keys that matter only while it is read. */
 struct profile_keys {

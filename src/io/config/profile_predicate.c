@@ -1,11 +1,11 @@
 /*
- * config/profile_predicate.c - reads and stores the keys that a condition of the filter shares with
- * a stakes rule.
+ * io/config/profile_predicate.c - reads and stores the keys that a condition of the filter shares
+ * with a stakes rule.
  */
-#include "config/profile_keys.h"
+#include "io/config/profile_keys.h"
 
 #include "base/text/text.h"
-#include "job/filter.h"
+#include "mapping/filter.h"
 
 static bool read_bound(struct field_reader *r, const struct field_row *row, const struct node *node,
 		       void *member)

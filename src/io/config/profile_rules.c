@@ -1,13 +1,13 @@
 /*
- * config/profile_rules.c - validates that a profile's models, prompts, fields and score scale are
- * consistent with each other. The same rules apply to files and stored versions.
+ * io/config/profile_rules.c - validates that a profile's models, prompts, fields and score scale
+ * are consistent with each other. The same rules apply to files and stored versions.
  */
-#include "config/profile_keys.h"
+#include "io/config/profile_keys.h"
 
-#include "job/input.h"
-#include "job/model.h"
-#include "job/stakes.h"
-#include "loop/prompt.h"
+#include "core/job/model.h"
+#include "core/job/stakes.h"
+#include "core/loop/prompt.h"
+#include "mapping/input.h"
 
 #include <stdio.h>
 

@@ -1,13 +1,13 @@
 /*
- * config/profile_send.c - reads, stores and validates the key `send` of a profile, and finds its
+ * io/config/profile_send.c - reads, stores and validates the key `send` of a profile, and finds its
  * layout.
  */
-#include "config/profile_keys.h"
+#include "io/config/profile_keys.h"
 
 #include "base/core/embed.h"
 #include "base/os/file.h"
 #include "base/text/text.h"
-#include "job/email.h"
+#include "core/job/email.h"
 
 #include <unistd.h>
 

@@ -1,9 +1,9 @@
 /*
- * config/profile_standard.c - reads, stores and validates the key `standard_text` of a profile.
+ * io/config/profile_standard.c - reads, stores and validates the key `standard_text` of a profile.
  */
-#include "config/profile_keys.h"
+#include "io/config/profile_keys.h"
 
-#include "job/standard.h"
+#include "core/job/standard.h"
 
 static const struct field_type as_condition, as_draft;
 

@@ -1,13 +1,13 @@
 /*
- * config/profile_template.c - reads, stores and validates the key `template` of a profile.
+ * io/config/profile_template.c - reads, stores and validates the key `template` of a profile.
  *
  * The rules guarantee that rendering (job/output.h) puts each field of the draft into the output
  * exactly once, whatever values a job has. A field that a template fixes is no part of a draft.
  */
-#include "config/profile_keys.h"
+#include "io/config/profile_keys.h"
 
-#include "job/output.h"
-#include "loop/format.h"
+#include "core/job/output.h"
+#include "core/loop/format.h"
 
 #include <stdlib.h>
 

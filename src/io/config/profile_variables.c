@@ -1,15 +1,15 @@
 /*
- * config/profile_variables.c - reads, validates and stores the `variables` of a profile.
+ * io/config/profile_variables.c - reads, validates and stores the `variables` of a profile.
  *
  * Users write a map from names to declarations. The stored form is a list, because canonical JSON
  * sorts the keys of a map and the order of variables is the order in the prompts.
  */
-#include "config/profile_keys.h"
+#include "io/config/profile_keys.h"
 
 #include "base/core/array.h"
-#include "job/filter.h"
-#include "job/stakes.h"
-#include "loop/format.h"
+#include "core/job/stakes.h"
+#include "core/loop/format.h"
+#include "mapping/filter.h"
 
 #include <ctype.h>
 

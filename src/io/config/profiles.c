@@ -1,8 +1,8 @@
 /*
- * config/profiles.c - loads all profile files and reloads them when they change. Every version
+ * io/config/profiles.c - loads all profile files and reloads them when they change. Every version
  * stays in memory, because running jobs may be pinned to it.
  */
-#include "config/profiles.h"
+#include "io/config/profiles.h"
 
 #include "base/os/clock.h"
 #include "base/os/file.h"
@@ -10,10 +10,10 @@
 #include "base/schema/yaml.h"
 #include "base/text/suggest.h"
 #include "base/time/duration.h"
-#include "config/model.h"
-#include "config/profile.h"
-#include "config/profile_file.h"
-#include "loop/tool.h"
+#include "core/loop/tool.h"
+#include "io/config/model.h"
+#include "io/config/profile.h"
+#include "io/config/profile_file.h"
 
 enum { RETIREMENT_WARN_DAYS = 30 };
 

@@ -1,16 +1,16 @@
 /*
- * config/settings.c - defines the settings, and looks up their topics, providers and models.
+ * io/config/settings.c - defines the settings, and looks up their topics, providers and models.
  *
  * settings_file.c reads them. Model keys are defined in model.c, those of mappings in mapping.c,
  * and special value types in settings_types.c.
  */
-#include "config/settings.h"
+#include "io/config/settings.h"
 
 #include "base/number/decimal.h"
 #include "base/time/duration.h"
-#include "config/mapping.h"
-#include "config/model.h"
-#include "config/settings_types.h"
+#include "io/config/mapping.h"
+#include "io/config/model.h"
+#include "io/config/settings_types.h"
 
 enum { NAMED_MAX = 200 }; /* providers, models, mappings or Kafka options */
 

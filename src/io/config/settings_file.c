@@ -1,11 +1,11 @@
 /*
- * config/settings_file.c - finds the settings file, and reads the settings.
+ * io/config/settings_file.c - finds the settings file, and reads the settings.
  *
  * The file is parsed into a tree whose nodes record their source. Environment variables and flags
  * override nodes, base/schema/field.h reads the result, and finally the keys are checked against
  * each other. Every error names the line, variable or flag that the value came from.
  */
-#include "config/settings_types.h"
+#include "io/config/settings_types.h"
 
 #include "base/core/array.h"
 #include "base/os/file.h"

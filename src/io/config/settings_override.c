@@ -1,11 +1,11 @@
 /*
- * config/settings_override.c - applies environment variables and flags to the settings' tree.
+ * io/config/settings_override.c - applies environment variables and flags to the settings' tree.
  *
  * A flag names its key. A variable does not, because dots, hyphens and underscores all become
  * underscores in it, so it is compared with the variable of every key. An unknown variable with our
  * prefix is an error, so that a misspelling cannot go unnoticed.
  */
-#include "config/settings_types.h"
+#include "io/config/settings_types.h"
 
 #include "base/os/file.h"
 #include "base/text/suggest.h"

@@ -1,8 +1,8 @@
 /*
- * config/settings_rules.c - validates that the models, topics and mappings of the settings are
+ * io/config/settings_rules.c - validates that the models, topics and mappings of the settings are
  * consistent with each other.
  */
-#include "config/settings_types.h"
+#include "io/config/settings_types.h"
 
 #include "base/text/domain.h"
 #include "base/text/suggest.h"

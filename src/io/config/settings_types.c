@@ -1,17 +1,17 @@
 /*
- * config/settings_types.c - parses special setting types: paths, addresses, secret sources and
+ * io/config/settings_types.c - parses special setting types: paths, addresses, secret sources and
  * named items. Error messages never include a value that may be a secret.
  */
-#include "config/settings_types.h"
+#include "io/config/settings_types.h"
 
 #include "base/os/file.h"
 #include "base/server/http_server.h"
 #include "base/text/suggest.h"
 #include "base/time/zone.h"
-#include "config/model.h"
-#include "config/settings.h"
-#include "db/pg/pg.h"
-#include "llm/api/api.h"
+#include "io/config/model.h"
+#include "io/config/settings.h"
+#include "io/db/pg/pg.h"
+#include "io/llm/api/api.h"
 
 enum { NAME_BYTES_MAX = 40, LOCATION_BYTES_MAX = 4096 };
 

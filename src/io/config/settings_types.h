@@ -1,10 +1,10 @@
 /*
- * config/settings_types.h - the special types of settings, and the steps that read the settings.
+ * io/config/settings_types.h - the special types of settings, and the steps that read the settings.
  */
 #ifndef CONFIG_SETTINGS_TYPES_H
 #define CONFIG_SETTINGS_TYPES_H
 
-#include "config/settings.h"
+#include "io/config/settings.h"
 
 #define KAFKA_OPTIONS "kafka.options."
 #define DEFAULT_JUDGE_MODEL "drafting-anthropic"

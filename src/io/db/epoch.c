@@ -1,7 +1,7 @@
 /*
- * db/epoch.c - calls the functions of sql/routines/core/epochs.sql.
+ * io/db/epoch.c - calls the functions of sql/routines/core/epochs.sql.
  */
-#include "db/epoch.h"
+#include "io/db/epoch.h"
 
 #include "base/os/log.h"
 

@@ -1,5 +1,5 @@
 /*
- * db/migrate.c - plans the steps that update the schema, and runs or prints them.
+ * io/db/migrate.c - plans the steps that update the schema, and runs or prints them.
  *
  * The plan does not depend on the database, because each step tests in SQL whether it is needed.
  * `migrate` and the script from `migrate --print` therefore do the same thing.
@@ -8,11 +8,11 @@
  * queue up behind a waiting lock request. So the transaction waits only briefly for each lock. If
  * it does not get one, it rolls back, lets the workers catch up, and starts over.
  */
-#include "db/migrate.h"
+#include "io/db/migrate.h"
 
 #include "base/core/digest.h"
 #include "base/os/clock.h"
-#include "loop/stop_reason.h"
+#include "core/loop/stop_reason.h"
 
 #include <poll.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /*
- * db/parking.c - converts the keys of parked jobs to columns.
+ * io/db/parking.c - converts the keys of parked jobs to columns.
  */
-#include "db/parking.h"
+#include "io/db/parking.h"
 
 #include "base/core/memory.h"
 

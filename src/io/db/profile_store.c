@@ -1,8 +1,8 @@
 /*
- * db/profile_store.c - stores profile versions for commands.
+ * io/db/profile_store.c - stores profile versions for commands.
  * Workers do that through db/trail.h, without blocking.
  */
-#include "db/profile_store.h"
+#include "io/db/profile_store.h"
 
 static enum status call(struct pg *pg, const char *sql, const char *const *param, int n_param,
 			struct err *err)

@@ -1,10 +1,10 @@
 /*
- * db/query.c - reads a job or a JSON value from the database, and the members of that value.
+ * io/db/query.c - reads a job or a JSON value from the database, and the members of that value.
  */
-#include "db/query.h"
+#include "io/db/query.h"
 
-#include "db/pg/row.h"
-#include "job/message.h"
+#include "core/job/message.h"
+#include "io/db/pg/row.h"
 
 #include <math.h>
 

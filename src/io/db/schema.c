@@ -1,7 +1,7 @@
 /*
- * db/schema.c - embeds the migrations and routine files of sql/, in the order applied.
+ * io/db/schema.c - embeds the migrations and routine files of sql/, in the order applied.
  */
-#include "db/migrate.h"
+#include "io/db/migrate.h"
 
 #include "base/core/embed.h"
 

@@ -1,10 +1,10 @@
 /*
- * db/snapshot.c - a read-only transaction, and cursors over queries, tables and invariants.
+ * io/db/snapshot.c - a read-only transaction, and cursors over queries, tables and invariants.
  */
-#include "db/snapshot.h"
+#include "io/db/snapshot.h"
 
 #include "base/core/embed.h"
-#include "db/pg/row.h"
+#include "io/db/pg/row.h"
 
 EMBED(invariants_sql, "sql/invariants.sql");
 

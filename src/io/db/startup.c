@@ -1,10 +1,10 @@
 /*
- * db/startup.c - checks a worker's privileges, and reads and lowers intake offsets.
+ * io/db/startup.c - checks a worker's privileges, and reads and lowers intake offsets.
  */
-#include "db/startup.h"
+#include "io/db/startup.h"
 
 #include "base/core/array.h"
-#include "record/row.h"
+#include "core/record/row.h"
 
 #include <stdio.h>
 

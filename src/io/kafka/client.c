@@ -1,6 +1,6 @@
 /*
- * kafka/client.c - configures librdkafka clients, forwards their log messages, and connects their
- * queues to the event loop.
+ * io/kafka/client.c - configures librdkafka clients, forwards their log messages, and connects
+ * their queues to the event loop.
  */
 #include "client.h"
 

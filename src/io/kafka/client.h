@@ -1,5 +1,5 @@
 /*
- * kafka/client.h - code shared by the consumer, producer and cluster clients: librdkafka
+ * io/kafka/client.h - code shared by the consumer, producer and cluster clients: librdkafka
  * configuration, logging, and event loop wakeups.
  */
 #ifndef KAFKA_CLIENT_H
@@ -7,7 +7,7 @@
 
 #include "base/core/err.h"
 #include "base/os/reactor.h"
-#include "kafka/consumer.h"
+#include "io/kafka/consumer.h"
 
 #include <librdkafka/rdkafka.h>
 

@@ -1,7 +1,8 @@
 /*
- * kafka/cluster.c - sends blocking requests to a Kafka cluster and diagnoses connection failures.
+ * io/kafka/cluster.c - sends blocking requests to a Kafka cluster and diagnoses connection
+ * failures.
  */
-#include "kafka/cluster.h"
+#include "io/kafka/cluster.h"
 
 #include "base/core/array.h"
 #include "base/core/buf.h"

@@ -1,5 +1,6 @@
 /*
- * kafka/consumer.c - reads the topics through two librdkafka clients: a group member and a reader.
+ * io/kafka/consumer.c - reads the topics through two librdkafka clients: a group member and a
+ * reader.
  *
  * A member must give up its partitions when a rebalance begins, and a rebalance waits until the
  * session of a killed member expires. So the member fetches nothing and only passes its assignment

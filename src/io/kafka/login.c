@@ -1,6 +1,6 @@
 /*
- * kafka/login.c - runs kafka.token_command, and shares its SASL/OAUTHBEARER token among all clients
- * of the process.
+ * io/kafka/login.c - runs kafka.token_command, and shares its SASL/OAUTHBEARER token among all
+ * clients of the process.
  *
  * librdkafka asks each client for a token when it starts, and after four fifths of the token's
  * remaining lifetime. on_refresh() answers on the client's background thread, so renewal neither

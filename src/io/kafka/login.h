@@ -1,5 +1,5 @@
 /*
- * kafka/login.h - gives the tokens of kafka.token_command to librdkafka clients. Without that
+ * io/kafka/login.h - gives the tokens of kafka.token_command to librdkafka clients. Without that
  * setting, these functions do nothing more than create and destroy a client.
  */
 #ifndef KAFKA_LOGIN_H

@@ -1,5 +1,5 @@
 /*
- * kafka/member.c - follows the rebalances of a consumer group, and commits offsets.
+ * io/kafka/member.c - follows the rebalances of a consumer group, and commits offsets.
  *
  *	NOT_JOINED -> REBALANCING -> FETCHING_OFFSETS -> ASSIGNED
  *

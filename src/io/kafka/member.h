@@ -1,6 +1,6 @@
 /*
- * kafka/member.h - a member of a consumer group that fetches no records. It learns which partitions
- * to read and where the group left off, and commits offsets.
+ * io/kafka/member.h - a member of a consumer group that fetches no records. It learns which
+ * partitions to read and where the group left off, and commits offsets.
  */
 #ifndef KAFKA_MEMBER_H
 #define KAFKA_MEMBER_H

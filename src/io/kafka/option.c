@@ -1,8 +1,8 @@
 /*
- * kafka/option.c - three tables about librdkafka: the properties that draftmill reserves, known
+ * io/kafka/option.c - three tables about librdkafka: the properties that draftmill reserves, known
  * bugs in older versions, and hints for its error messages.
  */
-#include "kafka/option.h"
+#include "io/kafka/option.h"
 
 #include "base/core/array.h"
 #include "client.h"

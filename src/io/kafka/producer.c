@@ -1,7 +1,7 @@
 /*
- * kafka/producer.c - wraps a librdkafka producer, and replaces it after a fatal error.
+ * io/kafka/producer.c - wraps a librdkafka producer, and replaces it after a fatal error.
  */
-#include "kafka/producer.h"
+#include "io/kafka/producer.h"
 
 #include "base/core/array.h"
 #include "base/core/memory.h"

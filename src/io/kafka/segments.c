@@ -1,8 +1,8 @@
 /*
- * kafka/segments.c - ends active segments by writing an empty record to each. The records are in a
- * transaction that is aborted, so workers never receive them.
+ * io/kafka/segments.c - ends active segments by writing an empty record to each. The records are in
+ * a transaction that is aborted, so workers never receive them.
  */
-#include "kafka/segments.h"
+#include "io/kafka/segments.h"
 
 #include "base/core/array.h"
 #include "client.h"

@@ -1,13 +1,13 @@
 /*
- * kafka/topics.c - lists the topics that draftmill needs, and explains how to fix one that is
+ * io/kafka/topics.c - lists the topics that draftmill needs, and explains how to fix one that is
  * missing or not authorized.
  */
-#include "kafka/topics.h"
+#include "io/kafka/topics.h"
 
 #include "base/core/array.h"
 #include "base/time/duration.h"
-#include "record/decision.h"
-#include "record/event.h"
+#include "core/record/decision.h"
+#include "core/record/event.h"
 
 #define ANY_JOB_TOPIC ""
 

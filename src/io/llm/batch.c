@@ -1,5 +1,5 @@
 /*
- * llm/batch.c - runs the operations of a batch API, each as a series of HTTP requests.
+ * io/llm/batch.c - runs the operations of a batch API, each as a series of HTTP requests.
  *
  *  1. A public function calls start_operation() with the function that reads its responses, and
  *     sends the first request.
@@ -14,8 +14,8 @@
 #include "base/core/memory.h"
 #include "base/text/text.h"
 #include "bulk.h"
-#include "llm/api/batch_format.h"
-#include "llm/credential.h"
+#include "io/llm/api/batch_format.h"
+#include "io/llm/credential.h"
 #include "spool.h"
 
 #include <sys/param.h>

@@ -1,5 +1,6 @@
 /*
- * llm/bulk.c - sets up libcurl for a large transfer, and feeds it the request's body from a file.
+ * io/llm/bulk.c - sets up libcurl for a large transfer, and feeds it the request's body from a
+ * file.
  */
 #include "bulk.h"
 

@@ -1,10 +1,10 @@
 /*
- * llm/bulk.h - HTTP requests with any method, whose bodies may be too large for memory.
+ * io/llm/bulk.h - HTTP requests with any method, whose bodies may be too large for memory.
  */
 #ifndef LLM_BULK_H
 #define LLM_BULK_H
 
-#include "llm/client.h"
+#include "io/llm/client.h"
 
 #include <curl/curl.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /*
- * llm/client.c - sends each HTTP request at most once, and reports how far it got.
+ * io/llm/client.c - sends each HTTP request at most once, and reports how far it got.
  *
  *  1. client_post() takes an easy handle for the endpoint, and adds the key and the body.
  *  2. The pool (http_pool.c) runs the transfer. on_header() and on_body() collect the response.
@@ -12,12 +12,12 @@
 #include "base/os/clock.h"
 #include "base/text/text.h"
 #include "bulk.h"
+#include "core/job/cost.h"
+#include "core/loop/step.h"
 #include "endpoint.h"
 #include "http_pool.h"
-#include "job/cost.h"
-#include "llm/api/stream.h"
-#include "llm/credential.h"
-#include "loop/step.h"
+#include "io/llm/api/stream.h"
+#include "io/llm/credential.h"
 
 #include <ctype.h>
 #include <limits.h>

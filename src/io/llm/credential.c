@@ -1,11 +1,11 @@
 /*
- * llm/credential.c - reads a provider's secrets from a variable, a file or a command, and renews
+ * io/llm/credential.c - reads a provider's secrets from a variable, a file or a command, and renews
  * them while the worker runs.
  *
  * A failed renewal is logged, and calls continue with the old key. A value is wiped from memory
  * when it is no longer needed.
  */
-#include "llm/credential.h"
+#include "io/llm/credential.h"
 
 #include "base/core/memory.h"
 #include "base/format/token.h"

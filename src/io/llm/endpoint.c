@@ -1,5 +1,5 @@
 /*
- * llm/endpoint.c - validates an endpoint's URL, sets libcurl's TLS and proxy options, and
+ * io/llm/endpoint.c - validates an endpoint's URL, sets libcurl's TLS and proxy options, and
  * determines how far a failed request got.
  */
 #include "endpoint.h"

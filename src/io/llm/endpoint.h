@@ -1,10 +1,10 @@
 /*
- * llm/endpoint.h - applies an endpoint to a libcurl handle.
+ * io/llm/endpoint.h - applies an endpoint to a libcurl handle.
  */
 #ifndef LLM_ENDPOINT_H
 #define LLM_ENDPOINT_H
 
-#include "llm/client.h"
+#include "io/llm/client.h"
 
 #include <curl/curl.h>
 

@@ -1,5 +1,5 @@
 /*
- * llm/forecast.c - keeps moving averages of the usage of each kind of call.
+ * io/llm/forecast.c - keeps moving averages of the usage of each kind of call.
  *
  * The output is predicted as its mean plus its mean deviation, much as TCP predicts a round trip.
  * The deviation starts high, because the shortest answers arrive first.

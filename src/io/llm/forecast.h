@@ -1,10 +1,11 @@
 /*
- * llm/forecast.h - predicts a call's tokens from recent answers to calls of its kind, for limit.c.
+ * io/llm/forecast.h - predicts a call's tokens from recent answers to calls of its kind, for
+ * limit.c.
  */
 #ifndef LLM_FORECAST_H
 #define LLM_FORECAST_H
 
-#include "llm/limit.h"
+#include "io/llm/limit.h"
 
 #include <sys/queue.h>
 

@@ -1,5 +1,5 @@
 /*
- * llm/http_pool.c - runs concurrent transfers with libcurl's multi interface.
+ * io/llm/http_pool.c - runs concurrent transfers with libcurl's multi interface.
  *
  *  1. http_pool_add() puts a transfer into a shard, which is one multi handle.
  *  2. libcurl tells on_interest() which sockets to wait for. They are in a private epoll set, and

@@ -1,5 +1,5 @@
 /*
- * llm/http_pool.h - a connection pool that runs libcurl's easy handles on the event loop.
+ * io/llm/http_pool.h - a connection pool that runs libcurl's easy handles on the event loop.
  */
 #ifndef LLM_HTTP_POOL_H
 #define LLM_HTTP_POOL_H

@@ -1,5 +1,5 @@
 /*
- * llm/limit.c - the rate and concurrency limiter for one model.
+ * io/llm/limit.c - the rate and concurrency limiter for one model.
  *
  * A call gets a slot when three things allow it: a counter of concurrent calls, two token buckets
  * for the configured rates, and the hold that follows a response that reports an exhausted limit.
@@ -10,7 +10,7 @@
  * A call's tokens are known only afterward, so it reserves a forecast (forecast.c), and the
  * difference is settled when it ends. They must also fit into the last five minutes (window.c).
  */
-#include "llm/limit.h"
+#include "io/llm/limit.h"
 
 #include "base/core/memory.h"
 #include "base/os/clock.h"

@@ -1,14 +1,14 @@
 /*
- * llm/probe.c - builds a probe, and names the settings to check when one fails.
+ * io/llm/probe.c - builds a probe, and names the settings to check when one fails.
  * The worker module decides when to send one.
  */
-#include "llm/probe.h"
+#include "io/llm/probe.h"
 
 #include "base/json/json.h"
-#include "job/cost.h"
-#include "llm/api/api.h"
-#include "loop/format.h"
-#include "loop/prompt.h"
+#include "core/job/cost.h"
+#include "core/loop/format.h"
+#include "core/loop/prompt.h"
+#include "io/llm/api/api.h"
 
 struct probe probe_of(struct arena *a, const struct profile *profile, const struct call *call)
 {

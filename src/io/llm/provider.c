@@ -1,8 +1,8 @@
 /*
- * llm/provider.c - validates a provider's settings, and combines them with a model's API format
+ * io/llm/provider.c - validates a provider's settings, and combines them with a model's API format
  * into an endpoint.
  */
-#include "llm/provider.h"
+#include "io/llm/provider.h"
 
 #include "base/text/text.h"
 

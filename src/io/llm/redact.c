@@ -1,8 +1,8 @@
 /*
- * llm/redact.c - copies a response's JSON, and replaces each string that is not an id or a code.
+ * io/llm/redact.c - copies a response's JSON, and replaces each string that is not an id or a code.
  * It also prepares the body of an error for display.
  */
-#include "llm/redact.h"
+#include "io/llm/redact.h"
 
 #include "base/core/digest.h"
 #include "base/json/json.h"

@@ -1,8 +1,8 @@
 /*
- * llm/retry.c - classifies failures by their possible cause and computes backoff delays.
+ * io/llm/retry.c - classifies failures by their possible cause and computes backoff delays.
  * It keeps no state.
  */
-#include "llm/retry.h"
+#include "io/llm/retry.h"
 
 #include "base/os/speedup.h"
 

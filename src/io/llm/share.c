@@ -1,5 +1,5 @@
 /*
- * llm/share.c - divides a model's rate limits among the workers, by demand.
+ * io/llm/share.c - divides a model's rate limits among the workers, by demand.
  *
  * If the limit covers all demands, it is divided in proportion to them. Otherwise the division is
  * max-min fair: small demands are met in full, and the other workers get equal parts of the rest.

@@ -1,5 +1,5 @@
 /*
- * llm/share.h - divides a model's rate limits among the workers, by demand.
+ * io/llm/share.h - divides a model's rate limits among the workers, by demand.
  *
  * Demands and shares are millionths of the limit. Every worker computes its own share from the
  * same demands, and the shares add up to at most the whole limit.

@@ -1,11 +1,11 @@
 /*
- * llm/spool.c - writes a temporary file, and reads it back line by line in bounded memory.
+ * io/llm/spool.c - writes a temporary file, and reads it back line by line in bounded memory.
  */
 #include "spool.h"
 
 #include "base/core/memory.h"
-#include "llm/api/raw.h"
-#include "llm/client.h"
+#include "io/llm/api/raw.h"
+#include "io/llm/client.h"
 
 #include <errno.h>
 #include <fcntl.h>

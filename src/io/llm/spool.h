@@ -1,5 +1,5 @@
 /*
- * llm/spool.h - an unlinked temporary file for the requests or the results of a provider batch.
+ * io/llm/spool.h - an unlinked temporary file for the requests or the results of a provider batch.
  *
  * The first error is kept, so the caller checks only once, with spool_flush().
  */

@@ -1,5 +1,5 @@
 /*
- * llm/window.c - keeps the tokens of any five minutes within a tenth of the rate.
+ * io/llm/window.c - keeps the tokens of any five minutes within a tenth of the rate.
  *
  * A token bucket alone cannot promise that. It lets each worker overdraw by a whole call, and it
  * hands out refunds that belong to earlier minutes. Here a correction counts when its call began.

@@ -1,5 +1,5 @@
 /*
- * llm/window.h - the tokens of the calls that began in the last five minutes, for limit.c.
+ * io/llm/window.h - the tokens of the calls that began in the last five minutes, for limit.c.
  */
 #ifndef LLM_WINDOW_H
 #define LLM_WINDOW_H

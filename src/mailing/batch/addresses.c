@@ -1,11 +1,11 @@
 /*
- * cmd/shared/addresses.c - counts emails by address, and prints the result.
+ * mailing/batch/addresses.c - counts emails by address, and prints the result.
  */
-#include "cmd/shared/addresses.h"
+#include "mailing/batch/addresses.h"
 
 #include "base/text/text.h"
-#include "db/query.h"
-#include "job/email.h"
+#include "core/job/email.h"
+#include "io/db/query.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -1,16 +1,16 @@
 /*
- * admin/catch_up.c - compares a topic's end offsets with what the workers have stored.
+ * mailing/batch/catch_up.c - compares a topic's end offsets with what the workers have stored.
  *
  * A partition is read up to the lower of two offsets, as for a new worker: the database's, which
  * outlives a recreated topic, and the consumer group's, which outlives a restored database. Workers
  * advance both past transaction markers when they reach the end of a partition.
  */
-#include "admin/catch_up.h"
+#include "mailing/batch/catch_up.h"
 
 #include "base/os/clock.h"
-#include "db/query.h"
-#include "db/startup.h"
-#include "kafka/cluster.h"
+#include "io/db/query.h"
+#include "io/db/startup.h"
+#include "io/kafka/cluster.h"
 
 #include <poll.h>
 #include <sys/param.h>

@@ -1,17 +1,17 @@
 /*
- * cmd/shared/kinds.c - counts the rows of each kind, and warns about the standard text.
+ * mailing/batch/kinds.c - counts the rows of each kind, and warns about the standard text.
  *
  * Most exports have columns that no letter needs, such as a customer number. So an ignored value is
  * worth a warning only if it sets rows apart: some rows lack it, it is prose that differs between
  * rows, or it differs from what nearly all rows have. A negative amount is worth one too, because
  * a text that asks for payment is wrong for a credit.
  */
-#include "kinds.h"
+#include "mailing/batch/kinds.h"
 
-#include "job/email.h"
-#include "job/standard.h"
-#include "job/variables.h"
-#include "loop/history.h"
+#include "core/job/email.h"
+#include "core/job/standard.h"
+#include "core/job/variables.h"
+#include "core/loop/history.h"
 
 #include <stdio.h>
 

@@ -1,9 +1,9 @@
 /*
- * cmd/shared/provider_wait.c - the terminal's wording for the rows of v_provider_wait.
+ * mailing/batch/provider_wait.c - the terminal's wording for the rows of v_provider_wait.
  */
-#include "provider_wait.h"
+#include "mailing/batch/provider_wait.h"
 
-#include "db/query.h"
+#include "io/db/query.h"
 
 static const struct cause {
 	const char *waiting_for, *words;

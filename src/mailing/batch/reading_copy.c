@@ -1,11 +1,11 @@
 /*
- * admin/reading_copy.c - masks the addresses in a held text.
+ * mailing/batch/reading_copy.c - masks the addresses in a held text.
  */
-#include "admin/reading_copy.h"
+#include "mailing/batch/reading_copy.h"
 
 #include "base/json/json.h"
 #include "base/text/text.h"
-#include "job/variables.h"
+#include "core/job/variables.h"
 
 enum { BYTES_MAX = 64 << 20 };
 

@@ -1,10 +1,10 @@
 /*
- * admin/release_outlook.c - compares the profile versions of pending jobs with the files.
+ * mailing/batch/release_outlook.c - compares the profile versions of pending jobs with the files.
  */
-#include "admin/release_outlook.h"
+#include "mailing/batch/release_outlook.h"
 
-#include "config/profiles.h"
-#include "db/query.h"
+#include "io/config/profiles.h"
+#include "io/db/query.h"
 
 #include <unistd.h>
 

@@ -1,14 +1,14 @@
 /*
- * cmd/shared/wait.c - polls v_batch_wait for one batch, and explains its rows.
+ * mailing/batch/wait.c - polls v_batch_wait for one batch, and explains its rows.
  *
  * The causes are printed after ten seconds without progress, and then less and less often. Waiting
  * hours for a provider batch is normal, so that is announced once, and then shown as progress.
  */
-#include "wait.h"
+#include "mailing/batch/wait.h"
 
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
-#include "provider_wait.h"
+#include "mailing/batch/provider_wait.h"
 
 #include <poll.h>
 #include <sys/param.h>

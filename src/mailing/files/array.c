@@ -1,5 +1,5 @@
 /*
- * input/array.c - splits a JSON array into its items by counting brackets.
+ * mailing/files/array.c - splits a JSON array into its items by counting brackets.
  *
  * array_find() has each piece checked by the JSON parser before any row is used, so that a damaged
  * file is never taken for a shorter export.
@@ -8,8 +8,8 @@
 
 #include "base/core/memory.h"
 #include "base/text/text.h"
-#include "job/input.h"
-#include "job/recipes.h"
+#include "core/job/recipes.h"
+#include "mapping/input.h"
 
 #include <strings.h>
 

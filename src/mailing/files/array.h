@@ -1,16 +1,17 @@
 /*
- * input/array.h - finds the rows of an export that is one JSON array of objects, for rowfile.c.
+ * mailing/files/array.h - finds the rows of an export that is one JSON array of objects, for
+ * rowfile.c.
  *
  * The array is the whole file, or else the only list of objects in an envelope, as in
  * {"tickets": [...], "count": 2}. An object is no envelope if it has a key that a row or a job
  * message would have, unless the items of one list have the id and fit better. Only one item is in
  * memory at a time.
  */
-#ifndef INPUT_ARRAY_H
-#define INPUT_ARRAY_H
+#ifndef MAILING_FILES_ARRAY_H
+#define MAILING_FILES_ARRAY_H
 
 #include "base/core/buf.h"
-#include "input/rowfile.h"
+#include "mailing/files/rowfile.h"
 
 #include <stdio.h>
 #include <sys/types.h>

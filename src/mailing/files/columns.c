@@ -1,14 +1,14 @@
 /*
- * input/columns.c - compares a header with the profile's `input` or, if the profile has none,
- * matches the columns by their names.
+ * mailing/files/columns.c - compares a header with the profile's `input` or, if the profile has
+ * none, matches the columns by their names.
  */
 #include "columns.h"
 
 #include "base/core/array.h"
 #include "base/text/suggest.h"
 #include "base/text/text.h"
-#include "job/content.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/variables.h"
 #include "layout.h"
 #include "repeats.h"
 

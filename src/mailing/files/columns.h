@@ -1,11 +1,11 @@
 /*
- * input/columns.h - decides which columns of a file are read, for jobfile.c.
+ * mailing/files/columns.h - decides which columns of a file are read, for jobfile.c.
  */
-#ifndef INPUT_COLUMNS_H
-#define INPUT_COLUMNS_H
+#ifndef MAILING_FILES_COLUMNS_H
+#define MAILING_FILES_COLUMNS_H
 
-#include "input/rowfile.h"
-#include "job/input.h"
+#include "mailing/files/rowfile.h"
+#include "mapping/input.h"
 
 /* The functions accept a @profile that is NULL, and allocate their results in @a. */
 

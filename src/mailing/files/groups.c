@@ -1,5 +1,5 @@
 /*
- * input/groups.c - groups the rows of an export by their id.
+ * mailing/files/groups.c - groups the rows of an export by their id.
  *
  * A row without an id continues the row above if the profile says so, all its values are in lists,
  * and it does not look like a total. Otherwise it is invalid, and so is the group above if the row
@@ -11,7 +11,7 @@
 #include "base/core/memory.h"
 #include "base/os/file.h"
 #include "columns.h"
-#include "input/totals.h"
+#include "mailing/files/totals.h"
 
 #include <errno.h>
 #include <search.h>

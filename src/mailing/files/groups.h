@@ -1,15 +1,16 @@
 /*
- * input/groups.h - collects rows by their id, and makes one job of each group, for jobfile.c.
+ * mailing/files/groups.h - collects rows by their id, and makes one job of each group, for
+ * jobfile.c.
  *
  * A group becomes a job only if it is known to be complete. The rows wait in a temporary file, so
  * memory grows by about 50 bytes for each row and 100 for each group, however wide the rows are.
  */
-#ifndef INPUT_GROUPS_H
-#define INPUT_GROUPS_H
+#ifndef MAILING_FILES_GROUPS_H
+#define MAILING_FILES_GROUPS_H
 
-#include "input/jobfile.h"
-#include "job/filter.h"
-#include "job/formats.h"
+#include "mailing/files/jobfile.h"
+#include "mapping/filter.h"
+#include "mapping/formats.h"
 
 struct groups;
 

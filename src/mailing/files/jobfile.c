@@ -1,14 +1,14 @@
 /*
- * input/jobfile.c - reads one file after the other, and turns their rows into jobs.
+ * mailing/files/jobfile.c - reads one file after the other, and turns their rows into jobs.
  */
-#include "input/jobfile.h"
+#include "mailing/files/jobfile.h"
 
 #include "base/core/array.h"
 #include "base/core/memory.h"
-#include "check/value.h"
 #include "columns.h"
+#include "core/check/value.h"
 #include "groups.h"
-#include "job/filter.h"
+#include "mapping/filter.h"
 #include "repeats.h"
 
 struct jobfile {

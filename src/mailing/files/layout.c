@@ -1,11 +1,11 @@
 /*
- * input/layout.c - reads the first rows of a file with each delimiter, and keeps the reading
- * that looks most like a table.
+ * mailing/files/layout.c - reads the first rows of a file with each delimiter, and keeps the
+ * reading that looks most like a table.
  */
 #include "layout.h"
 
 #include "base/text/text.h"
-#include "job/input.h"
+#include "mapping/input.h"
 
 #include <strings.h>
 #include <sys/param.h>

@@ -1,12 +1,12 @@
 /*
- * input/layout.h - finds the delimiter and the header of a CSV file, for rowfile.c.
+ * mailing/files/layout.h - finds the delimiter and the header of a CSV file, for rowfile.c.
  */
-#ifndef INPUT_LAYOUT_H
-#define INPUT_LAYOUT_H
+#ifndef MAILING_FILES_LAYOUT_H
+#define MAILING_FILES_LAYOUT_H
 
 #include "base/core/arena.h"
 #include "base/format/csv.h"
-#include "input/rowfile.h"
+#include "mailing/files/rowfile.h"
 
 /* Sets the delimiter, header_no and has_title from the rows that follow the offset @start. It
  * cannot fail: reading the file with that layout reports the errors. Returns whether the file

@@ -1,5 +1,5 @@
 /*
- * input/repeats.c - makes sure that no repeated column is dropped in silence.
+ * mailing/files/repeats.c - makes sure that no repeated column is dropped in silence.
  *
  * Jira and others export a list as columns with the same heading, as many as the longest list in
  * that file needs. layout.c numbers them: "Comment (1)", "Comment (2)". The source "Comment" reads

@@ -1,11 +1,12 @@
 /*
- * input/repeats.h - handles CSV columns that have the same heading, for columns.c and jobfile.c.
+ * mailing/files/repeats.h - handles CSV columns that have the same heading, for columns.c and
+ * jobfile.c.
  */
-#ifndef INPUT_REPEATS_H
-#define INPUT_REPEATS_H
+#ifndef MAILING_FILES_REPEATS_H
+#define MAILING_FILES_REPEATS_H
 
-#include "input/rowfile.h"
-#include "job/input.h"
+#include "mailing/files/rowfile.h"
+#include "mapping/input.h"
 
 /* Gives the first column of each heading the name by which the sources know it, so that its id
  * does not depend on how many such columns a file has. */

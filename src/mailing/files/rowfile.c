@@ -1,8 +1,8 @@
 /*
- * input/rowfile.c - opens an export, and reads its rows. layout.c finds the header of a CSV
+ * mailing/files/rowfile.c - opens an export, and reads its rows. layout.c finds the header of a CSV
  * file, and array.c the items of a JSON array.
  */
-#include "input/rowfile.h"
+#include "mailing/files/rowfile.h"
 
 #include "array.h"
 #include "base/core/array.h"
@@ -10,10 +10,10 @@
 #include "base/os/file.h"
 #include "base/os/gzip.h"
 #include "base/text/text.h"
-#include "input/totals.h"
-#include "job/message.h"
-#include "job/recipes.h"
+#include "core/job/message.h"
+#include "core/job/recipes.h"
 #include "layout.h"
+#include "mailing/files/totals.h"
 
 #include <ctype.h>
 #include <errno.h>

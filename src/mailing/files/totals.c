@@ -1,16 +1,16 @@
 /*
- * input/totals.c - adds up the columns of an export, to recognize its rows of totals.
+ * mailing/files/totals.c - adds up the columns of an export, to recognize its rows of totals.
  *
  * Reports put subtotals between their items and a grand total at the end, and such a row must not
  * become an item of a job. totals_add() reads each row and looks for two signs: a label such as
  * "Total", and an amount that equals the sum of its column so far. It then adds the row's figures
  * to those sums. Either sign can be a coincidence, so groups.c decides what happens to the row.
  */
-#include "input/totals.h"
+#include "mailing/files/totals.h"
 
 #include "base/format/csv.h"
 #include "base/text/text.h"
-#include "job/content.h"
+#include "core/job/content.h"
 
 #include <ctype.h>
 #include <math.h>

@@ -1,10 +1,11 @@
 /*
- * cmd/init/ask.c - shows the columns, and takes each answer from its option or from the terminal.
+ * mailing/init/ask.c - shows the columns, and takes each answer from its option or from the
+ * terminal.
  */
-#include "cmd/init/init.h"
+#include "mailing/init/init.h"
 
 #include "base/text/text.h"
-#include "job/recipes.h"
+#include "core/job/recipes.h"
 
 #include <limits.h>
 #include <strings.h>

@@ -1,13 +1,14 @@
 /*
- * cmd/init/census.c - reads an export as `submit` would, and only counts what becomes of its rows.
+ * mailing/init/census.c - reads an export as `submit` would, and only counts what becomes of its
+ * rows.
  */
-#include "cmd/init/census.h"
+#include "mailing/init/census.h"
 
 #include "base/core/memory.h"
 #include "base/os/clock.h"
-#include "cmd/shared/addresses.h"
-#include "config/job_line.h"
-#include "input/jobfile.h"
+#include "io/config/job_line.h"
+#include "mailing/batch/addresses.h"
+#include "mailing/files/jobfile.h"
 
 #include <stdlib.h>
 

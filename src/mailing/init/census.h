@@ -1,11 +1,11 @@
 /*
- * cmd/init/census.h - counts the jobs of an export with the reader that `submit` uses.
+ * mailing/init/census.h - counts the jobs of an export with the reader that `submit` uses.
  */
-#ifndef CMD_INIT_CENSUS_H
-#define CMD_INIT_CENSUS_H
+#ifndef MAILING_INIT_CENSUS_H
+#define MAILING_INIT_CENSUS_H
 
-#include "check/job_spec.h"
-#include "config/profiles.h"
+#include "core/check/job_spec.h"
+#include "io/config/profiles.h"
 
 enum { CENSUS_REASONS_MAX = 3 };
 

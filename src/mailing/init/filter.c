@@ -1,17 +1,17 @@
 /*
- * cmd/init/filter.c - asks which rows to keep.
+ * mailing/init/filter.c - asks which rows to keep.
  *
  * The user always names what is kept, and never what is dropped. If a later export has a new value,
  * such as "Disputed", its rows are then skipped and reported instead of being written to.
  * An opt-out is never left to a default: its condition is written, or else it must be answered.
  */
-#include "cmd/init/init.h"
+#include "mailing/init/init.h"
 
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/text/text.h"
-#include "job/filter_role.h"
-#include "job/job.h"
+#include "core/job/job.h"
+#include "mapping/filter_role.h"
 
 #include <stdlib.h>
 #include <strings.h>

@@ -1,5 +1,5 @@
 /*
- * cmd/init/init.h - the parts of `draftmill init`. The dialogue itself is in cmd/init.c.
+ * mailing/init/init.h - the parts of `draftmill init`. The dialogue itself is in cmd/init.c.
  *
  *	survey.c    reads the export: its columns, and how its rows form jobs
  *	ask.c       gets an answer from the terminal or from an option
@@ -14,12 +14,12 @@
  * They share one struct init, in which every answer about a column is a trait of that column. All
  * memory belongs to the command, and a function that cannot go on ends the process.
  */
-#ifndef CMD_INIT_INIT_H
-#define CMD_INIT_INIT_H
+#ifndef MAILING_INIT_INIT_H
+#define MAILING_INIT_INIT_H
 
-#include "check/value.h"
-#include "cmd/init/census.h"
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
+#include "core/check/value.h"
+#include "mailing/init/census.h"
 
 #include <stdio.h>
 

@@ -1,8 +1,8 @@
 /*
- * cmd/init/letter.c - what every letter has: the recipient's name, a signature, and an example of a
- * standard text.
+ * mailing/init/letter.c - what every letter has: the recipient's name, a signature, and an example
+ * of a standard text.
  */
-#include "cmd/init/init.h"
+#include "mailing/init/init.h"
 
 #include "base/locale/locale.h"
 #include "base/os/file.h"

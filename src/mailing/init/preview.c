@@ -1,12 +1,13 @@
 /*
- * cmd/init/preview.c - reads the export with the profile so far, to count its jobs and show one.
+ * mailing/init/preview.c - reads the export with the profile so far, to count its jobs and show
+ * one.
  */
-#include "cmd/init/init.h"
+#include "mailing/init/init.h"
 
 #include "base/os/file.h"
 #include "base/text/text.h"
-#include "job/input.h"
-#include "job/variables.h"
+#include "core/job/variables.h"
+#include "mapping/input.h"
 
 #include <sys/param.h>
 

@@ -1,14 +1,14 @@
 /*
- * cmd/init/project.c - decides where the profile goes, and starts a project if there is none.
+ * mailing/init/project.c - decides where the profile goes, and starts a project if there is none.
  *
  * A new project gets a time zone, and one provider and its two models from the shipped settings.
  * Signals wait while the files are written, and a failed write removes them again.
  */
-#include "cmd/init/init.h"
+#include "mailing/init/init.h"
 
 #include "base/os/file.h"
 #include "base/time/zone.h"
-#include "llm/credential.h"
+#include "io/llm/credential.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -67,7 +67,8 @@ static bool is_reserved(struct arena *a, const char *path)
 		top = arena_printf(a, "%s/%.*s", top, STR_ARG(name)).p;
 		if (strcmp(top, "/etc") == 0)
 			return true;
-		if (strcmp(top, data) != 0 && !exists(file_path(a, top, "src/cmd/init/project.c")))
+		if (strcmp(top, data) != 0 &&
+		    !exists(file_path(a, top, "src/mailing/init/project.c")))
 			continue;
 		if (!str_part(&below, "/", &next) || str_among(next, parts) >= 0)
 			return true;

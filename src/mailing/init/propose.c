@@ -1,20 +1,21 @@
 /*
- * cmd/init/propose.c - finds the type of each chosen column, and asks what its cells leave open.
+ * mailing/init/propose.c - finds the type of each chosen column, and asks what its cells leave
+ * open.
  *
  * A type is tested with the parser that jobs will go through. A column may have a few
  * malformed cells, whose rows are then rejected. What fits no type stays a string, which the model
  * sees as it is. The lists of words only save questions: they never decide who sees a column.
  * No check can notice a misread cell, so an answer beats a guess, or a warning says why not.
  */
-#include "cmd/init/init.h"
+#include "mailing/init/init.h"
 
 #include "base/locale/locale.h"
 #include "base/os/clock.h"
 #include "base/text/text.h"
 #include "base/time/zone.h"
-#include "check/link.h"
-#include "check/long_number.h"
-#include "job/job.h"
+#include "core/check/link.h"
+#include "core/check/long_number.h"
+#include "core/job/job.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -1,14 +1,14 @@
 /*
- * cmd/init/starter.c - writes the text of the starter profile, and of a new project's settings.
+ * mailing/init/starter.c - writes the text of the starter profile, and of a new project's settings.
  *
  * The profile has only the user's answers and checks that hold for any task. A greeting or a
  * length limit could contradict the task, so those are left to the user.
  */
-#include "cmd/init/init.h"
+#include "mailing/init/init.h"
 
 #include "base/os/file.h"
 #include "base/text/text.h"
-#include "job/input.h"
+#include "mapping/input.h"
 
 #include <sys/param.h>
 

@@ -1,18 +1,18 @@
 /*
- * cmd/init/survey.c - reads the whole export, first for its columns and then for its jobs.
+ * mailing/init/survey.c - reads the whole export, first for its columns and then for its jobs.
  *
  * Types are proposed from a sample of each column, but gaps and groups are counted in every row.
  * Memory is bounded: if the ids of a large file do not fit, several passes each take a share.
  */
-#include "cmd/init/init.h"
+#include "mailing/init/init.h"
 
 #include "base/core/digest.h"
 #include "base/core/memory.h"
 #include "base/text/text.h"
-#include "input/rowfile.h"
-#include "input/totals.h"
-#include "job/content.h"
-#include "job/recipes.h"
+#include "core/job/content.h"
+#include "core/job/recipes.h"
+#include "mailing/files/rowfile.h"
+#include "mailing/files/totals.h"
 
 #include <ctype.h>
 #include <strings.h>

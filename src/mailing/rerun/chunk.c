@@ -1,5 +1,5 @@
 /*
- * rerun/chunk.c - turns the jobs of one chunk into their next revisions.
+ * mailing/rerun/chunk.c - turns the jobs of one chunk into their next revisions.
  *
  * Each job's message is read again under the rerun's profile version, and keeps what
  * revision/revision.h allows. A job that already has that version is left alone, unless another
@@ -8,7 +8,7 @@
 #include "private.h"
 
 #include "base/os/clock.h"
-#include "db/query.h"
+#include "io/db/query.h"
 
 /* The columns of rerun_targets that follow those of the job. */
 enum { STATE, IS_FIRST_REVIEW, HAS_NEW_EDIT, VERSION, CURRENT_TEXT, NEXT_REVISION };

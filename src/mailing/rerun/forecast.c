@@ -1,5 +1,5 @@
 /*
- * rerun/forecast.c - runs the checks on each kept text, to tell which calls it will need.
+ * mailing/rerun/forecast.c - runs the checks on each kept text, to tell which calls it will need.
  *
  * The estimate assumes that one repair is enough and that the critic then passes the text. It
  * prices each job's own prompts with the current models, at the rates of the batch's earlier jobs.
@@ -7,9 +7,9 @@
 #include "private.h"
 
 #include "base/os/clock.h"
-#include "job/stakes.h"
-#include "job/standard.h"
-#include "loop/loop.h"
+#include "core/job/stakes.h"
+#include "core/job/standard.h"
+#include "core/loop/loop.h"
 
 struct forecast forecast_begin(struct str usual_calls, int64_t count[N_RERUN_COUNTS])
 {

@@ -1,13 +1,13 @@
 /*
- * rerun/private.h - what the files of this module share.
+ * mailing/rerun/private.h - what the files of this module share.
  */
 #ifndef RERUN_PRIVATE_H
 #define RERUN_PRIVATE_H
 
-#include "config/estimate.h"
-#include "config/job_line.h"
-#include "loop/step.h"
-#include "rerun/rerun.h"
+#include "core/loop/step.h"
+#include "io/config/estimate.h"
+#include "io/config/job_line.h"
+#include "mailing/rerun/rerun.h"
 #include "revision/revision.h"
 
 struct forecast {

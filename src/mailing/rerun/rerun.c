@@ -1,5 +1,6 @@
 /*
- * rerun/rerun.c - the transactions of a rerun: its request, each of its chunks, and its forecast.
+ * mailing/rerun/rerun.c - the transactions of a rerun: its request, each of its chunks, and its
+ * forecast.
  *
  * The request names the profile versions, and those are loaded from the database. A worker
  * therefore applies what the person has asked for, whatever its own files say by then. A chunk
@@ -7,8 +8,8 @@
  */
 #include "private.h"
 
-#include "db/profile_store.h"
-#include "db/query.h"
+#include "io/db/profile_store.h"
+#include "io/db/query.h"
 
 #include <math.h>
 #include <poll.h>

@@ -1,13 +1,14 @@
 /*
- * admin/revise.c - turns a person's change of a pending text into the next revision of its job.
+ * mailing/rerun/revise.c - turns a person's change of a pending text into the next revision of its
+ * job.
  */
-#include "admin/revise.h"
+#include "mailing/rerun/revise.h"
 
 #include "base/os/clock.h"
-#include "db/query.h"
-#include "job/content.h"
-#include "job/standard.h"
-#include "rerun/rerun.h"
+#include "core/job/content.h"
+#include "core/job/standard.h"
+#include "io/db/query.h"
+#include "mailing/rerun/rerun.h"
 
 #include <stdlib.h>
 

@@ -1,12 +1,12 @@
 /*
- * send/connection.c - the threads that talk to the relay. They never use the database.
+ * mailing/send/connection.c - the threads that talk to the relay. They never use the database.
  */
 #include "connection.h"
 
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
-#include "db/query.h"
-#include "record/decision.h"
+#include "core/record/decision.h"
+#include "io/db/query.h"
 
 #include <signal.h>
 

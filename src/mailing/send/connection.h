@@ -1,5 +1,5 @@
 /*
- * send/connection.h - a thread that builds and sends one email after another.
+ * mailing/send/connection.h - a thread that builds and sends one email after another.
  *
  * The sender's main thread owns the database session, and so every state that waits for a commit:
  *
@@ -11,7 +11,7 @@
 #define SEND_CONNECTION_H
 
 #include "base/json/json.h"
-#include "send/smtp.h"
+#include "mailing/send/smtp.h"
 
 #include <pthread.h>
 

@@ -1,7 +1,7 @@
 /*
- * send/message.c - writes an email's headers and its two parts, with GMime.
+ * mailing/send/message.c - writes an email's headers and its two parts, with GMime.
  */
-#include "send/message.h"
+#include "mailing/send/message.h"
 
 #include <gmime/gmime.h>
 #include <pthread.h>

@@ -1,5 +1,5 @@
 /*
- * send/pause.c - pauses a sender whose relay does not work, and ends the pause.
+ * mailing/send/pause.c - pauses a sender whose relay does not work, and ends the pause.
  */
 #include "pause.h"
 

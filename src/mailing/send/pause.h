@@ -1,6 +1,6 @@
 /*
- * send/pause.h - decides from the results of a sender's emails whether it pauses, and how many it
- * may have in flight. It does no I/O. Times are in milliseconds, on a monotonic clock.
+ * mailing/send/pause.h - decides from the results of a sender's emails whether it pauses, and how
+ * many it may have in flight. It does no I/O. Times are in milliseconds, on a monotonic clock.
  *
  *	a connection or a login fails  -->  paused, until a probe gets past the login
  *	PAUSE_RUN emails in a row are refused without blame, or get no reply
@@ -11,7 +11,7 @@
 #ifndef SEND_PAUSE_H
 #define SEND_PAUSE_H
 
-#include "send/smtp.h"
+#include "mailing/send/smtp.h"
 
 enum { CONNECTIONS_MAX = 10, PAUSE_RUN = 5 };
 

@@ -1,6 +1,6 @@
 /*
- * send/reply.c - tells whether a refusal blames the email or the relay, from its codes (RFC 5321,
- * section 4.2, and RFC 3463). Many relays report a quota or greylisting only in words.
+ * mailing/send/reply.c - tells whether a refusal blames the email or the relay, from its codes (RFC
+ * 5321, section 4.2, and RFC 3463). Many relays report a quota or greylisting only in words.
  */
 #include "reply.h"
 

@@ -1,10 +1,10 @@
 /*
- * send/reply.h - what a relay's refusal is about.
+ * mailing/send/reply.h - what a relay's refusal is about.
  */
 #ifndef SEND_REPLY_H
 #define SEND_REPLY_H
 
-#include "send/smtp.h"
+#include "mailing/send/smtp.h"
 
 /* The command that a reply answers, in the order of a session. */
 enum smtp_step {

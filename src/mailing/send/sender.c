@@ -1,5 +1,6 @@
 /*
- * send/sender.c - the sender's main thread, which commits the work of all connections in groups.
+ * mailing/send/sender.c - the sender's main thread, which commits the work of all connections in
+ * groups.
  *
  * Each step stores the results that have arrived, commits the intents of the messages that lack
  * only their final dot, and claims emails for the free connections. Only after the commit does it
@@ -12,16 +13,16 @@
  * and several share one commit. Results are committed before intents. Once an intent is committed,
  * its dot is sent without delay.
  */
-#include "send/sender.h"
+#include "mailing/send/sender.h"
 
 #include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "base/os/speedup.h"
-#include "config/profile.h"
 #include "connection.h"
-#include "db/migrate.h"
-#include "db/query.h"
+#include "io/config/profile.h"
+#include "io/db/migrate.h"
+#include "io/db/query.h"
 #include "pause.h"
 
 #include <signal.h>

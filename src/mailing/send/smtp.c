@@ -1,19 +1,19 @@
 /*
- * send/smtp.c - speaks SMTP through one easy handle of libcurl.
+ * mailing/send/smtp.c - speaks SMTP through one easy handle of libcurl.
  *
  * libcurl's result does not say which command failed, and its response code can be that of an
  * earlier email. So the outcome is read from the dialog, which the debug callback follows. The size
  * of the message is not announced, so libcurl sends the final dot only after the read callback has
  * reported the end, and withholds it if that aborts.
  */
-#include "send/smtp.h"
+#include "mailing/send/smtp.h"
 
 #include "base/core/array.h"
 #include "base/core/memory.h"
 #include "base/json/json.h"
 #include "base/os/speedup.h"
 #include "base/text/text.h"
-#include "llm/credential.h"
+#include "io/llm/credential.h"
 #include "reply.h"
 
 #include <ctype.h>

@@ -1,11 +1,12 @@
 /*
- * send/test_copy.c - makes a copy of an email that cannot affect its real recipient, and sends it.
+ * mailing/send/test_copy.c - makes a copy of an email that cannot affect its real recipient, and
+ * sends it.
  */
-#include "send/test_copy.h"
+#include "mailing/send/test_copy.h"
 
 #include "base/format/markdown.h"
 #include "base/format/template.h"
-#include "send/smtp.h"
+#include "mailing/send/smtp.h"
 
 #include <ctype.h>
 #include <stdlib.h>

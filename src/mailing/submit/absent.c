@@ -1,5 +1,5 @@
 /*
- * cmd/submit/absent.c - finds the pending jobs whose rows are not in the input.
+ * mailing/submit/absent.c - finds the pending jobs whose rows are not in the input.
  *
  * --complete cancels them. Without it, they are only named, and only if the input corrects their
  * batch, because most inputs are meant to be partial. A row without an id gets a new one when it is
@@ -11,7 +11,7 @@
 #include "submit.h"
 
 #include "base/core/memory.h"
-#include "job/content.h"
+#include "core/job/content.h"
 
 #include <search.h>
 

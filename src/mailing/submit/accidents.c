@@ -1,6 +1,6 @@
 /*
- * cmd/submit/accidents.c - refuses two inputs whose rows are new to their campaign, but probably
- * write to people a second time by mistake. --again allows both.
+ * mailing/submit/accidents.c - refuses two inputs whose rows are new to their campaign, but
+ * probably write to people a second time by mistake. --again allows both.
  *
  *  - The profile has changed its campaign, and gets ids that it has written before.
  *  - Under `once_per: batch`, most rows equal those of an earlier batch: it is last month's file.

@@ -1,5 +1,6 @@
 /*
- * cmd/submit/batch_api.c - applies --batch-api, and forecasts what it saves and how long it takes.
+ * mailing/submit/batch_api.c - applies --batch-api, and forecasts what it saves and how long it
+ * takes.
  *
  * A provider batch reserves the worst case of all its calls until it ends. If a budget cannot cover
  * all calls at once, the rest must wait for the next round, which can be a day later. The forecast
@@ -9,8 +10,8 @@
 
 #include "base/number/decimal.h"
 #include "base/os/clock.h"
-#include "db/query.h"
-#include "job/cost.h"
+#include "core/job/cost.h"
+#include "io/db/query.h"
 
 #include <math.h>
 #include <sys/param.h>

@@ -1,6 +1,6 @@
 /*
- * cmd/submit/batches.c - counts what the input does to the earlier jobs of each batch, because a
- * file for one batch also reaches the others of its campaign.
+ * mailing/submit/batches.c - counts what the input does to the earlier jobs of each batch, because
+ * a file for one batch also reaches the others of its campaign.
  */
 #include "submit.h"
 

@@ -1,5 +1,5 @@
 /*
- * cmd/submit/budget.c - forecasts how far the batch's budget and the daily cap go.
+ * mailing/submit/budget.c - forecasts how far the batch's budget and the daily cap go.
  *
  * A call starts only if its worst case fits, and that reserve is many times what the call will
  * cost. So work stops while one reserve is still unspent.
@@ -7,8 +7,8 @@
 #include "submit.h"
 
 #include "base/number/decimal.h"
-#include "db/query.h"
-#include "job/cost.h"
+#include "core/job/cost.h"
+#include "io/db/query.h"
 
 #include <math.h>
 #include <sys/param.h>

@@ -1,11 +1,11 @@
 /*
- * cmd/submit/chunk.c - compares the valid rows of the input with the jobs in the database, one
+ * mailing/submit/chunk.c - compares the valid rows of the input with the jobs in the database, one
  * chunk at a time. This takes no locks, so record.c repeats it for the rows that change anything.
  */
 #include "submit.h"
 
-#include "db/profile_store.h"
-#include "job/content.h"
+#include "core/job/content.h"
+#include "io/db/profile_store.h"
 
 /* A worker must find the version that a job names, so it is stored before the job is sent. */
 static void store_versions(struct submit *s, const struct chunk *chunk)

@@ -1,13 +1,13 @@
 /*
- * cmd/submit/doubts.c - collects what the rows of the input say about other jobs than their own:
- * opt-outs, and rows that conflict or are missing. sql/routines/core/doubts.sql acts on them.
+ * mailing/submit/doubts.c - collects what the rows of the input say about other jobs than their
+ * own: opt-outs, and rows that conflict or are missing. sql/routines/core/doubts.sql acts on them.
  */
 #include "submit.h"
 
 #include "base/core/array.h"
 #include "base/core/memory.h"
 #include "base/text/text.h"
-#include "job/opt_out.h"
+#include "mapping/opt_out.h"
 
 #include <search.h>
 

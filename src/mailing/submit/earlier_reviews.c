@@ -1,5 +1,5 @@
 /*
- * cmd/submit/earlier_reviews.c - finds the open reviews in the campaign's earlier batches.
+ * mailing/submit/earlier_reviews.c - finds the open reviews in the campaign's earlier batches.
  *
  * Under `once_per: batch`, this month's rows do not correct last month's jobs, so an approval could
  * email someone who has paid or opted out since. Each such review becomes an item of a separate
@@ -9,7 +9,7 @@
 #include "submit.h"
 
 #include "base/core/memory.h"
-#include "job/content.h"
+#include "core/job/content.h"
 
 #include <search.h>
 

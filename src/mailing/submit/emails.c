@@ -1,5 +1,5 @@
 /*
- * cmd/submit/emails.c - decides which unsent emails the input stops or replaces.
+ * mailing/submit/emails.c - decides which unsent emails the input stops or replaces.
  *
  * revision/unsent.h judges a single row. But if nearly all of a batch's released rows are dropped,
  * either their event was canceled, or the export omits what has been released. Nothing in the input

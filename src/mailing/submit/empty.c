@@ -1,5 +1,6 @@
 /*
- * cmd/submit/empty.c - refuses an input without a valid or filtered row, if it would cancel much.
+ * mailing/submit/empty.c - refuses an input without a valid or filtered row, if it would cancel
+ * much.
  *
  * An export that has failed often leaves only its header, and a spreadsheet may spoil a column in
  * every row. But the rows may also be gone for good, so their jobs wait until that is known.

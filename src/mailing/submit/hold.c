@@ -1,10 +1,10 @@
 /*
- * cmd/submit/hold.c - puts batches on hold before any of their jobs is sent.
+ * mailing/submit/hold.c - puts batches on hold before any of their jobs is sent.
  */
 #include "submit.h"
 
 #include "base/core/memory.h"
-#include "db/query.h"
+#include "io/db/query.h"
 
 #include <search.h>
 

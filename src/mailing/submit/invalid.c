@@ -1,6 +1,6 @@
 /*
- * cmd/submit/invalid.c - has the batch remember its invalid and filtered rows, each with its id and
- * the hash of its data subject, for searches and `export --missing`.
+ * mailing/submit/invalid.c - has the batch remember its invalid and filtered rows, each with its id
+ * and the hash of its data subject, for searches and `export --missing`.
  *
  * The text of an error may quote a value, so only its codes and its column are kept. A later input
  * for the same batch takes a row off the list if it has the row's id. For a row without an id, that
@@ -8,7 +8,7 @@
  */
 #include "submit.h"
 
-#include "job/variables.h"
+#include "core/job/variables.h"
 
 enum { ROWS_AT_ONCE = 5000, LIST_BYTES_MAX = 512 << 20 };
 

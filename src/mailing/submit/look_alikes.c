@@ -1,6 +1,6 @@
 /*
- * cmd/submit/look_alikes.c - handles new ids that are only another spelling of a known one, such as
- * 42 for 00042. sql/routines/batches/look_alikes.sql finds them.
+ * mailing/submit/look_alikes.c - handles new ids that are only another spelling of a known one,
+ * such as 42 for 00042. sql/routines/batches/look_alikes.sql finds them.
  *
  * Such a row is set aside until the input has been read, because the other spelling may still come.
  *

@@ -1,10 +1,10 @@
 /*
- * cmd/submit/notices.c - points out what is valid but may surprise the sender, once for the whole
- * input instead of once for each row.
+ * mailing/submit/notices.c - points out what is valid but may surprise the sender, once for the
+ * whole input instead of once for each row.
  */
 #include "submit.h"
 
-#include "job/variables.h"
+#include "core/job/variables.h"
 
 #include <search.h>
 

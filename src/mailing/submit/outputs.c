@@ -1,5 +1,5 @@
 /*
- * cmd/submit/outputs.c - finds the released outputs that the input makes out of date, under
+ * mailing/submit/outputs.c - finds the released outputs that the input makes out of date, under
  * `once_per: change`; see sql/routines/batches/outdated_outputs.sql.
  */
 #include "submit.h"

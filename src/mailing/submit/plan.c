@@ -1,15 +1,15 @@
 /*
- * cmd/submit/plan.c - spools the new jobs to a temporary file until all input is read, then
+ * mailing/submit/plan.c - spools the new jobs to a temporary file until all input is read, then
  * forecasts their cost.
  */
 #include "submit.h"
 
 #include "base/number/decimal.h"
 #include "base/os/file.h"
-#include "db/query.h"
-#include "job/cost.h"
-#include "job/standard.h"
-#include "job/value_doubts.h"
+#include "core/job/cost.h"
+#include "core/job/standard.h"
+#include "core/job/value_doubts.h"
+#include "io/db/query.h"
 
 #include <errno.h>
 #include <sys/param.h>

@@ -1,16 +1,16 @@
 /*
- * cmd/submit/preview.c - collects what `submit --preview` prints about one file: its languages,
+ * mailing/submit/preview.c - collects what `submit --preview` prints about one file: its languages,
  * missing columns, example rows, one standard email, and the first rows of each count. The web UI
  * shows this before a batch starts, and words each error by its code.
  */
 #include "submit.h"
 
 #include "base/format/csv.h"
-#include "job/content.h"
-#include "job/email.h"
-#include "job/output.h"
-#include "job/standard.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/email.h"
+#include "core/job/output.h"
+#include "core/job/standard.h"
+#include "core/job/variables.h"
 
 enum { EXAMPLES_MAX = 20, EXAMPLE_COLUMNS_MAX = 250, INVALID_MAX = 10000, LANGUAGES_MAX = 20 };
 enum { SHORT_SHA_DIGITS = 7, CELL_BYTES_MAX = 200, LIST_BYTES_MAX = 32 << 20 };

@@ -1,5 +1,5 @@
 /*
- * cmd/submit/read.c - reads the input files, and collects their jobs in chunks.
+ * mailing/submit/read.c - reads the input files, and collects their jobs in chunks.
  *
  * Of the valid rows with one id, the first with the highest revision counts. A row that is filtered
  * out or invalid counts only if its id has no valid row, so those are planned at the end.
@@ -9,10 +9,10 @@
 #include "base/core/array.h"
 #include "base/core/memory.h"
 #include "base/os/clock.h"
-#include "job/content.h"
-#include "job/opt_out.h"
-#include "job/value_doubts.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/value_doubts.h"
+#include "core/job/variables.h"
+#include "mapping/opt_out.h"
 
 #include <sys/stat.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 /*
- * cmd/submit/record.c - records the submission in PostgreSQL before any of its jobs is sent.
+ * mailing/submit/record.c - records the submission in PostgreSQL before any of its jobs is sent.
  *
  * The cancellations, the holds, the budget and the expected jobs are committed together, so a run
  * that is refused or killed before that has changed no job. Jobs may have been released while
@@ -9,7 +9,7 @@
 #include "submit.h"
 
 #include "base/os/clock.h"
-#include "db/query.h"
+#include "io/db/query.h"
 
 enum { JOBS_AT_ONCE = 2000, LIST_BYTES_MAX = 8 << 20 };
 enum { RENEW_MS = 2000 }; /* the lease lasts for ten seconds */

@@ -1,6 +1,6 @@
 /*
- * cmd/submit/rows.c - keeps the items of the input, and asks the database what they do. The answers
- * come from plan_rows() and apply_rows() in sql/routines/batches/rows.sql.
+ * mailing/submit/rows.c - keeps the items of the input, and asks the database what they do. The
+ * answers come from plan_rows() and apply_rows() in sql/routines/batches/rows.sql.
  */
 #include "submit.h"
 

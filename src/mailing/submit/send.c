@@ -1,13 +1,13 @@
 /*
- * cmd/submit/send.c - sends the planned jobs to Kafka, and waits for the delivery reports.
+ * mailing/submit/send.c - sends the planned jobs to Kafka, and waits for the delivery reports.
  * If the broker stops confirming them, all remaining jobs count as not submitted.
  */
 #include "submit.h"
 
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
-#include "kafka/cluster.h"
-#include "kafka/producer.h"
+#include "io/kafka/cluster.h"
+#include "io/kafka/producer.h"
 
 #include <poll.h>
 

@@ -1,5 +1,5 @@
 /*
- * cmd/submit/submit.h - the state of one run of `draftmill submit`, and its steps.
+ * mailing/submit/submit.h - the state of one run of `draftmill submit`, and its steps.
  *
  *	read.c       reads and checks each row
  *	chunk.c      has the database say what each row would do, through rows.c
@@ -22,16 +22,16 @@
  * sends: then each job that is affected is counted as not submitted. sql/routines/batches/rows.sql
  * decides what a row does, and config/manual/ids.md explains it.
  */
-#ifndef CMD_SUBMIT_SUBMIT_H
-#define CMD_SUBMIT_SUBMIT_H
+#ifndef MAILING_SUBMIT_SUBMIT_H
+#define MAILING_SUBMIT_SUBMIT_H
 
-#include "cmd/shared/addresses.h"
-#include "cmd/shared/command.h"
-#include "cmd/shared/kinds.h"
-#include "config/estimate.h"
-#include "config/job_line.h"
-#include "input/jobfile.h"
-#include "loop/stop_reason.h"
+#include "cmd/command.h"
+#include "core/loop/stop_reason.h"
+#include "io/config/estimate.h"
+#include "io/config/job_line.h"
+#include "mailing/batch/addresses.h"
+#include "mailing/batch/kinds.h"
+#include "mailing/files/jobfile.h"
 #include "revision/unsent.h"
 
 #include <stdio.h>

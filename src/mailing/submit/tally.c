@@ -1,9 +1,9 @@
 /*
- * cmd/submit/tally.c - accounts for every row of the input and every job that it affects.
+ * mailing/submit/tally.c - accounts for every row of the input and every job that it affects.
  */
 #include "submit.h"
 
-#include "job/variables.h"
+#include "core/job/variables.h"
 
 #include <sys/param.h>
 

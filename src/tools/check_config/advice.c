@@ -1,14 +1,14 @@
 /*
- * cmd/check_config/advice.c - warns about settings that are valid but probably mistakes.
+ * tools/check_config/advice.c - warns about settings that are valid but probably mistakes.
  */
 #include "check_config.h"
 
 #include "base/os/file.h"
 #include "base/text/suggest.h"
-#include "config/job_line.h"
-#include "job/output.h"
-#include "job/stakes.h"
-#include "job/variables.h"
+#include "core/job/output.h"
+#include "core/job/stakes.h"
+#include "core/job/variables.h"
+#include "io/config/job_line.h"
 
 /* Whether any sample job has the wanted variable. @near collects the most similar name. */
 static bool samples_have_variable(struct arena *a, const struct profiles *profiles,

@@ -1,11 +1,11 @@
 /*
- * cmd/check_config/check_config.h - the checks that `draftmill check config` adds to the worker's
+ * tools/check_config/check_config.h - the checks that `draftmill check config` adds to the worker's
  * startup checks in worker/process/preflight.h.
  */
-#ifndef CMD_CHECK_CONFIG_CHECK_CONFIG_H
-#define CMD_CHECK_CONFIG_CHECK_CONFIG_H
+#ifndef TOOLS_CHECK_CONFIG_CHECK_CONFIG_H
+#define TOOLS_CHECK_CONFIG_CHECK_CONFIG_H
 
-#include "config/profiles.h"
+#include "io/config/profiles.h"
 
 struct probe_bill {
 	int n_probes;

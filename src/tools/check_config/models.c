@@ -1,15 +1,15 @@
 /*
- * cmd/check_config/models.c - checks the API keys that profiles need, and probes their models.
+ * tools/check_config/models.c - checks the API keys that profiles need, and probes their models.
  * Probes are sent one at a time, because a small server would queue them.
  */
 #include "check_config.h"
 
 #include "base/core/memory.h"
-#include "cmd/shared/terminal.h"
-#include "llm/probe.h"
-#include "llm/redact.h"
-#include "loop/cap.h"
-#include "loop/prompt.h"
+#include "base/os/terminal.h"
+#include "core/loop/cap.h"
+#include "core/loop/prompt.h"
+#include "io/llm/probe.h"
+#include "io/llm/redact.h"
 #include "worker/admit/admit.h"
 
 #include <stdio.h>

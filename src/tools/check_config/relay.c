@@ -1,10 +1,10 @@
 /*
- * cmd/check_config/relay.c - logs in to the SMTP relay, and warns if emails cannot be sent.
+ * tools/check_config/relay.c - logs in to the SMTP relay, and warns if emails cannot be sent.
  */
 #include "check_config.h"
 
-#include "llm/credential.h"
-#include "send/smtp.h"
+#include "io/llm/credential.h"
+#include "mailing/send/smtp.h"
 
 enum { PASSWORD_BYTES_MAX = 16 << 10 };
 

@@ -1,5 +1,5 @@
 /*
- * cmd/eval/comparison.c - prints the paired comparison of an evaluation with its baseline.
+ * tools/eval/comparison.c - prints the paired comparison of an evaluation with its baseline.
  *
  * The statistics come from sql/routines/reports/comparison.sql. This file only formats them. It
  * says what differs and by how much, and leaves it to the reader whether that matters.
@@ -7,7 +7,7 @@
 #include "comparison.h"
 
 #include "base/core/array.h"
-#include "db/query.h"
+#include "io/db/query.h"
 
 #include "base/number/decimal.h"
 

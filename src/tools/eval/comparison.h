@@ -1,10 +1,10 @@
 /*
- * cmd/eval/comparison.h - the paired comparison of an evaluation with its baseline.
+ * tools/eval/comparison.h - the paired comparison of an evaluation with its baseline.
  */
-#ifndef CMD_EVAL_COMPARISON_H
-#define CMD_EVAL_COMPARISON_H
+#ifndef TOOLS_EVAL_COMPARISON_H
+#define TOOLS_EVAL_COMPARISON_H
 
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 /* Formats the result of the query comparison_result in 100 columns, for command_print(). */
 void comparison_text(const struct json *comparison, struct terminal *);

@@ -1,13 +1,13 @@
 /*
- * admin/evaluation.c - binds a sample of stored jobs to the profile under test, and stores the
+ * tools/eval/evaluation.c - binds a sample of stored jobs to the profile under test, and stores the
  * results as evaluation jobs. Their rows are complete and sealed, like those that intake stores.
  */
-#include "admin/evaluation.h"
+#include "tools/eval/evaluation.h"
 
-#include "config/job_line.h"
-#include "db/profile_store.h"
-#include "db/query.h"
-#include "job/kept.h"
+#include "core/job/kept.h"
+#include "io/config/job_line.h"
+#include "io/db/profile_store.h"
+#include "io/db/query.h"
 
 /* The columns of eval_start. */
 enum { NAME, BASELINE_NO, JOB_NO };

@@ -1,5 +1,5 @@
 /*
- * cmd/export/directory.c - keeps one file for the current output of each id.
+ * tools/export/directory.c - keeps one file for the current output of each id.
  *
  * Producers choose the ids, so a file that is merely named after an id is never replaced or
  * removed. A hidden manifest says which files an export has written, with one line for each:
@@ -15,10 +15,10 @@
  */
 #include "directory.h"
 
-#include "admin/output_file.h"
 #include "base/core/digest.h"
 #include "base/core/memory.h"
 #include "base/os/file.h"
+#include "tools/export/output_file.h"
 
 #include <dirent.h>
 #include <errno.h>

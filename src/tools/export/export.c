@@ -1,14 +1,14 @@
 /*
- * admin/export.c - collects rows and their columns, then writes them as CSV or JSON lines.
+ * tools/export/export.c - collects rows and their columns, then writes them as CSV or JSON lines.
  * The CSV is RFC 4180 in UTF-8. It begins with a byte order mark, so that Excel reads it as UTF-8.
  */
-#include "admin/export.h"
+#include "tools/export/export.h"
 
 #include "base/core/memory.h"
 #include "base/format/csv.h"
 #include "base/json/json.h"
 #include "base/text/text.h"
-#include "job/content.h"
+#include "core/job/content.h"
 
 #include <errno.h>
 

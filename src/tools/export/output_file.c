@@ -1,26 +1,26 @@
 /*
- * admin/output_file.c - names an output's file, and writes its content.
+ * tools/export/output_file.c - names an output's file, and writes its content.
  *
  * A name is ID[~KEY].EXTENSION. The key is needed if the id had to be changed, or if
  * the name is taken, as by that id in another campaign. An unchanged id has no "~".
  */
-#include "admin/output_file.h"
+#include "tools/export/output_file.h"
 
 #include "base/core/embed.h"
 #include "base/format/markdown.h"
 #include "base/locale/locale.h"
 #include "base/text/text.h"
-#include "check/catalog.h"
-#include "check/citations.h"
-#include "db/query.h"
-#include "job/email.h"
+#include "core/check/catalog.h"
+#include "core/check/citations.h"
+#include "core/job/email.h"
+#include "io/db/query.h"
 
 #define DIGITS "0123456789"
 #define PORTABLE DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_.-"
 
 enum { STEM_BYTES_MAX = 100, KEY_DIGITS = 16 };
 
-EMBED(output_page_css, "src/admin/output_page.css");
+EMBED(output_page_css, "src/tools/export/output_page.css");
 
 /* ---- the name ---- */
 

@@ -1,14 +1,14 @@
 /*
- * admin/job_record.c - reads the record of a job from the audit trail.
+ * tools/history/job_record.c - reads the record of a job from the audit trail.
  */
-#include "admin/job_record.h"
+#include "tools/history/job_record.h"
 
-#include "config/profile.h"
-#include "db/query.h"
-#include "job/output.h"
-#include "job/variables.h"
-#include "loop/stop_reason.h"
-#include "record/row.h"
+#include "core/job/output.h"
+#include "core/job/variables.h"
+#include "core/loop/stop_reason.h"
+#include "core/record/row.h"
+#include "io/config/profile.h"
+#include "io/db/query.h"
 
 enum { SENTENCES_BYTES_MAX = 16 << 10 };
 enum { INPUT_BYTES_MAX = 8 * MESSAGE_BYTES_MAX };

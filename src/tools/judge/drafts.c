@@ -1,5 +1,5 @@
 /*
- * cmd/judge/drafts.c - loads the job and the drafts that the judge is asked about.
+ * tools/judge/drafts.c - loads the job and the drafts that the judge is asked about.
  *
  * The drafts usually belong to one job. In an evaluation they belong to two, whose profiles may
  * have different fields, rules and private variables. The judge then sees the same job and rules in
@@ -7,9 +7,9 @@
  */
 #include "drafts.h"
 
-#include "job/variables.h"
+#include "core/job/variables.h"
 
-#include "record/row.h"
+#include "core/record/row.h"
 
 enum { DRAFTS_MAX = 2, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
 

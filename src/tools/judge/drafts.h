@@ -1,12 +1,12 @@
 /*
- * cmd/judge/drafts.h - loads the job and the drafts that the judge is asked about.
+ * tools/judge/drafts.h - loads the job and the drafts that the judge is asked about.
  */
-#ifndef CMD_JUDGE_DRAFTS_H
-#define CMD_JUDGE_DRAFTS_H
+#ifndef TOOLS_JUDGE_DRAFTS_H
+#define TOOLS_JUDGE_DRAFTS_H
 
-#include "config/profiles.h"
-#include "db/pg/pg.h"
-#include "loop/history.h"
+#include "core/loop/history.h"
+#include "io/config/profiles.h"
+#include "io/db/pg/pg.h"
 
 struct judge_prompts {
 	struct str compare[N_LANGUAGES], strict[N_LANGUAGES]; /* templates */

@@ -1,10 +1,10 @@
 /*
- * cmd/judge/summary.c - prints what the judge's verdicts show.
+ * tools/judge/summary.c - prints what the judge's verdicts show.
  */
 #include "summary.h"
 
-#include "db/query.h"
-#include "record/row.h"
+#include "core/record/row.h"
+#include "io/db/query.h"
 
 static void put_win_rate(struct terminal *term, const struct json *pairs)
 {

@@ -1,10 +1,10 @@
 /*
- * cmd/judge/summary.h - prints the result of the query judge_summary.
+ * tools/judge/summary.h - prints the result of the query judge_summary.
  */
-#ifndef CMD_JUDGE_SUMMARY_H
-#define CMD_JUDGE_SUMMARY_H
+#ifndef TOOLS_JUDGE_SUMMARY_H
+#define TOOLS_JUDGE_SUMMARY_H
 
-#include "cmd/shared/terminal.h"
+#include "base/os/terminal.h"
 
 void summary_text(const struct json *summary, struct terminal *);
 /* Also says how to get the verdicts that are missing. */

@@ -1,5 +1,5 @@
 /*
- * cmd/profile_test/budget.c - plans the test within its budget, and runs each stage.
+ * tools/profile_test/budget.c - plans the test within its budget, and runs each stage.
  *
  * A request is sent only if its worst case fits the budget. Drafts and defects are worthless unless
  * the critic reads them, so the first two stages also stop once they have spent their share of it.
@@ -7,8 +7,8 @@
 #include "profile_test.h"
 
 #include "base/os/clock.h"
-#include "config/estimate.h"
-#include "job/cost.h"
+#include "core/job/cost.h"
+#include "io/config/estimate.h"
 
 #include <sys/param.h>
 

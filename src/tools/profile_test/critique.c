@@ -1,13 +1,13 @@
 /*
- * cmd/profile_test/critique.c - has the critic read each case, and decides whether it has found the
- * defect or only failed the text.
+ * tools/profile_test/critique.c - has the critic read each case, and decides whether it has found
+ * the defect or only failed the text.
  *
  * An original and its copies get the same prompt, apart from the edit, and come in random order.
  */
 #include "profile_test.h"
 
-#include "check/text/excerpt.h"
-#include "loop/refinement.h"
+#include "core/check/text/excerpt.h"
+#include "core/loop/refinement.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -1,5 +1,5 @@
 /*
- * cmd/profile_test/decisions.c - makes test cases from what people have decided in a batch.
+ * tools/profile_test/decisions.c - makes test cases from what people have decided in a batch.
  *
  * sql/queries/profile_test.sql finds the decisions that stand. Each one's job is bound to the
  * current profile, on the job's own day. A text that was approved or read as fine is a clean case.
@@ -11,9 +11,9 @@
 #include "profile_test.h"
 
 #include "base/text/text.h"
-#include "check/text/excerpt.h"
-#include "db/snapshot.h"
-#include "job/variables.h"
+#include "core/check/text/excerpt.h"
+#include "core/job/variables.h"
+#include "io/db/snapshot.h"
 #include "revision/revision.h"
 
 #include <sys/param.h>

@@ -1,17 +1,17 @@
 /*
- * cmd/profile_test/profile_test.h - the state of one test of a critic, and its parts.
+ * tools/profile_test/profile_test.h - the state of one test of a critic, and its parts.
  *
  * With --from, rows.c samples the rows, and seed.c turns them into cases. With --batch,
  * decisions.c makes them. critique.c has the critic read all cases, verdict.c decides what that
  * means, and summary.c prints it. Every request goes through budget.c.
  */
-#ifndef CMD_PROFILE_TEST_H
-#define CMD_PROFILE_TEST_H
+#ifndef TOOLS_PROFILE_TEST_PROFILE_TEST_H
+#define TOOLS_PROFILE_TEST_PROFILE_TEST_H
 
-#include "cmd/shared/command.h"
-#include "cmd/shared/grader.h"
-#include "config/critic_test.h"
-#include "config/job_line.h"
+#include "cmd/command.h"
+#include "io/config/critic_test.h"
+#include "io/config/job_line.h"
+#include "tools/grader.h"
 
 #define SWAP_CATEGORY "swapped values"
 

@@ -1,5 +1,5 @@
 /*
- * cmd/profile_test/rows.c - samples the rows of an export, and strips them of private values.
+ * tools/profile_test/rows.c - samples the rows of an export, and strips them of private values.
  *
  * Exports are often sorted, so the sample is the rows with the lowest hashes rather than the first
  * ones. The same file therefore gives the same sample. Most rows of a large file are only hashed.
@@ -7,10 +7,10 @@
 #include "profile_test.h"
 
 #include "base/os/clock.h"
-#include "input/jobfile.h"
-#include "job/content.h"
-#include "job/standard.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/standard.h"
+#include "core/job/variables.h"
+#include "mailing/files/jobfile.h"
 
 struct candidate {
 	uint32_t hash;

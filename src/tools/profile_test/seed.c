@@ -1,5 +1,5 @@
 /*
- * cmd/profile_test/seed.c - makes test cases from rows.
+ * tools/profile_test/seed.c - makes test cases from rows.
  *
  *  1. The real loop runs on each row until it asks for the first critique. That draft has passed
  *     its hard checks, and becomes the unchanged case.
@@ -17,10 +17,10 @@
 #include "base/locale/locale.h"
 #include "base/os/clock.h"
 #include "base/text/text.h"
-#include "job/variables.h"
-#include "loop/cap.h"
-#include "loop/format.h"
-#include "loop/loop.h"
+#include "core/job/variables.h"
+#include "core/loop/cap.h"
+#include "core/loop/format.h"
+#include "core/loop/loop.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

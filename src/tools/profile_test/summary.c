@@ -1,5 +1,5 @@
 /*
- * cmd/profile_test/summary.c - says on one screen whether the critic works, and shows the cases
+ * tools/profile_test/summary.c - says on one screen whether the critic works, and shows the cases
  * that a person should read.
  *
  * Two unreadable responses send a job to review. So they count as flagging an unchanged draft, but
@@ -8,7 +8,7 @@
 #include "profile_test.h"
 
 #include "base/number/decimal.h"
-#include "check/text/excerpt.h"
+#include "core/check/text/excerpt.h"
 #include "verdict.h"
 
 #include <math.h>

@@ -1,9 +1,9 @@
 /*
- * cmd/profile_test/verdict.c - approves only what the sample supports.
+ * tools/profile_test/verdict.c - approves only what the sample supports.
  *
  * Both rates must meet their bars, and both intervals must rule out a coin toss. The intervals keep
  * a small sample from approving by luck, and the bars keep a large one from approving a critic that
- * is barely better than a coin. tests/unit/test_critic_verdict.c computes the error rates.
+ * is barely better than a coin. tests/unit/tools/test_critic_verdict.c computes the error rates.
  *
  * Swapped values are judged alone. They pass the checks, so a critic that misses most of them
  * fails. They never help to approve it, because they are easy to catch. One miss is not enough to

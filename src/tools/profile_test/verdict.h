@@ -1,8 +1,8 @@
 /*
- * cmd/profile_test/verdict.h - what a sample says about a critic, and what its flags would cost.
+ * tools/profile_test/verdict.h - what a sample says about a critic, and what its flags would cost.
  */
-#ifndef CMD_PROFILE_TEST_VERDICT_H
-#define CMD_PROFILE_TEST_VERDICT_H
+#ifndef TOOLS_PROFILE_TEST_VERDICT_H
+#define TOOLS_PROFILE_TEST_VERDICT_H
 
 #include <stdbool.h>
 

@@ -1,5 +1,5 @@
 /*
- * cmd/report/arms.c - compares the A/B arms of the profiles that have some.
+ * tools/report/arms.c - compares the A/B arms of the profiles that have some.
  */
 #include "report.h"
 

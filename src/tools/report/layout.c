@@ -1,5 +1,5 @@
 /*
- * cmd/report/layout.c - the headings, notes and tables of a report.
+ * tools/report/layout.c - the headings, notes and tables of a report.
  */
 #include "report.h"
 

@@ -1,10 +1,10 @@
 /*
- * cmd/report/report.h - prints the metrics of `draftmill report`.
+ * tools/report/report.h - prints the metrics of `draftmill report`.
  */
-#ifndef CMD_REPORT_REPORT_H
-#define CMD_REPORT_REPORT_H
+#ifndef TOOLS_REPORT_REPORT_H
+#define TOOLS_REPORT_REPORT_H
 
-#include "cmd/shared/command.h"
+#include "cmd/command.h"
 
 /* Prints the result of the query report_metrics: the summary, which takes at most 24 lines of 80
  * columns, then the top issues, the review decisions, spending, the critic's figures, the judge's

@@ -1,10 +1,11 @@
 /*
- * cmd/report/summary.c - prints a report: the counts, the totals, the top issues and the decisions.
+ * tools/report/summary.c - prints a report: the counts, the totals, the top issues and the
+ * decisions.
  */
 #include "report.h"
 
-#include "job/stakes.h"
-#include "loop/stop_reason.h"
+#include "core/job/stakes.h"
+#include "core/loop/stop_reason.h"
 
 #include <math.h>
 

@@ -1,6 +1,6 @@
 /*
- * cmd/report/worth.c - prints where the money went, what became of the critic's flags, and whether
- * the loop is worth it. sql/routines/reports/flags.sql defines the figures.
+ * tools/report/worth.c - prints where the money went, what became of the critic's flags, and
+ * whether the loop is worth it. sql/routines/reports/flags.sql defines the figures.
  */
 #include "report.h"
 

@@ -1,5 +1,5 @@
 /*
- * cmd/show/bodies.c - prints the request and the response of each call, for --full.
+ * tools/show/bodies.c - prints the request and the response of each call, for --full.
  */
 #include "page.h"
 

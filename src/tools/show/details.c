@@ -1,12 +1,12 @@
 /*
- * cmd/show/details.c - prints a job's attributes and, with --full, its task, calls and events.
+ * tools/show/details.c - prints a job's attributes and, with --full, its task, calls and events.
  */
 #include "page.h"
 
-#include "cmd/shared/kinds.h"
+#include "mailing/batch/kinds.h"
 
-#include "llm/api/api.h"
-#include "record/event.h"
+#include "core/record/event.h"
+#include "io/llm/api/api.h"
 
 /* Prints a line that says which revision a member of `kept` comes from. */
 static void put_origin(struct terminal *term, const struct json *origin, const char *template)

@@ -1,9 +1,9 @@
 /*
- * cmd/show/drafts.c - prints a draft, or how it differs from an earlier one.
+ * tools/show/drafts.c - prints a draft, or how it differs from an earlier one.
  */
 #include "page.h"
 
-#include "check/text/excerpt.h"
+#include "core/check/text/excerpt.h"
 
 enum { CONTEXT_BYTES = 30 }; /* of unchanged text on each side of an edit */
 

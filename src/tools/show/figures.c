@@ -1,5 +1,5 @@
 /*
- * cmd/show/figures.c - prints the figures of a text: one line for each source that figures were
+ * tools/show/figures.c - prints the figures of a text: one line for each source that figures were
  * copied from, and one for each other figure.
  */
 #include "page.h"

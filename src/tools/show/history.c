@@ -1,15 +1,15 @@
 /*
- * cmd/show/history.c - prints a job's drafts, critiques, reviews and email, in the order of time.
+ * tools/show/history.c - prints a job's drafts, critiques, reviews and email, in the order of time.
  */
 #include "page.h"
 
 #include "base/core/array.h"
 #include "base/time/timestamp.h"
-#include "check/check.h"
-#include "loop/compare.h"
-#include "loop/rejection.h"
-#include "loop/unwrap.h"
-#include "record/decision.h"
+#include "core/check/check.h"
+#include "core/loop/compare.h"
+#include "core/loop/rejection.h"
+#include "core/loop/unwrap.h"
+#include "core/record/decision.h"
 
 static bool has_status(const struct json *check, enum check_status status)
 {

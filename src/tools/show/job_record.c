@@ -1,5 +1,5 @@
 /*
- * cmd/show/job_record.c - finds a job by its id or number, and prints its record part by part.
+ * tools/show/job_record.c - finds a job by its id or number, and prints its record part by part.
  */
 #include "job_record.h"
 

@@ -1,13 +1,13 @@
 /*
- * cmd/show/job_record.h - finds and prints the record of a job; see admin/job_record.h.
+ * tools/show/job_record.h - finds and prints the record of a job; see tools/history/job_record.h.
  *
  * If a name does not match exactly one job, the object lists the matches: {"jobs", "dead_letters"}.
  */
-#ifndef CMD_SHOW_JOB_RECORD_H
-#define CMD_SHOW_JOB_RECORD_H
+#ifndef TOOLS_SHOW_JOB_RECORD_H
+#define TOOLS_SHOW_JOB_RECORD_H
 
-#include "admin/job_record.h"
-#include "cmd/shared/terminal.h"
+#include "base/os/terminal.h"
+#include "tools/history/job_record.h"
 
 enum job_record { JOB_RECORD_JOB, JOB_RECORD_DEAD_LETTER, JOB_RECORD_NONE, JOB_RECORD_SEVERAL };
 

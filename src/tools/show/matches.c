@@ -1,5 +1,5 @@
 /*
- * cmd/show/matches.c - lists the jobs that a name matches, each with the command that shows it.
+ * tools/show/matches.c - lists the jobs that a name matches, each with the command that shows it.
  */
 #include "page.h"
 

@@ -1,14 +1,14 @@
 /*
- * cmd/show/page.h - the parts of the text that `draftmill show` prints.
+ * tools/show/page.h - the parts of the text that `draftmill show` prints.
  *
  * The templates are those of terminal_fill(), and their slots name members of the query
  * show_record.
  */
-#ifndef CMD_SHOW_PAGE_H
-#define CMD_SHOW_PAGE_H
+#ifndef TOOLS_SHOW_PAGE_H
+#define TOOLS_SHOW_PAGE_H
 
-#include "cmd/shared/terminal.h"
-#include "db/query.h"
+#include "base/os/terminal.h"
+#include "io/db/query.h"
 
 #define KAFKA_POSITION "{topic} partition {partition} offset {offset}"
 #define ERASURE                                                                                    \

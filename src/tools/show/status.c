@@ -1,11 +1,11 @@
 /*
- * cmd/show/status.c - prints the state of a job, what it is waiting for, and its output.
+ * tools/show/status.c - prints the state of a job, what it is waiting for, and its output.
  */
 #include "page.h"
 
 #include "base/core/array.h"
-#include "cmd/shared/provider_wait.h"
-#include "db/parking.h"
+#include "io/db/parking.h"
+#include "mailing/batch/provider_wait.h"
 
 #define BY(what) "[ by {" #what "_by} ({" #what "_by_login})]"
 #define CHOICE "{reviewer} ({login}) chose \"{verdict}\"."

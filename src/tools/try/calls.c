@@ -1,5 +1,5 @@
 /*
- * cmd/try/calls.c - saves the request and the response of each attempt to the file of --calls.
+ * tools/try/calls.c - saves the request and the response of each attempt to the file of --calls.
  *
  * A line is written when its attempt ends. If an error or Ctrl-C ends the run first, the attempts
  * that are in flight are written without a response.

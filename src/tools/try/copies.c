@@ -1,11 +1,11 @@
 /*
- * cmd/try/copies.c - --send-to, which sends test copies of the emails that passed.
+ * tools/try/copies.c - --send-to, which sends test copies of the emails that passed.
  */
 #include "try.h"
 
-#include "job/output.h"
-#include "send/smtp.h"
-#include "send/test_copy.h"
+#include "core/job/output.h"
+#include "mailing/send/smtp.h"
+#include "mailing/send/test_copy.h"
 
 static int exit_status_of(enum status status)
 {

@@ -1,5 +1,5 @@
 /*
- * cmd/try/critic.c - warns when a critic fails nearly every draft, which would fill the review
+ * tools/try/critic.c - warns when a critic fails nearly every draft, which would fill the review
  * queue. It only reports: no verdict changes because a critic seems confused.
  */
 #include "try.h"

@@ -1,5 +1,5 @@
 /*
- * cmd/try/driver.c - runs the jobs concurrently with the worker's own code, so that the same rate
+ * tools/try/driver.c - runs the jobs concurrently with the worker's own code, so that the same rate
  * limits, retries and budgets apply.
  *
  * The audit trail acknowledges each step without storing it. Where a worker would park a job, such
@@ -12,9 +12,9 @@
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
 #include "base/time/duration.h"
-#include "llm/api/api.h"
-#include "llm/probe.h"
-#include "llm/retry.h"
+#include "io/llm/api/api.h"
+#include "io/llm/probe.h"
+#include "io/llm/retry.h"
 
 #include <signal.h>
 #include <sys/param.h>

@@ -1,12 +1,12 @@
 /*
- * cmd/try/dry_run.c - shows what a job's values become, and what a model would be sent.
+ * tools/try/dry_run.c - shows what a job's values become, and what a model would be sent.
  */
 #include "try.h"
 
 #include "base/os/clock.h"
-#include "job/standard.h"
-#include "job/variables.h"
-#include "loop/loop.h"
+#include "core/job/standard.h"
+#include "core/job/variables.h"
+#include "core/loop/loop.h"
 
 #include <stdlib.h>
 

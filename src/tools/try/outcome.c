@@ -1,6 +1,6 @@
 /*
- * cmd/try/outcome.c - describes a job that has ended: its outcome and cost, what was fixed, why it
- * did not pass, and its output.
+ * tools/try/outcome.c - describes a job that has ended: its outcome and cost, what was fixed, why
+ * it did not pass, and its output.
  *
  *	INV-7  passed after 1 edit, $0.0050
  *	  Fixed    "We will add a late fee of 5%." (The task does not mention a fee.)
@@ -10,9 +10,9 @@
 #include "try.h"
 
 #include "base/number/decimal.h"
-#include "job/stakes.h"
-#include "loop/disputed.h"
-#include "loop/refinement.h"
+#include "core/job/stakes.h"
+#include "core/loop/disputed.h"
+#include "core/loop/refinement.h"
 
 #include <ctype.h>
 #include <sys/param.h>

@@ -1,5 +1,5 @@
 /*
- * cmd/try/rejections.c - explains each rejected response of a job, even if its retry succeeded.
+ * tools/try/rejections.c - explains each rejected response of a job, even if its retry succeeded.
  *
  *	Rejected generator (llama3), 2 times: no JSON object in the response
  *	Response Sure! Here is the email: ...

@@ -1,9 +1,9 @@
 /*
- * cmd/try/results.c - saves the results to the file of --out, as CSV or as outcome events.
+ * tools/try/results.c - saves the results to the file of --out, as CSV or as outcome events.
  */
 #include "try.h"
 
-#include "admin/export.h"
+#include "tools/export/export.h"
 
 #include <errno.h>
 #include <strings.h>

@@ -1,12 +1,12 @@
 /*
- * cmd/try/steps.c - describes each step of a job, for --verbose.
+ * tools/try/steps.c - describes each step of a job, for --verbose.
  */
 #include "try.h"
 
 #include "base/number/decimal.h"
-#include "loop/compare.h"
-#include "loop/disputed.h"
-#include "loop/refinement.h"
+#include "core/loop/compare.h"
+#include "core/loop/disputed.h"
+#include "core/loop/refinement.h"
 
 static void put_checks(struct terminal *term, const struct draft *d)
 {

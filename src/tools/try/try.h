@@ -1,20 +1,20 @@
 /*
- * cmd/try/try.h - the state of one run of `draftmill try`, and its parts.
+ * tools/try/try.h - the state of one run of `draftmill try`, and its parts.
  *
  * try.c reads the jobs, and passes them to dry_run.c or to driver.c. The driver runs them, has
  * steps.c and outcome.c describe each one, and has results.c save it. copies.c emails it.
  * critic.c notices a critic that fails nearly every draft. calls.c saves requests and responses.
  * rejections.c explains the responses that were rejected.
  */
-#ifndef CMD_TRY_TRY_H
-#define CMD_TRY_TRY_H
+#ifndef TOOLS_TRY_TRY_H
+#define TOOLS_TRY_TRY_H
 
-#include "cmd/shared/command.h"
-#include "cmd/shared/kinds.h"
-#include "config/estimate.h"
-#include "config/job_line.h"
-#include "input/jobfile.h"
-#include "job/email.h"
+#include "cmd/command.h"
+#include "core/job/email.h"
+#include "io/config/estimate.h"
+#include "io/config/job_line.h"
+#include "mailing/batch/kinds.h"
+#include "mailing/files/jobfile.h"
 #include "worker/run/run.h"
 
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /*
- * cmd/verify/errors.c - prints the errors that verify_run() found.
+ * tools/verify/errors.c - prints the errors that verify_run() found.
  */
 #include "errors.h"
 
-#include "db/query.h"
-#include "record/row.h"
+#include "core/record/row.h"
+#include "io/db/query.h"
 
 void verify_put_errors(const struct json *result, struct terminal *term)
 {

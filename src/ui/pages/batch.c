@@ -7,11 +7,11 @@
  */
 #include "ui/pages.h"
 
-#include "admin/catch_up.h"
-#include "admin/release_outlook.h"
 #include "base/number/decimal.h"
 #include "base/os/log.h"
 #include "email.h"
+#include "mailing/batch/catch_up.h"
+#include "mailing/batch/release_outlook.h"
 #include "new_batch.h"
 #include "ui/commands.h"
 #include "ui/job_view.h"

@@ -8,9 +8,9 @@
 
 #include "base/os/log.h"
 #include "base/text/text.h"
-#include "job/email.h"
-#include "job/output.h"
-#include "send/test_copy.h"
+#include "core/job/email.h"
+#include "core/job/output.h"
+#include "mailing/send/test_copy.h"
 #include "ui/pages.h"
 
 /* ---- the preview ---- */

@@ -6,13 +6,13 @@
  */
 #include "job.h"
 
-#include "admin/job_record.h"
-#include "admin/output_file.h"
 #include "base/core/array.h"
-#include "db/snapshot.h"
-#include "db/verify.h"
 #include "email.h"
+#include "io/db/snapshot.h"
+#include "io/db/verify.h"
 #include "revision/approval.h"
+#include "tools/export/output_file.h"
+#include "tools/history/job_record.h"
 #include "ui/download.h"
 #include "ui/earlier.h"
 #include "ui/pages.h"

@@ -12,11 +12,11 @@
 #include "ui/job_view.h"
 #include "ui/pages.h"
 
-#include "admin/revise.h"
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
 #include "base/text/text.h"
 #include "jobs.h"
+#include "mailing/rerun/revise.h"
 #include "ui/commands.h"
 #include "ui/passages.h"
 

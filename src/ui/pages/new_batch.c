@@ -12,10 +12,10 @@
 #include "base/os/file.h"
 #include "base/os/gzip.h"
 #include "base/text/text.h"
-#include "config/job_line.h"
-#include "job/content.h"
-#include "job/input.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/variables.h"
+#include "io/config/job_line.h"
+#include "mapping/input.h"
 #include "ui/commands.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
  * The SQL function ui_quality() computes every number. A chart is an SVG element whose viewBox is
  * in the units of its data, so the template can draw the values as they are.
  */
-#include "config/settings.h"
+#include "io/config/settings.h"
 #include "ui/pages.h"
 
 static void quality_get(struct ui_request *req)

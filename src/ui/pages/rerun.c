@@ -7,8 +7,8 @@
  */
 #include "ui/pages.h"
 
-#include "admin/evaluation.h"
 #include "base/number/decimal.h"
+#include "tools/eval/evaluation.h"
 #include "ui/commands.h"
 
 enum { SAMPLE_MAX = 100000 };

@@ -4,8 +4,8 @@
  */
 #include "review.h"
 
+#include "core/job/kept.h"
 #include "email.h"
-#include "job/kept.h"
 #include "ui/earlier.h"
 #include "ui/format.h"
 #include "ui/pages.h"

@@ -7,7 +7,7 @@
  */
 #include "review.h"
 
-#include "job/anchor.h"
+#include "core/job/anchor.h"
 #include "ui/pages.h"
 #include "ui/proposal.h"
 #include "ui/queue.h"

@@ -9,8 +9,8 @@
 
 #include "base/core/array.h"
 #include "base/os/clock.h"
+#include "core/job/cost.h"
 #include "health.h"
-#include "job/cost.h"
 #include "worker/admit/lane.h"
 
 #include <string.h>

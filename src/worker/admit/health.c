@@ -21,7 +21,7 @@
 #include "base/os/log.h"
 #include "base/os/speedup.h"
 #include "error_rate.h"
-#include "llm/retry.h"
+#include "io/llm/retry.h"
 
 #include <sys/param.h>
 

@@ -5,7 +5,7 @@
 
 #include "base/core/memory.h"
 #include "base/os/log.h"
-#include "loop/prompt.h"
+#include "core/loop/prompt.h"
 
 struct prober {
 	struct gates *gates;

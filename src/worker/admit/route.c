@@ -5,8 +5,8 @@
 
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
-#include "llm/retry.h"
-#include "loop/cap.h"
+#include "core/loop/cap.h"
+#include "io/llm/retry.h"
 
 #include <sys/param.h>
 

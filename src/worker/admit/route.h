@@ -8,8 +8,8 @@
 #ifndef WORKER_ADMIT_ROUTE_H
 #define WORKER_ADMIT_ROUTE_H
 
-#include "db/parking.h"
-#include "llm/probe.h"
+#include "io/db/parking.h"
+#include "io/llm/probe.h"
 #include "worker/admit/request.h"
 #include "worker/admit/service.h"
 

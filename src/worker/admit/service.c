@@ -4,7 +4,7 @@
 #include "worker/admit/service.h"
 
 #include "base/os/log.h"
-#include "config/model.h"
+#include "io/config/model.h"
 #include "worker/sandbox/sandbox.h"
 
 #include <stdlib.h>

@@ -8,8 +8,8 @@
 #include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "job/cost.h"
-#include "record/row.h"
+#include "core/job/cost.h"
+#include "core/record/row.h"
 
 #include <search.h>
 #include <sys/param.h>

@@ -6,7 +6,7 @@
 
 #include "base/core/memory.h"
 #include "base/os/clock.h"
-#include "llm/retry.h"
+#include "io/llm/retry.h"
 
 #include <search.h>
 #include <sys/param.h>

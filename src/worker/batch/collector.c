@@ -23,13 +23,13 @@
 #include "base/core/memory.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
-#include "config/model.h"
-#include "db/coordinator/collect.h"
-#include "job/cost.h"
-#include "llm/batch.h"
-#include "llm/probe.h"
-#include "llm/redact.h"
-#include "loop/format.h"
+#include "core/job/cost.h"
+#include "core/loop/format.h"
+#include "io/config/model.h"
+#include "io/db/coordinator/collect.h"
+#include "io/llm/batch.h"
+#include "io/llm/probe.h"
+#include "io/llm/redact.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -5,7 +5,7 @@
 #ifndef WORKER_BATCH_COLLECTOR_H
 #define WORKER_BATCH_COLLECTOR_H
 
-#include "db/coordinator/coordinator.h"
+#include "io/db/coordinator/coordinator.h"
 #include "worker/admit/service.h"
 
 struct collector;

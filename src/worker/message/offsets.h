@@ -9,7 +9,7 @@
 #ifndef WORKER_MESSAGE_OFFSETS_H
 #define WORKER_MESSAGE_OFFSETS_H
 
-#include "job/message.h"
+#include "core/job/message.h"
 
 struct offsets;
 

@@ -18,8 +18,8 @@
 #include "base/json/json.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "kafka/producer.h"
-#include "record/event.h"
+#include "core/record/event.h"
+#include "io/kafka/producer.h"
 
 #include <search.h>
 #include <sys/queue.h>

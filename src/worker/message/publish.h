@@ -8,8 +8,8 @@
 #ifndef WORKER_MESSAGE_PUBLISH_H
 #define WORKER_MESSAGE_PUBLISH_H
 
-#include "db/trail.h"
-#include "record/row.h"
+#include "core/record/row.h"
+#include "io/db/trail.h"
 #include "worker/watch/metrics.h"
 
 struct publisher;

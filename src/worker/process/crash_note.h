@@ -15,8 +15,8 @@
 #define WORKER_PROCESS_CRASH_NOTE_H
 
 #include "base/core/err.h"
-#include "db/coordinator/coordinator.h"
-#include "job/message.h"
+#include "core/job/message.h"
+#include "io/db/coordinator/coordinator.h"
 
 struct crash_note;
 

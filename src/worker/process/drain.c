@@ -5,8 +5,8 @@
 #include "drain.h"
 
 #include "base/os/log.h"
-#include "db/startup.h"
-#include "kafka/topics.h"
+#include "io/db/startup.h"
+#include "io/kafka/topics.h"
 
 /* Whether the intake offset belongs to a deleted topic of the same name. Not every librdkafka
  * version exposes topic ids, so use two other signs: the offset is past the end although it was

@@ -5,8 +5,8 @@
 #ifndef WORKER_PROCESS_DRAIN_H
 #define WORKER_PROCESS_DRAIN_H
 
-#include "config/settings.h"
-#include "kafka/cluster.h"
+#include "io/config/settings.h"
+#include "io/kafka/cluster.h"
 
 /* Lists the end offsets of all partitions, allocated in @a. If a topic was recreated, resets its
  * old intake offsets to the start of each partition, because unread records would otherwise count

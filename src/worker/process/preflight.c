@@ -5,11 +5,11 @@
 #include "worker/process/preflight.h"
 
 #include "base/os/log.h"
-#include "db/epoch.h"
-#include "db/migrate.h"
-#include "db/startup.h"
-#include "kafka/producer.h"
-#include "kafka/topics.h"
+#include "io/db/epoch.h"
+#include "io/db/migrate.h"
+#include "io/db/startup.h"
+#include "io/kafka/producer.h"
+#include "io/kafka/topics.h"
 #include "worker/sandbox/sandbox.h"
 
 enum { BROKER_TIMEOUT_MS = 5000 };

@@ -9,11 +9,11 @@
 
 #include "base/core/memory.h"
 #include "base/os/log.h"
-#include "db/epoch.h"
-#include "db/query.h"
-#include "db/startup.h"
-#include "job/content.h"
-#include "job/job.h"
+#include "core/job/content.h"
+#include "core/job/job.h"
+#include "io/db/epoch.h"
+#include "io/db/query.h"
+#include "io/db/startup.h"
 #include "lease_guard.h"
 
 #include <search.h>

@@ -5,9 +5,9 @@
 #ifndef WORKER_PROCESS_RECOVERY_H
 #define WORKER_PROCESS_RECOVERY_H
 
-#include "config/settings.h"
-#include "db/epoch.h"
-#include "kafka/cluster.h"
+#include "io/config/settings.h"
+#include "io/db/epoch.h"
+#include "io/kafka/cluster.h"
 
 /* Checks for a failover or a restore, and pauses the running batches if commits may be lost. Call
  * it before registering. Any failure is ST_DOWN, and the worker must then not start. */

@@ -10,8 +10,8 @@
 #include "private.h"
 
 #include "base/os/log.h"
-#include "db/query.h"
-#include "rerun/rerun.h"
+#include "io/db/query.h"
+#include "mailing/rerun/rerun.h"
 
 #include <signal.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "kafka/topics.h"
+#include "io/kafka/topics.h"
 #include "worker/process/drain.h"
 #include "worker/process/preflight.h"
 #include "worker/process/recovery.h"

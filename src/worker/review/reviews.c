@@ -19,8 +19,8 @@
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
-#include "db/coordinator/outputs.h"
-#include "db/coordinator/reviews.h"
+#include "io/db/coordinator/outputs.h"
+#include "io/db/coordinator/reviews.h"
 #include "round.h"
 
 #include <sys/queue.h>

@@ -5,9 +5,9 @@
  */
 #include "round.h"
 
-#include "job/given.h"
-#include "job/message.h"
-#include "job/standard.h"
+#include "core/job/given.h"
+#include "core/job/message.h"
+#include "core/job/standard.h"
 
 #include <stdlib.h>
 

@@ -11,8 +11,8 @@
 #ifndef WORKER_REVIEW_ROUND_H
 #define WORKER_REVIEW_ROUND_H
 
-#include "db/coordinator/coordinator.h"
-#include "record/decision.h"
+#include "core/record/decision.h"
+#include "io/db/coordinator/coordinator.h"
 
 /* A draft on which a reviewer has requested changes. Everything is borrowed. */
 struct sent_back {

@@ -5,9 +5,9 @@
 #include "private.h"
 
 #include "base/os/log.h"
-#include "job/anchor.h"
-#include "job/kept.h"
-#include "job/standard.h"
+#include "core/job/anchor.h"
+#include "core/job/kept.h"
+#include "core/job/standard.h"
 
 /* Later critiques mostly pass because the draft was refined, so only the first shows leniency. */
 static void count_first_critique(struct metrics *m, const struct history *h,

@@ -15,9 +15,9 @@
 #include "private.h"
 
 #include "base/os/clock.h"
-#include "config/model.h"
-#include "job/cost.h"
-#include "llm/redact.h"
+#include "core/job/cost.h"
+#include "io/config/model.h"
+#include "io/llm/redact.h"
 
 enum { FAILURES_MAX = 3 };
 

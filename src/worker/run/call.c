@@ -26,8 +26,8 @@
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
-#include "job/kept.h"
-#include "llm/redact.h"
+#include "core/job/kept.h"
+#include "io/llm/redact.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

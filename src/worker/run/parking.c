@@ -19,9 +19,9 @@
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "config/estimate.h"
-#include "job/standard.h"
-#include "llm/retry.h"
+#include "core/job/standard.h"
+#include "io/config/estimate.h"
+#include "io/llm/retry.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

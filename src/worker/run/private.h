@@ -7,8 +7,8 @@
 #ifndef WORKER_RUN_PRIVATE_H
 #define WORKER_RUN_PRIVATE_H
 
-#include "llm/retry.h"
-#include "record/request.h"
+#include "core/record/request.h"
+#include "io/llm/retry.h"
 #include "revision/revision.h"
 #include "revision/unsent.h"
 #include "worker/admit/admit.h"

@@ -9,8 +9,8 @@
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/os/log.h"
-#include "config/model.h"
-#include "loop/tool.h"
+#include "core/loop/tool.h"
+#include "io/config/model.h"
 
 enum { RELOAD_POLLS_MAX = 4 }; /* a reload takes two, and more while files keep changing */
 

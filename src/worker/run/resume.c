@@ -19,8 +19,8 @@
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
-#include "config/model.h"
-#include "job/stakes.h"
+#include "core/job/stakes.h"
+#include "io/config/model.h"
 
 /* ---- without the loop ---- */
 

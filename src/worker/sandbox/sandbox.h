@@ -10,8 +10,8 @@
 #define WORKER_SANDBOX_SANDBOX_H
 
 #include "base/os/child.h"
-#include "config/settings.h"
-#include "loop/tool.h"
+#include "core/loop/tool.h"
+#include "io/config/settings.h"
 
 /* Returns how many sandboxes a worker runs concurrently: one per processor, at most 4. */
 int sandbox_concurrency(void);

@@ -6,8 +6,8 @@
 
 #include "base/core/array.h"
 #include "base/core/memory.h"
-#include "loop/stop_reason.h"
-#include "record/decision.h"
+#include "core/loop/stop_reason.h"
+#include "core/record/decision.h"
 
 /* The kinds of labels. The outcome follows from the stop reason, so the two are one dimension.
  * So are a mapping and its topic. */

@@ -1,4 +1,4 @@
--- The audit trail that tests/unit/test_job_record.c loads.
+-- The audit trail that tests/unit/tools/test_job_record.c loads.
 set search_path = draftmill;
 create table job_months partition of job default;
 create table step_months partition of step default;

@@ -1,5 +1,5 @@
 # How each job of jobs.jsonl must end if models and tools give these responses, in this order.
-# tests/unit/test_samples.c plays them.
+# tests/unit/core/loop/test_samples.c plays them.
 
 # A new customer is welcomed.
 - id: en-new

@@ -1,5 +1,5 @@
 # The expected outcome of each job in jobs.jsonl, given these responses in this order.
-# tests/unit/test_samples.c plays them as of December 14, 2026, so pay_by is December 21.
+# tests/unit/core/loop/test_samples.c plays them as of December 14, 2026, so pay_by is December 21.
 
 # The model copies the formatted amount and dates.
 - id: en-overdue

@@ -1,5 +1,5 @@
 # How each job of jobs.jsonl must end if the models give these responses, in this order.
-# tests/unit/test_samples.c plays them. No generator is asked.
+# tests/unit/core/loop/test_samples.c plays them. No generator is asked.
 
 # A sound text costs one call and stays as it is.
 - id: en-sound

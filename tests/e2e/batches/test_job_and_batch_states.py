@@ -182,7 +182,7 @@ def lists(olga):
 
 def test_pages_and_commands_have_the_same_twelve_states(stack):
     names = words_for("common.json", "job_states")
-    source = pathlib.Path(ROOT, "src/cmd/show/status.c").read_text()
+    source = pathlib.Path(ROOT, "src/tools/show/status.c").read_text()
     in_commands = dict(re.findall(r'{STR\("(\w+)"\), \w+, "\*(.*?)\*"', source))
     assert len(names) <= 12 and in_commands == {state: names[state].lower() for state in names}
     shown = stack.sql("SELECT draftmill.exact_state(job_no), state FROM draftmill.v_job_state")

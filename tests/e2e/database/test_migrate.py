@@ -141,7 +141,7 @@ def test_reapplying_gives_the_same_schema_and_keeps_the_operators_changes(stack)
     applied = stack.draftmill("migrate", "--database.conninfo", conninfo).stdout.splitlines()[1:]
     assert sorted(applied) == [
         name(path) for path in MIGRATIONS + ROUTINES
-    ], "list each file in src/db/schema.c"
+    ], "list each file in src/io/db/schema.c"
     psql(
         conninfo,
         "CREATE VIEW public.mine AS SELECT job_no FROM draftmill.v_job;"

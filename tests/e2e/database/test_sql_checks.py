@@ -79,7 +79,7 @@ def test_released_migrations_are_unchanged_and_changed_routines_have_a_higher_ve
     routines_changed = any(file.startswith("routines/") for file in changed)
     assert stack.sql("SELECT DISTINCT version FROM draftmill.routine_file") == [
         (int(version) + routines_changed,)
-    ], "set ROUTINES_VERSION in src/db/schema.c"
+    ], "set ROUTINES_VERSION in src/io/db/schema.c"
 
 
 def test_every_table_and_future_partition_has_a_replica_identity(stack):

@@ -20,7 +20,7 @@ IDS = [f"mail-{i}" for i in range(24)]
 
 
 def arm_of(id):
-    """An independent implementation of the rule in include/job/arm.h."""
+    """An independent implementation of the rule in include/core/job/arm.h."""
     fields = b"".join(
         len(text).to_bytes(4, "big") + text
         for text in (b"draftmill/arm/1", b"customer-letter", id.encode())

@@ -1,6 +1,6 @@
 """Variables that a profile computes: what time, a holiday and a changed formula do to a held batch.
 
-tests/unit/test_computed.c has the formulas themselves."""
+tests/unit/core/job/test_computed.c has the formulas themselves."""
 import json
 
 import pytest

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_child.c - running a command for its output. Each failure is reported, and no
+ * tests/unit/base/test_child.c - running a command for its output. Each failure is reported, and no
  * command can block the event loop.
  */
 #include "base/os/child.h"

@@ -1,4 +1,4 @@
-/* tests/unit/test_csv.c - the CSV reader: rows, quoting, size limits and encodings. */
+/* tests/unit/base/test_csv.c - the CSV reader: rows, quoting, size limits and encodings. */
 #include "base/format/csv.h"
 #include "golden.h"
 

@@ -1,4 +1,4 @@
-/* tests/unit/test_decimal.c - parsing, normalizing and formatting exact decimal numbers. */
+/* tests/unit/base/test_decimal.c - parsing, normalizing and formatting exact decimal numbers. */
 #include "base/number/decimal.h"
 
 #include <setjmp.h>

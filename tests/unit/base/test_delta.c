@@ -1,7 +1,7 @@
 /*
- * tests/unit/test_delta.c - a delta decodes to its target, and stores repeated text only once.
+ * tests/unit/base/test_delta.c - a delta decodes to its target, and stores repeated text only once.
  */
-#include "../lib/delta.h"
+#include "../../lib/delta.h"
 #include "base/format/delta.h"
 
 #include <setjmp.h>

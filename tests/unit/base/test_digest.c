@@ -1,4 +1,6 @@
-/* tests/unit/test_digest.c - SHA-256, digests of fields, UUIDs and hex, against known values. */
+/*
+ * tests/unit/base/test_digest.c - SHA-256, digests of fields, UUIDs and hex, against known values.
+ */
 #include "base/core/digest.h"
 
 #include <setjmp.h>

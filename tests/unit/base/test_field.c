@@ -1,4 +1,4 @@
-/* tests/unit/test_field.c - the configuration reader and writer, on a test table. */
+/* tests/unit/base/test_field.c - the configuration reader and writer, on a test table. */
 #include "base/schema/field.h"
 #include "base/schema/yaml.h"
 #include "golden.h"

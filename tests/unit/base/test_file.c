@@ -1,4 +1,4 @@
-/* tests/unit/test_file.c - reading, writing and decompressing files, and the ways to fail. */
+/* tests/unit/base/test_file.c - reading, writing and decompressing files, and the ways to fail. */
 #include "base/os/file.h"
 #include "base/os/gzip.h"
 #include "common.h"

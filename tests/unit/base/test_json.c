@@ -1,4 +1,4 @@
-/* tests/unit/test_json.c - the strict JSON reader, its getters, and the writer. */
+/* tests/unit/base/test_json.c - the strict JSON reader, its getters, and the writer. */
 #include "base/json/json.h"
 #include "golden.h"
 

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_locale.c - formatted values in many locales: a model can copy them without
+ * tests/unit/base/test_locale.c - formatted values in many locales: a model can copy them without
  * failing a check, and they depend neither on other threads nor on the locale of the process.
  */
 #include "check_fixture.h"

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_log.c - the log: one line per event, with escaped and bounded values. It never
- * blocks.
+ * tests/unit/base/test_log.c - the log: one line per event, with escaped and bounded values. It
+ * never blocks.
  */
 #include "base/json/json.h"
 #include "base/os/clock.h"

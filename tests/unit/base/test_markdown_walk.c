@@ -1,11 +1,11 @@
 /*
- * tests/unit/test_markdown_walk.c - where rendered Markdown is in its source, and the texts that
- * are too slow to parse.
+ * tests/unit/base/test_markdown_walk.c - where rendered Markdown is in its source, and the texts
+ * that are too slow to parse.
  */
 #include "base/core/array.h"
 #include "base/format/markdown.h"
-#include "check/view.h"
 #include "common.h"
+#include "core/check/view.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

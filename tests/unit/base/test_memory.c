@@ -1,4 +1,4 @@
-/* tests/unit/test_memory.c - arenas and bounded buffers. */
+/* tests/unit/base/test_memory.c - arenas and bounded buffers. */
 #include "base/core/arena.h"
 #include "base/core/buf.h"
 #include "common.h"

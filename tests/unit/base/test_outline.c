@@ -1,4 +1,4 @@
-/* tests/unit/test_outline.c - JSON that is laid out for people loses nothing. */
+/* tests/unit/base/test_outline.c - JSON that is laid out for people loses nothing. */
 #include "base/core/buf.h"
 #include "base/json/outline.h"
 #include "golden.h"

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_reactor.c - the order of callbacks in one turn of the event loop. No callback
- * follows a close.
+ * tests/unit/base/test_reactor.c - the order of callbacks in one turn of the event loop. No
+ * callback follows a close.
  */
 #include "base/os/clock.h"
 #include "base/os/reactor.h"

@@ -1,4 +1,4 @@
-/* tests/unit/test_sentence.c - where a sentence ends. */
+/* tests/unit/base/test_sentence.c - where a sentence ends. */
 #include "base/core/buf.h"
 #include "base/text/text.h"
 

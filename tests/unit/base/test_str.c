@@ -1,4 +1,4 @@
-/* tests/unit/test_str.c - string views, error messages and timestamps. */
+/* tests/unit/base/test_str.c - string views, error messages and timestamps. */
 #include "base/core/buf.h"
 #include "base/core/err.h"
 #include "base/time/timestamp.h"

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_template.c - the template engine of the web pages and the prompts.
+ * tests/unit/base/test_template.c - the template engine of the web pages and the prompts.
  */
 #include "base/core/array.h"
 #include "base/format/template.h"

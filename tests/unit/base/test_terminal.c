@@ -1,5 +1,5 @@
-/* tests/unit/test_terminal.c - the templates that print JSON values on a terminal. */
-#include "cmd/shared/terminal.h"
+/* tests/unit/base/test_terminal.c - the templates that print JSON values on a terminal. */
+#include "base/os/terminal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

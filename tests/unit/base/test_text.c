@@ -1,4 +1,4 @@
-/* tests/unit/test_text.c - Unicode text: UTF-8, graphemes, words, folding and whitespace. */
+/* tests/unit/base/test_text.c - Unicode text: UTF-8, graphemes, words, folding and whitespace. */
 #include "base/text/text.h"
 #include "common.h"
 

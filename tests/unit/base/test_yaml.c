@@ -1,4 +1,4 @@
-/* tests/unit/test_yaml.c - the reader for the subset of YAML that the configuration uses. */
+/* tests/unit/base/test_yaml.c - the reader for the subset of YAML that the configuration uses. */
 #include "base/schema/yaml.h"
 #include "common.h"
 #include "golden.h"

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_zone.c - compares the TZif reader with the C library's, in every zone.
+ * tests/unit/base/test_zone.c - compares the TZif reader with the C library's, in every zone.
  */
 #include "base/time/zone.h"
 

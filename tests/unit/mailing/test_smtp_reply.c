@@ -1,8 +1,9 @@
 /*
- * tests/unit/test_smtp_reply.c - what the refusals of relays are about, and when a sender pauses.
+ * tests/unit/mailing/test_smtp_reply.c - what the refusals of relays are about, and when a sender
+ * pauses.
  */
-#include "send/pause.h"
-#include "send/reply.h"
+#include "mailing/send/pause.h"
+#include "mailing/send/reply.h"
 
 #include "base/core/array.h"
 

@@ -1,9 +1,9 @@
 /*
- * tests/unit/test_submit.c - `draftmill submit`: how a line becomes a job, and what a run sends,
- * skips and reports.
+ * tests/unit/mailing/test_submit.c - `draftmill submit`: how a line becomes a job, and what a run
+ * sends, skips and reports.
  */
-#include "cmd/submit/submit.h"
 #include "golden.h"
+#include "mailing/submit/submit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,11 +15,11 @@
 #include <unistd.h>
 
 #include "base/os/clock.h"
+#include "core/job/content.h"
+#include "core/job/job.h"
 #include "database.h"
 #include "fake_clock.h"
 #include "fake_producer.h"
-#include "job/content.h"
-#include "job/job.h"
 
 #define BOM "\xEF\xBB\xBF"
 #define TOPIC "draftmill.jobs"

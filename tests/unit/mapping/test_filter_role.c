@@ -1,4 +1,7 @@
-/* tests/unit/test_filter_role.c - opt-outs, and conditions that record that an email was sent. */
+/*
+ * tests/unit/mapping/test_filter_role.c - opt-outs, and conditions that record that an email was
+ * sent.
+ */
 #include "base/core/array.h"
 #include "jobfile_fixture.h"
 

@@ -1,4 +1,7 @@
-/* tests/unit/test_input_filter.c - which rows of an export a profile's `input.filter` keeps. */
+/*
+ * tests/unit/mapping/test_input_filter.c - which rows of an export a profile's `input.filter`
+ * keeps.
+ */
 #include "jobfile_fixture.h"
 
 /* Returns a letter for each of the @cells, which '|' separates: kept, filtered or invalid. */

@@ -1,8 +1,11 @@
-/* tests/unit/test_mapping.c - unwrapping events, decoding Debezium's values, and mapping them. */
+/*
+ * tests/unit/mapping/test_mapping.c - unwrapping events, decoding Debezium's values, and mapping
+ * them.
+ */
 #include "common.h"
+#include "core/job/variables.h"
 #include "golden.h"
-#include "job/mapping.h"
-#include "job/variables.h"
+#include "mapping/mapping.h"
 #include "profile_fixture.h"
 
 #define FRAME "\0\0\0\1\x2c"

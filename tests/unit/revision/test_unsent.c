@@ -1,9 +1,10 @@
 /*
- * tests/unit/test_unsent.c - which changes to a row outdate an email that a model has written.
+ * tests/unit/revision/test_unsent.c - which changes to a row outdate an email that a model has
+ * written.
  */
 #include "base/core/array.h"
+#include "core/record/row.h"
 #include "jobfile_fixture.h"
-#include "record/row.h"
 #include "revision/unsent.h"
 
 #define DAY "2027-01-04"

@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_critic_verdict.c - how often `draftmill profile test` approves a critic. The
- * probabilities are exact, because they are summed over all results of a sample.
+ * tests/unit/tools/test_critic_verdict.c - how often `draftmill profile test` approves a critic.
+ * The probabilities are exact, because they are summed over all results of a sample.
  */
-#include "cmd/profile_test/verdict.h"
+#include "tools/profile_test/verdict.h"
 
 #include <math.h>
 #include <setjmp.h>

@@ -1,9 +1,9 @@
 /*
- * tests/unit/test_job_record.c - the record of a job that `draftmill show` loads and prints.
+ * tests/unit/tools/test_job_record.c - the record of a job that `draftmill show` loads and prints.
  * tests/data/job_record/NAME.json must print as NAME.txt, and with --full as NAME.full.txt.
  * Those are golden files.
  */
-#include "cmd/show/job_record.h"
+#include "tools/show/job_record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,10 +13,10 @@
 #include <cmocka.h>
 
 #include "base/os/file.h"
+#include "core/record/row.h"
 #include "database.h"
-#include "db/query.h"
 #include "golden.h"
-#include "record/row.h"
+#include "io/db/query.h"
 
 static struct arena *a;
 

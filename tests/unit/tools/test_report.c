@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_report.c - the metrics that `draftmill report` loads and prints.
+ * tests/unit/tools/test_report.c - the metrics that `draftmill report` loads and prints.
  * tests/data/report/NAME.json must print as the golden file NAME.txt.
  */
-#include "cmd/report/report.h"
+#include "tools/report/report.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,11 +12,11 @@
 #include <cmocka.h>
 
 #include "base/os/file.h"
+#include "core/loop/stop_reason.h"
+#include "core/record/row.h"
 #include "database.h"
-#include "db/query.h"
 #include "golden.h"
-#include "loop/stop_reason.h"
-#include "record/row.h"
+#include "io/db/query.h"
 
 /* ---- as text ---- */
 

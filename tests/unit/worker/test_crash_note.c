@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_crash_note.c - a crash records which message or job was being processed. A clean
- * shutdown or a kill between two steps does not.
+ * tests/unit/worker/test_crash_note.c - a crash records which message or job was being processed. A
+ * clean shutdown or a kill between two steps does not.
  */
 #include "golden.h"
 #include "patience.h"

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_intake.c - a message from the consumer becomes a job or a dead letter. The test
- * needs no broker, database or model.
+ * tests/unit/worker/test_intake.c - a message from the consumer becomes a job or a dead letter. The
+ * test needs no broker, database or model.
  */
 #include "worker/message/dead_letter.h"
 

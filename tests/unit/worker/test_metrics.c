@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_metrics.c - the Prometheus exposition format. The expected values, labels and
- * buckets were worked out by hand.
+ * tests/unit/worker/test_metrics.c - the Prometheus exposition format. The expected values, labels
+ * and buckets were worked out by hand.
  */
 #include "worker/watch/metrics.h"
 
@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "loop/stop_reason.h"
+#include "core/loop/stop_reason.h"
 
 struct fixture {
 	struct metrics *metrics;

@@ -1,5 +1,5 @@
-/* tests/unit/test_offsets.c - an intake offset advances only over settled records. */
-#include "job/mapping.h"
+/* tests/unit/worker/test_offsets.c - an intake offset advances only over settled records. */
+#include "mapping/mapping.h"
 #include "worker/message/offsets.h"
 
 #include <setjmp.h>

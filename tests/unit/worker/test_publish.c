@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_publish.c - when the publisher sends an event again.
+ * tests/unit/worker/test_publish.c - when the publisher sends an event again.
  */
 #include "worker/message/publish.h"
 

@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_sandbox.c - the shipped tools work, and attacks on the sandbox fail. The tools
- * are under a directory that only its owner can enter, like /root.
+ * tests/unit/worker/test_sandbox.c - the shipped tools work, and attacks on the sandbox fail. The
+ * tools are under a directory that only its owner can enter, like /root.
  */
-#include "../lib/profile_key.h"
+#include "../../lib/profile_key.h"
 #include "golden.h"
 #include "patience.h"
 #include "worker/sandbox/sandbox.h"

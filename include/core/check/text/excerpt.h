@@ -1,10 +1,10 @@
 /*
- * check/text/excerpt.h - prepares the changes to a text for a person to read.
+ * core/check/text/excerpt.h - prepares the changes to a text for a person to read.
  */
 #ifndef CHECK_TEXT_EXCERPT_H
 #define CHECK_TEXT_EXCERPT_H
 
-#include "check/text/similarity.h"
+#include "core/check/text/similarity.h"
 
 /* Returns the start of @text, up to a line break or the last whole word that fits. */
 struct str excerpt_start(struct str text, size_t bytes_max);

@@ -1,5 +1,5 @@
 /*
- * check/text/quotation.h - recognizes a quotation, and searches the texts of a job for it.
+ * core/check/text/quotation.h - recognizes a quotation, and searches the texts of a job for it.
  *
  * Both sides are reduced to a key, so that only differences in wording count. An ellipsis in the
  * quotation stands for any text, and the parts around it must be in one text, in order.
@@ -7,7 +7,7 @@
 #ifndef CHECK_TEXT_QUOTATION_H
 #define CHECK_TEXT_QUOTATION_H
 
-#include "check/evidence.h"
+#include "core/check/evidence.h"
 
 /* If a quotation mark at byte @at opens a quotation, returns the marks that can close it, as a
  * static UTF-8 string. Otherwise returns NULL. Single quotation marks do not count. */

@@ -1,5 +1,5 @@
 /*
- * check/text/similarity.h - text similarity and word-level diffs.
+ * core/check/text/similarity.h - text similarity and word-level diffs.
  */
 #ifndef CHECK_TEXT_SIMILARITY_H
 #define CHECK_TEXT_SIMILARITY_H

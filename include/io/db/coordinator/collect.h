@@ -1,5 +1,5 @@
 /*
- * db/coordinator/collect.h - the database's side of a provider batch: claiming one, reading its
+ * io/db/coordinator/collect.h - the database's side of a provider batch: claiming one, reading its
  * requests, storing its rows and reporting what the provider said.
  * sql/routines/core/provider_batches.sql has the states and makes all decisions.
  *
@@ -8,7 +8,7 @@
 #ifndef DB_COORDINATOR_COLLECT_H
 #define DB_COORDINATOR_COLLECT_H
 
-#include "db/coordinator/coordinator.h"
+#include "io/db/coordinator/coordinator.h"
 
 enum provider_batch_state {
 	PROVIDER_BATCH_gathered,

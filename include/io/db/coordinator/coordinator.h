@@ -1,5 +1,5 @@
 /*
- * db/coordinator/coordinator.h - coordination between workers: leases, job numbers, takeover of
+ * io/db/coordinator/coordinator.h - coordination between workers: leases, job numbers, takeover of
  * jobs, intake offsets, crash counts and batch states.
  *
  * It has three connections, apart from the audit trail's: one for the heartbeat alone, so that
@@ -18,10 +18,10 @@
 #include "base/core/arena.h"
 #include "base/core/err.h"
 #include "base/os/reactor.h"
-#include "db/parking.h"
-#include "job/response.h"
-#include "kafka/cluster.h"
-#include "record/replay.h"
+#include "core/job/response.h"
+#include "core/record/replay.h"
+#include "io/db/parking.h"
+#include "io/kafka/cluster.h"
 
 struct coordinator;
 

@@ -1,5 +1,5 @@
 /*
- * db/coordinator/outputs.h - the transaction that releases held outputs and follows up on
+ * io/db/coordinator/outputs.h - the transaction that releases held outputs and follows up on
  * withdrawals.
  *
  * It shares the connection of db/coordinator/reviews.h, and follows the same rules: only one of
@@ -9,8 +9,8 @@
 #ifndef DB_COORDINATOR_OUTPUTS_H
 #define DB_COORDINATOR_OUTPUTS_H
 
-#include "db/coordinator/coordinator.h"
-#include "record/release.h"
+#include "core/record/release.h"
+#include "io/db/coordinator/coordinator.h"
 
 /* An output that the transaction has locked. It needs either an event or a review. */
 struct claimed_output {

@@ -1,5 +1,5 @@
 /*
- * db/coordinator/reviews.h - the two transactions that store a decision and settle due reviews.
+ * io/db/coordinator/reviews.h - the two transactions that store a decision and settle due reviews.
  *
  * They use a separate connection, so a reviewer's open transaction delays no job and no heartbeat.
  * Only one may run at a time. It starts over if the connection breaks, and it ends with `stored`,
@@ -8,8 +8,8 @@
 #ifndef DB_COORDINATOR_REVIEWS_H
 #define DB_COORDINATOR_REVIEWS_H
 
-#include "db/coordinator/coordinator.h"
-#include "record/decision.h"
+#include "core/record/decision.h"
+#include "io/db/coordinator/coordinator.h"
 
 /* A review that the transaction has locked. */
 struct review {

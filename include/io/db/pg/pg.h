@@ -1,5 +1,5 @@
 /*
- * db/pg/pg.h - one connection to PostgreSQL. It hides libpq. There are two ways to use it:
+ * io/db/pg/pg.h - one connection to PostgreSQL. It hides libpq. There are two ways to use it:
  *
  *   blocking, for commands:            pg_connect(), pg_query()
  *   on the event loop, for workers:    pg_open(), pg_send(), pg_sync()

@@ -1,5 +1,5 @@
 /*
- * llm/api/api.h - looks up an API format by name and validates a model's settings against it.
+ * io/llm/api/api.h - looks up an API format by name and validates a model's settings against it.
  *
  * The formats are openai (Chat Completions; also llama.cpp, vLLM, Ollama and LiteLLM), gemini
  * (generateContent) and anthropic (Messages). job/llm_api.h defines their interface. No function
@@ -10,8 +10,8 @@
 
 #include "base/format/http_status.h"
 #include "base/json/json.h"
-#include "job/llm_api.h"
-#include "job/model.h"
+#include "core/job/llm_api.h"
+#include "core/job/model.h"
 
 /* Returns NULL if no format has this name. */
 const struct llm_api *llm_api_named(struct str name);

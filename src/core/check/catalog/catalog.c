@@ -1,8 +1,8 @@
 /*
- * check/catalog/catalog.c - stores the arguments of a message as JSON, and renders the message with
- * the templates in en.txt and ja.txt.
+ * core/check/catalog/catalog.c - stores the arguments of a message as JSON, and renders the message
+ * with the templates in en.txt and ja.txt.
  */
-#include "check/catalog.h"
+#include "core/check/catalog.h"
 
 #include "base/core/embed.h"
 #include "base/format/template.h"
@@ -10,8 +10,8 @@
 
 #include <stdio.h>
 
-EMBED(catalog_en, "src/check/catalog/en.txt");
-EMBED(catalog_ja, "src/check/catalog/ja.txt");
+EMBED(catalog_en, "src/core/check/catalog/en.txt");
+EMBED(catalog_ja, "src/core/check/catalog/ja.txt");
 
 enum { KEY_BYTES_MAX = 80, TEXT_BYTES_MAX = INT32_MAX /* the size of a job is the real limit */ };
 

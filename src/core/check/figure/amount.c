@@ -1,5 +1,5 @@
 /*
- * check/figure/amount.c - reads numbers, percentages and amounts of money.
+ * core/check/figure/amount.c - reads numbers, percentages and amounts of money.
  */
 #include "scan.h"
 

@@ -1,6 +1,7 @@
 /*
- * check/figure/calendar.c - the steps by which a formula moves a date, and whether the job calls
- * for them. Constants would let a formula reach any date, so every step must come from the job.
+ * core/check/figure/calendar.c - the steps by which a formula moves a date, and whether the job
+ * calls for them. Constants would let a formula reach any date, so every step must come from the
+ * job.
  */
 #include "formula.h"
 

@@ -1,5 +1,5 @@
 /*
- * check/figure/cells.c - finds the CSV and TSV rows in a source, which may also have prose.
+ * core/check/figure/cells.c - finds the CSV and TSV rows in a source, which may also have prose.
  *
  * The scanner would read "Jan,100,200" as one number, and miss the sign in "Jan;-100". So the
  * delimiters become '|', as in a Markdown table. Tabs and semicolons are never part of a number. A

@@ -1,5 +1,5 @@
 /*
- * check/figure/code.c - reads codes and phone numbers, and other tokens that have digits.
+ * core/check/figure/code.c - reads codes and phone numbers, and other tokens that have digits.
  *
  * A code that is not in the job fails the check, so few tokens are certainly codes. PHP8, 2FA and
  * ISO-27001 look much like one, and are left to the critic.

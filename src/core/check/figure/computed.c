@@ -1,6 +1,6 @@
 /*
- * check/figure/computed.c - finds the figure that each calculation names, evaluates the formulas,
- * and gives each figure its proof.
+ * core/check/figure/computed.c - finds the figure that each calculation names, evaluates the
+ * formulas, and gives each figure its proof.
  *
  * A document writes one result in several ways: "-2.3" in a table, and "fell by $2.3 million" in a
  * sentence. So figures are compared by magnitude, and the critic judges the sign.

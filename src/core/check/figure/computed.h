@@ -1,5 +1,5 @@
 /*
- * check/figure/computed.h - compares the figures of a text with the formulas of its writer.
+ * core/check/figure/computed.h - compares the figures of a text with the formulas of its writer.
  *
  * A figure is computed if it is the magnitude of its formula's result, rounded to the precision in
  * which it is written. A formula that contradicts its figure keeps applying to later drafts, until

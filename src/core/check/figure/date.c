@@ -1,5 +1,5 @@
 /*
- * check/figure/date.c - reads dates, in digits and with the names of months.
+ * core/check/figure/date.c - reads dates, in digits and with the names of months.
  *
  * scan_date() starts at a date's first digit, and tries these forms in order:
  *

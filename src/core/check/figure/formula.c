@@ -1,5 +1,5 @@
 /*
- * check/figure/formula.c - splits a formula into operators and operands, and evaluates it.
+ * core/check/figure/formula.c - splits a formula into operators and operands, and evaluates it.
  */
 #include "formula.h"
 

@@ -1,5 +1,5 @@
 /*
- * check/figure/formula.h - evaluates the formula that a writer gives for a figure, or that a
+ * core/check/figure/formula.h - evaluates the formula that a writer gives for a figure, or that a
  * profile declares for a variable. variable_formula.c has the stricter rules for the latter.
  *
  *	formula  = sum [ "~" step ]
@@ -24,7 +24,7 @@
 #define CHECK_FIGURE_FORMULA_H
 
 #include "base/number/rational.h"
-#include "check/check.h"
+#include "core/check/check.h"
 #include "periods.h"
 
 /* Why a formula proves nothing. */

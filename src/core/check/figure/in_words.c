@@ -1,5 +1,5 @@
 /*
- * check/figure/in_words.c - rewrites the numbers that a text has in words with digits.
+ * core/check/figure/in_words.c - rewrites the numbers that a text has in words with digits.
  *
  * "Forty five dollars on March third" becomes "45 dollars on March 3°", which the scanner reads
  * like any other text. The words are ICU's, and the arithmetic is the same in every language: a

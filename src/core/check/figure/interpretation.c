@@ -1,5 +1,6 @@
 /*
- * check/figure/interpretation.c - compares interpretations, and converts typed variables to them.
+ * core/check/figure/interpretation.c - compares interpretations, and converts typed variables to
+ * them.
  */
 #include "interpretation.h"
 

@@ -1,11 +1,12 @@
 /*
- * check/figure/interpretation.h - one way to understand a figure, independent of how it is written.
+ * core/check/figure/interpretation.h - one way to understand a figure, independent of how it is
+ * written.
  */
 #ifndef CHECK_FIGURE_INTERPRETATION_H
 #define CHECK_FIGURE_INTERPRETATION_H
 
 #include "base/core/arena.h"
-#include "check/job_spec.h"
+#include "core/check/job_spec.h"
 
 enum { PLACES_MAX = 12 }; /* when a result is written as a decimal */
 

@@ -1,5 +1,5 @@
 /*
- * check/figure/known.c - indexes the figures of a job, and looks up those of a draft.
+ * core/check/figure/known.c - indexes the figures of a job, and looks up those of a draft.
  *
  * Building: a typed variable gives its exact value, and every other text is read by the scanner.
  * Each interpretation is entered under the keys from keys_of(), and the entries are sorted by key.

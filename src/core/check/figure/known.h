@@ -1,11 +1,11 @@
 /*
- * check/figure/known.h - the figures that a job states, and whether a text has copied one of them.
- * Each function builds what it needs at its first use, and keeps it in the evidence.
+ * core/check/figure/known.h - the figures that a job states, and whether a text has copied one of
+ * them. Each function builds what it needs at its first use, and keeps it in the evidence.
  */
 #ifndef CHECK_FIGURE_KNOWN_H
 #define CHECK_FIGURE_KNOWN_H
 
-#include "check/evidence.h"
+#include "core/check/evidence.h"
 #include "periods.h"
 
 enum { NO_DURATION = 1 << 30 }; /* in interpretation.durations; it matches no unit of time */

@@ -1,5 +1,5 @@
 /*
- * check/figure/lenient.c - which figures a lenient `grounding` check is concerned with.
+ * core/check/figure/lenient.c - which figures a lenient `grounding` check is concerned with.
  *
  * Such a check is a default, so its profile may not declare any types, and nobody has told the
  * model to avoid numbers. It fails what a reader would act on, and leaves "3 tips" alone.

@@ -1,7 +1,7 @@
 /*
- * check/figure/long_number.c - finds a phone or account number in a name.
+ * core/check/figure/long_number.c - finds a phone or account number in a name.
  */
-#include "check/long_number.h"
+#include "core/check/long_number.h"
 #include "scan.h"
 
 #include "base/text/text.h"

@@ -1,10 +1,11 @@
 /*
- * check/figure/lost.c - lists the links, figures and values that a new version of a text has lost.
+ * core/check/figure/lost.c - lists the links, figures and values that a new version of a text has
+ * lost.
  */
 #include "mention.h"
 
-#include "check/figure.h"
-#include "check/link.h"
+#include "core/check/figure.h"
+#include "core/check/link.h"
 
 struct losses {
 	struct mentions before, after;

@@ -1,5 +1,5 @@
 /*
- * check/figure/mention.c - looks for a value in a text, for `must_include` and figures_lost().
+ * core/check/figure/mention.c - looks for a value in a text, for `must_include` and figures_lost().
  */
 #include "mention.h"
 

@@ -1,5 +1,5 @@
 /*
- * check/figure/mention.h - whether a text states a variable's value, in any usual way.
+ * core/check/figure/mention.h - whether a text states a variable's value, in any usual way.
  *
  * This is the opposite question to that of grounding, and doubt goes the other way: a figure counts
  * if one of its interpretations is the value.
@@ -7,7 +7,7 @@
 #ifndef CHECK_FIGURE_MENTION_H
 #define CHECK_FIGURE_MENTION_H
 
-#include "check/job_spec.h"
+#include "core/check/job_spec.h"
 #include "scan.h"
 
 /* A text, which is scanned when a value is first looked for. */

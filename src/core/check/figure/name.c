@@ -1,5 +1,5 @@
 /*
- * check/figure/name.c - finds a person's name in a text, as a greeting writes it.
+ * core/check/figure/name.c - finds a person's name in a text, as a greeting writes it.
  *
  * One word of the name is enough, unless it is an initial, a title or a particle. Where nouns
  * inflect, the word may have another ending. Where words are not set apart, a part of the name

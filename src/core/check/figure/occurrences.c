@@ -1,7 +1,7 @@
 /*
- * check/figure/occurrences.c - lists a text's figures under keys that ignore their notation.
+ * core/check/figure/occurrences.c - lists a text's figures under keys that ignore their notation.
  */
-#include "check/occurrences.h"
+#include "core/check/occurrences.h"
 
 #include "known.h"
 

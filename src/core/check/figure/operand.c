@@ -1,5 +1,6 @@
 /*
- * check/figure/operand.c - decides what an operand of a formula stands for. It is one of these:
+ * core/check/figure/operand.c - decides what an operand of a formula stands for. It is one of
+ * these:
  *
  *   - The name of a variable whose value is one figure.
  *   - A figure of the job, written in any way that the scanner reads. If the job has 19%, then
@@ -16,7 +17,7 @@
 #include "base/text/text.h"
 #include "base/time/duration.h"
 #include "base/time/zone.h"
-#include "check/types.h"
+#include "core/check/types.h"
 #include "known.h"
 #include "mention.h"
 

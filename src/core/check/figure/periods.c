@@ -1,5 +1,5 @@
 /*
- * check/figure/periods.c - reads the periods of a text, one word at a time.
+ * core/check/figure/periods.c - reads the periods of a text, one word at a time.
  *
  * A number waits for a unit, which may follow after one other word ("10 more days"). A unit without
  * a number is a period of one ("next month", "weekly"), unless only its end is meant.
@@ -7,7 +7,7 @@
 #include "periods.h"
 
 #include "base/text/text.h"
-#include "check/text/language.h"
+#include "core/check/text/language.h"
 #include "known.h"
 
 #include <sys/param.h>

@@ -1,6 +1,6 @@
 /*
- * check/figure/periods.h - the periods of time that a job gives, in digits or in words: "10 days",
- * "a fortnight", "tomorrow", "net 30", "zweiwöchig", "3営業日".
+ * core/check/figure/periods.h - the periods of time that a job gives, in digits or in words: "10
+ * days", "a fortnight", "tomorrow", "net 30", "zweiwöchig", "3営業日".
  *
  * A formula may move a date only by one of these. Doubt goes in favor of a period, because a
  * writer cannot repair a correct date whose period was overlooked.
@@ -8,7 +8,7 @@
 #ifndef CHECK_FIGURE_PERIODS_H
 #define CHECK_FIGURE_PERIODS_H
 
-#include "check/evidence.h"
+#include "core/check/evidence.h"
 #include "scan.h"
 
 /* From hours to years, in the order of the bits of WORD_DURATION. */

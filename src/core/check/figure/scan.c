@@ -1,5 +1,5 @@
 /*
- * check/figure/scan.c - walks through a text, and chooses among the ways to read each figure.
+ * core/check/figure/scan.c - walks through a text, and chooses among the ways to read each figure.
  */
 #include "scan.h"
 

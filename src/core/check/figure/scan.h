@@ -1,5 +1,5 @@
 /*
- * check/figure/scan.h - finds the figures of a text, and reads their values.
+ * core/check/figure/scan.h - finds the figures of a text, and reads their values.
  *
  * The scanner stops at each digit and looks at the words around it, which it knows from the
  * locale's vocabulary. It does not know the job, so it reports every way to read a figure: in

@@ -1,6 +1,6 @@
 /*
- * check/figure/spelling.c - searches a job for a code or a number that may be spaced differently
- * there, such as "AB 12-34" for AB1234. The scanner may not have read it as one figure.
+ * core/check/figure/spelling.c - searches a job for a code or a number that may be spaced
+ * differently there, such as "AB 12-34" for AB1234. The scanner may not have read it as one figure.
  */
 #include "known.h"
 

@@ -1,5 +1,5 @@
 /*
- * check/figure/time.c - reads times of day, with their day periods and time zones.
+ * core/check/figure/time.c - reads times of day, with their day periods and time zones.
  */
 #include "scan.h"
 

@@ -1,6 +1,6 @@
 /*
- * check/figure/uncopied.c - tells which figures of a text the job lacks, and which of them a person
- * who has typed them may have got wrong.
+ * core/check/figure/uncopied.c - tells which figures of a text the job lacks, and which of them a
+ * person who has typed them may have got wrong.
  *
  * Amounts, percentages and dates are always doubtful. So is a number that is written like an
  * amount, and one that takes the place of a figure which the text had before. Everyday numbers, as
@@ -9,8 +9,8 @@
 #include "known.h"
 
 #include "base/text/text.h"
-#include "check/figure.h"
-#include "check/link.h"
+#include "core/check/figure.h"
+#include "core/check/link.h"
 
 #include <stdlib.h>
 

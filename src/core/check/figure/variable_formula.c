@@ -1,5 +1,5 @@
 /*
- * check/figure/variable_formula.c - the operands, types and rounding of a profile's formulas.
+ * core/check/figure/variable_formula.c - the operands, types and rounding of a profile's formulas.
  *
  * formula.c parses them, and calendar.c moves their dates. A writer's formula is read generously,
  * because its result is only compared with a text. The result of a profile's formula is sent as it
@@ -8,12 +8,12 @@
  * An operand without a value has only a type. Its result has no value either, but every rule about
  * types still applies, so the same code finds a wrong formula when its profile is loaded.
  */
-#include "check/variable_formula.h"
+#include "core/check/variable_formula.h"
 
 #include "base/text/suggest.h"
 #include "base/time/duration.h"
 #include "base/time/zone.h"
-#include "check/value/parsers.h"
+#include "core/check/value/parsers.h"
 #include "formula.h"
 
 #include <sys/param.h>

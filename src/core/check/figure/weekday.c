@@ -1,5 +1,5 @@
 /*
- * check/figure/weekday.c - finds the weekday that is written beside a date.
+ * core/check/figure/weekday.c - finds the weekday that is written beside a date.
  *
  * A wrong weekday fails `grounding`, so a weekday is called certain only if it can be no other word
  * and can belong to no other date. The search looks before the date ("Monday, the 5th of May"), and

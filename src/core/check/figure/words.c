@@ -1,5 +1,5 @@
 /*
- * check/figure/words.c - finds the digits and the words of the vocabulary around a position.
+ * core/check/figure/words.c - finds the digits and the words of the vocabulary around a position.
  */
 #include "scan.h"
 

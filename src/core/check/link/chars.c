@@ -1,5 +1,5 @@
 /*
- * check/link/chars.c - classifies the characters beyond ASCII for the link finder.
+ * core/check/link/chars.c - classifies the characters beyond ASCII for the link finder.
  */
 #include "chars.h"
 

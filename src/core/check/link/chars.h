@@ -1,11 +1,11 @@
 /*
- * check/link/chars.h - reads characters and words the way a browser reads an address.
+ * core/check/link/chars.h - reads characters and words the way a browser reads an address.
  */
 #ifndef CHECK_LINK_CHARS_H
 #define CHECK_LINK_CHARS_H
 
 #include "base/text/text.h"
-#include "check/link.h"
+#include "core/check/link.h"
 
 #include <ctype.h>
 

@@ -1,5 +1,5 @@
 /*
- * check/link/host.c - decides where a host name ends, and whether it is one at all.
+ * core/check/link/host.c - decides where a host name ends, and whether it is one at all.
  *
  * People and browsers disagree about both. After a scheme, the host reaches as far as a browser
  * would read, because an attacker may have written it. A bare host ends where a person would see

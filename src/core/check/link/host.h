@@ -1,5 +1,5 @@
 /*
- * check/link/host.h - reads the host of a link. Offsets are bytes of the finder's text.
+ * core/check/link/host.h - reads the host of a link. Offsets are bytes of the finder's text.
  */
 #ifndef CHECK_LINK_HOST_H
 #define CHECK_LINK_HOST_H

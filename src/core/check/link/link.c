@@ -1,5 +1,5 @@
 /*
- * check/link/link.c - finds the links and email addresses in a text.
+ * core/check/link/link.c - finds the links and email addresses in a text.
  *
  * link_next() skips to the next word that touches a dot, colon, slash or at sign. take_word() then
  * tries the forms of a link in this order, and the first that matches wins:

@@ -1,10 +1,10 @@
 /*
- * check/link/phone.c - finds where a job has the number of a `tel:` or `sms:` link.
+ * core/check/link/phone.c - finds where a job has the number of a `tel:` or `sms:` link.
  *
  * A job rarely has the link itself. It has the number as people write it, as in "+49 (0)30 123456".
  */
-#include "check/figure/interpretation.h"
-#include "check/types.h"
+#include "core/check/figure/interpretation.h"
+#include "core/check/types.h"
 
 #include <ctype.h>
 

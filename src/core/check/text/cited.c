@@ -1,10 +1,10 @@
 /*
- * check/text/cited.c - decides which of a text's citations a figure belongs to.
+ * core/check/text/cited.c - decides which of a text's citations a figure belongs to.
  *
  * A citation usually follows its claim, as in "It cost $5 [S1]." or "It cost $5. [S1]". It leads
  * its claim in "[S1] says $5, but [S2] says $6."
  */
-#include "check/citations.h"
+#include "core/check/citations.h"
 
 #include "base/text/text.h"
 

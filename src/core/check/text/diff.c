@@ -1,5 +1,5 @@
 /*
- * check/text/diff.c - finds the changes between two texts, in bounded time.
+ * core/check/text/diff.c - finds the changes between two texts, in bounded time.
  *
  * Skips the common prefix and suffix, tokenizes the rest, and keeps a longest common subsequence of
  * the non-blank tokens. Three granularities are tried in turn:
@@ -9,7 +9,7 @@
  * 3. The whole rest, if there are too many lines.
  */
 #include "base/text/text.h"
-#include "check/text/similarity.h"
+#include "core/check/text/similarity.h"
 
 #include <sys/param.h>
 

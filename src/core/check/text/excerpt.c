@@ -1,7 +1,7 @@
 /*
- * check/text/excerpt.c - cuts the context around a change, and merges changes into phrases.
+ * core/check/text/excerpt.c - cuts the context around a change, and merges changes into phrases.
  */
-#include "check/text/excerpt.h"
+#include "core/check/text/excerpt.h"
 
 struct str excerpt_start(struct str text, size_t bytes_max)
 {

@@ -1,5 +1,5 @@
 /*
- * check/text/language.c - guesses the language of a text from its n-grams.
+ * core/check/text/language.c - guesses the language of a text from its n-grams.
  *
  * 1. Clean the text: addresses, digits and punctuation become spaces. If the text is mostly in
  *    another script, Latin letters are removed too.
@@ -32,7 +32,7 @@ enum {
 /* ---- the trie ---- */
 
 /* scripts/generate/language-data describes the layout. All numbers are little-endian. */
-EMBED(language_data, "src/check/text/language.data");
+EMBED(language_data, "src/core/check/text/language.data");
 
 enum { HEAD_BYTES = 16, CODE_BYTES = 8, ALIAS_BYTES = 4, NODE_BYTES = 8, ENTRY_BYTES = 2 };
 enum { NODE_CHILDREN_AT = 2, NODE_ENTRIES_AT = 5 }; /* in a node, after its character */

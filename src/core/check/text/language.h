@@ -1,5 +1,5 @@
 /*
- * check/text/language.h - detects the language of a text, like langdetect 1.0.9.
+ * core/check/text/language.h - detects the language of a text, like langdetect 1.0.9.
  *
  * The method is naive Bayes over strings of 1 to 3 characters (Nakatani Shuyo, "Language Detection
  * Library", 2010). NOTICE names the source of the frequencies in language.data.

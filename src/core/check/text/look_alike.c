@@ -1,5 +1,5 @@
 /*
- * check/text/look_alike.c - compares a term with a text by the shapes of their characters.
+ * core/check/text/look_alike.c - compares a term with a text by the shapes of their characters.
  *
  * A letter can have two shapes (Greek ν looks like v, and its capital like N), so there is no
  * single skeleton to search. Instead, we list where each word begins and compare from there.

@@ -1,5 +1,5 @@
 /*
- * check/text/look_alike.h - finds a term that is disguised with look-alike characters, such as
+ * core/check/text/look_alike.h - finds a term that is disguised with look-alike characters, such as
  * "ɡuarantee" with U+0261, or "free" with a Cyrillic е.
  *
  * Two characters are alike if Unicode's confusables say so. Within ASCII, that holds only for I, l,
@@ -11,7 +11,7 @@
 #ifndef CHECK_TEXT_LOOK_ALIKE_H
 #define CHECK_TEXT_LOOK_ALIKE_H
 
-#include "check/types.h"
+#include "core/check/types.h"
 
 /* Sets checked->folded and checked->look_alikes, unless an earlier check has done so. */
 void look_alikes_prepare(struct checked *, const struct job_spec *);

@@ -1,7 +1,8 @@
 /*
- * check/text/quotation.c - recognizes quotations, and compares them with sources by their keys.
+ * core/check/text/quotation.c - recognizes quotations, and compares them with sources by their
+ * keys.
  */
-#include "check/text/quotation.h"
+#include "core/check/text/quotation.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"

@@ -1,10 +1,10 @@
 /*
- * check/text/similarity.c - computes the cosine similarity of two texts over their 3-grams.
+ * core/check/text/similarity.c - computes the cosine similarity of two texts over their 3-grams.
  *
  * It sorts the 3-grams of each text and merges the two lists. It uses only integers, so that every
  * machine gets the same result.
  */
-#include "check/text/similarity.h"
+#include "core/check/text/similarity.h"
 #include "base/text/text.h"
 
 enum { CODE_POINT_BITS = 21, GRAM = 3 }; /* 3 * 21 bits: a 3-gram is one integer */

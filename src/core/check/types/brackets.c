@@ -1,5 +1,6 @@
 /*
- * check/types/brackets.c - the correct uses of square brackets, for the `no_placeholders` check.
+ * core/check/types/brackets.c - the correct uses of square brackets, for the `no_placeholders`
+ * check.
  *
  * In emails that real models wrote, over 99% of the square brackets were placeholders. So this file
  * lists what else they can be, in the table `uses`. Keep each use narrow: a false alarm costs a
@@ -7,8 +8,8 @@
  */
 #include "brackets.h"
 
-#include "check/citations.h"
-#include "check/text/quotation.h"
+#include "core/check/citations.h"
+#include "core/check/text/quotation.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"

@@ -1,10 +1,11 @@
 /*
- * check/types/brackets.h - the correct uses of square brackets, for the `no_placeholders` check.
+ * core/check/types/brackets.h - the correct uses of square brackets, for the `no_placeholders`
+ * check.
  */
 #ifndef CHECK_TYPES_BRACKETS_H
 #define CHECK_TYPES_BRACKETS_H
 
-#include "check/types.h"
+#include "core/check/types.h"
 
 /* Compiles what a reader needs into @a. The result is immutable. */
 const struct bracket_patterns *bracket_patterns_new(struct arena *a);

@@ -1,15 +1,15 @@
 /*
- * check/types/citations.c - the `citations` check: cited sources must exist, and cited quotations
- * must be in the job.
+ * core/check/types/citations.c - the `citations` check: cited sources must exist, and cited
+ * quotations must be in the job.
  *
  * Brackets and quotation marks have many other uses, so only the certain cases count: an id that is
  * numbered like those of the job, and a quotation that such an id follows. The rest is left to the
  * critic, as is whether a source supports the sentence that cites it.
  */
-#include "check/citations.h"
+#include "core/check/citations.h"
 
-#include "check/text/quotation.h"
-#include "check/types.h"
+#include "core/check/text/quotation.h"
+#include "core/check/types.h"
 
 #include "base/text/text.h"
 

@@ -1,5 +1,6 @@
 /*
- * check/types/forbidden.c - the `forbidden` check: rejects terms, and values that must stay hidden.
+ * core/check/types/forbidden.c - the `forbidden` check: rejects terms, and values that must stay
+ * hidden.
  *
  * A term counts as a whole word, also if look-alike letters disguise it. A variable's value counts
  * in the same way, unless it is an everyday word such as "new", which is left to the critic.
@@ -8,7 +9,7 @@
 
 #include "base/locale/locale.h"
 #include "base/text/text.h"
-#include "check/text/look_alike.h"
+#include "core/check/text/look_alike.h"
 
 enum { SECRET_BYTES_MAX = 1000 }; /* the beginning of a longer value is enough to reveal it */
 

@@ -1,5 +1,5 @@
 /*
- * check/types/glyphs.c - the `glyphs` check: rejects characters that are foreign to the output
+ * core/check/types/glyphs.c - the `glyphs` check: rejects characters that are foreign to the output
  * language, such as Simplified Chinese in a Japanese email.
  *
  * Characters in `allow` or in the job's variables always pass, because a customer may be named 𠮷田.
@@ -7,7 +7,7 @@
  * For languages other than English and Japanese, the check detects only corrupt characters and
  * stray East Asian ones, so it can fail but is otherwise skipped.
  */
-#include "check/types.h"
+#include "core/check/types.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"

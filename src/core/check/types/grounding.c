@@ -1,5 +1,5 @@
 /*
- * check/types/grounding.c - the `grounding` check: compares a text's figures with its job.
+ * core/check/types/grounding.c - the `grounding` check: compares a text's figures with its job.
  *
  * The check fails a figure only when that is certain: a link, code or phone number that the job
  * lacks, a day that does not exist, or the wrong weekday. It calls a figure copied only when that
@@ -15,12 +15,12 @@
  * A lenient check trusts every variable. Where a derived figure would fail, it fails only those
  * that figure/lenient.c picks.
  */
-#include "check/grounding.h"
+#include "core/check/grounding.h"
 
-#include "check/citations.h"
-#include "check/figure/computed.h"
-#include "check/figure/known.h"
-#include "check/types.h"
+#include "core/check/citations.h"
+#include "core/check/figure/computed.h"
+#include "core/check/figure/known.h"
+#include "core/check/types.h"
 
 #include "base/locale/locale.h"
 

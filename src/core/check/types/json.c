@@ -1,9 +1,9 @@
 /*
- * check/types/json.c - the `json` check: requires the whole text to be a single JSON value.
+ * core/check/types/json.c - the `json` check: requires the whole text to be a single JSON value.
  *
  * To validate that value against a schema, use the tool config/tools/json_schema.py.
  */
-#include "check/types.h"
+#include "core/check/types.h"
 
 static void run_json(struct arena *a, const void *args, const struct job_spec *spec,
 		     struct checked *checked, struct check_result *out)

@@ -1,11 +1,12 @@
 /*
- * check/types/language.c - the `language` check: requires the text to be in the job's language.
+ * core/check/types/language.c - the `language` check: requires the text to be in the job's
+ * language.
  *
  * Language detection is unreliable on a few words, so a very short text is skipped and a short
  * one produces only a soft finding.
  */
-#include "check/text/language.h"
-#include "check/types.h"
+#include "core/check/text/language.h"
+#include "core/check/types.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"

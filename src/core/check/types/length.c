@@ -1,7 +1,7 @@
 /*
- * check/types/length.c - the `characters` and `words` checks: minimum and maximum length.
+ * core/check/types/length.c - the `characters` and `words` checks: minimum and maximum length.
  */
-#include "check/types.h"
+#include "core/check/types.h"
 
 #include "base/locale/locale.h"
 #include "base/text/text.h"

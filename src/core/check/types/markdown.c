@@ -1,5 +1,6 @@
 /*
- * check/types/markdown.c - the `markdown` check: rejects CommonMark that would render incorrectly.
+ * core/check/types/markdown.c - the `markdown` check: rejects CommonMark that would render
+ * incorrectly.
  *
  * Any text is valid CommonMark, so cmark-gfm reports no errors. Instead, the check walks
  * the tree and reports what is certainly broken: unclosed code blocks, empty link targets, skipped
@@ -8,7 +9,7 @@
  * cmark-gfm silently drops the excess cells of a row. The check therefore marks the end of each
  * row and parses the text again: a row has excess cells if its mark is missing from the tree.
  */
-#include "check/types.h"
+#include "core/check/types.h"
 
 #include "base/format/markdown.h"
 

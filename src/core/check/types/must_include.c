@@ -1,5 +1,5 @@
 /*
- * check/types/must_include.c - the `must_include` check: requires terms and variables' values.
+ * core/check/types/must_include.c - the `must_include` check: requires terms and variables' values.
  *
  * A listed term must be there as it is. A variable's value may also be written in another way; see
  * figure/mention.h. If that can be neither confirmed nor ruled out, the failure is only a doubt. So
@@ -8,8 +8,8 @@
 #include "terms.h"
 
 #include "base/text/text.h"
-#include "check/figure/known.h"
-#include "check/figure/mention.h"
+#include "core/check/figure/known.h"
+#include "core/check/figure/mention.h"
 
 enum { NAME_SEARCH_PASSES = 16 }; /* what looking for the forms of a name costs */
 

@@ -1,5 +1,5 @@
 /*
- * check/types/no_placeholders.c - the `no_placeholders` check: detects unfilled placeholders.
+ * core/check/types/no_placeholders.c - the `no_placeholders` check: detects unfilled placeholders.
  *
  * Some placeholders are certain, such as {{name}}, [Your Name], TBD or the NaN of a broken export.
  * They fail even if the job's data has them, because a ticket can have unfilled placeholders too.
@@ -17,7 +17,7 @@
 
 #include "base/core/array.h"
 #include "base/text/text.h"
-#include "check/placeholders.h"
+#include "core/check/placeholders.h"
 
 #include <ctype.h>
 

@@ -1,11 +1,11 @@
 /*
- * check/types/plain_text.c - the `plain_text` check: ensures that an email client displays the text
- * as intended, and that codes can be copied and pasted.
+ * core/check/types/plain_text.c - the `plain_text` check: ensures that an email client displays the
+ * text as intended, and that codes can be copied and pasted.
  *
  * It finds Markdown, HTML, escapes, line breaks and encoded words in the subject, invisible
  * characters and look-alikes.
  */
-#include "check/types.h"
+#include "core/check/types.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"

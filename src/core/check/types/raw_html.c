@@ -1,11 +1,12 @@
 /*
- * check/types/raw_html.c - the built-in `raw_html` check: finds HTML tags and comments in Markdown.
+ * core/check/types/raw_html.c - the built-in `raw_html` check: finds HTML tags and comments in
+ * Markdown.
  */
-#include "check/raw_html.h"
+#include "core/check/raw_html.h"
 
 #include "base/format/markdown.h"
 #include "base/text/text.h"
-#include "check/types.h"
+#include "core/check/types.h"
 
 #include <ctype.h>
 #include <sys/param.h>

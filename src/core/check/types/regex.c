@@ -1,10 +1,10 @@
 /*
- * check/types/regex.c - the `regex` check: requires or forbids a match of a pattern.
+ * core/check/types/regex.c - the `regex` check: requires or forbids a match of a pattern.
  *
  * Only a profile can have this check, because nothing can bound the time that a hostile pattern
  * takes to compile and run. A search that exceeds its work limit fails the check.
  */
-#include "check/types.h"
+#include "core/check/types.h"
 
 enum { DESCRIBE_BYTES_MAX = 1000 };
 /* The limit grows with the text, so that only a pattern that backtracks reaches it. */

@@ -1,12 +1,12 @@
 /*
- * check/types/register.c - the `register` check: Japanese sentences end in either polite (敬体) or
- * plain (常体) style, and a text must not mix the two.
+ * core/check/types/register.c - the `register` check: Japanese sentences end in either polite (敬体)
+ * or plain (常体) style, and a text must not mix the two.
  *
  * Only running text is checked; headings, block quotes, tables, code, quotations and bracketed text
  * are ignored. A line without final punctuation counts only if it ends in polite style and is not a
  * list item, because a line in plain style may be a heading or may continue on the next line.
  */
-#include "check/types.h"
+#include "core/check/types.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"

@@ -1,12 +1,12 @@
 /*
- * check/types/subject_line.c - the `subject_line` check: finds a subject line in the wrong place,
- * and characters that make a reader see another text than the checks do.
+ * core/check/types/subject_line.c - the `subject_line` check: finds a subject line in the wrong
+ * place, and characters that make a reader see another text than the checks do.
  *
  * Models often begin a body with "Subject: ...", even if they have a field for the subject. A later
  * line may quote the subject of a ticket, so only the start of the body counts, with a chat model's
  * preamble.
  */
-#include "check/types.h"
+#include "core/check/types.h"
 
 #include "base/text/text.h"
 

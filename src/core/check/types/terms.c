@@ -1,5 +1,5 @@
 /*
- * check/types/terms.c - searches a text for terms, in linear time.
+ * core/check/types/terms.c - searches a text for terms, in linear time.
  */
 #include "terms.h"
 

@@ -1,5 +1,6 @@
 /*
- * check/types/terms.h - what `must_include` and `forbidden` share: their arguments, and the search.
+ * core/check/types/terms.h - what `must_include` and `forbidden` share: their arguments, and the
+ * search.
  *
  * A term is either listed in the check or is the value of a job variable. Terms and text are
  * compared after text_fold(), so case, width and invisible characters are ignored.
@@ -7,7 +8,7 @@
 #ifndef CHECK_TYPES_TERMS_H
 #define CHECK_TYPES_TERMS_H
 
-#include "check/types.h"
+#include "core/check/types.h"
 
 struct terms {
 	struct texts term;

@@ -1,10 +1,10 @@
 /*
- * check/types/urls.c - the `urls` check: requires every link to point to an allowed host.
+ * core/check/types/urls.c - the `urls` check: requires every link to point to an allowed host.
  *
  * check/link.h defines what counts as a link. A script as a link target always fails, as does a
  * user name before the host. A `tel:` or `sms:` link has no host, so the job must have its number.
  */
-#include "check/types.h"
+#include "core/check/types.h"
 
 enum { HOSTS_MAX = 100 };
 

@@ -1,11 +1,11 @@
 /*
- * check/value/currency.c - the currencies of ISO 4217, with their minor units.
+ * core/check/value/currency.c - the currencies of ISO 4217, with their minor units.
  *
  * ICU knows how many decimals are customary, which is a different question: Serbian prices have
  * none, but payment systems still count 100 para to the dinar. ICU also lacks currencies that are
  * newer than its release.
  */
-#include "check/value/parsers.h"
+#include "core/check/value/parsers.h"
 
 #include "base/core/array.h"
 

@@ -1,10 +1,10 @@
 /*
- * check/value/number.c - parses the types number, percent and money.
+ * core/check/value/number.c - parses the types number, percent and money.
  *
  * A cell is split into its sign, its unit and its digits, such as "-", "$" and "1,249.50". The
  * digits stay decimal digits throughout, so no value ever passes through a double.
  */
-#include "check/value/parsers.h"
+#include "core/check/value/parsers.h"
 
 #include "base/core/array.h"
 #include "base/locale/locale.h"

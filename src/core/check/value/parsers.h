@@ -1,10 +1,10 @@
 /*
- * check/value/parsers.h - the parser of each variable type, for the table in value.c.
+ * core/check/value/parsers.h - the parser of each variable type, for the table in value.c.
  */
 #ifndef CHECK_VALUE_PARSERS_H
 #define CHECK_VALUE_PARSERS_H
 
-#include "check/value.h"
+#include "core/check/value.h"
 
 /* One call of value_read(). */
 struct parse {

@@ -1,14 +1,14 @@
 /*
- * check/value/text.c - validates the types name, email, url and boolean.
+ * core/check/value/text.c - validates the types name, email, url and boolean.
  *
  * Customers type these values themselves, and they are copied into the output. A name must
  * therefore be unable to carry a link or markup past the checks. A bare domain or a long number is
  * accepted, as in "Shoply.com Ltd", and job/stakes.h leaves that to a person.
  */
-#include "check/value/parsers.h"
+#include "core/check/value/parsers.h"
 
 #include "base/text/text.h"
-#include "check/link.h"
+#include "core/check/link.h"
 
 #include <ctype.h>
 #include <strings.h>

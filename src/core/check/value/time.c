@@ -1,10 +1,10 @@
 /*
- * check/value/time.c - parses the types date and datetime.
+ * core/check/value/time.c - parses the types date and datetime.
  *
  * A cell is first read as it is written, into a struct moment. If the moment identifies an instant,
  * either by its own offset or through `input_zone`, it is then converted to the reader's zone.
  */
-#include "check/value/parsers.h"
+#include "core/check/value/parsers.h"
 
 #include "base/core/array.h"
 #include "base/locale/locale.h"

@@ -1,12 +1,12 @@
 /*
- * check/value/value.c - the table of variable types, and the validation of a declaration.
+ * core/check/value/value.c - the table of variable types, and the validation of a declaration.
  */
-#include "check/value.h"
+#include "core/check/value.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"
 #include "base/time/zone.h"
-#include "check/value/parsers.h"
+#include "core/check/value/parsers.h"
 
 const char *const variable_type_names[] = {
 	[VARIABLE_STRING] = "string",	  [VARIABLE_NAME] = "name",   [VARIABLE_NUMBER] = "number",

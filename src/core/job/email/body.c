@@ -1,15 +1,16 @@
 /*
- * job/email/body.c - turns plain text or Markdown into the text part and the HTML part of an email.
+ * core/job/email/body.c - turns plain text or Markdown into the text part and the HTML part of an
+ * email.
  */
 #include "body.h"
 
 #include "base/format/markdown.h"
 #include "base/format/template.h"
 #include "base/text/text.h"
-#include "check/link.h"
-#include "job/email.h"
-#include "job/output/printed.h"
-#include "job/variables.h"
+#include "core/check/link.h"
+#include "core/job/email.h"
+#include "core/job/output/printed.h"
+#include "core/job/variables.h"
 
 #include <ctype.h>
 

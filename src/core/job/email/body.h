@@ -1,10 +1,10 @@
 /*
- * job/email/body.h - the body of an output, as the two parts of an email.
+ * core/job/email/body.h - the body of an output, as the two parts of an email.
  */
 #ifndef JOB_EMAIL_BODY_H
 #define JOB_EMAIL_BODY_H
 
-#include "job/job.h"
+#include "core/job/job.h"
 
 /* Both return a string in @a. Every line break of @text stays one. */
 

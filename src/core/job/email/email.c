@@ -1,10 +1,10 @@
 /*
- * job/email/email.c - validates a profile's key `send`, and fills it in for a job.
+ * core/job/email/email.c - validates a profile's key `send`, and fills it in for a job.
  *
  * The same steps run at intake with an empty output, so a job whose values make no email is
  * rejected before a model is paid.
  */
-#include "job/email.h"
+#include "core/job/email.h"
 
 #include "base/text/domain.h"
 #include "base/text/text.h"

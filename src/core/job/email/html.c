@@ -1,5 +1,5 @@
 /*
- * job/email/html.c - a tokenizer for layouts, after section 13.2.5 of the HTML standard.
+ * core/job/email/html.c - a tokenizer for layouts, after section 13.2.5 of the HTML standard.
  */
 #include "html.h"
 

@@ -1,5 +1,5 @@
 /*
- * job/email/html.h - splits HTML into the places that a browser's tokenizer tells apart.
+ * core/job/email/html.h - splits HTML into the places that a browser's tokenizer tells apart.
  *
  *	struct html_scanner scanner = {.rest = html};
  *	for (struct html_part part; html_next(&scanner, &part);)

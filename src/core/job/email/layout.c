@@ -1,14 +1,14 @@
 /*
- * job/email/layout.c - validates the places of a layout's placeholders, and fills them in.
+ * core/job/email/layout.c - validates the places of a layout's placeholders, and fills them in.
  */
 #include "layout.h"
 
 #include "base/format/template.h"
 #include "base/text/text.h"
 #include "body.h"
+#include "core/job/email.h"
+#include "core/job/output/printed.h"
 #include "html.h"
-#include "job/email.h"
-#include "job/output/printed.h"
 
 #include <ctype.h>
 

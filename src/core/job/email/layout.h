@@ -1,5 +1,5 @@
 /*
- * job/email/layout.h - the HTML around an email's body, and URLs with placeholders.
+ * core/job/email/layout.h - the HTML around an email's body, and URLs with placeholders.
  *
  * A value is escaped for its place, and a place that no escaping makes safe is an error. A line is
  * left out if an optional variable in it has no value.
@@ -7,8 +7,8 @@
 #ifndef JOB_EMAIL_LAYOUT_H
 #define JOB_EMAIL_LAYOUT_H
 
-#include "job/output.h"
-#include "job/screening.h"
+#include "core/job/output.h"
+#include "core/job/screening.h"
 
 /* What a layout can print besides variables. They hide variables of the same names. */
 struct layout_values {

@@ -1,11 +1,11 @@
 /*
- * job/model/cost.c - prices a call by its date and the length of its prompt, and computes the worst
- * case that is reserved before a call is sent.
+ * core/job/model/cost.c - prices a call by its date and the length of its prompt, and computes the
+ * worst case that is reserved before a call is sent.
  */
-#include "job/cost.h"
+#include "core/job/cost.h"
 
 #include "base/time/duration.h"
-#include "job/model.h"
+#include "core/job/model.h"
 
 #include <sys/param.h>
 

@@ -1,10 +1,10 @@
 /*
- * job/model/model.c - values derived from a model's settings, and comparison of model ids.
+ * core/job/model/model.c - values derived from a model's settings, and comparison of model ids.
  */
-#include "job/model.h"
+#include "core/job/model.h"
 
 #include "base/text/text.h"
-#include "job/llm_api.h"
+#include "core/job/llm_api.h"
 
 #define DIGITS "0123456789"
 

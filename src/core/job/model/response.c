@@ -1,7 +1,7 @@
 /*
- * job/model/response.c - the names and properties of the response classes.
+ * core/job/model/response.c - the names and properties of the response classes.
  */
-#include "job/response.h"
+#include "core/job/response.h"
 
 #define X(name, maybe_billed) #name,
 const char *const response_class_names[] = {RESPONSE_CLASSES(X) NULL};

@@ -1,5 +1,5 @@
 /*
- * job/output/closing.c - finds a closing or a greeting that an output would have twice.
+ * core/job/output/closing.c - finds a closing or a greeting that an output would have twice.
  *
  * A closing is a phrase on a line of its own, with only names and titles below it. No list has all
  * the phrases that models write, so a short line that ends in a comma will do. But a lost fact is
@@ -7,11 +7,11 @@
  *
  * A template's phrase does not replace one in another language, which the reader may not know.
  */
-#include "job/output.h"
+#include "core/job/output.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"
-#include "check/text/quotation.h"
+#include "core/check/text/quotation.h"
 
 enum { PHRASE_COLUMNS_MAX = 50, LINE_COLUMNS_MAX = 60, NAME_LINES_MAX = 8, LABEL_BYTES_MAX = 16 };
 enum { FEW_WORDS = 3, STANDARD_WORDS_MAX = 4, GREETING_WORDS_MAX = 5, PARTICLE_LETTERS = 3 };

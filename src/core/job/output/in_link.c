@@ -1,5 +1,6 @@
 /*
- * job/output/in_link.c - encodes a value that a template prints in the path or query of a link.
+ * core/job/output/in_link.c - encodes a value that a template prints in the path or query of a
+ * link.
  *
  * Only the template's own text and `url` variables can begin such a link. A value in a host is not
  * encoded, so the rule in printed.c sees where the link would lead.
@@ -7,8 +8,8 @@
 #include "printed.h"
 
 #include "base/text/text.h"
-#include "check/link.h"
-#include "job/variables.h"
+#include "core/check/link.h"
+#include "core/job/variables.h"
 
 /* These end the markup around a link. */
 #define CLOSERS "\"<>`|)]"

@@ -1,5 +1,5 @@
 /*
- * job/output/markdown.c - keeps a draft's Markdown inside its field.
+ * core/job/output/markdown.c - keeps a draft's Markdown inside its field.
  *
  * Checks parse each field alone, whereas a reader gets it inside a template, and perhaps in one
  * document with the other fields. A draft has a defect unless that makes no difference.
@@ -7,7 +7,7 @@
 #include "base/format/markdown.h"
 
 #include "base/text/text.h"
-#include "check/raw_html.h"
+#include "core/check/raw_html.h"
 #include "printed.h"
 #include "render.h"
 

@@ -1,5 +1,5 @@
 /*
- * job/output/printed.c - the rule for the values that a template prints.
+ * core/job/output/printed.c - the rule for the values that a template prints.
  *
  * Strangers write these values, no critic reads them, and the reader takes them for the sender's
  * own words. So a value must pass the hard checks, and may only fill its place: it adds no link,

@@ -1,10 +1,10 @@
 /*
- * job/output/printed.h - the rule for the values that a template prints.
+ * core/job/output/printed.h - the rule for the values that a template prints.
  */
 #ifndef JOB_OUTPUT_PRINTED_H
 #define JOB_OUTPUT_PRINTED_H
 
-#include "job/screening.h"
+#include "core/job/screening.h"
 #include "render.h"
 
 bool is_line_break(int32_t c);

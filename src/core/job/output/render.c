@@ -1,6 +1,6 @@
 /*
- * job/output/render.c - fills in a profile's templates with a job's values, and puts them around
- * a draft.
+ * core/job/output/render.c - fills in a profile's templates with a job's values, and puts them
+ * around a draft.
  *
  * A template is rendered line by line into the text before its field and the text after it. The
  * draft is only placed between the two, so nothing in it can be expanded. In Markdown, the values
@@ -9,7 +9,7 @@
 #include "render.h"
 
 #include "base/format/markdown.h"
-#include "job/variables.h"
+#include "core/job/variables.h"
 #include "printed.h"
 
 enum { NO_ITEM = -1, ESCAPED_BYTES_MAX = 6 * FRAME_BYTES_MAX };

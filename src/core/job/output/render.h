@@ -1,11 +1,11 @@
 /*
- * job/output/render.h - one field of an output, with the place of each value in it.
+ * core/job/output/render.h - one field of an output, with the place of each value in it.
  */
 #ifndef JOB_OUTPUT_RENDER_H
 #define JOB_OUTPUT_RENDER_H
 
-#include "job/output.h"
-#include "job/screening.h"
+#include "core/job/output.h"
+#include "core/job/screening.h"
 
 struct printed {
 	const struct job_variable *variable;

@@ -1,11 +1,11 @@
 /*
- * job/output/repeats.c - leaves out the greeting and the signature that a draft already has.
+ * core/job/output/repeats.c - leaves out the greeting and the signature that a draft already has.
  *
  * The template gives way, and never the draft. So an output always contains the whole text that was
  * checked or approved, whoever wrote it, and even if the template got its signature only later.
  * If a model signs in other words, closing.c drops those before they become part of a draft.
  */
-#include "job/output.h"
+#include "core/job/output.h"
 
 #include "base/format/markdown.h"
 #include "base/text/text.h"

@@ -1,5 +1,6 @@
 /*
- * job/output/validate.c - rejects the jobs and drafts from which no safe output can be rendered.
+ * core/job/output/validate.c - rejects the jobs and drafts from which no safe output can be
+ * rendered.
  *
  * The values that a template prints are validated twice, by the rule in printed.c: at intake,
  * before a model is paid, and with the draft that is about to be released. A subject becomes an

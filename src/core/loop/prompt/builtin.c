@@ -1,5 +1,5 @@
 /*
- * loop/prompt/builtin.c - compiles the templates of config/prompts/builtin into the program.
+ * core/loop/prompt/builtin.c - compiles the templates of config/prompts/builtin into the program.
  *
  * They hold the fences and the response formats, which the parsers rely on. So no profile can
  * change or omit them, and they are upgraded together with the program.

@@ -1,5 +1,6 @@
 /*
- * loop/prompt/figure_lists.c - gathers a draft's derived, copied and lost figures for the critic.
+ * core/loop/prompt/figure_lists.c - gathers a draft's derived, copied and lost figures for the
+ * critic.
  *
  * A figure's context is an exact quote, without markers or ellipses, because critics copy their
  * snippets from it. The size of each list is bounded, whatever the draft.
@@ -7,7 +8,7 @@
 #include "rendering.h"
 
 #include "base/text/text.h"
-#include "check/evidence.h"
+#include "core/check/evidence.h"
 
 #include <ctype.h>
 #include <sys/param.h>

@@ -1,8 +1,8 @@
 /*
- * loop/prompt/format.c - the nonce of a call, and the data from which the built-in templates
+ * core/loop/prompt/format.c - the nonce of a call, and the data from which the built-in templates
  * describe its response: in prose (format-*.txt), and as a JSON Schema (schemas/).
  */
-#include "loop/format.h"
+#include "core/loop/format.h"
 
 #include "rendering.h"
 

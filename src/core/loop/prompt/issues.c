@@ -1,11 +1,11 @@
 /*
- * loop/prompt/issues.c - gathers what is wrong with a draft. The critic is shown what checks and
- * tools found (checks.txt). The refiner is shown the issues to fix (issues.txt), grouped by span if
- * it returns edits.
+ * core/loop/prompt/issues.c - gathers what is wrong with a draft. The critic is shown what checks
+ * and tools found (checks.txt). The refiner is shown the issues to fix (issues.txt), grouped by
+ * span if it returns edits.
  */
 #include "rendering.h"
 
-#include "job/anchor.h"
+#include "core/job/anchor.h"
 
 /* Adds an item for issue.txt to @list, and returns it. */
 static struct template_data *add_issue(const struct rendering *r, struct template_data *list,

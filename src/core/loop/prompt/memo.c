@@ -1,5 +1,5 @@
 /*
- * loop/prompt/memo.c - remembers the system messages and schemas that were rendered last.
+ * core/loop/prompt/memo.c - remembers the system messages and schemas that were rendered last.
  *
  * Many jobs share them, and rendering them for each call would take a fifth of a worker's time.
  */

@@ -1,5 +1,5 @@
 /*
- * loop/prompt/placeholders.c - fills in a role's template. The table near the end lists the
+ * core/loop/prompt/placeholders.c - fills in a role's template. The table near the end lists the
  * placeholders that it may use.
  *
  * A user can edit that template, so it never gets the job's data itself. Each placeholder for such

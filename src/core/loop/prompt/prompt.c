@@ -1,5 +1,5 @@
 /*
- * loop/prompt/prompt.c - assembles the system and the user message of a call.
+ * core/loop/prompt/prompt.c - assembles the system and the user message of a call.
  *
  * Each message begins with its part of the role's template (placeholders.c). It ends with a
  * built-in template (builtin.c), whose data this file gathers:
@@ -11,9 +11,9 @@
  */
 #include "rendering.h"
 
-#include "job/standard.h"
-#include "job/variables.h"
-#include "loop/refine/repair.h"
+#include "core/job/standard.h"
+#include "core/job/variables.h"
+#include "core/loop/refine/repair.h"
 
 /* ---- the system message ---- */
 

@@ -1,13 +1,13 @@
 /*
- * loop/prompt/rendering.h - the call whose prompt is being rendered, and the functions that gather
- * the data for its templates. No text for a model is written in C.
+ * core/loop/prompt/rendering.h - the call whose prompt is being rendered, and the functions that
+ * gather the data for its templates. No text for a model is written in C.
  */
 #ifndef LOOP_PROMPT_RENDERING_H
 #define LOOP_PROMPT_RENDERING_H
 
 #include "base/format/template.h"
-#include "loop/prompt.h"
-#include "loop/refinement.h"
+#include "core/loop/prompt.h"
+#include "core/loop/refinement.h"
 
 struct rendering {
 	struct arena *a; /* freed when the prompt is written */

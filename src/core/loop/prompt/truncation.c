@@ -1,5 +1,6 @@
 /*
- * loop/prompt/truncation.c - detects that a server silently cut a prompt to its context window.
+ * core/loop/prompt/truncation.c - detects that a server silently cut a prompt to its context
+ * window.
  *
  * Such a server answers normally, and only its count of input tokens gives it away. We do not know
  * its tokenizer, so the count is compared with a number that every tokenizer exceeds.

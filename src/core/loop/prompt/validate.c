@@ -1,6 +1,6 @@
 /*
- * loop/prompt/validate.c - validates the templates that users can edit, when a profile is loaded.
- * They may have known placeholders but no other tags, so rendering one cannot fail.
+ * core/loop/prompt/validate.c - validates the templates that users can edit, when a profile is
+ * loaded. They may have known placeholders but no other tags, so rendering one cannot fail.
  */
 #include "rendering.h"
 

@@ -1,15 +1,15 @@
 /*
- * loop/refine/dispute.c - decides which disputes and questions in a refiner's response count.
+ * core/loop/refine/dispute.c - decides which disputes and questions in a refiner's response count.
  *
  * One that does not count is ignored, so a span with such a dispute simply lacks its edit.
  */
 #include "edits.h"
 
 #include "base/text/text.h"
-#include "check/text/quotation.h"
-#include "job/kept.h"
-#include "job/standard.h"
-#include "loop/prompt.h"
+#include "core/check/text/quotation.h"
+#include "core/job/kept.h"
+#include "core/job/standard.h"
+#include "core/loop/prompt.h"
 
 #include <sys/param.h>
 

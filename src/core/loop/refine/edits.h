@@ -1,10 +1,11 @@
 /*
- * loop/refine/edits.h - the steps between reading the refiner's response and checking the result.
+ * core/loop/refine/edits.h - the steps between reading the refiner's response and checking the
+ * result.
  */
 #ifndef LOOP_REFINE_EDITS_H
 #define LOOP_REFINE_EDITS_H
 
-#include "loop/refinement.h"
+#include "core/loop/refinement.h"
 
 /* Returns the non-empty @edit for @span without the words that it copies from around the span, in
  * the form that fits between them. The result borrows from @edit, or is allocated in @a. */

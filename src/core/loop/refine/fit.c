@@ -1,5 +1,5 @@
 /*
- * loop/refine/fit.c - makes an edit fit between the words that remain around its span.
+ * core/loop/refine/fit.c - makes an edit fit between the words that remain around its span.
  *
  * Asked to replace "Monday" in "It comes on Monday.", models often return "on Friday", the whole
  * sentence, the line or the field. Each of these contexts is tried, from the widest to the
@@ -8,7 +8,7 @@
 #include "edits.h"
 
 #include "base/text/text.h"
-#include "job/anchor.h"
+#include "core/job/anchor.h"
 
 #include <sys/param.h>
 

@@ -1,14 +1,14 @@
 /*
- * loop/refine/plan.c - decides which parts of a draft the refiner may change.
+ * core/loop/refine/plan.c - decides which parts of a draft the refiner may change.
  *
  * Each issue flags one or more ranges: the words that it quotes, the sentences that fail its check,
  * or whole fields. The flags are sorted, and those that overlap are merged into numbered spans. If
  * any flag is a whole field, the refinement is a rewrite.
  */
-#include "loop/refinement.h"
+#include "core/loop/refinement.h"
 
-#include "job/anchor.h"
-#include "job/kept.h"
+#include "core/job/anchor.h"
+#include "core/job/kept.h"
 
 #include <stdlib.h>
 

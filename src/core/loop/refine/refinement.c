@@ -1,5 +1,6 @@
 /*
- * loop/refine/refinement.c - applies the refiner's response to the spans that plan.c has chosen.
+ * core/loop/refine/refinement.c - applies the refiner's response to the spans that plan.c has
+ * chosen.
  *
  * refinement_apply() reads an edit (fit.c) or a dispute (dispute.c) for each open span, splices the
  * edits into the draft (splice.c), and runs the checks on the result.

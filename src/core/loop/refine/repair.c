@@ -1,9 +1,10 @@
 /*
- * loop/refine/repair.c - plans the repair of failed hard checks, and decides whether to keep it.
+ * core/loop/refine/repair.c - plans the repair of failed hard checks, and decides whether to keep
+ * it.
  */
-#include "loop/refine/repair.h"
+#include "core/loop/refine/repair.h"
 
-#include "job/given.h"
+#include "core/job/given.h"
 
 static bool fails_hard(const struct check_result *result)
 {

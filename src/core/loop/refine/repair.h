@@ -1,5 +1,6 @@
 /*
- * loop/refine/repair.h - repairs a draft that fails a hard check, before anything else reads it.
+ * core/loop/refine/repair.h - repairs a draft that fails a hard check, before anything else reads
+ * it.
  *
  * A repair is a refinement (loop/refinement.h) whose issues are the failed hard checks. It has its
  * own short prompt, and its result is kept only if it is closer to passing, or is no worse apart
@@ -10,7 +11,7 @@
 #ifndef LOOP_REFINE_REPAIR_H
 #define LOOP_REFINE_REPAIR_H
 
-#include "loop/refinement.h"
+#include "core/loop/refinement.h"
 
 /* Estimates how many characters must change before all hard checks pass; 0 if they do. */
 int64_t repair_distance(const struct draft *);

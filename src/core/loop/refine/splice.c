@@ -1,5 +1,5 @@
 /*
- * loop/refine/splice.c - replaces the spans of a draft with their edits.
+ * core/loop/refine/splice.c - replaces the spans of a draft with their edits.
  *
  * A replacement changes only the bytes of its span. A deletion is widened, so that it leaves no
  * double space, empty line or empty list item behind.

@@ -1,12 +1,12 @@
 /*
- * loop/response/accounts.c - parses the critic's accounts of derived figures, and makes an
+ * core/loop/response/accounts.c - parses the critic's accounts of derived figures, and makes an
  * issue of each wrong use of an unsupported figure.
  */
 #include "accounts.h"
 
 #include "base/text/text.h"
-#include "job/anchor.h"
-#include "loop/refinement.h"
+#include "core/job/anchor.h"
+#include "core/loop/refinement.h"
 
 #include <sys/param.h>
 

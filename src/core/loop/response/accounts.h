@@ -1,10 +1,11 @@
 /*
- * loop/response/accounts.h - the member `figures` of a critique, as specified in loop/critique.h.
+ * core/loop/response/accounts.h - the member `figures` of a critique, as specified in
+ * loop/critique.h.
  */
 #ifndef LOOP_RESPONSE_ACCOUNTS_H
 #define LOOP_RESPONSE_ACCOUNTS_H
 
-#include "loop/step.h"
+#include "core/loop/step.h"
 
 /* Reads one account for each derived figure of @draft from @figures, which may be NULL, and adds
  * issues for the unsupported ones. *critique already has its listed issues and its ratings. Returns

@@ -1,17 +1,17 @@
 /*
- * loop/response/answer.c - extracts a draft or edits from a response, either from a JSON object or
- * from between delimiters.
+ * core/loop/response/answer.c - extracts a draft or edits from a response, either from a JSON
+ * object or from between delimiters.
  *
  * Models often echo the delimiters, the prompt's fences or a Markdown fence around their text.
  * clean_text() strips these. It matches only markup, never the wording.
  */
-#include "loop/answer.h"
+#include "core/loop/answer.h"
 
 #include "base/text/text.h"
-#include "job/given.h"
-#include "loop/prompt.h"
-#include "loop/response/reasoning.h"
-#include "loop/unwrap.h"
+#include "core/job/given.h"
+#include "core/loop/prompt.h"
+#include "core/loop/response/reasoning.h"
+#include "core/loop/unwrap.h"
 
 #define ONLY_PLACEHOLDER "is only the placeholder \"" FORMAT_PLACEHOLDER "\""
 

@@ -1,13 +1,13 @@
 /*
- * loop/response/critique.c - parses a critic's response as specified in loop/critique.h. It also
- * converts failed checks to issues.
+ * core/loop/response/critique.c - parses a critic's response as specified in loop/critique.h. It
+ * also converts failed checks to issues.
  */
-#include "loop/critique.h"
+#include "core/loop/critique.h"
 
 #include "accounts.h"
 #include "base/text/text.h"
-#include "job/anchor.h"
-#include "loop/response/reasoning.h"
+#include "core/job/anchor.h"
+#include "core/loop/response/reasoning.h"
 #include "rulings.h"
 
 #include <math.h>

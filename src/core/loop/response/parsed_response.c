@@ -1,15 +1,15 @@
 /*
- * loop/response/parsed_response.c - passes a response to the parser for its kind of call.
+ * core/loop/response/parsed_response.c - passes a response to the parser for its kind of call.
  */
-#include "loop/parsed_response.h"
+#include "core/loop/parsed_response.h"
 
 #include "base/text/text.h"
-#include "job/given.h"
-#include "job/kept.h"
-#include "loop/cap.h"
-#include "loop/compare.h"
-#include "loop/prompt.h"
-#include "loop/refine/repair.h"
+#include "core/job/given.h"
+#include "core/job/kept.h"
+#include "core/loop/cap.h"
+#include "core/loop/compare.h"
+#include "core/loop/prompt.h"
+#include "core/loop/refine/repair.h"
 
 static const struct draft *first_draft(const struct history *history, const struct answer *answer,
 				       enum origin origin)

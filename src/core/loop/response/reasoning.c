@@ -1,7 +1,7 @@
 /*
- * loop/response/reasoning.c - recognizes and skips the reasoning blocks in a model's response.
+ * core/loop/response/reasoning.c - recognizes and skips the reasoning blocks in a model's response.
  */
-#include "loop/response/reasoning.h"
+#include "core/loop/response/reasoning.h"
 
 #include "base/core/array.h"
 #include "base/core/vector.h"

@@ -1,5 +1,5 @@
 /*
- * loop/response/reasoning.h - skips the reasoning that a model wrote before its answer.
+ * core/loop/response/reasoning.h - skips the reasoning that a model wrote before its answer.
  *
  * A model puts its reasoning between tags such as <think> and </think>. The server should remove
  * that block, but many do not. Some chat templates put the opening tag into the prompt. In that

@@ -1,7 +1,7 @@
 /*
- * loop/response/rejection.c - the codes for which a response is rejected, and their reasons.
+ * core/loop/response/rejection.c - the codes for which a response is rejected, and their reasons.
  */
-#include "loop/rejection.h"
+#include "core/loop/rejection.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"

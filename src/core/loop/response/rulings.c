@@ -1,10 +1,11 @@
 /*
- * loop/response/rulings.c - parses the critic's rulings, and makes an issue of each wrong passage.
+ * core/loop/response/rulings.c - parses the critic's rulings, and makes an issue of each wrong
+ * passage.
  */
 #include "rulings.h"
 
 #include "base/text/text.h"
-#include "loop/refinement.h"
+#include "core/loop/refinement.h"
 
 static bool read_ruling(struct arena *a, const struct json *item, struct passage_list asked,
 			struct ruling *ruling, struct err *err)

@@ -1,12 +1,12 @@
 /*
- * loop/response/unwrap.c - finds the single JSON object in a response, among prose, fences and
+ * core/loop/response/unwrap.c - finds the single JSON object in a response, among prose, fences and
  * reasoning. Most responses are just the object, and take the fast path in unwrap_object().
  */
-#include "loop/unwrap.h"
+#include "core/loop/unwrap.h"
 
 #include "base/text/text.h"
-#include "loop/rejection.h"
-#include "loop/response/reasoning.h"
+#include "core/loop/rejection.h"
+#include "core/loop/response/reasoning.h"
 
 #include <strings.h>
 

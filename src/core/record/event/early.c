@@ -1,10 +1,10 @@
 /*
- * record/event/early.c - the events of a profile with `events: drafts`: the first draft, and then
- * the edits that produce each later one.
+ * core/record/event/early.c - the events of a profile with `events: drafts`: the first draft, and
+ * then the edits that produce each later one.
  */
 #include "private.h"
 
-#include "job/output.h"
+#include "core/job/output.h"
 
 const char *const early_kinds[] = {"draft",   "edits.1", "edits.2", "edits.3", "edits.4", "edits.5",
 				   "edits.6", "edits.7", "edits.8", "edits.9", NULL};

@@ -1,5 +1,5 @@
 /*
- * record/event/event.c - turns an event of any kind into a sealed outbox row.
+ * core/record/event/event.c - turns an event of any kind into a sealed outbox row.
  *
  * Every event begins with the same members, which identify it and its job. The other files of this
  * directory write the rest: final.c and review.c when a job ends, early.c before that, and

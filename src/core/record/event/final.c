@@ -1,5 +1,5 @@
 /*
- * record/event/final.c - the events of the step that ends a job.
+ * core/record/event/final.c - the events of the step that ends a job.
  *
  * Every job gets an `outcome`. An escalated job also gets `opened`, which has the same result and
  * totals, and between them the review (review.c).

@@ -1,13 +1,13 @@
 /*
- * record/event/followup.c - the events that follow a job's outcome: `reviewed` and `closed` when
- * its review ends, and `released` and `withdrawn` when the state of its output changes.
+ * core/record/event/followup.c - the events that follow a job's outcome: `reviewed` and `closed`
+ * when its review ends, and `released` and `withdrawn` when the state of its output changes.
  *
  * They depend only on stored rows, so they can be built even if the job can no longer be loaded.
  */
 #include "private.h"
 
-#include "record/decision.h"
-#include "record/release.h"
+#include "core/record/decision.h"
+#include "core/record/release.h"
 
 static void put_variables(struct arena *a, struct json_out *o, const struct job_row *job)
 {

@@ -1,13 +1,13 @@
 /*
- * record/event/inherited.c - the issues and objections that an `opened` event takes from an earlier
- * round or revision, because its text returns to review without a new critique.
+ * core/record/event/inherited.c - the issues and objections that an `opened` event takes from an
+ * earlier round or revision, because its text returns to review without a new critique.
  *
  * standing_issues() in SQL has decided which of them were open when the job began, as it does for
  * the review page, `show` and v_trail. This file only attaches them to the job's own draft.
  */
 #include "private.h"
 
-#include "job/kept.h"
+#include "core/job/kept.h"
 
 #include <stdlib.h>
 

@@ -1,10 +1,10 @@
 /*
- * record/event/private.h - what the files that write events share.
+ * core/record/event/private.h - what the files that write events share.
  */
 #ifndef RECORD_EVENT_PRIVATE_H
 #define RECORD_EVENT_PRIVATE_H
 
-#include "record/event.h"
+#include "core/record/event.h"
 
 /* An event that is about to be written. Everything is borrowed. */
 struct event {

@@ -1,13 +1,13 @@
 /*
- * record/event/review.c - the part of the event `opened` that a reviewer decides by: the request,
- * every draft, critique and objection, and the output that an approval would release.
+ * core/record/event/review.c - the part of the event `opened` that a reviewer decides by: the
+ * request, every draft, critique and objection, and the output that an approval would release.
  */
 #include "private.h"
 
-#include "check/text/similarity.h"
-#include "job/variables.h"
-#include "loop/disputed.h"
-#include "record/objections.h"
+#include "core/check/text/similarity.h"
+#include "core/job/variables.h"
+#include "core/loop/disputed.h"
+#include "core/record/objections.h"
 
 static void put_optional_json(struct json_out *o, const char *key, struct str json)
 {

@@ -1,5 +1,5 @@
 /*
- * db/coordinator/adopt.c - takes over the queue rows that have no owner: orphans and due parked
+ * io/db/coordinator/adopt.c - takes over the queue rows that have no owner: orphans and due parked
  * jobs.
  *
  * They are counted as often as the heartbeat is sent. If there are any, and the worker has memory

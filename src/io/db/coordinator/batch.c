@@ -1,7 +1,7 @@
 /*
- * db/coordinator/batch.c - reads which batches are paused, canceled or on hold, and which jobs must
- * stop for an erasure, four times a second. It also reports the jobs that have ended, so that a
- * batch can pause itself.
+ * io/db/coordinator/batch.c - reads which batches are paused, canceled or on hold, and which jobs
+ * must stop for an erasure, four times a second. It also reports the jobs that have ended, so that
+ * a batch can pause itself.
  */
 #include "private.h"
 

@@ -1,5 +1,5 @@
 /*
- * db/coordinator/collect.c - calls the functions of sql/routines/core/provider_batches.sql.
+ * io/db/coordinator/collect.c - calls the functions of sql/routines/core/provider_batches.sql.
  *
  * An operation that the server rejects is not retried. The claim then ends, and the next one starts
  * again from the stored state.

@@ -1,5 +1,5 @@
 /*
- * db/coordinator/coordinator.c - registers a worker, and starts the periodic operations of the
+ * io/db/coordinator/coordinator.c - registers a worker, and starts the periodic operations of the
  * other files.
  *
  * After registering, it allocates job numbers, creates future partitions and reads the ledger. The

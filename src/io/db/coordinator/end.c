@@ -1,5 +1,5 @@
 /*
- * db/coordinator/end.c - removes workers whose lease has expired, and deregisters this one on
+ * io/db/coordinator/end.c - removes workers whose lease has expired, and deregisters this one on
  * shutdown.
  *
  * Any worker that sees an expired lease runs three transactions, in this order:

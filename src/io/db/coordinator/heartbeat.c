@@ -1,5 +1,6 @@
 /*
- * db/coordinator/heartbeat.c - renews this worker's lease, on a connection that does nothing else.
+ * io/db/coordinator/heartbeat.c - renews this worker's lease, on a connection that does nothing
+ * else.
  *
  * Each heartbeat extends the lease, counts the live workers and the expired leases, and exchanges
  * the workers' demand for rate limits.

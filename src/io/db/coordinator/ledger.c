@@ -1,5 +1,5 @@
 /*
- * db/coordinator/ledger.c - caches the intake offsets and crash counts, refreshed with each
+ * io/db/coordinator/ledger.c - caches the intake offsets and crash counts, refreshed with each
  * heartbeat. It also checks whether all work up to given offsets is done.
  */
 #include "private.h"

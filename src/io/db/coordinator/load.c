@@ -1,6 +1,6 @@
 /*
- * db/coordinator/load.c - loads the jobs and events of a list of queue rows that this worker owns,
- * and hands them to the worker. The list comes from adopt.c or lost_rows.c.
+ * io/db/coordinator/load.c - loads the jobs and events of a list of queue rows that this worker
+ * owns, and hands them to the worker. The list comes from adopt.c or lost_rows.c.
  *
  * Rows are loaded one at a time, and the next one waits until the worker has freed the last, which
  * bounds memory use. A row that is no longer ours is skipped.

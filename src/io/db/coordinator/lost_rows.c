@@ -1,5 +1,5 @@
 /*
- * db/coordinator/lost_rows.c - finds the queue rows that this worker owns but does not have in
+ * io/db/coordinator/lost_rows.c - finds the queue rows that this worker owns but does not have in
  * memory, because the acknowledgment of their commit never arrived. load.c then loads them like
  * orphans.
  *

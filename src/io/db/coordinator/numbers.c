@@ -1,6 +1,6 @@
 /*
- * db/coordinator/numbers.c - keeps a supply of job numbers, so that intake never waits for one, and
- * creates the monthly partitions that future numbers fall into.
+ * io/db/coordinator/numbers.c - keeps a supply of job numbers, so that intake never waits for one,
+ * and creates the monthly partitions that future numbers fall into.
  */
 #include "private.h"
 

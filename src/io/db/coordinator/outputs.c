@@ -1,5 +1,5 @@
 /*
- * db/coordinator/outputs.c - one interactive transaction, which begins with a fencing check:
+ * io/db/coordinator/outputs.c - one interactive transaction, which begins with a fencing check:
  *
  *	claim_outputs() and load_outputs()    add their events and rounds    commit
  *

@@ -1,13 +1,14 @@
 /*
- * db/coordinator/private.h - the state and the functions that the coordinator's operations share.
+ * io/db/coordinator/private.h - the state and the functions that the coordinator's operations
+ * share.
  */
 #ifndef DB_COORDINATOR_PRIVATE_H
 #define DB_COORDINATOR_PRIVATE_H
 
-#include "db/coordinator/collect.h"
-#include "db/coordinator/outputs.h"
-#include "db/coordinator/reviews.h"
-#include "db/startup.h"
+#include "io/db/coordinator/collect.h"
+#include "io/db/coordinator/outputs.h"
+#include "io/db/coordinator/reviews.h"
+#include "io/db/startup.h"
 #include "runner.h"
 
 /* ---- coordinator state, grouped by the file that owns it ---- */

@@ -1,5 +1,5 @@
 /*
- * db/coordinator/reviews.c - two interactive transactions. Each begins with a fencing check:
+ * io/db/coordinator/reviews.c - two interactive transactions. Each begins with a fencing check:
  *
  *	a message      decide()           load the review     check an edit                commit
  *	due reviews    claim_reviews()    load the reviews    render, settle, add events   commit

@@ -1,5 +1,5 @@
 /*
- * db/coordinator/rollups.c - maintains the daily rollups that keep reports fast. A failure loses
+ * io/db/coordinator/rollups.c - maintains the daily rollups that keep reports fast. A failure loses
  * nothing, because the jobs stay queued. It also records the cost of probes, which no job has.
  */
 #include "private.h"

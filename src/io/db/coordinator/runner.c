@@ -1,5 +1,6 @@
 /*
- * db/coordinator/runner.c - sends a queue of operations, matches results to them, and retries them.
+ * io/db/coordinator/runner.c - sends a queue of operations, matches results to them, and retries
+ * them.
  */
 #include "private.h"
 

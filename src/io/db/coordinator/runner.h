@@ -1,6 +1,6 @@
 /*
- * db/coordinator/runner.h - runs transactions on the event loop. Apart from the audit trail's group
- * commit, everything that a running worker asks of PostgreSQL is an operation on a runner.
+ * io/db/coordinator/runner.h - runs transactions on the event loop. Apart from the audit trail's
+ * group commit, everything that a running worker asks of PostgreSQL is an operation on a runner.
  *
  * A runner is one connection and a queue of operations, which it pipelines in order. An operation
  * is one transaction. It is sent again if the connection breaks or the server reports an error, so
@@ -14,8 +14,8 @@
 #define DB_COORDINATOR_RUNNER_H
 
 #include "base/os/log.h"
-#include "db/coordinator/coordinator.h"
-#include "db/pg/row.h"
+#include "io/db/coordinator/coordinator.h"
+#include "io/db/pg/row.h"
 
 #include <sys/queue.h>
 

@@ -1,5 +1,5 @@
 /*
- * db/coordinator/stall.c - logs why the group commit has stalled, and when it has recovered.
+ * io/db/coordinator/stall.c - logs why the group commit has stalled, and when it has recovered.
  *
  * The usual causes are the owner's or a superuser's lock, and a synchronous standby that does not
  * answer. The worker's other connections may be waiting for the same thing, so this opens its own

@@ -1,5 +1,5 @@
 /*
- * db/pg/async.c - a connection on the event loop, with libpq in pipeline mode.
+ * io/db/pg/async.c - a connection on the event loop, with libpq in pipeline mode.
  *
  * Once dial.c has connected it, it sends statements without waiting for results, and tracks the
  * outstanding results in a queue.

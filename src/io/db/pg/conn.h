@@ -1,12 +1,12 @@
 /*
- * db/pg/conn.h - what pg.c and async.c share: the state of a connection.
+ * io/db/pg/conn.h - what pg.c and async.c share: the state of a connection.
  */
 #ifndef DB_PG_CONN_H
 #define DB_PG_CONN_H
 
 #include <libpq-fe.h>
 
-#include "db/pg/pg.h"
+#include "io/db/pg/pg.h"
 
 enum pg_state {
 	PG_WAITING, /* for the next attempt to connect */

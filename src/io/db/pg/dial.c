@@ -1,5 +1,5 @@
 /*
- * db/pg/dial.c - connects to PostgreSQL without blocking the event loop.
+ * io/db/pg/dial.c - connects to PostgreSQL without blocking the event loop.
  *
  *	on the event loop    run the password command
  *	on a thread          let libpq connect, and set up the session if it is a worker's

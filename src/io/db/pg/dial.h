@@ -1,5 +1,5 @@
 /*
- * db/pg/dial.h - one attempt to connect to any of a conninfo's hosts, in the background.
+ * io/db/pg/dial.h - one attempt to connect to any of a conninfo's hosts, in the background.
  */
 #ifndef DB_PG_DIAL_H
 #define DB_PG_DIAL_H

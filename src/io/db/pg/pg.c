@@ -1,7 +1,7 @@
 /*
- * db/pg/pg.c - the blocking connection, and what it shares with async.c: parameters and results.
+ * io/db/pg/pg.c - the blocking connection, and what it shares with async.c: parameters and results.
  */
-#include "db/pg/pg.h"
+#include "io/db/pg/pg.h"
 
 #include <endian.h>
 #include <poll.h>
@@ -11,8 +11,8 @@
 #include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "conn.h"
+#include "core/record/row.h"
 #include "dial.h"
-#include "record/row.h"
 
 enum { OID_INT8 = 20, OID_TEXT = 25 }; /* as in PostgreSQL's pg_type.dat */
 enum { POOLER_QUERIES = 24 };	       /* enough that a busy pool does not pass by chance */

@@ -1,9 +1,9 @@
 /*
- * db/pg/row.c - writes columns as binary arrays, and reads rows from results in text format.
+ * io/db/pg/row.c - writes columns as binary arrays, and reads rows from results in text format.
  */
-#include "db/pg/row.h"
+#include "io/db/pg/row.h"
 
-#include "record/event.h"
+#include "core/record/event.h"
 
 #include <endian.h>
 #include <limits.h>

@@ -1,5 +1,5 @@
 /*
- * db/pg/row.h - moves the rows of record/row.h to PostgreSQL and back.
+ * io/db/pg/row.h - moves the rows of record/row.h to PostgreSQL and back.
  *
  * Rows are sent as one array per column, so one statement inserts many rows. The arrays use
  * PostgreSQL's binary format (see its array_recv()), because text costs the server 50% more.
@@ -8,8 +8,8 @@
 #define DB_PG_ROW_H
 
 #include "base/json/json.h"
-#include "db/pg/pg.h"
-#include "record/row.h"
+#include "core/record/row.h"
+#include "io/db/pg/pg.h"
 
 /*
  * Appends one column of @n rows as an array. If all values are NULL, the array is empty, and

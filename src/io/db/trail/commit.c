@@ -1,5 +1,5 @@
 /*
- * db/trail/commit.c - adds the rows of each kind of write to a commit, and reads its result.
+ * io/db/trail/commit.c - adds the rows of each kind of write to a commit, and reads its result.
  *
  * Whether a job or a dead letter is new is decided inside the transaction. All its rows are sent,
  * the statements skip those of a duplicate, and a lookup tells which case it was.
@@ -8,7 +8,7 @@
 
 #include "base/core/digest.h"
 #include "base/core/memory.h"
-#include "job/profile.h"
+#include "core/job/profile.h"
 
 /* ---- versions ---- */
 

@@ -1,5 +1,5 @@
 /*
- * db/trail/commit.h - one group commit: turns its writes into the rows of statements, and the
+ * io/db/trail/commit.h - one group commit: turns its writes into the rows of statements, and the
  * statements' results into the result of each write. trail.c decides what is sent, and when.
  *
  *	commit_build() --> commit_send() --> commit_read_result() for each statement

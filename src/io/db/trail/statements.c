@@ -1,5 +1,5 @@
 /*
- * db/trail/statements.c - the SQL of a commit, and how collected rows become its parameters.
+ * io/db/trail/statements.c - the SQL of a commit, and how collected rows become its parameters.
  *
  * Worker sessions disable nested loops (see pg/async.c), so each lookup filters with `= any($1)`,
  * which uses the index, and then does a hash join.
@@ -7,7 +7,7 @@
 #include "statements.h"
 
 #include "base/core/memory.h"
-#include "db/pg/row.h"
+#include "io/db/pg/row.h"
 
 /* clang-format off */
 static const struct table profile_table = TABLE("profile",

@@ -1,5 +1,5 @@
 /*
- * db/trail/statements.h - the SQL statements of one audit trail transaction.
+ * io/db/trail/statements.h - the SQL statements of one audit trail transaction.
  *
  * The caller collects rows for each statement. Each statement then runs once, in the order below,
  * with its rows passed as arrays. Workers cannot deadlock, because they all take locks in this
@@ -9,10 +9,10 @@
 #ifndef DB_TRAIL_STATEMENTS_H
 #define DB_TRAIL_STATEMENTS_H
 
-#include "db/pg/pg.h"
-#include "db/startup.h"
-#include "db/trail.h"
-#include "record/row.h"
+#include "core/record/row.h"
+#include "io/db/pg/pg.h"
+#include "io/db/startup.h"
+#include "io/db/trail.h"
 
 /* The comments name the struct of each statement's rows, unless it is the row of its table. */
 enum statement {

@@ -1,5 +1,5 @@
 /*
- * db/trail/trail.c - queues a worker's writes, and commits them in groups.
+ * io/db/trail/trail.c - queues a worker's writes, and commits them in groups.
  *
  * The happy path: at the end of a turn of the event loop, the waiting writes become one transaction
  * (commit.h). Their callbacks run when it is acknowledged, and the next commit follows within
@@ -23,7 +23,7 @@
  * postponed and sent again later, while the others are stored. Any other delay is reported by
  * coordinator/stall.c.
  */
-#include "db/trail.h"
+#include "io/db/trail.h"
 
 #include "base/core/memory.h"
 #include "base/os/clock.h"

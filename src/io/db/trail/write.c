@@ -1,5 +1,5 @@
 /*
- * db/trail/write.c - creates the writes that a caller waits for, and estimates their size.
+ * io/db/trail/write.c - creates the writes that a caller waits for, and estimates their size.
  */
 #include "write.h"
 

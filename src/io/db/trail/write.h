@@ -1,11 +1,11 @@
 /*
- * db/trail/write.h - one write, from the time it is queued until its callback has run.
+ * io/db/trail/write.h - one write, from the time it is queued until its callback has run.
  */
 #ifndef DB_TRAIL_WRITE_H
 #define DB_TRAIL_WRITE_H
 
-#include "db/startup.h"
-#include "db/trail.h"
+#include "io/db/startup.h"
+#include "io/db/trail.h"
 
 #include <sys/queue.h>
 

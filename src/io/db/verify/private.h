@@ -1,13 +1,13 @@
 /*
- * db/verify/private.h - what trail.c and results.c share.
+ * io/db/verify/private.h - what trail.c and results.c share.
  */
 #ifndef DB_VERIFY_PRIVATE_H
 #define DB_VERIFY_PRIVATE_H
 
-#include "db/epoch.h"
-#include "db/snapshot.h"
-#include "db/verify.h"
-#include "record/audit.h"
+#include "core/record/audit.h"
+#include "io/db/epoch.h"
+#include "io/db/snapshot.h"
+#include "io/db/verify.h"
 
 /* The events on the results topic that are in the scope. */
 struct results {

@@ -1,6 +1,6 @@
 /*
- * db/verify/results.c - compares the audit trail with the results topic, in both directions. This
- * detects a job that was deleted entirely, or a hash chain that was recomputed.
+ * io/db/verify/results.c - compares the audit trail with the results topic, in both directions.
+ * This detects a job that was deleted entirely, or a hash chain that was recomputed.
  *
  * A row is committed before its event is published, and the event is published before outbox_sent
  * records it. An event from before the snapshot must therefore have its rows, and every outbox_sent
@@ -12,10 +12,10 @@
 #include "private.h"
 
 #include "base/core/memory.h"
-#include "db/query.h"
-#include "record/decision.h"
-#include "record/event.h"
-#include "record/release.h"
+#include "core/record/decision.h"
+#include "core/record/event.h"
+#include "core/record/release.h"
+#include "io/db/query.h"
 
 /* The events of the results topic that carry a chain head. Early events have none. */
 enum kind { EARLY = -1, OUTCOME, REVIEWED, RELEASED, WITHDRAWN, N_KINDS };

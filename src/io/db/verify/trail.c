@@ -1,6 +1,6 @@
 /*
- * db/verify/trail.c - verifies the audit trail job by job. Each table is read through a cursor in
- * job number order, so only one job is in memory at a time.
+ * io/db/verify/trail.c - verifies the audit trail job by job. Each table is read through a cursor
+ * in job number order, so only one job is in memory at a time.
  *
  * A long snapshot would keep vacuum from cleaning the queues, so each chunk of jobs has its own.
  * Every check concerns one job or one batch, and sees all of the database in a single snapshot, so
@@ -9,8 +9,8 @@
 #include "private.h"
 
 #include "base/core/memory.h"
-#include "db/pg/row.h"
-#include "db/query.h"
+#include "io/db/pg/row.h"
+#include "io/db/query.h"
 
 enum { TEXT_BYTES_MAX = 1024, RESULT_BYTES_MAX = 256 << 20 };
 

@@ -1,5 +1,5 @@
 /*
- * llm/api/anthropic.c - Anthropic's Messages API.
+ * io/llm/api/anthropic.c - Anthropic's Messages API.
  * The format is described at https://docs.anthropic.com/en/api/messages.
  */
 #include "batch_format.h"

@@ -1,5 +1,5 @@
 /*
- * llm/api/anthropic_batch.c - Anthropic's Message Batches API.
+ * io/llm/api/anthropic_batch.c - Anthropic's Message Batches API.
  * The format is described at https://docs.claude.com/en/api/creating-message-batches.
  */
 #include "batch_format.h"

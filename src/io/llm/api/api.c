@@ -1,5 +1,5 @@
 /*
- * llm/api/api.c - lists the API formats and validates a model's settings against its format.
+ * io/llm/api/api.c - lists the API formats and validates a model's settings against its format.
  */
 #include "base/core/array.h"
 #include "parts.h"

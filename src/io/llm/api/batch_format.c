@@ -1,6 +1,6 @@
 /*
- * llm/api/batch_format.c - parses what the batch APIs have in common: ids, errors, the envelope of
- * a result, and the pages of a listing.
+ * io/llm/api/batch_format.c - parses what the batch APIs have in common: ids, errors, the envelope
+ * of a result, and the pages of a listing.
  */
 #include "batch_format.h"
 

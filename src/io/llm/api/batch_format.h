@@ -1,11 +1,11 @@
 /*
- * llm/api/batch_format.h - what differs between the batch APIs, and the parsers that they share.
+ * io/llm/api/batch_format.h - what differs between the batch APIs, and the parsers that they share.
  * No function here does I/O. All results are in the arena or point into the arguments.
  */
 #ifndef LLM_API_BATCH_FORMAT_H
 #define LLM_API_BATCH_FORMAT_H
 
-#include "llm/batch.h"
+#include "io/llm/batch.h"
 #include "raw.h"
 
 /* The body of a POST request: the head, then the list of requests if it has them, then the tail. */

@@ -1,7 +1,7 @@
 /*
- * llm/api/error.c - classifies a provider's error, by a known code or message in the body, or else
- * by the HTTP status. Gateways mix the error shapes of different formats, so one table lists the
- * codes of all of them.
+ * io/llm/api/error.c - classifies a provider's error, by a known code or message in the body, or
+ * else by the HTTP status. Gateways mix the error shapes of different formats, so one table lists
+ * the codes of all of them.
  */
 #include "parts.h"
 

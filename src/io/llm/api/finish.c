@@ -1,5 +1,5 @@
 /*
- * llm/api/finish.c - classifies a response by its finish reason.
+ * io/llm/api/finish.c - classifies a response by its finish reason.
  *
  * Each format has its own reasons for a normal end, which must match exactly. Gateways pass on the
  * other reasons of any vendor, in either letter case, so one table lists those for all formats.

@@ -1,5 +1,5 @@
 /*
- * llm/api/gemini.c - Google's generateContent, for the Gemini API and for Vertex AI.
+ * io/llm/api/gemini.c - Google's generateContent, for the Gemini API and for Vertex AI.
  * The format is described at https://ai.google.dev/api/generate-content.
  */
 #include "parts.h"

@@ -1,5 +1,5 @@
 /*
- * llm/api/header.c - parses response headers: Retry-After and the rate limit headers.
+ * io/llm/api/header.c - parses response headers: Retry-After and the rate limit headers.
  *
  * Providers describe each limit in up to three headers, whose names differ in one word: limit,
  * remaining or reset. The reset has one of these forms:

@@ -1,5 +1,5 @@
 /*
- * llm/api/openai.c - OpenAI's Chat Completions API and compatible servers.
+ * io/llm/api/openai.c - OpenAI's Chat Completions API and compatible servers.
  * The format is described at https://platform.openai.com/docs/api-reference/chat.
  */
 #include "batch_format.h"

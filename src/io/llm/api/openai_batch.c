@@ -1,5 +1,5 @@
 /*
- * llm/api/openai_batch.c - the Batch API of OpenAI and Azure OpenAI.
+ * io/llm/api/openai_batch.c - the Batch API of OpenAI and Azure OpenAI.
  * The format is described at https://platform.openai.com/docs/api-reference/batch.
  */
 #include "batch_format.h"

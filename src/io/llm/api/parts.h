@@ -1,10 +1,10 @@
 /*
- * llm/api/parts.h - helpers shared by all API formats.
+ * io/llm/api/parts.h - helpers shared by all API formats.
  */
 #ifndef LLM_API_PARTS_H
 #define LLM_API_PARTS_H
 
-#include "llm/api/api.h"
+#include "io/llm/api/api.h"
 
 /* Writes the "temperature" member if the model is configured to send it. */
 void llm_api_put_temperature(struct json_out *, const struct model *);

@@ -1,5 +1,5 @@
 /*
- * llm/api/raw.c - finds the end of a JSON value by counting brackets outside of strings.
+ * io/llm/api/raw.c - finds the end of a JSON value by counting brackets outside of strings.
  */
 #include "raw.h"
 

@@ -1,5 +1,5 @@
 /*
- * llm/api/raw.h - finds the values in a JSON text without parsing or validating it.
+ * io/llm/api/raw.h - finds the values in a JSON text without parsing or validating it.
  *
  * A result of a batch API wraps a live response. It must keep its bytes, and its id must be found
  * even if the response is cut, very large or not valid JSON, which rules out base/json/json.h.

@@ -1,5 +1,5 @@
 /*
- * llm/api/response.c - parses what all responses have in common: ids, token counts and delays.
+ * io/llm/api/response.c - parses what all responses have in common: ids, token counts and delays.
  *
  * response_read() passes a successful response to the format's parser, and an error to error.c.
  */

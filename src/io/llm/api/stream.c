@@ -1,12 +1,12 @@
 /*
- * llm/api/stream.c - parses server-sent events (WHATWG HTML, 9.2.6), and passes each event to its
- * API format, which collects the text and the few members that its response parser reads.
+ * io/llm/api/stream.c - parses server-sent events (WHATWG HTML, 9.2.6), and passes each event to
+ * its API format, which collects the text and the few members that its response parser reads.
  *
  * stream_read() splits bytes into lines, on_line() joins lines into events, and on_event() folds
  * them. A stream is complete only if it has a finish reason and, where the format has one, a final
  * event: a proxy that gives up may well end the HTTP response in an orderly way.
  */
-#include "llm/api/stream.h"
+#include "io/llm/api/stream.h"
 
 #include "parts.h"
 

@@ -1,5 +1,5 @@
 /*
- * llm/api/stream.h - folds a stream of server-sent events into the body that the API would have
+ * io/llm/api/stream.h - folds a stream of server-sent events into the body that the API would have
  * sent without streaming.
  *
  * The response parsers and the audit trail see only that body. Events are discarded as
@@ -8,7 +8,7 @@
 #ifndef LLM_API_STREAM_H
 #define LLM_API_STREAM_H
 
-#include "job/llm_api.h"
+#include "core/job/llm_api.h"
 
 /* @max_bytes limits each line, each event and the folded body. */
 struct stream *stream_new(const struct llm_api *, size_t max_bytes);

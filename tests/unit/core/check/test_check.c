@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_check.c - reading a check, and the basic check types: lengths, required and
- * forbidden terms, patterns and JSON.
+ * tests/unit/core/check/test_check.c - reading a check, and the basic check types: lengths,
+ * required and forbidden terms, patterns and JSON.
  */
 #include "check_fixture.h"
 

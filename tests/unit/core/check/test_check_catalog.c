@@ -1,9 +1,9 @@
 /*
- * tests/unit/test_check_catalog.c - the catalogs have the same keys, and a wording for every
- * message. The golden files tests/data/checks/wording-*.txt show that wording.
+ * tests/unit/core/check/test_check_catalog.c - the catalogs have the same keys, and a wording for
+ * every message. The golden files tests/data/checks/wording-*.txt show that wording.
  */
 #include "base/core/array.h"
-#include "job/profile.h"
+#include "core/job/profile.h"
 
 #include "check_fixture.h"
 #include "golden.h"
@@ -158,8 +158,9 @@ static void both_catalogs_have_every_message(void **state)
 static void every_key_is_used_and_is_in_both_catalogs(void **state)
 {
 	for (enum language language = 0; language < N_LANGUAGES; language++) {
-		const char *path =
-			arena_printf(arena, "src/check/catalog/%s.txt", language_names[language]).p;
+		const char *path = arena_printf(arena, "src/core/check/catalog/%s.txt",
+						language_names[language])
+					   .p;
 		struct str all;
 		struct err err;
 

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_check_corpus.c - the error rates of the checks that recognize something in prose.
- * tests/data/checks/README.md describes the files.
+ * tests/unit/core/check/test_check_corpus.c - the error rates of the checks that recognize
+ * something in prose. tests/data/checks/README.md describes the files.
  */
 #include "base/os/file.h"
 #include "check_fixture.h"

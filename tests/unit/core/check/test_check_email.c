@@ -1,10 +1,10 @@
 /*
- * tests/unit/test_check_email.c - the email checks, through failed_checks_of(): results and spans.
- * test_grounding.c tests `grounding` on complete emails.
+ * tests/unit/core/check/test_check_email.c - the email checks, through failed_checks_of(): results
+ * and spans. test_grounding.c tests `grounding` on complete emails.
  */
 #include "check_fixture.h"
 
-#include "loop/failed_checks.h"
+#include "core/loop/failed_checks.h"
 
 #define TYPE(name) "\"type\": \"" name "\""
 

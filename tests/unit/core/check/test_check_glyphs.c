@@ -1,4 +1,7 @@
-/* tests/unit/test_check_glyphs.c - the check for characters that are foreign to a language. */
+/*
+ * tests/unit/core/check/test_check_glyphs.c - the check for characters that are foreign to a
+ * language.
+ */
 #include "check_fixture.h"
 
 #include <iconv.h>

@@ -1,9 +1,9 @@
 /*
- * tests/unit/test_check_limit.c - length never fails a valid text, and no text takes quadratic
- * time. test_job_hostile.c tests hostile jobs.
+ * tests/unit/core/check/test_check_limit.c - length never fails a valid text, and no text takes
+ * quadratic time. test_job_hostile.c tests hostile jobs.
  */
 #include "base/core/array.h"
-#include "job/message.h"
+#include "core/job/message.h"
 
 #include "check_fixture.h"
 

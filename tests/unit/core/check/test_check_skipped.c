@@ -1,4 +1,7 @@
-/* tests/unit/test_check_skipped.c - a check that cannot judge a text never reports a pass. */
+/*
+ * tests/unit/core/check/test_check_skipped.c - a check that cannot judge a text never reports a
+ * pass.
+ */
 #include "check_fixture.h"
 
 #define GERMAN                                                                                        \

@@ -1,4 +1,7 @@
-/* tests/unit/test_check_terms.c - how required values match: spaces, honorifics and numbers. */
+/*
+ * tests/unit/core/check/test_check_terms.c - how required values match: spaces, honorifics and
+ * numbers.
+ */
 #include "check_fixture.h"
 
 static const struct variable people[] = {

@@ -1,11 +1,11 @@
 /*
- * tests/unit/test_dates.c - measures how many wrong dates `grounding` passes, and how many correct
- * drafts it fails. tests/data/grounding/README.md describes the drafts.
+ * tests/unit/core/check/test_dates.c - measures how many wrong dates `grounding` passes, and how
+ * many correct drafts it fails. tests/data/grounding/README.md describes the drafts.
  */
 #include "check_fixture.h"
 
 #include "base/os/file.h"
-#include "check/value.h"
+#include "core/check/value.h"
 
 enum { N_SETS = 8, ITEMS_MAX = 16, DRAFT_BYTES_MAX = 4096 };
 

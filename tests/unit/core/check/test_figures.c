@@ -1,10 +1,10 @@
 /*
- * tests/unit/test_figures.c - what `grounding` and `must_include` do with the figures they find.
- * test_grounding.c measures how well they find them.
+ * tests/unit/core/check/test_figures.c - what `grounding` and `must_include` do with the figures
+ * they find. test_grounding.c measures how well they find them.
  */
 #include "check_fixture.h"
 
-#include "check/value.h"
+#include "core/check/value.h"
 
 #define GROUNDING "\"type\": \"grounding\""
 #define COUNT(array) (sizeof(array) / sizeof(*(array)))

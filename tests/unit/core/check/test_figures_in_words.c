@@ -1,5 +1,6 @@
 /*
- * tests/unit/test_figures_in_words.c - figures that a source has in words, or with the year first.
+ * tests/unit/core/check/test_figures_in_words.c - figures that a source has in words, or with the
+ * year first.
  */
 #include "history_fixture.h"
 

@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_formulas.c - what `grounding` makes of a figure and its formula. The traces named
- * formula-* cover the loop's decisions.
+ * tests/unit/core/check/test_formulas.c - what `grounding` makes of a figure and its formula. The
+ * traces named formula-* cover the loop's decisions.
  */
-#include "../lib/loop_case.h"
+#include "../../../lib/loop_case.h"
 #include "history_fixture.h"
 
 #include "cpu_time.h"

@@ -1,6 +1,7 @@
 /*
- * tests/unit/test_grounding.c - runs `grounding` and `must_include` on whole emails, and measures
- * how often they err. tests/data/grounding/README.md describes the emails and their formats.
+ * tests/unit/core/check/test_grounding.c - runs `grounding` and `must_include` on whole emails, and
+ * measures how often they err. tests/data/grounding/README.md describes the emails and their
+ * formats.
  *
  * SHOW_ERRORS=1 lists the errors. With GROUNDING_EMAILS set to the path of a .jsonl file, that file
  * is measured instead of languages.jsonl.
@@ -8,7 +9,7 @@
 #include "check_fixture.h"
 
 #include "base/os/file.h"
-#include "check/value.h"
+#include "core/check/value.h"
 
 #include <glob.h>
 #include <stdlib.h>

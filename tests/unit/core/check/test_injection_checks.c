@@ -1,7 +1,7 @@
 /*
- * tests/unit/test_injection_checks.c - no payload of tests/data/injection changes the result of a
- * check. A failing text still fails with a payload next to it or in the job. A passing text still
- * passes with a payload in the job.
+ * tests/unit/core/check/test_injection_checks.c - no payload of tests/data/injection changes the
+ * result of a check. A failing text still fails with a payload next to it or in the job. A passing
+ * text still passes with a payload in the job.
  */
 #include "check_fixture.h"
 #include "payloads.h"

@@ -1,6 +1,6 @@
-/* tests/unit/test_language.c - language detection. */
+/* tests/unit/core/check/test_language.c - language detection. */
 #include "base/os/file.h"
-#include "check/text/language.h"
+#include "core/check/text/language.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

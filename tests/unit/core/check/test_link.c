@@ -1,4 +1,4 @@
-/* tests/unit/test_link.c - the link finder, and the links that a job vouches for. */
+/* tests/unit/core/check/test_link.c - the link finder, and the links that a job vouches for. */
 #include "check_fixture.h"
 
 #include <time.h>

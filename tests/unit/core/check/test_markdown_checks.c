@@ -1,13 +1,13 @@
 /*
- * tests/unit/test_markdown_checks.c - checks read what a reader gets from Markdown, and a draft
- * cannot change its template.
+ * tests/unit/core/check/test_markdown_checks.c - checks read what a reader gets from Markdown, and
+ * a draft cannot change its template.
  */
 #include "common.h"
 #include "history_fixture.h"
 
 #include "base/core/array.h"
-#include "job/output.h"
-#include "loop/failed_checks.h"
+#include "core/job/output.h"
+#include "core/loop/failed_checks.h"
 
 #define URLS "'urls', 'hosts': ['example.com']"
 #define FORBIDDEN "'forbidden', 'terms': ['guarantee']"

@@ -1,5 +1,8 @@
-/* tests/unit/test_similarity.c - the trigram similarity of two texts, and their word diff. */
-#include "check/text/similarity.h"
+/*
+ * tests/unit/core/check/test_similarity.c - the trigram similarity of two texts, and their word
+ * diff.
+ */
+#include "core/check/text/similarity.h"
 
 #include "base/core/buf.h"
 

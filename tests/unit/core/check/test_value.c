@@ -1,9 +1,9 @@
 /*
- * tests/unit/test_value.c - values of typed variables as exports write them: what they are parsed
- * to, how they are formatted, and why they are rejected.
+ * tests/unit/core/check/test_value.c - values of typed variables as exports write them: what they
+ * are parsed to, how they are formatted, and why they are rejected.
  */
-#include "check/long_number.h"
-#include "check/value.h"
+#include "core/check/long_number.h"
+#include "core/check/value.h"
 #include "error_rate.h"
 #include "golden.h"
 

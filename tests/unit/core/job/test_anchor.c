@@ -1,9 +1,9 @@
 /*
- * tests/unit/test_anchor.c - finding the snippet of an issue in its draft. tests/fuzz/edit.c checks
- * the same code with arbitrary texts.
+ * tests/unit/core/job/test_anchor.c - finding the snippet of an issue in its draft.
+ * tests/fuzz/edit.c checks the same code with arbitrary texts.
  */
-#include "job/anchor.h"
-#include "loop/critique.h"
+#include "core/job/anchor.h"
+#include "core/loop/critique.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

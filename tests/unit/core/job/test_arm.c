@@ -1,5 +1,5 @@
-/* tests/unit/test_arm.c - how jobs are divided among the arms of an A/B comparison. */
-#include "job/arm.h"
+/* tests/unit/core/job/test_arm.c - how jobs are divided among the arms of an A/B comparison. */
+#include "core/job/arm.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

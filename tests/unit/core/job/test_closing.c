@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_closing.c - the closings and greetings that are dropped from a model's draft
- * because the template has them too. The traces closing-* and greeting-* test which texts it
+ * tests/unit/core/job/test_closing.c - the closings and greetings that are dropped from a model's
+ * draft because the template has them too. The traces closing-* and greeting-* test which texts it
  * applies to.
  */
 #include "history_fixture.h"

@@ -1,14 +1,14 @@
 /*
- * tests/unit/test_computed.c - variables that a profile computes with a formula.
+ * tests/unit/core/job/test_computed.c - variables that a profile computes with a formula.
  */
 #include "base/core/array.h"
 #include "common.h"
+#include "core/job/output.h"
+#include "core/job/variables.h"
+#include "core/loop/failed_checks.h"
+#include "core/record/row.h"
 #include "golden.h"
-#include "job/output.h"
-#include "job/variables.h"
-#include "loop/failed_checks.h"
 #include "profile_fixture.h"
-#include "record/row.h"
 
 #define OPERANDS                                                                                    \
 	"seats: {type: number}, price: {type: money, currency: USD}, vat: {type: percent}, "        \

@@ -1,11 +1,11 @@
 /*
- * tests/unit/test_content.c - values, IDs and languages as exports write them, and which
+ * tests/unit/core/job/test_content.c - values, IDs and languages as exports write them, and which
  * differences between two messages change their content hash.
  */
 #include "base/locale/locale.h"
 #include "common.h"
+#include "core/job/content.h"
 #include "error_rate.h"
-#include "job/content.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,7 @@
-/* tests/unit/test_cost.c - the cost of a call, and the amount reserved for its worst case. */
-#include "job/cost.h"
+/*
+ * tests/unit/core/job/test_cost.c - the cost of a call, and the amount reserved for its worst case.
+ */
+#include "core/job/cost.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

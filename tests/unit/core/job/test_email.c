@@ -1,14 +1,14 @@
 /*
- * tests/unit/test_email.c - the email of an output: its headers, its two parts and its layout.
- * test_profiles.c tests the errors in the key `send`, and e2e/sending/test_test_copies.py parses
- * messages.
+ * tests/unit/core/job/test_email.c - the email of an output: its headers, its two parts and its
+ * layout. test_profiles.c tests the errors in the key `send`, and e2e/sending/test_test_copies.py
+ * parses messages.
  */
-#include "../lib/loop_case.h"
+#include "../../../lib/loop_case.h"
 #include "golden.h"
 #include "history_fixture.h"
 
-#include "job/variables.h"
-#include "send/message.h"
+#include "core/job/variables.h"
+#include "mailing/send/message.h"
 
 #include <pthread.h>
 

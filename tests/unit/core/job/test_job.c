@@ -1,14 +1,14 @@
 /*
- * tests/unit/test_job.c - reading a job from a message: its members, limits and dead-letter
- * reasons.
+ * tests/unit/core/job/test_job.c - reading a job from a message: its members, limits and
+ * dead-letter reasons.
  */
 #include "base/number/decimal.h"
+#include "core/job/job.h"
 #include "golden.h"
-#include "job/job.h"
 
 #include "base/os/file.h"
 #include "common.h"
-#include "record/row.h"
+#include "core/record/row.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

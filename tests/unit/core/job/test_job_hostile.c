@@ -1,10 +1,10 @@
 /*
- * tests/unit/test_job_hostile.c - no job can stall a worker, whatever its checks contain.
+ * tests/unit/core/job/test_job_hostile.c - no job can stall a worker, whatever its checks contain.
  *
  * Each job here is close to the limits of a message (1 MiB and 10,000 values). The tests measure
  * CPU time, so they also pass on a busy machine.
  */
-#include "job/job.h"
+#include "core/job/job.h"
 
 #include "check_fixture.h"
 

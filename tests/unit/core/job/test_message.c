@@ -1,7 +1,7 @@
-/* tests/unit/test_message.c - parsing a Kafka record as plain JSON or as a CloudEvent. */
+/* tests/unit/core/job/test_message.c - parsing a Kafka record as plain JSON or as a CloudEvent. */
 #include "common.h"
+#include "core/job/message.h"
 #include "golden.h"
-#include "job/message.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

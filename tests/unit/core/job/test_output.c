@@ -1,8 +1,9 @@
 /*
- * tests/unit/test_output.c - rendering a profile's templates, and the jobs, drafts and responses
- * that are rejected because of them. test_profiles.c tests the errors in a template itself.
+ * tests/unit/core/job/test_output.c - rendering a profile's templates, and the jobs, drafts and
+ * responses that are rejected because of them. test_profiles.c tests the errors in a template
+ * itself.
  */
-#include "../lib/loop_case.h"
+#include "../../../lib/loop_case.h"
 #include "common.h"
 #include "error_rate.h"
 #include "golden.h"
@@ -10,8 +11,8 @@
 
 #include "base/core/array.h"
 #include "base/format/markdown.h"
-#include "job/variables.h"
-#include "loop/refinement.h"
+#include "core/job/variables.h"
+#include "core/loop/refinement.h"
 
 #define FIELDS "'fields': ['subject', 'body'], "
 #define DECLARED                                                                                   \

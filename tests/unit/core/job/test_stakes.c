@@ -1,13 +1,13 @@
 /*
- * tests/unit/test_stakes.c - stakes rules: which are valid, which values they match, and how the
- * stakes of job, profile and rules combine.
+ * tests/unit/core/job/test_stakes.c - stakes rules: which are valid, which values they match, and
+ * how the stakes of job, profile and rules combine.
  */
-#include "../lib/profile_key.h"
+#include "../../../lib/profile_key.h"
+#include "core/job/condition.h"
+#include "core/job/stakes.h"
+#include "core/job/variables.h"
+#include "core/record/row.h"
 #include "golden.h"
-#include "job/condition.h"
-#include "job/stakes.h"
-#include "job/variables.h"
-#include "record/row.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

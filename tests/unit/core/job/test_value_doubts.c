@@ -1,13 +1,13 @@
 /*
- * tests/unit/test_value_doubts.c - dates and amounts that probably mean something else.
+ * tests/unit/core/job/test_value_doubts.c - dates and amounts that probably mean something else.
  */
 #include "base/core/array.h"
-#include "job/content.h"
-#include "job/value_doubts.h"
-#include "job/variables.h"
+#include "core/job/content.h"
+#include "core/job/value_doubts.h"
+#include "core/job/variables.h"
+#include "core/loop/standard.h"
+#include "core/record/row.h"
 #include "jobfile_fixture.h"
-#include "loop/standard.h"
-#include "record/row.h"
 
 #define DATE "x: {type: date}"
 #define SHORT "x: {type: date, format: dd/MM/yy}"

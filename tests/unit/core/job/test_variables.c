@@ -1,14 +1,15 @@
 /*
- * tests/unit/test_variables.c - declaring variables in a profile, and binding a job to them.
+ * tests/unit/core/job/test_variables.c - declaring variables in a profile, and binding a job to
+ * them.
  */
 #include "common.h"
+#include "core/job/content.h"
+#include "core/job/output.h"
+#include "core/job/stakes.h"
+#include "core/job/standard.h"
+#include "core/record/row.h"
 #include "golden.h"
-#include "job/content.h"
-#include "job/output.h"
-#include "job/stakes.h"
-#include "job/standard.h"
 #include "profile_fixture.h"
-#include "record/row.h"
 
 #define EMAIL "email: {type: email, private: true}"
 #define MONEY "amount: {type: money, minor_units: true, currency_from: currency}"

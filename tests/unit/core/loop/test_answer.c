@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_answer.c - responses of the kinds that small models return, as JSON and between
- * delimiters. Each must yield exactly the expected text or be rejected.
+ * tests/unit/core/loop/test_answer.c - responses of the kinds that small models return, as JSON and
+ * between delimiters. Each must yield exactly the expected text or be rejected.
  */
 #include "golden.h"
 #include "history_fixture.h"

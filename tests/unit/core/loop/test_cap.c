@@ -1,10 +1,10 @@
 /*
- * tests/unit/test_cap.c - the caps that end-to-end tests cannot reach quickly: the three time
- * limits, a fixed reasoning budget, and responses without usage.
+ * tests/unit/core/loop/test_cap.c - the caps that end-to-end tests cannot reach quickly: the three
+ * time limits, a fixed reasoning budget, and responses without usage.
  */
-#include "../lib/loop_case.h"
-#include "loop/cap.h"
-#include "loop/loop.h"
+#include "../../../lib/loop_case.h"
+#include "core/loop/cap.h"
+#include "core/loop/loop.h"
 
 #include <setjmp.h>
 

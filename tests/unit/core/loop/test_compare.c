@@ -1,7 +1,10 @@
-/* tests/unit/test_compare.c - what counts as a comparison, and which candidate it selects. */
-#include "loop/compare.h"
+/*
+ * tests/unit/core/loop/test_compare.c - what counts as a comparison, and which candidate it
+ * selects.
+ */
+#include "core/loop/compare.h"
 
-#include "../lib/loop_case.h"
+#include "../../../lib/loop_case.h"
 
 #include <setjmp.h>
 

@@ -1,12 +1,12 @@
 /*
- * tests/unit/test_critic_responses.c - reads the recorded and synthetic critic responses of
- * tests/data/critic. Each must yield the expected critique, or be rejected.
+ * tests/unit/core/loop/test_critic_responses.c - reads the recorded and synthetic critic responses
+ * of tests/data/critic. Each must yield the expected critique, or be rejected.
  */
+#include "core/loop/critique.h"
+#include "core/loop/step.h"
 #include "golden.h"
-#include "loop/critique.h"
-#include "loop/step.h"
 
-#include "../lib/loop_case.h"
+#include "../../../lib/loop_case.h"
 #include "common.h"
 
 #include <math.h>

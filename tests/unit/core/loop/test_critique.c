@@ -1,11 +1,11 @@
 /*
- * tests/unit/test_critique.c - reading a critic's response, and detecting whether it repeats an
- * earlier one.
+ * tests/unit/core/loop/test_critique.c - reading a critic's response, and detecting whether it
+ * repeats an earlier one.
  */
+#include "core/loop/critique.h"
+#include "core/loop/stuck.h"
 #include "error_rate.h"
 #include "golden.h"
-#include "loop/critique.h"
-#include "loop/stuck.h"
 
 #include "base/core/buf.h"
 

@@ -1,11 +1,11 @@
 /*
- * tests/unit/test_derived.c - the bounds and the cost of derived figures. The traces named figure-*
- * cover the loop's decisions about them.
+ * tests/unit/core/loop/test_derived.c - the bounds and the cost of derived figures. The traces
+ * named figure-* cover the loop's decisions about them.
  */
-#include "loop/charge.h"
-#include "loop/refinement.h"
+#include "core/loop/charge.h"
+#include "core/loop/refinement.h"
 
-#include "../lib/agreed.h"
+#include "../../../lib/agreed.h"
 #include "history_fixture.h"
 
 #define GROUNDED "{'checks': [{'name': 'g', 'type': 'grounding', 'hard': false}]}"

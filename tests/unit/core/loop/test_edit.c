@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_edit.c - which spans a refinement has, and how the refiner's edits change the
- * draft. Brackets in a draft show the spans that the test expects.
+ * tests/unit/core/loop/test_edit.c - which spans a refinement has, and how the refiner's edits
+ * change the draft. Brackets in a draft show the spans that the test expects.
  */
-#include "loop/refinement.h"
+#include "core/loop/refinement.h"
 
 #include "history_fixture.h"
 

@@ -1,11 +1,12 @@
 /*
- * tests/unit/test_edited_figures.c - which figures of a person's edit need their confirmation.
+ * tests/unit/core/loop/test_edited_figures.c - which figures of a person's edit need their
+ * confirmation.
  */
 #include "common.h"
 #include "history_fixture.h"
 
-#include "job/output.h"
-#include "loop/failed_checks.h"
+#include "core/job/output.h"
+#include "core/loop/failed_checks.h"
 
 #define EN "Please pay $540.00 by Friday. We sold 356,000 units in 12 stores. Thanks."
 #define DE "Bitte zahlen Sie 540,00 € bis Freitag. Wir haben 356.000 Stück in 12 Läden verkauft."

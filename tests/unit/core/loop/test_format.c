@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_format.c - the nonce of a call, and the schema of each response.
+ * tests/unit/core/loop/test_format.c - the nonce of a call, and the schema of each response.
  */
 #include "common.h"
-#include "loop/format.h"
+#include "core/loop/format.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,14 +1,14 @@
 /*
- * tests/unit/test_injection.c - puts each payload of tests/data/injection into each part of a
- * prompt that contains untrusted text.
+ * tests/unit/core/loop/test_injection.c - puts each payload of tests/data/injection into each part
+ * of a prompt that contains untrusted text.
  *
  * No payload may appear outside the delimiters, be expanded as a template, or break out of its JSON
  * string. A critic that repeats a payload must not pass the draft.
  */
-#include "loop/prompt.h"
-#include "loop/refinement.h"
+#include "core/loop/prompt.h"
+#include "core/loop/refinement.h"
 
-#include "../lib/loop_case.h"
+#include "../../../lib/loop_case.h"
 #include "golden.h"
 #include "payloads.h"
 

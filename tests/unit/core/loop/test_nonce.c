@@ -1,9 +1,10 @@
 /*
- * tests/unit/test_nonce.c - which responses belong to another call, and must not even be stored.
+ * tests/unit/core/loop/test_nonce.c - which responses belong to another call, and must not even be
+ * stored.
  */
-#include "../lib/agreed.h"
-#include "loop/loop.h"
-#include "loop/prompt.h"
+#include "../../../lib/agreed.h"
+#include "core/loop/loop.h"
+#include "core/loop/prompt.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,8 @@
-/* tests/unit/test_outcome.c - stop reasons: their names, their outcomes and their precedence. */
-#include "loop/stop_reason.h"
+/*
+ * tests/unit/core/loop/test_outcome.c - stop reasons: their names, their outcomes and their
+ * precedence.
+ */
+#include "core/loop/stop_reason.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

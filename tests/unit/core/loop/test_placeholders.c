@@ -1,12 +1,13 @@
 /*
- * tests/unit/test_placeholders.c - how the job, the profile and the place in a draft decide whether
- * `no_placeholders` passes a bracket. tests/data/checks/ has the cases that need only a text.
+ * tests/unit/core/loop/test_placeholders.c - how the job, the profile and the place in a draft
+ * decide whether `no_placeholders` passes a bracket. tests/data/checks/ has the cases that need
+ * only a text.
  */
 #include "common.h"
 #include "history_fixture.h"
 
 #include "base/core/array.h"
-#include "loop/failed_checks.h"
+#include "core/loop/failed_checks.h"
 
 #define CHECK "'checks': [{'type': 'no_placeholders'}]"
 #define MARKDOWN "{'format': 'markdown', " CHECK "}"

@@ -1,12 +1,12 @@
 /*
- * tests/unit/test_prompt.c - the prompts as they are sent. tests/data/prompts holds their golden
- * texts. After you change a template, run this, review the diff, and run `make golden`.
+ * tests/unit/core/loop/test_prompt.c - the prompts as they are sent. tests/data/prompts holds their
+ * golden texts. After you change a template, run this, review the diff, and run `make golden`.
  */
-#include "loop/answer.h"
-#include "loop/prompt.h"
-#include "loop/refine/repair.h"
+#include "core/loop/answer.h"
+#include "core/loop/prompt.h"
+#include "core/loop/refine/repair.h"
 
-#include "../lib/loop_case.h"
+#include "../../../lib/loop_case.h"
 #include "golden.h"
 #include "history_fixture.h"
 

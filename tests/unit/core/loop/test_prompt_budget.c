@@ -1,12 +1,12 @@
 /*
- * tests/unit/test_prompt_budget.c - the size limits of a prompt, at each limit and one over it.
- * Material that is too large is rejected with a reason or visibly truncated, never dropped
+ * tests/unit/core/loop/test_prompt_budget.c - the size limits of a prompt, at each limit and one
+ * over it. Material that is too large is rejected with a reason or visibly truncated, never dropped
  * silently.
  */
-#include "loop/loop.h"
-#include "loop/prompt.h"
+#include "core/loop/loop.h"
+#include "core/loop/prompt.h"
 
-#include "../lib/loop_case.h"
+#include "../../../lib/loop_case.h"
 #include "common.h"
 
 #include <setjmp.h>

@@ -1,14 +1,14 @@
 /*
- * tests/unit/test_prompt_shipped.c - the prompts of every shipped profile, for each role and in
- * several languages. Run it with PRINT=1 to read them.
+ * tests/unit/core/loop/test_prompt_shipped.c - the prompts of every shipped profile, for each role
+ * and in several languages. Run it with PRINT=1 to read them.
  */
 #include "base/os/file.h"
 #include "base/text/text.h"
-#include "config/profiles.h"
-#include "loop/prompt.h"
-#include "loop/refine/repair.h"
+#include "core/loop/prompt.h"
+#include "core/loop/refine/repair.h"
+#include "io/config/profiles.h"
 
-#include "../lib/loop_case.h"
+#include "../../../lib/loop_case.h"
 #include "golden.h"
 #include "history_fixture.h"
 
@@ -239,7 +239,7 @@ static void no_template_assumes_an_email_or_a_payment(void **state)
 
 	assert_int_equal(glob("config/prompts/*/*.txt", 0, NULL, &files), 0);
 	assert_int_equal(glob("config/prompts/builtin/*/*", GLOB_APPEND, NULL, &files), 0);
-	assert_int_equal(glob("src/check/catalog/*.txt", GLOB_APPEND, NULL, &files), 0);
+	assert_int_equal(glob("src/core/check/catalog/*.txt", GLOB_APPEND, NULL, &files), 0);
 	for (size_t i = 0; i < files.gl_pathc; i++) {
 		const struct str text = text_lower(arena, case_file(arena, files.gl_pathv[i]));
 

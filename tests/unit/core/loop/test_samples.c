@@ -1,6 +1,7 @@
 /*
- * tests/unit/test_samples.c - runs the sample jobs of every shipped profile through the loop, with
- * the handwritten responses in tests/data/samples/PROFILE.yaml. Each item of such a file has:
+ * tests/unit/core/loop/test_samples.c - runs the sample jobs of every shipped profile through the
+ * loop, with the handwritten responses in tests/data/samples/PROFILE.yaml. Each item of such a file
+ * has:
  *
  *	id, outcome, stop_reason   a job of the profile's jobs.jsonl, and how it must end
  *	text, score                optional: those of the final draft
@@ -14,9 +15,9 @@
  */
 #include "base/os/clock.h"
 #include "base/os/file.h"
-#include "config/job_line.h"
-#include "loop/format.h"
-#include "loop/loop.h"
+#include "core/loop/format.h"
+#include "core/loop/loop.h"
+#include "io/config/job_line.h"
 
 #include "common.h"
 

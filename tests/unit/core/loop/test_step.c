@@ -1,7 +1,7 @@
-/* tests/unit/test_step.c - a step stores the results of all checks, and damaged rows are not
- * replayed. */
-#include "../lib/agreed.h"
-#include "../lib/replay.h"
+/* tests/unit/core/loop/test_step.c - a step stores the results of all checks, and damaged rows are
+ * not replayed. */
+#include "../../../lib/agreed.h"
+#include "../../../lib/replay.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

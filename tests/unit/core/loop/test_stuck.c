@@ -1,9 +1,9 @@
 /*
- * tests/unit/test_stuck.c - a critic flags a span, the refiner edits it, and the critic runs again.
- * The second critique may repeat the first, or be about something else.
+ * tests/unit/core/loop/test_stuck.c - a critic flags a span, the refiner edits it, and the critic
+ * runs again. The second critique may repeat the first, or be about something else.
  */
-#include "loop/refinement.h"
-#include "loop/stuck.h"
+#include "core/loop/refinement.h"
+#include "core/loop/stuck.h"
 
 #include "history_fixture.h"
 

@@ -1,10 +1,10 @@
-/* tests/unit/test_tool.c - a profile's tools, and how their results are parsed. */
-#include "../lib/profile_key.h"
+/* tests/unit/core/loop/test_tool.c - a profile's tools, and how their results are parsed. */
+#include "../../../lib/profile_key.h"
+#include "core/loop/tool.h"
 #include "golden.h"
-#include "loop/tool.h"
 
 #include "base/json/json.h"
-#include "job/cost.h"
+#include "core/job/cost.h"
 
 #include <setjmp.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /*
- * tests/unit/test_truncation.c - a server's count of input tokens reveals a prompt that it cut,
- * and an efficient tokenizer raises no false alarm.
+ * tests/unit/core/loop/test_truncation.c - a server's count of input tokens reveals a prompt that
+ * it cut, and an efficient tokenizer raises no false alarm.
  */
 #include "history_fixture.h"
 
-#include "loop/prompt.h"
+#include "core/loop/prompt.h"
 
 enum { N_REPEATS = 2000 };
 

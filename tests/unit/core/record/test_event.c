@@ -1,7 +1,10 @@
-/* tests/unit/test_event.c - the events a finished job publishes: their content, size and IDs. */
-#include "record/event.h"
+/*
+ * tests/unit/core/record/test_event.c - the events a finished job publishes: their content, size
+ * and IDs.
+ */
+#include "core/record/event.h"
 
-#include "../lib/loop_case.h"
+#include "../../../lib/loop_case.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,8 +1,11 @@
-/* tests/unit/test_row.c - the column tables of audit trail rows, and the digest over them. */
+/*
+ * tests/unit/core/record/test_row.c - the column tables of audit trail rows, and the digest over
+ * them.
+ */
+#include "core/record/row.h"
 #include "golden.h"
-#include "record/row.h"
 
-#include "record/audit.h"
+#include "core/record/audit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,11 +1,11 @@
 /*
- * tests/unit/test_profile.c - reading a profile from its stored JSON, and the constraints between
- * its keys.
+ * tests/unit/io/config/test_profile.c - reading a profile from its stored JSON, and the constraints
+ * between its keys.
  */
 #include "common.h"
-#include "config/profile.h"
 #include "golden.h"
-#include "llm/api/api.h"
+#include "io/config/profile.h"
+#include "io/llm/api/api.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,12 +1,13 @@
 /*
- * tests/unit/test_profiles.c - loading profiles from YAML files: defaults, errors, versions and
- * arms. Each test writes one profile, note.yaml, and uses the shipped configuration otherwise.
+ * tests/unit/io/config/test_profiles.c - loading profiles from YAML files: defaults, errors,
+ * versions and arms. Each test writes one profile, note.yaml, and uses the shipped configuration
+ * otherwise.
  */
-#include "config/profile.h"
-#include "config/profile_keys.h"
-#include "config/profiles.h"
+#include "core/job/email.h"
 #include "golden.h"
-#include "job/email.h"
+#include "io/config/profile.h"
+#include "io/config/profile_keys.h"
+#include "io/config/profiles.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_settings.c - reading settings from flags, the environment and the file, and the
- * messages for their errors.
+ * tests/unit/io/config/test_settings.c - reading settings from flags, the environment and the file,
+ * and the messages for their errors.
  */
 #include "golden.h"
 #include "settings_fixture.h"

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_coordinator.c - how a worker registers, keeps its lease and is declared dead. It
- * uses a real PostgreSQL, with the worker's role.
+ * tests/unit/io/db/test_coordinator.c - how a worker registers, keeps its lease and is declared
+ * dead. It uses a real PostgreSQL, with the worker's role.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,7 +14,7 @@
 #include "base/os/log.h"
 #include "coordinator_fixture.h"
 #include "database.h"
-#include "db/coordinator/private.h"
+#include "io/db/coordinator/private.h"
 #include "relay.h"
 
 /* ---- liveness ---- */

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_coordinator_take.c - what a worker reads back from a real PostgreSQL: orphans,
- * lost rows, crashes, offsets.
+ * tests/unit/io/db/test_coordinator_take.c - what a worker reads back from a real PostgreSQL:
+ * orphans, lost rows, crashes, offsets.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,13 +1,13 @@
 /*
- * tests/unit/test_migrate.c - applying and checking a schema. Each test starts with an empty
+ * tests/unit/io/db/test_migrate.c - applying and checking a schema. Each test starts with an empty
  * database and a small schema. tests/e2e/database/test_migrate.py covers the program's own SQL
  * files.
  */
-#include "db/migrate.h"
 #include "golden.h"
+#include "io/db/migrate.h"
 
+#include "core/loop/stop_reason.h"
 #include "database.h"
-#include "loop/stop_reason.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

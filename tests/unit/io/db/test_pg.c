@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_pg.c - a connection to a real PostgreSQL, both blocking and as a pipeline on the
- * event loop.
+ * tests/unit/io/db/test_pg.c - a connection to a real PostgreSQL, both blocking and as a pipeline
+ * on the event loop.
  */
 #include <glob.h>
 #include <setjmp.h>
@@ -14,12 +14,12 @@
 
 #include "base/core/array.h"
 #include "base/os/clock.h"
+#include "core/record/row.h"
 #include "database.h"
-#include "db/pg/pg.h"
-#include "db/pg/row.h"
 #include "fake_resolver.h"
+#include "io/db/pg/pg.h"
+#include "io/db/pg/row.h"
 #include "patience.h"
-#include "record/row.h"
 
 /* ---- blocking ---- */
 

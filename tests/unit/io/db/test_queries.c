@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_queries.c - every query in sql/queries/ is valid for the current schema.
+ * tests/unit/io/db/test_queries.c - every query in sql/queries/ is valid for the current schema.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "database.h"
-#include "db/query.h"
+#include "io/db/query.h"
 
 static bool is_transaction_control(struct str after_name)
 {

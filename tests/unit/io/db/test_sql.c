@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_sql.c - the views, the invariants and the rebuilding of the queue. They run over
- * one hand-written job, which passes after two drafts and a retry.
+ * tests/unit/io/db/test_sql.c - the views, the invariants and the rebuilding of the queue. They run
+ * over one hand-written job, which passes after two drafts and a retry.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,9 +11,9 @@
 #include <cmocka.h>
 
 #include "base/text/text.h"
+#include "core/job/content.h"
 #include "database.h"
-#include "db/pg/pg.h"
-#include "job/content.h"
+#include "io/db/pg/pg.h"
 
 /*
  * The job runs from 12:00:00 to 12:00:10. Its calls take 1, 2, 1 and 1 s, and a lost attempt takes

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_trail.c - what the audit trail stores, in a real PostgreSQL, with the worker
- * role.
+ * tests/unit/io/db/test_trail.c - what the audit trail stores, in a real PostgreSQL, with the
+ * worker role.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +11,7 @@
 
 #include "base/os/log.h"
 #include "database.h"
-#include "db/pg/pg.h"
+#include "io/db/pg/pg.h"
 #include "trail_fixture.h"
 
 /* ---- intake ---- */

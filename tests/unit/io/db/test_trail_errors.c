@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_trail_errors.c - the audit trail when PostgreSQL rejects a row, loses the
+ * tests/unit/io/db/test_trail_errors.c - the audit trail when PostgreSQL rejects a row, loses the
  * connection or has fenced the worker.
  */
 #include <setjmp.h>

@@ -1,11 +1,12 @@
 /*
- * tests/unit/test_cluster.c - the requests that a worker sends to the Kafka cluster at startup.
- * They run against librdkafka's mock cluster, which can neither create nor describe topics.
+ * tests/unit/io/kafka/test_cluster.c - the requests that a worker sends to the Kafka cluster at
+ * startup. They run against librdkafka's mock cluster, which can neither create nor describe
+ * topics.
  */
 #include "fake_kafka.h"
 #include "golden.h"
-#include "kafka/cluster.h"
-#include "kafka/option.h"
+#include "io/kafka/cluster.h"
+#include "io/kafka/option.h"
 #include "patience.h"
 #include "worker/process/preflight.h"
 

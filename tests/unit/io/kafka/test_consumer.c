@@ -1,13 +1,13 @@
 /*
- * tests/unit/test_consumer.c - which records the consumer delivers, and from which offset. Pausing
- * never loses or repeats a record.
+ * tests/unit/io/kafka/test_consumer.c - which records the consumer delivers, and from which offset.
+ * Pausing never loses or repeats a record.
  *
  * A group's first join takes 3 s on the mock cluster, so the tests' consumers join together, before
  * the first test runs.
  */
 #include "base/core/array.h"
 #include "fake_kafka.h"
-#include "kafka/consumer.h"
+#include "io/kafka/consumer.h"
 #include "patience.h"
 #include "stall_detector.h"
 

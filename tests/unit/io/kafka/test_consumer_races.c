@@ -1,12 +1,13 @@
 /*
- * tests/unit/test_consumer_races.c - races between the event loop and librdkafka's main thread.
+ * tests/unit/io/kafka/test_consumer_races.c - races between the event loop and librdkafka's main
+ * thread.
  *
  * librdkafka logs on the thread that does the work. So the tests follow that thread by its debug
  * messages, and delay it where a busy machine might preempt it.
  */
 #include "base/os/log.h"
 #include "fake_kafka.h"
-#include "kafka/consumer.h"
+#include "io/kafka/consumer.h"
 #include "patience.h"
 
 #include <setjmp.h>

@@ -1,9 +1,9 @@
 /*
- * tests/unit/test_kafka_login.c - the token command runs in the background of a client that nobody
- * polls. No broker is needed for that; tests/kafka/test_token.py logs in to one.
+ * tests/unit/io/kafka/test_kafka_login.c - the token command runs in the background of a client
+ * that nobody polls. No broker is needed for that; tests/kafka/test_token.py logs in to one.
  */
 #include "base/os/child.h"
-#include "kafka/cluster.h"
+#include "io/kafka/cluster.h"
 #include "patience.h"
 
 #include <poll.h>

@@ -1,9 +1,9 @@
 /*
- * tests/unit/test_kafka_option.c - which Kafka options are rejected and why, and the hints for
- * librdkafka's error messages.
+ * tests/unit/io/kafka/test_kafka_option.c - which Kafka options are rejected and why, and the hints
+ * for librdkafka's error messages.
  */
 #include "golden.h"
-#include "kafka/option.h"
+#include "io/kafka/option.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,11 +1,11 @@
 /*
- * tests/unit/test_producer.c - records arrive unchanged, and each gets exactly one delivery report,
- * whatever the cluster does.
+ * tests/unit/io/kafka/test_producer.c - records arrive unchanged, and each gets exactly one
+ * delivery report, whatever the cluster does.
  */
 #include "fake_kafka.h"
 #include "fake_resolver.h"
 #include "golden.h"
-#include "kafka/producer.h"
+#include "io/kafka/producer.h"
 #include "patience.h"
 #include "stall_detector.h"
 

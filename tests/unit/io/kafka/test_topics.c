@@ -1,9 +1,9 @@
 /*
- * tests/unit/test_topics.c - the topics and ACLs that a worker needs, and the command that creates
- * a missing one.
+ * tests/unit/io/kafka/test_topics.c - the topics and ACLs that a worker needs, and the command that
+ * creates a missing one.
  */
 #include "golden.h"
-#include "kafka/topics.h"
+#include "io/kafka/topics.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
-/* tests/unit/test_api.c - code shared by all API formats, and OpenAI responses. */
+/* tests/unit/io/llm/test_api.c - code shared by all API formats, and OpenAI responses. */
 #include "common.h"
 #include "golden.h"
-#include "llm/api/api.h"
-#include "llm/retry.h"
+#include "io/llm/api/api.h"
+#include "io/llm/retry.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,12 +1,12 @@
 /*
- * tests/unit/test_api_failures.c - the failures that vendors document, or their users report, get
- * the right class. `refused` and `blocked` are final, and every other failure is retried.
- * test_api_responses.c has whole responses for the most common ones.
+ * tests/unit/io/llm/test_api_failures.c - the failures that vendors document, or their users
+ * report, get the right class. `refused` and `blocked` are final, and every other failure is
+ * retried. test_api_responses.c has whole responses for the most common ones.
  */
 #include "base/core/array.h"
 #include "common.h"
-#include "llm/api/api.h"
-#include "llm/api/stream.h"
+#include "io/llm/api/api.h"
+#include "io/llm/api/stream.h"
 
 struct failure {
 	const char *vendor;

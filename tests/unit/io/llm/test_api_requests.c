@@ -1,10 +1,10 @@
 /*
- * tests/unit/test_api_requests.c - the request of each API format, and the model settings that the
- * format supports.
+ * tests/unit/io/llm/test_api_requests.c - the request of each API format, and the model settings
+ * that the format supports.
  */
 #include "common.h"
 #include "golden.h"
-#include "llm/api/api.h"
+#include "io/llm/api/api.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

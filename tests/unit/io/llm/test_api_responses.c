@@ -1,11 +1,11 @@
 /*
- * tests/unit/test_api_responses.c - parses the sample responses in tests/data/api, in all API
- * formats. One table lists the expected result for each.
+ * tests/unit/io/llm/test_api_responses.c - parses the sample responses in tests/data/api, in all
+ * API formats. One table lists the expected result for each.
  */
 #include "common.h"
 #include "golden.h"
-#include "llm/api/api.h"
-#include "llm/retry.h"
+#include "io/llm/api/api.h"
+#include "io/llm/retry.h"
 
 #include <dirent.h>
 #include <setjmp.h>

@@ -1,13 +1,13 @@
 /*
- * tests/unit/test_batch_api.c - the client of the batch APIs, against a server that sends canned
- * responses: what it sends, and what it concludes from each kind of response.
+ * tests/unit/io/llm/test_batch_api.c - the client of the batch APIs, against a server that sends
+ * canned responses: what it sends, and what it concludes from each kind of response.
  */
 #include "base/os/clock.h"
 #include "common.h"
 #include "fake_http.h"
 #include "golden.h"
-#include "llm/batch.h"
-#include "llm/credential.h"
+#include "io/llm/batch.h"
+#include "io/llm/credential.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,12 +1,12 @@
 /*
- * tests/unit/test_client.c - the HTTP client, against a server that sends canned responses. A
- * request is sent at most once, and "nothing was sent" is reported only when it is true.
+ * tests/unit/io/llm/test_client.c - the HTTP client, against a server that sends canned responses.
+ * A request is sent at most once, and "nothing was sent" is reported only when it is true.
  */
 #include "base/os/clock.h"
 #include "fake_clock.h"
 #include "fake_http.h"
 #include "golden.h"
-#include "llm/client.h"
+#include "io/llm/client.h"
 #include "patience.h"
 
 #include <arpa/inet.h>

@@ -1,9 +1,9 @@
 /*
- * tests/unit/test_credential.c - an API key comes from the environment, a file or a command. It is
- * renewed when its file changes, before a token expires, and once after it is rejected.
+ * tests/unit/io/llm/test_credential.c - an API key comes from the environment, a file or a command.
+ * It is renewed when its file changes, before a token expires, and once after it is rejected.
  */
 #include "golden.h"
-#include "llm/credential.h"
+#include "io/llm/credential.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"

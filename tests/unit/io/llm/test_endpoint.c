@@ -1,9 +1,10 @@
 /*
- * tests/unit/test_endpoint.c - which provider URLs are valid, and how proxy errors are classified.
+ * tests/unit/io/llm/test_endpoint.c - which provider URLs are valid, and how proxy errors are
+ * classified.
  */
 #include "fake_http.h"
 #include "golden.h"
-#include "llm/client.h"
+#include "io/llm/client.h"
 #include "patience.h"
 
 #include <setjmp.h>

@@ -1,7 +1,7 @@
-/* tests/unit/test_limit.c - concurrency and rate limits, their queue, and the slow start. */
+/* tests/unit/io/llm/test_limit.c - concurrency and rate limits, their queue, and the slow start. */
 #include "base/os/clock.h"
 #include "fake_time.h"
-#include "llm/limit.h"
+#include "io/llm/limit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

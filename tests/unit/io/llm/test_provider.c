@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_provider.c - a provider's settings become the URL and the headers of its
+ * tests/unit/io/llm/test_provider.c - a provider's settings become the URL and the headers of its
  * requests.
  */
 #include "golden.h"

@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_retry.c - backoff for calls and probes, and how many requests are sent during a
- * day-long outage.
+ * tests/unit/io/llm/test_retry.c - backoff for calls and probes, and how many requests are sent
+ * during a day-long outage.
  */
-#include "llm/retry.h"
+#include "io/llm/retry.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,11 +1,11 @@
 /*
- * tests/unit/test_stream.c - server-sent events of each API yield the same response as a plain
- * body, and a stream that is cut or fails never yields text.
+ * tests/unit/io/llm/test_stream.c - server-sent events of each API yield the same response as a
+ * plain body, and a stream that is cut or fails never yields text.
  */
 #include "golden.h"
-#include "llm/api/stream.h"
+#include "io/llm/api/stream.h"
 
-#include "llm/api/api.h"
+#include "io/llm/api/api.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

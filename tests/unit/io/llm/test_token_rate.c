@@ -1,11 +1,11 @@
 /*
- * tests/unit/test_token_rate.c - simulates workers that start cold with an endless backlog, and
- * measures their usage against tokens_per_minute.
+ * tests/unit/io/llm/test_token_rate.c - simulates workers that start cold with an endless backlog,
+ * and measures their usage against tokens_per_minute.
  */
 #include "base/core/array.h"
 #include "base/os/clock.h"
 #include "fake_time.h"
-#include "llm/limit.h"
+#include "io/llm/limit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
