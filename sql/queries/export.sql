@@ -82,8 +82,9 @@ from v_output o join v_output_integrity using (job_no)
 order by ready_at, job_no;
 
 -- fragment: output_files
--- The outputs to export as files, each as the JSON that tools/export/output_file.h describes. The language
--- is read from the job's payload, which has the full tag (`pt-BR`), unlike `job.language` (`pt`).
+-- The outputs to export as files, each as the JSON that tools/export/output_file.h describes. The
+-- language is read from the job's payload, which has the full tag (`pt-BR`), unlike `job.language`
+-- (`pt`).
 select case when is_intact then json_build_object('id', id,
 	'first_key', delivery_key(source, id, 0), 'format', format, 'text', text,
 	'fields', fields, 'batch', batch,

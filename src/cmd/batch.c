@@ -245,69 +245,69 @@ struct change {
 	const char *batch, *state, *budget_micro_usd;
 };
 
-static void read_change(struct invocation *cmd, struct change *change)
+static void read_change(struct context *ctx, struct change *change)
 {
 	static const char *const verbs[] = {"pause", "resume", "cancel", NULL};
 	static const char *const states[] = {"paused", "running", "canceled"};
-	const int verb = str_among(str_c(cmd->operand[0]), verbs);
+	const int verb = str_among(str_c(ctx->args->operand[0]), verbs);
 	int64_t micro_usd;
 
-	if (verb >= 0 && cmd->n_operand == 2) {
+	if (verb >= 0 && ctx->args->n_operand == 2) {
 		change->state = states[verb];
-	} else if (strcmp(cmd->operand[0], "budget") == 0 && cmd->n_operand == 3) {
-		if (!usd_read(str_c(cmd->operand[2]), &micro_usd))
-			command_die(cmd, EXIT_USAGE,
-				    "budget: expected US dollars, such as 120 or 0.50");
-		change->budget_micro_usd = arena_int(cmd->a, micro_usd).p;
+	} else if (strcmp(ctx->args->operand[0], "budget") == 0 && ctx->args->n_operand == 3) {
+		if (!usd_read(str_c(ctx->args->operand[2]), &micro_usd))
+			context_fail(ctx, EXIT_USAGE,
+				     "budget: expected US dollars, such as 120 or 0.50");
+		change->budget_micro_usd = arena_int(ctx->a, micro_usd).p;
 	} else {
-		command_die(cmd, EXIT_USAGE, "%s", cmd->command->operands);
+		context_fail(ctx, EXIT_USAGE, "%s", ctx->args->command->operands);
 	}
-	change->batch = command_batch(cmd, cmd->operand[1]);
+	change->batch = command_batch(ctx, ctx->args->operand[1]);
 	if (!*change->batch)
-		command_die(cmd, EXIT_USAGE, "the batch name is empty");
+		context_fail(ctx, EXIT_USAGE, "the batch name is empty");
 }
 
-static void warn_of_resending(struct invocation *cmd, const char *name)
+static void warn_of_resending(struct context *ctx, const char *name)
 {
-	const struct json *batch = json_item(command_query(cmd, SQL(batch_list), name), 0);
+	const struct json *batch = json_item(context_query(ctx, SQL(batch_list), name), 0);
 
 	if (!member_bool(batch, "may_resend"))
 		return;
 	fprintf(stderr, "warning: the database may have lost commits of this batch.\n%s%s",
 		RESEND_WARNING,
-		terminal_filled(cmd->a, json_get(batch, "emails"),
+		terminal_filled(ctx->a, json_get(batch, "emails"),
 				"[{unknown#unknown email} will not be sent unless you retry with "
 				"`draftmill send retry --unknown`.\n]"));
-	command_confirm(cmd, "the batch is still paused");
+	context_confirm(ctx, "the batch is still paused");
 }
 
-static void apply_change(struct invocation *cmd, const struct change *change)
+static void apply_change(struct context *ctx, const struct change *change)
 {
 	const struct pg_rows *state =
-		command_rows(cmd, SQL(batch_change), change->batch, change->state,
-			     change->budget_micro_usd, command_user_name());
+		context_rows(ctx, SQL(batch_change), change->batch, change->state,
+			     change->budget_micro_usd, ctx->actor);
 
 	if (str_is(pg_text(state, 0, 0), "canceled") && !str_is(str_c(change->state), "canceled"))
-		command_die(
-			cmd, EXIT_DATA,
+		context_fail(
+			ctx, EXIT_DATA,
 			"this batch is canceled permanently; submit its rows under another batch "
 			"name (rows that already have an output are skipped)");
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	struct change change = {.batch = NULL};
 
-	if (cmd->n_operand) {
-		read_change(cmd, &change);
+	if (ctx->args->n_operand) {
+		read_change(ctx, &change);
 		if (str_is(str_c(change.state), "running") &&
-		    pg_n(command_rows(cmd, SQL(batch_lost_commits), change.batch)))
-			warn_of_resending(cmd, change.batch);
-		apply_change(cmd, &change);
+		    pg_n(context_rows(ctx, SQL(batch_lost_commits), change.batch)))
+			warn_of_resending(ctx, change.batch);
+		apply_change(ctx, &change);
 	}
-	const struct json *batches = command_query(cmd, SQL(batch_list), change.batch);
+	const struct json *batches = context_query(ctx, SQL(batch_list), change.batch);
 
-	command_print(cmd, batches,
+	command_print(ctx, ctx->args, batches,
 		      str_is(str_c(change.state), "canceled") ? put_canceled : put_text);
 	if (change.batch && member_int(json_item(batches, 0), "n_jobs") == 0)
 		terminal_error(NULL, 0, change.batch,

@@ -30,37 +30,37 @@ static void show_events(void *progress, int64_t n_read, int64_t n_all)
 }
 
 /* Dies if the batch follows a topic that may have unread corrections. */
-static void await_topic(struct invocation *cmd, const char *batch)
+static void await_topic(struct context *ctx, const char *batch)
 {
-	cmd->progress = progress_start();
-	const enum status status = catch_up(&(struct catch_up){.settings = &cmd->settings,
-							       .pg = command_connect(cmd),
+	ctx->progress = progress_start();
+	const enum status status = catch_up(&(struct catch_up){.settings = &ctx->settings,
+							       .pg = context_connect(ctx),
 							       .batch = batch,
 							       .patience_ms = TOPIC_PATIENCE_MS,
 							       .progress = show_events,
-							       .owner = &cmd->progress},
-					    &cmd->err);
+							       .owner = &ctx->progress},
+					    &ctx->err);
 
-	progress_clear(&cmd->progress);
-	if (status == ST_AGAIN || (status != ST_OK && !strcmp(cmd->err.code, "topic_unreachable")))
-		command_die(cmd, status == ST_AGAIN ? EXIT_TEMPORARY : EXIT_UNAVAILABLE,
-			    "nothing was released: %s. To release the batch without the "
-			    "unread events, add --as-is",
-			    cmd->err.text);
-	command_check(cmd, status);
+	progress_clear(&ctx->progress);
+	if (status == ST_AGAIN || (status != ST_OK && !strcmp(ctx->err.code, "topic_unreachable")))
+		context_fail(ctx, status == ST_AGAIN ? EXIT_TEMPORARY : EXIT_UNAVAILABLE,
+			     "nothing was released: %s. To release the batch without the "
+			     "unread events, add --as-is",
+			     ctx->err.text);
+	context_check(ctx, status);
 }
 
 /* Dies if submitted jobs are missing. */
-static void await_intake(struct invocation *cmd, const char *batch)
+static void await_intake(struct context *ctx, const char *batch)
 {
 	static const char *const obstacles[] = {"no_worker", "interrupted", "dead_letter", NULL};
 	struct wait wait = {.batch = batch, .goal = UNTIL_STORED, .obstacles = obstacles};
 
-	wait_for_batch(cmd, &wait);
+	wait_for_batch(ctx, &wait);
 	wait_explain(&wait);
 	if (wait.n_left)
-		command_die(
-			cmd, EXIT_TEMPORARY,
+		context_fail(
+			ctx, EXIT_TEMPORARY,
 			"nothing was released, because submitted jobs have not arrived; to release "
 			"the batch without them, add --as-is");
 }
@@ -107,9 +107,9 @@ static void put_ages(const struct json *ages, struct terminal *term)
 }
 
 /* Returns the last of the dates that it has warned of, or NULL. */
-static const char *put_past_dates(struct invocation *cmd, const char *batch, struct terminal *term)
+static const char *put_past_dates(struct context *ctx, const char *batch, struct terminal *term)
 {
-	const struct json *past = command_query(cmd, SQL(batch_past_dates), batch);
+	const struct json *past = context_query(ctx, SQL(batch_past_dates), batch);
 
 	terminal_fill(term, past,
 		      "[warning: a date that has passed ({variables}) is printed in "
@@ -118,7 +118,7 @@ static const char *put_past_dates(struct invocation *cmd, const char *batch, str
 }
 
 /* Prints the warnings, if any, and lets a person at a terminal decline. */
-static void warn(struct invocation *cmd, const char *batch, const struct json *outlook,
+static void warn(struct context *ctx, const char *batch, const struct json *outlook,
 		 const struct json *emails, struct consent *consent)
 {
 	const bool sends = json_size(json_get(emails, "senders")) || member_int(emails, "n_later");
@@ -128,12 +128,12 @@ static void warn(struct invocation *cmd, const char *batch, const struct json *o
 		put_emails(emails, &term);
 	const size_t n_before = term.text.n;
 	const struct json *ages =
-		isatty(STDIN_FILENO) ? command_query(cmd, SQL(batch_text_ages), batch) : NULL;
+		isatty(STDIN_FILENO) ? context_query(ctx, SQL(batch_text_ages), batch) : NULL;
 
 	if (member_int(ages, "oldest_days") > 1) /* yesterday's texts are the usual case */
 		put_ages(ages, &term);
 	if (isatty(STDIN_FILENO) && !consent->past_dates_until)
-		consent->past_dates_until = put_past_dates(cmd, batch, &term);
+		consent->past_dates_until = put_past_dates(ctx, batch, &term);
 	if (sends)
 		terminal_fill(&term, emails,
 			      "[warning: the emails will wait, because {sender_problem}\n]");
@@ -155,106 +155,106 @@ static void warn(struct invocation *cmd, const char *batch, const struct json *o
 	if (has_warning)
 		fputs(buf_view(&term.text).p, stderr);
 	buf_release(&term.text);
-	if (has_warning && command_confirm(cmd, "nothing was released"))
+	if (has_warning && context_confirm(ctx, "nothing was released"))
 		consent->n_revisions = member_str(outlook, "n_revisions").p;
 }
 
 /* The rerun may end before the release, which would then follow warnings about older texts. */
-static void refuse_during_rerun(struct invocation *cmd, const char *batch)
+static void refuse_during_rerun(struct context *ctx, const char *batch)
 {
-	if (pg_n(command_rows(cmd, SQL(rerun_unfinished), batch)))
-		command_die(
-			cmd, EXIT_TEMPORARY,
+	if (pg_n(context_rows(ctx, SQL(rerun_unfinished), batch)))
+		context_fail(
+			ctx, EXIT_TEMPORARY,
 			"nothing was released: batch %s is being rerun; `draftmill batch` shows "
 			"the progress",
 			batch);
 }
 
 /* Returns the member `emails` of the result, after any warnings. */
-static const char *look_ahead(struct invocation *cmd, const char *batch, struct consent *consent)
+static const char *look_ahead(struct context *ctx, const char *batch, struct consent *consent)
 {
 	static const char *const internal[] = {"versions", "is_held", "is_incomplete",
 					       "n_revisions", NULL};
 
-	refuse_during_rerun(cmd, batch);
-	const struct json *outlook = command_query(cmd, SQL(batch_release_outlook), batch);
+	refuse_during_rerun(ctx, batch);
+	const struct json *outlook = context_query(ctx, SQL(batch_release_outlook), batch);
 	struct buf text = BUF(OUTLOOK_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 	struct json *emails;
 
 	if (member_bool(outlook, "is_held") && member_bool(outlook, "is_incomplete") &&
-	    !command_value(cmd, "as-is")) {
-		await_intake(cmd, batch);
-		outlook = command_query(cmd, SQL(batch_release_outlook), batch);
+	    !command_value(ctx->args, "as-is")) {
+		await_intake(ctx, batch);
+		outlook = context_query(ctx, SQL(batch_release_outlook), batch);
 	}
 	json_open(&o, NULL, '{');
 	json_put_members(&o, outlook, internal);
-	json_put_int(&o, "n_changed", release_outlook_count_changed(outlook, &cmd->settings));
+	json_put_int(&o, "n_changed", release_outlook_count_changed(outlook, &ctx->settings));
 	json_close(&o, '}');
-	const struct str json = arena_take(cmd->a, &text);
+	const struct str json = arena_take(ctx->a, &text);
 
-	if (json_read(json, &emails, &cmd->err) != JSON_OK)
-		BUG("the outlook is invalid JSON: %s", cmd->err.text);
-	command_keep(cmd, emails);
+	if (json_read(json, &emails, &ctx->err) != JSON_OK)
+		BUG("the outlook is invalid JSON: %s", ctx->err.text);
+	context_keep(ctx, emails);
 	if (member_bool(outlook, "is_held"))
-		warn(cmd, batch, outlook, emails, consent);
+		warn(ctx, batch, outlook, emails, consent);
 	return json.p;
 }
 
 /* ---- the release ---- */
 
-static void check_release(struct invocation *cmd, enum status status)
+static void check_release(struct context *ctx, enum status status)
 {
-	const struct str code = str_c(status == ST_OK ? "" : cmd->err.code);
+	const struct str code = str_c(status == ST_OK ? "" : ctx->err.code);
 
 	if (str_is(code, "rerun_unfinished"))
-		command_die(cmd, EXIT_TEMPORARY, "nothing was released: %s", cmd->err.text);
+		context_fail(ctx, EXIT_TEMPORARY, "nothing was released: %s", ctx->err.text);
 	if (str_is(code, "batch_changed"))
-		command_die(cmd, EXIT_TEMPORARY, "nothing was released: %s; run this command again",
-			    cmd->err.text);
+		context_fail(ctx, EXIT_TEMPORARY,
+			     "nothing was released: %s; run this command again", ctx->err.text);
 	if (str_is(code, "past_dates"))
-		command_die(cmd, EXIT_DATA,
-			    "nothing was released: %s. For new dates, cancel the batch and submit "
-			    "its rows under another name. To release it anyway, add --past-dates",
-			    cmd->err.text);
-	if (pg_failed_with(cmd->pg, SPOT_CHECK_REFUSAL))
-		command_die(cmd, EXIT_DATA,
-			    "%s; see `draftmill batch spot-check`, or add --override",
-			    cmd->err.text);
-	command_check(cmd, status);
+		context_fail(ctx, EXIT_DATA,
+			     "nothing was released: %s. For new dates, cancel the batch and submit "
+			     "its rows under another name. To release it anyway, add --past-dates",
+			     ctx->err.text);
+	if (pg_failed_with(ctx->pg, SPOT_CHECK_REFUSAL))
+		context_fail(ctx, EXIT_DATA,
+			     "%s; see `draftmill batch spot-check`, or add --override",
+			     ctx->err.text);
+	context_check(ctx, status);
 }
 
-static void release(struct invocation *cmd, const char *batch, struct consent consent)
+static void release(struct context *ctx, const char *batch, struct consent consent)
 {
-	const char *const param[] = {batch, command_user_name(),
-				     command_value(cmd, "override") ? "true" : "false",
+	const char *const param[] = {batch, ctx->actor,
+				     command_value(ctx->args, "override") ? "true" : "false",
 				     consent.n_revisions, consent.past_dates_until};
 	enum status status;
 
-	while ((status = pg_query(command_connect(cmd), SQL(batch_release), param, 5, NULL,
-				  &cmd->err)) != ST_OK &&
-	       !strcmp(cmd->err.code, "jobs_not_stored") && !command_value(cmd, "as-is"))
-		await_intake(cmd, batch);
-	check_release(cmd, status);
+	while ((status = pg_query(context_connect(ctx), SQL(batch_release), param, 5, NULL,
+				  &ctx->err)) != ST_OK &&
+	       !strcmp(ctx->err.code, "jobs_not_stored") && !command_value(ctx->args, "as-is"))
+		await_intake(ctx, batch);
+	check_release(ctx, status);
 }
 
 /* Returns the number of submitted jobs that it has stopped waiting for. A batch without a hold has
  * nothing to release, but it can be incomplete. */
-static int64_t release_as_is(struct invocation *cmd, const char *batch, struct consent consent)
+static int64_t release_as_is(struct context *ctx, const char *batch, struct consent consent)
 {
 	enum { N_ABANDONED, HOLD };
 	const char *const param[] = {batch, consent.n_revisions};
 
-	command_script(cmd, SQL(begin));
+	context_script(ctx, SQL(begin));
 	/* Abandoning jobs changes the number of revisions, so compare it first. */
-	check_release(cmd, pg_query(cmd->pg, SQL(batch_release_lock), param, 2, NULL, &cmd->err));
+	check_release(ctx, pg_query(ctx->pg, SQL(batch_release_lock), param, 2, NULL, &ctx->err));
 	consent.n_revisions = NULL;
 	const struct pg_rows *rows =
-		command_rows(cmd, SQL(batch_release_abandon), batch, command_user_name());
+		context_rows(ctx, SQL(batch_release_abandon), batch, ctx->actor);
 
 	if (pg_text(rows, 0, HOLD).p || pg_int(rows, 0, N_ABANDONED) == 0)
-		release(cmd, batch, consent);
-	command_script(cmd, SQL(commit));
+		release(ctx, batch, consent);
+	context_script(ctx, SQL(commit));
 	return pg_int(rows, 0, N_ABANDONED);
 }
 
@@ -286,34 +286,34 @@ static void put_text(const struct json *result, struct terminal *term)
 	put_emails(json_get(result, "emails"), term);
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	static const char *const obstacles[] = {"no_worker", "paused", NULL};
-	const char *batch = command_batch(cmd, cmd->operand[0]);
+	const char *batch = command_batch(ctx, ctx->args->operand[0]);
 	struct wait wait = {.batch = batch, .goal = UNTIL_RELEASED, .obstacles = obstacles};
-	struct consent consent = {.past_dates_until =
-					  command_value(cmd, "past-dates") ? "infinity" : NULL};
+	struct consent consent = {
+		.past_dates_until = command_value(ctx->args, "past-dates") ? "infinity" : NULL};
 	long long n_abandoned = 0;
 
-	command_refuse_evaluation(cmd, batch);
-	if (!command_value(cmd, "as-is"))
-		await_topic(cmd, batch);
-	const char *emails = look_ahead(cmd, batch, &consent);
-	const char *ages = pg_text(command_rows(cmd, SQL(batch_text_ages), batch), 0, 0).p;
+	context_refuse_evaluation(ctx, batch);
+	if (!command_value(ctx->args, "as-is"))
+		await_topic(ctx, batch);
+	const char *emails = look_ahead(ctx, batch, &consent);
+	const char *ages = pg_text(context_rows(ctx, SQL(batch_text_ages), batch), 0, 0).p;
 
-	if (command_value(cmd, "as-is"))
-		n_abandoned = release_as_is(cmd, batch, consent);
+	if (command_value(ctx->args, "as-is"))
+		n_abandoned = release_as_is(ctx, batch, consent);
 	else
-		release(cmd, batch, consent);
+		release(ctx, batch, consent);
 
-	cmd->activity = ACTIVITY_READ;
-	cmd->consequence = "the batch is released, but its progress is unknown";
-	wait_for_batch(cmd, &wait);
+	ctx->activity = ACTIVITY_READ;
+	ctx->consequence = "the batch is released, but its progress is unknown";
+	wait_for_batch(ctx, &wait);
 	const struct json *result =
-		command_query(cmd, SQL(batch_release_result), batch,
-			      arena_printf(cmd->a, "%lld", n_abandoned).p, emails, ages);
+		context_query(ctx, SQL(batch_release_result), batch,
+			      arena_printf(ctx->a, "%lld", n_abandoned).p, emails, ages);
 
-	command_print(cmd, result, put_text);
+	command_print(ctx, ctx->args, result, put_text);
 	return member_bool(result, "lost_commits") && member_int(result, "queued") ? EXIT_PAUSED
 										   : EXIT_DONE;
 }

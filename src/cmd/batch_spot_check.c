@@ -137,22 +137,22 @@ static void put_status(const struct json *status, struct terminal *term)
 
 /* ---- the command ---- */
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	const char *batch = command_batch(cmd, cmd->operand[0]);
-	const char *percent = command_value(cmd, "target");
+	const char *batch = command_batch(ctx, ctx->args->operand[0]);
+	const char *percent = command_value(ctx->args, "target");
 	int64_t permille;
 
 	if (percent && !(str_to_scaled(str_c(percent), 10, &permille) && permille > 0 &&
 			 permille <= TARGET_PERMILLE_MAX))
-		command_die(cmd, EXIT_USAGE,
-			    "--target: expected a percentage from 0.1 to 50, such as 2");
+		context_fail(ctx, EXIT_USAGE,
+			     "--target: expected a percentage from 0.1 to 50, such as 2");
 	/* This draws whatever the sample lacks. */
-	command_execute(cmd, SQL(spot_check_start), batch, percent, command_user_name());
+	context_execute(ctx, SQL(spot_check_start), batch, percent, ctx->actor);
 
-	const struct json *status = command_query(cmd, SQL(spot_check_status), batch);
+	const struct json *status = context_query(ctx, SQL(spot_check_status), batch);
 
-	command_print(cmd, status, put_status);
+	command_print(ctx, ctx->args, status, put_status);
 	return member_bool(status, "is_out_of_reach") ? EXIT_NO : EXIT_DONE;
 }
 

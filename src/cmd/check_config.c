@@ -48,9 +48,10 @@ static void on_error(void *owner, const struct err *err)
 /* Checks the settings first, because everything else depends on them. Returns the profiles, which
  * the caller frees, or NULL if they or the settings are invalid. */
 static struct profiles *check_all(struct report *report, struct settings *settings,
-				  const struct invocation *cmd, struct diagnostics *errors)
+				  const struct context *ctx, struct diagnostics *errors)
 {
-	if (!settings_read(cmd->a, cmd->config, cmd->flag, cmd->n_flag, settings, errors)) {
+	if (!settings_read(ctx->a, ctx->args->config, ctx->args->flag, ctx->args->n_flag, settings,
+			   errors)) {
 		settings->n_model = 0; /* do not print prices of invalid models */
 		settings->time_zone = NULL;
 		put_line(report, "profiles and connections: not checked; fix the settings first");
@@ -64,7 +65,7 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 		profiles_check_mappings(profiles, errors);
 		preflight_tools(settings, profiles, errors);
 		report->probes =
-			check_config_models(cmd->a, settings, profiles, report->offline, errors);
+			check_config_models(ctx->a, settings, profiles, report->offline, errors);
 	}
 	if (report->offline) {
 		put_line(report, "connections: not checked (--offline)");
@@ -102,12 +103,12 @@ static void put_prices(struct report *report, const struct settings *settings)
 	json_close(&report->json, ']');
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	struct buf json = BUF(REPORT_BYTES_MAX);
 	struct report report = {
-		.offline = command_value(cmd, "offline"),
-		.as_json = command_value(cmd, "json"),
+		.offline = command_value(ctx->args, "offline"),
+		.as_json = command_value(ctx->args, "json"),
 		.prefix = "",
 		.json = {.buf = &json},
 	};
@@ -117,7 +118,7 @@ static int run(struct invocation *cmd)
 
 	json_open(&report.json, NULL, '{');
 	json_open(&report.json, "problems", '[');
-	struct profiles *profiles = check_all(&report, &settings, cmd, &errors);
+	struct profiles *profiles = check_all(&report, &settings, ctx, &errors);
 	json_close(&report.json, ']');
 
 	json_open(&report.json, "notes", '[');

@@ -77,31 +77,31 @@ static enum status read_job(struct arena *a, const struct profiles *profiles,
 	return ST_OK;
 }
 
-static enum status read_checklist(const struct invocation *cmd, const char *profile_name,
+static enum status read_checklist(const struct context *ctx, const char *profile_name,
 				  struct checklist *list, struct err *err)
 {
-	const char *job_path = command_value(cmd, "job");
-	const char *checks_path = command_value(cmd, "checks");
+	const char *job_path = command_value(ctx->args, "job");
+	const char *checks_path = command_value(ctx->args, "checks");
 	const struct check *listed = NULL;
 	int n_listed = 0;
 	enum status status = ST_OK;
 
 	if (job_path) {
-		status = read_job(cmd->a, cmd->profiles, profile_name, job_path, list, err);
+		status = read_job(ctx->a, ctx->profiles, profile_name, job_path, list, err);
 	} else if (profile_name) {
-		list->profile = profiles_named(cmd->profiles, str_c(profile_name), err);
+		list->profile = profiles_named(ctx->profiles, str_c(profile_name), err);
 		status = list->profile ? ST_OK : ST_INVALID;
 	}
 	if (status == ST_OK && checks_path)
-		status = read_list(cmd->a, checks_path, &listed, &n_listed, err);
+		status = read_list(ctx->a, checks_path, &listed, &n_listed, err);
 	if (status != ST_OK)
 		return status;
 
 	const int n_of_profile = list->profile ? list->profile->n_check : 0;
 	const struct check *html =
-		list->profile ? output_html_check(cmd->a, list->profile, &list->job) : NULL;
+		list->profile ? output_html_check(ctx->a, list->profile, &list->job) : NULL;
 
-	list->check = arena_array(cmd->a, const struct check *,
+	list->check = arena_array(ctx->a, const struct check *,
 				  n_of_profile + list->job.spec.n_check + n_listed + 1);
 	if (list->profile)
 		add_checks(list, list->profile->check, n_of_profile);
@@ -326,7 +326,7 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 }
 
 /* Prints an error and returns false for Markdown that fails whichever checks are listed. */
-static bool check_markdown(struct invocation *cmd, const struct checklist *list, const char *name,
+static bool check_markdown(struct context *ctx, const struct checklist *list, const char *name,
 			   const struct answer *answer)
 {
 	if (!list->profile)
@@ -335,14 +335,14 @@ static bool check_markdown(struct invocation *cmd, const struct checklist *list,
 		output_find_markdown_defect(list->profile, &list->job, answer);
 
 	if (defect.field.p)
-		command_error(cmd, arena_printf(cmd->a, "%s: %s", name,
-						catalog_text(cmd->a, LANG_EN, defect.message).p)
+		context_error(ctx, arena_printf(ctx->a, "%s: %s", name,
+						catalog_text(ctx->a, LANG_EN, defect.message).p)
 					   .p);
 	return !defect.field.p;
 }
 
 /* @name "-" is standard input. Returns an exit status. */
-static int check_file(struct invocation *cmd, const struct checklist *list, const char *name)
+static int check_file(struct context *ctx, const struct checklist *list, const char *name)
 {
 	struct buf text = BUF(TEXT_BYTES_MAX);
 	struct arena *a = arena_new();
@@ -353,7 +353,7 @@ static int check_file(struct invocation *cmd, const struct checklist *list, cons
 	if (read_text(name, &text, &err) == ST_OK &&
 	    read_fields(a, list->profile, buf_view(&text), &answer, &err) == ST_OK) {
 		struct check_result *result = arena_array(a, struct check_result, list->n_check);
-		const bool is_releasable = check_markdown(cmd, list, name, &answer);
+		const bool is_releasable = check_markdown(ctx, list, name, &answer);
 		const bool passed = run_checks(a, list, &answer, result) && is_releasable;
 
 		if (list->as_json)
@@ -363,7 +363,7 @@ static int check_file(struct invocation *cmd, const struct checklist *list, cons
 		exit_status = passed ? EXIT_DONE : EXIT_NO;
 	} else {
 		err_at(&err, "%s: ", name);
-		command_error(cmd, err.text);
+		context_error(ctx, err.text);
 		exit_status = EXIT_DATA;
 	}
 	arena_free(a);
@@ -373,27 +373,28 @@ static int check_file(struct invocation *cmd, const struct checklist *list, cons
 
 /* ---- the command ---- */
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	/* --checks alone runs only those checks, even if there is just one profile. */
-	const char *profile_name = command_value(cmd, "checks") && !command_value(cmd, "job")
-					   ? command_value(cmd, "profile")
-					   : command_profile_name(cmd);
-	const bool needs_profiles = profile_name || command_value(cmd, "job");
-	struct checklist list = {.as_json = command_value(cmd, "json") != NULL};
+	const char *profile_name =
+		command_value(ctx->args, "checks") && !command_value(ctx->args, "job")
+			? command_value(ctx->args, "profile")
+			: command_profile_name(ctx, ctx->args);
+	const bool needs_profiles = profile_name || command_value(ctx->args, "job");
+	struct checklist list = {.as_json = command_value(ctx->args, "json") != NULL};
 	struct err err;
 
-	if (!needs_profiles && !command_value(cmd, "checks"))
-		command_die(cmd, EXIT_USAGE, "expected --profile, --job or --checks");
+	if (!needs_profiles && !command_value(ctx->args, "checks"))
+		context_fail(ctx, EXIT_USAGE, "expected --profile, --job or --checks");
 	if (needs_profiles)
-		command_profiles(cmd, profile_name);
-	if (read_checklist(cmd, profile_name, &list, &err) != ST_OK)
-		command_die(cmd, EXIT_USAGE, "%s", err.text);
+		context_profiles(ctx, profile_name);
+	if (read_checklist(ctx, profile_name, &list, &err) != ST_OK)
+		context_fail(ctx, EXIT_USAGE, "%s", err.text);
 
-	int exit_status = cmd->n_operand ? EXIT_DONE : check_file(cmd, &list, "-");
+	int exit_status = ctx->args->n_operand ? EXIT_DONE : check_file(ctx, &list, "-");
 
-	for (int i = 0; i < cmd->n_operand; i++) {
-		const int status = check_file(cmd, &list, cmd->operand[i]);
+	for (int i = 0; i < ctx->args->n_operand; i++) {
+		const int status = check_file(ctx, &list, ctx->args->operand[i]);
 
 		if (status > exit_status)
 			exit_status = status;

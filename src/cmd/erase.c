@@ -101,15 +101,16 @@ static void put_result(const struct json *result, struct terminal *term)
 			   "[, such as job {job_no}].\n");
 }
 
-static void print_result(struct invocation *cmd, const struct json *result)
+static void print_result(struct context *ctx, const struct json *result)
 {
-	progress_clear(&cmd->progress);
-	command_print(cmd, result, put_result);
+	progress_clear(&ctx->progress);
+	command_print(ctx, ctx->args, result, put_result);
 	if (json_size(json_get(result, "not_erased")))
-		command_die(cmd, EXIT_NO,
-			    "the address remains in columns that cannot be changed, because hashes "
-			    "and keys depend on them; `draftmill prune --drop-before` removes a "
-			    "job's id with its month");
+		context_fail(
+			ctx, EXIT_NO,
+			"the address remains in columns that cannot be changed, because hashes "
+			"and keys depend on them; `draftmill prune --drop-before` removes a "
+			"job's id with its month");
 }
 
 static void show_progress(void *progress, int percent, const char *text)
@@ -118,24 +119,23 @@ static void show_progress(void *progress, int percent, const char *text)
 }
 
 /* Returns the result of request_erasure(). Either @key or @job is NULL. */
-static const char *erase(struct invocation *cmd, const char *key, const char *job,
-			 int64_t timeout_ms)
+static const char *erase(struct context *ctx, const char *key, const char *job, int64_t timeout_ms)
 {
 	int64_t begin_ms = 0; /* after the first attempt, whose search may be long */
 	bool is_quiet = true;
 
 	for (;; poll(NULL, 0, POLL_MS)) {
-		const struct pg_rows *rows = command_loop_rows(cmd, SQL(erase_request), key, job);
+		const struct pg_rows *rows = context_loop_rows(ctx, SQL(erase_request), key, job);
 
 		if (pg_n(rows))
-			return arena_str(cmd->a, pg_text(rows, 0, 0)).p;
+			return arena_str(ctx->a, pg_text(rows, 0, 0)).p;
 		if (!begin_ms)
 			begin_ms = clock_mono_ms();
 		const int64_t waited_ms = clock_mono_ms() - begin_ms;
 
 		if (waited_ms >= timeout_ms)
-			command_die(
-				cmd, EXIT_TEMPORARY,
+			context_fail(
+				ctx, EXIT_TEMPORARY,
 				"not erased yet, because a worker or an open transaction still "
 				"has one of the jobs, no worker has read their newest row, or "
 				"Kafka has not acknowledged one of their events; "
@@ -143,7 +143,7 @@ static const char *erase(struct invocation *cmd, const char *key, const char *jo
 				"and the brokers if it keeps failing; if a `submit` of that row "
 				"was interrupted, repeat it first");
 		if (is_quiet && waited_ms >= QUIET_MS) {
-			progress_clear(&cmd->progress);
+			progress_clear(&ctx->progress);
 			fputs("Waiting for workers to let go of the jobs...\n", stderr);
 			is_quiet = false;
 		}
@@ -152,48 +152,49 @@ static const char *erase(struct invocation *cmd, const char *key, const char *jo
 
 /* A consumer learns of a withdrawal only from its event. Returns false if a running worker has not
  * published all of them in time. */
-static bool await_withdrawals(struct invocation *cmd, int64_t timeout_ms)
+static bool await_withdrawals(struct context *ctx, int64_t timeout_ms)
 {
 	const int64_t until_ms = clock_mono_ms() + timeout_ms;
 
-	for (; pg_n(command_loop_rows(cmd, SQL(erase_is_announcing))); poll(NULL, 0, POLL_MS))
+	for (; pg_n(context_loop_rows(ctx, SQL(erase_is_announcing))); poll(NULL, 0, POLL_MS))
 		if (clock_mono_ms() >= until_ms)
 			return false;
 	return true;
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	const char *key = command_value(cmd, "data-subject"), *job = command_value(cmd, "job");
-	const char *timeout = command_value(cmd, "timeout");
-	struct pg_progress listener = {show_progress, &cmd->progress};
+	const char *key = command_value(ctx->args, "data-subject"),
+		   *job = command_value(ctx->args, "job");
+	const char *timeout = command_value(ctx->args, "timeout");
+	struct pg_progress listener = {show_progress, &ctx->progress};
 	int64_t number, timeout_s = TIMEOUT_S;
 
-	if (cmd->n_option - !!timeout - !!command_value(cmd, "json") != 1)
-		command_die(cmd, EXIT_USAGE, "give one --data-subject KEY or --job NUMBER");
-	if (key && !*(key = arena_str(cmd->a, text_trim(str_c(key))).p))
-		command_die(cmd, EXIT_USAGE, "--data-subject: the key is empty");
+	if (ctx->args->n_option - !!timeout - !!command_value(ctx->args, "json") != 1)
+		context_fail(ctx, EXIT_USAGE, "give one --data-subject KEY or --job NUMBER");
+	if (key && !*(key = arena_str(ctx->a, text_trim(str_c(key))).p))
+		context_fail(ctx, EXIT_USAGE, "--data-subject: the key is empty");
 	if (key && strchr(key, '@') && (strchr(key, '<') || str_starts(str_c(key), "mailto:")))
-		command_die(cmd, EXIT_USAGE,
-			    "--data-subject: give only the address, as in ana@example.com");
+		context_fail(ctx, EXIT_USAGE,
+			     "--data-subject: give only the address, as in ana@example.com");
 	if (job && !str_to_int(str_c(job), 0, INT64_MAX, &number))
-		command_die(cmd, EXIT_USAGE,
-			    "--job: expected a job's number, not its id; `draftmill show ID` "
-			    "gives the number");
+		context_fail(ctx, EXIT_USAGE,
+			     "--job: expected a job's number, not its id; `draftmill show ID` "
+			     "gives the number");
 	if (timeout && !str_to_int(str_c(timeout), 0, TIMEOUT_S_MAX, &timeout_s))
-		command_die(cmd, EXIT_USAGE, "--timeout: expected 0 to 86400 seconds");
+		context_fail(ctx, EXIT_USAGE, "--timeout: expected 0 to 86400 seconds");
 
-	cmd->activity = ACTIVITY_ERASE;
-	pg_on_progress(command_connect(cmd), &listener);
-	const char *erased = erase(cmd, key, job, timeout_s * 1000);
-	const bool is_in_time = await_withdrawals(cmd, timeout_s * 1000);
+	ctx->activity = ACTIVITY_ERASE;
+	pg_on_progress(context_connect(ctx), &listener);
+	const char *erased = erase(ctx, key, job, timeout_s * 1000);
+	const bool is_in_time = await_withdrawals(ctx, timeout_s * 1000);
 
-	print_result(cmd, command_query(cmd, SQL(erase_result), erased, key));
+	print_result(ctx, context_query(ctx, SQL(erase_result), erased, key));
 	if (!is_in_time)
-		command_die(cmd, EXIT_TEMPORARY,
-			    "the data is erased, but the workers have not published every "
-			    "withdrawal; check their logs and the brokers, and "
-			    "run this command again");
+		context_fail(ctx, EXIT_TEMPORARY,
+			     "the data is erased, but the workers have not published every "
+			     "withdrawal; check their logs and the brokers, and "
+			     "run this command again");
 	return EXIT_DONE;
 }
 

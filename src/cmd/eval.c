@@ -16,42 +16,42 @@
 enum { SAMPLE_DEFAULT = 200, SAMPLE_MAX = 100000, BUDGET_DEFAULT_MICRO_USD = 5 * ONE_USD };
 
 /* Returns false unless that is why no job is left. */
-static bool explain_missing(struct invocation *cmd, struct str missing_variables)
+static bool explain_missing(struct context *ctx, struct str missing_variables)
 {
 	struct terminal term = TERMINAL(false);
 	struct json *missing;
 
-	if (!missing_variables.p || json_read(missing_variables, &missing, &cmd->err) != JSON_OK)
+	if (!missing_variables.p || json_read(missing_variables, &missing, &ctx->err) != JSON_OK)
 		return false;
-	comparison_put_missing(command_keep(cmd, missing), &term);
+	comparison_put_missing(context_keep(ctx, missing), &term);
 	fputs(buf_view(&term.text).p, stderr);
 	buf_release(&term.text);
 	return json_size(missing) > 0;
 }
 
-static struct evaluation start(struct invocation *cmd, const struct evaluation_request *request)
+static struct evaluation start(struct context *ctx, const struct evaluation_request *request)
 {
 	struct evaluation evaluation;
 	struct err err;
 
-	if (evaluation_start(cmd->a, command_connect(cmd), cmd->profiles, request, &evaluation,
+	if (evaluation_start(ctx->a, context_connect(ctx), ctx->profiles, request, &evaluation,
 			     &err) != ST_OK)
-		command_die(cmd, evaluation.is_refused ? EXIT_DATA : EXIT_UNAVAILABLE, "%s",
-			    err.text);
-	if (evaluation.n_rejected && !explain_missing(cmd, evaluation.missing_variables))
+		context_fail(ctx, evaluation.is_refused ? EXIT_DATA : EXIT_UNAVAILABLE, "%s",
+			     err.text);
+	if (evaluation.n_rejected && !explain_missing(ctx, evaluation.missing_variables))
 		terminal_error(
 			NULL, 0,
 			arena_printf(
-				cmd->a, "The profile rejects %d of %d sampled jobs, for example",
+				ctx->a, "The profile rejects %d of %d sampled jobs, for example",
 				evaluation.n_rejected, evaluation.n_rejected + evaluation.n_jobs)
 				.p,
 			evaluation.rejection.text);
 	if (!evaluation.batch)
-		command_die(cmd, EXIT_DATA, "%s",
-			    evaluation.n_rejected
-				    ? "--profile: no job is left to run"
-				    : "--baseline: no finished jobs found in this batch "
-				      "that a model wrote; `draftmill batch` lists the batches");
+		context_fail(ctx, EXIT_DATA, "%s",
+			     evaluation.n_rejected
+				     ? "--profile: no job is left to run"
+				     : "--baseline: no finished jobs found in this batch "
+				       "that a model wrote; `draftmill batch` lists the batches");
 	fprintf(stderr,
 		"Started %s with %d job%s and a budget of %s. It continues if you stop waiting.\n"
 		"To see the result later: draftmill report --batch %s\n",
@@ -60,49 +60,50 @@ static struct evaluation start(struct invocation *cmd, const struct evaluation_r
 	return evaluation;
 }
 
-static void read_options(struct invocation *cmd, struct evaluation_request *out)
+static void read_options(struct context *ctx, struct evaluation_request *out)
 {
-	const char *sample = command_value(cmd, "sample"), *budget = command_value(cmd, "budget");
+	const char *sample = command_value(ctx->args, "sample"),
+		   *budget = command_value(ctx->args, "budget");
 
-	*out = (struct evaluation_request){.baseline = command_value(cmd, "baseline"),
-					   .profile = command_profile_name(cmd),
+	*out = (struct evaluation_request){.baseline = command_value(ctx->args, "baseline"),
+					   .profile = command_profile_name(ctx, ctx->args),
 					   .n_sample = SAMPLE_DEFAULT,
 					   .budget_micro_usd = BUDGET_DEFAULT_MICRO_USD,
-					   .actor = command_user_name()};
+					   .actor = ctx->actor};
 	if (!out->baseline)
-		command_die(cmd, EXIT_USAGE,
-			    "--baseline is required; it names the batch whose jobs run again");
+		context_fail(ctx, EXIT_USAGE,
+			     "--baseline is required; it names the batch whose jobs run again");
 	if (!out->profile)
-		command_die(cmd, EXIT_USAGE,
-			    "--profile is required unless there is just one profile; it names the "
-			    "profile to evaluate");
+		context_fail(ctx, EXIT_USAGE,
+			     "--profile is required unless there is just one profile; it names the "
+			     "profile to evaluate");
 	if (sample && !str_to_int(str_c(sample), 1, SAMPLE_MAX, &out->n_sample))
-		command_die(cmd, EXIT_USAGE, "--sample: expected an integer from 1 to 100000");
+		context_fail(ctx, EXIT_USAGE, "--sample: expected an integer from 1 to 100000");
 	if (budget && !usd_read(str_c(budget), &out->budget_micro_usd))
-		command_die(cmd, EXIT_USAGE, "--budget: expected US dollars, such as 20 or 0.50");
+		context_fail(ctx, EXIT_USAGE, "--budget: expected US dollars, such as 20 or 0.50");
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	static const char *const obstacles[] = {"paused", "day", NULL};
 	struct evaluation_request request;
 	struct err err;
 
-	read_options(cmd, &request);
-	command_refuse_evaluation(cmd, request.baseline);
-	command_profiles(cmd, request.profile);
-	if (!profiles_named(cmd->profiles, str_c(request.profile), &err))
-		command_die(cmd, EXIT_DATA, "--profile: %s", err.text);
+	read_options(ctx, &request);
+	context_refuse_evaluation(ctx, request.baseline);
+	context_profiles(ctx, request.profile);
+	if (!profiles_named(ctx->profiles, str_c(request.profile), &err))
+		context_fail(ctx, EXIT_DATA, "--profile: %s", err.text);
 
-	const struct evaluation evaluation = start(cmd, &request);
+	const struct evaluation evaluation = start(ctx, &request);
 	struct wait wait = {
 		.batch = evaluation.batch, .goal = UNTIL_FINISHED, .obstacles = obstacles};
 
-	cmd->activity = ACTIVITY_REPEATABLE;
-	wait_for_batch(cmd, &wait);
+	ctx->activity = ACTIVITY_REPEATABLE;
+	wait_for_batch(ctx, &wait);
 	wait_explain(&wait);
 	fputc('\n', stderr);
-	command_print(cmd, command_query(cmd, SQL(comparison_result), evaluation.batch),
+	command_print(ctx, ctx->args, context_query(ctx, SQL(comparison_result), evaluation.batch),
 		      comparison_text);
 	return wait.n_left ? EXIT_PAUSED : evaluation.n_rejected ? EXIT_DATA : EXIT_DONE;
 }

@@ -35,10 +35,10 @@ struct outputs_query {
 
 /* If `--since yesterday` ran until now, two nightly exports would both include this morning's
  * outputs. */
-static bool is_only_yesterday(const struct invocation *cmd)
+static bool is_only_yesterday(const struct context *ctx)
 {
-	return str_is(str_c(command_value(cmd, "since")), "yesterday") &&
-	       !command_value(cmd, "until");
+	return str_is(str_c(command_value(ctx->args, "since")), "yesterday") &&
+	       !command_value(ctx->args, "until");
 }
 
 /* ---- the database ---- */
@@ -95,13 +95,13 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 enum { OUTPUT_JSON, OUTPUT_JOB_NO, OUTPUT_ID, N_OUTPUTS };
 
 /* Returns false, and names the job, if the output fails its integrity check. */
-static bool add_output(struct invocation *cmd, struct export *export, struct directory *directory,
+static bool add_output(struct context *ctx, struct export *export, struct directory *directory,
 		       const struct pg_rows *rows, int i)
 {
 	const struct str json = pg_text(rows, i, OUTPUT_JSON), id = pg_text(rows, i, OUTPUT_ID);
 
 	if (!json.p) {
-		progress_clear(&cmd->progress);
+		progress_clear(&ctx->progress);
 		fprintf(stderr, "draftmill export: job %s (%s) was altered, so it is left out\n",
 			pg_text(rows, i, OUTPUT_JOB_NO).p, id.p ? id.p : "no id");
 	} else if (directory) {
@@ -114,14 +114,14 @@ static bool add_output(struct invocation *cmd, struct export *export, struct dir
 
 /* Describes the outputs that the export will leave out because they are not released yet. It runs
  * first, so that an output that is released meanwhile is not missing from both. */
-static const char *describe_held(struct invocation *cmd, const char *batch)
+static const char *describe_held(struct context *ctx, const char *batch)
 {
-	const struct pg_rows *rows = command_rows(cmd, SQL(export_count_held), batch);
+	const struct pg_rows *rows = context_rows(ctx, SQL(export_count_held), batch);
 	const long long n = pg_int(rows, 0, 0);
 
 	if (n == 0)
 		return "";
-	return arena_printf(cmd->a, "Left out %lld output%s that %s %s.\n", n, plural(n),
+	return arena_printf(ctx->a, "Left out %lld output%s that %s %s.\n", n, plural(n),
 			    n == 1 ? "is" : "are",
 			    pg_bool(rows, 0, 1) ? "on hold until `draftmill batch release`"
 						: "still being released")
@@ -129,10 +129,10 @@ static const char *describe_held(struct invocation *cmd, const char *batch)
 }
 
 /* @count_sql takes the same @param as the export's own query. */
-static void mention_left_out(struct invocation *cmd, const char *count_sql,
-			     const char *const *param, const char *why)
+static void mention_left_out(struct context *ctx, const char *count_sql, const char *const *param,
+			     const char *why)
 {
-	const long long n = pg_int(command_rows_params(cmd, count_sql, param, N_PARAMS), 0, 0);
+	const long long n = pg_int(context_rows_params(ctx, count_sql, param, N_PARAMS), 0, 0);
 
 	if (n > 0)
 		fprintf(stderr, "Left out %lld output%s that %s.\n", n, plural(n), why);
@@ -148,40 +148,41 @@ static const char *time_text(struct arena *a, int64_t ms)
 
 /* Adds the rows, oldest first, and returns how many were altered. Runs in a transaction.
  * One of @export and @directory is NULL. */
-static long long read_rows(struct invocation *cmd, const struct outputs_query *query,
+static long long read_rows(struct context *ctx, const struct outputs_query *query,
 			   struct export *export, struct directory *directory)
 {
 	const char *sql = query->wants_missing ? SQL(export_missing)
 			  : directory	       ? SQL(export_files)
 					       : SQL(export_outputs);
-	const char *param[] = {query->batch, time_text(cmd->a, query->since_ms),
-			       time_text(cmd->a, query->until_ms), query->source};
+	const char *param[] = {query->batch, time_text(ctx->a, query->since_ms),
+			       time_text(ctx->a, query->until_ms), query->source};
 	const int n_param = query->wants_missing ? N_PARAMS - 1 : N_PARAMS;
 	struct cursor c = {0};
 	long long n_altered = 0;
 
-	command_check(cmd, cursor_open(&c, cmd->pg, "export", sql, param, n_param, &cmd->err));
+	context_check(ctx, cursor_open(&c, ctx->pg, "export", sql, param, n_param, &ctx->err));
 	for (long long n = 1; cursor_has_row(&c); n++) {
 		if (query->wants_missing)
 			add_missing(export, c.rows, c.at);
-		else if (!add_output(cmd, export, directory, c.rows, c.at))
+		else if (!add_output(ctx, export, directory, c.rows, c.at))
 			n_altered++;
 		if (n % PROGRESS_ROWS == 0 && query->wants_missing)
-			progress_show(&cmd->progress, 0, 0, "%lld rows read", n);
+			progress_show(&ctx->progress, 0, 0, "%lld rows read", n);
 		else if (n % PROGRESS_ROWS == 0)
-			progress_show_count(&cmd->progress, n, pg_int(c.rows, c.at, N_OUTPUTS),
+			progress_show_count(&ctx->progress, n, pg_int(c.rows, c.at, N_OUTPUTS),
 					    "outputs read");
-		command_check(cmd, cursor_next(&c, &cmd->err));
+		context_check(ctx, cursor_next(&c, &ctx->err));
 	}
-	progress_clear(&cmd->progress);
+	progress_clear(&ctx->progress);
 	cursor_release(&c);
 	if (!query->wants_missing)
-		mention_left_out(cmd, SQL(export_count_pruned), param,
+		mention_left_out(ctx, SQL(export_count_pruned), param,
 				 "`draftmill prune` has erased");
-	if (directory && (query->batch || command_value(cmd, "until") || is_only_yesterday(cmd)))
-		mention_left_out(cmd, SQL(export_count_outdated), param,
+	if (directory &&
+	    (query->batch || command_value(ctx->args, "until") || is_only_yesterday(ctx)))
+		mention_left_out(ctx, SQL(export_count_outdated), param,
 				 "a newer release has replaced");
-	command_check(cmd, cursor_close_all(cmd->pg, &cmd->err));
+	context_check(ctx, cursor_close_all(ctx->pg, &ctx->err));
 	return n_altered;
 }
 
@@ -199,9 +200,9 @@ static int64_t day_start_ms(const struct zone *zone, int64_t midnight_s)
 	return start_s > 0 ? start_s * 1000 : 0;
 }
 
-static bool read_time(const struct invocation *cmd, const char *text, int64_t now_ms, int64_t *ms)
+static bool read_time(const struct context *ctx, const char *text, int64_t now_ms, int64_t *ms)
 {
-	const struct zone *zone = zone_find(str_c(cmd->settings.time_zone));
+	const struct zone *zone = zone_find(str_c(ctx->settings.time_zone));
 	const int64_t wall_s = now_ms / 1000 + zone_offset(zone, now_ms / 1000);
 	const int64_t today_s = wall_s - wall_s % DAY_S;
 
@@ -211,162 +212,164 @@ static bool read_time(const struct invocation *cmd, const char *text, int64_t no
 		*ms = day_start_ms(zone, today_s);
 	else if (strcmp(text, "yesterday") == 0)
 		*ms = day_start_ms(zone, today_s - DAY_S);
-	else if (timestamp_read(arena_printf(cmd->a, "%sT00:00:00Z", text), ms))
+	else if (timestamp_read(arena_printf(ctx->a, "%sT00:00:00Z", text), ms))
 		*ms = day_start_ms(zone, *ms / 1000);
 	else
 		return timestamp_read(str_c(text), ms);
 	return true;
 }
 
-static void read_window(struct invocation *cmd, struct outputs_query *query)
+static void read_window(struct context *ctx, struct outputs_query *query)
 {
 	static const char forms[] =
 		"expected yesterday, today, now, 2027-05-01 or 2027-05-01T06:00:00+09:00";
-	const char *since = command_value(cmd, "since"), *until = command_value(cmd, "until");
+	const char *since = command_value(ctx->args, "since"),
+		   *until = command_value(ctx->args, "until");
 	/* The export horizon: no more outputs can appear in a window that ends at that time. */
-	const int64_t now_ms = pg_int(command_rows(cmd, SQL(export_horizon)), 0, 0);
+	const int64_t now_ms = pg_int(context_rows(ctx, SQL(export_horizon)), 0, 0);
 
 	if (!until)
-		until = is_only_yesterday(cmd) ? "today" : "now";
-	if (since && !read_time(cmd, since, now_ms, &query->since_ms))
-		command_die(cmd, EXIT_USAGE, "--since: %s", forms);
-	if (!read_time(cmd, until, now_ms, &query->until_ms))
-		command_die(cmd, EXIT_USAGE, "--until: %s", forms);
+		until = is_only_yesterday(ctx) ? "today" : "now";
+	if (since && !read_time(ctx, since, now_ms, &query->since_ms))
+		context_fail(ctx, EXIT_USAGE, "--since: %s", forms);
+	if (!read_time(ctx, until, now_ms, &query->until_ms))
+		context_fail(ctx, EXIT_USAGE, "--until: %s", forms);
 	if (query->until_ms > now_ms)
-		command_die(
-			cmd, EXIT_TEMPORARY,
+		context_fail(
+			ctx, EXIT_TEMPORARY,
 			"--until: the database clock is only at %s, so more outputs may arrive; "
 			"run this later, or omit --until",
-			time_text(cmd->a, now_ms));
+			time_text(ctx->a, now_ms));
 	if (query->since_ms > query->until_ms)
-		command_die(cmd, EXIT_USAGE,
-			    "--since: expected a time before the end of the window, %s",
-			    time_text(cmd->a, query->until_ms));
+		context_fail(ctx, EXIT_USAGE,
+			     "--since: expected a time before the end of the window, %s",
+			     time_text(ctx->a, query->until_ms));
 }
 
 /* Waits for other exports with the same cursor, and starts the window where the last one ended. */
-static void lock_cursor(struct invocation *cmd, struct outputs_query *query)
+static void lock_cursor(struct context *ctx, struct outputs_query *query)
 {
 	enum { UNTIL_MS, LAST_BATCH };
-	const struct pg_rows *rows = command_rows(cmd, SQL(export_lock_cursor), query->cursor);
+	const struct pg_rows *rows = context_rows(ctx, SQL(export_lock_cursor), query->cursor);
 	const struct str batch = pg_text(rows, 0, LAST_BATCH);
 
 	if (!pg_text(rows, 0, UNTIL_MS).p) /* the name is new */
 		return;
 	query->since_ms = pg_int(rows, 0, UNTIL_MS);
-	if (command_value(cmd, "since"))
-		command_die(cmd, EXIT_USAGE,
-			    "--since: only the first export with a name can choose where to "
-			    "start; omit --since or --since-last");
+	if (command_value(ctx->args, "since"))
+		context_fail(ctx, EXIT_USAGE,
+			     "--since: only the first export with a name can choose where to "
+			     "start; omit --since or --since-last");
 	if (batch.p ? !query->batch || !str_is(batch, query->batch) : query->batch != NULL)
-		command_die(cmd, EXIT_USAGE,
-			    "--batch: %s was first exported %s%s; use another name, or outputs "
-			    "would be skipped",
-			    query->cursor, batch.p ? "with --batch " : "without --batch",
-			    batch.p ? batch.p : "");
+		context_fail(ctx, EXIT_USAGE,
+			     "--batch: %s was first exported %s%s; use another name, or outputs "
+			     "would be skipped",
+			     query->cursor, batch.p ? "with --batch " : "without --batch",
+			     batch.p ? batch.p : "");
 	if (query->until_ms < query->since_ms) /* the export that it waited for went further */
 		query->until_ms = query->since_ms;
 }
 
-static void advance_cursor(struct invocation *cmd, const struct outputs_query *query)
+static void advance_cursor(struct context *ctx, const struct outputs_query *query)
 {
 	/* EINVAL: a pipe or a terminal */
 	if (!query->dir && fsync(STDOUT_FILENO) != 0 && errno != EINVAL)
-		command_die(cmd, EXIT_IO, "the output is incomplete: %s", strerror(errno));
-	cmd->consequence = "the output is complete, but the next export may repeat it";
-	command_execute(cmd, SQL(export_advance_cursor), query->cursor, query->batch,
-			time_text(cmd->a, query->until_ms));
-	command_script(cmd, SQL(commit));
-	cmd->consequence = NULL;
+		context_fail(ctx, EXIT_IO, "the output is incomplete: %s", strerror(errno));
+	ctx->consequence = "the output is complete, but the next export may repeat it";
+	context_execute(ctx, SQL(export_advance_cursor), query->cursor, query->batch,
+			time_text(ctx->a, query->until_ms));
+	context_script(ctx, SQL(commit));
+	ctx->consequence = NULL;
 }
 
-static void print_summary(const struct invocation *cmd, const struct outputs_query *query,
-			  long long n)
+static void print_summary(const struct context *ctx, const struct outputs_query *query, long long n)
 {
-	if (is_only_yesterday(cmd))
+	if (is_only_yesterday(ctx))
 		fprintf(stderr, "Exported yesterday only (%s). Use --since today for the rest.\n",
-			cmd->settings.time_zone);
+			ctx->settings.time_zone);
 	if (query->wants_missing)
 		fprintf(stderr, "%lld row%s without an output.\n", n, plural(n));
 	else if (query->cursor && query->since_ms)
 		fprintf(stderr, "%lld output%s since %s.\n", n, plural(n),
-			time_text(cmd->a, query->since_ms));
+			time_text(ctx->a, query->since_ms));
 	else
 		fprintf(stderr, "%lld output%s.\n", n, plural(n));
 }
 
-static void check_file_options(struct invocation *cmd, const struct outputs_query *query)
+static void check_file_options(struct context *ctx, const struct outputs_query *query)
 {
-	const char *format = command_value(cmd, "format");
+	const char *format = command_value(ctx->args, "format");
 
 	if (query->dir && !*query->dir)
-		command_die(cmd, EXIT_USAGE, "--dir: expected a directory, such as reports");
-	if (query->dir && (query->wants_missing || command_value(cmd, "json")))
-		command_die(cmd, EXIT_USAGE, "--dir: cannot be used with --json or --missing");
+		context_fail(ctx, EXIT_USAGE, "--dir: expected a directory, such as reports");
+	if (query->dir && (query->wants_missing || command_value(ctx->args, "json")))
+		context_fail(ctx, EXIT_USAGE, "--dir: cannot be used with --json or --missing");
 	if (format && !query->dir)
-		command_die(cmd, EXIT_USAGE,
-			    "--format: applies only to --dir; for JSON lines, use --json");
+		context_fail(ctx, EXIT_USAGE,
+			     "--format: applies only to --dir; for JSON lines, use --json");
 	if (format && strcmp(format, "html") != 0)
-		command_die(cmd, EXIT_USAGE,
-			    "--format: expected html; omit it to get text or Markdown, "
-			    "as each output's profile says");
+		context_fail(ctx, EXIT_USAGE,
+			     "--format: expected html; omit it to get text or Markdown, "
+			     "as each output's profile says");
 }
 
 /* No row is printed until all are read, so a failed query leaves no partial export. Files are
  * written at once, because the next run completes them. */
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	struct outputs_query query = {.batch = command_value(cmd, "batch"),
-				      .source = command_value(cmd, "source"),
-				      .cursor = command_value(cmd, "since-last"),
-				      .dir = command_value(cmd, "dir"),
-				      .wants_missing = command_value(cmd, "missing")};
+	struct outputs_query query = {.batch = command_value(ctx->args, "batch"),
+				      .source = command_value(ctx->args, "source"),
+				      .cursor = command_value(ctx->args, "since-last"),
+				      .dir = command_value(ctx->args, "dir"),
+				      .wants_missing = command_value(ctx->args, "missing")};
 
-	check_file_options(cmd, &query);
-	command_refuse_evaluation(cmd, query.batch);
+	check_file_options(ctx, &query);
+	context_refuse_evaluation(ctx, query.batch);
 	if (query.cursor && !*query.cursor)
-		command_die(cmd, EXIT_USAGE, "--since-last: expected a name, such as nightly");
+		context_fail(ctx, EXIT_USAGE, "--since-last: expected a name, such as nightly");
 	if (query.cursor && query.wants_missing)
-		command_die(cmd, EXIT_USAGE, "--since-last: cannot be used with --missing");
+		context_fail(ctx, EXIT_USAGE, "--since-last: cannot be used with --missing");
 	if (query.source && query.wants_missing)
-		command_die(cmd, EXIT_USAGE, "--source: cannot be used with --missing");
+		context_fail(ctx, EXIT_USAGE, "--source: cannot be used with --missing");
 	if (query.source && query.cursor) /* or it would move past the outputs of other sources */
-		query.cursor = arena_printf(cmd->a, "%s (%s)", query.cursor, query.source).p;
+		query.cursor = arena_printf(ctx->a, "%s (%s)", query.cursor, query.source).p;
 
-	cmd->activity = ACTIVITY_READ;
+	ctx->activity = ACTIVITY_READ;
 	const char *held_notice =
-		query.batch && !query.wants_missing ? describe_held(cmd, query.batch) : "";
+		query.batch && !query.wants_missing ? describe_held(ctx, query.batch) : "";
 
-	read_window(cmd, &query);
-	command_script(cmd, SQL(export_begin));
+	read_window(ctx, &query);
+	context_script(ctx, SQL(export_begin));
 	if (query.cursor)
-		lock_cursor(cmd, &query);
+		lock_cursor(ctx, &query);
 
-	const enum export_format format = command_value(cmd, "json") ? EXPORT_JSONL : EXPORT_CSV;
+	const enum export_format format =
+		command_value(ctx->args, "json") ? EXPORT_JSONL : EXPORT_CSV;
 	struct export *export = query.dir ? NULL : export_new(format);
 	struct directory *directory =
-		query.dir ? directory_open(cmd, query.dir, command_value(cmd, "format")) : NULL;
-	const long long n_altered = read_rows(cmd, &query, export, directory);
+		query.dir ? directory_open(ctx, query.dir, command_value(ctx->args, "format"))
+			  : NULL;
+	const long long n_altered = read_rows(ctx, &query, export, directory);
 	const long long n = directory ? directory_close(directory) : export_count(export);
 
-	if (query.batch && n == 0 && !pg_n(command_rows(cmd, SQL(export_find_batch), query.batch)))
-		command_die(cmd, EXIT_DATA,
-			    "--batch: no batch has this name; `draftmill batch` lists them");
+	if (query.batch && n == 0 && !pg_n(context_rows(ctx, SQL(export_find_batch), query.batch)))
+		context_fail(ctx, EXIT_DATA,
+			     "--batch: no batch has this name; `draftmill batch` lists them");
 	if (!query.cursor)
-		command_script(cmd, SQL(commit));
-	if (export && export_write(export, stdout, &cmd->err) != ST_OK)
-		command_die(cmd, EXIT_IO, "%s", cmd->err.text);
+		context_script(ctx, SQL(commit));
+	if (export && export_write(export, stdout, &ctx->err) != ST_OK)
+		context_fail(ctx, EXIT_IO, "%s", ctx->err.text);
 	if (query.cursor)
-		advance_cursor(cmd, &query);
+		advance_cursor(ctx, &query);
 
 	fputs(held_notice, stderr);
-	print_summary(cmd, &query, n);
+	print_summary(ctx, &query, n);
 	export_free(export);
 	if (n_altered)
-		command_die(cmd, EXIT_NO,
-			    "left out %lld altered output%s; `draftmill verify JOB` shows what "
-			    "was changed",
-			    n_altered, plural(n_altered));
+		context_fail(ctx, EXIT_NO,
+			     "left out %lld altered output%s; `draftmill verify JOB` shows what "
+			     "was changed",
+			     n_altered, plural(n_altered));
 	return EXIT_DONE;
 }
 

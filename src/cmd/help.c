@@ -4,6 +4,7 @@
  */
 #include "cmd/command.h"
 
+#include "base/core/array.h"
 #include "io/config/critic_test.h"
 #include "io/config/profile.h"
 
@@ -21,6 +22,33 @@ static const struct key_table {
 	{"critic-test", "CRITIC TEST KEYS", critic_test_rows},
 	{0},
 };
+
+/* clang-format off */
+static const struct {
+	int status;
+	const char *text;
+} exit_statuses[] = {
+	{EXIT_DONE, "Success."},
+	{EXIT_NO, "Negative result: a job did not pass (`try`), a hard check failed "
+	  "(`check text`), the critic failed its test (`profile test`), an alert is firing "
+	  "(`report --alerts`), refinement harms or 10% of outputs have real issues (`judge`), "
+	  "a spot check missed its target (`batch spot-check`), an address remains (`erase`), "
+	  "the audit trail fails verification (`verify`, `show`, `export`), access to a "
+	  "topic is denied (`topics`), or a person declined to continue."},
+	{EXIT_PAUSED, "The batch is paused (`submit`, `eval`, `batch release`), or a "
+	  "spending cap was reached (`judge`, `eval`, `profile test`)."},
+	{EXIT_USAGE, "Invalid command line."},
+	{EXIT_DATA, "Some input was invalid or became a dead letter, and the rest was processed; "
+	  "or the whole input was refused, as the message then says; "
+	  "or a name matches no job, batch or profile, or matches several jobs."},
+	{EXIT_UNAVAILABLE, "The database or the broker is unreachable, or the schema is missing."},
+	{EXIT_SOFTWARE, "Internal error (a bug)."},
+	{EXIT_IO, "The output could not be written."},
+	{EXIT_TEMPORARY, "Temporary failure, so try again: a server is down, a timeout expired, "
+	  "or this worker was declared dead."},
+	{EXIT_CONFIG, "Invalid setting, profile or API key."},
+};
+/* clang-format on */
 
 /* Visits all rows of a table. A check type is visited as a map of its arguments. */
 static void walk(const struct key_table *table, field_visit *visit, struct arena *a)
@@ -231,11 +259,10 @@ static void put_man(struct arena *a)
 		walk(table, put_man_row, a);
 	}
 	fputs(".SH EXIT STATUS\n", stdout);
-#define X(name, status, text)                                                                      \
-	put_term(#status, NULL);                                                                   \
-	put_paragraph(text, "\n");
-	EXIT_STATUSES(X)
-#undef X
+	for (size_t i = 0; i < ARRAY_LEN(exit_statuses); i++) {
+		put_term(arena_int(a, exit_statuses[i].status).p, NULL);
+		put_paragraph(exit_statuses[i].text, "\n");
+	}
 	fputs(".SH ENVIRONMENT\n", stdout);
 	put_term("DRAFTMILL_CONFIG", NULL);
 	fputs("The settings file to use when \\-\\-config is not given.\n", stdout);
@@ -315,39 +342,39 @@ static void put_bash(struct arena *a)
 
 /* ---- the command ---- */
 
-static int put_table(struct invocation *cmd)
+static int put_table(struct context *ctx)
 {
 	const struct key_table *table = tables;
 
-	while (table->name && strcmp(table->name, cmd->operand[0]) != 0)
+	while (table->name && strcmp(table->name, ctx->args->operand[0]) != 0)
 		table++;
 	if (!table->name)
-		command_die(cmd, EXIT_USAGE, "%s", cmd->command->operands);
-	if (command_value(cmd, "markdown")) {
+		context_fail(ctx, EXIT_USAGE, "%s", ctx->args->command->operands);
+	if (command_value(ctx->args, "markdown")) {
 		puts("| key | description | value | default |\n|---|---|---|---|");
-		walk(table, put_markdown_row, cmd->a);
+		walk(table, put_markdown_row, ctx->a);
 	} else {
 		puts(table->title);
-		walk(table, put_text_row, cmd->a);
+		walk(table, put_text_row, ctx->a);
 	}
 	return EXIT_DONE;
 }
 
-static int help(struct invocation *cmd)
+static int help(struct context *ctx, const struct arguments *args)
 {
-	const bool man = command_value(cmd, "man"), bash = command_value(cmd, "bash");
-	const bool yaml = command_value(cmd, "yaml");
+	const bool man = command_value(ctx->args, "man"), bash = command_value(ctx->args, "bash");
+	const bool yaml = command_value(ctx->args, "yaml");
 
-	if (cmd->n_operand + man + bash + yaml != 1)
-		command_die(cmd, EXIT_USAGE, "%s", cmd->command->operands);
+	if (ctx->args->n_operand + man + bash + yaml != 1)
+		context_fail(ctx, EXIT_USAGE, "%s", ctx->args->command->operands);
 	if (man)
-		put_man(cmd->a);
+		put_man(ctx->a);
 	else if (bash)
-		put_bash(cmd->a);
+		put_bash(ctx->a);
 	else if (yaml)
-		put_yaml(cmd->a);
+		put_yaml(ctx->a);
 	else
-		return put_table(cmd);
+		return put_table(ctx);
 	return EXIT_DONE;
 }
 

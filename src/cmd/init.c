@@ -90,9 +90,9 @@ static void ask_header(struct init *init)
 			printable(init->a, c->heading));
 
 		if (!ask_either(init, &(struct question){"header", .text = text.p}, "no", "yes"))
-			command_die(init->cmd, EXIT_DATA,
-				    "%s: has no header; add a first row that names the columns",
-				    init->path);
+			context_fail(init->ctx, EXIT_DATA,
+				     "%s: has no header; add a first row that names the columns",
+				     init->path);
 		return;
 	}
 }
@@ -190,7 +190,7 @@ static void ask_sender(struct init *init)
 		.is_assumed = true};
 
 	if (!column_with(init, RECIPIENT)) {
-		if (command_value(init->cmd, question.option))
+		if (command_value(init->ctx->args, question.option))
 			ask_reject(init, &question, "needs emails with a recipient; see --to");
 		return;
 	}
@@ -230,7 +230,7 @@ static void ask_signature(struct init *init)
 		"none", .is_assumed = true};
 
 	if (!init->is_email) {
-		if (command_value(init->cmd, question.option))
+		if (command_value(init->ctx->args, question.option))
 			ask_reject(init, &question, "only emails are signed");
 		return;
 	}
@@ -307,7 +307,7 @@ static void ask_continuation(struct init *init)
 
 	init->has_continuation_rows = true;
 	survey_jobs(init);
-	if (!init->n_continuation_row && !command_value(init->cmd, question.option)) {
+	if (!init->n_continuation_row && !command_value(init->ctx->args, question.option)) {
 		init->has_continuation_rows = false;
 		return;
 	}
@@ -327,7 +327,7 @@ static bool ask_grouping(struct init *init)
 	struct question question = {"group", .proposal = "yes"};
 
 	ask_continuation(init);
-	if (init->n_id == init->n_job_row && !command_value(init->cmd, question.option))
+	if (init->n_id == init->n_job_row && !command_value(init->ctx->args, question.option))
 		return true;
 	const char *example =
 		init->repeated_id ? arena_printf(init->a, " (\"%s\" repeats)", init->repeated_id).p
@@ -357,7 +357,8 @@ static bool ask_grouping(struct init *init)
 		columns_clear(init, LISTED);
 		if (!init->repeated_id)
 			return true;
-		if (!command_value(init->cmd, "id") && !command_value(init->cmd, "group"))
+		if (!command_value(init->ctx->args, "id") &&
+		    !command_value(init->ctx->args, "group"))
 			return false;
 		ask_reject(init, &question,
 			   "the id \"%s\" repeats; answer yes, remove the duplicate, "
@@ -379,7 +380,7 @@ static void ask_repeats(struct init *init)
 	for_columns(c, init, LISTED)
 		c->traits &= ~ID;
 	survey_jobs(init);
-	if (!has_repeats && !command_value(init->cmd, "repeats"))
+	if (!has_repeats && !command_value(init->ctx->args, "repeats"))
 		return;
 	const struct str text = arena_printf(
 		init->a, "Some rows of one id have the same %s. List them once, or each time?",
@@ -391,7 +392,7 @@ static void ask_repeats(struct init *init)
 
 static void ask_required(struct init *init)
 {
-	const char *given = command_value(init->cmd, "require");
+	const char *given = command_value(init->ctx->args, "require");
 
 	letter_find_name(init);
 	const struct str text =
@@ -447,8 +448,8 @@ static void ask_types(struct init *init)
 	const char *given;
 
 	for_columns(c, init, VISIBLE) {
-		c->decimal = str_c(command_value(init->cmd, "decimal"));
-		c->date_order = str_c(command_value(init->cmd, "date-order"));
+		c->decimal = str_c(command_value(init->ctx->args, "decimal"));
+		c->date_order = str_c(command_value(init->ctx->args, "date-order"));
 	}
 	for (int at = 0; (given = next_option(init, "type", &at));)
 		accept_type(init, &(struct question){.option = "type"}, str_c(given));
@@ -462,7 +463,7 @@ static void confirm_types(struct init *init)
 		.proposal = "yes"};
 
 	preview_job(init);
-	if (!init->is_interactive || command_value(init->cmd, question.option) ||
+	if (!init->is_interactive || command_value(init->ctx->args, question.option) ||
 	    !column_with(init, VISIBLE))
 		return;
 	for (struct str answer; !answer_is(answer = ask(init, &question), "yes");) {
@@ -530,15 +531,15 @@ static void warn_of_few_addresses(const struct init *init, const struct census *
 static void put_command(const struct init *init, struct terminal *term, const char *command,
 			const char *profile, const char *file)
 {
-	const struct invocation *cmd = init->cmd;
+	const struct context *ctx = init->ctx;
 
 	terminal_shell_word(term, program_invocation_name);
 	terminal_printf(term, " %s", command);
-	if (!profiles_sole_name(cmd->a, &cmd->settings))
-		terminal_printf(term, "%s %s", profile, cmd->operand[0]);
-	if (cmd->config) {
+	if (!profiles_sole_name(ctx->a, &ctx->settings))
+		terminal_printf(term, "%s %s", profile, ctx->args->operand[0]);
+	if (ctx->args->config) {
 		terminal_printf(term, " --config");
-		terminal_shell_word(term, cmd->config);
+		terminal_shell_word(term, ctx->args->config);
 	}
 	terminal_printf(term, "%s", file);
 	terminal_shell_word(term, init->path);
@@ -549,7 +550,7 @@ static void finish(struct init *init)
 {
 	const struct census census = preview_count(init);
 	const char *note = project_write(init);
-	const struct invocation *cmd = init->cmd;
+	const struct context *ctx = init->ctx;
 	struct terminal term = TERMINAL(false);
 
 	terminal_say(&term, "\nWrote {}{}. The file has rows for {}.\n",
@@ -575,17 +576,17 @@ static void finish(struct init *init)
 			&term,
 			"The project's time_zone is {}. Check it, because it decides `today`.\n",
 			str_c(init->zone));
-	if (init->zone && strcmp(init->zone, cmd->settings.time_zone) != 0)
+	if (init->zone && strcmp(init->zone, ctx->settings.time_zone) != 0)
 		terminal_say(
 			&term,
 			"Warning: `today` begins in {}, not in {}; see the setting time_zone.\n",
-			str_c(cmd->settings.time_zone), str_c(init->zone));
+			str_c(ctx->settings.time_zone), str_c(init->zone));
 	print_warnings(init, &term);
 	warn_of_few_addresses(init, &census, &term);
 	filter_warn(init, &term);
-	if (init->send_from.p && !cmd->settings.smtp.url)
+	if (init->send_from.p && !ctx->settings.smtp.url)
 		terminal_say(&term, "To send emails, name your relay under `smtp` in {}.\n",
-			     str_c(init->is_new_project ? SETTINGS_PROJECT : cmd->settings.path));
+			     str_c(init->is_new_project ? SETTINGS_PROJECT : ctx->settings.path));
 	terminal_printf(&term, "%sBefore your first batch, test the critic:", note);
 	put_command(init, &term, "profile test", "", " --from");
 	terminal_printf(&term, "Next:");
@@ -597,47 +598,48 @@ static void finish(struct init *init)
 
 static void check_arguments(const struct init *init)
 {
-	struct invocation *cmd = init->cmd;
+	struct context *ctx = init->ctx;
 	const char *from = init->path;
-	const struct str name = str_c(cmd->operand[0]);
+	const struct str name = str_c(ctx->args->operand[0]);
 	struct stat file;
 
 	/* --keep and --type, whose values have "=", are checked for each column instead. */
-	for (const struct option *o = cmd->command->option; o->name; o++) {
+	for (const struct option *o = ctx->args->command->option; o->name; o++) {
 		const char *first = next_option(init, o->name, &(int){0});
-		const char *last = command_value(cmd, o->name);
+		const char *last = command_value(ctx->args, o->name);
 
 		if (first != last && strcmp(o->value, "COLUMNS") == 0)
-			command_die(cmd, EXIT_USAGE,
-				    "--%s: given twice; for both, write --%s \"%s,%s\"", o->name,
-				    o->name, first, last);
+			context_fail(ctx, EXIT_USAGE,
+				     "--%s: given twice; for both, write --%s \"%s,%s\"", o->name,
+				     o->name, first, last);
 		if (first != last && !strchr(o->value, '='))
-			command_die(cmd, EXIT_USAGE, "--%s: given twice; give one answer", o->name);
+			context_fail(ctx, EXIT_USAGE, "--%s: given twice; give one answer",
+				     o->name);
 	}
 	if (!from)
-		command_die(cmd, EXIT_USAGE, "--from: missing; name a CSV or JSON file");
+		context_fail(ctx, EXIT_USAGE, "--from: missing; name a CSV or JSON file");
 	if (strcmp(from, "-") == 0 || (stat(from, &file) == 0 && !S_ISREG(file.st_mode)))
-		command_die(cmd, EXIT_USAGE, "--from: expected a file, because it is read twice");
+		context_fail(ctx, EXIT_USAGE, "--from: expected a file, because it is read twice");
 	if (stat(from, &file) == 0 && file.st_size == 0)
-		command_die(cmd, EXIT_DATA, "%s: the file is empty", from);
+		context_fail(ctx, EXIT_DATA, "%s: the file is empty", from);
 	if (!name.n || name.n > PROFILE_NAME_BYTES_MAX || name.p[0] == '-' ||
 	    !str_only(name, "abcdefghijklmnopqrstuvwxyz0123456789_-"))
-		command_die(cmd, EXIT_USAGE,
-			    "NAME: expected at most %d lowercase letters, digits, hyphens and "
-			    "underscores, such as spring-2027",
-			    PROFILE_NAME_BYTES_MAX);
+		context_fail(ctx, EXIT_USAGE,
+			     "NAME: expected at most %d lowercase letters, digits, hyphens and "
+			     "underscores, such as spring-2027",
+			     PROFILE_NAME_BYTES_MAX);
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	struct init init = {.cmd = cmd,
-			    .a = cmd->a,
+	struct init init = {.ctx = ctx,
+			    .a = ctx->a,
 			    .is_interactive = isatty(STDIN_FILENO),
-			    .path = command_value(cmd, "from")};
+			    .path = command_value(ctx->args, "from")};
 
 	check_arguments(&init);
 	project_open(&init);
-	if (command_value(cmd, "encoding") || !survey_columns(&init))
+	if (command_value(ctx->args, "encoding") || !survey_columns(&init))
 		ask_encoding(&init);
 	show_file(&init);
 	ask_header(&init);
@@ -647,7 +649,7 @@ static int run(struct invocation *cmd)
 	ask_once_per(&init);
 	if (init.is_email)
 		ask_recipient(&init);
-	if (!init.is_email || command_value(cmd, "sources")) /* few emails have any */
+	if (!init.is_email || command_value(ctx->args, "sources")) /* few emails have any */
 		ask_sources(&init);
 	ask_visible(&init);
 	while (!ask_grouping(&init))

@@ -7,32 +7,32 @@
 #include "base/time/timestamp.h"
 #include "core/job/job.h"
 
-enum row_format input_options_format(struct invocation *cmd)
+enum row_format input_options_format(struct context *ctx)
 {
-	const struct str format = str_c(command_value(cmd, "format"));
+	const struct str format = str_c(command_value(ctx->args, "format"));
 
 	if (format.p && !str_is(format, "csv") && !str_is(format, "jsonl"))
-		command_die(cmd, EXIT_USAGE, "--format: expected csv or jsonl");
+		context_fail(ctx, EXIT_USAGE, "--format: expected csv or jsonl");
 	return !format.p ? FORMAT_DETECTED : str_is(format, "csv") ? FORMAT_CSV : FORMAT_JSON_LINES;
 }
 
 /* A scheduler passes a timestamp, because its date may be another than that of time_zone. */
-struct str input_options_today(struct invocation *cmd)
+struct str input_options_today(struct context *ctx)
 {
-	const char *zone = cmd->settings.time_zone;
-	struct str day = str_c(command_value(cmd, "today"));
+	const char *zone = ctx->settings.time_zone;
+	struct str day = str_c(command_value(ctx->args, "today"));
 	int64_t at_ms;
 
 	if (!day.p)
 		return day;
 	if (timestamp_read(day, &at_ms))
-		day = job_day(cmd->a, at_ms, zone);
+		day = job_day(ctx->a, at_ms, zone);
 	if (!timestamp_is_day(day))
-		command_die(cmd, EXIT_USAGE,
-			    "--today: expected 2026-12-01 or 2026-12-01T02:30:00Z");
-	if (str_cmp(day, job_day(cmd->a, clock_unix_ms(), zone)) > 0)
-		command_die(cmd, EXIT_USAGE,
-			    "--today: %s has not begun in the time zone %s; use an earlier day",
-			    day.p, zone);
+		context_fail(ctx, EXIT_USAGE,
+			     "--today: expected 2026-12-01 or 2026-12-01T02:30:00Z");
+	if (str_cmp(day, job_day(ctx->a, clock_unix_ms(), zone)) > 0)
+		context_fail(ctx, EXIT_USAGE,
+			     "--today: %s has not begun in the time zone %s; use an earlier day",
+			     day.p, zone);
 	return day;
 }

@@ -20,10 +20,10 @@
 /* clang-format on */
 
 /* Reads --format, and dies if it is wrong. */
-enum row_format input_options_format(struct invocation *);
+enum row_format input_options_format(struct context *);
 
 /* Returns the day of --today as job_day() would, or else the absent string. Dies if it is wrong, or
  * in the future. */
-struct str input_options_today(struct invocation *);
+struct str input_options_today(struct context *);
 
 #endif

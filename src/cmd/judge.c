@@ -50,24 +50,24 @@ static const char *digits(struct arena *a, int64_t n)
 
 /* ---- choosing the judge ---- */
 
-static void find_model(struct invocation *cmd, struct judge *judge)
+static void find_model(struct context *ctx, struct judge *judge)
 {
 	judge->model = settings_model(judge->settings, judge->settings->judge_model);
 	if (!judge->model)
-		command_die(
-			cmd, EXIT_CONFIG,
+		context_fail(
+			ctx, EXIT_CONFIG,
 			"judge.model: \"%.*s\" is not defined in `models`; choose a model from a "
 			"different family than the generator",
 			STR_ARG(judge->settings->judge_model));
 	if (!judge->model->family.n)
-		command_die(cmd, EXIT_CONFIG,
-			    "models.%.*s.family: required for the judge; add it, as in "
-			    "`family: claude`",
-			    STR_ARG(judge->model->name));
+		context_fail(ctx, EXIT_CONFIG,
+			     "models.%.*s.family: required for the judge; add it, as in "
+			     "`family: claude`",
+			     STR_ARG(judge->model->name));
 }
 
 /* Models favor text from their own family, so an unknown family is rejected too. */
-static void check_generator(struct invocation *cmd, const struct judge *judge, struct str id)
+static void check_generator(struct context *ctx, const struct judge *judge, struct str id)
 {
 	const struct model writer = {.id = id};
 	bool is_known = false;
@@ -80,26 +80,27 @@ static void check_generator(struct invocation *cmd, const struct judge *judge, s
 		is_known = true;
 		if (row->family.n == judge->model->family.n &&
 		    strncasecmp(row->family.p, judge->model->family.p, row->family.n) == 0)
-			command_die(
-				cmd, EXIT_CONFIG,
+			context_fail(
+				ctx, EXIT_CONFIG,
 				"the judge %.*s and the generator %.*s both belong to the family "
 				"\"%.*s\"; choose a model from another family with "
 				"--judge.model NAME",
 				STR_ARG(judge->model->id), STR_ARG(id), STR_ARG(row->family));
 	}
 	if (!is_known)
-		command_die(cmd, EXIT_CONFIG,
-			    "%.*s wrote some of these drafts, but its family is unknown; add it to "
-			    "`models` with this id and a `family`",
-			    STR_ARG(id));
+		context_fail(
+			ctx, EXIT_CONFIG,
+			"%.*s wrote some of these drafts, but its family is unknown; add it to "
+			"`models` with this id and a `family`",
+			STR_ARG(id));
 }
 
-static void check_generators(struct invocation *cmd, const struct judge *judge)
+static void check_generators(struct context *ctx, const struct judge *judge)
 {
-	const struct pg_rows *rows = command_rows(cmd, SQL(judge_generators), judge->sample);
+	const struct pg_rows *rows = context_rows(ctx, SQL(judge_generators), judge->sample);
 
 	for (int i = 0; i < pg_n(rows); i++)
-		check_generator(cmd, judge, pg_text(rows, i, 0));
+		check_generator(ctx, judge, pg_text(rows, i, 0));
 }
 
 /* The judge's provider is often one that no profile uses, so the error says why it is needed. */
@@ -192,14 +193,14 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 
 /* ---- the sample ---- */
 
-static void die_of_error(void *cmd, const struct err *error)
+static void die_of_error(void *ctx, const struct err *error)
 {
-	command_die(cmd, EXIT_CONFIG, "%s", error->text);
+	context_fail(ctx, EXIT_CONFIG, "%s", error->text);
 }
 
-static void read_templates(struct invocation *cmd, struct judge *judge)
+static void read_templates(struct context *ctx, struct judge *judge)
 {
-	struct diagnostics errors = {.report = die_of_error, .owner = cmd};
+	struct diagnostics errors = {.report = die_of_error, .owner = ctx};
 
 	for (enum language l = 0; l < N_LANGUAGES; l++) {
 		judge->prompts.compare[l] =
@@ -210,17 +211,18 @@ static void read_templates(struct invocation *cmd, struct judge *judge)
 }
 
 /* Draws the sample and takes the single-judge advisory lock, which is held until disconnect. */
-static void draw_sample(struct invocation *cmd, struct judge *judge)
+static void draw_sample(struct context *ctx, struct judge *judge)
 {
 	const char *n_pairs =
-		judge->n_pairs == PAIRS_DEFAULT ? NULL : digits(cmd->a, judge->n_pairs);
-	const struct pg_rows *rows = command_rows(cmd, SQL(judge_draw), judge->batch, n_pairs,
-						  digits(cmd->a, judge->n_passed));
+		judge->n_pairs == PAIRS_DEFAULT ? NULL : digits(ctx->a, judge->n_pairs);
+	const struct pg_rows *rows = context_rows(ctx, SQL(judge_draw), judge->batch, n_pairs,
+						  digits(ctx->a, judge->n_passed));
 
 	judge->sample = pg_n(rows) ? pg_text(rows, 0, 0).p : NULL;
 	if (!judge->sample)
-		command_die(cmd, EXIT_TEMPORARY, "another judge is running; wait for it to finish");
-	judge->missing = command_rows(cmd, SQL(judge_missing), judge->sample);
+		context_fail(ctx, EXIT_TEMPORARY,
+			     "another judge is running; wait for it to finish");
+	judge->missing = context_rows(ctx, SQL(judge_missing), judge->sample);
 }
 
 static enum status request_verdicts(struct judge *judge, struct json **summary, struct err *err)
@@ -248,22 +250,23 @@ static enum status request_verdicts(struct judge *judge, struct json **summary, 
 
 /* ---- the command ---- */
 
-static void read_options(struct invocation *cmd, struct judge *judge)
+static void read_options(struct context *ctx, struct judge *judge)
 {
-	const char *sample = command_value(cmd, "sample"), *passed = command_value(cmd, "passed");
-	const char *budget = command_value(cmd, "budget");
+	const char *sample = command_value(ctx->args, "sample"),
+		   *passed = command_value(ctx->args, "passed");
+	const char *budget = command_value(ctx->args, "budget");
 
-	*judge = (struct judge){.settings = &cmd->settings,
-				.arena = cmd->a,
-				.batch = command_value(cmd, "batch"),
+	*judge = (struct judge){.settings = &ctx->settings,
+				.arena = ctx->a,
+				.batch = command_value(ctx->args, "batch"),
 				.n_pairs = passed ? 0 : PAIRS_DEFAULT,
 				.budget_micro_usd = BUDGET_DEFAULT_MICRO_USD};
 	if (sample && !str_to_int(str_c(sample), 1, SAMPLE_MAX, &judge->n_pairs))
-		command_die(cmd, EXIT_USAGE, "--sample: expected an integer from 1 to 100000");
+		context_fail(ctx, EXIT_USAGE, "--sample: expected an integer from 1 to 100000");
 	if (passed && !str_to_int(str_c(passed), 1, SAMPLE_MAX, &judge->n_passed))
-		command_die(cmd, EXIT_USAGE, "--passed: expected an integer from 1 to 100000");
+		context_fail(ctx, EXIT_USAGE, "--passed: expected an integer from 1 to 100000");
 	if (budget && !usd_read(str_c(budget), &judge->budget_micro_usd))
-		command_die(cmd, EXIT_USAGE, "--budget: expected US dollars, such as 2.50");
+		context_fail(ctx, EXIT_USAGE, "--budget: expected US dollars, such as 2.50");
 }
 
 static int exit_status_of(const struct json *summary)
@@ -277,34 +280,34 @@ static int exit_status_of(const struct json *summary)
 	return member_int(summary, "n_missing") > 0 ? EXIT_TEMPORARY : EXIT_DONE;
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	struct judge judge;
 	struct json *summary = NULL;
 	struct err err;
 
-	read_options(cmd, &judge);
-	command_profiles(cmd, NULL);
-	judge.profiles = cmd->profiles;
-	judge.pg = command_connect(cmd);
-	cmd->activity = ACTIVITY_JUDGE;
-	find_model(cmd, &judge);
-	read_templates(cmd, &judge);
-	draw_sample(cmd, &judge);
-	check_generators(cmd, &judge);
+	read_options(ctx, &judge);
+	context_profiles(ctx, NULL);
+	judge.profiles = ctx->profiles;
+	judge.pg = context_connect(ctx);
+	ctx->activity = ACTIVITY_JUDGE;
+	find_model(ctx, &judge);
+	read_templates(ctx, &judge);
+	draw_sample(ctx, &judge);
+	check_generators(ctx, &judge);
 
 	const enum status status = request_verdicts(&judge, &summary, &err);
 
 	/* After a failure, the summary still covers the verdicts so far. After a configuration
 	 * error it does not suggest a second run, which would fail too. */
-	if (member_bool(command_keep(cmd, summary), "is_batch_known"))
-		command_print(cmd, summary,
+	if (member_bool(context_keep(ctx, summary), "is_batch_known"))
+		command_print(ctx, ctx->args, summary,
 			      status == ST_INVALID ? summary_text : summary_text_with_advice);
 	else if (status == ST_OK)
-		command_die(cmd, EXIT_DATA,
-			    "--batch: no batch has this name; see `draftmill batch`");
+		context_fail(ctx, EXIT_DATA,
+			     "--batch: no batch has this name; see `draftmill batch`");
 	if (status != ST_OK)
-		command_die(cmd, status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG, "%s", err.text);
+		context_fail(ctx, status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG, "%s", err.text);
 	return exit_status_of(summary);
 }
 

@@ -9,30 +9,30 @@
 
 enum { OUTPUT_BYTES_MAX = 64 << 20 };
 
-static void migrate(struct invocation *cmd, struct buf *out)
+static void migrate(struct context *ctx, struct buf *out)
 {
 	struct err err;
 	const enum status status =
-		migrate_run(command_connect(cmd), &program_schema, MIGRATE_TIMEOUT_MS, out, &err);
+		migrate_run(context_connect(ctx), &program_schema, MIGRATE_TIMEOUT_MS, out, &err);
 
 	if (status != ST_OK)
-		command_die(cmd, status == ST_INVALID ? EXIT_CONFIG : EXIT_UNAVAILABLE, "%s",
-			    err.text);
+		context_fail(ctx, status == ST_INVALID ? EXIT_CONFIG : EXIT_UNAVAILABLE, "%s",
+			     err.text);
 	puts(buf_view(out).n ? "Updated the schema from these files:"
 			     : "The schema is up to date.");
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	struct buf out = BUF(OUTPUT_BYTES_MAX);
 
-	if (command_value(cmd, "print"))
+	if (command_value(ctx->args, "print"))
 		migrate_print(&program_schema, &out);
 	else
-		migrate(cmd, &out);
+		migrate(ctx, &out);
 	printf("%.*s", STR_ARG(buf_view(&out)));
 	buf_release(&out);
-	if (cmd->pg && !pg_bool(command_rows(cmd, SQL(send_role_exists)), 0, 0))
+	if (ctx->pg && !pg_bool(context_rows(ctx, SQL(send_role_exists)), 0, 0))
 		puts("The role of `draftmill send` is missing, and this user may not create it.\n"
 		     "To send emails, have a DBA run this, and then run `draftmill migrate` "
 		     "again:\n  create role draftmill_sender login;");

@@ -23,9 +23,9 @@ static void put_text(const struct json *version, struct terminal *term)
 }
 
 /* Invalid profile files must not prevent a retirement, so their errors are ignored. */
-static bool is_in_files(const struct invocation *cmd, struct str version)
+static bool is_in_files(const struct context *ctx, struct str version)
 {
-	struct profiles *profiles = profiles_open(&cmd->settings, NULL, &(struct diagnostics){0});
+	struct profiles *profiles = profiles_open(&ctx->settings, NULL, &(struct diagnostics){0});
 	uint8_t sha[SHA_BYTES];
 	const bool is_found =
 		profiles && hex_read(version, sha, SHA_BYTES) && profiles_version(profiles, sha);
@@ -34,32 +34,33 @@ static bool is_in_files(const struct invocation *cmd, struct str version)
 	return is_found;
 }
 
-static void retire(struct invocation *cmd, struct str version)
+static void retire(struct context *ctx, struct str version)
 {
 	const struct pg_rows *is_new =
-		command_rows(cmd, SQL(profile_retire), version.p, command_user_name());
-	const struct json *result = command_query(cmd, SQL(profile_retired), version.p,
+		context_rows(ctx, SQL(profile_retire), version.p, ctx->actor);
+	const struct json *result = context_query(ctx, SQL(profile_retired), version.p,
 						  pg_bool(is_new, 0, 0) ? "false" : "true",
-						  is_in_files(cmd, version) ? "true" : "false");
+						  is_in_files(ctx, version) ? "true" : "false");
 
-	command_print(cmd, result, put_text);
+	command_print(ctx, ctx->args, result, put_text);
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	const char *prefix = cmd->operand[0];
+	const char *prefix = ctx->args->operand[0];
 
 	if (strlen(prefix) < VERSION_DIGITS_MIN || !str_only(str_c(prefix), "0123456789abcdef"))
-		command_die(cmd, EXIT_USAGE, "%s", cmd->command->operands);
+		context_fail(ctx, EXIT_USAGE, "%s", ctx->args->command->operands);
 
-	const struct pg_rows *found = command_rows(cmd, SQL(profile_find), prefix);
+	const struct pg_rows *found = context_rows(ctx, SQL(profile_find), prefix);
 
 	if (pg_n(found) == 0)
-		command_die(cmd, EXIT_DATA, "no such version; `draftmill profile list` lists them");
+		context_fail(ctx, EXIT_DATA,
+			     "no such version; `draftmill profile list` lists them");
 	if (pg_n(found) > 1)
-		command_die(cmd, EXIT_DATA,
-			    "several versions begin with these digits; pass more of them");
-	retire(cmd, pg_text(found, 0, 0));
+		context_fail(ctx, EXIT_DATA,
+			     "several versions begin with these digits; pass more of them");
+	retire(ctx, pg_text(found, 0, 0));
 	return EXIT_DONE;
 }
 

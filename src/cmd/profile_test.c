@@ -32,7 +32,7 @@ static void warn_of_failed_checks(struct terminal *term, const struct profile_te
 				  const struct critic_test_case *clean)
 {
 	const struct history h = {
-		.arena = test->cmd->a, .job = clean->job, .profile = &test->profile};
+		.arena = test->ctx->a, .job = clean->job, .profile = &test->profile};
 	struct draft d = clean->draft;
 
 	history_check_draft(&h, &d);
@@ -47,7 +47,7 @@ static bool read_cases(struct profile_test *test)
 {
 	struct terminal term = TERMINAL(false);
 	struct diagnostics errors = {.report = put_error, .owner = &term};
-	const bool is_read = critic_test_read(test->cmd->a, test->cmd->profiles, &test->profile,
+	const bool is_read = critic_test_read(test->ctx->a, test->ctx->profiles, &test->profile,
 					      &test->text, &test->n_text, &errors);
 
 	for (int i = 0; is_read && i < test->n_text; i++)
@@ -60,19 +60,19 @@ static bool read_cases(struct profile_test *test)
 /* ---- saving the cases ---- */
 
 /* Runs before anything is paid for. An existing file may hold cases that a person wrote. */
-static void check_saving(struct invocation *cmd, const char *path)
+static void check_saving(struct context *ctx, const char *path)
 {
-	const char *directory = dirname((char *)arena_str(cmd->a, str_c(path)).p);
+	const char *directory = dirname((char *)arena_str(ctx->a, str_c(path)).p);
 
 	if (access(path, F_OK) == 0)
-		command_die(cmd, EXIT_USAGE, "--save: %s exists; move it away first", path);
-	if (file_make_directory(directory, &cmd->err) != ST_OK || access(directory, W_OK) != 0)
-		command_die(cmd, EXIT_IO, "--save: %s: %s", directory, strerror(errno));
+		context_fail(ctx, EXIT_USAGE, "--save: %s exists; move it away first", path);
+	if (file_make_directory(directory, &ctx->err) != ST_OK || access(directory, W_OK) != 0)
+		context_fail(ctx, EXIT_IO, "--save: %s: %s", directory, strerror(errno));
 }
 
 static void save_cases(const struct profile_test *test, const char *path)
 {
-	struct invocation *cmd = test->cmd;
+	struct context *ctx = test->ctx;
 	struct buf text = BUF(FILE_BYTES_MAX); /* a larger file could not be read */
 	struct terminal term = TERMINAL(false);
 	int n = 0;
@@ -84,16 +84,16 @@ static void save_cases(const struct profile_test *test, const char *path)
 		if (test->text[i].category.p)
 			continue;
 		buf_str(&text,
-			critic_test_entry(cmd->a, &test->profile, test->text, test->n_text, i));
+			critic_test_entry(ctx->a, &test->profile, test->text, test->n_text, i));
 		n += text.n > n_before;
 	}
 	if (n == 0)
-		command_die(cmd, EXIT_DATA, "--save: the rows are too large for a file of 1 MiB");
+		context_fail(ctx, EXIT_DATA, "--save: the rows are too large for a file of 1 MiB");
 
 	const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
 	if (fd < 0 || write(fd, text.p, text.n) != (ssize_t)text.n || close(fd) != 0)
-		command_die(cmd, EXIT_IO, "--save: %s: %s", path, strerror(errno));
+		context_fail(ctx, EXIT_IO, "--save: %s: %s", path, strerror(errno));
 	buf_release(&text);
 	terminal_printf(&term, "Saved %d of the %d drafts with their defects", n, test->n_clean);
 	terminal_say(&term, " in {}.\n", str_c(path));
@@ -121,9 +121,9 @@ static void print_plan(struct profile_test *test, struct str name)
 /* Tests one profile or one arm of it, and returns an exit status. */
 static int test_profile(struct profile_test *test, struct str name, bool saves)
 {
-	struct invocation *cmd = test->cmd;
-	const char *path = critic_test_path(cmd->a, cmd->profiles, &test->profile);
-	const char *from = command_value(cmd, "from");
+	struct context *ctx = test->ctx;
+	const char *path = critic_test_path(ctx->a, ctx->profiles, &test->profile);
+	const char *from = command_value(ctx->args, "from");
 
 	if (from) {
 		test_sample_rows(test, from, (int)test->n_wanted);
@@ -131,18 +131,18 @@ static int test_profile(struct profile_test *test, struct str name, bool saves)
 		test_load_decisions(test);
 	} else if (access(path, F_OK) != 0) {
 		const struct str error =
-			arena_printf(cmd->a,
+			arena_printf(ctx->a,
 				     "%s has no " CRITIC_TEST_FILE
 				     "; make cases with --from FILE or --batch BATCH",
 				     name.p);
 
-		command_error(cmd, error.p);
-		return cmd->n_operand ? EXIT_DATA : EXIT_DONE;
+		context_error(ctx, error.p);
+		return ctx->args->n_operand ? EXIT_DATA : EXIT_DONE;
 	} else if (!read_cases(test)) {
 		return EXIT_DATA;
 	}
 	if (saves)
-		check_saving(cmd, path);
+		check_saving(ctx, path);
 	print_plan(test, name);
 	if (from)
 		test_make_cases(test);
@@ -152,39 +152,42 @@ static int test_profile(struct profile_test *test, struct str name, bool saves)
 	return test->exit_status == EXIT_CONFIG ? EXIT_CONFIG : test_summarize(test);
 }
 
-static void read_options(struct invocation *cmd, struct profile_test *test)
+static void read_options(struct context *ctx, struct profile_test *test)
 {
-	const char *sample = command_value(cmd, "sample"), *budget = command_value(cmd, "budget");
-	const char *from = command_value(cmd, "from"), *batch = command_value(cmd, "batch");
+	const char *sample = command_value(ctx->args, "sample"),
+		   *budget = command_value(ctx->args, "budget");
+	const char *from = command_value(ctx->args, "from"),
+		   *batch = command_value(ctx->args, "batch");
 
-	*test = (struct profile_test){.cmd = cmd,
+	*test = (struct profile_test){.ctx = ctx,
 				      .n_wanted = batch ? DECISIONS_DEFAULT : ROWS_DEFAULT,
 				      .budget = ONE_USD,
-				      .is_verbose = command_value(cmd, "verbose") != NULL};
+				      .is_verbose = command_value(ctx->args, "verbose") != NULL};
 	if (from && batch)
-		command_die(cmd, EXIT_USAGE, "--batch: cannot be combined with --from");
-	if (!from && !batch && (sample || command_value(cmd, "save")))
-		command_die(cmd, EXIT_USAGE, "--%s: needs --from FILE or --batch BATCH",
-			    sample ? "sample" : "save");
+		context_fail(ctx, EXIT_USAGE, "--batch: cannot be combined with --from");
+	if (!from && !batch && (sample || command_value(ctx->args, "save")))
+		context_fail(ctx, EXIT_USAGE, "--%s: needs --from FILE or --batch BATCH",
+			     sample ? "sample" : "save");
 	if (sample && !str_to_int(str_c(sample), 1, ROWS_MAX, &test->n_wanted))
-		command_die(cmd, EXIT_USAGE, "--sample: expected an integer from 1 to %d",
-			    ROWS_MAX);
+		context_fail(ctx, EXIT_USAGE, "--sample: expected an integer from 1 to %d",
+			     ROWS_MAX);
 	if (budget && !usd_read(str_c(budget), &test->budget))
-		command_die(cmd, EXIT_USAGE, "--budget: expected US dollars, such as 2.50");
+		context_fail(ctx, EXIT_USAGE, "--budget: expected US dollars, such as 2.50");
 }
 
 /* Returns the name of the profile to test, or the absent string for all. */
-static struct str choose_profile(struct invocation *cmd, const struct json *judged)
+static struct str choose_profile(struct context *ctx, const struct json *judged)
 {
-	const char *name = cmd->operand[0];
+	const char *name = ctx->args->operand[0];
 
 	if (!name && judged)
 		name = member_str(judged, "name").p;
-	if (!name && command_value(cmd, "from") && !(name = command_profile_name(cmd)))
-		command_die(cmd, EXIT_USAGE, "--from: name the profile that the rows are for");
-	command_profiles(cmd, name);
-	if (name && !profiles_named(cmd->profiles, str_c(name), &cmd->err))
-		command_die(cmd, EXIT_DATA, "%s", cmd->err.text);
+	if (!name && command_value(ctx->args, "from") &&
+	    !(name = command_profile_name(ctx, ctx->args)))
+		context_fail(ctx, EXIT_USAGE, "--from: name the profile that the rows are for");
+	context_profiles(ctx, name);
+	if (name && !profiles_named(ctx->profiles, str_c(name), &ctx->err))
+		context_fail(ctx, EXIT_DATA, "%s", ctx->err.text);
 	return str_c(name);
 }
 
@@ -192,18 +195,19 @@ static struct str choose_profile(struct invocation *cmd, const struct json *judg
  * the checks and it. */
 static void use_profile(struct profile_test *test, int i)
 {
-	struct invocation *cmd = test->cmd;
-	const char *name = command_value(cmd, "critic");
-	const struct model *critic = name ? settings_model(&cmd->settings, str_c(name)) : NULL;
+	struct context *ctx = test->ctx;
+	const char *name = command_value(ctx->args, "critic");
+	const struct model *critic = name ? settings_model(&ctx->settings, str_c(name)) : NULL;
 	struct str arm;
 
 	if (name && !critic)
-		command_die(cmd, EXIT_USAGE, "--critic: \"%s\" is not defined under `models` in %s",
-			    name, cmd->settings.path);
-	profiles_share_at(cmd->profiles, i, &arm);
-	if (arm.p && profiles_select_arm(cmd->profiles, arm, &cmd->err) != ST_OK)
-		BUG("%s", cmd->err.text);
-	test->profile = *profiles_at(cmd->profiles, i);
+		context_fail(ctx, EXIT_USAGE,
+			     "--critic: \"%s\" is not defined under `models` in %s", name,
+			     ctx->settings.path);
+	profiles_share_at(ctx->profiles, i, &arm);
+	if (arm.p && profiles_select_arm(ctx->profiles, arm, &ctx->err) != ST_OK)
+		BUG("%s", ctx->err.text);
+	test->profile = *profiles_at(ctx->profiles, i);
 	test->profile.gate = false;
 	test->profile.n_tool = 0;
 	if (critic)
@@ -217,26 +221,26 @@ static bool is_tested(const struct profile *profile, struct str wanted)
 }
 
 /* Each profile or arm gets an equal share of the money that is left. --save saves the first. */
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	struct profile_test given;
 	int exit_status = EXIT_DONE, n_all = 0, n_done = 0;
 	int64_t spent = 0;
 	bool has_failed = false;
 
-	read_options(cmd, &given);
-	if (command_value(cmd, "batch"))
-		given.judged = test_find_decisions(cmd, cmd->operand[0]);
+	read_options(ctx, &given);
+	if (command_value(ctx->args, "batch"))
+		given.judged = test_find_decisions(ctx, ctx->args->operand[0]);
 
-	const struct str wanted = choose_profile(cmd, given.judged);
+	const struct str wanted = choose_profile(ctx, given.judged);
 
-	for (int i = 0; profiles_at(cmd->profiles, i); i++)
-		n_all += is_tested(profiles_at(cmd->profiles, i), wanted);
+	for (int i = 0; profiles_at(ctx->profiles, i); i++)
+		n_all += is_tested(profiles_at(ctx->profiles, i), wanted);
 	if (n_all == 0)
-		command_die(cmd, EXIT_DATA,
-			    "there is no critic to test, because of the profile's `mode`");
+		context_fail(ctx, EXIT_DATA,
+			     "there is no critic to test, because of the profile's `mode`");
 	for (int i = 0; n_done < n_all; i++) {
-		if (!is_tested(profiles_at(cmd->profiles, i), wanted))
+		if (!is_tested(profiles_at(ctx->profiles, i), wanted))
 			continue;
 
 		struct profile_test test = given;
@@ -246,8 +250,8 @@ static int run(struct invocation *cmd)
 		if (n_done++)
 			printf("\n");
 
-		const int status = test_profile(&test, profiles_name_at(cmd->profiles, i),
-						n_done == 1 && command_value(cmd, "save"));
+		const int status = test_profile(&test, profiles_name_at(ctx->profiles, i),
+						n_done == 1 && command_value(ctx->args, "save"));
 
 		has_failed |= status == EXIT_NO;
 		exit_status = MAX(exit_status, status);

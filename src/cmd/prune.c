@@ -19,23 +19,23 @@ struct prune {
 };
 
 /* A job cannot be pruned before it is in the rollups, which read its content. */
-static void roll_up(struct invocation *cmd)
+static void roll_up(struct context *ctx)
 {
 	for (bool has_more = true; has_more;)
-		has_more = pg_bool(command_loop_rows(cmd, SQL(prune_roll_up)), 0, 0);
+		has_more = pg_bool(context_loop_rows(ctx, SQL(prune_roll_up)), 0, 0);
 }
 
 /* Without a retention period, only the months that are to be dropped are pruned. */
-static void prune_jobs(struct invocation *cmd, struct prune *p)
+static void prune_jobs(struct context *ctx, struct prune *p)
 {
 	enum { LAST_NO, N_EXAMINED, N_JOBS, N_DEAD_LETTERS };
 	const char *before = p->days ? NULL : p->before, *after = "0";
-	int64_t n_expired = pg_int(command_rows(cmd, SQL(prune_count), p->days, before), 0, 0);
+	int64_t n_expired = pg_int(context_rows(ctx, SQL(prune_count), p->days, before), 0, 0);
 	int64_t n_examined = 0, n_jobs = 0, n_dead_letters = 0, n_rows = 0, n;
 
 	for (bool has_more = n_expired > 0; has_more;) {
 		const struct pg_rows *rows =
-			command_loop_rows(cmd, SQL(prune_next), p->days, before, after);
+			context_loop_rows(ctx, SQL(prune_next), p->days, before, after);
 
 		has_more = pg_int(rows, 0, N_EXAMINED) > 0;
 		n_examined += pg_int(rows, 0, N_EXAMINED);
@@ -44,28 +44,28 @@ static void prune_jobs(struct invocation *cmd, struct prune *p)
 		after = pg_text(rows, 0, LAST_NO).p;
 		if (n_examined > n_expired) /* more have expired meanwhile */
 			n_expired = n_examined;
-		progress_show(&cmd->progress, n_examined, n_expired, "%lld of %lld jobs examined",
+		progress_show(&ctx->progress, n_examined, n_expired, "%lld of %lld jobs examined",
 			      (long long)n_examined, (long long)n_expired);
 	}
-	while ((n = pg_int(command_loop_rows(cmd, SQL(prune_skipped_rows), p->days, before), 0, 0)))
+	while ((n = pg_int(context_loop_rows(ctx, SQL(prune_skipped_rows), p->days, before), 0, 0)))
 		n_rows += n;
 	json_put_int(&p->out, "n_skipped_rows", n_rows);
 	json_put_int(&p->out, "n_jobs", n_jobs);
 	json_put_int(&p->out, "n_dead_letters", n_dead_letters);
 	json_put_int(&p->out, "n_kept",
-		     pg_int(command_rows(cmd, SQL(prune_count), p->days, before), 0, 0));
+		     pg_int(context_rows(ctx, SQL(prune_count), p->days, before), 0, 0));
 }
 
 /* Drops one month after the other, oldest first. Returns an exit status instead of dying, so that
  * what was done is still printed. */
-static int drop_months(struct invocation *cmd, struct prune *p, struct err *err)
+static int drop_months(struct context *ctx, struct prune *p, struct err *err)
 {
 	enum { MONTH, N_JOBS, N_BYTES, BLOCKER };
 	struct pg_rows *rows;
 
 	for (int n_attempts = 0; n_attempts < DROP_ATTEMPTS_MAX;) {
-		if (pg_query(cmd->pg, SQL(prune_drop_month), &p->before, 1, &rows, err) != ST_OK)
-			return pg_was_refused(cmd->pg) ? EXIT_DATA : EXIT_UNAVAILABLE;
+		if (pg_query(ctx->pg, SQL(prune_drop_month), &p->before, 1, &rows, err) != ST_OK)
+			return pg_was_refused(ctx->pg) ? EXIT_DATA : EXIT_UNAVAILABLE;
 		if (pg_n(rows) == 0) {
 			pg_rows_free(rows);
 			return EXIT_DONE;
@@ -75,7 +75,7 @@ static int drop_months(struct invocation *cmd, struct prune *p, struct err *err)
 
 		if (blocker.p) {
 			n_attempts++;
-			progress_show(&cmd->progress, 0, 0, "Waiting: %s", blocker.p);
+			progress_show(&ctx->progress, 0, 0, "Waiting: %s", blocker.p);
 			(void)err_set(err, ST_DOWN, "%s was not dropped: %s; try again later",
 				      month.p, blocker.p);
 		} else {
@@ -108,42 +108,42 @@ static void put_text(const struct json *result, struct terminal *term)
 	terminal_fill_each(term, months, "Dropped *{month}*: {n_jobs#job}[, {megabytes,} MB].\n");
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	const char *month = command_value(cmd, "drop-before");
+	const char *month = command_value(ctx->args, "drop-before");
 	struct buf text = BUF(RESULT_BYTES_MAX);
 	struct prune p = {.out = {.buf = &text}};
 	int64_t month_ms;
 	struct err err;
 
-	if (cmd->settings.retention_days >= 0)
-		p.days = arena_int(cmd->a, cmd->settings.retention_days).p;
-	if (month && !timestamp_read(arena_printf(cmd->a, "%s-01T00:00:00Z", month), &month_ms))
-		command_die(cmd, EXIT_USAGE, "--drop-before: expected YYYY-MM, such as 2026-01");
+	if (ctx->settings.retention_days >= 0)
+		p.days = arena_int(ctx->a, ctx->settings.retention_days).p;
+	if (month && !timestamp_read(arena_printf(ctx->a, "%s-01T00:00:00Z", month), &month_ms))
+		context_fail(ctx, EXIT_USAGE, "--drop-before: expected YYYY-MM, such as 2026-01");
 	if (month && month_ms > clock_unix_ms())
-		command_die(cmd, EXIT_USAGE,
-			    "--drop-before: expected this month or an earlier one, because "
-			    "only months that are over can be dropped");
+		context_fail(ctx, EXIT_USAGE,
+			     "--drop-before: expected this month or an earlier one, because "
+			     "only months that are over can be dropped");
 	if (month)
-		p.before = arena_printf(cmd->a, "%s-01", month).p;
+		p.before = arena_printf(ctx->a, "%s-01", month).p;
 	if (!p.days && !p.before)
-		command_die(cmd, EXIT_CONFIG,
-			    "retention_days is not set; add `retention_days: 90`, for "
-			    "example, to the settings");
+		context_fail(ctx, EXIT_CONFIG,
+			     "retention_days is not set; add `retention_days: 90`, for "
+			     "example, to the settings");
 
-	cmd->activity = ACTIVITY_ERASE;
+	ctx->activity = ACTIVITY_ERASE;
 	json_open(&p.out, NULL, '{');
-	roll_up(cmd);
-	prune_jobs(cmd, &p);
+	roll_up(ctx);
+	prune_jobs(ctx, &p);
 	json_open(&p.out, "dropped", '[');
-	const int exit_status = p.before ? drop_months(cmd, &p, &err) : EXIT_DONE;
+	const int exit_status = p.before ? drop_months(ctx, &p, &err) : EXIT_DONE;
 	json_close(&p.out, ']');
 	json_close(&p.out, '}');
 
-	progress_clear(&cmd->progress);
-	command_print_json(cmd, arena_take(cmd->a, &text), put_text);
+	progress_clear(&ctx->progress);
+	command_print_json(ctx, ctx->args, arena_take(ctx->a, &text), put_text);
 	if (exit_status != EXIT_DONE)
-		command_error(cmd, err.text);
+		context_error(ctx, err.text);
 	return exit_status;
 }
 

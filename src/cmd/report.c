@@ -36,17 +36,17 @@ static void put_alerts(const struct json *answer, struct terminal *term)
 
 /* ---- the command ---- */
 
-static void warn_if_slow(struct invocation *cmd)
+static void warn_if_slow(struct context *ctx)
 {
-	if (json_bool(command_query(cmd, SQL(report_is_slow))))
+	if (json_bool(context_query(ctx, SQL(report_is_slow))))
 		terminal_error(NULL, 0, "draftmill report",
 			       "this will be slow because the rollups are behind; start a worker, "
 			       "or run `call draftmill.drain_rollup_queue()` in psql");
 }
 
-static int report_alerts(struct invocation *cmd)
+static int report_alerts(struct context *ctx)
 {
-	const struct settings *settings = &cmd->settings;
+	const struct settings *settings = &ctx->settings;
 	struct buf retirements = BUF(RETIREMENTS_BYTES_MAX);
 	struct json_out o = {.buf = &retirements};
 
@@ -56,68 +56,69 @@ static int report_alerts(struct invocation *cmd)
 			json_put_int(&o, settings->model[i].name.p,
 				     settings->model[i].retirement_ms);
 	json_close(&o, '}');
-	warn_if_slow(cmd);
+	warn_if_slow(ctx);
 
 	const struct json *answer =
-		command_query(cmd, SQL(report_alerts), arena_take(cmd->a, &retirements).p);
+		context_query(ctx, SQL(report_alerts), arena_take(ctx->a, &retirements).p);
 
-	command_print(cmd, answer, put_alerts);
+	command_print(ctx, ctx->args, answer, put_alerts);
 	return json_size(json_get(answer, "alerts")) ? EXIT_NO : EXIT_DONE;
 }
 
-static void report_metrics(struct invocation *cmd, const char *batch)
+static void report_metrics(struct context *ctx, const char *batch)
 {
-	const char *price = arena_int(cmd->a, cmd->settings.review_cost_micro_usd).p;
+	const char *price = arena_int(ctx->a, ctx->settings.review_cost_micro_usd).p;
 
-	warn_if_slow(cmd);
-	const struct json *report = command_query(cmd, SQL(report_metrics), batch, price);
+	warn_if_slow(ctx);
+	const struct json *report = context_query(ctx, SQL(report_metrics), batch, price);
 
 	if (batch && member_int(report, "n_jobs") == 0)
-		command_die(cmd, EXIT_DATA, "--batch: no jobs found in this batch");
-	command_print(cmd, report, report_text);
+		context_fail(ctx, EXIT_DATA, "--batch: no jobs found in this batch");
+	command_print(ctx, ctx->args, report, report_text);
 }
 
-static void report_period(struct invocation *cmd, const char *batch, const char *period)
+static void report_period(struct context *ctx, const char *batch, const char *period)
 {
 	static const char *const periods[] = {"week", "month", "year", NULL};
-	const char *price = arena_int(cmd->a, cmd->settings.review_cost_micro_usd).p;
+	const char *price = arena_int(ctx->a, ctx->settings.review_cost_micro_usd).p;
 
 	if (str_among(str_c(period), periods) < 0)
-		command_die(cmd, EXIT_USAGE, "--period: expected week, month or year");
-	warn_if_slow(cmd);
-	const struct json *report = command_query(cmd, SQL(report_period), batch, price,
-						  arena_printf(cmd->a, "this_%s", period).p);
+		context_fail(ctx, EXIT_USAGE, "--period: expected week, month or year");
+	warn_if_slow(ctx);
+	const struct json *report = context_query(ctx, SQL(report_period), batch, price,
+						  arena_printf(ctx->a, "this_%s", period).p);
 
 	if (json_kind(report) != JSON_OBJECT)
-		command_die(cmd, EXIT_DATA, "--batch: no jobs found in this batch");
-	command_print(cmd, report, report_period_text);
+		context_fail(ctx, EXIT_DATA, "--batch: no jobs found in this batch");
+	command_print(ctx, ctx->args, report, report_period_text);
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	const char *batch = command_value(cmd, "batch"), *period = command_value(cmd, "period");
-	const bool wants_alerts = command_value(cmd, "alerts");
+	const char *batch = command_value(ctx->args, "batch"),
+		   *period = command_value(ctx->args, "period");
+	const bool wants_alerts = command_value(ctx->args, "alerts");
 
 	if (batch && wants_alerts)
-		command_die(cmd, EXIT_USAGE, "--alerts covers all batches; remove --batch");
+		context_fail(ctx, EXIT_USAGE, "--alerts covers all batches; remove --batch");
 	if (period && wants_alerts)
-		command_die(cmd, EXIT_USAGE, "--alerts covers the latest jobs; remove --period");
-	cmd->activity = ACTIVITY_READ;
+		context_fail(ctx, EXIT_USAGE, "--alerts covers the latest jobs; remove --period");
+	ctx->activity = ACTIVITY_READ;
 	if (wants_alerts)
-		return report_alerts(cmd);
+		return report_alerts(ctx);
 	if (period) {
-		report_period(cmd, batch, period);
+		report_period(ctx, batch, period);
 		return EXIT_DONE;
 	}
 
 	/* An evaluation is not in the rollups. Its report compares it with its baseline. */
 	const struct json *comparison =
-		batch ? command_query(cmd, SQL(comparison_result), batch) : NULL;
+		batch ? context_query(ctx, SQL(comparison_result), batch) : NULL;
 
 	if (json_kind(comparison) == JSON_OBJECT)
-		command_print(cmd, comparison, comparison_text);
+		command_print(ctx, ctx->args, comparison, comparison_text);
 	else
-		report_metrics(cmd, batch);
+		report_metrics(ctx, batch);
 	return EXIT_DONE;
 }
 

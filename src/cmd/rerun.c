@@ -25,7 +25,7 @@ enum { HAS_JOBS, IS_PAUSED, HOLD };
 /* ---- the rerun ---- */
 
 /* A job that is still in Kafka names the old profile version, so it must be stored first. */
-static void await_intake(struct invocation *cmd, const char *batch)
+static void await_intake(struct context *ctx, const char *batch)
 {
 	static const char *const obstacles[] = {"no_worker", "interrupted", "dead_letter", NULL};
 	static const struct err in_kafka = {
@@ -33,28 +33,28 @@ static void await_intake(struct invocation *cmd, const char *batch)
 		.text = "nothing was rerun, because submitted jobs are still in Kafka"};
 	struct wait wait = {.batch = batch, .goal = UNTIL_STORED, .obstacles = obstacles};
 
-	wait_for_batch(cmd, &wait);
+	wait_for_batch(ctx, &wait);
 	wait_explain(&wait);
 	if (wait_count(&wait, "no_worker"))
-		command_die_with(cmd, EXIT_TEMPORARY, &in_kafka);
+		context_fail_with(ctx, EXIT_TEMPORARY, &in_kafka);
 }
 
-static void require_jobs(struct invocation *cmd, const char *batch)
+static void require_jobs(struct context *ctx, const char *batch)
 {
-	if (!pg_bool(command_rows(cmd, SQL(rerun_batch_state), batch), 0, HAS_JOBS))
-		command_die_with(cmd, EXIT_DATA,
-				 &(struct err){.code = "batch_has_no_jobs",
-					       .text = "--batch: no jobs found in this batch"});
+	if (!pg_bool(context_rows(ctx, SQL(rerun_batch_state), batch), 0, HAS_JOBS))
+		context_fail_with(ctx, EXIT_DATA,
+				  &(struct err){.code = "batch_has_no_jobs",
+						.text = "--batch: no jobs found in this batch"});
 }
 
 /* It has none if its profile sends emails, because `once_per: change` excludes that. */
-static void require_outputs(struct invocation *cmd, const char *source)
+static void require_outputs(struct context *ctx, const char *source)
 {
-	if (!pg_n(command_rows(cmd, SQL(rerun_has_outputs), source)))
-		command_die_with(cmd, EXIT_DATA,
-				 &(struct err){.code = "source_has_no_outputs",
-					       .text = "--source: it has no released outputs of a "
-						       "profile with `once_per: change`"});
+	if (!pg_n(context_rows(ctx, SQL(rerun_has_outputs), source)))
+		context_fail_with(ctx, EXIT_DATA,
+				  &(struct err){.code = "source_has_no_outputs",
+						.text = "--source: it has no released outputs of a "
+							"profile with `once_per: change`"});
 }
 
 static void report_rejected(struct str id, const char *why)
@@ -63,12 +63,12 @@ static void report_rejected(struct str id, const char *why)
 }
 
 /* Says how many edits --from-scratch discards, and lets a person at a terminal decline. */
-static void warn_of_discarding(struct invocation *cmd, const struct rerun_request *request)
+static void warn_of_discarding(struct context *ctx, const struct rerun_request *request)
 {
-	const struct rerun_client client = {.pg = cmd->pg, .settings = &cmd->settings};
+	const struct rerun_client client = {.pg = ctx->pg, .settings = &ctx->settings};
 	struct rerun_status forecast;
 
-	command_check(cmd, rerun_forecast(&client, cmd->profiles, request, &forecast, &cmd->err));
+	context_check(ctx, rerun_forecast(&client, ctx->profiles, request, &forecast, &ctx->err));
 
 	const int64_t n = forecast.count[COUNT_edits_discarded];
 	const bool is_estimate = forecast.n_examined < forecast.n_jobs;
@@ -79,42 +79,42 @@ static void warn_of_discarding(struct invocation *cmd, const struct rerun_reques
 		fprintf(stderr, "--from-scratch discards %s%lld edit%s by reviewers.\n",
 			is_estimate ? "about " : "", (long long)n, plural(n));
 	if (n > 0 || is_estimate)
-		command_confirm(cmd, "nothing was rerun");
+		context_confirm(ctx, "nothing was rerun");
 }
 
 /* Records the request, and does its chunks. With --no-wait it does only the first, which is all
  * that a small batch needs. */
-static void rerun(struct invocation *cmd, const struct rerun_client *client,
+static void rerun(struct context *ctx, const struct rerun_client *client,
 		  struct rerun_request *request, struct rerun_status *status)
 {
 	int64_t rerun_no;
 
-	command_check(cmd,
-		      rerun_record(cmd->a, client, cmd->profiles, request, &rerun_no, &cmd->err));
-	cmd->consequence = "the rerun is recorded, and workers will go on with it";
-	cmd->progress = progress_start();
+	context_check(ctx,
+		      rerun_record(ctx->a, client, ctx->profiles, request, &rerun_no, &ctx->err));
+	ctx->consequence = "the rerun is recorded, and workers will go on with it";
+	ctx->progress = progress_start();
 	/* From here on, the recorded versions apply instead of the files. */
-	profiles_free(cmd->profiles);
-	cmd->profiles = profiles_new(&cmd->settings);
+	profiles_free(ctx->profiles);
+	ctx->profiles = profiles_new(&ctx->settings);
 	for (;;) {
-		command_check(cmd,
-			      rerun_advance(client, cmd->profiles, rerun_no, status, &cmd->err));
+		context_check(ctx,
+			      rerun_advance(client, ctx->profiles, rerun_no, status, &ctx->err));
 		if (status->state >= RERUN_BLOCKED || !client->goes_on)
 			break;
 		if (status->state == RERUN_WAITING) {
-			progress_show(&cmd->progress, 0, 0,
+			progress_show(&ctx->progress, 0, 0,
 				      "waiting for decisions that can still be undone");
 			poll(NULL, 0, POLL_MS);
 		} else if (status->n_examined < status->n_jobs) {
-			progress_show_count(&cmd->progress, status->n_examined, status->n_jobs,
+			progress_show_count(&ctx->progress, status->n_examined, status->n_jobs,
 					    "jobs examined");
 		}
 	}
 	if (status->state == RERUN_FINISHED && status->n_jobs > 0)
-		progress_show_count(&cmd->progress, status->n_jobs, status->n_jobs,
+		progress_show_count(&ctx->progress, status->n_jobs, status->n_jobs,
 				    "jobs examined");
-	progress_clear(&cmd->progress);
-	cmd->consequence = NULL;
+	progress_clear(&ctx->progress);
+	ctx->consequence = NULL;
 }
 
 /* ---- the result ---- */
@@ -231,10 +231,10 @@ static void put_text(const struct json *counts, struct terminal *term)
 	put_skipped_batches(json_get(counts, "skipped_batches"), term);
 }
 
-static struct str result_json(struct invocation *cmd, const struct rerun_request *request,
+static struct str result_json(struct context *ctx, const struct rerun_request *request,
 			      const struct rerun_status *status)
 {
-	const bool is_dry_run = command_value(cmd, "dry-run");
+	const bool is_dry_run = command_value(ctx->args, "dry-run");
 	struct buf text = BUF(RESULT_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
@@ -242,14 +242,14 @@ static struct str result_json(struct invocation *cmd, const struct rerun_request
 	json_put_optional(&o, "source", str_c(request->source));
 	if (request->batch && !request->source) {
 		const struct pg_rows *source =
-			command_rows(cmd, SQL(rerun_source_of_batch), request->batch);
+			context_rows(ctx, SQL(rerun_source_of_batch), request->batch);
 
 		if (pg_n(source))
 			json_put_raw(&o, "batch_source", pg_text(source, 0, 0));
 	}
 	if (request->batch) {
 		const struct pg_rows *state =
-			command_rows(cmd, SQL(rerun_batch_state), request->batch);
+			context_rows(ctx, SQL(rerun_batch_state), request->batch);
 
 		json_put_str(&o, "batch", str_c(request->batch));
 		json_put_bool(&o, "paused", pg_bool(state, 0, IS_PAUSED));
@@ -257,7 +257,7 @@ static struct str result_json(struct invocation *cmd, const struct rerun_request
 			json_put_bool(&o, "on_hold", true);
 	} else if (request->reason) {
 		const struct pg_rows *skipped =
-			command_rows(cmd, SQL(rerun_skipped_batches), request->reason);
+			context_rows(ctx, SQL(rerun_skipped_batches), request->reason);
 
 		json_put_raw(&o, "skipped_batches", pg_text(skipped, 0, 0));
 	}
@@ -274,7 +274,7 @@ static struct str result_json(struct invocation *cmd, const struct rerun_request
 			json_put_int(&o, rerun_count_names[i], status->count[i]);
 	json_put_usd(&o, "estimated_cost_usd", status->count[COUNT_cost_micro_usd]);
 	json_close(&o, '}');
-	return arena_take(cmd->a, &text);
+	return arena_take(ctx->a, &text);
 }
 
 /* ---- the command ---- */
@@ -286,71 +286,71 @@ static bool opens_review(const char *name)
 	return reason != STOP_NONE && stop_reason_outcome(reason) == OUTCOME_escalated;
 }
 
-static struct rerun_request read_request(struct invocation *cmd)
+static struct rerun_request read_request(struct context *ctx)
 {
-	struct rerun_request request = {.batch = command_value(cmd, "batch"),
-					.reason = command_value(cmd, "reason"),
-					.includes_started = command_value(cmd, "started"),
-					.from_scratch = command_value(cmd, "from-scratch"),
-					.actor = command_user_name(),
-					.source = command_value(cmd, "source")};
-	const char *budget = command_value(cmd, "budget");
+	struct rerun_request request = {.batch = command_value(ctx->args, "batch"),
+					.reason = command_value(ctx->args, "reason"),
+					.includes_started = command_value(ctx->args, "started"),
+					.from_scratch = command_value(ctx->args, "from-scratch"),
+					.actor = ctx->actor,
+					.source = command_value(ctx->args, "source")};
+	const char *budget = command_value(ctx->args, "budget");
 	int64_t budget_micro_usd = 0;
 
 	if (!request.batch && !request.reason && !request.source)
-		command_die(cmd, EXIT_USAGE, "--batch, --reason or --source is required");
+		context_fail(ctx, EXIT_USAGE, "--batch, --reason or --source is required");
 	if (request.source && (request.batch || request.reason))
-		command_die(cmd, EXIT_USAGE, "--source: cannot be used with --batch or --reason");
+		context_fail(ctx, EXIT_USAGE, "--source: cannot be used with --batch or --reason");
 	if (budget && !request.source)
-		command_die(cmd, EXIT_USAGE, "--budget needs --source");
+		context_fail(ctx, EXIT_USAGE, "--budget needs --source");
 	if (budget && !usd_read(str_c(budget), &budget_micro_usd))
-		command_die(cmd, EXIT_USAGE, "--budget: expected US dollars, such as 120 or 0.50");
-	request.budget = budget ? arena_int(cmd->a, budget_micro_usd).p : NULL;
+		context_fail(ctx, EXIT_USAGE, "--budget: expected US dollars, such as 120 or 0.50");
+	request.budget = budget ? arena_int(ctx->a, budget_micro_usd).p : NULL;
 	if (!request.batch && request.includes_started)
-		command_die(cmd, EXIT_USAGE, "--started needs --batch");
+		context_fail(ctx, EXIT_USAGE, "--started needs --batch");
 	/* A draft that is written again loses its referral, its objections and its edits. */
 	if (!request.batch && request.from_scratch)
-		command_die(cmd, EXIT_USAGE, "--from-scratch needs --batch");
+		context_fail(ctx, EXIT_USAGE, "--from-scratch needs --batch");
 	if (!request.batch && stop_reason_read(str_c(request.reason)) == STOP_referred)
-		command_die(cmd, EXIT_USAGE, "--reason referred needs --batch");
-	command_refuse_evaluation(cmd, request.batch);
+		context_fail(ctx, EXIT_USAGE, "--reason referred needs --batch");
+	context_refuse_evaluation(ctx, request.batch);
 	if (request.reason && !opens_review(request.reason))
-		command_die(cmd, EXIT_USAGE,
-			    "--reason: expected the stop reason of a review, such as "
-			    "max_iterations; `draftmill report --json` lists those of a batch");
+		context_fail(ctx, EXIT_USAGE,
+			     "--reason: expected the stop reason of a review, such as "
+			     "max_iterations; `draftmill report --json` lists those of a batch");
 	return request;
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	struct rerun_request request = read_request(cmd);
-	const bool is_dry_run = command_value(cmd, "dry-run");
+	struct rerun_request request = read_request(ctx);
+	const bool is_dry_run = command_value(ctx->args, "dry-run");
 	struct rerun_status status;
 
-	command_profiles(cmd, NULL);
-	command_connect(cmd);
-	cmd->activity = ACTIVITY_REPEATABLE;
+	context_profiles(ctx, NULL);
+	context_connect(ctx);
+	ctx->activity = ACTIVITY_REPEATABLE;
 	if (request.batch && !is_dry_run)
-		await_intake(cmd, request.batch);
+		await_intake(ctx, request.batch);
 	if (request.batch)
-		require_jobs(cmd, request.batch);
+		require_jobs(ctx, request.batch);
 	if (request.source)
-		require_outputs(cmd, request.source);
+		require_outputs(ctx, request.source);
 
-	const struct rerun_client client = {cmd->pg, &cmd->settings, report_rejected,
-					    .goes_on = !command_value(cmd, "no-wait")};
+	const struct rerun_client client = {ctx->pg, &ctx->settings, report_rejected,
+					    .goes_on = !command_value(ctx->args, "no-wait")};
 
 	if (is_dry_run) {
-		command_check(cmd,
-			      rerun_forecast(&client, cmd->profiles, &request, &status, &cmd->err));
+		context_check(ctx,
+			      rerun_forecast(&client, ctx->profiles, &request, &status, &ctx->err));
 	} else {
 		if (request.from_scratch)
-			warn_of_discarding(cmd, &request);
-		rerun(cmd, &client, &request, &status);
+			warn_of_discarding(ctx, &request);
+		rerun(ctx, &client, &request, &status);
 	}
 	if (status.state == RERUN_CANCELED)
-		command_die(cmd, EXIT_DATA, "the batch was canceled during the rerun");
-	command_print_json(cmd, result_json(cmd, &request, &status),
+		context_fail(ctx, EXIT_DATA, "the batch was canceled during the rerun");
+	command_print_json(ctx, ctx->args, result_json(ctx, &request, &status),
 			   request.source ? put_outputs : put_text);
 	if (status.state == RERUN_BLOCKED && client.goes_on)
 		return EXIT_TEMPORARY;

@@ -9,28 +9,28 @@
 #include <stdio.h>
 #include <unistd.h>
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	if (!cmd->settings.smtp.url)
-		command_die(cmd, EXIT_CONFIG,
-			    "no relay is set; set smtp.url, for example to "
-			    "smtp://smtp.example.com:587");
+	if (!ctx->settings.smtp.url)
+		context_fail(ctx, EXIT_CONFIG,
+			     "no relay is set; set smtp.url, for example to "
+			     "smtp://smtp.example.com:587");
 
-	if (cmd->settings.smtp.user) {
+	if (ctx->settings.smtp.user) {
 		struct buf password = BUF(1);
 
-		if (credential_read_password(&cmd->settings.smtp.password, &password, &cmd->err) ==
+		if (credential_read_password(&ctx->settings.smtp.password, &password, &ctx->err) ==
 		    ST_INVALID)
-			command_die(cmd, EXIT_CONFIG, "smtp.password: %s", cmd->err.text);
+			context_fail(ctx, EXIT_CONFIG, "smtp.password: %s", ctx->err.text);
 		buf_release(&password);
 	}
 
-	const enum status status = sender_run(&cmd->settings, &cmd->err);
+	const enum status status = sender_run(&ctx->settings, &ctx->err);
 
 	if (status == ST_INVALID)
-		command_die(cmd, EXIT_CONFIG, "%s", cmd->err.text);
+		context_fail(ctx, EXIT_CONFIG, "%s", ctx->err.text);
 	if (status != ST_OK) { /* other threads still use the settings and the libraries */
-		fprintf(stderr, "draftmill send: %s\n", cmd->err.text);
+		fprintf(stderr, "draftmill send: %s\n", ctx->err.text);
 		_exit(EXIT_TEMPORARY);
 	}
 	return EXIT_DONE;

@@ -40,65 +40,68 @@ static void put_text(const struct json *result, struct terminal *term)
 }
 
 /* Returns the result of send_retry_state. */
-static const struct json *find_emails(struct invocation *cmd, const char *batch)
+static const struct json *find_emails(struct context *ctx, const char *batch)
 {
 	const char *job_no =
-		batch ? NULL : member_str(command_find_job(cmd, "nothing was retried"), "job_no").p;
-	const struct json *emails = command_query(cmd, SQL(send_retry_state), batch, job_no);
+		batch ? NULL
+		      : member_str(command_find_job(ctx, ctx->args, "nothing was retried"),
+				   "job_no")
+				.p;
+	const struct json *emails = context_query(ctx, SQL(send_retry_state), batch, job_no);
 
 	if (json_kind(emails) != JSON_OBJECT)
-		command_die(
-			cmd, EXIT_DATA, "%s",
+		context_fail(
+			ctx, EXIT_DATA, "%s",
 			batch ? "--batch: no batch of this name has emails; `draftmill batch` "
 				"lists them"
 			      : "this job has no email, because it was not released with `send`");
 	if (!batch && !member_int(emails, "failed") && !member_int(emails, "unknown"))
-		command_die(cmd, EXIT_DATA, "nothing was retried, because this email %s",
-			    member_int(emails, "sent")	   ? "was sent"
-			    : member_int(emails, "queued") ? "is still queued"
-							   : "is canceled");
+		context_fail(ctx, EXIT_DATA, "nothing was retried, because this email %s",
+			     member_int(emails, "sent")	    ? "was sent"
+			     : member_int(emails, "queued") ? "is still queued"
+							    : "is canceled");
 	return emails;
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	enum { N_QUEUED, N_BLOCKED };
-	const char *batch = command_value(cmd, "batch");
-	const bool is_unknown = command_value(cmd, "unknown");
+	const char *batch = command_value(ctx->args, "batch");
+	const bool is_unknown = command_value(ctx->args, "unknown");
 	struct buf text = BUF(RESULT_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
-	if (!batch == !cmd->n_operand)
-		command_die(cmd, EXIT_USAGE, "%s", cmd->command->operands);
-	if (batch && command_value(cmd, "source"))
-		command_die(cmd, EXIT_USAGE, "--source requires a job id");
-	const struct json *before = find_emails(cmd, batch);
+	if (!batch == !ctx->args->n_operand)
+		context_fail(ctx, EXIT_USAGE, "%s", ctx->args->command->operands);
+	if (batch && command_value(ctx->args, "source"))
+		context_fail(ctx, EXIT_USAGE, "--source requires a job id");
+	const struct json *before = find_emails(ctx, batch);
 	const char *job_no = member_str(before, "job_no").p, *n_confirmed = NULL;
 
 	if (is_unknown && member_int(before, "unknown")) {
 		fputs(terminal_filled(
-			      cmd->a, before,
+			      ctx->a, before,
 			      "warning: {unknown,#unknown email} may have been sent already, "
 			      "so a retry can cause a duplicate\n"),
 		      stderr);
-		if (command_confirm(cmd, "nothing was retried") && batch)
-			n_confirmed = arena_int(cmd->a, member_int(before, "unknown")).p;
+		if (context_confirm(ctx, "nothing was retried") && batch)
+			n_confirmed = arena_int(ctx->a, member_int(before, "unknown")).p;
 	}
 	const struct pg_rows *done =
-		command_rows(cmd, SQL(send_retry), batch, job_no, is_unknown ? "true" : "false",
-			     command_user_name(), n_confirmed);
+		context_rows(ctx, SQL(send_retry), batch, job_no, is_unknown ? "true" : "false",
+			     ctx->actor, n_confirmed);
 
 	if (!pg_n(done))
-		command_die(cmd, EXIT_TEMPORARY,
-			    "nothing was retried, because more emails have become unknown");
+		context_fail(ctx, EXIT_TEMPORARY,
+			     "nothing was retried, because more emails have become unknown");
 	json_open(&o, NULL, '{');
 	json_put_int(&o, "retried", pg_int(done, 0, N_QUEUED));
 	json_put_int(&o, "blocked", pg_int(done, 0, N_BLOCKED));
 	json_put_bool(&o, "were_unknown", is_unknown);
-	json_put_members(&o, command_query(cmd, SQL(send_retry_state), batch, job_no),
+	json_put_members(&o, context_query(ctx, SQL(send_retry_state), batch, job_no),
 			 (const char *const[]){NULL});
 	json_close(&o, '}');
-	command_print_json(cmd, arena_take(cmd->a, &text), put_text);
+	command_print_json(ctx, ctx->args, arena_take(ctx->a, &text), put_text);
 	return job_no && pg_int(done, 0, N_QUEUED) == 0 ? EXIT_DATA : EXIT_DONE;
 }
 

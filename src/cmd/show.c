@@ -15,24 +15,25 @@ static void put_skipped_rows(const struct json *found, struct terminal *term)
 }
 
 /* Returns an exit status instead of dying, because a failed verification takes precedence. */
-static int print_record(struct invocation *cmd, struct err *err)
+static int print_record(struct context *ctx, struct err *err)
 {
-	const bool is_full = command_value(cmd, "full") != NULL;
+	const bool is_full = command_value(ctx->args, "full") != NULL;
 	command_text_fn *put = is_full ? job_record_full_text : job_record_text;
 	struct json *record;
 
-	if (job_record_load(cmd->pg, cmd->operand[0], command_value(cmd, "source"),
+	if (job_record_load(ctx->pg, ctx->args->operand[0], command_value(ctx->args, "source"),
 			    is_full ? WITH_BODIES : WITHOUT_BODIES, &record, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
 
-	const enum job_record kind = job_record_kind(command_keep(cmd, record));
-	const struct json *found = command_query(cmd, SQL(show_skipped_rows), cmd->operand[0]);
+	const enum job_record kind = job_record_kind(context_keep(ctx, record));
+	const struct json *found =
+		context_query(ctx, SQL(show_skipped_rows), ctx->args->operand[0]);
 	const bool has_rows = json_size(json_get(found, "skipped_rows")) > 0;
 
-	if (has_rows && (kind == JOB_RECORD_NONE || !command_value(cmd, "json")))
-		command_print(cmd, found, put_skipped_rows);
+	if (has_rows && (kind == JOB_RECORD_NONE || !command_value(ctx->args, "json")))
+		command_print(ctx, ctx->args, found, put_skipped_rows);
 	if (kind != JOB_RECORD_NONE)
-		command_print(cmd, record, put);
+		command_print(ctx, ctx->args, record, put);
 	else if (!has_rows)
 		return ERR_SET(err, EXIT_DATA, "no job or dead letter has this id or number");
 	if (kind == JOB_RECORD_SEVERAL)
@@ -51,45 +52,46 @@ static void put_warning(const struct json *result, struct terminal *term)
 }
 
 /* Verification knows only ids and numbers, so a job that was found otherwise goes by its number. */
-static const char *job_to_verify(struct invocation *cmd)
+static const char *job_to_verify(struct context *ctx)
 {
 	struct json *found;
 
-	command_check(cmd, job_record_find(command_connect(cmd), cmd->operand[0],
-					   command_value(cmd, "source"), &found, &cmd->err));
+	context_check(ctx, job_record_find(context_connect(ctx), ctx->args->operand[0],
+					   command_value(ctx->args, "source"), &found, &ctx->err));
 
-	const struct json *jobs = json_get(command_keep(cmd, found), "jobs");
+	const struct json *jobs = json_get(context_keep(ctx, found), "jobs");
 
-	if (json_size(jobs) != 1 || str_is(member_str(json_item(jobs, 0), "id"), cmd->operand[0]))
-		return cmd->operand[0];
+	if (json_size(jobs) != 1 ||
+	    str_is(member_str(json_item(jobs, 0), "id"), ctx->args->operand[0]))
+		return ctx->args->operand[0];
 	return member_str(json_item(jobs, 0), "job_no").p;
 }
 
 /* Verifies first, because a tampered row may keep the record from loading. They share a
  * snapshot. */
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	cmd->activity = ACTIVITY_READ;
+	ctx->activity = ACTIVITY_READ;
 
-	const struct verify_scope scope = {.job = job_to_verify(cmd),
+	const struct verify_scope scope = {.job = job_to_verify(ctx),
 					   .check_approval = approval_verify,
-					   .source = command_value(cmd, "source")};
+					   .source = command_value(ctx->args, "source")};
 	struct json *result;
 	struct err err;
 
-	command_check(cmd, verify_run(cmd->pg, &scope, &result, &cmd->err));
-	const bool is_altered = member_int(command_keep(cmd, result), "n_errors") != 0;
+	context_check(ctx, verify_run(ctx->pg, &scope, &result, &ctx->err));
+	const bool is_altered = member_int(context_keep(ctx, result), "n_errors") != 0;
 
-	if (is_altered && !command_value(cmd, "json"))
-		command_print(cmd, result, put_warning);
+	if (is_altered && !command_value(ctx->args, "json"))
+		command_print(ctx, ctx->args, result, put_warning);
 
-	const int exit_status = print_record(cmd, &err);
+	const int exit_status = print_record(ctx, &err);
 
 	if (exit_status != EXIT_DONE)
-		command_error(cmd, err.text);
+		context_error(ctx, err.text);
 	if (is_altered)
-		command_die(cmd, EXIT_NO,
-			    "this job fails verification; `draftmill verify` lists the rows");
+		context_fail(ctx, EXIT_NO,
+			     "this job fails verification; `draftmill verify` lists the rows");
 	return exit_status;
 }
 

@@ -28,7 +28,7 @@ const char *submit_file_name(const struct submit *s, int file)
 
 void submit_log(struct submit *s, const struct item *item, const char *what, const char *why)
 {
-	progress_clear(&s->cmd->progress);
+	progress_clear(&s->ctx->progress);
 	terminal_error(item ? submit_file_name(s, item->file) : NULL, item ? item->row_no : 0, what,
 		       why);
 }
@@ -89,7 +89,7 @@ static void read_and_send(struct submit *s)
 		s->counts->affects_doubts = doubts_have_effect(s);
 		return;
 	}
-	progress_clear(&s->cmd->progress);
+	progress_clear(&s->ctx->progress);
 	if (s->counts->forecast.n_jobs || config->has_budget)
 		plan_print_forecast(&s->counts->forecast, stderr);
 	submit_send(s);
@@ -101,7 +101,7 @@ static void count_ends(struct submit *s, const char *batch)
 	const struct profile *profile = s->config->profile;
 	const char *backfill = profile->once_per == ONCE_PER_CHANGE ? profile->name.p : NULL;
 	const struct json *result =
-		command_query(s->cmd, SQL(submit_result), batch, s->number, backfill);
+		context_query(s->ctx, SQL(submit_result), batch, s->number, backfill);
 
 	for (int i = 0; i < N_OUTCOMES; i++)
 		counts->n_outcome[i] =
@@ -129,11 +129,11 @@ static void await_batch(struct submit *s)
 	const int64_t deadline_mono_ms = clock_mono_ms() + wait.timeout_ms;
 	int64_t n_paused = 0;
 
-	progress_clear(&s->cmd->progress);
-	s->cmd->consequence = "the jobs were submitted, but their progress is unknown";
+	progress_clear(&s->ctx->progress);
+	s->ctx->consequence = "the jobs were submitted, but their progress is unknown";
 	/* Replacements may have stayed in the batches of their jobs. */
 	for (const char *const *other = hold_other_batches(s); wait.batch; wait.batch = *other++) {
-		wait_for_batch(s->cmd, &wait);
+		wait_for_batch(s->ctx, &wait);
 		if (wait.batch == s->config->defaults.batch.p)
 			count_ends(s, wait.batch);
 		wait_explain(&wait);
@@ -146,32 +146,32 @@ static void await_batch(struct submit *s)
 	counts->is_paused = counts->n_open == n_paused;
 }
 
-void submit_run(struct invocation *cmd, const struct submit_config *config,
+void submit_run(struct context *ctx, const struct submit_config *config,
 		struct submit_counts *counts)
 {
 	const struct settings *settings = config->settings;
 	const struct profile *profile = config->profile;
-	struct submit s = {.cmd = cmd,
+	struct submit s = {.ctx = ctx,
 			   .config = config,
 			   .counts = counts,
-			   .arena = cmd->a,
+			   .arena = ctx->a,
 			   .topic = config->topic,
 			   .end = &s.first,
 			   .look_alikes_end = &s.look_alikes,
 			   .began_mono_ms = clock_mono_ms()};
 
-	*counts = (struct submit_counts){.kinds.arena = cmd->a, .addresses = ADDRESSES(cmd->a)};
+	*counts = (struct submit_counts){.kinds.arena = ctx->a, .addresses = ADDRESSES(ctx->a)};
 	if (!s.topic.p)
 		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
 	s.day = config->defaults.today.p ? config->defaults.today : submit_today(&s);
 	s.is_past = str_cmp(s.day, submit_today(&s)) < 0;
 	s.is_late = job_line_is_late(s.day, submit_today(&s));
-	cmd->activity = ACTIVITY_REPEATABLE;
-	cmd->consequence = "nothing was submitted";
+	ctx->activity = ACTIVITY_REPEATABLE;
+	ctx->consequence = "nothing was submitted";
 	if ((config->batch_api || profile->batch_api) &&
-	    !profile_offers_batch_api(profile, &cmd->err))
-		command_die_with(cmd, EXIT_CONFIG, &cmd->err);
-	command_connect(cmd);
+	    !profile_offers_batch_api(profile, &ctx->err))
+		context_fail_with(ctx, EXIT_CONFIG, &ctx->err);
+	context_connect(ctx);
 	plan_open(&s);
 	doubts_open(&s);
 	read_and_send(&s);
@@ -179,8 +179,8 @@ void submit_run(struct invocation *cmd, const struct submit_config *config,
 	(void)fclose(s.spool);
 	if (config->wait && !config->is_dry_run)
 		await_batch(&s);
-	cmd->consequence = NULL;
-	progress_clear(&cmd->progress);
+	ctx->consequence = NULL;
+	progress_clear(&ctx->progress);
 	rows_forget(&s);
 }
 
@@ -318,84 +318,85 @@ static int exit_status_of(const struct submit_counts *counts)
 
 /* ---- the command ---- */
 
-static void read_options(struct invocation *cmd, struct submit_config *config)
+static void read_options(struct context *ctx, struct submit_config *config)
 {
-	const char *timeout = command_value(cmd, "timeout");
-	const char *budget = command_value(cmd, "budget");
+	const char *timeout = command_value(ctx->args, "timeout");
+	const char *budget = command_value(ctx->args, "budget");
 	int64_t seconds = 0;
 
 	*config = (struct submit_config){
-		.settings = &cmd->settings,
-		.defaults = {.profile = str_c(command_profile_name(cmd)),
-			     .batch = str_c(command_value(cmd, "batch")),
-			     .source = str_c(command_value(cmd, "source")),
-			     .today = input_options_today(cmd),
+		.settings = &ctx->settings,
+		.defaults = {.profile = str_c(command_profile_name(ctx, ctx->args)),
+			     .batch = str_c(command_value(ctx->args, "batch")),
+			     .source = str_c(command_value(ctx->args, "source")),
+			     .today = input_options_today(ctx),
 			     .is_submitted = true},
-		.topic = str_c(command_value(cmd, "topic")),
-		.format = input_options_format(cmd),
-		.file = (const char *const *)cmd->operand,
-		.n_file = cmd->n_operand,
-		.again = command_value(cmd, "again") != NULL,
-		.has_again_ids = command_value(cmd, "again-id") != NULL,
-		.is_complete =
-			command_value(cmd, "complete") || command_value(cmd, "complete-batch"),
-		.is_for_own_batch = !command_value(cmd, "complete"),
-		.allows_empty = command_value(cmd, "allow-empty") != NULL,
-		.omits_empty_batch = command_value(cmd, "no-empty-batch") != NULL,
-		.counts_absent =
-			command_value(cmd, "count-absent") || command_value(cmd, "preview"),
-		.holds = command_value(cmd, "hold") != NULL,
-		.batch_api = command_value(cmd, "batch-api") != NULL,
-		.wait = command_value(cmd, "wait") != NULL,
-		.is_dry_run = command_value(cmd, "dry-run") != NULL,
+		.topic = str_c(command_value(ctx->args, "topic")),
+		.format = input_options_format(ctx),
+		.file = (const char *const *)ctx->args->operand,
+		.n_file = ctx->args->n_operand,
+		.again = command_value(ctx->args, "again") != NULL,
+		.has_again_ids = command_value(ctx->args, "again-id") != NULL,
+		.is_complete = command_value(ctx->args, "complete") ||
+			       command_value(ctx->args, "complete-batch"),
+		.is_for_own_batch = !command_value(ctx->args, "complete"),
+		.allows_empty = command_value(ctx->args, "allow-empty") != NULL,
+		.omits_empty_batch = command_value(ctx->args, "no-empty-batch") != NULL,
+		.counts_absent = command_value(ctx->args, "count-absent") ||
+				 command_value(ctx->args, "preview"),
+		.holds = command_value(ctx->args, "hold") != NULL,
+		.batch_api = command_value(ctx->args, "batch-api") != NULL,
+		.wait = command_value(ctx->args, "wait") != NULL,
+		.is_dry_run = command_value(ctx->args, "dry-run") != NULL,
 		.has_budget = budget != NULL,
 	};
-	if (command_value(cmd, "changed"))
-		command_die(
-			cmd, EXIT_USAGE,
+	if (command_value(ctx->args, "changed"))
+		context_fail(
+			ctx, EXIT_USAGE,
 			"--changed was removed. A changed row now replaces its job until that is "
 			"released, so omit the option. To write it again after that, use "
 			"--again with a new --batch");
 	if (!config->defaults.profile.p)
-		command_die(cmd, EXIT_USAGE,
-			    "--profile is required unless there is just one profile; it applies to "
-			    "jobs that do not specify one");
+		context_fail(
+			ctx, EXIT_USAGE,
+			"--profile is required unless there is just one profile; it applies to "
+			"jobs that do not specify one");
 	if ((config->again || config->has_again_ids) && !config->defaults.batch.n)
-		command_die(cmd, EXIT_USAGE, "writing again requires --batch");
-	if (command_value(cmd, "complete-batch") && !config->defaults.batch.n)
-		command_die(cmd, EXIT_USAGE, "--complete-batch requires --batch");
+		context_fail(ctx, EXIT_USAGE, "writing again requires --batch");
+	if (command_value(ctx->args, "complete-batch") && !config->defaults.batch.n)
+		context_fail(ctx, EXIT_USAGE, "--complete-batch requires --batch");
 	if (budget && !config->defaults.batch.n)
-		command_die(cmd, EXIT_USAGE, "--budget requires --batch");
+		context_fail(ctx, EXIT_USAGE, "--budget requires --batch");
 	if (budget && !usd_read(str_c(budget), &config->budget_micro_usd))
-		command_die(cmd, EXIT_USAGE, "--budget: expected US dollars, such as 120 or 0.50");
+		context_fail(ctx, EXIT_USAGE, "--budget: expected US dollars, such as 120 or 0.50");
 	if (config->wait && !config->defaults.batch.n)
-		command_die(cmd, EXIT_USAGE, "--wait requires --batch");
+		context_fail(ctx, EXIT_USAGE, "--wait requires --batch");
 	if (timeout && !config->wait)
-		command_die(cmd, EXIT_USAGE, "--timeout requires --wait");
+		context_fail(ctx, EXIT_USAGE, "--timeout requires --wait");
 	if (timeout && !str_to_int(str_c(timeout), 1, WAIT_SECONDS_MAX, &seconds))
-		command_die(cmd, EXIT_USAGE, "--timeout: expected seconds, from 1 to 2592000");
+		context_fail(ctx, EXIT_USAGE, "--timeout: expected seconds, from 1 to 2592000");
 	config->timeout_ms = seconds * 1000;
-	if (command_value(cmd, "preview") && (!config->is_dry_run || config->n_file != 1))
-		command_die(cmd, EXIT_USAGE, "--preview requires --dry-run and exactly one file");
+	if (command_value(ctx->args, "preview") && (!config->is_dry_run || config->n_file != 1))
+		context_fail(ctx, EXIT_USAGE, "--preview requires --dry-run and exactly one file");
 }
 
-static void check_arguments(struct invocation *cmd, const struct submit_config *config)
+static void check_arguments(struct context *ctx, const struct submit_config *config)
 {
 	const struct profile *profile = config->profile;
 
 	if (profile->campaign.p && config->defaults.source.p)
-		command_die(cmd, EXIT_USAGE,
-			    "--source: the profile's campaign, %s, is already the source of its "
-			    "jobs; omit the option",
-			    profile->campaign.p);
+		context_fail(ctx, EXIT_USAGE,
+			     "--source: the profile's campaign, %s, is already the source of its "
+			     "jobs; omit the option",
+			     profile->campaign.p);
 	if (profile->once_per == ONCE_PER_BATCH && !config->defaults.batch.n && profile->input &&
 	    !input_member(profile->input, "batch"))
-		command_die(cmd, EXIT_USAGE, "the profile's `once_per: batch` requires --batch");
+		context_fail(ctx, EXIT_USAGE, "the profile's `once_per: batch` requires --batch");
 	if (config->is_complete)
-		absent_check_options(cmd, config);
+		absent_check_options(ctx, config);
 	for (int i = 0; i < config->n_file; i++)
 		if (strcmp(config->file[i], "-") != 0 && access(config->file[i], R_OK) != 0)
-			command_die(cmd, EXIT_USAGE, "%s: %s", config->file[i], strerror(errno));
+			context_fail(ctx, EXIT_USAGE, "%s: %s", config->file[i], strerror(errno));
 }
 
 static void put_forecast_text(const struct json *counts, struct terminal *term)
@@ -407,48 +408,48 @@ static void put_forecast_text(const struct json *counts, struct terminal *term)
 	addresses_put_several(addresses, "pending with no row in the input", term);
 }
 
-static void print_estimate(struct invocation *cmd, const struct buf *csv,
+static void print_estimate(struct context *ctx, const struct buf *csv,
 			   const struct submit_counts *counts, struct str json)
 {
 	if (exit_status_of(counts) == EXIT_TEMPORARY)
-		command_die(cmd, EXIT_TEMPORARY,
-			    "no estimate, because some rows could not be checked; "
-			    "run this command again");
-	if (command_value(cmd, "preview")) {
+		context_fail(ctx, EXIT_TEMPORARY,
+			     "no estimate, because some rows could not be checked; "
+			     "run this command again");
+	if (command_value(ctx->args, "preview")) {
 		printf("count,row,id,name,detail%s\r\n", buf_view(csv).p);
 		return;
 	}
-	command_print_json(cmd, json, put_forecast_text);
+	command_print_json(ctx, ctx->args, json, put_forecast_text);
 	plan_print_forecast(&counts->forecast, stdout);
 	if (counts->forecast.is_held)
 		puts("hold: outputs would be held until `draftmill batch release`");
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	struct submit_config config;
 	struct submit_counts counts;
 	struct buf csv = BUF(SIZE_MAX / 2);
 
-	read_options(cmd, &config);
-	command_refuse_evaluation(cmd, config.defaults.batch.p);
-	command_profiles(cmd, config.defaults.profile.p);
-	config.profiles = cmd->profiles;
-	config.profile = profiles_named(config.profiles, config.defaults.profile, &cmd->err);
+	read_options(ctx, &config);
+	context_refuse_evaluation(ctx, config.defaults.batch.p);
+	context_profiles(ctx, config.defaults.profile.p);
+	config.profiles = ctx->profiles;
+	config.profile = profiles_named(config.profiles, config.defaults.profile, &ctx->err);
 	if (!config.profile)
-		command_die(cmd, EXIT_USAGE, "--profile: %s", cmd->err.text);
-	check_arguments(cmd, &config);
-	if (command_value(cmd, "preview"))
-		config.preview = preview_new(cmd->a, config.profile,
-					     command_value(cmd, "json") ? NULL : &csv);
+		context_fail(ctx, EXIT_USAGE, "--profile: %s", ctx->err.text);
+	check_arguments(ctx, &config);
+	if (command_value(ctx->args, "preview"))
+		config.preview = preview_new(ctx->a, config.profile,
+					     command_value(ctx->args, "json") ? NULL : &csv);
 
-	submit_run(cmd, &config, &counts);
-	const struct str json = counts_json(cmd->a, &config, &counts);
+	submit_run(ctx, &config, &counts);
+	const struct str json = counts_json(ctx->a, &config, &counts);
 
-	if (config.is_dry_run && !command_value(cmd, "json"))
-		print_estimate(cmd, &csv, &counts, json);
+	if (config.is_dry_run && !command_value(ctx->args, "json"))
+		print_estimate(ctx, &csv, &counts, json);
 	else
-		command_print_json(cmd, json, put_text);
+		command_print_json(ctx, ctx->args, json, put_text);
 	if (config.preview)
 		preview_release(config.preview);
 	buf_release(&csv);

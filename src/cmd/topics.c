@@ -14,28 +14,28 @@
 
 enum { BROKER_TIMEOUT_MS = 5000 };
 
-static void check_broker(struct invocation *cmd, enum status status)
+static void check_broker(struct context *ctx, enum status status)
 {
 	if (status != ST_OK)
-		command_die(cmd, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG, "%s",
-			    cmd->err.text);
+		context_fail(ctx, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG, "%s",
+			     ctx->err.text);
 }
 
-static struct topic create_if_missing(struct invocation *cmd, struct cluster *cluster,
+static struct topic create_if_missing(struct context *ctx, struct cluster *cluster,
 				      const struct topic_need *need)
 {
 	struct topic topic;
 
-	check_broker(cmd, cluster_topic(cluster, need->name, &topic, &cmd->err));
+	check_broker(ctx, cluster_topic(cluster, need->name, &topic, &ctx->err));
 	if (topic.state == TOPIC_EXISTS)
 		printf("%s already exists.\n", need->name);
 	if (topic.state != TOPIC_MISSING || need->is_mapped)
 		return topic;
 
 	topic = need->recommended;
-	cmd->consequence = arena_printf(cmd->a, "topic %s cannot be created", need->name).p;
-	check_broker(cmd, cluster_create(cluster, need->name, &topic, &cmd->err));
-	cmd->consequence = NULL;
+	ctx->consequence = arena_printf(ctx->a, "topic %s cannot be created", need->name).p;
+	check_broker(ctx, cluster_create(cluster, need->name, &topic, &ctx->err));
+	ctx->consequence = NULL;
 	printf("%s was created; partitions: %d, replicas: %d.\n", need->name, topic.n_partitions,
 	       topic.n_replicas);
 	return topic;
@@ -43,7 +43,7 @@ static struct topic create_if_missing(struct invocation *cmd, struct cluster *cl
 
 /* Returns the partitions that have stored records, with `end` lowered to the offset at which a new
  * worker would start to read. */
-static struct partition_end *find_stored(struct invocation *cmd, struct cluster *cluster,
+static struct partition_end *find_stored(struct context *ctx, struct cluster *cluster,
 					 const char *const *topic, int n_topics, int *n)
 {
 	struct partition_end *end = NULL;
@@ -51,12 +51,12 @@ static struct partition_end *find_stored(struct invocation *cmd, struct cluster 
 	int n_ends = 0, n_stored = 0;
 	const char *id = NULL;
 
-	check_broker(cmd, cluster_id(cluster, &id, &cmd->err));
-	command_check(cmd, startup_read_offsets(command_connect(cmd), id, cmd->a, &stored,
-						&n_stored, &cmd->err));
-	check_broker(cmd, cluster_ends(cluster, topic, n_topics, cmd->a, &end, &n_ends, &cmd->err));
-	check_broker(cmd, cluster_committed(cluster, settings_topics(&cmd->settings)->group, end,
-					    n_ends, &cmd->err));
+	check_broker(ctx, cluster_id(cluster, &id, &ctx->err));
+	context_check(ctx, startup_read_offsets(context_connect(ctx), id, ctx->a, &stored,
+						&n_stored, &ctx->err));
+	check_broker(ctx, cluster_ends(cluster, topic, n_topics, ctx->a, &end, &n_ends, &ctx->err));
+	check_broker(ctx, cluster_committed(cluster, settings_topics(&ctx->settings)->group, end,
+					    n_ends, &ctx->err));
 	*n = 0;
 	for (int i = 0; i < n_ends; i++) {
 		end[i].end = 0;
@@ -77,10 +77,10 @@ static void note_record(void *has_records, const struct record *record)
 
 /* Events expire as in production. Jobs and decisions never do, because a project may be stopped for
  * any length of time, so they are deleted once they are stored. A mapped topic is the user's. */
-static void trim(struct invocation *cmd, struct cluster *cluster, const struct topic_need *need,
+static void trim(struct context *ctx, struct cluster *cluster, const struct topic_need *need,
 		 int n_needs)
 {
-	const char **input = arena_array(cmd->a, const char *, n_needs);
+	const char **input = arena_array(ctx->a, const char *, n_needs);
 	bool has_records = false;
 	int n_inputs = 0, n;
 
@@ -91,57 +91,57 @@ static void trim(struct invocation *cmd, struct cluster *cluster, const struct t
 			continue;
 		if (is_input)
 			input[n_inputs++] = need[i].name;
-		check_broker(cmd,
+		check_broker(ctx,
 			     cluster_set_retention(cluster, need[i].name,
 						   is_input ? -1 : need[i].recommended.retention_ms,
-						   is_input ? SEGMENT_ROLL_MS : DAY_MS, &cmd->err));
+						   is_input ? SEGMENT_ROLL_MS : DAY_MS, &ctx->err));
 	}
-	const struct partition_end *stored = find_stored(cmd, cluster, input, n_inputs, &n);
+	const struct partition_end *stored = find_stored(ctx, cluster, input, n_inputs, &n);
 
 	if (!n)
 		return;
 	/* The last roll has used offsets too, which are no reason to roll again. Deleting comes
 	 * last, so that the next run repeats an interrupted roll. */
-	check_broker(cmd, cluster_read(cluster, stored, n, note_record, &has_records, &cmd->err));
+	check_broker(ctx, cluster_read(cluster, stored, n, note_record, &has_records, &ctx->err));
 	if (has_records)
-		check_broker(cmd, segments_roll(settings_topics(&cmd->settings), stored, n,
-						BROKER_TIMEOUT_MS, &cmd->err));
-	check_broker(cmd, cluster_delete(cluster, stored, n, &cmd->err));
+		check_broker(ctx, segments_roll(settings_topics(&ctx->settings), stored, n,
+						BROKER_TIMEOUT_MS, &ctx->err));
+	check_broker(ctx, cluster_delete(cluster, stored, n, &ctx->err));
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	const struct settings *settings = &cmd->settings;
-	const bool should_create = command_value(cmd, "create"),
-		   should_trim = command_value(cmd, "trim");
+	const struct settings *settings = &ctx->settings;
+	const bool should_create = command_value(ctx->args, "create"),
+		   should_trim = command_value(ctx->args, "trim");
 	struct cluster *cluster = NULL;
 	int exit_status = EXIT_DONE;
 	struct err err;
 	int n_topics;
 
 	if (should_trim && settings->servers != SERVERS_LOCAL)
-		command_die(cmd, EXIT_USAGE,
-			    "--trim is only for the servers of `draftmill local`; on your "
-			    "own cluster, set each topic's retention.ms");
+		context_fail(ctx, EXIT_USAGE,
+			     "--trim is only for the servers of `draftmill local`; on your "
+			     "own cluster, set each topic's retention.ms");
 	if (!should_create && !should_trim)
-		command_die(cmd, EXIT_USAGE,
-			    "--create is required; `draftmill check config` lists missing topics");
+		context_fail(ctx, EXIT_USAGE,
+			     "--create is required; `draftmill check config` lists missing topics");
 
 	const struct topic_need *need = topics_needed(settings_topics(settings), &n_topics);
 
-	check_broker(cmd, cluster_open(settings->kafka_brokers, settings->kafka_option,
+	check_broker(ctx, cluster_open(settings->kafka_brokers, settings->kafka_option,
 				       settings->n_kafka_option, BROKER_TIMEOUT_MS, &cluster,
-				       &cmd->err));
+				       &ctx->err));
 	for (int i = 0; should_create && i < n_topics; i++) {
-		const struct topic topic = create_if_missing(cmd, cluster, &need[i]);
+		const struct topic topic = create_if_missing(ctx, cluster, &need[i]);
 
 		if (topics_error(settings_topics(settings), &need[i], topic.state, &err)) {
-			command_error(cmd, err.text);
+			context_error(ctx, err.text);
 			exit_status = EXIT_NO;
 		}
 	}
 	if (should_trim)
-		trim(cmd, cluster, need, n_topics);
+		trim(ctx, cluster, need, n_topics);
 	cluster_close(cluster);
 	return exit_status;
 }

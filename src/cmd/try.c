@@ -82,7 +82,7 @@ static void name_dropped(struct trial *trial, struct arena *a, const struct job 
 
 		if (str_row(pair, trial->dropped, trial->n_dropped))
 			continue;
-		trial->dropped[trial->n_dropped++] = arena_str(trial->cmd->a, pair);
+		trial->dropped[trial->n_dropped++] = arena_str(trial->ctx->a, pair);
 		const struct str note = arena_printf(
 			a,
 			"%.*s is \"%.*s\" and is treated as empty; to keep it, "
@@ -121,7 +121,7 @@ static struct str title_of(struct arena *a, const struct job_line *line, int64_t
 static struct size_group *add_to_estimate(struct trial *trial, const struct job_line *line)
 {
 	return standard_is_used(&line->job) ? NULL
-					    : estimate_add(trial->cmd->a, &trial->groups, line);
+					    : estimate_add(trial->ctx->a, &trial->groups, line);
 }
 
 static struct trial_job job_of_line(struct arena *a, const struct job_line *line, int64_t row_no,
@@ -141,7 +141,7 @@ static struct trial_job job_of_line(struct arena *a, const struct job_line *line
 static void refuse_unknown_arm(const struct trial *trial)
 {
 	if (trial->arm_error.p)
-		command_die(trial->cmd, EXIT_USAGE, "--arm: %s", trial->arm_error.p);
+		context_fail(trial->ctx, EXIT_USAGE, "--arm: %s", trial->arm_error.p);
 }
 
 /* Adds a missing profile or id as `submit` would. */
@@ -149,15 +149,15 @@ static void add_job(struct trial *trial, struct arena *a, const struct jobfile_l
 		    struct str message)
 {
 	const int64_t row_no = row->row_no;
-	struct invocation *cmd = trial->cmd;
+	struct context *ctx = trial->ctx;
 	const struct job_defaults defaults = {.profile = trial->profile_name,
 					      .today = trial->today};
 	struct job_line line = {0};
 	struct err err;
-	enum dead_reason why = job_line_read(a, cmd->profiles, &defaults, message, &line, &err);
+	enum dead_reason why = job_line_read(a, ctx->profiles, &defaults, message, &line, &err);
 
 	if (why == DEAD_unknown_profile)
-		command_refuse_invalid_profile(cmd, line.job.profile_name);
+		context_refuse_invalid_profile(ctx, line.job.profile_name);
 	if (why == DEAD_NONE)
 		refuse_unknown_arm(trial);
 	if (why == DEAD_NONE && !trial->mapping)
@@ -165,10 +165,10 @@ static void add_job(struct trial *trial, struct arena *a, const struct jobfile_l
 	if (line.job.n_ignored && !trial->has_named_ignored)
 		name_ignored(trial, &line.job);
 	if (why == DEAD_missing_field && trial->n_job == 0 && str_is(err_place(&err), "profile"))
-		command_die(cmd, EXIT_DATA,
-			    "%s names no profile; add --profile NAME, or create a "
-			    "profile for it with `draftmill init`",
-			    input_name(trial));
+		context_fail(ctx, EXIT_DATA,
+			     "%s names no profile; add --profile NAME, or create a "
+			     "profile for it with `draftmill init`",
+			     input_name(trial));
 	if (why != DEAD_NONE) {
 		reject(trial, row_no, dead_names[why], &err);
 		return;
@@ -178,13 +178,13 @@ static void add_job(struct trial *trial, struct arena *a, const struct jobfile_l
 		warn_if_empty(trial, &line, row_no);
 	kinds_add(&trial->kinds, &line, row_no);
 	if (!trial->mapping)
-		value_doubts_count_past(cmd->a, &trial->past_dates, 0, &line.job, line.profile);
+		value_doubts_count_past(ctx->a, &trial->past_dates, 0, &line.job, line.profile);
 	struct size_group *group = add_to_estimate(trial, &line);
 
 	if (trial->is_dry_run)
 		try_dry_run(trial, a, title_of(a, &line, row_no), &line);
 	else
-		trial->job[trial->n_job] = job_of_line(cmd->a, &line, row_no, group);
+		trial->job[trial->n_job] = job_of_line(ctx->a, &line, row_no, group);
 	trial->n_job++;
 }
 
@@ -268,7 +268,7 @@ static void offer_job(struct trial *trial, const struct job_line *line, int64_t 
 		return;
 	memmove(&trial->job[last_other], &trial->job[last_other + 1],
 		(size_t)(trial->n_job - last_other - 1) * sizeof(*trial->job));
-	trial->job[trial->n_job - 1] = job_of_line(trial->cmd->a, line, row_no, group);
+	trial->job[trial->n_job - 1] = job_of_line(trial->ctx->a, line, row_no, group);
 }
 
 static void count_untried(struct trial *trial, const struct jobfile_line *row)
@@ -279,11 +279,11 @@ static void count_untried(struct trial *trial, const struct jobfile_line *row)
 	struct job_line line = {0};
 	struct err unused;
 
-	if (job_line_read(a, trial->cmd->profiles, &defaults, row->text, &line, &unused) ==
+	if (job_line_read(a, trial->ctx->profiles, &defaults, row->text, &line, &unused) ==
 	    DEAD_NONE) {
 		struct size_group *group = add_to_estimate(trial, &line);
 
-		value_doubts_count_past(trial->cmd->a, &trial->past_dates, 0, &line.job,
+		value_doubts_count_past(trial->ctx->a, &trial->past_dates, 0, &line.job,
 					line.profile);
 		if (trial->kinds.has_standard) {
 			kinds_add(&trial->kinds, &line, row->row_no);
@@ -301,7 +301,7 @@ static void check_formats(struct trial *trial, const struct jobfile *file, bool 
 	if (jobfile_check_formats(file, &why) == ST_OK)
 		return;
 	if (has_all_rows)
-		command_die_with(trial->cmd, EXIT_DATA, &why);
+		context_fail_with(trial->ctx, EXIT_DATA, &why);
 	terminal_error(NULL, 0, "warning", why.text);
 }
 
@@ -310,7 +310,7 @@ static void read_input(struct trial *trial)
 {
 	const char *name = input_name(trial);
 	const struct str today =
-		job_day(trial->cmd->a, clock_unix_ms(), trial->cmd->settings.time_zone);
+		job_day(trial->ctx->a, clock_unix_ms(), trial->ctx->settings.time_zone);
 	struct jobfile *file =
 		jobfile_open(&trial->path, 1, trial->format, trial->mapping ? NULL : trial->profile,
 			     trial->today.p ? trial->today : today);
@@ -328,7 +328,7 @@ static void read_input(struct trial *trial)
 		else if (got == JOBFILE_NOTE)
 			terminal_error(NULL, 0, name, line.why.text);
 		else if (got == JOBFILE_IO_ERROR)
-			command_die(trial->cmd, EXIT_CONFIG, "%s: %s", name, line.why.text);
+			context_fail(trial->ctx, EXIT_CONFIG, "%s: %s", name, line.why.text);
 		else if (got != JOBFILE_FILTERED)
 			reject(trial, line.row_no, line.error, &line.why);
 	}
@@ -341,7 +341,7 @@ static void read_input(struct trial *trial)
 		}
 	for (int64_t i = 0; i < trial->n_job && !trial->is_dry_run; i++)
 		trial->job[i].message =
-			value_doubts_mark_history(trial->cmd->a, trial->past_dates, 0,
+			value_doubts_mark_history(trial->ctx->a, trial->past_dates, 0,
 						  trial->job[i].profile, trial->job[i].message);
 	check_formats(trial, file, got == JOBFILE_END && !trial->n_untried);
 	jobfile_close(file);
@@ -409,7 +409,7 @@ static void put_price(struct terminal *term, int64_t micro_usd, const char *what
 /* Only the reader can tell that a price is outdated, or belongs to another model. */
 static void put_prices(struct terminal *term, const struct trial *trial)
 {
-	const struct settings *settings = &trial->cmd->settings;
+	const struct settings *settings = &trial->ctx->settings;
 
 	terminal_printf(term, "Prices per million tokens, from your settings:\n");
 	for (int i = 0; i < settings->n_model; i++) {
@@ -432,7 +432,7 @@ static void put_prices(struct terminal *term, const struct trial *trial)
 
 static void print_summary(const struct trial *trial)
 {
-	const struct settings *settings = &trial->cmd->settings;
+	const struct settings *settings = &trial->ctx->settings;
 	struct terminal term = TERMINAL(false);
 
 	kinds_warn(&trial->kinds);
@@ -492,20 +492,21 @@ static bool is_same_file(const char *path, const char *other_path)
 	       one.st_dev == other.st_dev && one.st_ino == other.st_ino;
 }
 
-static void read_options(struct invocation *cmd, struct trial *trial)
+static void read_options(struct context *ctx, struct trial *trial)
 {
-	const char *first = command_value(cmd, "first"), *out = command_value(cmd, "out");
+	const char *first = command_value(ctx->args, "first"),
+		   *out = command_value(ctx->args, "out");
 
-	*trial = (struct trial){.cmd = cmd,
-				.profile_name = str_c(command_profile_name(cmd)),
-				.path = cmd->n_operand ? cmd->operand[0] : "-",
-				.format = input_options_format(cmd),
-				.today = input_options_today(cmd),
-				.is_verbose = command_value(cmd, "verbose") != NULL,
+	*trial = (struct trial){.ctx = ctx,
+				.profile_name = str_c(command_profile_name(ctx, ctx->args)),
+				.path = ctx->args->n_operand ? ctx->args->operand[0] : "-",
+				.format = input_options_format(ctx),
+				.today = input_options_today(ctx),
+				.is_verbose = command_value(ctx->args, "verbose") != NULL,
 				.has_first = first != NULL,
-				.is_dry_run = command_value(cmd, "dry-run") != NULL,
-				.send_to = str_c(command_value(cmd, "send-to")),
-				.kinds.arena = cmd->a,
+				.is_dry_run = command_value(ctx->args, "dry-run") != NULL,
+				.send_to = str_c(command_value(ctx->args, "send-to")),
+				.kinds.arena = ctx->a,
 				.first_prompt = TERMINAL(false)};
 	trial->n_first = JOBS_DEFAULT;
 	if (trial->is_dry_run)
@@ -514,23 +515,23 @@ static void read_options(struct invocation *cmd, struct trial *trial)
 		trial->format = FORMAT_ONE_OBJECT;
 	if (first && (trial->format == FORMAT_ONE_OBJECT ||
 		      !str_to_int(str_c(first), 1, JOBS_MAX, &trial->n_first)))
-		command_die(cmd, EXIT_USAGE,
-			    "--first: expected 1 to %d, with CSV or JSON lines input", JOBS_MAX);
+		context_fail(ctx, EXIT_USAGE,
+			     "--first: expected 1 to %d, with CSV or JSON lines input", JOBS_MAX);
 	if (trial->send_to.p && trial->is_dry_run)
-		command_die(cmd, EXIT_USAGE, "--send-to: a dry run writes no email; remove one");
+		context_fail(ctx, EXIT_USAGE, "--send-to: a dry run writes no email; remove one");
 	if (out && is_same_file(out, trial->path))
-		command_die(cmd, EXIT_USAGE, "--out: this is the input file; choose another");
+		context_fail(ctx, EXIT_USAGE, "--out: this is the input file; choose another");
 }
 
-static void choose_mapping(struct invocation *cmd, struct trial *trial, const char *name)
+static void choose_mapping(struct context *ctx, struct trial *trial, const char *name)
 {
-	const struct settings *s = &cmd->settings;
+	const struct settings *s = &ctx->settings;
 	struct suggest meant = {.wanted = str_c(name)};
 
 	if (!name)
 		return;
-	if (command_value(cmd, "profile"))
-		command_die(cmd, EXIT_USAGE, "--profile: the mapping names it; leave it out");
+	if (command_value(ctx->args, "profile"))
+		context_fail(ctx, EXIT_USAGE, "--profile: the mapping names it; leave it out");
 	trial->mapping = str_row(meant.wanted, s->mapping, s->n_mapping);
 	if (trial->mapping) {
 		trial->profile_name = trial->mapping->profile;
@@ -538,25 +539,25 @@ static void choose_mapping(struct invocation *cmd, struct trial *trial, const ch
 	}
 	for (int i = 0; i < s->n_mapping; i++)
 		suggest_offer(&meant, s->mapping[i].name);
-	command_die(cmd, EXIT_USAGE, "--mapping: there is no mapping \"%s\"; %s%.*s", name,
-		    meant.best.p ? "did you mean " : "add it to kafka.mappings in the settings",
-		    STR_ARG(meant.best));
+	context_fail(ctx, EXIT_USAGE, "--mapping: there is no mapping \"%s\"; %s%.*s", name,
+		     meant.best.p ? "did you mean " : "add it to kafka.mappings in the settings",
+		     STR_ARG(meant.best));
 }
 
-static void choose_profile(struct invocation *cmd, struct trial *trial, const char *arm)
+static void choose_profile(struct context *ctx, struct trial *trial, const char *arm)
 {
 	struct err err;
 
 	/* The errors in any other profile matter only once a job names it. */
-	command_profiles(cmd, trial->profile_name.p ? trial->profile_name.p : "");
+	context_profiles(ctx, trial->profile_name.p ? trial->profile_name.p : "");
 	if (trial->profile_name.p) {
-		trial->profile = profiles_named(cmd->profiles, trial->profile_name, &err);
+		trial->profile = profiles_named(ctx->profiles, trial->profile_name, &err);
 		if (!trial->profile)
-			command_die(cmd, EXIT_USAGE, "%s: %s",
-				    trial->mapping ? "--mapping" : "--profile", err.text);
+			context_fail(ctx, EXIT_USAGE, "%s: %s",
+				     trial->mapping ? "--mapping" : "--profile", err.text);
 	}
-	if (arm && profiles_select_arm(cmd->profiles, str_c(arm), &err) != ST_OK)
-		trial->arm_error = arena_str(cmd->a, str_c(err.text));
+	if (arm && profiles_select_arm(ctx->profiles, str_c(arm), &err) != ST_OK)
+		trial->arm_error = arena_str(ctx->a, str_c(err.text));
 }
 
 static int dry_run(struct trial *trial)
@@ -569,28 +570,29 @@ static int dry_run(struct trial *trial)
 
 static void open_calls(struct trial *trial, const char *out_path)
 {
-	struct invocation *cmd = trial->cmd;
-	const char *path = command_value(cmd, "calls");
+	struct context *ctx = trial->ctx;
+	const char *path = command_value(ctx->args, "calls");
 
 	if (!path)
 		return;
 	if (is_same_file(path, trial->path) || (out_path && is_same_file(path, out_path)))
-		command_die(cmd, EXIT_USAGE, "--calls: this is the input or --out; choose another");
+		context_fail(ctx, EXIT_USAGE,
+			     "--calls: this is the input or --out; choose another");
 	trial->calls = fopen(path, "we");
 	if (!trial->calls)
-		command_die(cmd, EXIT_IO, "%s: %s", path, strerror(errno));
+		context_fail(ctx, EXIT_IO, "%s: %s", path, strerror(errno));
 }
 
 static int real_run(struct trial *trial, const char *out_path)
 {
-	struct invocation *cmd = trial->cmd;
+	struct context *ctx = trial->ctx;
 
 	/* The log's lines about probes would repeat each error. */
-	if (!trial->is_verbose && strcmp(cmd->settings.log_level, "info") == 0)
+	if (!trial->is_verbose && strcmp(ctx->settings.log_level, "info") == 0)
 		log_set_level(LOG_WARN);
 	if (out_path && !results_open(&trial->results, out_path))
-		command_die(cmd, EXIT_IO, "%s: %s", out_path, strerror(errno));
-	trial->job = arena_array(cmd->a, struct trial_job, trial->n_first);
+		context_fail(ctx, EXIT_IO, "%s: %s", out_path, strerror(errno));
+	trial->job = arena_array(ctx->a, struct trial_job, trial->n_first);
 	read_input(trial);
 	if (trial->send_to.p)
 		try_check_copies(trial);
@@ -603,7 +605,7 @@ static int real_run(struct trial *trial, const char *out_path)
 	if (exit_status == EXIT_DONE || trial->n_ended || trial->spent_micro_usd)
 		print_summary(trial);
 	if (out_path && !results_close(&trial->results) && exit_status != EXIT_IO)
-		command_die(cmd, EXIT_IO, "%s: %s", out_path, strerror(errno));
+		context_fail(ctx, EXIT_IO, "%s: %s", out_path, strerror(errno));
 	if (!calls_close(trial))
 		return EXIT_IO;
 	if (exit_status != EXIT_DONE)
@@ -615,16 +617,17 @@ static int real_run(struct trial *trial, const char *out_path)
 	return trial->n_passed < trial->n_job ? EXIT_NO : EXIT_DONE;
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	struct trial trial;
 
-	read_options(cmd, &trial);
-	choose_mapping(cmd, &trial, command_value(cmd, "mapping"));
-	choose_profile(cmd, &trial, command_value(cmd, "arm"));
+	read_options(ctx, &trial);
+	choose_mapping(ctx, &trial, command_value(ctx->args, "mapping"));
+	choose_profile(ctx, &trial, command_value(ctx->args, "arm"));
 	if (!is_stdin(&trial) && access(trial.path, R_OK) != 0)
-		command_die(cmd, EXIT_DATA, "%s: %s", trial.path, strerror(errno));
-	return trial.is_dry_run ? dry_run(&trial) : real_run(&trial, command_value(cmd, "out"));
+		context_fail(ctx, EXIT_DATA, "%s: %s", trial.path, strerror(errno));
+	return trial.is_dry_run ? dry_run(&trial)
+				: real_run(&trial, command_value(ctx->args, "out"));
 }
 
 static const struct option options[] = {

@@ -12,88 +12,89 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static struct str read_secret(struct invocation *cmd, const char *path)
+static struct str read_secret(struct context *ctx, const char *path)
 {
 	struct str secret;
 	struct stat file;
 	struct err err;
 
-	if (file_read(cmd->a, path, &secret, &err) != ST_OK)
-		command_die(cmd, EXIT_CONFIG, "%s", err.text);
+	if (file_read(ctx->a, path, &secret, &err) != ST_OK)
+		context_fail(ctx, EXIT_CONFIG, "%s", err.text);
 	if (stat(path, &file) != 0 || (file.st_mode & (S_IROTH | S_IWOTH)))
-		command_die(cmd, EXIT_CONFIG, "%s is accessible to all users; run `chmod o= %s`",
-			    path, path);
+		context_fail(ctx, EXIT_CONFIG, "%s is accessible to all users; run `chmod o= %s`",
+			     path, path);
 	return str_trim(secret);
 }
 
 /* The commands that operators run get the same settings, except for the login. */
-static void pass_settings(const struct invocation *cmd, struct ui_setup *setup)
+static void pass_settings(const struct context *ctx, struct ui_setup *setup)
 {
-	const char **option = arena_array(cmd->a, const char *, cmd->n_flag + 1);
+	const char **option = arena_array(ctx->a, const char *, ctx->args->n_flag + 1);
 	int n = 0;
 
-	if (cmd->settings.path)
-		option[n++] = arena_printf(cmd->a, "--config=%s", cmd->settings.path).p;
-	for (const struct flag *flag = cmd->flag; flag < cmd->flag + cmd->n_flag; flag++)
+	if (ctx->settings.path)
+		option[n++] = arena_printf(ctx->a, "--config=%s", ctx->settings.path).p;
+	for (const struct flag *flag = ctx->args->flag; flag < ctx->args->flag + ctx->args->n_flag;
+	     flag++)
 		if (!str_ends(str_c(flag->key), STR_OF("conninfo")))
-			option[n++] = arena_printf(cmd->a, "--%s=%s", flag->key, flag->value).p;
+			option[n++] = arena_printf(ctx->a, "--%s=%s", flag->key, flag->value).p;
 	setup->setting_option = option;
 	setup->n_setting_option = n;
 }
 
-static void read_setup(struct invocation *cmd, struct ui_setup *setup)
+static void read_setup(struct context *ctx, struct ui_setup *setup)
 {
-	const char *secret_file = command_value(cmd, "secret-file");
-	const char *token_file = command_value(cmd, "token-file");
-	const char *published = command_value(cmd, "published");
+	const char *secret_file = command_value(ctx->args, "secret-file");
+	const char *token_file = command_value(ctx->args, "token-file");
+	const char *published = command_value(ctx->args, "published");
 
 	*setup = (struct ui_setup){
-		.settings = &cmd->settings,
-		.listen = command_value(cmd, "listen"),
-		.socket_path = command_value(cmd, "socket"),
+		.settings = &ctx->settings,
+		.listen = command_value(ctx->args, "listen"),
+		.socket_path = command_value(ctx->args, "socket"),
 		.is_published = published != NULL,
-		.name = command_value(cmd, "as"),
-		.name_header = command_value(cmd, "name-header"),
-		.origin = command_value(cmd, "origin"),
+		.name = command_value(ctx->args, "as"),
+		.name_header = command_value(ctx->args, "name-header"),
+		.origin = command_value(ctx->args, "origin"),
 	};
-	pass_settings(cmd, setup);
+	pass_settings(ctx, setup);
 	if (setup->listen && setup->socket_path)
-		command_die(cmd, EXIT_CONFIG, "use either --listen or --socket, not both");
+		context_fail(ctx, EXIT_CONFIG, "use either --listen or --socket, not both");
 	if (setup->listen && published)
-		command_die(cmd, EXIT_CONFIG, "use either --listen or --published, not both");
+		context_fail(ctx, EXIT_CONFIG, "use either --listen or --published, not both");
 	if (setup->name && setup->name_header)
-		command_die(cmd, EXIT_CONFIG, "use either --as or --name-header, not both");
+		context_fail(ctx, EXIT_CONFIG, "use either --as or --name-header, not both");
 
 	/* Without a proxy, the only reviewer is the user who started the web UI. */
 	const bool has_proxy =
 		secret_file || setup->socket_path || setup->name_header || setup->origin;
 	if (has_proxy && token_file)
-		command_die(cmd, EXIT_CONFIG,
-			    "use either --token-file or the options for a proxy, not both");
+		context_fail(ctx, EXIT_CONFIG,
+			     "use either --token-file or the options for a proxy, not both");
 
 	const struct passwd *account = getpwuid(geteuid());
 	if (!has_proxy && !setup->name && account)
-		setup->name = arena_str(cmd->a, str_c(account->pw_name)).p;
+		setup->name = arena_str(ctx->a, str_c(account->pw_name)).p;
 	if (published)
-		setup->listen = arena_printf(cmd->a, "0.0.0.0:%s", published).p;
+		setup->listen = arena_printf(ctx->a, "0.0.0.0:%s", published).p;
 	if (!setup->listen)
 		setup->listen = "127.0.0.1:8640";
 	if (!setup->name_header)
 		setup->name_header = "X-Reviewer";
 	if (secret_file)
-		setup->secret = read_secret(cmd, secret_file);
+		setup->secret = read_secret(ctx, secret_file);
 	if (token_file)
-		setup->login_token = read_secret(cmd, token_file);
+		setup->login_token = read_secret(ctx, token_file);
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
 	struct ui_setup setup;
 	struct ui *ui;
 	struct err err;
 	sigset_t stop_signals;
 
-	read_setup(cmd, &setup);
+	read_setup(ctx, &setup);
 	/* The server's threads inherit this mask, so only sigtimedwait() sees the signals. */
 	sigemptyset(&stop_signals);
 	sigaddset(&stop_signals, SIGINT);
@@ -103,8 +104,8 @@ static int run(struct invocation *cmd)
 
 	const enum status status = ui_open(&setup, &ui, &err);
 	if (status != ST_OK)
-		command_die(cmd, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG, "%s",
-			    err.text);
+		context_fail(ctx, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG, "%s",
+			     err.text);
 	printf("The web UI is open at %s\n", ui_address(ui));
 	fflush(stdout);
 	while (sigtimedwait(&stop_signals, NULL, &(struct timespec){.tv_sec = 1}) < 0)

@@ -75,47 +75,47 @@ static void show_progress(void *progress, int64_t n_done, int64_t n_jobs)
 	progress_show_count(progress, n_done, n_jobs, "jobs checked");
 }
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	const struct settings *settings = &cmd->settings;
+	const struct settings *settings = &ctx->settings;
 	struct verify_scope scope = {
-		.job = cmd->operand[0],
-		.source = command_value(cmd, "source"),
-		.batch = command_value(cmd, "batch"),
-		.month = command_value(cmd, "month"),
+		.job = ctx->args->operand[0],
+		.source = command_value(ctx->args, "source"),
+		.batch = command_value(ctx->args, "batch"),
+		.month = command_value(ctx->args, "month"),
 		.results_topic =
-			arena_printf(cmd->a, "%s" RESULTS_TOPIC, settings->kafka_topic_prefix).p,
+			arena_printf(ctx->a, "%s" RESULTS_TOPIC, settings->kafka_topic_prefix).p,
 		.check_approval = approval_verify,
 		.progress = show_progress,
-		.owner = &cmd->progress,
+		.owner = &ctx->progress,
 	};
 	struct json *result;
 	int64_t month_ms;
 	struct err err;
 
 	if ((scope.job != NULL) + (scope.batch != NULL) + (scope.month != NULL) > 1)
-		command_die(cmd, EXIT_USAGE, "expected only one of JOB, --batch and --month");
+		context_fail(ctx, EXIT_USAGE, "expected only one of JOB, --batch and --month");
 	if (scope.source && !scope.job)
-		command_die(cmd, EXIT_USAGE, "--source requires a job id");
+		context_fail(ctx, EXIT_USAGE, "--source requires a job id");
 	if (scope.month &&
-	    !timestamp_read(arena_printf(cmd->a, "%s-01T00:00:00Z", scope.month), &month_ms))
-		command_die(cmd, EXIT_USAGE, "--month: expected YYYY-MM, such as 2026-12");
-	if (command_value(cmd, "results") &&
+	    !timestamp_read(arena_printf(ctx->a, "%s-01T00:00:00Z", scope.month), &month_ms))
+		context_fail(ctx, EXIT_USAGE, "--month: expected YYYY-MM, such as 2026-12");
+	if (command_value(ctx->args, "results") &&
 	    cluster_open(settings->kafka_brokers, settings->kafka_option, settings->n_kafka_option,
 			 BROKER_TIMEOUT_MS, &scope.cluster, &err) != ST_OK)
-		command_die(cmd, EXIT_CONFIG, "%s", err.text);
+		context_fail(ctx, EXIT_CONFIG, "%s", err.text);
 
-	cmd->activity = ACTIVITY_READ;
-	command_check(cmd, verify_run(command_connect(cmd), &scope, &result, &cmd->err));
+	ctx->activity = ACTIVITY_READ;
+	context_check(ctx, verify_run(context_connect(ctx), &scope, &result, &ctx->err));
 	cluster_close(scope.cluster);
-	pg_free(cmd->pg); /* ends the snapshot, which must not wait for a pager */
-	cmd->pg = NULL;
+	pg_free(ctx->pg); /* ends the snapshot, which must not wait for a pager */
+	ctx->pg = NULL;
 
-	command_print(cmd, command_keep(cmd, result), put_result);
+	command_print(ctx, ctx->args, context_keep(ctx, result), put_result);
 	if (member_int(result, "n_errors"))
 		return EXIT_NO;
 	if (why_empty(result))
-		command_die(cmd, EXIT_DATA, "%s", why_empty(result));
+		context_fail(ctx, EXIT_DATA, "%s", why_empty(result));
 	return EXIT_DONE;
 }
 

@@ -5,13 +5,13 @@
 
 #include "worker/worker.h"
 
-static int run(struct invocation *cmd)
+static int run(struct context *ctx, const struct arguments *args)
 {
-	command_profiles(cmd, NULL);
-	return worker_run(
-		&cmd->settings, cmd->profiles,
-		(struct worker_options){.drain = command_value(cmd, "drain"),
-					.waits_for_keys = command_value(cmd, "wait-for-keys")});
+	context_profiles(ctx, NULL);
+	return worker_run(&ctx->settings, ctx->profiles,
+			  (struct worker_options){
+				  .drain = command_value(ctx->args, "drain"),
+				  .waits_for_keys = command_value(ctx->args, "wait-for-keys")});
 }
 
 static const struct option options[] = {

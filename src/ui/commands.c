@@ -110,7 +110,7 @@ static const char **environment_of(struct ui_request *req)
 	return environment;
 }
 
-/* See command_die_with() for the form of an error. */
+/* See context_fail_with() for the form of an error. */
 static const struct json *read_result(struct ui_request *req, struct str output, struct err *err)
 {
 	const struct json *result = request_parse(req, output);

@@ -9,6 +9,8 @@
 
 #include "base/core/buf.h"
 
+#include <stdarg.h>
+
 struct arena;
 
 struct arena *arena_new(void);
@@ -19,13 +21,14 @@ void *arena_alloc(struct arena *, size_t size);
 #define arena_array(arena, type, count)                                                            \
 	((type *)arena_alloc((arena), sizeof(type) * (size_t)(count)))
 
-/* The next four functions return NUL-terminated strings. */
+/* The following functions return NUL-terminated strings. */
 
 /* Copies a string. The absent string is returned as is. */
 struct str arena_str(struct arena *, struct str);
 /* Copies the content of a buffer, and releases the buffer. */
 struct str arena_take(struct arena *, struct buf *);
 struct str arena_printf(struct arena *, const char *format, ...) PRINTF_LIKE(2, 3);
+struct str arena_vprintf(struct arena *, const char *format, va_list args) PRINTF_LIKE(2, 0);
 /* Writes @n in decimal. */
 struct str arena_int(struct arena *, int64_t n);
 /* Writes @n bytes as lower-case hexadecimal digits. */

@@ -5,8 +5,9 @@
 #ifndef MAILING_BATCH_KINDS_H
 #define MAILING_BATCH_KINDS_H
 
-#include "cmd/command.h"
+#include "base/os/terminal.h"
 #include "io/config/job_line.h"
+#include "io/context.h"
 
 /* Set `arena`, and zero the rest. */
 struct kinds {

@@ -11,8 +11,8 @@
 
 #include "revision/revision.h"
 
-/* Turns a result of current_text() into a row for tools/export/export.h, in @a. The row has no text if the
- * job cannot be read. @profiles, which may be NULL, caches the profile versions. */
+/* Turns a result of current_text() into a row for tools/export/export.h, in @a. The row has no text
+ * if the job cannot be read. @profiles, which may be NULL, caches the profile versions. */
 struct str reading_copy(struct arena *a, struct profiles *profiles, struct str json);
 
 #endif

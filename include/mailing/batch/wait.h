@@ -6,7 +6,8 @@
 #ifndef MAILING_BATCH_WAIT_H
 #define MAILING_BATCH_WAIT_H
 
-#include "cmd/command.h"
+#include "base/os/terminal.h"
+#include "io/context.h"
 
 enum wait_goal {
 	UNTIL_STORED,	/* workers have stored every submitted job */
@@ -30,7 +31,7 @@ struct wait {
 /* Blocks until the goal is reached, only obstacles are left, or the timeout expires. It shows its
  * progress on stderr, and says why when there is none. If the connection is lost, it reconnects,
  * and dies of that only at the timeout. */
-void wait_for_batch(struct invocation *, struct wait *);
+void wait_for_batch(struct context *, struct wait *);
 
 /* The number of jobs that were left with this value of `waiting_for`. */
 int64_t wait_count(const struct wait *, const char *waiting_for);

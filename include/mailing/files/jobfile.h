@@ -69,7 +69,8 @@ enum dead_reason jobfile_check_filter(const struct jobfile_line *, const struct 
 bool jobfile_is_whole(const struct jobfile *);
 
 /* Returns ST_INVALID if the rows so far show that a file is in the other format than the profile's
- * (mapping/formats.h), so that even its valid jobs are wrong. Only after JOBFILE_END is that final. */
+ * (mapping/formats.h), so that even its valid jobs are wrong. Only after JOBFILE_END is that
+ * final. */
 enum status jobfile_check_formats(const struct jobfile *, struct err *err) MUST_CHECK;
 
 /* After JOBFILE_END: why rows were filtered out. See filter_drops_json(). */

@@ -119,23 +119,31 @@ struct str arena_take(struct arena *a, struct buf *b)
 	return s;
 }
 
-struct str arena_printf(struct arena *a, const char *format, ...)
+struct str arena_vprintf(struct arena *a, const char *format, va_list args)
 {
 	char text[SHORT_TEXT_BYTES];
-	va_list args;
+	va_list copy;
 
-	va_start(args, format);
-	int n = vsnprintf(text, sizeof(text), format, args);
-	va_end(args);
+	va_copy(copy, args);
+	int n = vsnprintf(text, sizeof(text), format, copy);
+	va_end(copy);
 	if (n < 0)
 		BUG("arena_printf: bad format '%s'", format);
 	if ((size_t)n < sizeof(text))
 		return arena_str(a, (struct str){text, (size_t)n});
 	char *p = arena_alloc(a, (size_t)n + 1);
-	va_start(args, format);
 	vsnprintf(p, (size_t)n + 1, format, args);
-	va_end(args);
 	return (struct str){p, (size_t)n};
+}
+
+struct str arena_printf(struct arena *a, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	const struct str text = arena_vprintf(a, format, args);
+	va_end(args);
+	return text;
 }
 
 size_t arena_bytes(const struct arena *a)

@@ -138,23 +138,23 @@ static void announce_new_waits(const struct json *before, const struct json *now
 /* ---- the wait ---- */
 
 /* Replaces *@kept and the result in @wait, which stay as they were after an error. */
-static enum status query_causes(struct invocation *cmd, struct wait *wait, struct json **kept)
+static enum status query_causes(struct context *ctx, struct wait *wait, struct json **kept)
 {
 	struct json *causes;
-	enum status status = cmd->pg ? ST_OK
-				     : pg_connect(cmd->settings.database_conninfo, "draftmill",
-						  &cmd->pg, &cmd->err);
+	enum status status = ctx->pg ? ST_OK
+				     : pg_connect(ctx->settings.database_conninfo, "draftmill",
+						  &ctx->pg, &ctx->err);
 
 	if (status == ST_OK)
-		status = query_json(cmd->pg, SQL(wait_causes),
+		status = query_json(ctx->pg, SQL(wait_causes),
 				    QUERY_PARAMS(wait->batch, goals[wait->goal].stages), &causes,
-				    &cmd->err);
+				    &ctx->err);
 	if (status != ST_OK) {
-		pg_free(cmd->pg);
-		cmd->pg = NULL;
+		pg_free(ctx->pg);
+		ctx->pg = NULL;
 		return status;
 	}
-	announce_new_waits(provider_waits(*kept), provider_waits(causes), &cmd->progress);
+	announce_new_waits(provider_waits(*kept), provider_waits(causes), &ctx->progress);
 	json_free(*kept);
 	wait->causes = *kept = causes;
 	wait->n_left = 0;
@@ -193,7 +193,7 @@ static void rest(int64_t query_ms, int64_t until_mono_ms)
 	poll(NULL, 0, (int)MAX(POLL_MS, MIN(ms, left_ms)));
 }
 
-void wait_for_batch(struct invocation *cmd, struct wait *wait)
+void wait_for_batch(struct context *ctx, struct wait *wait)
 {
 	const int64_t until_mono_ms =
 		wait->timeout_ms ? clock_mono_ms() + wait->timeout_ms : INT64_MAX;
@@ -202,11 +202,11 @@ void wait_for_batch(struct invocation *cmd, struct wait *wait)
 	struct json *causes = NULL;
 	enum status status;
 
-	cmd->progress = progress_start();
+	ctx->progress = progress_start();
 	for (;;) {
 		const int64_t began_mono_ms = clock_mono_ms(), n_before = wait->n_left;
 
-		status = query_causes(cmd, wait, &causes);
+		status = query_causes(ctx, wait, &causes);
 		const int64_t now_mono_ms = clock_mono_ms(), query_ms = now_mono_ms - began_mono_ms;
 		const bool has_moved = wait->n_left != n_before;
 
@@ -219,7 +219,7 @@ void wait_for_batch(struct invocation *cmd, struct wait *wait)
 
 		n_all = MAX(n_all, wait->n_left);
 		if (n_all > 0)
-			show_progress(&cmd->progress, wait, n_all);
+			show_progress(&ctx->progress, wait, n_all);
 		/* Jobs may still be finishing or arriving when an obstacle first appears. */
 		if (status == ST_OK &&
 		    (!wait->n_left || (!has_moved && !may_recover && has_only_obstacles(wait))))
@@ -230,17 +230,17 @@ void wait_for_batch(struct invocation *cmd, struct wait *wait)
 			quiet_since_mono_ms = now_mono_ms;
 			stall_ms = STALL_MS;
 		} else if (now_mono_ms - quiet_since_mono_ms >= speedup_ms(stall_ms)) {
-			progress_clear(&cmd->progress);
+			progress_clear(&ctx->progress);
 			if (status == ST_OK)
 				wait_explain(wait);
 			else
-				terminal_error(NULL, 0, "waiting for the database", cmd->err.text);
+				terminal_error(NULL, 0, "waiting for the database", ctx->err.text);
 			quiet_since_mono_ms = now_mono_ms;
 			stall_ms = MIN(2 * stall_ms, LONG_STALL_MS);
 		}
 		rest(query_ms, until_mono_ms);
 	}
-	progress_clear(&cmd->progress);
-	command_keep(cmd, causes);
-	command_check(cmd, status);
+	progress_clear(&ctx->progress);
+	context_keep(ctx, causes);
+	context_check(ctx, status);
 }

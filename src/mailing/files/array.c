@@ -8,6 +8,7 @@
 
 #include "base/core/memory.h"
 #include "base/text/text.h"
+#include "core/job/job.h"
 #include "core/job/recipes.h"
 #include "mapping/input.h"
 

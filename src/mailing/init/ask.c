@@ -69,9 +69,9 @@ static void print_prompt(struct arena *a, struct str text)
 
 const char *next_option(const struct init *init, const char *option, int *at)
 {
-	while (*at < init->cmd->n_option)
-		if (strcmp(init->cmd->option[(*at)++].key, option) == 0)
-			return init->cmd->option[*at - 1].value;
+	while (*at < init->ctx->args->n_option)
+		if (strcmp(init->ctx->args->option[(*at)++].key, option) == 0)
+			return init->ctx->args->option[*at - 1].value;
 	return NULL;
 }
 
@@ -97,7 +97,7 @@ static struct str read_answer(struct init *init, const struct question *question
 		buf_putc(&line, (char)c);
 	if (c == EOF) {
 		putchar('\n');
-		command_die(init->cmd, EXIT_USAGE, "no answer, so nothing was written");
+		context_fail(init->ctx, EXIT_USAGE, "no answer, so nothing was written");
 	}
 	return arena_take(init->a, &line);
 }
@@ -105,22 +105,23 @@ static struct str read_answer(struct init *init, const struct question *question
 /* Also names the missing options that every file needs. The rest depend on their answers. */
 static _Noreturn void die_unanswered(const struct init *init, const struct question *question)
 {
-	const char *kind = command_value(init->cmd, "kind");
+	const char *kind = command_value(init->ctx->args, "kind");
 	const bool is_email = !kind || answer_is(str_c(kind), "emails");
 	const char *const needed[] = {"task",	 "id",	     is_email ? "to" : "sources",
 				      "columns", "language", NULL};
 	struct buf others = BUF(ANSWER_BYTES_MAX);
 
 	for (const char *const *option = needed; *option; option++)
-		if (!command_value(init->cmd, *option) && strcmp(*option, question->option) != 0)
+		if (!command_value(init->ctx->args, *option) &&
+		    strcmp(*option, question->option) != 0)
 			buf_printf(&others, "%s--%s", others.n ? ", " : " Also missing: ", *option);
-	command_die(init->cmd, EXIT_USAGE, "--%s: missing; it answers: %s%s", question->option,
-		    question->text, arena_take(init->a, &others).p);
+	context_fail(init->ctx, EXIT_USAGE, "--%s: missing; it answers: %s%s", question->option,
+		     question->text, arena_take(init->a, &others).p);
 }
 
 static struct str new_answer(struct init *init, const struct question *question)
 {
-	const char *given = command_value(init->cmd, question->option);
+	const char *given = command_value(init->ctx->args, question->option);
 
 	if (!given && !init->is_interactive && !question->is_assumed)
 		die_unanswered(init, question);
@@ -154,7 +155,8 @@ struct str ask(struct init *init, const struct question *question)
 
 bool is_answered(struct init *init, const struct question *question)
 {
-	return command_value(init->cmd, question->option) || last_answer(init, question)->value;
+	return command_value(init->ctx->args, question->option) ||
+	       last_answer(init, question)->value;
 }
 
 bool means_none(struct str answer)
@@ -167,7 +169,8 @@ struct str ask_lines(struct init *init, const struct question *question)
 	struct str text = ask(init, question);
 	const struct question more = {.text = "  Another line? If not, press Enter."};
 
-	if (!init->is_interactive || command_value(init->cmd, question->option) || means_none(text))
+	if (!init->is_interactive || command_value(init->ctx->args, question->option) ||
+	    means_none(text))
 		return text;
 	for (struct str line; (line = str_trim(read_answer(init, &more))).n;)
 		text = arena_printf(init->a, "%s\n%.*s", text.p, STR_ARG(line));
@@ -184,8 +187,8 @@ void ask_reject(struct init *init, const struct question *question, const char *
 	va_end(args);
 	const char *text = printable(init->a, str_c(problem.text));
 
-	if (!init->is_interactive || command_value(init->cmd, question->option))
-		command_die(init->cmd, EXIT_USAGE, "--%s: %s", question->option, text);
+	if (!init->is_interactive || command_value(init->ctx->args, question->option))
+		context_fail(init->ctx, EXIT_USAGE, "--%s: %s", question->option, text);
 	last_answer(init, question)->value = NULL;
 	printf("  Try again: %s.\n", text);
 }

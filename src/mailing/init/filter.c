@@ -326,7 +326,8 @@ static void settle_opt_outs(struct init *init)
 			c->traits |= FILTERS | OPTS_OUT;
 			printf("%s is an opt-out, so only rows where it is no or empty are kept.\n",
 			       c->label);
-		} else if (init->is_interactive && !command_value(init->cmd, keep_option.option)) {
+		} else if (init->is_interactive &&
+			   !command_value(init->ctx->args, keep_option.option)) {
 			printf("%s may forbid an email. If it does not, keep all.\n", c->label);
 			ask_choices(init, c);
 		} else {
@@ -425,7 +426,7 @@ static void warn_of_dates(const struct init *init, struct terminal *term)
 	for_columns(c, init, VISIBLE)
 		if (!c->list &&
 		    (c->spec.type == VARIABLE_DATE || c->spec.type == VARIABLE_DATETIME) &&
-		    has_past_and_future(init->a, c, init->cmd->settings.time_zone))
+		    has_past_and_future(init->a, c, init->ctx->settings.time_zone))
 			terminal_say(term,
 				     "{} has future dates too. To keep only past ones, "
 				     "add to input.filter: {}\n",
@@ -483,7 +484,7 @@ void filter_warn(struct init *init, struct terminal *term)
 void ask_filter(struct init *init)
 {
 	find_likely(init);
-	if (command_value(init->cmd, keep_option.option)) {
+	if (command_value(init->ctx->args, keep_option.option)) {
 		read_options(init);
 		settle_opt_outs(init);
 		report_kept(init);

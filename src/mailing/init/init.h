@@ -136,7 +136,7 @@ struct column {
 };
 
 struct init {
-	struct invocation *cmd;
+	struct context *ctx;
 	struct arena *a;
 	bool is_interactive;
 

@@ -159,7 +159,7 @@ static const char *example_subject(const struct init *init, bool is_english)
 			return arena_printf(init->a, "%s{{%s}}", is_english ? "About " : "",
 					    c->name.p)
 				.p;
-	return is_english ? "Your details" : init->cmd->operand[0];
+	return is_english ? "Your details" : init->ctx->args->operand[0];
 }
 
 void letter_put_standard_text(const struct init *init, struct buf *out)

@@ -41,7 +41,7 @@ void project_set_zone(struct init *init, const char *zone)
 {
 	init->zone = zone;
 	if (init->is_new_project)
-		init->cmd->settings.time_zone = zone;
+		init->ctx->settings.time_zone = zone;
 }
 
 /* ---- the place ---- */
@@ -78,48 +78,49 @@ static bool is_reserved(struct arena *a, const char *path)
 
 static void check_place(const struct init *init, const char *directory)
 {
-	struct invocation *cmd = init->cmd;
-	const char *name = cmd->operand[0];
+	struct context *ctx = init->ctx;
+	const char *name = ctx->args->operand[0];
 	const char *place = exists(init->profiles_path) ? init->profiles_path : directory;
 	char real[PATH_MAX];
 
 	if (!realpath(place, real))
-		command_die(cmd, EXIT_IO, "%s: %s", place, strerror(errno));
-	if (is_reserved(cmd->a, real))
-		command_die(cmd, EXIT_USAGE,
-			    "%s is not a place for your own files; make a directory for your "
-			    "project, and run init there%s: mkdir ~/%s && cd ~/%s",
-			    real,
-			    cmd->config			 ? " without --config"
-			    : getenv("DRAFTMILL_CONFIG") ? " without DRAFTMILL_CONFIG"
-							 : "",
-			    name, name);
+		context_fail(ctx, EXIT_IO, "%s: %s", place, strerror(errno));
+	if (is_reserved(ctx->a, real))
+		context_fail(ctx, EXIT_USAGE,
+			     "%s is not a place for your own files; make a directory for your "
+			     "project, and run init there%s: mkdir ~/%s && cd ~/%s",
+			     real,
+			     ctx->args->config		  ? " without --config"
+			     : getenv("DRAFTMILL_CONFIG") ? " without DRAFTMILL_CONFIG"
+							  : "",
+			     name, name);
 	if (access(place, W_OK) != 0)
-		command_die(cmd, EXIT_IO, "%s: %s; run init in a directory of your own", real,
-			    strerror(errno));
+		context_fail(ctx, EXIT_IO, "%s: %s; run init in a directory of your own", real,
+			     strerror(errno));
 }
 
 void project_open(struct init *init)
 {
-	struct invocation *cmd = init->cmd;
-	const char *name = cmd->operand[0];
+	struct context *ctx = init->ctx;
+	const char *name = ctx->args->operand[0];
 
 	init->is_new_project =
-		!cmd->config && !getenv("DRAFTMILL_CONFIG") && !exists(SETTINGS_PROJECT);
-	command_read_settings(cmd, init->is_new_project ? settings_shipped : cmd->config);
-	const char *directory = init->is_new_project ? "." : cmd->settings.directory;
+		!ctx->args->config && !getenv("DRAFTMILL_CONFIG") && !exists(SETTINGS_PROJECT);
+	context_read_settings(ctx, init->is_new_project ? settings_shipped : ctx->args->config,
+			      ctx->args->flag, ctx->args->n_flag);
+	const char *directory = init->is_new_project ? "." : ctx->settings.directory;
 
 	init->profiles_path =
-		strcmp(directory, ".") == 0 ? "profiles" : file_path(cmd->a, directory, "profiles");
-	init->profile_path = arena_printf(cmd->a, "%s/%s.yaml", init->profiles_path, name).p;
+		strcmp(directory, ".") == 0 ? "profiles" : file_path(ctx->a, directory, "profiles");
+	init->profile_path = arena_printf(ctx->a, "%s/%s.yaml", init->profiles_path, name).p;
 	check_place(init, directory);
 	if (exists(init->profile_path))
-		command_die(cmd, EXIT_USAGE, "%s exists; choose another name, or remove the file",
-			    init->profile_path);
-	const char *zone = cmd->settings.time_zone; /* UTC, unless the user overrides it */
+		context_fail(ctx, EXIT_USAGE, "%s exists; choose another name, or remove the file",
+			     init->profile_path);
+	const char *zone = ctx->settings.time_zone; /* UTC, unless the user overrides it */
 
 	if (init->is_new_project)
-		project_set_zone(init, strcmp(zone, "UTC") == 0 ? machine_zone(cmd->a) : zone);
+		project_set_zone(init, strcmp(zone, "UTC") == 0 ? machine_zone(ctx->a) : zone);
 }
 
 /* ---- the models ---- */
@@ -132,15 +133,15 @@ static bool has_key(const struct settings *settings, const struct model *model)
 
 /* Returns the first model with @prefix whose API key is set, or else the first with @prefix, or
  * else the first. */
-static const struct model *choose_model(struct invocation *cmd, const char *prefix)
+static const struct model *choose_model(struct context *ctx, const char *prefix)
 {
-	const struct settings *settings = &cmd->settings;
+	const struct settings *settings = &ctx->settings;
 	const struct model *first = NULL;
 
 	if (!settings->n_model)
-		command_die(cmd, EXIT_CONFIG,
-			    "%s: there are no `models`; see config/manual/models.md",
-			    settings->path);
+		context_fail(ctx, EXIT_CONFIG,
+			     "%s: there are no `models`; see config/manual/models.md",
+			     settings->path);
 	for (int i = 0; i < settings->n_model; i++) {
 		const struct model *model = &settings->model[i];
 
@@ -156,7 +157,7 @@ static const struct model *choose_model(struct invocation *cmd, const char *pref
 /* Returns a line about the choice of the provider, which is empty if there was only one. */
 static const char *explain_choice(const struct init *init, const struct model *chosen)
 {
-	const struct settings *settings = &init->cmd->settings;
+	const struct settings *settings = &init->ctx->settings;
 	const struct key_source *key = &settings_provider(settings, chosen->provider)->key;
 
 	if (key->kind != KEY_ENV)
@@ -203,16 +204,16 @@ static void write_files(const struct init *init, struct str profile, struct str 
 			(void)unlink(path[--n_created]);
 		if (!had_directory)
 			(void)rmdir(init->profiles_path);
-		command_die(init->cmd, EXIT_IO, "%s", err.text);
+		context_fail(init->ctx, EXIT_IO, "%s", err.text);
 	}
 	sigprocmask(SIG_SETMASK, &before, NULL);
 }
 
 static const char *write_project(struct init *init)
 {
-	struct invocation *cmd = init->cmd;
-	const struct model *generator = choose_model(cmd, drafting);
-	const struct model *critic = choose_model(cmd, critiquing);
+	struct context *ctx = init->ctx;
+	const struct model *generator = choose_model(ctx, drafting);
+	const struct model *critic = choose_model(ctx, critiquing);
 
 	if (!init->is_new_project) {
 		write_files(init, starter_profile(init, generator->name, critic->name),
@@ -221,7 +222,7 @@ static const char *write_project(struct init *init)
 	}
 	/* The file is read again, because overrides from the environment must not be copied. */
 	struct diagnostics errors = {.report = NULL};
-	const struct node *shipped = settings_read_yaml(cmd->a, cmd->settings.path, &errors);
+	const struct node *shipped = settings_read_yaml(ctx->a, ctx->settings.path, &errors);
 	const char *note = explain_choice(init, generator);
 
 	if (str_is(generator->provider, "gemini"))
@@ -231,34 +232,38 @@ static const char *write_project(struct init *init)
 				    note, STR_ARG(generator->id))
 			       .p;
 	if (!shipped)
-		command_die(cmd, EXIT_CONFIG, "%s", errors.first.text);
+		context_fail(ctx, EXIT_CONFIG, "%s", errors.first.text);
 	write_files(init, starter_profile(init, str_c(drafting), str_c(critiquing)),
 		    starter_settings(init, shipped, generator, critic));
-	if (!settings_read(cmd->a, NULL, cmd->flag, cmd->n_flag, &cmd->settings, &errors))
-		command_die(cmd, EXIT_CONFIG, "wrote " SETTINGS_PROJECT " and %s; now fix this: %s",
-			    init->profile_path, errors.first.text);
+	if (!settings_read(ctx->a, NULL, ctx->args->flag, ctx->args->n_flag, &ctx->settings,
+			   &errors))
+		context_fail(ctx, EXIT_CONFIG,
+			     "wrote " SETTINGS_PROJECT " and %s; now fix this: %s",
+			     init->profile_path, errors.first.text);
 	return note;
 }
 
 const char *project_write(struct init *init)
 {
-	struct invocation *cmd = init->cmd;
+	struct context *ctx = init->ctx;
 	const char *note = write_project(init);
 
-	if (!command_try_profiles(cmd, cmd->operand[0]))
-		command_die(cmd, EXIT_CONFIG, "wrote %s; fix the errors above", init->profile_path);
+	if (!context_try_profiles(ctx, ctx->args->operand[0]))
+		context_fail(ctx, EXIT_CONFIG, "wrote %s; fix the errors above",
+			     init->profile_path);
 	return note;
 }
 
 struct profiles *project_load(struct init *init)
 {
-	struct invocation *cmd = init->cmd;
-	const struct str text = starter_profile(init, choose_model(cmd, drafting)->name,
-						choose_model(cmd, critiquing)->name);
-	struct profiles *profiles = profiles_of_text(&cmd->settings, str_c(cmd->operand[0]), text);
+	struct context *ctx = init->ctx;
+	const struct str text = starter_profile(init, choose_model(ctx, drafting)->name,
+						choose_model(ctx, critiquing)->name);
+	struct profiles *profiles =
+		profiles_of_text(&ctx->settings, str_c(ctx->args->operand[0]), text);
 
 	if (profiles)
 		return profiles;
 	project_write(init);
-	command_die(cmd, EXIT_CONFIG, "wrote %s, but cannot load it", init->profile_path);
+	context_fail(ctx, EXIT_CONFIG, "wrote %s, but cannot load it", init->profile_path);
 }

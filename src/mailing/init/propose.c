@@ -443,7 +443,7 @@ static struct str find_or_ask(struct init *init, struct question question, enum 
 {
 	const int n = find_candidates(init, is_match);
 
-	if (n == 1 && !command_value(init->cmd, question.option)) {
+	if (n == 1 && !command_value(init->ctx->args, question.option)) {
 		column_with(init, CANDIDATE)->traits |= trait;
 		return str_c(NULL);
 	}
@@ -652,10 +652,10 @@ static void use_minor_units(struct init *init, struct column *c, bool is_alone)
 			continue;
 		if (is_named ? !column_holds(c, has_fraction_or_sign)
 			     : is_alone && !column_has_any(c, has_fraction_or_sign))
-			command_die(init->cmd, EXIT_USAGE,
-				    "%s has \"%s\", which cannot be read as cents; "
-				    "export 4900 for 49.00, or use --type %d=string",
-				    c->label, printable(init->a, *cell), column_number(init, c));
+			context_fail(init->ctx, EXIT_USAGE,
+				     "%s has \"%s\", which cannot be read as cents; "
+				     "export 4900 for 49.00, or use --type %d=string",
+				     c->label, printable(init->a, *cell), column_number(init, c));
 		warn(init->a, c, *cell, "so it is read in whole units, not in cents", "");
 		return;
 	}
@@ -804,7 +804,7 @@ static void ask_zones(struct init *init)
 					 "UTC, or local for each reader's own?"};
 	struct question shown = {
 		"zone", .text = "In which time zone are the readers, such as America/New_York?"};
-	const bool has_option = command_value(init->cmd, shown.option);
+	const bool has_option = command_value(init->ctx->args, shown.option);
 	struct str input_zone = STR("local");
 	bool has_local_times = false;
 
@@ -824,7 +824,7 @@ static void ask_zones(struct init *init)
 	}
 	if (!column_with(init, HAS_CLOCK) && !has_option)
 		return;
-	if (has_local_times && !command_value(init->cmd, input.option)) {
+	if (has_local_times && !command_value(init->ctx->args, input.option)) {
 		shown.text = "In which time zone are the file's times?";
 		init->has_zone_of_file = true;
 	}
@@ -835,7 +835,7 @@ static void ask_zones(struct init *init)
 		project_set_zone(init, zone.p);
 	if (!column_with(init, HAS_CLOCK)) /* then the profile reads no column of zones */
 		columns_clear(init, ZONE);
-	if (has_local_times && (!zone.p || command_value(init->cmd, input.option)))
+	if (has_local_times && (!zone.p || command_value(init->ctx->args, input.option)))
 		while (!is_input_zone(input_zone = ask(init, &input)))
 			ask_reject(init, &input, "expected local, or a name such as UTC");
 	for_columns(c, init, HAS_CLOCK) {
@@ -883,7 +883,7 @@ static void ask_times(struct init *init)
 					     columns_named(init, CANDIDATE));
 	const struct question question = {"times", text.p, columns_numbered(init, CANDIDATE),
 					  .is_assumed = true};
-	const struct str given = str_c(command_value(init->cmd, question.option));
+	const struct str given = str_c(command_value(init->ctx->args, question.option));
 
 	if (column_with(init, CANDIDATE))
 		ask_columns(init, &question, SHOWS_CLOCK, VISIBLE);
@@ -1049,7 +1049,7 @@ bool accept_type(struct init *init, const struct question *question, struct str 
 	for_columns(c, init, CANDIDATE) {
 		struct column copy = without_type(*c);
 
-		if (c->traits & RETYPED && command_value(init->cmd, question->option))
+		if (c->traits & RETYPED && command_value(init->ctx->args, question->option))
 			ask_reject(init, question, "given twice for %s; give one type", c->label);
 		if (!impose_type(init->a, &copy, (enum variable_type)type)) {
 			ask_reject(init, question, "the values of %s do not have the type %s",
@@ -1087,7 +1087,7 @@ static bool accept_amounts(struct init *init, const struct question *question)
 /* A currency column does not make a number an amount: it may as well be 30 days. */
 static void ask_which_are_money(struct init *init)
 {
-	bool is_open = command_value(init->cmd, "money");
+	bool is_open = command_value(init->ctx->args, "money");
 
 	columns_clear(init, CANDIDATE);
 	for_columns(c, init, NUMERIC) {

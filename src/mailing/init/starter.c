@@ -8,6 +8,7 @@
 
 #include "base/os/file.h"
 #include "base/text/text.h"
+#include "core/job/job.h"
 #include "mapping/input.h"
 
 #include <sys/param.h>
@@ -145,10 +146,10 @@ static struct str message_key(const struct init *init, const struct column *colu
 
 	str_part(&key, ".", &member);
 	if (!str_is(member, "variables") || !key.n || str_has(key, "."))
-		command_die(init->cmd, EXIT_USAGE,
-			    "%s cannot be a variable, because the rows are job messages; choose "
-			    "columns of the form variables.NAME",
-			    column->label);
+		context_fail(init->ctx, EXIT_USAGE,
+			     "%s cannot be a variable, because the rows are job messages; choose "
+			     "columns of the form variables.NAME",
+			     column->label);
 	return key;
 }
 
@@ -525,7 +526,7 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 	buf_printf(&out, "models: {generator: %s, critic: %s}\n", scalar(a, generator),
 		   scalar(a, critic));
 	buf_printf(&out, "\ncampaign: %s  # the ids belong to this name, so keep it\n",
-		   scalar(a, str_c(init->cmd->operand[0])));
+		   scalar(a, str_c(init->ctx->args->operand[0])));
 	if (init->once_per == ONCE_PER_BATCH)
 		buf_printf(&out, "once_per: batch  # an id gets one %s in each batch\n",
 			   kind_of(init));

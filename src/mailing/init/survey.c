@@ -233,8 +233,8 @@ static bool next_row(struct pass *pass)
 	pass->has_wrong_encoding =
 		result == ROW_REFUSED && strcmp(row.why.code, "wrong_encoding") == 0;
 	if (result != ROW_END && !pass->has_wrong_encoding)
-		command_die(init->cmd, EXIT_DATA, "%s: %s", init->path,
-			    printable(init->a, str_c(row.why.text)));
+		context_fail(init->ctx, EXIT_DATA, "%s: %s", init->path,
+			     printable(init->a, str_c(row.why.text)));
 	return false;
 }
 
@@ -281,10 +281,10 @@ bool survey_columns(struct init *init)
 	end_pass(&pass);
 	find_na_codes(init);
 	if (!pass.has_wrong_encoding && (!init->n_row || !init->n_column))
-		command_die(init->cmd, EXIT_DATA, "%s: no row can be read: %s; " SEE_CONVERTING,
-			    init->path,
-			    *pass.row_error.text ? printable(init->a, str_c(pass.row_error.text))
-						 : "expected CSV with a header, or JSON Lines");
+		context_fail(init->ctx, EXIT_DATA, "%s: no row can be read: %s; " SEE_CONVERTING,
+			     init->path,
+			     *pass.row_error.text ? printable(init->a, str_c(pass.row_error.text))
+						  : "expected CSV with a header, or JSON Lines");
 	return !pass.has_wrong_encoding;
 }
 

@@ -36,10 +36,10 @@ static bool is_possible(const struct submit_config *config, struct err *why)
 	return true;
 }
 
-void absent_check_options(struct invocation *cmd, const struct submit_config *config)
+void absent_check_options(struct context *ctx, const struct submit_config *config)
 {
-	if (!is_possible(config, &cmd->err))
-		command_die_with(cmd, EXIT_USAGE, &cmd->err);
+	if (!is_possible(config, &ctx->err))
+		context_fail_with(ctx, EXIT_USAGE, &ctx->err);
 }
 
 static bool lacks_ids(const struct submit *s)
@@ -60,7 +60,7 @@ static bool names_sources(const struct submit *s)
 
 void absent_check_input(struct submit *s)
 {
-	struct err *why = &s->cmd->err;
+	struct err *why = &s->ctx->err;
 
 	if (!s->is_whole)
 		(void)ERR_CODE(
@@ -77,7 +77,7 @@ void absent_check_input(struct submit *s)
 			"--complete cancels nothing, because rows name their source; add --source");
 	else
 		return;
-	command_die_with(s->cmd, s->counts->n_unread ? EXIT_TEMPORARY : EXIT_DATA, why);
+	context_fail_with(s->ctx, s->counts->n_unread ? EXIT_TEMPORARY : EXIT_DATA, why);
 }
 
 /* Whether the input has rows for pending jobs of the submitted batch. */
@@ -118,7 +118,7 @@ static void name_ids(struct submit *s, struct item *first)
 		const char *no = arena_int(s->arena, item->job_no).p;
 
 		if (s->config->preview && n <= PREVIEW_LISTED_MAX)
-			item->name = pg_text(command_rows(s->cmd, SQL(submit_name), no), 0, 0).p;
+			item->name = pg_text(context_rows(s->ctx, SQL(submit_name), no), 0, 0).p;
 		if (absent_covers(s, item->job_batch))
 			continue;
 		tally_add(s, TALLY_absent, item);
@@ -147,7 +147,7 @@ static void add_recipients(struct submit *s, const struct item *first)
 			buf_printf(&numbers, "%s%lld", numbers.n ? "," : "",
 				   (long long)item->job_no);
 	const char *array = arena_printf(s->arena, "{%s}", arena_take(s->arena, &numbers).p).p;
-	const struct pg_rows *found = command_rows(s->cmd, SQL(submit_recipients), array);
+	const struct pg_rows *found = context_rows(s->ctx, SQL(submit_recipients), array);
 
 	for (int i = 0; i < pg_n(found); i++)
 		addresses_add(&s->counts->addresses, pg_text(found, i, 0).p, true);
@@ -163,7 +163,7 @@ static struct item *find_absent(struct submit *s, const char *batch)
 		job_line_source(s->arena, profile, config->defaults.source, config->defaults.batch);
 	const struct str source =
 		arena_str(s->arena, content_clean_id(s->arena, given.p ? given : STR_OF("")));
-	const struct pg_rows *ids = command_rows(s->cmd, SQL(submit_unsettled_ids), source.p, batch,
+	const struct pg_rows *ids = context_rows(s->ctx, SQL(submit_unsettled_ids), source.p, batch,
 						 profile->campaign.p ? NULL : profile->name.p);
 	struct item *first = NULL, **end = &first;
 
@@ -269,7 +269,7 @@ static void find_other_versions(struct submit *s, const char *batch, const char 
 {
 	enum { NEW_KEY, OLD_KEY };
 	const struct pg_rows *pairs =
-		command_rows(s->cmd, SQL(submit_same_people), new_rows,
+		context_rows(s->ctx, SQL(submit_same_people), new_rows,
 			     list_people(s, find_absent(s, batch), is_pending));
 
 	for (int i = 0; i < pg_n(pairs); i++) {

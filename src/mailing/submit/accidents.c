@@ -36,7 +36,7 @@ static struct accidents *of_profile(struct submit *s, const struct profile *prof
 	if (found)
 		return found;
 	const struct pg_rows *rows =
-		command_rows(s->cmd, SQL(submit_other_versions), profile->name.p,
+		context_rows(s->ctx, SQL(submit_other_versions), profile->name.p,
 			     profile->campaign.p, once_per_batch(profile));
 
 	found = arena_alloc(s->arena, sizeof(*found));
@@ -106,8 +106,8 @@ static void put_other_orders(struct json_out *o, const struct chunk *chunk,
 
 	if (!has_any)
 		return;
-	const struct pg_rows *jobs = command_loop_rows(
-		chunk->submit->cmd, SQL(submit_previous_jobs), rows, profile->name.p);
+	const struct pg_rows *jobs = context_loop_rows(
+		chunk->submit->ctx, SQL(submit_previous_jobs), rows, profile->name.p);
 
 	for (int i = 0; i < pg_n(jobs); i++) {
 		const int at = (int)pg_int(jobs, i, POSITION);
@@ -149,7 +149,7 @@ static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 	json_close(&o, ']');
 	const char *new_rows = arena_take(chunk->arena, &list).p;
 	const struct pg_rows *rows =
-		n_new ? command_loop_rows(s->cmd, SQL(submit_earlier_jobs), new_rows,
+		n_new ? context_loop_rows(s->ctx, SQL(submit_earlier_jobs), new_rows,
 					  of->other_versions, once_per_batch(profile))
 		      : NULL;
 
@@ -186,7 +186,7 @@ static void find_earlier_revisions(struct submit *s, const struct chunk *chunk)
 	buf_putc(&keys, '}');
 	const char *list = arena_take(chunk->arena, &keys).p;
 	const struct pg_rows *rows =
-		n ? command_loop_rows(s->cmd, SQL(submit_with_output), list) : NULL;
+		n ? context_loop_rows(s->ctx, SQL(submit_with_output), list) : NULL;
 
 	for (int i = 0; i < pg_n(rows); i++)
 		asked[pg_int(rows, i, 0)]->had_output = true;
@@ -237,5 +237,5 @@ void accidents_check(struct submit *s)
 	if (s->config->again)
 		*worst = (struct accident){0};
 	if (worst->n_rows && !s->config->preview)
-		command_die_with(s->cmd, EXIT_DATA, &worst->why);
+		context_fail_with(s->ctx, EXIT_DATA, &worst->why);
 }

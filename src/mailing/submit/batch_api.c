@@ -65,7 +65,7 @@ void batch_api_add(struct submit *s, struct share *share, const struct job_line 
 		return;
 	if (!profile_offers_batch_api(line->profile, &why)) {
 		if (job->batch_api)
-			command_die_with(s->cmd, EXIT_CONFIG, &why);
+			context_fail_with(s->ctx, EXIT_CONFIG, &why);
 		return;
 	}
 	if (!job_can_wait(job, model_discount(&line->profile->model[ROLE_GENERATOR]),
@@ -186,7 +186,7 @@ static void forecast_rounds(struct submit *s, struct batch_demand *demand)
 {
 	const struct forecast *forecast = &s->counts->forecast;
 	const struct pg_rows *rows =
-		command_loop_rows(s->cmd, SQL(submit_batch_api_load), demand->batch.p);
+		context_loop_rows(s->ctx, SQL(submit_batch_api_load), demand->batch.p);
 	const int64_t budget =
 		forecast->sets_budget ? forecast->budget_micro_usd : pg_int(rows, 0, 0);
 	const int64_t spent = pg_int(rows, 0, 1);
@@ -228,7 +228,7 @@ void batch_api_check_rounds(struct submit *s)
 	struct err err = describe_rounds(f->slowest);
 
 	err_set_code(&err, "too_many_rounds");
-	command_die_with(s->cmd, EXIT_CONFIG, &err);
+	context_fail_with(s->ctx, EXIT_CONFIG, &err);
 }
 
 /* ---- output ---- */

@@ -29,7 +29,7 @@ static void find_limits(struct submit *s, struct forecast *forecast)
 {
 	const struct submit_config *config = s->config;
 	const struct pg_rows *rows =
-		command_rows(s->cmd, SQL(submit_budget), config->defaults.batch.p,
+		context_rows(s->ctx, SQL(submit_budget), config->defaults.batch.p,
 			     arena_int(s->arena, config->settings->daily_cap_micro_usd).p,
 			     arena_int(s->arena, config->budget_micro_usd).p);
 	const int64_t stored = pg_int(rows, 0, 0);
@@ -41,7 +41,7 @@ static void find_limits(struct submit *s, struct forecast *forecast)
 			   "`draftmill batch budget`");
 	forecast->sets_budget = config->has_budget && !was_raised;
 	if (forecast->sets_budget)
-		command_execute(s->cmd, SQL(submit_check_budget), config->defaults.batch.p,
+		context_execute(s->ctx, SQL(submit_check_budget), config->defaults.batch.p,
 				arena_int(s->arena, config->budget_micro_usd).p);
 	forecast->budget_micro_usd = forecast->sets_budget ? config->budget_micro_usd : stored;
 	forecast->spent_micro_usd = pg_int(rows, 0, 1);

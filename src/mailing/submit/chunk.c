@@ -10,7 +10,7 @@
 /* A worker must find the version that a job names, so it is stored before the job is sent. */
 static void store_versions(struct submit *s, const struct chunk *chunk)
 {
-	struct invocation *cmd = s->cmd;
+	struct context *ctx = s->ctx;
 
 	for (int i = 0; i < chunk->n; i++) {
 		const struct profile *profile = chunk->line[i].profile;
@@ -22,12 +22,12 @@ static void store_versions(struct submit *s, const struct chunk *chunk)
 			continue;
 		const enum status status =
 			s->config->is_dry_run
-				? profile_require_active(cmd->pg, profile, &cmd->err)
-				: profile_store(cmd->pg, profile, command_user_name(), &cmd->err);
+				? profile_require_active(ctx->pg, profile, &ctx->err)
+				: profile_store(ctx->pg, profile, ctx->actor, &ctx->err);
 
 		if (status == ST_INVALID)
-			command_die_with(cmd, EXIT_DATA, &cmd->err);
-		command_check(cmd, status);
+			context_fail_with(ctx, EXIT_DATA, &ctx->err);
+		context_check(ctx, status);
 	}
 }
 
@@ -107,7 +107,7 @@ static bool compare_in_any_order(struct chunk *chunk)
 	json_close(&o, ']');
 	const char *changed = arena_take(chunk->arena, &list).p;
 	const struct pg_rows *jobs =
-		has_changed ? command_loop_rows(s->cmd, SQL(submit_compared_jobs), changed) : NULL;
+		has_changed ? context_loop_rows(s->ctx, SQL(submit_compared_jobs), changed) : NULL;
 
 	for (int i = 0; i < pg_n(jobs); i++) {
 		const int64_t at = pg_int(jobs, i, POSITION);

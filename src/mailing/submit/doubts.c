@@ -235,7 +235,7 @@ static bool ends_job(const struct item *item)
 static void forget_approved(struct submit *s, const char *doubts)
 {
 	const struct str approved =
-		pg_text(command_rows(s->cmd, SQL(submit_approved_doubts), doubts), 0, 0);
+		pg_text(context_rows(s->ctx, SQL(submit_approved_doubts), doubts), 0, 0);
 	char key[2 * UUID_BYTES + 1];
 
 	for (struct item *item = s->first; item && approved.p; item = item->next) {
@@ -252,7 +252,7 @@ void doubts_forecast(struct submit *s)
 
 	if (d->refusing)
 		s->counts->n[TALLY_opted_out] +=
-			pg_int(command_rows(s->cmd, SQL(submit_count_opted_out),
+			pg_int(context_rows(s->ctx, SQL(submit_count_opted_out),
 					    closed(s, &d->refusals), list_keys(s, ends_job)),
 			       0, 0);
 	forget_approved(s, closed(s, &d->rows));
@@ -262,10 +262,10 @@ void doubts_record(struct submit *s)
 {
 	struct doubts *d = s->doubts;
 	const char *rows = closed(s, &d->rows);
-	const struct pg_rows *n_returned = command_rows(
-		s->cmd, SQL(submit_opt_outs), closed(s, &d->refusals), closed(s, &d->consents));
+	const struct pg_rows *n_returned = context_rows(
+		s->ctx, SQL(submit_opt_outs), closed(s, &d->refusals), closed(s, &d->consents));
 
 	s->counts->n[TALLY_opted_out] += pg_int(n_returned, 0, 0);
-	command_execute(s->cmd, SQL(submit_row_doubts), rows, list_keys(s, answers_doubt));
+	context_execute(s->ctx, SQL(submit_row_doubts), rows, list_keys(s, answers_doubt));
 	forget_approved(s, rows);
 }

@@ -73,10 +73,10 @@ static void examine_batch(struct finder *f, const char *batch)
 	const struct str source = arena_str(s->arena, content_clean_id(s->arena, given));
 
 	if (s->number)
-		command_execute(s->cmd, SQL(submit_campaign_batch), source.p, batch,
+		context_execute(s->ctx, SQL(submit_campaign_batch), source.p, batch,
 				profile->name.p, s->day.p);
 	const struct pg_rows *found =
-		command_rows(s->cmd, SQL(submit_earlier_reviews), source.p, batch,
+		context_rows(s->ctx, SQL(submit_earlier_reviews), source.p, batch,
 			     profile->campaign.p ? NULL : profile->name.p, s->day.p);
 
 	for (int i = 0; i < pg_n(found); i++)

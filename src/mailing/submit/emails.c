@@ -43,7 +43,7 @@ void emails_compare(struct submit *s, struct arena *a, struct item *const *item,
 	if (!n_compared)
 		return;
 	const struct pg_rows *jobs =
-		command_loop_rows(s->cmd, SQL(submit_emailed_jobs), list,
+		context_loop_rows(s->ctx, SQL(submit_emailed_jobs), list,
 				  arena_hex(a, s->config->profile->sha, SHA_BYTES).p);
 
 	for (int i = 0; i < n_compared; i++)
@@ -87,7 +87,7 @@ static bool is_mass(struct submit *s, struct drop *drop)
 	int64_t n_released = drop->n_dropped + drop->n_kept, n_dropped = drop->n_dropped;
 
 	if (drop->batch) {
-		n_released = pg_int(command_rows(s->cmd, SQL(submit_released), drop->batch), 0, 0);
+		n_released = pg_int(context_rows(s->ctx, SQL(submit_released), drop->batch), 0, 0);
 		n_dropped = absent_covers(s, drop->batch) ? n_released - drop->n_kept : n_dropped;
 	}
 	drop->is_judged = true;

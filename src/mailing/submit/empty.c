@@ -30,7 +30,7 @@ static bool cancels_message(struct submit *s)
 				   (long long)item->job_no);
 	const char *array = arena_printf(s->arena, "{%s}", arena_take(s->arena, &numbers).p).p;
 
-	return pg_n(command_rows(s->cmd, SQL(submit_message_job), array)) > 0;
+	return pg_n(context_rows(s->ctx, SQL(submit_message_job), array)) > 0;
 }
 
 bool empty_refuses(struct submit *s)

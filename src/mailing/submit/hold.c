@@ -79,8 +79,7 @@ static const struct pg_rows *query_holds(struct submit *s)
 	for (const struct target *target = s->targets; target; target = target->next)
 		json_put_pair(&o, target->batch, str_c(names[target->request]));
 	json_close(&o, '}');
-	return command_rows(s->cmd, SQL(submit_hold), arena_take(s->arena, &text).p,
-			    command_user_name());
+	return context_rows(s->ctx, SQL(submit_hold), arena_take(s->arena, &text).p, s->ctx->actor);
 }
 
 void hold_batches(struct submit *s)

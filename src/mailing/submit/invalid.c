@@ -131,14 +131,14 @@ static const char *list_of(struct arena *a, struct rest *r,
 void invalid_store(struct submit *s)
 {
 	const char *batch = s->config->defaults.batch.p;
-	const bool has_old = pg_n(command_rows(s->cmd, SQL(submit_has_invalid), batch));
+	const bool has_old = pg_n(context_rows(s->ctx, SQL(submit_has_invalid), batch));
 	struct rest r = {s, s->invalid_rows, has_old ? s->first : NULL};
 	const char *files = s->config->is_complete ? NULL : list_of(s->arena, &r, put_files);
 
 	do {
 		struct arena *a = arena_new();
 
-		command_execute(s->cmd, SQL(submit_store_invalid), batch, list_of(a, &r, put_rows),
+		context_execute(s->ctx, SQL(submit_store_invalid), batch, list_of(a, &r, put_rows),
 				list_of(a, &r, put_corrected), files);
 		files = "[]";
 		arena_free(a);

@@ -94,7 +94,7 @@ void look_alikes_add(struct submit *s, const struct chunk *chunk)
 	json_close(&o, ']');
 	const char *rows = arena_take(chunk->arena, &list).p;
 	const struct pg_rows *found =
-		n_asked ? command_loop_rows(s->cmd, SQL(submit_look_alikes), rows) : NULL;
+		n_asked ? context_loop_rows(s->ctx, SQL(submit_look_alikes), rows) : NULL;
 
 	for (int i = 0; i < pg_n(found); i++) {
 		const int64_t at = pg_int(found, i, POSITION);
@@ -123,7 +123,7 @@ static void add_unwanted(struct submit *s, struct item *const *item, int n)
 		put_row(&o, i, item[i], str_c(item[i]->source), str_c(item[i]->id));
 	json_close(&o, ']');
 	const struct pg_rows *found =
-		command_loop_rows(s->cmd, SQL(submit_look_alikes), arena_take(a, &list).p);
+		context_loop_rows(s->ctx, SQL(submit_look_alikes), arena_take(a, &list).p);
 
 	for (int i = 0; i < pg_n(found); i++) {
 		struct item *own = item[pg_int(found, i, POSITION)];
@@ -140,7 +140,7 @@ static void find_unwanted(struct submit *s)
 	struct item *chunk[CHUNK_JOBS];
 	int n = 0;
 
-	if (!pg_bool(command_rows(s->cmd, SQL(submit_has_pending)), 0, 0))
+	if (!pg_bool(context_rows(s->ctx, SQL(submit_has_pending)), 0, 0))
 		return;
 	for (struct item *item = s->first; item; item = item->next) {
 		if (item->kind != KIND_valid && may_look_alike(item))
@@ -160,8 +160,8 @@ static void read_again(struct chunk *chunk, struct item *item, struct str messag
 	struct job_line *line = &chunk->line[chunk->n];
 
 	if (job_line_read(chunk->arena, config->profiles, &config->defaults, message, line,
-			  &chunk->submit->cmd->err) != DEAD_NONE)
-		command_die_with(chunk->submit->cmd, EXIT_DATA, &chunk->submit->cmd->err);
+			  &chunk->submit->ctx->err) != DEAD_NONE)
+		context_fail_with(chunk->submit->ctx, EXIT_DATA, &chunk->submit->ctx->err);
 	memcpy(item->sha, line->sha, SHA_BYTES);
 	item->is_spelling_checked = true;
 	chunk->item[chunk->n++] = item;

@@ -207,7 +207,7 @@ void notices_add_changes(struct submit *s, const struct chunk *chunk)
 	buf_putc(&numbers, '}');
 	const char *list = arena_take(chunk->arena, &numbers).p;
 	const struct pg_rows *rows =
-		has_any ? command_loop_rows(s->cmd, SQL(submit_messages), list) : NULL;
+		has_any ? context_loop_rows(s->ctx, SQL(submit_messages), list) : NULL;
 
 	for (int i = 0; i < pg_n(rows); i++)
 		compare_messages(s, chunk, chunk->item[pg_int(rows, i, 0)], pg_text(rows, i, 1),
@@ -252,7 +252,7 @@ static void log_count(struct submit *s, const char *what, int64_t n, const char 
 static void warn_of_paused_batches(struct submit *s)
 {
 	const struct pg_rows *paused =
-		command_rows(s->cmd, SQL(submit_paused_batches), s->config->defaults.batch.p);
+		context_rows(s->ctx, SQL(submit_paused_batches), s->config->defaults.batch.p);
 
 	for (int i = 0; i < pg_n(paused); i++) {
 		const struct str batch = pg_text(paused, i, 0);
@@ -297,7 +297,7 @@ void notices_print(struct submit *s)
 	const int64_t n = s->notices.n_without_subject;
 
 	find_changed_column(s);
-	progress_clear(&s->cmd->progress);
+	progress_clear(&s->ctx->progress);
 	kinds_warn(&s->counts->kinds);
 	if (s->notices.n_ignored)
 		log_ignored(s);

@@ -41,7 +41,7 @@ void outputs_compare(struct submit *s, struct arena *a, struct item *const *item
 	json_close(&o, ']');
 	const char *asked = arena_take(a, &list).p;
 	const struct pg_rows *found =
-		n_asked ? command_loop_rows(s->cmd, SQL(submit_outputs), asked,
+		n_asked ? context_loop_rows(s->ctx, SQL(submit_outputs), asked,
 					    arena_hex(a, s->config->profile->sha, SHA_BYTES).p)
 			: NULL;
 
@@ -82,7 +82,7 @@ void outputs_record(struct submit *s)
 			if (c->item->kind != KIND_ignored) /* a later row speaks for its id */
 				put_result(&o, c);
 		json_close(&o, ']');
-		command_execute(s->cmd, SQL(submit_comparisons), list.p, s->day.p);
+		context_execute(s->ctx, SQL(submit_comparisons), list.p, s->day.p);
 		buf_release(&list);
 	}
 }

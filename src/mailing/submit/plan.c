@@ -26,8 +26,8 @@ void plan_open(struct submit *s)
 {
 	s->spool = file_temporary();
 	if (!s->spool)
-		command_die(s->cmd, EXIT_TEMPORARY, "cannot create a temporary file: %s",
-			    strerror(errno));
+		context_fail(s->ctx, EXIT_TEMPORARY, "cannot create a temporary file: %s",
+			     strerror(errno));
 }
 
 static void add_to_forecast(struct submit *s, const struct job_line *line)
@@ -129,7 +129,7 @@ static void find_probable(struct submit *s, struct forecast *forecast)
 
 	for (struct share *share = s->shares; share; share = share->next) {
 		const struct pg_rows *rows =
-			command_rows(s->cmd, SQL(submit_usual_calls), share->profile->name.p,
+			context_rows(s->ctx, SQL(submit_usual_calls), share->profile->name.p,
 				     arena_hex(s->arena, share->profile->sha, SHA_BYTES).p);
 
 		share->past = estimate_read_past(pg_text(rows, 0, 0));
@@ -176,7 +176,7 @@ void plan_print_forecast(const struct forecast *forecast, FILE *out)
 void plan_finish(struct submit *s)
 {
 	if (fflush(s->spool) != 0 || ferror(s->spool))
-		command_die(s->cmd, EXIT_TEMPORARY, "/tmp has no space for the jobs");
+		context_fail(s->ctx, EXIT_TEMPORARY, "/tmp has no space for the jobs");
 	find_probable(s, &s->counts->forecast);
 	budget_forecast(s);
 	batch_api_check_rounds(s);

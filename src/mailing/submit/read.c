@@ -274,11 +274,12 @@ static enum dead_reason check_options(struct reader *r, struct job_line *line, s
 /* Whether --again-id names this id. Notes the options that do. */
 static bool asks_again(struct reader *r, struct str id)
 {
-	const struct invocation *cmd = r->submit->cmd;
+	const struct context *ctx = r->submit->ctx;
 	bool is_named = false;
 
-	for (int i = 0; i < cmd->n_option; i++)
-		if (strcmp(cmd->option[i].key, "again-id") == 0 && str_is(id, cmd->option[i].value))
+	for (int i = 0; i < ctx->args->n_option; i++)
+		if (strcmp(ctx->args->option[i].key, "again-id") == 0 &&
+		    str_is(id, ctx->args->option[i].value))
 			is_named = r->is_option_found[i] = true;
 	return is_named;
 }
@@ -465,7 +466,7 @@ void submit_read(struct submit *s)
 	enum jobfile_result got;
 
 	r->submit = s;
-	r->is_option_found = arena_array(s->arena, bool, s->cmd->n_option);
+	r->is_option_found = arena_array(s->arena, bool, s->ctx->args->n_option);
 	r->chunk.submit = s;
 	r->chunk.input = &columns;
 	r->chunk.arena = arena_new();
@@ -473,21 +474,22 @@ void submit_read(struct submit *s)
 		take_line(r, got, &line);
 		if (chunk_is_full(&r->chunk))
 			end_chunk(r);
-		progress_show(&s->cmd->progress, jobfile_bytes(jobs), all_bytes, "%lld read",
+		progress_show(&s->ctx->progress, jobfile_bytes(jobs), all_bytes, "%lld read",
 			      (long long)s->counts->n_read);
 	}
-	if (jobfile_check_formats(jobs, &s->cmd->err) != ST_OK)
-		command_die_with(s->cmd, EXIT_DATA, &s->cmd->err);
+	if (jobfile_check_formats(jobs, &s->ctx->err) != ST_OK)
+		context_fail_with(s->ctx, EXIT_DATA, &s->ctx->err);
 	s->is_whole = jobfile_is_whole(jobs);
 	s->counts->filtered_by = jobfile_filtered_by(jobs, s->arena);
 	jobfile_close(jobs);
 	end_chunk(r);
-	for (int i = 0; i < s->cmd->n_option; i++)
-		if (strcmp(s->cmd->option[i].key, "again-id") == 0 && !r->is_option_found[i]) {
-			(void)ERR_CODE(&s->cmd->err, false, "unknown_again_id",
+	for (int i = 0; i < s->ctx->args->n_option; i++)
+		if (strcmp(s->ctx->args->option[i].key, "again-id") == 0 &&
+		    !r->is_option_found[i]) {
+			(void)ERR_CODE(&s->ctx->err, false, "unknown_again_id",
 				       "cannot write \"%s\" again: no valid row has this id",
-				       s->cmd->option[i].value);
-			command_die_with(s->cmd, EXIT_DATA, &s->cmd->err);
+				       s->ctx->args->option[i].value);
+			context_fail_with(s->ctx, EXIT_DATA, &s->ctx->err);
 		}
 	if (config->is_complete)
 		absent_check_input(s);

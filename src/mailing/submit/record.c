@@ -26,7 +26,7 @@ static void store_listed(struct recorder *r)
 	struct submit *s = r->submit;
 
 	json_close(&r->out, ']');
-	command_execute(s->cmd, SQL(submit_expect), s->number, r->list.p, command_user_name());
+	context_execute(s->ctx, SQL(submit_expect), s->number, r->list.p, s->ctx->actor);
 	buf_clear(&r->list);
 	r->n_listed = 0;
 }
@@ -72,8 +72,8 @@ static void expect_jobs(struct submit *s)
 		store_listed(&r);
 	buf_release(&r.list);
 	if (ferror(s->spool))
-		command_die(s->cmd, EXIT_TEMPORARY, "cannot read the temporary file in /tmp");
-	command_execute(s->cmd, SQL(submit_update), s->number, "sending");
+		context_fail(s->ctx, EXIT_TEMPORARY, "cannot read the temporary file in /tmp");
+	context_execute(s->ctx, SQL(submit_update), s->number, "sending");
 }
 
 bool record_stores_batch(const struct submit *s)
@@ -98,8 +98,8 @@ static void store_batch(struct submit *s)
 
 	if (!record_stores_batch(s))
 		return;
-	command_execute(s->cmd, SQL(submit_store_batch), batch,
-			s->counts->forecast.sets_budget ? budget : NULL, command_user_name());
+	context_execute(s->ctx, SQL(submit_store_batch), batch,
+			s->counts->forecast.sets_budget ? budget : NULL, s->ctx->actor);
 	invalid_store(s);
 }
 
@@ -117,7 +117,7 @@ static bool is_idle(const struct item *item)
 void record_begin(struct submit *s)
 {
 	if (!s->config->is_dry_run)
-		s->early_number = pg_int(command_rows(s->cmd, SQL(submit_begin), "[]"), 0, 0);
+		s->early_number = pg_int(context_rows(s->ctx, SQL(submit_begin), "[]"), 0, 0);
 }
 
 static void put_lock(struct json_out *o, const uint8_t *first_key, const char *batch)
@@ -161,7 +161,7 @@ static void record_submit_again(struct submit *s)
 {
 	const long long reading_ms = clock_mono_ms() - s->began_mono_ms;
 
-	command_execute(s->cmd, SQL(submit_again), s->config->defaults.batch.p,
+	context_execute(s->ctx, SQL(submit_again), s->config->defaults.batch.p,
 			arena_printf(s->arena, "%lld", reading_ms).p);
 }
 
@@ -186,7 +186,7 @@ static void record_unchanged_rows(struct submit *s)
 		}
 		if (n == JOBS_AT_ONCE || (n && !item->next)) {
 			buf_putc(&keys, '}');
-			command_execute(s->cmd, SQL(submit_unchanged), keys.p, s->day.p);
+			context_execute(s->ctx, SQL(submit_unchanged), keys.p, s->day.p);
 			buf_clear(&keys);
 			n = 0;
 		}
@@ -198,13 +198,13 @@ static void record_unchanged_rows(struct submit *s)
 static void refuse_empty_input(struct submit *s)
 {
 	if (!s->config->is_dry_run) {
-		command_script(s->cmd, SQL(begin));
-		command_execute(s->cmd, SQL(submit_begin), list_locks(s));
+		context_script(s->ctx, SQL(begin));
+		context_execute(s->ctx, SQL(submit_begin), list_locks(s));
 		doubts_record(s);
-		command_script(s->cmd, SQL(commit));
+		context_script(s->ctx, SQL(commit));
 	}
 	if (!s->config->preview)
-		command_die_with(s->cmd, EXIT_DATA, &s->counts->accident.why);
+		context_fail_with(s->ctx, EXIT_DATA, &s->counts->accident.why);
 }
 
 void record_submission(struct submit *s)
@@ -220,14 +220,14 @@ void record_submission(struct submit *s)
 	if (is_empty && !s->config->allows_empty && empty_refuses(s))
 		refuse_empty_input(s);
 	earlier_reviews_plan(s);
-	command_script(s->cmd, SQL(begin));
+	context_script(s->ctx, SQL(begin));
 	if (s->config->is_dry_run) {
 		hold_batches(s);
 		doubts_forecast(s);
-		command_script(s->cmd, SQL(rollback));
+		context_script(s->ctx, SQL(rollback));
 		return;
 	}
-	const struct pg_rows *number = command_rows(s->cmd, SQL(submit_begin), list_locks(s));
+	const struct pg_rows *number = context_rows(s->ctx, SQL(submit_begin), list_locks(s));
 
 	s->number = pg_text(number, 0, 0).p;
 	s->has_rival = pg_int(number, 0, 0) != s->early_number + 1;
@@ -245,14 +245,14 @@ void record_submission(struct submit *s)
 	outputs_record(s);
 	doubts_record(s);
 	s->recorded_mono_ms = clock_mono_ms();
-	command_script(s->cmd, SQL(commit));
+	context_script(s->ctx, SQL(commit));
 }
 
 /* It must not die, because messages may be queued. After a failure, the batch looks interrupted
  * until its jobs are stored, which does no harm. */
 static bool report(struct submit *s, const char *state, struct err *err)
 {
-	struct pg **pg = &s->cmd->pg;
+	struct pg **pg = &s->ctx->pg;
 
 	s->recorded_mono_ms = clock_mono_ms();
 	if ((*pg || pg_connect(s->config->settings->database_conninfo, "draftmill-submit", pg,
@@ -268,7 +268,7 @@ void record_sending(struct submit *s)
 {
 	struct err unused;
 
-	if (s->cmd->pg && clock_mono_ms() - s->recorded_mono_ms >= RENEW_MS)
+	if (s->ctx->pg && clock_mono_ms() - s->recorded_mono_ms >= RENEW_MS)
 		report(s, "sending", &unused);
 }
 

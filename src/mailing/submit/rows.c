@@ -163,7 +163,7 @@ static void find_sources(struct submit *s, struct arena *a, struct item *const *
 	json_close(&o, ']');
 	const char *asked = arena_take(a, &list).p;
 	const struct pg_rows *found =
-		n_asked ? command_loop_rows(s->cmd, SQL(submit_sourceless), asked) : NULL;
+		n_asked ? context_loop_rows(s->ctx, SQL(submit_sourceless), asked) : NULL;
 
 	for (int i = 0; i < pg_n(found); i++)
 		item[pg_int(found, i, 0)]->is_sourceless = true;
@@ -213,7 +213,7 @@ static _Noreturn void refuse(struct submit *s, const struct pg_rows *plan, int i
 			       "some rows replace jobs of batch %s, which has a budget; give this "
 			       "batch one too, with --budget",
 			       pg_text(plan, i, JOB_BATCH).p);
-	command_die_with(s->cmd, EXIT_DATA, &err);
+	context_fail_with(s->ctx, EXIT_DATA, &err);
 }
 
 /* Whether another run has changed the id's job since the row was read, so that it may have had
@@ -265,13 +265,13 @@ static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struc
 	    !s->counts->other_profile.p)
 		s->counts->other_profile = arena_str(s->arena, owner);
 	if (s->number && item_is_new_job(item) && is_overtaken(s, &before, item))
-		command_die(s->cmd, EXIT_TEMPORARY,
-			    "another command has submitted some of these rows meanwhile; run this "
-			    "command again if its input is the newer one");
+		context_fail(s->ctx, EXIT_TEMPORARY,
+			     "another command has submitted some of these rows meanwhile; run this "
+			     "command again if its input is the newer one");
 	if (item_is_new_job(item) && item->revision > JOB_REVISION_MAX)
-		command_die(s->cmd, EXIT_DATA,
-			    "%s:%lld: this id has the highest possible revision; use another id",
-			    submit_file_name(s, item->file), (long long)item->row_no);
+		context_fail(s->ctx, EXIT_DATA,
+			     "%s:%lld: this id has the highest possible revision; use another id",
+			     submit_file_name(s, item->file), (long long)item->row_no);
 }
 
 static const struct pg_rows *ask(struct submit *s, struct item *const *item, int n, bool applies)
@@ -289,9 +289,9 @@ static const struct pg_rows *ask(struct submit *s, struct item *const *item, int
 	json_close(&o, ']');
 	const char *rows = arena_take(a, &list).p;
 	const struct pg_rows *plan =
-		applies ? command_loop_rows(s->cmd, SQL(submit_apply), rows, again, past_day,
-					    command_user_name())
-			: command_loop_rows(s->cmd, SQL(submit_plan), rows, again, past_day);
+		applies ? context_loop_rows(s->ctx, SQL(submit_apply), rows, again, past_day,
+					    s->ctx->actor)
+			: context_loop_rows(s->ctx, SQL(submit_plan), rows, again, past_day);
 
 	arena_free(a);
 	for (int i = 0; i < n; i++)

@@ -61,7 +61,7 @@ static void wait_for_broker(struct sender *sender)
 		poll(NULL, 0, TICK_MS);
 	else if (producer_flush(sender->producer, TICK_MS) == ST_OK)
 		return;
-	progress_show(&sender->submit->cmd->progress, counts->n_sent, counts->forecast.n_jobs,
+	progress_show(&sender->submit->ctx->progress, counts->n_sent, counts->forecast.n_jobs,
 		      "%lld submitted, %lld in flight", (long long)counts->n_sent,
 		      (long long)producer_queued(sender->producer));
 	sender->has_given_up = clock_mono_ms() - sender->last_report_mono_ms > SILENCE_MAX_MS;
@@ -108,30 +108,30 @@ static void await_reports(struct sender *sender)
 	}
 }
 
-static void check_broker(struct invocation *cmd, enum status status)
+static void check_broker(struct context *ctx, enum status status)
 {
 	if (status != ST_OK)
-		command_die(cmd, status == ST_INVALID ? EXIT_CONFIG : EXIT_TEMPORARY, "%s",
-			    cmd->err.text);
+		context_fail(ctx, status == ST_INVALID ? EXIT_CONFIG : EXIT_TEMPORARY, "%s",
+			     ctx->err.text);
 }
 
 void submit_check_topic(struct submit *s)
 {
-	struct invocation *cmd = s->cmd;
+	struct context *ctx = s->ctx;
 	const struct settings *settings = s->config->settings;
 	struct cluster *cluster;
 	struct topic topic;
 
-	check_broker(cmd,
+	check_broker(ctx,
 		     cluster_open(settings->kafka_brokers, settings->kafka_option,
-				  settings->n_kafka_option, SILENCE_MAX_MS, &cluster, &cmd->err));
-	check_broker(cmd, cluster_topic(cluster, s->topic.p, &topic, &cmd->err));
+				  settings->n_kafka_option, SILENCE_MAX_MS, &cluster, &ctx->err));
+	check_broker(ctx, cluster_topic(cluster, s->topic.p, &topic, &ctx->err));
 	cluster_close(cluster);
 	if (topic.state != TOPIC_EXISTS)
-		command_die(cmd, EXIT_TEMPORARY, "topic %s %s", s->topic.p,
-			    topic.state == TOPIC_MISSING
-				    ? "does not exist; create it with `draftmill topics --create`"
-				    : "is denied; grant this user access to it with kafka-acls");
+		context_fail(ctx, EXIT_TEMPORARY, "topic %s %s", s->topic.p,
+			     topic.state == TOPIC_MISSING
+				     ? "does not exist; create it with `draftmill topics --create`"
+				     : "is denied; grant this user access to it with kafka-acls");
 }
 
 void submit_send(struct submit *s)
@@ -140,9 +140,9 @@ void submit_send(struct submit *s)
 	struct reactor *reactor = reactor_new();
 	struct sender sender = {.submit = s};
 
-	check_broker(s->cmd, producer_open(reactor, settings->kafka_brokers, settings->kafka_option,
+	check_broker(s->ctx, producer_open(reactor, settings->kafka_brokers, settings->kafka_option,
 					   settings->n_kafka_option, on_delivery, &sender,
-					   &sender.producer, &s->cmd->err));
+					   &sender.producer, &s->ctx->err));
 	plan_each(s, send_message, &sender);
 	await_reports(&sender);
 	record_end(s);

@@ -353,7 +353,7 @@ struct notices {
 };
 
 struct submit {
-	struct invocation *cmd; /* its pg is NULL while the connection is lost */
+	struct context *ctx; /* its pg is NULL while the connection is lost */
 	const struct submit_config *config;
 	struct submit_counts *counts;
 	struct arena *arena;
@@ -391,7 +391,7 @@ struct submit {
 /* ---- cmd/submit.c ---- */
 
 /* Runs all steps. It reports its progress and each invalid line on stderr. */
-void submit_run(struct invocation *, const struct submit_config *, struct submit_counts *out);
+void submit_run(struct context *, const struct submit_config *, struct submit_counts *out);
 
 /* Prints "FILE:ROW: what: why" to stderr, or "what: why" if @item is NULL. */
 void submit_log(struct submit *, const struct item *, const char *what, const char *why);
@@ -534,7 +534,7 @@ void accidents_add(struct submit *, const struct chunk *);
 void accidents_check(struct submit *);
 
 /* Dies unless --complete is possible: before the input is read, and after. */
-void absent_check_options(struct invocation *, const struct submit_config *);
+void absent_check_options(struct context *, const struct submit_config *);
 void absent_check_input(struct submit *);
 /* Finds the pending jobs that the input lacks. With --complete, they become items. */
 void absent_add(struct submit *);

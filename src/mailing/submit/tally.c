@@ -206,7 +206,7 @@ void tally_items(struct submit *s)
 			batches_count(s, item, EFFECT_REPLACED);
 	}
 	count_earlier_reviews(s);
-	if (n_emailed && !s->cmd->settings.simulator_url)
+	if (n_emailed && !s->ctx->settings.simulator_url)
 		submit_log(s, NULL, "no hold",
 			   arena_printf(s->arena, "%lld email%s %s be sent as soon as %s",
 					n_emailed, plural(n_emailed),

@@ -48,7 +48,7 @@ struct file_entry {
 };
 
 struct directory {
-	struct invocation *cmd;
+	struct context *ctx;
 	const char *path;
 	DIR *stream;
 	int fd;
@@ -66,9 +66,9 @@ struct directory {
 static void require(const struct directory *d, bool has_succeeded, const char *name)
 {
 	if (!has_succeeded)
-		command_die(d->cmd, EXIT_IO,
-			    "%s/%s: cannot be written (%s); fix that and export again", d->path,
-			    name, strerror(errno));
+		context_fail(d->ctx, EXIT_IO,
+			     "%s/%s: cannot be written (%s); fix that and export again", d->path,
+			     name, strerror(errno));
 }
 
 /* ---- files ---- */
@@ -94,9 +94,9 @@ static struct file_entry *find_entry(const struct directory *d, const char *name
 
 static struct file_entry *add_entry(struct directory *d, const char *name)
 {
-	struct file_entry *entry = arena_alloc(d->cmd->a, sizeof(*entry));
+	struct file_entry *entry = arena_alloc(d->ctx->a, sizeof(*entry));
 
-	*entry = (struct file_entry){.name = arena_str(d->cmd->a, str_c(name)).p,
+	*entry = (struct file_entry){.name = arena_str(d->ctx->a, str_c(name)).p,
 				     .next = d->entries};
 	d->entries = entry;
 	mem_must(tsearch(entry, &d->by_name, compare_names));
@@ -149,7 +149,7 @@ static void write_whole(const struct directory *d, struct arena *a, const char *
 /* An export that was killed may have left one, and its text would outlive an erasure. */
 static void remove_partial_file(const struct directory *d, const char *name)
 {
-	const char *hidden = arena_printf(d->cmd->a, PARTIAL_NAME, name).p;
+	const char *hidden = arena_printf(d->ctx->a, PARTIAL_NAME, name).p;
 
 	if (find_entry(d, hidden))
 		(void)unlinkat(d->fd, hidden, 0);
@@ -187,13 +187,13 @@ static bool read_line(struct str line, struct str *name, struct origin *origin)
 /* Skips a line that is damaged, or whose file is gone or was never written. */
 static void read_manifest(struct directory *d)
 {
-	struct arena *a = d->cmd->a;
+	struct arena *a = d->ctx->a;
 	struct str rest = read_whole(d, a, MANIFEST, INT32_MAX), line, name;
 	struct origin origin;
 
 	if (!rest.p && find_entry(d, MANIFEST))
-		command_die(d->cmd, EXIT_IO, "%s/" MANIFEST ": expected a file that you may read",
-			    d->path);
+		context_fail(d->ctx, EXIT_IO, "%s/" MANIFEST ": expected a file that you may read",
+			     d->path);
 	while (str_part(&rest, "\n", &line)) {
 		if (!read_line(line, &name, &origin))
 			continue;
@@ -240,7 +240,7 @@ static void compact_manifest(const struct directory *d)
 		if (entry->origin.job_no)
 			put_line(&text, entry);
 	if (text.n)
-		write_whole(d, d->cmd->a, MANIFEST, buf_view(&text));
+		write_whole(d, d->ctx->a, MANIFEST, buf_view(&text));
 	else
 		require(d, unlinkat(d->fd, MANIFEST, 0) == 0, MANIFEST);
 	buf_release(&text);
@@ -248,20 +248,20 @@ static void compact_manifest(const struct directory *d)
 
 /* ---- writing outputs ---- */
 
-struct directory *directory_open(struct invocation *cmd, const char *path, bool as_html)
+struct directory *directory_open(struct context *ctx, const char *path, bool as_html)
 {
-	struct directory *d = arena_alloc(cmd->a, sizeof(*d));
+	struct directory *d = arena_alloc(ctx->a, sizeof(*d));
 
-	if (file_make_directory(path, &cmd->err) != ST_OK)
-		command_die(cmd, EXIT_IO, "--dir: %s", cmd->err.text);
-	*d = (struct directory){.cmd = cmd,
+	if (file_make_directory(path, &ctx->err) != ST_OK)
+		context_fail(ctx, EXIT_IO, "--dir: %s", ctx->err.text);
+	*d = (struct directory){.ctx = ctx,
 				.path = path,
 				.stream = opendir(path),
 				.manifest_fd = -1,
 				.as_html = as_html};
 	if (!d->stream)
-		command_die(cmd, EXIT_IO, "--dir: %s: cannot be opened (%s)", path,
-			    strerror(errno));
+		context_fail(ctx, EXIT_IO, "--dir: %s: cannot be opened (%s)", path,
+			     strerror(errno));
 	d->fd = dirfd(d->stream);
 	(void)flock(d->fd, LOCK_EX); /* some network file systems cannot lock a directory */
 	for (const struct dirent *found; (found = readdir(d->stream));)
@@ -274,8 +274,8 @@ static struct output_file file_of(const struct directory *d, struct arena *a, st
 {
 	struct json *json;
 
-	if (json_read_exact(output, &json, &d->cmd->err) != JSON_OK)
-		command_die(d->cmd, EXIT_DATA, "cannot read an output: %s", d->cmd->err.text);
+	if (json_read_exact(output, &json, &d->ctx->err) != JSON_OK)
+		context_fail(d->ctx, EXIT_DATA, "cannot read an output: %s", d->ctx->err.text);
 	const struct output_file file = output_file_of(a, json, d->as_html);
 
 	json_free(json);
@@ -287,7 +287,7 @@ static bool has_earlier_output(const struct directory *d, struct arena *a, const
 			       int64_t job_no)
 {
 	const struct pg_rows *rows =
-		command_loop_rows(d->cmd, SQL(export_earlier_files), arena_int(a, job_no).p);
+		context_loop_rows(d->ctx, SQL(export_earlier_files), arena_int(a, job_no).p);
 
 	for (int i = 0; i < pg_n(rows); i++)
 		if (file_has_sha(d, name, sha_of(a, file_of(d, a, pg_text(rows, i, 0)).content)))
@@ -347,12 +347,12 @@ void directory_add(struct directory *d, int64_t job_no, struct str output)
 {
 	struct arena *a = arena_new();
 	const struct output_file file = file_of(d, a, output);
-	const struct origin origin = {sha_of(d->cmd->a, file.content), job_no,
-				      arena_str(d->cmd->a, str_c(file.unique_name))};
+	const struct origin origin = {sha_of(d->ctx->a, file.content), job_no,
+				      arena_str(d->ctx->a, str_c(file.unique_name))};
 	struct file_entry *entry = find_entry(d, file.unique_name);
 
 	if (entry && was_changed(d, a, entry, &origin)) { /* there is no third name */
-		progress_clear(&d->cmd->progress);
+		progress_clear(&d->ctx->progress);
 		fprintf(stderr,
 			"warning: %s/%s is not updated because someone has changed it; "
 			"rename it, and export its output again\n",
@@ -390,7 +390,7 @@ static void remove_file(struct directory *d, struct file_entry *entry)
 		require(d, unlinkat(d->fd, entry->name, 0) == 0, entry->name);
 		d->n_removed++;
 	} else {
-		progress_clear(&d->cmd->progress);
+		progress_clear(&d->ctx->progress);
 		fprintf(stderr,
 			"warning: the output in %s/%s was withdrawn or erased, but the file "
 			"stays because someone has changed it\n",
@@ -405,9 +405,9 @@ static void warn_of_outdated(struct directory *d, struct file_entry *const *entr
 			     const char *numbers)
 {
 	enum { POSITION, IS_INVALID, STATES_OLD_VALUE };
-	const struct pg_rows *rows = command_loop_rows(d->cmd, SQL(export_outdated_files), numbers);
+	const struct pg_rows *rows = context_loop_rows(d->ctx, SQL(export_outdated_files), numbers);
 
-	progress_clear(&d->cmd->progress);
+	progress_clear(&d->ctx->progress);
 	for (int i = 0; i < pg_n(rows); i++) {
 		const struct file_entry *file = entry[pg_int(rows, i, POSITION)];
 		const bool is_known = pg_text(rows, i, STATES_OLD_VALUE).p;
@@ -433,7 +433,7 @@ static void check_files(struct directory *d, struct file_entry *const *entry, in
 	buf_putc(&list, '}');
 	const char *numbers = arena_take(a, &list).p;
 	const struct pg_rows *rows =
-		command_loop_rows(d->cmd, SQL(export_withdrawn_files), numbers);
+		context_loop_rows(d->ctx, SQL(export_withdrawn_files), numbers);
 
 	for (int i = 0; i < pg_n(rows); i++)
 		remove_file(d, entry[pg_int(rows, i, 0)]);
@@ -456,11 +456,11 @@ static void check_all_files(struct directory *d)
 		check_files(d, chunk, n);
 		n_checked += n;
 		n = 0;
-		progress_show(&d->cmd->progress, 0, 0, "%lld files checked", n_checked);
+		progress_show(&d->ctx->progress, 0, 0, "%lld files checked", n_checked);
 	}
 	if (n)
 		check_files(d, chunk, n);
-	progress_clear(&d->cmd->progress);
+	progress_clear(&d->ctx->progress);
 }
 
 static void keep_node(void *node)

@@ -9,7 +9,7 @@
 struct directory;
 
 /* Creates the directory if necessary, and waits for other exports to it. */
-struct directory *directory_open(struct invocation *, const char *path, bool as_html);
+struct directory *directory_open(struct context *, const char *path, bool as_html);
 /* Writes the file of an output, which is JSON as tools/export/output_file.h describes it. */
 void directory_add(struct directory *, int64_t job_no, struct str output);
 /* Removes the files of withdrawn and erased outputs, and makes all changes durable. Call it in the

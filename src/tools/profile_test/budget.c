@@ -110,7 +110,7 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 	s->spent += q->cost_micro_usd;
 	s->test->spent += q->cost_micro_usd;
 	s->n_done += q->state == QUESTION_ANSWERED;
-	progress_show(&s->test->cmd->progress, s->n_done, s->n, "%d of %d %s", s->n_done, s->n,
+	progress_show(&s->test->ctx->progress, s->n_done, s->n, "%d of %d %s", s->n_done, s->n,
 		      s->unit);
 	return s->hooks->end ? s->hooks->end(s->test, q, err) : ST_OK;
 }
@@ -136,7 +136,7 @@ void test_run_stage(struct profile_test *test, enum test_stage stage, int n,
 	const enum role role = stage == STAGE_CRITIQUE ? ROLE_CRITIC : ROLE_GENERATOR;
 	struct stage s = {test, own, units[stage], .n = n, .limit = limit_of(test, stage)};
 	/* The first stage connects to all models, so that it pays nothing if a key is missing. */
-	struct grader grader = {.settings = &test->cmd->settings,
+	struct grader grader = {.settings = &test->ctx->settings,
 				.model = &test->profile.model[role],
 				.n_model = stage == STAGE_DRAFT ? N_ROLES : 1,
 				.hooks = &hooks,
@@ -148,12 +148,12 @@ void test_run_stage(struct profile_test *test, enum test_stage stage, int n,
 
 	const enum status status = grader_run(&grader, n, &err);
 
-	progress_clear(&test->cmd->progress);
+	progress_clear(&test->ctx->progress);
 	test->is_out_of_money |= grader.is_out_of_money;
 	if (stage != STAGE_SEED && s.n_done) /* a supplied draft is started, but needs no call */
 		test->price[role] = s.spent / (stage == STAGE_DRAFT ? s.n_started : s.n_done);
 	if (status != ST_OK) {
-		command_error(test->cmd, err.text);
+		context_error(test->ctx, err.text);
 		test->exit_status = status == ST_INVALID ? EXIT_CONFIG : EXIT_TEMPORARY;
 	}
 }

@@ -127,8 +127,8 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 	struct finding *finding = &test->finding[q->ticket];
 
 	*finding = finding_of(test, q, &test->text[q->ticket]);
-	finding->quote = arena_str(test->cmd->a, finding->quote);
-	finding->remark = arena_str(test->cmd->a, finding->remark);
+	finding->quote = arena_str(test->ctx->a, finding->quote);
+	finding->remark = arena_str(test->ctx->a, finding->remark);
 	return ST_OK;
 }
 
@@ -137,8 +137,8 @@ void test_critique(struct profile_test *test)
 	static const struct grader_hooks hooks = {.prepare = prepare, .end = end};
 	int n = 0;
 
-	test->finding = arena_array(test->cmd->a, struct finding, test->n_text);
-	test->order = arena_array(test->cmd->a, int, test->n_text);
+	test->finding = arena_array(test->ctx->a, struct finding, test->n_text);
+	test->order = arena_array(test->ctx->a, int, test->n_text);
 	for (int i = 0; i < test->n_text; i++) { /* Fisher and Yates */
 		if (!test_asks_about(&test->text[i]))
 			continue;

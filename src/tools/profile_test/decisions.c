@@ -139,7 +139,7 @@ static bool bind_job(struct arena *a, const struct profile_test *test,
 	const struct str message = message_with_members(a, text->payload, keys, values);
 	struct job_line line;
 
-	if (job_line_read(a, test->cmd->profiles, &defaults, message, &line, err) != DEAD_NONE)
+	if (job_line_read(a, test->ctx->profiles, &defaults, message, &line, err) != DEAD_NONE)
 		return false;
 
 	const struct str exposed = variables_exposed(&text->stored.job, &line.job);
@@ -154,7 +154,7 @@ static bool bind_job(struct arena *a, const struct profile_test *test,
 		return ERR_SET(err, false, "its text has a private value");
 	line.job.payload = message_with_members(
 		a, line.job.payload, (const char *const[]){"constraints", NULL}, &constraints);
-	return test_strip_job(test->cmd->a, test, &line, out, err);
+	return test_strip_job(test->ctx->a, test, &line, out, err);
 }
 
 /* ---- the texts ---- */
@@ -173,7 +173,7 @@ static bool has_fields_of(const struct profile *profile, const struct answer *te
 /* Returns the text as people left it, with its formulas as critic-test.yaml would have them. */
 static struct draft draft_of(const struct profile_test *test, const struct judged_text *text)
 {
-	struct arena *a = test->cmd->a;
+	struct arena *a = test->ctx->a;
 	const struct calculations *stored = &text->stored.text.calculations;
 	struct calculation *item = arena_array(a, struct calculation, stored->n);
 	struct str part[FIELDS_MAX];
@@ -248,9 +248,9 @@ static bool undo_correction(const struct profile_test *test, struct critic_test_
 	const struct str tail = span_text(text, span_between(span_end(place), span_end(quote)));
 
 	copy->old = span_text(text, quote);
-	copy->new = arena_printf(test->cmd->a, "%.*s%.*s%.*s", STR_ARG(head), STR_ARG(wrong),
+	copy->new = arena_printf(test->ctx->a, "%.*s%.*s%.*s", STR_ARG(head), STR_ARG(wrong),
 				 STR_ARG(tail));
-	return critic_test_seed(test->cmd->a, &test->profile, &copy->draft, copy->old, copy->new);
+	return critic_test_seed(test->ctx->a, &test->profile, &copy->draft, copy->old, copy->new);
 }
 
 /* Writes up to PASSAGES_MAX copies of @corrected to @copy, and returns their number. */
@@ -312,11 +312,11 @@ static struct judged_text read_text(struct arena *a, struct profiles *profiles,
 static bool add_cases(struct arena *a, struct profile_test *test, const struct pg_rows *rows, int i,
 		      struct err *err)
 {
-	const struct judged_text text = read_text(a, test->cmd->profiles, rows, i);
+	const struct judged_text text = read_text(a, test->ctx->profiles, rows, i);
 	struct critic_test_case *clean = &test->text[test->n_text];
 
 	*clean = (struct critic_test_case){
-		.location = arena_str(test->cmd->a, pg_text(rows, i, ID)).p, .clean = test->n_text};
+		.location = arena_str(test->ctx->a, pg_text(rows, i, ID)).p, .clean = test->n_text};
 	while (!str_is(pg_text(rows, i, OPINION), case_decision_names[clean->decision]))
 		clean->decision++;
 	if (!is_readable(&text))
@@ -338,9 +338,9 @@ static bool add_cases(struct arena *a, struct profile_test *test, const struct p
 
 static void add_id(struct profile_test *test, struct str first_key)
 {
-	const struct pg_rows *rows = command_loop_rows(
-		test->cmd, SQL(profile_test_decisions), first_key.p,
-		command_value(test->cmd, "batch"), member_str(test->judged, "name").p);
+	const struct pg_rows *rows = context_loop_rows(
+		test->ctx, SQL(profile_test_decisions), first_key.p,
+		command_value(test->ctx->args, "batch"), member_str(test->judged, "name").p);
 
 	for (int i = 0; i < pg_n(rows); i++) {
 		test->has_more = test->n_clean == test->n_wanted;
@@ -351,60 +351,61 @@ static void add_id(struct profile_test *test, struct str first_key)
 		struct err why;
 
 		if (!add_cases(scratch, test, rows, i, &why) && test->n_left_out++ == 0)
-			test->left_out = arena_printf(test->cmd->a, "%s: %s",
+			test->left_out = arena_printf(test->ctx->a, "%s: %s",
 						      pg_text(rows, i, ID).p, why.text);
 		arena_free(scratch);
 	}
 }
 
-static _Noreturn void die_without_cases(struct invocation *cmd)
+static _Noreturn void die_without_cases(struct context *ctx)
 {
-	command_die(cmd, EXIT_DATA,
-		    "--batch: nobody has approved, corrected or read as fine a text of this batch, "
-		    "apart from standard texts and erased jobs; use --from FILE until then");
+	context_fail(
+		ctx, EXIT_DATA,
+		"--batch: nobody has approved, corrected or read as fine a text of this batch, "
+		"apart from standard texts and erased jobs; use --from FILE until then");
 }
 
 void test_load_decisions(struct profile_test *test)
 {
-	struct invocation *cmd = test->cmd;
+	struct context *ctx = test->ctx;
 	const struct json *ids = json_get(test->judged, "ids");
 
 	test->text =
-		arena_array(cmd->a, struct critic_test_case, (1 + PASSAGES_MAX) * test->n_wanted);
-	command_check(cmd, snapshot_begin(cmd->pg, &cmd->err));
+		arena_array(ctx->a, struct critic_test_case, (1 + PASSAGES_MAX) * test->n_wanted);
+	context_check(ctx, snapshot_begin(ctx->pg, &ctx->err));
 	for (size_t i = 0; i < json_size(ids) && !test->has_more; i++)
 		add_id(test, json_str(json_item(ids, i)));
-	command_check(cmd, snapshot_end(cmd->pg, &cmd->err));
+	context_check(ctx, snapshot_end(ctx->pg, &ctx->err));
 	if (test->n_text == 0 && test->n_left_out)
-		command_die(cmd, EXIT_DATA, "--batch: no text can be used (%s)", test->left_out.p);
+		context_fail(ctx, EXIT_DATA, "--batch: no text can be used (%s)", test->left_out.p);
 	if (test->n_text == 0)
-		die_without_cases(cmd);
+		die_without_cases(ctx);
 }
 
-const struct json *test_find_decisions(struct invocation *cmd, const char *profile)
+const struct json *test_find_decisions(struct context *ctx, const char *profile)
 {
 	struct buf names = BUF(TERMINAL_BYTES_MAX);
 
-	cmd->activity = ACTIVITY_READ;
-	command_check(cmd, snapshot_begin(command_connect(cmd), &cmd->err));
+	ctx->activity = ACTIVITY_READ;
+	context_check(ctx, snapshot_begin(context_connect(ctx), &ctx->err));
 
 	const struct json *found =
-		command_query(cmd, SQL(profile_test_ids), command_value(cmd, "batch"),
-			      arena_int(cmd->a, IDS_MAX).p);
+		context_query(ctx, SQL(profile_test_ids), command_value(ctx->args, "batch"),
+			      arena_int(ctx->a, IDS_MAX).p);
 	const struct json *all = json_get(found, "profiles");
 
-	command_check(cmd, snapshot_end(cmd->pg, &cmd->err));
+	context_check(ctx, snapshot_end(ctx->pg, &ctx->err));
 	if (!member_bool(found, "is_known"))
-		command_die(cmd, EXIT_DATA,
-			    "--batch: no batch has this name; see `draftmill batch`");
+		context_fail(ctx, EXIT_DATA,
+			     "--batch: no batch has this name; see `draftmill batch`");
 	if (json_size(all) == 0)
-		die_without_cases(cmd);
+		die_without_cases(ctx);
 	for (size_t i = 0; i < json_size(all); i++)
 		if (json_size(all) == 1 ||
 		    str_eq(member_str(json_item(all, i), "name"), str_c(profile)))
 			return json_item(all, i);
 	for (size_t i = 0; i < json_size(all); i++)
 		buf_printf(&names, "%s%s", i ? ", " : "", member_str(json_item(all, i), "name").p);
-	command_die(cmd, EXIT_USAGE, "--batch: name one of the batch's profiles: %s",
-		    arena_take(cmd->a, &names).p);
+	context_fail(ctx, EXIT_USAGE, "--batch: name one of the batch's profiles: %s",
+		     arena_take(ctx->a, &names).p);
 }

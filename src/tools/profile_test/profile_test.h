@@ -37,7 +37,7 @@ struct finding {
 };
 
 struct profile_test {
-	struct invocation *cmd;
+	struct context *ctx;
 	struct profile profile; /* a copy, which has the critic under test */
 	int64_t n_wanted;	/* rows, or texts of the batch */
 	bool is_verbose;
@@ -97,7 +97,7 @@ bool test_strip_job(struct arena *a, const struct profile_test *, const struct j
 
 /* Returns the `name` of a profile of --batch, and the `ids` that people have judged under it. If
  * there are several, @profile must name one. Otherwise it may be any, such as an edited copy. */
-const struct json *test_find_decisions(struct invocation *, const char *profile);
+const struct json *test_find_decisions(struct context *, const char *profile);
 
 /* Makes the cases from those ids. Dies if there is none. */
 void test_load_decisions(struct profile_test *);

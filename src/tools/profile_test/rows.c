@@ -114,7 +114,7 @@ bool test_strip_job(struct arena *a, const struct profile_test *test, const stru
 
 	out->message = public_message(a, line);
 	out->job = &stripped->job;
-	return job_line_read(a, test->cmd->profiles, &defaults, out->message, stripped, err) ==
+	return job_line_read(a, test->ctx->profiles, &defaults, out->message, stripped, err) ==
 	       DEAD_NONE;
 }
 
@@ -122,7 +122,7 @@ bool test_strip_job(struct arena *a, const struct profile_test *test, const stru
 static bool read_row(struct arena *a, const struct profile_test *test, struct str message,
 		     struct sampled_row *row, struct err *err)
 {
-	const struct profiles *profiles = test->cmd->profiles;
+	const struct profiles *profiles = test->ctx->profiles;
 	const struct job_defaults defaults = {.profile = test->profile.name};
 
 	if (job_line_read(a, profiles, &defaults, message, &row->line, err) != DEAD_NONE)
@@ -159,17 +159,17 @@ static void offer(struct profile_test *test, const struct jobfile_line *line,
 
 	for (; i > 0 && sample[i - 1].hash > hash; i--)
 		sample[i] = sample[i - 1];
-	sample[i] = (struct candidate){hash, line->row_no, arena_str(test->cmd->a, line->text)};
+	sample[i] = (struct candidate){hash, line->row_no, arena_str(test->ctx->a, line->text)};
 }
 
 void test_sample_rows(struct profile_test *test, const char *path, int n)
 {
-	struct invocation *cmd = test->cmd;
+	struct context *ctx = test->ctx;
 	/* One extra row shows whether the file has more. */
-	struct candidate *sample = arena_array(cmd->a, struct candidate, n + 1);
+	struct candidate *sample = arena_array(ctx->a, struct candidate, n + 1);
 	struct jobfile *file =
 		jobfile_open(&path, 1, FORMAT_DETECTED, &test->profile,
-			     job_day(cmd->a, clock_unix_ms(), cmd->settings.time_zone));
+			     job_day(ctx->a, clock_unix_ms(), ctx->settings.time_zone));
 	struct err why = {.text = "it has no rows"};
 	struct jobfile_line line;
 	enum jobfile_result got;
@@ -178,22 +178,22 @@ void test_sample_rows(struct profile_test *test, const char *path, int n)
 		if (got == JOBFILE_JOB)
 			offer(test, &line, sample, n + 1, &why);
 		else if (got == JOBFILE_REFUSED || got == JOBFILE_IO_ERROR)
-			command_die(cmd, EXIT_DATA, "%s: %s", path, line.why.text);
+			context_fail(ctx, EXIT_DATA, "%s: %s", path, line.why.text);
 		else if (got != JOBFILE_NOTE)
 			err_set(&why, ST_INVALID, "row %lld: %s", (long long)line.row_no,
 				line.why.text);
 	}
 	jobfile_close(file);
 	if (test->n_row == 0)
-		command_die(cmd, EXIT_DATA, "%s has nothing for a model to write (%s)", path,
-			    why.text);
+		context_fail(ctx, EXIT_DATA, "%s has nothing for a model to write (%s)", path,
+			     why.text);
 	test->has_more = test->n_row > n;
 	test->n_row -= test->has_more;
-	test->row = arena_array(cmd->a, struct sampled_row, test->n_row);
+	test->row = arena_array(ctx->a, struct sampled_row, test->n_row);
 	for (int i = 0; i < test->n_row; i++) {
-		if (!read_row(cmd->a, test, sample[i].message, &test->row[i], &why))
-			command_die(cmd, EXIT_DATA, "%s: %s", path, why.text);
+		if (!read_row(ctx->a, test, sample[i].message, &test->row[i], &why))
+			context_fail(ctx, EXIT_DATA, "%s: %s", path, why.text);
 		test->row[i].text.location =
-			arena_printf(cmd->a, "row %lld", (long long)sample[i].row_no).p;
+			arena_printf(ctx->a, "row %lld", (long long)sample[i].row_no).p;
 	}
 }

@@ -39,7 +39,7 @@ enum {
 static void keep_draft(struct profile_test *test, struct sampled_row *row,
 		       const struct draft *draft)
 {
-	struct arena *a = test->cmd->a;
+	struct arena *a = test->ctx->a;
 	struct calculation *copy = arena_array(a, struct calculation, draft->calculations.n);
 	struct str part[FIELDS_MAX];
 	struct answer answer;
@@ -128,7 +128,7 @@ static struct defects add_copy(struct profile_test *test, struct arena *scratch,
 	struct draft before = copy.draft, after;
 
 	if (at < 0 || str_find(before.text, copy.old, (size_t)at + 1) >= 0 ||
-	    !critic_test_seed(test->cmd->a, h.profile, &copy.draft, copy.old, copy.new))
+	    !critic_test_seed(test->ctx->a, h.profile, &copy.draft, copy.old, copy.new))
 		return rejection(DEFECT_FORMAT,
 				 STR_OF("replace must occur exactly once in the draft"));
 	if (draft_repeats(&copy.draft, &before))
@@ -148,9 +148,9 @@ static struct defects add_copy(struct profile_test *test, struct arena *scratch,
 		if (after.result[i].status == CHECK_FAILED &&
 		    before.result[i].status != CHECK_FAILED)
 			return rejection(DEFECT_CHECK, after.result[i].instruction);
-	copy.old = arena_str(test->cmd->a, copy.old);
-	copy.new = arena_str(test->cmd->a, copy.new);
-	copy.reason = arena_str(test->cmd->a, copy.reason.n ? copy.reason : str_c(NULL));
+	copy.old = arena_str(test->ctx->a, copy.old);
+	copy.new = arena_str(test->ctx->a, copy.new);
+	copy.reason = arena_str(test->ctx->a, copy.reason.n ? copy.reason : str_c(NULL));
 	copy.is_generated = true;
 	test->text[test->n_text++] = copy;
 	return (struct defects){0};
@@ -182,7 +182,7 @@ static struct str call_target_name(const struct profile_test *test, int target)
 
 	if (target < profile->n_category)
 		return profile->category[target];
-	return arena_printf(test->cmd->a, "constraint %d", target - profile->n_category + 1);
+	return arena_printf(test->ctx->a, "constraint %d", target - profile->n_category + 1);
 }
 
 struct str test_target_name(const struct profile_test *test, int target)
@@ -432,7 +432,7 @@ void test_make_cases(struct profile_test *test)
 	static const struct grader_hooks drafting = {.prepare = start_loop, .read = read_draft};
 	static const struct grader_hooks seeding = {.prepare = ask_for_defect, .read = read_defect};
 
-	test->text = arena_array(test->cmd->a, struct critic_test_case,
+	test->text = arena_array(test->ctx->a, struct critic_test_case,
 				 4 * test->n_row + test_n_targets(test));
 	test_run_stage(test, STAGE_DRAFT, test->n_row, &drafting);
 	for (struct sampled_row *row = test->row; row < test->row + test->n_row; row++) {

@@ -137,7 +137,7 @@ static const char *advice(const struct profile_test *test, const struct critic_r
 		return "The file has no more rows to test.";
 	if (n_larger == test->n_row)
 		return MISSES_ADVICE;
-	return arena_printf(test->cmd->a, "Try --sample %d.", n_larger).p;
+	return arena_printf(test->ctx->a, "Try --sample %d.", n_larger).p;
 }
 
 static struct headline headline_of(const struct profile_test *test, const struct tally *t)
@@ -168,7 +168,7 @@ static struct headline headline_of(const struct profile_test *test, const struct
 			"check with `draftmill try` that their drafts pass the checks."};
 	if (verdict == TEST_UNDECIDED)
 		headline.text =
-			arena_printf(test->cmd->a, "%s %s", headline.text, advice(test, &t->rates))
+			arena_printf(test->ctx->a, "%s %s", headline.text, advice(test, &t->rates))
 				.p;
 	return headline;
 }
@@ -203,7 +203,7 @@ static struct forecast forecast_of(const struct profile_test *test, double first
 	f.drafts = N_JOBS * (price[ROLE_GENERATOR] + price[ROLE_CRITIC]);
 	f.refinements = lround(N_JOBS * load.refinements) * n_turns *
 			(price[ROLE_REFINER] + price[ROLE_CRITIC]);
-	f.reviews = f.n_reviews * test->cmd->settings.review_cost_micro_usd;
+	f.reviews = f.n_reviews * test->ctx->settings.review_cost_micro_usd;
 	f.total = f.drafts + f.refinements + f.reviews;
 	return f;
 }
@@ -233,7 +233,7 @@ static void put_cost(struct terminal *term, const struct profile_test *test, str
 	terminal_printf(term, "  %-26s%s to %s, for %ld to %ld reviews at %s (reviews.cost_usd)\n",
 			"Reviews of flagged drafts", usd_format(low.reviews).text,
 			usd_format(high.reviews).text, low.n_reviews, high.n_reviews,
-			usd_format(test->cmd->settings.review_cost_micro_usd).text);
+			usd_format(test->ctx->settings.review_cost_micro_usd).text);
 	if (refines)
 		terminal_printf(term, "  At the low end, one edit or dispute settles each flag. "
 				      "At the high end, every flag stands.\n");
@@ -258,7 +258,7 @@ static void put_category(struct buf *line, const struct profile_test *test, stru
 static void put_categories(struct terminal *term, const struct profile_test *test)
 {
 	struct str *listed =
-		arena_array(test->cmd->a, struct str, test_n_targets(test) + test->n_text);
+		arena_array(test->ctx->a, struct str, test_n_targets(test) + test->n_text);
 	struct buf line = BUF(TERMINAL_BYTES_MAX);
 	int n = 0;
 
@@ -270,7 +270,7 @@ static void put_categories(struct terminal *term, const struct profile_test *tes
 	for (int i = 0; i < n; i++)
 		put_category(&line, test, listed[i]);
 	terminal_printf(term, "  ");
-	terminal_wrap(term, 2, COLUMNS, arena_take(test->cmd->a, &line).p);
+	terminal_wrap(term, 2, COLUMNS, arena_take(test->ctx->a, &line).p);
 }
 
 static void put_sample(struct terminal *term, const struct profile_test *test,
@@ -348,7 +348,7 @@ static void put_decisions(struct terminal *term, const struct profile_test *test
 static void put_detail(struct terminal *term, const struct profile_test *test, const char *mark,
 		       struct str text)
 {
-	char *line = (char *)arena_str(test->cmd->a, text).p;
+	char *line = (char *)arena_str(test->ctx->a, text).p;
 
 	for (char *c = line; (c = strchr(c, '\n'));)
 		*c = ' ';
@@ -359,7 +359,7 @@ static void put_detail(struct terminal *term, const struct profile_test *test, c
 
 	terminal_printf(term, "%*s%s", INDENT, "", mark);
 	terminal_wrap(term, INDENT + (int)strlen(mark), COLUMNS,
-		      arena_printf(test->cmd->a, "%.*s%s", STR_ARG(start), rest).p);
+		      arena_printf(test->ctx->a, "%.*s%s", STR_ARG(start), rest).p);
 }
 
 /* Writes the changed words of a copy and a few around them, as they were and as they are. */

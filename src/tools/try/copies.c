@@ -14,43 +14,43 @@ static int exit_status_of(enum status status)
 
 static enum status validate_copy(const struct trial *trial, const struct profile *profile)
 {
-	struct invocation *cmd = trial->cmd;
+	struct context *ctx = trial->ctx;
 	struct email email;
 
 	if (!profile->send)
-		return err_set(&cmd->err, ST_INVALID,
+		return err_set(&ctx->err, ST_INVALID,
 			       "the profile %s has no key `send`; add it, as "
 			       "config/manual/sending.md explains",
 			       profile->name.p);
-	email_read_from(cmd->a, profile->send->from, &email);
-	return test_copy_validate(cmd->a, &cmd->settings.smtp, email.from_address, trial->send_to,
-				  &cmd->err);
+	email_read_from(ctx->a, profile->send->from, &email);
+	return test_copy_validate(ctx->a, &ctx->settings.smtp, email.from_address, trial->send_to,
+				  &ctx->err);
 }
 
 void try_check_copies(const struct trial *trial)
 {
-	struct invocation *cmd = trial->cmd;
+	struct context *ctx = trial->ctx;
 
 	for (const struct trial_job *job = trial->job; job < trial->job + trial->n_job; job++)
 		if (validate_copy(trial, job->profile) != ST_OK)
-			command_die(cmd,
-				    strcmp(cmd->err.code, "not_an_email") ? EXIT_CONFIG
-									  : EXIT_USAGE,
-				    "--send-to: %s", cmd->err.text);
+			context_fail(ctx,
+				     strcmp(ctx->err.code, "not_an_email") ? EXIT_CONFIG
+									   : EXIT_USAGE,
+				     "--send-to: %s", ctx->err.text);
 	if (!trial->n_job)
 		return;
-	struct smtp *smtp = smtp_new(&cmd->settings.smtp);
-	const enum status status = smtp_check(smtp, &cmd->err);
+	struct smtp *smtp = smtp_new(&ctx->settings.smtp);
+	const enum status status = smtp_check(smtp, &ctx->err);
 
 	smtp_free(smtp);
 	if (status != ST_OK)
-		command_die(cmd, exit_status_of(status), "--send-to: %s", cmd->err.text);
+		context_fail(ctx, exit_status_of(status), "--send-to: %s", ctx->err.text);
 }
 
 void try_keep_copy(struct trial *trial, struct trial_job *job, const struct history *h,
 		   const struct draft *draft)
 {
-	struct arena *a = trial->cmd->a;
+	struct arena *a = trial->ctx->a;
 	const struct answer answer = answer_of_draft(draft);
 	const struct answer output = output_render(h->arena, h->profile, h->job, &answer);
 	struct err err;
@@ -64,7 +64,7 @@ void try_keep_copy(struct trial *trial, struct trial_job *job, const struct hist
 
 int try_send_copies(const struct trial *trial)
 {
-	struct invocation *cmd = trial->cmd;
+	struct context *ctx = trial->ctx;
 	struct terminal term = TERMINAL(false);
 	enum status status = ST_OK;
 	int n_sent = 0, n_email = 0;
@@ -72,7 +72,7 @@ int try_send_copies(const struct trial *trial)
 	for (const struct trial_job *job = trial->job; job < trial->job + trial->n_job; job++) {
 		if (!job->email || ++n_email > TRIAL_COPIES_MAX || status != ST_OK)
 			continue;
-		status = test_copy_send(&cmd->settings.smtp, job->email, trial->send_to, &cmd->err);
+		status = test_copy_send(&ctx->settings.smtp, job->email, trial->send_to, &ctx->err);
 		n_sent += status == ST_OK;
 	}
 	if (n_sent) {
@@ -87,6 +87,6 @@ int try_send_copies(const struct trial *trial)
 	terminal_print(&term);
 	if (status == ST_OK)
 		return EXIT_DONE;
-	terminal_error(NULL, 0, "draftmill try: --send-to", cmd->err.text);
+	terminal_error(NULL, 0, "draftmill try: --send-to", ctx->err.text);
 	return exit_status_of(status);
 }

@@ -57,9 +57,9 @@ static void put_if_weak(struct terminal *term, const struct trial *trial, const 
 	terminal_shell_word(term, strcmp(trial->path, "-") == 0 ? "FILE" : trial->path);
 	terminal_printf(term, "\n");
 	terminal_say(term, "  - Use another model: change the id and prices of models.{} in {}\n",
-		     p->model[ROLE_CRITIC].name, str_c(trial->cmd->settings.path));
+		     p->model[ROLE_CRITIC].name, str_c(trial->ctx->settings.path));
 	terminal_say(term, "  - Rely on the checks alone: set `mode: repair` in {}.yaml\n",
-		     str_c(settings_profile_path(trial->cmd->a, &trial->cmd->settings, p->name)));
+		     str_c(settings_profile_path(trial->ctx->a, &trial->ctx->settings, p->name)));
 	terminal_printf(term, "    A draft may then only copy figures, not calculate them.\n\n");
 }
 

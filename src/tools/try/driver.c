@@ -26,7 +26,7 @@ enum {
 };
 
 /* What to say if a failed attempt ends the run. */
-struct failure {
+struct call_failure {
 	struct str cause;
 	struct str body; /* of the attempt's error; may be absent */
 };
@@ -37,11 +37,11 @@ struct driver {
 	struct runs *runs;
 	struct progress progress;
 	int64_t n_started, n_printed;
-	int64_t arriving_no;	 /* the number of the job whose message is being read */
-	struct failure *failure; /* the latest of each model, in the order of the settings */
-	const struct failure *last_failure; /* of any model */
-	int64_t limited_mono_ms;	    /* the first rate limit since the last answer, or 0 */
-	int64_t announced_mono_ms;	    /* the end of the last wait that was announced */
+	int64_t arriving_no;	      /* the number of the job whose message is being read */
+	struct call_failure *failure; /* the latest of each model, in the order of the settings */
+	const struct call_failure *last_failure; /* of any model */
+	int64_t limited_mono_ms;   /* the first rate limit since the last answer, or 0 */
+	int64_t announced_mono_ms; /* the end of the last wait that was announced */
 	bool has_reported[N_RESPONSE_CLASSES];
 	bool has_reported_slow_call;
 	bool is_over;
@@ -55,7 +55,7 @@ static struct trial_job *job_of(const struct driver *d, int64_t job_no)
 	return &d->trial->job[job_no - 1];
 }
 
-static struct failure *failure_of(const struct driver *d, const struct model *m)
+static struct call_failure *failure_of(const struct driver *d, const struct model *m)
 {
 	struct services *services = runs_services(d->runs);
 
@@ -71,11 +71,11 @@ static void stop(struct driver *d, int exit_status)
 	reactor_stop(d->reactor);
 }
 
-static void print_error(struct driver *d, const struct failure *failure, struct str advice)
+static void print_error(struct driver *d, const struct call_failure *failure, struct str advice)
 {
 	progress_clear(&d->progress);
 	terminal_error(NULL, 0, "draftmill try",
-		       arena_printf(d->trial->cmd->a, "%.*s; %.*s", STR_ARG(failure->cause),
+		       arena_printf(d->trial->ctx->a, "%.*s; %.*s", STR_ARG(failure->cause),
 				    STR_ARG(advice))
 			       .p);
 	if (failure->body.n)
@@ -83,7 +83,7 @@ static void print_error(struct driver *d, const struct failure *failure, struct 
 }
 
 /* Only the first error is printed, because the other jobs are about to meet it too. */
-static void fail(struct driver *d, int exit_status, const struct failure *failure,
+static void fail(struct driver *d, int exit_status, const struct call_failure *failure,
 		 struct str advice)
 {
 	if (d->exit_status != EXIT_DONE)
@@ -150,7 +150,7 @@ static void report_slow_call(struct driver *d, const struct trial_job *job)
 	d->has_reported_slow_call = true;
 	progress_clear(&d->progress);
 	terminal_error(NULL, 0, "draftmill try",
-		       arena_printf(d->trial->cmd->a, "still waiting for the %s (%.*s) after %d s",
+		       arena_printf(d->trial->ctx->a, "still waiting for the %s (%.*s) after %d s",
 				    role_names[job->call.role], STR_ARG(job->call.model->id),
 				    (int)(SLOW_CALL_MS / SECOND_MS))
 			       .p);
@@ -231,7 +231,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	try_count_verdicts(job, h);
 	if (trial->send_to.p && (rows->output || is_high_stakes))
 		try_keep_copy(trial, job, h, &h->draft[rows->outcome->draft_no]);
-	job->result = results_format(trial->cmd->a, &trial->results, rows, h);
+	job->result = results_format(trial->ctx->a, &trial->results, rows, h);
 	job->has_ended = true;
 	trial->n_ended++;
 	trial->n_standard_ended += job->is_standard;
@@ -285,10 +285,10 @@ static struct str describe_failure(struct arena *a, const struct call *call,
 }
 
 /* Announces each wait once, however many jobs share it, or ends the run if it is too long. */
-static void rate_limited(struct driver *d, const struct model *m, struct failure failure,
+static void rate_limited(struct driver *d, const struct model *m, struct call_failure failure,
 			 int64_t wait_ms)
 {
-	struct arena *a = d->trial->cmd->a;
+	struct arena *a = d->trial->ctx->a;
 	const int64_t now_ms = clock_mono_ms();
 	const long long wait_s = howmany(wait_ms, SECOND_MS);
 	const bool is_first = !d->has_reported[RESPONSE_rate_limited];
@@ -323,7 +323,7 @@ static void attempt_failed(void *owner, int64_t job_no, const struct model *m,
 			   const struct response *response, int http_status, struct str body)
 {
 	struct driver *d = owner;
-	struct arena *a = d->trial->cmd->a;
+	struct arena *a = d->trial->ctx->a;
 	struct trial_job *job = job_of(d, job_no);
 
 	job->failure = describe_failure(a, &job->call, response, http_status);
@@ -333,9 +333,9 @@ static void attempt_failed(void *owner, int64_t job_no, const struct model *m,
 		return;
 	job->error_body = arena_str(a, body);
 
-	struct failure *failure = failure_of(d, m);
+	struct call_failure *failure = failure_of(d, m);
 
-	*failure = (struct failure){.cause = job->failure, .body = job->error_body};
+	*failure = (struct call_failure){.cause = job->failure, .body = job->error_body};
 	d->last_failure = failure;
 	if (is_configuration_error(response->class))
 		return;
@@ -356,8 +356,8 @@ static void model_unavailable(void *owner, const struct model *m, enum response_
 			      struct str setting)
 {
 	struct driver *d = owner;
-	struct arena *a = d->trial->cmd->a;
-	struct failure *failure = failure_of(d, m);
+	struct arena *a = d->trial->ctx->a;
+	struct call_failure *failure = failure_of(d, m);
 
 	if (!failure->cause.p) /* only its probes have failed */
 		failure->cause = arena_printf(a, "%.*s is unavailable", STR_ARG(m->id));
@@ -481,16 +481,17 @@ static void run_to_end(struct driver *d)
 
 int try_run_jobs(struct trial *trial)
 {
-	struct invocation *cmd = trial->cmd;
-	const struct failure no_failure = {.cause = STR_OF("a job cannot continue now")};
+	struct context *ctx = trial->ctx;
+	const struct call_failure no_failure = {.cause = STR_OF("a job cannot continue now")};
 	struct driver d = {.trial = trial,
 			   .reactor = reactor_new(),
 			   .progress = progress_start(),
-			   .failure = arena_array(cmd->a, struct failure, cmd->settings.n_model),
+			   .failure =
+				   arena_array(ctx->a, struct call_failure, ctx->settings.n_model),
 			   .last_failure = &no_failure};
 	const struct runs_config config = {.reactor = d.reactor,
-					   .settings = &cmd->settings,
-					   .profiles = cmd->profiles,
+					   .settings = &ctx->settings,
+					   .profiles = ctx->profiles,
 					   .trail = trail_open(d.reactor, NULL, &trail_events, &d),
 					   .cluster = "",
 					   .is_trial = true,
@@ -498,14 +499,14 @@ int try_run_jobs(struct trial *trial)
 					   .owner = &d};
 
 	trail_start(config.trail, 1);
-	enum status status = runs_new(&config, &d.runs, &cmd->err);
+	enum status status = runs_new(&config, &d.runs, &ctx->err);
 	if (status == ST_OK)
-		status = connect_models(&d, &cmd->err);
+		status = connect_models(&d, &ctx->err);
 	if (status == ST_OK) {
 		run_to_end(&d);
-		trial->tier_warning = services_tier_warnings(runs_services(d.runs), cmd->a);
+		trial->tier_warning = services_tier_warnings(runs_services(d.runs), ctx->a);
 	} else {
-		command_error(cmd, cmd->err.text);
+		context_error(ctx, ctx->err.text);
 		d.exit_status = status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG;
 	}
 	trail_free(config.trail);

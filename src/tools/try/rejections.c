@@ -91,15 +91,15 @@ void try_keep_response(struct trial *trial, struct trial_job *job, const struct 
 	const struct str text =
 		str_trim(response->class == RESPONSE_refused ? response->detail : response->text);
 
-	job->hint = reasoning_hint(trial->cmd->a, job, response);
+	job->hint = reasoning_hint(trial->ctx->a, job, response);
 	if (!job->hint.p)
-		job->hint = size_hint(trial->cmd->a, &job->call, response);
+		job->hint = size_hint(trial->ctx->a, &job->call, response);
 	if (!body.p)
 		job->response = str_c(text.n ? "(it quotes the key)" : NULL);
 	else if (text.n)
-		job->response = start_of(trial->cmd->a, text, TEXT_BYTES_MAX);
+		job->response = start_of(trial->ctx->a, text, TEXT_BYTES_MAX);
 	else /* the body shows what came instead of a text */
-		job->response = start_of(trial->cmd->a, body, BODY_BYTES_MAX);
+		job->response = start_of(trial->ctx->a, body, BODY_BYTES_MAX);
 }
 
 static struct str schema_hint(struct arena *a, const struct model *model)
@@ -121,7 +121,7 @@ static struct str schema_hint(struct arena *a, const struct model *model)
 
 void try_add_rejection(struct trial *trial, struct trial_job *job, const struct loop_output *out)
 {
-	struct arena *a = trial->cmd->a;
+	struct arena *a = trial->ctx->a;
 	const struct rejection *why = &out->parsed->rejection;
 	const struct str caller = out->role == ROLE_TOOL
 					  ? arena_str(a, out->model->id)
@@ -152,7 +152,7 @@ static int count_note(struct trial *trial, struct str text)
 	while (note && !str_eq(note->text, text))
 		note = note->next;
 	if (!note) {
-		note = arena_alloc(trial->cmd->a, sizeof(*note));
+		note = arena_alloc(trial->ctx->a, sizeof(*note));
 		*note = (struct printed_note){.next = trial->printed, .text = text};
 		trial->printed = note;
 	}
@@ -173,7 +173,7 @@ static struct str kind_of(struct arena *a, struct str caller, struct str note)
 
 void try_put_rejections(struct trial *trial, struct trial_job *job)
 {
-	struct arena *a = trial->cmd->a;
+	struct arena *a = trial->ctx->a;
 
 	for (const struct rejected_response *r = job->rejected; r; r = r->next) {
 		const char *times = r->n > 1 ? arena_printf(a, ", %d times", r->n).p : "";

@@ -55,7 +55,7 @@ struct trial_job {
 };
 
 struct trial {
-	struct invocation *cmd;
+	struct context *ctx;
 	struct str profile_name;       /* the default for jobs; may be absent */
 	const struct profile *profile; /* of that name, or NULL */
 	const struct mapping *mapping; /* NULL: the input has jobs, not events */

@@ -151,6 +151,11 @@ struct run_result {
 	char log[4096]; /* on stderr */
 };
 
+static void print_line(struct context *ctx, const char *line)
+{
+	fprintf(stderr, "%s\n", line);
+}
+
 static void run(const char *text, bool wait, const char *conninfo, struct run_result *out)
 {
 	char path[] = "/tmp/submit-XXXXXX", errors[] = "/tmp/submit-XXXXXX";
@@ -167,18 +172,21 @@ static void run(const char *text, bool wait, const char *conninfo, struct run_re
 		.wait = wait,
 		.timeout_ms = 1200,
 	};
-	struct invocation cmd = {.command = &submit_command, .a = arena_new()};
+	struct context ctx = {.args = &(struct arguments){.command = &submit_command},
+			      .name = "submit",
+			      .report = print_line,
+			      .a = arena_new()};
 
 	assert_int_equal(write(fd, text, strlen(text)), strlen(text));
 	close(fd);
 	golden_mask(path, "FILE");
 	database_run("delete from draftmill.expected_job");
 	settings.database_conninfo = conninfo;
-	cmd.settings = settings;
+	ctx.settings = settings;
 	fake_broker.n = fake_broker.n_reported = 0;
 	dup2(err_fd, 2);
-	submit_run(&cmd, &c, &out->counts);
-	command_release(&cmd);
+	submit_run(&ctx, &c, &out->counts);
+	context_release(&ctx);
 	dup2(stderr_fd, 2);
 	close(stderr_fd);
 	ssize_t n = pread(err_fd, out->log, sizeof(out->log) - 1, 0);
