@@ -144,47 +144,45 @@ static void refuse_unknown_arm(const struct trial *trial)
 		context_fail(trial->ctx, EXIT_USAGE, "--arm: %s", trial->arm_error.p);
 }
 
-/* Adds a missing profile or id as `submit` would. */
+static struct job_defaults defaults_of(const struct trial *trial)
+{
+	return (struct job_defaults){.profile = trial->profile_name, .today = trial->today};
+}
+
+/* @why and @err are the result of job_line_read() for @line. */
 static void add_job(struct trial *trial, struct arena *a, const struct jobfile_line *row,
-		    struct str message)
+		    struct job_line *line, enum dead_reason why, const struct err *err)
 {
 	const int64_t row_no = row->row_no;
 	struct context *ctx = trial->ctx;
-	const struct job_defaults defaults = {.profile = trial->profile_name,
-					      .today = trial->today};
-	struct job_line line = {0};
-	struct err err;
-	enum dead_reason why = job_line_read(a, ctx->profiles, &defaults, message, &line, &err);
 
 	if (why == DEAD_unknown_profile)
-		context_refuse_invalid_profile(ctx, line.job.profile_name);
+		context_refuse_invalid_profile(ctx, line->job.profile_name);
 	if (why == DEAD_NONE)
 		refuse_unknown_arm(trial);
-	if (why == DEAD_NONE && !trial->mapping)
-		why = jobfile_check_filter(row, line.profile, &err);
-	if (line.job.n_ignored && !trial->has_named_ignored)
-		name_ignored(trial, &line.job);
-	if (why == DEAD_missing_field && trial->n_job == 0 && str_is(err_place(&err), "profile"))
+	if (line->job.n_ignored && !trial->has_named_ignored)
+		name_ignored(trial, &line->job);
+	if (why == DEAD_missing_field && trial->n_job == 0 && str_is(err_place(err), "profile"))
 		context_fail(ctx, EXIT_DATA,
 			     "%s names no profile; add --profile NAME, or create a "
 			     "profile for it with `draftmill init`",
 			     input_name(trial));
 	if (why != DEAD_NONE) {
-		reject(trial, row_no, dead_names[why], &err);
+		reject(trial, row_no, dead_names[why], err);
 		return;
 	}
-	name_dropped(trial, a, &line.job, row_no);
+	name_dropped(trial, a, &line->job, row_no);
 	if (row->input)
-		warn_if_empty(trial, &line, row_no);
-	kinds_add(&trial->kinds, &line, row_no);
+		warn_if_empty(trial, line, row_no);
+	kinds_add(&trial->kinds, line, row_no);
 	if (!trial->mapping)
-		value_doubts_count_past(ctx->a, &trial->past_dates, 0, &line.job, line.profile);
-	struct size_group *group = add_to_estimate(trial, &line);
+		value_doubts_count_past(ctx->a, &trial->past_dates, 0, &line->job, line->profile);
+	struct size_group *group = add_to_estimate(trial, line);
 
 	if (trial->is_dry_run)
-		try_dry_run(trial, a, title_of(a, &line, row_no), &line);
+		try_dry_run(trial, a, title_of(a, line, row_no), line);
 	else
-		trial->job[trial->n_job] = job_of_line(ctx->a, &line, row_no, group);
+		trial->job[trial->n_job] = job_of_line(ctx->a, line, row_no, group);
 	trial->n_job++;
 }
 
@@ -219,10 +217,16 @@ static void add_event(struct trial *trial, struct arena *a, const struct jobfile
 		   : trial->n_skipped < NON_JOBS_PRINTED_MAX || trial->is_verbose)
 		terminal_print(&term);
 	buf_release(&term.text);
-	if (is_job)
-		add_job(trial, a, row, mapped.message);
-	else
+	if (!is_job) {
 		trial->n_skipped++;
+		return;
+	}
+	const struct job_defaults defaults = defaults_of(trial);
+	struct job_line line = {0};
+	const enum dead_reason why =
+		job_line_read(a, trial->ctx->profiles, &defaults, mapped.message, &line, &err);
+
+	add_job(trial, a, row, &line, why, &err);
 }
 
 static void add_row(struct trial *trial, const struct jobfile_line *row)
@@ -232,7 +236,7 @@ static void add_row(struct trial *trial, const struct jobfile_line *row)
 	if (trial->mapping)
 		add_event(trial, a, row);
 	else
-		add_job(trial, a, row, row->text);
+		add_job(trial, a, row, row->job, row->reason, &row->why);
 	arena_free(a);
 }
 
@@ -242,14 +246,6 @@ static bool is_file(const struct trial *trial)
 	struct stat file;
 
 	return stat(trial->path, &file) == 0 && S_ISREG(file.st_mode);
-}
-
-static void count_filtered(struct trial *trial, enum jobfile_result got,
-			   const struct jobfile_line *line)
-{
-	trial->n_filtered += got == JOBFILE_FILTERED ? line->n_rows : line->n_filtered;
-	if (got == JOBFILE_FILTERED && trial->is_verbose)
-		terminal_error(input_name(trial), line->row_no, line->error, line->why.text);
 }
 
 /* A later row replaces the last job of the other kind, until its own kind has half of the jobs. */
@@ -271,26 +267,15 @@ static void offer_job(struct trial *trial, const struct job_line *line, int64_t 
 	trial->job[trial->n_job - 1] = job_of_line(trial->ctx->a, line, row_no, group);
 }
 
-static void count_untried(struct trial *trial, const struct jobfile_line *row)
+static void count_untried(struct trial *trial, const struct job_line *line, int64_t row_no)
 {
-	const struct job_defaults defaults = {.profile = trial->profile_name,
-					      .today = trial->today};
-	struct arena *a = arena_new();
-	struct job_line line = {0};
-	struct err unused;
+	struct size_group *group = add_to_estimate(trial, line);
 
-	if (job_line_read(a, trial->ctx->profiles, &defaults, row->text, &line, &unused) ==
-	    DEAD_NONE) {
-		struct size_group *group = add_to_estimate(trial, &line);
-
-		value_doubts_count_past(trial->ctx->a, &trial->past_dates, 0, &line.job,
-					line.profile);
-		if (trial->kinds.has_standard) {
-			kinds_add(&trial->kinds, &line, row->row_no);
-			offer_job(trial, &line, row->row_no, group);
-		}
+	value_doubts_count_past(trial->ctx->a, &trial->past_dates, 0, &line->job, line->profile);
+	if (trial->kinds.has_standard) {
+		kinds_add(&trial->kinds, line, row_no);
+		offer_job(trial, line, row_no, group);
 	}
-	arena_free(a);
 }
 
 /* Unless it has taken all rows, `try` does not speak for the file. */
@@ -309,36 +294,44 @@ static void check_formats(struct trial *trial, const struct jobfile *file, bool 
 static void read_input(struct trial *trial)
 {
 	const char *name = input_name(trial);
-	const struct str today =
-		job_day(trial->ctx->a, clock_unix_ms(), trial->ctx->settings.time_zone);
-	struct jobfile *file =
-		jobfile_open(&trial->path, 1, trial->format, trial->mapping ? NULL : trial->profile,
-			     trial->today.p ? trial->today : today);
 	const bool adds_all = trial->is_dry_run && (is_file(trial) || !trial->has_first);
+	const bool counts_rest = is_file(trial) && !trial->mapping; /* an event may not be a job */
+	struct jobfile *file = jobfile_open(
+		&(struct jobfile_options){.path = &trial->path,
+					  .n_path = 1,
+					  .format = trial->format,
+					  .profile = trial->mapping ? NULL : trial->profile,
+					  .profiles = trial->ctx->profiles,
+					  .defaults = defaults_of(trial),
+					  .is_unbound = trial->mapping != NULL,
+					  .is_endless = !adds_all});
 	struct jobfile_line line;
 	enum jobfile_result got = JOBFILE_JOB;
 
-	if (!adds_all)
-		jobfile_expect_endless(file);
-	while ((adds_all || trial->n_job < trial->n_first) &&
-	       (got = jobfile_next(file, &line)) != JOBFILE_END) {
-		count_filtered(trial, got, &line);
-		if (got == JOBFILE_JOB)
-			add_row(trial, &line);
-		else if (got == JOBFILE_NOTE)
-			terminal_error(NULL, 0, name, line.why.text);
-		else if (got == JOBFILE_IO_ERROR)
-			context_fail(trial->ctx, EXIT_CONFIG, "%s: %s", name, line.why.text);
-		else if (got != JOBFILE_FILTERED)
-			reject(trial, line.row_no, line.error, &line.why);
-	}
-	if (!adds_all && is_file(trial) && !trial->mapping) /* an event may not be a job */
-		while ((got = jobfile_next(file, &line)) != JOBFILE_END) {
-			count_filtered(trial, got, &line);
-			trial->n_untried += got == JOBFILE_JOB;
+	for (;;) {
+		const bool is_full = !adds_all && trial->n_job >= trial->n_first;
+
+		if ((is_full && !counts_rest) ||
+		    (got = jobfile_next(file, NULL, &line)) == JOBFILE_END)
+			break;
+		if (got == JOBFILE_FILTERED) {
+			if (trial->is_verbose)
+				terminal_error(name, line.row_no, line.error, line.why.text);
+		} else if (is_full) {
+			trial->n_untried += line.job != NULL;
 			if (got == JOBFILE_JOB)
-				count_untried(trial, &line);
+				count_untried(trial, line.job, line.row_no);
+		} else if (got == JOBFILE_JOB || got == JOBFILE_BAD_JOB) {
+			add_row(trial, &line);
+		} else if (got == JOBFILE_NOTE) {
+			terminal_error(NULL, 0, name, line.why.text);
+		} else if (got == JOBFILE_IO_ERROR) {
+			context_fail(trial->ctx, EXIT_CONFIG, "%s: %s", name, line.why.text);
+		} else {
+			reject(trial, line.row_no, line.error, &line.why);
 		}
+	}
+	trial->n_filtered = jobfile_n_filtered(file);
 	for (int64_t i = 0; i < trial->n_job && !trial->is_dry_run; i++)
 		trial->job[i].message =
 			value_doubts_mark_history(trial->ctx->a, trial->past_dates, 0,

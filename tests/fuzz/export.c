@@ -69,12 +69,13 @@ static void a_job_never_has_a_column_of_the_filter(struct fuzz *f)
 	int fd;
 	const char *path =
 		file_with(f, fuzz_mutate(f, corpus, sizeof(corpus) / sizeof(*corpus)), &fd);
-	struct jobfile *jobs =
-		jobfile_open(&path, 1, FORMAT_DETECTED, profile, STR_OF("2026-12-30"));
+	struct jobfile *jobs = jobfile_open(
+		&(struct jobfile_options){&path, 1, FORMAT_DETECTED, profile,
+					  .day = STR_OF("2026-12-30"), .is_unbound = true});
 	struct jobfile_line line;
 	enum jobfile_result got;
 
-	while ((got = jobfile_next(jobs, &line)) != JOBFILE_END) {
+	while ((got = jobfile_next(jobs, NULL, &line)) != JOBFILE_END) {
 		FUZZ_TRUE(f, got == JOBFILE_JOB || line.why.text[0]);
 		if (got == JOBFILE_JOB && line.input)
 			FUZZ_TRUE(f, line.n_filtered < line.n_rows &&

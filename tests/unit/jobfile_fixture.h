@@ -70,12 +70,13 @@ static inline void put_account(struct buf *out, enum jobfile_result result,
  * the notes go into the golden file, under @key. */
 static inline const char *read_paths(const char *const *path, int n, struct str key)
 {
-	struct jobfile *jobs = jobfile_open(path, n, format, profile, STR_OF("2026-12-30"));
+	struct jobfile *jobs = jobfile_open(&(struct jobfile_options){
+		path, n, format, profile, .day = STR_OF("2026-12-30"), .is_unbound = true});
 	struct buf got = BUF(4 << 20), account = BUF(4 << 20);
 	struct jobfile_line line;
 	enum jobfile_result result;
 
-	while ((result = jobfile_next(jobs, &line)) != JOBFILE_END) {
+	while ((result = jobfile_next(jobs, NULL, &line)) != JOBFILE_END) {
 		put_account(&account, result, &line);
 		if (result == JOBFILE_JOB) {
 			buf_printf(&got, "%lld|", (long long)line.row_no);

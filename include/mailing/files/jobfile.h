@@ -1,18 +1,21 @@
 /*
- * mailing/files/jobfile.h - reads files of jobs for a profile, and returns each job as a message.
+ * mailing/files/jobfile.h - iterates over the rows of files, and returns each as a validated job.
  *
- * `try`, `submit` and the web UI's uploads all read through here. rowfile.h supplies the rows, and
- * mapping/input.h turns a row, or a group of rows with the same id, into a job. A profile with
- * `group_rows` gets its first job after all files have been read.
+ * `submit`, `try`, `init` and `profile test` all read through here. rowfile.h supplies the rows,
+ * mapping/input.h turns a row, or a group of rows with the same id, into a message, and
+ * io/config/job_line.h binds that to its profile. A profile with `group_rows` gets its first job
+ * after all files have been read.
  */
 #ifndef MAILING_FILES_JOBFILE_H
 #define MAILING_FILES_JOBFILE_H
 
+#include "io/config/job_line.h"
 #include "mailing/files/rowfile.h"
 #include "mapping/input.h"
 
 enum jobfile_result {
 	JOBFILE_JOB,
+	JOBFILE_BAD_JOB,  /* a row has become a message, but a worker would reject it */
 	JOBFILE_FILTERED, /* the profile's filter drops a row, or all rows of a group */
 	JOBFILE_INVALID,  /* a row or a group is rejected */
 	JOBFILE_REFUSED,  /* a whole file is rejected */
@@ -26,7 +29,10 @@ struct jobfile_line {
 	int64_t row_no;	 /* see struct file_row; of a group, its first row; 0: none */
 	int n_rows;	 /* how many rows it stands for */
 	int n_filtered;	 /* JOBFILE_JOB: how many of those the filter has dropped from its group */
-	struct str text; /* JOBFILE_JOB: the message */
+	struct str text; /* JOBFILE_JOB, JOBFILE_BAD_JOB: the message */
+	struct job_line *job;	 /* of that message, as job_line_read() leaves it */
+	enum dead_reason reason; /* JOBFILE_BAD_JOB */
+	bool bypasses_filter;	 /* JOBFILE_BAD_JOB: it is valid, but its filter cannot test it */
 	/* JOBFILE_FILTERED, JOBFILE_INVALID: a message with the row's `id`, and its `source`,
 	 * `profile` and `batch` if it has them; absent if the id cannot be read. A CSV row with the
 	 * wrong number of cells can be read in two ways, and then has both. */
@@ -36,7 +42,6 @@ struct jobfile_line {
 	/* The message if marks of sending are ignored. It is absent unless those drop a row. */
 	struct str unmarked;
 	const struct input *input; /* what it was read with; NULL if it came as a message */
-	struct str filter_of; /* the name of the profile whose filter it has passed, or absent */
 	struct filter_findings findings;
 	int64_t title_rows; /* JOBFILE_NOTE: how many rows above the header were skipped */
 	int64_t footer_no;  /* JOBFILE_NOTE: see struct layout */
@@ -44,23 +49,30 @@ struct jobfile_line {
 	struct err why;	    /* and in a sentence */
 };
 
+struct jobfile_options {
+	const char *const *path; /* "-" is standard input */
+	int n_path;
+	enum row_format format;
+	const struct profile *profile; /* of the rows; NULL: lines of JSON are taken as they are */
+	const struct profiles *profiles;
+	struct job_defaults defaults;
+	/* The filter counts days from here. Absent: defaults.today, or else the current day. */
+	struct str day;
+	bool is_unbound; /* messages are not validated, so a line has no `job` */
+	/* JSON Lines in a pipe are read as they arrive, so no column shows a decimal mark. */
+	bool is_endless;
+};
+
 struct jobfile;
 
-/* "-" is standard input. Without a @profile, lines of JSON are returned as they are. Its filter
- * counts days from @today; see job_day(). All arguments are borrowed. It never fails, because
- * jobfile_next() reports the errors. */
-struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_format,
-			     const struct profile *profile, struct str today);
-/* Reads JSON Lines from a pipe as they arrive, so their columns do not show a decimal mark. */
-void jobfile_expect_endless(struct jobfile *);
+/* All that the options point to is borrowed. It never fails: jobfile_next() reports the errors. */
+struct jobfile *jobfile_open(const struct jobfile_options *);
 void jobfile_close(struct jobfile *);
-/* *out is valid until the next call. */
-enum jobfile_result jobfile_next(struct jobfile *, struct jobfile_line *out);
+/* *out is valid until the next call, but out->job lasts as long as @a unless that is NULL. */
+enum jobfile_result jobfile_next(struct jobfile *, struct arena *a, struct jobfile_line *out);
 
-/* Rejects a job that has bypassed the filter of its own @profile, because it came as a message, or
- * its row was read with another profile. Call it for each JOBFILE_JOB once @profile is known. */
-enum dead_reason jobfile_check_filter(const struct jobfile_line *, const struct profile *profile,
-				      struct err *err) MUST_CHECK;
+/* Returns how many rows the filter has dropped so far, including those in groups. */
+int64_t jobfile_n_filtered(const struct jobfile *);
 
 /* After JOBFILE_END: whether every file has been read to its end and holds a set of rows, so that
  * an id that was not returned is not in the input. A CSV header without rows, or "[]", is an empty

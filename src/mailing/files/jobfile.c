@@ -5,6 +5,7 @@
 
 #include "base/core/array.h"
 #include "base/core/memory.h"
+#include "base/os/clock.h"
 #include "columns.h"
 #include "core/check/value.h"
 #include "groups.h"
@@ -15,6 +16,8 @@ struct jobfile {
 	const char *const *path;
 	int n_path;
 	const struct profile *profile;
+	const struct profiles *profiles; /* NULL if messages are not validated */
+	struct job_defaults defaults;
 	struct arena *arena;
 	struct arena *line_arena; /* for the line that was returned last */
 	struct rowfile_options options;
@@ -22,6 +25,7 @@ struct jobfile {
 	struct input grouped;  /* what the groups read */
 	struct groups *groups; /* NULL unless the profile groups its rows */
 	struct filter_drops drops;
+	int64_t n_filtered;
 	struct format_survey *formats; /* one for each file */
 	struct profile dated; /* what `profile` points to if it has an input; see filter_on_day() */
 
@@ -38,32 +42,42 @@ struct jobfile {
 	bool has_noted_sources;
 };
 
-struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_format format,
-			     const struct profile *profile, struct str today)
+static struct str day_of(struct arena *a, const struct jobfile_options *options)
 {
+	if (options->day.p)
+		return options->day;
+	if (options->defaults.today.p)
+		return options->defaults.today;
+	return job_day(a, clock_unix_ms(), profiles_settings(options->profiles)->time_zone);
+}
+
+struct jobfile *jobfile_open(const struct jobfile_options *options)
+{
+	const struct profile *profile = options->profile;
 	struct jobfile *j = mem_new(struct jobfile);
 
-	*j = (struct jobfile){path, n_path, profile, .arena = arena_new(),
+	*j = (struct jobfile){.path = options->path,
+			      .n_path = options->n_path,
+			      .profile = profile,
+			      .profiles = options->is_unbound ? NULL : options->profiles,
+			      .defaults = options->defaults,
+			      .is_endless = options->is_endless,
+			      .arena = arena_new(),
 			      .line_arena = arena_new()};
 	if (profile && profile->input) {
 		j->dated = *profile;
-		j->dated.input = filter_on_day(j->arena, profile->input, today);
+		j->dated.input = filter_on_day(j->arena, profile->input, day_of(j->arena, options));
 		j->profile = profile = &j->dated;
 	}
-	j->options = columns_options(j->arena, profile, format);
-	j->formats = arena_array(j->arena, struct format_survey, n_path);
-	for (int i = 0; i < n_path; i++)
+	j->options = columns_options(j->arena, profile, options->format);
+	j->formats = arena_array(j->arena, struct format_survey, j->n_path);
+	for (int i = 0; i < j->n_path; i++)
 		j->formats[i] = (struct format_survey){.arena = j->arena, .profile = profile};
 	if (profile && profile->input && profile->input->group_rows) {
 		j->grouped = input_with_variables(j->arena, profile->input, profile);
-		j->groups = groups_new(&j->grouped, path, &j->drops, j->formats);
+		j->groups = groups_new(&j->grouped, j->path, &j->drops, j->formats);
 	}
 	return j;
-}
-
-void jobfile_expect_endless(struct jobfile *j)
-{
-	j->is_endless = true;
 }
 
 void jobfile_close(struct jobfile *j)
@@ -327,7 +341,7 @@ static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line
 	return got == ROW_INVALID ? JOBFILE_INVALID : JOBFILE_IO_ERROR;
 }
 
-enum jobfile_result jobfile_next(struct jobfile *j, struct jobfile_line *out)
+static enum jobfile_result next_message(struct jobfile *j, struct jobfile_line *out)
 {
 	for (;;) {
 		arena_free(j->line_arena);
@@ -348,25 +362,52 @@ enum jobfile_result jobfile_next(struct jobfile *j, struct jobfile_line *out)
 		if (out->unmarked.p)
 			out->unmarked = format_survey_mark(&j->formats[out->file], j->line_arena,
 							   out->unmarked);
-		if (out->input && out->input->n_filter)
-			out->filter_of = j->profile->name;
 		j->is_partial |= result == JOBFILE_REFUSED || result == JOBFILE_IO_ERROR;
 		if (result != JOBFILE_END || !has_files)
 			return result;
 	}
 }
 
-enum dead_reason jobfile_check_filter(const struct jobfile_line *line,
-				      const struct profile *profile, struct err *err)
+/* A job must not bypass the filter of its own profile by coming as a message, or in a row that is
+ * read with another profile. */
+static enum dead_reason check_filter(const struct jobfile *j, struct jobfile_line *line)
 {
-	if (!profile->input || !profile->input->n_filter || str_eq(line->filter_of, profile->name))
+	const struct profile *own = line->job->profile;
+
+	if (!own->input || !own->input->n_filter ||
+	    (line->input && line->input->n_filter && str_eq(j->profile->name, own->name)))
 		return DEAD_NONE;
-	return ERR_CODE(err, DEAD_conflict, "not_filtered",
+	line->bypasses_filter = true;
+	return ERR_CODE(&line->why, DEAD_conflict, "not_filtered",
 			"the input.filter of the profile %s cannot test %s; use the export itself, "
 			"with --profile %s",
-			profile->name.p,
+			own->name.p,
 			line->input ? "a row that is read without it" : "a job message",
-			profile->name.p);
+			own->name.p);
+}
+
+enum jobfile_result jobfile_next(struct jobfile *j, struct arena *a, struct jobfile_line *out)
+{
+	const enum jobfile_result result = next_message(j, out);
+
+	j->n_filtered += result == JOBFILE_FILTERED ? out->n_rows : out->n_filtered;
+	if (result != JOBFILE_JOB || !j->profiles)
+		return result;
+	if (!a)
+		a = j->line_arena;
+	out->job = arena_array(a, struct job_line, 1);
+	out->reason = job_line_read(a, j->profiles, &j->defaults, out->text, out->job, &out->why);
+	if (out->reason == DEAD_NONE)
+		out->reason = check_filter(j, out);
+	if (out->reason == DEAD_NONE)
+		return JOBFILE_JOB;
+	out->error = dead_names[out->reason];
+	return JOBFILE_BAD_JOB;
+}
+
+int64_t jobfile_n_filtered(const struct jobfile *j)
+{
+	return j->n_filtered;
 }
 
 bool jobfile_is_whole(const struct jobfile *j)

@@ -5,8 +5,6 @@
 #include "mailing/init/census.h"
 
 #include "base/core/memory.h"
-#include "base/os/clock.h"
-#include "io/config/job_line.h"
 #include "mailing/batch/addresses.h"
 #include "mailing/files/jobfile.h"
 
@@ -52,41 +50,36 @@ struct census census_take(struct arena *a, const struct profiles *profiles, cons
 			  int64_t n_max)
 {
 	const struct profile *profile = profiles_at(profiles, 0);
-	const struct job_defaults defaults = {.profile = profile->name};
-	const struct str today =
-		job_day(a, clock_unix_ms(), profiles_settings(profiles)->time_zone);
-	struct jobfile *file = jobfile_open(&path, 1, FORMAT_DETECTED, profile, today);
+	struct jobfile *file =
+		jobfile_open(&(struct jobfile_options){.path = &path,
+						       .n_path = 1,
+						       .profile = profile,
+						       .profiles = profiles,
+						       .defaults.profile = profile->name});
 	struct found_job *found = mem_must(calloc((size_t)n_max, sizeof(*found)));
 	struct census census = {0};
 	struct jobfile_line line;
 	enum jobfile_result got;
 	int64_t n = 0;
 
-	while (n < n_max && (got = jobfile_next(file, &line)) != JOBFILE_END) {
-		struct arena *scratch = arena_new();
-		struct job_line job;
+	/* Only the first job outlives its row. */
+	while (n < n_max && (got = jobfile_next(file, n ? NULL : a, &line)) != JOBFILE_END) {
+		if (got == JOBFILE_JOB) {
+			const struct job *job = &line.job->job;
 
-		census.n_filtered += line.n_filtered;
-		if (got == JOBFILE_FILTERED) {
-			census.n_filtered += line.n_rows;
-		} else if (got == JOBFILE_JOB &&
-			   job_line_read(scratch, profiles, &defaults, line.text, &job,
-					 &line.why) == DEAD_NONE) {
-			census.has_messages |= !line.input;
-			census.n_own_task += !str_eq(job.job.spec.task, profile->task);
-			found[n].addresses = addresses_of_job(a, job.profile, &job.job);
-			memcpy(found[n++].key, job.key, UUID_BYTES);
-			/* The first job is read again, so that it outlives its row. */
-			if (n == 1 && job_line_read(a, profiles, &defaults, line.text, &job,
-						    &line.why) == DEAD_NONE) {
-				census.first = job.job.spec;
+			if (n == 0) {
+				census.first = job->spec;
 				census.first_row_no = line.row_no;
 			}
-		} else if (got != JOBFILE_NOTE) {
+			census.has_messages |= !line.input;
+			census.n_own_task += !str_eq(job->spec.task, profile->task);
+			found[n].addresses = addresses_of_job(a, line.job->profile, job);
+			memcpy(found[n++].key, line.job->key, UUID_BYTES);
+		} else if (got != JOBFILE_FILTERED && got != JOBFILE_NOTE) {
 			reject(a, &census, &line);
 		}
-		arena_free(scratch);
 	}
+	census.n_filtered = jobfile_n_filtered(file);
 	if (jobfile_check_formats(file, &line.why) != ST_OK)
 		census.refusal = arena_str(a, str_c(line.why.text));
 	jobfile_close(file);

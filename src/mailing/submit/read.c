@@ -251,12 +251,11 @@ static enum dead_reason check_day(const struct submit *s, const struct job_line 
 static enum dead_reason check_options(struct reader *r, struct job_line *line, struct err *err)
 {
 	const struct submit_config *config = r->submit->config;
-	enum dead_reason reason = jobfile_check_filter(r->line, line->profile, err);
 
-	if (reason == DEAD_NONE && settings_reserve(config->settings, &line->job, err))
-		reason = DEAD_out_of_range;
-	if (reason == DEAD_NONE)
-		reason = check_day(r->submit, line, err);
+	if (settings_reserve(config->settings, &line->job, err))
+		return DEAD_out_of_range;
+	enum dead_reason reason = check_day(r->submit, line, err);
+
 	if (reason == DEAD_NONE)
 		reason = check_hold(r->submit, line, err);
 	/* --batch overrides the batch of every job except a CloudEvent. */
@@ -335,22 +334,20 @@ static void add_valid(struct reader *r, struct job_line *line)
 
 static void process_job(struct reader *r)
 {
-	const struct submit_config *config = r->submit->config;
-	struct job_line line = {0};
-	struct err err = {0};
-	enum dead_reason reason = job_line_read(r->chunk.arena, config->profiles, &config->defaults,
-						r->line->text, &line, &err);
+	struct job_line *line = r->line->job;
+	struct err err = r->line->why;
+	enum dead_reason reason = r->line->reason;
 	/* A forgotten option must not cancel the jobs of rows that have nothing wrong with them. */
-	const enum row_kind if_rejected = reason == DEAD_NONE ? KIND_ignored : KIND_invalid;
+	const enum row_kind if_rejected =
+		reason == DEAD_NONE || r->line->bypasses_filter ? KIND_ignored : KIND_invalid;
 
-	notices_add_ignored(r->submit, &line.job);
+	notices_add_ignored(r->submit, &line->job);
 	if (reason == DEAD_NONE)
-		reason = check_options(r, &line, &err);
-	if (reason != DEAD_NONE) {
-		reject(r, add_unwanted(r, &line, if_rejected), dead_names[reason], &err, 0);
-		return;
-	}
-	add_valid(r, &line);
+		reason = check_options(r, line, &err);
+	if (reason == DEAD_NONE)
+		add_valid(r, line);
+	else
+		reject(r, add_unwanted(r, line, if_rejected), dead_names[reason], &err, 0);
 }
 
 /* ---- marks of sending ---- */
@@ -371,14 +368,15 @@ static void ignore_mark(struct reader *r, struct item *filtered, struct str mess
 					 .row_no = filtered->row_no,
 					 .n_rows = 1 + filtered->is_grouped,
 					 .text = message,
-					 .input = r->chunk.input,
-					 .filter_of = config->profile->name};
+					 .input = r->chunk.input};
 	struct job_line line = {0};
 	struct err unused;
 
 	r->line = &row;
 	if (job_line_read(r->chunk.arena, config->profiles, &config->defaults, message, &line,
 			  &unused) == DEAD_NONE &&
+	    (!line.profile->input || !line.profile->input->n_filter ||
+	     str_eq(line.profile->name, config->profile->name)) &&
 	    check_options(r, &line, &unused) == DEAD_NONE) {
 		r->submit->counts->n[TALLY_filtered]--;
 		filtered->has_filtered_row = false;
@@ -417,7 +415,7 @@ static void take_line(struct reader *r, enum jobfile_result got, const struct jo
 	s->counts->n_read += got != JOBFILE_NOTE && got != JOBFILE_IO_ERROR;
 	s->counts->n_unread += got == JOBFILE_IO_ERROR;
 	s->counts->n[TALLY_filtered_in_groups] += line->n_filtered;
-	if (got == JOBFILE_JOB)
+	if (line->job)
 		process_job(r);
 	else if (got == JOBFILE_FILTERED)
 		invalid_add(s, r->chunk.arena, line, add_unwanted_row(r, KIND_filtered), "filtered",
@@ -456,8 +454,13 @@ void submit_read(struct submit *s)
 {
 	const struct submit_config *config = s->config;
 	const int64_t all_bytes = size_of_all(config);
-	struct jobfile *jobs =
-		jobfile_open(config->file, config->n_file, config->format, config->profile, s->day);
+	struct jobfile *jobs = jobfile_open(&(struct jobfile_options){.path = config->file,
+								      .n_path = config->n_file,
+								      .format = config->format,
+								      .profile = config->profile,
+								      .profiles = config->profiles,
+								      .defaults = config->defaults,
+								      .day = s->day});
 	const struct input columns = input_with_variables(
 		s->arena, config->profile->input ? config->profile->input : &(struct input){0},
 		config->profile);
@@ -470,7 +473,7 @@ void submit_read(struct submit *s)
 	r->chunk.submit = s;
 	r->chunk.input = &columns;
 	r->chunk.arena = arena_new();
-	while ((got = jobfile_next(jobs, &line)) != JOBFILE_END) {
+	while ((got = jobfile_next(jobs, r->chunk.arena, &line)) != JOBFILE_END) {
 		take_line(r, got, &line);
 		if (chunk_is_full(&r->chunk))
 			end_chunk(r);

@@ -6,7 +6,6 @@
  */
 #include "profile_test.h"
 
-#include "base/os/clock.h"
 #include "core/job/content.h"
 #include "core/job/standard.h"
 #include "core/job/variables.h"
@@ -167,14 +166,16 @@ void test_sample_rows(struct profile_test *test, const char *path, int n)
 	struct context *ctx = test->ctx;
 	/* One extra row shows whether the file has more. */
 	struct candidate *sample = arena_array(ctx->a, struct candidate, n + 1);
-	struct jobfile *file =
-		jobfile_open(&path, 1, FORMAT_DETECTED, &test->profile,
-			     job_day(ctx->a, clock_unix_ms(), ctx->settings.time_zone));
+	struct jobfile *file = jobfile_open(&(struct jobfile_options){.path = &path,
+								      .n_path = 1,
+								      .profile = &test->profile,
+								      .profiles = ctx->profiles,
+								      .is_unbound = true});
 	struct err why = {.text = "it has no rows"};
 	struct jobfile_line line;
 	enum jobfile_result got;
 
-	while ((got = jobfile_next(file, &line)) != JOBFILE_END) {
+	while ((got = jobfile_next(file, NULL, &line)) != JOBFILE_END) {
 		if (got == JOBFILE_JOB)
 			offer(test, &line, sample, n + 1, &why);
 		else if (got == JOBFILE_REFUSED || got == JOBFILE_IO_ERROR)

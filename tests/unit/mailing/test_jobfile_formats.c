@@ -21,11 +21,12 @@ static const char *refusal_of(const char *const *content, int n)
 		assert_int_equal(write(fd[i], content[i], strlen(content[i])), strlen(content[i]));
 		path[i] = arena_printf(a, "/dev/fd/%d", fd[i]).p;
 	}
-	struct jobfile *jobs = jobfile_open(path, n, format, profile, STR_OF("2027-01-04"));
+	struct jobfile *jobs = jobfile_open(&(struct jobfile_options){
+		path, n, format, profile, .day = STR_OF("2027-01-04"), .is_unbound = true});
 	struct jobfile_line line;
 	struct err err = {0};
 
-	for (enum jobfile_result got; (got = jobfile_next(jobs, &line)) != JOBFILE_END;)
+	for (enum jobfile_result got; (got = jobfile_next(jobs, NULL, &line)) != JOBFILE_END;)
 		assert_int_not_equal(got, JOBFILE_REFUSED);
 	const enum status status = jobfile_check_formats(jobs, &err);
 

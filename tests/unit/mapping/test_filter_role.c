@@ -93,9 +93,10 @@ static const char *outcomes(struct str text)
 	enum jobfile_result got;
 
 	assert_int_equal(write(fd, text.p, text.n), text.n);
-	struct jobfile *jobs = jobfile_open(&path, 1, format, profile, STR_OF("2026-12-30"));
+	struct jobfile *jobs = jobfile_open(&(struct jobfile_options){
+		&path, 1, format, profile, .day = STR_OF("2026-12-30"), .is_unbound = true});
 
-	while ((got = jobfile_next(jobs, &line)) != JOBFILE_END) {
+	while ((got = jobfile_next(jobs, NULL, &line)) != JOBFILE_END) {
 		const bool is_unreadable = line.findings.is_opt_out_unreadable;
 
 		if (got == JOBFILE_JOB) {

@@ -201,9 +201,10 @@ static const char *amount_in(const char *file)
 	int64_t n_rows = 0;
 
 	assert_int_equal(write(fd, content.p, content.n), content.n);
-	struct jobfile *jobs = jobfile_open(&path, 1, format, profile, STR_OF("2026-12-30"));
+	struct jobfile *jobs = jobfile_open(&(struct jobfile_options){
+		&path, 1, format, profile, .day = STR_OF("2026-12-30"), .is_unbound = true});
 
-	for (enum jobfile_result got; (got = jobfile_next(jobs, &line)) != JOBFILE_END;) {
+	for (enum jobfile_result got; (got = jobfile_next(jobs, NULL, &line)) != JOBFILE_END;) {
 		n_rows += line.n_rows;
 		if (got == JOBFILE_JOB && str_has(line.text, "1.789"))
 			found = bind_message(line.text) ? job.variable[0].typed.exact.p : err.code;
