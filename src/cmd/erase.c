@@ -1,19 +1,12 @@
 /*
  * cmd/erase.c - `draftmill erase` erases a person's data, and says where copies remain.
- *
- * The work is done by request_erasure() in sql/routines/privacy/erasure.sql, which is called until
- * no worker can write or send the data anymore. Only then does the command exit with 0, unless the
- * person's address remains in a column that cannot be erased.
  */
 #include "cmd/command.h"
 
-#include "base/os/clock.h"
 #include "base/text/text.h"
+#include "tools/privacy/erase.h"
 
-#include <poll.h>
-#include <stdio.h>
-
-enum { POLL_MS = 200, QUIET_MS = 3000, TIMEOUT_S = 60, TIMEOUT_S_MAX = 86400 };
+enum { TIMEOUT_S = 60, TIMEOUT_S_MAX = 86400 };
 
 static void put_list(struct terminal *term, const char *title, const struct json *names)
 {
@@ -101,76 +94,13 @@ static void put_result(const struct json *result, struct terminal *term)
 			   "[, such as job {job_no}].\n");
 }
 
-static void print_result(struct context *ctx, const struct json *result)
-{
-	progress_clear(&ctx->progress);
-	command_print(ctx, ctx->args, result, put_result);
-	if (json_size(json_get(result, "not_erased")))
-		context_fail(
-			ctx, EXIT_NO,
-			"the address remains in columns that cannot be changed, because hashes "
-			"and keys depend on them; `draftmill prune --drop-before` removes a "
-			"job's id with its month");
-}
-
-static void show_progress(void *progress, int percent, const char *text)
-{
-	progress_show(progress, percent, 100, "%s", text);
-}
-
-/* Returns the result of request_erasure(). Either @key or @job is NULL. */
-static const char *erase(struct context *ctx, const char *key, const char *job, int64_t timeout_ms)
-{
-	int64_t begin_ms = 0; /* after the first attempt, whose search may be long */
-	bool is_quiet = true;
-
-	for (;; poll(NULL, 0, POLL_MS)) {
-		const struct pg_rows *rows = context_loop_rows(ctx, SQL(erase_request), key, job);
-
-		if (pg_n(rows))
-			return arena_str(ctx->a, pg_text(rows, 0, 0)).p;
-		if (!begin_ms)
-			begin_ms = clock_mono_ms();
-		const int64_t waited_ms = clock_mono_ms() - begin_ms;
-
-		if (waited_ms >= timeout_ms)
-			context_fail(
-				ctx, EXIT_TEMPORARY,
-				"not erased yet, because a worker or an open transaction still "
-				"has one of the jobs, no worker has read their newest row, or "
-				"Kafka has not acknowledged one of their events; "
-				"run this command again, and check the workers' logs "
-				"and the brokers if it keeps failing; if a `submit` of that row "
-				"was interrupted, repeat it first");
-		if (is_quiet && waited_ms >= QUIET_MS) {
-			progress_clear(&ctx->progress);
-			fputs("Waiting for workers to let go of the jobs...\n", stderr);
-			is_quiet = false;
-		}
-	}
-}
-
-/* A consumer learns of a withdrawal only from its event. Returns false if a running worker has not
- * published all of them in time. */
-static bool await_withdrawals(struct context *ctx, int64_t timeout_ms)
-{
-	const int64_t until_ms = clock_mono_ms() + timeout_ms;
-
-	for (; pg_n(context_loop_rows(ctx, SQL(erase_is_announcing))); poll(NULL, 0, POLL_MS))
-		if (clock_mono_ms() >= until_ms)
-			return false;
-	return true;
-}
-
 static int run(struct context *ctx, const struct arguments *args)
 {
-	const char *key = command_value(ctx->args, "data-subject"),
-		   *job = command_value(ctx->args, "job");
-	const char *timeout = command_value(ctx->args, "timeout");
-	struct pg_progress listener = {show_progress, &ctx->progress};
+	const char *key = command_value(args, "data-subject"), *job = command_value(args, "job");
+	const char *timeout = command_value(args, "timeout");
 	int64_t number, timeout_s = TIMEOUT_S;
 
-	if (ctx->args->n_option - !!timeout - !!command_value(ctx->args, "json") != 1)
+	if (args->n_option - !!timeout - !!command_value(args, "json") != 1)
 		context_fail(ctx, EXIT_USAGE, "give one --data-subject KEY or --job NUMBER");
 	if (key && !*(key = arena_str(ctx->a, text_trim(str_c(key))).p))
 		context_fail(ctx, EXIT_USAGE, "--data-subject: the key is empty");
@@ -184,12 +114,16 @@ static int run(struct context *ctx, const struct arguments *args)
 	if (timeout && !str_to_int(str_c(timeout), 0, TIMEOUT_S_MAX, &timeout_s))
 		context_fail(ctx, EXIT_USAGE, "--timeout: expected 0 to 86400 seconds");
 
-	ctx->activity = ACTIVITY_ERASE;
-	pg_on_progress(context_connect(ctx), &listener);
-	const char *erased = erase(ctx, key, job, timeout_s * 1000);
-	const bool is_in_time = await_withdrawals(ctx, timeout_s * 1000);
+	bool is_in_time;
+	const struct json *result = erase(ctx, key, job, timeout_s * 1000, &is_in_time);
 
-	print_result(ctx, context_query(ctx, SQL(erase_result), erased, key));
+	command_print(ctx, args, result, put_result);
+	if (json_size(json_get(result, "not_erased")))
+		context_fail(
+			ctx, EXIT_NO,
+			"the address remains in columns that cannot be changed, because hashes "
+			"and keys depend on them; `draftmill prune --drop-before` removes a "
+			"job's id with its month");
 	if (!is_in_time)
 		context_fail(ctx, EXIT_TEMPORARY,
 			     "the data is erased, but the workers have not published every "

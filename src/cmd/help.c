@@ -342,15 +342,15 @@ static void put_bash(struct arena *a)
 
 /* ---- the command ---- */
 
-static int put_table(struct context *ctx)
+static int put_table(struct context *ctx, const struct arguments *args)
 {
 	const struct key_table *table = tables;
 
-	while (table->name && strcmp(table->name, ctx->args->operand[0]) != 0)
+	while (table->name && strcmp(table->name, args->operand[0]) != 0)
 		table++;
 	if (!table->name)
-		context_fail(ctx, EXIT_USAGE, "%s", ctx->args->command->operands);
-	if (command_value(ctx->args, "markdown")) {
+		context_fail(ctx, EXIT_USAGE, "%s", args->command->operands);
+	if (command_value(args, "markdown")) {
 		puts("| key | description | value | default |\n|---|---|---|---|");
 		walk(table, put_markdown_row, ctx->a);
 	} else {
@@ -362,11 +362,11 @@ static int put_table(struct context *ctx)
 
 static int help(struct context *ctx, const struct arguments *args)
 {
-	const bool man = command_value(ctx->args, "man"), bash = command_value(ctx->args, "bash");
-	const bool yaml = command_value(ctx->args, "yaml");
+	const bool man = command_value(args, "man"), bash = command_value(args, "bash");
+	const bool yaml = command_value(args, "yaml");
 
-	if (ctx->args->n_operand + man + bash + yaml != 1)
-		context_fail(ctx, EXIT_USAGE, "%s", ctx->args->command->operands);
+	if (args->n_operand + man + bash + yaml != 1)
+		context_fail(ctx, EXIT_USAGE, "%s", args->command->operands);
 	if (man)
 		put_man(ctx->a);
 	else if (bash)
@@ -374,7 +374,7 @@ static int help(struct context *ctx, const struct arguments *args)
 	else if (yaml)
 		put_yaml(ctx->a);
 	else
-		return put_table(ctx);
+		return put_table(ctx, args);
 	return EXIT_DONE;
 }
 

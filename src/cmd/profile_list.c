@@ -25,13 +25,13 @@ static void put_text(const struct json *versions, struct terminal *term)
 
 static int run(struct context *ctx, const struct arguments *args)
 {
-	const char *name = ctx->args->operand[0];
+	const char *name = args->operand[0];
 	const struct json *versions = context_query(ctx, SQL(profile_list), name);
 
 	if (name && json_size(versions) == 0)
 		context_fail(ctx, EXIT_DATA,
 			     "no version has this profile name; omit it to list them all");
-	command_print(ctx, ctx->args, versions, put_text);
+	command_print(ctx, args, versions, put_text);
 	return EXIT_DONE;
 }
 

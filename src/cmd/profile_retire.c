@@ -3,7 +3,7 @@
  */
 #include "cmd/command.h"
 
-#include "io/config/profiles.h"
+#include "tools/retire.h"
 
 enum { VERSION_DIGITS_MIN = 7 }; /* as many as the web UI shows */
 
@@ -22,45 +22,13 @@ static void put_text(const struct json *version, struct terminal *term)
 			      "the workers,\nbefore more jobs are sent.\n");
 }
 
-/* Invalid profile files must not prevent a retirement, so their errors are ignored. */
-static bool is_in_files(const struct context *ctx, struct str version)
-{
-	struct profiles *profiles = profiles_open(&ctx->settings, NULL, &(struct diagnostics){0});
-	uint8_t sha[SHA_BYTES];
-	const bool is_found =
-		profiles && hex_read(version, sha, SHA_BYTES) && profiles_version(profiles, sha);
-
-	profiles_free(profiles);
-	return is_found;
-}
-
-static void retire(struct context *ctx, struct str version)
-{
-	const struct pg_rows *is_new =
-		context_rows(ctx, SQL(profile_retire), version.p, ctx->actor);
-	const struct json *result = context_query(ctx, SQL(profile_retired), version.p,
-						  pg_bool(is_new, 0, 0) ? "false" : "true",
-						  is_in_files(ctx, version) ? "true" : "false");
-
-	command_print(ctx, ctx->args, result, put_text);
-}
-
 static int run(struct context *ctx, const struct arguments *args)
 {
-	const char *prefix = ctx->args->operand[0];
+	const char *prefix = args->operand[0];
 
 	if (strlen(prefix) < VERSION_DIGITS_MIN || !str_only(str_c(prefix), "0123456789abcdef"))
-		context_fail(ctx, EXIT_USAGE, "%s", ctx->args->command->operands);
-
-	const struct pg_rows *found = context_rows(ctx, SQL(profile_find), prefix);
-
-	if (pg_n(found) == 0)
-		context_fail(ctx, EXIT_DATA,
-			     "no such version; `draftmill profile list` lists them");
-	if (pg_n(found) > 1)
-		context_fail(ctx, EXIT_DATA,
-			     "several versions begin with these digits; pass more of them");
-	retire(ctx, pg_text(found, 0, 0));
+		context_fail(ctx, EXIT_USAGE, "%s", args->command->operands);
+	command_print(ctx, args, retire_version(ctx, prefix), put_text);
 	return EXIT_DONE;
 }
 

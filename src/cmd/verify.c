@@ -79,10 +79,10 @@ static int run(struct context *ctx, const struct arguments *args)
 {
 	const struct settings *settings = &ctx->settings;
 	struct verify_scope scope = {
-		.job = ctx->args->operand[0],
-		.source = command_value(ctx->args, "source"),
-		.batch = command_value(ctx->args, "batch"),
-		.month = command_value(ctx->args, "month"),
+		.job = args->operand[0],
+		.source = command_value(args, "source"),
+		.batch = command_value(args, "batch"),
+		.month = command_value(args, "month"),
 		.results_topic =
 			arena_printf(ctx->a, "%s" RESULTS_TOPIC, settings->kafka_topic_prefix).p,
 		.check_approval = approval_verify,
@@ -100,7 +100,7 @@ static int run(struct context *ctx, const struct arguments *args)
 	if (scope.month &&
 	    !timestamp_read(arena_printf(ctx->a, "%s-01T00:00:00Z", scope.month), &month_ms))
 		context_fail(ctx, EXIT_USAGE, "--month: expected YYYY-MM, such as 2026-12");
-	if (command_value(ctx->args, "results") &&
+	if (command_value(args, "results") &&
 	    cluster_open(settings->kafka_brokers, settings->kafka_option, settings->n_kafka_option,
 			 BROKER_TIMEOUT_MS, &scope.cluster, &err) != ST_OK)
 		context_fail(ctx, EXIT_CONFIG, "%s", err.text);
@@ -111,7 +111,7 @@ static int run(struct context *ctx, const struct arguments *args)
 	pg_free(ctx->pg); /* ends the snapshot, which must not wait for a pager */
 	ctx->pg = NULL;
 
-	command_print(ctx, ctx->args, context_keep(ctx, result), put_result);
+	command_print(ctx, args, context_keep(ctx, result), put_result);
 	if (member_int(result, "n_errors"))
 		return EXIT_NO;
 	if (why_empty(result))

@@ -1,10 +1,10 @@
 /*
- * cmd/check_text.c - `draftmill check text` runs checks on text files, without a model, a database
- * or a broker.
+ * tools/check_text.c - runs checks on text files, and prints their results.
  */
-#include "cmd/command.h"
+#include "tools/check_text.h"
 
 #include "base/os/file.h"
+#include "base/os/terminal.h"
 #include "base/text/decode.h"
 #include "base/text/text.h"
 #include "core/job/output.h"
@@ -12,7 +12,6 @@
 #include "io/config/job_line.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -77,23 +76,23 @@ static enum status read_job(struct arena *a, const struct profiles *profiles,
 	return ST_OK;
 }
 
-static enum status read_checklist(const struct context *ctx, const char *profile_name,
-				  struct checklist *list, struct err *err)
+static enum status read_checklist(const struct context *ctx,
+				  const struct check_text_options *options, struct checklist *list,
+				  struct err *err)
 {
-	const char *job_path = command_value(ctx->args, "job");
-	const char *checks_path = command_value(ctx->args, "checks");
 	const struct check *listed = NULL;
 	int n_listed = 0;
 	enum status status = ST_OK;
 
-	if (job_path) {
-		status = read_job(ctx->a, ctx->profiles, profile_name, job_path, list, err);
-	} else if (profile_name) {
-		list->profile = profiles_named(ctx->profiles, str_c(profile_name), err);
+	if (options->job_path) {
+		status = read_job(ctx->a, ctx->profiles, options->profile, options->job_path, list,
+				  err);
+	} else if (options->profile) {
+		list->profile = profiles_named(ctx->profiles, str_c(options->profile), err);
 		status = list->profile ? ST_OK : ST_INVALID;
 	}
-	if (status == ST_OK && checks_path)
-		status = read_list(ctx->a, checks_path, &listed, &n_listed, err);
+	if (status == ST_OK && options->checks_path)
+		status = read_list(ctx->a, options->checks_path, &listed, &n_listed, err);
 	if (status != ST_OK)
 		return status;
 
@@ -371,58 +370,22 @@ static int check_file(struct context *ctx, const struct checklist *list, const c
 	return exit_status;
 }
 
-/* ---- the command ---- */
-
-static int run(struct context *ctx, const struct arguments *args)
+int check_text(struct context *ctx, const struct check_text_options *options)
 {
-	/* --checks alone runs only those checks, even if there is just one profile. */
-	const char *profile_name =
-		command_value(ctx->args, "checks") && !command_value(ctx->args, "job")
-			? command_value(ctx->args, "profile")
-			: command_profile_name(ctx, ctx->args);
-	const bool needs_profiles = profile_name || command_value(ctx->args, "job");
-	struct checklist list = {.as_json = command_value(ctx->args, "json") != NULL};
-	struct err err;
+	struct checklist list = {.as_json = options->as_json};
 
-	if (!needs_profiles && !command_value(ctx->args, "checks"))
-		context_fail(ctx, EXIT_USAGE, "expected --profile, --job or --checks");
-	if (needs_profiles)
-		context_profiles(ctx, profile_name);
-	if (read_checklist(ctx, profile_name, &list, &err) != ST_OK)
-		context_fail(ctx, EXIT_USAGE, "%s", err.text);
+	if (options->profile || options->job_path)
+		context_profiles(ctx, options->profile);
+	if (read_checklist(ctx, options, &list, &ctx->err) != ST_OK)
+		context_fail(ctx, EXIT_USAGE, "%s", ctx->err.text);
 
-	int exit_status = ctx->args->n_operand ? EXIT_DONE : check_file(ctx, &list, "-");
+	int exit_status = options->path[0] ? EXIT_DONE : check_file(ctx, &list, "-");
 
-	for (int i = 0; i < ctx->args->n_operand; i++) {
-		const int status = check_file(ctx, &list, ctx->args->operand[i]);
+	for (char *const *path = options->path; *path; path++) {
+		const int status = check_file(ctx, &list, *path);
 
 		if (status > exit_status)
 			exit_status = status;
 	}
 	return exit_status;
 }
-
-static const struct option options[] = {
-	{"profile", "NAME", "run the checks of this profile"},
-	{"job", "FILE", "use the checks, profile and variables of this job"},
-	{"checks", "FILE", "run the checks in this JSON array"},
-	{"json", NULL, "print one line of JSON per file"},
-	{.name = NULL},
-};
-
-const struct command check_text_command = {
-	.name = "check text",
-	.usage = "[OPTION...] [FILE...]",
-	.summary = "Run checks on text files, without a model or a server",
-	.option = options,
-	.operands_max = INT_MAX,
-	.run = run,
-	.notes = "With no FILE, or when FILE is -, read standard input. Input must be UTF-8 and\n"
-		 "at most 64 MiB. If the profile has fields, pass them as a JSON object:\n"
-		 "{\"subject\": \"...\", \"body\": \"...\"}. Positions are LINE:COLUMN within a "
-		 "field.\n"
-		 "A `grounding` check lists each figure with its source. A derived figure passes\n"
-		 "here, because it is left to the critic, unless the profile has no critic or the\n"
-		 "check says `derived: never`.\n"
-		 "`draftmill help checks` lists the check types.",
-};

@@ -1,8 +1,8 @@
 /*
- * cmd/local.c - `draftmill local` checks a project, and then executes scripts/local/run, which runs
- * its servers, a worker, the web UI and, if a relay is set, a sender.
+ * tools/local.c - checks a project, and then executes scripts/local/run, which runs its
+ * servers, a worker, the web UI and, if a relay is set, a sender.
  */
-#include "cmd/command.h"
+#include "tools/local.h"
 
 #include "base/os/file.h"
 
@@ -45,13 +45,12 @@ static const char *sending_profile(const struct profiles *profiles)
 	return "";
 }
 
-static int run(struct context *ctx, const struct arguments *args)
+void local_run(struct context *ctx, bool is_simulated, const struct flag *flag, int n_flag)
 {
 	const struct settings *settings = &ctx->settings;
 	const char *user = ctx->actor;
-	const bool is_named = ctx->args->config || getenv("DRAFTMILL_CONFIG");
+	const bool is_named = ctx->settings_path || getenv("DRAFTMILL_CONFIG");
 	const bool is_chosen = settings->is_project || is_named;
-	const bool is_simulated = command_value(ctx->args, "simulate");
 	/* Outside a project, the settings may be those of production, with its relay. */
 	const bool may_send = is_chosen && !is_simulated;
 
@@ -72,8 +71,7 @@ static int run(struct context *ctx, const struct arguments *args)
 	context_profiles(ctx, NULL);
 	limit_jobs_in_flight(ctx);
 
-	const char **argv =
-		arena_array(ctx->a, const char *, N_FIXED_ARGUMENTS + ctx->args->n_flag + 1);
+	const char **argv = arena_array(ctx->a, const char *, N_FIXED_ARGUMENTS + n_flag + 1);
 	char program[PATH_MAX];
 
 	if (!realpath("/proc/self/exe", program))
@@ -88,30 +86,9 @@ static int run(struct context *ctx, const struct arguments *args)
 	argv[7] = may_send ? sending_profile(ctx->profiles) : "";
 	if (is_named)
 		setenv("DRAFTMILL_CONFIG", argv[2], true);
-	for (int i = 0; i < ctx->args->n_flag; i++)
+	for (int i = 0; i < n_flag; i++)
 		argv[N_FIXED_ARGUMENTS + i] =
-			arena_printf(ctx->a, "--%s=%s", ctx->args->flag[i].key,
-				     ctx->args->flag[i].value)
-				.p;
+			arena_printf(ctx->a, "--%s=%s", flag[i].key, flag[i].value).p;
 	execv(argv[0], (char *const *)argv);
 	context_fail(ctx, EXIT_CONFIG, "%s: %s; install draftmill again", argv[0], strerror(errno));
 }
-
-static const struct option options[] = {
-	{"simulate", NULL, "use a simulated model, which needs no API key"},
-	{.name = NULL},
-};
-
-const struct command local_command = {
-	.name = "local",
-	.usage = "[--simulate]",
-	.option = options,
-	.summary = "Run PostgreSQL, Kafka, a worker and the web UI here",
-	.run = run,
-	.notes =
-		"It runs the project in this directory, or else the shipped profiles, until\n"
-		"Ctrl-C. Meanwhile, the other commands use its servers in this directory.\n"
-		"Everything is kept in .draftmill/, so unfinished batches continue the next time.\n"
-		"If the project sets smtp.url, a sender runs too, except with --simulate. See\n"
-		"config/manual/local.md for details.",
-};

@@ -1,8 +1,7 @@
 /*
- * cmd/topics.c - `draftmill topics --create` creates the missing Kafka topics, and `--trim` removes
- * the records that `draftmill local` no longer needs.
+ * tools/topics.c - creates the missing Kafka topics, and removes records that are stored.
  */
-#include "cmd/command.h"
+#include "tools/topics.h"
 
 #include "base/time/duration.h"
 #include "io/db/startup.h"
@@ -109,23 +108,13 @@ static void trim(struct context *ctx, struct cluster *cluster, const struct topi
 	check_broker(ctx, cluster_delete(cluster, stored, n, &ctx->err));
 }
 
-static int run(struct context *ctx, const struct arguments *args)
+int topics_maintain(struct context *ctx, bool should_create, bool should_trim)
 {
 	const struct settings *settings = &ctx->settings;
-	const bool should_create = command_value(ctx->args, "create"),
-		   should_trim = command_value(ctx->args, "trim");
 	struct cluster *cluster = NULL;
 	int exit_status = EXIT_DONE;
 	struct err err;
 	int n_topics;
-
-	if (should_trim && settings->servers != SERVERS_LOCAL)
-		context_fail(ctx, EXIT_USAGE,
-			     "--trim is only for the servers of `draftmill local`; on your "
-			     "own cluster, set each topic's retention.ms");
-	if (!should_create && !should_trim)
-		context_fail(ctx, EXIT_USAGE,
-			     "--create is required; `draftmill check config` lists missing topics");
 
 	const struct topic_need *need = topics_needed(settings_topics(settings), &n_topics);
 
@@ -145,19 +134,3 @@ static int run(struct context *ctx, const struct arguments *args)
 	cluster_close(cluster);
 	return exit_status;
 }
-
-static const struct option options[] = {
-	{"create", NULL, "create the missing topics"},
-	{"trim", NULL, "delete the stored jobs; `draftmill local` runs this"},
-	{.name = NULL},
-};
-
-const struct command topics_command = {
-	.name = "topics",
-	.usage = "--create",
-	.summary = "Create the Kafka topics",
-	.option = options,
-	.run = run,
-	.notes = "New topics get three replicas, or one per broker on a smaller cluster.\n"
-		 "Use kafka-topics.sh to list topics or to change their partitions.",
-};

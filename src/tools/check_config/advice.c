@@ -1,7 +1,7 @@
 /*
  * tools/check_config/advice.c - warns about settings that are valid but probably mistakes.
  */
-#include "check_config.h"
+#include "checks.h"
 
 #include "base/os/file.h"
 #include "base/text/suggest.h"

@@ -1,14 +1,14 @@
 /*
- * cmd/check_config.c - `draftmill check config` validates the configuration before the first job
- * runs. Each problem is printed as it is found, as "location: problem; fix".
+ * tools/check_config/check_config.c - runs each check of the configuration in turn.
  */
-#include "cmd/command.h"
+#include "tools/check_config/check_config.h"
 
 #include "base/number/decimal.h"
 #include "base/os/clock.h"
+#include "base/os/terminal.h"
+#include "checks.h"
 #include "core/job/cost.h"
 #include "io/db/pg/pg.h"
-#include "tools/check_config/check_config.h"
 #include "worker/process/preflight.h"
 #include "worker/process/state_dir.h"
 
@@ -20,7 +20,8 @@ enum { REFERENCE_IN_TOKENS = 1000, REFERENCE_OUT_TOKENS = 200 };
 enum { REPORT_BYTES_MAX = 1 << 20 };
 
 struct report {
-	bool offline, as_json, has_database;
+	const struct check_config_options *options;
+	bool has_database;
 	const struct topic *topics; /* from preflight_broker(); may be NULL */
 	struct probe_bill probes;
 	const char *prefix;   /* of each line of text */
@@ -31,7 +32,7 @@ static void put_line(const struct report *report, const char *line)
 {
 	struct terminal term = TERMINAL(false);
 
-	if (report->as_json)
+	if (report->options->as_json)
 		return;
 	terminal_say(&term, "{}{}\n", str_c(report->prefix), str_c(line));
 	terminal_print(&term);
@@ -50,8 +51,8 @@ static void on_error(void *owner, const struct err *err)
 static struct profiles *check_all(struct report *report, struct settings *settings,
 				  const struct context *ctx, struct diagnostics *errors)
 {
-	if (!settings_read(ctx->a, ctx->args->config, ctx->args->flag, ctx->args->n_flag, settings,
-			   errors)) {
+	if (!settings_read(ctx->a, ctx->settings_path, report->options->flag,
+			   report->options->n_flag, settings, errors)) {
 		settings->n_model = 0; /* do not print prices of invalid models */
 		settings->time_zone = NULL;
 		put_line(report, "profiles and connections: not checked; fix the settings first");
@@ -64,10 +65,10 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 	if (profiles) {
 		profiles_check_mappings(profiles, errors);
 		preflight_tools(settings, profiles, errors);
-		report->probes =
-			check_config_models(ctx->a, settings, profiles, report->offline, errors);
+		report->probes = check_config_models(ctx->a, settings, profiles,
+						     report->options->is_offline, errors);
 	}
-	if (report->offline) {
+	if (report->options->is_offline) {
 		put_line(report, "connections: not checked (--offline)");
 		return profiles;
 	}
@@ -76,7 +77,7 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 	report->has_database = preflight_database(settings, errors);
 	if (report->has_database || settings->servers == SERVERS_NAMED) /* they run together */
 		report->topics = preflight_broker(settings, errors);
-	if (check_config_relay(&settings->smtp, errors) && !report->as_json)
+	if (check_config_relay(&settings->smtp, errors) && !report->options->as_json)
 		printf("smtp: %s to %s\n", settings->smtp.user ? "logged in" : "connected",
 		       settings->smtp.url);
 	return profiles;
@@ -95,7 +96,7 @@ static void put_prices(struct report *report, const struct settings *settings)
 		json_put_str(&report->json, "id", m->id);
 		json_put_usd(&report->json, "reference_call_usd", cost);
 		json_close(&report->json, '}');
-		if (!report->as_json)
+		if (!report->options->as_json)
 			printf("%.*s (%.*s): a call with %d input and %d output tokens costs %s\n",
 			       STR_ARG(m->name), STR_ARG(m->id), REFERENCE_IN_TOKENS,
 			       REFERENCE_OUT_TOKENS, usd_format(cost).text);
@@ -103,12 +104,11 @@ static void put_prices(struct report *report, const struct settings *settings)
 	json_close(&report->json, ']');
 }
 
-static int run(struct context *ctx, const struct arguments *args)
+int check_config(struct context *ctx, const struct check_config_options *options)
 {
 	struct buf json = BUF(REPORT_BYTES_MAX);
 	struct report report = {
-		.offline = command_value(ctx->args, "offline"),
-		.as_json = command_value(ctx->args, "json"),
+		.options = options,
 		.prefix = "",
 		.json = {.buf = &json},
 	};
@@ -139,15 +139,15 @@ static int run(struct context *ctx, const struct arguments *args)
 	put_prices(&report, &settings);
 	json_put_int(&report.json, "n_probes", report.probes.n_probes);
 	json_put_usd(&report.json, "probes_usd", report.probes.micro_usd);
-	if (report.probes.n_probes && !report.as_json)
+	if (report.probes.n_probes && !options->as_json)
 		printf("probes: %d sent, for %s\n", report.probes.n_probes,
 		       usd_format(report.probes.micro_usd).text);
-	json_put_bool(&report.json, "connections_tried", !report.offline);
+	json_put_bool(&report.json, "connections_tried", !options->is_offline);
 	json_put_str(&report.json, "time_zone", str_c(settings.time_zone));
 	json_put_str(&report.json, "file", str_c(settings.path));
 	json_close(&report.json, '}');
 
-	if (report.as_json)
+	if (options->as_json)
 		printf("%s\n", buf_view(&json).p);
 	else
 		printf("%s: %d problem%s\n", settings.path ? settings.path : "defaults", errors.n,
@@ -155,20 +155,3 @@ static int run(struct context *ctx, const struct arguments *args)
 	buf_release(&json);
 	return errors.n ? EXIT_CONFIG : EXIT_DONE;
 }
-
-static const struct option options[] = {
-	{"offline", NULL, "do not connect to any server or model"},
-	{"json", NULL, "print the result as JSON"},
-	{.name = NULL},
-};
-
-const struct command check_config_command = {
-	.name = "check config",
-	.usage = "[--offline] [--json]",
-	.summary = "Validate settings, profiles, API keys and connections",
-	.option = options,
-	.has_own_settings = true,
-	.run = run,
-	.notes = "Without --offline, each model receives a few short test calls (probes), which\n"
-		 "the provider bills as usual. The relay gets a login, but no email.",
-};

@@ -1,9 +1,9 @@
 /*
- * tools/check_config/check_config.h - the checks that `draftmill check config` adds to the worker's
+ * tools/check_config/checks.h - the checks that `draftmill check config` adds to the worker's
  * startup checks in worker/process/preflight.h.
  */
-#ifndef TOOLS_CHECK_CONFIG_CHECK_CONFIG_H
-#define TOOLS_CHECK_CONFIG_CHECK_CONFIG_H
+#ifndef TOOLS_CHECK_CONFIG_CHECKS_H
+#define TOOLS_CHECK_CONFIG_CHECKS_H
 
 #include "io/config/profiles.h"
 

@@ -2,7 +2,7 @@
  * tools/check_config/models.c - checks the API keys that profiles need, and probes their models.
  * Probes are sent one at a time, because a small server would queue them.
  */
-#include "check_config.h"
+#include "checks.h"
 
 #include "base/core/memory.h"
 #include "base/os/terminal.h"

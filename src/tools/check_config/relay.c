@@ -1,7 +1,7 @@
 /*
  * tools/check_config/relay.c - logs in to the SMTP relay, and warns if emails cannot be sent.
  */
-#include "check_config.h"
+#include "checks.h"
 
 #include "io/llm/credential.h"
 #include "mailing/send/smtp.h"

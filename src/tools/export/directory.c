@@ -18,6 +18,7 @@
 #include "base/core/digest.h"
 #include "base/core/memory.h"
 #include "base/os/file.h"
+#include "base/os/terminal.h"
 #include "tools/export/output_file.h"
 
 #include <dirent.h>

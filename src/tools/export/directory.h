@@ -1,10 +1,10 @@
 /*
- * tools/export/directory.h - the directory of `export --dir`. Each function dies if it fails.
+ * tools/export/directory.h - the directory of `export --dir`. Errors go to context_fail().
  */
 #ifndef TOOLS_EXPORT_DIRECTORY_H
 #define TOOLS_EXPORT_DIRECTORY_H
 
-#include "cmd/command.h"
+#include "io/context.h"
 
 struct directory;
 

@@ -1,5 +1,5 @@
 /*
- * cmd/export.c - `draftmill export` exports released outputs, or lists the jobs without one.
+ * tools/export/outputs.c - exports released outputs, or lists the jobs without one.
  *
  * Each output falls into exactly one time window; sql/routines/core/outputs.sql explains why. A
  * window that ends in the future is rejected rather than shortened, because the next export would
@@ -8,8 +8,9 @@
  * With --since-last, one transaction locks the cursor, reads the rows, and advances the cursor
  * after they are written. A run that fails therefore leaves its window to the next one.
  */
-#include "cmd/command.h"
+#include "tools/export/outputs.h"
 
+#include "base/os/terminal.h"
 #include "base/time/duration.h"
 #include "base/time/timestamp.h"
 #include "base/time/zone.h"
@@ -26,19 +27,16 @@ enum { TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20, PROGRESS_ROWS = 1000 };
 enum { N_PARAMS = 4 }; /* of selected_outputs in sql/queries/export.sql */
 
 struct outputs_query {
-	const char *batch, *source; /* NULL: all */
-	const char *cursor;	    /* the NAME of --since-last, or NULL */
-	const char *dir;	    /* NULL: rows go to standard output */
+	const struct export_options *options;
+	const char *cursor;	    /* its name in the database, or NULL */
 	int64_t since_ms, until_ms; /* Unix time; the window is [since, until) */
-	bool wants_missing;	    /* the window then applies to intake time */
 };
 
 /* If `--since yesterday` ran until now, two nightly exports would both include this morning's
  * outputs. */
-static bool is_only_yesterday(const struct context *ctx)
+static bool is_only_yesterday(const struct export_options *options)
 {
-	return str_is(str_c(command_value(ctx->args, "since")), "yesterday") &&
-	       !command_value(ctx->args, "until");
+	return str_is(str_c(options->since), "yesterday") && !options->until;
 }
 
 /* ---- the database ---- */
@@ -151,22 +149,22 @@ static const char *time_text(struct arena *a, int64_t ms)
 static long long read_rows(struct context *ctx, const struct outputs_query *query,
 			   struct export *export, struct directory *directory)
 {
-	const char *sql = query->wants_missing ? SQL(export_missing)
-			  : directory	       ? SQL(export_files)
-					       : SQL(export_outputs);
-	const char *param[] = {query->batch, time_text(ctx->a, query->since_ms),
-			       time_text(ctx->a, query->until_ms), query->source};
-	const int n_param = query->wants_missing ? N_PARAMS - 1 : N_PARAMS;
+	const char *sql = query->options->wants_missing ? SQL(export_missing)
+			  : directory			? SQL(export_files)
+							: SQL(export_outputs);
+	const char *param[] = {query->options->batch, time_text(ctx->a, query->since_ms),
+			       time_text(ctx->a, query->until_ms), query->options->source};
+	const int n_param = query->options->wants_missing ? N_PARAMS - 1 : N_PARAMS;
 	struct cursor c = {0};
 	long long n_altered = 0;
 
 	context_check(ctx, cursor_open(&c, ctx->pg, "export", sql, param, n_param, &ctx->err));
 	for (long long n = 1; cursor_has_row(&c); n++) {
-		if (query->wants_missing)
+		if (query->options->wants_missing)
 			add_missing(export, c.rows, c.at);
 		else if (!add_output(ctx, export, directory, c.rows, c.at))
 			n_altered++;
-		if (n % PROGRESS_ROWS == 0 && query->wants_missing)
+		if (n % PROGRESS_ROWS == 0 && query->options->wants_missing)
 			progress_show(&ctx->progress, 0, 0, "%lld rows read", n);
 		else if (n % PROGRESS_ROWS == 0)
 			progress_show_count(&ctx->progress, n, pg_int(c.rows, c.at, N_OUTPUTS),
@@ -175,18 +173,18 @@ static long long read_rows(struct context *ctx, const struct outputs_query *quer
 	}
 	progress_clear(&ctx->progress);
 	cursor_release(&c);
-	if (!query->wants_missing)
+	if (!query->options->wants_missing)
 		mention_left_out(ctx, SQL(export_count_pruned), param,
 				 "`draftmill prune` has erased");
 	if (directory &&
-	    (query->batch || command_value(ctx->args, "until") || is_only_yesterday(ctx)))
+	    (query->options->batch || query->options->until || is_only_yesterday(query->options)))
 		mention_left_out(ctx, SQL(export_count_outdated), param,
 				 "a newer release has replaced");
 	context_check(ctx, cursor_close_all(ctx->pg, &ctx->err));
 	return n_altered;
 }
 
-/* ---- the command ---- */
+/* ---- the window ---- */
 
 /* Returns when a day begins. @midnight_s is its wall time, which some zones skip or repeat. */
 static int64_t day_start_ms(const struct zone *zone, int64_t midnight_s)
@@ -223,13 +221,12 @@ static void read_window(struct context *ctx, struct outputs_query *query)
 {
 	static const char forms[] =
 		"expected yesterday, today, now, 2027-05-01 or 2027-05-01T06:00:00+09:00";
-	const char *since = command_value(ctx->args, "since"),
-		   *until = command_value(ctx->args, "until");
+	const char *since = query->options->since, *until = query->options->until;
 	/* The export horizon: no more outputs can appear in a window that ends at that time. */
 	const int64_t now_ms = pg_int(context_rows(ctx, SQL(export_horizon)), 0, 0);
 
 	if (!until)
-		until = is_only_yesterday(ctx) ? "today" : "now";
+		until = is_only_yesterday(query->options) ? "today" : "now";
 	if (since && !read_time(ctx, since, now_ms, &query->since_ms))
 		context_fail(ctx, EXIT_USAGE, "--since: %s", forms);
 	if (!read_time(ctx, until, now_ms, &query->until_ms))
@@ -256,11 +253,12 @@ static void lock_cursor(struct context *ctx, struct outputs_query *query)
 	if (!pg_text(rows, 0, UNTIL_MS).p) /* the name is new */
 		return;
 	query->since_ms = pg_int(rows, 0, UNTIL_MS);
-	if (command_value(ctx->args, "since"))
+	if (query->options->since)
 		context_fail(ctx, EXIT_USAGE,
 			     "--since: only the first export with a name can choose where to "
 			     "start; omit --since or --since-last");
-	if (batch.p ? !query->batch || !str_is(batch, query->batch) : query->batch != NULL)
+	if (batch.p ? !query->options->batch || !str_is(batch, query->options->batch)
+		    : query->options->batch != NULL)
 		context_fail(ctx, EXIT_USAGE,
 			     "--batch: %s was first exported %s%s; use another name, or outputs "
 			     "would be skipped",
@@ -273,10 +271,10 @@ static void lock_cursor(struct context *ctx, struct outputs_query *query)
 static void advance_cursor(struct context *ctx, const struct outputs_query *query)
 {
 	/* EINVAL: a pipe or a terminal */
-	if (!query->dir && fsync(STDOUT_FILENO) != 0 && errno != EINVAL)
+	if (!query->options->dir && fsync(STDOUT_FILENO) != 0 && errno != EINVAL)
 		context_fail(ctx, EXIT_IO, "the output is incomplete: %s", strerror(errno));
 	ctx->consequence = "the output is complete, but the next export may repeat it";
-	context_execute(ctx, SQL(export_advance_cursor), query->cursor, query->batch,
+	context_execute(ctx, SQL(export_advance_cursor), query->cursor, query->options->batch,
 			time_text(ctx->a, query->until_ms));
 	context_script(ctx, SQL(commit));
 	ctx->consequence = NULL;
@@ -284,10 +282,10 @@ static void advance_cursor(struct context *ctx, const struct outputs_query *quer
 
 static void print_summary(const struct context *ctx, const struct outputs_query *query, long long n)
 {
-	if (is_only_yesterday(ctx))
+	if (is_only_yesterday(query->options))
 		fprintf(stderr, "Exported yesterday only (%s). Use --since today for the rest.\n",
 			ctx->settings.time_zone);
-	if (query->wants_missing)
+	if (query->options->wants_missing)
 		fprintf(stderr, "%lld row%s without an output.\n", n, plural(n));
 	else if (query->cursor && query->since_ms)
 		fprintf(stderr, "%lld output%s since %s.\n", n, plural(n),
@@ -296,63 +294,35 @@ static void print_summary(const struct context *ctx, const struct outputs_query 
 		fprintf(stderr, "%lld output%s.\n", n, plural(n));
 }
 
-static void check_file_options(struct context *ctx, const struct outputs_query *query)
-{
-	const char *format = command_value(ctx->args, "format");
-
-	if (query->dir && !*query->dir)
-		context_fail(ctx, EXIT_USAGE, "--dir: expected a directory, such as reports");
-	if (query->dir && (query->wants_missing || command_value(ctx->args, "json")))
-		context_fail(ctx, EXIT_USAGE, "--dir: cannot be used with --json or --missing");
-	if (format && !query->dir)
-		context_fail(ctx, EXIT_USAGE,
-			     "--format: applies only to --dir; for JSON lines, use --json");
-	if (format && strcmp(format, "html") != 0)
-		context_fail(ctx, EXIT_USAGE,
-			     "--format: expected html; omit it to get text or Markdown, "
-			     "as each output's profile says");
-}
-
 /* No row is printed until all are read, so a failed query leaves no partial export. Files are
  * written at once, because the next run completes them. */
-static int run(struct context *ctx, const struct arguments *args)
+void export_outputs(struct context *ctx, const struct export_options *options)
 {
-	struct outputs_query query = {.batch = command_value(ctx->args, "batch"),
-				      .source = command_value(ctx->args, "source"),
-				      .cursor = command_value(ctx->args, "since-last"),
-				      .dir = command_value(ctx->args, "dir"),
-				      .wants_missing = command_value(ctx->args, "missing")};
+	struct outputs_query query = {.options = options, .cursor = options->cursor};
 
-	check_file_options(ctx, &query);
-	context_refuse_evaluation(ctx, query.batch);
-	if (query.cursor && !*query.cursor)
-		context_fail(ctx, EXIT_USAGE, "--since-last: expected a name, such as nightly");
-	if (query.cursor && query.wants_missing)
-		context_fail(ctx, EXIT_USAGE, "--since-last: cannot be used with --missing");
-	if (query.source && query.wants_missing)
-		context_fail(ctx, EXIT_USAGE, "--source: cannot be used with --missing");
-	if (query.source && query.cursor) /* or it would move past the outputs of other sources */
-		query.cursor = arena_printf(ctx->a, "%s (%s)", query.cursor, query.source).p;
+	context_refuse_evaluation(ctx, options->batch);
+	if (options->source &&
+	    query.cursor) /* or it would move past the outputs of other sources */
+		query.cursor = arena_printf(ctx->a, "%s (%s)", query.cursor, options->source).p;
 
 	ctx->activity = ACTIVITY_READ;
 	const char *held_notice =
-		query.batch && !query.wants_missing ? describe_held(ctx, query.batch) : "";
+		options->batch && !options->wants_missing ? describe_held(ctx, options->batch) : "";
 
 	read_window(ctx, &query);
 	context_script(ctx, SQL(export_begin));
 	if (query.cursor)
 		lock_cursor(ctx, &query);
 
-	const enum export_format format =
-		command_value(ctx->args, "json") ? EXPORT_JSONL : EXPORT_CSV;
-	struct export *export = query.dir ? NULL : export_new(format);
+	const enum export_format format = options->as_json ? EXPORT_JSONL : EXPORT_CSV;
+	struct export *export = options->dir ? NULL : export_new(format);
 	struct directory *directory =
-		query.dir ? directory_open(ctx, query.dir, command_value(ctx->args, "format"))
-			  : NULL;
+		options->dir ? directory_open(ctx, options->dir, options->as_html) : NULL;
 	const long long n_altered = read_rows(ctx, &query, export, directory);
 	const long long n = directory ? directory_close(directory) : export_count(export);
 
-	if (query.batch && n == 0 && !pg_n(context_rows(ctx, SQL(export_find_batch), query.batch)))
+	if (options->batch && n == 0 &&
+	    !pg_n(context_rows(ctx, SQL(export_find_batch), options->batch)))
 		context_fail(ctx, EXIT_DATA,
 			     "--batch: no batch has this name; `draftmill batch` lists them");
 	if (!query.cursor)
@@ -370,37 +340,4 @@ static int run(struct context *ctx, const struct arguments *args)
 			     "left out %lld altered output%s; `draftmill verify JOB` shows what "
 			     "was changed",
 			     n_altered, plural(n_altered));
-	return EXIT_DONE;
 }
-
-static const struct option options[] = {
-	{"batch", "BATCH", "export only this batch"},
-	{"source", "SOURCE", "export only this source or campaign"},
-	{"since", "TIME", "export outputs released at or after this time"},
-	{"since-last", "NAME", "export what is new since the last export with this name"},
-	{"until", "TIME", "export outputs released before this time"},
-	{"missing", NULL, "list the jobs and rows without an output, and why"},
-	{"json", NULL, "write JSON lines instead of CSV"},
-	{"dir", "DIR", "keep each id's current output in a file of that name"},
-	{"format", "html", "with --dir, write HTML pages instead of text or Markdown"},
-	{.name = NULL},
-};
-
-const struct command export_command = {
-	.name = "export",
-	.usage = "[OPTION...]",
-	.summary = "Export released outputs as CSV, JSON lines or files",
-	.option = options,
-	.run = run,
-	.notes = "TIME is yesterday, today, now, a date such as 2027-05-01, or a timestamp such\n"
-		 "as 2027-05-01T06:00:00+09:00. The setting time_zone says when days begin.\n"
-		 "--since yesterday without --until covers only that day.\n"
-		 "--since-last keeps a cursor in the database, and advances it once the output is\n"
-		 "written. A new NAME starts with the oldest output, or at --since. Each --source\n"
-		 "has cursors of its own.\n"
-		 "With --missing, the times refer to when the jobs were received.\n"
-		 "Outputs that are on hold or withdrawn are left out; --missing lists them.\n"
-		 "Under `once_per: change`, row_state and states_old_value say whether an output\n"
-		 "is out of date. With --dir, a warning names each such file.\n"
-		 "An output that does not match its seal is left out, and the exit status is 1.",
-};

@@ -1,13 +1,10 @@
 /*
- * cmd/prune.c - `draftmill prune` erases the content of old jobs, and drops old months.
+ * tools/privacy/prune.c - erases the content of old jobs, and drops old months.
  *
  * sql/routines/privacy/retention.sql has the rules. Each query is a short transaction of its own,
  * so the command can be interrupted at any time and run again.
  */
-#include "cmd/command.h"
-
-#include "base/os/clock.h"
-#include "base/time/timestamp.h"
+#include "tools/privacy/prune.h"
 
 enum { DROP_ATTEMPTS_MAX = 60 }; /* each waits for about 5 s */
 enum { RESULT_BYTES_MAX = 1 << 20 };
@@ -56,15 +53,16 @@ static void prune_jobs(struct context *ctx, struct prune *p)
 		     pg_int(context_rows(ctx, SQL(prune_count), p->days, before), 0, 0));
 }
 
-/* Drops one month after the other, oldest first. Returns an exit status instead of dying, so that
+/* Drops one month after the other, oldest first. Returns an exit status instead of failing, so that
  * what was done is still printed. */
-static int drop_months(struct context *ctx, struct prune *p, struct err *err)
+static int drop_months(struct context *ctx, struct prune *p)
 {
 	enum { MONTH, N_JOBS, N_BYTES, BLOCKER };
 	struct pg_rows *rows;
 
 	for (int n_attempts = 0; n_attempts < DROP_ATTEMPTS_MAX;) {
-		if (pg_query(ctx->pg, SQL(prune_drop_month), &p->before, 1, &rows, err) != ST_OK)
+		if (pg_query(ctx->pg, SQL(prune_drop_month), &p->before, 1, &rows, &ctx->err) !=
+		    ST_OK)
 			return pg_was_refused(ctx->pg) ? EXIT_DATA : EXIT_UNAVAILABLE;
 		if (pg_n(rows) == 0) {
 			pg_rows_free(rows);
@@ -76,7 +74,7 @@ static int drop_months(struct context *ctx, struct prune *p, struct err *err)
 		if (blocker.p) {
 			n_attempts++;
 			progress_show(&ctx->progress, 0, 0, "Waiting: %s", blocker.p);
-			(void)err_set(err, ST_DOWN, "%s was not dropped: %s; try again later",
+			(void)err_set(&ctx->err, ST_DOWN, "%s was not dropped: %s; try again later",
 				      month.p, blocker.p);
 		} else {
 			n_attempts = 0;
@@ -91,39 +89,13 @@ static int drop_months(struct context *ctx, struct prune *p, struct err *err)
 	return EXIT_TEMPORARY;
 }
 
-static void put_text(const struct json *result, struct terminal *term)
+int prune(struct context *ctx, const char *month, struct str *result)
 {
-	const struct json *months = json_get(result, "dropped");
-
-	if (member_int(result, "n_jobs") + member_int(result, "n_dead_letters") > 0)
-		terminal_fill(term, result,
-			      "Erased the drafts and variables of *{n_jobs#job}*"
-			      "[ and {n_dead_letters#dead letter}].\n");
-	else if (json_size(months) + member_int(result, "n_kept") == 0 &&
-		 !member_int(result, "n_skipped_rows"))
-		terminal_printf(term, "Nothing was pruned.\n");
-	terminal_fill(term, result,
-		      "[Erased {n_skipped_rows#invalid or filtered row}.\n]"
-		      "[Kept {n_kept#old job}: open, held, under review or recently released.\n]");
-	terminal_fill_each(term, months, "Dropped *{month}*: {n_jobs#job}[, {megabytes,} MB].\n");
-}
-
-static int run(struct context *ctx, const struct arguments *args)
-{
-	const char *month = command_value(ctx->args, "drop-before");
 	struct buf text = BUF(RESULT_BYTES_MAX);
 	struct prune p = {.out = {.buf = &text}};
-	int64_t month_ms;
-	struct err err;
 
 	if (ctx->settings.retention_days >= 0)
 		p.days = arena_int(ctx->a, ctx->settings.retention_days).p;
-	if (month && !timestamp_read(arena_printf(ctx->a, "%s-01T00:00:00Z", month), &month_ms))
-		context_fail(ctx, EXIT_USAGE, "--drop-before: expected YYYY-MM, such as 2026-01");
-	if (month && month_ms > clock_unix_ms())
-		context_fail(ctx, EXIT_USAGE,
-			     "--drop-before: expected this month or an earlier one, because "
-			     "only months that are over can be dropped");
 	if (month)
 		p.before = arena_printf(ctx->a, "%s-01", month).p;
 	if (!p.days && !p.before)
@@ -136,31 +108,11 @@ static int run(struct context *ctx, const struct arguments *args)
 	roll_up(ctx);
 	prune_jobs(ctx, &p);
 	json_open(&p.out, "dropped", '[');
-	const int exit_status = p.before ? drop_months(ctx, &p, &err) : EXIT_DONE;
+	const int exit_status = p.before ? drop_months(ctx, &p) : EXIT_DONE;
 	json_close(&p.out, ']');
 	json_close(&p.out, '}');
 
 	progress_clear(&ctx->progress);
-	command_print_json(ctx, ctx->args, arena_take(ctx->a, &text), put_text);
-	if (exit_status != EXIT_DONE)
-		context_error(ctx, err.text);
+	*result = arena_take(ctx->a, &text);
 	return exit_status;
 }
-
-static const struct option options[] = {
-	{"drop-before", "YYYY-MM", "also drop all months before this one, in UTC"},
-	{"json", NULL, "print the result as JSON"},
-	{.name = NULL},
-};
-
-const struct command prune_command = {
-	.name = "prune",
-	.usage = "[--drop-before YYYY-MM] [--json]",
-	.summary = "Erase job data older than retention_days, and drop old months",
-	.option = options,
-	.run = run,
-	.notes = "Log in as draftmill_privacy. Jobs that are open, held or under review are kept,\n"
-		 "and so is their month. Totals remain, the audit trail still verifies, and old\n"
-		 "rows are still skipped as duplicates. Workers can keep running. Pruning cannot\n"
-		 "be undone.",
-};
