@@ -153,6 +153,21 @@ def test_a_declared_count_is_no_amount(project):
     assert failures(project, ["450 seats cost $540.", "Pay $450."]) == [[], ["grounding"]]
 
 
+@pytest.mark.parametrize(
+    "name, supports",
+    [
+        *[(name, "") for name in "seats totalSeats days_overdue qty customer_no".split()],
+        *[(name, "$") for name in "price_per_seat amount_30_days open_balance".split()],
+        *[(name, "%") for name in "discount_percent fee_pct".split()],
+        *[(name, "$%") for name in "owed discount items_total overdue_30_days".split()],
+    ],
+)
+def test_the_name_of_an_undeclared_number_says_what_it_supports(project, name, supports):
+    write(project, {"variables": {name: "16"}})
+    found = failures(project, ["Pay $16.", "Save 16%.", "You have 16 seats."])
+    assert [not failed for failed in found] == ["$" in supports, "%" in supports, True]
+
+
 def test_a_subject_has_neither_a_label_nor_an_override(project):
     write(project)
     subjects = ["Subject: Hello", "Invoice \u202efdp.exe", "Re: Subject matter"]

@@ -174,38 +174,79 @@ static void put_spoken_decimals(const struct scanner *s, struct numeral number, 
 			put_amount(s, number.value, quarters * HUNDRED / 4, out);
 }
 
-struct str words_to_digits(struct arena *a, const struct vocabulary *vocabulary, struct str text)
+/* Returns a scanner for which a number goes on after a hyphen, and on the next line. */
+static struct scanner scanner_for_words(struct arena *a, const struct vocabulary *vocabulary,
+					struct str text)
 {
-	struct arena *scratch = arena_new();
-	const struct scanner s = scanner_of(scratch, vocabulary, text);
-	struct buf out = BUF(INT32_MAX); /* the size of a job is the real limit */
-	struct buf decimals = BUF(INT32_MAX);
-	size_t copied = 0; /* bytes of @text */
+	const struct scanner s = scanner_of(a, vocabulary, text);
 
-	/* A number goes on after a hyphen, and on the next line. */
 	for (size_t at = 0; at < s.plain.n; at++)
 		if (among_at(&s, at, "-\n"))
 			((char *)s.plain.p)[at] = ' '; /* the scanner's own copy */
-	for (size_t at = 0; at < s.plain.n;) {
-		const bool begins_word = peek(&s, at) != ' ' && !is_inside_word(&s, at);
-		const struct numeral number =
-			begins_word ? integer_at(&s, at) : (struct numeral){0};
+	return s;
+}
 
-		if (digit_at(&s, at)) {
-			at = skip_suffixes(&s, digits_at(&s, at).end);
-		} else if (!number.end) {
-			text_next(s.plain, &at);
-		} else {
-			buf_str(&out, str_sub(text, copied, s.origin[at] - copied));
-			buf_printf(&out, "%lld%s", (long long)number.value,
-				   number.is_ordinal ? "°" : "");
-			at = put_decimals(&s, number.end, &out);
-			if (at == number.end)
-				put_spoken_decimals(&s, number, &decimals);
-			buf_puts(&out, peek(&s, at) == ' ' ? " " : "");
-			copied = s.origin[skip_over(&s, at, " ")];
-			at = skip_suffixes(&s, at);
+/* Returns the first number in words at or after *at, and moves *at to its start. */
+static struct numeral next_numeral(const struct scanner *s, size_t *at)
+{
+	while (*at < s->plain.n) {
+		const bool begins_word = peek(s, *at) != ' ' && !is_inside_word(s, *at);
+		const struct numeral number =
+			begins_word ? integer_at(s, *at) : (struct numeral){0};
+
+		if (digit_at(s, *at))
+			*at = skip_suffixes(s, digits_at(s, *at).end);
+		else if (number.end)
+			return number;
+		else
+			text_next(s->plain, at);
+	}
+	return (struct numeral){0};
+}
+
+const struct span *words_find_amounts(struct arena *a, const struct vocabulary *vocabulary,
+				      struct str text, size_t *n)
+{
+	const struct scanner s = scanner_for_words(a, vocabulary, text);
+	struct buf found = BUF(INT32_MAX), unused = BUF(1);
+	size_t at = 0;
+
+	for (struct numeral number; (number = next_numeral(&s, &at)).end;) {
+		const size_t end = put_decimals(&s, number.end, &unused);
+		const struct word_match currency = word_after(&s, WORD_CURRENCY, end);
+		const struct word_match unit =
+			currency.word ? currency : word_after(&s, WORD_PERCENT, end);
+
+		if (unit.word && !number.is_ordinal) {
+			const struct span span = original_span(&s, at, unit.end);
+
+			buf_put(&found, &span, sizeof(span));
 		}
+		at = unit.word ? unit.end : end;
+	}
+	buf_release(&unused);
+	*n = found.n / sizeof(struct span);
+	return (const void *)arena_take(a, &found).p;
+}
+
+struct str words_to_digits(struct arena *a, const struct vocabulary *vocabulary, struct str text)
+{
+	struct arena *scratch = arena_new();
+	const struct scanner s = scanner_for_words(scratch, vocabulary, text);
+	struct buf out = BUF(INT32_MAX); /* the size of a job is the real limit */
+	struct buf decimals = BUF(INT32_MAX);
+	size_t copied = 0; /* bytes of @text */
+	size_t at = 0;
+
+	for (struct numeral number; (number = next_numeral(&s, &at)).end;) {
+		buf_str(&out, str_sub(text, copied, s.origin[at] - copied));
+		buf_printf(&out, "%lld%s", (long long)number.value, number.is_ordinal ? "°" : "");
+		at = put_decimals(&s, number.end, &out);
+		if (at == number.end)
+			put_spoken_decimals(&s, number, &decimals);
+		buf_puts(&out, peek(&s, at) == ' ' ? " " : "");
+		copied = s.origin[skip_over(&s, at, " ")];
+		at = skip_suffixes(&s, at);
 	}
 	buf_str(&out, str_sub(text, copied, text.n));
 	buf_str(&out, arena_take(scratch, &decimals));

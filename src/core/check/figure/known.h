@@ -90,6 +90,9 @@ bool is_whole_cell(struct str text, struct span span);
 
 /* For known.c, in in_words.c. Returns @text with digits for its numbers in words. */
 struct str words_to_digits(struct arena *, const struct vocabulary *, struct str text);
+/* Returns the *n amounts and percentages that @text has in words, such as "ten dollars". */
+const struct span *words_find_amounts(struct arena *, const struct vocabulary *, struct str text,
+				      size_t *n);
 
 /* For known.c, in spelling.c. Whether the letters and digits of @value occur in a text of the job,
  * whatever separates them there. With @are_whole, they must not be part of a longer token. */

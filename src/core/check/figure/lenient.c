@@ -116,6 +116,36 @@ static bool is_only_count(const struct job_spec *spec, const struct variable *v,
 	return false;
 }
 
+static bool has_word(struct str name, const char *words)
+{
+	for (struct str word; str_part(&name, "_", &word);)
+		for (struct str rest = str_c(words), one; str_part(&rest, " ", &one);)
+			if (str_eq(word, one))
+				return true;
+	return false;
+}
+
+/* Whether the name of a variable says that it is something else than the amount or percentage @r,
+ * as `seats` does. A name that says nothing, or both, may be either. */
+static bool is_named_otherwise(struct arena *a, const struct variable *v,
+			       const struct interpretation *r)
+{
+	const char *dot = memrchr(v->name.p, '.', v->name.n);
+	const size_t at = dot ? (size_t)(dot + 1 - v->name.p) : 0;
+	const struct str name = text_snake_case(a, str_sub(v->name, at, v->name.n));
+
+	if (has_word(name, "percent percentage pct prozent"))
+		return r->kind == INTERPRETATION_MONEY;
+	if (has_word(name, "amount price balance cost usd eur gbp betrag preis"))
+		return r->kind == INTERPRETATION_PERCENT;
+	/* `overdue_30_days` is a column of an aging report. */
+	if (has_word(name, "fee charge rate per discount tax value paid spend revenue 30 60 90") ||
+	    str_ends(name, STR_OF("total")))
+		return false;
+	return has_word(name, "count qty quantity num number no id zip age year seats users items "
+			      "units licenses points days weeks months years anzahl menge tage");
+}
+
 /* The 42 of "INV-42" or of a link is no amount, and a small number in a sentence is rarely one. */
 static bool is_only_part(const struct variable *v, const struct interpretation *r)
 {
@@ -134,7 +164,8 @@ struct str lenient_source(struct arena *a, struct evidence *e, const struct scan
 	for (size_t i = 0; known_figure(e, r, i, &known); i++)
 		if (known.variable && known.interpretation->kind == INTERPRETATION_NUMBER &&
 		    !(known.interpretation->durations & ~NO_DURATION) &&
-		    !is_only_count(e->spec, known.variable, r) && !is_only_part(known.variable, r))
+		    !is_only_count(e->spec, known.variable, r) &&
+		    !is_only_part(known.variable, r) && !is_named_otherwise(a, known.variable, r))
 			return arena_printf(a, "variables.%.*s", STR_ARG(known.variable->name));
 	return str_c(NULL);
 }

@@ -185,6 +185,35 @@ static struct placed place(const struct scanner *s, struct evidence *evidence, s
 		.after = neighbor(s, f.end, true)};
 }
 
+/* No check reads "four hundred fifty dollars", so each such amount is scanned in digits. */
+static void add_spelled(struct arena *a, struct evidence *evidence, struct str text,
+			struct buf *all)
+{
+	const struct vocabulary *vocabulary = known_vocabulary(evidence);
+	size_t n;
+	const struct span *span = words_find_amounts(a, vocabulary, text, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		struct scanner scanner = scanner_of(
+			a, vocabulary, words_to_digits(a, vocabulary, span_text(text, span[i])));
+		struct scanned f;
+
+		if (!scan_next(&scanner, &f))
+			continue;
+		struct placed one = place(&scanner, evidence, f);
+
+		one.figure.span = span[i];
+		buf_put(all, &one, sizeof(one));
+	}
+}
+
+static int reading_order(const void *a, const void *b)
+{
+	const struct placed *x = a, *y = b;
+
+	return (x->figure.span.at > y->figure.span.at) - (x->figure.span.at < y->figure.span.at);
+}
+
 static struct placed_list read_figures(struct arena *a, struct evidence *evidence, struct str text)
 {
 	struct scanner scanner = scanner_of(a, known_vocabulary(evidence), text);
@@ -204,10 +233,13 @@ static struct placed_list read_figures(struct arena *a, struct evidence *evidenc
 			malformed_end = span_end(one.figure.span);
 		buf_put(&all, &one, sizeof(one));
 	}
+	add_spelled(a, evidence, text, &all);
 
 	const size_t n = all.n / sizeof(struct placed);
+	const struct placed_list list = {(void *)arena_take(a, &all).p, n};
 
-	return (struct placed_list){(void *)arena_take(a, &all).p, n};
+	qsort(list.item, n, sizeof(*list.item), reading_order);
+	return list;
 }
 
 /* ---- figures that take the place of others ---- */

@@ -104,7 +104,18 @@ static const struct {
 	{"de", DE, "12", "13", "13"},
 	{"ja", JA, "356,000", "365000", "365000"},
 	{"ja", JA, "12", "２１", "２１"},
+	/* in words */
+	{"en", EN, "$540.00", "four hundred fifty dollars", "four hundred fifty dollars"},
+	{"en", EN, "Thanks.", "Save twenty-five percent, or 7.50.", "twenty-five percent|7.50"},
+	{"de", DE, "540,00 €", "vierhundertfünfzig Euro", "vierhundertfünfzig Euro"},
+	{"ja", JA, "54,000円", "四万五千円", "四万五千円"},
 	/* harmless */
+	{"en", EN, "$540.00", "five hundred forty dollars", ""},
+	{"en", EN, "Thanks.", "No one pays twice. One more thing, in two weeks.", ""},
+	{"en", "It costs ten dollars.", "It costs", "We ask", ""},
+	{"de", DE, "540,00 €", "fünfhundertvierzig Euro", ""},
+	{"ja", JA, "54,000円", "五万四千円", ""},
+	{"ja", JA, "です。", "です。一度、十分にご確認ください。", ""},
 	{"en", EN, "by Friday", "within 14 days", ""},
 	{"en", EN, "$540.00 by Friday", "within 14 days", ""},
 	{"en", EN, "Thanks.", "Call 9 to 5, or at 9.30 am, or 9.30 to 5.30 pm.", ""},
