@@ -55,6 +55,7 @@ IN_TRANSIT = (
     "SELECT FROM draftmill.output_queue LEFT JOIN draftmill.batch USING (batch)"
     " WHERE due_at <= now() OR hold = 'released'"
     " UNION ALL SELECT FROM draftmill.open_review WHERE state <> 'open'"
+    " UNION ALL SELECT FROM draftmill.v_expected_job WHERE batch = '' AND state = 'unread'"
 )
 
 

@@ -1,6 +1,6 @@
 """A value with a likelier other meaning is not sent, however its row comes in.
 
-tests/unit/test_doubts.c has the rules themselves."""
+tests/unit/core/job/test_value_doubts.c has the rules themselves."""
 import datetime
 import json
 
