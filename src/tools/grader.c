@@ -1,10 +1,9 @@
 /*
- * tools/grader.c - sends questions about drafts to a model. Each slot retries its question
- * until it is answered or abandoned, and then takes the next.
+ * tools/grader.c - sends questions about drafts to a model. Each slot keeps its question until it
+ * is answered or io/llm/retry.h gives up on it, and then takes the next.
  */
 #include "grader.h"
 
-#include "base/os/speedup.h"
 #include "core/job/cost.h"
 #include "core/loop/cap.h"
 #include "core/loop/compare.h"
@@ -12,12 +11,12 @@
 #include "io/llm/retry.h"
 #include "worker/admit/admit.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 enum {
 	N_SLOTS = 4,
 	UNREADABLE_MAX = 2, /* responses to one question */
-	FAILURES_MAX = 6,   /* per question; the backoff adds up to about 15 s */
 	GIVEN_UP_MAX = 8,   /* questions in a row; then the model is unavailable */
 	BUDGET_WAIT_MS = 100,
 	WHY_BYTES_MAX = 200,
@@ -29,7 +28,8 @@ struct slot {
 	struct question question; /* idle if it has no arena */
 	struct request request;
 	struct permit permit;
-	int n_failed, n_unreadable;
+	struct retry_state retry;
+	int n_unreadable;
 };
 
 struct session {
@@ -74,7 +74,8 @@ static void drop_question(struct slot *slot)
 	arena_free(slot->question.history.arena);
 	permit_close(&slot->permit, NULL);
 	slot->question = (struct question){0};
-	slot->n_failed = slot->n_unreadable = 0;
+	slot->retry = (struct retry_state){0};
+	slot->n_unreadable = 0;
 }
 
 /* The model accounts for derived figures as it does in the loop. It does not see the results of the
@@ -151,39 +152,32 @@ static struct str read_response(struct slot *slot, const struct response *respon
 	return q->critique.invalid_reason;
 }
 
-/* Prepares a retry. Returns the backoff in milliseconds, or -1 to give up. */
+/* Returns the backoff in milliseconds, or -1 to give up. As in the loop, a model whose answer is
+ * unusable is told why. */
 static int64_t plan_retry(struct slot *slot, const struct response *response, struct str error)
 {
 	struct call *call = &slot->question.call;
+	const bool was_cut = response->class == RESPONSE_truncated;
 
-	if (response_is_answer(response->class)) {
-		const bool was_cut = response->class == RESPONSE_truncated;
-
-		call->defects = was_cut ? DEFECT(DEFECT_TRUNCATED) : FORMAT_DEFECT(error);
-		if (was_cut)
-			call->max_output_tokens = call->model->max_output_tokens;
-		return ++slot->n_unreadable < UNREADABLE_MAX ? 0 : -1;
-	}
-	if (response->class == RESPONSE_rejected || response->class == RESPONSE_too_large ||
-	    response->class == RESPONSE_credentials || response->retry_after_ms > LONG_WAIT_MS ||
-	    ++slot->n_failed == FAILURES_MAX)
-		return -1;
-	return speedup_ms(retry_wait_ms(slot->n_failed, MIN(retry_floor_ms(response), LONG_WAIT_MS),
-					arc4random()));
+	if (!response_is_answer(response->class))
+		return retry_without_probes(&slot->retry, response, arc4random());
+	call->defects = was_cut ? DEFECT(DEFECT_TRUNCATED) : FORMAT_DEFECT(error);
+	if (was_cut)
+		call->max_output_tokens = call->model->max_output_tokens;
+	return ++slot->n_unreadable < UNREADABLE_MAX ? 0 : -1;
 }
 
 static void give_up(struct slot *slot, enum response_class class, struct str why)
 {
 	struct session *s = slot->session;
 	const struct model *model = slot->question.call.model;
-	const bool is_setup = class == RESPONSE_credentials || class == RESPONSE_rejected;
 	struct err err;
 
 	s->n_given_up++;
 	if (s->n_given_up == GIVEN_UP_MAX || s->n_given_up == s->n_questions ||
 	    class == RESPONSE_credentials)
 		record_status(s,
-			      err_set(&err, is_setup ? ST_INVALID : ST_DOWN,
+			      err_set(&err, retry_is_setup_error(class) ? ST_INVALID : ST_DOWN,
 				      "%.*s gave no usable response (%.*s); "
 				      "check models.%.*s and providers.%.*s",
 				      STR_ARG(model->id), STR_ARG(str_cut(why, WHY_BYTES_MAX)),

@@ -1,6 +1,9 @@
 /*
- * io/llm/retry.h - the retry policy: which failures the request may have caused, and backoff
- * delays. All times are in milliseconds.
+ * io/llm/retry.h - the one policy for calls that fail: whether to retry, when, and when to give up.
+ *
+ * The worker and `try` use probes to tell a bad request from an outage, and the worker outlasts the
+ * outage. `judge` and `profile test` send no probes, and ask retry_without_probes(). All times are
+ * in milliseconds.
  */
 #ifndef LLM_RETRY_H
 #define LLM_RETRY_H
@@ -11,6 +14,9 @@ enum {
 	FLEX_REFUSALS_MAX = 5,	  /* per call; then the fallback model is used */
 	LONG_WAIT_MS = 60 * 1000, /* a job that must wait longer is parked */
 };
+
+/* Whether a person must change the settings, the account or the request if this failure repeats. */
+bool retry_is_setup_error(enum response_class);
 
 /* Whether the request's content can cause this failure. Only a probe can confirm that it did. */
 bool retry_may_be_request_error(enum response_class);
@@ -34,6 +40,10 @@ bool retry_rate_is_outage(double error_rate);
 
 /* Whether to send a probe after this response, which is the call's @n_failed-th failure. */
 bool retry_wants_probe(const struct response *, int n_failed);
+/* The delay before that probe. */
+int64_t retry_probe_delay_ms(const struct response *);
+/* The number of consecutive probes that must fail like this before the model counts as down. */
+int retry_probes_until_down(const struct response *);
 
 /* The least delay before a retry: Retry-After, or else the reset of the exhausted rate limit. Not
  * positive if there is neither. A reset is only an estimate, so it decides nothing else. */
@@ -43,6 +53,23 @@ int64_t retry_floor_ms(const struct response *);
  * there for several minutes, and then doubles up to an hour. The upper half is jitter, derived from
  * @random. @retry_after_ms is the provider's minimum delay, or -1. */
 int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random);
+
+/* The failures of one call. A zeroed one has none. */
+struct retry_state {
+	int n_failed;
+	struct blame blame; /* of the failures that no probe has explained */
+	bool is_suspect;    /* the request may have caused the last failure */
+};
+
+/* The backoff after a failure that only `is_suspect` reflects so far. @is_interactive: a person is
+ * waiting for a few calls, which cannot be parked. */
+int64_t retry_backoff_ms(const struct retry_state *, const struct response *, bool is_interactive,
+			 uint32_t random);
+
+/* Counts a failure, and returns the backoff, or -1 to give up. A bad request gets as many attempts
+ * as in the worker. Where the worker would wait for the model, this gives up after about 15 s, or
+ * at once if no short wait can help. */
+int64_t retry_without_probes(struct retry_state *, const struct response *, uint32_t random);
 
 /* Backoff after the flex tier's @n_refused-th rejection. It doubles from 30 s to 15 minutes. */
 int64_t retry_flex_wait_ms(int n_refused, int64_t retry_after_ms, uint32_t random);

@@ -261,12 +261,6 @@ static void attempt_ended(void *owner, int64_t job_no, const struct loop_input *
 	calls_end(d->trial, job, ending);
 }
 
-static bool is_configuration_error(enum response_class class)
-{
-	return class == RESPONSE_credentials || class == RESPONSE_rejected ||
-	       class == RESPONSE_too_large;
-}
-
 static struct str describe_failure(struct arena *a, const struct call *call,
 				   const struct response *response, int http_status)
 {
@@ -337,7 +331,7 @@ static void attempt_failed(void *owner, int64_t job_no, const struct model *m,
 
 	*failure = (struct call_failure){.cause = job->failure, .body = job->error_body};
 	d->last_failure = failure;
-	if (is_configuration_error(response->class))
+	if (retry_is_setup_error(response->class))
 		return;
 	if (response->class == RESPONSE_rate_limited && !llm_api_flex_is_full(m, response->class))
 		rate_limited(d, m, *failure, retry_floor_ms(response));
@@ -361,7 +355,7 @@ static void model_unavailable(void *owner, const struct model *m, enum response_
 
 	if (!failure->cause.p) /* only its probes have failed */
 		failure->cause = arena_printf(a, "%.*s is unavailable", STR_ARG(m->id));
-	fail(d, is_configuration_error(class) ? EXIT_CONFIG : EXIT_TEMPORARY, failure,
+	fail(d, retry_is_setup_error(class) ? EXIT_CONFIG : EXIT_TEMPORARY, failure,
 	     arena_printf(a, "check %.*s", STR_ARG(setting)));
 }
 

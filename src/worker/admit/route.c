@@ -18,10 +18,6 @@ enum {
 	RETRY_AFTER_MAX_MS = 60 * 60 * 1000,
 	IDLE_MS = 60 * 1000, /* a healthy route is freed after this idle time */
 	BATCH_BYTES_MAX = 4096,
-	/* Consecutive probe failures that mark a route as down. See n_probes_until_down(). */
-	BILLED_PROBES = 2,
-	UNBILLED_PROBES = 3,
-	RATE_LIMITED_PROBES = 6,
 };
 
 /* ---- routes ---- */
@@ -195,21 +191,10 @@ void route_probe_answered(struct route *route)
 		route_schedule_probe(route, 0);
 }
 
-/* Even a healthy model drops the occasional request, and a busy one applies rate limits. */
-static int n_probes_until_down(const struct response *response)
-{
-	if (response->class == RESPONSE_rejected || response->class == RESPONSE_too_large ||
-	    response->class == RESPONSE_credentials || response->retry_after_ms > LONG_WAIT_MS)
-		return 1;
-	if (response->class == RESPONSE_rate_limited)
-		return RATE_LIMITED_PROBES;
-	return response_maybe_billed(response->class) ? BILLED_PROBES : UNBILLED_PROBES;
-}
-
 bool route_probe_failed(struct route *route, const struct response *response)
 {
 	const int64_t pause_ms = retry_pause_ms(++route->n_failed, response->class, PAUSE_MAX_MS);
-	const bool is_down = route->n_failed >= n_probes_until_down(response);
+	const bool is_down = route->n_failed >= retry_probes_until_down(response);
 
 	if (response->class != RESPONSE_rate_limited)
 		route->failed_no = route->sent_no;

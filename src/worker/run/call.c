@@ -218,7 +218,7 @@ static enum run_state store_failure(struct run *r, int status)
 	const struct response *response = &r->call.last.response;
 	struct attempt_row failure = attempt_of(response_class_names[response->class]);
 
-	r->call.n_failed++;
+	r->call.retry.n_failed++;
 	batch_call_count_failure(r, response->class, status);
 	failure.http_status = status ? status : ROW_NULL;
 	failure.latency_ms = r->call.last.latency_ms;
@@ -245,25 +245,14 @@ static enum run_state failed(struct run *r, const struct reply *reply)
 	c->has_new_key = permit_renew_key(&r->permit, reply);
 	report_failure(r, response, status);
 	r->request.health.n_rate_limits += response->class == RESPONSE_rate_limited;
-	c->is_suspect = may_be_request_error(r, response);
-	if (c->is_suspect)
+	c->retry.is_suspect = may_be_request_error(r, response);
+	if (c->retry.is_suspect)
 		health_failed(r->runs->gates.health, r->permit.service, &r->request, response,
 			      status, r->active_ms + TIMER_SLACK_MS >= r->request.call->end_ms);
 	r->request.health.is_trial = false;
-
-	if (waits_in_memory(r)) { /* its few jobs need no jitter on top of the provider's delay */
-		const int64_t backoff_ms = retry_wait_ms(c->n_failed + 1, -1, arc4random());
-
-		c->retry_mono_ms = clock_mono_ms() +
-				   MAX(retry_floor_ms(response), MIN(backoff_ms, LONG_WAIT_MS));
-		return store_failure(r, status);
-	}
-	/* The blame is kept in memory, so the waits between suspect failures must be short. */
-	const int64_t wait_ms = retry_wait_ms(
-		(retry_may_be_request_error(response->class) ? c->blame.n_failures : c->n_failed) +
-			1,
-		retry_floor_ms(response), arc4random());
-	c->retry_mono_ms = clock_mono_ms() + (c->is_suspect ? MIN(wait_ms, LONG_WAIT_MS) : wait_ms);
+	c->retry_mono_ms =
+		clock_mono_ms() +
+		retry_backoff_ms(&c->retry, response, r->runs->config.is_trial, arc4random());
 	return store_failure(r, status);
 }
 
@@ -410,7 +399,7 @@ static enum run_state blame_request(struct run *r)
 {
 	const double error_rate = health_error_rate(r->runs->gates.health, r->permit.service);
 
-	if (retry_blame(&r->call.blame, r->call.last.response.class, error_rate))
+	if (retry_blame(&r->call.retry.blame, r->call.last.response.class, error_rate))
 		return step_feed(r, &r->call.last);
 	if (retry_rate_is_outage(error_rate))
 		return retry_without_charge(r);
@@ -432,7 +421,7 @@ enum run_state call_diagnose(struct run *r, const struct run_event *event)
 		r->runs->gates.health, r->permit.service, &r->request, c->probe_no);
 	if (cause == CAUSE_UNKNOWN)
 		return RUN_DIAGNOSING;
-	if (cause == CAUSE_MODEL || r->request.health.is_trial || !c->is_suspect)
+	if (cause == CAUSE_MODEL || r->request.health.is_trial || !c->retry.is_suspect)
 		return retry_without_charge(r);
 	return blame_request(r);
 }
@@ -443,7 +432,7 @@ static bool wants_probe(const struct run *r, const struct response *response)
 	if (response->class == RESPONSE_rate_limited && response->retry_after_ms <= LONG_WAIT_MS &&
 	    health_explains_rate_limit(r->runs->gates.health, r->permit.service, &r->request))
 		return false;
-	return retry_wants_probe(response, r->call.n_failed);
+	return retry_wants_probe(response, r->call.retry.n_failed);
 }
 
 enum run_state call_failure_stored(struct run *r, const struct run_event *event)
@@ -451,12 +440,12 @@ enum run_state call_failure_stored(struct run *r, const struct run_event *event)
 	struct run_call *c = &r->call;
 	const struct call *call = r->request.call;
 	const struct response *response = &c->last.response;
-	const int64_t retry_after_ms = response->retry_after_ms;
 	const enum stop_reason stop = attempt_stored(r, event);
 
 	if (stop != STOP_NONE)
 		return step_stop(r, stop);
-	if (r->job->not_after_ms && c->last.at_ms + retry_after_ms >= r->job->not_after_ms)
+	if (r->job->not_after_ms &&
+	    c->last.at_ms + response->retry_after_ms >= r->job->not_after_ms)
 		return step_stop(r, STOP_expired);
 	if (r->request.is_batched) { /* the collector backs off for all calls together */
 		r->request.is_batched = batch_call_is_possible(r);
@@ -473,15 +462,9 @@ enum run_state call_failure_stored(struct run *r, const struct run_event *event)
 		return retry_without_charge(r);
 	/* Two attempts go without a probe between them. Otherwise a load balancer with one broken
 	 * server of two would answer every probe and fail every attempt. */
-	if (retry_is_server_error(response->class) && c->blame.n_failures == 1)
+	if (retry_is_server_error(response->class) && c->retry.blame.n_failures == 1)
 		return blame_request(r);
-
-	/* A long Retry-After may apply only to this request, and no delay repairs an account, so
-	 * those probes are sent at once. */
-	const bool is_delayed =
-		retry_after_ms <= LONG_WAIT_MS && response->class != RESPONSE_credentials;
-
 	c->probe_no = health_request_probe(r->runs->gates.health, r->permit.service, &r->request,
-					   is_delayed ? MAX(retry_after_ms, 0) : 0);
+					   retry_probe_delay_ms(response));
 	return call_diagnose(r, event);
 }

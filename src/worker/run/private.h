@@ -91,14 +91,12 @@ struct runs {
 /* The call that the last step has opened. It lasts through all its attempts. */
 struct run_call {
 	/* A resumed job rebuilds these from its attempt rows. */
-	int attempt_no; /* of the last row; 0: there is none */
-	int n_failed;
-	int n_overloads;      /* the failures that were a rate limit or an overload */
-	int n_batch_failures; /* see batch_call_count_failure() */
+	int attempt_no;		  /* of the last row; 0: there is none */
+	struct retry_state retry; /* only its n_failed is rebuilt */
+	int n_overloads;	  /* the failures that were a rate limit or an overload */
+	int n_batch_failures;	  /* see batch_call_count_failure() */
 
 	int n_maybe_billed;
-	struct blame blame;	    /* of the failures that no probe has explained */
-	bool is_suspect;	    /* the request may have caused the last failure */
 	struct attempt_row attempt; /* the row being stored */
 	struct loop_input last;	    /* how the last attempt ended */
 	int64_t sent_mono_ms;	    /* when that attempt began */

@@ -188,7 +188,7 @@ static void count_attempts(struct run *r, int call_no)
 		if (t->call_no != call_no)
 			continue;
 		r->call.attempt_no = (int)t->attempt_no;
-		r->call.n_failed += class < N_RESPONSE_CLASSES;
+		r->call.retry.n_failed += class < N_RESPONSE_CLASSES;
 		batch_call_count_failure(r, class, t->http_status);
 		r->call.n_overloads +=
 			class == RESPONSE_rate_limited || class == RESPONSE_overloaded;
