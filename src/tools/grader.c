@@ -37,7 +37,9 @@ struct session {
 	struct reactor *reactor;
 	struct gates gates;
 	int n_questions, n_taken, n_slots_open, n_in_flight, n_given_up;
-	enum status status; /* of the first error */
+	int64_t reserved_micro_usd; /* the worst case of the requests in flight */
+	bool is_over_budget;	    /* a request does not fit, although none is in flight */
+	enum status status;	    /* of the first error */
 	struct err *err;
 };
 
@@ -107,11 +109,16 @@ static void set_call(struct question *q, const struct model *model)
 static void take_question(struct slot *slot)
 {
 	struct session *s = slot->session;
-	const struct grader *grader = s->grader;
+	struct grader *grader = s->grader;
 	struct question *q = &slot->question;
 	struct err err;
 
 	q->no = s->n_taken++;
+	if (grader->spent_micro_usd > grader->budget_micro_usd - grader->kept_micro_usd) {
+		grader->is_out_of_money = true;
+		return;
+	}
+	grader->n_started++;
 	q->history.arena = arena_new();
 
 	const bool is_ready =
@@ -186,25 +193,40 @@ static void give_up(struct slot *slot, enum response_class class, struct str why
 	drop_question(slot);
 }
 
+static void count_request(struct session *s, const struct question *q)
+{
+	struct grader *grader = s->grader;
+	struct err err;
+
+	s->n_in_flight--;
+	s->reserved_micro_usd -= q->worst_micro_usd;
+	grader->spent_micro_usd += q->cost_micro_usd;
+	grader->n_answered += q->state == QUESTION_ANSWERED;
+	if (grader->progress)
+		progress_show(grader->progress, grader->n_answered, s->n_questions, "%d of %d %s",
+			      grader->n_answered, s->n_questions, grader->unit);
+	if (grader->hooks->end)
+		record_status(s, grader->hooks->end(grader->owner, q, &err), &err);
+}
+
 static void request_ended(void *owner, const struct reply *reply)
 {
 	struct slot *slot = owner;
 	struct session *s = slot->session;
-	const struct grader *grader = s->grader;
 	const struct response response =
 		permit_read(&slot->permit, slot->question.history.arena, reply);
 	int64_t wait_ms = 0;
-	struct err err;
 
-	s->n_in_flight--;
 	slot->question.cost_micro_usd = permit_close(&slot->permit, &response);
 
 	const struct str error = read_response(slot, &response);
 
-	record_status(s, grader->hooks->end(grader->owner, &slot->question, &err), &err);
+	count_request(s, &slot->question);
 	if (slot->question.state == QUESTION_ANSWERED) {
 		s->n_given_up = 0;
 		drop_question(slot);
+	} else if (!slot->retry.n_failed && permit_renew_key(&slot->permit, reply)) {
+		slot->retry.n_failed++; /* admit() waits for the new key */
 	} else if (slot->question.state != QUESTION_CONTINUES &&
 		   (wait_ms = plan_retry(slot, &response, error)) < 0) {
 		give_up(slot, response.class, error);
@@ -212,24 +234,25 @@ static void request_ended(void *owner, const struct reply *reply)
 	timer_start(slot->timer, MAX(wait_ms, 0), 0);
 }
 
-/* Has the owner reserve the money first. Returns false if nothing was sent. */
+/* Returns false if nothing was sent. */
 static bool send_request(struct slot *slot)
 {
 	struct session *s = slot->session;
 	struct grader *grader = s->grader;
 	struct question *q = &slot->question;
-	bool fits = true;
+	bool fits = grader->spent_micro_usd + s->reserved_micro_usd + slot->permit.bill.micro_usd <=
+		    grader->budget_micro_usd;
 	struct err err;
 
 	q->worst_micro_usd = slot->permit.bill.micro_usd;
 	if (!permit_confirm(&slot->permit))
 		return false;
-	if (grader->hooks->begin &&
+	if (fits && grader->hooks->begin &&
 	    !record_status(s, grader->hooks->begin(grader->owner, q, &fits, &err), &err))
 		return false;
 	if (!fits) {
 		/* A call in flight usually frees most of its reservation, so wait for it. */
-		grader->is_out_of_money = s->n_in_flight == 0;
+		s->is_over_budget = s->n_in_flight == 0;
 		return false;
 	}
 	struct prompt prompt = PROMPT;
@@ -239,6 +262,7 @@ static bool send_request(struct slot *slot)
 	q->call.model->api->request(q->call.model, &prompt, q->call.max_output_tokens, &body);
 	prompt_release(&prompt);
 	s->n_in_flight++;
+	s->reserved_micro_usd += q->worst_micro_usd;
 	permit_send(&slot->permit, &body, q->call.model->timeout_ms);
 	return true;
 }
@@ -269,7 +293,7 @@ static void advance(void *owner)
 
 	while (!slot->question.history.arena && s->status == ST_OK && s->n_taken < s->n_questions)
 		take_question(slot);
-	if (!slot->question.history.arena || s->status != ST_OK || s->grader->is_out_of_money) {
+	if (!slot->question.history.arena || s->status != ST_OK || s->is_over_budget) {
 		drop_question(slot);
 		timer_close(slot->timer);
 		if (--s->n_slots_open == 0)
@@ -303,6 +327,7 @@ enum status grader_run(struct grader *grader, int n, struct err *err)
 	}
 	if (s.status == ST_OK)
 		reactor_run(s.reactor);
+	grader->is_out_of_money |= s.is_over_budget;
 	services_free(s.gates.services);
 	reactor_free(s.reactor);
 	return s.status;

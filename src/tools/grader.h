@@ -1,10 +1,11 @@
 /*
  * tools/grader.h - has one model grade existing drafts, outside the loop. Used by `judge` and
- * `profile test`. Prompts and responses use the loop's formats.
+ * `profile test`. It keeps within a budget. Prompts and responses use the loop's formats.
  */
 #ifndef TOOLS_GRADER_H
 #define TOOLS_GRADER_H
 
+#include "base/os/progress.h"
 #include "core/loop/history.h"
 #include "io/config/settings.h"
 
@@ -32,11 +33,11 @@ struct question {
 struct grader_hooks {
 	/* Fills job, profile and drafts. Without a draft or a call, the question is skipped. */
 	enum status (*prepare)(void *owner, struct question *, struct err *err);
-	/* Runs before each request, and clears *fits if it would exceed the budget. May be NULL. */
+	/* Runs before each request that fits the budget, and may clear *fits. May be NULL. */
 	enum status (*begin)(void *owner, struct question *, bool *fits, struct err *err);
 	/* Reads the responses to the owner's own calls, and may set the next. May be NULL. */
 	enum question_state (*read)(void *owner, struct question *, const struct response *);
-	/* Runs after each request. An unanswered question is retried. */
+	/* Runs after each request. An unanswered question is retried. May be NULL. */
 	enum status (*end)(void *owner, const struct question *, struct err *err);
 };
 
@@ -46,7 +47,15 @@ struct grader {
 	int n_model; /* if the owner's calls use several, `model` is an array of them */
 	const struct grader_hooks *hooks;
 	void *owner;
+	struct progress *progress; /* may be NULL */
+	const char *unit;	   /* what the progress counts, such as "drafts" */
+
+	int64_t budget_micro_usd; /* a request is sent only if its worst case fits */
+	int64_t kept_micro_usd;	  /* no question starts once less of the budget is left */
+	int64_t spent_micro_usd;  /* of the budget; grader_run() adds to it */
+
 	/* Set by grader_run(). */
+	int n_started, n_answered;
 	bool is_misconfigured; /* the provider's URL or credential is unusable; nothing was sent */
 	bool is_out_of_money;
 };

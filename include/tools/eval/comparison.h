@@ -4,9 +4,9 @@
 #ifndef TOOLS_EVAL_COMPARISON_H
 #define TOOLS_EVAL_COMPARISON_H
 
-#include "cmd/command.h"
+#include "base/os/terminal.h"
 
-/* Formats the result of the query comparison_result in 100 columns, for command_print(). */
+/* Formats the result of the query comparison_result in 100 columns. */
 void comparison_text(const struct json *comparison, struct terminal *);
 
 /* Says which variables past jobs lack, and what to do, for the rows of missing_variables(). */

@@ -4,7 +4,7 @@
  * The statistics come from sql/routines/reports/comparison.sql. This file only formats them. It
  * says what differs and by how much, and leaves it to the reader whether that matters.
  */
-#include "comparison.h"
+#include "tools/eval/comparison.h"
 
 #include "base/core/array.h"
 #include "io/db/query.h"

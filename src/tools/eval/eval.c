@@ -1,19 +1,16 @@
 /*
- * cmd/eval.c - `draftmill eval` runs past jobs again under another profile, and compares the pairs.
+ * tools/eval/eval.c - stores the evaluation jobs, waits for the workers, and reads the comparison.
  *
- * It stores the evaluation jobs, waits for the workers, and prints the comparison. Once the jobs
- * are stored, nothing depends on this process, and `report` can print the same comparison later.
+ * Once the jobs are stored, nothing depends on this process, and `report` can print the same
+ * comparison later.
  */
-#include "tools/eval/comparison.h"
+#include "tools/eval/eval.h"
 
 #include "base/number/decimal.h"
-#include "io/db/query.h"
 #include "mailing/batch/wait.h"
-#include "tools/eval/evaluation.h"
+#include "tools/eval/comparison.h"
 
 #include <stdio.h>
-
-enum { SAMPLE_DEFAULT = 200, SAMPLE_MAX = 100000, BUDGET_DEFAULT_MICRO_USD = 5 * ONE_USD };
 
 /* Returns false unless that is why no job is left. */
 static bool explain_missing(struct context *ctx, struct str missing_variables)
@@ -60,42 +57,17 @@ static struct evaluation start(struct context *ctx, const struct evaluation_requ
 	return evaluation;
 }
 
-static void read_options(struct context *ctx, struct evaluation_request *out)
-{
-	const char *sample = command_value(ctx->args, "sample"),
-		   *budget = command_value(ctx->args, "budget");
-
-	*out = (struct evaluation_request){.baseline = command_value(ctx->args, "baseline"),
-					   .profile = command_profile_name(ctx, ctx->args),
-					   .n_sample = SAMPLE_DEFAULT,
-					   .budget_micro_usd = BUDGET_DEFAULT_MICRO_USD,
-					   .actor = ctx->actor};
-	if (!out->baseline)
-		context_fail(ctx, EXIT_USAGE,
-			     "--baseline is required; it names the batch whose jobs run again");
-	if (!out->profile)
-		context_fail(ctx, EXIT_USAGE,
-			     "--profile is required unless there is just one profile; it names the "
-			     "profile to evaluate");
-	if (sample && !str_to_int(str_c(sample), 1, SAMPLE_MAX, &out->n_sample))
-		context_fail(ctx, EXIT_USAGE, "--sample: expected an integer from 1 to 100000");
-	if (budget && !usd_read(str_c(budget), &out->budget_micro_usd))
-		context_fail(ctx, EXIT_USAGE, "--budget: expected US dollars, such as 20 or 0.50");
-}
-
-static int run(struct context *ctx, const struct arguments *args)
+struct eval_result eval_run(struct context *ctx, const struct evaluation_request *request)
 {
 	static const char *const obstacles[] = {"paused", "day", NULL};
-	struct evaluation_request request;
 	struct err err;
 
-	read_options(ctx, &request);
-	context_refuse_evaluation(ctx, request.baseline);
-	context_profiles(ctx, request.profile);
-	if (!profiles_named(ctx->profiles, str_c(request.profile), &err))
+	context_refuse_evaluation(ctx, request->baseline);
+	context_profiles(ctx, request->profile);
+	if (!profiles_named(ctx->profiles, str_c(request->profile), &err))
 		context_fail(ctx, EXIT_DATA, "--profile: %s", err.text);
 
-	const struct evaluation evaluation = start(ctx, &request);
+	const struct evaluation evaluation = start(ctx, request);
 	struct wait wait = {
 		.batch = evaluation.batch, .goal = UNTIL_FINISHED, .obstacles = obstacles};
 
@@ -103,27 +75,11 @@ static int run(struct context *ctx, const struct arguments *args)
 	wait_for_batch(ctx, &wait);
 	wait_explain(&wait);
 	fputc('\n', stderr);
-	command_print(ctx, ctx->args, context_query(ctx, SQL(comparison_result), evaluation.batch),
-		      comparison_text);
-	return wait.n_left ? EXIT_PAUSED : evaluation.n_rejected ? EXIT_DATA : EXIT_DONE;
+
+	const int exit_status = wait.n_left		? EXIT_PAUSED
+				: evaluation.n_rejected ? EXIT_DATA
+							: EXIT_DONE;
+
+	return (struct eval_result){context_query(ctx, SQL(comparison_result), evaluation.batch),
+				    exit_status};
 }
-
-static const struct option options[] = {
-	{"baseline", "BATCH", "the batch whose finished jobs run again"},
-	{"profile", "PROFILE", "the profile to evaluate"},
-	{"sample", "N", "number of jobs, drawn at random (default: 200)"},
-	{"budget", "DOLLARS", "stop before it costs more than this (default: 5)"},
-	{"json", NULL, "print the comparison as JSON"},
-	{.name = NULL},
-};
-
-const struct command eval_command = {
-	.name = "eval",
-	.usage = "--baseline BATCH [--profile PROFILE] [OPTION...]",
-	.summary = "Run past jobs under another profile, and compare the results",
-	.option = options,
-	.run = run,
-	.notes =
-		"The jobs run on the workers, but release no output, publish no event and open no\n"
-		"review. They count against spend.daily_cap_usd.",
-};

@@ -1,7 +1,7 @@
 /*
  * tools/judge/summary.c - prints what the judge's verdicts show.
  */
-#include "summary.h"
+#include "tools/judge/judge.h"
 
 #include "core/record/row.h"
 #include "io/db/query.h"
@@ -71,7 +71,7 @@ static void put_passed(struct terminal *term, const struct json *passed)
 	terminal_printf(term, "\n");
 }
 
-void summary_text(const struct json *summary, struct terminal *term)
+void judge_summary_text(const struct json *summary, struct terminal *term)
 {
 	if (member_int(summary, "n_wanted") == 0) {
 		terminal_printf(term, "No finished jobs qualify, so nothing was judged.\n");
@@ -88,9 +88,9 @@ void summary_text(const struct json *summary, struct terminal *term)
 		terminal_fill(term, summary, "Missing {n_missing} of {n_wanted#verdict}.\n");
 }
 
-void summary_text_with_advice(const struct json *summary, struct terminal *term)
+void judge_summary_text_with_advice(const struct json *summary, struct terminal *term)
 {
-	summary_text(summary, term);
+	judge_summary_text(summary, term);
 	if (member_int(summary, "n_missing") == 0)
 		return;
 	terminal_printf(term, "%s\n",

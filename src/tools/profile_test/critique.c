@@ -4,7 +4,7 @@
  *
  * An original and its copies get the same prompt, apart from the edit, and come in random order.
  */
-#include "profile_test.h"
+#include "critique.h"
 
 #include "core/check/text/excerpt.h"
 #include "core/loop/refinement.h"
@@ -16,6 +16,14 @@ enum {
 	MENTION_BYTES = 12, /* two or three words, or four Japanese characters */
 	WORD_BYTES_MIN = 5,
 	MARGIN_BYTES = 2, /* a quote may end at the space or the blank line before a change */
+};
+
+struct reading {
+	struct arena *a;
+	const struct profile *profile;
+	const struct critic_test_case *text;
+	struct finding *finding; /* of each text */
+	int *order;		 /* in which the critic reads them */
 };
 
 /* ---- whether an issue points at the defect ---- */
@@ -81,25 +89,25 @@ static bool points_at(const struct issue *issue, const struct critic_test_case *
 	return false;
 }
 
-static struct finding finding_of(const struct profile_test *test, const struct question *q,
+static struct finding finding_of(const struct reading *r, const struct question *q,
 				 const struct critic_test_case *text)
 {
 	const struct critique *critique = &q->critique;
 	struct finding finding = {.verdict = CRITIC_PASSED};
 	int n_run;
-	const struct diff *run = diff_phrases(q->history.arena, test->text[text->clean].draft.text,
+	const struct diff *run = diff_phrases(q->history.arena, r->text[text->clean].draft.text,
 					      text->draft.text, &n_run);
 
 	if (q->state != QUESTION_ANSWERED)
 		return (struct finding){q->state == QUESTION_FAILED ? CRITIC_SILENT
 								    : CRITIC_UNREADABLE,
 					.remark = critique->invalid_reason};
-	if (!critique_passes(&test->profile, critique))
+	if (!critique_passes(r->profile, critique))
 		finding = (struct finding){CRITIC_FAILED, .remark = critique->reasons};
 	for (int i = critique->n_issue - 1; i >= 0; i--) { /* the most severe is the first */
 		const struct issue *issue = &critique->issue[i];
 
-		if (issue->severity < test->profile.severity_threshold)
+		if (issue->severity < r->profile->severity_threshold)
 			continue;
 		if (points_at(issue, text, run, n_run))
 			return (struct finding){.verdict = CRITIC_CAUGHT};
@@ -112,41 +120,44 @@ static struct finding finding_of(const struct profile_test *test, const struct q
 
 static enum status prepare(void *owner, struct question *q, struct err *err)
 {
-	const struct profile_test *test = owner;
+	const struct reading *r = owner;
 
-	q->ticket = test->order[q->no];
-	q->history.profile = &test->profile;
-	q->history.job = test->text[q->ticket].job;
-	history_add_draft(&q->history, &test->text[q->ticket].draft);
+	q->ticket = r->order[q->no];
+	q->history.profile = r->profile;
+	q->history.job = r->text[q->ticket].job;
+	history_add_draft(&q->history, &r->text[q->ticket].draft);
 	return ST_OK;
 }
 
 static enum status end(void *owner, const struct question *q, struct err *err)
 {
-	struct profile_test *test = owner;
-	struct finding *finding = &test->finding[q->ticket];
+	struct reading *r = owner;
+	struct finding *finding = &r->finding[q->ticket];
 
-	*finding = finding_of(test, q, &test->text[q->ticket]);
-	finding->quote = arena_str(test->ctx->a, finding->quote);
-	finding->remark = arena_str(test->ctx->a, finding->remark);
+	*finding = finding_of(r, q, &r->text[q->ticket]);
+	finding->quote = arena_str(r->a, finding->quote);
+	finding->remark = arena_str(r->a, finding->remark);
 	return ST_OK;
 }
 
-void test_critique(struct profile_test *test)
+struct finding *test_critique(struct test_budget *budget, const struct test_cases *cases)
 {
 	static const struct grader_hooks hooks = {.prepare = prepare, .end = end};
+	struct arena *a = budget->ctx->a;
+	struct reading r = {a, budget->profile, cases->text,
+			    .finding = arena_array(a, struct finding, cases->n_text),
+			    .order = arena_array(a, int, cases->n_text)};
 	int n = 0;
 
-	test->finding = arena_array(test->ctx->a, struct finding, test->n_text);
-	test->order = arena_array(test->ctx->a, int, test->n_text);
-	for (int i = 0; i < test->n_text; i++) { /* Fisher and Yates */
-		if (!test_asks_about(&test->text[i]))
+	for (int i = 0; i < cases->n_text; i++) { /* Fisher and Yates */
+		if (!test_asks_about(&cases->text[i]))
 			continue;
 
 		const uint32_t other = arc4random_uniform((uint32_t)n + 1);
 
-		test->order[n++] = test->order[other];
-		test->order[other] = i;
+		r.order[n++] = r.order[other];
+		r.order[other] = i;
 	}
-	test_run_stage(test, STAGE_CRITIQUE, n, &hooks);
+	test_run_stage(budget, STAGE_CRITIQUE, n, &hooks, &r);
+	return r.finding;
 }

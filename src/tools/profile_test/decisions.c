@@ -8,23 +8,32 @@
  *
  * A text with a private value is left out, because a critic would be right to flag a mask.
  */
-#include "profile_test.h"
+#include "decisions.h"
 
+#include "base/os/terminal.h"
 #include "base/text/text.h"
 #include "core/check/text/excerpt.h"
 #include "core/job/variables.h"
 #include "io/db/snapshot.h"
 #include "revision/revision.h"
+#include "rows.h"
+#include "tools/profile_test/profile_test.h"
 
 #include <sys/param.h>
 
 enum {
-	IDS_MAX = 5 * ROWS_MAX, /* that are examined; some yield no case */
-	PASSAGES_MAX = 10,	/* of one text; each costs a critique */
+	IDS_MAX = 5 * TEST_SAMPLE_MAX, /* that are examined; some yield no case */
+	PASSAGES_MAX = 10,	       /* of one text; each costs a critique */
 };
 
 /* The columns of profile_test_decisions. */
 enum { ID, OPINION, IS_REPLACEMENT, CURRENT_TEXT, EDITED_TEXT, DRAFT_BODY, DRAFT_FIELDS, REQUESTS };
+
+struct loader {
+	struct context *ctx;
+	const struct profile *profile; /* that is being tested */
+	struct test_cases cases;
+};
 
 struct judged_text {
 	struct current_text stored;
@@ -129,17 +138,18 @@ static bool is_readable(const struct judged_text *text)
 }
 
 /* Sets the job of *out under the profile that is being tested. */
-static bool bind_job(struct arena *a, const struct profile_test *test,
-		     const struct judged_text *text, struct critic_test_case *out, struct err *err)
+static bool bind_job(struct arena *a, const struct loader *loader, const struct judged_text *text,
+		     struct critic_test_case *out, struct err *err)
 {
 	static const char *const keys[] = {"profile", "limits", KEPT_MEMBER, NULL};
-	const struct str values[] = {json_quote(a, test->profile.name), str_c(NULL), str_c(NULL)};
+	const struct str values[] = {json_quote(a, loader->profile->name), str_c(NULL),
+				     str_c(NULL)};
 	const struct job_defaults defaults = {
 		.today = text->stored.job.today, .is_reread = true, .is_test_case = true};
 	const struct str message = message_with_members(a, text->payload, keys, values);
 	struct job_line line;
 
-	if (job_line_read(a, test->ctx->profiles, &defaults, message, &line, err) != DEAD_NONE)
+	if (job_line_read(a, loader->ctx->profiles, &defaults, message, &line, err) != DEAD_NONE)
 		return false;
 
 	const struct str exposed = variables_exposed(&text->stored.job, &line.job);
@@ -154,7 +164,7 @@ static bool bind_job(struct arena *a, const struct profile_test *test,
 		return ERR_SET(err, false, "its text has a private value");
 	line.job.payload = message_with_members(
 		a, line.job.payload, (const char *const[]){"constraints", NULL}, &constraints);
-	return test_strip_job(test->ctx->a, test, &line, out, err);
+	return test_strip_job(loader->ctx->a, loader->ctx->profiles, &line, out, err);
 }
 
 /* ---- the texts ---- */
@@ -171,22 +181,22 @@ static bool has_fields_of(const struct profile *profile, const struct answer *te
 }
 
 /* Returns the text as people left it, with its formulas as critic-test.yaml would have them. */
-static struct draft draft_of(const struct profile_test *test, const struct judged_text *text)
+static struct draft draft_of(const struct loader *loader, const struct judged_text *text)
 {
-	struct arena *a = test->ctx->a;
+	struct arena *a = loader->ctx->a;
 	const struct calculations *stored = &text->stored.text.calculations;
 	struct calculation *item = arena_array(a, struct calculation, stored->n);
 	struct str part[FIELDS_MAX];
 	struct answer answer;
 	int n;
-	const struct str *name = profile_parts(&test->profile, &n);
+	const struct str *name = profile_parts(loader->profile, &n);
 
 	for (int i = 0; i < n; i++)
 		part[i] = arena_str(a, answer_part(&text->after, name[i]));
 	for (int i = 0; i < stored->n; i++)
 		item[i] = (struct calculation){arena_str(a, stored->item[i].figure),
 					       arena_str(a, stored->item[i].formula), .age = 1};
-	answer_join(a, &test->profile, part, &answer);
+	answer_join(a, loader->profile, part, &answer);
 	answer.calculations = (struct calculations){stored->n > 0, item, .n = stored->n};
 	return draft_of_answer(&answer);
 }
@@ -232,7 +242,7 @@ static struct correction *find_corrections(struct arena *a, struct str before, s
 
 /* Puts the words @wrong back at @place in a field of *copy. An edit applies to the first occurrence
  * of its quote, so the quote is the whole field if the sentence also occurs earlier. */
-static bool undo_correction(const struct profile_test *test, struct critic_test_case *copy,
+static bool undo_correction(const struct loader *loader, struct critic_test_case *copy,
 			    struct span field, struct span place, struct str wrong)
 {
 	const struct str text = span_text(copy->draft.text, field);
@@ -248,18 +258,18 @@ static bool undo_correction(const struct profile_test *test, struct critic_test_
 	const struct str tail = span_text(text, span_between(span_end(place), span_end(quote)));
 
 	copy->old = span_text(text, quote);
-	copy->new = arena_printf(test->ctx->a, "%.*s%.*s%.*s", STR_ARG(head), STR_ARG(wrong),
+	copy->new = arena_printf(loader->ctx->a, "%.*s%.*s%.*s", STR_ARG(head), STR_ARG(wrong),
 				 STR_ARG(tail));
-	return critic_test_seed(test->ctx->a, &test->profile, &copy->draft, copy->old, copy->new);
+	return critic_test_seed(loader->ctx->a, loader->profile, &copy->draft, copy->old,
+				copy->new);
 }
 
 /* Writes up to PASSAGES_MAX copies of @corrected to @copy, and returns their number. */
-static int make_copies(struct arena *a, const struct profile_test *test,
-		       const struct judged_text *text, const struct critic_test_case *corrected,
-		       struct critic_test_case *copy)
+static int make_copies(struct arena *a, const struct loader *loader, const struct judged_text *text,
+		       const struct critic_test_case *corrected, struct critic_test_case *copy)
 {
 	int n_part, n_found, n = 0;
-	const struct str *name = profile_parts(&test->profile, &n_part);
+	const struct str *name = profile_parts(loader->profile, &n_part);
 
 	for (int i = 0; i < n_part; i++) {
 		const struct span field = draft_part(&corrected->draft, i);
@@ -271,7 +281,7 @@ static int make_copies(struct arena *a, const struct profile_test *test,
 			copy[n] = *corrected;
 			copy[n].category = text->category;
 			copy[n].is_generated = true;
-			if (undo_correction(test, &copy[n], field, found[k].after,
+			if (undo_correction(loader, &copy[n], field, found[k].after,
 					    span_text(before, found[k].before)))
 				n++;
 		}
@@ -309,50 +319,52 @@ static struct judged_text read_text(struct arena *a, struct profiles *profiles,
 }
 
 /* Adds the cases of row @i, or says why it has none. @a is scratch. */
-static bool add_cases(struct arena *a, struct profile_test *test, const struct pg_rows *rows, int i,
+static bool add_cases(struct arena *a, struct loader *loader, const struct pg_rows *rows, int i,
 		      struct err *err)
 {
-	const struct judged_text text = read_text(a, test->ctx->profiles, rows, i);
-	struct critic_test_case *clean = &test->text[test->n_text];
+	const struct judged_text text = read_text(a, loader->ctx->profiles, rows, i);
+	struct critic_test_case *clean = &loader->cases.text[loader->cases.n_text];
 
 	*clean = (struct critic_test_case){
-		.location = arena_str(test->ctx->a, pg_text(rows, i, ID)).p, .clean = test->n_text};
+		.location = arena_str(loader->ctx->a, pg_text(rows, i, ID)).p,
+		.clean = loader->cases.n_text};
 	while (!str_is(pg_text(rows, i, OPINION), case_decision_names[clean->decision]))
 		clean->decision++;
 	if (!is_readable(&text))
 		return ERR_SET(err, false, "one of its revisions was pruned or cannot be read");
-	if (!has_fields_of(&test->profile, &text.after))
+	if (!has_fields_of(loader->profile, &text.after))
 		return ERR_SET(err, false, "the profile now has other fields");
-	if (!bind_job(a, test, &text, clean, err))
+	if (!bind_job(a, loader, &text, clean, err))
 		return false;
-	clean->draft = draft_of(test, &text);
+	clean->draft = draft_of(loader, &text);
 
-	const int n_copies = text.category.p ? make_copies(a, test, &text, clean, clean + 1) : 0;
+	const int n_copies = text.category.p ? make_copies(a, loader, &text, clean, clean + 1) : 0;
 
 	if (text.category.p && n_copies == 0)
 		return ERR_SET(err, false, "its edit changed only spacing or fixed text");
-	test->n_text += 1 + n_copies;
-	test->n_clean++;
+	loader->cases.n_text += 1 + n_copies;
+	loader->cases.n_clean++;
 	return true;
 }
 
-static void add_id(struct profile_test *test, struct str first_key)
+static void add_id(struct loader *loader, struct test_decisions *decisions, struct str first_key,
+		   int64_t n_wanted)
 {
-	const struct pg_rows *rows = context_loop_rows(
-		test->ctx, SQL(profile_test_decisions), first_key.p,
-		command_value(test->ctx->args, "batch"), member_str(test->judged, "name").p);
+	const struct pg_rows *rows =
+		context_loop_rows(loader->ctx, SQL(profile_test_decisions), first_key.p,
+				  decisions->batch, decisions->profile);
 
 	for (int i = 0; i < pg_n(rows); i++) {
-		test->has_more = test->n_clean == test->n_wanted;
-		if (test->has_more)
+		decisions->has_more = loader->cases.n_clean == n_wanted;
+		if (decisions->has_more)
 			return;
 
 		struct arena *scratch = arena_new();
 		struct err why;
 
-		if (!add_cases(scratch, test, rows, i, &why) && test->n_left_out++ == 0)
-			test->left_out = arena_printf(test->ctx->a, "%s: %s",
-						      pg_text(rows, i, ID).p, why.text);
+		if (!add_cases(scratch, loader, rows, i, &why) && decisions->n_left_out++ == 0)
+			decisions->left_out = arena_printf(loader->ctx->a, "%s: %s",
+							   pg_text(rows, i, ID).p, why.text);
 		arena_free(scratch);
 	}
 }
@@ -365,24 +377,28 @@ static _Noreturn void die_without_cases(struct context *ctx)
 		"apart from standard texts and erased jobs; use --from FILE until then");
 }
 
-void test_load_decisions(struct profile_test *test)
+struct test_cases test_load_decisions(struct context *ctx, const struct profile *profile,
+				      struct test_decisions *decisions, int64_t n_wanted)
 {
-	struct context *ctx = test->ctx;
-	const struct json *ids = json_get(test->judged, "ids");
+	struct loader loader = {.ctx = ctx, .profile = profile};
+	const struct json *ids = decisions->ids;
 
-	test->text =
-		arena_array(ctx->a, struct critic_test_case, (1 + PASSAGES_MAX) * test->n_wanted);
+	loader.cases.text =
+		arena_array(ctx->a, struct critic_test_case, (1 + PASSAGES_MAX) * n_wanted);
 	context_check(ctx, snapshot_begin(ctx->pg, &ctx->err));
-	for (size_t i = 0; i < json_size(ids) && !test->has_more; i++)
-		add_id(test, json_str(json_item(ids, i)));
+	for (size_t i = 0; i < json_size(ids) && !decisions->has_more; i++)
+		add_id(&loader, decisions, json_str(json_item(ids, i)), n_wanted);
 	context_check(ctx, snapshot_end(ctx->pg, &ctx->err));
-	if (test->n_text == 0 && test->n_left_out)
-		context_fail(ctx, EXIT_DATA, "--batch: no text can be used (%s)", test->left_out.p);
-	if (test->n_text == 0)
+	if (loader.cases.n_text == 0 && decisions->n_left_out)
+		context_fail(ctx, EXIT_DATA, "--batch: no text can be used (%s)",
+			     decisions->left_out.p);
+	if (loader.cases.n_text == 0)
 		die_without_cases(ctx);
+	return loader.cases;
 }
 
-const struct json *test_find_decisions(struct context *ctx, const char *profile)
+struct test_decisions test_find_decisions(struct context *ctx, const char *batch,
+					  const char *profile)
 {
 	struct buf names = BUF(TERMINAL_BYTES_MAX);
 
@@ -390,8 +406,7 @@ const struct json *test_find_decisions(struct context *ctx, const char *profile)
 	context_check(ctx, snapshot_begin(context_connect(ctx), &ctx->err));
 
 	const struct json *found =
-		context_query(ctx, SQL(profile_test_ids), command_value(ctx->args, "batch"),
-			      arena_int(ctx->a, IDS_MAX).p);
+		context_query(ctx, SQL(profile_test_ids), batch, arena_int(ctx->a, IDS_MAX).p);
 	const struct json *all = json_get(found, "profiles");
 
 	context_check(ctx, snapshot_end(ctx->pg, &ctx->err));
@@ -400,10 +415,13 @@ const struct json *test_find_decisions(struct context *ctx, const char *profile)
 			     "--batch: no batch has this name; see `draftmill batch`");
 	if (json_size(all) == 0)
 		die_without_cases(ctx);
-	for (size_t i = 0; i < json_size(all); i++)
-		if (json_size(all) == 1 ||
-		    str_eq(member_str(json_item(all, i), "name"), str_c(profile)))
-			return json_item(all, i);
+	for (size_t i = 0; i < json_size(all); i++) {
+		const struct str name = member_str(json_item(all, i), "name");
+
+		if (json_size(all) == 1 || str_eq(name, str_c(profile)))
+			return (struct test_decisions){batch, name.p,
+						       .ids = json_get(json_item(all, i), "ids")};
+	}
 	for (size_t i = 0; i < json_size(all); i++)
 		buf_printf(&names, "%s%s", i ? ", " : "", member_str(json_item(all, i), "name").p);
 	context_fail(ctx, EXIT_USAGE, "--batch: name one of the batch's profiles: %s",

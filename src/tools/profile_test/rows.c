@@ -4,12 +4,14 @@
  * Exports are often sorted, so the sample is the rows with the lowest hashes rather than the first
  * ones. The same file therefore gives the same sample. Most rows of a large file are only hashed.
  */
-#include "profile_test.h"
+#include "rows.h"
 
 #include "core/job/content.h"
 #include "core/job/standard.h"
 #include "core/job/variables.h"
 #include "mailing/files/jobfile.h"
+
+#include <sys/param.h>
 
 struct candidate {
 	uint32_t hash;
@@ -105,70 +107,75 @@ static struct str public_message(struct arena *a, const struct job_line *line)
 	return arena_take(a, &text);
 }
 
-bool test_strip_job(struct arena *a, const struct profile_test *test, const struct job_line *line,
+bool test_strip_job(struct arena *a, const struct profiles *profiles, const struct job_line *line,
 		    struct critic_test_case *out, struct err *err)
 {
-	const struct job_defaults defaults = {.profile = test->profile.name, .is_test_case = true};
+	const struct job_defaults defaults = {.profile = line->profile->name, .is_test_case = true};
 	struct job_line *stripped = arena_alloc(a, sizeof(*stripped));
 
 	out->message = public_message(a, line);
 	out->job = &stripped->job;
-	return job_line_read(a, test->ctx->profiles, &defaults, out->message, stripped, err) ==
-	       DEAD_NONE;
+	return job_line_read(a, profiles, &defaults, out->message, stripped, err) == DEAD_NONE;
 }
 
 /* Returns false, and sets *err, if no critic of this profile would ever see the row. */
-static bool read_row(struct arena *a, const struct profile_test *test, struct str message,
-		     struct sampled_row *row, struct err *err)
+static bool read_row(struct arena *a, const struct profiles *profiles,
+		     const struct profile *profile, struct str message, struct sampled_row *row,
+		     struct err *err)
 {
-	const struct profiles *profiles = test->ctx->profiles;
-	const struct job_defaults defaults = {.profile = test->profile.name};
+	const struct job_defaults defaults = {.profile = profile->name};
 
 	if (job_line_read(a, profiles, &defaults, message, &row->line, err) != DEAD_NONE)
 		return false;
-	if (!str_eq(row->line.profile->name, test->profile.name))
+	if (!str_eq(row->line.profile->name, profile->name))
 		return ERR_SET(err, false, "it is for the profile %s", row->line.profile->name.p);
 	if (standard_is_used(&row->line.job))
 		return ERR_SET(err, false, "it gets the standard text, which no critic reads");
-	return test_strip_job(a, test, &row->line, &row->text, err);
+	return test_strip_job(a, profiles, &row->line, &row->text, err);
 }
 
 /* ---- the sample ---- */
 
-/* Keeps the @n_max usable rows with the lowest hashes, in their order. */
-static void offer(struct profile_test *test, const struct jobfile_line *line,
-		  struct candidate *sample, int n_max, struct err *err)
+/* The usable rows with the lowest hashes so far, in their order. */
+struct candidates {
+	struct candidate *row;
+	int n, n_max;
+};
+
+static void offer(struct context *ctx, const struct profile *profile,
+		  const struct jobfile_line *line, struct candidates *best, struct err *err)
 {
 	const uint32_t hash = str_hash(line->text);
 
-	if (test->n_row == n_max && hash >= sample[n_max - 1].hash)
+	if (best->n == best->n_max && hash >= best->row[best->n - 1].hash)
 		return;
 
 	struct arena *scratch = arena_new();
-	const bool is_usable = read_row(scratch, test, line->text, &(struct sampled_row){0}, err);
+	const bool is_usable = read_row(scratch, ctx->profiles, profile, line->text,
+					&(struct sampled_row){0}, err);
 
 	arena_free(scratch);
 	if (!is_usable) {
 		err_at(err, "row %lld: ", (long long)line->row_no);
 		return;
 	}
-	test->n_row += test->n_row < n_max;
+	best->n += best->n < best->n_max;
 
-	int i = test->n_row - 1;
+	int i = best->n - 1;
 
-	for (; i > 0 && sample[i - 1].hash > hash; i--)
-		sample[i] = sample[i - 1];
-	sample[i] = (struct candidate){hash, line->row_no, arena_str(test->ctx->a, line->text)};
+	for (; i > 0 && best->row[i - 1].hash > hash; i--)
+		best->row[i] = best->row[i - 1];
+	best->row[i] = (struct candidate){hash, line->row_no, arena_str(ctx->a, line->text)};
 }
 
-void test_sample_rows(struct profile_test *test, const char *path, int n)
+struct test_sample test_sample_rows(struct context *ctx, const struct profile *profile,
+				    const char *path, int n)
 {
-	struct context *ctx = test->ctx;
 	/* One extra row shows whether the file has more. */
-	struct candidate *sample = arena_array(ctx->a, struct candidate, n + 1);
+	struct candidates best = {arena_array(ctx->a, struct candidate, n + 1), .n_max = n + 1};
 	struct jobfile *file = jobfile_open(&(struct jobfile_options){.path = &path,
 								      .n_path = 1,
-								      .profile = &test->profile,
+								      .profile = profile,
 								      .profiles = ctx->profiles,
 								      .is_unbound = true});
 	struct err why = {.text = "it has no rows"};
@@ -177,7 +184,7 @@ void test_sample_rows(struct profile_test *test, const char *path, int n)
 
 	while ((got = jobfile_next(file, NULL, &line)) != JOBFILE_END) {
 		if (got == JOBFILE_JOB)
-			offer(test, &line, sample, n + 1, &why);
+			offer(ctx, profile, &line, &best, &why);
 		else if (got == JOBFILE_REFUSED || got == JOBFILE_IO_ERROR)
 			context_fail(ctx, EXIT_DATA, "%s: %s", path, line.why.text);
 		else if (got != JOBFILE_NOTE)
@@ -185,16 +192,19 @@ void test_sample_rows(struct profile_test *test, const char *path, int n)
 				line.why.text);
 	}
 	jobfile_close(file);
-	if (test->n_row == 0)
+	if (best.n == 0)
 		context_fail(ctx, EXIT_DATA, "%s has nothing for a model to write (%s)", path,
 			     why.text);
-	test->has_more = test->n_row > n;
-	test->n_row -= test->has_more;
-	test->row = arena_array(ctx->a, struct sampled_row, test->n_row);
-	for (int i = 0; i < test->n_row; i++) {
-		if (!read_row(ctx->a, test, sample[i].message, &test->row[i], &why))
+
+	struct test_sample out = {.n_row = MIN(best.n, n), .has_more = best.n > n};
+
+	out.row = arena_array(ctx->a, struct sampled_row, out.n_row);
+	for (int i = 0; i < out.n_row; i++) {
+		if (!read_row(ctx->a, ctx->profiles, profile, best.row[i].message, &out.row[i],
+			      &why))
 			context_fail(ctx, EXIT_DATA, "%s: %s", path, why.text);
-		test->row[i].text.location =
-			arena_printf(ctx->a, "row %lld", (long long)sample[i].row_no).p;
+		out.row[i].text.location =
+			arena_printf(ctx->a, "row %lld", (long long)best.row[i].row_no).p;
 	}
+	return out;
 }

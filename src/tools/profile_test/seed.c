@@ -12,7 +12,7 @@
  *
  * A copy that fails a further check is dropped, because no critic would ever get to see it.
  */
-#include "profile_test.h"
+#include "seed.h"
 
 #include "base/locale/locale.h"
 #include "base/os/clock.h"
@@ -21,6 +21,7 @@
 #include "core/loop/cap.h"
 #include "core/loop/format.h"
 #include "core/loop/loop.h"
+#include "targets.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -34,19 +35,26 @@ enum {
 	FIGURE_SWAPS_IN_A_ROW = 2, /* before other values get a turn */
 };
 
+struct seeder {
+	struct arena *a; /* of the cases */
+	const struct profile *profile;
+	struct sampled_row *row;
+	struct test_cases cases;
+	bool seeds_extras; /* it is at the third step */
+};
+
 /* ---- drafts ---- */
 
-static void keep_draft(struct profile_test *test, struct sampled_row *row,
-		       const struct draft *draft)
+static void keep_draft(struct seeder *s, struct sampled_row *row, const struct draft *draft)
 {
-	struct arena *a = test->ctx->a;
+	struct arena *a = s->a;
 	struct calculation *copy = arena_array(a, struct calculation, draft->calculations.n);
 	struct str part[FIELDS_MAX];
 	struct answer answer;
 
 	for (int i = 0; i < draft_parts(draft); i++)
 		part[i] = arena_str(a, span_text(draft->text, draft_part(draft, i)));
-	answer_join(a, &test->profile, part, &answer);
+	answer_join(a, s->profile, part, &answer);
 	for (int i = 0; i < draft->calculations.n; i++) {
 		copy[i] = draft->calculations.item[i];
 		copy[i].figure = arena_str(a, copy[i].figure);
@@ -58,17 +66,17 @@ static void keep_draft(struct profile_test *test, struct sampled_row *row,
 }
 
 /* A loop that ends before its first critique, such as for a failed check, yields no case. */
-static enum question_state step(struct profile_test *test, struct question *q,
+static enum question_state step(struct seeder *s, struct question *q,
 				const struct loop_input *input)
 {
-	struct sampled_row *row = &test->row[q->no];
+	struct sampled_row *row = &s->row[q->no];
 	struct loop_output out;
 
 	if (loop_step(row->loop, input, &out) != ST_OK || !out.call)
 		return QUESTION_ANSWERED;
 	q->history = *loop_history(row->loop);
 	if (out.call->want == WANT_CRITIQUE) {
-		keep_draft(test, row, &q->history.draft[out.call->draft_no]);
+		keep_draft(s, row, &q->history.draft[out.call->draft_no]);
 		q->history.n_draft = 0;
 		return QUESTION_ANSWERED;
 	}
@@ -78,14 +86,14 @@ static enum question_state step(struct profile_test *test, struct question *q,
 
 static enum status start_loop(void *owner, struct question *q, struct err *err)
 {
-	struct profile_test *test = owner;
-	struct sampled_row *row = &test->row[q->no];
+	struct seeder *s = owner;
+	struct sampled_row *row = &s->row[q->no];
 	struct job *job = &row->line.job;
 
 	arc4random_buf(job->salt, sizeof(job->salt));
 	job->batch_api = false;
-	row->loop = loop_new(q->history.arena, job, &test->profile);
-	step(test, q,
+	row->loop = loop_new(q->history.arena, job, s->profile);
+	step(s, q,
 	     &(struct loop_input){.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1});
 	return ST_OK;
 }
@@ -111,29 +119,30 @@ static struct defects rejection(enum defect kind, struct str detail)
 }
 
 /* The same defect twice would make the sample look larger than it is. */
-static bool is_known(const struct profile_test *test, const struct critic_test_case *copy)
+static bool is_known(const struct seeder *s, const struct critic_test_case *copy)
 {
-	for (const struct critic_test_case *t = test->text; t < test->text + test->n_text; t++)
+	for (const struct critic_test_case *t = s->cases.text; t < s->cases.text + s->cases.n_text;
+	     t++)
 		if (t->clean == copy->clean && str_eq(t->draft.text, copy->draft.text))
 			return true;
 	return false;
 }
 
 /* Adds the copy of a clean case that has the edit in @copy, or returns what is wrong with it. */
-static struct defects add_copy(struct profile_test *test, struct arena *scratch,
+static struct defects add_copy(struct seeder *s, struct arena *scratch,
 			       struct critic_test_case copy)
 {
-	const struct history h = {.arena = scratch, .job = copy.job, .profile = &test->profile};
+	const struct history h = {.arena = scratch, .job = copy.job, .profile = s->profile};
 	const int64_t at = str_find(copy.draft.text, copy.old, 0);
 	struct draft before = copy.draft, after;
 
 	if (at < 0 || str_find(before.text, copy.old, (size_t)at + 1) >= 0 ||
-	    !critic_test_seed(test->ctx->a, h.profile, &copy.draft, copy.old, copy.new))
+	    !critic_test_seed(s->a, h.profile, &copy.draft, copy.old, copy.new))
 		return rejection(DEFECT_FORMAT,
 				 STR_OF("replace must occur exactly once in the draft"));
 	if (draft_repeats(&copy.draft, &before))
 		return rejection(DEFECT_FORMAT, STR_OF("with must differ from replace"));
-	if (copy.is_extra && is_known(test, &copy))
+	if (copy.is_extra && is_known(s, &copy))
 		return (struct defects){0};
 
 	const struct answer answer = answer_of_draft(&copy.draft);
@@ -148,78 +157,36 @@ static struct defects add_copy(struct profile_test *test, struct arena *scratch,
 		if (after.result[i].status == CHECK_FAILED &&
 		    before.result[i].status != CHECK_FAILED)
 			return rejection(DEFECT_CHECK, after.result[i].instruction);
-	copy.old = arena_str(test->ctx->a, copy.old);
-	copy.new = arena_str(test->ctx->a, copy.new);
-	copy.reason = arena_str(test->ctx->a, copy.reason.n ? copy.reason : str_c(NULL));
+	copy.old = arena_str(s->a, copy.old);
+	copy.new = arena_str(s->a, copy.new);
+	copy.reason = arena_str(s->a, copy.reason.n ? copy.reason : str_c(NULL));
 	copy.is_generated = true;
-	test->text[test->n_text++] = copy;
+	s->cases.text[s->cases.n_text++] = copy;
 	return (struct defects){0};
 }
 
 /* ---- defects from the model ---- */
 
-int test_n_targets(const struct profile_test *test)
-{
-	const struct profile *profile = &test->profile;
-	int n = profile->n_category;
-
-	for (int i = 0; i < profile->n_constraint; i++)
-		n += !format_is_referral_rule(profile, &profile->constraint[i]);
-	return n;
-}
-
-/* Returns a target's number in struct call, which counts all constraints. */
-static int call_target(const struct profile *profile, int target)
-{
-	for (int i = 0; profile->n_category + i <= target; i++)
-		target += format_is_referral_rule(profile, &profile->constraint[i]);
-	return target;
-}
-
-static struct str call_target_name(const struct profile_test *test, int target)
-{
-	const struct profile *profile = &test->profile;
-
-	if (target < profile->n_category)
-		return profile->category[target];
-	return arena_printf(test->ctx->a, "constraint %d", target - profile->n_category + 1);
-}
-
-struct str test_target_name(const struct profile_test *test, int target)
-{
-	return call_target_name(test, call_target(&test->profile, target));
-}
-
-bool test_is_content(struct str category)
-{
-	static const char *const wording[] = {"grammar", "spelling", "punctuation", "tone",
-					      "style",	 "clarity",  "structure",   NULL};
-
-	for (const char *const *name = wording; *name; name++)
-		if (str_is(category, *name))
-			return false;
-	return true;
-}
-
 /* A constraint may be for other languages. */
 static bool applies(const struct profile *profile, int target, const struct job *job)
 {
-	const int no = call_target(profile, target) - profile->n_category;
+	const int no = test_call_target(profile, target) - profile->n_category;
 
 	return no < 0 || localized_text(&profile->constraint[no], job->spec.locale).p;
 }
 
 /* Returns the target of a draft's extra defect, or -1. Every other draft gets the first one that is
  * about content, which is usually `fact`. None gets the target that it has had. */
-static int extra_target(const struct profile_test *test, struct arena *scratch, int clean)
+static int extra_target(const struct seeder *s, struct arena *scratch, int clean)
 {
-	const int n_all = test_n_targets(test);
+	const int n_all = test_n_targets(s->profile);
 	int *target = arena_array(scratch, int, n_all);
 	int n = 0;
 
 	for (int i = 0; i < n_all; i++)
-		if (i != clean % n_all && test_is_content(test_target_name(test, i)) &&
-		    applies(&test->profile, i, test->text[clean].job))
+		if (i != clean % n_all &&
+		    test_is_content(test_target_name(scratch, s->profile, i)) &&
+		    applies(s->profile, i, s->cases.text[clean].job))
 			target[n++] = i;
 	if (n == 0)
 		return -1;
@@ -228,24 +195,24 @@ static int extra_target(const struct profile_test *test, struct arena *scratch, 
 
 static enum status ask_for_defect(void *owner, struct question *q, struct err *err)
 {
-	const struct profile_test *test = owner;
-	const struct critic_test_case *clean = &test->text[q->no % test->n_clean];
-	const struct model *model = &test->profile.model[ROLE_GENERATOR];
-	const int target = test->seeds_extras ? extra_target(test, q->history.arena, q->no)
-					      : q->no % test_n_targets(test);
+	const struct seeder *s = owner;
+	const struct critic_test_case *clean = &s->cases.text[q->no % s->cases.n_clean];
+	const struct model *model = &s->profile->model[ROLE_GENERATOR];
+	const int target = s->seeds_extras ? extra_target(s, q->history.arena, q->no)
+					   : q->no % test_n_targets(s->profile);
 
-	if (target < 0 || !applies(&test->profile, target, clean->job))
+	if (target < 0 || !applies(s->profile, target, clean->job))
 		return ST_OK;
-	q->history.profile = &test->profile;
+	q->history.profile = s->profile;
 	q->history.job = clean->job;
 	history_add_draft(&q->history, &clean->draft);
 	/* It reads a finished draft, so it needs the rules as the critic gets them. */
 	q->call = (struct call){.role = ROLE_CRITIC,
 				.want = WANT_DEFECT,
-				.target = call_target(&test->profile, target),
+				.target = test_call_target(s->profile, target),
 				.nonce = grader_nonce(),
 				.model = model,
-				.max_output_tokens = cap_first(&test->profile, ROLE_CRITIC, model)};
+				.max_output_tokens = cap_first(s->profile, ROLE_CRITIC, model)};
 	return ST_OK;
 }
 
@@ -259,10 +226,10 @@ static bool is_small_edit(struct str draft, struct str old, struct str new)
 	       old.n - head - tail <= draft.n / 2;
 }
 
-static struct defects add_defect(struct profile_test *test, const struct question *q,
+static struct defects add_defect(struct seeder *s, const struct question *q,
 				 const struct json *object)
 {
-	struct critic_test_case copy = test->text[q->no % test->n_clean];
+	struct critic_test_case copy = s->cases.text[q->no % s->cases.n_clean];
 	struct err err;
 
 	if (!format_has_nonce(object, &q->call.nonce, &err) ||
@@ -277,9 +244,9 @@ static struct defects add_defect(struct profile_test *test, const struct questio
 				 STR_OF("the edit is too large; change fewer words"));
 	if (json_get_str(object, "reason", &copy.reason))
 		copy.reason = str_cut(str_trim(copy.reason), REASON_BYTES_MAX);
-	copy.category = call_target_name(test, q->call.target);
-	copy.is_extra = test->seeds_extras;
-	return add_copy(test, q->history.arena, copy);
+	copy.category = test_call_target_name(s->a, s->profile, q->call.target);
+	copy.is_extra = s->seeds_extras;
+	return add_copy(s, q->history.arena, copy);
 }
 
 /* A model gets a second try, and is told what was wrong with its first. */
@@ -359,11 +326,11 @@ static struct str exchange(struct arena *a, struct str text, const char *one, co
 }
 
 /* Puts @y in the place of @x, and @x in that of @y if the same field has it later. */
-static bool add_swap(struct profile_test *test, struct arena *scratch, int clean,
+static bool add_swap(struct seeder *s, struct arena *scratch, int clean,
 		     const struct draft *checked, const struct variable *x,
 		     const struct variable *y)
 {
-	struct critic_test_case copy = test->text[clean];
+	struct critic_test_case copy = s->cases.text[clean];
 	const struct str text = checked->text;
 	const struct span first = find_value(scratch, checked, x);
 	const struct span second = find_value(scratch, checked, y);
@@ -389,22 +356,22 @@ static bool add_swap(struct profile_test *test, struct arena *scratch, int clean
 				    locale_weekday(scratch, copy.job->spec.locale, y->exact).p);
 	copy.reason = arena_printf(scratch, "The value of %.*s stands where %.*s belongs.",
 				   STR_ARG(variable_label(y)), STR_ARG(variable_label(x)));
-	return !add_copy(test, scratch, copy).kinds;
+	return !add_copy(s, scratch, copy).kinds;
 }
 
 enum pair { AMOUNTS, OTHER_FIGURES, OTHER_VALUES };
 
 /* Swaps two values of the @wanted kind, and returns whether it has. A job's spec has no private
  * values. Each draft begins with another pair, for variety. */
-static bool swap_values(struct profile_test *test, int clean, enum pair wanted)
+static bool swap_values(struct seeder *s, int clean, enum pair wanted)
 {
-	const struct job *job = test->text[clean].job;
+	const struct job *job = s->cases.text[clean].job;
 	const int n = job->spec.n_variable;
 	struct arena *a = arena_new();
-	struct draft draft = test->text[clean].draft;
+	struct draft draft = s->cases.text[clean].draft;
 	bool is_done = false;
 
-	history_check_draft(&(struct history){.arena = a, .job = job, .profile = &test->profile},
+	history_check_draft(&(struct history){.arena = a, .job = job, .profile = s->profile},
 			    &draft);
 	for (int i = 0, n_tried = 0; i < n * n && n_tried < SWAPS_TRIED_MAX && !is_done; i++) {
 		const struct variable *x = &job->spec.variable[(i / n + clean) % n];
@@ -418,49 +385,57 @@ static bool swap_values(struct profile_test *test, int clean, enum pair wanted)
 
 		if (str_eq(x->value, y->value) || !are_of_a_kind(x, y) || pair != wanted)
 			continue;
-		is_done = add_swap(test, a, clean, &draft, x, y);
+		is_done = add_swap(s, a, clean, &draft, x, y);
 		n_tried += find_value(a, &draft, x).n > 0;
 	}
 	arena_free(a);
 	return is_done;
 }
 
-/* ---- the stages ---- */
-
-void test_make_cases(struct profile_test *test)
+/* Amounts come first, so that easier swaps cannot hide a critic that misses them. The other
+ * kinds then share a turn. A draft that lacks the kind whose turn it is gets another. */
+static void add_swaps(struct seeder *s)
 {
-	static const struct grader_hooks drafting = {.prepare = start_loop, .read = read_draft};
-	static const struct grader_hooks seeding = {.prepare = ask_for_defect, .read = read_defect};
-
-	test->text = arena_array(test->ctx->a, struct critic_test_case,
-				 4 * test->n_row + test_n_targets(test));
-	test_run_stage(test, STAGE_DRAFT, test->n_row, &drafting);
-	for (struct sampled_row *row = test->row; row < test->row + test->n_row; row++) {
-		row->text.clean = test->n_text;
-		if (row->text.draft.text.p)
-			test->text[test->n_text++] = row->text;
-	}
-	test->n_clean = test->n_text;
-	if (test->n_clean == 0)
-		return;
-	test_run_stage(test, STAGE_SEED, MAX(test->n_clean, test_n_targets(test)), &seeding);
-	test->seeds_extras = true;
-	test_run_stage(test, STAGE_SEED, test->n_clean, &seeding);
-	/* Amounts come first, so that easier swaps cannot hide a critic that misses them. The other
-	 * kinds then share a turn. A draft that lacks the kind whose turn it is gets another. */
 	bool were_amounts = false;
 
-	for (int i = 0, n_in_a_row = 0; i < test->n_clean; i++) {
+	for (int i = 0, n_in_a_row = 0; i < s->cases.n_clean; i++) {
 		if (n_in_a_row >= FIGURE_SWAPS_IN_A_ROW &&
-		    ((were_amounts && i % 2 && swap_values(test, i, OTHER_FIGURES)) ||
-		     swap_values(test, i, OTHER_VALUES))) {
+		    ((were_amounts && i % 2 && swap_values(s, i, OTHER_FIGURES)) ||
+		     swap_values(s, i, OTHER_VALUES))) {
 			n_in_a_row = 0;
 			continue;
 		}
-		were_amounts = swap_values(test, i, AMOUNTS);
-		if (were_amounts || swap_values(test, i, OTHER_FIGURES))
+		were_amounts = swap_values(s, i, AMOUNTS);
+		if (were_amounts || swap_values(s, i, OTHER_FIGURES))
 			n_in_a_row++;
 		else
-			swap_values(test, i, OTHER_VALUES);
+			swap_values(s, i, OTHER_VALUES);
 	}
+}
+
+/* ---- the stages ---- */
+
+struct test_cases test_make_cases(struct test_budget *budget, struct test_sample *sample)
+{
+	static const struct grader_hooks drafting = {.prepare = start_loop, .read = read_draft};
+	static const struct grader_hooks seeding = {.prepare = ask_for_defect, .read = read_defect};
+	const int n_targets = test_n_targets(budget->profile);
+	struct seeder s = {.a = budget->ctx->a, .profile = budget->profile, .row = sample->row};
+	struct test_cases *cases = &s.cases;
+
+	cases->text = arena_array(s.a, struct critic_test_case, 4 * sample->n_row + n_targets);
+	test_run_stage(budget, STAGE_DRAFT, sample->n_row, &drafting, &s);
+	for (struct sampled_row *row = sample->row; row < sample->row + sample->n_row; row++) {
+		row->text.clean = cases->n_text;
+		if (row->text.draft.text.p)
+			cases->text[cases->n_text++] = row->text;
+	}
+	cases->n_clean = cases->n_text;
+	if (cases->n_clean == 0)
+		return s.cases;
+	test_run_stage(budget, STAGE_SEED, MAX(cases->n_clean, n_targets), &seeding, &s);
+	s.seeds_extras = true;
+	test_run_stage(budget, STAGE_SEED, cases->n_clean, &seeding, &s);
+	add_swaps(&s);
+	return s.cases;
 }

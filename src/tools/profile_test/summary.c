@@ -5,10 +5,13 @@
  * Two unreadable responses send a job to review. So they count as flagging an unchanged draft, but
  * never as catching a defect.
  */
-#include "profile_test.h"
+#include "summary.h"
 
 #include "base/number/decimal.h"
+#include "base/os/terminal.h"
 #include "core/check/text/excerpt.h"
+#include "seed.h"
+#include "targets.h"
 #include "verdict.h"
 
 #include <math.h>
@@ -65,14 +68,15 @@ static void count_clean(struct tally *t, const struct critic_test_case *text, bo
 		count(&t->flagged_read, is_flagged);
 }
 
-static struct tally tally_of(const struct profile_test *test)
+static struct tally tally_of(const struct test_result *test)
 {
 	struct tally t = {0};
 
-	for (int i = 0; i < test_n_targets(test); i++)
-		t.rates.needs_content |= test_is_content(test_target_name(test, i));
-	for (int i = 0; i < test->n_text; i++) {
-		const struct critic_test_case *text = &test->text[i];
+	for (int i = 0; i < test_n_targets(&test->profile); i++)
+		t.rates.needs_content |=
+			test_is_content(test_target_name(test->ctx->a, &test->profile, i));
+	for (int i = 0; i < test->cases.n_text; i++) {
+		const struct critic_test_case *text = &test->cases.text[i];
 		const enum critic_verdict verdict = test->finding[i].verdict;
 
 		t.has_decisions |= text->decision != CASE_NONE;
@@ -123,24 +127,25 @@ static const struct headline headlines[] = {
 };
 
 /* Says what would decide an undecided test. */
-static const char *advice(const struct profile_test *test, const struct critic_rates *rates)
+static const char *advice(const struct test_result *test, const struct critic_rates *rates)
 {
-	const int n_larger = MIN(MAX(SAMPLE_GROWTH * test->n_row, ROWS_DEFAULT), ROWS_MAX);
+	const int n_larger =
+		MIN(MAX(SAMPLE_GROWTH * test->sample.n_row, TEST_ROWS_DEFAULT), TEST_SAMPLE_MAX);
 
-	if (!test->n_row)
+	if (!test->sample.n_row)
 		return "Test it on more rows with --from FILE.";
-	if (test->is_trimmed || test->is_out_of_money)
+	if (test->sample.is_trimmed || test->budget.is_out_of_money)
 		return "Raise --budget to test more rows.";
 	if (rates->needs_content && rates->content.n == 0)
 		return "Only defects of wording could be seeded.";
-	if (!test->has_more)
+	if (!test->sample.has_more)
 		return "The file has no more rows to test.";
-	if (n_larger == test->n_row)
+	if (n_larger == test->sample.n_row)
 		return MISSES_ADVICE;
 	return arena_printf(test->ctx->a, "Try --sample %d.", n_larger).p;
 }
 
-static struct headline headline_of(const struct profile_test *test, const struct tally *t)
+static struct headline headline_of(const struct test_result *test, const struct tally *t)
 {
 	const enum test_verdict verdict = test_verdict_of(&t->rates);
 	const bool is_cut_short = t->n_silent && t->n_defects + t->rates.flagged.n < ANSWERS_MIN;
@@ -150,10 +155,10 @@ static struct headline headline_of(const struct profile_test *test, const struct
 		return headline;
 	if (t->n_handwritten_missed)
 		return (struct headline){EXIT_NO, "The critic missed a handwritten defect."};
-	if (test->is_out_of_money && (t->n_silent || t->n_defects < DEFECTS_MIN))
+	if (test->budget.is_out_of_money && (t->n_silent || t->n_defects < DEFECTS_MIN))
 		return (struct headline){
 			EXIT_PAUSED, "The budget ran out before the test ended. Raise --budget."};
-	if (t->n_silent || test->exit_status != EXIT_DONE)
+	if (t->n_silent || test->budget.exit_status != EXIT_DONE)
 		return (struct headline){
 			EXIT_TEMPORARY,
 			"The test is incomplete, because requests failed. Try again."};
@@ -191,10 +196,10 @@ struct forecast {
 
 /* See flag_load_of(). Each refinement calls the refiner and the critic @n_turns times. A ruling is
  * priced like a critique. */
-static struct forecast forecast_of(const struct profile_test *test, double first, double again,
+static struct forecast forecast_of(const struct test_result *test, double first, double again,
 				   int n_turns)
 {
-	const int64_t *price = test->price;
+	const int64_t *price = test->budget.price;
 	const struct flag_load load =
 		flag_load_of(first, again, (int)test->profile.limits.max_refinements);
 	struct forecast f = {.n_flagged = lround(N_JOBS * first),
@@ -209,7 +214,7 @@ static struct forecast forecast_of(const struct profile_test *test, double first
 }
 
 /* The test sees only first critiques, so it cannot know how often a flag returns. */
-static void put_cost(struct terminal *term, const struct profile_test *test, struct rate flagged)
+static void put_cost(struct terminal *term, const struct test_result *test, struct rate flagged)
 {
 	const double share = (double)flagged.k / flagged.n;
 	/* At worst, each refinement loses a dispute before it edits. */
@@ -224,7 +229,7 @@ static void put_cost(struct terminal *term, const struct profile_test *test, str
 			usd_format(high.total).text, usd_format(random.total).text);
 	terminal_printf(term, "  %-26s%s, of which %s is for the critic\n", "First drafts",
 			usd_format(low.drafts).text,
-			usd_format(N_JOBS * test->price[ROLE_CRITIC]).text);
+			usd_format(N_JOBS * test->budget.price[ROLE_CRITIC]).text);
 	if (refines)
 		terminal_printf(term,
 				"  %-26s%s to %s, for %ld to %ld drafts that would be changed\n",
@@ -239,12 +244,12 @@ static void put_cost(struct terminal *term, const struct profile_test *test, str
 				      "At the high end, every flag stands.\n");
 }
 
-static void put_category(struct buf *line, const struct profile_test *test, struct str category)
+static void put_category(struct buf *line, const struct test_result *test, struct str category)
 {
 	struct rate r = {0};
 
-	for (int i = 0; i < test->n_text; i++)
-		if (str_eq(test->text[i].category, category) &&
+	for (int i = 0; i < test->cases.n_text; i++)
+		if (str_eq(test->cases.text[i].category, category) &&
 		    test->finding[i].verdict != CRITIC_SILENT)
 			count(&r, test->finding[i].verdict == CRITIC_CAUGHT);
 	buf_printf(line, "%s%.*s ", line->n ? ", " : "Caught by category: ", STR_ARG(category));
@@ -255,26 +260,26 @@ static void put_category(struct buf *line, const struct profile_test *test, stru
 }
 
 /* With --from, every target is listed, even if it got no defect. */
-static void put_categories(struct terminal *term, const struct profile_test *test)
+static void put_categories(struct terminal *term, const struct test_result *test)
 {
-	struct str *listed =
-		arena_array(test->ctx->a, struct str, test_n_targets(test) + test->n_text);
+	struct str *listed = arena_array(test->ctx->a, struct str,
+					 test_n_targets(&test->profile) + test->cases.n_text);
 	struct buf line = BUF(TERMINAL_BYTES_MAX);
 	int n = 0;
 
-	for (; test->n_row && n < test_n_targets(test); n++)
-		listed[n] = test_target_name(test, n);
-	for (int i = 0; i < test->n_text; i++)
-		if (test->text[i].category.p && !str_row(test->text[i].category, listed, n))
-			listed[n++] = test->text[i].category;
+	for (; test->sample.n_row && n < test_n_targets(&test->profile); n++)
+		listed[n] = test_target_name(test->ctx->a, &test->profile, n);
+	for (int i = 0; i < test->cases.n_text; i++)
+		if (test->cases.text[i].category.p &&
+		    !str_row(test->cases.text[i].category, listed, n))
+			listed[n++] = test->cases.text[i].category;
 	for (int i = 0; i < n; i++)
 		put_category(&line, test, listed[i]);
 	terminal_printf(term, "  ");
 	terminal_wrap(term, 2, COLUMNS, arena_take(test->ctx->a, &line).p);
 }
 
-static void put_sample(struct terminal *term, const struct profile_test *test,
-		       const struct tally *t)
+static void put_sample(struct terminal *term, const struct test_result *test, const struct tally *t)
 {
 	const bool misses_swaps = test_verdict_of(&t->rates) == TEST_MISSES_SWAPS;
 
@@ -302,17 +307,17 @@ static void put_share(struct terminal *term, const char *label, struct rate r)
 }
 
 /* People may decide more between two runs. This shows whether both had the same cases. */
-static uint32_t checksum(const struct profile_test *test)
+static uint32_t checksum(const struct test_result *test)
 {
 	uint32_t sum = 0;
 
-	for (int i = 0; i < test->n_text; i++)
-		sum += str_hash(test->text[i].draft.text);
+	for (int i = 0; i < test->cases.n_text; i++)
+		sum += str_hash(test->cases.text[i].draft.text);
 	return sum;
 }
 
 /* Intervals and a forecast would be true only of a random sample. */
-static void put_decisions(struct terminal *term, const struct profile_test *test,
+static void put_decisions(struct terminal *term, const struct test_result *test,
 			  const struct tally *t)
 {
 	put_share(term, "Defects caught", t->rates.caught);
@@ -325,15 +330,16 @@ static void put_decisions(struct terminal *term, const struct profile_test *test
 	else if (!t->n_silent)
 		terminal_printf(term, "  No case has a defect, so a critic that passes everything "
 				      "would look perfect.\n");
-	if (test->has_more && test->n_wanted < ROWS_MAX)
+	if (test->decisions.has_more && test->options->n_wanted < TEST_SAMPLE_MAX)
 		terminal_printf(
 			term,
 			"  People have judged more texts, which a larger --sample would add.\n");
-	if (test->n_left_out) {
+	if (test->decisions.n_left_out) {
 		terminal_printf(term, "  Left out ");
-		terminal_count(term, test->n_left_out, "text");
-		terminal_say(term, " ({}{}).\n", str_c(test->n_left_out > 1 ? "such as " : ""),
-			     test->left_out);
+		terminal_count(term, test->decisions.n_left_out, "text");
+		terminal_say(term, " ({}{}).\n",
+			     str_c(test->decisions.n_left_out > 1 ? "such as " : ""),
+			     test->decisions.left_out);
 	}
 	terminal_printf(term, "  ");
 	terminal_wrap(term, 2, COLUMNS,
@@ -345,7 +351,7 @@ static void put_decisions(struct terminal *term, const struct profile_test *test
 /* ---- cases to read ---- */
 
 /* Writes one indented line, or as many as the text needs with --verbose. */
-static void put_detail(struct terminal *term, const struct profile_test *test, const char *mark,
+static void put_detail(struct terminal *term, const struct test_result *test, const char *mark,
 		       struct str text)
 {
 	char *line = (char *)arena_str(test->ctx->a, text).p;
@@ -354,7 +360,7 @@ static void put_detail(struct terminal *term, const struct profile_test *test, c
 		*c = ' ';
 
 	const struct str start =
-		test->is_verbose ? str_c(line) : excerpt_start(str_c(line), EXCERPT_BYTES);
+		test->options->is_verbose ? str_c(line) : excerpt_start(str_c(line), EXCERPT_BYTES);
 	const char *rest = start.n < text.n ? " ..." : "";
 
 	terminal_printf(term, "%*s%s", INDENT, "", mark);
@@ -363,10 +369,10 @@ static void put_detail(struct terminal *term, const struct profile_test *test, c
 }
 
 /* Writes the changed words of a copy and a few around them, as they were and as they are. */
-static void put_edit(struct terminal *term, const struct profile_test *test,
+static void put_edit(struct terminal *term, const struct test_result *test,
 		     const struct critic_test_case *copy)
 {
-	const struct str old = test->text[copy->clean].draft.text, new = copy->draft.text;
+	const struct str old = test->cases.text[copy->clean].draft.text, new = copy->draft.text;
 	const size_t head = str_common_head(old, new);
 	const size_t tail = str_common_tail(str_sub(old, head, old.n), str_sub(new, head, new.n));
 	const size_t from = head - excerpt_end(str_sub(old, 0, head), CONTEXT_BYTES).n;
@@ -384,9 +390,9 @@ static void put_edit(struct terminal *term, const struct profile_test *test,
 	}
 }
 
-static void put_case(struct terminal *term, const struct profile_test *test, int i)
+static void put_case(struct terminal *term, const struct test_result *test, int i)
 {
-	const struct critic_test_case *text = &test->text[i];
+	const struct critic_test_case *text = &test->cases.text[i];
 	const struct finding *finding = &test->finding[i];
 
 	terminal_say(term, "  {}", str_c(text->location));
@@ -401,38 +407,39 @@ static void put_case(struct terminal *term, const struct profile_test *test, int
 	terminal_printf(term, "\n");
 	if (text->category.p)
 		put_edit(term, test, text);
-	if (text->reason.p && test->is_verbose)
+	if (text->reason.p && test->options->is_verbose)
 		put_detail(term, test, "Defect: ", text->reason);
-	if (finding->remark.n && (!text->category.p || test->is_verbose))
+	if (finding->remark.n && (!text->category.p || test->options->is_verbose))
 		put_detail(term, test, "Critic: ", finding->remark);
-	if (!text->category.p && test->is_verbose) {
+	if (!text->category.p && test->options->is_verbose) {
 		terminal_printf(term, "%*s", INDENT, "");
 		terminal_block_at(term, INDENT - 2, text->draft.text);
 	}
 }
 
 /* Lists the missed defects, or else the flagged drafts. */
-static void put_cases(struct terminal *term, const struct profile_test *test, bool of_defects)
+static void put_cases(struct terminal *term, const struct test_result *test, bool of_defects)
 {
 	int n = 0;
 
-	for (int i = 0; i < test->n_text; i++) {
+	for (int i = 0; i < test->cases.n_text; i++) {
 		const enum critic_verdict verdict = test->finding[i].verdict;
 
-		if ((test->text[i].category.p != NULL) != of_defects || verdict == CRITIC_SILENT ||
+		if ((test->cases.text[i].category.p != NULL) != of_defects ||
+		    verdict == CRITIC_SILENT ||
 		    verdict == (of_defects ? CRITIC_CAUGHT : CRITIC_PASSED))
 			continue;
 		if (n++ == 0)
 			terminal_printf(term, "\n%s\n",
 					of_defects ? "Missed" : "Flagged, although unchanged");
-		if (n <= LISTED_MAX || test->is_verbose)
+		if (n <= LISTED_MAX || test->options->is_verbose)
 			put_case(term, test, i);
 	}
-	if (n > LISTED_MAX && !test->is_verbose)
+	if (n > LISTED_MAX && !test->options->is_verbose)
 		terminal_printf(term, "  and %d more, which --verbose lists\n", n - LISTED_MAX);
 }
 
-int test_summarize(const struct profile_test *test)
+int test_summarize(const struct test_result *test)
 {
 	const struct tally t = tally_of(test);
 	const struct headline headline = headline_of(test, &t);
@@ -446,13 +453,13 @@ int test_summarize(const struct profile_test *test)
 		put_decisions(&term, test, &t);
 	else
 		put_sample(&term, test, &t);
-	if (test->n_clean < test->n_row)
+	if (test->cases.n_clean < test->sample.n_row)
 		terminal_printf(&term, "  %d of the %d rows got no usable draft%s.\n",
-				test->n_row - test->n_clean, test->n_row,
-				test->is_out_of_money ? " within the budget" : "");
+				test->sample.n_row - test->cases.n_clean, test->sample.n_row,
+				test->budget.is_out_of_money ? " within the budget" : "");
 	if (t.n_silent)
 		terminal_printf(&term, "  %d of the %d drafts got no verdict.\n", t.n_silent,
-				test_n_asked(test));
+				test_n_asked(&test->cases));
 	if (t.rates.flagged.n && !t.has_decisions)
 		put_cost(&term, test, t.rates.flagged);
 	put_cases(&term, test, true);
