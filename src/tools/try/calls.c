@@ -4,18 +4,17 @@
  * A line is written when its attempt ends. If an error or Ctrl-C ends the run first, the attempts
  * that are in flight are written without a response.
  */
-#include "try.h"
+#include "calls.h"
 
 #include <errno.h>
 
 enum { LINE_BYTES_MAX = 4 * REQUEST_BYTES_MAX }; /* for both bodies, escaped */
 
-void calls_begin(const struct trial *trial, struct trial_job *job, const struct call *call,
-		 struct str request)
+void calls_begin(FILE *file, struct trial_job *job, const struct call *call, struct str request)
 {
 	struct json_out o = {.buf = &job->call_line};
 
-	if (!trial->calls)
+	if (!file)
 		return;
 	buf_init(o.buf, LINE_BYTES_MAX);
 	json_open(&o, NULL, '{');
@@ -39,7 +38,7 @@ static void put_ending(struct json_out *o, const struct loop_input *ending)
 	json_put_str(o, "response", http->body);
 }
 
-void calls_end(const struct trial *trial, struct trial_job *job, const struct loop_input *ending)
+void calls_end(FILE *file, struct trial_job *job, const struct loop_input *ending)
 {
 	struct json_out o = {.buf = &job->call_line, .comma = true};
 
@@ -47,18 +46,17 @@ void calls_end(const struct trial *trial, struct trial_job *job, const struct lo
 		return;
 	put_ending(&o, ending);
 	json_close(&o, '}');
-	if (!ferror(trial->calls) &&
-	    (fprintf(trial->calls, "%s\n", o.buf->p) < 0 || fflush(trial->calls) != 0))
+	if (!ferror(file) && (fprintf(file, "%s\n", o.buf->p) < 0 || fflush(file) != 0))
 		terminal_error(NULL, 0, "--calls: the file is incomplete", strerror(errno));
 	buf_release(o.buf);
 }
 
-bool calls_close(const struct trial *trial)
+bool calls_close(FILE *file)
 {
-	if (!trial->calls)
+	if (!file)
 		return true;
 
-	const bool is_complete = !ferror(trial->calls);
+	const bool is_complete = !ferror(file);
 
-	return fclose(trial->calls) == 0 && is_complete;
+	return fclose(file) == 0 && is_complete;
 }

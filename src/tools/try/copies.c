@@ -1,20 +1,22 @@
 /*
  * tools/try/copies.c - --send-to, which sends test copies of the emails that passed.
  */
-#include "try.h"
+#include "copies.h"
 
+#include "core/job/email.h"
 #include "core/job/output.h"
 #include "mailing/send/smtp.h"
 #include "mailing/send/test_copy.h"
+
+enum { COPIES_MAX = 10 };
 
 static int exit_status_of(enum status status)
 {
 	return status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG;
 }
 
-static enum status validate_copy(const struct trial *trial, const struct profile *profile)
+static enum status validate_copy(struct context *ctx, const struct profile *profile, struct str to)
 {
-	struct context *ctx = trial->ctx;
 	struct email email;
 
 	if (!profile->send)
@@ -23,21 +25,18 @@ static enum status validate_copy(const struct trial *trial, const struct profile
 			       "config/manual/sending.md explains",
 			       profile->name.p);
 	email_read_from(ctx->a, profile->send->from, &email);
-	return test_copy_validate(ctx->a, &ctx->settings.smtp, email.from_address, trial->send_to,
-				  &ctx->err);
+	return test_copy_validate(ctx->a, &ctx->settings.smtp, email.from_address, to, &ctx->err);
 }
 
-void try_check_copies(const struct trial *trial)
+void try_check_copies(struct context *ctx, const struct trial_job *jobs, int64_t n, struct str to)
 {
-	struct context *ctx = trial->ctx;
-
-	for (const struct trial_job *job = trial->job; job < trial->job + trial->n_job; job++)
-		if (validate_copy(trial, job->profile) != ST_OK)
+	for (const struct trial_job *job = jobs; job < jobs + n; job++)
+		if (validate_copy(ctx, job->profile, to) != ST_OK)
 			context_fail(ctx,
 				     strcmp(ctx->err.code, "not_an_email") ? EXIT_CONFIG
 									   : EXIT_USAGE,
 				     "--send-to: %s", ctx->err.text);
-	if (!trial->n_job)
+	if (!n)
 		return;
 	struct smtp *smtp = smtp_new(&ctx->settings.smtp);
 	const enum status status = smtp_check(smtp, &ctx->err);
@@ -47,10 +46,9 @@ void try_check_copies(const struct trial *trial)
 		context_fail(ctx, exit_status_of(status), "--send-to: %s", ctx->err.text);
 }
 
-void try_keep_copy(struct trial *trial, struct trial_job *job, const struct history *h,
+void try_keep_copy(struct arena *a, struct trial_job *job, const struct history *h,
 		   const struct draft *draft)
 {
-	struct arena *a = trial->ctx->a;
 	const struct answer answer = answer_of_draft(draft);
 	const struct answer output = output_render(h->arena, h->profile, h->job, &answer);
 	struct err err;
@@ -62,23 +60,22 @@ void try_keep_copy(struct trial *trial, struct trial_job *job, const struct hist
 	}
 }
 
-int try_send_copies(const struct trial *trial)
+int try_send_copies(struct context *ctx, const struct trial_job *jobs, int64_t n, struct str to)
 {
-	struct context *ctx = trial->ctx;
 	struct terminal term = TERMINAL(false);
 	enum status status = ST_OK;
 	int n_sent = 0, n_email = 0;
 
-	for (const struct trial_job *job = trial->job; job < trial->job + trial->n_job; job++) {
-		if (!job->email || ++n_email > TRIAL_COPIES_MAX || status != ST_OK)
+	for (const struct trial_job *job = jobs; job < jobs + n; job++) {
+		if (!job->email || ++n_email > COPIES_MAX || status != ST_OK)
 			continue;
-		status = test_copy_send(&ctx->settings.smtp, job->email, trial->send_to, &ctx->err);
+		status = test_copy_send(&ctx->settings.smtp, job->email, to, &ctx->err);
 		n_sent += status == ST_OK;
 	}
 	if (n_sent) {
 		terminal_printf(&term, "Sent %d test cop%s", n_sent, n_sent == 1 ? "y" : "ies");
-		terminal_say(&term, " to {}{}.\n", trial->send_to,
-			     str_c(n_sent == TRIAL_COPIES_MAX && n_email > n_sent
+		terminal_say(&term, " to {}{}.\n", to,
+			     str_c(n_sent == COPIES_MAX && n_email > n_sent
 					   ? ", which is the maximum"
 					   : ""));
 	} else if (!n_email) {

@@ -2,7 +2,7 @@
  * tools/try/critic.c - warns when a critic fails nearly every draft, which would fill the review
  * queue. It only reports: no verdict changes because a critic seems confused.
  */
-#include "try.h"
+#include "critic.h"
 
 #include <errno.h>
 
@@ -32,11 +32,13 @@ void try_count_verdicts(struct trial_job *job, const struct history *h)
 	}
 }
 
-static void put_if_weak(struct terminal *term, const struct trial *trial, const struct profile *p)
+static void put_if_weak(struct terminal *term, const struct context *ctx,
+			const struct trial_job *jobs, int64_t n, const char *path,
+			const struct profile *p)
 {
 	int n_job = 0, n_judged = 0, n_rejected = 0;
 
-	for (const struct trial_job *job = trial->job; job < trial->job + trial->n_job; job++) {
+	for (const struct trial_job *job = jobs; job < jobs + n; job++) {
 		if (job->profile != p)
 			continue;
 		n_job += job->n_judged > 0;
@@ -54,23 +56,24 @@ static void put_if_weak(struct terminal *term, const struct trial *trial, const 
 			n_rejected, n_judged);
 	terminal_shell_word(term, program_invocation_name);
 	terminal_say(term, " profile test {} --from", p->name);
-	terminal_shell_word(term, strcmp(trial->path, "-") == 0 ? "FILE" : trial->path);
+	terminal_shell_word(term, strcmp(path, "-") == 0 ? "FILE" : path);
 	terminal_printf(term, "\n");
 	terminal_say(term, "  - Use another model: change the id and prices of models.{} in {}\n",
-		     p->model[ROLE_CRITIC].name, str_c(trial->ctx->settings.path));
+		     p->model[ROLE_CRITIC].name, str_c(ctx->settings.path));
 	terminal_say(term, "  - Rely on the checks alone: set `mode: repair` in {}.yaml\n",
-		     str_c(settings_profile_path(trial->ctx->a, &trial->ctx->settings, p->name)));
+		     str_c(settings_profile_path(ctx->a, &ctx->settings, p->name)));
 	terminal_printf(term, "    A draft may then only copy figures, not calculate them.\n\n");
 }
 
-void try_put_weak_critics(struct terminal *term, const struct trial *trial)
+void try_put_weak_critics(struct terminal *term, const struct context *ctx,
+			  const struct trial_job *jobs, int64_t n, const char *path)
 {
-	for (int i = 0; i < trial->n_job; i++) {
+	for (int i = 0; i < n; i++) {
 		int first = 0;
 
-		while (trial->job[first].profile != trial->job[i].profile)
+		while (jobs[first].profile != jobs[i].profile)
 			first++;
 		if (first == i)
-			put_if_weak(term, trial, trial->job[i].profile);
+			put_if_weak(term, ctx, jobs, n, path, jobs[i].profile);
 	}
 }

@@ -6,15 +6,21 @@
  * as for an invalid API key or an outage, the whole run ends with an error. Only rate limits are
  * waited out.
  */
-#include "try.h"
+#include "driver.h"
 
 #include "base/core/array.h"
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
 #include "base/time/duration.h"
+#include "calls.h"
+#include "copies.h"
+#include "critic.h"
 #include "io/llm/api/api.h"
 #include "io/llm/probe.h"
 #include "io/llm/retry.h"
+#include "outcome.h"
+#include "rejections.h"
+#include "steps.h"
 
 #include <signal.h>
 #include <sys/param.h>
@@ -36,6 +42,7 @@ struct driver {
 	struct reactor *reactor;
 	struct runs *runs;
 	struct progress progress;
+	struct rejections rejections;
 	int64_t n_started, n_printed;
 	int64_t arriving_no;	      /* the number of the job whose message is being read */
 	struct call_failure *failure; /* the latest of each model, in the order of the settings */
@@ -106,7 +113,7 @@ static void print_job(struct driver *d, struct trial_job *job)
 	if (!job->has_ended && d->is_over && job->rejected)
 		terminal_say(&job->text, "{}  unfinished\n", job->title);
 	if (job->has_ended || d->is_over)
-		try_put_rejections(d->trial, job);
+		try_put_rejections(&d->rejections, job);
 	if (job->text.text.n)
 		progress_clear(&d->progress);
 	terminal_print(&job->text);
@@ -171,7 +178,7 @@ static void replied(void *owner, int64_t job_no, const struct response *response
 {
 	struct driver *d = owner;
 
-	try_keep_response(d->trial, job_of(d, job_no), response, body);
+	try_keep_response(d->trial->ctx->a, job_of(d, job_no), response, body);
 }
 
 /* The jobs that have run give the rates for the rest of the file. */
@@ -216,10 +223,10 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 		d->limited_mono_ms = 0;
 	}
 	if (rows->step.rejected.p)
-		try_add_rejection(trial, job, out);
-	if (trial->is_verbose && out->step_no == 0)
+		try_add_rejection(trial->ctx->a, job, out);
+	if (trial->options->is_verbose && out->step_no == 0)
 		terminal_say(&job->text, "--- {}\n", job->title);
-	if (trial->is_verbose)
+	if (trial->options->is_verbose)
 		try_put_step(&job->text, rows, out, h);
 	if (!rows->outcome)
 		return;
@@ -229,8 +236,8 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 
 	try_put_outcome(job, rows, h);
 	try_count_verdicts(job, h);
-	if (trial->send_to.p && (rows->output || is_high_stakes))
-		try_keep_copy(trial, job, h, &h->draft[rows->outcome->draft_no]);
+	if (trial->options->send_to.p && (rows->output || is_high_stakes))
+		try_keep_copy(trial->ctx->a, job, h, &h->draft[rows->outcome->draft_no]);
 	job->result = results_format(trial->ctx->a, &trial->results, rows, h);
 	job->has_ended = true;
 	trial->n_ended++;
@@ -249,7 +256,7 @@ static void attempt_began(void *owner, int64_t job_no, const struct call *call, 
 
 	job->call = *call;
 	job->sent_mono_ms = clock_mono_ms();
-	calls_begin(d->trial, job, call, request);
+	calls_begin(d->trial->calls, job, call, request);
 }
 
 static void attempt_ended(void *owner, int64_t job_no, const struct loop_input *ending)
@@ -258,7 +265,7 @@ static void attempt_ended(void *owner, int64_t job_no, const struct loop_input *
 	struct trial_job *job = job_of(d, job_no);
 
 	job->sent_mono_ms = 0;
-	calls_end(d->trial, job, ending);
+	calls_end(d->trial->calls, job, ending);
 }
 
 static struct str describe_failure(struct arena *a, const struct call *call,
@@ -321,7 +328,7 @@ static void attempt_failed(void *owner, int64_t job_no, const struct model *m,
 	struct trial_job *job = job_of(d, job_no);
 
 	job->failure = describe_failure(a, &job->call, response, http_status);
-	if (d->trial->is_verbose)
+	if (d->trial->options->is_verbose)
 		terminal_say(&job->text, "  {}\n", job->failure);
 	if (model_is_tool(m) || d->exit_status != EXIT_DONE)
 		return;
@@ -434,7 +441,8 @@ static enum status connect_models(const struct driver *d, struct err *err)
 	for (int i = 0; i < services->settings->n_model; i++) {
 		struct service *service = &services->model[i];
 
-		if (status == ST_OK && try_uses_model(d->trial, service->model))
+		if (status == ST_OK &&
+		    try_uses_model(d->trial->job, d->trial->n_job, service->model))
 			status = service_connect(service, true, err);
 	}
 	return status;
@@ -466,7 +474,7 @@ static void run_to_end(struct driver *d)
 	progress_clear(&d->progress);
 
 	for (int64_t i = 0; i < d->n_started; i++)
-		calls_end(d->trial, &d->trial->job[i], NULL);
+		calls_end(d->trial->calls, &d->trial->job[i], NULL);
 
 	/* After an error or a signal, finished jobs may be waiting behind an unfinished one. */
 	for (; d->n_printed < d->n_started; d->n_printed++)
@@ -480,6 +488,7 @@ int try_run_jobs(struct trial *trial)
 	struct driver d = {.trial = trial,
 			   .reactor = reactor_new(),
 			   .progress = progress_start(),
+			   .rejections = {.a = ctx->a, .is_verbose = trial->options->is_verbose},
 			   .failure =
 				   arena_array(ctx->a, struct call_failure, ctx->settings.n_model),
 			   .last_failure = &no_failure};

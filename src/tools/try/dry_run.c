@@ -1,7 +1,7 @@
 /*
  * tools/try/dry_run.c - shows what a job's values become, and what a model would be sent.
  */
-#include "try.h"
+#include "dry_run.h"
 
 #include "base/os/clock.h"
 #include "core/job/standard.h"
@@ -48,7 +48,7 @@ static struct str explain(const struct history *history, const struct finish *fi
 }
 
 /* The loop's first step renders the prompt, so only the random nonce differs from a real run. */
-static void take_first_step(struct trial *trial, struct arena *a, struct str title,
+static void take_first_step(struct dry_run *run, struct arena *a, struct str title,
 			    struct job_line *line, struct terminal *term)
 {
 	struct prompt prompt = PROMPT;
@@ -62,20 +62,21 @@ static void take_first_step(struct trial *trial, struct arena *a, struct str tit
 
 	if (loop_step(loop, &started, &out) != ST_OK)
 		BUG("a new loop does not start");
-	trial->n_stopped += out.finished;
+	run->n_stopped += out.finished;
 	if (out.finished)
 		terminal_say(term, "  It would end before its first call: {}\n",
 			     explain(loop_history(loop), &out.finish));
-	else if (out.call->role != ROLE_TOOL && !trial->first_prompt.text.n)
-		put_prompt(&trial->first_prompt, title, out.call, &prompt);
+	else if (out.call->role != ROLE_TOOL && !run->first_prompt.text.n)
+		put_prompt(&run->first_prompt, title, out.call, &prompt);
 	prompt_release(&prompt);
 }
 
-void try_dry_run(struct trial *trial, struct arena *a, struct str title, struct job_line *line)
+void try_dry_run(struct dry_run *run, struct arena *a, const struct kinds *kinds, struct str title,
+		 struct job_line *line)
 {
 	const bool is_standard = standard_is_used(&line->job);
-	const int64_t n_alike = is_standard ? trial->kinds.n_standard : trial->kinds.n_model;
-	const bool had_stopped = trial->n_stopped;
+	const int64_t n_alike = is_standard ? kinds->n_standard : kinds->n_model;
+	const bool had_stopped = run->n_stopped;
 	struct terminal term = TERMINAL(false);
 
 	terminal_say(&term, "{}\n", title);
@@ -85,13 +86,13 @@ void try_dry_run(struct trial *trial, struct arena *a, struct str title, struct 
 	if (is_standard)
 		terminal_block(&term, line->job.standard_text->text);
 	else
-		take_first_step(trial, a, title, line, &term);
+		take_first_step(run, a, title, line, &term);
 	terminal_printf(&term, "\n");
 
-	const bool is_first_of_its_kind = n_alike == 1 || (trial->n_stopped && !had_stopped);
+	const bool is_first_of_its_kind = n_alike == 1 || (run->n_stopped && !had_stopped);
 
-	if (trial->n_job < trial->n_first || (is_first_of_its_kind && !trial->has_first)) {
-		trial->n_printed++;
+	if (run->n_printed < run->n_first || (is_first_of_its_kind && run->shows_each_kind)) {
+		run->n_printed++;
 		terminal_print(&term);
 	}
 	buf_release(&term.text);

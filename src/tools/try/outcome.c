@@ -7,12 +7,14 @@
  *	  Subject  | Invoice INV-7 is overdue
  *	  Body     | Dear Dana Miller,
  */
-#include "try.h"
+#include "outcome.h"
 
 #include "base/number/decimal.h"
+#include "core/job/email.h"
 #include "core/job/stakes.h"
 #include "core/loop/disputed.h"
 #include "core/loop/refinement.h"
+#include "mailing/batch/kinds.h"
 
 #include <ctype.h>
 #include <sys/param.h>

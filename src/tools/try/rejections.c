@@ -8,7 +8,9 @@
  * A faulty server fails every job alike, so a reason comes with its response only the first few
  * times, and a hint is printed once for each role.
  */
-#include "try.h"
+#include "rejections.h"
+
+#include "outcome.h"
 
 #include <ctype.h>
 
@@ -85,21 +87,21 @@ static struct str reasoning_hint(struct arena *a, const struct trial_job *job,
 			    STR_ARG(model->name));
 }
 
-void try_keep_response(struct trial *trial, struct trial_job *job, const struct response *response,
+void try_keep_response(struct arena *a, struct trial_job *job, const struct response *response,
 		       struct str body)
 {
 	const struct str text =
 		str_trim(response->class == RESPONSE_refused ? response->detail : response->text);
 
-	job->hint = reasoning_hint(trial->ctx->a, job, response);
+	job->hint = reasoning_hint(a, job, response);
 	if (!job->hint.p)
-		job->hint = size_hint(trial->ctx->a, &job->call, response);
+		job->hint = size_hint(a, &job->call, response);
 	if (!body.p)
 		job->response = str_c(text.n ? "(it quotes the key)" : NULL);
 	else if (text.n)
-		job->response = start_of(trial->ctx->a, text, TEXT_BYTES_MAX);
+		job->response = start_of(a, text, TEXT_BYTES_MAX);
 	else /* the body shows what came instead of a text */
-		job->response = start_of(trial->ctx->a, body, BODY_BYTES_MAX);
+		job->response = start_of(a, body, BODY_BYTES_MAX);
 }
 
 static struct str schema_hint(struct arena *a, const struct model *model)
@@ -119,9 +121,8 @@ static struct str schema_hint(struct arena *a, const struct model *model)
 			    STR_ARG(model->name), has_json_mode ? "json_object or none" : "none");
 }
 
-void try_add_rejection(struct trial *trial, struct trial_job *job, const struct loop_output *out)
+void try_add_rejection(struct arena *a, struct trial_job *job, const struct loop_output *out)
 {
-	struct arena *a = trial->ctx->a;
 	const struct rejection *why = &out->parsed->rejection;
 	const struct str caller = out->role == ROLE_TOOL
 					  ? arena_str(a, out->model->id)
@@ -145,16 +146,16 @@ void try_add_rejection(struct trial *trial, struct trial_job *job, const struct 
 }
 
 /* Returns how often it has been called with this text, including now. Borrows the text. */
-static int count_note(struct trial *trial, struct str text)
+static int count_note(struct rejections *all, struct str text)
 {
-	struct printed_note *note = trial->printed;
+	struct printed_note *note = all->printed;
 
 	while (note && !str_eq(note->text, text))
 		note = note->next;
 	if (!note) {
-		note = arena_alloc(trial->ctx->a, sizeof(*note));
-		*note = (struct printed_note){.next = trial->printed, .text = text};
-		trial->printed = note;
+		note = arena_alloc(all->a, sizeof(*note));
+		*note = (struct printed_note){.next = all->printed, .text = text};
+		all->printed = note;
 	}
 	return ++note->n;
 }
@@ -171,9 +172,9 @@ static struct str kind_of(struct arena *a, struct str caller, struct str note)
 	return arena_take(a, &kind);
 }
 
-void try_put_rejections(struct trial *trial, struct trial_job *job)
+void try_put_rejections(struct rejections *all, struct trial_job *job)
 {
-	struct arena *a = trial->ctx->a;
+	struct arena *a = all->a;
 
 	for (const struct rejected_response *r = job->rejected; r; r = r->next) {
 		const char *times = r->n > 1 ? arena_printf(a, ", %d times", r->n).p : "";
@@ -181,10 +182,10 @@ void try_put_rejections(struct trial *trial, struct trial_job *job)
 		try_put_note(job, "Rejected",
 			     arena_printf(a, "%s%s: %s", r->caller.p, times, r->reason.p));
 		if (r->start.n &&
-		    (trial->is_verbose ||
-		     count_note(trial, kind_of(a, r->caller, r->reason)) <= RESPONSES_PER_REASON))
+		    (all->is_verbose ||
+		     count_note(all, kind_of(a, r->caller, r->reason)) <= RESPONSES_PER_REASON))
 			try_put_note(job, "Response", r->start);
-		if (r->hint.p && count_note(trial, kind_of(a, r->caller, r->hint)) == 1)
+		if (r->hint.p && count_note(all, kind_of(a, r->caller, r->hint)) == 1)
 			try_put_note(job, "Hint", r->hint);
 	}
 }

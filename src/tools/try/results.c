@@ -1,8 +1,9 @@
 /*
  * tools/try/results.c - saves the results to the file of --out, as CSV or as outcome events.
  */
-#include "try.h"
+#include "results.h"
 
+#include "base/os/terminal.h"
 #include "tools/export/export.h"
 
 #include <errno.h>

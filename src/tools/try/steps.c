@@ -1,7 +1,7 @@
 /*
  * tools/try/steps.c - describes each step of a job, for --verbose.
  */
-#include "try.h"
+#include "steps.h"
 
 #include "base/number/decimal.h"
 #include "core/loop/compare.h"

@@ -1,0 +1,26 @@
+/*
+ * tools/try/results.h - the file of --out.
+ */
+#ifndef TOOLS_TRY_RESULTS_H
+#define TOOLS_TRY_RESULTS_H
+
+#include "worker/run/run.h"
+
+#include <stdio.h>
+
+struct results {
+	FILE *file;	       /* NULL: nothing is saved */
+	struct export *export; /* the rows if it is CSV; otherwise NULL */
+};
+
+/* Opens the file without truncating it yet. Sets errno on failure. */
+bool results_open(struct results *, const char *path);
+/* Returns what to save for a job that has ended, in @a. */
+struct str results_format(struct arena *a, const struct results *, const struct step_rows *last,
+			  const struct history *);
+/* Saves that. On failure, it prints the error and returns false. */
+bool results_add(struct results *, struct str result);
+/* Sets errno on failure. */
+bool results_close(struct results *);
+
+#endif
