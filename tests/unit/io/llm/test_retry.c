@@ -98,6 +98,33 @@ static void failures_during_an_outage_count_little_after_it(void **state)
 	assert_true(retry_blame(&blame, RESPONSE_rejected, 0));
 }
 
+static int n_attempts_without_probes(enum response_class class, int64_t retry_after_ms)
+{
+	const struct response response = {.class = class, .retry_after_ms = retry_after_ms};
+	struct retry_state state = {0};
+	int n = 1;
+
+	while (retry_without_probes(&state, &response, 0) >= 0)
+		n++;
+	return n;
+}
+
+static void without_probes_a_bad_request_gets_as_many_attempts(void **state)
+{
+	for (enum response_class class = 0; class < N_RESPONSE_CLASSES; class ++)
+		if (retry_may_be_request_error(class))
+			assert_int_equal(n_attempts_without_probes(class, -1),
+					 n_attempts_at(class, 0));
+}
+
+static void without_probes_only_a_short_outage_is_waited_out(void **state)
+{
+	assert_int_equal(n_attempts_without_probes(RESPONSE_overloaded, -1), 6);
+	assert_int_equal(n_attempts_without_probes(RESPONSE_rate_limited, LONG_WAIT_MS), 6);
+	assert_int_equal(n_attempts_without_probes(RESPONSE_rate_limited, LONG_WAIT_MS + 1), 1);
+	assert_int_equal(n_attempts_without_probes(RESPONSE_credentials, -1), 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -109,6 +136,8 @@ int main(void)
 		cmocka_unit_test(a_busy_provider_is_not_probed_at_once),
 		cmocka_unit_test(a_request_gets_more_attempts_while_the_model_has_errors),
 		cmocka_unit_test(failures_during_an_outage_count_little_after_it),
+		cmocka_unit_test(without_probes_a_bad_request_gets_as_many_attempts),
+		cmocka_unit_test(without_probes_only_a_short_outage_is_waited_out),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
