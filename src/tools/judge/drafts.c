@@ -8,7 +8,7 @@
 #include "drafts.h"
 
 #include "core/job/variables.h"
-
+#include "core/record/decision.h"
 #include "core/record/row.h"
 
 enum { DRAFTS_MAX = 2, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
@@ -32,28 +32,6 @@ struct side {
 	struct draft draft;
 };
 
-/* @ranges is the column draft.fields: the start and the length of each field, as JSON. */
-static struct draft read_draft(struct arena *a, const struct profile *profile, struct str text,
-			       struct str ranges)
-{
-	struct field *field = arena_array(a, struct field, profile->n_field);
-	struct draft draft = {.from = -1, .text = arena_str(a, text), .field = field};
-	struct json *object = NULL;
-	struct err err;
-
-	if (ranges.p && json_read(ranges, &object, &err) == JSON_OK) {
-		for (int i = 0; i < profile->n_field; i++) {
-			const struct json *span = json_get(object, profile->field[i].p);
-
-			field[draft.n_field++] = (struct field){.name = profile->field[i],
-								.at = json_int(json_item(span, 0)),
-								.n = json_int(json_item(span, 1))};
-		}
-		json_free(object);
-	}
-	return draft;
-}
-
 static bool read_side(struct arena *a, const struct pg_rows *rows, int i, struct profiles *profiles,
 		      struct side *side, struct err *err)
 {
@@ -61,14 +39,15 @@ static bool read_side(struct arena *a, const struct pg_rows *rows, int i, struct
 				    .payload = pg_bytes(rows, a, i, COLUMN_PAYLOAD),
 				    .formatted_values = pg_text(rows, i, COLUMN_VALUES)};
 	const uint8_t *sha = (const uint8_t *)pg_bytes(rows, a, i, COLUMN_SHA).p;
+	const struct answer text = decision_stored_text(
+		a, arena_str(a, pg_text(rows, i, COLUMN_TEXT)), pg_text(rows, i, COLUMN_FIELDS));
 
 	side->job = arena_alloc(a, sizeof(*side->job));
 	if (profiles_pinned(profiles, sha, pg_text(rows, i, COLUMN_PROFILE), &side->profile, err) !=
 		    ST_OK ||
 	    !job_load(a, &row, side->profile, side->job, err))
 		return false;
-	side->draft = read_draft(a, side->profile, pg_text(rows, i, COLUMN_TEXT),
-				 pg_text(rows, i, COLUMN_FIELDS));
+	side->draft = draft_of_answer(&text);
 	return true;
 }
 
