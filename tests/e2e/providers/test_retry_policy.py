@@ -53,7 +53,7 @@ def profile_test(stack, gateway, folder):
     row = job("row")
     (folder / "rows.jsonl").write_text(json.dumps(row))
     rows = f"--from={folder}/rows.jsonl"
-    stack.draftmill(
+    return stack.draftmill(
         "profile", "test", row["profile"], rows, gateway.option, env=SPEEDUP, check=False
     )
 
@@ -82,6 +82,28 @@ def test_a_failing_request_gets_as_many_attempts(
     gateway.refuse = lambda body, is_probe: not is_probe and status
     caller(stack, gateway, tmp_path)
     assert len(gateway.log) == n_attempts
+
+
+@CALLERS
+def test_a_rejected_key_is_read_again(stack, gateway, tmp_path, monkeypatch, caller):
+    key = tmp_path / "key"
+    key.write_text("expired")
+    monkeypatch.setitem(stack.settings, "DRAFTMILL_PROVIDERS_OPENAI_KEY", f"file:{key}")
+
+    def refuse(body, is_probe):
+        if len(gateway.log) > 1:
+            return None
+        key.write_text(stack.environment()["OPENAI_API_KEY"])
+        return 401
+
+    gateway.refuse = refuse
+    caller(stack, gateway, tmp_path)
+    assert gateway.log[1] == gateway.log[0]
+
+
+def test_a_request_that_is_too_large_is_no_temporary_error(stack, gateway, tmp_path):
+    gateway.refuse = lambda body, is_probe: 413
+    assert profile_test(stack, gateway, tmp_path).returncode == 78
 
 
 @CALLERS
