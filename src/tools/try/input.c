@@ -312,7 +312,7 @@ static void read_input(struct reader *r)
 			if (r->options->is_verbose)
 				terminal_error(name, line.row_no, line.error, line.why.text);
 		} else if (is_full) {
-			r->input.n_untried += line.job != NULL;
+			r->input.n_untried += got == JOBFILE_JOB || got == JOBFILE_BAD_JOB;
 			if (got == JOBFILE_JOB)
 				count_untried(r, line.job, line.row_no);
 		} else if (got == JOBFILE_JOB || got == JOBFILE_BAD_JOB) {
