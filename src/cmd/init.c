@@ -22,34 +22,13 @@ enum { SAMPLE_BYTES_MAX = 40 };
 
 /* ---- the file ---- */
 
-/* Returns a name or a cell that shows whether the encoding is right. */
-static const char *non_ascii_sample(const struct init *init)
-{
-	for_columns(c, init, ANY)
-		for (int i = -1; i < c->n_cell; i++) {
-			const struct str text = i < 0 ? c->path : c->cell[i];
-
-			if ((size_t)text_code_points(text) < text.n)
-				return printable(init->a, str_cut(text, SAMPLE_BYTES_MAX));
-		}
-	return "";
-}
-
+/* Nothing is proposed, because a file is valid in many encodings, and right in only one. */
 static void ask_encoding(struct init *init)
 {
-	struct question question = {"encoding",
-				    .text = "The file is not Unicode. What is its encoding?"};
+	const struct question question = {
+		"encoding", .text = "The file is not Unicode. What is its encoding "
+				    "(input.encoding), such as windows-1252 or CP932?"};
 
-	init->encoding = str_c(decode_guess(init->path));
-	if (init->encoding.p && survey_columns(init)) {
-		question.proposal = init->encoding.p;
-		question.text =
-			arena_printf(init->a,
-				     "The file is not Unicode. As %s, it has \"%s\". What is "
-				     "its encoding?",
-				     question.proposal, non_ascii_sample(init))
-				.p;
-	}
 	for (;;) {
 		init->encoding = ask(init, &question);
 		if (!decode_supports(init->encoding.p))

@@ -27,10 +27,6 @@ void decode_free(struct decode *); /* accepts NULL */
  * byte; all text before it has been returned. ST_DOWN: the file cannot be read. */
 enum status decode_next(struct decode *, struct str *out, struct err *err) MUST_CHECK;
 
-/* Returns the likeliest encoding of a file that is not Unicode, or NULL. It is only a guess, which
- * a person must confirm. The name is static. */
-const char *decode_guess(const char *path);
-
 /* Returns how many bytes of the file have been decoded. */
 int64_t decode_bytes(const struct decode *);
 

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <strings.h>
 #include <unicode/ucnv.h>
-#include <unicode/ucsdet.h>
 #include <unicode/ustring.h>
 
 enum { IN_BYTES = 1 << 14, UNITS_MAX = 4 * IN_BYTES, OUT_BYTES = 3 * UNITS_MAX };
@@ -168,39 +167,6 @@ const char *decode_detect(FILE *f, const char *otherwise)
 		return marked;
 	return !otherwise || (fseeko(f, start, SEEK_SET) == 0 && is_utf8_text(f)) ? "UTF-8"
 										  : otherwise;
-}
-
-const char *decode_guess(const char *path)
-{
-	FILE *f = fopen(path, "re");
-	struct buf cell = BUF(IN_BYTES), sample = BUF(OUT_BYTES);
-	UErrorCode error = U_ZERO_ERROR;
-	bool is_ascii = true;
-
-	/* Only the cells that are not ASCII tell encodings apart. */
-	for (int c; f && !sample.full && (c = getc(f)) != EOF;) {
-		buf_putc(&cell, (char)c);
-		is_ascii &= c < 0x80;
-		if (c != '\n' && c != ',' && c != ';')
-			continue;
-		if (!is_ascii)
-			buf_str(&sample, buf_view(&cell));
-		buf_clear(&cell);
-		is_ascii = true;
-	}
-	UCharsetDetector *detector = ucsdet_open(&error);
-
-	ucsdet_setText(detector, buf_view(&sample).p, (int32_t)sample.n, &error);
-	const UCharsetMatch *match = ucsdet_detect(detector, &error);
-	const char *name = match ? ucsdet_getName(match, &error) : NULL;
-
-	ucsdet_close(detector);
-	buf_release(&cell);
-	buf_release(&sample);
-	if (f)
-		(void)fclose(f);
-	/* The next file from the same system may have a euro sign. */
-	return name && strcmp(name, "ISO-8859-1") == 0 ? "windows-1252" : name;
 }
 
 int64_t decode_bytes(const struct decode *d)

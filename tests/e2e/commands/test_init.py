@@ -314,21 +314,22 @@ def test_the_table_is_aligned_and_cannot_control_the_terminal(stack, export):
 
 
 @pytest.mark.parametrize(
-    "text, encoding, proposal",
+    "text, encoding, answer",
     [
         ((EXPORTS / "excel-de.csv").read_text("cp1252"), "cp1252", "windows-1252"),
         ("番号,氏名,ご用件\n1,山田 花子,お支払いのお願い\n2,佐藤 太郎,ご契約の更新について\n", "cp932", "Shift_JIS"),
     ],
     ids=["de", "ja"],
 )
-def test_the_encoding_is_proposed_with_a_sample(stack, profile, export, text, encoding, proposal):
+def test_the_encoding_is_asked_for(stack, profile, export, text, encoding, answer):
     path = export(text, encoding)
     status, screen = converse(
         stack,
         path,
+        "",
         "morse",
         "ascii",
-        "",
+        answer,
         "",
         "Say hello.",
         "1",
@@ -341,7 +342,7 @@ def test_the_encoding_is_proposed_with_a_sample(stack, profile, export, text, en
         "",
         "",
     )
-    assert status == 0 and f"encoding: {proposal}" in profile.read_text()
+    assert status == 0 and f"encoding: {answer}" in profile.read_text()
     golden(screen)
     assert_sent(
         sent_by_next_command(stack, screen, text.count("\n") - 1),
