@@ -18,9 +18,8 @@
 #ifndef MAPPING_FORMATS_H
 #define MAPPING_FORMATS_H
 
+#include "mapping/conventions.h"
 #include "mapping/input.h"
-
-enum convention { DAY_FIRST, MONTH_FIRST, DECIMAL_POINT, DECIMAL_COMMA, N_CONVENTIONS };
 
 /* What the rows of one file have shown so far. Set the first two members, and zero the rest. */
 struct format_survey {

@@ -17,36 +17,6 @@
 
 enum { MONTHS = 12, YEAR_DIGITS = 4, GROUP_DIGITS = 3, QUOTED_BYTES_MAX = 40 };
 
-/* ---- formats ---- */
-
-/* Returns N_CONVENTIONS if there is no other format, as for yyyy/M/d or "d MMM yyyy". */
-static enum convention convention_of(const struct value_spec *spec)
-{
-	if (!spec->format.p)
-		return N_CONVENTIONS;
-	if (str_ends(spec->format, STR_OF("56")))
-		return str_ends(spec->format, STR_OF(".56")) ? DECIMAL_POINT : DECIMAL_COMMA;
-	const int64_t day = str_find(spec->format, STR_OF("d"), 0);
-	const int64_t month = str_find(spec->format, STR_OF("M"), 0);
-
-	if (day < 0 || str_has(spec->format, "MMM") ||
-	    str_find(spec->format, STR_OF("y"), 0) < MAX(day, month))
-		return N_CONVENTIONS;
-	return day < month ? DAY_FIRST : MONTH_FIRST;
-}
-
-static struct str other_format(struct arena *a, const struct value_spec *spec)
-{
-	if (convention_of(spec) >= DECIMAL_POINT)
-		return str_c(convention_of(spec) == DECIMAL_POINT ? "1.234,56" : "1,234.56");
-	char *pattern = (char *)arena_str(a, spec->format).p;
-
-	for (char *c = pattern; *c != 'y'; c++)
-		if (*c == 'd' || *c == 'M')
-			*c = *c == 'd' ? 'M' : 'd';
-	return str_c(pattern);
-}
-
 /* ---- one cell ---- */
 
 /* These two save parsing in a file that never confirms its format. They return false for a cell
@@ -86,52 +56,46 @@ struct place {
 	bool seeks_marks;
 };
 
-/* Returns the value of a cell in @format, or the absent string if it does not fit. */
-static struct str reading_of(const struct place *at, const struct value_spec *spec,
-			     struct str format, struct str cell)
+static struct readings readings_of(const struct place *at, const struct value_spec *spec,
+				   const struct str format[2], struct str cell)
 {
-	const struct value_spec date = {VARIABLE_DATE, .format = format, .zone = STR("UTC"),
+	const struct value_spec date = {VARIABLE_DATE, .zone = STR("UTC"),
 					.input_zone = STR("UTC")};
 	struct value_context context = {0};
-	struct value_spec number = *spec;
-	struct variable day = {0};
 
-	if (convention_of(spec) < DECIMAL_POINT)
-		return value_read(at->m->a, &date, cell, &context, &day, NULL) ? day.value
-									       : str_c(NULL);
-	if (at->m->input)
+	if (convention_of(spec->format) < DECIMAL_POINT)
+		spec = &date;
+	else if (at->m->input)
 		context.currency = mapper_reference(at->m, spec->currency_from, at->row);
-	number.format = format;
-	return value_read_number(at->m->a, &number, cell, &context, NULL);
+	return convention_read(at->m->a, spec, format, cell, &context);
 }
 
 static void add_cell(const struct place *at, const struct value_spec *spec, struct str cell)
 {
-	const enum convention convention = convention_of(spec);
+	const enum convention convention = convention_of(spec->format);
 	struct format_findings *found = &at->survey->of[convention];
 	struct arena *a = at->m->a;
 
 	if (!(convention >= DECIMAL_POINT ? may_number_tell(found, spec->format, cell.p)
 					  : may_date_tell(found, spec->format, cell.p)))
 		return;
-	const struct str format = other_format(a, spec);
-	const struct str own = reading_of(at, spec, spec->format, cell);
-	const struct str other = reading_of(at, spec, format, cell);
+	const struct str format[2] = {spec->format, convention_other_format(a, spec->format)};
+	const struct readings read = readings_of(at, spec, format, cell);
 	const struct str quote =
 		arena_printf(a, "row %lld has \"%.*s\" in %.*s", (long long)at->row->no,
 			     STR_ARG(str_cut(str_trim(cell), QUOTED_BYTES_MAX)),
 			     STR_ARG(str_cut(at->column, QUOTED_BYTES_MAX)));
 
-	if (own.p && !other.p)
+	if (read.only == 0)
 		found->is_confirmed = true;
-	else if (!own.p && other.p && !at->row->is_dropped && !found->invalid.p)
+	else if (read.only == 1 && !at->row->is_dropped && !found->invalid.p)
 		found->invalid = arena_printf(
 			at->survey->arena, "%s, which fits \"%s\" but not the profile's \"%.*s\"",
-			quote.p, format.p, STR_ARG(spec->format));
-	else if (own.p && !str_eq(own, other) && !found->ambiguous.p)
+			quote.p, format[1].p, STR_ARG(spec->format));
+	else if (read.is_ambiguous && !found->ambiguous.p)
 		found->ambiguous = arena_printf(at->survey->arena,
 						"%s, which would be read as %s but may mean %s",
-						quote.p, own.p, other.p);
+						quote.p, read.value[0].p, read.value[1].p);
 }
 
 /* ---- amounts without a format ---- */
@@ -202,7 +166,7 @@ static bool is_open(const struct format_survey *survey, const struct declaration
 	for (int i = 0; i < d->n_member; i++)
 		if (is_open(survey, &d->member[i]))
 			return true;
-	const enum convention convention = convention_of(&d->value);
+	const enum convention convention = convention_of(d->value.format);
 
 	return convention != N_CONVENTIONS && !survey->of[convention].is_confirmed;
 }

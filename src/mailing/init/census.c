@@ -2,7 +2,7 @@
  * mailing/init/census.c - reads an export as `submit` would, and only counts what becomes of its
  * rows.
  */
-#include "mailing/init/census.h"
+#include "census.h"
 
 #include "base/core/memory.h"
 #include "mailing/batch/addresses.h"

@@ -5,14 +5,20 @@
  * such as "Disputed", its rows are then skipped and reported instead of being written to.
  * An opt-out is never left to a default: its condition is written, or else it must be answered.
  */
-#include "mailing/init/init.h"
+#include "filter.h"
 
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/text/text.h"
+#include "cells.h"
 #include "core/job/job.h"
+#include "guess.h"
 #include "mapping/filter_role.h"
+#include "preview.h"
+#include "scalar.h"
+#include "show.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <sys/param.h>
@@ -54,7 +60,7 @@ static enum division division_of(const struct column *c)
 	return BY_VALUE;
 }
 
-static void divide(struct init *init, struct column *c, enum division division)
+static void divide(struct dialogue *d, struct column *c, enum division division)
 {
 	static const char *const signs[N_SIGNS] = {"positive", "zero", "negative"};
 	const int n = division == BY_VALUE ? c->n_distinct : division == BY_SIGN ? N_SIGNS : 1;
@@ -64,7 +70,7 @@ static void divide(struct init *init, struct column *c, enum division division)
 
 	c->division = division;
 	c->n_choice = n + 1;
-	c->choice = arena_array(init->a, struct tally, c->n_choice);
+	c->choice = arena_array(d->a, struct tally, c->n_choice);
 	for (int i = 0; i < n; i++) {
 		c->choice[i] = counts[i];
 		if (division != BY_VALUE)
@@ -73,7 +79,7 @@ static void divide(struct init *init, struct column *c, enum division division)
 	if (division == BY_VALUE)
 		qsort(c->choice, (size_t)n, sizeof(*c->choice), most_frequent_first);
 	c->choice[n] =
-		(struct tally){STR("empty"), c->n_row_gap, .n_id = init->n_id - c->filled.n_id};
+		(struct tally){STR("empty"), c->n_row_gap, .n_id = d->table->n_id - c->filled.n_id};
 }
 
 /* An order's status may stand only in its first row, so what the rows share is counted per id. */
@@ -110,7 +116,7 @@ static bool has_nothing_due(const struct column *c)
 }
 
 /* A status has a few values that repeat, and an opt-out has a mark or a date in some rows. */
-static bool is_likely(const struct init *init, const struct column *c, enum variable_type type)
+static bool is_likely(const struct dialogue *d, const struct column *c, enum variable_type type)
 {
 	const int n_kind = c->n_distinct + (count_of(c, &c->choice[c->n_choice - 1]) > 0);
 
@@ -125,54 +131,54 @@ static bool is_likely(const struct init *init, const struct column *c, enum vari
 	return (type == VARIABLE_STRING || type == VARIABLE_NUMBER || type == VARIABLE_BOOLEAN) &&
 	       n_kind > 1 && n_kind <= FEW_VALUES && !column_has_any(c, is_long) &&
 	       (c->n_distinct <= 2 || c->n_distinct < count_of(c, &c->filled)) &&
-	       n_kind < (c->traits & VARIES ? init->n_job_row : init->n_id);
+	       n_kind < (c->traits & VARIES ? d->table->n_job_row : d->table->n_id);
 }
 
 /* Every column that a filter can read gets its choices, and the likely ones become CANDIDATE. */
-static void find_likely(struct init *init)
+static void find_likely(struct dialogue *d)
 {
-	columns_clear(init, CANDIDATE);
-	for_columns(c, init, ANY) {
+	columns_clear(d->table, CANDIDATE);
+	for_columns(c, d->table, ANY) {
 		if (c->list)
 			continue;
-		const struct column guess = typed(init->a, c);
+		const struct column guess = typed(d->a, c);
 
-		divide(init, c, division_of(&guess));
-		c->traits |= is_likely(init, c, guess.spec.type) ? CANDIDATE : 0;
+		divide(d, c, division_of(&guess));
+		c->traits |= is_likely(d, c, guess.spec.type) ? CANDIDATE : 0;
 	}
 }
 
 /* Marks the amounts of a whole email as AMOUNT, and returns whether there are several. Only the
  * user then knows which is due: a filter on "Paid" would drop everyone who has paid nothing. */
-static bool has_several_amounts(struct init *init)
+static bool has_several_amounts(struct plan *plan)
 {
-	columns_clear(init, AMOUNT);
-	for_columns(c, init, init->is_email ? ANY : 0)
-		if (!c->list && !(c->traits & LISTED) && column_may_be_amount(init->a, c))
+	columns_clear(plan->table, AMOUNT);
+	for_columns(c, plan->table, plan->is_email ? ANY : 0)
+		if (!c->list && !(c->traits & LISTED) && column_may_be_amount(plan->a, c))
 			c->traits |= AMOUNT;
-	struct column *first = column_with(init, AMOUNT);
+	struct column *first = column_with(plan->table, AMOUNT);
 
-	return first && column_from(init, first + 1, AMOUNT);
+	return first && column_from(plan->table, first + 1, AMOUNT);
 }
 
-static void show_likely(struct init *init)
+static void show_likely(struct dialogue *d)
 {
 	bool has_amount = false;
 	int width = 0;
 
-	if (!column_with(init, CANDIDATE))
+	if (!column_with(d->table, CANDIDATE))
 		return;
-	for_columns(c, init, CANDIDATE)
+	for_columns(c, d->table, CANDIDATE)
 		width = MAX(width, display_width(c->label));
-	printf("\nThese columns may show that a row needs no %s:\n\n", kind_of(init));
-	for_columns(c, init, CANDIDATE) {
-		show_line(init, c, c->label, width, choices_of(init->a, c));
-		has_amount |= column_may_be_amount(init->a, c);
+	printf("\nThese columns may show that a row needs no %s:\n\n", kind_of(d->plan));
+	for_columns(c, d->table, CANDIDATE) {
+		show_line(d->table, c, c->label, width, choices_of(d->a, c));
+		has_amount |= column_may_be_amount(d->a, c);
 	}
 	putchar('\n');
-	if (has_amount && has_several_amounts(init))
+	if (has_amount && has_several_amounts(d->plan))
 		printf("Of %s, filter only on the amount that is due.\n",
-		       columns_named(init, AMOUNT));
+		       columns_named(d->table, AMOUNT));
 }
 
 /* ---- answers ---- */
@@ -195,7 +201,7 @@ static struct tally *next_choice(struct column *c, struct str *rest)
 }
 
 /* @answer is NUL-terminated. Returns false if it is rejected. */
-static bool accept_choices(struct init *init, const struct question *question, struct column *c,
+static bool accept_choices(struct dialogue *d, const struct question *question, struct column *c,
 			   struct str answer)
 {
 	const bool is_value = str_row(answer, c->value, MIN(c->n_distinct, VALUES_MAX));
@@ -205,15 +211,15 @@ static bool accept_choices(struct init *init, const struct question *question, s
 	if (c->traits & KEEPS_ALL)
 		return true;
 	if (str_is(answer, "filled") && !is_value)
-		divide(init, c, BY_PRESENCE);
+		divide(d, c, BY_PRESENCE);
 	for (int i = 0; i < c->n_choice; i++)
 		c->choice[i].is_kept = false;
 	do {
 		struct tally *choice = next_choice(c, &answer);
 
 		if (!choice) {
-			ask_reject(init, question, "\"%s\" is not among %s", answer.p,
-				   choices_of(init->a, c));
+			ask_reject(d, question, "\"%s\" is not among %s", answer.p,
+				   choices_of(d->a, c));
 			return false;
 		}
 		choice->is_kept = true;
@@ -222,78 +228,71 @@ static bool accept_choices(struct init *init, const struct question *question, s
 
 	if (c->division == BY_SIGN &&
 	    choice[POSITIVE].is_kept + choice[NEGATIVE].is_kept > !choice[N_SIGNS].is_kept) {
-		ask_reject(init, question, "only zero can be kept together with another kind");
+		ask_reject(d, question, "only zero can be kept together with another kind");
 		return false;
 	}
 	if (c->division == BY_PRESENCE && choice[0].is_kept == choice[1].is_kept) {
-		ask_reject(init, question, "expected either filled or empty");
+		ask_reject(d, question, "expected either filled or empty");
 		return false;
 	}
 	return true;
 }
 
-static bool can_filter(struct init *init, const struct question *question, enum trait trait)
+static bool can_filter(struct dialogue *d, const struct question *question, enum trait trait)
 {
-	for_columns(c, init, trait)
+	for_columns(c, d->table, trait)
 		if (c->list) {
-			ask_reject(init, question, "%s is in a list, which a filter cannot read",
+			ask_reject(d, question, "%s is in a list, which a filter cannot read",
 				   c->label);
 			return false;
 		}
 	return true;
 }
 
-static void read_options(struct init *init)
+static void read_options(struct dialogue *d)
 {
 	const char *given;
 	bool has_condition = false;
 	int n_all = 0;
 
-	for (int at = 0; (given = next_option(init, keep_option.option, &at));) {
+	for (int at = 0; (given = next_option(d, keep_option.option, &at));) {
 		struct str values = str_c(given), name;
 
 		n_all += str_is(values, "all");
 		if (str_is(values, "all"))
 			continue;
 		if (!str_part(&values, "=", &name) || !values.p ||
-		    columns_accept(init, &keep_option, name, CANDIDATE, ANY) != 1)
-			ask_reject(init, &keep_option,
+		    columns_accept(d, &keep_option, name, CANDIDATE, ANY) != 1)
+			ask_reject(d, &keep_option,
 				   "expected all, or one column and its values, "
 				   "as in Status=Open,Overdue");
-		can_filter(init, &keep_option, CANDIDATE);
-		struct column *c = column_with(init, CANDIDATE);
+		can_filter(d, &keep_option, CANDIDATE);
+		struct column *c = column_with(d->table, CANDIDATE);
 
 		if (c->kept)
-			ask_reject(init, &keep_option,
+			ask_reject(d, &keep_option,
 				   "given twice for %s; for both, write --keep \"%.*s=%s,%s\"",
 				   c->label, STR_ARG(name), c->kept, values.p);
-		accept_choices(init, &keep_option, c, values);
+		accept_choices(d, &keep_option, c, values);
 		c->kept = values.p;
-		has_condition |= c->traits & FILTERS && !is_about_consent(init->a, c->path);
+		has_condition |= c->traits & FILTERS && !is_about_consent(d->a, c->path);
 	}
 	if (n_all + has_condition > 1)
-		ask_reject(init, &keep_option, "given twice; give either all or conditions");
+		ask_reject(d, &keep_option, "given twice; give either all or conditions");
 }
 
-static void ask_choices(struct init *init, struct column *c)
+static void ask_choices(struct dialogue *d, struct column *c)
 {
 	const struct str text =
-		arena_printf(init->a, "%s: %s\n  Keep which?", c->label, choices_of(init->a, c));
+		arena_printf(d->a, "%s: %s\n  Keep which?", c->label, choices_of(d->a, c));
 	const struct question question = {keep_option.option, text.p,
 					  .proposal = c->division == BY_SIGN ? "positive" : NULL};
 
-	while (!accept_choices(init, &question, c, ask(init, &question)))
+	while (!accept_choices(d, &question, c, ask(d, &question)))
 		continue;
 }
 
 /* ---- opt-outs ---- */
-
-bool is_about_consent(struct arena *a, struct str path)
-{
-	const enum heading heading = filter_heading(a, path);
-
-	return heading == HEADING_REFUSAL || heading == HEADING_CONSENT;
-}
 
 /* A link may lack its scheme, as in example.com/u/7, but a date has no such dot. */
 static bool is_link(struct str text)
@@ -316,26 +315,25 @@ static bool is_plain_opt_out(struct arena *a, const struct column *c)
 	       !column_is_called(c, "sms text phone call calls fax post newsletter marketing");
 }
 
-static void settle_opt_outs(struct init *init)
+static void settle_opt_outs(struct dialogue *d)
 {
-	for_columns(c, init, init->is_email ? ANY : 0) {
+	for_columns(c, d->table, d->plan->is_email ? ANY : 0) {
 		if (c->list || c->traits & (FILTERS | KEEPS_ALL | ID | RECIPIENT) ||
-		    !is_about_consent(init->a, c->path) || column_holds(c, is_link))
+		    !is_about_consent(d->a, c->path) || column_holds(c, is_link))
 			continue;
-		if (is_plain_opt_out(init->a, c)) {
+		if (is_plain_opt_out(d->a, c)) {
 			c->traits |= FILTERS | OPTS_OUT;
 			printf("%s is an opt-out, so only rows where it is no or empty are kept.\n",
 			       c->label);
-		} else if (init->is_interactive &&
-			   !command_value(init->ctx->args, keep_option.option)) {
+		} else if (d->is_interactive && !last_option(d, keep_option.option)) {
 			printf("%s may forbid an email. If it does not, keep all.\n", c->label);
-			ask_choices(init, c);
+			ask_choices(d, c);
 		} else {
-			ask_reject(init, &keep_option,
+			ask_reject(d, &keep_option,
 				   "missing for %s, which may forbid an email; it is %s, so add "
 				   "--keep %d=VALUES, or --keep %d=all",
-				   c->label, choices_of(init->a, c), column_number(init, c),
-				   column_number(init, c));
+				   c->label, choices_of(d->a, c), column_number(d->table, c),
+				   column_number(d->table, c));
 		}
 	}
 }
@@ -343,62 +341,83 @@ static void settle_opt_outs(struct init *init)
 /* ---- the dialogue ---- */
 
 /* A demand for $0.00 is never harmless, so a script must say that it wants those rows. */
-static void assume_all(struct init *init)
+static void assume_all(struct dialogue *d)
 {
-	const bool are_several = has_several_amounts(init);
+	const bool are_several = has_several_amounts(d->plan);
 
-	for_columns(c, init, AMOUNT) {
+	for_columns(c, d->table, AMOUNT) {
 		if (!(c->traits & MONEY) || !has_nothing_due(c))
 			continue;
 		if (are_several)
-			ask_reject(init, &keep_option,
+			ask_reject(d, &keep_option,
 				   "missing; of the amounts %s, some are zero or negative, so "
 				   "filter on the one that is due with --keep COLUMN=positive, or "
 				   "add --keep all",
-				   columns_named(init, AMOUNT));
-		ask_reject(init, &keep_option,
+				   columns_named(d->table, AMOUNT));
+		ask_reject(d, &keep_option,
 			   "missing; %s is %s, so add --keep %d=positive or --keep all", c->label,
-			   choices_of(init->a, c), column_number(init, c));
+			   choices_of(d->a, c), column_number(d->table, c));
 	}
-	show_likely(init);
-	settle_opt_outs(init);
+	show_likely(d);
+	settle_opt_outs(d);
 	printf("Which rows are kept? Assumed all%s; see --keep.\n",
-	       column_with(init, FILTERS) ? " others" : "");
+	       column_with(d->table, FILTERS) ? " others" : "");
 }
 
 /* Enter keeps every row only if no column suggests otherwise. */
-static void ask_conditions(struct init *init)
+static void ask_conditions(struct dialogue *d)
 {
-	const struct str text = arena_printf(init->a, "Which columns decide whether a row gets %s?",
-					     init->is_email ? "an email" : "a document");
+	const struct str text = arena_printf(d->a, "Which columns decide whether a row gets %s?",
+					     d->plan->is_email ? "an email" : "a document");
 	const struct question question = {keep_option.option, text.p,
-					  .proposal = column_with(init, CANDIDATE) ? NULL : "none"};
+					  .proposal =
+						  column_with(d->table, CANDIDATE) ? NULL : "none"};
 
-	columns_clear(init, KEEPS_ALL | OPTS_OUT);
+	columns_clear(d->table, KEEPS_ALL | OPTS_OUT);
 	do
-		ask_columns(init, &question, FILTERS, ANY);
-	while (!can_filter(init, &question, FILTERS));
-	for_columns(c, init, FILTERS)
-		ask_choices(init, c);
-	settle_opt_outs(init);
+		ask_columns(d, &question, FILTERS, ANY);
+	while (!can_filter(d, &question, FILTERS));
+	for_columns(c, d->table, FILTERS)
+		ask_choices(d, c);
+	settle_opt_outs(d);
 }
 
 /* Returns how many rows the filter keeps, after saying so. */
-static int64_t report_kept(struct init *init)
+static int64_t report_kept(struct dialogue *d, struct project *project)
 {
-	if (!column_with(init, FILTERS))
-		return init->n_row;
-	const struct census census = preview_count(init);
-	const int64_t n_kept = init->n_row - census.n_filtered;
+	if (!column_with(d->table, FILTERS))
+		return d->table->n_row;
+	const struct census census = preview_count(project);
+	const int64_t n_kept = d->table->n_row - census.n_filtered;
 	struct buf number = BUF(FILE_BYTES_MAX);
 
 	buf_number(&number, n_kept);
-	printf("That keeps %s of %s", arena_take(init->a, &number).p,
-	       counted(init->a, init->n_row, "row"));
-	printf(init->groups_rows ? ", for %s.\n" : ".\n",
-	       counted(init->a, census.n_job, kind_of(init)));
+	printf("That keeps %s of %s", arena_take(d->a, &number).p,
+	       counted(d->a, d->table->n_row, "row"));
+	printf(d->plan->groups_rows ? ", for %s.\n" : ".\n",
+	       counted(d->a, census.n_job, kind_of(d->plan)));
 	return n_kept;
 }
+
+void ask_filter(struct dialogue *d, struct project *project)
+{
+	find_likely(d);
+	if (last_option(d, keep_option.option)) {
+		read_options(d);
+		settle_opt_outs(d);
+		report_kept(d, project);
+	} else if (d->is_interactive) {
+		show_likely(d);
+		do
+			ask_conditions(d);
+		while (!report_kept(d, project));
+	} else {
+		assume_all(d);
+		report_kept(d, project);
+	}
+}
+
+/* ---- advice ---- */
 
 static bool has_past_and_future(struct arena *a, const struct column *c, const char *zone)
 {
@@ -421,35 +440,35 @@ static bool has_past_and_future(struct arena *a, const struct column *c, const c
 	return has_past && has_future;
 }
 
-static void warn_of_dates(const struct init *init, struct terminal *term)
+static void warn_of_dates(const struct plan *plan, struct terminal *term)
 {
-	for_columns(c, init, VISIBLE)
+	for_columns(c, plan->table, VISIBLE)
 		if (!c->list &&
 		    (c->spec.type == VARIABLE_DATE || c->spec.type == VARIABLE_DATETIME) &&
-		    has_past_and_future(init->a, c, init->ctx->settings.time_zone))
+		    has_past_and_future(plan->a, c, plan->ctx->settings.time_zone))
 			terminal_say(term,
 				     "{} has future dates too. To keep only past ones, "
 				     "add to input.filter: {}\n",
 				     str_c(c->label),
-				     arena_printf(init->a, "{column: %s, at_most: today - 1}",
-						  scalar(init->a, c->path)));
+				     arena_printf(plan->a, "{column: %s, at_most: today - 1}",
+						  scalar(plan->a, c->path)));
 }
 
-void filter_warn(struct init *init, struct terminal *term)
+void filter_warn(struct plan *plan, struct terminal *term)
 {
-	const bool are_several = has_several_amounts(init);
+	const bool are_several = has_several_amounts(plan);
 	const struct column *shown = NULL;
 	bool tests_amount = false, tests_sign = false, has_warned = false;
 
-	warn_of_dates(init, term);
-	for_columns(c, init, FILTERS) {
+	warn_of_dates(plan, term);
+	for_columns(c, plan->table, FILTERS) {
 		const bool is_unknown = !(c->traits & VISIBLE) && !column_is_called(c, count_words);
 
 		tests_sign |= c->division == BY_SIGN;
 		tests_amount |=
-			c->division == BY_SIGN && (is_unknown || column_may_be_amount(init->a, c));
+			c->division == BY_SIGN && (is_unknown || column_may_be_amount(plan->a, c));
 	}
-	for_columns(c, init, AMOUNT) {
+	for_columns(c, plan->table, AMOUNT) {
 		if (!(c->traits & MONEY) || c->traits & FILTERS)
 			continue;
 		shown = c;
@@ -459,7 +478,7 @@ void filter_warn(struct init *init, struct terminal *term)
 			term,
 			"Warning: %s is zero or negative in %s, and the filter does not test it.\n",
 			c->label,
-			counted(init->a, c->sign[ZERO].n_row + c->sign[NEGATIVE].n_row, "row"));
+			counted(plan->a, c->sign[ZERO].n_row + c->sign[NEGATIVE].n_row, "row"));
 		has_warned = true;
 	}
 	if (!shown || tests_amount || (tests_sign && !has_warned))
@@ -469,7 +488,7 @@ void filter_warn(struct init *init, struct terminal *term)
 			term,
 			"The amounts are %s.\nTo skip rows where nothing is due, add the amount "
 			"that is due to input.filter: {column: NAME, at_least: 0.01}\n",
-			columns_named(init, AMOUNT));
+			columns_named(plan->table, AMOUNT));
 		return;
 	}
 	if (!has_warned)
@@ -477,24 +496,6 @@ void filter_warn(struct init *init, struct terminal *term)
 			term, "If a later file has a row whose %s is zero, it gets an email too.\n",
 			shown->label);
 	terminal_say(term, "To skip such rows, add to input.filter: {}\n",
-		     arena_printf(init->a, "{column: %s, at_least: 0.01}",
-				  scalar(init->a, shown->path)));
-}
-
-void ask_filter(struct init *init)
-{
-	find_likely(init);
-	if (command_value(init->ctx->args, keep_option.option)) {
-		read_options(init);
-		settle_opt_outs(init);
-		report_kept(init);
-	} else if (init->is_interactive) {
-		show_likely(init);
-		do
-			ask_conditions(init);
-		while (!report_kept(init));
-	} else {
-		assume_all(init);
-		report_kept(init);
-	}
+		     arena_printf(plan->a, "{column: %s, at_least: 0.01}",
+				  scalar(plan->a, shown->path)));
 }

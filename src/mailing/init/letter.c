@@ -2,10 +2,12 @@
  * mailing/init/letter.c - what every letter has: the recipient's name, a signature, and an example
  * of a standard text.
  */
-#include "mailing/init/init.h"
+#include "letter.h"
 
 #include "base/locale/locale.h"
 #include "base/os/file.h"
+#include "guess.h"
+#include "scalar.h"
 
 #include <ctype.h>
 
@@ -22,19 +24,19 @@ static bool has_name_parts(const struct column *column)
 }
 
 /* Of a customer and an account manager, the recipient is the one whom the address repeats. */
-void letter_find_name(struct init *init)
+void letter_find_name(struct plan *plan)
 {
 	struct column *best = NULL;
 
-	columns_clear(init, ADDRESSEE);
-	for_columns(c, init, init->is_email ? VISIBLE : 0) {
-		if (is_member(c) || column_guessed(init->a, c).spec.type != VARIABLE_NAME)
+	columns_clear(plan->table, ADDRESSEE);
+	for_columns(c, plan->table, plan->is_email ? VISIBLE : 0) {
+		if (is_member(c) || column_guessed(plan->a, c).spec.type != VARIABLE_NAME)
 			continue;
 		c->traits |= ADDRESSEE;
 		if (!best || c->n_in_address > best->n_in_address)
 			best = c;
 	}
-	for_columns(c, init, ADDRESSEE)
+	for_columns(c, plan->table, ADDRESSEE)
 		if (c != best && !(has_name_parts(c) && has_name_parts(best)))
 			c->traits &= ~ADDRESSEE;
 }
@@ -56,15 +58,15 @@ static void put_lines(struct buf *out, const char *prefix, struct str text)
 	}
 }
 
-void letter_put_rules(const struct init *init, struct buf *out)
+void letter_put_rules(const struct plan *plan, struct buf *out)
 {
 	bool has_amount = false; /* without one, the rule could make a model invent a payment */
-	const char *check = column_with(init, ADDRESSEE) ? "the check `recipient`" : NULL;
+	const char *check = column_with(plan->table, ADDRESSEE) ? "the check `recipient`" : NULL;
 
-	for_columns(c, init, ADDRESSEE)
+	for_columns(c, plan->table, ADDRESSEE)
 		check = c->traits & REQUIRED ? "the name from `must_include`" : check;
-	for_columns(c, init, VISIBLE | FILTERS)
-		has_amount |= column_may_be_amount(init->a, c);
+	for_columns(c, plan->table, VISIBLE | FILTERS)
+		has_amount |= column_may_be_amount(plan->a, c);
 	buf_printf(out,
 		   "constraints:\n"
 		   "  - do_not_send if the recipient died%s.  # a reviewer then decides\n",
@@ -72,21 +74,21 @@ void letter_put_rules(const struct init *init, struct buf *out)
 	if (!has_amount)
 		buf_puts(out,
 			 "  # For payment reminders, add \"or says they paid\" to that rule.\n");
-	if (init->signature.p) {
+	if (plan->signature.p) {
 		buf_puts(out, "template:  # no model can change this\n");
-		if (check && init->requires_name)
+		if (check && plan->requires_name)
 			buf_printf(out,
 				   "  # If you add a greeting, remove %s, "
 				   "or the model's greeting stays too.\n",
 				   check);
 		buf_puts(out, "  body: |\n    {{body}}\n\n");
-		put_lines(out, "    ", init->signature);
+		put_lines(out, "    ", plan->signature);
 	} else {
 		buf_puts(out, "  # To sign the emails, replace the next line with a `template`.\n"
 			      "  - Sign only with a name that the task or the data gives for the "
 			      "sender.\n");
 	}
-	buf_puts(out, column_with(init, LANGUAGE) ? body_by_language : "");
+	buf_puts(out, column_with(plan->table, LANGUAGE) ? body_by_language : "");
 }
 
 /* ---- the standard text ---- */
@@ -118,78 +120,78 @@ static void put_label(struct buf *out, struct str name)
 }
 
 /* Writes a line for each list, and for each other variable that is shown. */
-static void put_values(const struct init *init, struct buf *out, bool has_labels)
+static void put_values(const struct plan *plan, struct buf *out, bool has_labels)
 {
-	for_columns(c, init, VISIBLE) {
+	for_columns(c, plan->table, VISIBLE) {
 		bool is_first = is_shown(c) && !(c->traits & ADDRESSEE);
 
-		for_columns(other, init, VISIBLE)
+		for_columns(other, plan->table, VISIBLE)
 			is_first &= !(other < c && is_shown(other) && are_in_one_list(other, c));
 		if (!is_first)
 			continue;
 		buf_puts(out, "- ");
 		if (has_labels && !is_member(c))
 			put_label(out, c->name);
-		buf_printf(out, "{{%s}}", variable_name(init->a, c).p);
-		for_columns(other, init, VISIBLE)
+		buf_printf(out, "{{%s}}", variable_name(plan->a, c).p);
+		for_columns(other, plan->table, VISIBLE)
 			if (other > c && is_shown(other) && are_in_one_list(other, c))
-				buf_printf(out, ", {{%s}}", variable_name(init->a, other).p);
+				buf_printf(out, ", {{%s}}", variable_name(plan->a, other).p);
 		buf_putc(out, '\n');
 	}
 }
 
 /* It has words only in English, because they would fail the check of any other language. */
-static struct str example_text(const struct init *init, bool is_english)
+static struct str example_text(const struct plan *plan, bool is_english)
 {
 	struct buf out = BUF(FILE_BYTES_MAX);
 
-	for_columns(c, init, ADDRESSEE)
+	for_columns(c, plan->table, ADDRESSEE)
 		buf_printf(&out, "%s{{%s}}", out.n ? " " : is_english ? "Dear " : "", c->name.p);
 	buf_puts(&out, out.n ? ",\n\n" : "");
 	if (is_english)
 		buf_puts(&out, "Here are the details:\n\n");
-	put_values(init, &out, is_english);
-	return str_trim(arena_take(init->a, &out));
+	put_values(plan, &out, is_english);
+	return str_trim(arena_take(plan->a, &out));
 }
 
-static const char *example_subject(const struct init *init, bool is_english)
+static const char *example_subject(const struct plan *plan, bool is_english)
 {
-	for_columns(c, init, ID)
+	for_columns(c, plan->table, ID)
 		if (c->traits & VISIBLE && !is_member(c) && !is_optional(c))
-			return arena_printf(init->a, "%s{{%s}}", is_english ? "About " : "",
+			return arena_printf(plan->a, "%s{{%s}}", is_english ? "About " : "",
 					    c->name.p)
 				.p;
-	return is_english ? "Your details" : init->ctx->args->operand[0];
+	return is_english ? "Your details" : plan->name;
 }
 
-void letter_put_standard_text(const struct init *init, struct buf *out)
+void letter_put_standard_text(const struct plan *plan, struct buf *out)
 {
 	struct locale locale;
 	const bool is_english =
-		!init->language.p ||
-		(locale_read(init->a, init->language, &locale) && str_is(locale.code, "en"));
-	const struct str text = example_text(init, is_english);
+		!plan->language.p ||
+		(locale_read(plan->a, plan->language, &locale) && str_is(locale.code, "en"));
+	const struct str text = example_text(plan, is_english);
 	bool has_condition = false;
 
 	if (!text.n)
 		return;
 	buf_puts(out, "\n# Ordinary rows can get your own text, at no cost. Uncomment this, and "
 		      "reword it.\n# standard_text:\n");
-	for_columns(c, init, VISIBLE) {
+	for_columns(c, plan->table, VISIBLE) {
 		if (!marks_unusual_rows(c))
 			continue;
 		buf_printf(out, "%s#     - {variable: %s, empty: true}\n",
 			   has_condition ? "" : "#   when:  # a model writes for all other rows\n",
-			   scalar(init->a, c->name));
+			   scalar(plan->a, c->name));
 		has_condition = true;
 	}
 	if (!has_condition)
 		buf_puts(out, "#   # Every row gets it, unless you add `when: [{variable: NAME, "
 			      "one_of: [VALUE]}]`.\n");
 	buf_puts(out, "#   draft:\n");
-	if (init->is_email)
+	if (plan->is_email)
 		buf_printf(out, "#     subject: %s\n",
-			   scalar(init->a, str_c(example_subject(init, is_english))));
-	buf_printf(out, "#     %s: |\n", init->is_email ? "body" : "text");
+			   scalar(plan->a, str_c(example_subject(plan, is_english))));
+	buf_printf(out, "#     %s: |\n", plan->is_email ? "body" : "text");
 	put_lines(out, "#       ", text);
 }

@@ -2,13 +2,16 @@
  * mailing/init/preview.c - reads the export with the profile so far, to count its jobs and show
  * one.
  */
-#include "mailing/init/init.h"
+#include "preview.h"
 
 #include "base/os/file.h"
 #include "base/text/text.h"
 #include "core/job/variables.h"
+#include "guess.h"
 #include "mapping/input.h"
+#include "show.h"
 
+#include <stdio.h>
 #include <sys/param.h>
 
 /* Whether the two paths are the same, or one continues into the other. */
@@ -45,31 +48,32 @@ static bool is_kept_in_message(const struct profile *profile, struct str path)
 
 /* In JSON, a profile can read more than the user chose: the title of a source, an item's own
  * currency, or a key that differs only in case. */
-static void mark_read_columns(struct init *init, const struct profile *profile, bool has_messages)
+static void mark_read_columns(struct table *table, const struct profile *profile, bool has_messages)
 {
-	const struct input input = input_with_variables(init->a, profile->input, profile);
+	const struct input input = input_with_variables(table->a, profile->input, profile);
 
-	for_columns(c, init, ANY) {
+	for_columns(c, table, ANY) {
 		const bool is_label =
 			c->list && (str_is(c->path, "id") || str_is(c->path, "title"));
 
 		for (const struct binding *b = input.binding; b < input.binding + input.n_binding;
 		     b++)
-			if (may_read(init->a, b, c))
+			if (may_read(table->a, b, c))
 				c->traits |= is_label && binding_is_source(b) ? NAMES_SOURCE
 									      : MAY_BE_READ;
-		if (has_messages && is_kept_in_message(profile, column_path(init->a, c)))
+		if (has_messages && is_kept_in_message(profile, column_path(table->a, c)))
 			c->traits |= MAY_BE_READ;
 	}
 }
 
-struct census preview_count(struct init *init)
+struct census preview_count(struct project *project)
 {
-	struct profiles *profiles = project_load(init);
-	const struct census census = census_take(init->a, profiles, init->path, init->n_row);
+	struct table *table = project->plan->table;
+	struct profiles *profiles = project_load(project);
+	const struct census census = census_take(table->a, profiles, table->path, table->n_row);
 
-	if (!init->delimiter)
-		mark_read_columns(init, profiles_at(profiles, 0), census.has_messages);
+	if (!table->delimiter)
+		mark_read_columns(table, profiles_at(profiles, 0), census.has_messages);
 	profiles_free(profiles);
 	return census;
 }
@@ -92,29 +96,28 @@ static const char *describe(struct arena *a, const struct column *c, const struc
 	return arena_printf(a, "%-8s  %s", type, text.n ? printable(a, text) : "(no value)").p;
 }
 
-void preview_job(struct init *init)
+void preview_job(struct project *project)
 {
-	struct profiles *profiles = project_load(init);
-	const struct census census = census_take(init->a, profiles, init->path, 1);
+	struct table *table = project->plan->table;
+	struct profiles *profiles = project_load(project);
+	const struct census census = census_take(table->a, profiles, table->path, 1);
 	int width = 0;
 
 	if (census.n_job)
 		printf("\nThe model will see row %lld like this:\n\n",
 		       (long long)census.first_row_no);
 	else if (census.n_reason)
-		printf("\nNo row is valid; %s\n\n", printable(init->a, census.reason[0]));
+		printf("\nNo row is valid; %s\n\n", printable(table->a, census.reason[0]));
 	else
 		printf("\nNo row is kept, so these are only the types:\n\n");
-	for_columns(c, init, VISIBLE | RECIPIENT | SOURCE)
+	for_columns(c, table, VISIBLE | RECIPIENT | SOURCE)
 		width = MAX(width, display_width(c->label));
-	for_columns(c, init, VISIBLE | RECIPIENT | SOURCE)
-		show_line(init, c, c->label, width,
+	for_columns(c, table, VISIBLE | RECIPIENT | SOURCE)
+		show_line(table, c, c->label, width,
 			  c->traits & SOURCE ? "source    (the whole text)"
-					     : describe(init->a, c, &census.first));
-	for_columns(c, init, VISIBLE)
+					     : describe(table->a, c, &census.first));
+	for_columns(c, table, VISIBLE)
 		if (c->warnings.p && column_spec(c).type != VARIABLE_STRING)
 			printf("\n%s", c->warnings.p);
-	if (init->is_interactive)
-		putchar('\n');
 	profiles_free(profiles);
 }

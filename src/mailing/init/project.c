@@ -4,11 +4,12 @@
  * A new project gets a time zone, and one provider and its two models from the shipped settings.
  * Signals wait while the files are written, and a failed write removes them again.
  */
-#include "mailing/init/init.h"
+#include "project.h"
 
 #include "base/os/file.h"
 #include "base/time/zone.h"
 #include "io/llm/credential.h"
+#include "starter.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -35,13 +36,6 @@ static const char *machine_zone(struct arena *a)
 		str_part(&name, "/zoneinfo/", &directory);
 	}
 	return zone_find(name) && !str_is(name, "Etc/UTC") ? arena_str(a, name).p : "UTC";
-}
-
-void project_set_zone(struct init *init, const char *zone)
-{
-	init->zone = zone;
-	if (init->is_new_project)
-		init->ctx->settings.time_zone = zone;
 }
 
 /* ---- the place ---- */
@@ -76,11 +70,11 @@ static bool is_reserved(struct arena *a, const char *path)
 	return false;
 }
 
-static void check_place(const struct init *init, const char *directory)
+static void check_place(const struct project *project, const char *directory)
 {
-	struct context *ctx = init->ctx;
-	const char *name = ctx->args->operand[0];
-	const char *place = exists(init->profiles_path) ? init->profiles_path : directory;
+	struct context *ctx = project->ctx;
+	const char *name = project->plan->name;
+	const char *place = exists(project->profiles_path) ? project->profiles_path : directory;
 	char real[PATH_MAX];
 
 	if (!realpath(place, real))
@@ -90,7 +84,7 @@ static void check_place(const struct init *init, const char *directory)
 			     "%s is not a place for your own files; make a directory for your "
 			     "project, and run init there%s: mkdir ~/%s && cd ~/%s",
 			     real,
-			     ctx->args->config		  ? " without --config"
+			     ctx->settings_path		  ? " without --config"
 			     : getenv("DRAFTMILL_CONFIG") ? " without DRAFTMILL_CONFIG"
 							  : "",
 			     name, name);
@@ -99,28 +93,28 @@ static void check_place(const struct init *init, const char *directory)
 			     strerror(errno));
 }
 
-void project_open(struct init *init)
+void project_open(struct project *project)
 {
-	struct context *ctx = init->ctx;
-	const char *name = ctx->args->operand[0];
+	struct context *ctx = project->ctx;
+	const char *name = project->plan->name;
 
-	init->is_new_project =
-		!ctx->args->config && !getenv("DRAFTMILL_CONFIG") && !exists(SETTINGS_PROJECT);
-	context_read_settings(ctx, init->is_new_project ? settings_shipped : ctx->args->config,
-			      ctx->args->flag, ctx->args->n_flag);
-	const char *directory = init->is_new_project ? "." : ctx->settings.directory;
+	project->is_new =
+		!ctx->settings_path && !getenv("DRAFTMILL_CONFIG") && !exists(SETTINGS_PROJECT);
+	context_read_settings(ctx, project->is_new ? settings_shipped : ctx->settings_path,
+			      project->flag, project->n_flag);
+	const char *directory = project->is_new ? "." : ctx->settings.directory;
 
-	init->profiles_path =
+	project->profiles_path =
 		strcmp(directory, ".") == 0 ? "profiles" : file_path(ctx->a, directory, "profiles");
-	init->profile_path = arena_printf(ctx->a, "%s/%s.yaml", init->profiles_path, name).p;
-	check_place(init, directory);
-	if (exists(init->profile_path))
+	project->profile_path = arena_printf(ctx->a, "%s/%s.yaml", project->profiles_path, name).p;
+	check_place(project, directory);
+	if (exists(project->profile_path))
 		context_fail(ctx, EXIT_USAGE, "%s exists; choose another name, or remove the file",
-			     init->profile_path);
+			     project->profile_path);
 	const char *zone = ctx->settings.time_zone; /* UTC, unless the user overrides it */
 
-	if (init->is_new_project)
-		project_set_zone(init, strcmp(zone, "UTC") == 0 ? machine_zone(ctx->a) : zone);
+	if (project->is_new)
+		project->plan->zone = strcmp(zone, "UTC") == 0 ? machine_zone(ctx->a) : zone;
 }
 
 /* ---- the models ---- */
@@ -155,15 +149,15 @@ static const struct model *choose_model(struct context *ctx, const char *prefix)
 }
 
 /* Returns a line about the choice of the provider, which is empty if there was only one. */
-static const char *explain_choice(const struct init *init, const struct model *chosen)
+static const char *explain_choice(const struct project *project, const struct model *chosen)
 {
-	const struct settings *settings = &init->ctx->settings;
+	const struct settings *settings = &project->ctx->settings;
 	const struct key_source *key = &settings_provider(settings, chosen->provider)->key;
 
 	if (key->kind != KEY_ENV)
 		return "";
 	if (!has_key(settings, chosen))
-		return arena_printf(init->a,
+		return arena_printf(project->ctx->a,
 				    "No API key is set. The models need: export %s=...\n"
 				    "Without one, use `draftmill try --dry-run` or "
 				    "`draftmill local --simulate`.\n",
@@ -172,7 +166,7 @@ static const char *explain_choice(const struct init *init, const struct model *c
 	for (int i = 0; i < settings->n_model; i++)
 		if (!str_eq(settings->model[i].provider, chosen->provider) &&
 		    has_key(settings, &settings->model[i]))
-			return arena_printf(init->a,
+			return arena_printf(project->ctx->a,
 					    "Several API keys are set. The models use %s.\n",
 					    key->word[0])
 				.p;
@@ -182,18 +176,18 @@ static const char *explain_choice(const struct init *init, const struct model *c
 /* ---- writing ---- */
 
 /* Creates the profile and, unless @settings is absent, the settings file, or else nothing. */
-static void write_files(const struct init *init, struct str profile, struct str settings)
+static void write_files(const struct project *project, struct str profile, struct str settings)
 {
-	const char *const path[] = {init->profile_path, SETTINGS_PROJECT};
+	const char *const path[] = {project->profile_path, SETTINGS_PROJECT};
 	const struct str text[] = {profile, settings};
-	const bool had_directory = exists(init->profiles_path);
+	const bool had_directory = exists(project->profiles_path);
 	sigset_t all, before;
 	struct err err;
 	int n_created = 0;
 
 	sigfillset(&all);
 	sigprocmask(SIG_BLOCK, &all, &before);
-	enum status status = file_make_directory(init->profiles_path, &err);
+	enum status status = file_make_directory(project->profiles_path, &err);
 
 	for (int i = 0; status == ST_OK && i < (settings.p ? 2 : 1); i++) {
 		n_created += !exists(path[i]);
@@ -203,67 +197,69 @@ static void write_files(const struct init *init, struct str profile, struct str 
 		while (n_created > 0)
 			(void)unlink(path[--n_created]);
 		if (!had_directory)
-			(void)rmdir(init->profiles_path);
-		context_fail(init->ctx, EXIT_IO, "%s", err.text);
+			(void)rmdir(project->profiles_path);
+		context_fail(project->ctx, EXIT_IO, "%s", err.text);
 	}
 	sigprocmask(SIG_SETMASK, &before, NULL);
 }
 
-static const char *write_project(struct init *init)
+static const char *write_project(struct project *project)
 {
-	struct context *ctx = init->ctx;
+	struct context *ctx = project->ctx;
 	const struct model *generator = choose_model(ctx, drafting);
 	const struct model *critic = choose_model(ctx, critiquing);
 
-	if (!init->is_new_project) {
-		write_files(init, starter_profile(init, generator->name, critic->name),
+	if (!project->is_new) {
+		write_files(project, starter_profile(project->plan, generator->name, critic->name),
 			    str_c(NULL));
 		return "";
 	}
 	/* The file is read again, because overrides from the environment must not be copied. */
 	struct diagnostics errors = {.report = NULL};
 	const struct node *shipped = settings_read_yaml(ctx->a, ctx->settings.path, &errors);
-	const char *note = explain_choice(init, generator);
+	const char *note = explain_choice(project, generator);
 
 	if (str_is(generator->provider, "gemini"))
-		note = arena_printf(init->a,
+		note = arena_printf(project->ctx->a,
 				    "%sEnable billing for your Gemini key: "
 				    "the free tier may not include %.*s.\n",
 				    note, STR_ARG(generator->id))
 			       .p;
 	if (!shipped)
 		context_fail(ctx, EXIT_CONFIG, "%s", errors.first.text);
-	write_files(init, starter_profile(init, str_c(drafting), str_c(critiquing)),
-		    starter_settings(init, shipped, generator, critic));
-	if (!settings_read(ctx->a, NULL, ctx->args->flag, ctx->args->n_flag, &ctx->settings,
-			   &errors))
+	write_files(project, starter_profile(project->plan, str_c(drafting), str_c(critiquing)),
+		    starter_settings(project->plan, shipped, generator, critic));
+	if (!settings_read(ctx->a, NULL, project->flag, project->n_flag, &ctx->settings, &errors))
 		context_fail(ctx, EXIT_CONFIG,
 			     "wrote " SETTINGS_PROJECT " and %s; now fix this: %s",
-			     init->profile_path, errors.first.text);
+			     project->profile_path, errors.first.text);
 	return note;
 }
 
-const char *project_write(struct init *init)
+const char *project_write(struct project *project)
 {
-	struct context *ctx = init->ctx;
-	const char *note = write_project(init);
+	struct context *ctx = project->ctx;
+	const char *note = write_project(project);
 
-	if (!context_try_profiles(ctx, ctx->args->operand[0]))
+	if (!context_try_profiles(ctx, project->plan->name))
 		context_fail(ctx, EXIT_CONFIG, "wrote %s; fix the errors above",
-			     init->profile_path);
+			     project->profile_path);
 	return note;
 }
 
-struct profiles *project_load(struct init *init)
+struct profiles *project_load(struct project *project)
 {
-	struct context *ctx = init->ctx;
-	const struct str text = starter_profile(init, choose_model(ctx, drafting)->name,
+	struct context *ctx = project->ctx;
+
+	if (project->is_new) /* only then does `today` follow the answer */
+		ctx->settings.time_zone = project->plan->zone;
+	const struct str text = starter_profile(project->plan, choose_model(ctx, drafting)->name,
 						choose_model(ctx, critiquing)->name);
 	struct profiles *profiles =
-		profiles_of_text(&ctx->settings, str_c(ctx->args->operand[0]), text);
+		profiles_of_text(&ctx->settings, str_c(project->plan->name), text);
 
 	if (profiles)
 		return profiles;
-	project_write(init);
-	context_fail(ctx, EXIT_CONFIG, "wrote %s, but cannot load it", init->profile_path);
+	project_write(project);
+	context_fail(ctx, EXIT_CONFIG, "wrote %s, but cannot load it", project->profile_path);
 }

@@ -4,12 +4,18 @@
  * The profile has only the user's answers and checks that hold for any task. A greeting or a
  * length limit could contradict the task, so those are left to the user.
  */
-#include "mailing/init/init.h"
+#include "starter.h"
 
 #include "base/os/file.h"
 #include "base/text/text.h"
+#include "cells.h"
 #include "core/job/job.h"
+#include "guess.h"
+#include "io/context.h"
+#include "letter.h"
 #include "mapping/input.h"
+#include "scalar.h"
+#include "show.h"
 
 #include <sys/param.h>
 
@@ -38,36 +44,6 @@ static const char relay_example[] =
 
 /* ---- YAML ---- */
 
-/* YAML takes some of these for line breaks, and does not allow the others. */
-static bool needs_escape(int32_t c)
-{
-	return text_is_control(c) || text_is_among(c, "\u2028\u2029\uFEFF\uFFFE\uFFFF");
-}
-
-const char *scalar(struct arena *a, struct str text)
-{
-	static const char *const keywords[] = {"null", "true", "false", NULL};
-	struct buf quoted = BUF(6 * text.n + 2);
-	bool is_plain = text.n && !str_ends(text, STR_OF(" ")) &&
-			str_among(text_lower(a, text), keywords) < 0;
-	int32_t c;
-
-	buf_putc(&quoted, '"');
-	for (size_t at = 0, from = 0; (c = text_next(text, &at)) >= 0; from = at) {
-		is_plain = is_plain && (from ? text_is_word(c) || text_is_among(c, " /-.()")
-					     : text_is_word(c) && !text_is_digit(c));
-		if (needs_escape(c))
-			buf_printf(&quoted, "\\u%04X", (unsigned)c);
-		else
-			buf_printf(&quoted, "%s%.*s", c == '"' || c == '\\' ? "\\" : "",
-				   STR_ARG(str_sub(text, from, at - from)));
-	}
-	buf_putc(&quoted, '"');
-	const struct str result = arena_take(a, &quoted);
-
-	return is_plain ? arena_str(a, text).p : result.p;
-}
-
 static void put_key(struct arena *a, struct buf *out, const char *key, struct str value)
 {
 	if (value.p)
@@ -75,36 +51,26 @@ static void put_key(struct arena *a, struct buf *out, const char *key, struct st
 }
 
 /* Returns what @name_of says about each column with @trait, separated by commas. */
-static const char *joined(const struct init *init, enum trait trait,
+static const char *joined(const struct plan *plan, enum trait trait,
 			  struct str (*name_of)(struct arena *, const struct column *))
 {
 	struct buf out = BUF(FILE_BYTES_MAX);
 
-	for_columns(c, init, trait)
-		buf_printf(&out, "%s%s", out.n ? ", " : "", scalar(init->a, name_of(init->a, c)));
-	return arena_take(init->a, &out).p;
+	for_columns(c, plan->table, trait)
+		buf_printf(&out, "%s%s", out.n ? ", " : "", scalar(plan->a, name_of(plan->a, c)));
+	return arena_take(plan->a, &out).p;
 }
 
 /* ---- names ---- */
 
-bool is_member(const struct column *column)
-{
-	return column->traits & VISIBLE && (column->list || column->traits & LISTED);
-}
-
-bool are_in_one_list(const struct column *a, const struct column *b)
-{
-	return is_member(a) && is_member(b) && a->list == b->list;
-}
-
 /* @member is NULL for a name at the top level. */
-static bool is_taken(const struct init *init, struct str name, const struct column *member)
+static bool is_taken(const struct plan *plan, struct str name, const struct column *member)
 {
 	static const char *const reserved[] = {
 		"id",	  "profile",	  "task",  "language", "stakes", "not_after", "batch",
 		"tenant", "data_subject", "draft", "subject",  "body",	 "text",      NULL};
 
-	for_columns(c, init, ANY) {
+	for_columns(c, plan->table, ANY) {
 		const bool is_rival = member ? are_in_one_list(c, member) : true;
 
 		if (is_rival && str_eq(name, member || !is_member(c) ? c->name : c->list_name))
@@ -113,40 +79,40 @@ static bool is_taken(const struct init *init, struct str name, const struct colu
 	return !member && str_among(name, reserved) >= 0;
 }
 
-static struct str new_name(const struct init *init, struct str words, const struct column *member)
+static struct str new_name(const struct plan *plan, struct str words, const struct column *member)
 {
 	const struct str stem = words.n ? str_cut(words, NAME_BYTES_MAX) : STR_OF("column");
-	struct str name = arena_str(init->a, stem);
+	struct str name = arena_str(plan->a, stem);
 
-	for (int n = 1; is_taken(init, name, member); n++)
-		name = arena_printf(init->a, n == 1 ? "%.*s_value" : "%.*s_%d", STR_ARG(stem), n);
+	for (int n = 1; is_taken(plan, name, member); n++)
+		name = arena_printf(plan->a, n == 1 ? "%.*s_value" : "%.*s_%d", STR_ARG(stem), n);
 	return name;
 }
 
 /* Whether the rows will be taken for job messages with variables; see input_is_message(). */
-static bool reads_messages(const struct init *init)
+static bool reads_messages(const struct plan *plan)
 {
 	bool has_variables = false;
 
-	for_columns(c, init, ANY) {
-		struct str path = column_path(init->a, c), key;
+	for_columns(c, plan->table, ANY) {
+		struct str path = column_path(plan->a, c), key;
 
 		str_part(&path, ".", &key);
 		if (c->traits & CHOSEN && !job_has_member(key))
 			return false;
 		has_variables |= str_is(key, "variables");
 	}
-	return has_variables && !init->delimiter;
+	return has_variables && !plan->table->delimiter;
 }
 
 /* Returns the key in a message's `variables` that has the column or its list. */
-static struct str message_key(const struct init *init, const struct column *column)
+static struct str message_key(const struct plan *plan, const struct column *column)
 {
 	struct str key = column->list ? column->list->path : column->path, member;
 
 	str_part(&key, ".", &member);
 	if (!str_is(member, "variables") || !key.n || str_has(key, "."))
-		context_fail(init->ctx, EXIT_USAGE,
+		context_fail(plan->ctx, EXIT_USAGE,
 			     "%s cannot be a variable, because the rows are job messages; choose "
 			     "columns of the form variables.NAME",
 			     column->label);
@@ -154,79 +120,61 @@ static struct str message_key(const struct init *init, const struct column *colu
 }
 
 /* `from` does not apply to a job message, so its variables must keep their names. */
-static void keep_names(struct init *init)
+static void keep_names(struct plan *plan)
 {
-	for_columns(c, init, VISIBLE | RECIPIENT) {
-		c->name = is_member(c) ? c->path : message_key(init, c);
-		c->list_name = is_member(c) ? message_key(init, c) : str_c(NULL);
+	for_columns(c, plan->table, VISIBLE | RECIPIENT) {
+		c->name = is_member(c) ? c->path : message_key(plan, c);
+		c->list_name = is_member(c) ? message_key(plan, c) : str_c(NULL);
 	}
 }
 
-static void name_variables(struct init *init)
+static void name_variables(struct plan *plan)
 {
-	for_columns(c, init, ANY)
+	for_columns(c, plan->table, ANY)
 		c->name = c->list_name = str_c(NULL);
-	if (reads_messages(init)) {
-		keep_names(init);
+	if (reads_messages(plan)) {
+		keep_names(plan);
 		return;
 	}
 	/* A consumer can then find the address without knowing the export. */
-	for_columns(c, init, RECIPIENT)
+	for_columns(c, plan->table, RECIPIENT)
 		c->name = STR_OF("email");
-	for_columns(c, init, VISIBLE) {
+	for_columns(c, plan->table, VISIBLE) {
 		if (!is_member(c)) {
-			c->name = new_name(init, c->words, NULL);
+			c->name = new_name(plan, c->words, NULL);
 			continue;
 		}
 		if (!c->list_name.p) {
 			const struct str list_name = new_name(
-				init,
-				c->list ? text_snake_case(init->a, c->list->path) : STR_OF("items"),
+				plan,
+				c->list ? text_snake_case(plan->a, c->list->path) : STR_OF("items"),
 				NULL);
 
-			for_columns(other, init, VISIBLE)
+			for_columns(other, plan->table, VISIBLE)
 				if (are_in_one_list(other, c))
 					other->list_name = list_name;
 		}
-		c->name = c->path.n ? new_name(init, c->words, c) : STR_OF("");
+		c->name = c->path.n ? new_name(plan, c->words, c) : STR_OF("");
 	}
-}
-
-struct str variable_name(struct arena *a, const struct column *column)
-{
-	if (!is_member(column))
-		return column->name;
-	return arena_printf(a, "%s%s%s", column->list_name.p, column->name.n ? "." : "",
-			    column->name.p);
 }
 
 /* ---- variables ---- */
 
-static struct str reference_of(const struct init *init, const struct column *column)
+static struct str reference_of(const struct plan *plan, const struct column *column)
 {
 	const struct column *source = column->reference;
 	const bool is_in_reach = are_in_one_list(source, column) || !is_member(source);
 
 	if (source->traits & VISIBLE && is_in_reach)
 		return source->name;
-	if (!source->list && reads_messages(init))
-		return message_key(init, source);
-	return source->list == column->list ? source->path : column_path(init->a, source);
+	if (!source->list && reads_messages(plan))
+		return message_key(plan, source);
+	return source->list == column->list ? source->path : column_path(plan->a, source);
 }
 
-/* What must appear in every output is never optional, so a row without it is rejected. */
-bool is_optional(const struct column *column)
+static void put_declaration(const struct plan *plan, struct buf *out, const struct column *column)
 {
-	if (column->traits & REQUIRED)
-		return false;
-	if (column->list)
-		return column->n_value < column->list->n_item;
-	return column->traits & LISTED ? column->n_row_gap : column->n_job_gap;
-}
-
-static void put_declaration(const struct init *init, struct buf *out, const struct column *column)
-{
-	struct arena *a = init->a;
+	struct arena *a = plan->a;
 	const struct value_spec spec = column_spec(column);
 
 	buf_printf(out, "{type: %s", variable_type_names[spec.type]);
@@ -236,7 +184,7 @@ static void put_declaration(const struct init *init, struct buf *out, const stru
 	put_key(a, out, "zone", spec.zone);
 	if (column->reference)
 		put_key(a, out, spec.type == VARIABLE_MONEY ? "currency_from" : "zone_from",
-			reference_of(init, column));
+			reference_of(plan, column));
 	put_key(a, out, "input_zone", spec.input_zone);
 	put_key(a, out, "format", spec.format);
 	buf_printf(out, "%s%s}\n", spec.is_minor_units ? ", minor_units: true" : "",
@@ -244,36 +192,36 @@ static void put_declaration(const struct init *init, struct buf *out, const stru
 }
 
 /* Begins the line of a variable or member, aligned with the others of its level. */
-static void put_name(const struct init *init, struct buf *out, const struct column *column)
+static void put_name(const struct plan *plan, struct buf *out, const struct column *column)
 {
-	const char *name = scalar(init->a, column->name);
+	const char *name = scalar(plan->a, column->name);
 	int width = 0;
 
-	for_columns(c, init, VISIBLE | RECIPIENT)
+	for_columns(c, plan->table, VISIBLE | RECIPIENT)
 		if (is_member(column) ? are_in_one_list(c, column) : !is_member(c))
-			width = MAX(width, display_width(scalar(init->a, c->name)));
+			width = MAX(width, display_width(scalar(plan->a, c->name)));
 	buf_printf(out, "%*s%s:%*s ", is_member(column) ? 6 : 2, "", name,
 		   width - display_width(name), "");
 }
 
-static void put_list(const struct init *init, struct buf *out, const struct column *first)
+static void put_list(const struct plan *plan, struct buf *out, const struct column *first)
 {
 	bool may_be_empty = true;
 
-	for_columns(c, init, VISIBLE)
+	for_columns(c, plan->table, VISIBLE)
 		may_be_empty &=
 			!are_in_one_list(c, first) || (c->n_job_gap > 0 && !(c->traits & REQUIRED));
-	buf_printf(out, "  %s:\n    type: list\n%s", scalar(init->a, first->list_name),
+	buf_printf(out, "  %s:\n    type: list\n%s", scalar(plan->a, first->list_name),
 		   may_be_empty ? "    optional: true\n" : "");
 	if (first->list)
-		buf_printf(out, "    from: %s\n", scalar(init->a, first->list->path));
+		buf_printf(out, "    from: %s\n", scalar(plan->a, first->list->path));
 	buf_puts(out, first->name.n ? "    items:\n" : "    items: ");
-	for_columns(c, init, VISIBLE) {
+	for_columns(c, plan->table, VISIBLE) {
 		if (!are_in_one_list(c, first) || (c != first && (!c->name.n || !first->name.n)))
 			continue;
 		if (c->name.n)
-			put_name(init, out, c);
-		put_declaration(init, out, c);
+			put_name(plan, out, c);
+		put_declaration(plan, out, c);
 	}
 }
 
@@ -282,30 +230,30 @@ static bool has_several_addresses(struct str text)
 	return str_count(text, '@') > 1;
 }
 
-static void put_recipient(const struct init *init, struct buf *out, const struct column *column)
+static void put_recipient(const struct plan *plan, struct buf *out, const struct column *column)
 {
 	const bool is_array = column->list && !column->path.n;
-	const struct str path = is_array ? column->list->path : column_path(init->a, column);
+	const struct str path = is_array ? column->list->path : column_path(plan->a, column);
 	const bool is_list = is_array || column_has_any(column, has_several_addresses);
 
-	put_name(init, out, column);
+	put_name(plan, out, column);
 	buf_puts(out, is_list ? "{type: list, items: {type: email}" : "{type: email");
 	if (is_list || !str_eq(path, column->name))
-		put_key(init->a, out, "from", path);
+		put_key(plan->a, out, "from", path);
 	buf_puts(out, ", private: true}\n");
 }
 
 /* Lists the columns that have the trait @with and none of @without, but were not chosen. */
-static void put_others(const struct init *init, struct buf *out, const char *title, enum trait with,
+static void put_others(const struct plan *plan, struct buf *out, const char *title, enum trait with,
 		       unsigned without)
 {
 	size_t line_at = out->n;
 	const char *separator = title;
 
-	for_columns(c, init, with) {
+	for_columns(c, plan->table, with) {
 		if (c->traits & (CHOSEN | without))
 			continue;
-		const char *name = scalar(init->a, str_c(c->label));
+		const char *name = scalar(plan->a, str_c(c->label));
 
 		buf_puts(out, separator);
 		separator = ",";
@@ -318,13 +266,13 @@ static void put_others(const struct init *init, struct buf *out, const char *tit
 	buf_puts(out, *separator == ',' ? "\n" : "");
 }
 
-static bool has_formula_example(const struct init *init)
+static bool has_formula_example(const struct plan *plan)
 {
-	return init->is_email && column_with(init, VISIBLE | RECIPIENT);
+	return plan->is_email && column_with(plan->table, VISIBLE | RECIPIENT);
 }
 
 /* The example uses only `today`, so it suits any file. */
-static void put_formula_example(const struct init *init, struct buf *out)
+static void put_formula_example(const struct plan *plan, struct buf *out)
 {
 	buf_printf(out,
 		   "  # Compute each deadline or total, so that models only copy figures. "
@@ -333,42 +281,42 @@ static void put_formula_example(const struct init *init, struct buf *out)
 		   "could pass in its place.\n"
 		   "  # %s: {type: date, formula: today + 5 business days}\n"
 		   "# holidays: [2027-01-01]  # not business days\n",
-		   new_name(init, STR_OF("deadline"), NULL).p);
+		   new_name(plan, STR_OF("deadline"), NULL).p);
 }
 
-static void put_variables(const struct init *init, struct buf *out)
+static void put_variables(const struct plan *plan, struct buf *out)
 {
-	const struct column *recipient = column_with(init, RECIPIENT);
+	const struct column *recipient = column_with(plan->table, RECIPIENT);
 
-	buf_puts(out, column_with(init, VISIBLE | RECIPIENT) ? "\nvariables:\n" : "");
-	for_columns(c, init, VISIBLE) {
-		const struct column *first = column_with(init, VISIBLE);
+	buf_puts(out, column_with(plan->table, VISIBLE | RECIPIENT) ? "\nvariables:\n" : "");
+	for_columns(c, plan->table, VISIBLE) {
+		const struct column *first = column_with(plan->table, VISIBLE);
 
 		if (!is_member(c)) {
-			put_name(init, out, c);
-			put_declaration(init, out, c);
+			put_name(plan, out, c);
+			put_declaration(plan, out, c);
 			continue;
 		}
 		while (!are_in_one_list(first, c))
 			first++;
 		if (c == first)
-			put_list(init, out, c);
+			put_list(plan, out, c);
 	}
 	if (recipient)
-		put_recipient(init, out, recipient);
-	if (has_formula_example(init))
-		put_formula_example(init, out);
+		put_recipient(plan, out, recipient);
+	if (has_formula_example(plan))
+		put_formula_example(plan, out);
 	if (recipient) {
 		buf_printf(out, "data_subject: %s  # identifies the person, for erasure requests\n",
-			   scalar(init->a, recipient->name));
+			   scalar(plan->a, recipient->name));
 	} else {
 		buf_puts(out, "# data_subject: VARIABLE  # who a job is about; "
 			      "`draftmill erase` needs it to find them\n");
 	}
-	put_others(init, out, "# Sent and stored with the sources:", NAMES_SOURCE, 0);
-	put_others(init, out, "# May be sent or stored, depending on the row:", MAY_BE_READ,
+	put_others(plan, out, "# Sent and stored with the sources:", NAMES_SOURCE, 0);
+	put_others(plan, out, "# May be sent or stored, depending on the row:", MAY_BE_READ,
 		   NAMES_SOURCE);
-	put_others(init, out, "# Not used, so neither sent nor stored:", ANY,
+	put_others(plan, out, "# Not used, so neither sent nor stored:", ANY,
 		   NAMES_SOURCE | MAY_BE_READ);
 }
 
@@ -412,39 +360,39 @@ static void put_condition(struct arena *a, struct buf *out, const struct column 
 }
 
 /* A list is several sources. So is a repeated heading, unless one of its columns was left out. */
-static struct str source_path(const struct init *init, const struct column *column)
+static struct str source_path(const struct plan *plan, const struct column *column)
 {
 	if (column->list)
 		return column->list->path;
-	for_columns(c, init, ANY)
+	for_columns(c, plan->table, ANY)
 		if (str_eq(c->heading, column->heading) && !(c->traits & SOURCE))
 			return column->path;
 	return column->heading.n ? column->heading : column->path;
 }
 
-static void put_sources(const struct init *init, struct buf *out)
+static void put_sources(const struct plan *plan, struct buf *out)
 {
-	struct str *written = arena_array(init->a, struct str, init->n_column);
+	struct str *written = arena_array(plan->a, struct str, plan->table->n_column);
 	int n = 0;
 
 	buf_puts(out, "  sources: [");
-	for_columns(c, init, SOURCE) {
-		const struct str path = source_path(init, c);
+	for_columns(c, plan->table, SOURCE) {
+		const struct str path = source_path(plan, c);
 
 		if (str_row(path, written, n))
 			continue;
-		buf_printf(out, "%s%s", n ? ", " : "", scalar(init->a, path));
+		buf_printf(out, "%s%s", n ? ", " : "", scalar(plan->a, path));
 		written[n++] = path;
 	}
 	buf_puts(out, "]\n");
 }
 
-static void put_literals(const struct init *init, struct buf *out)
+static void put_literals(const struct plan *plan, struct buf *out)
 {
 	const char *separator = "  literal: [";
-	struct arena *a = init->a;
+	struct arena *a = plan->a;
 
-	for_columns(c, init, HAS_NA_CODE) {
+	for_columns(c, plan->table, HAS_NA_CODE) {
 		const struct str name = c->traits & VISIBLE ? variable_name(a, c) : c->path;
 
 		if (c->traits & ID) {
@@ -460,106 +408,106 @@ static void put_literals(const struct init *init, struct buf *out)
 	buf_puts(out, *separator == ',' ? "]  # a code, and not a missing value\n" : "");
 }
 
-static void put_input(const struct init *init, struct buf *out)
+static void put_input(const struct plan *plan, struct buf *out)
 {
-	struct column *id = column_with(init, ID);
-	const bool is_one_column = id && !column_from(init, id + 1, ID);
+	struct column *id = column_with(plan->table, ID);
+	const bool is_one_column = id && !column_from(plan->table, id + 1, ID);
 
 	buf_printf(out, is_one_column ? "input:\n  id: %s\n" : "input:\n  id: [%s]\n",
-		   joined(init, ID, column_path));
-	if (init->groups_rows)
+		   joined(plan, ID, column_path));
+	if (plan->groups_rows)
 		buf_puts(out, "  group_rows: true  # rows with the same id are one job\n");
-	if (init->groups_rows && init->has_continuation_rows)
+	if (plan->groups_rows && plan->table->has_continuation_rows)
 		buf_puts(out, "  continuation_rows: true  # a row without an id is an item\n");
-	if (init->has_unique_items)
+	if (plan->has_unique_items)
 		buf_puts(out, "  unique_items: true  # equal items are listed once\n");
-	if (column_with(init, FILTERS))
+	if (column_with(plan->table, FILTERS))
 		buf_puts(out, "  filter:  # a row is skipped unless it meets all of these\n");
-	for_columns(c, init, FILTERS)
-		put_condition(init->a, out, c);
-	put_literals(init, out);
-	if (column_with(init, LANGUAGE))
-		buf_printf(out, "  language: %s\n", joined(init, LANGUAGE, column_path));
-	if (column_with(init, SOURCE))
-		put_sources(init, out);
-	if (init->encoding.p)
-		buf_printf(out, "  encoding: %s\n", scalar(init->a, init->encoding));
+	for_columns(c, plan->table, FILTERS)
+		put_condition(plan->a, out, c);
+	put_literals(plan, out);
+	if (column_with(plan->table, LANGUAGE))
+		buf_printf(out, "  language: %s\n", joined(plan, LANGUAGE, column_path));
+	if (column_with(plan->table, SOURCE))
+		put_sources(plan, out);
+	if (plan->table->encoding.p)
+		buf_printf(out, "  encoding: %s\n", scalar(plan->a, plan->table->encoding));
 }
 
-static void put_send(const struct init *init, struct buf *out)
+static void put_send(const struct plan *plan, struct buf *out)
 {
 	buf_printf(out,
 		   "\nhold: true  # no email is sent until you release its batch\n"
 		   "send:\n"
 		   "  from: %s\n"
 		   "  to: \"{{%s}}\"\n",
-		   scalar(init->a, init->send_from), column_with(init, RECIPIENT)->name.p);
+		   scalar(plan->a, plan->send_from), column_with(plan->table, RECIPIENT)->name.p);
 }
 
-static void put_name_check(const struct init *init, struct buf *out)
+static void put_name_check(const struct plan *plan, struct buf *out)
 {
-	struct column *first = column_with(init, ADDRESSEE);
+	struct column *first = column_with(plan->table, ADDRESSEE);
 
-	for_columns(c, init, ADDRESSEE)
+	for_columns(c, plan->table, ADDRESSEE)
 		if (c->traits & REQUIRED)
 			return;
-	if (first && init->requires_name)
+	if (first && plan->requires_name)
 		buf_printf(out, "  - {name: recipient, type: must_include, variables: [%s]%s}\n",
-			   joined(init, ADDRESSEE, variable_name),
-			   column_from(init, first + 1, ADDRESSEE) ? ", any: true" : "");
+			   joined(plan, ADDRESSEE, variable_name),
+			   column_from(plan->table, first + 1, ADDRESSEE) ? ", any: true" : "");
 }
 
-struct str starter_profile(struct init *init, struct str generator, struct str critic)
+struct str starter_profile(struct plan *plan, struct str generator, struct str critic)
 {
-	const bool has_sources = column_with(init, SOURCE);
+	const bool has_sources = column_with(plan->table, SOURCE);
 	struct buf out = BUF(FILE_BYTES_MAX);
-	struct arena *a = init->a;
+	struct arena *a = plan->a;
 
-	name_variables(init);
-	letter_find_name(init);
+	name_variables(plan);
+	letter_find_name(plan);
 	buf_printf(&out,
 		   "# Started by `draftmill init`. `draftmill help profile` lists all keys.\n\n"
 		   "task: %s\n",
-		   scalar(a, init->task));
-	if (init->language.p)
-		buf_printf(&out, "language: %s\n", scalar(a, init->language));
+		   scalar(a, plan->task));
+	if (plan->language.p)
+		buf_printf(&out, "language: %s\n", scalar(a, plan->language));
 	buf_printf(&out, "models: {generator: %s, critic: %s}\n", scalar(a, generator),
 		   scalar(a, critic));
 	buf_printf(&out, "\ncampaign: %s  # the ids belong to this name, so keep it\n",
-		   scalar(a, str_c(init->ctx->args->operand[0])));
-	if (init->once_per == ONCE_PER_BATCH)
+		   scalar(a, str_c(plan->name)));
+	if (plan->once_per == ONCE_PER_BATCH)
 		buf_printf(&out, "once_per: batch  # an id gets one %s in each batch\n",
-			   kind_of(init));
-	else if (init->once_per == ONCE_PER_CHANGE)
+			   kind_of(plan));
+	else if (plan->once_per == ONCE_PER_CHANGE)
 		buf_puts(&out,
 			 "once_per: change  # an id gets a new document when its row changes\n");
 	else
-		buf_printf(&out, "once_per: campaign  # an id gets one %s ever\n", kind_of(init));
-	put_input(init, &out);
-	put_variables(init, &out);
-	buf_printf(&out, "%s%s", init->is_email ? email_rules : document_rules,
+		buf_printf(&out, "once_per: campaign  # an id gets one %s ever\n", kind_of(plan));
+	put_input(plan, &out);
+	put_variables(plan, &out);
+	buf_printf(&out, "%s%s", plan->is_email ? email_rules : document_rules,
 		   has_sources ? source_rules : "");
-	if (init->is_email)
-		letter_put_rules(init, &out);
-	if (init->send_from.p)
-		put_send(init, &out);
+	if (plan->is_email)
+		letter_put_rules(plan, &out);
+	if (plan->send_from.p)
+		put_send(plan, &out);
 	buf_puts(&out, "\n# Every draft must pass these. `draftmill help checks` lists the types.\n"
 		       "checks:\n");
-	if (column_with(init, REQUIRED))
+	if (column_with(plan->table, REQUIRED))
 		buf_printf(&out, "  - {type: must_include, variables: [%s]}\n",
-			   joined(init, REQUIRED, variable_name));
-	if (has_formula_example(init))
+			   joined(plan, REQUIRED, variable_name));
+	if (has_formula_example(plan))
 		buf_printf(&out, "  # - {name: computed, type: must_include, variables: [%s]}\n",
-			   new_name(init, STR_OF("deadline"), NULL).p);
-	put_name_check(init, &out);
+			   new_name(plan, STR_OF("deadline"), NULL).p);
+	put_name_check(plan, &out);
 	buf_printf(&out,
 		   "  - {type: grounding%s}  # every figure must follow from the data\n"
 		   "  - {type: language}\n"
 		   "  - {type: no_placeholders}\n%s%s",
-		   init->is_email ? "" : ", proposals: true",
-		   init->is_email ? email_checks : "  - {type: markdown}\n",
-		   has_sources && !init->is_email ? citations_check : "");
-	letter_put_standard_text(init, &out);
+		   plan->is_email ? "" : ", proposals: true",
+		   plan->is_email ? email_checks : "  - {type: markdown}\n",
+		   has_sources && !plan->is_email ? citations_check : "");
+	letter_put_standard_text(plan, &out);
 	return arena_take(a, &out);
 }
 
@@ -609,10 +557,10 @@ static void put_entry(struct arena *a, struct buf *out, const char *name, const 
 	}
 }
 
-struct str starter_settings(const struct init *init, const struct node *shipped,
+struct str starter_settings(const struct plan *plan, const struct node *shipped,
 			    const struct model *generator, const struct model *critic)
 {
-	struct arena *a = init->a;
+	struct arena *a = plan->a;
 	const struct node *providers = node_get(shipped, STR_OF("providers"));
 	const struct node *models = node_get(shipped, STR_OF("models"));
 	struct buf out = BUF(FILE_BYTES_MAX);
@@ -622,7 +570,7 @@ struct str starter_settings(const struct init *init, const struct node *shipped,
 		   "# `today`, in filters, formulas and prompts, is the day in this time zone.\n"
 		   "time_zone: %s\n\n"
 		   "providers:\n",
-		   scalar(a, str_c(init->zone)));
+		   scalar(a, str_c(plan->zone)));
 	put_entry(a, &out, generator->provider.p, node_get(providers, generator->provider));
 	if (!str_eq(critic->provider, generator->provider))
 		put_entry(a, &out, critic->provider.p, node_get(providers, critic->provider));
@@ -631,6 +579,6 @@ struct str starter_settings(const struct init *init, const struct node *shipped,
 		 "models:\n");
 	put_entry(a, &out, "drafting", node_get(models, generator->name));
 	put_entry(a, &out, "critiquing", node_get(models, critic->name));
-	buf_puts(&out, init->send_from.p ? relay_example : "");
+	buf_puts(&out, plan->send_from.p ? relay_example : "");
 	return arena_take(a, &out);
 }

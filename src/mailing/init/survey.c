@@ -4,15 +4,17 @@
  * Types are proposed from a sample of each column, but gaps and groups are counted in every row.
  * Memory is bounded: if the ids of a large file do not fit, several passes each take a share.
  */
-#include "mailing/init/init.h"
+#include "survey.h"
 
 #include "base/core/digest.h"
 #include "base/core/memory.h"
 #include "base/text/text.h"
+#include "cells.h"
 #include "core/job/content.h"
 #include "core/job/recipes.h"
 #include "mailing/files/rowfile.h"
 #include "mailing/files/totals.h"
+#include "show.h"
 
 #include <ctype.h>
 #include <strings.h>
@@ -22,48 +24,11 @@ enum { COLUMNS_MAX = 1000, CELLS_MAX = 1500, CELL_BYTES_MAX = 500, GROUPS_BYTES_
 enum { CONSECUTIVE_CELLS = 100 };
 enum { VALUE_BYTES_MAX = 100, NAME_PART_BYTES_MIN = 3 };
 
-/* ---- columns ---- */
-
-struct column *column_from(const struct init *init, struct column *first, unsigned traits)
-{
-	for (struct column *c = first; c < init->column + init->n_column; c++)
-		if (c->traits & traits)
-			return c;
-	return NULL;
-}
-
-struct column *column_with(const struct init *init, unsigned traits)
-{
-	return column_from(init, init->column, traits);
-}
-
-void columns_clear(struct init *init, unsigned traits)
-{
-	for_columns(c, init, traits)
-		c->traits &= ~traits;
-}
-
-struct str column_path(struct arena *a, const struct column *column)
-{
-	if (!column->list)
-		return column->path;
-	return arena_printf(a, "%s.0%s%s", column->list->path.p, column->path.n ? "." : "",
-			    column->path.p);
-}
-
-bool column_is_called(const struct column *column, const char *words)
-{
-	for (struct str own = column->words, word; str_part(&own, "_", &word);)
-		for (struct str rest = str_c(words), wanted; str_part(&rest, " ", &wanted);)
-			if (str_eq(word, wanted))
-				return true;
-	return false;
-}
-
 /* ---- one pass over the file ---- */
 
 struct pass {
-	struct init *init;
+	struct context *ctx;
+	struct table *table;
 	bool takes_samples;
 	struct rowfile_options options;
 	struct rowfile *file;
@@ -76,41 +41,41 @@ struct pass {
 /* Returns NULL if the column is new, and there is no room for it. */
 static struct column *find_column(struct pass *pass, struct list *list, struct str path)
 {
-	struct init *init = pass->init;
+	struct table *table = pass->table;
 
-	for (int i = 0; i < init->n_column; i++) {
-		const int at = (pass->last_column + i) % init->n_column;
+	for (int i = 0; i < table->n_column; i++) {
+		const int at = (pass->last_column + i) % table->n_column;
 
-		if (init->column[at].list == list && str_eq(init->column[at].path, path)) {
+		if (table->column[at].list == list && str_eq(table->column[at].path, path)) {
 			pass->last_column = at;
-			return &init->column[at];
+			return &table->column[at];
 		}
 	}
-	if (init->n_column == COLUMNS_MAX || !pass->takes_samples)
+	if (table->n_column == COLUMNS_MAX || !pass->takes_samples)
 		return NULL;
-	const struct str name = list ? arena_printf(init->a, "%s[]%s%.*s", list->path.p,
+	const struct str name = list ? arena_printf(table->a, "%s[]%s%.*s", list->path.p,
 						    path.n ? "." : "", STR_ARG(path))
 				     : path;
 
-	init->column[init->n_column] = (struct column){
-		.path = arena_str(init->a, path),
+	table->column[table->n_column] = (struct column){
+		.path = arena_str(table->a, path),
 		.list = list,
-		.label = printable(init->a, name),
-		.words = text_snake_case(init->a, list && path.n ? path : name),
+		.label = printable(table->a, name),
+		.words = text_snake_case(table->a, list && path.n ? path : name),
 		.traits = ANY,
-		.cell = arena_array(init->a, struct str, CELLS_MAX),
+		.cell = arena_array(table->a, struct str, CELLS_MAX),
 	};
-	return &init->column[init->n_column++];
+	return &table->column[table->n_column++];
 }
 
-static struct list *find_list(struct init *init, struct str path)
+static struct list *find_list(struct table *table, struct str path)
 {
-	struct list *list = str_row(path, init->list, init->n_list);
+	struct list *list = str_row(path, table->list, table->n_list);
 
-	if (list || init->n_list == COLUMNS_MAX)
+	if (list || table->n_list == COLUMNS_MAX)
 		return list;
-	init->list[init->n_list] = (struct list){.path = arena_str(init->a, path)};
-	return &init->list[init->n_list++];
+	table->list[table->n_list] = (struct list){.path = arena_str(table->a, path)};
+	return &table->list[table->n_list++];
 }
 
 /* Returns one of 64 bits, which depends on the punctuation and the scripts in @text. */
@@ -129,7 +94,7 @@ static uint64_t shape_of(struct str text)
 
 /* A new shape or number of digits is always sampled, so that one "1,249", "1,20" or list of
  * addresses is not missed. So are the first numbers with a mark, or a typo could outvote them. */
-static void sample(struct init *init, struct column *column, struct str text)
+static void sample(struct table *table, struct column *column, struct str text)
 {
 	const char *mark = strpbrk(text.p, ".,");
 	const size_t n_digit = mark			      ? strspn(mark + 1, "0123456789")
@@ -142,7 +107,7 @@ static void sample(struct init *init, struct column *column, struct str text)
 	if (column->n_cell == CELLS_MAX ||
 	    (!is_due && column->shapes & shape && column->lengths & length))
 		return;
-	column->cell[column->n_cell++] = arena_str(init->a, str_cut(text, CELL_BYTES_MAX));
+	column->cell[column->n_cell++] = arena_str(table->a, str_cut(text, CELL_BYTES_MAX));
 	column->shapes |= shape;
 	column->lengths |= length;
 	column->next_sampled = column->n_value + 1 + column->n_value / CONSECUTIVE_CELLS;
@@ -151,7 +116,7 @@ static void sample(struct init *init, struct column *column, struct str text)
 /* JSON has null for everyone until the first person opts out. */
 static bool is_unused_opt_out(const struct pass *pass, struct str path)
 {
-	return pass->takes_samples && pass->init->n_row < CONSECUTIVE_CELLS &&
+	return pass->takes_samples && pass->table->n_row < CONSECUTIVE_CELLS &&
 	       is_about_consent(pass->scratch, path);
 }
 
@@ -168,7 +133,7 @@ static void read_value(struct pass *pass, struct list *list, struct str path,
 		for (size_t i = 0; json_member(value, i, &key, &member); i++)
 			read_value(pass, list, content_path(pass->scratch, path, key), member);
 	} else if (kind == JSON_ARRAY) {
-		if (list || !(list = find_list(pass->init, path)))
+		if (list || !(list = find_list(pass->table, path)))
 			return;
 		list->n_item += pass->takes_samples ? (int64_t)json_size(value) : 0;
 		for (size_t i = 0; i < json_size(value); i++)
@@ -186,18 +151,18 @@ static void read_value(struct pass *pass, struct list *list, struct str path,
 		column->current = column->current.p ? column->current : text;
 		column->has_json_numbers |= kind == JSON_INT || kind == JSON_DOUBLE;
 		if (pass->takes_samples)
-			sample(pass->init, column, text);
+			sample(pass->table, column, text);
 	}
 }
 
 static void begin_pass(struct pass *pass)
 {
-	pass->options.encoding = pass->init->encoding.p;
+	pass->options.encoding = pass->table->encoding.p;
 	pass->options.is_export = true;
-	pass->options.expected = pass->init->row_key;
-	pass->options.n_expected = pass->init->n_row_key;
-	pass->options.id = pass->init->n_row_key ? pass->init->row_key[0] : str_c(NULL);
-	pass->file = rowfile_open(pass->init->path, &pass->options);
+	pass->options.expected = pass->table->row_key;
+	pass->options.n_expected = pass->table->n_row_key;
+	pass->options.id = pass->table->n_row_key ? pass->table->row_key[0] : str_c(NULL);
+	pass->file = rowfile_open(pass->table->path, &pass->options);
 }
 
 static void end_pass(struct pass *pass)
@@ -209,7 +174,7 @@ static void end_pass(struct pass *pass)
 /* Sets each column's current value. Invalid rows are skipped, because `try` reports them. */
 static bool next_row(struct pass *pass)
 {
-	struct init *init = pass->init;
+	struct table *table = pass->table;
 	struct file_row row;
 	enum row_result result;
 
@@ -223,7 +188,7 @@ static bool next_row(struct pass *pass)
 		}
 		arena_free(pass->scratch);
 		pass->scratch = arena_new();
-		for_columns(c, init, ANY)
+		for_columns(c, table, ANY)
 			c->current = str_c(NULL);
 		if (json_kind(object) == JSON_OBJECT)
 			read_value(pass, NULL, STR_OF(""), object);
@@ -233,8 +198,8 @@ static bool next_row(struct pass *pass)
 	pass->has_wrong_encoding =
 		result == ROW_REFUSED && strcmp(row.why.code, "wrong_encoding") == 0;
 	if (result != ROW_END && !pass->has_wrong_encoding)
-		context_fail(init->ctx, EXIT_DATA, "%s: %s", init->path,
-			     printable(init->a, str_c(row.why.text)));
+		context_fail(pass->ctx, EXIT_DATA, "%s: %s", table->path,
+			     printable(table->a, str_c(row.why.text)));
 	return false;
 }
 
@@ -244,27 +209,27 @@ static bool is_two_letters(struct str text)
 }
 
 /* Elsewhere NA is a null marker, as it is next to the NO of an opt-out. */
-static void find_na_codes(struct init *init)
+static void find_na_codes(struct table *table)
 {
-	for_columns(c, init, ANY) {
+	for_columns(c, table, ANY) {
 		const bool has_codes = c->n_cell ? column_holds(c, is_two_letters)
 						 : column_is_called(c, "country region");
 
-		if (!c->n_na || !has_codes || is_about_consent(init->a, c->path))
+		if (!c->n_na || !has_codes || is_about_consent(table->a, c->path))
 			continue;
 		c->traits |= HAS_NA_CODE;
 		c->n_value += c->n_na - 1;
-		sample(init, c, STR_OF("NA"));
+		sample(table, c, STR_OF("NA"));
 	}
 }
 
-bool survey_columns(struct init *init)
+bool survey_columns(struct context *ctx, struct table *table)
 {
-	struct pass pass = {.init = init, .takes_samples = true};
+	struct pass pass = {.ctx = ctx, .table = table, .takes_samples = true};
 
-	init->column = arena_array(init->a, struct column, COLUMNS_MAX);
-	init->list = arena_array(init->a, struct list, COLUMNS_MAX);
-	init->n_column = init->n_list = 0;
+	table->column = arena_array(table->a, struct column, COLUMNS_MAX);
+	table->list = arena_array(table->a, struct list, COLUMNS_MAX);
+	table->n_column = table->n_list = 0;
 	begin_pass(&pass);
 	const struct layout *layout = rowfile_layout(pass.file);
 
@@ -272,48 +237,48 @@ bool survey_columns(struct init *init)
 		struct column *column = find_column(&pass, NULL, layout->column[i].name);
 
 		if (column)
-			column->heading = arena_str(init->a, layout->column[i].heading);
+			column->heading = arena_str(table->a, layout->column[i].heading);
 	}
-	init->delimiter = layout->format == FORMAT_CSV ? layout->delimiter : 0;
-	init->has_title = layout->has_title;
-	for (init->n_row = 0; next_row(&pass);)
-		init->n_row++;
+	table->delimiter = layout->format == FORMAT_CSV ? layout->delimiter : 0;
+	table->has_title = layout->has_title;
+	for (table->n_row = 0; next_row(&pass);)
+		table->n_row++;
 	end_pass(&pass);
-	find_na_codes(init);
-	if (!pass.has_wrong_encoding && (!init->n_row || !init->n_column))
-		context_fail(init->ctx, EXIT_DATA, "%s: no row can be read: %s; " SEE_CONVERTING,
-			     init->path,
-			     *pass.row_error.text ? printable(init->a, str_c(pass.row_error.text))
+	find_na_codes(table);
+	if (!pass.has_wrong_encoding && (!table->n_row || !table->n_column))
+		context_fail(ctx, EXIT_DATA, "%s: no row can be read: %s; " SEE_CONVERTING,
+			     table->path,
+			     *pass.row_error.text ? printable(table->a, str_c(pass.row_error.text))
 						  : "expected CSV with a header, or JSON Lines");
 	return !pass.has_wrong_encoding;
 }
 
-bool survey_list_of_id(struct init *init)
+bool survey_list_of_id(struct context *ctx, struct table *table)
 {
-	const struct init whole = *init;
-	const struct column *id = column_with(init, ID);
+	const struct table whole = *table;
+	const struct column *id = column_with(table, ID);
 
-	if (!id || !id->list || !id->path.n || init->n_row > 1 || init->n_row_key)
+	if (!id || !id->list || !id->path.n || table->n_row > 1 || table->n_row_key)
 		return false;
-	init->row_key = arena_array(init->a, struct str, init->n_column + 1);
-	init->row_key[init->n_row_key++] = id->path;
-	for_columns(c, init, ANY)
+	table->row_key = arena_array(table->a, struct str, table->n_column + 1);
+	table->row_key[table->n_row_key++] = id->path;
+	for_columns(c, table, ANY)
 		if (c->list == id->list)
-			init->row_key[init->n_row_key++] = c->path;
-	survey_columns(init);
+			table->row_key[table->n_row_key++] = c->path;
+	survey_columns(ctx, table);
 	int n_missing = 0;
 
 	for_columns(chosen, &whole, ID) {
 		n_missing++;
-		for_columns(c, init, ANY)
+		for_columns(c, table, ANY)
 			if (chosen->list == id->list && !c->list && str_eq(c->path, chosen->path)) {
 				c->traits |= ID;
 				n_missing--;
 			}
 	}
-	if (!n_missing && !str_row(id->list->path, init->list, init->n_list))
+	if (!n_missing && !str_row(id->list->path, table->list, table->n_list))
 		return true;
-	*init = whole;
+	*table = whole;
 	return false;
 }
 
@@ -335,14 +300,15 @@ static uint32_t hash_of(struct str text)
 
 /* Whether a row without an id is a line item of the row above. A heading or a footer instead
  * begins in the first column, has a label, or has only figures. */
-static bool is_line_item(const struct init *init)
+static bool is_line_item(const struct table *table)
 {
 	bool has_text = false;
 
-	for_columns(c, init, ANY) {
+	for_columns(c, table, ANY) {
 		if (!c->current.p)
 			continue;
-		if (c == init->column || c->traits & (ID | RECIPIENT) || is_total_label(c->current))
+		if (c == table->column || c->traits & (ID | RECIPIENT) ||
+		    is_total_label(c->current))
 			return false;
 		has_text |= !str_only(c->current, "0123456789.,-() $€£¥");
 	}
@@ -350,16 +316,16 @@ static bool is_line_item(const struct init *init)
 }
 
 /* Returns a hash of the row's id, or 0 if it has none. Without ID columns, every row is a job. */
-static uint64_t key_of(const struct init *init, int64_t row_no)
+static uint64_t key_of(const struct table *table, int64_t row_no)
 {
 	struct digest *digest = digest_begin("id");
 	uint8_t sha[SHA_BYTES];
 	bool has_id = true;
 	uint64_t key;
 
-	if (!column_with(init, ID))
+	if (!column_with(table, ID))
 		digest_int(digest, row_no);
-	for_columns(c, init, ID) {
+	for_columns(c, table, ID) {
 		has_id = has_id && c->current.p;
 		digest_bytes(digest, c->current);
 	}
@@ -385,7 +351,7 @@ static enum sign sign_of(struct str number)
 }
 
 /* A filter ignores case, so the values do, too. */
-static void count_value(struct init *init, struct column *c, bool is_first_of_id)
+static void count_value(struct table *table, struct column *c, bool is_first_of_id)
 {
 	const struct str text = c->current;
 	int i = 0;
@@ -403,7 +369,7 @@ static void count_value(struct init *init, struct column *c, bool is_first_of_id
 		return;
 	}
 	if (i == c->n_distinct)
-		c->value[c->n_distinct++] = (struct tally){.text = arena_str(init->a, text)};
+		c->value[c->n_distinct++] = (struct tally){.text = arena_str(table->a, text)};
 	count(&c->value[i], is_first_of_id);
 }
 
@@ -424,71 +390,72 @@ static void compare_with_address(struct arena *a, struct column *c, struct str a
 		}
 }
 
-static const char *current_id(const struct init *init)
+static const char *current_id(const struct table *table)
 {
 	struct str id = STR_OF("");
 
-	for_columns(c, init, ID)
-		id = arena_printf(init->a, "%s%s%.*s", id.p, id.n ? ", " : "", STR_ARG(c->current));
-	return printable(init->a, str_cut(id, VALUE_BYTES_MAX));
+	for_columns(c, table, ID)
+		id = arena_printf(table->a, "%s%s%.*s", id.p, id.n ? ", " : "",
+				  STR_ARG(c->current));
+	return printable(table->a, str_cut(id, VALUE_BYTES_MAX));
 }
 
-static void add_to_group(struct init *init, struct groups *groups, uint64_t key, bool has_id)
+static void add_to_group(struct table *table, struct groups *groups, uint64_t key, bool has_id)
 {
-	const struct column *recipient = column_with(init, RECIPIENT);
+	const struct column *recipient = column_with(table, RECIPIENT);
 	size_t slot = (key >> 32) % groups->n_slot;
 
 	while (groups->key[slot] && groups->key[slot] != key)
 		slot = (slot + 1) % groups->n_slot;
-	if (has_id && groups->key[slot] && !init->repeated_id)
-		init->repeated_id = current_id(init);
+	if (has_id && groups->key[slot] && !table->repeated_id)
+		table->repeated_id = current_id(table);
 	groups->key[slot] = key;
-	for_columns(c, init, ANY) {
-		uint32_t *first =
-			&groups->value[slot * (size_t)init->n_column + (size_t)(c - init->column)];
+	for_columns(c, table, ANY) {
+		uint32_t *first = &groups->value[slot * (size_t)table->n_column +
+						 (size_t)(c - table->column)];
 		const uint32_t hash = c->current.p ? hash_of(c->current) : 0;
 
 		if (hash && (!has_id || (*first && *first != hash)))
 			c->traits |= VARIES;
 		if (hash)
-			count_value(init, c, !*first);
+			count_value(table, c, !*first);
 		if (hash && recipient && c->traits & VISIBLE)
-			compare_with_address(init->a, c, recipient->current);
+			compare_with_address(table->a, c, recipient->current);
 		c->n_row_gap += !hash;
 		*first = *first ? *first : hash;
 	}
-	init->n_job_row++;
-	init->n_continuation_row += !has_id;
+	table->n_job_row++;
+	table->n_continuation_row += !has_id;
 }
 
 /* A job without a recipient is rejected, so its gaps must not make other variables optional. */
-static void count_jobs(struct init *init, const struct groups *groups)
+static void count_jobs(struct table *table, const struct groups *groups)
 {
-	const struct column *recipient = column_with(init, RECIPIENT);
+	const struct column *recipient = column_with(table, RECIPIENT);
 
 	for (size_t slot = 0; slot < groups->n_slot; slot++) {
-		const uint32_t *first = &groups->value[slot * (size_t)init->n_column];
+		const uint32_t *first = &groups->value[slot * (size_t)table->n_column];
 
 		if (!groups->key[slot])
 			continue;
-		init->n_id++;
-		if (recipient && !first[recipient - init->column])
+		table->n_id++;
+		if (recipient && !first[recipient - table->column])
 			continue;
-		for_columns(c, init, ANY)
-			c->n_job_gap += !first[c - init->column];
+		for_columns(c, table, ANY)
+			c->n_job_gap += !first[c - table->column];
 	}
 }
 
-void survey_jobs(struct init *init)
+void survey_jobs(struct context *ctx, struct table *table)
 {
-	const size_t n_slot = 2 * (size_t)init->n_row;
-	const size_t values_bytes = (size_t)init->n_column * sizeof(uint32_t);
+	const size_t n_slot = 2 * (size_t)table->n_row;
+	const size_t values_bytes = (size_t)table->n_column * sizeof(uint32_t);
 	const size_t n_pass = 1 + n_slot * (sizeof(uint64_t) + values_bytes) / GROUPS_BYTES_MAX;
 
-	init->n_id = init->n_job_row = init->n_continuation_row = 0;
-	init->repeated_id = NULL;
-	columns_clear(init, VARIES);
-	for_columns(c, init, ANY) {
+	table->n_id = table->n_job_row = table->n_continuation_row = 0;
+	table->repeated_id = NULL;
+	columns_clear(table, VARIES);
+	for_columns(c, table, ANY) {
 		c->n_row_gap = c->n_job_gap = 0;
 		c->n_distinct = c->n_compared = c->n_in_address = 0;
 		c->filled = c->sign[POSITIVE] = c->sign[ZERO] = c->sign[NEGATIVE] =
@@ -496,22 +463,22 @@ void survey_jobs(struct init *init)
 	}
 	for (size_t share = 0; share < n_pass; share++) {
 		struct groups groups = {.n_slot = n_slot / n_pass};
-		struct pass pass = {.init = init};
+		struct pass pass = {.ctx = ctx, .table = table};
 		uint64_t key = 0;
 
 		groups.key = mem_must(calloc(groups.n_slot, sizeof(uint64_t)));
 		groups.value = mem_must(calloc(groups.n_slot, values_bytes));
 		begin_pass(&pass);
-		for (int64_t row_no = 0; row_no < init->n_row && next_row(&pass); row_no++) {
-			const uint64_t own_key = key_of(init, row_no);
+		for (int64_t row_no = 0; row_no < table->n_row && next_row(&pass); row_no++) {
+			const uint64_t own_key = key_of(table, row_no);
 
-			if (own_key || !init->has_continuation_rows || !is_line_item(init))
+			if (own_key || !table->has_continuation_rows || !is_line_item(table))
 				key = own_key;
 			if (key && key % n_pass == share)
-				add_to_group(init, &groups, key, own_key != 0);
+				add_to_group(table, &groups, key, own_key != 0);
 		}
 		end_pass(&pass);
-		count_jobs(init, &groups);
+		count_jobs(table, &groups);
 		free(groups.key);
 		free(groups.value);
 	}

@@ -1,0 +1,34 @@
+/*
+ * mailing/init/guess.h - tells what a column holds, without asking anyone.
+ */
+#ifndef MAILING_INIT_GUESS_H
+#define MAILING_INIT_GUESS_H
+
+#include "column.h"
+
+/* Returns a copy of any column, with the type and the traits that its cells suggest. */
+struct column column_guessed(struct arena *, const struct column *);
+/* Returns a copy without the type, and without the traits that follow from it. */
+struct column without_type(struct column);
+/* Gives @type to such a copy. Returns false if the cells do not have that type. */
+bool impose_type(struct arena *, struct column *, enum variable_type type);
+/* Returns what the profile declares for a column, given the filter so far. */
+struct value_spec column_spec(const struct column *);
+
+/* Returns a sampled cell that is not a valid name, address or URL in such a column, or absent. */
+struct str column_misfit(const struct column *);
+/* Returns a sampled cell that has kept a column of mostly dates or numbers a string, or absent. */
+struct str column_obstacle(struct arena *, const struct column *);
+/* Whether the heading is an address, or a date or a decimal number like the cells below it. */
+bool column_heading_is_value(struct arena *, const struct column *);
+/* Whether @text is one or more email addresses. */
+bool holds_addresses(struct str text);
+
+/* Words in the names of amounts and of other numbers, for column_is_called(). */
+extern const char amount_words[], count_words[];
+bool is_called_percent(const struct column *);
+bool has_integers(const struct column *);
+/* Whether the column has amounts of money, or seems to although it is no `money` variable. */
+bool column_may_be_amount(struct arena *, const struct column *);
+
+#endif
