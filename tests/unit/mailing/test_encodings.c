@@ -7,7 +7,7 @@
 #include <zlib.h>
 
 enum { LATE_ROWS = 40, ROW_BYTES = 1000 }; /* more than two chunks of the decoder */
-enum source { PLAIN, GZIP, PIPE, N_SOURCES };
+enum transport { PLAIN, GZIP, PIPE, N_TRANSPORTS };
 
 /* Unicode is recognized whatever the profile declares. */
 static const struct sample {
@@ -49,23 +49,26 @@ static struct str file_of(const struct sample *sample, int n_before)
 }
 
 /* Returns the last job of the file, or the code of its error. */
-static struct str last_result(struct str content, enum source source)
+static struct str last_result(struct str content, enum transport transport)
 {
 	const int file = memfd_create("export", 0);
 	int end[2];
 
 	assert_int_equal(pipe(end), 0);
-	gzFile out = gzdopen(dup(source == PIPE ? end[1] : file), source == PLAIN ? "wT" : "w1");
+	gzFile out =
+		gzdopen(dup(transport == PIPE ? end[1] : file), transport == PLAIN ? "wT" : "w1");
 
 	assert_int_equal(gzwrite(out, content.p, (unsigned)content.n), content.n);
 	gzclose(out);
 	close(end[1]);
-	const char *path = arena_printf(a, "/dev/fd/%d", source == PIPE ? end[0] : file).p;
-	struct jobfile *jobs = jobfile_open(&path, 1, format, profile, STR_OF("2026-12-30"));
+	const char *path = arena_printf(a, "/dev/fd/%d", transport == PIPE ? end[0] : file).p;
+	const struct jobfile_options options = {&path, 1, .profile = profile,
+						.day = STR("2026-12-30"), .is_unbound = true};
+	struct jobfile *jobs = jobfile_open(&options);
 	struct jobfile_line line;
 	struct str last = STR("");
 
-	for (enum jobfile_result got; (got = jobfile_next(jobs, &line)) != JOBFILE_END;)
+	for (enum jobfile_result got; (got = jobfile_next(jobs, NULL, &line)) != JOBFILE_END;)
 		if (got != JOBFILE_NOTE)
 			last = arena_str(a, got == JOBFILE_JOB ? line.text : str_c(line.why.code));
 	jobfile_close(jobs);
@@ -77,8 +80,9 @@ static struct str last_result(struct str content, enum source source)
 static void assert_result(const struct sample *sample, const char *want)
 {
 	for (int n_before = 0; n_before <= LATE_ROWS; n_before += LATE_ROWS)
-		for (enum source source = 0; source < N_SOURCES; source++)
-			assert_string_equal(last_result(file_of(sample, n_before), source).p, want);
+		for (enum transport transport = 0; transport < N_TRANSPORTS; transport++)
+			assert_string_equal(last_result(file_of(sample, n_before), transport).p,
+					    want);
 }
 
 static void assert_read(const struct sample *sample)
