@@ -55,6 +55,7 @@ struct context {
 	const char *settings_path; /* the file that the user has named, or NULL */
 	const char *actor; /* who asks; several people may share a database login; may be NULL */
 	struct progress progress;
+	bool is_served; /* by the web UI, which lends `pg`; stdin and stderr are not the user's */
 	/* Takes each line for a person that is no part of the result, such as a warning. */
 	void (*report)(struct context *, const char *line);
 
@@ -90,6 +91,9 @@ _Noreturn void context_fail(struct context *, int status, const char *format, ..
 	PRINTF_LIKE(3, 4);
 /* The same with the text and the code of @err. */
 _Noreturn void context_fail_with(struct context *, int status, const struct err *);
+/* The same with a text and a code, for which the web UI has a sentence of its own. */
+#define context_refuse(ctx, status, code, text)                                                    \
+	context_raise((ctx), (struct failure){(status), (code), (text)})
 /* The same with a failure that an inner context_try() has caught, or that has no message. */
 _Noreturn void context_raise(struct context *, struct failure);
 

@@ -240,6 +240,15 @@ void command_print(struct context *ctx, const struct arguments *args, const stru
 		context_fail(ctx, EXIT_IO, "the output is over 256 MiB");
 }
 
+void command_conclude(struct context *ctx, const struct arguments *args, const struct json *result,
+		      command_text_fn *put_text)
+{
+	if (result)
+		command_print(ctx, args, result, put_text);
+	if (ctx->failure.status)
+		context_raise(ctx, ctx->failure);
+}
+
 void command_print_json(struct context *ctx, const struct arguments *args, struct str answer,
 			command_text_fn *put_text)
 {

@@ -86,6 +86,9 @@ typedef void command_text_fn(const struct json *answer, struct terminal *);
 /* Prints @answer as text or, with the option --json, as JSON. */
 void command_print(struct context *, const struct arguments *, const struct json *answer,
 		   command_text_fn *);
+/* Prints the @result of an operation, unless it is NULL, and then passes on its failure, if any. */
+void command_conclude(struct context *, const struct arguments *, const struct json *result,
+		      command_text_fn *);
 /* Like command_print(), for a result that is given as valid JSON text. */
 void command_print_json(struct context *, const struct arguments *, struct str answer,
 			command_text_fn *);

@@ -2,122 +2,11 @@
  * cmd/rerun.c - `draftmill rerun` runs a batch's unreleased jobs with the current profile.
  * Without a batch, it runs the jobs that are in review for one stop reason, or repairs the
  * released outputs of a source.
- *
- * It waits until the submitted jobs are stored, records the request, and then does its chunks while
- * it shows the progress; see rerun/rerun.h. If it is interrupted, the workers do the rest. Running
- * it twice is safe.
  */
 #include "cmd/command.h"
 
 #include "base/number/decimal.h"
-#include "core/loop/stop_reason.h"
-#include "mailing/batch/wait.h"
 #include "mailing/rerun/rerun.h"
-
-#include <poll.h>
-#include <stdio.h>
-
-enum { RESULT_BYTES_MAX = 64 << 20, POLL_MS = 500 };
-
-/* The columns of rerun_batch_state. */
-enum { HAS_JOBS, IS_PAUSED, HOLD };
-
-/* ---- the rerun ---- */
-
-/* A job that is still in Kafka names the old profile version, so it must be stored first. */
-static void await_intake(struct context *ctx, const char *batch)
-{
-	static const char *const obstacles[] = {"no_worker", "interrupted", "dead_letter", NULL};
-	static const struct err in_kafka = {
-		.code = "no_worker",
-		.text = "nothing was rerun, because submitted jobs are still in Kafka"};
-	struct wait wait = {.batch = batch, .goal = UNTIL_STORED, .obstacles = obstacles};
-
-	wait_for_batch(ctx, &wait);
-	wait_explain(&wait);
-	if (wait_count(&wait, "no_worker"))
-		context_fail_with(ctx, EXIT_TEMPORARY, &in_kafka);
-}
-
-static void require_jobs(struct context *ctx, const char *batch)
-{
-	if (!pg_bool(context_rows(ctx, SQL(rerun_batch_state), batch), 0, HAS_JOBS))
-		context_fail_with(ctx, EXIT_DATA,
-				  &(struct err){.code = "batch_has_no_jobs",
-						.text = "--batch: no jobs found in this batch"});
-}
-
-/* It has none if its profile sends emails, because `once_per: change` excludes that. */
-static void require_outputs(struct context *ctx, const char *source)
-{
-	if (!pg_n(context_rows(ctx, SQL(rerun_has_outputs), source)))
-		context_fail_with(ctx, EXIT_DATA,
-				  &(struct err){.code = "source_has_no_outputs",
-						.text = "--source: it has no released outputs of a "
-							"profile with `once_per: change`"});
-}
-
-static void report_rejected(struct str id, const char *why)
-{
-	terminal_error(NULL, 0, id.p, why);
-}
-
-/* Says how many edits --from-scratch discards, and lets a person at a terminal decline. */
-static void warn_of_discarding(struct context *ctx, const struct rerun_request *request)
-{
-	const struct rerun_client client = {.pg = ctx->pg, .settings = &ctx->settings};
-	struct rerun_status forecast;
-
-	context_check(ctx, rerun_forecast(&client, ctx->profiles, request, &forecast, &ctx->err));
-
-	const int64_t n = forecast.count[COUNT_edits_discarded];
-	const bool is_estimate = forecast.n_examined < forecast.n_jobs;
-
-	if (is_estimate && n == 0)
-		fprintf(stderr, "--from-scratch discards any edits by reviewers.\n");
-	else
-		fprintf(stderr, "--from-scratch discards %s%lld edit%s by reviewers.\n",
-			is_estimate ? "about " : "", (long long)n, plural(n));
-	if (n > 0 || is_estimate)
-		context_confirm(ctx, "nothing was rerun");
-}
-
-/* Records the request, and does its chunks. With --no-wait it does only the first, which is all
- * that a small batch needs. */
-static void rerun(struct context *ctx, const struct rerun_client *client,
-		  struct rerun_request *request, struct rerun_status *status)
-{
-	int64_t rerun_no;
-
-	context_check(ctx,
-		      rerun_record(ctx->a, client, ctx->profiles, request, &rerun_no, &ctx->err));
-	ctx->consequence = "the rerun is recorded, and workers will go on with it";
-	ctx->progress = progress_start();
-	/* From here on, the recorded versions apply instead of the files. */
-	profiles_free(ctx->profiles);
-	ctx->profiles = profiles_new(&ctx->settings);
-	for (;;) {
-		context_check(ctx,
-			      rerun_advance(client, ctx->profiles, rerun_no, status, &ctx->err));
-		if (status->state >= RERUN_BLOCKED || !client->goes_on)
-			break;
-		if (status->state == RERUN_WAITING) {
-			progress_show(&ctx->progress, 0, 0,
-				      "waiting for decisions that can still be undone");
-			poll(NULL, 0, POLL_MS);
-		} else if (status->n_examined < status->n_jobs) {
-			progress_show_count(&ctx->progress, status->n_examined, status->n_jobs,
-					    "jobs examined");
-		}
-	}
-	if (status->state == RERUN_FINISHED && status->n_jobs > 0)
-		progress_show_count(&ctx->progress, status->n_jobs, status->n_jobs,
-				    "jobs examined");
-	progress_clear(&ctx->progress);
-	ctx->consequence = NULL;
-}
-
-/* ---- the result ---- */
 
 static void put_forecast(const struct json *counts, struct terminal *term)
 {
@@ -231,130 +120,33 @@ static void put_text(const struct json *counts, struct terminal *term)
 	put_skipped_batches(json_get(counts, "skipped_batches"), term);
 }
 
-static struct str result_json(struct context *ctx, const struct rerun_request *request,
-			      const struct rerun_status *status)
+static void report_rejected(struct str id, const char *why)
 {
-	const bool is_dry_run = command_value(ctx->args, "dry-run");
-	struct buf text = BUF(RESULT_BYTES_MAX);
-	struct json_out o = {.buf = &text};
-
-	json_open(&o, NULL, '{');
-	json_put_optional(&o, "source", str_c(request->source));
-	if (request->batch && !request->source) {
-		const struct pg_rows *source =
-			context_rows(ctx, SQL(rerun_source_of_batch), request->batch);
-
-		if (pg_n(source))
-			json_put_raw(&o, "batch_source", pg_text(source, 0, 0));
-	}
-	if (request->batch) {
-		const struct pg_rows *state =
-			context_rows(ctx, SQL(rerun_batch_state), request->batch);
-
-		json_put_str(&o, "batch", str_c(request->batch));
-		json_put_bool(&o, "paused", pg_bool(state, 0, IS_PAUSED));
-		if (str_is(pg_text(state, 0, HOLD), "held"))
-			json_put_bool(&o, "on_hold", true);
-	} else if (request->reason) {
-		const struct pg_rows *skipped =
-			context_rows(ctx, SQL(rerun_skipped_batches), request->reason);
-
-		json_put_raw(&o, "skipped_batches", pg_text(skipped, 0, 0));
-	}
-	if (is_dry_run)
-		json_put_bool(&o, "dry_run", true);
-	if (is_dry_run && status->n_examined < status->n_jobs)
-		json_put_int(&o, "sampled", status->n_examined);
-	if (status->state != RERUN_FINISHED)
-		json_put_bool(&o, status->state < RERUN_FINISHED ? "unfinished" : "superseded",
-			      true);
-	for (int i = 0; i < COUNT_cost_micro_usd; i++)
-		if (request->source ||
-		    (i != COUNT_released && i != COUNT_passed && i != COUNT_outdated))
-			json_put_int(&o, rerun_count_names[i], status->count[i]);
-	json_put_usd(&o, "estimated_cost_usd", status->count[COUNT_cost_micro_usd]);
-	json_close(&o, '}');
-	return arena_take(ctx->a, &text);
-}
-
-/* ---- the command ---- */
-
-static bool opens_review(const char *name)
-{
-	const enum stop_reason reason = stop_reason_read(str_c(name));
-
-	return reason != STOP_NONE && stop_reason_outcome(reason) == OUTCOME_escalated;
-}
-
-static struct rerun_request read_request(struct context *ctx)
-{
-	struct rerun_request request = {.batch = command_value(ctx->args, "batch"),
-					.reason = command_value(ctx->args, "reason"),
-					.includes_started = command_value(ctx->args, "started"),
-					.from_scratch = command_value(ctx->args, "from-scratch"),
-					.actor = ctx->actor,
-					.source = command_value(ctx->args, "source")};
-	const char *budget = command_value(ctx->args, "budget");
-	int64_t budget_micro_usd = 0;
-
-	if (!request.batch && !request.reason && !request.source)
-		context_fail(ctx, EXIT_USAGE, "--batch, --reason or --source is required");
-	if (request.source && (request.batch || request.reason))
-		context_fail(ctx, EXIT_USAGE, "--source: cannot be used with --batch or --reason");
-	if (budget && !request.source)
-		context_fail(ctx, EXIT_USAGE, "--budget needs --source");
-	if (budget && !usd_read(str_c(budget), &budget_micro_usd))
-		context_fail(ctx, EXIT_USAGE, "--budget: expected US dollars, such as 120 or 0.50");
-	request.budget = budget ? arena_int(ctx->a, budget_micro_usd).p : NULL;
-	if (!request.batch && request.includes_started)
-		context_fail(ctx, EXIT_USAGE, "--started needs --batch");
-	/* A draft that is written again loses its referral, its objections and its edits. */
-	if (!request.batch && request.from_scratch)
-		context_fail(ctx, EXIT_USAGE, "--from-scratch needs --batch");
-	if (!request.batch && stop_reason_read(str_c(request.reason)) == STOP_referred)
-		context_fail(ctx, EXIT_USAGE, "--reason referred needs --batch");
-	context_refuse_evaluation(ctx, request.batch);
-	if (request.reason && !opens_review(request.reason))
-		context_fail(ctx, EXIT_USAGE,
-			     "--reason: expected the stop reason of a review, such as "
-			     "max_iterations; `draftmill report --json` lists those of a batch");
-	return request;
+	terminal_error(NULL, 0, id.p, why);
 }
 
 static int run(struct context *ctx, const struct arguments *args)
 {
-	struct rerun_request request = read_request(ctx);
-	const bool is_dry_run = command_value(ctx->args, "dry-run");
-	struct rerun_status status;
+	const char *budget = command_value(args, "budget");
+	int64_t micro_usd = 0;
 
-	context_profiles(ctx, NULL);
-	context_connect(ctx);
-	ctx->activity = ACTIVITY_REPEATABLE;
-	if (request.batch && !is_dry_run)
-		await_intake(ctx, request.batch);
-	if (request.batch)
-		require_jobs(ctx, request.batch);
-	if (request.source)
-		require_outputs(ctx, request.source);
+	if (budget && !usd_read(str_c(budget), &micro_usd))
+		context_fail(ctx, EXIT_USAGE, "--budget: expected US dollars, such as 120 or 0.50");
+	const struct rerun_options rerun = {.batch = command_value(args, "batch"),
+					    .reason = command_value(args, "reason"),
+					    .source = command_value(args, "source"),
+					    .budget_micro_usd =
+						    budget ? arena_int(ctx->a, micro_usd).p : NULL,
+					    .includes_started = command_value(args, "started"),
+					    .from_scratch = command_value(args, "from-scratch"),
+					    .is_dry_run = command_value(args, "dry-run"),
+					    .waits = !command_value(args, "no-wait"),
+					    .rejected = report_rejected};
+	const struct json *result;
+	const int status = rerun_run(ctx, &rerun, &result);
 
-	const struct rerun_client client = {ctx->pg, &ctx->settings, report_rejected,
-					    .goes_on = !command_value(ctx->args, "no-wait")};
-
-	if (is_dry_run) {
-		context_check(ctx,
-			      rerun_forecast(&client, ctx->profiles, &request, &status, &ctx->err));
-	} else {
-		if (request.from_scratch)
-			warn_of_discarding(ctx, &request);
-		rerun(ctx, &client, &request, &status);
-	}
-	if (status.state == RERUN_CANCELED)
-		context_fail(ctx, EXIT_DATA, "the batch was canceled during the rerun");
-	command_print_json(ctx, ctx->args, result_json(ctx, &request, &status),
-			   request.source ? put_outputs : put_text);
-	if (status.state == RERUN_BLOCKED && client.goes_on)
-		return EXIT_TEMPORARY;
-	return status.count[COUNT_invalid] ? EXIT_DATA : EXIT_DONE;
+	command_conclude(ctx, args, result, rerun.source ? put_outputs : put_text);
+	return status;
 }
 
 static const struct option options[] = {

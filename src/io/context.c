@@ -24,7 +24,8 @@ void context_release(struct context *ctx)
 		json_free(result->json);
 	}
 	pg_rows_free(ctx->loop_rows);
-	pg_free(ctx->pg);
+	if (!ctx->is_served)
+		pg_free(ctx->pg);
 	pg_free(ctx->watcher);
 	profiles_free(ctx->profiles);
 	arena_free(ctx->a);
@@ -155,7 +156,7 @@ bool context_confirm(struct context *ctx, const char *consequence)
 {
 	char answer[8];
 
-	if (!isatty(STDIN_FILENO))
+	if (ctx->is_served || !isatty(STDIN_FILENO))
 		return false;
 	fputs("Continue? [y/N] ", stderr);
 	if (!fgets(answer, sizeof(answer), stdin) || (answer[0] != 'y' && answer[0] != 'Y'))

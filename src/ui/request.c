@@ -10,7 +10,7 @@
 #include "core/job/content.h"
 #include "files.h"
 #include "format.h"
-#include "io/config/settings.h"
+#include "io/context.h"
 #include "pages.h"
 #include "pool.h"
 
@@ -127,6 +127,52 @@ const struct json *request_query_params(struct ui_request *req, const char *sql,
 					const char *const *param, int n)
 {
 	return request_try_params(req, NULL, sql, param, n);
+}
+
+/* ---- operations ---- */
+
+struct operation {
+	struct context context; /* first, for keep_note() */
+	const char *last_note;	/* explains a failure that has no message */
+};
+
+static void keep_note(struct context *ctx, const char *line)
+{
+	((struct operation *)ctx)->last_note = arena_str(ctx->a, str_c(line)).p;
+}
+
+struct context *request_context(struct ui_request *req, const char *name)
+{
+	if (req->operation)
+		context_release(&req->operation->context);
+	req->operation = arena_array(req->a, struct operation, 1);
+	req->operation->last_note = "";
+	req->operation->context = (struct context){.name = name,
+						   .a = arena_new(),
+						   .settings = *req->ui->setup.settings,
+						   .actor = req->reviewer,
+						   .is_served = true,
+						   .report = keep_note,
+						   .pg = req->pg};
+	return &req->operation->context;
+}
+
+const char *request_refusal(struct ui_request *req)
+{
+	const struct failure *failure = &req->operation->context.failure;
+	const char *message = failure->message ? failure->message : req->operation->last_note;
+	struct err err;
+
+	if (!failure->status)
+		return NULL;
+	/* A refusal has a code, or is no fault of the database. It may come in a transaction. */
+	if (!failure->code &&
+	    (failure->status == EXIT_UNAVAILABLE || failure->status == EXIT_TEMPORARY))
+		(void)err_set(&err, ST_DOWN, "%s", message);
+	else if (pg_is_idle(req->pg) || pg_script(req->pg, SQL(rollback), &err) == ST_OK)
+		return translate_error(req, failure->code, arena_str(req->a, str_c(message)).p);
+	request_fail(req, &err);
+	return NULL;
 }
 
 /* ---- template data ---- */
@@ -330,6 +376,8 @@ void request_run(const struct ui *ui, struct http_exchange *x, const struct page
 	if (req->failed)
 		request_error_page(req, HTTP_UNAVAILABLE,
 				   tr(req, "The database is not responding.", NULL));
+	if (req->operation)
+		context_release(&req->operation->context);
 	if (req->pg)
 		pool_release(pool, req->pg, req->failed);
 	for (struct document *document = req->documents; document; document = document->next)

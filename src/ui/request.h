@@ -15,6 +15,7 @@
 #include "io/db/query.h"
 #include "ui/ui.h"
 
+struct context;
 struct page; /* these two are in pages.h */
 struct route;
 
@@ -48,8 +49,9 @@ struct ui_request {
 	struct json_out data;	 /* builds the JSON object that is passed to the template */
 	bool is_markdown;	 /* the format of the page's job */
 	bool failed;
-	struct document *documents; /* the query results, which request.c frees */
-	const struct json *counts;  /* the queue counts, cached by queue.c */
+	struct document *documents;  /* the query results, which request.c frees */
+	struct operation *operation; /* see request_context() */
+	const struct json *counts;   /* the queue counts, cached by queue.c */
 };
 
 /* Returns a form field or query parameter, or NULL if it is missing or empty. */
@@ -78,6 +80,13 @@ const struct json *request_parse(struct ui_request *, struct str text);
 struct str request_json_text(struct ui_request *, const struct json *);
 /* Logs the error. The reviewer will get the error page. */
 void request_fail(struct ui_request *, const struct err *);
+
+/* Returns a new context for an operation that the command line shares. It has the request's
+ * connection and user. This frees the previous one, with its results. */
+struct context *request_context(struct ui_request *, const char *name);
+/* Returns a sentence for a notice if that operation was refused, and otherwise NULL. Any other
+ * failure goes to request_fail(). */
+const char *request_refusal(struct ui_request *);
 
 /* Adds a string to the template data. NULL becomes null. */
 void request_put(struct ui_request *, const char *name, const char *text);

@@ -25,13 +25,16 @@ struct wait {
 
 	/* The result. */
 	int64_t n_left;		   /* jobs; 0: the goal is reached */
-	const struct json *causes; /* what they are waiting for; belongs to the invocation */
+	const struct json *causes; /* what they are waiting for; belongs to the context */
 };
 
 /* Blocks until the goal is reached, only obstacles are left, or the timeout expires. It shows its
  * progress on stderr, and says why when there is none. If the connection is lost, it reconnects,
- * and dies of that only at the timeout. */
+ * and fails only at the timeout. In the web UI it is silent, and does not reconnect. */
 void wait_for_batch(struct context *, struct wait *);
+
+/* Waits until the submitted jobs of @batch are stored, and explains those that cannot be. */
+struct wait wait_for_intake(struct context *, const char *batch);
 
 /* The number of jobs that were left with this value of `waiting_for`. */
 int64_t wait_count(const struct wait *, const char *waiting_for);

@@ -149,11 +149,12 @@ static enum status query_causes(struct context *ctx, struct wait *wait, struct j
 		status = query_json(ctx->pg, SQL(wait_causes),
 				    QUERY_PARAMS(wait->batch, goals[wait->goal].stages), &causes,
 				    &ctx->err);
-	if (status != ST_OK) {
+	if (status != ST_OK && !ctx->is_served) {
 		pg_free(ctx->pg);
 		ctx->pg = NULL;
-		return status;
 	}
+	if (status != ST_OK)
+		return status;
 	announce_new_waits(provider_waits(*kept), provider_waits(causes), &ctx->progress);
 	json_free(*kept);
 	wait->causes = *kept = causes;
@@ -218,15 +219,16 @@ void wait_for_batch(struct context *ctx, struct wait *wait)
 			now_mono_ms < recovered_mono_ms && wait_count(wait, "no_worker");
 
 		n_all = MAX(n_all, wait->n_left);
-		if (n_all > 0)
+		if (n_all > 0 && !ctx->is_served)
 			show_progress(&ctx->progress, wait, n_all);
 		/* Jobs may still be finishing or arriving when an obstacle first appears. */
 		if (status == ST_OK &&
 		    (!wait->n_left || (!has_moved && !may_recover && has_only_obstacles(wait))))
 			break;
-		if (status == ST_INVALID || now_mono_ms >= until_mono_ms)
+		if (status == ST_INVALID || (status != ST_OK && ctx->is_served) ||
+		    now_mono_ms >= until_mono_ms)
 			break;
-		if (has_moved) {
+		if (has_moved || ctx->is_served) {
 			quiet_since_mono_ms = now_mono_ms;
 			stall_ms = STALL_MS;
 		} else if (now_mono_ms - quiet_since_mono_ms >= speedup_ms(stall_ms)) {
@@ -243,4 +245,15 @@ void wait_for_batch(struct context *ctx, struct wait *wait)
 	progress_clear(&ctx->progress);
 	context_keep(ctx, causes);
 	context_check(ctx, status);
+}
+
+struct wait wait_for_intake(struct context *ctx, const char *batch)
+{
+	static const char *const obstacles[] = {"no_worker", "interrupted", "dead_letter", NULL};
+	struct wait wait = {.batch = batch, .goal = UNTIL_STORED, .obstacles = obstacles};
+
+	wait_for_batch(ctx, &wait);
+	if (!ctx->is_served)
+		wait_explain(&wait);
+	return wait;
 }

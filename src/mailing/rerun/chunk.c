@@ -5,7 +5,7 @@
  * revision/revision.h allows. A job that already has that version is left alone, unless another
  * pass through the loop could end its review. So is a released output that passes its checks.
  */
-#include "private.h"
+#include "chunk.h"
 
 #include "base/os/clock.h"
 #include "io/db/query.h"

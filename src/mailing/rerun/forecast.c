@@ -4,12 +4,16 @@
  * The estimate assumes that one repair is enough and that the critic then passes the text. It
  * prices each job's own prompts with the current models, at the rates of the batch's earlier jobs.
  */
-#include "private.h"
+#include "forecast.h"
 
 #include "base/os/clock.h"
 #include "core/job/stakes.h"
 #include "core/job/standard.h"
 #include "core/loop/loop.h"
+
+#define X(name) #name,
+const char *const rerun_count_names[] = {RERUN_COUNTS(X) NULL};
+#undef X
 
 struct forecast forecast_begin(struct str usual_calls, int64_t count[N_RERUN_COUNTS])
 {

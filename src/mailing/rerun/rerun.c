@@ -1,36 +1,92 @@
 /*
- * mailing/rerun/rerun.c - the transactions of a rerun: its request, each of its chunks, and its
- * forecast.
+ * mailing/rerun/rerun.c - a rerun from its request to its result.
  *
- * The request names the profile versions, and those are loaded from the database. A worker
- * therefore applies what the person has asked for, whatever its own files say by then. A chunk
- * commits its new jobs together with the rerun's position and counts, so none is done twice.
+ * It waits until the submitted jobs are stored, records the request with the current profile
+ * versions, and then does its chunks. If it is interrupted, the workers do the rest, and running it
+ * twice is safe. A dry run passes a sample through the same chunk_plan(), and stores nothing.
  */
-#include "private.h"
+#include "mailing/rerun/rerun.h"
 
+#include "advance.h"
+#include "core/loop/stop_reason.h"
 #include "io/db/profile_store.h"
-#include "io/db/query.h"
+#include "mailing/batch/wait.h"
 
 #include <math.h>
 #include <poll.h>
 
-enum { JSON_BYTES_MAX = 512 << 20 };
-/* Workers never wait for a batch's lock, so they need gaps in which they can take it. */
-enum { GAP_MS = 25 };
+enum { JSON_BYTES_MAX = 64 << 20, POLL_MS = 500 };
 #define SAMPLE_JOBS_MAX "1000"
 
-#define X(name) #name,
-const char *const rerun_count_names[] = {RERUN_COUNTS(X) NULL};
-#undef X
+/* The columns of rerun_batch_state. */
+enum { HAS_JOBS, IS_PAUSED, HOLD };
 
-/* ---- the request ---- */
+struct rerun {
+	struct rerun_options options; /* the rerun of a source gets a batch when it is recorded */
+	struct rerun_client client;
+	struct rerun_status status;
+	struct buf text; /* the JSON that is being written */
+	const struct json *result;
+};
 
-/* Returns its row of the table `rerun` as JSON. @versions may be absent. */
-static const char *request_json(struct arena *a, const struct rerun_request *request,
-				struct str versions)
+/* ---- what can be rerun ---- */
+
+static bool opens_review(const char *name)
 {
-	struct buf text = BUF(JSON_BYTES_MAX);
-	struct json_out o = {.buf = &text};
+	const enum stop_reason reason = stop_reason_read(str_c(name));
+
+	return reason != STOP_NONE && stop_reason_outcome(reason) == OUTCOME_escalated;
+}
+
+static void check_options(struct context *ctx, const struct rerun_options *o)
+{
+	if (!o->batch && !o->reason && !o->source)
+		context_fail(ctx, EXIT_USAGE, "--batch, --reason or --source is required");
+	if (o->source && (o->batch || o->reason))
+		context_fail(ctx, EXIT_USAGE, "--source: cannot be used with --batch or --reason");
+	if (o->budget_micro_usd && !o->source)
+		context_fail(ctx, EXIT_USAGE, "--budget needs --source");
+	if (!o->batch && o->includes_started)
+		context_fail(ctx, EXIT_USAGE, "--started needs --batch");
+	/* A draft that is written again loses its referral, its objections and its edits. */
+	if (!o->batch && o->from_scratch)
+		context_fail(ctx, EXIT_USAGE, "--from-scratch needs --batch");
+	if (!o->batch && stop_reason_read(str_c(o->reason)) == STOP_referred)
+		context_fail(ctx, EXIT_USAGE, "--reason referred needs --batch");
+	context_refuse_evaluation(ctx, o->batch);
+	if (o->reason && !opens_review(o->reason))
+		context_fail(ctx, EXIT_USAGE,
+			     "--reason: expected the stop reason of a review, such as "
+			     "max_iterations; `draftmill report --json` lists those of a batch");
+}
+
+/* A job that is still in Kafka names the old profile version, so it must be stored first. */
+static void await_intake(struct context *ctx, const char *batch)
+{
+	const struct wait wait = wait_for_intake(ctx, batch);
+
+	if (wait_count(&wait, "no_worker"))
+		context_refuse(ctx, EXIT_TEMPORARY, "no_worker",
+			       "nothing was rerun, because submitted jobs are still in Kafka");
+}
+
+static void require_jobs(struct context *ctx, const struct rerun_options *o)
+{
+	if (o->batch && !pg_bool(context_rows(ctx, SQL(rerun_batch_state), o->batch), 0, HAS_JOBS))
+		context_refuse(ctx, EXIT_DATA, "batch_has_no_jobs",
+			       "--batch: no jobs found in this batch");
+	/* A source has none if its profile sends emails, which `once_per: change` excludes. */
+	if (o->source && !pg_n(context_rows(ctx, SQL(rerun_has_outputs), o->source)))
+		context_refuse(ctx, EXIT_DATA, "source_has_no_outputs",
+			       "--source: it has no released outputs of a profile with "
+			       "`once_per: change`");
+}
+
+/* Returns the request as a row of the table `rerun`, in JSON. @versions may be absent. */
+static const char *request_json(struct context *ctx, struct rerun *r, struct str versions)
+{
+	const struct rerun_options *request = &r->options;
+	struct json_out o = {.buf = &r->text};
 
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "batch", str_c(request->batch ? request->batch : ""));
@@ -38,34 +94,98 @@ static const char *request_json(struct arena *a, const struct rerun_request *req
 	json_put_str(&o, "reason", str_c(request->reason));
 	json_put_bool(&o, "includes_started", request->includes_started);
 	json_put_str(&o, "versions", versions);
-	json_put_str(&o, "actor", str_c(request->actor));
+	json_put_str(&o, "actor", str_c(ctx->actor));
 	json_put_str(&o, "source", str_c(request->source));
 	json_close(&o, '}');
-	return arena_take(a, &text).p;
+	return arena_take(ctx->a, &r->text).p;
 }
 
+/* ---- the forecast ---- */
+
+/* It rounds the running sums of the jobs and of their texts, so that the parts still add up. */
+static void extrapolate(int64_t *count, double factor)
+{
+	int64_t sum = 0, scaled_sum = 0;
+
+	for (int i = 0; i < N_RERUN_COUNTS; i++) {
+		if (i == COUNT_unchanged || i >= COUNT_edits_kept)
+			sum = scaled_sum = 0;
+		sum += count[i];
+		count[i] = llround((double)sum * factor) - scaled_sum;
+		scaled_sum += count[i];
+	}
+}
+
+static void forecast(struct context *ctx, struct rerun *r)
+{
+	enum { NUMBERS, N_SAMPLED, N_JOBS, USUAL_CALLS, BATCH_HOLD };
+	const struct rerun_options *o = &r->options;
+	const struct pg_rows *parts = context_rows(ctx, SQL(rerun_sample), o->batch, o->reason,
+						   o->source, SAMPLE_JOBS_MAX);
+	struct rerun_status *out = &r->status;
+
+	*out = (struct rerun_status){.state = RERUN_FINISHED};
+	if (!pg_n(parts))
+		return;
+	struct chunk chunk = {.client = &r->client,
+			      .profiles = ctx->profiles,
+			      .request = request_json(ctx, r, str_c(NULL)),
+			      .names_batch = o->batch,
+			      .names_source = o->source,
+			      .batch = STR("forecast"),
+			      .is_on_hold = str_is(pg_text(parts, 0, BATCH_HOLD), "held"),
+			      .is_released = str_is(pg_text(parts, 0, BATCH_HOLD), "released"),
+			      .cause = o->from_scratch ? KEPT_BY_from_scratch : KEPT_BY_rerun,
+			      .forecast =
+				      forecast_begin(pg_text(parts, 0, USUAL_CALLS), out->count)};
+
+	out->n_examined = pg_int(parts, 0, N_SAMPLED);
+	out->n_jobs = pg_int(parts, 0, N_JOBS);
+	for (int i = 0; i < pg_n(parts); i++)
+		context_check(ctx, chunk_plan(&chunk, pg_text(parts, i, NUMBERS).p, &ctx->err));
+	if (out->n_examined < out->n_jobs)
+		extrapolate(out->count, (double)out->n_jobs / (double)out->n_examined);
+}
+
+/* Says how many edits --from-scratch discards, and lets a person at a terminal decline. */
+static void warn_of_discarding(struct context *ctx, struct rerun *r)
+{
+	r->client.rejected = NULL; /* the rerun itself will report them */
+	forecast(ctx, r);
+	r->client.rejected = r->options.rejected;
+
+	const int64_t n = r->status.count[COUNT_edits_discarded];
+	const bool is_estimate = r->status.n_examined < r->status.n_jobs;
+
+	if (is_estimate && n == 0)
+		context_note(ctx, "--from-scratch discards any edits by reviewers.");
+	else
+		context_note(ctx, "--from-scratch discards %s%lld edit%s by reviewers.",
+			     is_estimate ? "about " : "", (long long)n, plural(n));
+	if (n > 0 || is_estimate)
+		context_confirm(ctx, "nothing was rerun");
+}
+
+/* ---- the rerun ---- */
+
 /* Stores the versions of the profile @name, if it has a file, and lists them in @versions. */
-static enum status store_versions(struct arena *a, struct pg *pg, const struct profiles *profiles,
-				  struct str name, const char *actor, struct json_out *versions,
-				  struct err *err)
+static void store_versions(struct context *ctx, struct str name, struct json_out *versions)
 {
 	const struct profile *profile;
-	enum status status = ST_OK;
 
-	for (int i = 0; status == ST_OK && (profile = profiles_at(profiles, i)); i++) {
+	for (int i = 0; (profile = profiles_at(ctx->profiles, i)); i++) {
 		struct str arm;
-		const int64_t share = profiles_share_at(profiles, i, &arm);
+		const int64_t share = profiles_share_at(ctx->profiles, i, &arm);
 
 		if (!str_eq(profile->name, name))
 			continue;
 		json_open(versions, NULL, '{');
-		json_put_str(versions, "sha", arena_hex(a, profile->sha, SHA_BYTES));
+		json_put_str(versions, "sha", arena_hex(ctx->a, profile->sha, SHA_BYTES));
 		json_put_optional(versions, "arm", arm);
 		json_put_int(versions, "share", share);
 		json_close(versions, '}');
-		status = profile_store(pg, profile, actor, err);
+		context_check(ctx, profile_store(ctx->pg, profile, ctx->actor, &ctx->err));
 	}
-	return status;
 }
 
 /* Whether the new outputs of a source must wait for a release, as its first ones did. */
@@ -85,229 +205,151 @@ static bool needs_hold(const struct settings *settings, const struct profiles *p
 	return holds;
 }
 
-static enum status open_batch(struct arena *a, struct pg *pg, struct rerun_request *request,
-			      bool holds, struct err *err)
+/* Commits the current versions of the jobs' profiles and the request, and returns its number. */
+static int64_t record(struct context *ctx, struct rerun *r)
 {
-	struct pg_rows *rows;
-	const enum status status = pg_query(pg, SQL(rerun_open_batch),
-					    QUERY_PARAMS(request->source, holds ? "true" : "false",
-							 request->budget, request->actor),
-					    &rows, err);
-
-	if (status == ST_OK)
-		request->batch = arena_str(a, pg_text(rows, 0, 0)).p;
-	pg_rows_free(rows);
-	return status;
-}
-
-enum status rerun_record(struct arena *a, const struct rerun_client *client,
-			 const struct profiles *profiles, struct rerun_request *request,
-			 int64_t *rerun_no, struct err *err)
-{
-	struct pg *pg = client->pg;
-	struct buf text = BUF(JSON_BYTES_MAX);
-	struct json_out versions = {.buf = &text};
-	struct pg_rows *used, *recorded = NULL;
+	struct rerun_options *o = &r->options;
+	const struct pg_rows *used =
+		context_rows(ctx, SQL(rerun_profiles), o->batch, o->reason, o->source);
+	struct json_out versions = {.buf = &r->text};
 	int64_t n_jobs = 0;
-	enum status status = pg_query(
-		pg, SQL(rerun_profiles),
-		QUERY_PARAMS(request->batch, request->reason, request->source), &used, err);
 
 	/* Each version is committed at once, because workers postpone its jobs until then. */
 	json_open(&versions, NULL, '[');
-	for (int i = 0; i < pg_n(used) && status == ST_OK; i++) {
-		status = store_versions(a, pg, profiles, pg_text(used, i, 0), request->actor,
-					&versions, err);
+	for (int i = 0; i < pg_n(used); i++) {
+		store_versions(ctx, pg_text(used, i, 0), &versions);
 		n_jobs += pg_int(used, i, 1);
 	}
 	json_close(&versions, ']');
-	if (status == ST_OK)
-		status = pg_script(pg, SQL(begin), err);
-	if (status == ST_OK && request->source)
-		status = open_batch(a, pg, request,
-				    needs_hold(client->settings, profiles, used, request->source),
-				    err);
+	context_script(ctx, SQL(begin));
+	if (o->source) {
+		const bool holds = needs_hold(&ctx->settings, ctx->profiles, used, o->source);
+		const struct pg_rows *opened =
+			context_rows(ctx, SQL(rerun_open_batch), o->source,
+				     holds ? "true" : "false", o->budget_micro_usd, ctx->actor);
 
-	const char *json = request_json(a, request, arena_take(a, &text));
-
-	if (status == ST_OK)
-		status = pg_query(pg, SQL(rerun_request),
-				  QUERY_PARAMS(json, arena_int(a, n_jobs).p), &recorded, err);
-	if (status == ST_OK) {
-		*rerun_no = pg_int(recorded, 0, 0);
-		status = pg_script(pg, SQL(commit), err);
+		o->batch = pg_text(opened, 0, 0).p;
 	}
-	pg_rows_free(used);
-	pg_rows_free(recorded);
-	return status;
+	const char *request = request_json(ctx, r, arena_take(ctx->a, &r->text));
+	const struct pg_rows *recorded =
+		context_rows(ctx, SQL(rerun_request), request, arena_int(ctx->a, n_jobs).p);
+
+	context_script(ctx, SQL(commit));
+	return pg_int(recorded, 0, 0);
 }
 
-/* ---- a chunk ---- */
-
-/* Sets *out, and the members of @c that come from the request. */
-static enum status read_rerun(struct arena *a, struct chunk *c, const char *no,
-			      struct rerun_status *out, struct err *err)
+/* Unless it waits, it does only the first chunk, which is all that a small batch needs. */
+static void do_chunks(struct context *ctx, struct rerun *r, int64_t rerun_no)
 {
-	static const char *const states[] = {"advancing",  "waiting",  "blocked", "finished",
-					     "superseded", "canceled", NULL};
-	struct json *row;
-	const enum status status = query_json(c->client->pg, SQL(rerun_read), &no, 1, &row, err);
+	struct rerun_status *status = &r->status;
 
-	if (status != ST_OK)
-		return status;
-	*out = (struct rerun_status){.state = str_among(member_str(row, "state"), states),
-				     .n_examined = member_int(row, "n_examined"),
-				     .n_jobs = member_int(row, "n_jobs")};
-	for (int i = 0; i < N_RERUN_COUNTS; i++)
-		(void)json_get_int(json_get(row, "counts"), rerun_count_names[i], 0, INT64_MAX,
-				   &out->count[i]);
-	c->request = arena_str(a, member_str(row, "request")).p;
-	c->batch = arena_str(a, member_str(row, "batch"));
-	c->names_batch = c->batch.n;
-	c->names_source = member_bool(row, "names_source");
-	c->cause = member_bool(row, "from_scratch") ? KEPT_BY_from_scratch : KEPT_BY_rerun;
-	c->forecast = forecast_begin(member_str(row, "usual_calls"), out->count);
-	json_free(row);
-	return ST_OK;
+	ctx->consequence = "the rerun is recorded, and workers will go on with it";
+	ctx->progress = progress_start();
+	/* From here on, the recorded versions apply instead of the files. */
+	profiles_free(ctx->profiles);
+	ctx->profiles = profiles_new(&ctx->settings);
+	for (;;) {
+		context_check(
+			ctx, rerun_advance(&r->client, ctx->profiles, rerun_no, status, &ctx->err));
+		if (status->state >= RERUN_BLOCKED || !r->options.waits)
+			break;
+		if (status->state == RERUN_WAITING) {
+			progress_show(&ctx->progress, 0, 0,
+				      "waiting for decisions that can still be undone");
+			poll(NULL, 0, POLL_MS);
+		} else if (status->n_examined < status->n_jobs) {
+			progress_show_count(&ctx->progress, status->n_examined, status->n_jobs,
+					    "jobs examined");
+		}
+	}
+	if (status->state == RERUN_FINISHED && status->n_jobs > 0 && !ctx->is_served)
+		progress_show_count(&ctx->progress, status->n_jobs, status->n_jobs,
+				    "jobs examined");
+	progress_clear(&ctx->progress);
+	ctx->consequence = NULL;
+	if (status->state == RERUN_CANCELED)
+		context_fail(ctx, EXIT_DATA, "the batch was canceled during the rerun");
 }
 
-static enum status load_versions(struct chunk *c, const char *no, struct err *err)
-{
-	enum { BODY, ARM, SHARE };
-	struct pg_rows *rows;
-	enum status status = pg_query(c->client->pg, SQL(rerun_versions), &no, 1, &rows, err);
+/* ---- the result ---- */
 
-	for (int i = 0; i < pg_n(rows) && status == ST_OK; i++)
-		status = profiles_add(c->profiles, pg_text(rows, i, BODY), pg_text(rows, i, ARM),
-				      pg_int(rows, i, SHARE), err);
-	pg_rows_free(rows);
-	return status;
-}
-
-static const char *counts_json(struct arena *a, const int64_t *count)
+static struct str result_json(struct context *ctx, struct rerun *r)
 {
-	struct buf text = BUF(JSON_BYTES_MAX);
-	struct json_out o = {.buf = &text};
+	const struct rerun_options *request = &r->options;
+	const struct rerun_status *status = &r->status;
+	struct json_out o = {.buf = &r->text};
 
 	json_open(&o, NULL, '{');
-	for (int i = 0; i < N_RERUN_COUNTS; i++)
-		json_put_int(&o, rerun_count_names[i], count[i]);
+	json_put_optional(&o, "source", str_c(request->source));
+	if (request->batch && !request->source) {
+		const struct pg_rows *source =
+			context_rows(ctx, SQL(rerun_source_of_batch), request->batch);
+
+		if (pg_n(source))
+			json_put_raw(&o, "batch_source", pg_text(source, 0, 0));
+	}
+	if (request->batch) {
+		const struct pg_rows *state =
+			context_rows(ctx, SQL(rerun_batch_state), request->batch);
+
+		json_put_str(&o, "batch", str_c(request->batch));
+		json_put_bool(&o, "paused", pg_bool(state, 0, IS_PAUSED));
+		if (str_is(pg_text(state, 0, HOLD), "held"))
+			json_put_bool(&o, "on_hold", true);
+	} else if (request->reason) {
+		const struct pg_rows *skipped =
+			context_rows(ctx, SQL(rerun_skipped_batches), request->reason);
+
+		json_put_raw(&o, "skipped_batches", pg_text(skipped, 0, 0));
+	}
+	if (request->is_dry_run)
+		json_put_bool(&o, "dry_run", true);
+	if (request->is_dry_run && status->n_examined < status->n_jobs)
+		json_put_int(&o, "sampled", status->n_examined);
+	if (status->state != RERUN_FINISHED)
+		json_put_bool(&o, status->state < RERUN_FINISHED ? "unfinished" : "superseded",
+			      true);
+	for (int i = 0; i < COUNT_cost_micro_usd; i++)
+		if (request->source ||
+		    (i != COUNT_released && i != COUNT_passed && i != COUNT_outdated))
+			json_put_int(&o, rerun_count_names[i], status->count[i]);
+	json_put_usd(&o, "estimated_cost_usd", status->count[COUNT_cost_micro_usd]);
 	json_close(&o, '}');
-	return arena_take(a, &text).p;
+	return arena_take(ctx->a, &r->text);
 }
 
-/* Replaces the jobs that rerun_begin_chunk has @locked, and stores the progress. */
-static enum status replace_jobs(struct arena *a, struct chunk *c, const char *no,
-				const struct pg_rows *locked, struct err *err)
+static int run(struct context *ctx, void *state)
 {
-	enum { NUMBERS, IS_LAST, FIRST_NEW_NO, HOLD };
-	struct pg *pg = c->client->pg;
-	struct buf revisions = BUF(JSON_BYTES_MAX), deferred = BUF(JSON_BYTES_MAX);
+	struct rerun *r = state;
+	const struct rerun_options *o = &r->options;
 
-	c->next_no = pg_int(locked, 0, FIRST_NEW_NO);
-	c->is_on_hold = str_is(pg_text(locked, 0, HOLD), "held");
-	c->is_released = str_is(pg_text(locked, 0, HOLD), "released");
-	c->revisions = (struct json_out){.buf = &revisions};
-	c->deferred = (struct json_out){.buf = &deferred};
-	json_open(&c->revisions, NULL, '[');
-	json_open(&c->deferred, NULL, '[');
-	const bool has_versions = profiles_at(c->profiles, 0); /* from an earlier chunk */
-	enum status status = has_versions ? ST_OK : load_versions(c, no, err);
-
-	if (status == ST_OK)
-		status = chunk_plan(c, pg_text(locked, 0, NUMBERS).p, err);
-	json_close(&c->revisions, ']');
-	json_close(&c->deferred, ']');
-	if (status == ST_OK)
-		status = pg_query(pg, c->names_source ? SQL(rerun_outputs) : SQL(rerun_jobs),
-				  QUERY_PARAMS(buf_view(&revisions).p), NULL, err);
-	if (status == ST_OK)
-		status = pg_query(pg, SQL(rerun_end_chunk),
-				  QUERY_PARAMS(no, pg_text(locked, 0, IS_LAST).p,
-					       buf_view(&deferred).p,
-					       counts_json(a, c->forecast.count),
-					       c->client->goes_on ? "true" : "false"),
-				  NULL, err);
-	buf_release(&revisions);
-	buf_release(&deferred);
-	return status;
-}
-
-enum status rerun_advance(const struct rerun_client *client, struct profiles *versions,
-			  int64_t rerun_no, struct rerun_status *out, struct err *err)
-{
-	struct arena *a = arena_new();
-	const char *no = arena_int(a, rerun_no).p;
-	struct chunk chunk = {.client = client, .profiles = versions, .rerun_no = rerun_no};
-	struct pg_rows *locked = NULL;
-	enum status status = pg_script(client->pg, SQL(begin), err);
-
-	if (status == ST_OK)
-		status = pg_query(client->pg, SQL(rerun_begin_chunk), &no, 1, &locked, err);
-	if (status == ST_OK && pg_n(locked))
-		status = read_rerun(a, &chunk, no, out, err);
-	if (status == ST_OK && pg_n(locked))
-		status = replace_jobs(a, &chunk, no, locked, err);
-	if (status == ST_OK)
-		status = pg_script(client->pg, SQL(commit), err);
-	if (status == ST_OK)
-		status = read_rerun(a, &chunk, no, out, err);
-	pg_rows_free(locked);
-	arena_free(a);
-	if (status == ST_OK && out->state == RERUN_ADVANCING)
-		poll(NULL, 0, GAP_MS);
-	return status;
-}
-
-/* ---- the forecast ---- */
-
-/* It rounds the running sums of the jobs and of their texts, so that the parts still add up. */
-static void extrapolate(int64_t *count, double factor)
-{
-	int64_t sum = 0, scaled_sum = 0;
-
-	for (int i = 0; i < N_RERUN_COUNTS; i++) {
-		if (i == COUNT_unchanged || i >= COUNT_edits_kept)
-			sum = scaled_sum = 0;
-		sum += count[i];
-		count[i] = llround((double)sum * factor) - scaled_sum;
-		scaled_sum += count[i];
+	check_options(ctx, o);
+	context_profiles(ctx, NULL);
+	context_connect(ctx);
+	ctx->activity = ACTIVITY_REPEATABLE;
+	if (o->batch && !o->is_dry_run)
+		await_intake(ctx, o->batch);
+	require_jobs(ctx, o);
+	r->client = (struct rerun_client){ctx->pg, &ctx->settings, o->rejected, o->waits};
+	if (o->is_dry_run) {
+		forecast(ctx, r);
+	} else {
+		if (o->from_scratch && !o->is_confirmed)
+			warn_of_discarding(ctx, r);
+		do_chunks(ctx, r, record(ctx, r));
 	}
+	r->result = context_keep(ctx, json_or_null(result_json(ctx, r)));
+	if (r->status.state == RERUN_BLOCKED && o->waits)
+		return EXIT_TEMPORARY;
+	return r->status.count[COUNT_invalid] ? EXIT_DATA : EXIT_DONE;
 }
 
-enum status rerun_forecast(const struct rerun_client *client, struct profiles *profiles,
-			   const struct rerun_request *request, struct rerun_status *out,
-			   struct err *err)
+int rerun_run(struct context *ctx, const struct rerun_options *options, const struct json **result)
 {
-	enum { NUMBERS, N_SAMPLED, N_JOBS, USUAL_CALLS, HOLD };
-	struct arena *a = arena_new();
-	struct chunk chunk = {.client = client,
-			      .profiles = profiles,
-			      .request = request_json(a, request, str_c(NULL)),
-			      .names_batch = request->batch,
-			      .names_source = request->source,
-			      .batch = STR("forecast"),
-			      .cause =
-				      request->from_scratch ? KEPT_BY_from_scratch : KEPT_BY_rerun};
-	struct pg_rows *parts;
-	enum status status = pg_query(
-		client->pg, SQL(rerun_sample),
-		QUERY_PARAMS(request->batch, request->reason, request->source, SAMPLE_JOBS_MAX),
-		&parts, err);
+	struct rerun r = {.options = *options, .text = BUF(JSON_BYTES_MAX)};
+	const int status = context_try(ctx, run, &r);
 
-	*out = (struct rerun_status){.state = RERUN_FINISHED};
-	if (pg_n(parts)) {
-		out->n_examined = pg_int(parts, 0, N_SAMPLED);
-		out->n_jobs = pg_int(parts, 0, N_JOBS);
-		chunk.is_on_hold = str_is(pg_text(parts, 0, HOLD), "held");
-		chunk.is_released = str_is(pg_text(parts, 0, HOLD), "released");
-		chunk.forecast = forecast_begin(pg_text(parts, 0, USUAL_CALLS), out->count);
-	}
-	for (int i = 0; i < pg_n(parts) && status == ST_OK; i++)
-		status = chunk_plan(&chunk, pg_text(parts, i, NUMBERS).p, err);
-	if (out->n_examined < out->n_jobs)
-		extrapolate(out->count, (double)out->n_jobs / (double)out->n_examined);
-	pg_rows_free(parts);
-	arena_free(a);
+	buf_release(&r.text);
+	*result = r.result;
 	return status;
 }

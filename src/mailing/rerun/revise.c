@@ -5,10 +5,10 @@
 #include "mailing/rerun/revise.h"
 
 #include "base/os/clock.h"
+#include "chunk.h"
 #include "core/job/content.h"
 #include "core/job/standard.h"
 #include "io/db/query.h"
-#include "mailing/rerun/rerun.h"
 
 #include <stdlib.h>
 

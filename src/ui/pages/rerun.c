@@ -1,19 +1,23 @@
 /*
  * ui/pages/rerun.c - runs a batch's jobs again, to replace them or to evaluate a profile.
  *
- * A rerun begins with a page that says what it will do, from a dry run of the same command. The
- * command then only starts it, and the batch's page shows how far the workers have come. With
+ * A rerun begins with a page that says what it will do, from a dry run. The next request
+ * only starts it, and the batch's page shows how far the workers have come. With
  * `outputs`, it is a rerun of the released outputs of the batch's source.
  */
 #include "ui/pages.h"
 
 #include "base/number/decimal.h"
+#include "mailing/rerun/rerun.h"
 #include "tools/eval/evaluation.h"
 #include "ui/commands.h"
 
-enum { SAMPLE_MAX = 100000 };
+#include <stdatomic.h>
 
-/* The members of the result of `rerun --json` that the page shows. */
+enum { SAMPLE_MAX = 100000 };
+enum { RUNNING_MAX = 3 }; /* each rerun keeps a chunk of jobs in memory */
+
+/* The members of the result of rerun_run() that the page shows. */
 static const char *const counts[] = {"held",	"reviews",  "waiting", "overtaken", "invalid",
 				     "started", "released", "passed",  "outdated",  NULL};
 
@@ -43,34 +47,40 @@ static void show_result(struct ui_request *req)
 	respond(req, HTTP_OK, tr(req, "Result of the rerun", NULL), NULL);
 }
 
-/* Returns what the command has printed. Otherwise it responds, and returns NULL. */
-static const struct json *run_command(struct ui_request *req, bool is_dry_run)
+/* Returns the result of rerun_run(). Without one, it responds, and returns NULL. */
+static const struct json *rerun(struct ui_request *req, bool is_dry_run)
 {
-	const char *name = request_batch(req, "name"), *word[6] = {"rerun", "--json"};
+	static atomic_int n_running;
+	const char *name = request_batch(req, "name"), *refusal;
 	const bool is_for_source = name && request_field(req, "outputs");
-	const struct json *source =
-		is_for_source ? request_query(req, SQL(rerun_source_of_batch), name) : NULL;
-	struct err err;
-	int n = 2;
+	const struct json *result = NULL,
+			  *source = is_for_source
+					    ? request_query(req, SQL(rerun_source_of_batch), name)
+					    : NULL;
 
 	if (!name || (is_for_source && !source)) {
 		if (!req->failed)
 			request_bad_form(req);
 		return NULL;
 	}
-	word[n++] = source ? command_option(req, "source", json_str(source).p)
-			   : command_option(req, "batch", name);
-	word[n++] = is_dry_run ? "--dry-run" : "--no-wait";
-	if (request_field(req, "from_scratch"))
-		word[n++] = "--from-scratch";
+	const struct rerun_options options = {.batch = source ? NULL : name,
+					      .source = source ? json_str(source).p : NULL,
+					      .from_scratch = request_field(req, "from_scratch"),
+					      .is_confirmed = true,
+					      .is_dry_run = is_dry_run};
 
-	const struct json *result = request_command(req, word, -1, NULL, &err);
-
-	if (!result)
+	if (++n_running > RUNNING_MAX) {
+		refusal = translate_error(req, "server_busy", "too many reruns are running");
+	} else {
+		rerun_run(request_context(req, "rerun"), &options, &result);
+		refusal = request_refusal(req);
+	}
+	n_running--;
+	if (refusal)
 		respond(req, HTTP_CONFLICT,
 			is_dry_run ? tr(req, "The batch cannot be rerun", NULL)
 				   : tr(req, "The rerun did not finish", NULL),
-			translate_error(req, err.code, err.text));
+			refusal);
 	return result;
 }
 
@@ -103,7 +113,7 @@ static void show_forecast(struct ui_request *req, const struct json *forecast, c
 
 static void rerun_get(struct ui_request *req)
 {
-	const struct json *forecast = run_command(req, true);
+	const struct json *forecast = rerun(req, true);
 
 	if (forecast)
 		show_forecast(req, forecast, NULL);
@@ -112,7 +122,7 @@ static void rerun_get(struct ui_request *req)
 /* Whether a rerun from scratch discards no more edits than its page said. If not, this responds. */
 static bool may_discard(struct ui_request *req)
 {
-	const struct json *forecast = run_command(req, true);
+	const struct json *forecast = rerun(req, true);
 	int64_t n_accepted = 0;
 
 	(void)str_to_int(str_c(request_field(req, "edits_discarded")), 0, INT64_MAX, &n_accepted);
@@ -128,7 +138,7 @@ static void rerun_post(struct ui_request *req)
 	if (request_field(req, "from_scratch") && !may_discard(req))
 		return;
 
-	const struct json *result = run_command(req, false);
+	const struct json *result = rerun(req, false);
 
 	if (!result)
 		return;

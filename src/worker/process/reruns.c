@@ -11,7 +11,7 @@
 
 #include "base/os/log.h"
 #include "io/db/query.h"
-#include "mailing/rerun/rerun.h"
+#include "mailing/rerun/advance.h"
 
 #include <signal.h>
 #include <stdio.h>

@@ -93,6 +93,8 @@ enum status pg_query(struct pg *, const char *sql, const char *const *param, int
 		     struct pg_rows **out, struct err *err) MUST_CHECK;
 /* Runs several statements and discards their results. Fails like pg_query(). */
 enum status pg_script(struct pg *, const char *sql, struct err *err) MUST_CHECK;
+/* Whether it is still connected, and outside a transaction. */
+bool pg_is_idle(const struct pg *);
 /* Whether the last pg_query() or pg_script() failed with this SQLSTATE. */
 bool pg_failed_with(const struct pg *, const char *sqlstate);
 /* Whether it failed because one of our routines refused the request. The error then has the code

@@ -307,6 +307,11 @@ enum status pg_script(struct pg *pg, const char *sql, struct err *err)
 	return check(pg, await_result(pg, PQsendQuery(pg->conn, sql)), NULL, err);
 }
 
+bool pg_is_idle(const struct pg *pg)
+{
+	return PQtransactionStatus(pg->conn) == PQTRANS_IDLE;
+}
+
 bool pg_failed_with(const struct pg *pg, const char *sqlstate)
 {
 	return strcmp(pg->sqlstate, sqlstate) == 0;
