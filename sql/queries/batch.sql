@@ -1,4 +1,4 @@
--- The queries of `draftmill batch`.
+-- The queries of src/mailing/batch that list, change and release batches.
 
 -- fragment: sender_problem
 -- Why queued emails are not being sent, or null.
@@ -7,6 +7,13 @@
 		'settings, and then restart `draftmill local` or start `draftmill send`'
 	when count(*) = count(paused_at) then concat('sending is paused', ': ' || max(pause_detail))
 	end from draftmill.v_sender) as sender_problem
+
+-- fragment: sender_status
+-- How many email senders are running, for partials/email_senders.html. `pause` is set only if all
+-- of them are paused.
+(select json_build_object('n_running', count(*), 'pause', case when count(*) = count(paused_at)
+	then json_agg(s order by paused_at desc) -> 0 end) as sender
+from draftmill.v_sender s) senders
 
 -- name: batch_list
 -- The status of batch $1, or of all batches if $1 is null, with the newest last.
@@ -65,8 +72,10 @@ select from draftmill.batch where batch = $1 and state = 'paused' and reason = '
 
 -- name: batch_change
 -- Sets the state of batch $1 to $2 and its budget to $3 micro-USD, on behalf of the person $4. If
--- $2 or $3 is null, that value stays as it is.
-select draftmill.change_batch($1, $2, $3, $4);
+-- $2 or $3 is null, that value stays as it is. Unless $5 is null, the batch must have that many
+-- revisions. Returns its state.
+select to_json(draftmill.change_batch($1, $2, $3, $4))
+from draftmill.require_same_revisions($1, $5);
 
 -- name: batch_followed_topic
 -- A batch can get data changes from a Kafka topic, which workers must consume before the batch is
@@ -78,39 +87,54 @@ select case when draftmill.hold_of($1) = 'held' and not exists (
 	then coalesce($2, (select topic from draftmill.followed_batch where batch = $1)) end,
 	exists (select from draftmill.v_worker);
 
--- name: batch_release_outlook
+-- name: release_outlook
 -- What releasing batch $1 would do, and whether it is held, paused or still waiting for jobs.
-select draftmill.release_outlook($1)::jsonb || to_jsonb(x) from (
+select outlook || to_jsonb(x) from to_jsonb(draftmill.release_outlook($1)) outlook, lateral (
 	select draftmill.hold_of($1) = 'held' and state is distinct from 'canceled' as is_held,
+		outlook -> 'senders' <> '[]' or outlook -> 'n_later' <> '0' as will_send, sender,
 		exists (select from draftmill.v_batch_wait where batch = $1 and stage = 'intake')
 			as is_incomplete,
 		coalesce(state = 'paused', false) as is_paused,
 		draftmill.count_revisions($1)::text as n_revisions,
 		:sender_problem
-	from (select) one left join draftmill.batch on batch = $1) x;
+	from
+		:sender_status
+	left join draftmill.batch on batch = $1) x;
 
--- name: batch_text_ages
+-- name: release_versions
+-- The profile versions that the pending jobs of batch $1 use.
+select json_agg(version) from draftmill.pending_versions($1) version;
+
+-- name: release_text_ages
 select draftmill.held_text_ages($1);
 
--- name: batch_past_dates
+-- name: release_past_dates
 select draftmill.past_dates($1);
 
--- name: batch_release
+-- name: release_pass_approved
+-- If people have approved every output of batch $1, records its empty spot check on behalf of $2.
+select draftmill.start_spot_check($1, null, $2) where draftmill.is_fully_approved($1);
+
+-- name: release_lacks_spot_check
+select where draftmill.hold_of($1) = 'held'
+	and not exists (select from draftmill.v_spot_check where batch = $1 and is_target_met);
+
+-- name: release_batch
 -- Releases batch $1 on behalf of the person $2. If $3 is true, it does so even if the batch's spot
 -- check has not met its target. $4 and $5 are what the person has confirmed.
 select draftmill.release_batch($1, $2, $3, n_revisions => $4, past_dates_until => $5);
 
--- name: batch_release_lock
+-- name: release_lock
 select draftmill.require_same_revisions($1, $2);
 
--- name: batch_release_abandon
+-- name: release_abandon
 -- Stops waiting for the jobs of batch $1 that were submitted but never stored. $2 is the actor.
 -- Returns how many jobs were abandoned, and the state of the batch's hold.
 select draftmill.abandon_submissions($1, $2), draftmill.hold_of($1);
 
--- name: batch_release_result
+-- name: release_summary
 -- For the summary after batch $1 is released: counts its jobs by state. An output that was released
--- and later withdrawn still counts as released.
+-- and later withdrawn still counts as released. $3 is the outlook, and $4 the ages of the texts.
 with counts as (
 	select case when state = 'held' and h.blocker is not null then 'withdrawn'
 			when state = 'withdrawn'
@@ -130,6 +154,8 @@ select to_json(x) from (
 			order by n desc, reason) filter (where state in ('withdrawn', 'canceled')),
 			'[]') as never,
 		$2::bigint as abandoned, exists (select from draftmill.v_worker) as has_worker,
-		draftmill.has_lost_commits($1) as lost_commits, $3::json as emails,
+		draftmill.has_lost_commits($1) as lost_commits,
+		$3::jsonb - '{is_held, is_incomplete, n_revisions, will_send, sender}'::text[]
+			as emails,
 		$4::json as ages
 	from counts) x;

@@ -45,10 +45,11 @@ select (select to_json(summary) from summary);
 
 -- name: send_retry
 -- Queues the failed emails of batch $1 or job $2 again, on behalf of the person $4. If $3 is true
--- (--unknown), it also retries the emails that may or may not have been delivered. If the batch
--- has more of those than the $5 that the person has confirmed, no row is returned.
-select * from draftmill.retry_emails($1, $2, $3, $4)
-where $5::bigint is null or (select unknown from draftmill.count_emails($1)) <= $5;
+-- (--unknown), it instead retries the emails that may or may not have been delivered. If the batch
+-- has more of those than the $5 that the person has confirmed, it retries none and returns null.
+select (select to_json(draftmill.retry_emails($1, $2, $3, $4))
+	where $5::bigint is null or $1::text is null
+		or (select unknown from draftmill.count_emails($1)) <= $5);
 
 -- name: send_role_exists
 select to_regrole('draftmill_sender') is not null;

@@ -3,7 +3,7 @@
 -- name: spot_check_start
 -- Starts or continues the spot check of batch $1 on behalf of user $3. $2 is the target defect rate
 -- in percent, or null for the default.
-select draftmill.start_spot_check($1, $2, $3);
+select null::json from draftmill.start_spot_check($1, $2, $3);
 
 -- name: spot_check_status
 -- The latest spot check of batch $1, with its sampled outputs. `other_defects` lists the defects

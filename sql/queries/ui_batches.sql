@@ -63,12 +63,6 @@ b.batch in (select batch from job where parent_no is not null and batch is not n
 		:is_revising
 	)
 
--- fragment: sender_status
--- How many email senders are running, for partials/email_senders.html. `pause` is set only if all
--- of them are paused.
-(select json_build_object('n_running', count(*), 'pause', case when count(*) = count(paused_at)
-	then json_agg(s order by paused_at desc) -> 0 end) as sender from v_sender s) senders
-
 -- fragment: batch_needs
 -- `needs` has those of `batches` that need a person's attention, because they are stuck, are on
 -- hold, or have undelivered emails. The dashboard lists them.
@@ -282,20 +276,6 @@ select to_json(x) from (
 		(select to_json(r) from unfinished_rerun($1) r where state <> 'canceled') as rerun
 		) fixes
 ) x;
-
--- name: ui_batch_ages
--- When the held outputs of batch $1 were written, or null if it has none.
-select ages::jsonb || jsonb_build_object(
-	'are_alike', ages ->> 'oldest_days' = ages ->> 'newest_days')
-from held_text_ages($1) ages;
-
--- name: ui_batch_past_dates
-select past_dates($1);
-
--- name: ui_batch_versions
--- The profile versions that the pending jobs of batch $1 use.
-select json_build_object('versions', json_agg(version))
-from pending_versions($1) version;
 
 -- name: ui_batch_texts
 -- Previews of five texts of batch $1, for job_view_put_heading().
@@ -531,30 +511,10 @@ from (select count(*) as n_model from model_outputs($1, spot_check_size(1) + 1))
 -- name: ui_batch_target
 -- The facts that the web UI looks up before it acts on batch $1, for example to pause or release
 -- it. Returns no row if the batch is unknown.
-select json_build_object('is_evaluation', exists (select from evaluation where batch = $1),
-	'needs_override', hold_of($1) = 'held'
-		and not exists (select from v_spot_check where batch = $1 and is_target_met))
+select json_build_object('is_evaluation', exists (select from evaluation where batch = $1))
 where exists (select from batch where batch = $1) or exists (select from v_batch where batch = $1);
-
--- name: ui_batch_change
--- Gives batch $1 the state $2 and the budget $3 on behalf of $4, and returns its state.
-select to_json(change_batch($1, $2, $3, $4));
-
--- name: ui_batch_cancel
--- Cancels batch $1 on behalf of $2, who has confirmed $3 revisions, or any number if $3 is null.
-select to_json(change_batch($1, 'canceled', null, $2)) from require_same_revisions($1, $3);
 
 -- name: ui_batch_abandon
 -- Stops waiting for the missing jobs of batch $1. Returns no row if there are more than $3.
 select to_json(abandon_submissions($1, $2, only_failed => true))
 where not exists (select from v_batch_status where batch = $1 and n_missing > $3);
-
--- name: ui_batch_release
-select null::json from release_batch($1, $2, $3, n_revisions => $4, past_dates_until => $5);
-
--- name: ui_batch_pass_approved
--- If people have approved every output of batch $1, records its empty spot check on behalf of $2.
-select to_json(start_spot_check($1, null, $2)::text) where is_fully_approved($1);
-
--- name: ui_batch_start_spot_check
-select null::json from start_spot_check($1, $2, $3);

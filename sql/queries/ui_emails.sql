@@ -23,13 +23,6 @@ from count_emails($1),
 :sender_status
 where sent + queued + failed + unknown + canceled > 0;
 
--- name: ui_batch_release_outlook
-select o || jsonb_build_object('sender', sender,
-	'will_send', o -> 'senders' <> '[]' or o -> 'n_later' <> '0')
-from to_jsonb(release_outlook($1)) o,
-:sender_status
-;
-
 -- name: ui_job_email
 -- The delivery status of the email of job $1. Returns no row if it has no email.
 select to_json(x) from (
@@ -54,11 +47,3 @@ where job_no = $1 and state in ('replaced', 'canceled', 'rejected');
 -- Records that operator $3 sends a test copy of job $1's email to the address $2. Returns no row if
 -- the job has been erased.
 select to_json(true) where record_test_copy($1, $2, $3);
-
--- name: ui_email_retry
--- Retries the failed emails of batch $1 or job $2, on behalf of the person $4.
--- Retrying an email in the state `unknown` may send it twice, so the user must agree to that. $3 is
--- how many such emails they agreed to, or null for none. If the batch now has more than $3 of them,
--- nothing is retried and no row is returned.
-select to_json(retry_emails($1, $2, $3::bigint is not null, $4))
-where $3 is null or $1::text is null or (select unknown from count_emails($1)) <= $3;

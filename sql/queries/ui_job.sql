@@ -54,10 +54,6 @@ from record, job j, v_job_label l,
 		and r #>> '{kept,plan}' <> 'write', false) as is_unchecked
 where j.job_no = $1 and l.job_no = $1;
 
--- name: ui_job_withdraw
--- Withdraws job $1 on behalf of operator $2, with the note $3.
-select to_json(withdraw($1::bigint, $2, $3));
-
 -- name: ui_job_not_held
 -- Why job $1 cannot be edited, as a code for the web UI's message, and who is the cause.
 select json_build_object('who', coalesce(editor, withdrawer, ''), 'code', case

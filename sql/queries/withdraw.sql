@@ -1,4 +1,4 @@
--- The queries of `draftmill withdraw`, and of command_find_job().
+-- The queries that find and withdraw a job.
 
 -- fragment: select_revisions
 -- Selects the newest job (the last round) of each revision. `is_live` means that there is something
@@ -78,7 +78,7 @@ select draftmill.withdraw_expected($1, $2);
 
 -- name: withdraw_output
 -- Withdraws job $1 in the name of the person $2, with the note $3.
-select draftmill.withdraw($1, $2, $3);
+select to_json(draftmill.withdraw($1::bigint, $2, $3));
 
 -- name: withdraw_result
 -- Who has withdrawn job $1, what became of its email, and which other revisions of its id can still

@@ -3,13 +3,11 @@
  * its budget.
  */
 #include "cmd/command.h"
-#include "mailing/batch/provider_wait.h"
 
 #include "base/number/decimal.h"
 #include "core/loop/stop_reason.h"
-#include "core/record/row.h"
-
-#include <stdio.h>
+#include "mailing/batch/control.h"
+#include "mailing/batch/provider_wait.h"
 
 /* Nothing of a canceled batch can be released, so its hold no longer matters. */
 static bool is_on_hold(const struct json *batch)
@@ -46,9 +44,6 @@ static void put_row(struct terminal *term, const struct json *batch)
 			      "[, {unknown,} unknown][, {canceled,} canceled]\n");
 }
 
-#define RESEND_WARNING                                                                             \
-	"The emails of its pending jobs may have been sent, and would then be sent again.\n"
-
 static void put_loss(struct terminal *term, const struct json *batch)
 {
 	terminal_fill(term, batch,
@@ -57,7 +52,7 @@ static void put_loss(struct terminal *term, const struct json *batch)
 		      "may be higher than shown.\n");
 	terminal_printf(term, member_bool(batch, "may_resend")
 				      ? RESEND_WARNING
-				      "Check its budget and the relay's log. Then:\n"
+				      "\nCheck its budget and the relay's log. Then:\n"
 				      : "Check its budget, and that your consumer deduplicates on "
 					"delivery_key. Then:\n");
 	terminal_fill(term, batch,
@@ -240,74 +235,41 @@ static void put_canceled(const struct json *list, struct terminal *term)
 		      "[It is too late for {queued#email} that the relay is about to answer.\n]");
 }
 
-/* The arguments of change_batch() in SQL. A NULL member is left unchanged. */
-struct change {
-	const char *batch, *state, *budget_micro_usd;
-};
-
-static void read_change(struct context *ctx, struct change *change)
+static void read_change(struct context *ctx, const struct arguments *args,
+			struct batch_change *change)
 {
 	static const char *const verbs[] = {"pause", "resume", "cancel", NULL};
 	static const char *const states[] = {"paused", "running", "canceled"};
-	const int verb = str_among(str_c(ctx->args->operand[0]), verbs);
+	const int verb = str_among(str_c(args->operand[0]), verbs);
 	int64_t micro_usd;
 
-	if (verb >= 0 && ctx->args->n_operand == 2) {
+	if (verb >= 0 && args->n_operand == 2) {
 		change->state = states[verb];
-	} else if (strcmp(ctx->args->operand[0], "budget") == 0 && ctx->args->n_operand == 3) {
-		if (!usd_read(str_c(ctx->args->operand[2]), &micro_usd))
+	} else if (strcmp(args->operand[0], "budget") == 0 && args->n_operand == 3) {
+		if (!usd_read(str_c(args->operand[2]), &micro_usd))
 			context_fail(ctx, EXIT_USAGE,
 				     "budget: expected US dollars, such as 120 or 0.50");
 		change->budget_micro_usd = arena_int(ctx->a, micro_usd).p;
 	} else {
-		context_fail(ctx, EXIT_USAGE, "%s", ctx->args->command->operands);
+		context_fail(ctx, EXIT_USAGE, "%s", args->command->operands);
 	}
-	change->batch = command_batch(ctx, ctx->args->operand[1]);
+	change->batch = command_batch(ctx, args->operand[1]);
 	if (!*change->batch)
 		context_fail(ctx, EXIT_USAGE, "the batch name is empty");
 }
 
-static void warn_of_resending(struct context *ctx, const char *name)
-{
-	const struct json *batch = json_item(context_query(ctx, SQL(batch_list), name), 0);
-
-	if (!member_bool(batch, "may_resend"))
-		return;
-	fprintf(stderr, "warning: the database may have lost commits of this batch.\n%s%s",
-		RESEND_WARNING,
-		terminal_filled(ctx->a, json_get(batch, "emails"),
-				"[{unknown#unknown email} will not be sent unless you retry with "
-				"`draftmill send retry --unknown`.\n]"));
-	context_confirm(ctx, "the batch is still paused");
-}
-
-static void apply_change(struct context *ctx, const struct change *change)
-{
-	const struct pg_rows *state =
-		context_rows(ctx, SQL(batch_change), change->batch, change->state,
-			     change->budget_micro_usd, ctx->actor);
-
-	if (str_is(pg_text(state, 0, 0), "canceled") && !str_is(str_c(change->state), "canceled"))
-		context_fail(
-			ctx, EXIT_DATA,
-			"this batch is canceled permanently; submit its rows under another batch "
-			"name (rows that already have an output are skipped)");
-}
-
 static int run(struct context *ctx, const struct arguments *args)
 {
-	struct change change = {.batch = NULL};
+	struct batch_change change = {.batch = NULL};
 
-	if (ctx->args->n_operand) {
-		read_change(ctx, &change);
-		if (str_is(str_c(change.state), "running") &&
-		    pg_n(context_rows(ctx, SQL(batch_lost_commits), change.batch)))
-			warn_of_resending(ctx, change.batch);
-		apply_change(ctx, &change);
+	if (args->n_operand) {
+		read_change(ctx, args, &change);
+		if (batch_change(ctx, &change) != EXIT_DONE)
+			context_raise(ctx, ctx->failure);
 	}
-	const struct json *batches = context_query(ctx, SQL(batch_list), change.batch);
+	const struct json *batches = batch_list(ctx, change.batch);
 
-	command_print(ctx, ctx->args, batches,
+	command_print(ctx, args, batches,
 		      str_is(str_c(change.state), "canceled") ? put_canceled : put_text);
 	if (change.batch && member_int(json_item(batches, 0), "n_jobs") == 0)
 		terminal_error(NULL, 0, change.batch,

@@ -1,12 +1,11 @@
 /*
  * cmd/batch_spot_check.c - `draftmill batch spot-check` draws a random sample of a batch, and
  * prints the bound on its defect rate. People score the sample in the web UI or through SQL.
- *
- * The rules and the statistics are in sql/routines/batches/spot_checks.sql.
  */
 #include "cmd/command.h"
 
 #include "base/number/decimal.h"
+#include "mailing/batch/control.h"
 
 enum { TARGET_PERMILLE_MAX = 500 };
 
@@ -139,20 +138,17 @@ static void put_status(const struct json *status, struct terminal *term)
 
 static int run(struct context *ctx, const struct arguments *args)
 {
-	const char *batch = command_batch(ctx, ctx->args->operand[0]);
-	const char *percent = command_value(ctx->args, "target");
+	const char *batch = command_batch(ctx, args->operand[0]);
+	const char *percent = command_value(args, "target");
 	int64_t permille;
 
 	if (percent && !(str_to_scaled(str_c(percent), 10, &permille) && permille > 0 &&
 			 permille <= TARGET_PERMILLE_MAX))
 		context_fail(ctx, EXIT_USAGE,
 			     "--target: expected a percentage from 0.1 to 50, such as 2");
-	/* This draws whatever the sample lacks. */
-	context_execute(ctx, SQL(spot_check_start), batch, percent, ctx->actor);
+	const struct json *status = batch_spot_check(ctx, batch, percent);
 
-	const struct json *status = context_query(ctx, SQL(spot_check_status), batch);
-
-	command_print(ctx, ctx->args, status, put_status);
+	command_print(ctx, args, status, put_status);
 	return member_bool(status, "is_out_of_reach") ? EXIT_NO : EXIT_DONE;
 }
 

@@ -188,42 +188,12 @@ const char *command_profile_name(const struct context *ctx, const struct argumen
 	return name ? name : profiles_sole_name(ctx->a, &ctx->settings);
 }
 
-static void put_matches(const struct json *jobs, struct terminal *term)
+/* ---- output ---- */
+
+void command_put_matches(const struct json *jobs, struct terminal *term)
 {
 	terminal_fill_each(term, jobs, "{id}, " JOB_REVISION "\n");
 }
-
-static bool have_one_source(const struct json *jobs)
-{
-	const struct str first = member_str(json_item(jobs, 0), "source");
-
-	for (size_t i = 1; i < json_size(jobs); i++)
-		if (!str_eq(member_str(json_item(jobs, i), "source"), first))
-			return false;
-	return true;
-}
-
-const struct json *command_find_job(struct context *ctx, const struct arguments *args,
-				    const char *consequence)
-{
-	const char *name = args->operand[0];
-	const bool is_number = str_to_int(str_c(name), 0, INT64_MAX, &(int64_t){0});
-	const struct json *jobs = context_query(ctx, SQL(withdraw_find), is_number ? name : NULL,
-						name, command_value(args, "source"));
-
-	if (json_size(jobs) == 0)
-		context_fail(ctx, EXIT_DATA, "no job has this id or number");
-	if (json_size(jobs) > 1) {
-		command_print(ctx, args, jobs, put_matches);
-		context_fail(ctx, EXIT_DATA,
-			     "%s, because this id has several matches; pass a job number from the "
-			     "list instead of the id%s",
-			     consequence, have_one_source(jobs) ? "" : ", or add --source");
-	}
-	return json_item(jobs, 0);
-}
-
-/* ---- output ---- */
 
 void command_print(struct context *ctx, const struct arguments *args, const struct json *answer,
 		   command_text_fn *put_text)

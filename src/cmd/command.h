@@ -70,18 +70,15 @@ const char *command_batch(const struct context *, const char *name);
 /* Returns the value of --profile, or else the name of the only profile, or else NULL. */
 const char *command_profile_name(const struct context *, const struct arguments *);
 
-/* Returns the row of the query withdraw_find for the first operand and the option --source. Fails
- * unless there is exactly one; after listing several, it begins with @consequence. */
-const struct json *command_find_job(struct context *, const struct arguments *,
-				    const char *consequence);
-/* A template for such a row. */
-#define JOB_REVISION                                                                               \
-	"[job {job_no}, ][source {source}, ]revision {revision}[, batch {batch}]: {state}"
-
 /* ---- output ---- */
 
 /* Formats a command's result as human-readable text. */
 typedef void command_text_fn(const struct json *answer, struct terminal *);
+
+/* A template for one revision of a job, and the text of a list of those that match a name. */
+#define JOB_REVISION                                                                               \
+	"[job {job_no}, ][source {source}, ]revision {revision}[, batch {batch}]: {state}"
+command_text_fn command_put_matches;
 
 /* Prints @answer as text or, with the option --json, as JSON. */
 void command_print(struct context *, const struct arguments *, const struct json *answer,

@@ -1,9 +1,9 @@
 /*
  * cmd/withdraw.c - `draftmill withdraw` takes back a job in any state, with its output.
- *
- * It exits with 0 only if that job is withdrawn in the audit trail.
  */
 #include "cmd/command.h"
+
+#include "mailing/batch/withdraw.h"
 
 /* @email is a result of email_fate() in SQL, or absent if draftmill does not send this output. */
 static const char *describe_release(struct str email)
@@ -42,62 +42,16 @@ static void put_text(const struct json *result, struct terminal *term)
 			   "This does not affect " JOB_REVISION "\n");
 }
 
-static void withdraw_stored(struct context *ctx, const char *job_no)
-{
-	const struct pg_rows *found = context_rows(ctx, SQL(withdraw_output), job_no, ctx->actor,
-						   command_value(ctx->args, "note"));
-	const struct json *result =
-		context_query(ctx, SQL(withdraw_result), job_no, pg_text(found, 0, 0).p);
-
-	if (str_is(pg_text(found, 0, 0), "no_output"))
-		context_fail(
-			ctx, EXIT_DATA, "%s",
-			terminal_filled(ctx->a, result,
-					member_bool(result, "is_replaced")
-						? "this revision was replaced; to withdraw the "
-						  "new one: draftmill withdraw {id}"
-						: "{id} has no output; `draftmill show {job_no}` "
-						  "explains why"));
-	command_print(ctx, ctx->args, result, put_text);
-}
-
-/* Returns false if a worker has stored the job meanwhile, or a correction has replaced it. */
-static bool withdraw_expected(struct context *ctx, const struct json *job)
-{
-	const struct str found = pg_text(
-		context_rows(ctx, SQL(withdraw_expected), member_str(job, "key").p, ctx->actor), 0,
-		0);
-	struct buf text = BUF(MESSAGE_BYTES_MAX);
-	struct json_out o = {.buf = &text};
-
-	if (!found.p)
-		return false;
-	if (command_value(ctx->args, "note"))
-		context_error(ctx,
-			      "the note is not kept, because no worker has stored this job yet");
-	json_open(&o, NULL, '{');
-	json_put_str(&o, "result", found);
-	json_put_null(&o, "released_at");
-	json_put_members(&o, job, (const char *const[]){"key", "batch", "state", NULL});
-	json_close(&o, '}');
-	command_print_json(ctx, ctx->args, arena_take(ctx->a, &text), put_text);
-	return true;
-}
-
 static int run(struct context *ctx, const struct arguments *args)
 {
-	enum { ATTEMPTS_MAX = 10 };
+	const struct withdraw_options withdraw = {.job = args->operand[0],
+						  .source = command_value(args, "source"),
+						  .note = command_value(args, "note")};
+	const struct json *result;
+	const int status = withdraw_run(ctx, &withdraw, &result);
 
-	for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-		const struct json *job = command_find_job(ctx, ctx->args, "nothing was withdrawn");
-
-		if (member_str(job, "job_no").p)
-			withdraw_stored(ctx, member_str(job, "job_no").p);
-		else if (!withdraw_expected(ctx, job))
-			continue;
-		return EXIT_DONE;
-	}
-	context_fail(ctx, EXIT_TEMPORARY, "nothing was withdrawn, because the job keeps changing");
+	command_conclude(ctx, args, result, ctx->failure.status ? command_put_matches : put_text);
+	return status;
 }
 
 static const struct option options[] = {

@@ -158,7 +158,7 @@ end $$;
 --   n_since_check  how many held outputs have changed since the spot check
 --   has_sender     whether a `draftmill send` process is running and not paused
 --   pause_detail   the reason for the pause, if all those processes are paused
---   versions       the profile versions in use; see include/mailing/batch/release_outlook.h
+--   versions       the profile versions in use; see pending_versions()
 create or replace function release_outlook(name text) returns json language plpgsql stable
 security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set work_mem = '32MB' set enable_seqscan = on as $$

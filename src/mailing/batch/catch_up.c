@@ -5,21 +5,21 @@
  * outlives a recreated topic, and the consumer group's, which outlives a restored database. Workers
  * advance both past transaction markers when they reach the end of a partition.
  */
-#include "mailing/batch/catch_up.h"
+#include "catch_up.h"
 
 #include "base/os/clock.h"
-#include "io/db/query.h"
 #include "io/db/startup.h"
 #include "io/kafka/cluster.h"
 
 #include <poll.h>
 #include <sys/param.h>
 
-enum { BROKER_TIMEOUT_MS = 5000, POLL_MS = 250 };
+enum { BROKER_TIMEOUT_MS = 5000, POLL_MS = 250, PATIENCE_MS = 5 * 60 * 1000 };
 
 struct watch {
-	const struct catch_up *c;
-	struct arena *a;
+	struct context *ctx;
+	const char *batch;
+	int64_t timeout_ms;
 	const char *topic; /* NULL: there is nothing to wait for */
 	bool has_worker;
 	struct cluster *cluster;
@@ -34,17 +34,16 @@ struct watch {
 static enum status ask_database(struct watch *w, struct err *err)
 {
 	enum { TOPIC, HAS_WORKER };
-	const struct mapping *mapping = settings_batch_mapping(w->c->settings, str_c(w->c->batch));
-	const char *const param[] = {w->c->batch,
-				     mapping && mapping->follow ? mapping->topic : NULL};
+	const struct mapping *mapping = settings_batch_mapping(&w->ctx->settings, str_c(w->batch));
+	const char *const param[] = {w->batch, mapping && mapping->follow ? mapping->topic : NULL};
 	struct pg_rows *rows;
 	const enum status status =
-		pg_query(w->c->pg, SQL(batch_followed_topic), param, 2, &rows, err);
+		pg_query(w->ctx->pg, SQL(batch_followed_topic), param, 2, &rows, err);
 
 	if (status != ST_OK)
 		return status;
 	if (!w->topic)
-		w->topic = arena_str(w->a, pg_text(rows, 0, TOPIC)).p;
+		w->topic = arena_str(w->ctx->a, pg_text(rows, 0, TOPIC)).p;
 	w->has_worker = pg_bool(rows, 0, HAS_WORKER);
 	pg_rows_free(rows);
 	return ST_OK;
@@ -59,11 +58,11 @@ static enum status unreachable(const struct watch *w, struct err *err)
 
 static enum status find_ends(struct watch *w, struct err *err)
 {
-	const struct settings *s = w->c->settings;
+	const struct settings *s = &w->ctx->settings;
 
 	if (cluster_open(s->kafka_brokers, s->kafka_option, s->n_kafka_option, BROKER_TIMEOUT_MS,
 			 &w->cluster, err) != ST_OK ||
-	    cluster_ends(w->cluster, &w->topic, 1, w->a, &w->end, &w->n_end, err) != ST_OK ||
+	    cluster_ends(w->cluster, &w->topic, 1, w->ctx->a, &w->end, &w->n_end, err) != ST_OK ||
 	    cluster_id(w->cluster, &w->cluster_id, err) != ST_OK)
 		return unreachable(w, err);
 	return ST_OK;
@@ -71,7 +70,7 @@ static enum status find_ends(struct watch *w, struct err *err)
 
 static enum status count_unread(struct watch *w, struct err *err)
 {
-	if (cluster_committed(w->cluster, w->c->settings->kafka_group, w->end, w->n_end, err) !=
+	if (cluster_committed(w->cluster, w->ctx->settings.kafka_group, w->end, w->n_end, err) !=
 	    ST_OK)
 		return unreachable(w, err);
 
@@ -79,7 +78,7 @@ static enum status count_unread(struct watch *w, struct err *err)
 	struct intake_offset *stored;
 	int n_stored;
 	const enum status status =
-		startup_read_offsets(w->c->pg, w->cluster_id, scratch, &stored, &n_stored, err);
+		startup_read_offsets(w->ctx->pg, w->cluster_id, scratch, &stored, &n_stored, err);
 
 	w->n_unread = 0;
 	for (const struct partition_end *e = w->end; e < w->end + w->n_end; e++) {
@@ -103,7 +102,7 @@ static enum status give_up(const struct watch *w, struct err *err)
 	if (!w->is_known)
 		return ERR_CODE(err, ST_AGAIN, "topic_unread",
 				"no worker has read topic %s at %s; check kafka.brokers", w->topic,
-				w->c->settings->kafka_brokers);
+				w->ctx->settings.kafka_brokers);
 	return ERR_CODE(
 		err, ST_AGAIN, w->has_worker ? "topic_unread" : "no_worker",
 		"topic %s has %lld unread event%s, which may correct this batch; %s", w->topic,
@@ -115,8 +114,7 @@ static enum status give_up(const struct watch *w, struct err *err)
 
 static enum status await(struct watch *w, struct err *err)
 {
-	const struct catch_up *c = w->c;
-	const int64_t until_mono_ms = c->timeout_ms ? clock_mono_ms() + c->timeout_ms : INT64_MAX;
+	const int64_t until_mono_ms = w->timeout_ms ? clock_mono_ms() + w->timeout_ms : INT64_MAX;
 	int64_t moved_mono_ms = clock_mono_ms(), n_all = 0;
 
 	for (;;) {
@@ -128,29 +126,36 @@ static enum status await(struct watch *w, struct err *err)
 		if (status != ST_OK)
 			return status;
 		n_all = MAX(n_all, w->n_unread);
-		if (c->progress && n_all > 0)
-			c->progress(c->owner, n_all - w->n_unread, n_all);
+		if (n_all > 0 && !w->ctx->is_served)
+			progress_show_count(&w->ctx->progress, n_all - w->n_unread, n_all,
+					    "events read");
 		if (w->is_known && !w->n_unread)
 			return ST_OK;
 		if (w->n_unread != n_before)
 			moved_mono_ms = clock_mono_ms();
 		if (!w->has_worker ||
-		    clock_mono_ms() >= MIN(until_mono_ms, moved_mono_ms + c->patience_ms))
+		    clock_mono_ms() >= MIN(until_mono_ms, moved_mono_ms + PATIENCE_MS))
 			return give_up(w, err);
 		poll(NULL, 0, POLL_MS);
 	}
 }
 
-enum status catch_up(const struct catch_up *c, struct err *err)
+void catch_up(struct context *ctx, const char *batch, int64_t timeout_ms)
 {
-	struct watch w = {.c = c, .a = arena_new()};
-	enum status status = ask_database(&w, err);
+	struct watch w = {.ctx = ctx, .batch = batch, .timeout_ms = timeout_ms};
 
-	if (status == ST_OK && w.topic)
-		status = find_ends(&w, err);
-	if (status == ST_OK && w.topic)
-		status = await(&w, err);
+	ctx->progress = progress_start();
+	context_connect(ctx);
+	context_check(ctx, ask_database(&w, &ctx->err));
+	if (!w.topic)
+		return;
+	enum status status = find_ends(&w, &ctx->err);
+
+	if (status == ST_OK)
+		status = await(&w, &ctx->err);
 	cluster_close(w.cluster);
-	arena_free(w.a);
-	return status;
+	progress_clear(&ctx->progress);
+	if (status == ST_AGAIN)
+		context_fail_with(ctx, EXIT_TEMPORARY, &ctx->err);
+	context_check(ctx, status);
 }

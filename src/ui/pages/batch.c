@@ -10,8 +10,8 @@
 #include "base/number/decimal.h"
 #include "base/os/log.h"
 #include "email.h"
-#include "mailing/batch/catch_up.h"
-#include "mailing/batch/release_outlook.h"
+#include "mailing/batch/control.h"
+#include "mailing/batch/release.h"
 #include "new_batch.h"
 #include "ui/commands.h"
 #include "ui/job_view.h"
@@ -22,8 +22,8 @@ enum { CATCH_UP_MS = 30000 }; /* below the timeout of most proxies */
 /* The number of pending jobs whose profile has changed since they were written. */
 static int64_t count_changed(struct ui_request *req, const char *name)
 {
-	return release_outlook_count_changed(request_query(req, SQL(ui_batch_versions), name),
-					     req->ui->setup.settings);
+	return release_count_changed(request_query(req, SQL(release_versions), name),
+				     req->ui->setup.settings);
 }
 
 /* Adds what batch_next.html needs. `next` is the first of the steps that applies. */
@@ -200,43 +200,33 @@ static void conclude(struct ui_request *req, const struct json *target, const ch
 		request_redirect(req, request_link(req, page, "name", request_batch(req, "name")));
 }
 
-static void change(struct ui_request *req, const char *state, const char *micro_usd)
+static void change(struct ui_request *req, struct batch_change request)
 {
 	const struct json *target = find_target(req);
-	const char *refusal;
 
 	if (!target)
 		return;
-	const struct json *result =
-		request_try(req, &refusal, SQL(ui_batch_change), request_batch(req, "name"), state,
-			    micro_usd, req->reviewer);
-
-	if (result && str_is(json_str(result), "canceled"))
-		refusal = tr(req, "This batch is canceled, so it cannot be changed.", NULL);
-	conclude(req, target, refusal);
+	request.batch = request_batch(req, "name");
+	batch_change(request_context(req, "batch"), &request);
+	conclude(req, target, request_refusal(req));
 }
 
 static void pause_post(struct ui_request *req)
 {
-	change(req, "paused", NULL);
+	change(req, (struct batch_change){.state = "paused"});
 }
 
 static void resume_post(struct ui_request *req)
 {
-	change(req, "running", NULL);
+	change(req, (struct batch_change){.state = "running"});
 }
 
 /* The form of a running batch has no `n_revisions`, because arriving jobs must not prevent this. */
 static void cancel_post(struct ui_request *req)
 {
-	const struct json *target = find_target(req);
-	const char *refusal;
+	const char *n_revisions = request_number(req, "n_revisions", INT64_MAX);
 
-	if (!target)
-		return;
-	request_try(req, &refusal, SQL(ui_batch_cancel), request_batch(req, "name"), req->reviewer,
-		    request_number(req, "n_revisions", INT64_MAX));
-	conclude(req, target, refusal);
+	change(req, (struct batch_change){.state = "canceled", .n_revisions = n_revisions});
 }
 
 static void budget_post(struct ui_request *req)
@@ -245,7 +235,8 @@ static void budget_post(struct ui_request *req)
 	int64_t micro_usd;
 
 	if (budget && usd_read(str_c(budget), &micro_usd))
-		change(req, NULL, arena_int(req->a, micro_usd).p);
+		change(req,
+		       (struct batch_change){.budget_micro_usd = arena_int(req->a, micro_usd).p});
 	else
 		show(req, HTTP_BAD_REQUEST,
 		     tr(req, "Enter the budget in US dollars, such as 40 or 12.50.", NULL));
@@ -283,16 +274,21 @@ static bool show_release(struct ui_request *req, int status, const char *refusal
 
 	if (!str_is(member_str(batch, "status"), "held"))
 		return false;
-	const struct json *outlook = request_query(req, SQL(ui_batch_release_outlook), name);
+	const struct release_options options = {.batch = name, .mode = RELEASE_PREVIEW};
+	struct context *ctx = request_context(req, "batch release");
+	struct release_result preview;
 
+	if (release_run(ctx, &options, &preview) != EXIT_DONE)
+		request_fail(req, &ctx->err);
 	request_put(req, "refusal", refusal);
 	request_put_json(req, "this", batch);
 	request_put_json(req, "check", request_query(req, SQL(ui_batch_spot_check), name, NULL));
-	request_put_json(req, "ages", request_query(req, SQL(ui_batch_ages), name));
-	request_put_json(req, "past", request_query(req, SQL(ui_batch_past_dates), name));
-	request_put_json(req, "outlook", outlook);
-	json_put_int(&req->data, "n_changed",
-		     release_outlook_count_changed(outlook, req->ui->setup.settings));
+	request_put_json(req, "ages", preview.ages);
+	json_put_bool(&req->data, "are_alike",
+		      member_int(preview.ages, "oldest_days") ==
+			      member_int(preview.ages, "newest_days"));
+	request_put_json(req, "past", preview.past_dates);
+	request_put_json(req, "outlook", preview.outlook);
 	request_page(req, status, "release", tr(req, "Release the batch", NULL));
 	return true;
 }
@@ -307,57 +303,32 @@ static void release_get(struct ui_request *req)
 		request_redirect(req, request_link(req, "/batch", "name", name));
 }
 
-/* Returns a refusal if the batch follows a topic that may have unread corrections. */
-static const char *await_topic(struct ui_request *req)
-{
-	struct err err;
-	const enum status status = catch_up(&(struct catch_up){.settings = req->ui->setup.settings,
-							       .pg = req->pg,
-							       .batch = request_batch(req, "name"),
-							       .patience_ms = CATCH_UP_MS,
-							       .timeout_ms = CATCH_UP_MS},
-					    &err);
-
-	if (status == ST_OK)
-		return NULL;
-	log_warn("release_refused", L_STR("reason", err.text));
-	return translate_error(req, err.code, err.text);
-}
-
-/* Whether the profile has changed after the release page was shown without a warning. */
-static bool has_missed_change(struct ui_request *req)
-{
-	return request_field(req, "profile_is_current") &&
-	       count_changed(req, request_batch(req, "name")) > 0;
-}
-
-/* Unlike `draftmill batch release`, the page also needs an override if no spot check was begun. */
 static void release_post(struct ui_request *req)
 {
+	static const char *const about_topic[] = {"no_worker", "topic_unread", "topic_unreachable",
+						  NULL};
 	const struct json *target = find_target(req);
-	const bool has_override = request_field(req, "override");
 	const char *n_revisions = request_number(req, "n_revisions", INT64_MAX);
+	const struct release_options options = {
+		.batch = request_batch(req, "name"),
+		.mode = RELEASE_CONFIRMED,
+		.topic_timeout_ms = CATCH_UP_MS,
+		.overrides = request_field(req, "override"),
+		.n_revisions = n_revisions ? n_revisions : "0",
+		.past_dates_until = request_date(req, "past_dates_until"),
+		.needs_spot_check = true,
+		/* The release page has this field unless it has warned of a change. */
+		.needs_current_profile = request_field(req, "profile_is_current")};
 
 	if (!target)
 		return;
-	const char *refusal = await_topic(req);
+	struct context *ctx = request_context(req, "batch release");
 
-	/* An empty spot check passes at once, and stops the release if another output arrives. */
-	if (!refusal && !has_override)
-		request_try(req, &refusal, SQL(ui_batch_pass_approved), request_batch(req, "name"),
-			    req->reviewer);
-	/* A correction that was read meanwhile may have outdated the spot check. */
-	if (!refusal && !has_override && member_bool(find_target(req), "needs_override"))
-		refusal =
-			tr(req, "No spot check has met its target, so releasing needs an override.",
-			   NULL);
-	if (!refusal && has_missed_change(req))
-		refusal = tr(req, "Nothing was released, because the profile has just changed.",
-			     NULL);
-	if (!refusal)
-		request_try(req, &refusal, SQL(ui_batch_release), request_batch(req, "name"),
-			    req->reviewer, has_override ? "true" : "false",
-			    n_revisions ? n_revisions : "0", request_date(req, "past_dates_until"));
+	release_run(ctx, &options, &(struct release_result){0});
+	if (str_among(str_c(ctx->failure.code), about_topic) >= 0)
+		log_warn("release_refused", L_STR("reason", ctx->failure.message));
+	const char *refusal = request_refusal(req);
+
 	if (refusal && show_release(req, HTTP_CONFLICT, refusal))
 		return;
 	conclude(req, target, refusal);
@@ -374,7 +345,7 @@ static void spot_check_post(struct ui_request *req)
 	}
 	if (!find_target(req))
 		return;
-	request_try(req, &refusal, SQL(ui_batch_start_spot_check), name, percent, req->reviewer);
+	request_try(req, &refusal, SQL(spot_check_start), name, percent, req->reviewer);
 	if (refusal)
 		show(req, HTTP_CONFLICT, refusal);
 	else

@@ -194,8 +194,9 @@ const char *email_retry(struct ui_request *req, const char *batch, const char *j
 	if (is_unknown && !n_confirmed)
 		return tr(req, "Confirm that an email may be sent twice. Nothing was changed.",
 			  NULL);
-	const struct json *result = request_try(req, &refusal, SQL(ui_email_retry), batch, job_no,
-						is_unknown ? n_confirmed : NULL, req->reviewer);
+	const struct json *result = request_try(req, &refusal, SQL(send_retry), batch, job_no,
+						is_unknown ? "true" : "false", req->reviewer,
+						is_unknown ? n_confirmed : NULL);
 	const int64_t n_queued = member_int(result, "n_queued");
 	const int64_t n_blocked = member_int(result, "n_blocked");
 

@@ -319,7 +319,7 @@ static void withdraw_post(struct ui_request *req)
 	if (!str_trim(str_c(note)).n) {
 		refusal = tr(req, "Give a reason for the withdrawal. Nothing was changed.", NULL);
 	} else {
-		const struct json *result = request_try(req, &refusal, SQL(ui_job_withdraw), job_no,
+		const struct json *result = request_try(req, &refusal, SQL(withdraw_output), job_no,
 							req->reviewer, note);
 
 		found = result ? json_str(result) : found;

@@ -368,8 +368,8 @@ static void run_pass(struct ui_request *req, struct str list, bool applies)
 	p.profiles = request_profiles(req, NULL, &unused);
 	/* Workers can see the lock on the batch's row only if that row is committed. */
 	if (applies && p.n)
-		request_query(req, SQL(ui_batch_change), request_batch(req, "batch"), NULL, NULL,
-			      req->reviewer);
+		request_query(req, SQL(batch_change), request_batch(req, "batch"), NULL, NULL,
+			      req->reviewer, NULL);
 	while (p.n_done < p.n && !req->failed) {
 		struct match *match = &p.match[p.n_done++];
 		struct arena *a = arena_new();

@@ -170,7 +170,7 @@ static void read_post(struct ui_request *req)
 	} else if (withdraws || str_is(verdict, "defect")) {
 		refusal = add_score(req, DEFECT);
 		if (withdraws && !refusal)
-			request_try(req, &refusal, SQL(ui_job_withdraw),
+			request_try(req, &refusal, SQL(withdraw_output),
 				    request_number(req, "job_no", INT64_MAX), req->reviewer,
 				    request_field(req, "note"));
 	} else {
