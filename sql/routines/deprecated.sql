@@ -27,6 +27,7 @@ drop function if exists apply_report, count_failure, discard_guess, family_of,
 
 -- Objects that were removed or renamed after 0.6.6.
 drop function if exists add_to_reading, begin_again, canceled_in, load_output, replace_job,
+	begin_output_chunk,
 	describe_erasure(bigint[]), loop_worth(text, date), loop_worth(numeric, text, text, date),
 	place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[], boolean[]),
 	place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[], boolean[],

@@ -646,13 +646,16 @@ begin
 	return p;
 end $$;
 
--- begin_rerun_chunk() for the rerun of a batch.
+-- begin_rerun_chunk() for the rerun of a batch, or of a source into a new batch.
 create or replace function begin_batch_chunk(number bigint)
 returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
 language plpgsql set search_path = draftmill, pg_temp
 set enable_bitmapscan = off set enable_sort = off as $$
 declare
 	p rerun_progress := lock_progress(number);
+	of_source constant text := (select source from rerun where rerun_no = number);
+	profiles text[];
+	jobs refcursor; -- `wanted_no` is the first round of a job to examine, or null
 	j record;
 	n_max int;
 	n_read int := 0;
@@ -661,79 +664,54 @@ begin
 	if p.rerun_no is null then
 		return;
 	end if;
+	if of_source is null then
+		open jobs for select job_no, octet_length(payload) as n_bytes, case
+			when round = 0 and not is_erased(salt)
+				and rerun_covers(p, job_no, profile_sha, kept)
+				and (select true from replacement where job_no = job.job_no) is null
+				and (select true from release where job_no = job.job_no) is null
+			then job_no end as wanted_no
+		from job where (batch, job_no) > (p.batch, p.done_no) and batch <= p.batch
+		order by batch, job_no;
+	else -- no index has the source, so this reads all releases
+		profiles := array(table v_backfill_profile);
+		open jobs for select job_no, own.n_bytes, case
+			when source = of_source and profile = any(profiles)
+				and is_live_output(job_no)
+			then first_round(job_no) end as wanted_no
+		from release, lateral (
+			select source, profile, octet_length(payload) as n_bytes from job
+			where job_no = release.job_no offset 0) own
+		where job_no > p.done_no and job_no <= p.last_no order by job_no;
+	end if;
 	n_max := rerun_chunk_size(p);
 	numbers := '{}';
-	is_last := true;
-	for j in
-		select job_no, octet_length(payload) as n_bytes, round = 0 and not is_erased(salt)
-			and rerun_covers(p, job_no, profile_sha, kept)
-			and (select true from replacement x where x.job_no = job.job_no) is null
-			and (select true from release x where x.job_no = job.job_no) is null
-			as is_wanted
-		from job where (batch, job_no) > (p.batch, p.done_no) and batch <= p.batch
-		order by batch, job_no
 	loop
-		is_last := cardinality(numbers) < n_max and n_bytes < 4 << 20 and n_read < 10000;
-		exit when not is_last;
+		fetch jobs into j;
+		is_last := not found;
+		exit when is_last or cardinality(numbers) >= n_max or n_bytes >= 4 << 20
+			or n_read >= 10000;
 		p.done_no := j.job_no;
 		n_read := n_read + 1;
-		continue when not j.is_wanted;
-		numbers := numbers || j.job_no;
+		continue when j.wanted_no is null;
+		numbers := numbers || j.wanted_no;
 		n_bytes := n_bytes + j.n_bytes;
 	end loop;
+	close jobs;
 	p.n_examined := least(p.n_examined + cardinality(numbers), p.n_jobs);
 	if is_last then -- retry the deferred jobs, oldest first
 		numbers := numbers || p.deferred[:n_max];
 		p.deferred := p.deferred[n_max + 1:];
 	end if;
-	perform lock_rounds(numbers);
+	if of_source is null then
+		perform lock_rounds(numbers);
+	else
+		perform lock_outputs(numbers);
+	end if;
 	update rerun_progress set done_no = p.done_no, n_examined = p.n_examined,
 		deferred = p.deferred where rerun_no = number;
 	first_new_no := allocate_job_numbers();
 	hold := hold_of(p.batch);
-	return next;
-end $$;
-
--- begin_rerun_chunk() for the rerun of a source. No index has the source, so it reads all releases.
-create or replace function begin_output_chunk(r rerun)
-returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
-language plpgsql set search_path = draftmill, pg_temp
-set enable_bitmapscan = off set enable_sort = off as $$
-declare
-	p constant rerun_progress := lock_progress(r.rerun_no);
-	profiles constant text[] := array(table v_backfill_profile);
-	reached_no bigint := p.done_no;
-	j record;
-	n_read int := 0;
-	n_bytes bigint := 0;
-begin
-	if p.rerun_no is null then
-		return;
-	end if;
-	numbers := '{}';
-	is_last := true;
-	for j in
-		select job_no, own.* from release, lateral (
-			select source, profile, octet_length(payload) as n_bytes from job
-			where job_no = release.job_no offset 0) own
-		where job_no > p.done_no and job_no <= p.last_no order by job_no
-	loop
-		is_last := cardinality(numbers) < rerun_chunk_size(p) and n_bytes < 4 << 20
-			and n_read < 10000;
-		exit when not is_last;
-		reached_no := j.job_no;
-		n_read := n_read + 1;
-		continue when j.source <> r.source or j.profile <> all(profiles)
-			or not is_live_output(j.job_no);
-		numbers := numbers || first_round(j.job_no);
-		n_bytes := n_bytes + j.n_bytes;
-	end loop;
-	perform lock_outputs(numbers);
-	update rerun_progress set done_no = reached_no,
-		n_examined = least(n_examined + cardinality(numbers), n_jobs)
-	where rerun_no = r.rerun_no;
-	first_new_no := allocate_job_numbers();
-	hold := hold_of(r.batch);
 	return next;
 end $$;
 
@@ -743,12 +721,8 @@ end $$;
 create or replace function begin_rerun_chunk(number bigint)
 returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
-declare
-	r constant rerun := (select rerun from rerun where rerun_no = number);
 begin
-	if r.source is not null then
-		return query select * from begin_output_chunk(r);
-	elsif r.batch = '' then
+	if (select batch from rerun where rerun_no = number) = '' then
 		return query select * from begin_review_chunk(number);
 	else
 		return query select * from begin_batch_chunk(number);
