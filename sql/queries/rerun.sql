@@ -78,7 +78,7 @@ select draftmill.claim_rerun();
 select * from draftmill.begin_rerun_chunk($1);
 
 -- name: rerun_read
--- The options and the progress of rerun $1, as JSON. rerun/advance.h explains the values of `state`.
+-- The options and the progress of rerun $1, as JSON. `state` is an enum rerun_state in C.
 select json_build_object('request', to_json(r)::text, 'from_scratch', cause = 'from_scratch',
 	'batch', r.batch, 'names_source', source is not null,
 	'n_examined', n_examined, 'n_jobs', n_jobs, 'counts', counts,

@@ -15,8 +15,8 @@ struct batch_change {
 	const char *n_revisions; /* if set, it refuses unless the batch still has this size */
 };
 
-/* Applies the change, and creates the batch if it is unknown. Returns an exit status, with the error
- * in ctx->failure. */
+/* Applies the change, and creates the batch if it is unknown. Returns an exit status, with the
+ * error in ctx->failure. */
 int batch_change(struct context *, const struct batch_change *);
 
 /* The warning for a batch whose member `may_resend` is true. */

@@ -38,8 +38,8 @@ struct release_options {
 	bool needs_spot_check;	    /* without an override, even if none was begun */
 	bool needs_current_profile; /* refuse if a pending job has an older profile version */
 
-	/* Under RELEASE_AND_WAIT, this gets the outlook of a held batch. It returns whether a person
-	 * has agreed to that, or calls context_fail(). */
+	/* Under RELEASE_AND_WAIT, this gets the outlook of a held batch. It returns whether a
+	 * person has agreed to that, or calls context_fail(). */
 	bool (*confirm)(struct context *, const char *batch, const struct release_result *);
 	bool is_attended; /* confirm() can ask a person */
 };

@@ -94,14 +94,13 @@ static void confirm(struct context *ctx, struct release *r)
 	struct release_options *o = &r->options;
 
 	/* The rerun may end before the release, which would follow warnings about older texts. */
-	if (pg_n(context_rows(ctx, SQL(rerun_unfinished), o->batch)))
-		context_refuse(
-			ctx, EXIT_TEMPORARY, "rerun_unfinished",
-			arena_printf(
-				ctx->a,
-				"batch %s is being rerun; `draftmill batch` shows the progress",
-				o->batch)
-				.p);
+	if (pg_n(context_rows(ctx, SQL(rerun_unfinished), o->batch))) {
+		const struct str why = arena_printf(
+			ctx->a, "batch %s is being rerun; `draftmill batch` shows the progress",
+			o->batch);
+
+		context_refuse(ctx, EXIT_TEMPORARY, "rerun_unfinished", why.p);
+	}
 	look_ahead(ctx, r);
 	if (!member_bool(r->result->outlook, "is_held") || !o->confirm(ctx, o->batch, r->result))
 		return;

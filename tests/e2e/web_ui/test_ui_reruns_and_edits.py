@@ -138,6 +138,26 @@ def test_starting_from_scratch_says_first_how_many_edits_it_discards(stack, olga
     assert olga.get("/changes?batch=b").texts_of("del") == ["Ana will call you."] * 2
 
 
+def test_a_rerun_that_is_refused_says_why_and_leaves_no_transaction_open(stack, olga):
+    m = month(stack, "refused", letter("refused1"))
+    m.set_footer("Acme GmbH")
+    dialog = olga.get("/rerun?name=refused")
+
+    m.change(undo_seconds="soon")
+    page = olga.post("/rerun", dialog)
+    m.change(undo_seconds=0)
+    assert page.status == 409 and "undo_seconds" in page.text_of("[role=alert]")
+
+    m.run("batch", "cancel", "refused")
+    page = olga.post("/rerun", dialog)
+    assert page.status == 409 and "canceled" in page.text_of("[role=alert]")
+    assert not stack.sql(
+        "SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-ui'"
+        " AND datname = current_database() AND state LIKE 'idle in%%'"
+    )
+    assert n_revisions(stack, "refused1") == 1
+
+
 def test_the_changed_texts_have_pages(stack, olga):
     m = month(stack, "c", *(letter(f"c{n}", phrase=n % 10 > 0) for n in range(25)))
     m.add_check(FORBID)
