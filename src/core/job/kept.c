@@ -83,7 +83,7 @@ static const struct field_row personal_rows[] = {
 };
 /* clang-format on */
 
-/* Unknown members are ignored, because workers of two versions share jobs during an upgrade. */
+/* Unknown members are ignored, because stored jobs have some that are no longer used. */
 static bool read_kept(struct field_reader *r, const struct field_row *row, const struct node *node,
 		      void *member)
 {

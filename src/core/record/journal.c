@@ -2,8 +2,8 @@
  * core/record/journal.c - the members of a journal, as field tables that both write and read it.
  *
  * Every step has a journal, so members that are zero or false are left out. Spans are in bytes of
- * the whole draft. Workers of two versions share jobs during an upgrade, so members keep their
- * names, and unknown ones are ignored.
+ * the whole draft. Stored journals must stay readable, so members keep their names, and unknown
+ * ones are ignored, such as the `critique` that releases up to 0.6.6 wrote.
  */
 #include "journal.h"
 
@@ -165,7 +165,6 @@ static const struct field_row journal_rows[] = {
 	{"calculations", &as_object,
 	 LIST(ROW, step.parsed.calculations.item, step.parsed.calculations.n),
 	 .rows = calculation_rows},
-	TEXT("critique", critique),
 	COUNT("denied", step.n_denied, INT32_MAX),
 	COUNT("prompt_bytes", step.opened.prompt_bytes, INT64_MAX),
 	COUNT("cap", step.opened.max_output_tokens, INT64_MAX),
@@ -206,18 +205,6 @@ static struct journal_draft draft_entry(struct arena *a, const struct draft *dra
 				      .n_lost = draft->n_lost};
 }
 
-static struct str summary_of(struct arena *a, const struct critique *critique)
-{
-	struct buf text = BUF(SIZE_MAX / 2);
-
-	if (!critique->valid)
-		return STR_OF("invalid");
-	buf_printf(&text, "score %d, severities", (int)critique->score);
-	for (int i = 0; i < critique->n_issue; i++)
-		buf_printf(&text, " %d", (int)critique->issue[i].severity);
-	return arena_take(a, &text);
-}
-
 struct str journal_sha(struct arena *a, struct str text)
 {
 	uint8_t sha[SHA_BYTES];
@@ -243,8 +230,6 @@ struct str journal_write(struct arena *a, const struct loop_output *out)
 		journal.draft = draft_entry(scratch, checked);
 		journal.step.parsed.calculations = checked->calculations;
 	}
-	if (out->critique)
-		journal.critique = summary_of(scratch, out->critique);
 	field_write(scratch, journal_rows, &journal, map);
 
 	const struct str json = node_to_json(a, map, SIZE_MAX / 2);

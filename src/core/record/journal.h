@@ -32,9 +32,8 @@ struct journal_draft {
 struct journal {
 	struct stored_step step; /* without the parts that have their own columns or rows */
 	struct journal_draft draft;
-	struct str defect;   /* the detail of DEFECT_CHECK, or absent */
-	bool is_incomplete;  /* the response has DEFECT_UNCHANGED */
-	struct str critique; /* a summary that only workers of 0.1.0 read, during an upgrade */
+	struct str defect;  /* the detail of DEFECT_CHECK, or absent */
+	bool is_incomplete; /* the response has DEFECT_UNCHANGED */
 };
 
 /* Returns the journal of a step that opened a call, as a JSON object in @a. */

@@ -103,7 +103,7 @@ struct response batch_call_read(struct run *r, const struct batch_call *stored, 
 	}
 	struct response response = read_reply(r, reply);
 
-	/* A collector of version 0.1.0 stores rows without looking at them. */
+	/* Version 0.1.0 stored rows without looking at them, and they are paid for. */
 	if (loop_is_for_another_call(r->loop, &response)) {
 		reply->http.body = redact_all(r->arena, reply->http.body);
 		response = read_reply(r, reply);

@@ -40,19 +40,19 @@ TEXT = (
     " 7, 2021."
 )
 RIGHT, WRONG = TEXT.format("$59.25"), TEXT.format("$59.75")
-DEADLINE = {"formula": "sent + terms days", "figure": "January 7, 2021"}
+DEADLINE = "January 7, 2021 = sent + terms days"
 # For each case, the text and the calculations that the writer insists on.
 WRITER = {
-    "right": (RIGHT, [{"formula": "1185 - 1125.75", "figure": "$59.25"}, DEADLINE]),
-    "wrong": (WRONG, [{"formula": "price - paid", "figure": "$59.75"}, DEADLINE]),
+    "right": (RIGHT, ["$59.25 = 1185 - 1125.75", DEADLINE]),
+    "wrong": (WRONG, ["$59.75 = price - paid", DEADLINE]),
     "unproven": (WRONG, [DEADLINE]),
     "misdated": (
         RIGHT.replace("7,", "8,"),
-        [{"formula": "price - paid", "figure": "$59.25"}, DEADLINE],
+        ["$59.25 = price - paid", DEADLINE],
     ),
     "miscopied": (
         TEXT.format("$1,125.75"),
-        [{"formula": "price - paid", "figure": "$1,125.75"}, DEADLINE],
+        ["$1,125.75 = price - paid", DEADLINE],
     ),
 }
 WRITER["proposal"] = (
@@ -456,7 +456,7 @@ def written_by_0_3(stack, id):
     review = escalate(stack, id, profile="footed", batch=id)
     [(checks,)] = stack.sql("SELECT checks FROM draftmill.draft WHERE job_no = %s", [review.job_no])
     old = json.loads(checks)
-    assert old[-1]["calculations"].pop()["figure"] == DEADLINE["figure"]
+    assert old[-1]["calculations"].pop()["figure"] == "January 7, 2021"
     store = (
         "SET LOCAL session_replication_role = replica;"
         " UPDATE draftmill.draft SET checks = %s WHERE job_no = %s"
@@ -490,7 +490,7 @@ def test_new_footers_cost_nothing_for_an_inferred_date(stack):
                     "SELECT stop_reason, n_calls, formula FROM draftmill.outcome"
                     " JOIN draftmill.v_figure USING (job_no) WHERE job_no = %s AND text = %s"
                 ),
-                [review.job_no, DEADLINE["figure"]],
+                [review.job_no, "January 7, 2021"],
             ) == [("high_stakes", 0, "sent + terms days")]
 
 

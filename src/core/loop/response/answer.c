@@ -247,11 +247,8 @@ static void add_lines(struct arena *a, struct buf *all, struct str lines)
 	}
 }
 
-/* A model that has no schema may write a figure as a JSON number. */
-static struct str scalar_text(struct arena *a, const struct json *value)
+static struct str string_or_empty(const struct json *value)
 {
-	if (json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE)
-		return arena_printf(a, "%.15g", json_double(value));
 	return json_kind(value) == JSON_STRING ? json_str(value) : NO_TEXT;
 }
 
@@ -269,15 +266,9 @@ static struct calculations read_calculations(struct parser r, const struct json 
 
 	const struct json *list = json_get(object, r.name.p);
 
-	add_lines(r.a, &all, object ? scalar_text(r.a, list) : between_delimiters(&r, response));
-	for (size_t i = 0; json_kind(list) == JSON_ARRAY && i < json_size(list) && !all.full; i++) {
-		const struct json *item = json_item(list, i);
-
-		add_lines(r.a, &all, scalar_text(r.a, item));
-		/* Version 0.2.0 asked for objects, and a call can outlast an upgrade. */
-		add_calculation(r.a, &all, scalar_text(r.a, json_get(item, "figure")),
-				scalar_text(r.a, json_get(item, "formula")));
-	}
+	add_lines(r.a, &all, object ? string_or_empty(list) : between_delimiters(&r, response));
+	for (size_t i = 0; json_kind(list) == JSON_ARRAY && i < json_size(list) && !all.full; i++)
+		add_lines(r.a, &all, string_or_empty(json_item(list, i)));
 
 	const int n = (int)(all.n / sizeof(struct calculation));
 	const struct calculations found = {

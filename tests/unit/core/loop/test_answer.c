@@ -268,7 +268,6 @@ static void a_calculation_is_read_in_each_form(void **state)
 		{"['a - b = $40', 'next Friday(c) = May 7']", "$40:a - b;May 7:next Friday(c);"},
 		{"['($40) = a - b', '-5% = c']", "($40):a - b;-5%:c;"},
 		{"'$40 = a - b\\n3 = c'", "$40:a - b;3:c;"},
-		{"[{'formula': 'a - b', 'figure': 40}]", "40:a - b;"},
 		{"['none', '= a', '$40 =', 7, null, ['3 = c']]", ""},
 	};
 
