@@ -1,5 +1,9 @@
 -- `draftmill migrate` runs this file after it has applied any routine file.
 
+-- A migration cannot drop these, because the routines of 0.4.0 and earlier depend on them.
+drop function if exists is_output_blocked, lane_of(bigint), lane_start(text, bigint, int), tier_of,
+	waiting_groups;
+
 -- PUBLIC may execute a new function, and `create or replace` keeps old grants. So this revokes
 -- everything from draftmill's roles, and `migrate` then repeats the grants of all routine files.
 -- Grants to other roles, and objects of other owners, are left alone.

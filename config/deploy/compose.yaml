@@ -48,7 +48,8 @@ services:
       interval: 5s
       retries: 12
 
-  # Creates or upgrades the schema, sets the roles' passwords, and creates the topics.
+  # Creates or upgrades the schema, sets the roles' passwords, and creates the topics. An upgrade
+  # fails while the old worker or sender runs, so first run `docker compose stop sender worker ui`.
   migrate:
     <<: *draftmill
     depends_on:

@@ -1,5 +1,5 @@
 # Workers, a sender and the web UI on Kubernetes. ../manual/containers.md creates the secrets and
-# config maps.
+# config maps. To upgrade, scale these deployments to zero, migrate, and apply this file again.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

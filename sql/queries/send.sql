@@ -6,7 +6,7 @@
 set statement_timeout = '30s';
 
 -- name: send_register
-select draftmill.register_sender()
+select draftmill.register_sender($1)
 
 -- name: send_step
 select draftmill.sender_step($1, $2)

@@ -1,7 +1,16 @@
 -- All triggers. Each trigger function is defined in the file of the feature that it belongs to.
 --
--- Replacing a trigger blocks writes to its table, so this file is applied last, and only when it
--- has changed or a migration has run.
+-- This file is applied last, and only when it has changed or a migration has run.
+
+create or replace trigger require_schema before insert on worker
+	for each row execute function on_registration();
+
+create or replace trigger require_schema before insert on sender
+	for each row execute function on_registration();
+
+-- `migrate` ends every lease this way. A worker can never renew such a lease, but a sender can.
+create or replace trigger require_schema_again before update of lease_until on sender
+	for each row when (old.lease_until = '-infinity') execute function on_registration();
 
 create or replace trigger release_passed after insert on outcome referencing new table as ended
 	for each statement execute function release_passed();
@@ -28,7 +37,6 @@ create or replace trigger refresh after insert on outbox for each row when (new.
 create or replace trigger refresh after update of salt on job
 	for each row execute function on_review_changed();
 
-drop trigger if exists supersede on job_key;
 create or replace trigger supersede after insert on job referencing new table as stored
 	for each statement execute function on_new_revision();
 
@@ -86,13 +94,6 @@ begin
 		union all values ('evaluation', 'n_rejected'), ('judgment', 'verdict'),
 			('submission', 'abandoned_at')
 	loop
-		-- In 0.3.0, `chain` was a row-level trigger, which PostgreSQL clones to each
-		-- partition. Drop it first, because `create or replace` would leave the clones.
-		if exists (select from pg_trigger own join pg_trigger c on c.tgparentid = own.oid
-			where own.tgrelid = name::regclass and own.tgname = 'chain')
-		then
-			execute format('drop trigger chain on %I', name);
-		end if;
 		execute format(template, 'chain', 'insert', name, last_column);
 		if last_column is not null then
 			execute format(template, 'chain_update', 'update', name, last_column);
@@ -105,5 +106,3 @@ end $$;
 create or replace trigger chain_start after insert on submission referencing new table as added
 	for each statement execute function append_links(is_chained,
 		n_jobs, lease_until, sent_at, abandoned_by, abandoned_login, abandoned_at);
-
-drop function if exists append_link;

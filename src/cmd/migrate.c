@@ -9,11 +9,20 @@
 
 enum { OUTPUT_BYTES_MAX = 64 << 20 };
 
+static void show_wait(void *ctx, int percent, const char *text)
+{
+	context_note(ctx, "%s", text);
+}
+
 static void migrate(struct context *ctx, struct buf *out)
 {
+	static struct pg_progress progress; /* the connection keeps it */
 	struct err err;
+
+	progress = (struct pg_progress){.show = show_wait, .owner = ctx};
+	pg_on_progress(context_connect(ctx), &progress);
 	const enum status status =
-		migrate_run(context_connect(ctx), &program_schema, MIGRATE_TIMEOUT_MS, out, &err);
+		migrate_run(ctx->pg, &program_schema, MIGRATE_TIMEOUT_MS, out, &err);
 
 	if (status != ST_OK)
 		context_fail(ctx, status == ST_INVALID ? EXIT_CONFIG : EXIT_UNAVAILABLE, "%s",
@@ -26,7 +35,7 @@ static int run(struct context *ctx, const struct arguments *args)
 {
 	struct buf out = BUF(OUTPUT_BYTES_MAX);
 
-	if (command_value(ctx->args, "print"))
+	if (command_value(args, "print"))
 		migrate_print(&program_schema, &out);
 	else
 		migrate(ctx, &out);
@@ -52,5 +61,6 @@ const struct command migrate_command = {
 	.run = run,
 	.notes = "Connect as a member of draftmill_owner or, the first time, as a user with\n"
 		 "CREATEROLE. Pending migrations and changed functions and views are applied in\n"
-		 "one transaction. Workers can keep running.",
+		 "one transaction. Stop the workers and senders first: if there is anything to\n"
+		 "apply, migrate refuses while one is running.",
 };

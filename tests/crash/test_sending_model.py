@@ -5,7 +5,7 @@ import dataclasses
 import json
 
 from crashes import crash_stack, seeded
-from emails import SENDER, Emails, hurry, reminder, sending
+from emails import SENDER, Emails, hurry, reminder, schema_version, sending
 from invoices import working
 from jobs import send
 from relay import ACCEPT_AND_CUT, CUT, Relay
@@ -135,12 +135,13 @@ def act(stack, model, dice, batches):
         own = {"profile": "reminders", "source": "reminders", "revision": dice.randrange(20)}
         send(stack, reminder(id, fields=own))
     elif action == "forge":
-        stranger = stack.sql("SELECT draftmill.register_sender()", role=SENDER)[0][0]
+        version = schema_version(stack)
+        stranger = stack.sql("SELECT draftmill.register_sender(%s)", [version], role=SENDER)[0][0]
         results = [
             {"job_no": job_no, "attempt_no": n, "state": dice.choice(["sent", "queued", "failed"])}
             for n in range(N_ROUNDS)
         ]
-        request = json.dumps({"n_commits": 0, "lease_ms": 0, "results": results})
+        request = json.dumps(dict(schema_version=version, n_commits=0, lease_ms=0, results=results))
         stack.sql("SELECT draftmill.sender_step(%s, %s)", [stranger, request], role=SENDER)
     elif action == "toggle":
         model.paused ^= {batch}

@@ -53,6 +53,11 @@ def start_sender(stack, relay, env=None):
     return stack._own(Process([DRAFTMILL, "send"], log_path, env=stack.environment(**settings)))
 
 
+def schema_version(stack):
+    """What a test that plays a sender must pass to register_sender() and sender_step()."""
+    return stack.sql("SELECT draftmill.schema_version()")[0][0]
+
+
 def bury_senders(stack):
     """Expires the leases of all senders. One that is alive renews its own."""
     stack.sql("UPDATE draftmill.sender SET lease_until = now()")

@@ -1,8 +1,9 @@
 """released - what a release has promised. tests/upgrade/VERSION/ has the record of each release.
 
     database.sql.gz   pg_dumpall's roles and pg_dump of a database with the jobs in JOBS
-    interface.txt     the lines of interface(), each of which a later version must still have
     project/          optional: what its `init` wrote for a file, and the messages of its `submit`
+
+tests/upgrade/interface.txt has the lines of interface(), which a later version must still have.
 """
 import json
 import pathlib
@@ -14,6 +15,7 @@ from stack import ROOT, replace_in
 RELEASES = sorted(
     path.parent for path in pathlib.Path(ROOT, "tests/upgrade").glob("*/database.sql.gz")
 )
+INTERFACE = pathlib.Path(ROOT, "tests/upgrade/interface.txt")
 
 # For each job ID: its state in v_job_status when the database was dumped, what its row in the queue
 # was waiting for, and its state and reason once everything is finished. None means no such row.
@@ -130,13 +132,56 @@ def members(schema, path, is_output):
         yield from members(schema["items"], f"{path}[]", is_output)
 
 
-def interface():
-    """Returns the names that users depend on. Other tests compare these sources with
-    the program."""
+def read(path):
+    return pathlib.Path(ROOT, "config", path).read_text(encoding="utf-8")
 
-    def read(path):
-        return pathlib.Path(ROOT, "config", path).read_text(encoding="utf-8")
 
+COLUMNS = """
+    SELECT format('%%s %%s.%%s.%%s is %%s', CASE relkind WHEN 'v' THEN 'view' ELSE 'table' END,
+        nspname, relname, attname, format_type(atttypid, atttypmod))
+    FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+    JOIN pg_namespace s ON s.oid = relnamespace
+    WHERE nspname IN ('draftmill', 'draftmill_reviewer') AND relname = ANY(%s)
+        AND attnum > 0 AND NOT attisdropped
+    ORDER BY nspname, relname, attname"""
+# There is a line for each parameter and each column of the result, so that more can be added.
+SIGNATURES = """
+    SELECT format('routine %%s.%%s %%s', nspname, proname, line)
+    FROM pg_proc p JOIN pg_namespace s ON s.oid = pronamespace, LATERAL (
+        SELECT 0, format('has %%s required parameters, and returns %%s%%s',
+            pronargs - pronargdefaults, CASE WHEN proretset THEN 'setof ' END, prorettype::regtype)
+        UNION ALL
+        SELECT n, CASE WHEN mode IN ('o', 't') THEN format('result %%s is %%s', name, type::regtype)
+            ELSE format('parameter %%s, %%s, is %%s', n, name, type::regtype) END
+        FROM unnest(coalesce(proallargtypes, proargtypes::oid[]), proargmodes, proargnames)
+            WITH ORDINALITY a (type, mode, name, n)
+        UNION ALL
+        SELECT 100 + attnum, format('result %%s is %%s', attname, atttypid::regtype)
+        FROM pg_type t JOIN pg_attribute ON attrelid = typrelid
+        WHERE t.oid = prorettype AND attnum > 0 AND NOT attisdropped) part (n, line)
+    WHERE nspname IN ('draftmill', 'draftmill_reviewer') AND proname = ANY(%s)
+    ORDER BY nspname, proname, n"""
+
+
+def sql_interface(stack):
+    """Returns the columns and signatures of the database manual's "Public interface"."""
+    manual = read("manual/database.md")
+
+    def names(heading, column):
+        rows = re.search(rf"^\| {heading} \|.*\n.*\n((?:\|.*\n)+)", manual, re.M)[1].splitlines()
+        return [name for row in rows for name in re.findall(r"`(\w+)", row.split("|")[column])]
+
+    relations = names("Public view", 1) + names("Audit trail", 1) + ["stop_reason", "undo_window"]
+    columns = [line for line, in stack.sql(COLUMNS, [relations + ["quality_alert_rule"]])]
+    return [
+        *(line for line in columns if not re.search(r"quality_alert_rule\.(?!threshold )", line)),
+        *(line for line, in stack.sql(SIGNATURES, [names(r"Purpose \| Functions", 2)])),
+    ]
+
+
+def interface(stack):
+    """Returns what the manuals promise to users. Other tests compare the manuals and the JSON
+    schemas with the program."""
     lines = [
         f"exit status {status}"
         for status in re.findall(r"^\| (\d+) \|", read("manual/operations.md"), re.M)
@@ -160,4 +205,4 @@ def interface():
         lines += members(
             json.loads(read(path)), f"schema {name}", is_output=name not in ("job", "decision")
         )
-    return lines
+    return lines + sql_interface(stack)

@@ -219,11 +219,12 @@ int64_t sql_int(const char *format, ...)
 
 int64_t other_worker(bool expired)
 {
-	return sql_int("with w as (insert into draftmill.worker (host, pid, version)"
-		       " values ('b', 1, 'x') returning worker_id)"
-		       " insert into draftmill.worker_lease (worker_id, lease_until)"
-		       " select worker_id, %s from w returning worker_id",
-		       expired ? "'-infinity'" : "now() + interval '1 hour'");
+	return sql_int(
+		"with w as (insert into draftmill.worker (host, pid, version, schema_version)"
+		" values ('b', 1, 'x', draftmill.schema_version()) returning worker_id)"
+		" insert into draftmill.worker_lease (worker_id, lease_until)"
+		" select worker_id, %s from w returning worker_id",
+		expired ? "'-infinity'" : "now() + interval '1 hour'");
 }
 
 bool is_dead(int64_t worker_id)

@@ -50,8 +50,9 @@ static void too_long(void *owner)
 
 int64_t new_worker(void)
 {
-	return database_int("insert into draftmill.worker (host, pid, version)"
-			    " values ('test', 1, 'test') returning worker_id");
+	return database_int("insert into draftmill.worker (host, pid, version, schema_version)"
+			    " values ('test', 1, 'test', draftmill.schema_version())"
+			    " returning worker_id");
 }
 
 void open_fixture(struct fixture *w, const char *conninfo)

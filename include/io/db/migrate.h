@@ -3,8 +3,9 @@
  * program.
  *
  * Migrations define tables; each runs once and must not change afterward. Routine files define
- * functions, views and triggers, and are applied again when they change. Migrating is safe while
- * workers run, and from several processes at once. See "Changing the schema" in sql/README.md.
+ * functions, views and triggers, and are applied again when they change. Nothing is applied while
+ * a worker or a sender is alive. Several processes may migrate at once. See "Changing the schema"
+ * in sql/README.md.
  */
 #ifndef DB_MIGRATE_H
 #define DB_MIGRATE_H
@@ -21,9 +22,11 @@ struct sql_file {
 struct db_schema {
 	const struct sql_file *migrations; /* in order; the first one is version 1 */
 	const struct sql_file *routines;   /* in order; the last one holds the triggers */
+	const char *before_changes;	   /* SQL that runs first, if there is a file to apply */
 	const char *after_routines;	   /* SQL that runs after routine files were applied */
 	const char *sender_role;	   /* SQL that always runs, after that */
 	int routines_version;		   /* higher in each release that changes a routine file */
+	int version; /* what workers and senders register with; see schema_version() in SQL */
 };
 
 /* The schema that this program needs. */
@@ -34,9 +37,11 @@ enum { MIGRATE_TIMEOUT_MS = 30000 };
 /*
  * Applies pending migrations and changed routine files, and stores the program's stop reasons, all
  * in one transaction. If a lock is not available, it rolls back and retries for up to @timeout_ms.
- * @applied is set to the names of the files that were applied, one per line.
+ * @applied is set to the names of the files that were applied, one per line. It first waits out the
+ * lease of any process that was killed, and says so to the listener of pg_on_progress().
  *
- * ST_AGAIN: it timed out, and @err names the blocking session. ST_DOWN: the connection is lost.
+ * ST_AGAIN: @err names the workers and senders that are alive, or the session that holds a lock.
+ * ST_DOWN: the connection is lost.
  * ST_INVALID: a statement failed, a migration was modified after it ran, the user lacks privileges,
  * or a newer program has migrated the database.
  */
@@ -47,7 +52,7 @@ enum status migrate_run(struct pg *, const struct db_schema *, int64_t timeout_m
  * not retry. */
 void migrate_print(const struct db_schema *, struct buf *out);
 
-/* Returns ST_INVALID unless the database has this schema or a newer one. Any role may call it. */
+/* Returns ST_INVALID unless the database has exactly this schema. Any role may call it. */
 enum status migrate_check(struct pg *, const struct db_schema *, struct err *err) MUST_CHECK;
 
 #endif

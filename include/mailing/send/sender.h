@@ -10,7 +10,8 @@
 
 /* Sends until SIGINT or SIGTERM, and then waits for the replies that are due. It outlasts outages
  * of the relay and the database. ST_INVALID: the database's schema or login does not fit. ST_DOWN:
- * it was stopped while some results were not stored, so their emails become unknown. */
+ * it was stopped while some results were not stored, so their emails become unknown, or
+ * `migrate` has changed the schema meanwhile. */
 enum status sender_run(const struct settings *, struct err *err) MUST_CHECK;
 
 #endif

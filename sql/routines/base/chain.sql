@@ -14,7 +14,6 @@
 --   seal    A salted hash of the whole row, or null if the row has no personal data.
 -- Null columns are not hashed, so adding a column without a default keeps old hashes valid. The
 -- caller must set timezone and bytea_output, because they affect to_jsonb().
-drop function if exists hash_action;
 create or replace function hash_action(table_name text, action jsonb, personal text[])
 returns table (digest bytea, seal bytea) language sql stable as $$
 	select hash_of(table_name, hash_field((whole - personal)::text)),
@@ -76,7 +75,6 @@ end $$;
 --   @low, @high       The range of job numbers to check.
 --   @with_batches     Whether to also check the hash chains of batches.
 --   @jobs, @of_batch  If @jobs is not null, only these jobs and this batch are checked.
-drop function if exists expected_links;
 create or replace function expected_links(low bigint, high bigint, jobs bigint[], of_batch text,
 	with_batches boolean default true)
 returns table (job_no bigint, batch text, table_name text, digest bytea, seal bytea)

@@ -123,9 +123,6 @@ language sql stable as $$
 		and not exists (select from draftmill.final_text(later.job_no) offset 0)
 $$;
 
-drop function if exists is_text_of_output, job_to_load(bigint, bytea),
-	revisions_to_load(bigint, bytea), current_text(bigint, bytea);
-
 -- Returns job @first_no, a first round, as JSON for revision_read() in C. The JSON includes the
 -- job's profile, unless the caller already has it and lists its hash in @known_versions.
 create or replace function stored_job(first_no bigint, known_versions bytea[])
@@ -366,8 +363,6 @@ create or replace function current_text(number bigint) returns json language sql
 return (select t.text from current_texts(array[number]) t);
 
 -- ---- at intake ----
-
-drop function if exists source_to_keep(uuid, bigint, bytea, boolean);
 
 -- Returns the earlier job whose text an incoming revision must reuse, or null to write a new text.
 -- A correction from `draftmill submit` (@is_row) always reuses the text of the job it corrects

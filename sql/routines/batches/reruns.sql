@@ -129,8 +129,6 @@ begin
 	end if;
 end $$;
 
-drop function if exists require_next_revisions(text, bigint[], job[]);
-
 -- Raises an error unless each of @jobs is a valid next revision, in batch @name, of the
 -- corresponding job in @numbers. Operators can call rerun_jobs() directly, and must not be able to
 -- forge an approval or to bypass a hold. The caller checks the revision if they @are_released.

@@ -88,8 +88,6 @@ language sql stable as $$
 		limit 1))
 $$;
 
-drop function if exists row_facts;
-
 -- Gathers what plan_rows() needs to know about each input row: its current job, the state of that
 -- job's batch and email, and the state of the batch that the row is being submitted to.
 create or replace function row_facts(rows input_row[])
@@ -235,8 +233,6 @@ return row(n, (plan).action, (plan).revision, (plan).batch, (plan).is_held, job_
 	case when coalesce(job_state, email_state) is not null then job_batch end,
 	case when job_state is not null then job_profile end,
 	(plan).needs_again, email_state, doubt)::row_plan;
-
-drop function if exists plan_rows(input_row[], boolean), plan_rows(input_row[], boolean, date);
 
 -- Plans what to do with each input row, without taking locks or changing anything. @again is true
 -- for `submit --again`. @past_day is the date of the data in a backfill, or null for today. Only
@@ -407,8 +403,6 @@ end $$;
 --
 -- Only `cancel` and `stop` are carried out here. For `write`, `replace`, `resend` and `retry`, the
 -- caller must call expect_jobs() in the same transaction.
-drop function if exists apply_rows(input_row[], boolean, text, boolean),
-	apply_rows(input_row[], boolean, text, boolean, date);
 create or replace function apply_rows(rows input_row[], again boolean, person text,
 	may_wait boolean, past_day date default null, retries boolean default false)
 returns setof row_plan

@@ -314,7 +314,6 @@ $$;
 --
 -- It also samples one example of each standard text from @live, the batch's held and released
 -- outputs. Where possible, it reuses an example that people have already scored.
-drop function if exists draw_spot_check(spot_check, bigint[], text);
 create or replace function draw_spot_check(d spot_check, candidates bigint[], live bigint[],
 	person text)
 returns void language plpgsql set search_path = draftmill, pg_temp

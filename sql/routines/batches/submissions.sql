@@ -26,8 +26,6 @@ exception when lock_not_available or deadlock_detected then
 	return false;
 end $$;
 
-drop function if exists begin_submission();
-
 -- Locks the id and the batch of each input row, and returns a new submission_no.
 --
 -- It also takes a global lock that every submission needs. If an id or a batch is busy, it gives up
@@ -46,8 +44,6 @@ begin
 	end loop;
 	return nextval('submission_no');
 end $$;
-
-drop function if exists expect_jobs(bigint, expected_job[], bigint, text);
 
 -- Adds @jobs to submission @number. Their revisions and batches must come from apply_rows(), in the
 -- same transaction. Their `recipients` are the addresses themselves, as in input_row.

@@ -36,7 +36,6 @@ end $$;
 
 -- If job @number reuses the text of an earlier revision, returns the person who last edited that
 -- text. Returns no row if nobody has edited it.
-drop function if exists last_edit;
 create or replace function last_edit(number bigint)
 returns table (edit_no bigint, editor text, is_replacement boolean, editor_login text)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$

@@ -259,7 +259,6 @@ end $$;
 --   @number  The row of `epoch` that records the loss. No worker can register before this call.
 --   @unread  A JSON array of the batches that have unread Kafka records.
 --   @ends    The end offsets of the Kafka topics.
-drop function if exists pause_after_loss(int, json);
 create or replace function pause_after_loss(number int, unread json, ends json default null)
 returns setof text language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin

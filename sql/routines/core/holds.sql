@@ -72,7 +72,6 @@ end $$;
 --   - The batch has changed since it was confirmed; see require_same_revisions().
 --   - An output prints a date after @past_dates_until that has passed; see past_dates().
 --   - The batch has a spot check that has not met its target, and @override is false.
-drop function if exists release_batch(text, text, boolean);
 create or replace function release_batch(name text, actor text default null,
 	override boolean default false, n_revisions bigint default null,
 	past_dates_until date default null) returns void
@@ -458,7 +457,6 @@ end $$;
 
 -- Loads the jobs and texts that a worker needs to carry out the @actions from claim_outputs(). The
 -- result `people` is JSON that says who released, approved or withdrew the output.
-drop function if exists load_outputs;
 create or replace function load_outputs(numbers bigint[], actions text[])
 returns table (stored job, outcome_head bytea, output_hash bytea, body text, fields text,
 	people text, remark text, round_no bigint, is_withdrawal boolean, format text,

@@ -215,7 +215,6 @@ end $$;
 --   generic_name  A safe label, such as `other`, that reports show instead of a made-up name.
 --   at, length    The position in the draft, in bytes.
 --   severity      Null for a check.
-drop function if exists job_issues;
 create or replace function job_issues(low bigint, high bigint)
 returns table (job_no bigint, draft_no smallint, source text, name text, generic_name text,
 	at int, length int, note text, severity smallint) language sql stable as $$

@@ -70,8 +70,7 @@ begin
 		and rerun_holds_back(job_no);
 
 	-- 3. The job has a blocker or an outdated approval. This repeats conditions from
-	-- v_review_blocker on purpose: if workers read that view in every commit, their locks would
-	-- keep `migrate` from replacing it.
+	-- v_review_blocker on purpose, so that workers need not read that view in every commit.
 	return query
 	select job_no, false
 	from job

@@ -126,8 +126,6 @@ language sql stable as $$
 	) canceled on true
 $$;
 
-drop function if exists revisions_of(uuid[]);
-
 -- Returns each revision of the ids in @identities, with its `state`:
 --   pending   Its output may still be released.
 --   released  Its output was released. This is also assumed if the audit trail is incomplete.

@@ -13,9 +13,6 @@
 -- Every state change locks the job's row first, and then the email's. Withdrawing, erasing or
 -- replacing a job also locks the job's row, so it cannot happen in the middle of a state change.
 
-drop function if exists email_blocker, try_lock_email, refresh_email,
-	change_email(email_result, text), change_email(bigint, text, text, text);
-
 -- ---- the state ----
 
 -- Returns the epoch_no of the latest database failover or restore that lost commits, or 0 if none
@@ -113,8 +110,6 @@ begin
 		where stored_batch = name and stored_state in ('queued', 'sending', 'failed')
 		group by 1) counts (state, n);
 end $$;
-
-drop function if exists email_reason_message(text);
 
 -- Translates the code in email_event.reason into words that can follow "It failed because".
 create or replace function email_reason_message(state text, reason text) returns text
@@ -353,8 +348,6 @@ begin
 end $$;
 
 -- ---- for input rows ----
-
-drop function if exists unsent_state;
 
 -- Tells what a newer row can still do about a job's email. It is inlined, so that a statement looks
 -- for lost commits only once. Returns:

@@ -19,9 +19,6 @@
 -- Each query on `email` uses `order by` or `offset 0` to force the intended index. Without that,
 -- the planner may choose a smaller index and read the whole queue.
 
-drop function if exists check_sender_epoch, defer_email, store_result, store_intent,
-	claim_emails(bigint, int, boolean, bigint);
-
 -- Raises an error if this database uses simulated models, whose outputs must never be emailed.
 create or replace function require_real_models() returns void
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -31,9 +28,10 @@ begin
 	end if;
 end $$;
 
-create or replace function register_sender() returns bigint
+-- Returns an id for a new sender. Its first step creates its row and its lease.
+create or replace function register_sender(built_for int default null) returns bigint
 language sql security definer set search_path = draftmill, pg_temp as $$
-	select require_real_models();
+	select require_schema(built_for), require_real_models();
 	delete from sender where lease_until < now() - interval '7 days';
 	select nextval('worker_worker_id_seq');
 $$;
@@ -80,7 +78,11 @@ begin
 	perform record_server(e.epoch_no) where e.seen_at < clock_timestamp() - interval '500 ms'
 		or e.server_started_at is distinct from pg_postmaster_start_time();
 	if place is null then
-		insert into sender values (id, e.epoch_no, 0, now()) on conflict do nothing;
+		insert into sender (sender_id, epoch_no, n_commits, lease_until, schema_version,
+			host, pid)
+		select id, e.epoch_no, 0, now(), schema_version, host, pid
+		from jsonb_to_record(request) as process (schema_version int, host text, pid int)
+		on conflict do nothing;
 		place := lock_sender(id);
 	end if;
 	update sender set epoch_no = e.epoch_no,

@@ -801,7 +801,6 @@ end $$;
 -- with the person's identifier, @key. Returns 0 if @key is an email address, because erasure then
 -- searches the jobs' content too, or if it is null, because no person was searched for. The count
 -- scans all of job_key.
-drop function if exists count_jobs_without_subject();
 create or replace function count_jobs_without_subject(key text) returns bigint
 language sql stable security definer set search_path = draftmill, pg_temp
 set enable_seqscan = on set enable_nestloop = off as $$

@@ -311,7 +311,6 @@ select * from quality_alerts(50) where (alert, profile) not in (select alert, pr
 --   * It may be too lenient if over 80% passed, until `draftmill judge --passed` has been run.
 --   * It may be too strict (is_strict) if under 60% passed, until `draftmill judge` has found
 --     that refinement improves the drafts.
-drop function if exists quality_advice;
 create or replace function quality_advice(of_batch text)
 returns table (profile text, n_passed numeric, n numeric, batch text, is_strict boolean)
 language sql stable as $$

@@ -76,7 +76,6 @@ $$;
 -- To bound the work, jobs are split into at most 1,000 groups, and whole groups are drawn. The
 -- random numbers come from the MINSTD generator (Park, Miller and Stockmeyer 1993) instead of
 -- random(), so that the result is reproducible.
-drop function if exists resample_costs(text);
 create or replace function resample_costs(of_batch text, high_stakes_pass boolean)
 returns table (baseline float8, candidate float8) language sql stable
 set search_path = draftmill, pg_temp set enable_seqscan = on as $$

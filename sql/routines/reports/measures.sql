@@ -135,7 +135,6 @@ language sql stable as $$
 $$;
 
 -- For each job's first valid critique: which draft it rated, and how many serious issues it found.
-drop function if exists first_critiques;
 create or replace function first_critiques(jobs finished_job[], runs int8multirange)
 returns table (group_no bigint, job_no bigint, step_no int, draft_no int, n_serious bigint)
 language sql stable as $$

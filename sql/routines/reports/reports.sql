@@ -129,7 +129,6 @@ create or replace view v_panel_cost as select * from panel_cost();
 --   cancellations  n_canceled, broken down by reason
 --   n_withdrawn    jobs that were withdrawn, expired, erased or canceled with their batch
 -- Counting a large backlog of unfinished jobs is slow. Set @reads_backlog to false to skip it.
-drop function if exists job_counts(text);
 create or replace function job_counts(of_batch text, reads_backlog boolean default true)
 returns table (n_jobs numeric, n_released numeric, n_held numeric, n_needs_review numeric,
 	n_rejected numeric, n_failed numeric, n_running numeric, n_canceled numeric,
@@ -287,9 +286,6 @@ language sql stable set search_path = draftmill as $$
 $$;
 
 -- ---- is the loop worth it? ----
-
--- Drops the functions of earlier releases, whose results differ.
-drop function if exists pass_counts(text), pass_counts(text, date), top_issues_shown(text);
 
 -- Counts the finished jobs of a batch or (if null) of all batches, those that passed, and those
 -- whose first draft passed (n_first).
@@ -594,7 +590,6 @@ $$;
 
 -- The results of each A/B test arm, by profile version. Rates are in permille, with 95% intervals.
 -- If @of_batch is set, only its jobs count.
-drop function if exists arms(text);
 create or replace function arms(of_batch text)
 returns table (profile text, arm text, profile_sha bytea,
 	n_jobs bigint, n_open bigint, n_passed bigint, n_direct bigint, n_escalated bigint,

@@ -118,7 +118,6 @@ $$;
 -- Returns everything that the quality page shows, from one snapshot. Alerts about reviews, cost and
 -- latency are listed first. The remaining alerts are meant for engineers, so each includes a
 -- command to investigate it, unless that would only start the web UI.
-drop function if exists ui_quality(text), ui_quality(text, numeric);
 create or replace function ui_quality(of_profile text, review_price_usd numeric default null,
 	period_name text default null)
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp

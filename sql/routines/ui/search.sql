@@ -118,7 +118,6 @@ end $$;
 
 -- The text that the web UI's lists show for a job: its output, or its final draft if it has no
 -- output. `opening` is enough of it for a preview.
-drop function if exists shown_text(bigint);
 create or replace function shown_text(number bigint)
 returns table (body text, subject text, opening text, is_markdown boolean)
 language sql stable as $$

@@ -47,11 +47,6 @@ begin
 		from job where job_no = number);
 end $$;
 
--- In version 0.1.0, these had no parameter for the stop reason.
-drop function if exists offered_reviews(text[], text),
-	reviews_between(text, text[], text, bigint, bigint, int),
-	has_higher_priority_review(text, text[], text, bigint, timestamptz);
-
 -- The open reviews that match a reviewer's filters. A filter that is null is ignored. @of_reason is
 -- either one stop reason, or `not_high_stakes` for all stop reasons except `high_stakes`.
 create or replace function offered_reviews(languages text[], of_batch text, of_reason text)

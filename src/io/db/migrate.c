@@ -4,9 +4,10 @@
  * The plan does not depend on the database, because each step tests in SQL whether it is needed.
  * `migrate` and the script from `migrate --print` therefore do the same thing.
  *
- * Replacing a view or a trigger needs a lock that conflicts with the workers' commits, and commits
- * queue up behind a waiting lock request. So the transaction waits only briefly for each lock. If
- * it does not get one, it rolls back, lets the workers catch up, and starts over.
+ * If there is a file to apply, sql/before_changes.sql first makes sure that no worker or sender is
+ * alive. Other sessions may still hold locks, and their queries queue up behind a waiting lock
+ * request. So the transaction waits only briefly for each lock. If it does not get one, it rolls
+ * back and starts over.
  */
 #include "io/db/migrate.h"
 
@@ -21,8 +22,9 @@
 enum { STEPS_MAX = 1000, RETRY_MIN_MS = 200, RETRY_JITTER_MS = 800 };
 
 /* The lock timeout is well below the server's default deadlock_timeout of 1 s, so that migrate
- * gives way before a worker is chosen as the victim of a deadlock. The advisory lock serializes
- * concurrent runs. Nothing here outlives the transaction, so it works through a pooler. */
+ * gives way before another session is chosen as the victim of a deadlock. The advisory lock
+ * serializes concurrent runs. Nothing here outlives the transaction, so it works through a
+ * pooler. */
 static const char begin_sql[] = "begin isolation level read committed;\n"
 				"set local lock_timeout = '200ms';\n"
 				"set local check_function_bodies = on;\n"
@@ -108,10 +110,23 @@ static const char *lacks_routines(struct plan *plan, const struct sql_file *file
 		    file->name, hash_of(plan, file));
 }
 
-static const char *has_newer_routines(struct plan *plan, const struct db_schema *schema)
+static int count_files(const struct sql_file *files)
 {
-	return TEXT(plan, "exists (select from draftmill.routine_file where version > %d)",
-		    schema->routines_version);
+	int n = 0;
+
+	while (files[n].name)
+		n++;
+	return n;
+}
+
+static void reject_newer(struct plan *plan, const struct db_schema *schema, const char *advice)
+{
+	fail_if(plan,
+		TEXT(plan,
+		     "exists (select from draftmill.migration where version > %d)\n"
+		     "\tor exists (select from draftmill.routine_file where version > %d)",
+		     count_files(schema->migrations), schema->routines_version),
+		TEXT(plan, "a newer version of draftmill has migrated this database%s", advice));
 }
 
 static void reject_modified(struct plan *plan, const struct sql_file *file, int version)
@@ -141,6 +156,15 @@ static void require_owner(struct plan *plan)
 		     HAS_TABLE("migration")),
 		"user ' || current_user || ' is not a member of draftmill_owner; "
 		"set --database.conninfo to connect as a member");
+}
+
+static void plan_before_changes(struct plan *plan, const struct db_schema *schema)
+{
+	const char *has_changes = lacks_migration(plan, count_files(schema->migrations));
+
+	for (const struct sql_file *file = schema->routines; file->name; file++)
+		has_changes = TEXT(plan, "%s\nor %s", has_changes, lacks_routines(plan, file));
+	add(plan, (struct plan_step){.condition = has_changes, .sql = schema->before_changes});
 }
 
 /* A migration may drop views and triggers, so all routine files are applied after it. */
@@ -185,8 +209,7 @@ static void plan_routine_file(struct plan *plan, const struct sql_file *file, in
 			  .file = file->name, .condition = lacks_routines(plan, file), .sql = sql});
 }
 
-/* after_routines revokes all grants, so those of unchanged files are repeated too. Granting does
- * not block workers. */
+/* after_routines revokes all grants, so those of unchanged files are repeated too. */
 static void plan_after_routines(struct plan *plan, const struct db_schema *schema)
 {
 	const char *sql = schema->after_routines;
@@ -219,20 +242,17 @@ static void plan_stop_reasons(struct plan *plan)
 static struct plan plan_update(const struct db_schema *schema)
 {
 	struct plan plan = plan_new();
-	int n = 0;
+	const int n = count_files(schema->migrations);
 
 	add_sql(&plan, begin_sql);
 	require_utf8(&plan);
 	require_owner(&plan);
 	plan_migration(&plan, &schema->migrations[0], 1); /* the checks below read its tables */
 	add_sql(&plan, "set local role draftmill_owner;\nset local search_path = draftmill;\n");
-	for (; schema->migrations[n].name; n++)
-		reject_modified(&plan, &schema->migrations[n], n + 1);
-	fail_if(&plan,
-		TEXT(&plan, "exists (select from draftmill.migration where version > %d)\n\tor %s",
-		     n, has_newer_routines(&plan, schema)),
-		"a newer version of draftmill has migrated this database, and migrate does not "
-		"downgrade; use the newer version");
+	for (int i = 0; i < n; i++)
+		reject_modified(&plan, &schema->migrations[i], i + 1);
+	reject_newer(&plan, schema, ", and migrate does not downgrade; use the newer version");
+	plan_before_changes(&plan, schema);
 
 	for (int i = 1; i < n; i++)
 		plan_migration(&plan, &schema->migrations[i], i + 1);
@@ -260,10 +280,9 @@ static struct plan plan_check(const struct db_schema *schema)
 			     file->name));
 		reject_modified(&plan, file, i + 1);
 	}
+	reject_newer(&plan, schema, "; use the newer version");
 	for (const struct sql_file *file = schema->routines; file->name; file++)
-		fail_if(&plan,
-			TEXT(&plan, "%s and not %s", lacks_routines(&plan, file),
-			     has_newer_routines(&plan, schema)),
+		fail_if(&plan, lacks_routines(&plan, file),
 			TEXT(&plan, "%s is out of date in the database; run `draftmill migrate`",
 			     file->name));
 	return plan;
@@ -377,9 +396,9 @@ static void explain_dependency(struct err *err)
 enum status migrate_run(struct pg *pg, const struct db_schema *schema, int64_t timeout_ms,
 			struct buf *applied, struct err *err)
 {
-	const int64_t deadline_ms = clock_mono_ms() + timeout_ms;
 	const struct plan plan = plan_update(schema);
 	const struct plan_step *last = plan.step;
+	int64_t deadline_ms = 0; /* set after the first attempt, which may wait for a lease */
 	enum status status;
 
 	for (;;) {
@@ -391,8 +410,12 @@ enum status migrate_run(struct pg *pg, const struct db_schema *schema, int64_t t
 					pg_failed_with(pg, PG_DEADLOCK_DETECTED);
 		if (pg_failed_with(pg, PG_DEPENDENT_OBJECTS))
 			explain_dependency(err);
+		if (pg_failed_with(pg, PG_OBJECT_IN_USE))
+			status = ST_AGAIN;
 		if (pg_script(pg, "rollback", NULL) != ST_OK || !is_blocked)
 			break;
+		if (!deadline_ms)
+			deadline_ms = clock_mono_ms() + timeout_ms;
 		if (clock_mono_ms() >= deadline_ms) {
 			status = report_blocker(pg, last, err);
 			break;

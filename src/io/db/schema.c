@@ -3,6 +3,7 @@
  */
 #include "io/db/migrate.h"
 
+#include "base/core/array.h"
 #include "base/core/embed.h"
 
 /* Raise this with the first change to sql/routines after a release. See sql/released.txt. */
@@ -53,11 +54,13 @@ enum { ROUTINES_VERSION = 9 };
 	X(migrations, 0041_doubts) \
 	X(migrations, 0042_search_case) \
 	X(migrations, 0043_money) \
-	X(migrations, 0044_backfill)
+	X(migrations, 0044_backfill) \
+	X(migrations, 0045_schema_version)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
 	X(routines/base, plans) \
+	X(routines/base, schema_version) \
 	X(routines/base, locks) \
 	X(routines/base, names) \
 	X(routines/base, jobs) \
@@ -130,12 +133,12 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/ui, search) \
 	X(routines/ui, quality) \
 	X(routines/ui, dashboard) \
-	X(routines, deprecated) \
 	X(routines, triggers)
 
 #define EMBED_FILE(directory, name) EMBED(sql_##name, "sql/" #directory "/" #name ".sql");
 MIGRATIONS(EMBED_FILE)
 ROUTINES(EMBED_FILE)
+EMBED(sql_before_changes, "sql/before_changes.sql");
 EMBED(sql_after_routines, "sql/after_routines.sql");
 EMBED(sql_sender_role, "sql/sender_role.sql");
 
@@ -147,7 +150,9 @@ static const struct sql_file routines[] = {ROUTINES(LIST_FILE) {.name = NULL}};
 const struct db_schema program_schema = {
 	.migrations = migrations,
 	.routines = routines,
+	.before_changes = sql_before_changes,
 	.after_routines = sql_after_routines,
 	.sender_role = sql_sender_role,
 	.routines_version = ROUTINES_VERSION,
+	.version = 1000 * (ARRAY_LEN(migrations) - 1) + ROUTINES_VERSION,
 };

@@ -25,9 +25,11 @@
 #include "io/db/query.h"
 #include "pause.h"
 
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 enum { POLL_MS = 250, RECONNECT_MS = 500 };
 enum { BURST_MS = 50 };	   /* how much of its rate an idle sender saves up */
@@ -47,6 +49,7 @@ struct sender {
 	const struct settings *settings;
 	struct pg *pg; /* NULL: not connected */
 	bool is_outage_logged;
+	char host[HOST_NAME_MAX + 1];
 	int64_t id, n_commits;
 	int64_t n_senders;  /* 0 before the first step */
 	int64_t give_up_ms; /* the end of the drain; INT64_MAX before a stop signal */
@@ -229,6 +232,9 @@ static struct step write_request(struct sender *s, int64_t lease_ms, struct json
 	step.n_wanted = n_allowed(s, n_busy, now_ms);
 
 	json_open(o, NULL, '{');
+	json_put_int(o, "schema_version", program_schema.version);
+	json_put_str(o, "host", str_c(s->host));
+	json_put_int(o, "pid", getpid());
 	json_put_int(o, "n_commits", s->n_commits);
 	json_put_int(o, "lease_ms", lease_ms);
 	json_put_int(o, "n_wanted", step.n_wanted);
@@ -392,10 +398,12 @@ static bool is_overdue(void *sender, int64_t waited_ms)
 static enum status register_sender(struct sender *s, struct err *err)
 {
 	struct pg_rows *rows;
+	char version[24];
 	enum status status = migrate_check(s->pg, &program_schema, err);
 
+	snprintf(version, sizeof(version), "%d", program_schema.version);
 	if (status == ST_OK)
-		status = pg_query(s->pg, SQL(send_register), NULL, 0, &rows, err);
+		status = pg_query(s->pg, SQL(send_register), QUERY_PARAMS(version), &rows, err);
 	if (pg_failed_with(s->pg, PG_INSUFFICIENT_PRIVILEGE))
 		return err_set(err, ST_INVALID,
 			       "this database login may not send; set user=draftmill_sender in "
@@ -510,6 +518,7 @@ enum status sender_run(const struct settings *settings, struct err *err)
 			     .board = {.lock = PTHREAD_MUTEX_INITIALIZER,
 				       .work_ready = PTHREAD_COND_INITIALIZER},
 			     .arena = arena_new()};
+	gethostname(s->host, sizeof(s->host) - 1);
 	signal(SIGPIPE, SIG_IGN);
 	sigaction(SIGINT, &stop, NULL);
 	sigaction(SIGTERM, &stop, NULL);
@@ -522,6 +531,8 @@ enum status sender_run(const struct settings *settings, struct err *err)
 		status = run_step(s, settings->lease_timeout_ms, err);
 		if (status == ST_INVALID && !s->id)
 			break;
+		if (status == ST_INVALID && s->pg && pg_failed_with(s->pg, PG_FENCED))
+			return ST_DOWN; /* It was suspended while the schema changed. */
 		if (status != ST_OK) {
 			if (!s->is_outage_logged)
 				log_error("database_unavailable", L_STR("reason", err->text));

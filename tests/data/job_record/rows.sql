@@ -42,7 +42,7 @@ insert into outbox values
 	(5, 'opened', gen_random_uuid(), 'review', 'a', '{}', '', null);
 insert into outbox_sent values (5, 'outcome', 1, 2, now());
 
-insert into worker (host, pid, version) values ('host-a', 1, 'v');
+insert into worker (host, pid, version, schema_version) values ('host-a', 1, 'v', schema_version());
 insert into queue values (6, 'run', 1);
 
 insert into dead_letter (dead_letter_no, cluster, topic, partition, "offset", value_sha, reason,

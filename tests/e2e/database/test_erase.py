@@ -115,7 +115,8 @@ def test_nothing_is_erased_while_a_worker_has_a_job(populated):
     with pytest.raises(psycopg2.errors.RaiseException) as refusal:
         populated.sql(
             (
-                "WITH live AS (INSERT INTO draftmill.worker (host, pid, version) VALUES ('', 0, '')"
+                "WITH live AS (INSERT INTO draftmill.worker (host, pid, version, schema_version)"
+                " VALUES ('', 0, '', draftmill.schema_version())"
                 " RETURNING worker_id) INSERT INTO draftmill.queue SELECT job_no, 'outcome',"
                 " live.worker_id FROM draftmill.job, live WHERE id = 'first';SELECT"
                 " draftmill.erase(%s)"

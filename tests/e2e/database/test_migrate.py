@@ -1,27 +1,25 @@
 """The rules for the files in sql/, and `migrate` on a database that is in use."""
-import contextlib
-import itertools
 import re
+import socket
 import subprocess
-import threading
 from pathlib import Path
 
-import verify
+import psycopg2
+import pytest
+from emails import start_sender
 from golden import golden
-from jobs import drain, ends, job, send
-from stack import DRAFTMILL, ROOT, Process, wait_until
+from relay import Relay
+from stack import ROOT, wait_until
 
 SQL = Path(ROOT, "sql")
 MIGRATIONS = sorted(SQL.glob("migrations/*"))
 ROUTINES = sorted(SQL.glob("routines/**/*.sql"))
 
-# Edits of the embedded SQL that keep its length. Commits call fence(), which is in one of the
-# first files, so nearly all views are replaced as well. The last edit replaces the triggers.
-EDITS = {
-    "'worker % is fenced'": "'worker % is FENCED'",
-    "(select sum(a.latency_ms) from attempt a": "(select max(a.latency_ms) from attempt a",
-    "-- All triggers.": "-- ALL triggers.",
-}
+CHANGE_A_ROUTINE = "UPDATE draftmill.routine_file SET sha = '' WHERE name LIKE '%%/dashboard.sql'"
+# How releases up to 0.6.6 register, and how a sender's first step creates its lease.
+OLD_WORKER = "INSERT INTO draftmill.worker (host, pid, version) VALUES ('a', 1, '0.6.6')"
+OLD_SENDER = "SELECT draftmill.register_sender()"
+OLD_STEP = """SELECT draftmill.sender_step(99, '{"n_commits": 0, "lease_ms": 10000}')"""
 
 
 def name(path):
@@ -52,88 +50,91 @@ def dump(conninfo):
     return [line for line in text.splitlines() if not re.match(r"\\(un)?restrict ", line)]
 
 
-def start_edited_migrate(stack):
-    """Runs `migrate` from a copy of the program that has different routines."""
-    program = Path(DRAFTMILL).read_bytes()
-    for old, new in EDITS.items():
-        assert program.count(old.encode()) == 1 and len(old) == len(new), old
-        program = program.replace(old.encode(), new.encode())
-    copy = Path(stack.folder, "edited-draftmill")
-    copy.write_bytes(program)
-    copy.chmod(0o755)
-    return Process(
-        [str(copy), "migrate", "--database.conninfo", stack.conninfo],
-        f"{stack.folder}/migrate.log",
-        env=stack.environment(),
+def run_migrate(stack):
+    return stack.draftmill("migrate", "--database.conninfo", stack.conninfo, check=False)
+
+
+def run_script(stack):
+    script = stack.draftmill("migrate", "--print").stdout
+    return subprocess.run(
+        ["psql", "-qX", stack.conninfo], input=script, text=True, capture_output=True
     )
 
 
-def edits_are_applied(stack):
-    ((function, view),) = stack.sql(
-        "SELECT pg_get_functiondef('draftmill.fence'::regproc), pg_get_viewdef('draftmill.v_job')"
+def start_both(stack, relay):
+    """Returns a worker and a sender that have their leases, and what `migrate` calls them."""
+    worker, sender = stack.start_worker(), start_sender(stack, relay)
+    ((worker_id, sender_id),) = wait_until(
+        lambda: stack.sql("SELECT worker_id, sender_id FROM draftmill.v_worker, draftmill.v_sender")
     )
-    assert ("FENCED" in function) == ("max(a.latency_ms)" in view)
-    return "FENCED" in function
+    host = socket.gethostname()
+    names = (
+        f"sender {sender_id} (host {host}, pid {sender.pid}), "
+        f"worker {worker_id} (host {host}, pid {worker.pid})"
+    )
+    return worker, sender, names
 
 
-def wait_for_more_jobs(stack):
-    before = len(ends(stack))
-    wait_until(lambda: len(ends(stack)) >= before + 30, every_s=0.2)
+def test_a_live_worker_or_sender_is_named_only_if_there_is_something_to_apply(own_stack):
+    stack = own_stack
+    with Relay() as relay:
+        worker, sender, names = start_both(stack, relay)
+        assert run_migrate(stack).stdout == "The schema is up to date.\n"
+        assert run_script(stack).returncode == 0
+
+        stack.sql(CHANGE_A_ROUTINE)
+        refused, script = run_migrate(stack), run_script(stack)
+        assert refused.returncode == 69 and script.returncode != 0 and names in script.stderr
+        golden(refused.stderr.replace(names, "NAMES"))
+        assert stack.sql("SELECT FROM draftmill.routine_file WHERE sha = ''")
+        assert worker.terminate() == 0 and sender.terminate() == 0
+    done = run_migrate(stack)
+    assert "dashboard.sql" in done.stdout and done.stderr == ""
 
 
-@contextlib.contextmanager
-def busy_worker(stack, prefix):
-    """Keeps a worker supplied with jobs. Afterward, checks that it survived and lost none."""
-    worker, stop, sent = stack.start_worker(), threading.Event(), []
-    jobs = (job(f"{prefix}{number}") for number in itertools.count())
+def test_suspended_processes_are_waited_out_and_exit_when_they_wake_up(own_stack):
+    stack = own_stack
+    with Relay() as relay:
+        worker, sender, names = start_both(stack, relay)
+        sender.sigstop()
+        stack.freeze(worker)
+        for table in "worker_lease", "sender":  # Only the database thinks that these are short.
+            stack.sql(f"UPDATE draftmill.{table} SET lease_until = now() + interval '4 s'")
+        stack.sql(CHANGE_A_ROUTINE)
+        done = run_migrate(stack)
+        assert done.returncode == 0
+        golden(re.sub(r"\d s", "N s", done.stderr.replace(names, "NAMES")))
 
-    def supply():
-        while not stop.wait(0.05):
-            if len(sent) - len(ends(stack, prefix)) < 100:
-                batch = list(itertools.islice(jobs, 10))
-                send(stack, *batch)
-                sent.extend(one["id"] for one in batch)
-
-    supplier = threading.Thread(target=supply)
-    supplier.start()
-    try:
-        wait_for_more_jobs(stack)
-        yield
-        wait_for_more_jobs(stack)
-    finally:
-        stop.set()
-        supplier.join()
-    wait_until(lambda: len(ends(stack, prefix)) == len(sent), every_s=0.2)
-    assert worker.alive and worker.terminate() == 0
-    stack.migrate()
-    drain(stack)
-    assert ends(stack, prefix) == dict.fromkeys(sent, ("passed", "no_issues"))
-    verify.everything(stack)
+        # As if the next release had run `migrate`, with no other change than that routine.
+        stack.sql("UPDATE draftmill.routine_file SET version = version + 1")
+        for process, reason in (worker, "worker_fenced"), (sender, "a newer version of draftmill"):
+            process.sigcont()
+            assert process.wait() == 75 and reason in process.log()
+        for process in stack.start_worker(), start_sender(stack, relay):
+            assert process.wait() == 78 and "a newer version of draftmill" in process.log()
 
 
-def test_routines_change_while_a_worker_is_busy(stack):
-    with busy_worker(stack, "busy-"):
-        for _ in range(2):
-            migrate = start_edited_migrate(stack)
-            assert migrate.wait() == 0, migrate.log()
-            assert edits_are_applied(stack)
-            wait_for_more_jobs(stack)
-            assert "routines/triggers.sql" in stack.migrate().stdout
-            assert not edits_are_applied(stack)
-
-
-def test_an_open_transaction_delays_migrate_but_not_the_worker(stack):
-    with busy_worker(stack, "locked-"), contextlib.closing(
-        stack.connect("draftmill_reader")
-    ) as person:
-        person.cursor().execute("BEGIN; SELECT FROM draftmill.v_job LIMIT 1")
-        migrate = start_edited_migrate(stack)
-        wait_until(lambda: stack.has_lock("relation = 'draftmill.v_job'::regclass AND NOT granted"))
-        wait_for_more_jobs(stack)
-        assert migrate.alive and not edits_are_applied(stack)
-        person.cursor().execute("COMMIT")
-        assert migrate.wait() == 0, migrate.log()
-        assert edits_are_applied(stack)
+def test_an_old_process_that_starts_during_migrate_waits_and_is_refused(own_stack):
+    stack = own_stack
+    stack.sql(CHANGE_A_ROUTINE)
+    script = stack.draftmill("migrate", "--print").stdout.removesuffix("commit;\n")
+    command = ["psql", "-qXAt", stack.conninfo]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as dba:
+        print(script, r"\echo applied", sep="\n", file=dba.stdin, flush=True)
+        assert "applied\n" in dba.stdout
+        old = [
+            subprocess.Popen([*command, "-c", sql], stderr=subprocess.PIPE, text=True)
+            for sql in (OLD_WORKER, OLD_STEP)
+        ]
+        for table in "worker", "sender":
+            waiting = f"relation = 'draftmill.{table}'::regclass AND NOT granted"
+            wait_until(lambda: stack.has_lock(waiting))
+        dba.communicate("commit;\n")
+    for process in old:
+        assert "a newer version of draftmill" in process.communicate()[1]
+    with pytest.raises(psycopg2.Error, match="a newer version of draftmill") as refusal:
+        stack.sql(OLD_SENDER, role="draftmill_sender")
+    assert refusal.value.pgcode == "DM001"
 
 
 def test_reapplying_gives_the_same_schema_and_keeps_the_operators_changes(stack):

@@ -52,7 +52,8 @@ insert into batch (batch) select 'old-' || i from old;
 insert into batch_change (batch, state, actor, at) select 'old-' || i, 'running', '', now()
     from old;
 insert into batch_sample select 'old-' || i, '', '{}' from old;
-insert into worker (host, pid, version, ended_at) select '', 0, '', now() from old;
+insert into worker (host, pid, version, schema_version, ended_at)
+select '', 0, '', (select schema_version()), now() from old;
 insert into crash (incident, target) select i, 'jobs/0/' || i from old;
 insert into budget_grant (worker_id, grant_no, commit_no, batch, day, spent, reserved, granted)
 select 1, 1000 + i, 0, 'old-' || i, current_date - 9, 1, 0, 1 from old;

@@ -1,4 +1,4 @@
-"""Every release's promises hold: its interface is still there, and its database can be upgraded."""
+"""The public interface is still there, and the database of every release can be upgraded."""
 import gzip
 import json
 import re
@@ -9,12 +9,19 @@ import pytest
 import released
 import verify
 from batch_sim import BatchSim
+from emails import schema_version
 from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, n_left
 from reviews import decide, review_of, set_undo_seconds
 from stack import ROOT, Stack, own_config, wait_until
 
-EACH_RELEASE = pytest.mark.parametrize("release", released.RELEASES, ids=lambda path: path.name)
+# The functions, views and triggers, which an upgrade must leave as a new database has them.
+ROUTINES = """
+    SELECT format('%s(%s) %s', oid::regproc, pg_get_function_arguments(oid),
+        pg_get_function_result(oid))
+    FROM pg_proc WHERE pronamespace::regnamespace::text LIKE 'draftmill%'
+    UNION SELECT schemaname || '.' || viewname FROM pg_views WHERE schemaname LIKE 'draftmill%'
+    UNION SELECT pg_get_triggerdef(oid) FROM pg_trigger WHERE tgparentid = 0 AND NOT tgisinternal"""
 HASHES = (
     "SELECT job_no, step_no, hash::text FROM draftmill.step "
     "UNION SELECT job_no, -1, head::text FROM draftmill.outcome"
@@ -38,11 +45,16 @@ def test_the_latest_release_in_the_changelog_is_recorded():
     assert latest in [path.name for path in released.RELEASES], f"run tests/upgrade/record {latest}"
 
 
-@EACH_RELEASE
-def test_nothing_was_removed_from_the_interface(release):
-    missing = set((release / "interface.txt").read_text().splitlines()) - set(released.interface())
-    # No command reads expected.yaml since 0.1.0, and a profile that still has one remains valid.
-    assert not {line for line in missing if not line.startswith("samples ")}
+@pytest.fixture(scope="module")
+def new():
+    """A stack with only a new database."""
+    with Stack() as stack:
+        stack.create_database()
+        yield stack
+
+
+def test_nothing_was_removed_from_the_public_interface(new):
+    assert not set(released.INTERFACE.read_text().splitlines()) - set(released.interface(new))
 
 
 def restore(stack, release):
@@ -65,7 +77,9 @@ def test_a_user_who_may_not_create_the_senders_role_can_upgrade():
         stack.draftmill("verify")
         stack.sql(advice[-1])
         assert "draftmill_sender" not in stack.draftmill(*migrate).stdout
-        stack.sql("SELECT draftmill.register_sender()", role="draftmill_sender")
+        stack.sql(
+            "SELECT draftmill.register_sender(%s)", [schema_version(stack)], role="draftmill_sender"
+        )
 
 
 def assert_requests_are_stored(stack, release, old_steps):
@@ -95,7 +109,7 @@ def assert_all_spending_is_shown(stack):
 
 
 @pytest.mark.parametrize("release", released.RELEASES, ids=lambda path: path.name)
-def test_its_database_is_migrated_and_its_jobs_finish(release):
+def test_its_database_is_migrated_and_its_jobs_finish(release, new):
     jobs = released.jobs_of(release)
     with Stack() as stack:
         stack.start_pg()
@@ -105,6 +119,7 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
         hashes = set(stack.sql(HASHES))
         stack.sql("SELECT draftmill.process_rollup_queue(10)")  # by the old release, and not all
         stack.migrate()
+        assert set(stack.sql(ROUTINES)) == set(new.sql(ROUTINES))
         stack.draftmill("verify")
         assert released.states(stack) == {id: row[:2] for id, row in jobs.items()}
         assert_found_by_name_and_reason(stack)
@@ -195,7 +210,6 @@ def assert_found_by_name_and_reason(stack):
 def finish(stack, jobs):
     """Follows "Failover and restore" in config/manual/operations.md, and does what people were
     to do."""
-    stack.sql("UPDATE draftmill.worker_lease SET lease_until = '-infinity'")
     stack.start_worker()
     paused = wait_until(
         lambda: stack.sql("SELECT batch FROM draftmill.batch WHERE reason = 'lost_commits'")

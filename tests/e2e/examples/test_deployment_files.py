@@ -213,7 +213,9 @@ def test_the_web_ui_on_kubernetes(own_stack):
     (shared,) = (mount for mount in ui["volumeMounts"] if mount in proxy["volumeMounts"])
     assert f"unix:{shared['mountPath']}/socket;" in nginx
 
-    logins, commands = (block.text for block in blocks("config/manual/containers.md", "Kubernetes"))
+    logins, commands, _ = (
+        block.text for block in blocks("config/manual/containers.md", "Kubernetes")
+    )
     needed = re.findall(
         r"(?:(?:secretRef|configMap): {name|secretName): ([\w-]+)",
         (DEPLOY / "kubernetes.yaml").read_text(),

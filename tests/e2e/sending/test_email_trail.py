@@ -4,7 +4,7 @@ import threading
 
 import pytest
 from dialogue import converse
-from emails import SENDER, Emails, address, reminder, sending
+from emails import SENDER, Emails, address, reminder, schema_version, sending
 from golden import golden, lines_with
 from jobs import drain, number_of, started_stack
 from relay import ACCEPT_AND_CUT, Relay
@@ -143,10 +143,11 @@ def test_a_result_from_before_the_upgrade_needs_no_claim(mails):
 def test_a_result_needs_the_claim_of_its_attempt(mails):
     stack = mails.stack
     ((claimer,),) = stack.sql("SELECT max((claims[1]).sender_id) FROM draftmill.email")
+    version = schema_version(stack)
 
     def report(sender, id, attempt, state):
         result = {"job_no": number_of(stack, id), "attempt_no": attempt, "state": state}
-        request = {"n_commits": 0, "lease_ms": 0, "results": [result]}
+        request = dict(schema_version=version, n_commits=0, lease_ms=0, results=[result])
         stack.sql("SELECT draftmill.sender_step(%s, %s)", [sender, json.dumps(request)], SENDER)
 
     for id in mails.emails():

@@ -7,7 +7,7 @@ import threading
 import time
 
 import pytest
-from emails import PROFILE, SENDER, Emails, address, hurry, reminder, sending
+from emails import PROFILE, SENDER, Emails, address, hurry, reminder, schema_version, sending
 from golden import golden
 from invoices import decide, mailing_stack, working
 from jobs import events, from_now, number_of
@@ -548,9 +548,10 @@ BUFFERS = """
 class Steps:
     """A sender without a relay. `buffers` counts what its steps read in the tables that change."""
 
-    def __init__(self, connection):
+    def __init__(self, stack, connection):
         self.cursor, self.bookmark, self.buffers = connection.cursor(), None, collections.Counter()
-        ((self.id,),) = self.sql("SELECT draftmill.register_sender()")
+        self.version = schema_version(stack)
+        ((self.id,),) = self.sql("SELECT draftmill.register_sender(%s)", self.version)
 
     def sql(self, query, *parameters):
         self.cursor.execute(query, parameters)
@@ -558,6 +559,7 @@ class Steps:
 
     def step(self, **request):
         usual = dict(n_commits=0, lease_ms=LEASE_MS, is_last_first=False, bookmark=self.bookmark)
+        usual["schema_version"] = self.version
         self.buffers.subtract(dict(self.sql(f"BEGIN; {BUFFERS}")))
         ((answer,),) = self.sql(
             "SELECT draftmill.sender_step(%s, %s)", self.id, json.dumps(usual | request)
@@ -585,7 +587,7 @@ def steps(stack):
     """It does not record the server meanwhile, which would depend on the time."""
     stack.sql("UPDATE draftmill.epoch SET seen_at = now() + interval '1 day'")
     with contextlib.closing(stack.connect(SENDER)) as connection:
-        started = Steps(connection)
+        started = Steps(stack, connection)
         yield started
         started.step(lease_ms=0)
     stack.sql("UPDATE draftmill.epoch SET seen_at = now()")

@@ -24,10 +24,10 @@ struct pg_param {
 };
 
 /* A server error. SQLSTATE classes 22 and 23 indicate bad data. */
-#define PG_FENCED "DM001"	   /* the SQLSTATE of fence() in sql/routines/core/queue.sql */
+#define PG_FENCED "DM001"	   /* the SQLSTATE of fence() and require_schema() */
 #define PG_PROFILE_LOCKED "DM002"  /* of store_profile_nowait() in sql/routines/base/profiles.sql */
 #define PG_PROFILE_RETIRED "DM003" /* of refuse_retired_profiles(), in the same file */
-#define PG_PROGRESS "DM100"	   /* of the notices of the SQL function find_address() */
+#define PG_PROGRESS "DM100"	   /* of the notices of find_address() and `migrate` */
 #define PG_ENDING_LOCKED "DM004"   /* these two are of the trigger release_passed() */
 #define PG_ENDING_BLOCKED "23DM5"
 #define PG_OBJECT_IN_USE "55006" /* a refusal that may not last, as of require_stored_jobs() */

@@ -12,6 +12,7 @@
 
 #include "base/core/memory.h"
 #include "base/os/log.h"
+#include "io/db/migrate.h"
 
 #include <sys/param.h>
 #include <unistd.h>
@@ -93,8 +94,8 @@ static void register_finish(struct coordinator *f, struct op *op)
 }
 
 /* $1: pid; $2: the lease in ms; $3: the daily cap; $4: host; $5: version; $6: topics;
- * $7: the time zone; $8: the missing keys. Workers take over each other's jobs, so all live ones
- * must use the same topics. */
+ * $7: the time zone; $8: the missing keys; $9: the schema's version. Workers take over each other's
+ * jobs, so all live ones must use the same topics. */
 static const char register_sql[] =
 	"with other as ("
 	"    select host, topics"
@@ -103,8 +104,8 @@ static const char register_sql[] =
 	"      and worker.worker_id = any(array(select worker_id from draftmill.worker_lease))"
 	"    limit 1),"
 	" registered as ("
-	"    insert into draftmill.worker (host, pid, version, topics, epoch_no)"
-	"    select $4, $1::int, $5, $6,"
+	"    insert into draftmill.worker (host, pid, version, topics, schema_version, epoch_no)"
+	"    select $4, $1::int, $5, $6, $9::int,"
 	"        (select max(epoch_no) from draftmill.epoch where not needs_pause)"
 	"    where case when exists (select from other) then false"
 	"        else draftmill.set_time_zone($7) end"
@@ -172,6 +173,7 @@ struct coordinator *coordinator_open(struct reactor *reactor,
 	op_text(op, str_c(config->topics));
 	op_text(op, str_c(config->time_zone));
 	op_text(op, str_c(config->missing_keys));
+	op_text(op, arena_printf(op->arena, "%d", program_schema.version));
 	coordinator_queue(f, op);
 	return f;
 }

@@ -166,10 +166,11 @@ enum status pg_connect_service(const char *conninfo, const char *application_nam
 static void pass_progress(void *owner, const PGresult *notice)
 {
 	const struct pg_progress *listener = owner;
-	int64_t percent;
+	const char *detail = PQresultErrorField(notice, PG_DIAG_MESSAGE_DETAIL);
+	int64_t percent = 0;
 
 	if (str_is(str_c(PQresultErrorField(notice, PG_DIAG_SQLSTATE)), PG_PROGRESS) &&
-	    str_to_int(str_c(PQresultErrorField(notice, PG_DIAG_MESSAGE_DETAIL)), 0, 100, &percent))
+	    (!detail || str_to_int(str_c(detail), 0, 100, &percent)))
 		listener->show(listener->owner, (int)percent,
 			       PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY));
 }
@@ -321,7 +322,8 @@ bool pg_failed_with(const struct pg *pg, const char *sqlstate)
 bool pg_was_refused(const struct pg *pg)
 {
 	return pg_failed_with(pg, "P0001") || pg_failed_with(pg, "55000") ||
-	       pg_failed_with(pg, "22023") || pg_failed_with(pg, PG_OBJECT_IN_USE);
+	       pg_failed_with(pg, "22023") || pg_failed_with(pg, PG_OBJECT_IN_USE) ||
+	       pg_failed_with(pg, PG_FENCED);
 }
 
 /*

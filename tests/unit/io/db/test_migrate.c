@@ -50,7 +50,7 @@ static int set_up(void **state)
 	routines[TRIGGERS] = (struct sql_file){
 		"triggers.sql", "create or replace trigger quiet before update on second for each"
 				" row execute function suppress_redundant_updates_trigger()"};
-	schema = (struct db_schema){migrations, routines, "", "", 1};
+	schema = (struct db_schema){migrations, routines, "", "", "", 1, 0};
 	return 0;
 }
 
@@ -177,13 +177,14 @@ static void a_failing_file_is_named_and_rolls_everything_back(void **state)
 	assert_int_equal(database_int("select count(*) from pg_class where relname = 'third'"), 0);
 }
 
-static void an_older_program_does_not_downgrade(void **state)
+static void an_older_program_neither_downgrades_nor_starts(void **state)
 {
 	assert_applies(ALL_FILES);
 	const struct sql_file second = migrations[1], functions = routines[FUNCTIONS];
 
 	migrations[1].name = NULL;
 	assert_invalid(migrate(), "migrate with fewer migrations");
+	assert_invalid(check(), "start with fewer migrations");
 	migrations[1] = second;
 
 	change_function();
@@ -192,6 +193,7 @@ static void an_older_program_does_not_downgrade(void **state)
 	routines[FUNCTIONS] = functions;
 	schema.routines_version = 1;
 	assert_invalid(migrate(), "migrate with older routines");
+	assert_invalid(check(), "start with older routines");
 	assert_int_equal(database_int("select draftmill.answer()"), 2);
 }
 
@@ -298,7 +300,7 @@ int main(void)
 		TEST(stop_reasons_are_those_of_the_program),
 		TEST(a_modified_migration_is_rejected),
 		TEST(a_failing_file_is_named_and_rolls_everything_back),
-		TEST(an_older_program_does_not_downgrade),
+		TEST(an_older_program_neither_downgrades_nor_starts),
 		TEST(a_newer_program_needs_migrate),
 		TEST(a_users_view_is_named_and_kept),
 		TEST(a_timeout_names_the_blocker_and_not_an_older_bystander),

@@ -21,7 +21,8 @@
  */
 static const char JOB[] =
 	"set search_path = draftmill;"
-	"insert into worker (host, pid, version) values ('h', 1, 'v');"
+	"insert into worker (host, pid, version, schema_version)"
+	" values ('h', 1, 'v', schema_version());"
 	"insert into stop_reason values ('no_issues', 'passed', 0) on conflict do nothing;"
 	"insert into profile values ('\\x01', 'p', '{\"mode\":\"critic_refiner\","
 	"\"limits\":{\"max_repairs\":0,\"max_refinements\":1},\"pass_score\":80,\"severity_threshold\":3}');"
