@@ -12,7 +12,7 @@
 
 #include "base/os/clock.h"
 #include "database.h"
-#include "io/db/coordinator/private.h"
+#include "io/db/coordinator/state.h"
 #include "patience.h"
 
 enum { POLL_MS = 5, TICK_MS = 50, LINGER_MS = 4 * TICK_MS };

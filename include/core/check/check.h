@@ -192,7 +192,10 @@ enum status check_read_list(struct arena *a, const struct json *array, const str
 			    int *n, struct err *err) MUST_CHECK;
 
 /* Returns the name of the @i-th variable that the check refers to, or absent past the end. */
-struct str check_variable(const struct check *, int i);
+static inline struct str check_variable(const struct check *check, int i)
+{
+	return check->type->variable ? check->type->variable(check->args, i) : str_c(NULL);
+}
 
 /* Whether the check is meant for the job's language. A default check also gives way to a check of
  * the job that has its name. Callers neither run nor report a check that does not apply. */

@@ -41,8 +41,8 @@ struct evidence {
 
 	const struct known_link *link; /* sorted by key; NULL until the first lookup */
 	size_t n_link;
-	const struct vocabulary *vocabulary; /* these three belong to figure/known.h */
-	struct known_figures *figures;
+	const struct vocabulary *vocabulary; /* NULL until evidence_vocabulary() */
+	struct known_figures *figures;	     /* these two belong to figure/known.h */
 	struct known_spellings *spellings;
 };
 
@@ -50,6 +50,9 @@ struct evidence {
  * `url` variables, the task, the sources and the constraints are trusted. job_evidence() adds the
  * profile. */
 struct evidence *evidence_new(struct arena *, const struct job_spec *);
+
+/* Returns the words of the job's locale, which are looked up on first use. */
+const struct vocabulary *evidence_vocabulary(struct evidence *);
 
 /* These add more texts, which is only allowed before the first lookup. */
 void evidence_add(struct evidence *, struct str text, struct str source, enum trust);

@@ -109,4 +109,7 @@ const struct check_result *refinement_broken_check(const struct draft *before,
 /* Whether any issue is in someone's own words, so that it could be a request to shorten. */
 bool refinement_has_request(const struct refinement *);
 
+/* Whether a repair, which must not be a fresh draft, adds content and so needs the sources. */
+bool refinement_needs_data(const struct refinement *);
+
 #endif

@@ -109,6 +109,8 @@ struct answer answer_of_draft(const struct draft *);
 void draft_summarize(struct draft *);
 /* Whether the two have the same text, apart from whitespace and Unicode's composed forms. */
 bool draft_repeats(const struct draft *, const struct draft *other);
+/* Returns the result of a failed check that evaluates formulas, or NULL. */
+const struct check_result *draft_failed_formulas(const struct draft *);
 
 /* The parts of a draft are its fields. A draft without fields is one part. */
 int draft_parts(const struct draft *);

@@ -15,13 +15,6 @@ const char *const check_status_names[] = {"passed", "failed", "skipped", NULL};
 
 /* ---- what the checks of a text share ---- */
 
-struct str check_folded(struct checked *checked)
-{
-	if (!checked->folded.p)
-		checked->folded = text_fold(checked->scratch, checked->text);
-	return checked->folded;
-}
-
 struct evidence *check_evidence(struct checked *checked, const struct job_spec *spec)
 {
 	if (!checked->evidence)
@@ -444,11 +437,6 @@ void check_run(struct arena *a, const struct check *check, const struct job_spec
 	}
 	out->figures = copy_figures(a, out->figures);
 	arena_free(scratch);
-}
-
-struct str check_variable(const struct check *check, int i)
-{
-	return check->type->variable ? check->type->variable(check->args, i) : str_c(NULL);
 }
 
 bool check_is_hard(const struct check_result *r)

@@ -4,6 +4,7 @@
 #include "core/check/evidence.h"
 #include "core/check/check.h"
 
+#include "base/locale/locale_words.h"
 #include "base/text/text.h"
 
 #include <stdlib.h>
@@ -70,6 +71,13 @@ struct evidence *evidence_new(struct arena *a, const struct job_spec *spec)
 		evidence_add(e, spec->constraint[i], STR_OF("constraints"), TRUSTED);
 	evidence_add_checks(e, spec->check, spec->n_check, STR_OF("constraints"), UNTRUSTED);
 	return e;
+}
+
+const struct vocabulary *evidence_vocabulary(struct evidence *e)
+{
+	if (!e->vocabulary)
+		e->vocabulary = locale_vocabulary(e->spec->locale);
+	return e->vocabulary;
 }
 
 /* ---- links ---- */

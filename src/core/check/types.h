@@ -17,9 +17,6 @@ static inline int byte_at(struct str text, size_t at)
 
 enum { COUNT_MAX = 1000000 }; /* upper limit for count arguments */
 
-/* Applies text_fold() to each string parsed from @list, and rejects any that becomes empty. */
-struct texts texts_fold(struct field_reader *, const struct node *list, struct texts given);
-
 /* clang-format off */
 /* For a field row: a struct texts member, which must be a non-empty list. */
 #define TEXTS(type, member) LIST(type, member.text, member.n), .min_items = 1

@@ -5,6 +5,8 @@
 
 #include "base/core/array.h"
 #include "base/format/markdown.h"
+#include "base/text/text.h"
+#include "types.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -344,4 +346,11 @@ struct figures view_source_figures(struct arena *a, const struct view *view, str
 	}
 	qsort(figure, (size_t)all.n, sizeof(*figure), source_order);
 	return (struct figures){figure, all.n};
+}
+
+struct str check_folded(struct checked *checked)
+{
+	if (!checked->folded.p)
+		checked->folded = text_fold(checked->scratch, checked->text);
+	return checked->folded;
 }

@@ -31,6 +31,8 @@ enum dead_reason job_read_stored(struct arena *a, const struct stored_job *, str
 
 void job_set_locale(struct job *, const struct locale *);
 
+/* ---- content.c ---- */
+
 /* Whether @text means "no value" for the variable or member @name of this job. */
 bool job_is_null(const struct job *, struct str name, struct str text);
 
@@ -68,11 +70,6 @@ bool computed_evaluate(struct arena *a, const struct job *, const struct profile
 /* Adds the periods in the formulas of the job's public dates, so that a draft may state them. */
 void computed_add_evidence(struct evidence *, const struct job *, const struct profile *);
 
-/* ---- doubts.c ---- */
-
-/* Whether the point in an amount with VALUE_LONE_POINT may as well mark decimals. */
-bool value_doubts_point_is_ambiguous(struct arena *a, const struct job *, struct str variable);
-
 /* ---- privacy.c ---- */
 
 /* Rejects a job that repeats a private value in a place where it cannot be masked. */
@@ -80,11 +77,6 @@ enum dead_reason privacy_validate(const struct job *, struct err *err) MUST_CHEC
 
 /* Fills job->spec.variable, and masks the private values in the job's text for the models. */
 void privacy_apply(struct arena *a, struct job *);
-
-/* ---- standard.c ---- */
-
-/* Adds the job's standard text, if it has one, without any value that is not safe in it. */
-void standard_add_evidence(struct evidence *, const struct job *, const struct profile *);
 
 /* ---- feasible.c ---- */
 

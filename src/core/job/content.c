@@ -6,6 +6,7 @@
 
 #include "base/locale/locale.h"
 #include "base/text/text.h"
+#include "bind.h"
 #include "core/job/job.h"
 
 #include <ctype.h>
@@ -99,6 +100,20 @@ bool content_is_null(struct str text)
 	while (str_part(&rest, " ", &word))
 		if (word.n && str_among(word, nulls) < 0)
 			return false;
+	return true;
+}
+
+bool job_is_null(const struct job *job, struct str name, struct str text)
+{
+	if (!content_is_null(text))
+		return false;
+	for (int i = 0; text.n && i < job->n_literal; i++) {
+		struct str rest = job->literal[i], left;
+
+		if (str_part(&rest, "=", &left) && str_eq(rest, text) &&
+		    variable_is_named(name, left))
+			return false;
+	}
 	return true;
 }
 

@@ -251,20 +251,6 @@ bool job_has_member(struct str key)
 
 /* ---- the rules that the table cannot express ---- */
 
-bool job_is_null(const struct job *job, struct str name, struct str text)
-{
-	if (!content_is_null(text))
-		return false;
-	for (int i = 0; text.n && i < job->n_literal; i++) {
-		struct str rest = job->literal[i], left;
-
-		if (str_part(&rest, "=", &left) && str_eq(rest, text) &&
-		    variable_is_named(name, left))
-			return false;
-	}
-	return true;
-}
-
 /* Returns @text, or absent if it means "no value". Records null markers such as NULL in @null. */
 static struct str value_of(struct job *job, struct str name, struct str text, struct variable *null)
 {

@@ -6,7 +6,6 @@
 #include "bind.h"
 #include "condition.h"
 #include "core/check/grounding.h"
-#include "core/check/long_number.h"
 #include "core/job/email.h"
 #include "core/job/output.h"
 #include "core/job/variables.h"
@@ -100,32 +99,11 @@ static void add_cause(struct buf *all, struct stakes_cause cause)
 	buf_put(all, &cause, sizeof(cause));
 }
 
-void doubt_add(struct doubt *doubt, enum stakes_code why, struct str variable)
-{
-	if (doubt->all)
-		add_cause(doubt->all, (struct stakes_cause){.code = why, .name = variable});
-	if (!doubt->why)
-		*doubt = (struct doubt){why, variable, doubt->all};
-}
-
 void stakes_raise_for(struct arena *a, struct job *job, struct doubt doubt)
 {
 	if (doubt.why && job->stakes < STAKES_HIGH)
 		set_stakes(a, job, STAKES_HIGH,
 			   (struct stakes_cause){.code = doubt.why, .name = doubt.variable});
-}
-
-/* Email clients turn "Shoply.com" into a link. Only a person can tell a company from a trick. */
-void stakes_doubt_names(const struct job *job, struct doubt *doubt)
-{
-	for (int i = 0; i < job->n_variable; i++) {
-		const struct variable *v = &job->variable[i].typed;
-
-		if (v->type == VARIABLE_NAME && link_occurs_in(v->value))
-			doubt_add(doubt, STAKES_BY_domain, v->name);
-		if (v->type == VARIABLE_NAME && long_number_in_name(v->value))
-			doubt_add(doubt, STAKES_BY_long_number, v->name);
-	}
 }
 
 /* Tests a rule about a variable. The code is STAKES_BY_NOTHING unless it applies. */

@@ -3,7 +3,6 @@
  */
 #include "core/job/standard.h"
 
-#include "base/format/markdown.h"
 #include "base/text/text.h"
 #include "bind.h"
 #include "condition.h"
@@ -11,24 +10,6 @@
 #include "output/render.h"
 
 /* ---- languages ---- */
-
-static const struct localized *texts_of(const struct profile *profile, struct str field)
-{
-	const struct field_template *t =
-		str_row(field, profile->standard->draft, profile->standard->n_draft);
-
-	return &t->text;
-}
-
-struct str standard_template(const struct profile *profile, const struct job *job, struct str field)
-{
-	const struct localized *texts = texts_of(profile, field);
-	struct str text = localized_text(texts, job->spec.locale);
-
-	if (!text.p)
-		text = localized_text(texts, profile->locale.tag);
-	return text.p ? text : texts->translation[0].text;
-}
 
 /* Unlike a footer, a whole letter is of no use in another language, so `default` has only one. */
 static bool has_language(const struct localized *texts, const struct job *job,
@@ -162,28 +143,4 @@ struct str standard_fill(struct arena *a, struct job *job, const struct profile 
 	    output_find_defect(a, profile, job, job->standard_text).field.p)
 		return unprintable(a, STR_OF(""));
 	return STR_OF(STANDARD_USED);
-}
-
-/* Only the user's words are trusted. A value may complete a URL, but cannot choose its host. */
-void standard_add_evidence(struct evidence *e, const struct job *job, const struct profile *profile)
-{
-	const struct str source = STR("profile");
-
-	if (!job->standard_text)
-		return;
-	for (int i = 0; i < profile->standard->n_draft; i++)
-		evidence_add(e, standard_template(profile, job, profile->standard->draft[i].field),
-			     source, TRUSTED);
-	if (!job->is_standard_safe)
-		return;
-
-	struct link_finder finder = {e->arena, job->standard_text->text, .with_phones = true};
-
-	if (profile->format == OUTPUT_MARKDOWN)
-		finder.text = markdown_restore_less_than(e->arena, finder.text);
-	evidence_add(e, finder.text, source, UNTRUSTED);
-	for (struct link link; link_next(&finder, &link);)
-		if (link.kind == LINK_PHONE ||
-		    (link.kind == LINK_URL && !link_is_bare_domain(&link)))
-			evidence_add(e, span_text(finder.text, link.span), source, TRUSTED);
 }

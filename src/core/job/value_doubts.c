@@ -93,19 +93,6 @@ void value_doubts_raise_stakes(struct arena *a, struct job *job, const struct pr
 	}
 }
 
-bool value_doubts_point_is_ambiguous(struct arena *a, const struct job *job, struct str variable)
-{
-	if (job->is_test_case) /* it has no output */
-		return false;
-	for (int i = 0; i < job->decimal_marks.n; i++) {
-		const struct str mark = job->decimal_marks.text[i];
-
-		if (mark.n > 2 && variable_is_named(variable, str_sub(mark, 0, mark.n - 2)))
-			return !str_ends(mark, STR_OF("=,"));
-	}
-	return !str_has(locale_number(a, job->spec.locale, STR_OF("0.5")), ",");
-}
-
 /* ---- what a message says about its file ---- */
 
 struct str value_doubts_with_member(struct arena *a, struct str message, const char *member,

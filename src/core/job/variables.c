@@ -329,6 +329,20 @@ static enum dead_reason find_reference(struct arena *a, const struct job *job,
 	return DEAD_NONE;
 }
 
+/* Whether the point in an amount with VALUE_LONE_POINT may as well mark decimals. */
+static bool is_point_ambiguous(struct arena *a, const struct job *job, struct str variable)
+{
+	if (job->is_test_case) /* it has no output */
+		return false;
+	for (int i = 0; i < job->decimal_marks.n; i++) {
+		const struct str mark = job->decimal_marks.text[i];
+
+		if (mark.n > 2 && variable_is_named(variable, str_sub(mark, 0, mark.n - 2)))
+			return !str_ends(mark, STR_OF("=,"));
+	}
+	return !str_has(locale_number(a, job->spec.locale, STR_OF("0.5")), ",");
+}
+
 static enum dead_reason parse_value(struct arena *a, const struct job *job,
 				    struct job_variable *variable, struct err *err)
 {
@@ -348,8 +362,7 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 		err_in(err, "variables.%s", name.p);
 		return DEAD_out_of_range;
 	}
-	if (variable->typed.doubt == VALUE_LONE_POINT &&
-	    value_doubts_point_is_ambiguous(a, job, name)) {
+	if (variable->typed.doubt == VALUE_LONE_POINT && is_point_ambiguous(a, job, name)) {
 		err_set(err, ST_INVALID, AMBIGUOUS_NUMBER);
 		err_in(err, "variables.%s", name.p);
 		err_set_code(err, "ambiguous_number");

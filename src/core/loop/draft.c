@@ -70,3 +70,11 @@ struct span draft_map_span(const struct draft *draft, struct span span)
 	}
 	return span_between(from, to);
 }
+
+const struct check_result *draft_failed_formulas(const struct draft *draft)
+{
+	for (const struct check_result *r = draft->result; r < draft->result + draft->n_result; r++)
+		if (r->status == CHECK_FAILED && r->check->type->takes_formulas)
+			return r;
+	return NULL;
+}

@@ -17,6 +17,9 @@ enum { MONDAY = 0, FRIDAY = 4, SUNDAY = 6, NAME_BYTES_MAX = 40 };
 enum { HOLIDAYS_MAX = 3 }; /* in one period of business days */
 enum { BUSINESS_DAYS = (2 << FRIDAY) - 1 };
 
+const char *const unit_names[UNIT_OTHER] = {NULL,    "hour", "day",	    "week",
+					    "month", "year", "business day"};
+
 struct day quantity_day(struct quantity date)
 {
 	int64_t days;
@@ -205,8 +208,9 @@ bool calendar_function_named(struct calculator *c, struct str written, struct fu
 		out->name = written;
 		if (out->months || out->weekdays)
 			return str_is(name, names[i].name);
-		const struct vocabulary *own = c->declared ? locale_vocabulary(STR_OF("en"))
-							   : known_vocabulary(c->checked->evidence);
+		const struct vocabulary *own = c->declared
+						       ? locale_vocabulary(STR_OF("en"))
+						       : evidence_vocabulary(c->checked->evidence);
 
 		for (const struct vocabulary *v = own; v; v = v->english)
 			for (int k = locale_words_at(v, WORD_WEEKDAY, name, strlen(names[i].name),
@@ -223,7 +227,7 @@ static int weekdays_of_job(struct evidence *e)
 {
 	const struct periods *job = known_periods(e);
 
-	if (!job->weekdays && known_vocabulary(e)->inflects)
+	if (!job->weekdays && evidence_vocabulary(e)->inflects)
 		return ANY_WEEKDAY;
 	return job->weekdays | (job->has[UNIT_BUSINESS_DAY][1] ? 1 << MONDAY | 1 << FRIDAY : 0) |
 	       (job->units & 1 << UNIT_WEEK ? 1 << MONDAY | 1 << FRIDAY | 1 << SUNDAY : 0);

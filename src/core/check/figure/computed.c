@@ -196,7 +196,7 @@ static void find_target(struct work *w, const struct claim *claim, int n)
 static void read_stated(struct calculator *c, struct work *w)
 {
 	struct scanner scanner =
-		scanner_of(c->a, known_vocabulary(c->checked->evidence), w->calculation->figure);
+		scanner_of(c->a, evidence_vocabulary(c->checked->evidence), w->calculation->figure);
 	struct scanned figure;
 
 	if (scan_next(&scanner, &figure))

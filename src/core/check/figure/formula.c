@@ -22,7 +22,8 @@ struct token {
 
 struct formula {
 	struct calculator *c;
-	struct token *token; /* ends with the operator '=' */
+	const struct declared_rules *rules; /* NULL for a writer's formula */
+	struct token *token;		    /* ends with the operator '=' */
 	int n_token;
 	struct evaluation *out;
 
@@ -87,9 +88,8 @@ static size_t take_operand(struct formula *f, struct str text, struct operand_co
 	context.is_factor |= f->is_for_percent && end[0] < text.n && text.p[end[0]] == '*';
 	while (n-- > 0) {
 		const struct str part = str_trim(str_sub(text, 0, end[n]));
-		const enum fault fault = f->c->declared
-						 ? declared_operand(f->c, part, operand)
-						 : operand_read(f->c, part, &context, operand);
+		const enum fault fault = f->rules ? f->rules->operand(f->c, part, operand)
+						  : operand_read(f->c, part, &context, operand);
 		const bool has_value = operand->quantity.value.text != NULL;
 
 		if (fault == FAULT_OPERAND && !has_value && n > 0)
@@ -218,8 +218,8 @@ static struct quantity number(struct arena *a, int64_t n)
 
 static struct quantity combine(struct formula *f, struct quantity x, int op, struct quantity y)
 {
-	if (f->c->declared)
-		return declared_apply(f->c, x, op, y);
+	if (f->rules)
+		return f->rules->apply(f->c, x, op, y);
 	if (x.is_date && !y.is_date && (op == '+' || op == '-'))
 		return calendar_add(f->c, x, op == '+' ? 1 : -1, y, &f->unknown_step);
 	if (y.is_date && !x.is_date && op == '+')
@@ -253,8 +253,8 @@ static struct quantity factor(struct formula *f)
 			q = incomplete(f);
 		else if (f->next++->operand.quantity.unit)
 			q.unit = f->next[-1].operand.quantity.unit;
-		if (token->function.direction && f->c->declared)
-			q = declared_call(f->c, &token->function, q);
+		if (token->function.direction && f->rules)
+			q = f->rules->call(f->c, &token->function, q);
 		else if (token->function.direction)
 			q = calendar_call(f->c, &token->function, q, &f->unknown_step);
 	} else if (f->has_fractions && token->operand.has_percent_sign) {
@@ -292,10 +292,11 @@ static struct quantity sum(struct formula *f)
 	return q;
 }
 
-struct evaluation formula_evaluate_declared(struct calculator *c, struct str formula)
+struct evaluation formula_evaluate_declared(struct calculator *c,
+					    const struct declared_rules *rules, struct str formula)
 {
 	struct evaluation out = {0};
-	struct formula f = {.c = c, .out = &out};
+	struct formula f = {.c = c, .rules = rules, .out = &out};
 
 	if (!tokenize(&f, formula))
 		return out;
@@ -468,7 +469,7 @@ struct evaluation formula_evaluate(struct calculator *c, struct str written,
 
 	if (step.n == 0)
 		return e;
-	struct scanner scanner = scanner_of(c->a, known_vocabulary(c->checked->evidence), step);
+	struct scanner scanner = scanner_of(c->a, evidence_vocabulary(c->checked->evidence), step);
 
 	if (scan_next(&scanner, &found) && found.interpretation[0].kind <= INTERPRETATION_MONEY &&
 	    is_round_step(found.interpretation[0].value)) {

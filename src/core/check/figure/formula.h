@@ -97,17 +97,21 @@ struct calculator {
 struct evaluation formula_evaluate(struct calculator *, struct str formula,
 				   const struct interpretation *figure);
 
-/* Parses a profile's formula, without its step, and passes its parts to the functions below. */
-struct evaluation formula_evaluate_declared(struct calculator *, struct str formula);
-
-/* ---- variable_formula.c: these note any problem in c->declared ---- */
-
 struct function;
 struct operand;
 
-enum fault declared_operand(struct calculator *, struct str text, struct operand *out);
-struct quantity declared_apply(struct calculator *, struct quantity x, int op, struct quantity y);
-struct quantity declared_call(struct calculator *, const struct function *, struct quantity date);
+/* What the parts of a profile's formula mean. These note any problem in c->declared. */
+struct declared_rules {
+	enum fault (*operand)(struct calculator *c, struct str text, struct operand *out);
+	struct quantity (*apply)(struct calculator *c, struct quantity x, int op,
+				 struct quantity y);
+	struct quantity (*call)(struct calculator *c, const struct function *,
+				struct quantity date);
+};
+
+/* Parses a profile's formula, without its step, and passes its parts to the rules. */
+struct evaluation formula_evaluate_declared(struct calculator *, const struct declared_rules *,
+					    struct str formula);
 
 /* ---- calendar.c ---- */
 
@@ -118,6 +122,8 @@ struct function {
 };
 
 enum { PERIOD_STEPS_MAX = 10000 };
+
+extern const char *const unit_names[UNIT_OTHER]; /* in the singular */
 
 /* The date of a quantity that is one. */
 struct day quantity_day(struct quantity);
@@ -173,6 +179,5 @@ struct str operand_without_unit(struct str text, struct str *unit);
 
 /* Returns the unit that an English word names, or UNIT_OTHER. */
 enum unit unit_named(struct str word);
-extern const char *const unit_names[UNIT_OTHER]; /* in the singular */
 
 #endif

@@ -302,13 +302,6 @@ static size_t keep_distinct(struct entry *entry, size_t n_all)
 	return n;
 }
 
-const struct vocabulary *known_vocabulary(struct evidence *e)
-{
-	if (!e->vocabulary)
-		e->vocabulary = locale_vocabulary(e->spec->locale);
-	return e->vocabulary;
-}
-
 /* The index outlives the scanner's copies of the texts, which are five times their size. */
 static struct entry copy_of(struct arena *a, struct entry e)
 {
@@ -330,7 +323,7 @@ static const struct known_figures *index_of(struct evidence *e)
 	struct buf all = BUF(ENTRIES_MAX * sizeof(struct entry));
 
 	for (const struct evidence_text *text = e->first; text; text = text->next)
-		put_text(scratch, known_vocabulary(e), &all, text);
+		put_text(scratch, evidence_vocabulary(e), &all, text);
 
 	struct entry *sorted = (void *)all.p;
 
@@ -558,7 +551,7 @@ static struct evidence *with_digits(struct evidence *e)
 		return e->figures->in_words;
 
 	struct evidence *digits = arena_array(e->arena, struct evidence, 1);
-	const struct vocabulary *own = known_vocabulary(e);
+	const struct vocabulary *own = evidence_vocabulary(e);
 
 	*digits = (struct evidence){.arena = e->arena, .spec = e->spec};
 	for (const struct evidence_text *t = e->first; t; t = t->next) {

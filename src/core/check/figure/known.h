@@ -10,8 +10,6 @@
 
 enum { NO_DURATION = 1 << 30 }; /* in interpretation.durations; it matches no unit of time */
 
-const struct vocabulary *known_vocabulary(struct evidence *);
-
 /* Returns the source of a figure, as in struct figure, or an absent string unless the job certainly
  * has its value. @a is for temporary strings. Unless @cited is 0, only those sources count, and
  * a small integer needs no word in common with them. */

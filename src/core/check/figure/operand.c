@@ -44,9 +44,6 @@ static bool is_usual_constant(struct str value)
 	return str_among(value, constants) >= 0 || power_of_ten(value) > 1;
 }
 
-const char *const unit_names[UNIT_OTHER] = {NULL,    "hour", "day",	    "week",
-					    "month", "year", "business day"};
-
 enum unit unit_named(struct str word)
 {
 	if (str_is(word, "business_days") || str_is(word, "business_day"))
@@ -110,7 +107,7 @@ static bool ends_with_time(struct scanner s, struct scanned *date)
 /* Reads the first date or amount of @text, or returns false. */
 static bool read_literal(struct calculator *c, struct str text, struct literal *out)
 {
-	struct scanner s = scanner_of(c->a, known_vocabulary(c->checked->evidence), text);
+	struct scanner s = scanner_of(c->a, evidence_vocabulary(c->checked->evidence), text);
 	struct scanned *f = &out->figure;
 	size_t at = 0;
 
@@ -456,7 +453,7 @@ static bool is_rate(struct lookup *l)
 static bool is_spelled_out(struct calculator *c, int number)
 {
 	struct evidence *evidence = c->checked->evidence;
-	const struct vocabulary *own = known_vocabulary(evidence);
+	const struct vocabulary *own = evidence_vocabulary(evidence);
 
 	if (!c->numerals) {
 		struct buf all = BUF(INT32_MAX); /* the size of a job is the real limit */

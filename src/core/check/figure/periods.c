@@ -8,7 +8,6 @@
 
 #include "base/text/text.h"
 #include "core/check/text/language.h"
-#include "known.h"
 
 #include <sys/param.h>
 
@@ -331,7 +330,7 @@ static void read_variable(struct reader *r, const struct variable *v)
 
 static struct reader reader_of(struct evidence *e, struct periods *out)
 {
-	const struct vocabulary *own = known_vocabulary(e);
+	const struct vocabulary *own = evidence_vocabulary(e);
 
 	return (struct reader){.vocabulary = {own, own->english}, .out = out};
 }

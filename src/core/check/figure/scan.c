@@ -34,12 +34,6 @@ void scanner_hide(struct scanner *s, struct span span)
 		plain[low] = '@';
 }
 
-void scanned_add(struct scanned *f, struct interpretation r)
-{
-	if (f->n_interpretation < INTERPRETATIONS_MAX)
-		f->interpretation[f->n_interpretation++] = r;
-}
-
 struct str scanned_value(const struct scanner *s, const struct scanned *f)
 {
 	struct arena *a = s->arena;

@@ -59,7 +59,11 @@ bool scan_next(struct scanner *, struct scanned *out);
 struct str scanned_value(const struct scanner *, const struct scanned *);
 
 /* Adds an interpretation to a figure, unless it has INTERPRETATIONS_MAX. */
-void scanned_add(struct scanned *, struct interpretation);
+static inline void scanned_add(struct scanned *f, struct interpretation r)
+{
+	if (f->n_interpretation < INTERPRETATIONS_MAX)
+		f->interpretation[f->n_interpretation++] = r;
+}
 
 /* ---- amount.c, date.c, weekday.c, time.c, code.c ---- */
 

@@ -216,7 +216,7 @@ static int reading_order(const void *a, const void *b)
 
 static struct placed_list read_figures(struct arena *a, struct evidence *evidence, struct str text)
 {
-	struct scanner scanner = scanner_of(a, known_vocabulary(evidence), text);
+	struct scanner scanner = scanner_of(a, evidence_vocabulary(evidence), text);
 	struct link_finder finder = {.arena = a, .text = text};
 	struct buf all = BUF(INT32_MAX); /* the size of the text is the real limit */
 	int64_t malformed_end = 0;
@@ -338,7 +338,7 @@ struct figures figures_uncopied(struct arena *a, struct evidence *evidence, stru
 
 bool figure_is_copied(struct arena *a, struct evidence *evidence, struct str figure)
 {
-	struct scanner scanner = scanner_of(a, known_vocabulary(evidence), figure);
+	struct scanner scanner = scanner_of(a, evidence_vocabulary(evidence), figure);
 	struct scanned f;
 
 	return scan_next(&scanner, &f) && known_source(a, evidence, &f, 0).p;

@@ -108,7 +108,7 @@ static bool read_name_or_literal(struct calculator *c, struct str text, struct q
 	return true;
 }
 
-enum fault declared_operand(struct calculator *c, struct str text, struct operand *out)
+static enum fault declared_operand(struct calculator *c, struct str text, struct operand *out)
 {
 	struct str unit;
 	const struct str count = operand_without_unit(text, &unit);
@@ -190,7 +190,8 @@ static bool adds_percent_to(struct calculator *c, struct quantity percent, struc
 	return !is_one;
 }
 
-struct quantity declared_apply(struct calculator *c, struct quantity x, int op, struct quantity y)
+static struct quantity declared_apply(struct calculator *c, struct quantity x, int op,
+				      struct quantity y)
 {
 	const bool is_sum = op == '+' || op == '-';
 
@@ -226,12 +227,15 @@ struct quantity declared_apply(struct calculator *c, struct quantity x, int op, 
 				 .unit = MAX(x.unit, y.unit)};
 }
 
-struct quantity declared_call(struct calculator *c, const struct function *f, struct quantity date)
+static struct quantity declared_call(struct calculator *c, const struct function *f,
+				     struct quantity date)
 {
 	if (!date.is_date || date.unit)
 		return PROBLEM(c, "%.*s() needs a date", STR_ARG(f->name));
 	return typed_date(calendar_call(c, f, date, NULL), date.varies);
 }
+
+static const struct declared_rules rules = {declared_operand, declared_apply, declared_call};
 
 /* ---- the result ---- */
 
@@ -319,7 +323,7 @@ bool formula_compute(struct arena *a, const struct formula_scope *scope,
 	if (spec->type == VARIABLE_PERCENT && step.p && str_ends(step, STR_OF("%")))
 		step = str_trim(str_sub(step, 0, step.n - 1));
 
-	const struct evaluation e = formula_evaluate_declared(&c, sum);
+	const struct evaluation e = formula_evaluate_declared(&c, &rules, sum);
 	const char *mismatch = find_mismatch(&d, spec, e.result, step);
 
 	*out = (struct formula_result){.currency = d.currency,

@@ -577,7 +577,7 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 		.checked = checked,
 		.evidence = evidence,
 		.out = out,
-		.scanner = scanner_of(scratch, known_vocabulary(evidence), checked->text),
+		.scanner = scanner_of(scratch, evidence_vocabulary(evidence), checked->text),
 		.citations = citations_list(scratch, checked->text, spec),
 		.figures = BUF(INT32_MAX), /* RECORDED_MAX is the real limit */
 		.has_formulas = checked->calculations.are_required && takes_formulas(args),

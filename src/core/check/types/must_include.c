@@ -62,9 +62,9 @@ static enum mention find_value(struct search *s, const struct variable *v)
 	    !limit_allows_search(checked, NAME_SEARCH_PASSES * checked->text.n))
 		return PERHAPS_MENTIONED;
 	if (!s->mentions.scanner.arena)
-		s->mentions =
-			mentions_of(s->scratch, known_vocabulary(check_evidence(checked, s->spec)),
-				    checked->text);
+		s->mentions = mentions_of(s->scratch,
+					  evidence_vocabulary(check_evidence(checked, s->spec)),
+					  checked->text);
 
 	const enum mention mention = mention_of(&s->mentions, v);
 

@@ -5,6 +5,18 @@
 
 #include "base/text/text.h"
 
+struct texts texts_fold(struct field_reader *r, const struct node *list, struct texts given)
+{
+	struct str *folded = arena_array(r->a, struct str, given.n);
+
+	for (const struct node *item = list ? list->child : NULL; item; item = item->next) {
+		folded[item->index] = text_fold(r->a, given.text[item->index]);
+		if (folded[item->index].n == 0)
+			field_reject(r, item, NULL, "it has no visible character; leave it out");
+	}
+	return (struct texts){folded, given.n};
+}
+
 void terms_prepare(struct field_reader *r, const struct node *spec, struct terms *terms,
 		   const char *key)
 {

@@ -17,6 +17,9 @@ struct terms {
 	bool any;	       /* for must_include: one of the variables is enough */
 };
 
+/* Applies text_fold() to each string parsed from @list, and rejects any that becomes empty. */
+struct texts texts_fold(struct field_reader *, const struct node *list, struct texts given);
+
 /* Validates the arguments and folds the terms, which are listed under @key. */
 void terms_prepare(struct field_reader *, const struct node *spec, struct terms *, const char *key);
 

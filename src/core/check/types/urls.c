@@ -5,6 +5,7 @@
  * user name before the host. A `tel:` or `sms:` link has no host, so the job must have its number.
  */
 #include "core/check/types.h"
+#include "terms.h"
 
 enum { HOSTS_MAX = 100 };
 

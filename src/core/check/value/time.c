@@ -314,19 +314,20 @@ static bool has_distant_two_digit_year(const struct parse *p, const struct momen
 
 static bool read_moment(const struct parse *p, struct moment *out)
 {
+	const char *type_name = p->spec->type == VARIABLE_DATE ? "date" : "datetime";
 	const struct str pattern = p->spec->format;
 
 	*out = (struct moment){0};
 	if (pattern.p && !read_formatted(p, out))
 		return REJECT_AS(p, "wrong_format", "is not a valid %s in the format \"%.*s\"",
-				 variable_type_names[p->spec->type], STR_ARG(pattern));
+				 type_name, STR_ARG(pattern));
 	if (!pattern.p && !read_unix(p->text, out) && !read_iso(p->text, out) &&
 	    !read_serial(p->text, out) && !read_in_words(p, out))
 		return REJECT_AS(
 			p, p->spec->type == VARIABLE_DATE ? "not_a_date" : "",
 			"is not a valid %s in ISO 8601 or Unix time; export it as %s, or set "
 			"the variable's format, such as %s",
-			variable_type_names[p->spec->type],
+			type_name,
 			p->spec->type == VARIABLE_DATE ? "yyyy-MM-dd" : "yyyy-MM-ddTHH:mm:ssZ",
 			p->spec->type == VARIABLE_DATE ? "dd/MM/yyyy or MM/dd/yyyy"
 						       : "\"dd/MM/yyyy HH:mm\"");

@@ -11,34 +11,9 @@
 #include "base/format/markdown.h"
 #include "core/job/variables.h"
 #include "printed.h"
+#include "repeats.h"
 
 enum { NO_ITEM = -1, ESCAPED_BYTES_MAX = 6 * FRAME_BYTES_MAX };
-
-bool placeholder_next(struct str *rest, struct placeholder *out)
-{
-	const size_t n_brace = strlen("{{");
-	const int64_t open = str_find(*rest, STR_OF("{{"), 0);
-
-	if (open < 0)
-		return false;
-	const struct str from = str_sub(*rest, (size_t)open, rest->n);
-	const int64_t close = str_find(from, STR_OF("}}"), n_brace);
-
-	*out = (struct placeholder){.whole = from};
-	if (close >= 0) {
-		out->whole.n = (size_t)close + n_brace;
-		out->name = str_trim(str_sub(from, n_brace, (size_t)close - n_brace));
-	}
-	*rest = str_sub(from, out->whole.n, from.n);
-	return true;
-}
-
-struct str output_template(const struct profile *profile, const struct job *job, struct str field)
-{
-	const struct field_template *t = str_row(field, profile->template, profile->n_template);
-
-	return t ? localized_text(&t->text, job->spec.locale) : str_c(NULL);
-}
 
 /* ---- one template ---- */
 
@@ -209,6 +184,12 @@ struct frame output_frame(struct arena *a, const struct profile *profile, const 
 			  struct str field)
 {
 	return render_frame(a, profile, job, field, output_template(profile, job, field));
+}
+
+struct frame output_frame_around(struct arena *a, const struct profile *profile,
+				 const struct job *job, struct str field, struct str draft)
+{
+	return frame_without_repeats(a, output_frame(a, profile, job, field), draft);
 }
 
 static struct str framed(struct arena *a, struct frame frame, struct str draft)

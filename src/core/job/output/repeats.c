@@ -5,7 +5,7 @@
  * checked or approved, whoever wrote it, and even if the template got its signature only later.
  * If a model signs in other words, closing.c drops those before they become part of a draft.
  */
-#include "core/job/output.h"
+#include "repeats.h"
 
 #include "base/format/markdown.h"
 #include "base/text/text.h"
@@ -133,10 +133,8 @@ static struct str without_repeats(struct arena *a, struct str text, bool is_befo
 	return side.text;
 }
 
-struct frame output_frame_around(struct arena *a, const struct profile *profile,
-				 const struct job *job, struct str field, struct str draft)
+struct frame frame_without_repeats(struct arena *a, struct frame frame, struct str draft)
 {
-	const struct frame frame = output_frame(a, profile, job, field);
 	const size_t end_at = str_cut(draft, draft.n > EDGE_BYTES ? draft.n - EDGE_BYTES : 0).n;
 
 	return (struct frame){

@@ -27,15 +27,6 @@ bool is_bad_subject(struct str text)
 
 /* ---- jobs ---- */
 
-bool template_prints(struct str template, const struct job *job, const struct job_variable *v)
-{
-	for (struct placeholder p; placeholder_next(&template, &p);)
-		if (variable_is_named(v->typed.name, p.name) &&
-		    variables_find(job, p.name, v->item) == v)
-			return true;
-	return false;
-}
-
 static bool is_printed(const struct rendered *rendered, const struct job_variable *v)
 {
 	for (int i = 0; i < rendered->n_printed; i++)

@@ -13,7 +13,6 @@
 
 #include "core/job/standard.h"
 #include "core/job/variables.h"
-#include "core/loop/refine/repair.h"
 
 /* ---- the system message ---- */
 
@@ -202,7 +201,7 @@ static void write_user_message(struct rendering *r, struct str template, struct 
 	template_add_str(data, "language", r->job->spec.language_name);
 	template_add_bool(data, "has_author", r->job->n_draft_part > 0);
 	template_add_bool(data, "may_fix_formula",
-			  call->is_repair && r->draft && repair_failed_formulas(r->draft));
+			  call->is_repair && r->draft && draft_failed_formulas(r->draft));
 	if (r->job->standard_text && !r->is_brief)
 		add_standard_text(r, data);
 	if (call->want == WANT_EDITS)
@@ -250,7 +249,7 @@ static bool allows_proposals(const struct rendering *r)
 static bool asks_for_formulas(const struct rendering *r)
 {
 	return history_needs_formulas(r->history) &&
-	       (!r->draft || r->draft->calculations.n > 0 || repair_failed_formulas(r->draft) ||
+	       (!r->draft || r->draft->calculations.n > 0 || draft_failed_formulas(r->draft) ||
 		r->call->defects.kinds & DEFECT(DEFECT_CHECK).kinds || allows_proposals(r));
 }
 
@@ -281,7 +280,7 @@ void prompt_write(const struct history *history, const struct call *call, struct
 			      .call = call,
 			      .draft = call->draft_no < 0 ? NULL : &history->draft[call->draft_no],
 			      .is_brief = call->is_repair && call->role == ROLE_REFINER &&
-					  !repair_needs_data(history->refinement)};
+					  !refinement_needs_data(history->refinement)};
 	struct str system, user;
 
 	if (call->role == ROLE_TOOL)

@@ -9,6 +9,7 @@
 
 #include "core/job/anchor.h"
 #include "core/job/kept.h"
+#include "core/job/standard.h"
 
 #include <stdlib.h>
 
@@ -223,4 +224,56 @@ bool refinement_loses_edit(const struct history *history, const struct refinemen
 	const struct job *job = history->job;
 
 	return plan->whole && kept_has_text(job) && job->kept->edit_no;
+}
+
+bool refinement_has_request(const struct refinement *refinement)
+{
+	for (int i = 0; i < refinement->n_issue; i++)
+		if (!refinement->issue[i].failed && !refinement->issue[i].figure_no)
+			return true;
+	return false;
+}
+
+bool refinement_needs_data(const struct refinement *repair)
+{
+	for (int i = 0; i < repair->n_issue; i++)
+		if (repair->issue[i].failed->needs_data)
+			return true;
+	return false;
+}
+
+/* ---- what the refiner may object to ---- */
+
+bool edit_span_is_disputable(const struct refinement *refinement, const struct edit_span *span)
+{
+	for (int i = 0; i < refinement->n_issue; i++) {
+		const struct issue *issue = &refinement->issue[i];
+
+		if (!issue->is_disputable &&
+		    (edit_span_has_issue(span, issue) || issue_quotes(issue, span->range)))
+			return false;
+	}
+	return span->is_open && !refinement->whole;
+}
+
+bool refinement_may_dispute(const struct refinement *refinement)
+{
+	for (int i = 0; i < refinement->n_span; i++)
+		if (edit_span_is_disputable(refinement, &refinement->span[i]))
+			return true;
+	return false;
+}
+
+/* Whether a person has written the text or gone through it. They may know more than the data. */
+static bool is_work_of_person(const struct job *job)
+{
+	return standard_is_used(job) || (kept_has_text(job) && job->kept->edit_no) ||
+	       job->round > 0;
+}
+
+bool refinement_may_question(const struct history *history, const struct refinement *refinement)
+{
+	return profile_allows_objections(history->profile) && !is_work_of_person(history->job) &&
+	       refinement->origin == ORIGIN_refined && !refinement->whole &&
+	       refinement->n_questions < QUESTIONS_MAX;
 }

@@ -68,15 +68,6 @@ static int count_new(const struct refinement *refinement, const struct str *edit
 	return n;
 }
 
-bool edits_address(const struct refinement *refinement, const struct str *edit,
-		   const struct issue *issue)
-{
-	for (int i = 0; i < refinement->n_span; i++)
-		if (edit[i].p && edit_span_has_issue(&refinement->span[i], issue))
-			return true;
-	return false;
-}
-
 /* Whether span @i still needs an edit. A rewrite is complete if it changes any part. */
 static bool stays_open(const struct refinement *refinement, const struct str *edit, int i)
 {
@@ -153,14 +144,6 @@ static bool drops_most(const struct draft *before, const struct draft *after)
 		to_keep += text_words(span_text(before->text, draft_part(before, i))) *
 			   (1000 - cut_permille(before, i)) / 1000;
 	return to_keep >= DOCUMENT_WORDS_MIN && 2 * text_words(after->text) < to_keep;
-}
-
-bool refinement_has_request(const struct refinement *refinement)
-{
-	for (int i = 0; i < refinement->n_issue; i++)
-		if (!refinement->issue[i].failed && !refinement->issue[i].figure_no)
-			return true;
-	return false;
 }
 
 static bool is_rewrite(const struct refinement *refinement)

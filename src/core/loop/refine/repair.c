@@ -94,14 +94,6 @@ struct call repair_call(const struct refinement *repair)
 			     .defects = repair->defects};
 }
 
-bool repair_needs_data(const struct refinement *repair)
-{
-	for (int i = 0; i < repair->n_issue; i++)
-		if (repair->issue[i].failed->needs_data)
-			return true;
-	return false;
-}
-
 /* A check reports only so many spans, so the distance does not show that a full set was fixed. */
 static bool is_closer(const struct refinement *repair, int n_edits)
 {
@@ -129,14 +121,6 @@ static bool lacks_only_proof(const struct draft *before, const struct draft *aft
 	return has_date && !str_eq(before->text, after->text);
 }
 
-const struct check_result *repair_failed_formulas(const struct draft *draft)
-{
-	for (const struct check_result *r = draft->result; r < draft->result + draft->n_result; r++)
-		if (r->status == CHECK_FAILED && r->check->type->takes_formulas)
-			return r;
-	return NULL;
-}
-
 struct defects repair_apply(const struct history *history, struct refinement *repair,
 			    const struct call *call, struct str response,
 			    struct refinement_result *out)
@@ -151,7 +135,7 @@ struct defects repair_apply(const struct history *history, struct refinement *re
 		return (struct defects){0};
 	}
 
-	const struct check_result *refused = repair_failed_formulas(repair->result);
+	const struct check_result *refused = draft_failed_formulas(repair->result);
 
 	/* It has changed only formulas, and the check still fails on them. */
 	if (refused && fails_hard(refused) && str_eq(repair->result->text, repair->draft->text)) {

@@ -27,15 +27,9 @@ bool repair_is_promising(const struct history *);
 /* Returns the call that carries out the plan, without its number, nonce and limits. */
 struct call repair_call(const struct refinement *);
 
-/* Whether the plan, which must not be a fresh draft, adds content and so needs the sources. */
-bool repair_needs_data(const struct refinement *);
-
 /* Like refinement_apply(). Returns the defects for which the repair is discarded, or none if its
  * result is kept. */
 struct defects repair_apply(const struct history *, struct refinement *, const struct call *,
 			    struct str response, struct refinement_result *out);
-
-/* Returns the result of a failed check that evaluates formulas, or NULL. */
-const struct check_result *repair_failed_formulas(const struct draft *);
 
 #endif

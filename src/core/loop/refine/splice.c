@@ -151,3 +151,12 @@ struct draft edits_splice(struct arena *a, const struct refinement *refinement,
 			      .rewritten = refinement->whole,
 			      .confidence_permille = -1};
 }
+
+bool edits_address(const struct refinement *refinement, const struct str *edit,
+		   const struct issue *issue)
+{
+	for (int i = 0; i < refinement->n_span; i++)
+		if (edit[i].p && edit_span_has_issue(&refinement->span[i], issue))
+			return true;
+	return false;
+}

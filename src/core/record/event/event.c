@@ -15,6 +15,13 @@ enum { TIME_BYTES_MAX = 64 };
 static const uint8_t id_namespace[UUID_BYTES] = {0x5b, 0x0c, 0x1e, 0x7a, 0x93, 0xd4, 0x4c, 0x8f,
 						 0xa6, 0x21, 0xf0, 0x3b, 0x6d, 0x58, 0xe9, 0x47};
 
+const struct draft *ending_draft(const struct ending *ending)
+{
+	const int64_t no = ending->outcome->draft_no;
+
+	return no == ROW_NULL ? NULL : &ending->history->draft[no];
+}
+
 /* ---- members ---- */
 
 void event_put_optional_int(struct json_out *o, const char *key, int64_t n)

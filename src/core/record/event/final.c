@@ -8,13 +8,6 @@
 
 #define OPENED_KIND "opened"
 
-const struct draft *ending_draft(const struct ending *ending)
-{
-	const int64_t no = ending->outcome->draft_no;
-
-	return no == ROW_NULL ? NULL : &ending->history->draft[no];
-}
-
 /* A job can name its own checks, so the event of an erased job names none. */
 static struct str explain(const struct ending *ending)
 {

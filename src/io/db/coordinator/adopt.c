@@ -6,7 +6,9 @@
  * for them, one transaction makes some of them ours, and load.c loads those. If its acknowledgment
  * is lost, lost_rows.c finds them.
  */
-#include "private.h"
+#include "adopt.h"
+#include "load.h"
+#include "rollups.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"

@@ -3,7 +3,7 @@
  * must stop for an erasure, four times a second. It also reports the jobs that have ended, so that
  * a batch can pause itself.
  */
-#include "private.h"
+#include "batch.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"

@@ -4,7 +4,7 @@
  * An operation that the server rejects is not retried. The claim then ends, and the next one starts
  * again from the stored state.
  */
-#include "private.h"
+#include "state.h"
 
 void coordinator_watch_provider_batches(struct coordinator *f, const struct collect_events *events,
 					void *owner)

@@ -8,7 +8,12 @@
  * The worker is fenced if it cannot register, if a heartbeat finds it dead, or if its epoch ends in
  * a failover or restore.
  */
-#include "private.h"
+#include "adopt.h"
+#include "heartbeat.h"
+#include "ledger.h"
+#include "load.h"
+#include "lost_rows.h"
+#include "numbers.h"
 
 #include "base/core/memory.h"
 #include "base/os/log.h"
@@ -18,11 +23,6 @@
 #include <unistd.h>
 
 enum { BEAT_MS_MAX = 1000 };
-
-void coordinator_queue(struct coordinator *f, struct op *op)
-{
-	runner_add(&f->control, op);
-}
 
 /* ---- the epoch ---- */
 
@@ -123,28 +123,6 @@ static const struct op_kind registration = {
 	.statement = {{.name = "coordinator_register", .sql = register_sql}},
 	.finish = register_finish,
 };
-
-void coordinator_get_ready(struct coordinator *f)
-{
-	const bool has_numbers = f->block[1].next < f->block[1].end;
-	const bool has_all =
-		has_numbers && f->last_month_ms && f->lease_until_mono_ms && f->ledger.arena;
-
-	if (f->ready || f->leaving || !has_all)
-		return;
-	f->ready = true;
-	log_info("worker_registered", L_INT("worker_id", f->worker_id));
-	f->events.ready(f->owner, f->worker_id);
-}
-
-void coordinator_fence(struct coordinator *f, const char *why)
-{
-	if (f->fenced || f->leaving)
-		return;
-	f->fenced = true;
-	log_error("worker_fenced", L_INT("worker_id", f->worker_id), L_STR("reason", why));
-	f->events.fenced(f->owner, why);
-}
 
 struct coordinator *coordinator_open(struct reactor *reactor,
 				     const struct coordinator_config *config,

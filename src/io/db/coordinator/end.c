@@ -16,7 +16,8 @@
  *
  * Only the last transaction deletes the lease. So if this worker dies halfway, another starts over.
  */
-#include "private.h"
+#include "end.h"
+#include "batch.h"
 
 #include "base/os/log.h"
 

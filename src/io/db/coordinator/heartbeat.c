@@ -11,7 +11,8 @@
  *  - It gets no answer. The lease runs out, so the worker stops acting, and all its connections are
  *    opened again.
  */
-#include "private.h"
+#include "heartbeat.h"
+#include "end.h"
 
 #include "base/os/clock.h"
 

@@ -2,7 +2,7 @@
  * io/db/coordinator/ledger.c - caches the intake offsets and crash counts, refreshed with each
  * heartbeat. It also checks whether all work up to given offsets is done.
  */
-#include "private.h"
+#include "ledger.h"
 
 /* ---- reading ---- */
 

@@ -9,7 +9,7 @@
  * have no step yet, and so nothing to load but their own row. One statement loads all of those, and
  * each of the group's other jobs then gets its own operation.
  */
-#include "private.h"
+#include "load.h"
 
 /* A whole backlog may come back from its lanes, and such jobs have short trails. Large jobs still
  * load one at a time, because the batch states wait behind them on this connection. */

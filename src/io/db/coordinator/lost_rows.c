@@ -6,7 +6,8 @@
  * An acknowledgment may still be in flight, so a row counts as lost only when two scans,
  * RESCAN_MS apart, do not find it in memory.
  */
-#include "private.h"
+#include "lost_rows.h"
+#include "load.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"

@@ -2,7 +2,7 @@
  * io/db/coordinator/numbers.c - keeps a supply of job numbers, so that intake never waits for one,
  * and creates the monthly partitions that future numbers fall into.
  */
-#include "private.h"
+#include "numbers.h"
 
 #include "base/os/clock.h"
 #include "base/time/duration.h"

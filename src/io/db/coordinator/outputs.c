@@ -6,7 +6,7 @@
  * claim_outputs() locks the jobs and releases their outputs, so an output is released if and only
  * if its event is stored.
  */
-#include "private.h"
+#include "settle.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"

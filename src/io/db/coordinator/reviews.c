@@ -6,14 +6,12 @@
  *
  * The first SQL function locks the jobs, so nothing changes between loading and the commit.
  */
-#include "private.h"
+#include "settle.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
 
 enum { CLAIM_MAX = 16 };
-
-#define SEND(op, name, sql, ...) op_send(op, (&(struct op_statement){name, sql, NULL}), __VA_ARGS__)
 
 static const char fence_sql[] = "select draftmill.fence($1)";
 
@@ -92,10 +90,10 @@ static struct review *read_review(struct coordinator *f, const struct op *op, in
 /* Revokes the decision, which reopens the review. */
 static void refuse(struct op *op, const struct review *r)
 {
-	SEND(op, "refuse",
-	     "select reason, detail from draftmill.refuse_decision($1, $2::int, $3, $4)",
-	     OP_INT(r->job.job_no), OP_INT(r->decision.n), pg_param_text(r->refusal.reason),
-	     pg_param_text(r->refusal.detail));
+	OP_SEND(op, "refuse",
+		"select reason, detail from draftmill.refuse_decision($1, $2::int, $3, $4)",
+		OP_INT(r->job.job_no), OP_INT(r->decision.n), pg_param_text(r->refusal.reason),
+		pg_param_text(r->refusal.detail));
 }
 
 static void log_failure(const struct coordinator *f, const struct op *op)
@@ -109,36 +107,13 @@ static void log_failure(const struct coordinator *f, const struct op *op)
 
 /* ---- reviews that are due ---- */
 
-void op_add_events(struct coordinator *f, struct op *op, const struct outbox_row *event, int n)
-{
-	static const struct column job_no = COLUMN(BIGINT, struct outbox_row, job_no),
-				   kind = COLUMN(TEXT, struct outbox_row, kind);
-
-	if (n == 0)
-		return;
-	op_insert(op, &outbox_table, event, n);
-	SEND(op, "queue",
-	     "insert into draftmill.queue (job_no, kind, worker_id)"
-	     " select unnest($1), unnest($2), $3",
-	     op_array(op, &job_no, event, sizeof(*event), n),
-	     op_array(op, &kind, event, sizeof(*event), n), OP_INT(f->worker_id));
-}
-
-void op_add_round(struct op *op, const struct round *round)
-{
-	op_insert(op, &key_table, &round->key, 1);
-	op_insert(op, &job_table, &round->job, 1);
-	SEND(op, "queue_round", "insert into draftmill.queue (job_no, kind) values ($1, 'run')",
-	     OP_INT(round->job.job_no));
-}
-
 static void store_ending(struct coordinator *f, struct op *op, const struct review *r)
 {
 	if (r->ending.output)
 		op_insert(op, &output_table, &r->ending.output->row, 1);
 	if (!r->ending.closed_reason.p)
-		SEND(op, "settle", "select draftmill.settle_decision($1, $2::int)",
-		     OP_INT(r->job.job_no), OP_INT(r->decision.n));
+		OP_SEND(op, "settle", "select draftmill.settle_decision($1, $2::int)",
+			OP_INT(r->job.job_no), OP_INT(r->decision.n));
 	if (r->round)
 		op_add_round(op, r->round);
 	op_add_events(f, op, r->event, r->n_event);

@@ -2,7 +2,7 @@
  * io/db/coordinator/rollups.c - maintains the daily rollups that keep reports fast. A failure loses
  * nothing, because the jobs stay queued. It also records the cost of probes, which no job has.
  */
-#include "private.h"
+#include "rollups.h"
 
 #include "base/os/clock.h"
 

@@ -2,7 +2,7 @@
  * io/db/coordinator/runner.c - sends a queue of operations, matches results to them, and retries
  * them.
  */
-#include "private.h"
+#include "state.h"
 
 #include "base/core/memory.h"
 #include "base/os/clock.h"
@@ -233,6 +233,11 @@ void runner_add(struct runner *r, struct op *op)
 	op->added_mono_ms = clock_mono_ms();
 	STAILQ_INSERT_TAIL(&r->queue, op, link);
 	runner_send(r);
+}
+
+void coordinator_queue(struct coordinator *f, struct op *op)
+{
+	runner_add(&f->control, op);
 }
 
 bool runner_has(const struct runner *r, const struct op_kind *kind)

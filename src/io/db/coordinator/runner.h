@@ -91,6 +91,9 @@ void op_rows_of(struct op *, const struct table *, const void *array, size_t row
 #define op_send(op, statement, ...)                                                                \
 	op_send_with((op), (statement), (struct pg_param[]){__VA_ARGS__},                          \
 		     sizeof((struct pg_param[]){__VA_ARGS__}) / sizeof(struct pg_param))
+/* The same for a statement that is used in one place. */
+#define OP_SEND(op, name, sql, ...)                                                                \
+	op_send(op, (&(struct op_statement){name, sql, NULL}), __VA_ARGS__)
 #define OP_INT(value) pg_param_int8((uint8_t[8]){0}, value)
 void op_send_with(struct op *, const struct op_statement *, const struct pg_param *, int n);
 /* Adds a statement that inserts an array of @n of the table's structs. */
@@ -109,6 +112,7 @@ void runner_init(struct runner *, struct coordinator *, const char *name,
 		 void (*lost)(struct coordinator *));
 void runner_release(struct runner *);	       /* disconnects, and drops the operations */
 void runner_add(struct runner *, struct op *); /* takes ownership; sends it if connected */
+void coordinator_queue(struct coordinator *, struct op *); /* adds it to the control runner */
 /* Whether an operation of this kind is queued, in flight, or in its callback. */
 bool runner_has(const struct runner *, const struct op_kind *);
 /* Sends the operations that the server has rejected, and any others that wait. */

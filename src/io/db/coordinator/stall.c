@@ -8,7 +8,7 @@
  * A lock that stops the control connection also stops intake, so that no commit may be pending.
  * That counts as a stall too, but only once a blocker is found, because its queries may be slow.
  */
-#include "private.h"
+#include "state.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"

@@ -1,17 +1,14 @@
 /*
- * io/db/coordinator/private.h - the state and the functions that the coordinator's operations
- * share.
+ * io/db/coordinator/state.h - the coordinator's state, grouped by the file that owns it.
  */
-#ifndef DB_COORDINATOR_PRIVATE_H
-#define DB_COORDINATOR_PRIVATE_H
+#ifndef DB_COORDINATOR_STATE_H
+#define DB_COORDINATOR_STATE_H
 
 #include "io/db/coordinator/collect.h"
 #include "io/db/coordinator/outputs.h"
 #include "io/db/coordinator/reviews.h"
 #include "io/db/startup.h"
 #include "runner.h"
-
-/* ---- coordinator state, grouped by the file that owns it ---- */
 
 struct queue_ref { /* a queue row's key */
 	int64_t job_no;
@@ -164,56 +161,10 @@ struct coordinator {
 	void *left_owner;
 };
 
-/* ---- coordinator.c ---- */
-void coordinator_queue(struct coordinator *, struct op *); /* adds it to the control runner */
-void coordinator_get_ready(struct coordinator *); /* calls `ready` once startup is complete */
+/* Reports `ready` to the worker, if it has now all that it needs to start. */
+void coordinator_get_ready(struct coordinator *);
+
+/* Reports `fenced` to the worker, unless it is leaving. Nothing is sent afterward. */
 void coordinator_fence(struct coordinator *, const char *why);
-
-/* ---- heartbeat.c ---- */
-void coordinator_send_heartbeat(struct coordinator *); /* unless one is in flight */
-void coordinator_heartbeat_lost(struct coordinator *); /* its connection broke */
-
-/* ---- numbers.c ---- */
-void coordinator_allocate_numbers(struct coordinator *);  /* up to two blocks */
-void coordinator_create_partitions(struct coordinator *); /* once a day */
-
-/* ---- end.c ---- */
-/* Ends the workers whose lease ended at or before @expired_by, a timestamptz as text. */
-void coordinator_reap(struct coordinator *, struct str expired_by);
-
-/* ---- adopt.c ---- */
-void coordinator_count_orphans(struct coordinator *);
-void coordinator_count_parked(struct coordinator *); /* only when due */
-
-/* ---- lost_rows.c ---- */
-void coordinator_find_lost_rows(struct coordinator *); /* only when due */
-/* Moves the next scan forward, because acknowledgments may have been lost. */
-void coordinator_find_lost_rows_soon(struct coordinator *);
-
-/* ---- load.c ---- */
-void queue_list_init(struct queue_list *, int n_max); /* frees what it had */
-/* Adds row @i of a result with the columns job_no, kind and is_in_lane. */
-void queue_list_add(struct queue_list *, const struct pg_rows *, int i);
-void queue_list_release(struct queue_list *);
-/* Requests as many rows of loader.list as may load now. After the last, the loader is not busy. */
-void load_next(struct coordinator *);
-
-/* ---- batch.c ---- */
-/* Reports the ended jobs and wakes those of canceled batches, if there are any. */
-void coordinator_update_batches(struct coordinator *);
-
-/* ---- reviews.c ---- */
-/* These two add statements to an interactive operation. Events are queued for this worker. The
- * round is an orphan, so any worker with free capacity begins it. */
-void op_add_events(struct coordinator *, struct op *, const struct outbox_row *, int n);
-void op_add_round(struct op *, const struct round *);
-
-/* ---- rollups.c ---- */
-/* Adds queued jobs to the rollups until few are left. Does nothing if it is already running. */
-void coordinator_update_rollups(struct coordinator *);
-
-/* ---- ledger.c ---- */
-void coordinator_read_ledger(struct coordinator *);
-void ledger_release(struct ledger *);
 
 #endif

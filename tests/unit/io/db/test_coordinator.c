@@ -14,7 +14,7 @@
 #include "base/os/log.h"
 #include "coordinator_fixture.h"
 #include "database.h"
-#include "io/db/coordinator/private.h"
+#include "io/db/coordinator/state.h"
 #include "relay.h"
 
 /* ---- liveness ---- */

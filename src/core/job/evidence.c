@@ -1,0 +1,100 @@
+/*
+ * core/job/evidence.c - gathers the texts of a job and of its profile that a draft may copy from.
+ */
+#include "bind.h"
+
+#include "base/format/markdown.h"
+#include "core/check/grounding.h"
+#include "core/job/kept.h"
+#include "core/job/output.h"
+#include "core/job/standard.h"
+
+static struct texts wording_of(struct arena *a, const struct job *job,
+			       const struct profile *profile)
+{
+	struct str *text = arena_array(a, struct str, job->submitted_draft.n + 1);
+	int n = 0;
+
+	for (; n < job->submitted_draft.n; n++)
+		text[n] = job->submitted_draft.text[n];
+	text[n++] = profile->prompt[job->spec.language][ROLE_GENERATOR];
+	return (struct texts){text, n};
+}
+
+static bool has_figures(const struct job *job)
+{
+	const struct job_spec *spec = &job->spec;
+	bool has = spec->n_source > 0;
+
+	for (int i = 0; i < spec->n_variable - (job->today_variable != NULL); i++)
+		has |= str_has_any(spec->variable[i].value, "0123456789");
+	return has;
+}
+
+/* A lenient check must not repair away what a person has submitted for proofreading. So that draft
+ * supports its links, and its figures too unless the job has some to compare them with. */
+static void add_submitted_draft(struct evidence *e, const struct job *job)
+{
+	for (int i = 0; i < job->submitted_draft.n; i++) {
+		const struct str text = job->submitted_draft.text[i];
+		struct link_finder finder = {e->arena, text, .with_phones = true};
+
+		if (!has_figures(job))
+			evidence_add(e, text, STR_OF("draft"), UNTRUSTED);
+		for (struct link link; link_next(&finder, &link);)
+			evidence_add(e, span_text(text, link.span), STR_OF("draft"), UNTRUSTED);
+	}
+}
+
+/* Only the user's words are trusted. A value may complete a URL, but cannot choose its host. */
+static void add_standard_text(struct evidence *e, const struct job *job,
+			      const struct profile *profile)
+{
+	const struct str source = STR("profile");
+
+	if (!job->standard_text)
+		return;
+	for (int i = 0; i < profile->standard->n_draft; i++)
+		evidence_add(e, standard_template(profile, job, profile->standard->draft[i].field),
+			     source, TRUSTED);
+	if (!job->is_standard_safe)
+		return;
+
+	struct link_finder finder = {e->arena, job->standard_text->text, .with_phones = true};
+
+	if (profile->format == OUTPUT_MARKDOWN)
+		finder.text = markdown_restore_less_than(e->arena, finder.text);
+	evidence_add(e, finder.text, source, UNTRUSTED);
+	for (struct link link; link_next(&finder, &link);)
+		if (link.kind == LINK_PHONE ||
+		    (link.kind == LINK_URL && !link_is_bare_domain(&link)))
+			evidence_add(e, span_text(finder.text, link.span), source, TRUSTED);
+}
+
+struct evidence *job_evidence(struct arena *a, const struct job *job, const struct profile *profile)
+{
+	struct evidence *e = evidence_new(a, &job->spec);
+
+	/* The issues of a job's first round may quote the errors of its draft. Later ones are a
+	 * reviewer's, as are those that it has kept. */
+	const int n_kept = job->kept ? job->kept->change_requests.n : 0;
+
+	for (int i = 0; i < (job->round > 0 ? job->n_issue : n_kept); i++)
+		evidence_add(e, job->issue[i].suggestion, STR_OF("issues"), UNTRUSTED);
+	for (int i = 0; i < profile->n_constraint; i++)
+		evidence_add(e, localized_text(&profile->constraint[i], job->spec.locale),
+			     STR_OF("profile"), TRUSTED);
+	for (int i = 0; i < profile->n_template; i++) {
+		evidence_add(e, output_template(profile, job, profile->template[i].field),
+			     STR_OF("profile"), TRUSTED);
+		e->last->needs_words = true;
+	}
+	add_standard_text(e, job, profile);
+	computed_add_evidence(e, job, profile);
+	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
+	for (int i = 0; i < profile->n_check; i++)
+		if (grounding_is_lenient(&profile->check[i]))
+			add_submitted_draft(e, job);
+	e->wording = wording_of(a, job, profile);
+	return e;
+}
