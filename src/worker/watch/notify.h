@@ -1,9 +1,8 @@
 /*
- * worker/watch/notify.h - reports the worker's state to a service manager, using the sd_notify(3)
- * protocol.
+ * worker/watch/notify.h - reports the worker's state to a service manager, with sd_notify(3).
  *
  * A report is one datagram to the socket that NOTIFY_SOCKET names. Without that variable nothing is
- * sent. Sending never blocks: a report that the socket does not accept is logged and dropped.
+ * sent. A report that cannot be sent is logged and dropped.
  */
 #ifndef WORKER_WATCH_NOTIFY_H
 #define WORKER_WATCH_NOTIFY_H

@@ -5,6 +5,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import threading
 import time
 
 import pytest
@@ -23,14 +24,16 @@ class Manager:
         self.path, self.told = path, []
         self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.socket.bind(path)
-        self.socket.setblocking(False)
+        threading.Thread(target=self.receive, daemon=True).start()
+
+    def receive(self):
+        """Reads all the time, as systemd does, because a sender waits if the queue is full."""
+        with contextlib.suppress(OSError):
+            while text := self.socket.recv(4096).decode():
+                self.told.append((time.monotonic(), text))
 
     def read(self):
-        while True:
-            try:
-                self.told.append((time.monotonic(), self.socket.recv(4096).decode()))
-            except BlockingIOError:
-                return self.told
+        return list(self.told)
 
     def states(self):
         return [text for _, text in self.read() if text != "WATCHDOG=1"]
@@ -131,7 +134,7 @@ def test_stopping_is_sent():
         stack.model.control(latency_ms=HELD_MS)
         send(stack, job("last"))
         wait_until(lambda: stack.model.stats()["in_flight"] > 0, what="a call to wait for")
-        n = len(stack.manager.states())  # This also empties the socket, whose queue is short.
+        n = len(stack.manager.states())
         stack.worker.send(signal.SIGTERM)
         wait_until(lambda: len(stack.manager.states()) > n, what="the word of its end")
         stack.model.control(latency_ms=-1)

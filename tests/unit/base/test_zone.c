@@ -1,5 +1,5 @@
 /*
- * tests/unit/base/test_zone.c - compares the TZif reader with the C library's, in every zone.
+ * tests/unit/base/test_zone.c - compares the offsets with the C library's, in every zone.
  */
 #include "base/time/zone.h"
 
@@ -14,6 +14,7 @@
 #include <cmocka.h>
 
 enum { YEAR_S = 365 * DAY_S, STEP_S = 23 * DAY_S, ZONES_MIN = 300 };
+static const int64_t LAST_SECOND_S = 253402300799;
 
 static void assert_same_offset(const char *name, int64_t unix_s)
 {
@@ -63,6 +64,9 @@ static void every_zone_agrees_with_the_c_library(void **state)
 			if (zone_offset(zone, t) != zone_offset(zone, t + STEP_S))
 				assert_same_change(name, t, t + STEP_S);
 		}
+		/* Winter and summer of the year 9999, which exports use for "never". */
+		assert_same_offset(name, LAST_SECOND_S);
+		assert_same_offset(name, LAST_SECOND_S - YEAR_S / 2);
 		n_zone++;
 	}
 	fclose(table);
@@ -71,9 +75,11 @@ static void every_zone_agrees_with_the_c_library(void **state)
 
 static void a_name_cannot_leave_the_database(void **state)
 {
-	struct str rest = STR("|/|Europe|Europe/|America/Indiana|Europe//Berlin|Europe/./Berlin|"
-			      "Europe/../UTC|../zoneinfo/UTC|/etc/localtime|right/UTC|localtime|"
-			      "europe/berlin|Europe/Berlin\0|EST|Europe/Atlantis");
+	struct str rest =
+		STR("|/|Europe|Europe/|America/Indiana|Europe//Berlin|Europe/./Berlin|"
+		    "Europe/../UTC|../zoneinfo/UTC|/etc/localtime|right/UTC|localtime|"
+		    "europe/berlin|Europe/Berlin\0|EST|Europe/Atlantis|GMT+2|UTC+2|+02:00|"
+		    "EST5EDT|CET-1CEST|CET-1CEST,M3.5.0,M10.5.0/3|utc|Z|posix/UTC|Etc/GMT+20");
 
 	for (struct str name; str_part(&rest, "|", &name);)
 		if (zone_find(name))
