@@ -292,6 +292,13 @@ $(BUILD)/package/draftmill: $(filter src/%,$(BUILD_INFO_C)) \
 	$(call say,LD)
 	$(Q)$(COMPILE) $(BUILD_INFO) $(HARDEN_LD) $(LDFLAGS) -o $@ $(INPUTS) $(ALLOCATOR) $(LIBS)
 
+# For scripts/checks/link, and never run. The objects are in no archive, so all of them must link.
+WORKER_MODULES := base core mapping io revision worker
+WORKER_C := $(filter $(foreach module,$(WORKER_MODULES),src/$(module)/%),$(SOURCE_C))
+$(BUILD)/worker-alone: $(call objects,$(BUILD),$(WORKER_C) $(BUILD)/queries.c) FORCE
+	$(call say,LD)
+	$(Q)$(LINK) -Wl,--defsym=main=worker_run -o $@ $(INPUTS) $(LIBS)
+
 $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(BUILD)/modules.a
 	$(call say,LD)
 	$(Q)$(LINK) -o $@ $(INPUTS) $(ALLOCATOR) $(LIBS)

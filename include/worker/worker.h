@@ -14,12 +14,19 @@
 
 #include "io/config/profiles.h"
 
+/* Work that blocks, and so runs in a thread, one at a time. It opens its own connection, and names
+ * that @session. It returns soon after *must_stop is set, but the process may end before that. */
+typedef void background_task(const struct settings *, const char *session,
+			     const _Atomic bool *must_stop);
+
 struct worker_options {
 	/* Exit once every job that was on the topics at startup has an outcome, no matter which
 	 * worker produced it. */
 	bool drain;
 	/* If the variable with an API key is not set, park its jobs instead of failing. */
 	bool waits_for_keys;
+	/* Runs whenever a rerun is due. If it is NULL, the worker leaves reruns to others. */
+	background_task *advance_reruns;
 };
 
 /*

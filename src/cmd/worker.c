@@ -3,15 +3,19 @@
  */
 #include "cmd/command.h"
 
+#include "mailing/rerun/background.h"
 #include "worker/worker.h"
 
 static int run(struct context *ctx, const struct arguments *args)
 {
+	const struct worker_options options = {
+		.drain = command_value(args, "drain"),
+		.waits_for_keys = command_value(args, "wait-for-keys"),
+		.advance_reruns = rerun_advance_due,
+	};
+
 	context_profiles(ctx, NULL);
-	return worker_run(&ctx->settings, ctx->profiles,
-			  (struct worker_options){
-				  .drain = command_value(ctx->args, "drain"),
-				  .waits_for_keys = command_value(ctx->args, "wait-for-keys")});
+	return worker_run(&ctx->settings, ctx->profiles, options);
 }
 
 static const struct option options[] = {

@@ -9,13 +9,15 @@
 #include "worker/batch/collector.h"
 #include "worker/message/offsets.h"
 #include "worker/watch/monitor.h"
+#include "worker/worker.h"
 
 #include <pthread.h>
 
 /* worker/worker.h describes them. */
 enum worker_state { STARTING, WORKING, STOPPING, LEAVING };
 
-struct rerun_thread {
+struct background {
+	background_task *task; /* may be NULL */
 	pthread_t thread;
 	bool is_started; /* and not joined yet */
 	_Atomic bool must_stop;
@@ -42,7 +44,7 @@ struct worker {
 	struct metrics *metrics;
 	struct monitor *monitor;
 	struct memory_users memory_users;
-	struct rerun_thread reruns;
+	struct background background;
 	struct timer *watchdog, *tick;
 	struct timer *deadline; /* ends STOPPING, and then LEAVING */
 	bool has_left_coordinator;
@@ -78,9 +80,9 @@ void consume_offset_stored(void *owner, struct str topic, int32_t partition, int
 /* Counts the crashes that dead workers have left in the state directory. */
 void consume_count_crashes(struct worker *);
 
-/* ---- reruns.c ---- */
-void reruns_tick(struct worker *); /* starts the thread if a rerun is due */
-bool reruns_are_busy(struct worker *);
+/* ---- background.c ---- */
+void background_tick(struct worker *); /* starts the thread if a rerun is due */
+bool background_is_busy(struct worker *);
 
 /* ---- shutdown.c ---- */
 void shutdown_begin(struct worker *, const char *reason); /* does nothing the second time */

@@ -92,7 +92,7 @@ void shutdown_begin(struct worker *w, const char *reason)
 	runs_stop(w->runs);
 	reviews_stop(w->reviews);
 	collector_stop(w->collector);
-	w->reruns.must_stop = true;
+	w->background.must_stop = true;
 	notify("STOPPING=1");
 	monitor_stopping(w->monitor);
 	timer_start(w->deadline, w->settings->drain_timeout_ms, 0);

@@ -83,7 +83,7 @@ static void tick(void *owner)
 	if (!w->n_uncounted_crashes)
 		reviews_tick(w->reviews);
 	collector_tick(w->collector);
-	reruns_tick(w);
+	background_tick(w);
 	if (++w->n_tick % TICKS_PER_SECOND == 0 && !w->n_uncounted_crashes)
 		consume_count_crashes(w);
 	coordinator_report_stall(w->coordinator, trail_stalled_ms(w->trail));
@@ -160,7 +160,7 @@ static void run_until_shutdown(struct worker *w)
 	lease_guard_stop();
 	log_progress(w, "worker_ended");
 	/* librdkafka's cleanup would wait a minute, and a chunk may wait for the database. */
-	if (w->broker_timed_out || reruns_are_busy(w)) {
+	if (w->broker_timed_out || background_is_busy(w)) {
 		crash_note_close(w->crash_note);
 		_exit(EX_OK);
 	}
@@ -170,6 +170,7 @@ int worker_run(const struct settings *s, struct profiles *profiles, struct worke
 {
 	struct worker w = {.settings = s,
 			   .profiles = profiles,
+			   .background.task = options.advance_reruns,
 			   .drain = options.drain,
 			   .waits_for_keys = options.waits_for_keys};
 	struct err err = {0};
