@@ -28,6 +28,8 @@ static inline const char *profile_from_yaml(struct arena *a, const char *yaml,
 	assert_int_equal(yaml_read(a, &source, text, &root, &err), ST_OK);
 	struct profile_keys *keys = profile_read_keys(&r, root);
 
+	if (keys->profile.send)
+		profile_read_layout(&r, root, NULL, &keys->profile);
 	keys->profile.name = base->name;
 	keys->profile.max_output_tokens[ROLE_CRITIC] = base->max_output_tokens[ROLE_CRITIC];
 	memcpy(keys->profile.model, base->model, sizeof(base->model));

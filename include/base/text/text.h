@@ -133,6 +133,9 @@ struct str text_snake_case(struct arena *, struct str name);
  * - turns tabs and ASCII line breaks into spaces.
  */
 struct str text_fold(struct arena *, struct str);
+/* Returns the form in which addresses are compared: NFC and lowercase, with "ss" for "ß". Two
+ * addresses have the same form if fold_case() in SQL says so. */
+struct str text_fold_case(struct arena *, struct str);
 /* Folds the text and removes all whitespace. */
 struct str text_fold_compact(struct arena *, struct str);
 /* Returns the form used to detect changes: NFC, trimmed, and with each run of whitespace collapsed

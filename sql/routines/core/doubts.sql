@@ -38,7 +38,7 @@ begin
 		return;
 	end if;
 	return query
-	select job_no, sha256(convert_to(concat_ws(' ',
+	select distinct job_no, sha256(convert_to(concat_ws(' ',
 			refusal.address, cell, extract(epoch from since), campaign, id), 'UTF8')),
 		refusal.address, campaign
 	from recipients_of(jobs) recipient

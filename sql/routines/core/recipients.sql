@@ -10,7 +10,8 @@ language plpgsql stable security definer set search_path = draftmill, pg_temp as
 declare
 	first_no constant bigint := (select min(n) from unnest(jobs) n);
 	last_no constant bigint := (select max(n) from unnest(jobs) n);
-	word constant text := '[^\s\u00a0\u3000,;\uff0c\uff1b\u3001]+';
+	word constant text := '[^\s\u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000'
+		',;\uff0c\uff1b\u3001]+';
 begin
 	return query with own as materialized (
 		select job_no, profile_sha, data_subject, contacts from job j
@@ -47,15 +48,17 @@ begin
 		lateral (select value from job j, json_each(variables_of(payload))
 			where j.job_no = f.job_no and lower(key) = variable
 			union all select to_json(fallback) limit 1) given,
-		lateral (select max(match[1]) as address
+		-- An address counts once, ignoring ASCII case. A cell without one is a null marker.
+		lateral (select distinct on (upper(match[1] collate "C")) match[1] as address
 			from json_array_elements(case json_typeof(value) when 'array' then value
-					else json_build_array(value) end) as item,
-				regexp_matches(case json_typeof(item) when 'object' then (
+					else json_build_array(value) end) with ordinality i (item, n),
+				regexp_matches(case when json_typeof(item) = 'object' then (
 						select e.value from json_each_text(item) e
 						where lower(key) = member)
-					when 'string' then item #>> '{}' else fallback end,
-					word || '@' || word, 'g') as match
-			group by fold_case(match[1])) listed;
+					when item #>> '{}' like '%@%' then item #>> '{}'
+					else fallback end,
+					word || '@' || word, 'g') with ordinality m (match, k)
+			order by upper(match[1] collate "C"), n, k) listed;
 end $$;
 
 -- What is stored in place of an email address. It ignores case.

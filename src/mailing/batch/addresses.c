@@ -29,7 +29,8 @@ void addresses_add(struct addresses *all, const char *lines, bool is_other)
 {
 	all->n_emails += lines && !is_other;
 	for (struct str rest = str_c(lines), address; str_part(&rest, "\n", &address);) {
-		const struct entry entry = {text_fold(all->arena, address), address, 1, is_other};
+		const struct entry entry = {text_fold_case(all->arena, address), address, 1,
+					    is_other};
 
 		buf_put(&all->entries, &entry, sizeof(entry));
 	}

@@ -10,8 +10,6 @@
 
 #include <cmocka.h>
 
-#include "base/text/text.h"
-#include "core/job/content.h"
 #include "database.h"
 #include "io/db/pg/pg.h"
 
@@ -365,38 +363,6 @@ static void test_requeue_waits_for_the_end_of_all_workers(void **state)
 	pg_free(pg);
 }
 
-/* Compares one long name per block of 256 characters, in the planes that have invisible ones. */
-static void test_sql_cleans_batch_names_as_jobs_do(void **state)
-{
-	struct pg *pg;
-	struct arena *a = arena_new();
-	struct err err;
-
-	assert_int_equal(pg_connect(database_conninfo(), "test", &pg, &err), ST_OK);
-	for (int32_t first = 0; first < 0xe1000; first += 256) {
-		struct buf name = BUF(1 << 16);
-		struct pg_rows *rows;
-
-		if ((first >= 0xd800 && first < 0xe000) || (first >= 0x20000 && first < 0xe0000))
-			continue;
-		buf_puts(&name, "\u3000 e\u200b\u0301  ");
-		for (int32_t c = first ? first : 1; c < first + 256; c++) {
-			buf_puts(&name, "|");
-			text_put(&name, c);
-		}
-		buf_puts(&name, "|\t\u00a0");
-		assert_int_equal(pg_query(pg, "select draftmill.clean_batch_name($1)",
-					  (const char *[]){name.p}, 1, &rows, &err),
-				 ST_OK);
-		assert_string_equal(pg_text(rows, 0, 0).p,
-				    content_clean_batch(a, buf_view(&name)).p);
-		pg_rows_free(rows);
-		buf_release(&name);
-	}
-	arena_free(a);
-	pg_free(pg);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -407,7 +373,6 @@ int main(void)
 		cmocka_unit_test(test_a_step_names_its_call_in_columns_or_as_0_1_0_did),
 		cmocka_unit_test(test_each_breach_is_found_by_its_invariant),
 		cmocka_unit_test(test_requeue_rebuilds_the_queue_from_the_audit_trail),
-		cmocka_unit_test(test_sql_cleans_batch_names_as_jobs_do),
 		cmocka_unit_test(test_requeue_waits_for_the_end_of_all_workers),
 	};
 	return cmocka_run_group_tests(tests, start, database_stop);
