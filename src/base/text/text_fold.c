@@ -164,18 +164,18 @@ struct str text_lower(struct arena *a, struct str s)
 
 struct str text_fold_case(struct arena *a, struct str s)
 {
-	enum { UPPER_MAX = 3 }; /* "ﬃ" becomes "FFI" */
-	struct buf folded = BUF(UPPER_MAX * U8_MAX_LENGTH * s.n + 1);
+	enum { UPPER_UNITS_MAX = 3 }; /* "ﬃ" becomes "FFI" */
+	struct buf folded = BUF(UPPER_UNITS_MAX * U8_MAX_LENGTH * s.n + 1);
 
 	if (text_is_ascii(s))
 		return text_fold(a, s);
 	for (size_t at = 0; at < s.n;) {
-		UChar lower[U16_MAX_LENGTH], upper[UPPER_MAX * U16_MAX_LENGTH];
+		UChar lower[U16_MAX_LENGTH], upper[UPPER_UNITS_MAX];
 		UErrorCode error = U_ZERO_ERROR;
 		int32_t c = u_tolower(text_next(s, &at)), n = 0;
 
 		U16_APPEND_UNSAFE(lower, n, c);
-		n = u_strToUpper(upper, ARRAY_LEN(upper), lower, n, "", &error);
+		n = u_strToUpper(upper, UPPER_UNITS_MAX, lower, n, "", &error);
 		for (int32_t i = 0; i < n;) {
 			U16_NEXT_UNSAFE(upper, i, c);
 			text_put(&folded, u_tolower(c));

@@ -189,7 +189,7 @@ static struct placed place(const struct scanner *s, struct evidence *evidence, s
 static void add_spelled(struct arena *a, struct evidence *evidence, struct str text,
 			struct buf *all)
 {
-	const struct vocabulary *vocabulary = known_vocabulary(evidence);
+	const struct vocabulary *vocabulary = evidence_vocabulary(evidence);
 	size_t n;
 	const struct span *span = words_find_amounts(a, vocabulary, text, &n);
 

@@ -339,7 +339,7 @@ static int start(void **state)
 	database_run("create function draftmill.number() returns bigint stable"
 		     " return draftmill.job_no_at(now())");
 	assert_int_equal(pg_connect(database_conninfo(), "test", &pg, &err), ST_OK);
-	assert_int_equal(pg_script(pg, "set search_path = draftmill", &err), ST_OK);
+	assert_int_equal(pg_script(pg, "set search_path = draftmill; set jit = off", &err), ST_OK);
 	return fixture_start(state);
 }
 
