@@ -7,9 +7,9 @@
 #include "mapper.h"
 
 #include "base/text/text.h"
-#include "core/job/bind.h"
 #include "core/job/content.h"
 #include "core/job/recipes.h"
+#include "core/job/variables.h"
 
 #include <stdlib.h>
 

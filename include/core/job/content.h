@@ -28,6 +28,11 @@ bool content_leaves(struct arena *a, const struct json *object, content_visit *,
  * case-sensitive, because Nan and Null are real names. */
 bool content_is_null(struct str text);
 
+struct job;
+
+/* Whether @text means "no value" for the variable or member @name of this job. */
+bool job_is_null(const struct job *, struct str name, struct str text);
+
 /* Returns @id in NFC, trimmed and without invisible characters. It may borrow from @id. */
 struct str content_clean_id(struct arena *a, struct str id);
 

@@ -51,7 +51,8 @@ begin
 		-- An address counts once, ignoring ASCII case. A cell without one is a null marker.
 		lateral (select distinct on (upper(match[1] collate "C")) match[1] as address
 			from json_array_elements(case json_typeof(value) when 'array' then value
-					else json_build_array(value) end) with ordinality i (item, n),
+					else json_build_array(value) end)
+					with ordinality i (item, n),
 				regexp_matches(case when json_typeof(item) = 'object' then (
 						select e.value from json_each_text(item) e
 						where lower(key) = member)

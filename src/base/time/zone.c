@@ -87,8 +87,8 @@ static struct zone *load_zone(struct str name)
 
 	memcpy(zone->name, name.p, name.n);
 	zone->file = file;
-	/* Ireland's rule, "IST-1GMT0", has a daylight offset of 0 for the winter. GLib 2.74 takes that
-	 * for a missing one, and adds an hour to IST. This is the same rule the other way around. */
+	/* Ireland's rule, "IST-1GMT0", has a daylight offset of 0 for the winter. GLib 2.74 takes
+	 * that for a missing one, and adds an hour to IST. This is the rule with GMT first. */
 	if (str_is(name, "Europe/Dublin") && offset_in(file, YEAR_2400_S) == 2 * HOUR_S)
 		zone->since_1996 = g_time_zone_new_identifier("GMT0IST,M3.5.0/1,M10.5.0");
 	return zone;

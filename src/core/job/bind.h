@@ -31,11 +31,6 @@ enum dead_reason job_read_stored(struct arena *a, const struct stored_job *, str
 
 void job_set_locale(struct job *, const struct locale *);
 
-/* ---- content.c ---- */
-
-/* Whether @text means "no value" for the variable or member @name of this job. */
-bool job_is_null(const struct job *, struct str name, struct str text);
-
 /* ---- kept.c ---- */
 
 /* Puts the requests of job->kept before the job's issues. Like earlier issues, they are closed. */

@@ -6,8 +6,8 @@
 
 #include "base/locale/locale.h"
 #include "base/text/text.h"
-#include "bind.h"
 #include "core/job/job.h"
+#include "core/job/variables.h"
 
 #include <ctype.h>
 #include <stdlib.h>

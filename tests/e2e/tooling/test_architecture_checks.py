@@ -21,6 +21,7 @@ def tree(tmp_path):
     write(tmp_path / "scripts/support/embed-queries", 'END { print "int queries;" }')
     write(tmp_path / "sql/queries/none.sql", "")
     define(tmp_path / "src/base/text/decode.c", "decode")
+    define(tmp_path / "src/base/format/csv.c", "csv", calls="decode")
     define(tmp_path / "src/core/loop/loop.c", "loop_step")
     define(tmp_path / "src/worker/worker.c", "worker_run", calls="loop_step")
     define(tmp_path / "src/mailing/rerun/rerun.c", "rerun", calls="loop_step")
