@@ -12,7 +12,6 @@
 #include "core/check/grounding.h"
 #include "core/job/email.h"
 #include "core/job/given.h"
-#include "core/job/kept.h"
 #include "core/job/output.h"
 #include "core/job/stakes.h"
 #include "core/job/standard.h"
