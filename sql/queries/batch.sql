@@ -15,24 +15,40 @@
 	then json_agg(s order by paused_at desc) -> 0 end) as sender
 from draftmill.v_sender s) senders
 
+-- fragment: last_change
+-- The row of batch_change that put batch `b` in its current state, for example by pausing it.
+select actor, login, at from (
+	select *, lag(state || coalesce(reason, '')) over (order by change_no) as before
+	from draftmill.batch_change where batch = b.batch) changes
+where before is distinct from state || coalesce(reason, '')
+order by change_no desc limit 1
+
+-- fragment: may_resend
+-- Whether the database lost commits, so that the emails of batch `b` might be sent again.
+case when reason = 'lost_commits' then exists (
+	select from draftmill.profile where send is not null and (b.n_jobs = 0 or profile_sha in (
+		select profile_sha from draftmill.job where batch = b.batch
+		union all select profile_sha from draftmill.expected_job where batch = b.batch)))
+else false end as may_resend
+
 -- name: batch_list
 -- The status of batch $1, or of all batches if $1 is null, with the newest last.
 --   actor, since        Who last changed the batch's state, and when.
---   may_resend          The database lost commits, so the batch's emails might be sent again.
 --   n_released          Null in the list of all batches, where it would cost too much.
 --   n_escalated_before  Jobs that keep a text which was escalated, and then approved.
-select coalesce(json_agg(b order by started_at, batch), '[]') from (
+select coalesce(json_agg(listed order by started_at, batch), '[]') from (
 	select batch, status, state, reason,
 		case when reason <> 'rows_missing' then detail end as commonest_reason,
 		n_jobs, n_done,
-		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.login, c.since, hold,
+		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.login,
+		c.at::timestamptz(0) as since, hold,
 		draftmill.budget_to_finish(batch)::text as budget_to_finish,
 		greatest(kept.n, 0) as n_escalated_before,
 		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned,
 				is_out_of_reach, n_total_checked, n_total_planned, n_total_defects,
 				n_total_standard_defects, n_defects_outside
 			from draftmill.v_spot_check s
-			where s.batch = v.batch and v.hold = 'held') s) as spot_check,
+			where s.batch = b.batch and b.hold = 'held') s) as spot_check,
 		draftmill.count_held_outputs(batch) as n_held,
 		case when $1::text is not null
 			then draftmill.count_released_outputs($1) end as n_released,
@@ -43,19 +59,10 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 				:sender_problem
 			from draftmill.count_emails(batch)) e
 			where queued + sent + failed + unknown + canceled > 0) as emails,
-		case when reason = 'lost_commits' then exists (
-			select from draftmill.profile where send is not null and (n_jobs = 0
-				or profile_sha in (
-					select profile_sha from draftmill.job where batch = v.batch
-					union all select profile_sha from draftmill.expected_job
-					where batch = v.batch))) else false end as may_resend
-	from draftmill.v_batch_status v left join (
-		select distinct on (batch) batch, actor, login, at::timestamptz(0) as since
-		from (select *, lag(state || coalesce(reason, ''))
-				over (partition by batch order by change_no) as before
-			from draftmill.batch_change) l
-		where before is distinct from state || coalesce(reason, '')
-		order by batch, change_no desc) c using (batch)
+		:may_resend
+	from draftmill.v_batch_status b left join lateral (
+		:last_change
+	) c on true
 	left join (select batch, json_agg(to_jsonb(w) - 'batch' order by since) as provider_waits
 		from draftmill.v_provider_wait w group by batch) w using (batch)
 	left join (select batch, sum(n_jobs) filter (where stage = 'intake'
@@ -65,7 +72,7 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 	left join (select batch collate "default", sum(n) as n
 		from draftmill.batch_rollups('kept_outcome')
 		where kind = 'escalated' group by 1) kept using (batch)
-	where $1::text is null or batch = $1) b;
+	where $1::text is null or batch = $1) listed;
 
 -- name: batch_lost_commits
 select from draftmill.batch where batch = $1 and state = 'paused' and reason = 'lost_commits';

@@ -1,11 +1,29 @@
--- The queries of `draftmill report`. "Metrics" in config/manual/database.md defines the main ones.
+-- The queries of src/tools/report/. "Metrics" in config/manual/database.md defines the main ones.
 
--- ---- the metrics ----
--- report_metrics is one statement, so that all its figures come from one snapshot. Each fragment
--- is a part of its `with` clause. $1 is a batch, or null for all jobs.
+-- name: report_outcomes
+-- What became of the jobs of batch $1, or of all jobs if it is null.
+select to_json(outcomes) from (
+	select $1::text as batch, jobs.*,
+		draftmill.count_stopped_emails($1) as n_stopped_emails,
+		(select counts from draftmill.pass_counts($1) counts) as passed,
+		(select counts from draftmill.person_counts($1, null, null) counts)
+			as needed_person,
+		array(select to_json(cause) from draftmill.review_causes($1) cause)
+			as review_causes,
+		array(select to_json(issue) from (
+			select source, name, n_jobs, n_reviews, example.*,
+				n_not_passed, n_overruled, overruled_by, overruling_note
+			from draftmill.issue_counts($1, null, null, 10)
+			left join draftmill.issue_example(source, name, recent_jobs) example on true
+			order by n_jobs desc, n_reviews desc, source, name) issue) as top_issues
+	from draftmill.job_counts($1) jobs
+) outcomes;
+
+-- ---- the other metrics ----
+-- Each fragment is a part of the `with` clause of report_metrics. $1 is a batch, or null for all.
 
 -- fragment: report_facts
--- The rollups and job counts that the other fragments share, each read once.
+-- The rollups that the other fragments share, each read once.
 by_version as materialized (
 	select measure, kind, item, profile_sha, bin,
 		sum(n) as n, sum(total) as total, max(largest) as largest
@@ -33,17 +51,8 @@ totals as materialized (
 versions as materialized (
 	select * from draftmill.v_profile
 ),
-jobs as materialized (
-	select *,
-		(select coalesce(sum(n), 0)
-			from draftmill.counted_rollups('end', $1, null)
-			where item <> 'superseded')
-		+ (select coalesce(sum(n), 0) from totals
-			where measure = 'canceled') as n_done
-	from draftmill.job_counts($1)
-),
 
--- fragment: report_outcomes
+-- fragment: report_ends
 -- How jobs and reviews ended, and how people and the judge rated the texts.
 ends as materialized (
 	select kind, item, profile_sha, sum(n) as n
@@ -178,7 +187,7 @@ arms as (
 ),
 
 -- fragment: report_costs
--- The tokens and dollars that finished jobs used, and all spending by purpose.
+-- The tokens and dollars that finished jobs used.
 used as (
 	select sum(total) filter (where kind = 'input_tokens') as input_tokens,
 		sum(total) filter (where kind = 'cached_tokens') as cached_tokens,
@@ -186,6 +195,11 @@ used as (
 		sum(total) filter (where kind = 'cost') / 1e6 as usd
 	from totals
 	where measure = 'usage'
+),
+done as materialized (
+	select (select coalesce(sum(n), 0) from draftmill.counted_rollups('end', $1, null)
+			where item <> 'superseded')
+		+ (select coalesce(sum(n), 0) from totals where measure = 'canceled') as n_done
 ),
 spent as (
 	select n_done as n_jobs,
@@ -195,16 +209,10 @@ spent as (
 		trim_scale(coalesce(usd, 0)) as cost_usd,
 		(select trim_scale(coalesce(sum(total), 0) / 1e6) from totals
 			where measure = 'call' and item = 'saved') as saved_usd,
-		round(usd / nullif(n_released + n_held, 0), 6) as cost_usd_per_output,
+		round(usd / nullif($3::bigint, 0), 6) as cost_usd_per_output,
 		round(usd / nullif(n_done, 0), 6) as cost_usd_per_job
 	from used
-	cross join jobs
-),
-spending as (
-	select coalesce(sum(usd), 0) as usd, json_agg(part) as purposes
-	from draftmill.spending_purposes(array(
-		select cost from draftmill.v_daily_cost cost
-		where $1::text is null or batch = $1)) part
+	cross join done
 ),
 
 -- fragment: report_calls
@@ -261,39 +269,23 @@ wall_times as (
 )
 
 -- name: report_metrics
--- All metrics, as one JSON object from one snapshot. $1 is a batch, or null for all jobs, and $2
--- is the price of a review in micro-USD. Money in the result is in dollars.
+-- The metrics other than outcomes and spending, as one JSON object. $2 is the price of a review in
+-- micro-USD, and $3 the number of released and held outputs. Money in the result is in dollars.
 with
 :report_facts
-:report_outcomes
+:report_ends
 :report_loop
 :report_profiles
 :report_costs
 :report_calls
 select json_build_object(
-	'batch', $1::text,
-	'n_jobs', n_jobs,
-	'n_released', n_released,
-	'n_stopped_emails', draftmill.count_stopped_emails($1),
-	'n_held', n_held,
-	'n_needs_review', n_needs_review,
-	'n_rejected', n_rejected,
-	'n_withdrawn', n_withdrawn,
-	'n_canceled', n_canceled,
-	'cancellations', cancellations,
-	'n_failed', n_failed,
-	'n_running', n_running,
 	'n_dead_letters', (select count(*) from draftmill.dead_letter),
 	'n_reflect', (select coalesce(sum(n), 0)
 		from ends join versions using (profile_sha)
 		where kind = 'passed' and mode = 'reflect'),
 	'texts', (select counts from draftmill.text_counts($1) counts),
-	'passed', (select counts from draftmill.pass_counts($1) counts),
-	'needed_person', (select counts from draftmill.person_counts($1, null, null) counts),
 	'outcomes', array(select to_json(outcomes) from outcomes),
 	'reviews', array(select to_json(reviews) from reviews),
-	'review_causes', array(
-		select to_json(cause) from draftmill.review_causes($1) cause),
 	'sample', (select to_json(score_summary) from score_summary),
 	'judge', array(select to_json(win_rates) from win_rates),
 	'dead_letters', array(select to_json(dead_letters) from dead_letters),
@@ -310,10 +302,6 @@ select json_build_object(
 	'arms', array(select to_json(arms) from arms),
 	'elapsed', (select summary from wall_times where kind = 'elapsed'),
 	'own', (select summary from wall_times where kind = 'own'),
-	'top_issues', array(
-		select to_json(issue) from draftmill.top_issues_shown($1) issue),
-	'spending', (select json_build_object('usd', usd, 'purposes', purposes)
-		from spending),
 	'critic', draftmill.critic_figures($1, null,
 		case when $1::text is null then current_date - 29 end, $2::bigint / 1e6),
 	'worth', array(select to_json(judged) from draftmill.judge_answers($1) judged),
@@ -321,21 +309,15 @@ select json_build_object(
 		where alert = 'refinement_worse'),
 	'advice', array(
 		select to_json(advice) from draftmill.quality_advice($1) advice),
-	'panels', draftmill.report_panels($1, null, $2::bigint / 1e6))
-from jobs;
+	'panels', draftmill.report_panels($1, null, $2::bigint / 1e6));
 
 -- name: report_period
--- What the dashboard shows for the period $3 of v_period. $1 and $2 are as in report_metrics.
+-- The dashboard's figures for the period $3 of v_period. $1 and $2 are as in report_metrics.
 select json_build_object(
 	'batch', $1::text,
 	'first_day', first_day,
 	'last_day', last_day,
 	'needed_person', (select counts from draftmill.person_counts($1, null, first_day) counts),
-	'spending', (
-		select json_build_object('usd', coalesce(sum(usd), 0), 'purposes', json_agg(part))
-		from draftmill.spending_purposes(array(
-			select cost from draftmill.v_daily_cost cost
-			where day >= first_day and ($1::text is null or batch = $1))) part),
 	'critic', draftmill.critic_figures($1, null, first_day, $2::bigint / 1e6))
 from draftmill.v_period
 where name = $3

@@ -239,7 +239,6 @@ select to_json(x) from (
 		hold = 'held' and state <> 'canceled' as is_on_hold,
 		(hold = 'held' or n_left > 0) and state <> 'canceled' as is_unfinished,
 		status = 'held' and is_fully_approved($1) as is_fully_approved,
-		n_released > 0 or n_finished > 0 and hold is distinct from 'held' as has_downloads,
 		can_rerun or has_revisions as has_fixes,
 		:is_revising
 			as is_revising,
@@ -248,27 +247,20 @@ select to_json(x) from (
 		status in ('running', 'incomplete', 'empty', 'paused', 'held', 'releasing')
 			or is_sending as is_open,
 		status in ('running', 'incomplete', 'empty', 'held') or is_sending as may_pause,
-		reason = 'lost_commits' and (exists (select from email where batch = $1)
-			or exists (select from job join profile using (profile_sha)
-				where batch = $1 and send is not null)) as may_send_twice,
 		:is_live
 			or rerun is not null as is_live,
 		coalesce(enough_usd, round(greatest(1, 1.5 * budget_usd, 1.2 * spent_usd), 2))::text
 			as suggested_budget,
-		(select json_build_object('actor', with_login(actor, login), 'at', at)
-			from batch_change c
-			where c.batch = $1 and change_no > coalesce((select max(change_no)
-				from batch_change o where o.batch = $1 and (o.state, o.reason)
-					is distinct from (b.state, b.reason)), 0)
-			order by change_no limit 1) as changed_by,
+		(select json_build_object('actor', with_login(actor, login), 'at', at) from (
+			:last_change
+		) c) as changed_by,
 		(select e.batch from evaluation e where baseline = $1 order by at desc limit 1)
-			as latest_evaluation
+			as latest_evaluation,
+		:may_resend
 	from (select *,
 		:is_sending
 		from v_batch_status b where batch = $1 offset 0) b
 	:batch_details
-	cross join count_released_outputs($1) as n_released
-	cross join count_stopped_emails($1) as n_stopped
 	cross join lateral (select n_finished - n_standard as n_written,
 		state <> 'canceled' and (n_reviews > 0 or (hold = 'held' and n_held > 0))
 			as can_rerun,
@@ -298,43 +290,12 @@ select json_agg(x) from (
 	where state in ('held', 'released', 'needs_review')
 	order by j.job_no limit 5) x;
 
--- fragment: withdrawn_outcomes
--- Defines the CTE `withdrawn`, which counts the withdrawn outputs of batch $1 by the `outcome` that
--- they had, and by their `fate`. That is null if a later round stands for the job by now.
---
--- Canceling a batch can withdraw a million outputs. If it has left none, `is_emptied` says that all
--- were withdrawn, so only those with a later round are read.
-whole as materialized (
-	select exists (select from batch where batch = $1 and state = 'canceled')
-		and (select min(batch) from output_queue where batch >= $1) is distinct from $1
-		and count_released_outputs($1) = 0 as is_emptied
-),
-withdrawn (outcome, fate, n) as materialized (
-	select outcome, case
-			when not returns_to_review(reason, false) then 'withdrawn'
-			when last_round(job_no) <> job_no then null
-			else (select public_state from v_job_state where job_no = output.job_no)
-		end, count(*)
-	from (
-		select * from withdrawn_outputs($1) where not (table whole)
-		union all
-		select parent.*
-		from (select parent_no, batch from job where parent_no is not null offset 0) later,
-			lateral (select * from v_withdrawn_output
-				where job_no = parent_no offset 0) parent
-		where (table whole) and batch = $1
-	) output
-	cross join lateral output_outcome(job_no)
-	group by 1, 2
-	union all
-	-- These were pruned. Versions before 0.7.0 did not record their outcomes.
-	select coalesce(nullif(kind, ''), 'first_draft'), 'withdrawn', n
-	from rollups('withdrawal', $1, null)
-)
+-- ---- the outcomes ----
+-- These queries lay out the result of report_outcomes for the batch page.
 
--- fragment: outcome_counts
--- Counts the jobs of batch $1 by outcome, as rows of (outcome, n). An outcome can appear in several
--- rows, so the caller must sum them, and must ignore rows whose outcome is null.
+-- fragment: output_kinds
+-- Counts the released and held outputs of batch $1 by how they came about. A kind can be null, or
+-- appear in several rows.
 select case kind
 	when 'standard' then 'standard'
 	when 'first' then 'first_draft'
@@ -344,40 +305,22 @@ select case kind
 end, n
 from counted_rollups('result', $1, null)
 union all
+select 'approved', n_approved from jobs
+union all
 -- Move each unchanged text from `kept` to the outcome that it had before.
 select moved.*
 from (select kind, greatest(sum(n), 0) as n from rollups('kept_outcome', $1, null)
 	where kind <> 'escalated' group by kind) unchanged
 cross join lateral (values (kind, n), ('kept', -n)) moved
 union all
-select case
-	when item in ('approve', 'edit') then 'approved'
-	when item = 'reject' then 'rejected'
-	when kind = 'closed undecided' and item <> 'superseded' then 'closed'
-end, n
-from counted_rollups('review', $1, null)
+select outcome, -1 from withdrawn_outputs($1), output_outcome(job_no)
 union all
-select 'needs_review', count(*)
-from open_review
-where batch = $1
-	and state in ('open', 'pending')
-union all
-select case item when 'canceled' then 'canceled' else 'failed' end, n
-from counted_rollups('end', $1, null)
-where kind = 'failed'
-	and item <> 'superseded'
-union all
-select kind, n
-from rollups('canceled', $1, null)
-union all
-select case when round = 0 then canceled_for when canceled_for is null then 'revising' end, 1
-from v_unfinished_job
-where batch = $1
+-- These withdrawals were pruned. Versions before 0.7.0 did not record their outcomes.
+select coalesce(nullif(kind, ''), 'first_draft'), -n from rollups('withdrawal', $1, null)
 
 -- name: ui_batch_outcomes
--- Data for the stacked bar chart of how the jobs of batch $1 ended. Each segment has a color
+-- The rates and the stacked bar chart of batch $1, whose outcomes are $2. Each segment has a color
 -- (`series`), a URL query that lists its jobs (`filter`), and an `x` and `width` from 0 to 1.
--- The jobs up to place 3 have an output.
 with legend (place, outcome, series, filter) as (values
 	(0, 'standard', 's2', 'kind=standard&decision=not_needed'),
 	(1, 'first_draft', 's1', 'passed=first&decision=not_needed'),
@@ -396,21 +339,36 @@ with legend (place, outcome, series, filter) as (values
 	(8, 'invalid', 's5', 'status=canceled'),
 	(8, 'withdrawn', 's5', 'status=withdrawn')
 ),
-:withdrawn_outcomes
-, counts (outcome, n) as (
-	:outcome_counts
+jobs as (
+	select * from json_to_record($2) as outcomes (n_released bigint, n_held bigint,
+		n_approved bigint, n_needs_review bigint, n_revising bigint, n_rejected bigint,
+		n_closed bigint, n_aborted bigint, n_failed bigint, n_withdrawn bigint)
+),
+-- The rollups have only first rounds, and a batch can be canceled during a later one.
+later as (
+	select count(*) as n_aborted_later
+	from (select job_no, batch from job where parent_no is not null offset 0) round
+	where batch = $1 and (select public_state = 'failed' from v_current_job
+		where job_no = round.job_no)
+),
+counts (outcome, n) as (
+	select * from (
+		:output_kinds
+	) outputs where (select n_released + n_held > 0 from jobs)
 	union all
-	select moved.* from withdrawn, lateral (values (outcome, -n), (fate, n)) moved
-), totals as (
-	select case when is_emptied and place <= 3 then 'withdrawn'
-		else outcome end as outcome, sum(n) as n
-	from counts join legend using (outcome) cross join whole
-	group by 1
-), part as (
+	select state.* from jobs, later, lateral (values
+		('needs_review', n_needs_review), ('revising', n_revising),
+		('rejected', n_rejected), ('closed', n_closed), ('failed', n_failed),
+		('canceled', n_aborted + n_aborted_later),
+		('withdrawn', n_withdrawn - n_closed - n_aborted - n_aborted_later)) state
+	union all
+	select * from json_to_recordset($2 -> 'cancellations') as canceled (reason text, n bigint)
+),
+part as (
 	select place, outcome, series, filter, n,
 		n / sum(n) over () as width,
 		(sum(n) over (order by place, outcome) - n) / sum(n) over () as x
-	from totals
+	from (select outcome, sum(n) as n from counts group by outcome) totals
 	join legend using (outcome)
 	where n > 0
 )
@@ -422,26 +380,35 @@ select json_build_object(
 	'n_first', n_first,
 	'n_ended', n_ended,
 	'has_old_rollups', n_first is null,
-	'people', (select people from person_counts($1, null, null) people),
+	'people', $2 -> 'needed_person',
 	'has_parts', exists (select from part),
 	'parts', array(select to_json(part) from part order by place, outcome))
-from pass_counts($1);
+from json_to_record($2 -> 'passed') as passed (n_ended numeric, n_passed numeric, n_first numeric,
+	n_high_stakes numeric, first_rate numeric);
+
+-- fragment: issue_labels
+-- How pages present a row of issue_counts().
+upper(left(name, 1)) || translate(substr(name, 2), '_-', '  ') as label,
+case source when 'check' then 'check' else 'category' end as filter,
+left(overruling_note, 300) as overruling_note
 
 -- name: ui_batch_issues
--- The most common issues in batch $1, each with one flagged passage as an example. `before` and
--- `after` are the rest of the passage's sentence, up to 60 characters each.
-select json_build_object('rows', json_agg(x order by n_jobs desc, n_reviews desc, source, name))
-from (select source, name, n_jobs, n_reviews, n_not_passed, n_overruled, overruled_by,
-		left(overruling_note, 300) as overruling_note,
+-- The top issues of the outcomes $1. `before` and `after` are the rest of the sentence of the
+-- flagged passage, up to 60 characters each.
+select json_build_object('rows', json_agg(x order by place))
+from (select place, source, name, n_jobs, n_not_passed, n_overruled, overruled_by,
 		left(passage, 200) as passage, left(note, 200) as note,
-		upper(left(name, 1)) || translate(substr(name, 2), '_-', '  ') as label,
-		case source when 'check' then 'check' else 'category' end as filter,
 		n_jobs::float8 / max(n_jobs) over () as share,
 		(select language from job where job_no = t.job_no) as language,
 		ltrim(substring(right(before, 60) from '[^.!?。\n]*$')) as before,
 		case when passage !~ '[.!?。]$'
-			then substring(left(after, 60) from '^[^.!?。\n]*[.!?。]?') end as after
-	from top_issues_shown($1) t left join lateral (
+			then substring(left(after, 60) from '^[^.!?。\n]*[.!?。]?') end as after,
+		:issue_labels
+	from json_array_elements($1::json -> 'top_issues') with ordinality as listed (issue, place)
+	cross join json_to_record(issue) as t (source text, name text, n_jobs bigint,
+		job_no bigint, draft_no smallint, at int, length int, passage text, note text,
+		n_not_passed bigint, n_overruled bigint, overruled_by text, overruling_note text)
+	left join lateral (
 		select convert_from(substr(bytes, 1, t.at), 'UTF8') as before,
 			convert_from(substr(bytes, t.at + t.length + 1), 'UTF8') as after
 		from draft d, convert_to(body, 'UTF8') as bytes
@@ -450,7 +417,11 @@ from (select source, name, n_jobs, n_reviews, n_not_passed, n_overruled, overrul
 having count(*) > 0;
 
 -- name: ui_batch_review_causes
-select json_agg(x) from (select *, rule_no + 1 as rule from review_causes($1)) x;
+-- The review causes of the outcomes $1. People count rules from 1.
+select jsonb_agg(cause || jsonb_build_object('rule', (cause ->> 'rule_no')::int + 1))
+from jsonb_array_elements($1::jsonb -> 'review_causes') cause;
+
+-- ---- spot checks and actions ----
 
 -- name: ui_batch_spot_check
 -- The latest spot check of batch $1, for the batch page. `sample` normally lists only the outputs

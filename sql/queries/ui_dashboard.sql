@@ -1,4 +1,4 @@
--- The queries of the web UI's dashboard, and of its pages about spending and quality.
+-- The queries of the web UI's dashboard and its quality page.
 
 -- ---- the dashboard ----
 
@@ -47,27 +47,11 @@ months as (
 	where day >= date_trunc('month', now()) - interval '1 month'
 	group by start
 ),
-most_common as (
-	select kind as source, item as name, sum(n) as n_jobs,
-		case kind when 'check' then 'check' else 'category' end as filter,
-		upper(left(item, 1)) || translate(substr(item, 2), '_-', '  ') as label
-	from rollups('top_issue', null, null)
-	where day >= (select first_day from period)
-	group by kind, item
-	having sum(n) > 0
-	order by n_jobs desc, source, name
-	limit 3
-),
-overruled as materialized (
-	select * from overruled_counts(null, (select first_day from period))
-),
 top_issues as (
-	select most_common.*, n_overruled, reviewer as overruled_by,
-		left(note, 300) as overruling_note
-	from most_common
-	left join overruled using (source, name)
-	left join latest_overruling(times_ms, source, name, '') on true
-	order by n_jobs desc, source, name
+	select source, name, n_jobs, n_overruled, overruled_by,
+		:issue_labels
+	from issue_counts(null, null, (select first_day from period), 3)
+	order by n_jobs desc, n_reviews desc, source, name
 )
 
 -- name: ui_dashboard
@@ -129,115 +113,7 @@ cross join period
 cross join open_reviews
 cross join sending;
 
--- ---- the pages about spending and quality ----
-
--- fragment: chosen_costs
--- `costs` has the rows of v_daily_cost that match the filter $1, a JSON object with the optional
--- keys `from`, `to`, `period`, `batch` and `model`. By default, the period ends today and is 30
--- days long. If a batch is given, the default period starts on the batch's first day.
-all_costs as materialized (
-	select * from v_daily_cost
-),
-period as materialized (
-	select least(until, coalesce(
-			(chosen ->> 'from')::date,
-			preset.first_day,
-			(select min(day) from all_costs where batch = chosen ->> 'batch'),
-			until - 29)) as first_day,
-		until as last_day,
-		chosen ->> 'batch' as of_batch,
-		chosen ->> 'model' as of_model
-	from cast($1 as jsonb) chosen
-	left join v_period preset on preset.name = chosen ->> 'period'
-	cross join lateral coalesce((chosen ->> 'to')::date, preset.last_day, current_date) as until
-),
-costs as materialized (
-	select all_costs.*
-	from all_costs
-	join period on day between first_day and last_day
-	where (of_batch is null or batch = of_batch)
-		and (of_model is null or model = of_model)
-)
-
--- name: ui_spending
--- Everything that the spending page shows for the filter $1, as one JSON object.
-with
-:chosen_costs
--- The links to preset periods. Several can have the same dates, as this month and this year have in
--- January, so the one that was asked for is highlighted.
-, period_links as (
-	select name, name = (
-		select name from v_period join period using (first_day, last_day)
-		order by name is distinct from coalesce($1::jsonb ->> 'period', 'recent'), place
-		limit 1) as is_current
-	from v_period
-	order by place
-),
-batch_costs as (
-	select batch, purpose = 'judge' as is_judge,
-		sum(cost_usd) as usd,
-		sum(cost_usd) filter (where purpose = 'replaced') as replaced_usd,
-		row_number() over (order by sum(cost_usd) desc, batch) as rank
-	from costs
-	group by batch, is_judge
-),
--- The 15 most expensive batches have a row each, and the others share one.
-batch_rows as (
-	select least(rank, 16) as place,
-		sum(usd) as usd,
-		sum(replaced_usd) as replaced_usd,
-		sum(usd) / max(max(usd)) over () as share,
-		case when count(*) > 1 then count(*) end as n_others,
-		case when count(*) = 1 then min(batch) end as batch,
-		bool_and(is_judge) as is_judge
-	from batch_costs
-	group by place
-),
--- The options of the filter menus: every batch and model that has costs in the period, plus the
--- batch and model that are currently selected.
-offered as (
-	select day, batch, model
-	from all_costs
-	join period on day between first_day and last_day
-	union all
-	select null, of_batch, of_model from period
-),
-options as (
-	select menu, value, max(day) as last_used
-	from offered
-	cross join lateral (values ('batch', batch), ('model', model))
-		option (menu, value)
-	where value <> ''
-	group by menu, value
-),
-menus as (
-	select menu, json_agg(json_build_object(
-			'value', value,
-			'is_chosen', value = $1::jsonb ->> menu)
-		order by last_used desc, value) as items
-	from options
-	group by menu
-)
-select json_build_object(
-	'first_day', first_day,
-	'last_day', last_day,
-	'spending', spending_chart(
-		array(select row(costs.*)::v_daily_cost from costs),
-		first_day, last_day),
-	'periods', array(select to_json(period_links) from period_links),
-	'batches', (select json_agg(batch_rows order by place) from batch_rows),
-	'is_evaluation', exists (select from evaluation where batch = of_batch),
-	'has_replaced', exists (select from costs where purpose = 'replaced'),
-	'options', (select json_object_agg(menu, items) from menus))
-from period;
-
--- name: ui_spending_columns
-select json_build_object('day', $1::text, 'batch', '', 'model', '', 'purpose', '', 'cost_usd', '');
-
--- name: ui_spending_rows
-with
-:chosen_costs
-select to_json(costs) from costs order by day, batch, model, purpose;
+-- ---- the quality page ----
 
 -- name: ui_quality
 -- The data for the quality page. If $1 is set, it covers only that profile. $2 is the price of a

@@ -12,8 +12,7 @@ language sql stable set search_path = draftmill as $$
 	with days as (
 		select profile, day, sum(n) as n,
 			sum(sum(n)) over (partition by profile order by day desc) as n_since
-		from quality_rollups('end', null, null)
-		where not is_canceled_or_superseded(item) group by 1, 2 having sum(n) > 0),
+		from rated_ends(null, null) group by 1, 2 having sum(n) > 0),
 	recent as (
 		select profile, min(day) as since, sum(n)::bigint as n_jobs,
 			week_of(min(day)) as monday

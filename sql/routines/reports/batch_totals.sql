@@ -182,21 +182,11 @@ from (select day, scope collate "default", item collate "default", kind collate 
 	) costs (day, batch, model, purpose, cost)
 group by 1, 2, 3, 4 having sum(cost) <> 0;
 
--- Sums @costs by purpose, with each purpose's share of the total, in display order.
-create or replace function spending_purposes(costs v_daily_cost[])
-returns table (purpose text, usd numeric, share float8) language sql immutable as $$
-	select purpose, sum(cost_usd), sum(cost_usd) / sum(sum(cost_usd)) over ()
-	from unnest(costs) group by 1 having sum(cost_usd) > 0
-	order by array_position('{first_drafts, checking, fixes, replaced, unfinished, evaluations,
-		judge, probes, interrupted}'::text[], purpose)
-$$;
-
 -- ---- privileges ----
 
 grant select on v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine spending_purposes, withdrawals_around, withdrawn_outputs, output_outcome,
-	budget_to_finish
+grant execute on routine withdrawals_around, withdrawn_outputs, output_outcome, budget_to_finish
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_daily_cost, v_withdrawn_output, v_batch_status
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -14,8 +14,7 @@ returns table (week date, outcome text, stop_reason text, n bigint, percent floa
 	with ends as (
 		select draftmill.week_of(day) as week, kind as outcome, item as stop_reason,
 			sum(n) as n
-		from draftmill.quality_rollups('end', of_batch, of_profile)
-		where not draftmill.is_canceled_or_superseded(item)
+		from draftmill.rated_ends(of_batch, of_profile)
 		group by 1, 2, 3 having sum(n) > 0),
 	weeks as (
 		select week, sum(n) as n_jobs,
@@ -123,41 +122,86 @@ create or replace view v_panel_cost as select * from panel_cost();
 
 -- ---- counts ----
 
+-- Whether batch @name is on hold and has never released an output. A rerun or a cancellation can
+-- withdraw a million outputs, and such a batch is counted without reading them.
+create or replace function has_released_nothing(name text) returns boolean
+language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan as $$
+declare
+	low bigint;
+	high bigint;
+begin
+	if hold_of(name) is distinct from 'held' then
+		return false;
+	end if;
+	low := (select job_no from job where batch between name and name
+		order by batch, job_no limit 1);
+	high := (select job_no from job where batch between name and name
+		order by batch desc, job_no desc limit 1);
+	return not exists (select from release where job_no between low and high
+		and (select batch from job where job_no = release.job_no) = name);
+end $$;
+
+-- Counts the outputs in the state `held`, of a batch or (if null) of all. Unlike
+-- count_held_outputs(), it includes those that a worker is about to withdraw.
+create or replace function count_queued_outputs(of_batch text) returns bigint
+language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$
+declare
+	n bigint;
+	low bigint;
+	high bigint;
+begin
+	select count(*), min(job_no), max(job_no) into n, low, high from output_queue
+	where day is not null and (of_batch is null or batch = of_batch);
+	if n = 0 then
+		return 0;
+	end if;
+	return n - (select count(*) from output_queue
+		where day is not null and (of_batch is null or batch = of_batch) and job_no in (
+			select job_no from replacement where job_no between low and high
+			union
+			select job_no from cancellation where job_no between low and high));
+end $$;
+
 -- Counts the jobs in each state. If @of_batch is set, only its jobs count.
 --   n_jobs         the total of all states
 --   n_canceled     jobs whose input row was filtered out, invalid, absent or deleted
 --   cancellations  n_canceled, broken down by reason
 --   n_withdrawn    jobs that were withdrawn, expired, erased or canceled with their batch
+--   n_paused       the part of n_running whose batch is paused
+--   n_revising     the part of n_running that is being changed for a reviewer
+--   n_closed       the part of n_withdrawn whose review ended without a decision
+--   n_aborted      the part of n_withdrawn that was stopped in its first round
+--   n_approved     jobs that a person approved or edited, whatever became of their outputs
 -- Counting a large backlog of unfinished jobs is slow. Set @reads_backlog to false to skip it.
 create or replace function job_counts(of_batch text, reads_backlog boolean default true)
 returns table (n_jobs numeric, n_released numeric, n_held numeric, n_needs_review numeric,
-	n_rejected numeric, n_failed numeric, n_running numeric, n_canceled numeric,
-	n_withdrawn numeric, cancellations json)
+	n_rejected numeric, n_withdrawn numeric, n_canceled numeric, cancellations json,
+	n_failed numeric, n_running numeric, n_paused numeric, n_revising numeric,
+	n_closed numeric, n_aborted numeric, n_approved numeric)
 language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan
 set enable_seqscan = on as $$ -- A custom plan reads a single batch through its indexes.
 declare
-	held_jobs constant bigint[] := array(select job_no from output_queue
-		where day is not null and (of_batch is null or batch = of_batch));
-	n_ended numeric;
 	n_passed numeric;
-	n_approved numeric;
-	n_withdrawn_outputs numeric;
 begin
 	select coalesce(sum(n), 0),
 		coalesce(sum(n) filter (where kind in ('passed', 'direct')), 0),
-		coalesce(sum(n) filter (where kind = 'failed' and item <> 'canceled'), 0)
-	into n_ended, n_passed, n_failed
+		coalesce(sum(n) filter (where kind = 'failed' and item <> 'canceled'), 0),
+		coalesce(sum(n) filter (where kind = 'failed' and item = 'canceled'), 0)
+	into n_jobs, n_passed, n_failed, n_aborted
 	from counted_rollups('end', of_batch, null)
 	where item <> 'superseded';
 
 	select coalesce(sum(n) filter (where item in ('approve', 'edit')), 0),
-		coalesce(sum(n) filter (where item = 'reject'), 0)
-	into n_approved, n_rejected
+		coalesce(sum(n) filter (where item = 'reject'), 0),
+		coalesce(sum(n) filter (where kind = 'closed undecided'), 0)
+	into n_approved, n_rejected, n_closed
 	from counted_rollups('review', of_batch, null)
-	where kind = 'decided';
+	where item <> 'superseded';
 
 	with unfinished as (
-		select round, canceled_for, count(*) as n
+		select round, canceled_for, count(*) as n, count(*) filter (
+			where batch in (select batch from batch where state = 'paused')) as paused
 		from v_unfinished_job
 		where baseline_no is null
 			and (of_batch is null or batch = of_batch)
@@ -178,18 +222,14 @@ begin
 		group by reason
 		having sum(n) > 0
 	)
-	select n_ended + (select coalesce(sum(n), 0) from other_jobs),
-		(select coalesce(sum(n), 0) from unfinished where canceled_for is null),
-		coalesce(sum(n), 0),
-		coalesce(json_agg(canceled order by n desc, reason), '[]')
-	into n_jobs, n_running, n_canceled, cancellations
-	from canceled;
+	select n_jobs + (select coalesce(sum(n), 0) from other_jobs),
+		(select coalesce(sum(n), 0) from canceled),
+		(select coalesce(json_agg(canceled order by n desc, reason), '[]') from canceled),
+		coalesce(sum(n), 0), coalesce(sum(paused), 0),
+		coalesce(sum(n) filter (where round > 0), 0)
+	into n_jobs, n_canceled, cancellations, n_running, n_paused, n_revising
+	from unfinished where canceled_for is null;
 
-	-- The last term adds the withdrawals whose rows `draftmill prune` has deleted.
-	n_withdrawn_outputs :=
-		(select count(*) from v_withdrawn_output where of_batch is null)
-		+ (select count(*) from withdrawn_outputs(of_batch))
-		+ (select coalesce(sum(n), 0) from rollups('withdrawal', of_batch, null));
 	n_needs_review := (select count(*) from open_review
 		where state <> 'closing' and (of_batch is null or batch = of_batch))
 		-- These outputs are on their way back to review.
@@ -197,34 +237,28 @@ begin
 		where due_at = '-infinity' and (of_batch is null or batch = of_batch)
 			and (select public_state = 'needs_review' from v_current_job
 				where job_no = queued.job_no));
-	n_held := cardinality(held_jobs) - (select count(*) from dropped_jobs(held_jobs));
+	n_held := count_queued_outputs(of_batch);
 
-	n_released := n_passed + n_approved - n_withdrawn_outputs - n_held;
+	if has_released_nothing(of_batch) then
+		n_released := 0;
+	else
+		-- The last term has the withdrawals whose rows `draftmill prune` has deleted.
+		n_released := n_passed + n_approved - n_held
+			- (select count(*) from v_withdrawn_output where of_batch is null)
+			- (select count(*) from withdrawn_outputs(of_batch))
+			- (select coalesce(sum(n), 0) from rollups('withdrawal', of_batch, null));
+	end if;
 	n_withdrawn := n_jobs - n_released - n_held - n_needs_review
 		- n_rejected - n_failed - n_running - n_canceled;
 	return next;
 end $$;
 
--- job_counts().n_released for batch @name. A batch on hold seldom has any, and finding that out
--- first saves reading each withdrawal of one that was canceled.
+-- job_counts().n_released for batch @name, without counting the outputs of a batch on hold.
 create or replace function count_released_outputs(name text) returns numeric
-language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan as $$
-declare
-	low constant bigint := (
-		select job_no from job where batch between name and name
-		order by batch, job_no limit 1);
-	high constant bigint := (
-		select job_no from job where batch between name and name
-		order by batch desc, job_no desc limit 1);
-begin
-	if hold_of(name) = 'held' and not exists (
-		select from release where job_no between low and high
-			and (select batch from job where job_no = release.job_no) = name)
-	then
-		return 0;
-	end if;
-	return (select n_released from job_counts(name, reads_backlog => false));
-end $$;
+language sql stable set search_path = draftmill as $$
+	select case when has_released_nothing(name) then 0
+		else (select n_released from job_counts(name, reads_backlog => false)) end
+$$;
 
 -- Counts the released outputs whose email was stopped by a newer row or with its batch, and has no
 -- successor. If @of_batch is set, only its jobs count.
@@ -300,8 +334,7 @@ language sql stable set search_path = draftmill as $$
 	from (select coalesce(sum(n), 0) as n_ended,
 			coalesce(sum(n) filter (where has_passed(kind, item)), 0) as n_passed,
 			coalesce(sum(n) filter (where item = 'high_stakes'), 0) as n_high_stakes
-		from quality_rollups('end', of_batch, null)
-		where not is_canceled_or_superseded(item)) ends, lateral (
+		from rated_ends(of_batch, null)) ends, lateral (
 		select case when coalesce(sum(n) filter (where bin > 0), 0) = n_high_stakes
 			then coalesce(sum(n) filter (where kind = 'first' or bin = 1), 0) end
 			as n_first
@@ -469,58 +502,10 @@ begin
 		'cost_usd', (select trim_scale(coalesce(sum(total), 0) / 1e6)
 			from rollups('usage', of_batch, of_profile)
 			where kind = 'cost'))
-	from quality_rollups('end', of_batch, of_profile)
-	where not is_canceled_or_superseded(item));
+	from rated_ends(of_batch, of_profile));
 end $$;
 
 -- ---- top issues ----
-
--- The @n_wanted most common issues, optionally for one batch or profile. Each comes with an example
--- from a recent job: the flagged `passage`, and a `note` with the check's error message or the
--- critic's suggested fix. These two columns are untrusted text, and may be null.
-create or replace function top_issues(of_batch text default null, of_profile text default null,
-	n_wanted int default 10)
-returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
-	draft_no smallint, at int, length int, passage text, note text)
-language sql stable set search_path = draftmill set enable_seqscan = on as $$
-	select kind, item, n_jobs, n_reviews, example.*
-	from (select kind, item, sum(n) as n_jobs, sum(total) as n_reviews,
-			(array_agg(distinct largest order by largest desc))[:16] as recent
-		from rollups('top_issue', of_batch, of_profile)
-		group by 1, 2 having sum(n) > 0 order by 3 desc, 4 desc, 1, 2 limit n_wanted) top
-	left join lateral (
-		select i.job_no, i.draft_no, i.at, i.length,
-			(select convert_from(substr(convert_to(body, 'UTF8'), i.at + 1,
-					nullif(i.length, 0)), 'UTF8')
-				from draft d where d.job_no = number and d.draft_no = i.draft_no),
-			note
-		from unnest(recent) as number,
-			lateral (select issue_names from v_profile where profile_sha =
-				(select profile_sha from job where job_no = number) offset 0) p,
-			lateral (select * from job_issues(number, number) offset 0) i
-		where source = kind
-			and item = case when name = any(issue_names) then name else generic_name end
-		order by exists (select from replacement where job_no = number),
-			-- A passage that a person has approved is a poor example.
-			exists (select from review_end join outcome using (job_no)
-				where job_no = number and reason = 'approve'
-					and draft_no = i.draft_no),
-			(i.at >= 0 and i.length > 0) is not true, number desc, i.draft_no, i.at
-		limit 1) example on true
-	order by 3 desc, 4 desc, 1, 2
-$$;
-
--- How often people overruled each issue. `times_ms` is for latest_overruling(). The arguments are
--- optional filters.
-create or replace function overruled_counts(of_batch text, since date)
-returns table (source text, name text, n_overruled numeric, times_ms bigint[])
-language sql stable as $$
-	select kind, item, sum(n), (array_agg(distinct largest order by largest desc)
-		filter (where largest is not null))[:16]
-	from draftmill.rollups('overruled', of_batch, null)
-	where since is null or day >= since
-	group by kind, item
-$$;
 
 -- The latest note with which a person overruled an issue, among the decisions made at @times_ms,
 -- which are Unix milliseconds, latest first. @of_batch is '' for all batches. Returns no row if
@@ -546,28 +531,73 @@ begin
 	end loop;
 end $$;
 
--- top_issues() for `report` and the batch page, with these extra columns:
---   n_not_passed     the jobs with the issue that went to review because they did not pass, rather
---                    than for their high stakes
+-- The @n_wanted most common issues. The other arguments are optional filters.
+--   n_reviews        the jobs with the issue that went to review
+--   n_not_passed     those of them that went because they did not pass, and not for high stakes
 --   n_overruled      how often a person approved a draft unchanged in spite of the issue
 --   overruling_note  the latest note of such a person, who is `overruled_by`; untrusted text
-create or replace function top_issues_shown(of_batch text)
-returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
-	draft_no smallint, at int, length int, passage text, note text, n_not_passed bigint,
-	n_overruled bigint, overruled_by text, overruling_note text)
-language sql stable set search_path = draftmill set enable_seqscan = on as $$
-	with high_stakes as (
-		select kind as source, item as name, sum(n) as n_high_stakes
-		from rollups('top_issue', of_batch, null)
-		where bin >= 8
-		group by 1, 2
+--   recent_jobs      for issue_example()
+create or replace function issue_counts(of_batch text, of_profile text, since date, n_wanted int)
+returns table (source text, name text, n_jobs bigint, n_reviews bigint, n_not_passed bigint,
+	n_overruled bigint, overruled_by text, overruling_note text, recent_jobs bigint[])
+language sql stable as $$
+	with overruled as materialized (
+		select kind, item, sum(n) as n, (array_agg(distinct largest order by largest desc)
+			filter (where largest is not null))[:16] as times_ms
+		from draftmill.rollups('overruled', of_batch, of_profile)
+		where since is null or day >= since
+		group by kind, item
 	),
-	overruled as materialized (select * from overruled_counts(of_batch, null))
-	select t.*, n_reviews - coalesce(n_high_stakes, 0), coalesce(n_overruled, 0), latest.*
-	from top_issues(of_batch) t
-	left join high_stakes using (source, name)
-	left join overruled using (source, name)
-	left join latest_overruling(times_ms, source, name, coalesce(of_batch, '')) latest on true
+	top as (
+		select kind, item, sum(n) as n_jobs, sum(total) as n_reviews,
+			sum(total) - sum(n * (bin >= 8)::int) as n_not_passed,
+			(array_agg(distinct largest order by largest desc))[:16] as recent_jobs
+		from draftmill.rollups('top_issue', of_batch, of_profile)
+		where since is null or day >= since
+		group by kind, item having sum(n) > 0
+		order by 3 desc, 4 desc, 1, 2 limit n_wanted
+	)
+	select kind, item, n_jobs, n_reviews, n_not_passed, coalesce(n, 0), latest.*, recent_jobs
+	from top
+	left join overruled using (kind, item)
+	left join draftmill.latest_overruling(times_ms, kind, item, coalesce(of_batch, '')) latest
+		on true
+	order by 3 desc, 4 desc, 1, 2
+$$;
+
+-- An example of an issue from one of @recent_jobs: the flagged `passage`, and a `note` with the
+-- check's error message or the critic's suggested fix. Both are untrusted text, and may be null.
+create or replace function issue_example(of_source text, of_name text, recent_jobs bigint[])
+returns table (job_no bigint, draft_no smallint, at int, length int, passage text, note text)
+language sql stable set search_path = draftmill set enable_seqscan = on as $$
+	select i.job_no, i.draft_no, i.at, i.length,
+		(select convert_from(substr(convert_to(body, 'UTF8'), i.at + 1,
+				nullif(i.length, 0)), 'UTF8')
+			from draft d where d.job_no = number and d.draft_no = i.draft_no),
+		note
+	from unnest(recent_jobs) as number,
+		lateral (select issue_names from v_profile where profile_sha =
+			(select profile_sha from job where job_no = number) offset 0) p,
+		lateral (select * from job_issues(number, number) offset 0) i
+	where source = of_source
+		and of_name = case when name = any(issue_names) then name else generic_name end
+	order by exists (select from replacement where job_no = number),
+		-- A passage that a person has approved is a poor example.
+		exists (select from review_end join outcome using (job_no)
+			where job_no = number and reason = 'approve' and draft_no = i.draft_no),
+		(i.at >= 0 and i.length > 0) is not true, number desc, i.draft_no, i.at
+	limit 1
+$$;
+
+-- The public form of issue_counts(), with an example of each issue.
+create or replace function top_issues(of_batch text default null, of_profile text default null,
+	n_wanted int default 10)
+returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
+	draft_no smallint, at int, length int, passage text, note text)
+language sql stable set search_path = draftmill set enable_seqscan = on as $$
+	select source, name, n_jobs, n_reviews, example.*
+	from issue_counts(of_batch, of_profile, null, n_wanted)
+	left join issue_example(source, name, recent_jobs) example on true
 	order by 3 desc, 4 desc, 1, 2
 $$;
 
@@ -689,8 +719,9 @@ $$;
 -- ---- privileges ----
 
 grant execute on routine report_panels, job_counts, pass_counts, figure_counts, critic_summary,
-	critic_figures, top_issues, latest_overruling, top_issues_shown, review_causes, arms,
-	overruled_counts, critic_input, count_released_outputs, count_stopped_emails, person_counts
+	critic_figures, top_issues, latest_overruling, issue_counts, issue_example, review_causes,
+	arms, critic_input, has_released_nothing, count_released_outputs, count_stopped_emails,
+	count_queued_outputs, person_counts
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_period to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost,

@@ -417,6 +417,13 @@ returns setof daily_rollup language sql stable as $$
 		else true end
 $$;
 
+-- The jobs that pass rates and stop reasons cover. `kind` is the outcome, and `item` the reason.
+create or replace function rated_ends(of_batch text, of_profile text)
+returns setof daily_rollup language sql stable as $$
+	select * from draftmill.quality_rollups('end', of_batch, of_profile)
+	where not draftmill.is_canceled_or_superseded(item)
+$$;
+
 -- How many finished jobs have the profile's standard text, and how many have a model's text.
 -- Replaced and canceled jobs are left out. If @of_batch is set, only its jobs count.
 create or replace function text_counts(of_batch text)
@@ -549,7 +556,7 @@ grant execute on routine rollup_is_due, process_rollup_queue, drain_rollup_queue
 	to draftmill_worker, draftmill_operator;
 grant execute on routine try_process_rollup_queue to draftmill_worker;
 grant execute on routine pending_rollups, rollups, counted_rollups, quality_rollups,
-	replaced_measure, batch_rollups, text_counts
+	replaced_measure, batch_rollups, text_counts, rated_ends
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine is_counted_release, counted_writer_of, is_recounting_flags, kept_outcome
 	to draftmill_worker, draftmill_operator, draftmill_reader;

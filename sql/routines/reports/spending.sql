@@ -54,8 +54,7 @@ returns setof daily_rollup language plpgsql stable security definer
 set search_path = draftmill, pg_temp set work_mem = '32MB' set enable_bitmapscan = off
 set enable_nestloop = off as $$
 declare
-	runs constant int8multirange :=
-		(select range_agg(int8range(number, number + 1)) from unnest(numbers) number);
+	runs constant int8multirange := runs_of(numbers);
 begin
 	return query
 	select batch collate "C", 'spend' collate "C", case

@@ -1,5 +1,4 @@
--- The web UI's dashboard and its page about spending. "Metrics" in config/manual/database.md
--- defines their figures.
+-- The progress bars of the web UI's dashboard.
 
 -- Returns the segments of the progress bar of batch @name.
 --   stage   The state of the jobs. For jobs that have an email, the email's state is used instead.
@@ -81,75 +80,6 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	where n > 0
 $$;
 
--- The totals of @costs and a stacked bar chart of them, or null if there are none. A bar is a day,
--- or a month if the period from @first_day to @last_day is over 92 days. The four most expensive
--- models each have their own `series`, and the others share the fifth.
-create or replace function spending_chart(costs v_daily_cost[], first_day date, last_day date)
-returns json language sql stable set search_path = draftmill as $$
-	with models as materialized (
-		select model, sum(cost_usd) as usd,
-			least(row_number() over (order by sum(cost_usd) desc, model), 5)
-				as series
-		from unnest(costs)
-		group by model
-	),
-	bar_width as (
-		select unit, ('1 ' || unit)::interval as step
-		from (select case when last_day - first_day < 92
-			then 'day' else 'month' end as unit) chosen
-	),
-	-- The positions on the x-axis, including those without a bar.
-	slots as materialized (
-		select start::date, unit,
-			(start + step)::date as next_start,
-			row_number() over (order by start) - 1 as x
-		from bar_width
-		cross join lateral generate_series(
-			date_trunc(unit, first_day::timestamp),
-			last_day::timestamp, step) start
-	),
-	segments as (
-		select date_trunc((select unit from bar_width), day::timestamp)::date
-				as start,
-			series, sum(cost_usd) as usd
-		from unnest(costs)
-		join models using (model)
-		group by start, series
-	),
-	stacked as (
-		select *, sum(usd) over (partition by start order by series) - usd as y
-		from segments
-	),
-	bars as (
-		select x, greatest(start, first_day) as first_day,
-			unit, sum(usd) as usd,
-			least(last_day, next_start - 1) as last_day,
-			json_agg(json_build_object('series', series, 'y', y,
-				'height', usd) order by series) as parts
-		from stacked
-		join slots using (start)
-		group by x, start, next_start, unit
-	),
-	legend as (
-		select series, sum(usd) as usd,
-			case when count(*) = 1 then min(model) end as model
-		from models
-		group by series
-	)
-	select json_build_object(
-		'usd', sum(usd),
-		'first_day', first_day,
-		'last_day', last_day,
-		'n_slots', (select count(*) from slots),
-		'bars', (select json_agg(bars order by x) from bars),
-		'axis', chart_axis((select max(usd) from bars), 2, 0.0001, 'usd'),
-		'models', json_agg(models order by usd desc, model),
-		'legend', (select json_agg(legend order by series) from legend),
-		'purposes', (select json_agg(part) from spending_purposes(costs) part))
-	from models
-	having count(*) > 0
-$$;
-
 -- ---- privileges ----
 
-grant execute on routine batch_stages, spending_chart to draftmill_operator, draftmill_reader;
+grant execute on routine batch_stages to draftmill_operator, draftmill_reader;

@@ -1,30 +1,15 @@
 -- The web UI's quality page: the alerts, and daily charts of five metrics from reports/reports.sql.
 -- Reviewers may call ui_quality(), so it must return only totals, and nothing about a single job.
 
--- Returns a chart's y-axis as JSON, for values from 0 to @largest. The axis has @n_steps equal
--- intervals, whose size is a round number of at least @min_step. In the result, `top` is the
--- highest value on the axis, and each tick's `y` is its distance from the top, in percent.
-create or replace function chart_axis(largest numeric, n_steps int, min_step numeric, unit text)
-returns json language sql immutable as $$
-	select json_build_object('top', trim_scale(step * n_steps)::text, 'unit', unit,
-		'ticks', array(select json_build_object('y', 100 - 100.0 * i / n_steps,
-				'value', step * i, 'label', trim_scale(step * i
-					* case unit when 'percent' then 100 else 1 end)::text)
-			from generate_series(0, n_steps) i))
-	from greatest(largest / n_steps, min_step) as exact,
-		power(10, floor(log(exact))) as magnitude,
-		lateral (select ceil(exact / magnitude) * magnitude as step) rounded
-$$;
-
 -- The points of the quality charts: one row for each series and day from @first_day on. A row with
 -- a null day covers the whole period. If @of_profile is set, only that profile's jobs count.
 create or replace function quality_values(of_profile text, first_day date)
 returns table (series text, day date, value numeric) language sql stable as $$
 	select ending, day, sum(n)
-	from quality_rollups('end', null, of_profile), lateral (select case
+	from rated_ends(null, of_profile), lateral (select case
 		when item = 'high_stakes' then item when has_passed(kind, item) then 'passed'
 		else kind end as ending) e
-	where day >= first_day and not is_canceled_or_superseded(item)
+	where day >= first_day
 	group by ending, rollup (day) having sum(n) > 0
 	union all
 	select draft, day, sum(n * fails::int) / sum(n)
@@ -88,8 +73,8 @@ create or replace function quality_reasons(of_profile text, first_day date)
 returns table (reason text, n numeric, share numeric, has_passed boolean)
 language sql stable as $$
 	select item, sum(n), sum(n) / sum(sum(n)) over (), bool_and(has_passed(kind, item))
-	from quality_rollups('end', null, of_profile)
-	where day >= first_day and not is_canceled_or_superseded(item)
+	from rated_ends(null, of_profile)
+	where day >= first_day
 	group by item having sum(n) > 0 order by 2 desc, 1
 $$;
 
@@ -154,4 +139,4 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine ui_quality to draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine chart_axis, chosen_period to draftmill_operator, draftmill_reader;
+grant execute on routine chosen_period to draftmill_operator, draftmill_reader;

@@ -122,6 +122,7 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/reports, flags) \
 	X(routines/reports, rollups) \
 	X(routines/reports, batch_totals) \
+	X(routines/reports, charts) \
 	X(routines/reports, judge) \
 	X(routines/reports, comparison) \
 	X(routines/reports, reports) \

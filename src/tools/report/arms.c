@@ -1,9 +1,10 @@
 /*
  * tools/report/arms.c - compares the A/B arms of the profiles that have some.
  */
-#include "report.h"
+#include "arms.h"
 
 #include "base/core/array.h"
+#include "layout.h"
 
 #define VERSION "{profile}[ {arm}] {version.6}"
 

@@ -1,7 +1,7 @@
 /*
  * tools/report/layout.c - the headings, notes and tables of a report.
  */
-#include "report.h"
+#include "layout.h"
 
 #include <sys/param.h>
 

@@ -1,50 +1,22 @@
 /*
- * cmd/report.c - `draftmill report` shows outcomes, cost and quality metrics, or the drift alerts.
+ * tools/report/report.c - reads the figures of `draftmill report`.
  *
- * One query, report_metrics, returns all metrics as JSON from a single snapshot, and
- * config/manual/database.md defines the main ones. The files in report/ only format them.
+ * A report is one JSON object. It combines the outcomes and the spending, which the web UI shows
+ * too, with the metrics that config/manual/database.md defines. summary.c formats it.
  */
 #include "tools/report/report.h"
 
+#include "io/db/snapshot.h"
+#include "summary.h"
 #include "tools/eval/comparison.h"
+#include "tools/report/outcomes.h"
+#include "tools/report/spending.h"
 
 enum { RETIREMENTS_BYTES_MAX = 1 << 20 };
 
-/* ---- alerts ---- */
+#define NO_JOBS "--batch: no jobs found in this batch"
 
-static void put_alerts(const struct json *answer, struct terminal *term)
-{
-	const struct json *alerts = json_get(answer, "alerts");
-	const struct json *profiles = json_get(answer, "profiles");
-
-	if (!json_size(alerts))
-		terminal_printf(term, "No alerts.\n");
-	terminal_fill_each(term, alerts,
-			   "*Alert {alert}*[ for profile {profile}]: {meaning}\n"
-			   "  Evidence  {finding}\n"
-			   "  Run       {command}\n"
-			   "  Fix       {fix}\n\n");
-	for (size_t i = 0; i < json_size(profiles); i++)
-		if (!member_bool(json_item(profiles, i), "has_enough"))
-			terminal_fill(term, json_item(profiles, i),
-				      "Profile {profile} has too few jobs for most alerts "
-				      "({n_jobs,} since {since}).\n");
-	if (!json_size(profiles))
-		terminal_printf(term, "No job has finished in the last 7 days.\n");
-	report_advice(term, json_get(answer, "advice"));
-}
-
-/* ---- the command ---- */
-
-static void warn_if_slow(struct context *ctx)
-{
-	if (json_bool(context_query(ctx, SQL(report_is_slow))))
-		terminal_error(NULL, 0, "draftmill report",
-			       "this will be slow because the rollups are behind; start a worker, "
-			       "or run `call draftmill.drain_rollup_queue()` in psql");
-}
-
-static int report_alerts(struct context *ctx)
+static const struct json *read_alerts(struct context *ctx)
 {
 	const struct settings *settings = &ctx->settings;
 	struct buf retirements = BUF(RETIREMENTS_BYTES_MAX);
@@ -56,85 +28,110 @@ static int report_alerts(struct context *ctx)
 			json_put_int(&o, settings->model[i].name.p,
 				     settings->model[i].retirement_ms);
 	json_close(&o, '}');
-	warn_if_slow(ctx);
-
-	const struct json *answer =
-		context_query(ctx, SQL(report_alerts), arena_take(ctx->a, &retirements).p);
-
-	command_print(ctx, ctx->args, answer, put_alerts);
-	return json_size(json_get(answer, "alerts")) ? EXIT_NO : EXIT_DONE;
+	return context_query(ctx, SQL(report_alerts), arena_take(ctx->a, &retirements).p);
 }
 
-static void report_metrics(struct context *ctx, const char *batch)
+/* Returns the total and the purposes, or NULL if nothing was spent. */
+static const struct json *read_spending(struct context *ctx, const struct report_options *options)
+{
+	const struct spending_filter filter = {
+		.batch = options->batch, .period = options->period, .is_all_time = true};
+	struct json *result;
+
+	context_check(ctx, spending_read(ctx->a, ctx->pg, &filter, &result, &ctx->err));
+	return json_get(context_keep(ctx, result), "spending");
+}
+
+static void put_member(struct json_out *o, const struct json *object, const char *key,
+		       const char *otherwise)
+{
+	const struct json *value = json_get(object, key);
+
+	json_put_raw(o, key, str_c(value ? "" : otherwise));
+	if (value)
+		json_print(value, o->buf);
+}
+
+/* @outcomes may be NULL. */
+static const struct json *combine(struct context *ctx, const struct json *outcomes,
+				  const struct json *metrics, const struct json *spending)
+{
+	static const char *const only_for_pages[] = {"n_revising", "n_closed", "n_aborted",
+						     "n_approved", NULL};
+	struct buf text = BUF(TERMINAL_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+	struct json *report;
+
+	json_open(&o, NULL, '{');
+	if (outcomes)
+		json_put_members(&o, outcomes, only_for_pages);
+	json_put_members(&o, metrics, (const char *const[]){NULL});
+	json_open(&o, "spending", '{');
+	put_member(&o, spending, "usd", "0");
+	put_member(&o, spending, "purposes", "null");
+	json_close(&o, '}');
+	json_close(&o, '}');
+	if (json_read(arena_take(ctx->a, &text), &report, &ctx->err) != JSON_OK)
+		context_fail_with(ctx, EXIT_SOFTWARE, &ctx->err);
+	return context_keep(ctx, report);
+}
+
+static const struct json *read_period(struct context *ctx, const struct report_options *options)
 {
 	const char *price = arena_int(ctx->a, ctx->settings.review_cost_micro_usd).p;
+	const struct json *metrics =
+		context_query(ctx, SQL(report_period), options->batch, price, options->period);
 
-	warn_if_slow(ctx);
-	const struct json *report = context_query(ctx, SQL(report_metrics), batch, price);
-
-	if (batch && member_int(report, "n_jobs") == 0)
-		context_fail(ctx, EXIT_DATA, "--batch: no jobs found in this batch");
-	command_print(ctx, ctx->args, report, report_text);
+	if (json_kind(metrics) != JSON_OBJECT)
+		context_fail(ctx, EXIT_DATA, NO_JOBS);
+	return combine(ctx, NULL, metrics, read_spending(ctx, options));
 }
 
-static void report_period(struct context *ctx, const char *batch, const char *period)
+static const struct json *read_totals(struct context *ctx, const struct report_options *options)
 {
-	static const char *const periods[] = {"week", "month", "year", NULL};
 	const char *price = arena_int(ctx->a, ctx->settings.review_cost_micro_usd).p;
+	struct json *outcomes;
 
-	if (str_among(str_c(period), periods) < 0)
-		context_fail(ctx, EXIT_USAGE, "--period: expected week, month or year");
-	warn_if_slow(ctx);
-	const struct json *report = context_query(ctx, SQL(report_period), batch, price,
-						  arena_printf(ctx->a, "this_%s", period).p);
+	context_check(ctx, outcomes_read(ctx->pg, options->batch, &outcomes, &ctx->err));
+	context_keep(ctx, outcomes);
+	if (options->batch && member_int(outcomes, "n_jobs") == 0)
+		context_fail(ctx, EXIT_DATA, NO_JOBS);
 
-	if (json_kind(report) != JSON_OBJECT)
-		context_fail(ctx, EXIT_DATA, "--batch: no jobs found in this batch");
-	command_print(ctx, ctx->args, report, report_period_text);
+	const int64_t n_outputs =
+		member_int(outcomes, "n_released") + member_int(outcomes, "n_held");
+	const struct json *metrics = context_query(ctx, SQL(report_metrics), options->batch, price,
+						   arena_int(ctx->a, n_outputs).p);
+
+	return combine(ctx, outcomes, metrics, read_spending(ctx, options));
 }
 
-static int run(struct context *ctx, const struct arguments *args)
+struct report report_read(struct context *ctx, const struct report_options *options)
 {
-	const char *batch = command_value(ctx->args, "batch"),
-		   *period = command_value(ctx->args, "period");
-	const bool wants_alerts = command_value(ctx->args, "alerts");
+	struct report report = {0};
 
-	if (batch && wants_alerts)
-		context_fail(ctx, EXIT_USAGE, "--alerts covers all batches; remove --batch");
-	if (period && wants_alerts)
-		context_fail(ctx, EXIT_USAGE, "--alerts covers the latest jobs; remove --period");
 	ctx->activity = ACTIVITY_READ;
-	if (wants_alerts)
-		return report_alerts(ctx);
-	if (period) {
-		report_period(ctx, batch, period);
-		return EXIT_DONE;
-	}
-
 	/* An evaluation is not in the rollups. Its report compares it with its baseline. */
-	const struct json *comparison =
-		batch ? context_query(ctx, SQL(comparison_result), batch) : NULL;
+	if (options->batch && !options->period && !options->wants_alerts)
+		report.figures = context_query(ctx, SQL(comparison_result), options->batch);
+	if (json_kind(report.figures) == JSON_OBJECT)
+		return (struct report){.figures = report.figures, .put_text = comparison_text};
 
-	if (json_kind(comparison) == JSON_OBJECT)
-		command_print(ctx, ctx->args, comparison, comparison_text);
-	else
-		report_metrics(ctx, batch);
-	return EXIT_DONE;
+	if (json_bool(context_query(ctx, SQL(report_is_slow))))
+		context_error(ctx,
+			      "this will be slow because the rollups are behind; start a worker, "
+			      "or run `call draftmill.drain_rollup_queue()` in psql");
+	context_check(ctx, snapshot_begin(ctx->pg, &ctx->err));
+	if (options->wants_alerts) {
+		report.figures = read_alerts(ctx);
+		report.put_text = report_alerts_text;
+		report.has_alerts = json_size(json_get(report.figures, "alerts")) > 0;
+	} else if (options->period) {
+		report.figures = read_period(ctx, options);
+		report.put_text = report_period_text;
+	} else {
+		report.figures = read_totals(ctx, options);
+		report.put_text = report_text;
+	}
+	context_check(ctx, snapshot_end(ctx->pg, &ctx->err));
+	return report;
 }
-
-static const struct option options[] = {
-	{"batch", "BATCH", "report only on this batch or evaluation"},
-	{"period", "PERIOD", "summarize this week, month or year"},
-	{"alerts", NULL, "print only alerts and advice; exit with 1 if any fires"},
-	{"json", NULL, "print all metrics as JSON"},
-	{.name = NULL},
-};
-
-const struct command report_command = {
-	.name = "report",
-	.usage = "[--batch BATCH] [--period PERIOD] [--alerts] [--json]",
-	.summary = "Show outcomes, cost and quality metrics",
-	.option = options,
-	.run = run,
-	.notes = "In `draftmill ui`, the pages Spending and Quality show the trends.",
-};

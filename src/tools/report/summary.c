@@ -2,12 +2,17 @@
  * tools/report/summary.c - prints a report: the counts, the totals, the top issues and the
  * decisions.
  */
-#include "report.h"
+#include "summary.h"
 
+#include "arms.h"
 #include "core/job/stakes.h"
 #include "core/loop/stop_reason.h"
+#include "io/db/query.h"
+#include "layout.h"
+#include "worth.h"
 
 #include <math.h>
+#include <sys/param.h>
 
 enum {
 	BATCH_NAME_BYTES = 48,
@@ -25,6 +30,20 @@ static void put_cancellations(struct terminal *term, const struct json *report)
 
 	for (size_t i = 0; i < json_size(reasons); i++)
 		terminal_fill(term, json_item(reasons, i), "  Canceled      {n,:11}  ({detail})\n");
+}
+
+static void put_unfinished(struct terminal *term, const struct json *report)
+{
+	const int64_t n_paused = MAX(0, member_int(report, "n_paused"));
+	const int64_t n_running = MAX(0, member_int(report, "n_running")) - n_paused;
+	struct buf number = BUF(2 * JSON_INT_BYTES);
+
+	if (n_running > 0) {
+		buf_number(&number, n_running);
+		terminal_printf(term, "  Running       %11s\n", number.p);
+	}
+	terminal_fill(term, report, "[  Paused        {n_paused,:11}\n]");
+	buf_release(&number);
 }
 
 static void put_jobs(struct terminal *term, struct arena *a, const struct json *report)
@@ -46,8 +65,8 @@ static void put_jobs(struct terminal *term, struct arena *a, const struct json *
 		"[  Needs review  {n_needs_review,:11}\n]"
 		"[  Rejected      {n_rejected,:11}\n]"
 		"[  Withdrawn     {n_withdrawn,:11}  (taken back, expired or batch canceled)\n]"
-		"[  Failed        {n_failed,:11}\n]"
-		"[  Running       {n_running,:11}\n]");
+		"[  Failed        {n_failed,:11}\n]");
+	put_unfinished(term, report);
 	put_cancellations(term, report);
 }
 
@@ -91,7 +110,8 @@ static void put_pass_rates(struct terminal *term, const struct json *counts)
 		      "stakes alone\n]");
 	if (isnan(first_rate))
 		report_note(term, "Version 0.1.0 did not record which of their drafts passed, and "
-				  "counts them under \"Not passed\". " RECOUNT_ADVICE);
+				  "counts them under \"Not passed\". To recount them, see "
+				  "\"Daily rollups\" in config/manual/database.md.");
 }
 
 static void put_people(struct terminal *term, const struct json *counts)
@@ -243,4 +263,26 @@ void report_period_text(const struct json *report, struct terminal *term)
 	report_spending(term, json_get(report, "spending"));
 	report_flags(term, a, report);
 	arena_free(a);
+}
+
+void report_alerts_text(const struct json *report, struct terminal *term)
+{
+	const struct json *alerts = json_get(report, "alerts");
+	const struct json *profiles = json_get(report, "profiles");
+
+	if (!json_size(alerts))
+		terminal_printf(term, "No alerts.\n");
+	terminal_fill_each(term, alerts,
+			   "*Alert {alert}*[ for profile {profile}]: {meaning}\n"
+			   "  Evidence  {finding}\n"
+			   "  Run       {command}\n"
+			   "  Fix       {fix}\n\n");
+	for (size_t i = 0; i < json_size(profiles); i++)
+		if (!member_bool(json_item(profiles, i), "has_enough"))
+			terminal_fill(term, json_item(profiles, i),
+				      "Profile {profile} has too few jobs for most alerts "
+				      "({n_jobs,} since {since}).\n");
+	if (!json_size(profiles))
+		terminal_printf(term, "No job has finished in the last 7 days.\n");
+	report_advice(term, json_get(report, "advice"));
 }

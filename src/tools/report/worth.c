@@ -2,9 +2,11 @@
  * tools/report/worth.c - prints where the money went, what became of the critic's flags, and
  * whether the loop is worth it. sql/routines/reports/flags.sql defines the figures.
  */
-#include "report.h"
+#include "worth.h"
 
 #include "base/core/array.h"
+#include "io/db/query.h"
+#include "layout.h"
 
 void report_spending(struct terminal *term, const struct json *spending)
 {

@@ -13,6 +13,7 @@
 #include "mailing/batch/control.h"
 #include "mailing/batch/release.h"
 #include "new_batch.h"
+#include "tools/report/outcomes.h"
 #include "ui/commands.h"
 #include "ui/job_view.h"
 #include "ui/passages.h"
@@ -83,15 +84,36 @@ static void put_texts(struct ui_request *req, const struct json *texts)
 	json_close(&req->data, ']');
 }
 
+static void put_outcomes(struct ui_request *req, const char *name, const struct json *batch)
+{
+	struct json *outcomes;
+	struct err err;
+
+	if (outcomes_read(req->pg, name, &outcomes, &err) != ST_OK) {
+		request_fail(req, &err);
+		return;
+	}
+	const char *json = request_json_text(req, outcomes).p;
+	const int64_t n_released = member_int(outcomes, "n_released");
+	const bool is_held = str_is(member_str(batch, "hold"), "held");
+
+	json_put_int(&req->data, "n_released", n_released);
+	json_put_int(&req->data, "n_stopped", member_int(outcomes, "n_stopped_emails"));
+	json_put_bool(&req->data, "has_downloads",
+		      n_released > 0 || (member_int(batch, "n_finished") > 0 && !is_held));
+	request_put_json(req, "outcomes", request_query(req, SQL(ui_batch_outcomes), name, json));
+	request_put_json(req, "issues", request_query(req, SQL(ui_batch_issues), json));
+	request_put_json(req, "review_causes",
+			 request_query(req, SQL(ui_batch_review_causes), json));
+	json_free(outcomes);
+}
+
 static void put_batch(struct ui_request *req, const char *name, const struct json *batch)
 {
 	request_put(req, "query", request_link(req, "", "batch", name));
-	request_put_json(req, "outcomes", request_query(req, SQL(ui_batch_outcomes), name));
+	put_outcomes(req, name, batch);
 	put_next(req, name, batch);
 	put_texts(req, request_query(req, SQL(ui_batch_texts), name));
-	request_put_json(req, "review_causes",
-			 request_query(req, SQL(ui_batch_review_causes), name));
-	request_put_json(req, "issues", request_query(req, SQL(ui_batch_issues), name));
 	request_put_profiles(req, member_str(batch, "profile").p, NULL);
 	json_put_bool(&req->data, "has_outputs",
 		      request_query(req, SQL(rerun_source_of_batch), name));

@@ -225,6 +225,71 @@ def test_a_job_in_review_can_be_withdrawn_on_its_page(stack, olga):
     assert_counts(stack, olga)
 
 
+def outcomes_on_page(olga, batch):
+    labels = olga.get(f"/batch?name={batch}").texts_of("li")
+    return {m[1]: int(m[2]) for label in labels if (m := re.fullmatch(r"(\D+) (\d+)", label))}
+
+
+def outcomes_in_terminal(stack, batch):
+    summary = stack.draftmill("report", "--batch", batch).stdout.split("\n\n")[0]
+    return {label: int(n) for label, n in re.findall(r"(?m)^  (\D+?) +(\d+)", summary)}
+
+
+def test_the_report_and_the_page_agree_on_every_kind_of_outcome(stack, olga):
+    # PostgreSQL rejects this job's draft, so the job fails.
+    stack.sql("ALTER TABLE draftmill.draft ADD CHECK (1 / (strpos(body, 'R-failed') = 0)::int = 1)")
+    verdicts = ("approve", "reject", "revise")
+    rows = [row(id) for id in ("first", "second", "withdrawn", "failed")]
+    rows += [row("refined", scenario="forbidden")]
+    rows += [row(id, stakes="high") for id in (*verdicts, "undecided")]
+    submit_rows(stack, "held", [*rows, row("absent")])
+    drain(stack)
+    submit_rows(stack, "held", rows, "--complete")
+    stack.draftmill("withdraw", "withdrawn")
+    for verdict in verdicts:
+        decide(stack, review_of(stack, verdict), verdict, note="Be warmer.")
+    worker = start_calls(stack)
+    wait_until(lambda: count(stack, "review_end") == len(verdicts))
+    stack.draftmill("batch", "pause", "held")
+    submit_rows(stack, "held", [row("waiting")])
+
+    ended = {"Rejected": 1, "Failed": 1}
+    assert outcomes_in_terminal(stack, "held") == ended | {
+        "On hold": 4,
+        "Needs review": 1,
+        "Withdrawn": 1,
+        "Paused": 2,
+        "Canceled": 1,
+    }
+    assert outcomes_on_page(olga, "held") == ended | {
+        "First draft, no review needed": 2,
+        "Refined, no review needed": 1,
+        "Approved by a reviewer": 1,
+        "Needs review": 1,
+        "Being changed for a reviewer": 1,
+        "Withdrawn": 1,
+        "Canceled: row no longer in the file": 1,
+    }
+    report = output_of(stack, "report", "--batch", "held")
+    assert (report["n_running"], report["n_paused"]) == (2, 2)
+    stats = olga.get("/batch?name=held").text_of(".stats")
+    assert "{n_first} of {n_ended} jobs".format(**report["passed"]) in stats
+    assert "Needed a person {n} ".format(**report["needed_person"]) in stats
+    spending = olga.get("/spending?batch=held").text_of(".big").split()[0]
+    assert f"Spent          {spending};" in stack.draftmill("report", "--batch", "held").stdout
+
+    stack.draftmill("batch", "cancel", "held")
+    wait_until(lambda: not count(stack, "open_review") and not count(stack, "output_queue"))
+    finish_calls(stack, worker)
+    assert outcomes_in_terminal(stack, "held") == ended | {"Withdrawn": 8, "Canceled": 1}
+    assert outcomes_on_page(olga, "held") == ended | {
+        "Withdrawn": 5,
+        "Closed without a decision": 1,
+        "Canceled": 2,  # also the job that was being changed
+        "Canceled: row no longer in the file": 1,
+    }
+
+
 def test_a_batch_can_be_listed_without_having_a_job(stack, olga):
     submit_rows(stack, "first", [row("moved", stakes="high")])
     drain(stack)

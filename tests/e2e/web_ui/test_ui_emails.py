@@ -225,6 +225,16 @@ def test_a_batch_says_why_its_emails_wait(stack, olga):
     olga.follow(olga.post("/batch/cancel", page))
 
 
+def test_the_page_and_the_command_warn_alike_if_all_jobs_were_lost(stack, olga):
+    Emails(stack, "sending", hold=True).write(reminder("sending-a"))
+    stack.sql("SELECT draftmill.pause_batch('all-lost', 'lost_commits')")
+    page = olga.get("/batch?name=all-lost")
+    assert "Pending jobs may have been sent" in page.text_of("#resume")
+    listed = json.loads(stack.draftmill("batch", "--json", check=False).stdout)
+    assert [one["may_resend"] for one in listed if one["batch"] == "all-lost"] == [True]
+    olga.follow(olga.post("/batch/cancel", page))
+
+
 def test_the_release_page_says_what_will_be_sent(stack, relay, olga):
     def outlook():
         return olga.get("/batch/release?name=june").text_of("#outlook")

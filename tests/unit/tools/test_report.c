@@ -2,7 +2,7 @@
  * tests/unit/tools/test_report.c - the metrics that `draftmill report` loads and prints.
  * tests/data/report/NAME.json must print as the golden file NAME.txt.
  */
-#include "tools/report/report.h"
+#include "tools/report/summary.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,6 +17,7 @@
 #include "database.h"
 #include "golden.h"
 #include "io/db/query.h"
+#include "tools/report/outcomes.h"
 
 /* ---- as text ---- */
 
@@ -188,8 +189,8 @@ static struct json *load(const char *batch)
 	struct json *figures = NULL;
 	struct err err = {0};
 
-	if (query_json(pg, SQL(report_metrics), QUERY_PARAMS(batch, "1500000"), &figures, &err) !=
-	    ST_OK)
+	if (query_json(pg, SQL(report_metrics), QUERY_PARAMS(batch, "1500000", "0"), &figures,
+		       &err) != ST_OK)
 		fail_msg("%s", err.text);
 	pg_free(pg);
 	return figures;
@@ -218,18 +219,30 @@ static void assert_number(const struct json *object, const char *key, int64_t wa
 		fail_msg("%s is %lld, not %lld", key, (long long)got, (long long)want);
 }
 
+static void assert_jobs(const char *batch, int n_jobs, int n_running)
+{
+	struct pg *pg = connect_reader();
+	struct json *outcomes;
+	struct err err;
+
+	assert_int_equal(outcomes_read(pg, batch, &outcomes, &err), ST_OK);
+	assert_number(outcomes, "n_jobs", n_jobs);
+	assert_number(outcomes, "n_running", n_running);
+	json_free(outcomes);
+	pg_free(pg);
+}
+
 static void a_batch_counts_its_own_jobs(void **state)
 {
 	struct json *r = load("b");
 
-	assert_number(r, "n_jobs", 21);
-	assert_number(r, "n_running", 1);
+	assert_jobs("b", 21, 1);
 	assert_int_equal(json_size(json_get(r, "outcomes")), 1);
 	assert_number(json_item(json_get(r, "outcomes"), 0), "n", 20);
 	assert_number(json_item(json_get(r, "dead_letters"), 0), "n", 1);
 	json_free(r);
 	r = load(NULL);
-	assert_number(r, "n_jobs", 22);
+	assert_jobs(NULL, 22, 1);
 	assert_number(json_item(json_get(r, "outcomes"), 0), "n", 21);
 	json_free(r);
 }
