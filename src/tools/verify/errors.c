@@ -1,7 +1,7 @@
 /*
  * tools/verify/errors.c - prints the errors that verify_run() found.
  */
-#include "errors.h"
+#include "tools/verify/errors.h"
 
 #include "core/record/row.h"
 #include "io/db/query.h"
