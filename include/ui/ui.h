@@ -9,9 +9,7 @@
 
 #include "base/core/err.h"
 
-/* This is in the environment of the commands that the web UI runs. */
-#define UI_CHILD_VARIABLE "STARTED_BY_DRAFTMILL_UI"
-
+struct flag;
 struct settings;
 struct ui;
 
@@ -24,11 +22,11 @@ struct ui_setup {
 	bool is_published;		  /* see ui/access.c; `listen` may then be any address */
 	const char *name;
 	const char *name_header;
-	struct str secret;	     /* optional */
-	struct str login_token;	     /* optional; the user in `name` must log in with it */
-	const char *origin;	     /* the public origin; if NULL, the Host header is used */
-	const char **setting_option; /* options that give a command these settings */
-	int n_setting_option;
+	struct str secret;	 /* optional */
+	struct str login_token;	 /* optional; the user in `name` must log in with it */
+	const char *origin;	 /* the public origin; if NULL, the Host header is used */
+	const struct flag *flag; /* those that `settings` was read with */
+	int n_flag;
 };
 
 /* Starts the server threads, which run until ui_free(). ST_INVALID: the setup, the schema or the
@@ -39,5 +37,10 @@ void ui_free(struct ui *);
 void ui_tick(struct ui *);
 /* Includes the login token, so it must not be logged. Valid until ui_free(). */
 const char *ui_address(const struct ui *);
+
+/* The web UI reads an upload in a child process, `draftmill UI_SUBMIT_WORD [SETTINGS_PATH]`. main()
+ * passes that on to this function, which returns the exit status. */
+#define UI_SUBMIT_WORD "--submit-for-ui"
+int ui_serve_submit(const char *settings_path);
 
 #endif

@@ -31,7 +31,7 @@ int command_flush(int exit_status)
 
 static void print_options(const struct option *option)
 {
-	for (; option && option->text; option++) {
+	for (; option && option->name; option++) {
 		char left[NAME_BYTES_MAX];
 		snprintf(left, sizeof(left), "--%s%s%s", option->name, option->value ? " " : "",
 			 option->value ? option->value : "");

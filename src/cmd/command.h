@@ -16,7 +16,7 @@
 struct option {
 	const char *name;  /* without "--"; NULL ends a list */
 	const char *value; /* its placeholder in the help, such as "FILE", or NULL */
-	const char *text;  /* at most 56 columns; NULL: it is retired, and ends the help's list */
+	const char *text;  /* at most 56 columns */
 };
 
 /* The command line of one run. */

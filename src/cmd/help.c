@@ -214,7 +214,7 @@ static void put_term(const char *name, const char *value)
 
 static void put_options(struct arena *a, const struct option *option)
 {
-	for (; option && option->text; option++) {
+	for (; option && option->name; option++) {
 		put_term(arena_printf(a, "--%s", option->name).p, option->value);
 		put_paragraph(option->text, "\n");
 	}
@@ -287,7 +287,7 @@ static void put_man(struct arena *a)
 static void put_words_of(const struct command *command)
 {
 	printf("\t\"%s\") words+=' ", command->name);
-	for (const struct option *o = command->option; o && o->text; o++)
+	for (const struct option *o = command->option; o && o->name; o++)
 		printf("--%s ", o->name);
 	for (const struct option *o = command_common_options; o->name; o++)
 		printf("--%s%s", o->name, o[1].name ? " " : "");

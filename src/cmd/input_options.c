@@ -7,9 +7,9 @@
 #include "base/time/timestamp.h"
 #include "core/job/job.h"
 
-enum row_format input_options_format(struct context *ctx)
+enum row_format input_options_format(struct context *ctx, const struct arguments *args)
 {
-	const struct str format = str_c(command_value(ctx->args, "format"));
+	const struct str format = str_c(command_value(args, "format"));
 
 	if (format.p && !str_is(format, "csv") && !str_is(format, "jsonl"))
 		context_fail(ctx, EXIT_USAGE, "--format: expected csv or jsonl");
@@ -17,10 +17,10 @@ enum row_format input_options_format(struct context *ctx)
 }
 
 /* A scheduler passes a timestamp, because its date may be another than that of time_zone. */
-struct str input_options_today(struct context *ctx)
+struct str input_options_today(struct context *ctx, const struct arguments *args)
 {
 	const char *zone = ctx->settings.time_zone;
-	struct str day = str_c(command_value(ctx->args, "today"));
+	struct str day = str_c(command_value(args, "today"));
 	int64_t at_ms;
 
 	if (!day.p)

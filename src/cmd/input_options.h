@@ -19,11 +19,11 @@
 	"others are variables. See config/manual/input.md for details."
 /* clang-format on */
 
-/* Reads --format, and dies if it is wrong. */
-enum row_format input_options_format(struct context *);
+/* Reads --format, and fails if it is wrong. */
+enum row_format input_options_format(struct context *, const struct arguments *);
 
-/* Returns the day of --today as job_day() would, or else the absent string. Dies if it is wrong, or
- * in the future. */
-struct str input_options_today(struct context *);
+/* Returns the day of --today as job_day() would, or else the absent string. Fails if it is wrong,
+ * or in the future. */
+struct str input_options_today(struct context *, const struct arguments *);
 
 #endif

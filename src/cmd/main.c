@@ -16,6 +16,7 @@
 #include "io/kafka/consumer.h"
 #include "io/llm/client.h"
 #include "mailing/send/message.h"
+#include "ui/ui.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -215,6 +216,8 @@ static int run(int argc, char **argv)
 		print_version();
 		return EXIT_DONE;
 	}
+	if (strcmp(*word, UI_SUBMIT_WORD) == 0)
+		return ui_serve_submit(word[1]);
 	int n_words;
 	const bool is_help_command = strcmp(*word, "help") == 0; /* as in `draftmill help submit` */
 	const struct command *command = is_help_command ? command_named(word + 1, &n_words) : NULL;

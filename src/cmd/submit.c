@@ -1,190 +1,206 @@
 /*
- * cmd/submit.c - `draftmill submit` sends jobs from CSV or JSON lines to the job topic.
- * submit_run() runs the steps in submit/, which submit/submit.h lists.
+ * cmd/submit.c - `draftmill submit` sends jobs from CSV or JSON lines to the job topic, and prints
+ * what became of each row.
  */
 #include "mailing/submit/submit.h"
 
+#include "base/core/array.h"
 #include "base/number/decimal.h"
-#include "base/os/clock.h"
 #include "base/time/duration.h"
-#include "cmd/input_options.h"
-#include "core/job/variables.h"
-#include "mailing/batch/wait.h"
+#include "input_options.h"
+#include "mailing/batch/addresses.h"
+#include "mailing/batch/kinds.h"
 
-#include <errno.h>
 #include <limits.h>
-#include <stdlib.h>
+#include <stdio.h>
 #include <sys/param.h>
-#include <unistd.h>
 
-enum { WAIT_SECONDS_MAX = 30 * DAY_S, COUNTS_BYTES_MAX = 128 << 20 };
-
-/* ---- what the steps share ---- */
-
-const char *submit_file_name(const struct submit *s, int file)
-{
-	return strcmp(s->config->file[file], "-") == 0 ? "stdin" : s->config->file[file];
-}
-
-void submit_log(struct submit *s, const struct item *item, const char *what, const char *why)
-{
-	progress_clear(&s->ctx->progress);
-	terminal_error(item ? submit_file_name(s, item->file) : NULL, item ? item->row_no : 0, what,
-		       why);
-}
-
-struct str submit_today(const struct submit *s)
-{
-	return job_day(s->arena, clock_unix_ms(), s->config->settings->time_zone);
-}
-
-struct str submit_place(const struct err *why, bool *is_variable)
-{
-	static const char variables[] = "variables.";
-
-	*is_variable = str_starts(err_place(why), variables);
-	return str_sub(err_place(why), *is_variable ? strlen(variables) : 0, SIZE_MAX);
-}
-
-const struct binding *submit_binding(const struct input *input, struct str place, bool is_variable)
-{
-	for (int i = 0; input && i < input->n_binding; i++)
-		if ((input->binding[i].kind != BINDING_MEMBER) == is_variable &&
-		    variable_is_under(place, input->binding[i].name))
-			return &input->binding[i];
-	return NULL;
-}
-
-struct str submit_variable(struct submit *s, const struct profile *profile, const struct job *job,
-			   enum variable_type type)
-{
-	struct json *variables = NULL;
-	struct str text = {0};
-
-	if (job->originals.p && json_read_exact(job->originals, &variables, NULL) == JSON_OK)
-		for (int i = 0; i < profile->n_variable && !text.n; i++)
-			if (profile->variable[i].value.type == type)
-				text = member_str(variables, profile->variable[i].name.p);
-	text = arena_str(s->arena, text.n ? str_trim(text) : str_c(NULL));
-	json_free(variables);
-	return text;
-}
-
-/* ---- the run ---- */
-
-static void read_and_send(struct submit *s)
-{
-	const struct submit_config *config = s->config;
-
-	record_begin(s);
-	submit_read(s);
-	accidents_check(s);
-	notices_print(s);
-	plan_finish(s);
-	if (!config->is_dry_run && s->counts->forecast.n_jobs)
-		submit_check_topic(s);
-	record_submission(s);
-	tally_items(s);
-	if (config->is_dry_run) {
-		s->counts->affects_doubts = doubts_have_effect(s);
-		return;
-	}
-	progress_clear(&s->ctx->progress);
-	if (s->counts->forecast.n_jobs || config->has_budget)
-		plan_print_forecast(&s->counts->forecast, stderr);
-	submit_send(s);
-}
-
-static void count_ends(struct submit *s, const char *batch)
-{
-	struct submit_counts *counts = s->counts;
-	const struct profile *profile = s->config->profile;
-	const char *backfill = profile->once_per == ONCE_PER_CHANGE ? profile->name.p : NULL;
-	const struct json *result =
-		context_query(s->ctx, SQL(submit_result), batch, s->number, backfill);
-
-	for (int i = 0; i < N_OUTCOMES; i++)
-		counts->n_outcome[i] =
-			MAX(0, member_int(json_get(result, "ended"), outcome_names[i]));
-	counts->n_standard = member_int(result, "standard");
-	counts->n_failed_requests = MAX(0, member_int(result, "failed_requests"));
-	counts->n_earlier_failed_requests = member_int(result, "earlier_failed_requests");
-	counts->n_released = member_int(result, "released");
-	counts->n_held = member_int(result, "held");
-	counts->is_canceled = member_bool(result, "is_canceled");
-	if (counts->is_canceled)
-		submit_log(s, NULL, batch, "this batch was canceled");
-	else if ((counts->n_open = member_int(result, "abandoned")) > 0)
-		submit_log(s, NULL, batch, "this batch was released before these jobs arrived");
-}
-
-static void await_batch(struct submit *s)
-{
-	static const char *const obstacles[] = {"paused", "interrupted", "dead_letter", NULL};
-	struct submit_counts *counts = s->counts;
-	struct wait wait = {.batch = s->config->defaults.batch.p,
-			    .goal = UNTIL_FINISHED,
-			    .obstacles = obstacles,
-			    .timeout_ms = s->config->timeout_ms};
-	const int64_t deadline_mono_ms = clock_mono_ms() + wait.timeout_ms;
-	int64_t n_paused = 0;
-
-	progress_clear(&s->ctx->progress);
-	s->ctx->consequence = "the jobs were submitted, but their progress is unknown";
-	/* Replacements may have stayed in the batches of their jobs. */
-	for (const char *const *other = hold_other_batches(s); wait.batch; wait.batch = *other++) {
-		wait_for_batch(s->ctx, &wait);
-		if (wait.batch == s->config->defaults.batch.p)
-			count_ends(s, wait.batch);
-		wait_explain(&wait);
-		counts->n_dead += wait_count(&wait, "dead_letter");
-		counts->n_open += wait.n_left - wait_count(&wait, "dead_letter");
-		n_paused += wait_count(&wait, "paused");
-		if (wait.timeout_ms)
-			wait.timeout_ms = MAX(1, deadline_mono_ms - clock_mono_ms());
-	}
-	counts->is_paused = counts->n_open == n_paused;
-}
-
-void submit_run(struct context *ctx, const struct submit_config *config,
-		struct submit_counts *counts)
-{
-	const struct settings *settings = config->settings;
-	const struct profile *profile = config->profile;
-	struct submit s = {.ctx = ctx,
-			   .config = config,
-			   .counts = counts,
-			   .arena = ctx->a,
-			   .topic = config->topic,
-			   .end = &s.first,
-			   .look_alikes_end = &s.look_alikes,
-			   .began_mono_ms = clock_mono_ms()};
-
-	*counts = (struct submit_counts){.kinds.arena = ctx->a, .addresses = ADDRESSES(ctx->a)};
-	if (!s.topic.p)
-		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
-	s.day = config->defaults.today.p ? config->defaults.today : submit_today(&s);
-	s.is_past = str_cmp(s.day, submit_today(&s)) < 0;
-	s.is_late = job_line_is_late(s.day, submit_today(&s));
-	ctx->activity = ACTIVITY_REPEATABLE;
-	ctx->consequence = "nothing was submitted";
-	if ((config->batch_api || profile->batch_api) &&
-	    !profile_offers_batch_api(profile, &ctx->err))
-		context_fail_with(ctx, EXIT_CONFIG, &ctx->err);
-	context_connect(ctx);
-	plan_open(&s);
-	doubts_open(&s);
-	read_and_send(&s);
-	doubts_close(&s);
-	(void)fclose(s.spool);
-	if (config->wait && !config->is_dry_run)
-		await_batch(&s);
-	ctx->consequence = NULL;
-	progress_clear(&ctx->progress);
-	rows_forget(&s);
-}
+enum { WAIT_SECONDS_MAX = 30 * DAY_S };
 
 /* ---- the result ---- */
+
+struct part {
+	const char *key, *text; /* the text follows the count, unless that is 0 */
+};
+
+static void put_parts(const struct json *counts, const struct part *part, struct terminal *term)
+{
+	const char *separator = ": ";
+
+	for (; part->key; part++) {
+		if (!member_int(counts, part->key))
+			continue;
+		terminal_printf(term, "%s", separator);
+		terminal_fill(term, json_get(counts, part->key), "{,} ");
+		terminal_fill(term, counts, part->text);
+		separator = ", ";
+	}
+	terminal_printf(term, "\n");
+}
+
+static void put_filtered_by(const struct json *columns, struct terminal *term)
+{
+	for (size_t i = 0; i < json_size(columns); i++) {
+		const struct json *column = json_item(columns, i),
+				  *values = json_get(column, "values");
+
+		terminal_fill(term, column, "Filtered out by {column}: ");
+		for (size_t k = 0; k < json_size(values); k++) {
+			terminal_printf(term, "%s", k ? ", " : "");
+			terminal_fill(term, json_item(values, k), "{value|empty} ({rows,})");
+		}
+		terminal_fill(term, column,
+			      json_size(values) ? "[, others ({others,})]\n" : "{rows,#row}\n");
+	}
+}
+
+/* Says who is written to although they have an output, or although a person stopped their last. */
+static void put_recipients(const struct json *counts, bool is_forecast, struct terminal *term)
+{
+	const int64_t n_skipped = member_int(counts, "needs_again_released"),
+		      n_second = member_int(counts, "second") - n_skipped;
+	const struct json *ids = json_get(counts, "declined_ids");
+
+	if (n_second)
+		terminal_printf(term, "%lld row%s %s get a second output.\n", (long long)n_second,
+				plural(n_second), is_forecast ? "would" : "will");
+	if (!ids)
+		return;
+	terminal_fill(term, counts,
+		      "New, but rejected or withdrawn last time: {declined_last_time,#row} (");
+	for (size_t i = 0; i < json_size(ids); i++)
+		terminal_fill(term, json_item(ids, i), i ? ", {}" : "{}");
+	terminal_fill(term, counts, "[ and {declined_unnamed,} more])\n");
+}
+
+/* Names each batch, unless the input reaches only the one that it was submitted to. */
+static void put_batches(const struct json *batches, struct terminal *term)
+{
+	static const struct part effects[] = {{"replaced", "replaced"},
+					      {"canceled", "canceled"},
+					      {"absent", "not in the input, and kept"},
+					      {"waiting", "waiting"},
+					      {NULL, NULL}};
+
+	for (size_t i = 0; i < json_size(batches); i++) {
+		const struct json *batch = json_item(batches, i);
+
+		if (json_size(batches) == 1 && member_bool(batch, "is_own"))
+			break;
+		terminal_fill(term, batch, "In batch {batch}");
+		put_parts(batch, effects, term);
+	}
+}
+
+static void put_doubts(const struct json *counts, struct terminal *term)
+{
+	const struct json *batches = json_get(counts, "batches");
+
+	terminal_fill(
+		term, counts,
+		"[For review, because another row for the address has opted out: "
+		"{opted_out,#row}\n]"
+		"[For review, because the input has another version: {conflicting,#row}\n]"
+		"[Taken for a known id that is spelled differently: {look_alike,#row}\n]"
+		"[Waiting for a person: {waiting,#unsent email}. The input drops or lacks "
+		"nearly all released rows, which may only mean that the export omits them.\n]");
+	for (size_t i = 0; i < json_size(batches); i++)
+		if (member_int(json_item(batches, i), "waiting"))
+			terminal_fill(term, json_item(batches, i),
+				      "  draftmill batch resume '{batch}'    # sends them\n"
+				      "  draftmill batch cancel '{batch}'    # stops them\n");
+}
+
+static void put_advice(const struct json *counts, struct terminal *term)
+{
+	const int64_t n_changed = member_int(counts, "replacing") + member_int(counts, "updated");
+	const int64_t n_unchanged =
+		member_int(counts, "unchanged") + member_int(counts, "up_to_date");
+
+	terminal_fill(term, counts, "[Replacements stay in batch {replacement_batch}.\n]");
+	if (n_changed)
+		terminal_fill(
+			term, counts,
+			n_changed > 1 && n_changed > n_unchanged
+				? "[Most changed rows have a new \"{changed_column}\". If "
+				  "that changes in every export, each one is paid for again.\n]"
+				: "[Most changed rows have a new \"{changed_column}\".\n]");
+	terminal_fill(term, counts,
+		      "[Some rows are skipped because the profile {other_profile} wrote them. If "
+		      "these are different outputs, give this profile a `campaign` of its own.\n]");
+	terminal_fill(term, counts,
+		      "[Skipped although their email failed: {released_email_failed,#row}. Correct "
+		      "the address, or use `draftmill send retry`.\n]");
+	if (member_int(counts, "outdated"))
+		terminal_printf(term, "To write a new output whenever a row changes, set "
+				      "`once_per: change` in the profile.\n");
+	else if (member_int(counts, "needs_again") && !member_int(counts, "up_to_date") &&
+		 !member_int(counts, "new") && !n_changed && !member_int(counts, "again") &&
+		 !member_int(counts, "not_again"))
+		terminal_printf(term, "To write the same rows again, add --again.\n");
+}
+
+static void put_counts(const struct json *counts, bool is_forecast, struct terminal *term)
+{
+	const struct part rows[] = {
+		{"new", "new"},
+		{"updated", "changed"},
+		{"replacing", member_int(counts, "replacing") == 1 ? "replaces a pending output"
+								   : "replace a pending output"},
+		{"retried", "retried after a failed request"},
+		{"again", "written again"},
+		{"unchanged", "pending and unchanged"},
+		{"released", "already released[ ({released_changed,} changed since)]"},
+		{"rejected", "rejected before"},
+		{"withdrawn", "withdrawn before"},
+		{"failed", "failed before"},
+		{"expired", "expired"},
+		{"erased", "erased"},
+		{"foreign", "pending under another profile"},
+		{"repeated", "repeated in the input"},
+		{"later_day", "left alone for a job of a later day"},
+		{"filtered", "filtered out[ ({filtered_released,} already released)]"},
+		{"invalid", "invalid[ ({invalid_released,} already released)]"},
+		{NULL, NULL}};
+	static const struct part canceled[] = {
+		{"canceled_filtered", "filtered out"},
+		{"canceled_invalid", "invalid"},
+		{"canceled_absent", "no longer in the input"},
+		{"canceled_earlier", "in review in an earlier batch and now filtered out"},
+		{NULL, NULL}};
+	const int64_t n_read = member_int(counts, "read"),
+		      n_canceled = member_int(counts, "canceled");
+
+	terminal_fill(term, counts, "[{grouped_rows,} rows in ]{read,} ");
+	terminal_printf(term, "%s%s", json_get(counts, "grouped_rows") ? "group" : "row",
+			plural(n_read));
+	put_parts(counts, rows, term);
+	if (json_get(counts, "kinds"))
+		kinds_put_counts(member_int(json_get(counts, "kinds"), "standard"),
+				 member_int(json_get(counts, "kinds"), "model"), term);
+	terminal_fill(term, counts,
+		      "[Filtered out of the other groups: {filtered_in_groups#row}\n]");
+	put_filtered_by(json_get(counts, "filtered_by"), term);
+	if (n_canceled) {
+		terminal_fill(term, counts, "{canceled,} pending output");
+		terminal_printf(term, "%s %s canceled", plural(n_canceled),
+				is_forecast	  ? "would be"
+				: n_canceled == 1 ? "is"
+						  : "are");
+		put_parts(counts, canceled, term);
+	}
+	terminal_fill(term, counts,
+		      is_forecast ? "[Unsent emails that would be stopped: {stopped_emails,}\n]"
+				  : "[Unsent emails that are stopped: {stopped_emails,}\n]");
+	put_batches(json_get(counts, "batches"), term);
+	put_doubts(counts, term);
+	terminal_fill(term, counts, "[Not canceled: {spared,#pending output} of a later day\n]");
+	terminal_fill(term, counts,
+		      "[Still open in earlier batches: {earlier_reviews,#review}. Reject any "
+		      "that are out of date.\n]");
+	put_recipients(counts, is_forecast, term);
+	put_advice(counts, term);
+}
 
 static void put_next_steps(const struct json *counts, struct terminal *term)
 {
@@ -201,7 +217,7 @@ static void put_next_steps(const struct json *counts, struct terminal *term)
 
 static void put_text(const struct json *counts, struct terminal *term)
 {
-	tally_put_text(counts, false, term);
+	put_counts(counts, false, term);
 	terminal_fill(term, counts, "[NOT SUBMITTED: {undelivered#job}\n]");
 	if (!json_get(counts, "ended")) {
 		if (member_bool(counts, "hold"))
@@ -232,228 +248,114 @@ static void put_text(const struct json *counts, struct terminal *term)
 	}
 }
 
-static void put_forecast(struct json_out *o, const struct forecast *forecast)
-{
-	json_open(o, "forecast", '{');
-	json_put_int(o, "jobs", forecast->n_jobs);
-	if (forecast->n_standard)
-		json_put_int(o, "standard_jobs", forecast->n_standard);
-	json_put_usd(o, "max_usd", forecast->most_micro_usd);
-	json_put_usd(o, "expected_usd", forecast->probable_micro_usd);
-	json_put_usd(o, "max_first_drafts_usd", forecast->worst_drafts_micro_usd);
-	if (forecast->draft_tokens) {
-		json_open(o, "assumed", '{');
-		json_put_int(o, "draft_tokens", forecast->draft_tokens);
-		json_put_int(o, "fixed_one_in", ESTIMATE_FIXED_ONE_IN);
-		json_close(o, '}');
-	}
-	budget_put(forecast, o);
-	batch_api_put(forecast, o);
-	json_close(o, '}');
-}
-
-static struct str counts_json(struct arena *a, const struct submit_config *config,
-			      struct submit_counts *counts)
-{
-	struct buf text = BUF(COUNTS_BYTES_MAX);
-	struct json_out o = {.buf = &text};
-
-	json_open(&o, NULL, '{');
-	json_put_int(&o, "read", counts->n_read);
-	if (counts->n_rows > counts->n_read)
-		json_put_int(&o, "grouped_rows", counts->n_rows);
-	json_put_int(&o, "sent", counts->n_sent);
-	tally_put(counts, &o);
-	json_put_int(&o, "undelivered", counts->n_undelivered);
-	if (counts->kinds.has_standard)
-		json_put_raw(&o, "kinds", kinds_json(&counts->kinds));
-	if (counts->forecast.is_held) {
-		json_put_bool(&o, "hold", true);
-		json_put_str(&o, "held_batch", counts->held_batch);
-	}
-	if (config->is_dry_run) {
-		put_forecast(&o, &counts->forecast);
-		json_open(&o, "addresses", '{');
-		addresses_finish(&counts->addresses, &o);
-		json_close(&o, '}');
-		if (config->preview) {
-			json_put_bool(&o, "can_complete", counts->can_complete);
-			json_put_bool(&o, "affects_doubts", counts->affects_doubts);
-			preview_put(config->preview, &o);
-		}
-	} else if (config->wait) {
-		json_open(&o, "ended", '{');
-		for (int i = 0; i < N_OUTCOMES; i++)
-			json_put_int(&o, outcome_names[i], counts->n_outcome[i]);
-		json_put_int(&o, "dead_letters", counts->n_dead);
-		json_close(&o, '}');
-		if (counts->n_standard)
-			json_put_int(&o, "passed_standard", counts->n_standard);
-		if (counts->n_failed_requests)
-			json_put_int(&o, "failed_requests", counts->n_failed_requests);
-		if (counts->n_earlier_failed_requests)
-			json_put_int(&o, "earlier_failed_requests",
-				     counts->n_earlier_failed_requests);
-		json_put_int(&o, "open", counts->n_open);
-		json_put_int(&o, "ready", counts->n_released);
-		if (counts->n_held)
-			json_put_int(&o, "held", counts->n_held);
-	}
-	json_close(&o, '}');
-	return arena_take(a, &text);
-}
-
-/* A temporary failure takes precedence over invalid input, so that a scheduler retries. */
-static int exit_status_of(const struct submit_counts *counts)
-{
-	if (counts->n_undelivered || counts->n_unread)
-		return EXIT_TEMPORARY;
-	if (counts->n_open)
-		return counts->is_paused ? EXIT_PAUSED : EXIT_TEMPORARY;
-	if (counts->has_paused_emails)
-		return EXIT_PAUSED;
-	return counts->n[TALLY_invalid] || counts->n_dead || counts->is_canceled ? EXIT_DATA
-										 : EXIT_DONE;
-}
-
-/* ---- the command ---- */
-
-static void read_options(struct context *ctx, struct submit_config *config)
-{
-	const char *timeout = command_value(ctx->args, "timeout");
-	const char *budget = command_value(ctx->args, "budget");
-	int64_t seconds = 0;
-
-	*config = (struct submit_config){
-		.settings = &ctx->settings,
-		.defaults = {.profile = str_c(command_profile_name(ctx, ctx->args)),
-			     .batch = str_c(command_value(ctx->args, "batch")),
-			     .source = str_c(command_value(ctx->args, "source")),
-			     .today = input_options_today(ctx),
-			     .is_submitted = true},
-		.topic = str_c(command_value(ctx->args, "topic")),
-		.format = input_options_format(ctx),
-		.file = (const char *const *)ctx->args->operand,
-		.n_file = ctx->args->n_operand,
-		.again = command_value(ctx->args, "again") != NULL,
-		.has_again_ids = command_value(ctx->args, "again-id") != NULL,
-		.is_complete = command_value(ctx->args, "complete") ||
-			       command_value(ctx->args, "complete-batch"),
-		.is_for_own_batch = !command_value(ctx->args, "complete"),
-		.allows_empty = command_value(ctx->args, "allow-empty") != NULL,
-		.omits_empty_batch = command_value(ctx->args, "no-empty-batch") != NULL,
-		.counts_absent = command_value(ctx->args, "count-absent") ||
-				 command_value(ctx->args, "preview"),
-		.holds = command_value(ctx->args, "hold") != NULL,
-		.batch_api = command_value(ctx->args, "batch-api") != NULL,
-		.wait = command_value(ctx->args, "wait") != NULL,
-		.is_dry_run = command_value(ctx->args, "dry-run") != NULL,
-		.has_budget = budget != NULL,
-	};
-	if (command_value(ctx->args, "changed"))
-		context_fail(
-			ctx, EXIT_USAGE,
-			"--changed was removed. A changed row now replaces its job until that is "
-			"released, so omit the option. To write it again after that, use "
-			"--again with a new --batch");
-	if (!config->defaults.profile.p)
-		context_fail(
-			ctx, EXIT_USAGE,
-			"--profile is required unless there is just one profile; it applies to "
-			"jobs that do not specify one");
-	if ((config->again || config->has_again_ids) && !config->defaults.batch.n)
-		context_fail(ctx, EXIT_USAGE, "writing again requires --batch");
-	if (command_value(ctx->args, "complete-batch") && !config->defaults.batch.n)
-		context_fail(ctx, EXIT_USAGE, "--complete-batch requires --batch");
-	if (budget && !config->defaults.batch.n)
-		context_fail(ctx, EXIT_USAGE, "--budget requires --batch");
-	if (budget && !usd_read(str_c(budget), &config->budget_micro_usd))
-		context_fail(ctx, EXIT_USAGE, "--budget: expected US dollars, such as 120 or 0.50");
-	if (config->wait && !config->defaults.batch.n)
-		context_fail(ctx, EXIT_USAGE, "--wait requires --batch");
-	if (timeout && !config->wait)
-		context_fail(ctx, EXIT_USAGE, "--timeout requires --wait");
-	if (timeout && !str_to_int(str_c(timeout), 1, WAIT_SECONDS_MAX, &seconds))
-		context_fail(ctx, EXIT_USAGE, "--timeout: expected seconds, from 1 to 2592000");
-	config->timeout_ms = seconds * 1000;
-	if (command_value(ctx->args, "preview") && (!config->is_dry_run || config->n_file != 1))
-		context_fail(ctx, EXIT_USAGE, "--preview requires --dry-run and exactly one file");
-}
-
-static void check_arguments(struct context *ctx, const struct submit_config *config)
-{
-	const struct profile *profile = config->profile;
-
-	if (profile->campaign.p && config->defaults.source.p)
-		context_fail(ctx, EXIT_USAGE,
-			     "--source: the profile's campaign, %s, is already the source of its "
-			     "jobs; omit the option",
-			     profile->campaign.p);
-	if (profile->once_per == ONCE_PER_BATCH && !config->defaults.batch.n && profile->input &&
-	    !input_member(profile->input, "batch"))
-		context_fail(ctx, EXIT_USAGE, "the profile's `once_per: batch` requires --batch");
-	if (config->is_complete)
-		absent_check_options(ctx, config);
-	for (int i = 0; i < config->n_file; i++)
-		if (strcmp(config->file[i], "-") != 0 && access(config->file[i], R_OK) != 0)
-			context_fail(ctx, EXIT_USAGE, "%s: %s", config->file[i], strerror(errno));
-}
-
 static void put_forecast_text(const struct json *counts, struct terminal *term)
 {
 	const struct json *addresses = json_get(counts, "addresses");
 
-	tally_put_text(counts, true, term);
+	put_counts(counts, true, term);
 	terminal_fill(term, addresses, "[" ADDRESSES_COUNTS "\n]");
 	addresses_put_several(addresses, "pending with no row in the input", term);
 }
 
-static void print_estimate(struct context *ctx, const struct buf *csv,
-			   const struct submit_counts *counts, struct str json)
+static void print_estimate(struct context *ctx, const struct arguments *args,
+			   const struct submit_result *result)
 {
-	if (exit_status_of(counts) == EXIT_TEMPORARY)
+	if (result->status == EXIT_TEMPORARY)
 		context_fail(ctx, EXIT_TEMPORARY,
 			     "no estimate, because some rows could not be checked; "
 			     "run this command again");
-	if (command_value(ctx->args, "preview")) {
-		printf("count,row,id,name,detail%s\r\n", buf_view(csv).p);
+	if (result->rows.p) {
+		fputs(result->rows.p, stdout);
 		return;
 	}
-	command_print_json(ctx, ctx->args, json, put_forecast_text);
-	plan_print_forecast(&counts->forecast, stdout);
-	if (counts->forecast.is_held)
+	command_print(ctx, args, result->counts, put_forecast_text);
+	puts(result->forecast.p);
+	if (member_bool(result->counts, "hold"))
 		puts("hold: outputs would be held until `draftmill batch release`");
+}
+
+/* ---- the command ---- */
+
+/* The options that require --batch, each with its name in the error. */
+static const char *const batch_options[][2] = {
+	{"again", "writing again"},
+	{"again-id", "writing again"},
+	{"complete-batch", "--complete-batch"},
+	{"budget", "--budget"},
+	{"wait", "--wait"},
+};
+
+static void check_options(struct context *ctx, const struct arguments *args,
+			  const struct submit_options *options)
+{
+	if (!options->profile)
+		context_fail(
+			ctx, EXIT_USAGE,
+			"--profile is required unless there is just one profile; it applies to "
+			"jobs that do not specify one");
+	for (size_t i = 0; i < ARRAY_LEN(batch_options); i++)
+		if (command_value(args, batch_options[i][0]) && !str_c(options->batch).n)
+			context_fail(ctx, EXIT_USAGE, "%s requires --batch", batch_options[i][1]);
+	if (command_value(args, "timeout") && !options->waits)
+		context_fail(ctx, EXIT_USAGE, "--timeout requires --wait");
+	if (options->has_preview && (!options->is_dry_run || options->n_file != 1))
+		context_fail(ctx, EXIT_USAGE, "--preview requires --dry-run and exactly one file");
+}
+
+static struct submit_options read_options(struct context *ctx, const struct arguments *args)
+{
+	const char *timeout = command_value(args, "timeout"),
+		   *budget = command_value(args, "budget");
+	const char **again_id = arena_array(ctx->a, const char *, args->n_option);
+	int64_t seconds = 0;
+	struct submit_options options = {
+		.file = (const char *const *)args->operand,
+		.n_file = args->n_operand,
+		.format = input_options_format(ctx, args),
+		.profile = command_profile_name(ctx, args),
+		.batch = command_value(args, "batch"),
+		.source = command_value(args, "source"),
+		.topic = command_value(args, "topic"),
+		.today = input_options_today(ctx, args).p,
+		.holds = command_value(args, "hold"),
+		.batch_api = command_value(args, "batch-api"),
+		.allows_empty = command_value(args, "allow-empty"),
+		.absence = command_value(args, "complete")	   ? ABSENCE_CANCELS_ALL
+			   : command_value(args, "complete-batch") ? ABSENCE_CANCELS_OWN
+								   : ABSENCE_KEEPS,
+		.again = command_value(args, "again"),
+		.again_id = again_id,
+		.has_budget = budget,
+		.waits = command_value(args, "wait"),
+		.is_dry_run = command_value(args, "dry-run"),
+		.has_preview = command_value(args, "preview"),
+		.lists_rows = command_value(args, "preview") && !command_value(args, "json"),
+	};
+
+	for (int i = 0; i < args->n_option; i++)
+		if (strcmp(args->option[i].key, "again-id") == 0)
+			again_id[options.n_again_id++] = args->option[i].value;
+	check_options(ctx, args, &options);
+	if (budget && !usd_read(str_c(budget), &options.budget_micro_usd))
+		context_fail(ctx, EXIT_USAGE, "--budget: expected US dollars, such as 120 or 0.50");
+	if (timeout && !str_to_int(str_c(timeout), 1, WAIT_SECONDS_MAX, &seconds))
+		context_fail(ctx, EXIT_USAGE, "--timeout: expected seconds, from 1 to 2592000");
+	options.timeout_ms = seconds * 1000;
+	return options;
 }
 
 static int run(struct context *ctx, const struct arguments *args)
 {
-	struct submit_config config;
-	struct submit_counts counts;
-	struct buf csv = BUF(SIZE_MAX / 2);
+	const struct submit_options options = read_options(ctx, args);
+	struct submit_result result;
 
-	read_options(ctx, &config);
-	context_refuse_evaluation(ctx, config.defaults.batch.p);
-	context_profiles(ctx, config.defaults.profile.p);
-	config.profiles = ctx->profiles;
-	config.profile = profiles_named(config.profiles, config.defaults.profile, &ctx->err);
-	if (!config.profile)
-		context_fail(ctx, EXIT_USAGE, "--profile: %s", ctx->err.text);
-	check_arguments(ctx, &config);
-	if (command_value(ctx->args, "preview"))
-		config.preview = preview_new(ctx->a, config.profile,
-					     command_value(ctx->args, "json") ? NULL : &csv);
-
-	submit_run(ctx, &config, &counts);
-	const struct str json = counts_json(ctx->a, &config, &counts);
-
-	if (config.is_dry_run && !command_value(ctx->args, "json"))
-		print_estimate(ctx, &csv, &counts, json);
+	if (!submit(ctx, &options, &result))
+		context_raise(ctx, ctx->failure);
+	if (options.is_dry_run && !command_value(args, "json"))
+		print_estimate(ctx, args, &result);
 	else
-		command_print_json(ctx, ctx->args, json, put_text);
-	if (config.preview)
-		preview_release(config.preview);
-	buf_release(&csv);
-	return exit_status_of(&counts);
+		command_print(ctx, args, result.counts, put_text);
+	return result.status;
 }
 
 static const struct option options[] = {
@@ -475,9 +377,6 @@ static const struct option options[] = {
 	{"json", NULL, "print the counts as JSON"},
 	{"preview", NULL, "with --dry-run, list the rows of each count as CSV"},
 	INPUT_OPTIONS,
-	{"changed", "MODE", NULL},
-	{"no-empty-batch", NULL, NULL}, /* for the web UI */
-	{"count-absent", NULL, NULL},	/* likewise */
 	{.name = NULL},
 };
 

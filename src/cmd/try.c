@@ -12,8 +12,8 @@ static int run(struct context *ctx, const struct arguments *args)
 {
 	const char *first = command_value(args, "first");
 	struct try_options o = {.path = args->n_operand ? args->operand[0] : "-",
-				.format = input_options_format(ctx),
-				.today = input_options_today(ctx),
+				.format = input_options_format(ctx, args),
+				.today = input_options_today(ctx, args),
 				.profile = command_value(args, "profile"),
 				.mapping = command_value(args, "mapping"),
 				.arm = command_value(args, "arm"),

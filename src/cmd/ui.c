@@ -26,38 +26,23 @@ static struct str read_secret(struct context *ctx, const char *path)
 	return str_trim(secret);
 }
 
-/* The commands that operators run get the same settings, except for the login. */
-static void pass_settings(const struct context *ctx, struct ui_setup *setup)
+static void read_setup(struct context *ctx, const struct arguments *args, struct ui_setup *setup)
 {
-	const char **option = arena_array(ctx->a, const char *, ctx->args->n_flag + 1);
-	int n = 0;
-
-	if (ctx->settings.path)
-		option[n++] = arena_printf(ctx->a, "--config=%s", ctx->settings.path).p;
-	for (const struct flag *flag = ctx->args->flag; flag < ctx->args->flag + ctx->args->n_flag;
-	     flag++)
-		if (!str_ends(str_c(flag->key), STR_OF("conninfo")))
-			option[n++] = arena_printf(ctx->a, "--%s=%s", flag->key, flag->value).p;
-	setup->setting_option = option;
-	setup->n_setting_option = n;
-}
-
-static void read_setup(struct context *ctx, struct ui_setup *setup)
-{
-	const char *secret_file = command_value(ctx->args, "secret-file");
-	const char *token_file = command_value(ctx->args, "token-file");
-	const char *published = command_value(ctx->args, "published");
+	const char *secret_file = command_value(args, "secret-file");
+	const char *token_file = command_value(args, "token-file");
+	const char *published = command_value(args, "published");
 
 	*setup = (struct ui_setup){
 		.settings = &ctx->settings,
-		.listen = command_value(ctx->args, "listen"),
-		.socket_path = command_value(ctx->args, "socket"),
+		.listen = command_value(args, "listen"),
+		.socket_path = command_value(args, "socket"),
 		.is_published = published != NULL,
-		.name = command_value(ctx->args, "as"),
-		.name_header = command_value(ctx->args, "name-header"),
-		.origin = command_value(ctx->args, "origin"),
+		.name = command_value(args, "as"),
+		.name_header = command_value(args, "name-header"),
+		.origin = command_value(args, "origin"),
+		.flag = args->flag,
+		.n_flag = args->n_flag,
 	};
-	pass_settings(ctx, setup);
 	if (setup->listen && setup->socket_path)
 		context_fail(ctx, EXIT_CONFIG, "use either --listen or --socket, not both");
 	if (setup->listen && published)
@@ -94,7 +79,7 @@ static int run(struct context *ctx, const struct arguments *args)
 	struct err err;
 	sigset_t stop_signals;
 
-	read_setup(ctx, &setup);
+	read_setup(ctx, args, &setup);
 	/* The server's threads inherit this mask, so only sigtimedwait() sees the signals. */
 	sigemptyset(&stop_signals);
 	sigaddset(&stop_signals, SIGINT);

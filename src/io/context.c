@@ -271,8 +271,6 @@ struct pg *context_connect(struct context *ctx)
 		context_check(ctx, status);
 		context_check(ctx, pg_script(ctx->pg, SQL(command_session), &ctx->err));
 		pg_watch(ctx->pg, explain_wait, ctx);
-		if (getenv("STARTED_BY_DRAFTMILL_UI" /* INTERIM */))
-			context_check(ctx, pg_script(ctx->pg, SQL(ui_lock_timeout), &ctx->err));
 	}
 	return ctx->pg;
 }

@@ -11,10 +11,10 @@
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "base/text/text.h"
-#include "commands.h"
 #include "io/db/snapshot.h"
 #include "mailing/batch/reading_copy.h"
 #include "pool.h"
+#include "profile_files.h"
 #include "tools/export/export.h"
 
 #include <stdatomic.h>

@@ -8,10 +8,8 @@
 #ifndef UI_UPLOADS_H
 #define UI_UPLOADS_H
 
+#include "mailing/submit/submit.h"
 #include "request.h"
-
-/* Which pending jobs an upload cancels if it has no row for them. */
-enum absence { ABSENCE_KEEPS, ABSENCE_CANCELS_OWN, ABSENCE_CANCELS_ALL };
 
 struct upload {
 	const char *id;
@@ -19,12 +17,12 @@ struct upload {
 	const char *origin;    /* the batch that it corrects, or NULL; see origin_of() */
 	bool is_refused;       /* it has no preview, and waits for another profile or name */
 	bool is_known_batch;   /* the user was told that `batch` exists */
-	bool again;	       /* the options of `submit` that the preview has */
+	bool again;	       /* the options of submit() that the preview has */
 	const char *again_ids; /* an id in each line, or NULL */
 	enum absence absence;
 	bool needs_allow_empty; /* the preview has that option, because it is refused without */
 	int n_previews;		/* so that a form can say which one it has shown */
-	struct str counts;	/* the output of `submit --preview`, or at last of `submit` */
+	struct str counts;	/* those of the preview, or at last of the submission */
 	struct str plain;	/* the same preview without `again` and `absence` */
 	struct str listed;	/* once the batch has started: that member of its preview */
 	int fd;			/* -1 once the batch has started */

@@ -33,6 +33,9 @@ bool terminal_print(struct terminal *);
 /* Prints "FILE:ROW: WHAT: WHY" to stderr at once. A NULL @file and a @row_no of 0 are left out.
  * Line breaks and tabs appear as \uXXXX, because one of them may be the cause of the error. */
 void terminal_error(const char *file, int64_t row_no, const char *what, const char *why);
+/* Writes the same to @term, without the final line break. */
+void terminal_put_error(struct terminal *term, const char *file, int64_t row_no, const char *what,
+			const char *why);
 
 /* ---- trusted text ---- */
 

@@ -32,9 +32,9 @@ void kinds_add(struct kinds *, const struct job_line *, int64_t row_no);
  */
 struct str kinds_json(const struct kinds *);
 
-/* These write the same for people: the counts on one line, and the warnings to stderr. */
+/* These write the same for people: the counts on one line, and the warnings as a note. */
 void kinds_put_counts(int64_t n_standard, int64_t n_model, struct terminal *);
-void kinds_warn(const struct kinds *);
+void kinds_warn(const struct kinds *, struct context *);
 
 /* Explains a value of job.standard in words that follow "Written", in @a. */
 struct str kinds_explain(struct arena *a, struct str standard);

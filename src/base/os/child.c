@@ -342,21 +342,8 @@ static void stream_take(struct stream *s, struct buf *out)
 		stream_close(s);
 }
 
-static void keep_last_line(struct buf *text)
-{
-	const char *end = text->n > 1 ? memrchr(text->p, '\n', text->n - 1) : NULL;
-
-	if (end) {
-		const size_t n = text->n - (size_t)(end + 1 - text->p);
-
-		memmove(text->p, end + 1, n);
-		buf_truncate(text, n);
-	}
-}
-
 static enum status collect(struct child *c, struct buf *out, struct err *err)
 {
-	struct buf error = BUF(CHILD_OUTPUT_MAX);
 	enum status status = ST_OK;
 
 	while (status == ST_OK && (c->out.fd >= 0 || c->error.fd >= 0)) {
@@ -365,17 +352,16 @@ static enum status collect(struct child *c, struct buf *out, struct err *err)
 
 		poll(ready, 2, -1);
 		stream_take(&c->out, out);
-		stream_take(&c->error, &error);
-		keep_last_line(&error);
+		stream_read(&c->error);
 		if (out->full)
 			status = err_set(err, ST_DOWN, "the command %s printed more than %zu bytes",
 					 c->name, out->max);
 	}
+	const struct str line = last_line(&c->error);
+
 	if (status == ST_OK && out->n == 0)
-		status =
-			error.n ? err_set(err, ST_DOWN, "%.*s", STR_ARG(str_trim(buf_view(&error))))
+		status = line.n ? err_set(err, ST_DOWN, "%.*s", STR_ARG(line))
 				: err_set(err, ST_DOWN, "the command %s has failed", c->name);
-	buf_release(&error);
 	return status;
 }
 
@@ -384,7 +370,7 @@ enum status child_filter(const struct child_options *options, int input, struct 
 {
 	struct child *c = mem_new(struct child);
 	const int to_out = stream_open(&c->out, c, NULL, 0);
-	const int to_error = stream_open(&c->error, c, NULL, 0);
+	const int to_error = stream_open(&c->error, c, c->error_bytes, sizeof c->error_bytes);
 	const int in = input < 0 ? input_open(STR_OF("")) : fcntl(input, F_DUPFD_CLOEXEC, 0);
 	const int error_no = in < 0 || to_out < 0 || to_error < 0
 				     ? errno
@@ -392,6 +378,7 @@ enum status child_filter(const struct child_options *options, int input, struct 
 
 	c->name = options->name ? options->name : options->argv[0];
 	c->pid_fd = -1;
+	c->error.keeps_end = true;
 	close(in);
 	close(to_out);
 	close(to_error);

@@ -379,19 +379,25 @@ bool terminal_print(struct terminal *term)
 	return fine;
 }
 
+void terminal_put_error(struct terminal *term, const char *file, int64_t row_no, const char *what,
+			const char *why)
+{
+	if (file) {
+		put_exactly(term, str_c(file));
+		if (row_no)
+			terminal_printf(term, ":%lld", (long long)row_no);
+		terminal_printf(term, ": ");
+	}
+	put_exactly(term, str_c(what));
+	terminal_printf(term, ": ");
+	put_exactly(term, str_c(why));
+}
+
 void terminal_error(const char *file, int64_t row_no, const char *what, const char *why)
 {
 	struct terminal term = TERMINAL(false);
 
-	if (file) {
-		put_exactly(&term, str_c(file));
-		if (row_no)
-			terminal_printf(&term, ":%lld", (long long)row_no);
-		terminal_printf(&term, ": ");
-	}
-	put_exactly(&term, str_c(what));
-	terminal_printf(&term, ": ");
-	put_exactly(&term, str_c(why));
+	terminal_put_error(&term, file, row_no, what, why);
 	terminal_printf(&term, "\n");
 	fputs(term.text.p, stderr);
 	buf_release(&term.text);

@@ -13,8 +13,6 @@
 #include "core/job/variables.h"
 #include "core/loop/history.h"
 
-#include <stdio.h>
-
 enum { VALUES_MAX = 8, FINDINGS_MAX = 500, EXAMPLE_BYTES_MAX = 80 };
 enum { USUAL_PERCENT = 80, PROSE_SPACES = 3 };
 
@@ -310,7 +308,7 @@ static const char *template_of(const struct json *warning)
 	       "\"{detail}\"" IF_IT_MATTERS;
 }
 
-void kinds_warn(const struct kinds *k)
+void kinds_warn(const struct kinds *k, struct context *ctx)
 {
 	struct terminal term = TERMINAL(false);
 	struct json *result;
@@ -329,7 +327,7 @@ void kinds_warn(const struct kinds *k)
 			      i ? ", {}" : "note: in every row, the standard text ignores {}");
 	terminal_printf(&term, "%s", json_size(unused) ? "\n" : "");
 	if (term.text.n)
-		fputs(buf_view(&term.text).p, stderr);
+		context_note(ctx, "%.*s", STR_ARG(str_trim(buf_view(&term.text))));
 	buf_release(&term.text);
 	json_free(result);
 }

@@ -7,10 +7,12 @@
  *
  * It also marks the rows whose recipients have an output already, so that tally.c can count them.
  */
-#include "submit.h"
+#include "accidents.h"
+
+#include "list.h"
 
 /* What is known about the new rows of one profile. */
-struct accidents {
+struct of_profile {
 	struct str profile;
 	const char *other_versions; /* an array for earlier_jobs(), or NULL if there are none */
 	int64_t n_valid;
@@ -19,32 +21,46 @@ struct accidents {
 		int64_t n_rows;
 		struct earlier *next;
 	} * earlier;
-	struct accidents *next;
+	struct of_profile *next;
 };
+
+struct accidents {
+	struct run *run;
+	struct items *items;
+	struct of_profile *profiles;
+};
+
+struct accidents *accidents_new(struct items *items)
+{
+	struct accidents *all = arena_alloc(items->run->arena, sizeof(*all));
+
+	*all = (struct accidents){.run = items->run, .items = items};
+	return all;
+}
 
 static const char *once_per_batch(const struct profile *profile)
 {
 	return profile->once_per == ONCE_PER_BATCH ? "true" : "false";
 }
 
-static struct accidents *of_profile(struct submit *s, const struct profile *profile)
+static struct of_profile *of_profile(struct accidents *all, const struct profile *profile)
 {
-	struct accidents *found = s->accidents;
+	struct of_profile *found = all->profiles;
 
 	while (found && !str_eq(found->profile, profile->name))
 		found = found->next;
 	if (found)
 		return found;
 	const struct pg_rows *rows =
-		context_rows(s->ctx, SQL(submit_other_versions), profile->name.p,
+		context_rows(all->run->ctx, SQL(submit_other_versions), profile->name.p,
 			     profile->campaign.p, once_per_batch(profile));
 
-	found = arena_alloc(s->arena, sizeof(*found));
-	*found = (struct accidents){profile->name, pg_text(rows, 0, 0).p, .next = s->accidents};
-	return s->accidents = found;
+	found = arena_alloc(all->run->arena, sizeof(*found));
+	*found = (struct of_profile){profile->name, pg_text(rows, 0, 0).p, .next = all->profiles};
+	return all->profiles = found;
 }
 
-static void count_earlier(struct submit *s, struct accidents *of, struct str cause,
+static void count_earlier(struct accidents *all, struct of_profile *of, struct str cause,
 			  struct str batch)
 {
 	struct earlier *e = of->earlier;
@@ -52,9 +68,9 @@ static void count_earlier(struct submit *s, struct accidents *of, struct str cau
 	while (e && !(str_eq(e->cause, cause) && str_eq(e->batch, batch)))
 		e = e->next;
 	if (!e) {
-		e = arena_alloc(s->arena, sizeof(*e));
-		*e = (struct earlier){arena_str(s->arena, cause), arena_str(s->arena, batch), 0,
-				      of->earlier};
+		e = arena_alloc(all->run->arena, sizeof(*e));
+		*e = (struct earlier){arena_str(all->run->arena, cause),
+				      arena_str(all->run->arena, batch), 0, of->earlier};
 		of->earlier = e;
 	}
 	e->n_rows++;
@@ -75,7 +91,7 @@ static void put_row(struct json_out *o, const struct chunk *chunk, int at, const
 	json_open(o, NULL, '{');
 	json_put_int(o, "item", at);
 	json_put_str(o, "id", job->id);
-	rows_put_sha(o, "sha", sha);
+	list_put_sha(o, "sha", sha);
 	json_put_str(o, "source", job->source);
 	json_put_str(o, "batch", job->batch);
 	json_close(o, '}');
@@ -83,31 +99,22 @@ static void put_row(struct json_out *o, const struct chunk *chunk, int at, const
 
 /* An earlier batch may have the same grouped rows in another order. So each group among @asked is
  * listed again as releases before 0.5.0 sorted it, and as its previous job has it. */
-static void put_other_orders(struct json_out *o, const struct chunk *chunk,
+static void put_other_orders(struct run *run, struct json_out *o, const struct chunk *chunk,
 			     const struct profile *profile, const int *asked, int n)
 {
 	enum { POSITION, SHA, PAYLOAD };
-	struct buf list = BUF(CHUNK_BYTES);
-	struct json_out groups = {.buf = &list};
+	struct json_out *groups = list_new(run, '[');
 	uint8_t sorted[SHA_BYTES];
-	bool has_any = false;
 
-	json_open(&groups, NULL, '[');
 	for (int i = 0; i < n; i++) {
 		if (!chunk->item[asked[i]]->is_grouped)
 			continue;
 		chunk_sorted_sha(chunk, chunk->line[asked[i]].value, sorted);
 		put_row(o, chunk, asked[i], sorted);
-		put_row(&groups, chunk, asked[i], sorted);
-		has_any = true;
+		put_row(groups, chunk, asked[i], sorted);
 	}
-	json_close(&groups, ']');
-	const char *rows = arena_take(chunk->arena, &list).p;
-
-	if (!has_any)
-		return;
-	const struct pg_rows *jobs = context_loop_rows(
-		chunk->submit->ctx, SQL(submit_previous_jobs), rows, profile->name.p);
+	const struct pg_rows *jobs =
+		list_query(run, groups, SQL(submit_previous_jobs), profile->name.p);
 
 	for (int i = 0; i < pg_n(jobs); i++) {
 		const int at = (int)pg_int(jobs, i, POSITION);
@@ -120,18 +127,16 @@ static void put_other_orders(struct json_out *o, const struct chunk *chunk,
 }
 
 /* Looks at the rows of the chunk that have this profile, from @first on. */
-static void add_rows(struct submit *s, const struct chunk *chunk, int first)
+static void add_rows(struct accidents *all, const struct chunk *chunk, int first)
 {
 	enum { POSITION, CAUSE, BATCH };
 	const struct profile *profile = chunk->line[first].profile;
-	struct accidents *of = of_profile(s, profile);
+	struct of_profile *of = of_profile(all, profile);
 	const bool is_possible = of->other_versions || profile->once_per == ONCE_PER_BATCH;
-	struct buf list = BUF(CHUNK_BYTES);
-	struct json_out o = {.buf = &list};
+	struct json_out *o = list_new(all->run, '[');
 	int asked[CHUNK_JOBS];
 	int n_new = 0;
 
-	json_open(&o, NULL, '[');
 	for (int i = first; i < chunk->n; i++) {
 		struct item *item = chunk->item[i];
 
@@ -142,16 +147,12 @@ static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 				     !may_reveal_accident(item)))
 			continue;
 		asked[n_new++] = i;
-		put_row(&o, chunk, i, item->sha);
+		put_row(o, chunk, i, item->sha);
 	}
 	if (profile->once_per == ONCE_PER_BATCH)
-		put_other_orders(&o, chunk, profile, asked, n_new);
-	json_close(&o, ']');
-	const char *new_rows = arena_take(chunk->arena, &list).p;
-	const struct pg_rows *rows =
-		n_new ? context_loop_rows(s->ctx, SQL(submit_earlier_jobs), new_rows,
-					  of->other_versions, once_per_batch(profile))
-		      : NULL;
+		put_other_orders(all->run, o, chunk, profile, asked, n_new);
+	const struct pg_rows *rows = list_query(all->run, o, SQL(submit_earlier_jobs),
+						of->other_versions, once_per_batch(profile));
 
 	for (int i = 0; i < pg_n(rows); i++) {
 		struct item *item = chunk->item[pg_int(rows, i, POSITION)];
@@ -162,14 +163,14 @@ static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 		else if (str_is(cause, "declined"))
 			item->was_declined = item->job_state == JOB_none;
 		else if (may_reveal_accident(item))
-			count_earlier(s, of, cause, pg_text(rows, i, BATCH));
+			count_earlier(all, of, cause, pg_text(rows, i, BATCH));
 	}
 }
 
 /* A job that was rejected, say, may itself have been a second one. */
-static void find_earlier_revisions(struct submit *s, const struct chunk *chunk)
+static void find_earlier_revisions(struct accidents *all, const struct chunk *chunk)
 {
-	struct buf keys = BUF(CHUNK_BYTES);
+	struct json_out *keys = list_new(all->run, '{');
 	struct item *asked[CHUNK_JOBS];
 	int n = 0;
 
@@ -179,33 +180,24 @@ static void find_earlier_revisions(struct submit *s, const struct chunk *chunk)
 		if (item->job_state <= JOB_pending || item_has_output(item) ||
 		    (item->action != ACTION_write && !item->needs_again))
 			continue;
-		buf_printf(&keys, "%c%s", n ? ',' : '{',
-			   arena_hex(chunk->arena, item_key(item), UUID_BYTES).p);
+		list_put_key(keys, NULL, item_key(item));
 		asked[n++] = item;
 	}
-	buf_putc(&keys, '}');
-	const char *list = arena_take(chunk->arena, &keys).p;
-	const struct pg_rows *rows =
-		n ? context_loop_rows(s->ctx, SQL(submit_with_output), list) : NULL;
+	const struct pg_rows *rows = list_query(all->run, keys, SQL(submit_with_output));
 
 	for (int i = 0; i < pg_n(rows); i++)
 		asked[pg_int(rows, i, 0)]->had_output = true;
 }
 
-void accidents_add(struct submit *s, const struct chunk *chunk)
+void accidents_add(struct accidents *all, const struct chunk *chunk)
 {
-	find_earlier_revisions(s, chunk);
-	for (int i = 0; i < chunk->n; i++) {
-		int first = 0;
-
-		while (chunk->line[first].profile != chunk->line[i].profile)
-			first++;
-		if (first == i)
-			add_rows(s, chunk, i);
-	}
+	find_earlier_revisions(all, chunk);
+	for (int i = 0; i < chunk->n; i++)
+		if (chunk_begins_profile(chunk, i))
+			add_rows(all, chunk, i);
 }
 
-static void describe(struct accident *out, const struct accidents *of, const struct earlier *e)
+static void describe(struct accident *out, const struct of_profile *of, const struct earlier *e)
 {
 	*out = (struct accident){.n_rows = e->n_rows, .batch = e->batch};
 	if (e->batch.p)
@@ -224,18 +216,17 @@ static void describe(struct accident *out, const struct accidents *of, const str
 			       of->profile.p, (long long)e->n_rows);
 }
 
-void accidents_check(struct submit *s)
+void accidents_check(const struct accidents *all, struct accident *worst)
 {
-	struct accident *worst = &s->counts->accident;
-
-	for (const struct accidents *of = s->accidents; of; of = of->next)
+	for (const struct of_profile *of = all->profiles; of; of = of->next)
 		for (const struct earlier *e = of->earlier; e; e = e->next)
 			if ((!e->batch.p || 2 * e->n_rows > of->n_valid) &&
 			    e->n_rows > worst->n_rows)
 				describe(worst, of, e);
-	s->repeats_mailing = worst->n_rows > 0;
-	if (s->config->again)
+	for (struct item *item = all->items->first; item && worst->n_rows; item = item->next)
+		item->repeats_mailing = item->has_other_output;
+	if (all->run->options->again)
 		*worst = (struct accident){0};
-	if (worst->n_rows && !s->config->preview)
-		context_fail_with(s->ctx, EXIT_DATA, &worst->why);
+	if (worst->n_rows && !all->run->options->has_preview)
+		context_fail_with(all->run->ctx, EXIT_DATA, &worst->why);
 }

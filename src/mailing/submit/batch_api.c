@@ -6,12 +6,12 @@
  * all calls at once, the rest must wait for the next round, which can be a day later. The forecast
  * plays those rounds through, and a budget that needs too many is refused.
  */
-#include "submit.h"
+#include "batch_api.h"
 
 #include "base/number/decimal.h"
 #include "base/os/clock.h"
+#include "base/os/terminal.h"
 #include "core/job/cost.h"
-#include "io/db/query.h"
 
 #include <math.h>
 #include <sys/param.h>
@@ -42,22 +42,22 @@ void batch_api_apply(struct arena *a, struct job_line *line)
 					   &STR_OF("true"));
 }
 
-static void add_demand(struct submit *s, struct str batch)
+static void add_demand(struct run *run, struct batch_api *f, struct str batch)
 {
-	struct batch_demand **at = &s->counts->forecast.batch_api.demands;
+	struct batch_demand **at = &f->demands;
 
 	while (*at && !str_eq((*at)->batch, batch))
 		at = &(*at)->next;
 	if (!*at) {
-		*at = arena_alloc(s->arena, sizeof(**at));
-		**at = (struct batch_demand){.batch = arena_str(s->arena, batch)};
+		*at = arena_alloc(run->arena, sizeof(**at));
+		**at = (struct batch_demand){.batch = arena_str(run->arena, batch)};
 	}
 	(*at)->n_jobs++;
 }
 
-void batch_api_add(struct submit *s, struct share *share, const struct job_line *line)
+void batch_api_add(struct run *run, struct batch_api *f, struct share *share,
+		   const struct job_line *line)
 {
-	struct batch_api_forecast *f = &s->counts->forecast.batch_api;
 	const struct job *job = &line->job;
 	struct err why;
 
@@ -65,7 +65,7 @@ void batch_api_add(struct submit *s, struct share *share, const struct job_line 
 		return;
 	if (!profile_offers_batch_api(line->profile, &why)) {
 		if (job->batch_api)
-			context_fail_with(s->ctx, EXIT_CONFIG, &why);
+			context_fail_with(run->ctx, EXIT_CONFIG, &why);
 		return;
 	}
 	if (!job_can_wait(job, model_discount(&line->profile->model[ROLE_GENERATOR]),
@@ -78,12 +78,11 @@ void batch_api_add(struct submit *s, struct share *share, const struct job_line 
 	f->is_chosen |= job->batch_api;
 	if (job->batch_api && job->batch.n &&
 	    model_discount(&line->profile->model[ROLE_GENERATOR]) == DISCOUNT_BATCH)
-		add_demand(s, job->batch);
+		add_demand(run, f, job->batch);
 }
 
-void batch_api_add_share(struct forecast *forecast, const struct share *share)
+void batch_api_add_share(struct batch_api *f, const struct share *share)
 {
-	struct batch_api_forecast *f = &forecast->batch_api;
 	const struct model *refiner = profile_model(share->profile, ROLE_REFINER);
 	const int64_t n = f->is_chosen ? share->n_chosen : share->n_offered;
 	const double part = (double)n / (double)share->n_jobs;
@@ -117,10 +116,9 @@ struct workload {
 	double cost;	     /* of all of them, including the live calls beside them */
 };
 
-/* The forecast must have jobs that reserve. */
-static struct workload workload_of(const struct forecast *forecast, int64_t n_jobs)
+/* @f must have jobs that reserve. */
+static struct workload workload_of(const struct batch_api *f, int64_t n_jobs)
 {
-	const struct batch_api_forecast *f = &forecast->batch_api;
 	const double part = (double)n_jobs / (double)f->n_reserving;
 	const double call_reserve = (double)f->reserve_micro_usd / (double)f->n_reserving;
 
@@ -174,23 +172,22 @@ static int64_t fewest_rounds(struct workload w)
 	return count_rounds(w, INFINITY, true);
 }
 
-static int64_t daily_rounds(const struct forecast *forecast, struct workload w)
+static int64_t daily_rounds(const struct batch_api *f, struct workload w)
 {
-	if (forecast->daily_cap_micro_usd == ROW_NULL)
+	if (f->budget->daily_cap_micro_usd == ROW_NULL)
 		return fewest_rounds(w);
-	return count_rounds(w, (double)forecast->daily_cap_micro_usd, true);
+	return count_rounds(w, (double)f->budget->daily_cap_micro_usd, true);
 }
 
 /* The jobs that are already waiting compete for the same budget. */
-static void forecast_rounds(struct submit *s, struct batch_demand *demand)
+static void forecast_rounds(struct run *run, struct batch_api *f, struct batch_demand *demand)
 {
-	const struct forecast *forecast = &s->counts->forecast;
 	const struct pg_rows *rows =
-		context_loop_rows(s->ctx, SQL(submit_batch_api_load), demand->batch.p);
+		context_loop_rows(run->ctx, SQL(submit_batch_api_load), demand->batch.p);
 	const int64_t budget =
-		forecast->sets_budget ? forecast->budget_micro_usd : pg_int(rows, 0, 0);
+		f->budget->sets_budget ? f->budget->budget_micro_usd : pg_int(rows, 0, 0);
 	const int64_t spent = pg_int(rows, 0, 1);
-	const struct workload w = workload_of(forecast, demand->n_jobs + pg_int(rows, 0, 2));
+	const struct workload w = workload_of(f, demand->n_jobs + pg_int(rows, 0, 2));
 
 	if (budget != ROW_NULL) {
 		demand->n_rounds = count_rounds(w, fmax((double)(budget - spent), 0), false);
@@ -210,80 +207,74 @@ static struct err describe_rounds(const struct batch_demand *demand)
 	return text;
 }
 
-void batch_api_check_rounds(struct submit *s)
+void batch_api_check_rounds(struct run *run, struct batch_api *f, struct budget *budget)
 {
-	struct batch_api_forecast *f = &s->counts->forecast.batch_api;
-
+	f->budget = budget;
 	for (struct batch_demand *d = f->demands; d && f->reserve_micro_usd; d = d->next) {
-		forecast_rounds(s, d);
+		forecast_rounds(run, f, d);
 		if (d->n_rounds > (f->slowest ? f->slowest->n_rounds : 0))
 			f->slowest = d;
 	}
 	if (f->slowest) /* a smaller budget might be refused */
-		s->counts->forecast.enough_micro_usd =
-			MAX(s->counts->forecast.enough_micro_usd, f->slowest->enough_micro_usd);
-	if (!f->slowest || f->slowest->n_rounds <= ROUNDS_MAX || s->config->is_dry_run)
+		budget->enough_micro_usd =
+			MAX(budget->enough_micro_usd, f->slowest->enough_micro_usd);
+	if (!f->slowest || f->slowest->n_rounds <= ROUNDS_MAX || run->options->is_dry_run)
 		return;
 
 	struct err err = describe_rounds(f->slowest);
 
 	err_set_code(&err, "too_many_rounds");
-	context_fail_with(s->ctx, EXIT_CONFIG, &err);
+	context_fail_with(run->ctx, EXIT_CONFIG, &err);
 }
 
 /* ---- output ---- */
 
-static void warn_of_rounds(const struct forecast *forecast, FILE *out)
+static void warn_of_rounds(const struct batch_api *f, struct buf *out)
 {
-	const struct batch_demand *slowest = forecast->batch_api.slowest;
-	const struct workload w = workload_of(forecast, forecast->batch_api.n_reserving);
+	const struct batch_demand *slowest = f->slowest;
+	const struct workload w = workload_of(f, f->n_reserving);
 
 	if (slowest && slowest->n_rounds > fewest_rounds(w))
-		fprintf(out, "warning: %s%s\n",
-			slowest->n_rounds > ROUNDS_MAX ? "this would be refused: " : "",
-			describe_rounds(slowest).text);
-	if (daily_rounds(forecast, w) > fewest_rounds(w))
-		fprintf(out,
-			"warning: spend.daily_cap_usd would force about %lld rounds of up to 24 "
-			"hours each; %s is enough\n",
-			(long long)daily_rounds(forecast, w),
-			usd_format(enough_micro_usd(w, 0)).text);
+		buf_printf(out, "warning: %s%s\n",
+			   slowest->n_rounds > ROUNDS_MAX ? "this would be refused: " : "",
+			   describe_rounds(slowest).text);
+	if (daily_rounds(f, w) > fewest_rounds(w))
+		buf_printf(out,
+			   "warning: spend.daily_cap_usd would force about %lld rounds of up to 24 "
+			   "hours each; %s is enough\n",
+			   (long long)daily_rounds(f, w), usd_format(enough_micro_usd(w, 0)).text);
 }
 
-void batch_api_print(const struct forecast *forecast, FILE *out)
+void batch_api_describe(const struct batch_api *f, struct buf *out)
 {
-	const struct batch_api_forecast *f = &forecast->batch_api;
-
 	if (f->is_chosen && f->n_reserving)
-		fputs("batch API: each draft and each refinement can take up to 24 hours\n", out);
+		buf_puts(out,
+			 "batch API: each draft and each refinement can take up to 24 hours\n");
 	else if (f->is_chosen)
-		fputs("batch API: the generator uses the flex tier instead\n", out);
+		buf_puts(out, "batch API: the generator uses the flex tier instead\n");
 	if (f->n_urgent)
-		fprintf(out,
-			"note: %lld job%s will run live at full price, because not_after is "
-			"too close\n",
-			(long long)f->n_urgent, plural(f->n_urgent));
+		buf_printf(out,
+			   "note: %lld job%s will run live at full price, because not_after is "
+			   "too close\n",
+			   (long long)f->n_urgent, plural(f->n_urgent));
 	if (f->is_chosen && f->reserve_micro_usd)
-		warn_of_rounds(forecast, out);
+		warn_of_rounds(f, out);
 }
 
-static void put_rounds(const struct forecast *forecast, struct json_out *o)
+static void put_rounds(const struct batch_api *f, struct json_out *o)
 {
-	const struct batch_api_forecast *f = &forecast->batch_api;
-	const struct workload w = workload_of(forecast, f->n_reserving);
+	const struct workload w = workload_of(f, f->n_reserving);
 
 	json_put_usd(o, "one_round_budget_usd",
 		     f->slowest ? f->slowest->enough_micro_usd
-				: enough_micro_usd(w, forecast->spent_micro_usd));
+				: enough_micro_usd(w, f->budget->spent_micro_usd));
 	if (f->is_chosen)
 		json_put_int(o, "rounds",
-			     MAX(f->slowest ? f->slowest->n_rounds : 0, daily_rounds(forecast, w)));
+			     MAX(f->slowest ? f->slowest->n_rounds : 0, daily_rounds(f, w)));
 }
 
-void batch_api_put(const struct forecast *forecast, struct json_out *o)
+void batch_api_put(const struct batch_api *f, struct json_out *o)
 {
-	const struct batch_api_forecast *f = &forecast->batch_api;
-
 	if (!f->n_jobs && !f->n_urgent)
 		return;
 	json_open(o, "batch_api", '{');
@@ -293,7 +284,7 @@ void batch_api_put(const struct forecast *forecast, struct json_out *o)
 	if (f->n_urgent)
 		json_put_int(o, "live_jobs", f->n_urgent);
 	if (f->reserve_micro_usd)
-		put_rounds(forecast, o);
+		put_rounds(f, o);
 	else if (f->is_chosen)
 		json_put_int(o, "rounds", 1);
 	json_close(o, '}');

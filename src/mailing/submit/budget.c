@@ -4,11 +4,11 @@
  * A call starts only if its worst case fits, and that reserve is many times what the call will
  * cost. So work stops while one reserve is still unspent.
  */
-#include "submit.h"
+#include "budget.h"
 
 #include "base/number/decimal.h"
+#include "base/os/terminal.h"
 #include "core/job/cost.h"
-#include "io/db/query.h"
 
 #include <math.h>
 #include <sys/param.h>
@@ -25,35 +25,33 @@ struct need {
 };
 
 /* A scheduler repeats its command after someone has raised the budget, and must not undo that. */
-static void find_limits(struct submit *s, struct forecast *forecast)
+static void find_limits(struct run *run, struct budget *b)
 {
-	const struct submit_config *config = s->config;
 	const struct pg_rows *rows =
-		context_rows(s->ctx, SQL(submit_budget), config->defaults.batch.p,
-			     arena_int(s->arena, config->settings->daily_cap_micro_usd).p,
-			     arena_int(s->arena, config->budget_micro_usd).p);
+		context_rows(run->ctx, SQL(submit_budget), run->defaults.batch.p,
+			     arena_int(run->arena, run->ctx->settings.daily_cap_micro_usd).p,
+			     arena_int(run->arena, run->options->budget_micro_usd).p);
 	const int64_t stored = pg_int(rows, 0, 0);
-	const bool was_raised = pg_bool(rows, 0, 4) && stored > config->budget_micro_usd;
+	const bool was_raised = pg_bool(rows, 0, 4) && stored > run->options->budget_micro_usd;
 
-	if (config->has_budget && was_raised)
-		submit_log(s, NULL, "--budget",
-			   "ignored, because it has since been raised; to lower it, use "
-			   "`draftmill batch budget`");
-	forecast->sets_budget = config->has_budget && !was_raised;
-	if (forecast->sets_budget)
-		context_execute(s->ctx, SQL(submit_check_budget), config->defaults.batch.p,
-				arena_int(s->arena, config->budget_micro_usd).p);
-	forecast->budget_micro_usd = forecast->sets_budget ? config->budget_micro_usd : stored;
-	forecast->spent_micro_usd = pg_int(rows, 0, 1);
-	forecast->daily_cap_micro_usd = pg_int(rows, 0, 2);
-	forecast->spent_today_micro_usd = pg_int(rows, 0, 3);
+	if (run->options->has_budget && was_raised)
+		run_log(run, "--budget",
+			"ignored, because it has since been raised; to lower it, use "
+			"`draftmill batch budget`");
+	b->sets_budget = run->options->has_budget && !was_raised;
+	if (b->sets_budget)
+		context_execute(run->ctx, SQL(submit_check_budget), run->defaults.batch.p,
+				arena_int(run->arena, run->options->budget_micro_usd).p);
+	b->budget_micro_usd = b->sets_budget ? run->options->budget_micro_usd : stored;
+	b->spent_micro_usd = pg_int(rows, 0, 1);
+	b->daily_cap_micro_usd = pg_int(rows, 0, 2);
+	b->spent_today_micro_usd = pg_int(rows, 0, 3);
 }
 
 /* Only the jobs that need a fix meet its larger reserve. */
-static void add_need(struct submit *s, struct need **needs, const struct share *share,
-		     const struct size_group *group)
+static void add_need(struct run *run, struct budget *b, struct need **needs,
+		     const struct share *share, const struct size_group *group)
 {
-	struct forecast *forecast = &s->counts->forecast;
 	const struct job_size *size = &group->size;
 	const bool is_slow = share->n_chosen == share->n_jobs;
 	const bool is_halved =
@@ -62,7 +60,7 @@ static void add_need(struct submit *s, struct need **needs, const struct share *
 	const int64_t draft = is_halved ? cost_at_batch_price(first) : first;
 	const int64_t fix = is_halved ? cost_at_batch_price(size->fix_reserve) : size->fix_reserve;
 	const double fixed = fmin(estimate_calls(size, &share->past, ROLE_REFINER), 1);
-	struct need *need = arena_alloc(s->arena, sizeof(*need));
+	struct need *need = arena_alloc(run->arena, sizeof(*need));
 
 	*need = (struct need){.n_jobs = group->n_jobs,
 			      .cost = (double)estimate_cost(size, &share->past, is_slow),
@@ -71,8 +69,8 @@ static void add_need(struct submit *s, struct need **needs, const struct share *
 		needs = &(*needs)->next;
 	need->next = *needs;
 	*needs = need;
-	forecast->reserve_micro_usd = MAX(forecast->reserve_micro_usd, fix);
-	forecast->worst_drafts_micro_usd += group->n_jobs * size->draft_reserve;
+	b->reserve_micro_usd = MAX(b->reserve_micro_usd, fix);
+	b->worst_drafts_micro_usd += group->n_jobs * size->draft_reserve;
 }
 
 /* Small jobs go on when large ones no longer fit, so they count first. */
@@ -91,92 +89,91 @@ static int64_t count_covered(const struct need *need, double unspent)
 	return n_covered;
 }
 
-void budget_forecast(struct submit *s)
+struct budget budget_forecast(struct run *run, const struct shares *jobs)
 {
-	struct forecast *f = &s->counts->forecast;
+	struct budget b = {.jobs = jobs};
 	struct need *needs = NULL;
 
-	find_limits(s, f);
-	for (const struct share *share = s->shares; share; share = share->next)
+	find_limits(run, &b);
+	for (const struct share *share = jobs->first; share; share = share->next)
 		for (const struct size_group *group = share->groups; group; group = group->next)
-			add_need(s, &needs, share, group);
+			add_need(run, &b, &needs, share, group);
 
 	const double cost =
-		(double)f->probable_micro_usd * (f->draft_tokens ? FIRST_MARGIN : MARGIN);
+		(double)jobs->probable_micro_usd * (jobs->draft_tokens ? FIRST_MARGIN : MARGIN);
 
-	f->enough_micro_usd =
-		usd_ceil_to_cent(f->spent_micro_usd + MIN(llround(cost), f->most_micro_usd) +
-				 llround(MARGIN * (double)f->reserve_micro_usd));
-	f->n_covered = f->n_jobs;
-	if (f->budget_micro_usd != ROW_NULL)
-		f->n_covered =
-			f->n_standard +
+	b.enough_micro_usd =
+		usd_ceil_to_cent(b.spent_micro_usd + MIN(llround(cost), jobs->most_micro_usd) +
+				 llround(MARGIN * (double)b.reserve_micro_usd));
+	b.n_covered = jobs->n_jobs;
+	if (b.budget_micro_usd != ROW_NULL)
+		b.n_covered =
+			jobs->n_standard +
 			count_covered(needs,
-				      fmax((double)(f->budget_micro_usd - f->spent_micro_usd), 0));
+				      fmax((double)(b.budget_micro_usd - b.spent_micro_usd), 0));
+	return b;
 }
 
-static bool exceeds_daily_cap(const struct forecast *forecast)
+static bool exceeds_daily_cap(const struct budget *b)
 {
-	return forecast->daily_cap_micro_usd != ROW_NULL &&
-	       forecast->reserve_micro_usd >= forecast->daily_cap_micro_usd;
+	return b->daily_cap_micro_usd != ROW_NULL && b->reserve_micro_usd >= b->daily_cap_micro_usd;
 }
 
 /* Over how many days, including today, the daily cap spreads the probable cost. */
-static int64_t count_days(const struct forecast *forecast)
+static int64_t count_days(const struct budget *b)
 {
-	int64_t cost = forecast->probable_micro_usd;
+	int64_t cost = b->jobs->probable_micro_usd;
 
-	if (forecast->budget_micro_usd != ROW_NULL)
-		cost = MIN(cost, forecast->budget_micro_usd - forecast->spent_micro_usd);
-	if (forecast->daily_cap_micro_usd == ROW_NULL || exceeds_daily_cap(forecast) || cost <= 0)
+	if (b->budget_micro_usd != ROW_NULL)
+		cost = MIN(cost, b->budget_micro_usd - b->spent_micro_usd);
+	if (b->daily_cap_micro_usd == ROW_NULL || exceeds_daily_cap(b) || cost <= 0)
 		return 1;
 	/* The day's last job starts when only its reserve is left. */
-	const int64_t job_cost = forecast->probable_micro_usd / forecast->n_jobs;
-	const int64_t usable =
-		forecast->daily_cap_micro_usd - forecast->reserve_micro_usd + job_cost;
+	const int64_t job_cost = b->jobs->probable_micro_usd / b->jobs->n_jobs;
+	const int64_t usable = b->daily_cap_micro_usd - b->reserve_micro_usd + job_cost;
 
-	return howmany(MIN(forecast->spent_today_micro_usd, usable) + cost, usable);
+	return howmany(MIN(b->spent_today_micro_usd, usable) + cost, usable);
 }
 
-void budget_print(const struct forecast *f, FILE *out)
+void budget_describe(const struct budget *b, struct buf *out)
 {
-	if (f->budget_micro_usd != ROW_NULL) {
-		fprintf(out, "budget: the batch pauses at %s",
-			usd_format(f->budget_micro_usd).text);
-		if (f->spent_micro_usd)
-			fprintf(out, "; it has spent %s", usd_format(f->spent_micro_usd).text);
-		fputc('\n', out);
+	if (b->budget_micro_usd != ROW_NULL) {
+		buf_printf(out, "budget: the batch pauses at %s",
+			   usd_format(b->budget_micro_usd).text);
+		if (b->spent_micro_usd)
+			buf_printf(out, "; it has spent %s", usd_format(b->spent_micro_usd).text);
+		buf_putc(out, '\n');
 	}
-	if (f->n_covered < f->n_jobs)
-		fprintf(out,
-			"warning: that covers about %lld of %lld job%s, because a call first "
-			"reserves up to %s; %s is enough\n",
-			(long long)f->n_covered, (long long)f->n_jobs, plural(f->n_jobs),
-			usd_format(f->reserve_micro_usd).text,
-			usd_format(f->enough_micro_usd).text);
-	if (exceeds_daily_cap(f))
-		fprintf(out,
-			"daily cap: %s a day is too low, because a call first reserves up to %s "
-			"(spend.daily_cap_usd)\n",
-			usd_format(f->daily_cap_micro_usd).text,
-			usd_format(f->reserve_micro_usd).text);
-	else if (count_days(f) > 1)
-		fprintf(out,
-			"daily cap: probably %lld days including today, at %s a day "
-			"(spend.daily_cap_usd)\n",
-			(long long)count_days(f), usd_format(f->daily_cap_micro_usd).text);
+	if (b->n_covered < b->jobs->n_jobs)
+		buf_printf(out,
+			   "warning: that covers about %lld of %lld job%s, because a call first "
+			   "reserves up to %s; %s is enough\n",
+			   (long long)b->n_covered, (long long)b->jobs->n_jobs,
+			   plural(b->jobs->n_jobs), usd_format(b->reserve_micro_usd).text,
+			   usd_format(b->enough_micro_usd).text);
+	if (exceeds_daily_cap(b))
+		buf_printf(out,
+			   "daily cap: %s a day is too low, because a call first reserves up to %s "
+			   "(spend.daily_cap_usd)\n",
+			   usd_format(b->daily_cap_micro_usd).text,
+			   usd_format(b->reserve_micro_usd).text);
+	else if (count_days(b) > 1)
+		buf_printf(out,
+			   "daily cap: probably %lld days including today, at %s a day "
+			   "(spend.daily_cap_usd)\n",
+			   (long long)count_days(b), usd_format(b->daily_cap_micro_usd).text);
 }
 
-void budget_put(const struct forecast *f, struct json_out *o)
+void budget_put(const struct budget *b, struct json_out *o)
 {
-	json_put_usd(o, "reserve_usd", f->reserve_micro_usd);
-	json_put_usd(o, "enough_usd", f->enough_micro_usd);
-	if (f->budget_micro_usd != ROW_NULL) {
-		json_put_usd(o, "budget_usd", f->budget_micro_usd);
-		json_put_int(o, "covered_jobs", f->n_covered);
+	json_put_usd(o, "reserve_usd", b->reserve_micro_usd);
+	json_put_usd(o, "enough_usd", b->enough_micro_usd);
+	if (b->budget_micro_usd != ROW_NULL) {
+		json_put_usd(o, "budget_usd", b->budget_micro_usd);
+		json_put_int(o, "covered_jobs", b->n_covered);
 	}
-	if (count_days(f) > 1)
-		json_put_int(o, "days", count_days(f));
-	if (exceeds_daily_cap(f))
+	if (count_days(b) > 1)
+		json_put_int(o, "days", count_days(b));
+	if (exceeds_daily_cap(b))
 		json_put_bool(o, "exceeds_daily_cap", true);
 }

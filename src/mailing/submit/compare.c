@@ -1,27 +1,25 @@
 /*
- * mailing/submit/chunk.c - compares the valid rows of the input with the jobs in the database, one
+ * mailing/submit/compare.c - compares the rows of the input with the jobs in the database, one
  * chunk at a time. This takes no locks, so record.c repeats it for the rows that change anything.
  */
-#include "submit.h"
+#include "compare.h"
 
 #include "core/job/content.h"
 #include "io/db/profile_store.h"
+#include "list.h"
 
 /* A worker must find the version that a job names, so it is stored before the job is sent. */
-static void store_versions(struct submit *s, const struct chunk *chunk)
+static void store_versions(const struct run *run, const struct chunk *chunk)
 {
-	struct context *ctx = s->ctx;
+	struct context *ctx = run->ctx;
 
 	for (int i = 0; i < chunk->n; i++) {
 		const struct profile *profile = chunk->line[i].profile;
-		int first = 0;
 
-		while (chunk->line[first].profile != profile)
-			first++;
-		if (first < i)
+		if (!chunk_begins_profile(chunk, i))
 			continue;
 		const enum status status =
-			s->config->is_dry_run
+			run->options->is_dry_run
 				? profile_require_active(ctx->pg, profile, &ctx->err)
 				: profile_store(ctx->pg, profile, ctx->actor, &ctx->err);
 
@@ -40,14 +38,14 @@ static struct str under_profile(struct arena *a, struct str message, struct str 
 
 /* The name of the profile is part of a job's content, but a row has not changed just because its
  * profile was copied or renamed. Returns whether any row must be planned again for that reason. */
-static bool compare_under_owners(struct chunk *chunk, const struct str *owner)
+static bool compare_under_owners(struct run *run, struct chunk *chunk, const struct str *owner)
 {
 	bool has_any = false;
 
 	for (int i = 0; i < chunk->n; i++) {
 		if (!chunk->item[i]->is_foreign)
 			continue;
-		uint8_t *sha = arena_alloc(chunk->submit->arena, SHA_BYTES);
+		uint8_t *sha = arena_alloc(run->arena, SHA_BYTES);
 
 		content_sha(under_profile(chunk->arena, chunk->line[i].value, owner[i]), sha);
 		chunk->item[i]->compared_sha = sha;
@@ -58,56 +56,27 @@ static bool compare_under_owners(struct chunk *chunk, const struct str *owner)
 
 /* ---- grouped rows in another order ---- */
 
-void chunk_sorted_sha(const struct chunk *chunk, struct str message, uint8_t out[SHA_BYTES])
-{
-	struct arena *a = arena_new();
-
-	content_sha(input_sort_items(a, chunk->input, message), out);
-	arena_free(a);
-}
-
-bool chunk_has_same_rows(const struct chunk *chunk, struct str message, struct str sha,
-			 struct str payload)
-{
-	uint8_t of_message[SHA_BYTES], of_job[SHA_BYTES];
-
-	chunk_sorted_sha(chunk, message, of_message);
-	if (memcmp(of_message, sha.p, SHA_BYTES) == 0)
-		return true;
-	if (!payload.p)
-		return false;
-	chunk_sorted_sha(chunk, payload, of_job);
-	return memcmp(of_message, of_job, SHA_BYTES) == 0;
-}
-
 /* A group has not changed just because its rows come in another order, so it is compared by the
  * hash of the job that has the same rows. Returns whether any must be planned again. */
-static bool compare_in_any_order(struct chunk *chunk)
+static bool compare_in_any_order(struct run *run, struct chunk *chunk)
 {
 	enum { POSITION, SHA, PROFILE, PAYLOAD };
-	struct submit *s = chunk->submit;
-	struct buf list = BUF(CHUNK_BYTES);
-	struct json_out o = {.buf = &list};
-	bool has_changed = false, has_reordered = false;
+	struct json_out *o = list_new(run, '[');
+	bool has_reordered = false;
 
-	json_open(&o, NULL, '[');
 	for (int i = 0; i < chunk->n; i++) {
 		const struct item *item = chunk->item[i];
 
 		if (!item->is_grouped || !item->is_changed)
 			continue;
-		json_open(&o, NULL, '{');
-		json_put_int(&o, "n", i);
-		rows_put_key(&o, "first_key", item_key(item));
+		json_open(o, NULL, '{');
+		json_put_int(o, "n", i);
+		list_put_key(o, "first_key", item_key(item));
 		if (item->has_revision)
-			json_put_int(&o, "revision", item->named_revision);
-		json_close(&o, '}');
-		has_changed = true;
+			json_put_int(o, "revision", item->named_revision);
+		json_close(o, '}');
 	}
-	json_close(&o, ']');
-	const char *changed = arena_take(chunk->arena, &list).p;
-	const struct pg_rows *jobs =
-		has_changed ? context_loop_rows(s->ctx, SQL(submit_compared_jobs), changed) : NULL;
+	const struct pg_rows *jobs = list_query(run, o, SQL(submit_compared_jobs));
 
 	for (int i = 0; i < pg_n(jobs); i++) {
 		const int64_t at = pg_int(jobs, i, POSITION);
@@ -119,7 +88,7 @@ static bool compare_in_any_order(struct chunk *chunk)
 			message = under_profile(chunk->arena, message, owner);
 		if (!chunk_has_same_rows(chunk, message, sha, pg_text(jobs, i, PAYLOAD)))
 			continue;
-		chunk->item[at]->compared_sha = (const uint8_t *)arena_str(s->arena, sha).p;
+		chunk->item[at]->compared_sha = (const uint8_t *)arena_str(run->arena, sha).p;
 		has_reordered = true;
 	}
 	return has_reordered;
@@ -142,9 +111,44 @@ static void sort_repeated_messages(struct chunk *chunk)
 	}
 }
 
+/* ---- unsent emails ---- */
+
+static bool needs_comparison(const struct item *item)
+{
+	return item_has_unsent_email(item) &&
+	       (item->kind == KIND_valid ? item->is_changed
+					 : item->kind == KIND_filtered && !item->stops_email);
+}
+
+/* Sets `stops_email` of the planned items that have an unsent email and may have changed, and plans
+ * them again. revision/unsent.h has the rule. */
+static void compare_emails(struct items *items, struct arena *a, struct item *const *item,
+			   const struct newer_row *row, int n)
+{
+	struct run *run = items->run;
+	struct json_out *numbers = list_new(run, '{');
+	struct item *compared[CHUNK_JOBS];
+	int place[CHUNK_JOBS], n_compared = 0;
+
+	for (int i = 0; i < n; i++) {
+		if (!needs_comparison(item[i]))
+			continue;
+		json_put_int(numbers, NULL, item[i]->job_no);
+		compared[n_compared] = item[i];
+		place[n_compared++] = i;
+	}
+	const struct pg_rows *jobs = list_query(run, numbers, SQL(submit_emailed_jobs),
+						arena_hex(a, run->profile->sha, SHA_BYTES).p);
+
+	for (int i = 0; i < n_compared; i++)
+		compared[i]->stops_email =
+			unsent_is_outdated(run->ctx->profiles, pg_text(jobs, i, 0), &row[place[i]]);
+	rows_plan(items, a, compared, n_compared);
+}
+
 /* ---- the whole chunk ---- */
 
-static void compare_texts(struct chunk *chunk)
+static void compare_texts(struct items *items, struct outputs *outputs, struct chunk *chunk)
 {
 	struct newer_row *row = arena_array(chunk->arena, struct newer_row, chunk->n);
 
@@ -153,42 +157,32 @@ static void compare_texts(struct chunk *chunk)
 
 		row[i] = (struct newer_row){chunk->line[i].profile,
 					    unmarked.p ? unmarked : chunk->line[i].value,
-					    chunk->submit->day, .is_unmarked = unmarked.p != NULL};
+					    items->run->day, .is_unmarked = unmarked.p != NULL};
 	}
-	emails_compare(chunk->submit, chunk->arena, chunk->item, row, chunk->n);
-	outputs_compare(chunk->submit, chunk->arena, chunk->item, row, chunk->n);
+	compare_emails(items, chunk->arena, chunk->item, row, chunk->n);
+	outputs_compare(outputs, chunk->item, row, chunk->n);
 }
 
-void chunk_end(struct chunk *chunk)
+void compare_valid(struct items *items, struct outputs *outputs, struct chunk *chunk)
 {
-	struct submit *s = chunk->submit;
+	struct run *run = items->run;
 
-	if (chunk->n) {
-		store_versions(s, chunk);
-		if (compare_under_owners(chunk, rows_plan(s, chunk->arena, chunk->item, chunk->n)))
-			rows_plan(s, chunk->arena, chunk->item, chunk->n);
-		for (int i = 0; i < chunk->n; i++)
-			if (chunk->item[i]->is_sourceless)
-				chunk->line[i].job.source = STR_OF("");
-		if (compare_in_any_order(chunk)) {
-			rows_plan(s, chunk->arena, chunk->item, chunk->n);
-			sort_repeated_messages(chunk);
-		}
-		compare_texts(chunk);
-		look_alikes_add(s, chunk);
-		accidents_add(s, chunk);
-		notices_add_changes(s, chunk);
+	store_versions(run, chunk);
+	if (compare_under_owners(run, chunk, rows_plan(items, chunk->arena, chunk->item, chunk->n)))
+		rows_plan(items, chunk->arena, chunk->item, chunk->n);
+	for (int i = 0; i < chunk->n; i++)
+		if (chunk->item[i]->is_sourceless)
+			chunk->line[i].job.source = STR_OF("");
+	if (compare_in_any_order(run, chunk)) {
+		rows_plan(items, chunk->arena, chunk->item, chunk->n);
+		sort_repeated_messages(chunk);
 	}
-	for (int i = 0; i < chunk->n; i++) {
-		struct item *item = chunk->item[i];
+	compare_texts(items, outputs, chunk);
+}
 
-		if (item->is_changed || item->was_declined)
-			item->id = arena_str(s->arena, chunk->line[i].job.id).p;
-		doubts_add_consent(s, item, &chunk->line[i]);
-		if (item->action >= ACTION_repeat)
-			plan_add(s, item, &chunk->line[i]);
-	}
-	arena_free(chunk->arena);
-	chunk->arena = arena_new();
-	chunk->n = chunk->n_dropped = 0;
+void compare_dropped(struct items *items, struct outputs *outputs, struct chunk *chunk)
+{
+	rows_plan(items, chunk->arena, chunk->dropped, chunk->n_dropped);
+	compare_emails(items, chunk->arena, chunk->dropped, chunk->dropped_row, chunk->n_dropped);
+	outputs_compare(outputs, chunk->dropped, chunk->dropped_row, chunk->n_dropped);
 }

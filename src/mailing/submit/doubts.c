@@ -2,22 +2,14 @@
  * mailing/submit/doubts.c - collects what the rows of the input say about other jobs than their
  * own: opt-outs, and rows that conflict or are missing. sql/routines/core/doubts.sql acts on them.
  */
-#include "submit.h"
+#include "doubts.h"
 
-#include "base/core/array.h"
 #include "base/core/memory.h"
 #include "base/text/text.h"
+#include "list.h"
 #include "mapping/opt_out.h"
 
 #include <search.h>
-
-enum { LIST_BYTES_MAX = 512 << 20 };
-
-/* A JSON array that has not been closed yet. */
-struct list {
-	struct buf text;
-	struct json_out out;
-};
 
 /* A row whose id an earlier one has, with other values. */
 struct same_id {
@@ -28,84 +20,76 @@ struct same_id {
 };
 
 struct doubts {
-	struct list refusals, consents, rows;
+	struct run *run;
+	struct items *items;
+	struct json_out *refusals, *consents, *rows;
 	struct same_id *same_ids;
-	void *refusing; /* the folded addresses of the refusals, as a tree */
+	void **refusing; /* the folded addresses of the refusals, as a tree */
 };
 
-void doubts_open(struct submit *s)
+struct doubts *doubts_new(struct items *items)
 {
-	struct doubts *d = s->doubts = arena_array(s->arena, struct doubts, 1);
-	struct list *const lists[] = {&d->refusals, &d->consents, &d->rows};
+	struct run *run = items->run;
+	struct doubts *d = arena_alloc(run->arena, sizeof(*d));
 
-	for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-		*lists[i] = (struct list){.text = BUF(LIST_BYTES_MAX), .out.buf = &lists[i]->text};
-		json_open(&lists[i]->out, NULL, '[');
-	}
-}
-
-void doubts_close(struct submit *s)
-{
-	buf_release(&s->doubts->refusals.text);
-	buf_release(&s->doubts->consents.text);
-	buf_release(&s->doubts->rows.text);
-	rows_forget_tree(s->doubts->refusing);
+	*d = (struct doubts){.run = run,
+			     .items = items,
+			     .refusals = list_new(run, '['),
+			     .consents = list_new(run, '['),
+			     .rows = list_new(run, '['),
+			     .refusing = run_tree(run)};
+	return d;
 }
 
 /* ---- opt-outs ---- */
 
-static void put_opt_out(struct list *list, const struct profile *profile, const struct job *job,
+static void put_opt_out(struct json_out *o, const struct profile *profile, const struct job *job,
 			struct str addresses, int64_t cell)
 {
 	uint8_t id_key[UUID_BYTES] = {0};
 
 	if (job->id.p)
 		job_key(&(struct job){.source = STR(""), .id = job->id}, id_key);
-	json_open(&list->out, NULL, '{');
-	json_put_str(&list->out, "address", addresses);
-	json_put_str(&list->out, "campaign", opt_out_campaign(profile, job->source));
-	rows_put_key(&list->out, "id_key", id_key);
-	json_put_int(&list->out, "cell", cell);
-	json_close(&list->out, '}');
+	json_open(o, NULL, '{');
+	json_put_str(o, "address", addresses);
+	json_put_str(o, "campaign", opt_out_campaign(profile, job->source));
+	list_put_key(o, "id_key", id_key);
+	json_put_int(o, "cell", cell);
+	json_close(o, '}');
 }
 
-void doubts_add_refusal(struct submit *s, struct arena *a, const struct jobfile_line *line,
+void doubts_add_refusal(struct doubts *d, struct arena *a, const struct jobfile_line *line,
 			const struct job *identity)
 {
-	const struct profile *profile = s->config->profile;
+	const struct profile *profile = d->run->profile;
 	const struct str addresses = opt_out_addresses(a, profile, line->content);
 
 	if (!addresses.p)
 		return;
-	put_opt_out(&s->doubts->refusals, profile, identity, addresses,
-		    opt_out_cell(&line->findings));
+	put_opt_out(d->refusals, profile, identity, addresses, opt_out_cell(&line->findings));
 	for (struct str rest = addresses, address; str_part(&rest, "\n", &address);) {
-		struct str *folded = arena_alloc(s->arena, sizeof(*folded));
+		struct str *folded = arena_alloc(d->run->arena, sizeof(*folded));
 
-		*folded = arena_str(s->arena, text_fold(a, address));
-		mem_must(tsearch(folded, &s->doubts->refusing, str_order));
+		*folded = arena_str(d->run->arena, text_fold(a, address));
+		mem_must(tsearch(folded, d->refusing, str_order));
 	}
 }
 
-void doubts_add_consent(struct submit *s, const struct item *item, const struct job_line *line)
+void doubts_add_consent(struct doubts *d, const struct item *item, const struct job_line *line)
 {
 	if (item->doubt != DOUBT_NONE && item->campaign && item->recipients)
-		put_opt_out(&s->doubts->consents, item->profile, &line->job,
-			    str_c(item->recipients), 0);
+		put_opt_out(d->consents, item->profile, &line->job, str_c(item->recipients), 0);
 }
 
-bool doubts_has_refusal(const struct submit *s, const struct item *item)
+static bool has_refusal(const struct doubts *d, const struct item *item)
 {
-	bool is_found = false;
-
-	if (!s->doubts->refusing)
-		return false;
 	struct arena *a = arena_new();
+	bool is_found = false;
 
 	for (struct str rest = str_c(item->recipients), address; str_part(&rest, "\n", &address);) {
 		const struct str folded = text_fold(a, address);
 
-		is_found |= tfind(&folded, &s->doubts->refusing, str_order) != NULL;
+		is_found |= tfind(&folded, d->refusing, str_order) != NULL;
 	}
 	arena_free(a);
 	return is_found;
@@ -114,10 +98,10 @@ bool doubts_has_refusal(const struct submit *s, const struct item *item)
 /* ---- rows ---- */
 
 /* Begins a row of row_doubt. */
-static struct json_out *open_doubt(struct submit *s, const struct item *item, const char *cause,
+static struct json_out *open_doubt(struct doubts *d, const struct item *item, const char *cause,
 				   struct str identity)
 {
-	struct json_out *o = &s->doubts->rows.out;
+	struct json_out *o = d->rows;
 	struct digest *digest = digest_begin("draftmill/doubt/1");
 	uint8_t sha[SHA_BYTES];
 
@@ -125,50 +109,50 @@ static struct json_out *open_doubt(struct submit *s, const struct item *item, co
 	digest_bytes(digest, identity);
 	digest_end(digest, sha);
 	json_open(o, NULL, '{');
-	rows_put_key(o, "first_key", item_key(item));
+	list_put_key(o, "first_key", item_key(item));
 	json_put_str(o, "cause", str_c(cause));
-	rows_put_sha(o, "sha", sha);
+	list_put_sha(o, "sha", sha);
 	return o;
 }
 
-void doubts_add_pair(struct submit *s, struct item *item, const char *cause,
+void doubts_add_pair(struct doubts *d, struct item *item, const char *cause,
 		     const uint8_t other_key[UUID_BYTES])
 {
 	struct json_out *o =
-		open_doubt(s, item, cause, (struct str){(const char *)other_key, UUID_BYTES});
+		open_doubt(d, item, cause, (struct str){(const char *)other_key, UUID_BYTES});
 
-	rows_put_key(o, "other_key", other_key);
+	list_put_key(o, "other_key", other_key);
 	json_close(o, '}');
 	item->is_conflicting = true;
 }
 
-void doubts_add_same_id(struct submit *s, struct item *first, const struct item *other,
+void doubts_add_same_id(struct doubts *d, struct item *first, const struct item *other,
 			const struct job_line *line)
 {
-	struct same_id *same = arena_alloc(s->arena, sizeof(*same));
+	struct same_id *same = arena_alloc(d->run->arena, sizeof(*same));
 	const struct str person = line->job.data_subject;
 
 	*same = (struct same_id){.first = first,
-				 .message = arena_str(s->arena, line->value),
-				 .person = person.p ? arena_str(s->arena, person)
+				 .message = arena_str(d->run->arena, line->value),
+				 .person = person.p ? arena_str(d->run->arena, person)
 						    : str_c(other->recipients),
-				 .next = s->doubts->same_ids};
+				 .next = d->same_ids};
 	memcpy(same->shas, first->sha, SHA_BYTES);
 	memcpy(same->shas + SHA_BYTES, other->sha, SHA_BYTES);
-	s->doubts->same_ids = same;
+	d->same_ids = same;
 }
 
 /* Only now is it known which first rows have a job that can still be stopped. */
-void doubts_add_same_ids(struct submit *s)
+static void add_same_ids(struct doubts *d)
 {
-	for (const struct same_id *same = s->doubts->same_ids; same; same = same->next) {
+	for (const struct same_id *same = d->same_ids; same; same = same->next) {
 		struct item *first = same->first;
 
 		if (first->kind != KIND_valid || first->action == ACTION_later_day ||
 		    (first->action == ACTION_skip && !item_has_unsent_email(first)))
 			continue;
 		struct json_out *o = open_doubt(
-			s, first, "same_id", (struct str){(const char *)same->shas, 2 * SHA_BYTES});
+			d, first, "same_id", (struct str){(const char *)same->shas, 2 * SHA_BYTES});
 
 		json_put_str(o, "other_row", same->message);
 		json_put_optional(o, "other_person", same->person);
@@ -177,9 +161,16 @@ void doubts_add_same_ids(struct submit *s)
 	}
 }
 
-void doubts_add_missing(struct submit *s, struct item *item)
+void doubts_end_input(struct doubts *d)
 {
-	struct json_out *o = open_doubt(s, item, "row_missing", STR_OF(""));
+	add_same_ids(d);
+	for (struct item *item = d->items->first; item && *d->refusing; item = item->next)
+		item->has_refusal = item->kind == KIND_valid && has_refusal(d, item);
+}
+
+void doubts_add_missing(struct doubts *d, struct item *item)
+{
+	struct json_out *o = open_doubt(d, item, "row_missing", STR_OF(""));
 
 	json_put_optional(o, "batch", str_c(item->job_batch));
 	json_close(o, '}');
@@ -189,56 +180,44 @@ void doubts_add_missing(struct submit *s, struct item *item)
 
 /* ---- recording them ---- */
 
-static const char *closed(struct submit *s, struct list *list)
-{
-	json_close(&list->out, ']');
-	return arena_take(s->arena, &list->text).p;
-}
-
 /* Whether the input now says what is to become of the item's job. */
 static bool answers_doubt(const struct item *item)
 {
 	return item->doubt != DOUBT_NONE && !item->is_missing && item->action != ACTION_later_day &&
-	       (item->kind == KIND_valid || item->kind == KIND_filtered ||
-		item->action == ACTION_cancel || item->action == ACTION_stop);
+	       (item->kind == KIND_valid || item->kind == KIND_filtered || item_cancels(item));
 }
 
-static const char *list_keys(struct submit *s, bool (*wants)(const struct item *))
+static const char *list_keys(struct doubts *d, bool (*wants)(const struct item *))
 {
-	struct buf keys = BUF(LIST_BYTES_MAX);
-	char key[2 * UUID_BYTES + 1];
+	struct json_out *keys = list_new(d->run, '{');
 
-	for (const struct item *item = s->first; item; item = item->next) {
-		if (!wants(item))
-			continue;
-		hex_text(item_key(item), UUID_BYTES, key);
-		buf_printf(&keys, "%s%s", keys.n ? "," : "", key);
-	}
-	return arena_printf(s->arena, "{%s}", arena_take(s->arena, &keys).p).p;
+	for (const struct item *item = d->items->first; item; item = item->next)
+		if (wants(item))
+			list_put_key(keys, NULL, item_key(item));
+	return list_end(keys);
 }
 
-bool doubts_have_effect(const struct submit *s)
+bool doubts_have_effect(const struct doubts *d)
 {
-	for (const struct item *item = s->first; item; item = item->next)
+	for (const struct item *item = d->items->first; item; item = item->next)
 		if (item->is_conflicting || item->is_missing || answers_doubt(item))
 			return true;
-	return s->doubts->refusing != NULL;
+	return *d->refusing != NULL;
 }
 
 static bool ends_job(const struct item *item)
 {
-	return item->action == ACTION_cancel || item->action == ACTION_stop ||
-	       item->action == ACTION_replace;
+	return item_cancels(item) || item->action == ACTION_replace;
 }
 
 /* A conflict that a person has approved sends nothing to review again. */
-static void forget_approved(struct submit *s, const char *doubts)
+static void forget_approved(struct doubts *d, const char *doubts)
 {
 	const struct str approved =
-		pg_text(context_rows(s->ctx, SQL(submit_approved_doubts), doubts), 0, 0);
+		pg_text(context_rows(d->run->ctx, SQL(submit_approved_doubts), doubts), 0, 0);
 	char key[2 * UUID_BYTES + 1];
 
-	for (struct item *item = s->first; item && approved.p; item = item->next) {
+	for (struct item *item = d->items->first; item && approved.p; item = item->next) {
 		if (!item->is_conflicting)
 			continue;
 		hex_text(item_key(item), UUID_BYTES, key);
@@ -246,26 +225,24 @@ static void forget_approved(struct submit *s, const char *doubts)
 	}
 }
 
-void doubts_forecast(struct submit *s)
+int64_t doubts_forecast(struct doubts *d)
 {
-	struct doubts *d = s->doubts;
+	const struct pg_rows *n_returned =
+		*d->refusing ? context_rows(d->run->ctx, SQL(submit_count_opted_out),
+					    list_end(d->refusals), list_keys(d, ends_job))
+			     : NULL;
 
-	if (d->refusing)
-		s->counts->n[TALLY_opted_out] +=
-			pg_int(context_rows(s->ctx, SQL(submit_count_opted_out),
-					    closed(s, &d->refusals), list_keys(s, ends_job)),
-			       0, 0);
-	forget_approved(s, closed(s, &d->rows));
+	forget_approved(d, list_end(d->rows));
+	return n_returned ? pg_int(n_returned, 0, 0) : 0;
 }
 
-void doubts_record(struct submit *s)
+int64_t doubts_record(struct doubts *d)
 {
-	struct doubts *d = s->doubts;
-	const char *rows = closed(s, &d->rows);
+	const char *rows = list_end(d->rows);
 	const struct pg_rows *n_returned = context_rows(
-		s->ctx, SQL(submit_opt_outs), closed(s, &d->refusals), closed(s, &d->consents));
+		d->run->ctx, SQL(submit_opt_outs), list_end(d->refusals), list_end(d->consents));
 
-	s->counts->n[TALLY_opted_out] += pg_int(n_returned, 0, 0);
-	context_execute(s->ctx, SQL(submit_row_doubts), rows, list_keys(s, answers_doubt));
-	forget_approved(s, rows);
+	context_execute(d->run->ctx, SQL(submit_row_doubts), rows, list_keys(d, answers_doubt));
+	forget_approved(d, rows);
+	return pg_int(n_returned, 0, 0);
 }

@@ -1,183 +1,143 @@
 /*
- * mailing/submit/plan.c - spools the new jobs to a temporary file until all input is read, then
- * forecasts their cost.
+ * mailing/submit/forecast.c - estimates the cost of the new jobs from their prompts, and from the
+ * calls of earlier jobs.
  */
-#include "submit.h"
+#include "forecast.h"
 
 #include "base/number/decimal.h"
-#include "base/os/file.h"
+#include "base/os/terminal.h"
+#include "batch_api.h"
 #include "core/job/cost.h"
 #include "core/job/standard.h"
-#include "core/job/value_doubts.h"
-#include "io/db/query.h"
 
-#include <errno.h>
 #include <sys/param.h>
 
-/* In the spool, each job is this header, its source, its id and its message. */
-struct spool_header {
-	struct item *item;
-	size_t n_source, n_id, n_value;
+struct forecast {
+	struct run *run;
+	struct shares jobs;
+	struct budget budget;
+	struct batch_api batch_api;
 };
 
-/* ---- the spool ---- */
-
-void plan_open(struct submit *s)
+struct forecast *forecast_new(struct run *run)
 {
-	s->spool = file_temporary();
-	if (!s->spool)
-		context_fail(s->ctx, EXIT_TEMPORARY, "cannot create a temporary file: %s",
-			     strerror(errno));
+	struct forecast *forecast = arena_alloc(run->arena, sizeof(*forecast));
+
+	forecast->run = run;
+	return forecast;
 }
 
-static void add_to_forecast(struct submit *s, const struct job_line *line)
+void forecast_add_job(struct forecast *forecast, const struct job_line *line)
 {
-	struct forecast *forecast = &s->counts->forecast;
-	struct share *share = s->shares;
+	struct run *run = forecast->run;
+	struct shares *jobs = &forecast->jobs;
+	struct share *share = jobs->first;
 	const bool is_standard = standard_is_used(&line->job);
 
-	forecast->n_jobs++;
-	forecast->n_standard += is_standard;
+	jobs->n_jobs++;
+	jobs->n_standard += is_standard;
 	/* Only a tool's finding can make a model work on the standard text. */
-	if (forecast->most_micro_usd < COST_MAX && (!is_standard || line->profile->n_tool))
-		forecast->most_micro_usd += line->job.limits.max_cost_micro_usd;
+	if (jobs->most_micro_usd < COST_MAX && (!is_standard || line->profile->n_tool))
+		jobs->most_micro_usd += line->job.limits.max_cost_micro_usd;
 	if (is_standard)
 		return;
 	while (share && share->profile != line->profile)
 		share = share->next;
 	if (!share) {
-		share = arena_alloc(s->arena, sizeof(*share));
-		*share = (struct share){.profile = line->profile, .next = s->shares};
-		s->shares = share;
+		share = arena_alloc(run->arena, sizeof(*share));
+		*share = (struct share){.profile = line->profile, .next = jobs->first};
+		jobs->first = share;
 	}
-	batch_api_add(s, share, line);
-	estimate_add(s->arena, &share->groups, line);
+	batch_api_add(run, &forecast->batch_api, share, line);
+	estimate_add(run->arena, &share->groups, line);
 	share->n_jobs++;
 }
 
-void plan_add(struct submit *s, struct item *item, const struct job_line *line)
+void forecast_finish(struct forecast *forecast)
 {
-	const struct spool_header head = {item, line->job.source.n, line->job.id.n, line->value.n};
+	struct run *run = forecast->run;
+	struct shares *jobs = &forecast->jobs;
+	struct batch_api *both = &forecast->batch_api;
 
-	if (item_is_new_job(item)) {
-		notices_add_new(s, line);
-		add_to_forecast(s, line);
-		kinds_add(&s->counts->kinds, line, item->row_no);
-		if (s->config->preview && s->counts->kinds.has_standard)
-			preview_kind(s->config->preview, &s->counts->kinds, item, line);
-	}
-	item->delivery = DELIVERY_SPOOLED;
-	if (s->config->is_dry_run)
-		return;
-	fwrite(&head, sizeof(head), 1, s->spool);
-	fwrite(line->job.source.p, 1, head.n_source, s->spool);
-	fwrite(line->job.id.p, 1, head.n_id, s->spool);
-	fwrite(line->value.p, 1, head.n_value, s->spool);
-}
-
-/* A message of a held batch carries the hold too, so that a worker that has not heard of it yet
- * need not read the message twice. None of this changes its content hash or a generated id. */
-static struct str placed(const struct submit *s, struct arena *a, const struct item *item,
-			 struct str message)
-{
-	enum { MEMBERS_MAX = 3 };
-	const char *key[MEMBERS_MAX + 1] = {NULL};
-	struct str value[MEMBERS_MAX];
-	int n = 0;
-
-	if (item->revision != item->named_revision) {
-		key[n] = "revision";
-		value[n++] = arena_int(a, item->revision);
-	}
-	if (item->batch != item->given_batch) {
-		key[n] = "batch";
-		value[n++] = item->batch ? json_quote(a, str_c(item->batch)) : str_c(NULL);
-	}
-	if (hold_covers(s, item->batch)) {
-		key[n] = "hold";
-		value[n++] = STR_OF("true");
-	}
-	message = value_doubts_mark_history(a, s->past_dates, item->file, item->profile, message);
-	return n ? message_with_members(a, message, key, value) : message;
-}
-
-void plan_each(struct submit *s, plan_job_fn *fn, void *owner)
-{
-	struct spool_header head;
-
-	rewind(s->spool);
-	while (!ferror(s->spool) && fread(&head, sizeof(head), 1, s->spool) == 1) {
-		struct arena *a = arena_new();
-		const size_t n_bytes = head.n_source + head.n_id + head.n_value;
-		char *bytes = arena_alloc(a, n_bytes);
-		const struct str message = {bytes + head.n_source + head.n_id, head.n_value};
-
-		if (fread(bytes, n_bytes, 1, s->spool) == 1 && head.item->action >= ACTION_repeat)
-			fn(owner, &(struct planned_job){head.item,
-							{bytes, head.n_source},
-							{bytes + head.n_source, head.n_id},
-							placed(s, a, head.item, message)});
-		arena_free(a);
-	}
-}
-
-/* ---- the forecast ---- */
-
-static void find_probable(struct submit *s, struct forecast *forecast)
-{
-	struct batch_api_forecast *both = &forecast->batch_api;
-
-	for (struct share *share = s->shares; share; share = share->next) {
+	for (struct share *share = jobs->first; share; share = share->next) {
 		const struct pg_rows *rows =
-			context_rows(s->ctx, SQL(submit_usual_calls), share->profile->name.p,
-				     arena_hex(s->arena, share->profile->sha, SHA_BYTES).p);
+			context_rows(run->ctx, SQL(submit_usual_calls), share->profile->name.p,
+				     arena_hex(run->arena, share->profile->sha, SHA_BYTES).p);
 
 		share->past = estimate_read_past(pg_text(rows, 0, 0));
-		forecast->n_seen += share->past.written.n_jobs + share->past.supplied.n_jobs;
-		forecast->draft_tokens = MAX(forecast->draft_tokens,
-					     estimate_assumed_tokens(share->groups, &share->past));
-		batch_api_add_share(forecast, share);
+		jobs->n_seen += share->past.written.n_jobs + share->past.supplied.n_jobs;
+		jobs->draft_tokens = MAX(jobs->draft_tokens,
+					 estimate_assumed_tokens(share->groups, &share->past));
+		batch_api_add_share(both, share);
 	}
-	forecast->probable_micro_usd = both->is_chosen ? both->micro_usd : both->live_micro_usd;
+	jobs->probable_micro_usd = both->is_chosen ? both->micro_usd : both->live_micro_usd;
+	forecast->budget = budget_forecast(run, jobs);
+	batch_api_check_rounds(run, both, &forecast->budget);
 }
 
-static void print_cost(const struct forecast *forecast, FILE *out)
+int64_t forecast_n_jobs(const struct forecast *forecast)
 {
-	const struct batch_api_forecast *both = &forecast->batch_api;
+	return forecast->jobs.n_jobs;
+}
+
+bool forecast_sets_budget(const struct forecast *forecast)
+{
+	return forecast->budget.sets_budget;
+}
+
+static void describe_cost(const struct shares *jobs, const struct batch_api *both, struct buf *out)
+{
 	const int64_t other_way = both->is_chosen ? both->live_micro_usd : both->micro_usd;
 
-	fprintf(out, "cost: %s%s for %lld new job%s", forecast->most_micro_usd ? "probably " : "",
-		usd_format(forecast->probable_micro_usd).text, (long long)forecast->n_jobs,
-		plural(forecast->n_jobs));
-	if (forecast->n_standard)
-		fprintf(out, " (%lld with the standard text)", (long long)forecast->n_standard);
+	buf_printf(out, "cost: %s%s for %lld new job%s", jobs->most_micro_usd ? "probably " : "",
+		   usd_format(jobs->probable_micro_usd).text, (long long)jobs->n_jobs,
+		   plural(jobs->n_jobs));
+	if (jobs->n_standard)
+		buf_printf(out, " (%lld with the standard text)", (long long)jobs->n_standard);
 	if (both->micro_usd < both->live_micro_usd)
-		fprintf(out, ", or %s %s --batch-api", usd_format(other_way).text,
-			both->is_chosen ? "without" : "with");
-	if (forecast->most_micro_usd)
-		fprintf(out, "; at most %s",
-			usd_format(usd_ceil_to_cent(forecast->most_micro_usd)).text);
-	fputc('\n', out);
-	if (forecast->n_seen)
-		fprintf(out, "estimate: from the prompts, at the rates of %lld earlier job%s\n",
-			(long long)forecast->n_seen, plural(forecast->n_seen));
-	if (forecast->draft_tokens)
-		fprintf(out, "estimate: " ESTIMATE_BASIS "\n", (long long)forecast->draft_tokens,
-			ESTIMATE_FIXED_ONE_IN);
+		buf_printf(out, ", or %s %s --batch-api", usd_format(other_way).text,
+			   both->is_chosen ? "without" : "with");
+	if (jobs->most_micro_usd)
+		buf_printf(out, "; at most %s",
+			   usd_format(usd_ceil_to_cent(jobs->most_micro_usd)).text);
+	buf_putc(out, '\n');
+	if (jobs->n_seen)
+		buf_printf(out, "estimate: from the prompts, at the rates of %lld earlier job%s\n",
+			   (long long)jobs->n_seen, plural(jobs->n_seen));
+	if (jobs->draft_tokens)
+		buf_printf(out, "estimate: " ESTIMATE_BASIS "\n", (long long)jobs->draft_tokens,
+			   ESTIMATE_FIXED_ONE_IN);
 }
 
-void plan_print_forecast(const struct forecast *forecast, FILE *out)
+struct str forecast_describe(const struct forecast *forecast)
 {
-	print_cost(forecast, out);
-	budget_print(forecast, out);
-	batch_api_print(forecast, out);
+	struct buf lines = BUF(TERMINAL_BYTES_MAX);
+
+	describe_cost(&forecast->jobs, &forecast->batch_api, &lines);
+	budget_describe(&forecast->budget, &lines);
+	batch_api_describe(&forecast->batch_api, &lines);
+	buf_truncate(&lines, lines.n - strlen("\n"));
+	return arena_take(forecast->run->arena, &lines);
 }
 
-void plan_finish(struct submit *s)
+void forecast_put(const struct forecast *forecast, struct json_out *o)
 {
-	if (fflush(s->spool) != 0 || ferror(s->spool))
-		context_fail(s->ctx, EXIT_TEMPORARY, "/tmp has no space for the jobs");
-	find_probable(s, &s->counts->forecast);
-	budget_forecast(s);
-	batch_api_check_rounds(s);
+	const struct shares *jobs = &forecast->jobs;
+
+	json_open(o, "forecast", '{');
+	json_put_int(o, "jobs", jobs->n_jobs);
+	if (jobs->n_standard)
+		json_put_int(o, "standard_jobs", jobs->n_standard);
+	json_put_usd(o, "max_usd", jobs->most_micro_usd);
+	json_put_usd(o, "expected_usd", jobs->probable_micro_usd);
+	json_put_usd(o, "max_first_drafts_usd", forecast->budget.worst_drafts_micro_usd);
+	if (jobs->draft_tokens) {
+		json_open(o, "assumed", '{');
+		json_put_int(o, "draft_tokens", jobs->draft_tokens);
+		json_put_int(o, "fixed_one_in", ESTIMATE_FIXED_ONE_IN);
+		json_close(o, '}');
+	}
+	budget_put(&forecast->budget, o);
+	batch_api_put(&forecast->batch_api, o);
+	json_close(o, '}');
 }

@@ -6,11 +6,13 @@
  * for the same batch takes a row off the list if it has the row's id. For a row without an id, that
  * input must have the same file name or be complete.
  */
-#include "submit.h"
+#include "invalid.h"
 
 #include "core/job/variables.h"
+#include "list.h"
+#include "lookup.h"
 
-enum { ROWS_AT_ONCE = 5000, LIST_BYTES_MAX = 512 << 20 };
+enum { STORED_AT_ONCE = 5000 };
 
 struct invalid_row {
 	int file;
@@ -21,126 +23,123 @@ struct invalid_row {
 	struct invalid_row *next;
 };
 
+struct invalid_rows {
+	struct items *items;
+	struct counts *counts;
+	struct invalid_row *last; /* the list begins with it */
+};
+
+struct invalid_rows *invalid_new(struct items *items, struct counts *counts)
+{
+	struct invalid_rows *all = arena_alloc(items->run->arena, sizeof(*all));
+
+	*all = (struct invalid_rows){.items = items, .counts = counts};
+	return all;
+}
+
 /* Finds whom a row is about, although it is no job. An address can stand in for a data subject. */
-static void find_person(struct submit *s, struct arena *a, struct str message,
+static void find_person(struct run *run, struct arena *a, struct str message,
 			struct invalid_row *row, struct item *listed)
 {
-	const struct profile *profile = row->id ? row->id->profile : s->config->profile;
+	const struct profile *profile = row->id ? row->id->profile : run->profile;
 	struct job job;
 	const enum dead_reason unused = job_read(a, &(struct record){.value = message}, &job, NULL);
 
 	(void)unused;
 	variables_select(a, &job, profile);
-	row->subject = job.data_subject.p ? arena_str(s->arena, job.data_subject)
-					  : submit_variable(s, profile, &job, VARIABLE_EMAIL);
-	if (s->config->preview)
-		listed->name = submit_variable(s, profile, &job, VARIABLE_NAME).p;
+	row->subject = job.data_subject.p
+			       ? arena_str(run->arena, job.data_subject)
+			       : lookup_variable(run->arena, profile, &job, VARIABLE_EMAIL);
+	if (run->options->has_preview)
+		listed->name = lookup_variable(run->arena, profile, &job, VARIABLE_NAME).p;
 }
 
-void invalid_add(struct submit *s, struct arena *a, const struct jobfile_line *line,
+void invalid_add(struct invalid_rows *all, struct arena *a, const struct jobfile_line *line,
 		 struct item *id, const char *reason, const struct err *why)
 {
-	struct invalid_row *row = arena_alloc(s->arena, sizeof(*row));
+	struct run *run = all->items->run;
+	struct invalid_row *row = arena_alloc(run->arena, sizeof(*row));
 	struct item own = {.row_no = line->row_no, .id = id ? id->id : NULL};
 	struct item *listed =
 		id && id->row_no == line->row_no && id->kind != KIND_valid ? id : &own;
 	const bool is_filtered = strcmp(reason, "filtered") == 0;
 	bool is_variable;
-	const struct str place = submit_place(why, &is_variable);
-	const struct binding *b = submit_binding(line->input, place, is_variable);
+	const struct str place = lookup_place(why, &is_variable);
+	const struct binding *b = lookup_binding(line->input, place, is_variable);
 	/* A member that the job should not have is named by the input, and may be a value. */
 	const bool is_named = place.n && strcmp(reason, dead_names[DEAD_unknown_field]) != 0;
 
-	*row = (struct invalid_row){line->file, line->row_no, reason, .id = id,
-				    .next = s->invalid_rows};
+	*row = (struct invalid_row){line->file, line->row_no, reason, .id = id, .next = all->last};
 	if (*why->code)
-		row->code = arena_str(s->arena, str_c(why->code));
+		row->code = arena_str(run->arena, str_c(why->code));
 	if (is_named)
-		row->column = arena_str(s->arena, b ? b->from : place);
-	s->invalid_rows = row;
+		row->column = arena_str(run->arena, b ? b->from : place);
+	all->last = row;
 	if (line->content.p || line->text.p)
-		find_person(s, a, line->content.p ? line->content : line->text, row, listed);
+		find_person(run, a, line->content.p ? line->content : line->text, row, listed);
 	if (id && id->kind != KIND_valid)
 		id->person = row->subject.p;
-	listed->detail = is_filtered ? row->column.p : arena_str(s->arena, str_c(why->text)).p;
-	tally_add(s, is_filtered ? TALLY_filtered : TALLY_invalid, listed);
+	listed->detail = is_filtered ? row->column.p : arena_str(run->arena, str_c(why->text)).p;
+	counts_add(all->counts, is_filtered ? TALLY_filtered : TALLY_invalid, listed);
 }
 
-static struct str base_name(const struct submit *s, int file)
+static struct str base_name(const struct run *run, int file)
 {
-	const char *path = submit_file_name(s, file), *slash = strrchr(path, '/');
+	const char *path = run_file_name(run, file), *slash = strrchr(path, '/');
 
 	return str_c(slash ? slash + 1 : path);
 }
 
-/* What is left to store. put_rows() and put_corrected() each take the next ROWS_AT_ONCE. */
-struct rest {
-	const struct submit *submit;
-	const struct invalid_row *row;
-	const struct item *item;
-};
-
-static void put_rows(struct rest *r, struct json_out *o)
+static void put_row(struct json_out *o, const struct items *items, const struct invalid_row *row)
 {
-	for (int n = 0; r->row && n < ROWS_AT_ONCE; n++, r->row = r->row->next) {
-		const struct invalid_row *row = r->row;
-		const struct item *id = row->id ? rows_find(r->submit, row->id->first_key) : NULL;
+	const struct item *id = row->id ? items_find(items, row->id->first_key) : NULL;
 
-		if (id && id->kind == KIND_valid && strcmp(row->reason, "filtered") == 0)
-			continue; /* another row speaks for the id */
-		json_open(o, NULL, '{');
-		json_put_str(o, "file", base_name(r->submit, row->file));
-		json_put_int(o, "row_no", row->row_no);
-		json_put_str(o, "reason", str_c(row->reason));
-		json_put_optional(o, "code", row->code);
-		json_put_optional(o, "column_name", row->column);
-		json_put_optional(o, "id", str_c(id ? row->id->id : NULL));
-		if (id)
-			rows_put_key(o, "first_key", item_key(id));
-		if (!id || id->job_state != JOB_erased)
-			json_put_optional(o, "subject_sha", row->subject);
-		json_close(o, '}');
-	}
+	if (id && id->kind == KIND_valid && strcmp(row->reason, "filtered") == 0)
+		return; /* another row speaks for the id */
+	json_open(o, NULL, '{');
+	json_put_str(o, "file", base_name(items->run, row->file));
+	json_put_int(o, "row_no", row->row_no);
+	json_put_str(o, "reason", str_c(row->reason));
+	json_put_optional(o, "code", row->code);
+	json_put_optional(o, "column_name", row->column);
+	json_put_optional(o, "id", str_c(id ? row->id->id : NULL));
+	if (id)
+		list_put_key(o, "first_key", item_key(id));
+	if (!id || id->job_state != JOB_erased)
+		json_put_optional(o, "subject_sha", row->subject);
+	json_close(o, '}');
 }
 
-static void put_corrected(struct rest *r, struct json_out *o)
+/* Returns NULL if the input is complete, and so corrects the rows of all files. */
+static const char *list_files(struct run *run)
 {
-	for (int n = 0; r->item && n < ROWS_AT_ONCE; n++, r->item = r->item->next)
-		if (r->item->kind != KIND_absent)
-			rows_put_key(o, NULL, item_key(r->item));
+	struct json_out *files = list_new(run, '[');
+
+	for (int i = 0; i < run->options->n_file; i++)
+		json_put_str(files, NULL, base_name(run, i));
+	return run->options->absence == ABSENCE_KEEPS ? list_end(files) : NULL;
 }
 
-static void put_files(struct rest *r, struct json_out *o)
+void invalid_store(const struct invalid_rows *all)
 {
-	for (int i = 0; i < r->submit->config->n_file; i++)
-		json_put_str(o, NULL, base_name(r->submit, i));
-}
-
-static const char *list_of(struct arena *a, struct rest *r,
-			   void (*put)(struct rest *, struct json_out *))
-{
-	struct buf list = BUF(LIST_BYTES_MAX);
-	struct json_out o = {.buf = &list};
-
-	json_open(&o, NULL, '[');
-	put(r, &o);
-	json_close(&o, ']');
-	return arena_take(a, &list).p;
-}
-
-void invalid_store(struct submit *s)
-{
-	const char *batch = s->config->defaults.batch.p;
-	const bool has_old = pg_n(context_rows(s->ctx, SQL(submit_has_invalid), batch));
-	struct rest r = {s, s->invalid_rows, has_old ? s->first : NULL};
-	const char *files = s->config->is_complete ? NULL : list_of(s->arena, &r, put_files);
+	struct run *run = all->items->run;
+	const char *batch = run->options->batch, *files = list_files(run);
+	const bool has_old = pg_n(context_rows(run->ctx, SQL(submit_has_invalid), batch));
+	const struct invalid_row *row = all->last;
+	const struct item *item = has_old ? all->items->first : NULL;
 
 	do {
-		struct arena *a = arena_new();
+		struct json_out *rows = list_new(run, '['), *corrected = list_new(run, '[');
 
-		context_execute(s->ctx, SQL(submit_store_invalid), batch, list_of(a, &r, put_rows),
-				list_of(a, &r, put_corrected), files);
+		for (int n = 0; row && n < STORED_AT_ONCE; n++, row = row->next)
+			put_row(rows, all->items, row);
+		for (int n = 0; item && n < STORED_AT_ONCE; n++, item = item->next)
+			if (item->kind != KIND_absent)
+				list_put_key(corrected, NULL, item_key(item));
+		context_execute(run->ctx, SQL(submit_store_invalid), batch, list_end(rows),
+				list_end(corrected), files);
+		buf_release(rows->buf);
+		buf_release(corrected->buf);
 		files = "[]";
-		arena_free(a);
-	} while (r.row || r.item);
+	} while (row || item);
 }

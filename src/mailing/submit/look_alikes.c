@@ -9,9 +9,10 @@
  *	It has not                              the row stands for the known id, whose job it
  *	                                        replaces, cancels or finds settled
  */
-#include "submit.h"
+#include "look_alikes.h"
 
 #include "base/core/memory.h"
+#include "list.h"
 
 #include <search.h>
 
@@ -24,12 +25,32 @@ struct look_alike {
 
 /* The first new id of the input with this likeness and this person. */
 struct spelling {
-	uint8_t key[UUID_BYTES]; /* first, for rows_compare_keys() */
+	uint8_t key[UUID_BYTES]; /* first, for items_compare_keys() */
 	struct str id;
+};
+
+struct look_alikes {
+	struct run *run;
+	struct items *items;
+	struct counts *counts;
+	struct doubts *doubts;
+	struct look_alike *first, **end; /* those that are not resolved yet */
+	void **spellings;		 /* a tree */
 };
 
 /* The columns of submit_look_alikes. */
 enum { POSITION, SPELLING_KEY, OTHER_ID };
+
+struct look_alikes *look_alikes_new(struct items *items, struct counts *counts,
+				    struct doubts *doubts)
+{
+	struct run *run = items->run;
+	struct look_alikes *all = arena_alloc(run->arena, sizeof(*all));
+
+	*all = (struct look_alikes){
+		run, items, counts, doubts, .end = &all->first, .spellings = run_tree(run)};
+	return all;
+}
 
 static bool may_look_alike(const struct item *item)
 {
@@ -50,51 +71,43 @@ static void put_row(struct json_out *o, int at, const struct item *item, struct 
 	json_close(o, '}');
 }
 
-static void set_aside(struct submit *s, struct item *item, struct str source, struct str other_id,
-		      struct str message)
+static void set_aside(struct look_alikes *all, struct item *item, struct str source,
+		      struct str other_id, struct str message)
 {
-	struct look_alike *found = arena_alloc(s->arena, sizeof(*found));
+	struct look_alike *found = arena_alloc(all->run->arena, sizeof(*found));
 
-	*found = (struct look_alike){item, arena_str(s->arena, source),
-				     arena_str(s->arena, other_id),
-				     .message = arena_str(s->arena, message)};
-	*s->look_alikes_end = found;
-	s->look_alikes_end = &found->next;
+	*found = (struct look_alike){item, arena_str(all->run->arena, source),
+				     arena_str(all->run->arena, other_id),
+				     .message = arena_str(all->run->arena, message)};
+	*all->end = found;
+	all->end = &found->next;
 	item->action = ACTION_none;
 }
 
 /* Returns the spelling that an earlier new row of the input has, or absent if this is the first. */
-static struct str earlier_spelling(struct submit *s, struct str hex_key, struct str id)
+static struct str earlier_spelling(struct look_alikes *all, struct str hex_key, struct str id)
 {
-	struct spelling *own = arena_alloc(s->arena, sizeof(*own));
+	struct spelling *own = arena_alloc(all->run->arena, sizeof(*own));
 
 	if (!hex_read(hex_key, own->key, UUID_BYTES))
 		return str_c(NULL);
-	struct spelling **first = mem_must(tsearch(own, &s->spellings, rows_compare_keys));
+	struct spelling **first = mem_must(tsearch(own, all->spellings, items_compare_keys));
 
 	if (*first != own)
 		return (*first)->id;
-	own->id = arena_str(s->arena, id);
+	own->id = arena_str(all->run->arena, id);
 	return str_c(NULL);
 }
 
-void look_alikes_add(struct submit *s, const struct chunk *chunk)
+void look_alikes_add(struct look_alikes *all, const struct chunk *chunk)
 {
-	struct buf list = BUF(CHUNK_BYTES);
-	struct json_out o = {.buf = &list};
-	int n_asked = 0;
+	struct json_out *o = list_new(all->run, '[');
 
-	json_open(&o, NULL, '[');
-	for (int i = 0; i < chunk->n; i++) {
-		if (!may_look_alike(chunk->item[i]) || chunk->item[i]->kind != KIND_valid)
-			continue;
-		put_row(&o, i, chunk->item[i], chunk->line[i].job.source, chunk->line[i].job.id);
-		n_asked++;
-	}
-	json_close(&o, ']');
-	const char *rows = arena_take(chunk->arena, &list).p;
-	const struct pg_rows *found =
-		n_asked ? context_loop_rows(s->ctx, SQL(submit_look_alikes), rows) : NULL;
+	for (int i = 0; i < chunk->n; i++)
+		if (may_look_alike(chunk->item[i]) && chunk->item[i]->kind == KIND_valid)
+			put_row(o, i, chunk->item[i], chunk->line[i].job.source,
+				chunk->line[i].job.id);
+	const struct pg_rows *found = list_query(all->run, o, SQL(submit_look_alikes));
 
 	for (int i = 0; i < pg_n(found); i++) {
 		const int64_t at = pg_int(found, i, POSITION);
@@ -102,51 +115,45 @@ void look_alikes_add(struct submit *s, const struct chunk *chunk)
 		struct str other_id = pg_text(found, i, OTHER_ID);
 
 		if (!other_id.p)
-			other_id =
-				earlier_spelling(s, pg_text(found, i, SPELLING_KEY), line->job.id);
+			other_id = earlier_spelling(all, pg_text(found, i, SPELLING_KEY),
+						    line->job.id);
 		if (!other_id.p || str_eq(other_id, line->job.id))
 			continue;
-		chunk->item[at]->id = arena_str(s->arena, line->job.id).p;
-		set_aside(s, chunk->item[at], line->job.source, other_id, line->value);
+		chunk->item[at]->id = arena_str(all->run->arena, line->job.id).p;
+		set_aside(all, chunk->item[at], line->job.source, other_id, line->value);
 	}
 }
 
 /* A filtered or invalid row must cancel the job of its other spelling too. */
-static void add_unwanted(struct submit *s, struct item *const *item, int n)
+static void add_unwanted(struct look_alikes *all, struct item *const *item, int n)
 {
-	struct arena *a = arena_new();
-	struct buf list = BUF(CHUNK_BYTES);
-	struct json_out o = {.buf = &list};
+	struct json_out *o = list_new(all->run, '[');
 
-	json_open(&o, NULL, '[');
 	for (int i = 0; i < n; i++)
-		put_row(&o, i, item[i], str_c(item[i]->source), str_c(item[i]->id));
-	json_close(&o, ']');
-	const struct pg_rows *found =
-		context_loop_rows(s->ctx, SQL(submit_look_alikes), arena_take(a, &list).p);
+		put_row(o, i, item[i], str_c(item[i]->source), str_c(item[i]->id));
+	const struct pg_rows *found = list_query(all->run, o, SQL(submit_look_alikes));
 
 	for (int i = 0; i < pg_n(found); i++) {
 		struct item *own = item[pg_int(found, i, POSITION)];
 
 		if (pg_text(found, i, OTHER_ID).p)
-			set_aside(s, own, str_c(own->source), pg_text(found, i, OTHER_ID),
+			set_aside(all, own, str_c(own->source), pg_text(found, i, OTHER_ID),
 				  str_c(NULL));
 	}
-	arena_free(a);
 }
 
-static void find_unwanted(struct submit *s)
+void look_alikes_end_input(struct look_alikes *all)
 {
 	struct item *chunk[CHUNK_JOBS];
 	int n = 0;
 
-	if (!pg_bool(context_rows(s->ctx, SQL(submit_has_pending)), 0, 0))
+	if (!pg_bool(context_rows(all->run->ctx, SQL(submit_has_pending)), 0, 0))
 		return;
-	for (struct item *item = s->first; item; item = item->next) {
+	for (struct item *item = all->items->first; item; item = item->next) {
 		if (item->kind != KIND_valid && may_look_alike(item))
 			chunk[n++] = item;
 		if (n == CHUNK_JOBS || (n && !item->next)) {
-			add_unwanted(s, chunk, n);
+			add_unwanted(all, chunk, n);
 			n = 0;
 		}
 	}
@@ -154,48 +161,46 @@ static void find_unwanted(struct submit *s)
 
 /* ---- after the input has been read ---- */
 
-static void read_again(struct chunk *chunk, struct item *item, struct str message)
+static void read_again(struct run *run, struct chunk *chunk, struct item *item, struct str message)
 {
-	const struct submit_config *config = chunk->submit->config;
-	struct job_line *line = &chunk->line[chunk->n];
+	struct context *ctx = run->ctx;
+	struct job_line line = {0};
 
-	if (job_line_read(chunk->arena, config->profiles, &config->defaults, message, line,
-			  &chunk->submit->ctx->err) != DEAD_NONE)
-		context_fail_with(chunk->submit->ctx, EXIT_DATA, &chunk->submit->ctx->err);
-	memcpy(item->sha, line->sha, SHA_BYTES);
+	if (job_line_read(chunk->arena, ctx->profiles, &run->defaults, message, &line, &ctx->err) !=
+	    DEAD_NONE)
+		context_fail_with(ctx, EXIT_DATA, &ctx->err);
+	memcpy(item->sha, line.sha, SHA_BYTES);
 	item->is_spelling_checked = true;
-	chunk->item[chunk->n++] = item;
-	if (chunk_is_full(chunk))
-		chunk_end(chunk);
+	chunk_add(chunk, item, &line, str_c(NULL));
 }
 
-static void resolve(struct submit *s, struct chunk *chunk, const struct look_alike *found)
+static void resolve(struct look_alikes *all, struct chunk *chunk, const struct look_alike *found)
 {
 	struct item *item = found->item, alias = *item;
 
-	rows_identify(&alias, found->source, found->other_id);
-	const struct item *other = rows_find(s, alias.first_key);
+	item_identify(&alias, found->source, found->other_id);
+	const struct item *other = items_find(all->items, alias.first_key);
 
 	if (!other) {
 		item->kind = KIND_ignored;
 		alias.own_id = item->id;
 		alias.id = found->other_id.p;
-		item = rows_add(s, &alias);
+		item = items_add(all->items, &alias);
 	}
 	if (!found->message.p)
 		return;
 	const struct str id = json_quote(chunk->arena, found->other_id);
 
 	if (!other) {
-		read_again(chunk, item,
+		read_again(all->run, chunk, item,
 			   message_with_members(chunk->arena, found->message,
 						(const char *const[]){"id", NULL}, &id));
 	} else if (other->kind == KIND_valid && memcmp(other->sha, item->sha, SHA_BYTES) == 0) {
-		tally_add(s, TALLY_repeated, item);
+		counts_add(all->counts, TALLY_repeated, item);
 		item->kind = KIND_ignored;
 	} else {
-		doubts_add_pair(s, item, "look_alike", item_key(other));
-		read_again(chunk, item, found->message);
+		doubts_add_pair(all->doubts, item, "look_alike", item_key(other));
+		read_again(all->run, chunk, item, found->message);
 	}
 }
 
@@ -204,12 +209,12 @@ static bool is_unwanted_alias(const struct item *item)
 	return item->own_id && item->kind != KIND_valid;
 }
 
-void look_alikes_resolve(struct submit *s, struct chunk *chunk)
+bool look_alikes_fill(struct look_alikes *all, struct chunk *chunk)
 {
-	find_unwanted(s);
-	for (const struct look_alike *found = s->look_alikes; found; found = found->next)
-		if (found->item->kind != KIND_ignored)
-			resolve(s, chunk, found);
-	chunk_end(chunk);
-	rows_plan_all(s, is_unwanted_alias, false);
+	for (; all->first && !(chunk->n && chunk_is_full(chunk)); all->first = all->first->next)
+		if (all->first->item->kind != KIND_ignored)
+			resolve(all, chunk, all->first);
+	if (!chunk->n)
+		rows_plan_list(all->items, all->items->first, is_unwanted_alias, false);
+	return chunk->n > 0;
 }

@@ -2,13 +2,16 @@
  * mailing/submit/notices.c - points out what is valid but may surprise the sender, once for the
  * whole input instead of once for each row.
  */
-#include "submit.h"
+#include "notices.h"
 
 #include "core/job/variables.h"
+#include "list.h"
+#include "lookup.h"
 
 #include <search.h>
 
 enum { NULL_ROWS_NAMED_MAX = 10, IDS_NAMED_MAX = 5, NOTICE_BYTES_MAX = 1000, COMPARED_MAX = 2000 };
+enum { IGNORED_NAMED_MAX = 50 };
 
 struct changed_column {
 	struct str name;
@@ -21,36 +24,51 @@ struct skip_notice {
 	struct skip_notice *next;
 };
 
-void notices_add_ignored(struct submit *s, const struct job *job)
+struct notices {
+	struct run *run;
+	const struct items *items;
+	int64_t n_with_null;			     /* valid rows */
+	int64_t n_without_subject, n_without_source; /* new jobs */
+	struct str ignored[IGNORED_NAMED_MAX];	     /* undeclared variables */
+	int n_ignored;
+	bool has_more_ignored;
+	struct skip_notice *skips; /* those printed so far */
+	struct changed_column *changes;
+	int64_t n_compared; /* rows whose changes are counted there */
+};
+
+struct notices *notices_new(struct items *items)
+{
+	struct notices *notices = arena_alloc(items->run->arena, sizeof(*notices));
+
+	*notices = (struct notices){.run = items->run, .items = items};
+	return notices;
+}
+
+void notices_add_ignored(struct notices *notices, const struct job *job)
 {
 	for (int i = 0; i < job->n_ignored; i++) {
-		if (str_row(job->ignored[i], s->notices.ignored, s->notices.n_ignored))
+		if (str_row(job->ignored[i], notices->ignored, notices->n_ignored))
 			continue;
-		if (s->notices.n_ignored == IGNORED_NAMED_MAX)
-			s->notices.has_more_ignored = true;
+		if (notices->n_ignored == IGNORED_NAMED_MAX)
+			notices->has_more_ignored = true;
 		else
-			s->notices.ignored[s->notices.n_ignored++] =
-				arena_str(s->arena, job->ignored[i]);
+			notices->ignored[notices->n_ignored++] =
+				arena_str(notices->run->arena, job->ignored[i]);
 	}
 }
 
 /* Reports the first few rows that contain a null marker such as NULL. */
-static void log_nulls(struct submit *s, const struct item *item, const struct job *job)
+void notices_add_valid(struct notices *notices, const struct item *item, const struct job *job)
 {
 	struct err why;
 
-	if (job->n_null == 0 || s->notices.n_with_null++ >= NULL_ROWS_NAMED_MAX)
+	if (job->n_null == 0 || notices->n_with_null++ >= NULL_ROWS_NAMED_MAX)
 		return;
 	(void)err_set(&why, ST_INVALID, "%.*s is \"%.*s\" and is treated as empty%s",
 		      STR_ARG(job->null->name), STR_ARG(job->null->value),
 		      job->n_null > 1 ? ", like others in this row" : "");
-	submit_log(s, item, "no value", why.text);
-}
-
-void notices_add_valid(struct submit *s, const struct item *item, const struct job_line *line)
-{
-	log_nulls(s, item, &line->job);
-	s->notices.n_without_id += line->is_id_made;
+	run_log_row(notices->run, item->file, item->row_no, "no value", why.text);
 }
 
 static void put_skipped(struct buf *out, const struct check *check, int n,
@@ -66,10 +84,10 @@ static void put_skipped(struct buf *out, const struct check *check, int n,
 }
 
 /* Names the checks that cannot judge the job's language, once for each profile and language. */
-static void report_skipped_checks(struct submit *s, const struct job_line *line)
+static void report_skipped_checks(struct notices *notices, const struct job_line *line)
 {
 	const struct job_spec *spec = &line->job.spec;
-	struct skip_notice *notice = s->notices.skips;
+	struct skip_notice *notice = notices->skips;
 	struct buf skipped = BUF(NOTICE_BYTES_MAX);
 
 	for (; notice; notice = notice->next) {
@@ -81,25 +99,27 @@ static void report_skipped_checks(struct submit *s, const struct job_line *line)
 	put_skipped(&skipped, spec->check, spec->n_check, spec);
 	if (skipped.n == 0)
 		return;
-	notice = arena_alloc(s->arena, sizeof(*notice));
+	notice = arena_alloc(notices->run->arena, sizeof(*notice));
 	*notice = (struct skip_notice){line->profile->name,
-				       arena_str(s->arena, spec->language_code), s->notices.skips};
-	s->notices.skips = notice;
-	submit_log(
-		s, NULL,
-		arena_printf(s->arena, "checks skipped for %.*s", STR_ARG(spec->language_name)).p,
+				       arena_str(notices->run->arena, spec->language_code),
+				       notices->skips};
+	notices->skips = notice;
+	run_log(notices->run,
+		arena_printf(notices->run->arena, "checks skipped for %.*s",
+			     STR_ARG(spec->language_name))
+			.p,
 		skipped.p);
 	buf_release(&skipped);
 }
 
-void notices_add_new(struct submit *s, const struct job_line *line)
+void notices_add_new(struct notices *notices, const struct job_line *line)
 {
 	const struct input *input = line->profile->input;
 
-	report_skipped_checks(s, line);
-	s->notices.n_without_source +=
+	report_skipped_checks(notices, line);
+	notices->n_without_source +=
 		input && input_member(input, "sources") && !line->job.spec.n_source;
-	s->notices.n_without_subject +=
+	notices->n_without_subject +=
 		!line->job.data_subject.p && declarations_have_person(line->profile);
 }
 
@@ -119,16 +139,17 @@ static struct str normal_json(struct arena *a, const struct json *value)
 	return arena_take(a, &text);
 }
 
-static void count_change(struct submit *s, struct str name)
+static void count_change(struct notices *notices, struct str name)
 {
-	struct changed_column *column = s->notices.changes;
+	struct changed_column *column = notices->changes;
 
 	while (column && !str_eq(column->name, name))
 		column = column->next;
 	if (!column) {
-		column = arena_alloc(s->arena, sizeof(*column));
-		*column = (struct changed_column){arena_str(s->arena, name), 0, s->notices.changes};
-		s->notices.changes = column;
+		column = arena_alloc(notices->run->arena, sizeof(*column));
+		*column = (struct changed_column){arena_str(notices->run->arena, name), 0,
+						  notices->changes};
+		notices->changes = column;
 	}
 	column->n_rows++;
 }
@@ -139,11 +160,12 @@ static struct str shown(struct str json)
 }
 
 /* Compares the member @name of two objects. Computed variables are in neither. */
-static void compare(const struct chunk *chunk, struct item *item, struct str name, bool is_variable,
-		    const struct json *old, const struct json *new)
+static void compare(struct notices *notices, const struct chunk *chunk, struct item *item,
+		    struct str name, bool is_variable, const struct json *old,
+		    const struct json *new)
 {
 	struct arena *a = chunk->arena;
-	const struct binding *b = submit_binding(chunk->input, name, is_variable);
+	const struct binding *b = lookup_binding(chunk->input, name, is_variable);
 	const struct str column = b && b->kind != BINDING_ITEM ? b->from : name;
 	const struct str was = normal_json(a, json_get(old, arena_str(a, name).p)),
 			 is = normal_json(a, json_get(new, arena_str(a, name).p));
@@ -153,14 +175,14 @@ static void compare(const struct chunk *chunk, struct item *item, struct str nam
 	/* The passing of days replaces no email. */
 	if (change_is_paid_for(item) &&
 	    !(item_has_unsent_email(item) && b && unsent_counts_days(a, b->declaration)))
-		count_change(chunk->submit, column);
-	item->detail = arena_printf(chunk->submit->arena, "%s%.*s: %.*s → %.*s\n",
+		count_change(notices, column);
+	item->detail = arena_printf(notices->run->arena, "%s%.*s: %.*s → %.*s\n",
 				    item->detail ? item->detail : "", STR_ARG(column),
 				    STR_ARG(shown(was)), STR_ARG(shown(is)))
 			       .p;
 }
 
-static void compare_messages(struct submit *s, const struct chunk *chunk, struct item *item,
+static void compare_messages(struct notices *notices, const struct chunk *chunk, struct item *item,
 			     struct str old_text, struct str new_text)
 {
 	static const char *const members[] = {"task", "language", "sources", "draft", NULL};
@@ -174,149 +196,150 @@ static void compare_messages(struct submit *s, const struct chunk *chunk, struct
 		const struct json *before = json_get(old.body, "variables"),
 				  *after = json_get(new.body, "variables");
 
-		s->notices.n_compared += change_is_paid_for(item);
+		notices->n_compared += change_is_paid_for(item);
 		for (const char *const *key = members; *key; key++)
-			compare(chunk, item, str_c(*key), false, old.body, new.body);
+			compare(notices, chunk, item, str_c(*key), false, old.body, new.body);
 		for (size_t i = 0; after && json_member(after, i, &name, &value); i++)
-			compare(chunk, item, name, true, before, after);
+			compare(notices, chunk, item, name, true, before, after);
 		for (size_t i = 0; before && json_member(before, i, &name, &value); i++)
 			if (!json_get(after, arena_str(a, name).p))
-				compare(chunk, item, name, true, before, after);
+				compare(notices, chunk, item, name, true, before, after);
 	}
 	json_free(old.doc);
 	json_free(new.doc);
 }
 
-void notices_add_changes(struct submit *s, const struct chunk *chunk)
+void notices_add_changes(struct notices *notices, const struct chunk *chunk)
 {
-	struct buf numbers = BUF(MESSAGE_BYTES_MAX);
+	struct json_out *numbers = list_new(notices->run, '{');
 	bool has_any = false;
 
-	if (s->notices.n_compared >= COMPARED_MAX && !s->config->preview)
+	if (notices->n_compared >= COMPARED_MAX && !notices->run->options->has_preview)
 		return;
 	for (int i = 0; i < chunk->n; i++) {
 		const struct item *item = chunk->item[i];
-		const bool is_wanted =
-			s->config->preview ? item->is_changed : change_is_paid_for(item);
+		const bool is_wanted = notices->run->options->has_preview
+					       ? item->is_changed
+					       : change_is_paid_for(item);
 		const bool is_compared = is_wanted && item->job_no != ROW_NULL;
 
-		buf_printf(&numbers, "%c%lld", i ? ',' : '{',
-			   (long long)(is_compared ? item->job_no : 0));
+		json_put_int(numbers, NULL, is_compared ? item->job_no : 0);
 		has_any |= is_compared;
 	}
-	buf_putc(&numbers, '}');
-	const char *list = arena_take(chunk->arena, &numbers).p;
 	const struct pg_rows *rows =
-		has_any ? context_loop_rows(s->ctx, SQL(submit_messages), list) : NULL;
+		has_any ? list_query(notices->run, numbers, SQL(submit_messages)) : NULL;
 
+	buf_release(numbers->buf);
 	for (int i = 0; i < pg_n(rows); i++)
-		compare_messages(s, chunk, chunk->item[pg_int(rows, i, 0)], pg_text(rows, i, 1),
-				 chunk->line[pg_int(rows, i, 0)].value);
+		compare_messages(notices, chunk, chunk->item[pg_int(rows, i, 0)],
+				 pg_text(rows, i, 1), chunk->line[pg_int(rows, i, 0)].value);
 }
 
-static void find_changed_column(struct submit *s)
+struct str notices_changed_column(const struct notices *notices)
 {
-	int64_t most = s->notices.n_compared / 2;
+	struct str name = {0};
+	int64_t most = notices->n_compared / 2;
 
-	for (const struct changed_column *c = s->notices.changes; c; c = c->next) {
+	for (const struct changed_column *c = notices->changes; c; c = c->next) {
 		if (c->n_rows <= most)
 			continue;
 		most = c->n_rows;
-		s->counts->changed_column = c->name;
+		name = c->name;
 	}
+	return name;
 }
 
-/* ---- printing ---- */
+/* ---- reporting ---- */
 
-static void log_ignored(struct submit *s)
+static void log_ignored(struct notices *notices)
 {
 	struct buf names = BUF(MESSAGE_BYTES_MAX);
 
-	for (int i = 0; i < s->notices.n_ignored; i++)
-		buf_printf(&names, "%s%.*s", i ? ", " : "", STR_ARG(s->notices.ignored[i]));
+	for (int i = 0; i < notices->n_ignored; i++)
+		buf_printf(&names, "%s%.*s", i ? ", " : "", STR_ARG(notices->ignored[i]));
 	buf_printf(&names, "%s (not declared in the profile, so neither sent nor stored)",
-		   s->notices.has_more_ignored ? " and others" : "");
-	submit_log(s, NULL, "ignored columns", names.p);
+		   notices->has_more_ignored ? " and others" : "");
+	run_log(notices->run, "ignored columns", names.p);
 	buf_release(&names);
 }
 
-static void log_count(struct submit *s, const char *what, int64_t n, const char *advice)
+static void log_count(struct run *run, const char *what, int64_t n, const char *advice)
 {
 	if (n)
-		submit_log(s, NULL, what,
-			   arena_printf(s->arena, "%lld; %s", (long long)n, advice).p);
+		run_log(run, what, arena_printf(run->arena, "%lld; %s", (long long)n, advice).p);
 }
 
 /* An unchanged row stays with its pending job. If that is in an earlier night's paused batch, this
  * run succeeds although the row gets no output. */
-static void warn_of_paused_batches(struct submit *s)
+static void warn_of_paused_batches(struct run *run, const struct items *items)
 {
 	const struct pg_rows *paused =
-		context_rows(s->ctx, SQL(submit_paused_batches), s->config->defaults.batch.p);
+		context_rows(run->ctx, SQL(submit_paused_batches), run->defaults.batch.p);
 
 	for (int i = 0; i < pg_n(paused); i++) {
 		const struct str batch = pg_text(paused, i, 0);
 		int64_t n = 0;
 
-		if (!tfind(&batch, &s->names, str_order))
+		if (!tfind(&batch, items->names, str_order))
 			continue; /* no row has a job there */
-		for (const struct item *item = s->first; item; item = item->next)
+		for (const struct item *item = items->first; item; item = item->next)
 			n += item->action == ACTION_keep && str_eq(str_c(item->job_batch), batch);
-		log_count(s,
-			  arena_printf(s->arena, "rows pending in the paused batch %s", batch.p).p,
-			  n, "`draftmill batch` says how to continue it");
+		log_count(
+			run,
+			arena_printf(run->arena, "rows pending in the paused batch %s", batch.p).p,
+			n, "`draftmill batch` says how to continue it");
 	}
 }
 
-static void warn_of_kept_jobs(struct submit *s)
+static void warn_of_kept_jobs(struct run *run, const struct items *items)
 {
 	int64_t n = 0;
 
-	for (const struct item *item = s->first; item; item = item->next)
+	for (const struct item *item = items->first; item; item = item->next)
 		n += item->action == ACTION_keep && !item->is_foreign;
-	log_count(s, "pending jobs that --again leaves alone", n,
+	log_count(run, "pending jobs that --again leaves alone", n,
 		  "to apply a changed profile to them, use `draftmill rerun --batch NAME`");
 }
 
 /* The filter tests single rows, and only an opt-out reaches the others. */
-static void warn_of_filtered_ids(struct submit *s)
+static void warn_of_filtered_ids(struct run *run, const struct items *items)
 {
 	struct str ids = STR("the filtered row is ignored for");
 	int64_t n = 0;
 
-	for (const struct item *item = s->first; item; item = item->next)
-		if (item->kind == KIND_valid && item->has_filtered_row &&
-		    !doubts_has_refusal(s, item) && n++ < IDS_NAMED_MAX)
-			ids = arena_printf(s->arena, "%s%s %s", ids.p, n > 1 ? "," : "", item->id);
-	log_count(s, "ids with both a filtered row and a kept one", n,
-		  arena_printf(s->arena, "%s%s", ids.p, n > IDS_NAMED_MAX ? " and others" : "").p);
+	for (const struct item *item = items->first; item; item = item->next)
+		if (item->kind == KIND_valid && item->has_filtered_row && !item->has_refusal &&
+		    n++ < IDS_NAMED_MAX)
+			ids = arena_printf(run->arena, "%s%s %s", ids.p, n > 1 ? "," : "",
+					   item->id);
+	log_count(
+		run, "ids with both a filtered row and a kept one", n,
+		arena_printf(run->arena, "%s%s", ids.p, n > IDS_NAMED_MAX ? " and others" : "").p);
 }
 
-void notices_print(struct submit *s)
+void notices_report(struct notices *notices)
 {
-	const int64_t n = s->notices.n_without_subject;
+	struct run *run = notices->run;
+	const int64_t n = notices->n_without_subject;
 
-	find_changed_column(s);
-	progress_clear(&s->ctx->progress);
-	kinds_warn(&s->counts->kinds);
-	if (s->notices.n_ignored)
-		log_ignored(s);
-	log_count(s, "rows with null markers", s->notices.n_with_null,
+	if (notices->n_ignored)
+		log_ignored(notices);
+	log_count(run, "rows with null markers", notices->n_with_null,
 		  "if one is a real value in an export, list it in the profile's input.literal");
-	log_count(s, "rows without id", s->notices.n_without_id,
+	log_count(run, "rows without id", notices->items->n_without_id,
 		  "such a row becomes a new job if its cells or columns change");
-	log_count(s, "jobs without a source", s->notices.n_without_source,
+	log_count(run, "jobs without a source", notices->n_without_source,
 		  "their columns in input.sources are empty; to leave such rows out, add an "
 		  "input.filter with `empty: false`");
-	warn_of_filtered_ids(s);
-	warn_of_paused_batches(s);
-	if (s->config->again)
-		warn_of_kept_jobs(s);
-	if (!n)
-		return;
-	fprintf(stderr,
-		"warning: %lld %s no data subject, which `draftmill erase` needs to find a "
-		"person's jobs; add a data_subject column, or fill the profile's data_subject "
-		"variable\n",
-		(long long)n, n == 1 ? "job has" : "jobs have");
+	warn_of_filtered_ids(run, notices->items);
+	warn_of_paused_batches(run, notices->items);
+	if (run->options->again)
+		warn_of_kept_jobs(run, notices->items);
+	if (n)
+		context_note(
+			run->ctx,
+			"warning: %lld %s no data subject, which `draftmill erase` needs to find a "
+			"person's jobs; add a data_subject column, or fill the profile's "
+			"data_subject variable",
+			(long long)n, n == 1 ? "job has" : "jobs have");
 }

@@ -2,9 +2,11 @@
  * mailing/submit/outputs.c - finds the released outputs that the input makes out of date, under
  * `once_per: change`; see sql/routines/batches/outdated_outputs.sql.
  */
-#include "submit.h"
+#include "outputs.h"
 
+#include "list.h"
 #include "revision/outdated.h"
+#include "rows.h"
 
 enum { RESULTS_AT_ONCE = 2000 };
 
@@ -15,6 +17,19 @@ struct output_comparison {
 	struct output_comparison *next;
 };
 
+struct outputs {
+	struct run *run;
+	struct output_comparison *comparisons;
+};
+
+struct outputs *outputs_new(struct run *run)
+{
+	struct outputs *outputs = arena_alloc(run->arena, sizeof(*outputs));
+
+	outputs->run = run;
+	return outputs;
+}
+
 /* Without a campaign, another profile's output has nothing to do with the row. */
 static bool may_have_output(const struct item *item)
 {
@@ -23,46 +38,42 @@ static bool may_have_output(const struct item *item)
 	       (!item->is_foreign || item->profile->campaign.p);
 }
 
-void outputs_compare(struct submit *s, struct arena *a, struct item *const *item,
-		     const struct newer_row *row, int n)
+void outputs_compare(struct outputs *outputs, struct item *const *item, const struct newer_row *row,
+		     int n)
 {
 	enum { POSITION, JOB_NO, STORED_JOB };
-	struct buf list = BUF(CHUNK_BYTES);
-	struct json_out o = {.buf = &list};
-	int *place = arena_array(a, int, n), n_asked = 0;
+	struct run *run = outputs->run;
+	struct json_out *asked = list_new(run, '[');
+	int place[ROWS_AT_ONCE + 1], n_asked = 0;
 
-	json_open(&o, NULL, '[');
 	for (int i = 0; i < n; i++) {
 		if (!may_have_output(item[i]))
 			continue;
-		rows_put(s, &o, item[i]);
+		rows_put(run, asked, item[i]);
 		place[n_asked++] = i;
 	}
-	json_close(&o, ']');
-	const char *asked = arena_take(a, &list).p;
 	const struct pg_rows *found =
-		n_asked ? context_loop_rows(s->ctx, SQL(submit_outputs), asked,
-					    arena_hex(a, s->config->profile->sha, SHA_BYTES).p)
-			: NULL;
+		list_query(run, asked, SQL(submit_outputs),
+			   arena_hex(run->arena, run->profile->sha, SHA_BYTES).p);
 
 	for (int i = 0; i < pg_n(found); i++) {
 		const int at = place[pg_int(found, i, POSITION)];
 		const struct str stored = pg_text(found, i, STORED_JOB);
-		struct output_comparison *added = arena_alloc(s->arena, sizeof(*added));
+		struct output_comparison *added = arena_alloc(run->arena, sizeof(*added));
 
 		*added = (struct output_comparison){item[at], pg_int(found, i, JOB_NO), ROW_SAME,
-						    s->comparisons};
+						    outputs->comparisons};
 		if (stored.p)
-			added->staleness = outdated_compare(s->config->profiles, stored,
+			added->staleness = outdated_compare(run->ctx->profiles, stored,
 							    item[at]->profile, row[at].message);
-		s->comparisons = added;
+		outputs->comparisons = added;
 	}
 }
 
 static void put_result(struct json_out *o, const struct output_comparison *c)
 {
 	json_open(o, NULL, '{');
-	rows_put_key(o, "first_key", item_key(c->item));
+	list_put_key(o, "first_key", item_key(c->item));
 	json_put_int(o, "job_no", c->job_no);
 	json_put_str(o, "row_state",
 		     str_c(outdated_row_state(c->item->kind == KIND_invalid, c->staleness)));
@@ -71,18 +82,14 @@ static void put_result(struct json_out *o, const struct output_comparison *c)
 	json_close(o, '}');
 }
 
-void outputs_record(struct submit *s)
+void outputs_record(const struct outputs *outputs)
 {
-	for (const struct output_comparison *c = s->comparisons; c;) {
-		struct buf list = BUF(CHUNK_BYTES);
-		struct json_out o = {.buf = &list};
+	for (const struct output_comparison *c = outputs->comparisons; c;) {
+		struct json_out *results = list_new(outputs->run, '[');
 
-		json_open(&o, NULL, '[');
 		for (int n = 0; c && n < RESULTS_AT_ONCE; n++, c = c->next)
 			if (c->item->kind != KIND_ignored) /* a later row speaks for its id */
-				put_result(&o, c);
-		json_close(&o, ']');
-		context_execute(s->ctx, SQL(submit_comparisons), list.p, s->day.p);
-		buf_release(&list);
+				put_result(results, c);
+		list_query(outputs->run, results, SQL(submit_comparisons), outputs->run->day.p);
 	}
 }

@@ -3,7 +3,7 @@
  * missing columns, example rows, one standard email, and the first rows of each count. The web UI
  * shows this before a batch starts, and words each error by its code.
  */
-#include "submit.h"
+#include "preview.h"
 
 #include "base/format/csv.h"
 #include "core/job/content.h"
@@ -11,16 +11,11 @@
 #include "core/job/output.h"
 #include "core/job/standard.h"
 #include "core/job/variables.h"
+#include "list.h"
+#include "lookup.h"
 
 enum { EXAMPLES_MAX = 20, EXAMPLE_COLUMNS_MAX = 250, INVALID_MAX = 10000, LANGUAGES_MAX = 20 };
-enum { SHORT_SHA_DIGITS = 7, CELL_BYTES_MAX = 200, LIST_BYTES_MAX = 32 << 20 };
-
-/* A JSON array without its brackets. */
-struct list {
-	struct buf text;
-	struct json_out out;
-	int n;
-};
+enum { SHORT_SHA_DIGITS = 7, CELL_BYTES_MAX = 200 };
 
 struct preview {
 	struct arena *arena;
@@ -30,31 +25,27 @@ struct preview {
 	bool has_seen_columns;
 	struct str error, error_code; /* why the file is rejected */
 	int64_t title_rows, footer_no;
-	struct list missing, examples, invalid, email, listed;
-	struct item last; /* of those listed */
-	struct buf *csv;  /* may be NULL */
+	struct json_out *missing, *examples, *invalid, *email, *listed;
+	int64_t n_examples, n_invalid, n_emails; /* including those that are left out */
+	struct item last;			 /* of those listed */
+	struct buf *csv;			 /* may be NULL */
 	struct str language[LANGUAGES_MAX];
 	int n_language;
 	bool has_rows_without_id;
 };
 
-static void list_init(struct list *list)
+struct preview *preview_new(struct run *run)
 {
-	*list = (struct list){.text = BUF(LIST_BYTES_MAX), .out.buf = &list->text};
-}
+	struct preview *p = arena_alloc(run->arena, sizeof(*p));
 
-struct preview *preview_new(struct arena *a, const struct profile *profile, struct buf *csv)
-{
-	struct preview *p = arena_array(a, struct preview, 1);
-
-	p->arena = a;
-	p->profile = profile;
-	list_init(&p->missing);
-	list_init(&p->examples);
-	list_init(&p->invalid);
-	list_init(&p->email);
-	list_init(&p->listed);
-	p->csv = csv;
+	*p = (struct preview){.arena = run->arena,
+			      .profile = run->profile,
+			      .missing = list_new(run, '['),
+			      .examples = list_new(run, '['),
+			      .invalid = list_new(run, '['),
+			      .email = list_new(run, '['),
+			      .listed = list_new(run, '['),
+			      .csv = run->options->lists_rows ? run_buf(run) : NULL};
 	return p;
 }
 
@@ -68,7 +59,7 @@ static void find_missing(struct preview *p, const struct input *input)
 		for (int k = 0; k < input->n_binding; k++)
 			is_missing &= !variable_is_under(input->binding[k].name, declared->name);
 		if (is_missing)
-			json_put_str(&p->missing.out, NULL, declared->name);
+			json_put_str(p->missing, NULL, declared->name);
 	}
 }
 
@@ -188,13 +179,13 @@ void preview_valid(struct preview *p, const struct job_line *line)
 {
 	const struct str language = line->job.spec.language_code;
 	const struct input *input = p->line->input;
-	struct json_out *o = &p->examples.out;
+	struct json_out *o = p->examples;
 
 	p->has_rows_without_id |= line->is_id_made;
 	if (language.p && p->n_language < LANGUAGES_MAX &&
 	    !str_row(language, p->language, p->n_language))
 		p->language[p->n_language++] = arena_str(p->arena, language);
-	if (!input || p->examples.n++ >= EXAMPLES_MAX)
+	if (!input || p->n_examples++ >= EXAMPLES_MAX)
 		return;
 	json_open(o, NULL, '{');
 	json_put_int(o, "row", p->line->row_no);
@@ -220,12 +211,12 @@ void preview_kind(struct preview *p, const struct kinds *kinds, const struct ite
 
 	preview_list(p, is_standard ? "standard" : "model",
 		     is_standard ? kinds->n_standard : kinds->n_model, item);
-	if (!is_standard || item->action != ACTION_write || p->email.n++)
+	if (!is_standard || item->action != ACTION_write || p->n_emails++)
 		return;
 	const struct answer output =
 		output_render(p->arena, line->profile, &line->job, line->job.standard_text);
 	struct email email = {.text = output.text};
-	struct json_out *o = &p->email.out;
+	struct json_out *o = p->email;
 
 	if (line->profile->send &&
 	    !email_compose(p->arena, line->profile, &line->job, &output, &email, &(struct err){0}))
@@ -244,7 +235,7 @@ void preview_kind(struct preview *p, const struct kinds *kinds, const struct ite
 
 void preview_list(struct preview *p, const char *count, int64_t n, const struct item *item)
 {
-	struct json_out *o = &p->listed.out;
+	struct json_out *o = p->listed;
 
 	p->last = *item;
 	if (p->csv) {
@@ -276,14 +267,14 @@ void preview_list(struct preview *p, const char *count, int64_t n, const struct 
 static void put_problem(struct preview *p, struct json_out *o, const struct err *why)
 {
 	bool is_variable;
-	const struct str name = submit_place(why, &is_variable);
+	const struct str name = lookup_place(why, &is_variable);
 
 	json_put_str(o, "code", str_c(*why->code ? why->code : NULL));
 	json_put_str(o, "problem", str_c(name.n ? err_problem(why) : why->text));
 	if (!name.n)
 		return;
 
-	const struct binding *b = submit_binding(p->line->input, name, is_variable);
+	const struct binding *b = lookup_binding(p->line->input, name, is_variable);
 	struct arena *a = arena_new();
 
 	json_put_str(o, "column", b ? b->from : name);
@@ -295,7 +286,7 @@ static void put_problem(struct preview *p, struct json_out *o, const struct err 
 static void note_refusal(struct preview *p, const struct err *why)
 {
 	if (strcmp(why->code, "missing_column") == 0)
-		json_put_str(&p->missing.out, NULL, err_place(why));
+		json_put_str(p->missing, NULL, err_place(why));
 	if (p->error.p)
 		return;
 	p->error = p->line->row_no ? arena_printf(p->arena, "row %lld: %s",
@@ -307,14 +298,14 @@ static void note_refusal(struct preview *p, const struct err *why)
 
 void preview_invalid(struct preview *p, const struct err *why, int64_t same_id_row_no)
 {
-	const struct binding *id = submit_binding(p->line->input, STR_OF("id"), false);
-	struct json_out *o = &p->invalid.out;
+	const struct binding *id = lookup_binding(p->line->input, STR_OF("id"), false);
+	struct json_out *o = p->invalid;
 
 	if (p->is_refusal) {
 		note_refusal(p, why);
 		return;
 	}
-	if (p->invalid.n++ >= INVALID_MAX)
+	if (p->n_invalid++ >= INVALID_MAX)
 		return;
 	json_open(o, NULL, '{');
 	json_put_int(o, "row", p->line->row_no);
@@ -331,13 +322,6 @@ void preview_invalid(struct preview *p, const struct err *why, int64_t same_id_r
 
 /* ---- the result ---- */
 
-static void put_list(struct json_out *o, const char *key, const struct list *list)
-{
-	json_open(o, key, '[');
-	buf_str(o->buf, buf_view(&list->text));
-	json_close(o, ']');
-}
-
 void preview_put(const struct preview *p, struct json_out *o)
 {
 	json_put_str(o, "profile_version",
@@ -349,18 +333,16 @@ void preview_put(const struct preview *p, struct json_out *o)
 	json_put_str(o, "file_error_code", p->error_code);
 	json_put_strs(o, "languages", p->language, p->n_language);
 	json_put_bool(o, "has_rows_without_id", p->has_rows_without_id);
-	put_list(o, "missing_columns", &p->missing);
-	put_list(o, "examples", &p->examples);
-	put_list(o, "invalid_rows", &p->invalid);
-	put_list(o, "standard_email", &p->email);
-	put_list(o, "listed", &p->listed);
+	json_put_raw(o, "missing_columns", str_c(list_end(p->missing)));
+	json_put_raw(o, "examples", str_c(list_end(p->examples)));
+	json_put_raw(o, "invalid_rows", str_c(list_end(p->invalid)));
+	json_put_raw(o, "standard_email", str_c(list_end(p->email)));
+	json_put_raw(o, "listed", str_c(list_end(p->listed)));
 }
 
-void preview_release(struct preview *p)
+struct str preview_rows(const struct preview *p)
 {
-	buf_release(&p->missing.text);
-	buf_release(&p->examples.text);
-	buf_release(&p->invalid.text);
-	buf_release(&p->email.text);
-	buf_release(&p->listed.text);
+	if (!p->csv)
+		return str_c(NULL);
+	return arena_printf(p->arena, "count,row,id,name,detail%s\r\n", buf_view(p->csv).p);
 }

@@ -6,107 +6,84 @@
  * the input was read, so the rows that change anything are planned again, under their jobs' locks.
  * It takes those at the start, because it must not wait while it keeps other submissions waiting.
  */
-#include "submit.h"
+#include "record.h"
 
+#include "absent.h"
 #include "base/os/clock.h"
-#include "io/db/query.h"
+#include "earlier_reviews.h"
+#include "list.h"
+#include "rows.h"
 
-enum { JOBS_AT_ONCE = 2000, LIST_BYTES_MAX = 8 << 20 };
+enum { JOBS_AT_ONCE = 2000 };
 enum { RENEW_MS = 2000 }; /* the lease lasts for ten seconds */
 
-struct recorder {
-	struct submit *submit;
-	struct buf list; /* a JSON array of rows of expected_job */
-	struct json_out out;
-	int n_listed;
-};
-
-static void store_listed(struct recorder *r)
+static void put_job(struct json_out *o, const struct spooled_job *job, struct str day)
 {
-	struct submit *s = r->submit;
-
-	json_close(&r->out, ']');
-	context_execute(s->ctx, SQL(submit_expect), s->number, r->list.p, s->ctx->actor);
-	buf_clear(&r->list);
-	r->n_listed = 0;
-}
-
-static void list_job(void *owner, const struct planned_job *job)
-{
-	struct recorder *r = owner;
 	const struct item *item = job->item;
 	uint8_t key[UUID_BYTES], message_sha[SHA_BYTES];
 
-	if (!item_is_new_job(item))
-		return;
-	if (r->n_listed++ == 0) {
-		r->out = (struct json_out){.buf = &r->list};
-		json_open(&r->out, NULL, '[');
-	}
 	sha256(job->message, message_sha);
 	job_key(&(struct job){.source = job->source, .id = job->id, .revision = item->revision},
 		key);
-	json_open(&r->out, NULL, '{');
-	rows_put_key(&r->out, "key", key);
-	rows_put_key(&r->out, "first_key", item_key(item));
-	json_put_int(&r->out, "revision", item->revision);
-	rows_put_sha(&r->out, "sha", item->sha);
-	rows_put_sha(&r->out, "message_sha", message_sha);
-	json_put_str(&r->out, "batch", str_c(item->batch ? item->batch : ""));
-	json_put_str(&r->out, "source", job->source);
-	json_put_str(&r->out, "id", job->id);
-	rows_put_sha(&r->out, "profile_sha", item->profile->sha);
-	json_put_optional(&r->out, "recipients", str_c(item->person));
-	json_put_str(&r->out, "submission_day", r->submit->day);
-	json_close(&r->out, '}');
-	if (r->n_listed == JOBS_AT_ONCE)
-		store_listed(r);
+	json_open(o, NULL, '{');
+	list_put_key(o, "key", key);
+	list_put_key(o, "first_key", item_key(item));
+	json_put_int(o, "revision", item->revision);
+	list_put_sha(o, "sha", item->sha);
+	list_put_sha(o, "message_sha", message_sha);
+	json_put_str(o, "batch", str_c(item->batch ? item->batch : ""));
+	json_put_str(o, "source", job->source);
+	json_put_str(o, "id", job->id);
+	list_put_sha(o, "profile_sha", item->profile->sha);
+	json_put_optional(o, "recipients", str_c(item->person));
+	json_put_str(o, "submission_day", day);
+	json_close(o, '}');
 }
 
-static void expect_jobs(struct submit *s)
+static void expect_jobs(struct recorder *r)
 {
-	struct recorder r = {.submit = s, .list = BUF(LIST_BYTES_MAX)};
+	struct run *run = r->items->run;
+	struct spooled_job job;
+	int n;
 
-	plan_each(s, list_job, &r);
-	if (r.n_listed)
-		store_listed(&r);
-	buf_release(&r.list);
-	if (ferror(s->spool))
-		context_fail(s->ctx, EXIT_TEMPORARY, "cannot read the temporary file in /tmp");
-	context_execute(s->ctx, SQL(submit_update), s->number, "sending");
-}
+	spool_begin_reading(r->spool);
+	do {
+		struct json_out *jobs = list_new(run, '[');
 
-bool record_stores_batch(const struct submit *s)
-{
-	const struct submit_config *config = s->config;
-
-	if (!config->omits_empty_batch)
-		return config->defaults.batch.p && (s->is_whole || s->first || config->has_budget);
-	for (const struct item *item = s->first; item; item = item->next)
-		if (item_is_new_job(item) && str_eq(str_c(item->batch), config->defaults.batch))
-			return true;
-	return false;
+		for (n = 0; n < JOBS_AT_ONCE && spool_next(r->spool, &job);) {
+			if (!item_is_new_job(job.item))
+				continue;
+			put_job(jobs, &job, run->day);
+			n++;
+		}
+		if (n)
+			context_execute(run->ctx, SQL(submit_expect), r->number, list_end(jobs),
+					run->ctx->actor);
+		buf_release(jobs->buf);
+	} while (n == JOBS_AT_ONCE);
+	if (spool_has_failed(r->spool))
+		context_fail(run->ctx, EXIT_TEMPORARY, "cannot read the temporary file in /tmp");
+	context_execute(run->ctx, SQL(submit_update), r->number, "sending");
 }
 
 /* Sets the budget. A batch without new jobs is registered too, or the `export --batch` that follows
  * in a nightly script would reject its name. */
-static void store_batch(struct submit *s)
+static void store_batch(struct recorder *r)
 {
-	const struct submit_config *config = s->config;
-	const char *batch = config->defaults.batch.p;
-	const char *budget = arena_int(s->arena, config->budget_micro_usd).p;
+	struct run *run = r->items->run;
+	const char *batch = run->defaults.batch.p;
+	const char *budget = arena_int(run->arena, run->options->budget_micro_usd).p;
 
-	if (!record_stores_batch(s))
+	if (!items_need_batch(r->items))
 		return;
-	context_execute(s->ctx, SQL(submit_store_batch), batch,
-			s->counts->forecast.sets_budget ? budget : NULL, s->ctx->actor);
-	invalid_store(s);
+	context_execute(run->ctx, SQL(submit_store_batch), batch, r->sets_budget ? budget : NULL,
+			run->ctx->actor);
+	invalid_store(r->invalid_rows);
 }
 
 static bool acts(const struct item *item)
 {
-	return item->action == ACTION_cancel || item->action == ACTION_stop ||
-	       item_is_new_job(item);
+	return item_cancels(item) || item_is_new_job(item);
 }
 
 static bool is_idle(const struct item *item)
@@ -114,55 +91,57 @@ static bool is_idle(const struct item *item)
 	return !acts(item);
 }
 
-void record_begin(struct submit *s)
+void record_begin(struct recorder *r)
 {
-	if (!s->config->is_dry_run)
-		s->early_number = pg_int(context_rows(s->ctx, SQL(submit_begin), "[]"), 0, 0);
+	struct run *run = r->items->run;
+
+	r->began_mono_ms = clock_mono_ms();
+	if (!run->options->is_dry_run)
+		r->early_number = pg_int(context_rows(run->ctx, SQL(submit_begin), "[]"), 0, 0);
 }
 
 static void put_lock(struct json_out *o, const uint8_t *first_key, const char *batch)
 {
 	json_open(o, NULL, '{');
 	if (first_key)
-		rows_put_key(o, "first_key", first_key);
+		list_put_key(o, "first_key", first_key);
 	json_put_optional(o, "batch", str_c(batch));
 	json_close(o, '}');
 }
 
 /* The argument of begin_submission(). An id that has never had a job has nothing to lock. */
-static const char *list_locks(struct submit *s)
+static const char *list_locks(const struct items *items)
 {
-	struct buf list = BUF(SIZE_MAX / 2);
-	struct json_out o = {.buf = &list};
-	const char *listed = record_stores_batch(s) ? s->config->defaults.batch.p : NULL;
+	struct run *run = items->run;
+	struct json_out *o = list_new(run, '[');
+	const char *listed = items_need_batch(items) ? run->defaults.batch.p : NULL;
 
-	json_open(&o, NULL, '[');
-	put_lock(&o, NULL, listed);
-	for (const struct item *item = s->first; item; item = item->next) {
+	put_lock(o, NULL, listed);
+	for (const struct item *item = items->first; item; item = item->next) {
 		const char *batch = item_is_new_job(item) ? item->given_batch : item->batch;
 
 		if ((acts(item) || item->is_missing || item->doubt != DOUBT_NONE) &&
 		    (item->revision > 0 || item->job_state != JOB_none))
-			put_lock(&o, item_key(item), NULL);
+			put_lock(o, item_key(item), NULL);
 		if (item->action >= ACTION_repeat && batch != listed) {
-			put_lock(&o, NULL, batch);
+			put_lock(o, NULL, batch);
 			listed = batch;
 		}
 	}
-	for (const struct item *review = s->earlier_reviews; review; review = review->next)
+	for (const struct item *review = items->earlier_reviews; review; review = review->next)
 		if (acts(review))
-			put_lock(&o, item_key(review), NULL);
-	json_close(&o, ']');
-	return arena_take(s->arena, &list).p;
+			put_lock(o, item_key(review), NULL);
+	return list_end(o);
 }
 
 /* --again does not apply to a job that was released after the command began. */
-static void record_submit_again(struct submit *s)
+static void record_submit_again(struct recorder *r)
 {
-	const long long reading_ms = clock_mono_ms() - s->began_mono_ms;
+	struct run *run = r->items->run;
+	const long long reading_ms = clock_mono_ms() - r->began_mono_ms;
 
-	context_execute(s->ctx, SQL(submit_again), s->config->defaults.batch.p,
-			arena_printf(s->arena, "%lld", reading_ms).p);
+	context_execute(run->ctx, SQL(submit_again), run->defaults.batch.p,
+			arena_printf(run->arena, "%lld", reading_ms).p);
 }
 
 static bool confirms_its_job(const struct item *item)
@@ -172,110 +151,98 @@ static bool confirms_its_job(const struct item *item)
 	       item->job_state != JOB_erased;
 }
 
-/* This holds even if the submission fails, so it need not prolong that transaction. */
-static void record_unchanged_rows(struct submit *s)
+void record_unchanged_rows(const struct items *items)
 {
-	struct buf keys = BUF(LIST_BYTES_MAX);
-	char key[2 * UUID_BYTES + 1];
-	int n = 0;
+	for (const struct item *item = items->first; item;) {
+		struct json_out *keys = list_new(items->run, '{');
 
-	for (const struct item *item = s->first; item; item = item->next) {
-		if (confirms_its_job(item)) {
-			hex_text(item_key(item), UUID_BYTES, key);
-			buf_printf(&keys, "%c%s", n++ ? ',' : '{', key);
+		for (int n = 0; item && n < JOBS_AT_ONCE; item = item->next) {
+			if (!confirms_its_job(item))
+				continue;
+			list_put_key(keys, NULL, item_key(item));
+			n++;
 		}
-		if (n == JOBS_AT_ONCE || (n && !item->next)) {
-			buf_putc(&keys, '}');
-			context_execute(s->ctx, SQL(submit_unchanged), keys.p, s->day.p);
-			buf_clear(&keys);
-			n = 0;
-		}
+		list_query(items->run, keys, SQL(submit_unchanged), items->run->day.p);
 	}
-	buf_release(&keys);
 }
 
-/* Only the doubts are stored, so that the jobs wait. */
-static void refuse_empty_input(struct submit *s)
+void record_only_doubts(struct recorder *r)
 {
-	if (!s->config->is_dry_run) {
-		context_script(s->ctx, SQL(begin));
-		context_execute(s->ctx, SQL(submit_begin), list_locks(s));
-		doubts_record(s);
-		context_script(s->ctx, SQL(commit));
-	}
-	if (!s->config->preview)
-		context_fail_with(s->ctx, EXIT_DATA, &s->counts->accident.why);
+	struct context *ctx = r->items->run->ctx;
+
+	context_script(ctx, SQL(begin));
+	context_execute(ctx, SQL(submit_begin), list_locks(r->items));
+	doubts_record(r->doubts);
+	context_script(ctx, SQL(commit));
 }
 
-void record_submission(struct submit *s)
+void record_rehearse(struct recorder *r)
 {
-	const bool is_empty = empty_is_input(s);
+	struct context *ctx = r->items->run->ctx;
 
-	if (!s->config->is_dry_run)
-		record_unchanged_rows(s);
-	absent_find_other_versions(s);
-	absent_add(s);
-	if (!(is_empty && s->config->allows_empty))
-		emails_suspend_mass_drops(s);
-	if (is_empty && !s->config->allows_empty && empty_refuses(s))
-		refuse_empty_input(s);
-	earlier_reviews_plan(s);
-	context_script(s->ctx, SQL(begin));
-	if (s->config->is_dry_run) {
-		hold_batches(s);
-		doubts_forecast(s);
-		context_script(s->ctx, SQL(rollback));
-		return;
-	}
-	const struct pg_rows *number = context_rows(s->ctx, SQL(submit_begin), list_locks(s));
-
-	s->number = pg_text(number, 0, 0).p;
-	s->has_rival = pg_int(number, 0, 0) != s->early_number + 1;
-	if (s->config->again || s->config->has_again_ids)
-		record_submit_again(s);
-	if (s->has_rival) /* it may have given a job to a row that had nothing to cancel */
-		rows_plan_all(s, is_idle, false);
-	if (s->has_rival && s->config->is_complete) /* or to an id that the input lacks */
-		absent_add(s);
-	rows_plan_all(s, acts, true);
-	earlier_reviews_plan(s);
-	hold_batches(s);
-	store_batch(s);
-	expect_jobs(s);
-	outputs_record(s);
-	doubts_record(s);
-	s->recorded_mono_ms = clock_mono_ms();
-	context_script(s->ctx, SQL(commit));
+	context_script(ctx, SQL(begin));
+	r->holds = hold_batches(r->items);
+	r->counts->n[TALLY_opted_out] += doubts_forecast(r->doubts);
+	context_script(ctx, SQL(rollback));
 }
 
-/* It must not die, because messages may be queued. After a failure, the batch looks interrupted
- * until its jobs are stored, which does no harm. */
-static bool report(struct submit *s, const char *state, struct err *err)
+void record_submission(struct recorder *r)
 {
-	struct pg **pg = &s->ctx->pg;
+	struct items *items = r->items;
+	const struct submit_options *options = items->run->options;
+	struct context *ctx = items->run->ctx;
 
-	s->recorded_mono_ms = clock_mono_ms();
-	if ((*pg || pg_connect(s->config->settings->database_conninfo, "draftmill-submit", pg,
-			       err) == ST_OK) &&
-	    pg_query(*pg, SQL(submit_update), QUERY_PARAMS(s->number, state), NULL, err) == ST_OK)
+	context_script(ctx, SQL(begin));
+	const struct pg_rows *number = context_rows(ctx, SQL(submit_begin), list_locks(items));
+
+	r->number = pg_text(number, 0, 0).p;
+	items->are_locked = true;
+	items->has_rival = pg_int(number, 0, 0) != r->early_number + 1;
+	if (options->again || options->n_again_id)
+		record_submit_again(r);
+	if (items->has_rival) /* it may have given a job to a row that had nothing to cancel */
+		rows_plan_list(items, items->first, is_idle, false);
+	if (items->has_rival && options->absence != ABSENCE_KEEPS) /* or to an absent id */
+		absent_add(items, r->counts);
+	rows_plan_list(items, items->first, acts, true);
+	earlier_reviews_plan(items);
+	r->holds = hold_batches(items);
+	store_batch(r);
+	expect_jobs(r);
+	outputs_record(r->outputs);
+	r->counts->n[TALLY_opted_out] += doubts_record(r->doubts);
+	r->recorded_mono_ms = clock_mono_ms();
+	context_script(ctx, SQL(commit));
+}
+
+/* After a failure, the batch looks interrupted until its jobs are stored, which does no harm. */
+static bool report(struct recorder *r, const char *state, struct err *err)
+{
+	struct run *run = r->items->run;
+	struct pg **pg = &run->ctx->pg;
+
+	r->recorded_mono_ms = clock_mono_ms();
+	if ((*pg || pg_connect(run->ctx->settings.database_conninfo, "draftmill-submit", pg, err) ==
+			    ST_OK) &&
+	    pg_query(*pg, SQL(submit_update), QUERY_PARAMS(r->number, state), NULL, err) == ST_OK)
 		return true;
 	pg_free(*pg);
 	*pg = NULL;
 	return false;
 }
 
-void record_sending(struct submit *s)
+void record_sending(struct recorder *r)
 {
 	struct err unused;
 
-	if (s->ctx->pg && clock_mono_ms() - s->recorded_mono_ms >= RENEW_MS)
-		report(s, "sending", &unused);
+	if (r->items->run->ctx->pg && clock_mono_ms() - r->recorded_mono_ms >= RENEW_MS)
+		report(r, "sending", &unused);
 }
 
-void record_end(struct submit *s)
+void record_end(struct recorder *r, bool is_complete)
 {
 	struct err err;
 
-	if (!report(s, s->counts->n_undelivered ? "interrupted" : "sent", &err))
-		submit_log(s, NULL, "cannot record that the submission has ended", err.text);
+	if (!report(r, is_complete ? "sent" : "interrupted", &err))
+		run_log(r->items->run, "cannot record that the submission has ended", err.text);
 }

@@ -1,14 +1,10 @@
 /*
- * mailing/submit/rows.c - keeps the items of the input, and asks the database what they do. The
- * answers come from plan_rows() and apply_rows() in sql/routines/batches/rows.sql.
+ * mailing/submit/rows.c - asks the database what the items do. The answers come from
+ * plan_rows() and apply_rows() in sql/routines/batches/rows.sql.
  */
-#include "submit.h"
+#include "rows.h"
 
-#include "base/core/memory.h"
-
-#include <search.h>
-
-enum { LIST_BYTES_MAX = 8 << 20 };
+#include "list.h"
 
 /* The columns of row_plan. */
 enum {
@@ -39,148 +35,43 @@ static const char *const email_names[] = {"",	    "canceled",	 "stopped", "queue
 					  "failed", "in_flight", NULL};
 static const char *const doubt_names[] = {"", "open", "missing", "confirmed", NULL};
 
-/* ---- the items ---- */
-
-int rows_compare_keys(const void *a, const void *b)
-{
-	return memcmp(a, b, UUID_BYTES);
-}
-
-int rows_compare_batches(const void *a, const void *b)
-{
-	return memcmp(a, b, sizeof(const char *));
-}
-
-void rows_identify(struct item *item, struct str source, struct str id)
-{
-	job_key(&(struct job){.source = source, .id = id}, item->first_key);
-	item->is_sourceless = false;
-	item->is_source_known = !job_line_owns_ids(item->profile);
-	if (!item->is_source_known)
-		job_key(&(struct job){.source = STR(""), .id = id}, item->sourceless_key);
-}
-
-struct item *rows_add(struct submit *s, const struct item *item)
-{
-	struct item *added = arena_alloc(s->arena, sizeof(*added));
-
-	*added = *item;
-	added->next = NULL;
-	*s->end = added;
-	s->end = &added->next;
-	struct item **node = mem_must(tsearch(added, &s->by_key, rows_compare_keys));
-
-	if (*node != added) {
-		(*node)->kind = KIND_ignored;
-		(*node)->action = ACTION_none;
-		*node = added;
-	}
-	return added;
-}
-
-struct item *rows_find(const struct submit *s, const uint8_t first_key[UUID_BYTES])
-{
-	struct item *const *found = tfind(first_key, &s->by_key, rows_compare_keys);
-
-	return found ? *found : NULL;
-}
-
-const char *rows_batch_name(struct submit *s, struct str name)
-{
-	if (!name.p)
-		return NULL;
-	struct str *const *found = tfind(&name, &s->names, str_order);
-
-	if (found)
-		return (*found)->p;
-	struct str *added = arena_alloc(s->arena, sizeof(*added));
-
-	*added = arena_str(s->arena, name);
-	mem_must(tsearch(added, &s->names, str_order));
-	return added->p;
-}
-
-static void keep_node(void *node)
-{
-	/* It belongs to the run's arena, not to the tree. */
-}
-
-void rows_forget_tree(void *tree)
-{
-	tdestroy(tree, keep_node);
-}
-
-void rows_forget(struct submit *s)
-{
-	rows_forget_tree(s->by_key);
-	rows_forget_tree(s->names);
-	rows_forget_tree(s->by_batch);
-	rows_forget_tree(s->spellings);
-}
-
 /* ---- the question ---- */
 
-static void put_hex(struct json_out *o, const char *name, const char *prefix, const uint8_t *bytes,
-		    size_t n)
-{
-	char text[sizeof("\\x") + 2 * SHA_BYTES];
-
-	hex_text(bytes, n, stpcpy(text, prefix));
-	json_put_str(o, name, str_c(text));
-}
-
-void rows_put_key(struct json_out *o, const char *name, const uint8_t key[UUID_BYTES])
-{
-	put_hex(o, name, "", key, UUID_BYTES);
-}
-
-void rows_put_sha(struct json_out *o, const char *name, const uint8_t sha[SHA_BYTES])
-{
-	put_hex(o, name, "\\x", sha, SHA_BYTES);
-}
-
 /* Finds the items whose id keeps the empty source. A worker does the same for their messages. */
-static void find_sources(struct submit *s, struct arena *a, struct item *const *item, int n)
+static void find_sources(struct run *run, struct item *const *item, int n)
 {
-	struct buf list = BUF(LIST_BYTES_MAX);
-	struct json_out o = {.buf = &list};
-	int n_asked = 0;
+	struct json_out *o = list_new(run, '[');
 
-	json_open(&o, NULL, '[');
 	for (int i = 0; i < n; i++) {
 		if (item[i]->is_source_known)
 			continue;
 		item[i]->is_source_known = true;
-		n_asked++;
-		json_open(&o, NULL, '{');
-		json_put_int(&o, "job_no", i);
-		rows_put_key(&o, "first_key", item[i]->first_key);
-		rows_put_key(&o, "sourceless_key", item[i]->sourceless_key);
+		json_open(o, NULL, '{');
+		json_put_int(o, "job_no", i);
+		list_put_key(o, "first_key", item[i]->first_key);
+		list_put_key(o, "sourceless_key", item[i]->sourceless_key);
 		if (item[i]->profile->once_per != ONCE_PER_BATCH) /* or equal rows are new */
-			rows_put_sha(&o, "sha", item[i]->sha);
-		json_close(&o, '}');
+			list_put_sha(o, "sha", item[i]->sha);
+		json_close(o, '}');
 	}
-	json_close(&o, ']');
-	const char *asked = arena_take(a, &list).p;
-	const struct pg_rows *found =
-		n_asked ? context_loop_rows(s->ctx, SQL(submit_sourceless), asked) : NULL;
+	const struct pg_rows *found = list_query(run, o, SQL(submit_sourceless));
 
 	for (int i = 0; i < pg_n(found); i++)
 		item[pg_int(found, i, 0)]->is_sourceless = true;
 }
 
-void rows_put(const struct submit *s, struct json_out *o, const struct item *item)
+void rows_put(const struct run *run, struct json_out *o, const struct item *item)
 {
 	json_open(o, NULL, '{');
-	rows_put_key(o, "first_key", item_key(item));
+	list_put_key(o, "first_key", item_key(item));
 	json_put_str(o, "kind", str_c(kind_names[item->kind]));
 	if (!item->profile->campaign.p)
 		json_put_str(o, "profile", item->profile->name);
 	if (item->kind == KIND_valid) {
-		rows_put_sha(o, "sha", item->compared_sha ? item->compared_sha : item->sha);
+		list_put_sha(o, "sha", item->compared_sha ? item->compared_sha : item->sha);
 		json_put_optional(o, "batch", str_c(item->given_batch));
 		json_put_bool(o, "is_held", item->asks_for_hold || item->profile->hold);
-		json_put_bool(o, "has_budget", s->config->has_budget);
+		json_put_bool(o, "has_budget", run->options->has_budget);
 		json_put_bool(o, "has_time", item->has_time);
 		if (item->asks_again)
 			json_put_bool(o, "asks_again", true);
@@ -200,7 +91,7 @@ void rows_put(const struct submit *s, struct json_out *o, const struct item *ite
 
 /* ---- the answer ---- */
 
-static _Noreturn void refuse(struct submit *s, const struct pg_rows *plan, int i)
+static _Noreturn void refuse(struct items *items, const struct pg_rows *plan, int i)
 {
 	struct err err;
 
@@ -213,16 +104,18 @@ static _Noreturn void refuse(struct submit *s, const struct pg_rows *plan, int i
 			       "some rows replace jobs of batch %s, which has a budget; give this "
 			       "batch one too, with --budget",
 			       pg_text(plan, i, JOB_BATCH).p);
-	context_fail_with(s->ctx, EXIT_DATA, &err);
+	context_fail_with(items->run->ctx, EXIT_DATA, &err);
 }
 
 /* Whether another run has changed the id's job since the row was read, so that it may have had
  * newer data. */
-static bool is_overtaken(const struct submit *s, const struct item *before, const struct item *now)
+static bool is_overtaken(const struct items *items, const struct item *before,
+			 const struct item *now)
 {
 	return now->delivery == DELIVERY_NONE ||
-	       (s->has_rival && (now->revision != before->revision ||
-				 (now->job_state == JOB_none && before->job_state != JOB_none)));
+	       (items->has_rival &&
+		(now->revision != before->revision ||
+		 (now->job_state == JOB_none && before->job_state != JOB_none)));
 }
 
 /* Null is the first of @names. */
@@ -231,7 +124,7 @@ static int name_index(struct str name, const char *const *names)
 	return name.p ? str_among(name, names) : 0;
 }
 
-static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struct item *item)
+static void read_plan(struct items *items, const struct pg_rows *plan, int i, struct item *item)
 {
 	const int action = str_among(pg_text(plan, i, VERB), action_names);
 	const struct str owner = pg_text(plan, i, JOB_PROFILE);
@@ -240,9 +133,9 @@ static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struc
 	if (item->kind == KIND_ignored || item->is_missing)
 		return;
 	if (action < 0)
-		refuse(s, plan, i);
+		refuse(items, plan, i);
 	item->action = (enum row_action)action;
-	if (s->number && action == ACTION_retry && !item_is_new_job(&before))
+	if (items->are_locked && action == ACTION_retry && !item_is_new_job(&before))
 		item->action = ACTION_keep; /* its job has failed since the row was read */
 	item->job_state = (enum job_state)name_index(pg_text(plan, i, JOB_STATE), state_names);
 	item->is_changed = pg_bool(plan, i, IS_CHANGED);
@@ -258,50 +151,44 @@ static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struc
 	item->is_in_given_batch =
 		item->given_batch && str_is(pg_text(plan, i, JOB_BATCH), item->given_batch);
 	item->job_no = pg_int(plan, i, JOB_NO);
-	item->job_batch = rows_batch_name(s, pg_text(plan, i, JOB_BATCH));
+	item->job_batch = items_name(items, pg_text(plan, i, JOB_BATCH));
 	item->revision = pg_int(plan, i, REVISION);
-	item->batch = rows_batch_name(s, pg_text(plan, i, BATCH));
+	item->batch = items_name(items, pg_text(plan, i, BATCH));
 	if (item->is_foreign && item->kind == KIND_valid && !item_is_new_job(item) &&
-	    !s->counts->other_profile.p)
-		s->counts->other_profile = arena_str(s->arena, owner);
-	if (s->number && item_is_new_job(item) && is_overtaken(s, &before, item))
-		context_fail(s->ctx, EXIT_TEMPORARY,
+	    !items->other_profile.p)
+		items->other_profile = arena_str(items->run->arena, owner);
+	if (items->are_locked && item_is_new_job(item) && is_overtaken(items, &before, item))
+		context_fail(items->run->ctx, EXIT_TEMPORARY,
 			     "another command has submitted some of these rows meanwhile; run this "
 			     "command again if its input is the newer one");
 	if (item_is_new_job(item) && item->revision > JOB_REVISION_MAX)
-		context_fail(s->ctx, EXIT_DATA,
+		context_fail(items->run->ctx, EXIT_DATA,
 			     "%s:%lld: this id has the highest possible revision; use another id",
-			     submit_file_name(s, item->file), (long long)item->row_no);
+			     run_file_name(items->run, item->file), (long long)item->row_no);
 }
 
-static const struct pg_rows *ask(struct submit *s, struct item *const *item, int n, bool applies)
+static const struct pg_rows *ask(struct items *items, struct item *const *item, int n, bool applies)
 {
-	const char *again = s->config->again ? "true" : "false";
-	const char *past_day = str_cmp(s->day, submit_today(s)) < 0 ? s->day.p : NULL;
-	struct buf list = BUF(LIST_BYTES_MAX);
-	struct json_out o = {.buf = &list};
-	struct arena *a = arena_new();
+	struct run *run = items->run;
+	const char *again = run->options->again ? "true" : "false";
+	const char *past_day = str_cmp(run->day, run_today(run)) < 0 ? run->day.p : NULL;
+	struct json_out *rows = list_new(run, '[');
 
-	find_sources(s, a, item, n);
-	json_open(&o, NULL, '[');
+	find_sources(run, item, n);
 	for (int i = 0; i < n; i++)
-		rows_put(s, &o, item[i]);
-	json_close(&o, ']');
-	const char *rows = arena_take(a, &list).p;
+		rows_put(run, rows, item[i]);
 	const struct pg_rows *plan =
-		applies ? context_loop_rows(s->ctx, SQL(submit_apply), rows, again, past_day,
-					    s->ctx->actor)
-			: context_loop_rows(s->ctx, SQL(submit_plan), rows, again, past_day);
+		applies ? list_query(run, rows, SQL(submit_apply), again, past_day, run->ctx->actor)
+			: list_query(run, rows, SQL(submit_plan), again, past_day);
 
-	arena_free(a);
 	for (int i = 0; i < n; i++)
-		read_plan(s, plan, i, item[i]);
+		read_plan(items, plan, i, item[i]);
 	return plan;
 }
 
-const struct str *rows_plan(struct submit *s, struct arena *a, struct item *const *item, int n)
+const struct str *rows_plan(struct items *items, struct arena *a, struct item *const *item, int n)
 {
-	const struct pg_rows *plan = ask(s, item, n, false);
+	const struct pg_rows *plan = ask(items, item, n, false);
 	struct str *owner = arena_array(a, struct str, n);
 
 	for (int i = 0; i < n; i++)
@@ -309,23 +196,18 @@ const struct str *rows_plan(struct submit *s, struct arena *a, struct item *cons
 	return owner;
 }
 
-void rows_plan_list(struct submit *s, struct item *first, bool (*wants)(const struct item *),
+void rows_plan_list(struct items *items, struct item *first, bool (*wants)(const struct item *),
 		    bool applies)
 {
-	struct item *chunk[CHUNK_JOBS];
+	struct item *chunk[ROWS_AT_ONCE];
 	int n = 0;
 
 	for (struct item *item = first; item; item = item->next) {
 		if (wants(item))
 			chunk[n++] = item;
-		if (n == CHUNK_JOBS || (n && !item->next)) {
-			ask(s, chunk, n, applies);
+		if (n == ROWS_AT_ONCE || (n && !item->next)) {
+			ask(items, chunk, n, applies);
 			n = 0;
 		}
 	}
-}
-
-void rows_plan_all(struct submit *s, bool (*wants)(const struct item *), bool applies)
-{
-	rows_plan_list(s, s->first, wants, applies);
 }

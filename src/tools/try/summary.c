@@ -89,7 +89,7 @@ void try_print_summary(const struct trial *trial, const struct trial_input *inpu
 	const struct settings *settings = &trial->ctx->settings;
 	struct terminal term = TERMINAL(false);
 
-	kinds_warn(&input->kinds);
+	kinds_warn(&input->kinds, trial->ctx);
 	if (trial->n_ended > trial->n_standard_ended)
 		put_prices(&term, trial);
 	for (int i = 0; trial->tier_warning && i < settings->n_model; i++)

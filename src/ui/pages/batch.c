@@ -14,9 +14,9 @@
 #include "mailing/batch/release.h"
 #include "new_batch.h"
 #include "tools/report/outcomes.h"
-#include "ui/commands.h"
 #include "ui/job_view.h"
 #include "ui/passages.h"
+#include "ui/profile_files.h"
 
 enum { CATCH_UP_MS = 30000 }; /* below the timeout of most proxies */
 

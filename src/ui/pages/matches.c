@@ -17,8 +17,8 @@
 #include "base/text/text.h"
 #include "jobs.h"
 #include "mailing/rerun/revise.h"
-#include "ui/commands.h"
 #include "ui/passages.h"
+#include "ui/profile_files.h"
 
 enum { REQUEST_MS = 5000, TEXTS_MAX = 200000 }; /* so that the list fits into a form */
 enum { EXAMPLES_MAX = 10, LISTED_MAX = 1000, DETAIL_BYTES_MAX = 80, TYPED_BYTES_MAX = 4000 };

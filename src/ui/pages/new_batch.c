@@ -9,6 +9,7 @@
 #include "new_batch.h"
 
 #include "base/format/csv.h"
+#include "base/number/decimal.h"
 #include "base/os/file.h"
 #include "base/os/gzip.h"
 #include "base/text/text.h"
@@ -16,7 +17,8 @@
 #include "core/job/variables.h"
 #include "io/config/job_line.h"
 #include "mapping/input.h"
-#include "ui/commands.h"
+#include "ui/profile_files.h"
+#include "ui/submit_process.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,6 +27,8 @@
 
 /* `submit` keeps about 200 bytes for each row, so the number of lines bounds its memory. */
 enum { LINES_MAX = 1000000, PIECE_BYTES = 16 << 10, NAME_BYTES_MAX = 200 };
+
+static const int64_t ANY_BUDGET = 1000000LL * ONE_USD;
 
 static void put_profile_error(void *owner, const struct err *error)
 {
@@ -195,68 +199,68 @@ static struct str base_name(struct str path)
 	return path;
 }
 
-/* `submit` records invalid rows under the name of their file, so it reads its standard input
- * through a link with that name, if one can be made. */
-const struct json *new_batch_submit(struct ui_request *req, const struct upload *upload,
-				    const char *const option[SUBMIT_OPTIONS_MAX], struct buf *text,
-				    struct err *err)
+static void add_own_options(struct ui_request *req, const struct upload *upload,
+			    struct submit_options *options)
 {
-	enum { N_OWN = 9 };
+	struct str ids = str_c(upload->again_ids), id;
+	const char **again_id = arena_array(req->a, const char *, str_count(ids, '\n') + 1);
+
+	options->profile = upload->profile;
+	options->batch = upload->batch;
+	options->again = upload->again;
+	options->again_id = again_id;
+	options->absence = upload->absence;
+	options->counts_absent = true;
+	options->omits_empty_batch = upload->origin && !upload->is_known_batch;
+	while (str_part(&ids, "\n", &id))
+		if (str_trim(id).n)
+			again_id[options->n_again_id++] = arena_str(req->a, str_trim(id)).p;
+}
+
+/* A file's name suggests its format, and its invalid rows are recorded under it. So submit() reads
+ * its standard input through a link with that name, if one can be made. */
+bool new_batch_submit(struct ui_request *req, const struct upload *upload,
+		      struct submit_options options, struct submit_result *result, struct err *err)
+{
 	static const char input[] = "/dev/stdin"; /* unlike "-", it has its format detected */
 	char directory[] = P_tmpdir "/draftmill-upload-XXXXXX";
 	const bool has_directory = mkdtemp(directory);
 	const char *link = file_path(req->a, directory, upload->file_name);
 	const bool has_link = has_directory && symlink(input, link) == 0;
-	struct str ids = str_c(upload->again_ids), id;
-	const char **word =
-		arena_array(req->a, const char *, N_OWN + SUBMIT_OPTIONS_MAX + ids.n + 1);
-	int n = 0;
+	const char *path = has_link ? link : input;
 
-	word[n++] = "submit";
-	word[n++] = has_link ? link : input;
-	word[n++] = command_option(req, "profile", upload->profile);
-	word[n++] = command_option(req, "batch", upload->batch);
-	word[n++] = "--count-absent";
-	if (!text)
-		word[n++] = "--json";
-	while (ids.p && str_part(&ids, "\n", &id))
-		if (str_trim(id).n)
-			word[n++] =
-				command_option(req, "again-id", arena_str(req->a, str_trim(id)).p);
-	if (upload->again)
-		word[n++] = "--again";
-	if (upload->absence != ABSENCE_KEEPS)
-		word[n++] =
-			upload->absence == ABSENCE_CANCELS_ALL ? "--complete" : "--complete-batch";
-	if (upload->origin && !upload->is_known_batch)
-		word[n++] = "--no-empty-batch";
-	for (int i = 0; i < SUBMIT_OPTIONS_MAX; i++)
-		if (option[i])
-			word[n++] = option[i];
+	options.file = &path;
+	add_own_options(req, upload, &options);
 	lseek(upload->fd, 0, SEEK_SET);
-	const struct json *counts = request_command(req, word, upload->fd, text, err);
+	const bool has_result = submit_in_process(req, &options, upload->fd, result, err);
 
 	if (has_link)
 		unlink(link);
 	if (has_directory)
 		rmdir(directory);
-	return counts;
+	return has_result;
 }
 
 /* A new batch will have a budget, which decides where replacements go. Its amount does not. */
+struct submit_options new_batch_preview_options(const struct upload *upload)
+{
+	return (struct submit_options){.is_dry_run = true,
+				       .has_preview = true,
+				       .has_budget = !upload->is_known_batch,
+				       .budget_micro_usd = upload->is_known_batch ? 0 : ANY_BUDGET,
+				       .allows_empty = upload->needs_allow_empty};
+}
+
 static const char *run_preview(struct ui_request *req, const struct upload *upload, struct str *out)
 {
-	const char *const option[SUBMIT_OPTIONS_MAX] = {
-		"--dry-run", "--preview", upload->is_known_batch ? NULL : "--budget=1000000",
-		upload->needs_allow_empty ? "--allow-empty" : NULL};
+	struct submit_result result;
 	struct err err;
-	const struct json *preview = new_batch_submit(req, upload, option, NULL, &err);
 
-	if (!preview)
+	if (!new_batch_submit(req, upload, new_batch_preview_options(upload), &result, &err))
 		return translate_error(req, err.code, err.text);
-	if (member_int(preview, "undelivered"))
+	if (result.status == EXIT_TEMPORARY)
 		return tr(req, "Some rows could not be checked. Try again.", NULL);
-	*out = request_json_text(req, preview);
+	*out = request_json_text(req, result.counts);
 	return NULL;
 }
 
@@ -505,16 +509,16 @@ static void download_sample(struct ui_request *req)
 
 	write_sample(req->a, profile, first_sample(req, profile->name), &sample);
 	buf_printf(&sample.header, "\r\n%s\r\n", arena_take(req->a, &sample.row).p);
-	new_batch_download(req, &sample.header);
+	new_batch_download(req, arena_take(req->a, &sample.header));
 	profiles_free(profiles);
 }
 
-void new_batch_download(struct ui_request *req, struct buf *csv)
+void new_batch_download(struct ui_request *req, struct str csv)
 {
 	req->exchange->status = HTTP_OK;
 	req->exchange->type = "text/csv; charset=utf-8";
 	/* Excel needs the byte order mark to read UTF-8. */
-	req->exchange->body = arena_printf(req->a, UTF8_BOM "%s", arena_take(req->a, csv).p);
+	req->exchange->body = arena_printf(req->a, UTF8_BOM "%.*s", STR_ARG(csv));
 }
 
 const struct page new_batch_page = {

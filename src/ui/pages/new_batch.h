@@ -11,13 +11,13 @@
 /* Responds with step 1, which keeps the request's `profile` and `name`. @error may be NULL. */
 void new_batch_form(struct ui_request *, int status, const char *error);
 
-enum { SUBMIT_OPTIONS_MAX = 4 };
+/* Calls submit() on the upload, with its own options added to @options. Returns false after it has
+ * set *err. */
+bool new_batch_submit(struct ui_request *, const struct upload *, struct submit_options options,
+		      struct submit_result *, struct err *err);
 
-/* Runs `submit` on the upload, with its own options and those of @option that are not NULL. Returns
- * like request_command(). */
-const struct json *new_batch_submit(struct ui_request *, const struct upload *,
-				    const char *const option[SUBMIT_OPTIONS_MAX], struct buf *text,
-				    struct err *err);
+/* Returns the options with which the upload is previewed. */
+struct submit_options new_batch_preview_options(const struct upload *);
 
 /* Gives the upload a new preview. Returns NULL, or a sentence if it has failed. */
 const char *new_batch_preview(struct ui_request *, struct upload *);
@@ -34,7 +34,7 @@ const char *new_batch_free_name(struct ui_request *, const char *wanted);
 /* Adds `corrections`: a free name for the batch that corrects a released one. */
 void new_batch_put_corrections(struct ui_request *, const char *name);
 
-/* Responds with a CSV file, and releases @csv. */
-void new_batch_download(struct ui_request *, struct buf *csv);
+/* Responds with a CSV file. */
+void new_batch_download(struct ui_request *, struct str csv);
 
 #endif

@@ -8,7 +8,6 @@
 #include "new_batch.h"
 
 #include "base/number/decimal.h"
-#include "ui/commands.h"
 #include "ui/passages.h"
 
 #include <math.h>
@@ -425,24 +424,22 @@ static void update(struct ui_request *req)
 /* The page has only the first rows of each count, so this reads the file again for all of them. */
 static void download_rows(struct ui_request *req)
 {
-	struct buf csv = BUF(PAGE_BYTES_MAX);
+	struct submit_result result;
 	struct upload upload;
-	struct err err;
 
 	if (!borrow(req, &upload))
 		return;
-	const char *const option[SUBMIT_OPTIONS_MAX] = {
-		"--dry-run", "--preview", "--budget=1000000",
-		upload.needs_allow_empty ? "--allow-empty" : NULL};
+	struct submit_options options = new_batch_preview_options(&upload);
 
-	new_batch_submit(req, &upload, option, &csv, &err);
+	options.lists_rows = true;
+	const bool has_result = new_batch_submit(req, &upload, options, &result, &(struct err){0});
+
 	uploads_return(req, NULL);
-	if (csv.n && !csv.full)
-		new_batch_download(req, &csv);
+	if (has_result && result.status != EXIT_TEMPORARY)
+		new_batch_download(req, result.rows);
 	else
 		respond(req, &upload, tr(req, "Some rows could not be checked. Try again.", NULL),
 			NULL);
-	buf_release(&csv);
 }
 
 /* ---- starting ---- */
@@ -452,16 +449,19 @@ static bool warn_of_budget(struct ui_request *req, const struct upload *upload,
 			   const struct json *preview, int64_t micro_usd)
 {
 	const char *budget = request_field(req, "budget");
-	const char *const option[SUBMIT_OPTIONS_MAX] = {
-		"--dry-run", command_option(req, "budget", budget),
-		request_field(req, "batch_api") ? "--batch-api" : NULL};
+	const struct submit_options options = {.is_dry_run = true,
+					       .has_budget = true,
+					       .budget_micro_usd = micro_usd,
+					       .batch_api = request_field(req, "batch_api")};
+	struct submit_result result;
 
 	if (micro_usd >= llround(forecast_of(preview, "enough_usd") * ONE_USD) ||
 	    str_is(str_c(request_field(req, "warned_budget")), budget))
 		return false;
 	/* If this fails, so does the next preview, which explains why. */
-	const struct json *forecast =
-		json_get(new_batch_submit(req, upload, option, NULL, &(struct err){0}), "forecast");
+	if (!new_batch_submit(req, upload, options, &result, &(struct err){0}))
+		return false;
+	const struct json *forecast = json_get(result.counts, "forecast");
 
 	if (member_int(forecast, "covered_jobs") == member_int(forecast, "jobs"))
 		return false;
@@ -485,21 +485,24 @@ static const char *explain_failure(struct ui_request *req, const struct json *pr
 				 "amount", usd_format(enough).text, NULL));
 }
 
-/* A correction keeps the hold of its batch, and can only raise its budget. --hold then makes
- * `submit` fail if the batch has just been released. Returns NULL, or a sentence. */
-static const char *submit(struct ui_request *req, struct upload *upload, const struct outlook *o,
-			  int64_t micro_usd)
+/* A correction keeps the hold of its batch, and can only raise its budget. `holds` then makes
+ * submit() fail if the batch has just been released. Returns NULL, or a sentence. */
+static const char *submit_upload(struct ui_request *req, struct upload *upload,
+				 const struct outlook *o, int64_t micro_usd)
 {
 	const bool sets_budget = micro_usd > llround(number_of(o->batch, "budget_usd") * ONE_USD);
 	const bool holds = o->batch ? str_is(member_str(o->batch, "hold"), "held")
 				    : request_field(req, "hold") != NULL;
-	const char *const option[SUBMIT_OPTIONS_MAX] = {
-		sets_budget ? command_option(req, "budget", request_field(req, "budget")) : NULL,
-		holds ? "--hold" : NULL, request_field(req, "batch_api") ? "--batch-api" : NULL,
-		upload->needs_allow_empty && request_field(req, "allow_empty") ? "--allow-empty"
-									       : NULL};
+	const struct submit_options options = {.has_budget = sets_budget,
+					       .budget_micro_usd = sets_budget ? micro_usd : 0,
+					       .holds = holds,
+					       .batch_api = request_field(req, "batch_api"),
+					       .allows_empty = upload->needs_allow_empty &&
+							       request_field(req, "allow_empty")};
+	struct submit_result result;
 	struct err err;
-	const struct json *counts = new_batch_submit(req, upload, option, NULL, &err);
+	const struct json *counts =
+		new_batch_submit(req, upload, options, &result, &err) ? result.counts : NULL;
 	const bool has_batch = request_query(req, SQL(ui_batch_target), upload->batch);
 
 	if (counts && !member_int(counts, "undelivered")) {
@@ -536,7 +539,7 @@ static const char *submit_as_shown(struct ui_request *req, struct upload *upload
 
 	if (!req->failed && now.can_start && !does_more(&now, shown, upload->again) &&
 	    fresh.needs_allow_empty == upload->needs_allow_empty)
-		return submit(req, upload, &now, micro_usd);
+		return submit_upload(req, upload, &now, micro_usd);
 	*upload = fresh;
 	return tr(req, "Nothing was started, because the numbers have changed. Check them again.",
 		  NULL);

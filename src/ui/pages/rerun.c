@@ -10,7 +10,7 @@
 #include "base/number/decimal.h"
 #include "mailing/rerun/rerun.h"
 #include "tools/eval/evaluation.h"
-#include "ui/commands.h"
+#include "ui/profile_files.h"
 
 #include <stdatomic.h>
 

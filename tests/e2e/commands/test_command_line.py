@@ -247,7 +247,6 @@ ONE_JOB = "config/examples/invoice-overdue.json"
         ("try /none/job.json", 65),
         (f"try --out /none/out.csv {ONE_JOB}", 74),
         (f"{SUBMIT} --format xlsx -", 64),
-        (f"{SUBMIT} --changed keep -", 64),
         (f"{SUBMIT} --budget 5 -", 64),
         (f"{SUBMIT} --wait -", 64),
         (f"{SUBMIT} --timeout 5 -", 64),

@@ -121,15 +121,12 @@ def test_options_that_cannot_work_are_refused(stack):
     m, shared = Mailing(stack, "usage"), Mailing(stack, "usage-shared", campaign=None)
     monthly = Mailing(stack, "usage-monthly", once_per="batch")
     for one, batch, options in [
-        (m, "1", "--changed rewrite"),
-        (m, "1", "--changed=skip"),
         (m, "1", "--source crm"),
         (m, None, "--again"),
         (shared, None, "--complete"),
         (monthly, None, ""),
     ]:
         golden(said(one.say(batch, [row("a")], options, USAGE)))
-    assert "--changed" not in m.run("submit", "--help").stdout
 
 
 # ---- campaigns and --again ----

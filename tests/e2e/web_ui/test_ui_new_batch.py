@@ -7,6 +7,7 @@ import gzip
 import io
 import os
 import re
+import signal
 import socket
 
 import pytest
@@ -297,6 +298,27 @@ def test_a_command_ends_when_the_ui_is_killed(stack, worker):
     assert not stack.sql(
         "SELECT FROM draftmill.submission WHERE batch = 'orphan' AND sent_at IS NOT NULL"
     )
+
+
+def test_the_ui_outlives_the_process_of_an_upload(stack, worker, ui, olga):
+    page = preview(olga, rows("crash", 3), file_name="crash.csv")
+    with contextlib.closing(
+        stack.connect()
+    ) as holder, concurrent.futures.ThreadPoolExecutor() as clicks:
+        holder.cursor().execute("BEGIN; LOCK draftmill.submission IN EXCLUSIVE MODE")
+        click = clicks.submit(olga.post, "/new-batch/start", page, budget="7")
+        wait_until(
+            lambda: stack.has_lock("relation = 'draftmill.submission'::regclass AND NOT granted")
+        )
+        (child,) = "".join(
+            open(path).read() for path in glob.glob(f"/proc/{ui.process.pid}/task/*/children")
+        ).split()
+        assert "olga" not in open(f"/proc/{child}/cmdline").read()
+        os.kill(int(child), signal.SIGKILL)
+        assert click.result().status == 422
+        holder.cursor().execute("ROLLBACK")
+    assert olga.post("/new-batch/start", page, budget="7").status == 303
+    wait_until(lambda: count_jobs(stack, "crash") == 3)
 
 
 def test_neither_a_command_nor_a_page_waits_for_a_batch_for_long(stack, worker, olga):

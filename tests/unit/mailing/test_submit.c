@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include "base/os/clock.h"
@@ -20,6 +21,7 @@
 #include "database.h"
 #include "fake_clock.h"
 #include "fake_producer.h"
+#include "io/config/job_line.h"
 
 #define BOM "\xEF\xBB\xBF"
 #define TOPIC "draftmill.jobs"
@@ -27,6 +29,7 @@
 static struct arena *a;
 static struct settings settings;
 static struct profiles *profiles;
+static char directory[] = "/tmp/submit-XXXXXX"; /* of those profiles */
 
 /* ---- one line as a job ---- */
 
@@ -139,74 +142,77 @@ static void a_line_is_validated_like_in_the_worker(void **state)
 
 /* ---- whole runs, with a real database and a fake producer ---- */
 
-void __wrap_submit_check_topic(struct submit *s);
-void __wrap_submit_check_topic(struct submit *s)
+struct run;
+void __wrap_send_check_topic(const struct run *run);
+void __wrap_send_check_topic(const struct run *run)
 {
 }
 
-extern const struct command submit_command;
-
 struct run_result {
-	struct submit_counts counts;
+	const struct json *counts; /* valid until the next run */
+	struct failure failure;
+	int status;
 	char log[4096]; /* on stderr */
 };
+
+static struct context last_context;
 
 static void print_line(struct context *ctx, const char *line)
 {
 	fprintf(stderr, "%s\n", line);
 }
 
-static void run(const char *text, bool wait, const char *conninfo, struct run_result *out)
+static void run_with(const char *text, struct submit_options options, const char *conninfo,
+		     struct run_result *out)
 {
 	char path[] = "/tmp/submit-XXXXXX", errors[] = "/tmp/submit-XXXXXX";
 	int fd = mkstemp(path), err_fd = mkstemp(errors), stderr_fd = dup(2);
 	const char *file[] = {path};
-	struct submit_config c = {
-		.settings = &settings,
-		.profiles = profiles,
-		.defaults = {.profile = STR_OF("customer-letter"),
-			     .batch = str_c(wait ? "w" : NULL)},
-		.profile = profiles_named(profiles, STR_OF("customer-letter"), NULL),
-		.file = file,
-		.n_file = 1,
-		.wait = wait,
-		.timeout_ms = 1200,
-	};
-	struct context ctx = {.args = &(struct arguments){.command = &submit_command},
-			      .name = "submit",
-			      .report = print_line,
-			      .a = arena_new()};
+	struct context *ctx = &last_context;
+	struct submit_result result;
 
+	options.file = file;
+	options.n_file = 1;
+	options.profile = "customer-letter";
+	context_release(ctx);
+	*ctx = (struct context){
+		.name = "submit", .report = print_line, .a = arena_new(), .settings = settings};
+	ctx->settings.directory = directory;
+	ctx->settings.database_conninfo = conninfo;
 	assert_int_equal(write(fd, text, strlen(text)), strlen(text));
 	close(fd);
 	golden_mask(path, "FILE");
 	database_run("delete from draftmill.expected_job");
-	settings.database_conninfo = conninfo;
-	ctx.settings = settings;
 	fake_broker.n = fake_broker.n_reported = 0;
 	dup2(err_fd, 2);
-	submit_run(&ctx, &c, &out->counts);
-	context_release(&ctx);
+	const bool has_result = submit(ctx, &options, &result);
+
 	dup2(stderr_fd, 2);
 	close(stderr_fd);
-	ssize_t n = pread(err_fd, out->log, sizeof(out->log) - 1, 0);
-	out->log[n] = '\0';
+	*out = (struct run_result){result.counts, ctx->failure, .status = result.status};
+	assert_int_equal(has_result, result.counts != NULL);
+	assert_true(pread(err_fd, out->log, sizeof(out->log) - 1, 0) >= 0);
 	close(err_fd);
 	unlink(path);
 	unlink(errors);
 }
 
+static void run(const char *text, bool waits, const char *conninfo, struct run_result *out)
+{
+	run_with(text,
+		 (struct submit_options){
+			 .batch = waits ? "w" : NULL, .waits = waits, .timeout_ms = 1200},
+		 conninfo, out);
+}
+
 static void assert_counts(const struct run_result *r, int n_read, int n_sent, int n_duplicate,
 			  int n_invalid)
 {
-	int64_t n_skipped = 0;
-
-	for (int i = TALLY_unchanged; i <= TALLY_repeated; i++)
-		n_skipped += r->counts.n[i];
-	assert_int_equal(r->counts.n_read, n_read);
-	assert_int_equal(r->counts.n_sent, n_sent);
-	assert_int_equal(n_skipped, n_duplicate);
-	assert_int_equal(r->counts.n[TALLY_invalid], n_invalid);
+	assert_int_equal(member_int(r->counts, "read"), n_read);
+	assert_int_equal(member_int(r->counts, "sent"), n_sent);
+	assert_int_equal(member_int(r->counts, "duplicates") + member_int(r->counts, "changed"),
+			 n_duplicate);
+	assert_int_equal(member_int(r->counts, "invalid"), n_invalid);
 }
 
 /*
@@ -322,8 +328,34 @@ static void a_rejected_record_is_reported_with_its_line(void **state)
 	run("{\"id\":\"1\"}\n{\"id\":\"2\"}\n", false, database_conninfo(), &r);
 	fake_broker.refuse_offset = -1;
 	assert_counts(&r, 2, 1, 0, 0);
-	assert_int_equal(r.counts.n_undelivered, 1);
+	assert_int_equal(member_int(r.counts, "undelivered"), 1);
 	golden_add_str(STR_OF("a rejected record"), golden_line(str_c(r.log), ":2: "));
+}
+
+static int count_open_files(void)
+{
+	int n = 0;
+
+	for (int fd = 0; fd < 1000; fd++)
+		n += fcntl(fd, F_GETFD) >= 0;
+	return n;
+}
+
+static void a_failure_is_returned_and_closes_all_files(void **state)
+{
+	const struct submit_options options = {
+		.batch = "b", .again_id = (const char *[]){"2"}, .n_again_id = 1};
+	struct run_result r;
+
+	context_release(&last_context);
+	last_context = (struct context){0};
+	const int n_before = count_open_files();
+
+	run_with("{\"id\":\"1\"}\n", options, database_conninfo(), &r);
+	assert_int_equal(r.status, EXIT_DATA);
+	assert_string_equal(r.failure.code, "unknown_again_id");
+	assert_int_equal(fake_broker.n, 0);
+	assert_int_equal(count_open_files(), n_before);
 }
 
 static void skip_a_minute(void)
@@ -340,7 +372,7 @@ static void an_unconfirmed_record_is_reported_with_its_possible_causes(void **st
 	run("{\"id\":\"unconfirmed\"}\n", false, database_conninfo(), &r);
 	fake_broker.is_silent = false;
 	fake_broker.reported = NULL;
-	assert_int_equal(r.counts.n_undelivered, 1);
+	assert_int_equal(member_int(r.counts, "undelivered"), 1);
 	golden_add_str(STR_OF("no report"), golden_line(str_c(r.log), "min.insync.replicas"));
 }
 
@@ -368,10 +400,11 @@ static void waiting_counts_the_jobs_of_the_batch(void **state)
 	run("{\"id\":\"w-new\"}\n{\"id\":\"w-dead\"}\n{\"id\":\"w-open\"}\n", true,
 	    database_conninfo_worker(), &r);
 	assert_counts(&r, 3, 3, 0, 0);
-	assert_int_equal(r.counts.n_outcome[OUTCOME_passed], 1);
-	assert_int_equal(r.counts.n_dead, 1);
+	assert_int_equal(member_int(json_get(r.counts, "ended"), "passed"), 1);
+	assert_int_equal(member_int(json_get(r.counts, "ended"), "dead_letters"), 1);
 	golden_add_str(STR_OF("a dead letter"), golden_line(str_c(r.log), "poison"));
-	assert_int_equal(r.counts.n_open, 1);
+	assert_int_equal(member_int(r.counts, "open"), 1);
+	assert_int_equal(r.status, EXIT_TEMPORARY);
 	assert_true(clock_mono_ms() - start_ms >= 1200); /* its timeout */
 }
 
@@ -381,21 +414,19 @@ static void waiting_counts_the_jobs_of_the_batch(void **state)
  */
 static void open_profiles(void)
 {
-	char dir[] = "/tmp/submit-XXXXXX", command[300];
+	char command[300];
 
-	assert_non_null(mkdtemp(dir));
+	assert_non_null(mkdtemp(directory));
 	snprintf(command, sizeof(command),
 		 "cp -r config/prompts config/profiles %s && "
 		 "sed -i -e '/^variables:/,/^data_subject:/d' "
 		 "-e '/^    variables:/a\\    hard: false' %s/profiles/customer-letter.yaml",
-		 dir, dir);
+		 directory, directory);
 	assert_int_equal(system(command), 0);
-	settings.directory = dir;
+	settings.directory = directory;
 	profiles = profiles_open(&settings, NULL, &(struct diagnostics){.report = NULL});
 	assert_non_null(profiles);
 	settings.directory = "config";
-	snprintf(command, sizeof(command), "rm -r %s", dir);
-	assert_int_equal(system(command), 0);
 }
 
 static int start_all(void **state)
@@ -415,6 +446,8 @@ static int start_all(void **state)
 
 static int stop_all(void **state)
 {
+	context_release(&last_context);
+	assert_int_equal(system(arena_printf(a, "rm -r %s", directory).p), 0);
 	profiles_free(profiles);
 	arena_free(a);
 	return database_stop(state);
@@ -435,6 +468,7 @@ int main(void)
 		cmocka_unit_test(a_canceled_row_is_the_next_revision),
 		cmocka_unit_test(a_canceled_rewrite_keeps_the_first_output),
 		cmocka_unit_test(a_rejected_record_is_reported_with_its_line),
+		cmocka_unit_test(a_failure_is_returned_and_closes_all_files),
 		cmocka_unit_test(an_unconfirmed_record_is_reported_with_its_possible_causes),
 		cmocka_unit_test(waiting_counts_the_jobs_of_the_batch),
 	};

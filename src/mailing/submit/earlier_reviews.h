@@ -1,0 +1,11 @@
+/* mailing/submit/earlier_reviews.h - the open reviews in the campaign's earlier batches. */
+#ifndef MAILING_SUBMIT_EARLIER_REVIEWS_H
+#define MAILING_SUBMIT_EARLIER_REVIEWS_H
+
+#include "items.h"
+
+/* Sets items->earlier_reviews. Once the items are locked, this also records the order of their
+ * batches and cancels reviews, in the open transaction. */
+void earlier_reviews_plan(struct items *);
+
+#endif
