@@ -1,4 +1,4 @@
--- The queries of `draftmill show`. For the JSON of a job, see include/tools/history/job_record.h.
+-- The queries of a job's history. For their JSON, see include/tools/history/job_history.h.
 
 -- fragment: candidate_dead_letters
 -- For `draftmill show NAME`: the dead letters whose dead_letter_no, id or Kafka key equals NAME.
@@ -26,7 +26,7 @@ where (dead_letter_no = $1::bigint or id = $2 or letter.key = convert_to($2, 'UT
 order by dead_letter_no
 limit 100
 
--- name: show_candidates
+-- name: history_matches
 -- The jobs and dead letters that `draftmill show NAME` finds.
 --   $1  NAME as a number, or null if it is not numeric
 --   $2  NAME as text
@@ -103,25 +103,52 @@ select json_build_object(
 	'jobs', (select coalesce(json_agg(jobs order by job_no::bigint), '[]') from jobs),
 	'dead_letters', (select coalesce(json_agg(dead_letters), '[]') from dead_letters));
 
--- name: show_skipped_rows
+-- name: history_skipped_rows
 select json_build_object('skipped_rows', draftmill.skipped_rows_named($1));
 
+-- name: history_stop
+-- Why job $1 has ended, for stop_reason_explain(). `failures` are the hard checks and the tools
+-- that its draft has failed, as in history_failed_checks().
+with failed_draft as (
+	select job_no, draft_no, checks, severity_threshold
+	from draftmill.outcome
+	join draftmill.draft using (job_no, draft_no)
+	join draftmill.job using (job_no)
+	join draftmill.v_profile using (profile_sha)
+	where job_no = $1::bigint and stop_reason = 'checks_failed'
+),
+failures as (
+	select false as is_tool, n, result ->> 'name' as name
+	from failed_draft
+	cross join json_array_elements(replace(checks, '\u0000', '\ufffd')::json)
+		with ordinality as results (result, n)
+	where result ->> 'status' = 'failed' and result ->> 'hard' = 'true'
+	union
+	select true, step_no, substring(requested_model from '^tool:(.*)')
+	from failed_draft
+	join draftmill.critique using (job_no, draft_no)
+	join draftmill.step using (job_no, step_no)
+	join draftmill.issue using (job_no, step_no)
+	where job_no = $1::bigint and role = 'tool' and severity >= severity_threshold
+)
+select (select json_build_object('stop_reason', stop_reason, 'cap', cap,
+		'failures', array(select to_json(failures) from failures order by is_tool, n))
+	from draftmill.outcome where job_no = $1::bigint);
+
 -- ---- the record of job $1 ----
--- Each fragment below defines the CTEs for one part of a job's history. The last query,
--- show_record, combines them into one JSON object.
+-- Each fragment below defines the CTEs for one part of a job's history. The query
+-- history_read in job_timeline.sql combines them with the timeline.
 
 -- fragment: record_status
 -- The job's current state, who caused it, and when.
-taken_back as (
-	select * from (
-		select 1 as rank, reason, actor, login, note, at
-		from draftmill.v_cancellation where job_no = $1::bigint
-		union all
-		select 2, reason, actor, login, note, at
-		from draftmill.withdrawal where job_no = $1::bigint
-	) either
-	order by rank, reason <> 'withdrawn' limit 1
+stops as (
+	select 1 as rank, reason, actor, login, note, at
+	from draftmill.v_cancellation where job_no = $1::bigint
+	union all
+	select 2, reason, actor, login, note, at
+	from draftmill.withdrawal where job_no = $1::bigint
 ),
+taken_back as (select * from stops order by rank, reason <> 'withdrawn' limit 1),
 status as (
 	select draftmill.exact_state($1::bigint) as state,
 		(select state from draftmill.v_job_state where job_no = $1::bigint)
@@ -379,43 +406,10 @@ select call_no, request, response,
 from (select distinct call_no, role from draftmill.v_opened_call where job_no = $1::bigint) opened
 left join stored using (call_no)
 
--- name: show_bodies
--- For the job page, which passes the record to many queries and so reads it without the bodies.
-select json_agg(bodies) from (
-	:call_bodies
-) bodies;
-
 -- fragment: record_result
--- The job's outcome, its reviewers' decisions and its output. The outcome's `reason` is that of
--- stop_reason_explain(), with the names that history_failed_checks() would list.
-failed_draft as (
-	select draft_no, checks, severity_threshold
-	from draftmill.outcome
-	join draftmill.draft using (job_no, draft_no)
-	join draftmill.job using (job_no)
-	join draftmill.v_profile using (profile_sha)
-	where job_no = $1::bigint and stop_reason = 'checks_failed'
-),
-failures as (
-	select false as is_tool, n, result ->> 'name' as name
-	from failed_draft
-	cross join json_array_elements(replace(checks, '\u0000', '\ufffd')::json)
-		with ordinality as results (result, n)
-	where result ->> 'status' = 'failed' and result ->> 'hard' = 'true'
-	union all
-	select true, step_no, substring(tool from '^tool:(.*)') || ' (tool)'
-	from failed_draft
-	join critiques using (draft_no)
-	where tool is not null and exists (
-		select from issues
-		where step_no = critiques.step_no
-			and (shown ->> 'severity')::int >= severity_threshold)
-),
+-- The job's outcome, its reviewers' decisions and its output.
 ending as (
-	select outcome, stop_reason,
-		concat($2::json -> stop_reason ->> 'description',
-			': ' || (select string_agg(name, ', ' order by is_tool, n) from failures),
-			($2::json -> stop_reason ->> 'advice') || cap) as reason,
+	select outcome, stop_reason, $2::text as reason,
 		draftmill.last_error(job_no),
 		stakes_rule,
 		(select referral from draftmill.v_referral where job_no = $1::bigint),
@@ -513,6 +507,9 @@ waits as (
 ),
 
 -- fragment: record_job
+message (request) as (
+	select draftmill.message_of(payload) from draftmill.job where job_no = $1::bigint
+),
 job as (
 	select job_no::text, source, id, revision, batch, tenant, data_subject,
 		tags::json, profile,
@@ -528,6 +525,11 @@ job as (
 		where job_no = parent_no and draftmill.is_doubt(reason)
 	) doubt on true
 	where job_no = $1::bigint
+),
+conflicts as (
+	select dead_letter_no::text, topic, partition, "offset", at
+	from draftmill.dead_letter
+	where first_job_no = $1::bigint
 ),
 
 -- fragment: record_doubts
@@ -559,35 +561,12 @@ case when $4::boolean then (
 	) bodies using (call_no)) whole)
 else (select coalesce(json_agg(calls order by call_no), '[]') from calls) end,
 
--- name: show_record
--- Everything that is recorded about job $1, as one JSON object.
---   $2  a JSON map from each stop reason to its `description`, and the `advice` to raise a limit
---   $3  the job's input, which is copied into the result as `input`
---   $4  whether the calls have their requests and responses
-with
-:record_status
-:record_kept
-:record_drafts
-:record_critiques
-:record_calls
-:record_result
-:record_actions
-:record_deliveries
-:record_waits
-:record_doubts
-:record_job
-conflicts as (
-	select dead_letter_no::text, topic, partition, "offset", at
-	from draftmill.dead_letter
-	where first_job_no = $1::bigint
-)
-select json_build_object(
+-- fragment: record_object
+json_build_object(
 	'status', (select row_to_json(status) from status),
 	'job', (select row_to_json(job) from job),
 	'kept', (select object from kept_with_origins),
-	'request', (
-		select draftmill.message_of(payload)
-		from draftmill.job where job_no = $1::bigint),
+	'request', (select request from message),
 	'input', $3::json,
 	'drafts', (
 		select coalesce(json_agg(drafts order by draft_no), '[]')
@@ -634,4 +613,4 @@ select json_build_object(
 		from events),
 	'conflicts', (
 		select coalesce(json_agg(conflicts order by dead_letter_no), '[]')
-		from conflicts));
+		from conflicts))

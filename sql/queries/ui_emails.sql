@@ -1,11 +1,5 @@
 -- The web UI's queries about emails; see routines/email/emails.sql.
 
--- fragment: refused_recipients
--- The recipients that the SMTP relay refused, each with the relay's reply. To avoid repetition,
--- `reply` is null if it is the same as the relay's reply for the email as a whole.
-(select json_agg(json_build_object('address', one ->> 'address',
-	'reply', nullif(one ->> 'reply', reply))) from json_array_elements(refused::json) one)
-
 -- name: ui_batch_emails
 -- The emails of batch $1 by state, or no row if it has none. `parts` are the segments of a stacked
 -- bar, with `x` and `width` as fractions.
@@ -24,19 +18,19 @@ from count_emails($1),
 where sent + queued + failed + unknown + canceled > 0;
 
 -- name: ui_job_email
--- The delivery status of the email of job $1. Returns no row if it has no email.
-select to_json(x) from (
-	select e.state, e.reason, e.at, message_id, reply_code, reply, sender,
+-- $2 is the `email` in the record of job $1. This adds what it waits for, and if it can be retried.
+select $2::jsonb || jsonb_build_object('sender', sender, 'is_batch_paused', b.state = 'paused',
+	'next_attempt_at', case when next_attempt_at > now() then next_attempt_at end,
+	'n_failed', (e.state = 'failed')::int, 'n_unknown', (e.state = 'unknown')::int,
+	'may_retry', e.state in ('failed', 'unknown') and b.state is distinct from 'canceled'
+		and not exists (select from withdrawal where job_no = $1::bigint),
+	'refused_recipients',
 		:refused_recipients
-			as refused,
-		case when next_attempt_at > now() then next_attempt_at end as next_attempt_at,
-		(e.state = 'failed')::int as n_failed, (e.state = 'unknown')::int as n_unknown,
-		e.state in ('failed', 'unknown') and b.state is distinct from 'canceled'
-			and not exists (select from withdrawal where job_no = $1) as may_retry,
-		b.state = 'paused' as is_batch_paused
-	from v_email e left join batch b using (batch),
-	:sender_status
-	where job_no = $1) x;
+		)
+from jsonb_to_record($2) as e (state text, next_attempt_at timestamptz, reply text, refused json)
+left join batch b on b.batch = (select batch from job where job_no = $1),
+:sender_status
+;
 
 -- name: ui_email_ended
 -- Why the previewed email of job $1 will not be sent: the job was replaced, canceled or rejected.

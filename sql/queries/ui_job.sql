@@ -1,11 +1,9 @@
--- The queries of the job page. $1 is the job_no. In ui_job_page, $2 is the job's JSON, which the
--- query show_record has read from the same snapshot.
+-- The queries of the job page. $1 is the job_no. In ui_job_page, $2 is the record in the job's
+-- history, which was read from the same snapshot.
 
 -- name: ui_job_page
--- Extra details for the page of job $1, such as its customer, models and cost.
-with record as (select $2::jsonb as r),
-calls as (select x.* from record, jsonb_to_recordset(r -> 'calls')
-	as x (call_no int, role text, requested_model text, model text, cost_usd numeric))
+-- Extra details for the page of job $1, such as its customer and its cost.
+with record as (select $2::jsonb as r)
 select json_build_object('customer', l.customer, 'email', l.email, 'language', j.language,
 	'person', coalesce(j.data_subject, l.email, l.customer),
 	'version', left(encode(j.profile_sha, 'hex'), 7),
@@ -25,11 +23,6 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	'approved_by', case when r #>> '{status,verdict}' in ('approve', 'edit')
 		and r #>> '{status,state}' <> 'pending'
 		then with_login(r #>> '{status,reviewer}', r #>> '{status,login}') end,
-	'models', (select json_agg(m order by call_no) from (
-		select role, string_agg(distinct coalesce(model, requested_model), ', ') as names,
-			min(call_no) as call_no
-		from calls where requested_model is not null group by role) m),
-	'n_calls', (select count(*) from calls where role <> 'tool'),
 	'seconds', (r #>> '{outcome,active_ms}')::bigint / 1e3,
 	'cost_usd', (select sum(cost_micro_usd) / 1e6 from step where job_no = $1),
 	-- Give every source a `title` key. If the key were missing, the HTML template would show

@@ -155,8 +155,8 @@ const char *stop_reason_sentence(enum stop_reason, bool japanese);
 /* Whether the reason comes from the worker rather than the loop. */
 bool stop_reason_is_external(enum stop_reason);
 
-/* Returns the advice to raise @cap, which continues the description. The arena owns it. */
-struct str stop_reason_advise(struct arena *, enum stop_reason, struct str cap, bool japanese);
+/* Appends a check or a tool to the list that stop_reason_explain() takes as @failed_checks. */
+void stop_reason_add_check(struct buf *list, struct str name, bool is_tool, bool japanese);
 
 /* Returns the description, which the arena owns. For checks_failed, @failed_checks follow it (see
  * history_failed_checks()). Then comes the advice to raise @cap. Either may be absent. */

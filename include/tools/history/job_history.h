@@ -1,8 +1,8 @@
 /*
- * tools/history/job_record.h - everything that the audit trail holds about one job, for the job
- * page and for `draftmill show`.
+ * tools/history/job_history.h - finds a job, verifies it, and reads all that has happened to it.
+ * `draftmill show` and the job page render the result.
  *
- * A job record is one JSON object, read from one snapshot so that it is consistent. Its members are
+ * A job's record is the JSON object that `show --json` prints. Its members are
  * status, job, kept, request, input, drafts, critiques, comparisons, calls, takeovers, outcome,
  * decisions, waits, events and conflicts. `request` is the message, and `input` has the effective
  * task, the formatted variables and the `fixed_fields` of the output, which no draft has.
@@ -23,19 +23,42 @@
  * `test_copies` are the rows of test_copy. Each name of a person comes with its database login.
  * Money is in dollars, and durations are in milliseconds.
  */
-#ifndef TOOLS_HISTORY_JOB_RECORD_H
-#define TOOLS_HISTORY_JOB_RECORD_H
+#ifndef TOOLS_HISTORY_JOB_HISTORY_H
+#define TOOLS_HISTORY_JOB_HISTORY_H
 
 #include "base/json/json.h"
 #include "io/db/pg/pg.h"
 
-/* With bodies, each call also has `request`, `request_status` and `response` as in v_call, and
- * `earlier_requests`, the {at, request} of attempts that differed. They can take many megabytes. */
-enum job_record_extent { WITHOUT_BODIES, WITH_BODIES };
+struct job_history_options {
+	const char *name;   /* as the operand of `draftmill show`; NULL: use job_no */
+	const char *source; /* of that name; NULL: any */
+	int64_t job_no;	    /* at least 1 */
+	/* Each call also gets `request`, `request_status` and `response` as in v_call, and
+	 * `earlier_requests`, the {at, request} of attempts that differed. They can take many
+	 * megabytes. */
+	bool has_bodies;
+};
 
-/* `job` is null if there is no such job. The caller frees *out with json_free(). Blocks, and fails
- * like pg_query(). */
-enum status job_record_read(struct pg *, const char *job_no, enum job_record_extent,
-			    struct json **out, struct err *err) MUST_CHECK;
+struct job_history {
+	/* For a name, its {jobs, dead_letters}, and the {skipped_rows} of files that have it. */
+	struct json *matches, *skipped;
+	struct json *verification; /* the result of verify_run() */
+
+	/* The rest is set only if exactly one job was found. */
+	struct json *all; /* the result of the query history_read, which has the next two */
+	const struct json *record;
+	const struct json *timeline; /* its events in order; see sql/queries/job_timeline.sql */
+};
+
+/*
+ * Blocks, and fails like pg_query(). Call job_history_release() even then. An altered row may keep
+ * the record from loading, so `verification` can be set after a failure.
+ *
+ * The job is verified and read in one snapshot, and the connection stays in that until
+ * snapshot_end(). @a is for scratch data.
+ */
+enum status job_history_read(struct arena *a, struct pg *, const struct job_history_options *,
+			     struct job_history *out, struct err *err) MUST_CHECK;
+void job_history_release(struct job_history *);
 
 #endif

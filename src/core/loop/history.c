@@ -172,7 +172,6 @@ static bool has_serious_finding(const struct profile *profile, const struct crit
 	return false;
 }
 
-/* Keep this in sync with the fragment record_result in sql/queries/show.sql. */
 struct str history_failed_checks(const struct history *history, int draft_no, bool japanese)
 {
 	if (draft_no < 0)
@@ -187,11 +186,10 @@ struct str history_failed_checks(const struct history *history, int draft_no, bo
 
 	for (const struct check_result *r = draft->result; r < draft->result + draft->n_result; r++)
 		if (r->status == CHECK_FAILED && check_is_hard(r))
-			buf_printf(&names, "%s%.*s", names.n ? ", " : "", STR_ARG(r->check->name));
+			stop_reason_add_check(&names, r->check->name, false, japanese);
 	for (int i = 0; i < n_tool_result; i++)
 		if (has_serious_finding(profile, &tool_result[i]))
-			buf_printf(&names, "%s%.*s (%s)", names.n ? ", " : "",
-				   STR_ARG(profile->tool[i].name), japanese ? "ツール" : "tool");
+			stop_reason_add_check(&names, profile->tool[i].name, true, japanese);
 	return arena_take(history->arena, &names);
 }
 

@@ -38,8 +38,7 @@ enum stop_reason stop_reason_read(struct str name)
 	return found < 0 ? STOP_NONE : (enum stop_reason)found;
 }
 
-struct str stop_reason_advise(struct arena *a, enum stop_reason reason, struct str cap,
-			      bool japanese)
+static struct str advice(struct arena *a, enum stop_reason reason, struct str cap, bool japanese)
 {
 	const char *first = "";
 
@@ -54,7 +53,13 @@ struct str stop_reason_advise(struct arena *a, enum stop_reason reason, struct s
 	return arena_printf(a, "; %sraise %.*s", first, STR_ARG(cap));
 }
 
-/* Keep this in sync with the fragment record_result in sql/queries/show.sql. */
+void stop_reason_add_check(struct buf *list, struct str name, bool is_tool, bool japanese)
+{
+	buf_printf(list, "%s%.*s", list->n ? ", " : "", STR_ARG(name));
+	if (is_tool)
+		buf_printf(list, " (%s)", japanese ? "ツール" : "tool");
+}
+
 struct str stop_reason_explain(struct arena *a, enum stop_reason reason, struct str failed_checks,
 			       struct str cap, bool japanese)
 {
@@ -63,7 +68,6 @@ struct str stop_reason_explain(struct arena *a, enum stop_reason reason, struct 
 	if (reason == STOP_checks_failed && failed_checks.n > 0)
 		text = arena_printf(a, "%s: %.*s", text.p, STR_ARG(failed_checks));
 	if (cap.p)
-		text = arena_printf(a, "%s%s", text.p,
-				    stop_reason_advise(a, reason, cap, japanese).p);
+		text = arena_printf(a, "%s%s", text.p, advice(a, reason, cap, japanese).p);
 	return text;
 }

@@ -1,7 +1,7 @@
 /*
- * tools/history/job_record.c - reads the record of a job from the audit trail.
+ * tools/history/job_history.c - finds a job, verifies it, and reads it from the audit trail.
  */
-#include "tools/history/job_record.h"
+#include "tools/history/job_history.h"
 
 #include "core/job/output.h"
 #include "core/job/variables.h"
@@ -9,26 +9,10 @@
 #include "core/record/row.h"
 #include "io/config/profile.h"
 #include "io/db/query.h"
+#include "io/db/verify.h"
+#include "revision/approval.h"
 
-enum { SENTENCES_BYTES_MAX = 16 << 10 };
 enum { INPUT_BYTES_MAX = 8 * MESSAGE_BYTES_MAX };
-
-/* Maps each stop reason to its description, and to the advice that a setting's name completes. */
-static const char *explanations(struct arena *a)
-{
-	struct buf out = BUF(SENTENCES_BYTES_MAX);
-	struct json_out o = {.buf = &out};
-
-	json_open(&o, NULL, '{');
-	for (int i = 0; i < N_STOP_REASONS; i++) {
-		json_open(&o, stop_reason_names[i], '{');
-		json_put_str(&o, "description", str_c(stop_reason_sentence(i, false)));
-		json_put_str(&o, "advice", stop_reason_advise(a, i, STR_OF(""), false));
-		json_close(&o, '}');
-	}
-	json_close(&o, '}');
-	return arena_take(a, &out).p;
-}
 
 /* Implied currencies and zones are left out, because the formatted values show them. */
 static void put_input(struct arena *a, const struct profile *profile, const struct job *job,
@@ -63,9 +47,9 @@ static void put_input(struct arena *a, const struct profile *profile, const stru
 }
 
 /* Writes the member `input`, or nothing if the job is erased or damaged. */
-static enum status load_input(struct pg *pg, const char *job_no, struct buf *out, struct err *err)
+static enum status load_input(struct arena *a, struct pg *pg, const char *job_no, struct buf *out,
+			      struct err *err)
 {
-	struct arena *a = arena_new();
 	struct job_row row;
 	struct str profile_json;
 	struct job job;
@@ -79,22 +63,95 @@ static enum status load_input(struct pg *pg, const char *job_no, struct buf *out
 		if (profile && job_load(a, &row, profile, &job, &unused))
 			put_input(a, profile, &job, out);
 	}
-	arena_free(a);
 	return status;
 }
 
-enum status job_record_read(struct pg *pg, const char *job_no, enum job_record_extent extent,
-			    struct json **out, struct err *err)
+/* @stop is the result of the query history_stop. Returns NULL if the job has not ended. */
+static const char *explain(struct arena *a, const struct json *stop)
 {
-	struct arena *a = arena_new();
+	const enum stop_reason reason = stop_reason_read(member_str(stop, "stop_reason"));
+	const struct json *failures = json_get(stop, "failures");
+	struct buf names = BUF(SIZE_MAX / 2);
+
+	if (reason == STOP_NONE)
+		return NULL;
+	for (size_t i = 0; i < json_size(failures); i++)
+		stop_reason_add_check(&names, member_str(json_item(failures, i), "name"),
+				      member_bool(json_item(failures, i), "is_tool"), false);
+	return stop_reason_explain(a, reason, arena_take(a, &names), member_str(stop, "cap"), false)
+		.p;
+}
+
+static enum status read_job(struct arena *a, struct pg *pg, const char *job_no, bool has_bodies,
+			    struct job_history *h, struct err *err)
+{
 	struct buf input = BUF(INPUT_BYTES_MAX);
-	enum status status = load_input(pg, job_no, &input, err);
-	const char *param[] = {job_no, explanations(a), input.p,
-			       extent == WITH_BODIES ? "true" : "false"};
+	struct json *stop = NULL;
+	enum status status = load_input(a, pg, job_no, &input, err);
 
 	if (status == ST_OK)
-		status = query_json(pg, SQL(show_record), param, 4, out, err);
+		status = query_json(pg, SQL(history_stop), &job_no, 1, &stop, err);
+
+	const char *param[] = {job_no, explain(a, stop), input.p, has_bodies ? "true" : "false"};
+
+	if (status == ST_OK)
+		status = query_json(pg, SQL(history_read), param, 4, &h->all, err);
+	if (json_kind(json_get(json_get(h->all, "record"), "job")) == JSON_OBJECT) {
+		h->record = json_get(h->all, "record");
+		h->timeline = json_get(h->all, "timeline");
+	}
+	json_free(stop);
 	buf_release(&input);
-	arena_free(a);
 	return status;
+}
+
+static enum status find_matches(struct pg *pg, const struct job_history_options *options,
+				struct job_history *h, struct err *err)
+{
+	const char *name = options->name;
+	int64_t number;
+	const bool is_number = str_to_int(str_c(name), 0, INT64_MAX, &number);
+	const enum status status = query_json(
+		pg, SQL(history_matches),
+		QUERY_PARAMS(is_number ? name : NULL, name, options->source), &h->matches, err);
+
+	if (status != ST_OK)
+		return status;
+	return query_json(pg, SQL(history_skipped_rows), &name, 1, &h->skipped, err);
+}
+
+enum status job_history_read(struct arena *a, struct pg *pg,
+			     const struct job_history_options *options, struct job_history *out,
+			     struct err *err)
+{
+	struct verify_scope scope = {.job_no = options->job_no,
+				     .job = options->name,
+				     .source = options->source,
+				     .check_approval = approval_verify};
+	const char *job_no = options->name ? NULL : arena_int(a, options->job_no).p;
+
+	*out = (struct job_history){0};
+
+	enum status status = options->name ? find_matches(pg, options, out, err) : ST_OK;
+	const struct json *jobs = json_get(out->matches, "jobs");
+
+	if (json_size(jobs) == 1) {
+		job_no = member_str(json_item(jobs, 0), "job_no").p;
+		/* Verification knows only ids and numbers. */
+		if (!str_is(member_str(json_item(jobs, 0), "id"), options->name))
+			scope.job = job_no;
+	}
+	if (status == ST_OK)
+		status = verify_run(pg, &scope, &out->verification, err);
+	if (status == ST_OK && job_no)
+		status = read_job(a, pg, job_no, options->has_bodies, out, err);
+	return status;
+}
+
+void job_history_release(struct job_history *history)
+{
+	json_free(history->matches);
+	json_free(history->skipped);
+	json_free(history->verification);
+	json_free(history->all);
 }

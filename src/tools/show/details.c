@@ -91,8 +91,13 @@ void show_job(const struct page *p)
 		      "[  Source        {source}\n]"
 		      "[  Tenant        {tenant}\n]"
 		      "[  Data subject  {data_subject}\n]"
-		      "  Stakes        {stakes}[, set by {stakes_source}]\n"
-		      "[  Deadline      {not_after@}\n]"
+		      "  Stakes        {stakes}");
+	if (member_str(job, "stakes_source").p) {
+		terminal_printf(p->term, ", set by ");
+		show_stakes_cause(p, "job_stakes_cause", member_str(job, "stakes_source"));
+	}
+	terminal_fill(p->term, job,
+		      "\n[  Deadline      {not_after@}\n]"
 		      "  Received      {at@}, " KAFKA_POSITION "\n");
 	terminal_fill_each(p->term, json_get(p->record, "conflicts"),
 			   "  Conflict      dead letter {dead_letter_no} has the same id\n");

@@ -3,8 +3,6 @@
  */
 #include "page.h"
 
-#include "base/core/array.h"
-#include "base/time/timestamp.h"
 #include "core/check/check.h"
 #include "core/loop/compare.h"
 #include "core/loop/rejection.h"
@@ -38,8 +36,9 @@ static void put_skipped_checks(const struct page *p)
 		terminal_printf(p->term, "\n");
 }
 
-static void put_draft(const struct page *p, const struct json *draft)
+static void put_draft(const struct page *p, const struct json *entry)
 {
+	const struct json *draft = show_draft_of(p, entry, "draft_no");
 	const struct json *earlier = show_draft_of(p, draft, "from_draft_no");
 	const struct json *checks = json_get(draft, "checks");
 
@@ -213,23 +212,22 @@ static void put_critique(const struct page *p, const struct json *critique)
 		terminal_fill(p->term, critique, "    The JSON was extracted from: {shape}\n");
 }
 
-/* Prints which of two candidates the critic preferred, and which one was chosen. */
 static void put_comparison(const struct page *p, const struct json *comparison)
 {
-	const struct str chosen_by = member_str(comparison, "chosen_by");
-
-	terminal_fill(p->term, comparison, "[  *Critic* compared the candidates: {better}\n]");
+	terminal_fill(p->term, comparison, "  *Critic* compared the candidates: {better}\n");
 	terminal_block(p->term, member_str(comparison, "better_reasons"));
-	if (chosen_by.p) {
-		terminal_fill(p->term, comparison, "  *Chose draft {chosen_draft_no+}*");
-		terminal_say(p->term, ": {}\n", str_c(compare_explain(chosen_by)));
-	}
+}
+
+static void put_choice(const struct page *p, const struct json *choice)
+{
+	terminal_fill(p->term, choice, "  *Chose draft {no}*");
+	terminal_say(p->term, ": {}\n", str_c(compare_explain(member_str(choice, "chosen_by"))));
 }
 
 /* A dispute is printed beside its issue instead. */
 static void put_questions(const struct page *p, const struct json *call)
 {
-	const struct json *objections = json_get(call, "objections");
+	const struct json *objections = json_get(call, "raised");
 
 	terminal_fill(p->term, call,
 		      "[  *Refiner* disputed {n_disputes#passage}\n]"
@@ -246,18 +244,17 @@ static void put_questions(const struct page *p, const struct json *call)
 
 static void put_rejected_response(const struct page *p, const struct json *call)
 {
-	const struct str code = member_str(call, "rejected"), role = member_str(call, "role");
+	const struct str code = member_str(call, "rejection");
 	struct str reason = member_str(call, "rejected_reason");
 
-	/* An invalid critique, comparison or tool result has a line of its own. */
-	if (!code.p || (str_is(code, "format") && (str_is(role, "critic") || str_is(role, "tool"))))
+	if (!code.p)
 		return;
 
 	struct arena *a = arena_new();
 
 	if (!reason.p) /* it was erased, or 0.4.0 stored the step */
 		reason = rejection_of_code(a, code).reason;
-	terminal_fill(p->term, call, "  *Response rejected* ({role}, {rejected})");
+	terminal_fill(p->term, call, "  *Response rejected* ({role}, {rejection})");
 	terminal_say(p->term, ": {}\n", reason);
 	arena_free(a);
 }
@@ -269,6 +266,17 @@ static const char *override_line(struct str name)
 	if (str_is(name, SERIOUS_ISSUES))
 		return "    Overrode an open serious issue\n";
 	return "    Overrode the failed check \"{}\"\n";
+}
+
+/* Only the record has the fields of an edit in their order. */
+static const struct json *recorded_decision(const struct page *p, const struct json *entry)
+{
+	const struct json *decisions = json_get(p->record, "decisions");
+
+	for (size_t i = 0; i < json_size(decisions); i++)
+		if (member_int(json_item(decisions, i), "n") == member_int(entry, "n"))
+			return json_item(decisions, i);
+	return entry;
 }
 
 static void put_decision(const struct page *p, const struct json *decision)
@@ -284,7 +292,8 @@ static void put_decision(const struct page *p, const struct json *decision)
 	for (size_t i = 0; i < json_size(override); i++)
 		terminal_fill(p->term, json_item(override, i),
 			      override_line(json_str(json_item(override, i))));
-	show_version(p, show_draft_of(p, json_get(p->record, "outcome"), "draft_no"), decision);
+	show_version(p, show_draft_of(p, json_get(p->record, "outcome"), "draft_no"),
+		     recorded_decision(p, decision));
 	if (p->is_full)
 		terminal_fill(p->term, decision,
 			      "    Decision {decision_id}\n"
@@ -293,8 +302,9 @@ static void put_decision(const struct page *p, const struct json *decision)
 
 static void put_refusal(const struct page *p, const struct json *refusal)
 {
+	/* A decision that was refused later has no login here, and says so in its own entry. */
 	terminal_fill(p->term, refusal,
-		      "  *A decision was refused* ({login}) at {at@}\n    {detail}\n");
+		      "[  *A decision was refused* ({login}) at {at@}\n    {detail}\n]");
 }
 
 static void put_score(const struct page *p, const struct json *score)
@@ -332,76 +342,46 @@ static void put_email_event(const struct page *p, const struct json *event)
 	show_reply(p, event, "    ");
 }
 
-/* A member of the record, which is an array or a single row. */
-struct list {
-	const char *name;
-	void (*put)(const struct page *, const struct json *row);
-	size_t next;
+/* Prints the timeline's entries of one kind. The rest of the output covers the kinds without. */
+struct printer {
+	const char *kind;
+	void (*put)(const struct page *, const struct json *entry);
 };
 
-static const struct json *next_row(const struct page *p, const struct list *list)
+static const struct printer step_printers[] = {
+	{"objections", put_questions},	 {"draft", put_draft},
+	{"comparison", put_comparison},	 {"choice", put_choice},
+	{"critique", put_critique},	 {"tool", put_critique},
+	{"call", put_rejected_response}, {NULL, NULL},
+};
+
+static const struct printer action_printers[] = {
+	{"decision", put_decision},
+	{"refusal", put_refusal},
+	{"score", put_score},
+	{"batch_release", put_batch_release},
+	{"email", put_email_event},
+	{"test_copy", put_test_copy},
+	{NULL, NULL},
+};
+
+/* The entries of one step of the loop are printed in the order of @printers. */
+static void put_entries(const struct page *p, const struct printer *printers)
 {
-	const struct json *rows = json_get(p->record, list->name);
+	const struct json *timeline = p->history->timeline;
 
-	if (json_kind(rows) == JSON_OBJECT)
-		return list->next == 0 ? rows : NULL;
-	return list->next < json_size(rows) ? json_item(rows, list->next) : NULL;
-}
+	for (size_t first = 0, end = 1; first < json_size(timeline); first = end++) {
+		const int64_t step_no = member_int(json_item(timeline, first), "step_no");
 
-/* Merges @lists by the @place of their rows. At the same place, the order of @lists applies. */
-static void put_merged(const struct page *p, struct list *lists, size_t n,
-		       int64_t (*place)(const struct json *row))
-{
-	for (;;) {
-		struct list *first = NULL;
-
-		for (struct list *l = lists; l < lists + n; l++)
-			if (next_row(p, l) &&
-			    (!first || place(next_row(p, l)) < place(next_row(p, first))))
-				first = l;
-		if (!first)
-			return;
-		first->put(p, next_row(p, first));
-		first->next++;
+		while (step_no >= 0 && end < json_size(timeline) &&
+		       member_int(json_item(timeline, end), "step_no") == step_no)
+			end++;
+		for (const struct printer *printer = printers; printer->kind; printer++)
+			for (size_t i = first; i < end; i++)
+				if (str_is(member_str(json_item(timeline, i), "kind"),
+					   printer->kind))
+					printer->put(p, json_item(timeline, i));
 	}
-}
-
-static int64_t step_of(const struct json *row)
-{
-	return member_int(row, "step_no");
-}
-
-static int64_t time_of(const struct json *row)
-{
-	int64_t unix_ms;
-
-	return timestamp_read(member_str(row, "at"), &unix_ms) ? unix_ms : 0;
-}
-
-static void put_steps(const struct page *p)
-{
-	struct list lists[] = {
-		{"calls", put_questions, 0},	     {"drafts", put_draft, 0},
-		{"comparisons", put_comparison, 0},  {"critiques", put_critique, 0},
-		{"calls", put_rejected_response, 0},
-	};
-
-	put_merged(p, lists, ARRAY_LEN(lists), step_of);
-}
-
-/* Prints what happened after the loop. */
-static void put_actions(const struct page *p)
-{
-	struct list lists[] = {
-		{"decisions", put_decision, 0},
-		{"refusals", put_refusal, 0},
-		{"scores", put_score, 0},
-		{"batch_release", put_batch_release, 0},
-		{"email_events", put_email_event, 0},
-		{"test_copies", put_test_copy, 0},
-	};
-
-	put_merged(p, lists, ARRAY_LEN(lists), time_of);
 }
 
 static bool has_rejected_response(const struct page *p)
@@ -451,13 +431,13 @@ void show_history(const struct page *p)
 				      : "[\"{snippet}\" -> ]{suggestion}\n");
 	}
 	p->term->indent = 2;
-	put_steps(p);
+	put_entries(p, step_printers);
 	put_skipped_checks(p);
 	if (shows_outcome)
 		show_outcome(p, "  ");
 	terminal_fill_each(p->term, json_get(approval, "fixed_text_changes"),
 			   "  *Fixed text changed* by {actor} ({login}) after the approval, "
 			   "in a rerun at {at@}\n");
-	put_actions(p);
+	put_entries(p, action_printers);
 	p->term->indent = 0;
 }

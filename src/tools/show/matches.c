@@ -54,8 +54,8 @@ static int width_of(const char *text)
 
 void show_matches(const struct page *p)
 {
-	const struct json *jobs = json_get(p->record, "jobs");
-	const struct json *letters = json_get(p->record, "dead_letters");
+	const struct json *jobs = json_get(p->history->matches, "jobs");
+	const struct json *letters = json_get(p->history->matches, "dead_letters");
 	struct arena *a = arena_new();
 	struct row *row = arena_array(a, struct row, 1 + json_size(jobs) + json_size(letters));
 	int n = 0, width[N_COLUMNS] = {0};

@@ -2,13 +2,14 @@
  * tools/show/page.h - the parts of the text that `draftmill show` prints.
  *
  * The templates are those of terminal_fill(), and their slots name members of the query
- * show_record.
+ * history_read.
  */
 #ifndef TOOLS_SHOW_PAGE_H
 #define TOOLS_SHOW_PAGE_H
 
 #include "base/os/terminal.h"
 #include "io/db/query.h"
+#include "tools/history/job_history.h"
 
 #define KAFKA_POSITION "{topic} partition {partition} offset {offset}"
 #define ERASURE                                                                                    \
@@ -17,7 +18,8 @@
 
 struct page {
 	struct terminal *term;
-	const struct json *record;
+	const struct job_history *history;
+	const struct json *record; /* of that */
 	bool is_full;
 };
 
@@ -33,7 +35,7 @@ void show_job(const struct page *);
 void show_details(const struct page *);
 void show_bodies(const struct page *);
 
-/* Lists the jobs and dead letters of show_candidates, instead of those parts. */
+/* Lists the jobs and dead letters of history_matches, instead of those parts. */
 void show_matches(const struct page *);
 
 /* ---- what they share ---- */
@@ -44,6 +46,9 @@ bool show_has_ended(const struct page *);
 /* Whether show_status() prints the outcome, because it explains the job's state. */
 bool show_status_has_outcome(const struct page *);
 void show_outcome(const struct page *, const char *prefix);
+/* Prints the cause in the member @key of history->all, with a rule numbered as in the web UI. If
+ * that is no rule, prints the text @stored. */
+void show_stakes_cause(const struct page *, const char *key, struct str stored);
 /* Prints the relay's reply and the refused recipients of `email` or of one of `email_events`. */
 void show_reply(const struct page *, const struct json *attempt, const char *indent);
 

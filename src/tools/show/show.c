@@ -1,48 +1,20 @@
 /*
- * tools/show/job_record.c - finds a job by its id or number, and prints its record part by part.
+ * tools/show/show.c - prints what a name has matched, and a job's record part by part.
  */
-#include "job_record.h"
+#include "tools/show/show.h"
 
 #include "page.h"
+#include "tools/verify/errors.h"
 
-enum status job_record_find(struct pg *pg, const char *name, const char *source, struct json **out,
-			    struct err *err)
+void show_warning(const struct job_history *history, struct terminal *term)
 {
-	int64_t number;
-	bool is_number = str_to_int(str_c(name), 0, INT64_MAX, &number);
-	const char *param[] = {is_number ? name : NULL, name, source};
-
-	return query_json(pg, SQL(show_candidates), param, 3, out, err);
-}
-
-enum status job_record_load(struct pg *pg, const char *name, const char *source,
-			    enum job_record_extent extent, struct json **out, struct err *err)
-{
-	struct json *found;
-	struct str job_no;
-	enum status status = job_record_find(pg, name, source, &found, err);
-
-	if (status != ST_OK)
-		return status;
-	const struct json *jobs = json_get(found, "jobs");
-	*out = found;
-	if (json_size(jobs) != 1 || !json_get_str(json_item(jobs, 0), "job_no", &job_no))
-		return ST_OK;
-	status = job_record_read(pg, job_no.p, extent, out, err);
-	json_free(found);
-	return status;
-}
-
-enum job_record job_record_kind(const struct json *record)
-{
-	size_t n_job = json_size(json_get(record, "jobs"));
-	size_t n_dead_letter = json_size(json_get(record, "dead_letters"));
-
-	if (json_get(record, "job"))
-		return JOB_RECORD_JOB;
-	if (n_job + n_dead_letter == 0)
-		return JOB_RECORD_NONE;
-	return n_job == 0 && n_dead_letter == 1 ? JOB_RECORD_DEAD_LETTER : JOB_RECORD_SEVERAL;
+	if (member_int(history->verification, "n_errors") <= 0)
+		return;
+	terminal_style(term, TERMINAL_RED);
+	terminal_printf(term, "THIS JOB FAILS VERIFICATION. Do not trust what follows.\n");
+	terminal_style(term, TERMINAL_PLAIN);
+	verify_put_errors(history->verification, term);
+	terminal_printf(term, "\n");
 }
 
 static void put_dead_letter(const struct page *p, const struct json *dead_letter)
@@ -63,35 +35,46 @@ static void put_dead_letter(const struct page *p, const struct json *dead_letter
 			      "[  Published     {sent_at@}\n]");
 }
 
-static void put_record(const struct page *p)
+static void put_job(const struct page *p)
 {
-	const struct json *dead_letters = json_get(p->record, "dead_letters");
+	show_status(p);
+	show_output(p);
+	show_open_issues(p);
+	show_figures(p);
+	show_history(p);
+	show_job(p);
+	if (p->is_full)
+		show_details(p);
+}
 
-	switch (job_record_kind(p->record)) {
-	case JOB_RECORD_DEAD_LETTER:
-		put_dead_letter(p, json_item(dead_letters, 0));
-		break;
-	case JOB_RECORD_JOB:
-		show_status(p);
-		show_output(p);
-		show_open_issues(p);
-		show_figures(p);
-		show_history(p);
-		show_job(p);
-		if (p->is_full)
-			show_details(p);
-		break;
-	default:
-		show_matches(p);
+const char *show_print(const struct job_history *history, enum show_format format,
+		       struct terminal *term)
+{
+	const struct page page = {term, history, history->record, format == SHOW_FULL};
+	const struct json *skipped_rows = json_get(history->skipped, "skipped_rows");
+	const struct json *letters = json_get(history->matches, "dead_letters");
+	const size_t n_match = history->record ? 1
+					       : json_size(json_get(history->matches, "jobs")) +
+							 json_size(letters);
+
+	if (!n_match && !json_size(skipped_rows))
+		return "no job or dead letter has this id or number";
+	if (format == SHOW_JSON) {
+		json_print(history->record ? history->record
+			   : n_match	   ? history->matches
+					   : history->skipped,
+			   &term->text);
+		buf_putc(&term->text, '\n');
+	} else {
+		terminal_fill_each(term, skipped_rows,
+				   "*No job[ for {id}] in batch {batch}:* {detail}\n");
+		if (history->record)
+			put_job(&page);
+		else if (n_match == 1 && json_size(letters))
+			put_dead_letter(&page, json_item(letters, 0));
+		else if (n_match)
+			show_matches(&page);
 	}
-}
-
-void job_record_text(const struct json *record, struct terminal *term)
-{
-	put_record(&(struct page){term, record, .is_full = false});
-}
-
-void job_record_full_text(const struct json *record, struct terminal *term)
-{
-	put_record(&(struct page){term, record, .is_full = true});
+	return n_match > 1 ? "there are several matches; to see one, run the command in its row"
+			   : NULL;
 }

@@ -4,6 +4,7 @@
 #include "page.h"
 
 #include "base/core/array.h"
+#include "core/job/stakes.h"
 #include "io/db/parking.h"
 #include "mailing/batch/provider_wait.h"
 
@@ -106,19 +107,36 @@ static const struct json *last_error(const struct page *p)
 	return json_kind(error) == JSON_OBJECT ? error : NULL;
 }
 
+void show_stakes_cause(const struct page *p, const char *key, struct str stored)
+{
+	const struct stakes_cause cause = stakes_cause_read(json_get(p->history->all, key));
+
+	if (cause.code < STAKES_BY_rule || cause.code > STAKES_BY_not_a_number) {
+		terminal_say(p->term, "{}", stored);
+		return;
+	}
+	terminal_printf(p->term, "stakes rule %d", cause.rule_no + 1);
+	terminal_say(p->term, cause.code == STAKES_BY_rule ? " ({})" : " ({}, not judged)",
+		     cause.name);
+}
+
 void show_outcome(const struct page *p, const char *prefix)
 {
 	const struct json *outcome = json_get(p->record, "outcome");
 	const struct json *job = json_get(p->record, "job");
 
 	terminal_printf(p->term, "%s", prefix);
-	terminal_fill(p->term, outcome,
-		      "Outcome: {outcome} ({stop_reason})[, because {reason}]\n"
-		      "[The draft raised the stakes, by {stakes_rule}.\n]");
+	terminal_fill(p->term, outcome, "Outcome: {outcome} ({stop_reason})[, because {reason}]\n");
+	if (member_str(outcome, "stakes_rule").p) {
+		terminal_printf(p->term, "The draft raised the stakes, by ");
+		show_stakes_cause(p, "draft_stakes_cause", member_str(outcome, "stakes_rule"));
+		terminal_printf(p->term, ".\n");
+	}
 	if (str_is(member_str(outcome, "outcome"), "escalated") &&
 	    str_is(member_str(job, "stakes"), "high") && member_str(job, "stakes_source").p) {
-		terminal_printf(p->term, "%s", prefix);
-		terminal_fill(p->term, job, "High stakes, set by: {stakes_source}\n");
+		terminal_printf(p->term, "%sHigh stakes, set by: ", prefix);
+		show_stakes_cause(p, "job_stakes_cause", member_str(job, "stakes_source"));
+		terminal_printf(p->term, "\n");
 	}
 
 	const struct json *error = last_error(p);
@@ -131,7 +149,7 @@ void show_outcome(const struct page *p, const char *prefix)
 		      "[, HTTP {http_status}][: {message}]\n");
 }
 
-/* @job is the record's `status`, or a row of show_candidates. */
+/* @job is the record's `status`, or a row of history_matches. */
 static const struct state *state_of(const struct json *job)
 {
 	const struct str name = member_str(job, "shown_state");

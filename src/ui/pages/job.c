@@ -1,18 +1,15 @@
 /*
  * ui/pages/job.c - the job page: a job's output, the sources of its figures and its audit trail.
  *
- * It verifies the job and reads its record as `draftmill show` does, all from one snapshot, so the
+ * It renders the same history as `draftmill show`. Its other queries share that snapshot, so the
  * badge vouches for exactly the rows that the page shows.
  */
 #include "job.h"
 
-#include "base/core/array.h"
 #include "email.h"
 #include "io/db/snapshot.h"
-#include "io/db/verify.h"
-#include "revision/approval.h"
 #include "tools/export/output_file.h"
-#include "tools/history/job_record.h"
+#include "tools/history/job_history.h"
 #include "ui/download.h"
 #include "ui/earlier.h"
 #include "ui/pages.h"
@@ -132,71 +129,50 @@ static void put_entry(struct ui_request *req, enum output_format format, const s
 	json_close(&req->data, '}');
 }
 
-/* Collects the entries of all kinds, and has the database order them. Fails like pg_query(). */
-static enum status read_timeline(struct ui_request *req, const char *job_no, const char *record,
-				 struct json **out, struct err *err)
+/* The calls are left out, because their bodies can take many megabytes. */
+static struct str record_text(struct ui_request *req, const struct json *record)
 {
-	const char *const parts[] = {SQL(ui_timeline_ends),	SQL(ui_timeline_calls),
-				     SQL(ui_timeline_drafts),	SQL(ui_timeline_findings),
-				     SQL(ui_timeline_actions),	SQL(ui_timeline_emails),
-				     SQL(ui_timeline_relatives)};
 	struct buf text = BUF(PAGE_BYTES_MAX);
-	struct json_out all = {.buf = &text};
-	enum status status = ST_OK;
+	struct json_out out = {.buf = &text};
 
-	json_open(&all, NULL, '[');
-	for (size_t i = 0; i < ARRAY_LEN(parts) && status == ST_OK; i++) {
-		struct json *entries = NULL;
-
-		status = query_json(req->pg, parts[i], QUERY_PARAMS(job_no, record), &entries, err);
-		for (size_t k = 0; k < json_size(entries); k++)
-			json_put_raw(&all, NULL, request_json_text(req, json_item(entries, k)));
-		json_free(entries);
-	}
-	json_close(&all, ']');
-	if (status == ST_OK)
-		status = query_json(req->pg, SQL(ui_timeline), QUERY_PARAMS(job_no, record, text.p),
-				    out, err);
-	buf_release(&text);
-	return status;
+	json_open(&out, NULL, '{');
+	json_put_members(&out, record, (const char *[]){"calls", NULL});
+	json_close(&out, '}');
+	return arena_take(req->a, &text);
 }
 
 /* Errors are those of pg_query(), and then nothing has been added. */
-static enum status put_record(struct ui_request *req, const char *job_no, const struct json *record,
-			      const struct answer *typed, struct err *err)
+static enum status put_history(struct ui_request *req, const char *job_no,
+			       const struct job_history *history, const struct answer *typed,
+			       struct err *err)
 {
-	const char *param[] = {job_no, request_json_text(req, record).p};
-	struct json *page = NULL, *email = NULL, *timeline = NULL;
-	struct job_bodies bodies = {0};
-	enum status status = query_json(req->pg, SQL(ui_job_page), param, 2, &page, err);
+	const struct json *record = history->record, *email = json_get(record, "email");
+	const struct str text = record_text(req, record);
+	struct json *page;
+	const enum status status =
+		query_json(req->pg, SQL(ui_job_page), QUERY_PARAMS(job_no, text.p), &page, err);
 
-	if (status == ST_OK)
-		status = query_json(req->pg, SQL(ui_job_email), param, 1, &email, err);
-	if (status == ST_OK)
-		status = read_timeline(req, job_no, param[1], &timeline, err);
-	if (status == ST_OK)
-		status = job_bodies_read(req, job_no, &bodies, err);
-	if (status == ST_OK) {
-		const struct json *entries = json_get(timeline, "entries");
+	if (status != ST_OK)
+		return status;
+	json_put_raw(&req->data, "record", text);
+	json_put_members(&req->data, history->all, (const char *[]){"record", "timeline", NULL});
+	request_put_json(req, "page", page);
+	if (json_kind(email) == JSON_OBJECT)
+		request_put_json(req, "sending",
+				 request_query(req, SQL(ui_job_email), job_no,
+					       request_json_text(req, email).p));
 
-		request_put_json(req, "record", record);
-		request_put_json(req, "page", page);
-		request_put_json(req, "sending", email);
-		const enum output_format format = put_output(req, job_no, page, timeline, typed);
+	const enum output_format format = put_output(req, job_no, page, history->timeline, typed);
+	struct job_bodies bodies = job_bodies_begin(req, json_get(record, "calls"));
 
-		put_doubts(req, job_no, record);
-		put_unfinished_variables(req, json_get(page, "unfinished_variables"));
-		json_put_bool(&req->data, "is_one_day", member_bool(timeline, "is_one_day"));
-		json_open(&req->data, "timeline", '[');
-		for (size_t i = 0; i < json_size(entries); i++)
-			put_entry(req, format, json_item(entries, i), &bodies);
-		json_close(&req->data, ']');
-	}
+	put_doubts(req, job_no, record);
+	put_unfinished_variables(req, json_get(page, "unfinished_variables"));
+	json_open(&req->data, "timeline", '[');
+	for (size_t i = 0; i < json_size(history->timeline); i++)
+		put_entry(req, format, json_item(history->timeline, i), &bodies);
+	json_close(&req->data, ']');
 	json_free(page);
-	json_free(email);
-	json_free(timeline);
-	json_free(bodies.calls);
-	return status;
+	return ST_OK;
 }
 
 static void put_verification(struct ui_request *req, const struct json *verified)
@@ -210,44 +186,36 @@ static void put_verification(struct ui_request *req, const struct json *verified
 }
 
 /* A tampered row may keep the record from loading. The page then shows only the errors. */
-static void show_verified(struct ui_request *req, const char *job_no, const struct json *verified,
-			  int http_status, const struct answer *typed)
+void job_show(struct ui_request *req, int http_status, const char *job_no,
+	      const struct answer *typed)
 {
-	const bool is_intact = member_int(verified, "n_errors") == 0;
-	struct json *record = NULL;
+	struct job_history_options options = {.has_bodies = true};
+	struct job_history history;
 	struct err err;
-	enum status status = job_record_read(req->pg, job_no, WITHOUT_BODIES, &record, &err);
-	const struct json *job = json_get(record, "job");
-	const char *id = member_str(job, "id").p;
 
-	if (status == ST_OK && json_kind(job) == JSON_OBJECT)
-		status = put_record(req, job_no, record, typed, &err);
-	if (status != ST_INVALID || is_intact)
+	if (!str_to_int(str_c(job_no), 1, INT64_MAX, &options.job_no)) {
+		respond_not_found(req);
+		return;
+	}
+	if (req->failed)
+		return;
+
+	enum status status = job_history_read(req->a, req->pg, &options, &history, &err);
+	const bool is_altered = member_int(history.verification, "n_errors") > 0;
+	const char *id = member_str(json_get(history.record, "job"), "id").p;
+
+	if (history.record)
+		status = put_history(req, job_no, &history, typed, &err);
+	if (status != ST_INVALID || !is_altered)
 		succeeds(req, status, &err);
 	succeeds(req, snapshot_end(req->pg, &err), &err);
-	put_verification(req, verified);
-	if (is_intact && json_kind(job) != JSON_OBJECT)
+	put_verification(req, history.verification);
+	if (!is_altered && !history.record)
 		respond_not_found(req);
 	else
 		request_page(req, http_status, "job",
 			     id ? id : tr(req, "Job {no}", "no", job_no, NULL));
-	json_free(record);
-}
-
-void job_show(struct ui_request *req, int http_status, const char *job_no,
-	      const struct answer *typed)
-{
-	struct verify_scope scope = {.check_approval = approval_verify};
-	struct json *verified;
-	struct err err;
-
-	if (!str_to_int(str_c(job_no), 1, INT64_MAX, &scope.job_no)) {
-		respond_not_found(req);
-	} else if (!req->failed &&
-		   succeeds(req, verify_run(req->pg, &scope, &verified, &err), &err)) {
-		show_verified(req, job_no, verified, http_status, typed);
-		json_free(verified);
-	}
+	job_history_release(&history);
 }
 
 static void job_get(struct ui_request *req)
@@ -269,20 +237,22 @@ static void respond_with_record(struct ui_request *req, const struct json *recor
 
 static void download_get(struct ui_request *req)
 {
-	const char *job_no = request_number(req, "no", INT64_MAX);
-	struct json *record = NULL;
+	const char *job_no = request_field(req, "no");
+	struct job_history_options options = {.has_bodies = true};
+	struct job_history history = {0};
 	struct err err;
 
-	if (job_no &&
-	    !succeeds(req, job_record_read(req->pg, job_no, WITH_BODIES, &record, &err), &err))
-		return;
-	if (json_kind(json_get(record, "job")) == JSON_OBJECT) {
-		download_log(req, member_str(json_get(record, "job"), "batch").p, job_no);
-		respond_with_record(req, record);
+	if (str_to_int(str_c(job_no), 1, INT64_MAX, &options.job_no)) {
+		succeeds(req, job_history_read(req->a, req->pg, &options, &history, &err), &err);
+		succeeds(req, snapshot_end(req->pg, &err), &err);
+	}
+	if (history.record) {
+		download_log(req, member_str(json_get(history.record, "job"), "batch").p, job_no);
+		respond_with_record(req, history.record);
 	} else {
 		respond_not_found(req);
 	}
-	json_free(record);
+	job_history_release(&history);
 }
 
 /* Like `export --dir`, this has only outputs that are released, intact and not withdrawn. */

@@ -25,16 +25,15 @@ const char *job_edit_obstacle(struct ui_request *, struct job_view *);
 void job_edit_post(struct ui_request *);
 void job_check_post(struct ui_request *);
 
-/* The requests and responses of a job's calls. It starts zeroed, and its owner frees `calls`. */
+/* The requests and responses of a job's calls. */
 struct job_bodies {
-	struct json *calls;
+	const struct json *calls;
 	bool *is_shown; /* for each call */
 	size_t n_bytes; /* that the page has so far */
 };
 
-/* Also tells the page whether they were erased. Fails like pg_query(). */
-enum status job_bodies_read(struct ui_request *, const char *job_no, struct job_bodies *out,
-			    struct err *err) MUST_CHECK;
+/* @calls are those of the job's record. Also tells the page whether their bodies were erased. */
+struct job_bodies job_bodies_begin(struct ui_request *, const struct json *calls);
 /* Adds the data of job_bodies.html, if @entry is the first in the timeline for its call. */
 void job_bodies_put(struct ui_request *, struct job_bodies *, const struct json *entry);
 

@@ -9,22 +9,14 @@
 /* A body that would exceed this total is only in the download, so that the page still loads. */
 enum { SHOWN_BYTES_MAX = PAGE_BYTES_MAX / 2 };
 
-enum status job_bodies_read(struct ui_request *req, const char *job_no, struct job_bodies *out,
-			    struct err *err)
+struct job_bodies job_bodies_begin(struct ui_request *req, const struct json *calls)
 {
-	const enum status status =
-		query_json(req->pg, SQL(show_bodies), QUERY_PARAMS(job_no), &out->calls, err);
-
-	if (status != ST_OK)
-		return status;
 	bool is_erased = false;
 
-	for (size_t i = 0; i < json_size(out->calls); i++)
-		is_erased |=
-			str_is(member_str(json_item(out->calls, i), "request_status"), "erased");
+	for (size_t i = 0; i < json_size(calls); i++)
+		is_erased |= str_is(member_str(json_item(calls, i), "request_status"), "erased");
 	json_put_bool(&req->data, "has_erased_bodies", is_erased);
-	out->is_shown = arena_array(req->a, bool, json_size(out->calls));
-	return ST_OK;
+	return (struct job_bodies){calls, .is_shown = arena_array(req->a, bool, json_size(calls))};
 }
 
 static void write_lines(struct buf *out, struct str body)

@@ -1,15 +1,15 @@
 -- The audit trail that tests/unit/tools/test_job_record.c loads.
 set search_path = draftmill;
-create table job_months partition of job default;
-create table step_months partition of step default;
-create table attempt_months partition of attempt default;
-create table draft_months partition of draft default;
-create table critique_months partition of critique default;
-create table issue_months partition of issue default;
-create table outcome_months partition of outcome default;
-create table release_months partition of release default;
-create table outbox_months partition of outbox default;
-create table outbox_sent_months partition of outbox_sent default;
+create table job_2000_01 partition of job default;
+create table step_2000_01 partition of step default;
+create table attempt_2000_01 partition of attempt default;
+create table draft_2000_01 partition of draft default;
+create table critique_2000_01 partition of critique default;
+create table issue_2000_01 partition of issue default;
+create table outcome_2000_01 partition of outcome default;
+create table release_2000_01 partition of release default;
+create table outbox_2000_01 partition of outbox default;
+create table outbox_sent_2000_01 partition of outbox_sent default;
 
 -- Job 5 has ended, and was taken over after its draft. Job 6 is running, and its message is a
 -- CloudEvent. Job 7 has the ID of job 5.

@@ -12,6 +12,7 @@ from jsonschema import Draft202012Validator
 from manuals import blocks, runs
 from patience import Stalled, with_limits
 from stack import BUILD, ROOT, own_config, program_for, replace_in, wait_until
+from ui import WebUI
 
 NO_SANDBOX = subprocess.run(
     ["bwrap", "--unshare-all", "--ro-bind", "/", "/", "true"], capture_output=True, text=True
@@ -135,6 +136,9 @@ def test_tools_check_each_draft_before_the_critic(stack, tools):
         "show", "ground-tone", "--database.conninfo", stack.conninfo_of("draftmill_reader")
     ).stdout
     golden(lines_with(page, "tool:"))
+    ((no,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'ground-tone'")
+    with WebUI(stack, operators=["olga"]) as ui:
+        assert "sums, tone" in ui.person("olga").get(f"/job?no={no}").texts_of("dd")
 
 
 @needs_bubblewrap

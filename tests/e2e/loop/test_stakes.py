@@ -105,7 +105,7 @@ def test_the_highest_stakes_win_and_their_source_is_recorded(stack):
         "--database.conninfo",
         stack.conninfo_of("draftmill_reader"),
     ).stdout
-    golden(lines_with(shown, "stakes_rules[1]"))
+    golden(lines_with(shown, "stakes rule"))
     ((payload,),) = stack.sql(
         "SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING"
         " (job_no) WHERE id = 'stakes-segment' AND kind = 'opened'"
@@ -124,7 +124,7 @@ def test_a_field_escalates_its_job_and_is_named_as_the_cause(stack):
     shown = stack.draftmill(
         "show", "field-open", "--database.conninfo", stack.conninfo_of("draftmill_reader")
     ).stdout
-    golden(lines_with(shown, "stakes_rules[0]"))
+    golden(lines_with(shown, "stakes rule"))
     ((*in_view, payload),) = stack.sql(
         "SELECT stakes, stakes_source, convert_from(b.payload, 'UTF8') FROM draftmill.outbox b "
         "JOIN draftmill.v_job USING (job_no) WHERE id = 'field-open' AND kind = 'opened'"

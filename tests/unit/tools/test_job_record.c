@@ -3,7 +3,7 @@
  * tests/data/job_record/NAME.json must print as NAME.txt, and with --full as NAME.full.txt.
  * Those are golden files.
  */
-#include "tools/show/job_record.h"
+#include "tools/show/show.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,14 +47,23 @@ static struct json *record_of(const char *name)
 	return record;
 }
 
-static void assert_golden(const char *name, const char *suffix,
-			  void (*put)(const struct json *, struct terminal *))
+/* @found is a job's record with its `timeline` added, or else the matches of a name. */
+static void print(struct json *found, enum show_format format, struct terminal *term)
+{
+	const struct job_history history = {.record = json_get(found, "job") ? found : NULL,
+					    .timeline = json_get(found, "timeline"),
+					    .matches = found};
+
+	show_print(&history, format, term);
+}
+
+static void assert_golden(const char *name, const char *suffix, enum show_format format)
 {
 	const char *path = arena_printf(a, "tests/data/job_record/%s%s", name, suffix).p;
 	struct terminal term = TERMINAL(false);
 	struct json *record = record_of(name);
 
-	put(record, &term);
+	print(record, format, &term);
 	assert_golden_file(path, buf_view(&term.text));
 	buf_release(&term.text);
 	json_free(record);
@@ -62,8 +71,8 @@ static void assert_golden(const char *name, const char *suffix,
 
 static void assert_matches_golden(const char *name)
 {
-	assert_golden(name, ".txt", job_record_text);
-	assert_golden(name, ".full.txt", job_record_full_text);
+	assert_golden(name, ".txt", SHOW_BRIEF);
+	assert_golden(name, ".full.txt", SHOW_FULL);
 }
 
 static void an_ended_job_is_shown_from_task_to_events(void **state)
@@ -96,7 +105,7 @@ static void a_job_cannot_control_the_terminal(void **state)
 	struct json *record = record_of("ended");
 	struct terminal term = TERMINAL(false);
 
-	job_record_full_text(record, &term);
+	print(record, SHOW_FULL, &term);
 	for (size_t i = 0; i < term.text.n; i++) {
 		unsigned char c = (unsigned char)term.text.p[i];
 		assert_true(c == '\n' || c == '\t' || (c >= 0x20 && c != 0x7F));
@@ -111,7 +120,7 @@ static void with_colors_changes_are_red_and_green_without_brackets(void **state)
 	struct json *record = record_of("ended");
 	struct terminal term = TERMINAL(true);
 
-	job_record_text(record, &term);
+	print(record, SHOW_BRIEF, &term);
 	assert_non_null(strstr(term.text.p, "costs 5 \033[31mUSD\033[0m\033[32mEUR\033[0m."));
 	assert_null(strstr(term.text.p, "[-"));
 	assert_null(strstr(term.text.p, "{+"));
@@ -124,13 +133,14 @@ static void changes_that_only_spaces_separate_are_joined(void **state)
 	static const char json[] =
 		"{\"job\":{},\"status\":{\"shown_state\":\"running\"},\"drafts\":["
 		"{\"text\":\"We guarantee it. Pay 5 now.\"},"
-		"{\"text\":\"Nothing else changes. Pay 6 now.\",\"from_draft_no\":0}]}";
+		"{\"text\":\"Nothing else changes. Pay 6 now.\",\"from_draft_no\":0}],"
+		"\"timeline\":[{\"kind\":\"draft\",\"draft_no\":1}]}";
 	struct terminal term = TERMINAL(false);
 	struct json *record;
 	struct err err;
 
 	assert_int_equal(json_read(str_c(json), &record, &err), JSON_OK);
-	job_record_text(record, &term);
+	print(record, SHOW_BRIEF, &term);
 	assert_non_null(
 		strstr(term.text.p,
 		       "| [-We guarantee it-]{+Nothing else changes+}. Pay [-5-]{+6+} now.\n"));
@@ -147,14 +157,15 @@ static void distant_changes_are_on_separate_lines(void **state)
 		arena_printf(a,
 			     "{\"job\":{},\"status\":{\"shown_state\":\"running\"},\"drafts\":["
 			     "{\"text\":\"Dear Bob,%s%sPay 5 now.\"},"
-			     "{\"text\":\"Dear Ann,%s%sPay 6 now.\",\"from_draft_no\":0}]}",
+			     "{\"text\":\"Dear Ann,%s%sPay 6 now.\",\"from_draft_no\":0}],"
+			     "\"timeline\":[{\"kind\":\"draft\",\"draft_no\":1}]}",
 			     between, between, between, between);
 	struct terminal term = TERMINAL(false);
 	struct json *record;
 	struct err err;
 
 	assert_int_equal(json_read(json, &record, &err), JSON_OK);
-	job_record_text(record, &term);
+	print(record, SHOW_BRIEF, &term);
 	assert_non_null(strstr(term.text.p, "| Dear [-Bob-]{+Ann+},\n"));
 	assert_non_null(strstr(term.text.p, "| Pay [-5-]{+6+} now.\n"));
 	buf_release(&term.text);
@@ -178,19 +189,30 @@ static int start_with_rows(void **state)
 	return has_failed;
 }
 
-/* Loads with the reader's role, which may not see salts. */
+/* Returns the record, or else the matches. It uses the reader's role, which may not see salts. */
 static struct json *load(const char *name, const char *source)
 {
+	const struct job_history_options options = {name, source, .has_bodies = true};
 	struct pg *pg;
-	struct json *record = NULL;
+	struct job_history history = {0};
 	struct err err = {0};
 	const char *conninfo = arena_printf(a, "%s user=draftmill_reader", database_conninfo()).p;
 
 	if (pg_connect(conninfo, "test", &pg, &err) != ST_OK ||
-	    job_record_load(pg, name, source, WITH_BODIES, &record, &err) != ST_OK)
+	    job_history_read(a, pg, &options, &history, &err) != ST_OK)
 		fail_msg("%s", err.text);
 	pg_free(pg);
-	return record;
+
+	struct buf text = BUF(SIZE_MAX / 2);
+
+	json_print(history.record ? history.record : history.matches, &text);
+	job_history_release(&history);
+	return json_or_null(arena_take(a, &text));
+}
+
+static size_t n_matches(const struct json *matches)
+{
+	return json_size(json_get(matches, "jobs")) + json_size(json_get(matches, "dead_letters"));
 }
 
 static void assert_text(const struct json *object, const char *key, const char *want)
@@ -214,7 +236,6 @@ static void a_job_is_found_by_its_number(void **state)
 	struct json *record = load("5", NULL);
 	const struct json *outcome = json_get(record, "outcome");
 
-	assert_int_equal(job_record_kind(record), JOB_RECORD_JOB);
 	assert_text(json_get(record, "job"), "id", "a");
 	assert_text(json_get(record, "job"), "at", "2026-11-30T12:00:00.123+00:00");
 	assert_text(json_get(record, "request"), "task", "Write.");
@@ -276,7 +297,7 @@ static void an_id_of_two_sources_gives_both(void **state)
 {
 	struct json *record = load("a", NULL);
 
-	assert_int_equal(job_record_kind(record), JOB_RECORD_SEVERAL);
+	assert_int_equal(n_matches(record), 2);
 	assert_text(item(record, "jobs", 0), "outcome", "escalated");
 	assert_text(item(record, "jobs", 1), "source", "web");
 	json_free(record);
@@ -292,7 +313,7 @@ static void a_dead_letter_is_found_by_number_id_or_key(void **state)
 
 	for (int i = 0; i < 4; i++) {
 		struct json *record = load(name[i], NULL);
-		assert_int_equal(job_record_kind(record), JOB_RECORD_DEAD_LETTER);
+		assert_int_equal(n_matches(record), 1);
 		assert_text(item(record, "dead_letters", 0), "dead_letter_no", want[i]);
 		json_free(record);
 	}
@@ -302,7 +323,7 @@ static void an_unknown_name_gives_nothing(void **state)
 {
 	struct json *record = load("99999999999999999999", NULL); /* over 64 bits: an ID */
 
-	assert_int_equal(job_record_kind(record), JOB_RECORD_NONE);
+	assert_int_equal(n_matches(record), 0);
 	json_free(record);
 }
 
