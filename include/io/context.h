@@ -48,8 +48,7 @@ struct failure {
 
 struct context {
 	/* The caller sets these. */
-	const struct arguments *args; /* INTERIM */
-	const char *name;	      /* of the operation, such as "batch release" */
+	const char *name; /* of the operation, such as "batch release" */
 	struct arena *a;
 	struct settings settings;
 	const char *settings_path; /* the file that the user has named, or NULL */

@@ -290,7 +290,6 @@ int command_run(const struct command *command, int argc, char **argv)
 	}
 	struct arguments args = {.command = command, .word = argv, .n_word = argc};
 	struct context ctx = {.name = command->name,
-			      .args = &args, /* INTERIM */
 			      .a = arena_new(),
 			      .progress = progress_start(),
 			      .report = print_line};

@@ -269,7 +269,8 @@ def check_chain(trail, job, errors):
 
 
 def request_bodies(trail, job):
-    """Yields the body of each of the job's requests, as include/core/record/request.h defines it."""
+    """Yields the body of each of the job's requests, as include/core/record/request.h defines
+    it."""
     stored = trail.profiles[job["profile_sha"]]["body"].encode() + job["payload"]
     for row in trail.requests[job["job_no"]]:
         stored += row["additions"]

@@ -1,6 +1,7 @@
 """A profile that writes to nobody gets no prompt, hint or warning about emails or payments.
 
-unit/core/loop/test_prompt_shipped.c searches the templates of the prompts that no job here reaches."""
+unit/core/loop/test_prompt_shipped.c searches the templates of the prompts that no job here
+reaches."""
 import json
 import re
 

@@ -1,7 +1,8 @@
 """With the limits that we ship, a job survives one transient failure of any of its calls.
 
 Each job takes a long way: a draft, a repair, a false alarm, a dispute and a ruling. `try` runs it
-with the worker's code. unit/core/loop/test_samples.c tests the shipped profiles with their own prompts."""
+with the worker's code. unit/core/loop/test_samples.c tests the shipped profiles with their own
+prompts."""
 import collections
 import concurrent.futures
 import contextlib
