@@ -113,6 +113,12 @@ recipients: # the profile's variables, its send.to, members of the job
      a@x.com b@x.com]
   - ['{e: {type: list, items: {type: email}}}', '{{e}}',
      '"variables": {"e": ["a@x.com", "a@x.com", "b@x.com"]}', a@x.com b@x.com]
+  - ['{o: {type: list, items: {n: {type: name}, e: {type: email, default: d@x.com}}}}', '{{o.e}}',
+     '"variables": {"o": [{"n": "A", "e": "a@x.com"}, {"n": "B"}]}', a@x.com d@x.com]
+  - ['{o: {type: list, items: {n: {type: name}, e: {type: email, default: d@x.com}}}}', '{{o.e}}',
+     '"variables": {"o": [{"n": "A", "e": ""}, {"n": "B", "e": "NULL"}]}', d@x.com]
+  - ['{e: {type: list, items: {type: email, default: d@x.com}}}', '{{e}}',
+     '"variables": {"e": ["a@x.com", "", "b@x.com"]}', a@x.com b@x.com d@x.com]
 
 # addresses_add() and fold_case(), by which count_addresses() groups
 distinct_addresses: # two addresses

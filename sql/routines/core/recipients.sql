@@ -25,13 +25,17 @@ begin
 		from (select distinct profile_sha from own) used join profile using (profile_sha)
 		cross join btrim(send::json ->> 'to', '{ }') as target
 		left join lateral (
-			select lower(v ->> 'name') as variable, v ->> 'default' as fallback,
-				lower(substr(target, length(v ->> 'name') + 2)) as member,
+			select lower(v ->> 'name') as variable, member,
+				coalesce(v ->> 'default', (
+					select m ->> 'default'
+					from json_array_elements(v -> 'items') m
+					where lower(m ->> 'name') = member limit 1)) as fallback,
 				v ->> 'type' = 'email' and n = first_n as is_first_contact
 			from (select *, min(n) over () as first_n
 				from json_array_elements(body::json -> 'variables')
 					with ordinality as declared (v, n)
-				where strpos(v::text, '"type":"email"') > 0) with_address
+				where strpos(v::text, '"type":"email"') > 0) with_address,
+				lower(substr(target, length(v ->> 'name') + 2)) as member
 			where starts_with(target || '.', (v ->> 'name') || '.')
 			order by length(v ->> 'name') desc limit 1) d on send like '%"to":"{{%'),
 	found as not materialized (
@@ -53,11 +57,12 @@ begin
 			from json_array_elements(case json_typeof(value) when 'array' then value
 					else json_build_array(value) end)
 					with ordinality i (item, n),
-				regexp_matches(case when json_typeof(item) = 'object' then (
+				lateral (select case when json_typeof(item) = 'object' then (
 						select e.value from json_each_text(item) e
 						where lower(key) = member)
-					when item #>> '{}' like '%@%' then item #>> '{}'
-					else fallback end,
+					else item #>> '{}' end as cell) c,
+				regexp_matches(
+					case when cell like '%@%' then cell else fallback end,
 					word || '@' || word, 'g') with ordinality m (match, k)
 			order by upper(match[1] collate "C"), n, k) listed;
 end $$;
