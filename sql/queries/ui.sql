@@ -11,7 +11,7 @@ set default_transaction_isolation = 'read committed';
 set jit = off;
 
 -- name: ui_lock_timeout
--- Limits how long the web UI and its commands wait for a lock, so that a blocked request frees its
+-- Limits how long the web UI and its uploads wait for a lock, so that a blocked request frees its
 -- connection for other users. Statements that are making progress have no limit.
 set lock_timeout = '20s';
 

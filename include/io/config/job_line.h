@@ -1,7 +1,7 @@
 /*
  * io/config/job_line.h - converts an input line to a job message pinned to a profile version.
  *
- * The profile, batch and source from the command line apply, unless the line is a CloudEvent.
+ * The caller's profile, batch and source apply, unless the line is a CloudEvent.
  * A line without an id gets the hash of its content as its id (job/content.h). The source of a
  * submitted line is its profile's campaign, if that has one.
  */
@@ -15,7 +15,7 @@
 /* Example lines for a profile, in its directory; see settings_profile_path(). It is optional. */
 #define SAMPLE_JOBS "jobs.jsonl"
 
-/* Values from the command line, applied to each line. Absent members are ignored. */
+/* The caller's values, applied to each line. Absent members are ignored. */
 struct job_defaults {
 	struct str profile, batch, source;
 	struct str today;  /* as in struct job; absent: the line's, or else the current day */

@@ -3,7 +3,7 @@
  *
  * In JSON Lines, every line that is not blank is a row, and in a JSON array every item. A row of a
  * CSV file becomes an object with a string for each cell, under the name of its column. The format,
- * the gzip compression, the encoding, the delimiter and the header's position are detected.
+ * the gzip compression, a Unicode encoding, the delimiter and the header's position are detected.
  *
  * A CSV file or a JSON array is read twice. The first pass finds errors that affect the whole file,
  * such as a wrong encoding or an unclosed quote; such a file has no rows.

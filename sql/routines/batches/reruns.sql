@@ -1,7 +1,7 @@
 -- Reruns replace the unreleased jobs of a batch with their next revisions.
 --
--- request_rerun() only records the request. The command or a worker then calls rerun_advance() in
--- C, which processes the next chunk of jobs in one short transaction:
+-- request_rerun() only records the request. The command, the web UI or a worker then calls
+-- rerun_advance() in C, which processes the next chunk of jobs in one short transaction:
 --
 --   begin_rerun_chunk()  locks the batch and its next jobs
 --   rerun_targets()      reads those jobs and their texts, from which C plans the new revisions

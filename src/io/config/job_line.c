@@ -1,5 +1,5 @@
 /*
- * io/config/job_line.c - builds a job message from an input line and the command-line options.
+ * io/config/job_line.c - builds a job message from an input line and the caller's defaults.
  * The message is validated with the same functions that the worker uses.
  */
 #include "io/config/job_line.h"

@@ -120,7 +120,6 @@ static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 	database_run("rollback");
 }
 
-/* tests/model/figures.py gives the same values. */
 static void test_the_interval_of_a_share_is_wilsons(void **state)
 {
 	assert_int_equal(database_int("select low * 10000 + high from wilson_interval(10, 10)"),
