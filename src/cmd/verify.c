@@ -1,29 +1,10 @@
 /*
- * cmd/verify.c - `draftmill verify` checks the audit trail for tampering. db/verify/ runs the
- * checks, and this file turns the result into text and an exit status.
+ * cmd/verify.c - `draftmill verify` checks the audit trail for tampering.
  */
 #include "cmd/command.h"
 
 #include "base/time/timestamp.h"
-#include "core/record/event.h"
-#include "io/db/verify.h"
-#include "revision/approval.h"
-#include "tools/verify/errors.h"
-
-enum { BROKER_TIMEOUT_MS = 10000 };
-
-/* A result without errors proves nothing if nothing was checked. Returns why, or NULL. */
-static const char *why_empty(const struct json *result)
-{
-	if (member_int(result, "n_jobs") + member_int(result, "n_dead_letters") == 0 &&
-	    json_size(json_get(result, "dropped_months")) == 0)
-		return "nothing was verified: no jobs or dead letters found; "
-		       "check the name and database.conninfo";
-	if (member_int(json_get(result, "results"), "n_events") == 0)
-		return "nothing was compared: the results of these jobs are not on the "
-		       "topic yet, or have expired; try later, or omit --results";
-	return NULL;
-}
+#include "tools/verify/verify.h"
 
 static void put_affected(const struct json *results, struct terminal *term)
 {
@@ -61,7 +42,7 @@ static void put_result(const struct json *result, struct terminal *term)
 		terminal_fill(term, results,
 			      "Compared {n_events#event} on {topic}"
 			      "[; {n_expired} more have expired].\n");
-	if (!has_errors && why_empty(result))
+	if (!has_errors && verify_why_empty(result))
 		return;
 	terminal_style(term, has_errors ? TERMINAL_RED : TERMINAL_GREEN);
 	terminal_fill(term, result,
@@ -70,28 +51,15 @@ static void put_result(const struct json *result, struct terminal *term)
 	terminal_style(term, TERMINAL_PLAIN);
 }
 
-static void show_progress(void *progress, int64_t n_done, int64_t n_jobs)
-{
-	progress_show_count(progress, n_done, n_jobs, "jobs checked");
-}
-
 static int run(struct context *ctx, const struct arguments *args)
 {
-	const struct settings *settings = &ctx->settings;
-	struct verify_scope scope = {
+	const struct verify_scope scope = {
 		.job = args->operand[0],
 		.source = command_value(args, "source"),
 		.batch = command_value(args, "batch"),
 		.month = command_value(args, "month"),
-		.results_topic =
-			arena_printf(ctx->a, "%s" RESULTS_TOPIC, settings->kafka_topic_prefix).p,
-		.check_approval = approval_verify,
-		.progress = show_progress,
-		.owner = &ctx->progress,
 	};
-	struct json *result;
 	int64_t month_ms;
-	struct err err;
 
 	if ((scope.job != NULL) + (scope.batch != NULL) + (scope.month != NULL) > 1)
 		context_fail(ctx, EXIT_USAGE, "expected only one of JOB, --batch and --month");
@@ -100,22 +68,14 @@ static int run(struct context *ctx, const struct arguments *args)
 	if (scope.month &&
 	    !timestamp_read(arena_printf(ctx->a, "%s-01T00:00:00Z", scope.month), &month_ms))
 		context_fail(ctx, EXIT_USAGE, "--month: expected YYYY-MM, such as 2026-12");
-	if (command_value(args, "results") &&
-	    cluster_open(settings->kafka_brokers, settings->kafka_option, settings->n_kafka_option,
-			 BROKER_TIMEOUT_MS, &scope.cluster, &err) != ST_OK)
-		context_fail(ctx, EXIT_CONFIG, "%s", err.text);
 
-	ctx->activity = ACTIVITY_READ;
-	context_check(ctx, verify_run(context_connect(ctx), &scope, &result, &ctx->err));
-	cluster_close(scope.cluster);
-	pg_free(ctx->pg); /* ends the snapshot, which must not wait for a pager */
-	ctx->pg = NULL;
+	const struct json *result = verify_trail(ctx, scope, command_value(args, "results"));
 
-	command_print(ctx, args, context_keep(ctx, result), put_result);
+	command_print(ctx, args, result, put_result);
 	if (member_int(result, "n_errors"))
 		return EXIT_NO;
-	if (why_empty(result))
-		context_fail(ctx, EXIT_DATA, "%s", why_empty(result));
+	if (verify_why_empty(result))
+		context_fail(ctx, EXIT_DATA, "%s", verify_why_empty(result));
 	return EXIT_DONE;
 }
 

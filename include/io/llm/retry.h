@@ -13,6 +13,8 @@
 enum {
 	FLEX_REFUSALS_MAX = 5,	  /* per call; then the fallback model is used */
 	LONG_WAIT_MS = 60 * 1000, /* a job that must wait longer is parked */
+	/* `try` cannot park a job, and ends if no call is answered for this long. */
+	RATE_LIMIT_PATIENCE_MS = 5 * 60 * 1000,
 };
 
 /* Whether a person must change the settings, the account or the request if this failure repeats. */

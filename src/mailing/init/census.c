@@ -13,12 +13,11 @@
 static void reject(struct arena *a, struct census *census, const struct jobfile_line *line)
 {
 	census->n_invalid += line->n_rows - line->n_filtered;
-	for (int i = 0; i < census->n_reason; i++)
-		if (str_ends(census->reason[i], str_c(line->why.text)))
-			return;
-	if (census->n_reason < CENSUS_REASONS_MAX)
-		census->reason[census->n_reason++] =
-			arena_printf(a, "row %lld: %s", (long long)line->row_no, line->why.text);
+	if (census->n_reason == CENSUS_REASONS_MAX ||
+	    str_row(str_c(line->why.text), census->reason, census->n_reason))
+		return;
+	census->reason_row_no[census->n_reason] = line->row_no;
+	census->reason[census->n_reason++] = arena_str(a, str_c(line->why.text));
 }
 
 struct found_job {

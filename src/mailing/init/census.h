@@ -13,7 +13,8 @@ struct census {
 	int64_t n_job, n_filtered, n_invalid;  /* the last two are rows */
 	int64_t n_address;		       /* that the jobs write to, ignoring case */
 	int64_t n_own_task;		       /* jobs whose task is not the profile's */
-	struct str reason[CENSUS_REASONS_MAX]; /* the first different errors, with their rows */
+	struct str reason[CENSUS_REASONS_MAX]; /* the first different errors */
+	long long reason_row_no[CENSUS_REASONS_MAX];
 	int n_reason;
 	struct str refusal;    /* why `submit` would refuse the whole file, or absent */
 	struct job_spec first; /* what the models see of the first valid job, or all zero */

@@ -107,7 +107,8 @@ void preview_job(struct project *project)
 		printf("\nThe model will see row %lld like this:\n\n",
 		       (long long)census.first_row_no);
 	else if (census.n_reason)
-		printf("\nNo row is valid; %s\n\n", printable(table->a, census.reason[0]));
+		printf("\nNo row is valid; row %lld: %s\n\n", census.reason_row_no[0],
+		       printable(table->a, census.reason[0]));
 	else
 		printf("\nNo row is kept, so these are only the types:\n\n");
 	for_columns(c, table, VISIBLE | RECIPIENT | SOURCE)

@@ -94,7 +94,8 @@ void summary_print(const struct project *project, const struct census *census, c
 		terminal_printf(&term, "%s will be rejected:\n",
 				counted(plan->a, census->n_invalid, "row"));
 	for (int i = 0; i < census->n_reason; i++)
-		terminal_say(&term, "  {}\n", census->reason[i]);
+		terminal_say(&term, "  row {}: {}\n", arena_int(plan->a, census->reason_row_no[i]),
+			     census->reason[i]);
 	if (census->refusal.p)
 		terminal_say(&term, "`submit` will refuse the file until it is corrected:\n  {}\n",
 			     census->refusal);

@@ -4,7 +4,7 @@
 #include "tools/show/show.h"
 
 #include "page.h"
-#include "tools/verify/errors.h"
+#include "tools/verify/verify.h"
 
 void show_warning(const struct job_history *history, struct terminal *term)
 {

@@ -25,11 +25,7 @@
 #include <signal.h>
 #include <sys/param.h>
 
-enum {
-	PROGRESS_MS = 250,
-	SLOW_CALL_MS = 20 * SECOND_MS,
-	RATE_LIMIT_PATIENCE_MS = 5 * MINUTE_MS, /* without an answer to any call */
-};
+enum { PROGRESS_MS = 250, SLOW_CALL_MS = 20 * SECOND_MS };
 
 /* What to say if a failed attempt ends the run. */
 struct call_failure {

@@ -1,7 +1,7 @@
 """A file with the other order of day and month, or the other decimal mark, is refused as a whole.
 
-unit/mailing/test_jobfile_formats.c has the rule itself. No worker runs unless a test drains the
-queues."""
+unit/mailing/files/test_jobfile_formats.c has the rule itself. No worker runs unless a test drains
+the queues."""
 import json
 
 import pytest

@@ -1,4 +1,6 @@
-/* tests/unit/mailing/test_encodings.c - each encoding of a file, under each `input.encoding`. */
+/*
+ * tests/unit/mailing/files/test_encodings.c - each encoding of a file, under each `input.encoding`.
+ */
 #include "jobfile_fixture.h"
 
 #include "base/core/array.h"

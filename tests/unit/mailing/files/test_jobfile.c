@@ -1,4 +1,4 @@
-/* tests/unit/mailing/test_jobfile.c - from the bytes of an export to job messages. */
+/* tests/unit/mailing/files/test_jobfile.c - from the bytes of an export to job messages. */
 #include "jobfile_fixture.h"
 
 #define BOM "\xEF\xBB\xBF"

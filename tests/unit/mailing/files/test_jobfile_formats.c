@@ -1,5 +1,5 @@
-/* tests/unit/mailing/test_jobfile_formats.c - files that have the other order of day and month, or
- * the other decimal mark. */
+/* tests/unit/mailing/files/test_jobfile_formats.c - files that have the other order of day and
+ * month, or the other decimal mark. */
 #include "jobfile_fixture.h"
 
 #define DATE(format) "{type: date, optional: true, format: '" format "'}"

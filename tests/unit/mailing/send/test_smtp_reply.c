@@ -1,6 +1,6 @@
 /*
- * tests/unit/mailing/test_smtp_reply.c - what the refusals of relays are about, and when a sender
- * pauses.
+ * tests/unit/mailing/send/test_smtp_reply.c - what the refusals of relays are about, and when a
+ * sender pauses.
  */
 #include "mailing/send/pause.h"
 #include "mailing/send/reply.h"

@@ -1,6 +1,6 @@
 /*
- * tests/unit/mailing/test_submit.c - `draftmill submit`: how a line becomes a job, and what a run
- * sends, skips and reports.
+ * tests/unit/mailing/submit/test_submit.c - `draftmill submit`: how a line becomes a job, and what
+ * a run sends, skips and reports.
  */
 #include "golden.h"
 #include "mailing/submit/submit.h"
