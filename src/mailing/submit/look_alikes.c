@@ -19,7 +19,8 @@
 struct look_alike {
 	struct item *item;
 	struct str source, other_id;
-	struct str message; /* absent unless the row is valid */
+	struct str message;  /* absent unless the row is valid */
+	struct str unmarked; /* as in struct jobfile_line */
 	struct look_alike *next;
 };
 
@@ -72,13 +73,14 @@ static void put_row(struct json_out *o, int at, const struct item *item, struct 
 }
 
 static void set_aside(struct look_alikes *all, struct item *item, struct str source,
-		      struct str other_id, struct str message)
+		      struct str other_id, struct str message, struct str unmarked)
 {
 	struct look_alike *found = arena_alloc(all->run->arena, sizeof(*found));
 
 	*found = (struct look_alike){item, arena_str(all->run->arena, source),
 				     arena_str(all->run->arena, other_id),
-				     .message = arena_str(all->run->arena, message)};
+				     .message = arena_str(all->run->arena, message),
+				     .unmarked = arena_str(all->run->arena, unmarked)};
 	*all->end = found;
 	all->end = &found->next;
 	item->action = ACTION_none;
@@ -120,7 +122,8 @@ void look_alikes_add(struct look_alikes *all, const struct chunk *chunk)
 		if (!other_id.p || str_eq(other_id, line->job.id))
 			continue;
 		chunk->item[at]->id = arena_str(all->run->arena, line->job.id).p;
-		set_aside(all, chunk->item[at], line->job.source, other_id, line->value);
+		set_aside(all, chunk->item[at], line->job.source, other_id, line->value,
+			  chunk->unmarked[at]);
 	}
 }
 
@@ -138,7 +141,7 @@ static void add_unwanted(struct look_alikes *all, struct item *const *item, int 
 
 		if (pg_text(found, i, OTHER_ID).p)
 			set_aside(all, own, str_c(own->source), pg_text(found, i, OTHER_ID),
-				  str_c(NULL));
+				  str_c(NULL), str_c(NULL));
 	}
 }
 
@@ -161,7 +164,18 @@ void look_alikes_end_input(struct look_alikes *all)
 
 /* ---- after the input has been read ---- */
 
-static void read_again(struct run *run, struct chunk *chunk, struct item *item, struct str message)
+/* @message may be absent, and then stays so. */
+static struct str with_id(struct arena *a, struct str message, struct str id)
+{
+	const struct str value = json_quote(a, id);
+
+	if (!message.p)
+		return message;
+	return message_with_members(a, message, (const char *const[]){"id", NULL}, &value);
+}
+
+static void read_again(struct run *run, struct chunk *chunk, struct item *item, struct str message,
+		       struct str unmarked)
 {
 	struct context *ctx = run->ctx;
 	struct job_line line = {0};
@@ -171,7 +185,7 @@ static void read_again(struct run *run, struct chunk *chunk, struct item *item, 
 		context_fail_with(ctx, EXIT_DATA, &ctx->err);
 	memcpy(item->sha, line.sha, SHA_BYTES);
 	item->is_spelling_checked = true;
-	chunk_add(chunk, item, &line, str_c(NULL));
+	chunk_add(chunk, item, &line, unmarked);
 }
 
 static void resolve(struct look_alikes *all, struct chunk *chunk, const struct look_alike *found)
@@ -189,18 +203,16 @@ static void resolve(struct look_alikes *all, struct chunk *chunk, const struct l
 	}
 	if (!found->message.p)
 		return;
-	const struct str id = json_quote(chunk->arena, found->other_id);
-
 	if (!other) {
 		read_again(all->run, chunk, item,
-			   message_with_members(chunk->arena, found->message,
-						(const char *const[]){"id", NULL}, &id));
+			   with_id(chunk->arena, found->message, found->other_id),
+			   with_id(chunk->arena, found->unmarked, found->other_id));
 	} else if (other->kind == KIND_valid && memcmp(other->sha, item->sha, SHA_BYTES) == 0) {
 		counts_add(all->counts, TALLY_repeated, item);
 		item->kind = KIND_ignored;
 	} else {
 		doubts_add_pair(all->doubts, item, "look_alike", item_key(other));
-		read_again(all->run, chunk, item, found->message);
+		read_again(all->run, chunk, item, found->message, found->unmarked);
 	}
 }
 

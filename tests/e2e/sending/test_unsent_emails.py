@@ -98,13 +98,17 @@ def test_a_mark_outlasts_a_canceled_batch(mails, relay):
     assert mails.send(relay) == []
 
 
-def test_marks_in_grouped_rows(mails, relay):
+def group_rows(mails):
     amounts = {"type": "list", "items": {"type": "money", "currency": "USD", "from": "amount"}}
     mails.change(
         variables={"email": {"type": "email"}, "due": {"type": "date"}, "amounts": amounts},
         input=PROFILE["input"] | {"group_rows": True},
         standard_text={"draft": {"subject": "Open", "body": "Please pay:\n{{amounts}}"}},
     )
+
+
+def test_marks_in_grouped_rows(mails, relay):
+    group_rows(mails)
 
     def group(id, *rows):
         old = [dict(amount=1, reminded="yes"), dict(amount=2, status="paid")]
@@ -120,6 +124,20 @@ def test_marks_in_grouped_rows(mails, relay):
     tonight += group("paid", due(10, status="paid"), dict(amount=20))
     assert mails.submit("tue", tonight)["stopped_emails"] == 1
     assert mails.send(relay) == [("all", 10), ("longer", 10), ("paid", 20), ("some", 10)]
+
+
+def test_a_look_alike_is_compared_without_its_own_marks(mails, relay):
+    def group(id, to, first_mark="no", **cells):
+        first = invoice(id, to, amount=10, reminded=first_mark, **cells)
+        return [first, invoice(id, to, amount=20, reminded="no", **cells)]
+
+    group_rows(mails)
+    mails.submit("mon", group("a", "ann") + group("01", "bob") + group("02", "cy"))
+    # Look-alikes are read again last, so bob's group takes the place of ann's in a new chunk.
+    tonight = group("a", "ann", "yes") + group("1", "bob", due="2020-01-16")
+    counts = mails.submit("tue", tonight + group("2", "cy", "yes"))
+    assert only(counts, "look_alike", "stopped_emails") == dict(look_alike=2)
+    assert mails.send(relay) == [("ann", 10), ("bob", 10), ("cy", 10)]
 
 
 def test_filtered_rows_without_ids(mails, relay):
