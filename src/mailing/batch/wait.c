@@ -155,7 +155,8 @@ static enum status query_causes(struct context *ctx, struct wait *wait, struct j
 	}
 	if (status != ST_OK)
 		return status;
-	announce_new_waits(provider_waits(*kept), provider_waits(causes), &ctx->progress);
+	if (!ctx->is_served)
+		announce_new_waits(provider_waits(*kept), provider_waits(causes), &ctx->progress);
 	json_free(*kept);
 	wait->causes = *kept = causes;
 	wait->n_left = 0;
