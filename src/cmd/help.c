@@ -41,7 +41,8 @@ static const struct {
 	{EXIT_DATA, "Some input was invalid or became a dead letter, and the rest was processed; "
 	  "or the whole input was refused, as the message then says; "
 	  "or a name matches no job, batch or profile, or matches several jobs."},
-	{EXIT_UNAVAILABLE, "The database or the broker is unreachable, or the schema is missing."},
+	{EXIT_UNAVAILABLE, "The database or the broker is unreachable, the schema is missing, "
+	  "or another process is in the way of `migrate`."},
 	{EXIT_SOFTWARE, "Internal error (a bug)."},
 	{EXIT_IO, "The output could not be written."},
 	{EXIT_TEMPORARY, "Temporary failure, so try again: a server is down, a timeout expired, "

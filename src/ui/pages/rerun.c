@@ -47,6 +47,17 @@ static void show_result(struct ui_request *req)
 	respond(req, HTTP_OK, tr(req, "Result of the rerun", NULL), NULL);
 }
 
+/* The changed profile may use a model that was added after the web UI started. */
+static bool read_settings_again(struct context *ctx, const struct ui_setup *setup)
+{
+	struct diagnostics errors = context_diagnostics(ctx);
+
+	if (!settings_read(ctx->a, setup->settings->path, setup->flag, setup->n_flag,
+			   &ctx->settings, &errors))
+		ctx->failure.status = EXIT_CONFIG;
+	return !ctx->failure.status;
+}
+
 /* Returns the result of rerun_run(). Without one, it responds, and returns NULL. */
 static const struct json *rerun(struct ui_request *req, bool is_dry_run)
 {
@@ -72,7 +83,10 @@ static const struct json *rerun(struct ui_request *req, bool is_dry_run)
 	if (++n_running > RUNNING_MAX) {
 		refusal = translate_error(req, "server_busy", "too many reruns are running");
 	} else {
-		rerun_run(request_context(req, "rerun"), &options, &result);
+		struct context *ctx = request_context(req, "rerun");
+
+		if (read_settings_again(ctx, &req->ui->setup))
+			rerun_run(ctx, &options, &result);
 		refusal = request_refusal(req);
 	}
 	n_running--;

@@ -3,6 +3,7 @@ review page, the job page and `show` say about a kept text."""
 import concurrent.futures
 import contextlib
 import json
+import pathlib
 import re
 
 import pytest
@@ -147,6 +148,13 @@ def test_a_rerun_that_is_refused_says_why_and_leaves_no_transaction_open(stack, 
     page = olga.post("/rerun", dialog)
     m.change(undo_seconds=0)
     assert page.status == 409 and "undo_seconds" in page.text_of("[role=alert]")
+
+    settings = pathlib.Path(stack.config)  # they are read afresh too
+    original = settings.read_text()
+    settings.write_text(f"{original}\nno_such_key: 1\n")
+    page = olga.post("/rerun", dialog)
+    settings.write_text(original)
+    assert page.status == 409 and "no_such_key" in page.text_of("[role=alert]")
 
     m.run("batch", "cancel", "refused")
     page = olga.post("/rerun", dialog)
