@@ -154,6 +154,7 @@ def test_the_compilation_database_lists_every_source(tmp_path):
     entries = json.loads((tmp_path / "compile_commands.json").read_text())
     commands = {entry["file"]: shlex.split(entry["command"]) for entry in entries}
     sources = glob.glob("src/**/*.c", root_dir=ROOT, recursive=True)
+    sources += glob.glob("tests/unit/**/*.c", root_dir=ROOT, recursive=True)
     assert set(commands) == {*sources, *glob.glob("tests/*/*.c", root_dir=ROOT)}
     assert '-DNAME="a b"' in commands["src/cmd/main.c"]
     subprocess.run([*commands["src/cmd/main.c"], "-fsyntax-only"], cwd=tmp_path, check=True)
