@@ -21,6 +21,8 @@
 #include "core/check/view.h"
 
 struct check_type;
+struct json_node; /* base/json/tree.h */
+struct schema;	  /* check/schema.h */
 
 enum {
 	CHECKS_MAX = 100,	       /* per profile, and per job (job.schema.json) */
@@ -93,7 +95,9 @@ struct checked {
 	struct str text;
 	struct markdown_parts markdown; /* checks read a view of these; see check/view.h */
 	struct span subject, body;	/* the fields of these names, if they are parts of `text` */
-	struct evidence *evidence;	/* if NULL, built from the job spec */
+	const struct schema *schema;	/* only for schema_check; `text` is then a flat text */
+	const struct json_node *root;
+	struct evidence *evidence;	  /* if NULL, built from the job spec */
 	struct check_usage *shared_usage; /* for a field, that of the whole draft; or NULL */
 	enum derived_policy derived;
 	struct calculations calculations;

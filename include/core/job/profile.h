@@ -47,6 +47,7 @@ extern const char *const language_names[];
 struct declaration;    /* job/variables.h */
 struct field_template; /* job/output.h */
 struct input;	       /* mapping/input.h */
+struct schema;	       /* check/schema.h */
 struct send_rules;     /* job/email.h */
 struct standard_text;  /* job/standard.h */
 struct tool;	       /* loop/tool.h */
@@ -126,6 +127,7 @@ struct profile {
 	int n_constraint;
 	const struct str *field; /* names of the draft's fields; may be empty */
 	int n_field;
+	const struct schema *schema;	/* of a typed output, which has no `field`; or NULL */
 	const struct str *output_field; /* the same and the fixed fields; empty if none is fixed */
 	int n_output_field;
 	enum output_format format;	       /* see profile_is_markdown() */
@@ -173,7 +175,8 @@ enum derived_policy profile_derived_policy(const struct profile *);
 /* Whether the refiner may dispute issues and question other passages, for the critic to rule on. */
 bool profile_allows_objections(const struct profile *);
 
-/* The names of the parts of a draft: the profile's fields, or "text". Borrowed. */
+/* The names of the parts of a draft: the profile's fields, or "text", which for a typed draft is
+ * its JSON. Borrowed. */
 const struct str *profile_parts(const struct profile *, int *n);
 
 /* The names of the parts of an output: those of a draft, and the fields that a template fixes. */

@@ -105,6 +105,10 @@ struct draft draft_of_answer(const struct answer *);
 /* The reverse. It borrows from the draft. */
 struct answer answer_of_draft(const struct draft *);
 
+/* See answer_body() and fields_root(). */
+struct str draft_body(const struct draft *);
+const struct json_node *draft_root(const struct draft *);
+
 /* Counts the failures among a draft's results. */
 void draft_summarize(struct draft *);
 /* Whether the two have the same text, apart from whitespace and Unicode's composed forms. */

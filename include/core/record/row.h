@@ -168,7 +168,7 @@ struct table {
 	H(SHA, seal) \
 	H(INTEGER, n_hard_failed) H(INTEGER, n_failed) H(SMALLINT, confidence_permille) \
 	H(INTEGER, n_bytes) H(INTEGER, n_changed) H(TEXT, origin) \
-	H(TEXT, fields) /* a JSON object {NAME: [offset in body, bytes]}, or NULL */
+	H(TEXT, fields) /* a JSON object {NAME: [offset in body, bytes]}, FIELDS_TYPED or NULL */
 
 #define CRITIQUE_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, draft_no) \

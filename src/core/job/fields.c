@@ -3,9 +3,18 @@
  */
 #include "core/job/fields.h"
 
+#include "core/check/schema.h"
+
+struct str answer_body(const struct answer *answer)
+{
+	const struct json_node *root = fields_root(answer->field, answer->n_field);
+
+	return root ? root->json : answer->text;
+}
+
 struct str field_text(const struct field *f, struct str whole)
 {
-	return str_sub(whole, (size_t)f->at, (size_t)f->n);
+	return str_sub(whole, (size_t)f->at, f->node ? f->node->text.n : (size_t)f->n);
 }
 
 struct str answer_part(const struct answer *answer, struct str name)
@@ -44,7 +53,7 @@ struct answer answer_of_fields(struct arena *a, const struct str *name, int n,
 		buf_str(&all, text[0]);
 	for (int i = 0; i < n; i++) {
 		buf_puts(&all, i ? "\n\n" : "");
-		field[i] = (struct field){name[i], (int64_t)all.n, (int64_t)text[i].n};
+		field[i] = (struct field){name[i], (int64_t)all.n, (int64_t)text[i].n, NULL};
 		buf_str(&all, text[i]);
 	}
 	return (struct answer){.text = arena_take(a, &all),
@@ -53,10 +62,47 @@ struct answer answer_of_fields(struct arena *a, const struct str *name, int n,
 			       .confidence_permille = -1};
 }
 
+static struct json_tree tree_of(struct arena *a, struct str json)
+{
+	struct json_tree tree;
+	struct err err;
+
+	if (!json_tree_read(a, json, &tree, &err) &&
+	    !json_tree_read(a, json_quote(a, json), &tree, &err))
+		BUG("a quoted string is no JSON: %s", err.text);
+	return tree;
+}
+
+struct answer answer_of_tree(struct arena *a, const struct schema *schema, struct json_tree tree)
+{
+	const struct str arranged = schema ? schema_arrange(a, schema, tree.root) : tree.root->json;
+
+	if (!str_eq(arranged, tree.root->json))
+		tree = tree_of(a, arranged);
+
+	struct field *field = arena_array(a, struct field, tree.root->size);
+
+	for (int i = 0; i < tree.root->size; i++) {
+		const struct json_node *node = &tree.root[i];
+
+		field[i] = (struct field){node->path, node->span.at, node->span.n, node};
+	}
+	return (struct answer){.text = tree.text,
+			       .field = field,
+			       .n_field = tree.root->size,
+			       .confidence_permille = -1};
+}
+
+struct answer answer_of_json(struct arena *a, const struct schema *schema, struct str json)
+{
+	return answer_of_tree(a, schema, tree_of(a, json));
+}
+
 void answer_join(struct arena *a, const struct profile *profile, const struct str *text,
 		 struct answer *out)
 {
-	*out = answer_of_fields(a, profile->field, profile->n_field, text);
+	*out = profile->schema ? answer_of_json(a, profile->schema, text[0])
+			       : answer_of_fields(a, profile->field, profile->n_field, text);
 }
 
 struct str answer_spans_json(struct arena *a, const struct field *field, int n_field)
@@ -67,6 +113,8 @@ struct str answer_spans_json(struct arena *a, const struct field *field, int n_f
 
 	if (!n_field)
 		return str_c(NULL);
+	if (field->node)
+		return STR_OF(FIELDS_TYPED);
 	json_open(&o, NULL, '{');
 	for (int i = 0; i < n_field; i++) {
 		json_open(&o, field[i].name.p, '[');
@@ -81,9 +129,13 @@ struct str answer_spans_json(struct arena *a, const struct field *field, int n_f
 void answer_put(struct json_out *o, const char *text_key, const char *fields_key,
 		const struct answer *answer)
 {
-	json_put_str(o, text_key, answer->text);
+	json_put_str(o, text_key, answer_body(answer));
 	if (!answer->n_field)
 		return;
+	if (answer->field->node) {
+		json_put_raw(o, fields_key, answer_body(answer));
+		return;
+	}
 	json_open(o, fields_key, '{');
 	for (int i = 0; i < answer->n_field; i++)
 		json_put_pair(o, answer->field[i].name,

@@ -25,6 +25,16 @@ struct answer answer_of_draft(const struct draft *draft)
 			       .confidence_permille = draft->confidence_permille};
 }
 
+const struct json_node *draft_root(const struct draft *draft)
+{
+	return fields_root(draft->field, draft->n_field);
+}
+
+struct str draft_body(const struct draft *draft)
+{
+	return draft_root(draft) ? draft_root(draft)->json : draft->text;
+}
+
 void draft_summarize(struct draft *draft)
 {
 	for (int i = 0; i < draft->n_result; i++) {
@@ -38,8 +48,8 @@ void draft_summarize(struct draft *draft)
 bool draft_repeats(const struct draft *draft, const struct draft *other)
 {
 	struct arena *scratch = arena_new();
-	const bool is_equal =
-		str_eq(text_normalize(scratch, draft->text), text_normalize(scratch, other->text));
+	const bool is_equal = str_eq(text_normalize(scratch, draft_body(draft)),
+				     text_normalize(scratch, draft_body(other)));
 
 	arena_free(scratch);
 	return is_equal;

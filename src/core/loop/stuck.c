@@ -16,7 +16,7 @@ enum {
 
 bool stuck_draft(const struct history *history, const struct draft *refined)
 {
-	if (str_eq(history->draft[refined->from].text, refined->text))
+	if (str_eq(draft_body(&history->draft[refined->from]), draft_body(refined)))
 		return false; /* a repair has corrected a formula */
 	if (refined->origin != ORIGIN_refined && refined->n_hard_failed > 0)
 		return false; /* a repair may return to a date, and the reviewer is to get it */

@@ -105,6 +105,9 @@ enum dead_reason decision_read(struct arena *a, const struct record *record, str
 
 struct answer decision_stored_text(struct arena *a, struct str body, struct str fields)
 {
+	if (body.p && str_is(fields, FIELDS_TYPED))
+		return answer_of_json(a, NULL, body);
+
 	struct json *doc = json_or_null(fields);
 	struct field *field = arena_array(a, struct field, json_size(doc));
 	const struct json *span;

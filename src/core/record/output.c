@@ -13,7 +13,7 @@ const struct output *output_new(struct arena *a, const struct profile *profile,
 	output->is_emailed = profile->send != NULL;
 	output->row = (struct output_row){
 		.job_no = source->job_no,
-		.body = output->text.text,
+		.body = answer_body(&output->text),
 		.fields = answer_spans_json(a, output->text.field, output->text.n_field),
 		.figures = source->figures};
 	row_seal(&output_table, &output->row, job->salt, output->row.seal);

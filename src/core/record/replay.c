@@ -77,10 +77,13 @@ static const struct draft *restore_draft(const struct replay *r, const struct dr
 	const struct answer text =
 		decision_stored_text(r->a, arena_str(r->a, row->body), row->fields);
 	const struct journal_draft *stored = &r->journal->draft;
+	const struct profile *profile = r->history->profile;
 	const int origin = str_among(row->origin, origin_names);
 	struct draft *draft = arena_alloc(r->a, sizeof(*draft));
 
-	if (!row->body.p || origin < 0 || text.n_field != r->history->profile->n_field)
+	if (!row->body.p || origin < 0 ||
+	    (profile->schema ? !fields_root(text.field, text.n_field)
+			     : text.n_field != profile->n_field))
 		return NULL;
 	for (int i = 0; i < text.n_field; i++)
 		if (!is_inside((struct span){text.field[i].at, text.field[i].n}, text.text))

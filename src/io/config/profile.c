@@ -226,6 +226,10 @@ const struct field_row profile_rows[] = {
 	{"fields", &as_name, "Named parts of an output, such as subject and body.",
 	 PROFILE_LIST(field), .max = NAME_BYTES_MAX, .min_items = 1, .max_items = FIELDS_MAX,
 	 .is_unique = true},
+	{"output_schema", &as_schema,
+	 "JSON Schema of a typed output, in place of `fields`: a map, or the name of a JSON file "
+	 "in the profiles directory.",
+	 KEYS(profile)},
 	{"format", &as_added_choice, "Format of the output. A field named subject is always text.",
 	 PROFILE(format), .choices = output_format_names, .fallback = "text"},
 	{"template", &as_templates,

@@ -104,6 +104,7 @@ struct node *profile_write_field_texts(struct arena *a, const struct field_templ
 bool profile_check_template_lines(const struct profile *, struct str field, struct str text,
 				  int *n_field, struct err *err) MUST_CHECK;
 
+extern const struct field_type as_schema;    /* the member is the whole struct profile */
 extern const struct field_type as_templates; /* the member is the whole struct profile */
 
 /* Takes the fields that a template fixes out of `field`. The stored form already has both lists. */

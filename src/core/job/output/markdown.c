@@ -20,7 +20,7 @@ struct markdown_parts output_markdown_parts(struct arena *a, const struct profil
 					    const struct answer *draft, const struct field *field)
 {
 	const struct field only = {field ? field->name : STR_OF("text"), 0,
-				   field ? field->n : (int64_t)draft->text.n};
+				   field ? field->n : (int64_t)draft->text.n, NULL};
 	const struct field *part = field || !draft->n_field ? &only : draft->field;
 	const int n_part = part == &only ? 1 : draft->n_field;
 	struct span *span = arena_array(a, struct span, n_part);

@@ -316,6 +316,6 @@ void event_put_review(struct json_out *o, const struct ending *ending, bool with
 	if (with_content && best)
 		put_preview(o, history, best);
 	event_put_optional_int(o, "best_draft_no", ending->outcome->draft_no);
-	sha256(best ? best->text : STR_OF(""), sha);
+	sha256(best ? draft_body(best) : STR_OF(""), sha);
 	json_put_str(o, "draft_sha256", arena_hex(history->arena, sha, SHA_BYTES));
 }
