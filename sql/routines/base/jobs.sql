@@ -59,14 +59,19 @@ language sql stable strict as $$
 	where json_typeof(variables) = 'object'
 $$;
 
+-- Whether the column `fields` of a draft, a decision or an output says that its body is JSON.
+create or replace function is_typed(offsets text) returns boolean language sql immutable
+return offsets is not distinct from '{}';
+
 -- Splits the text of a draft or an output into named fields, such as subject and body. @offsets is
--- JSON that maps each field name to [byte offset, length].
+-- JSON that maps each field name to [byte offset, length]. A typed text is returned as it is, and
+-- a caller must not cast it to jsonb, which would reorder its members and rewrite its numbers.
 create or replace function split_fields(body text, offsets text)
 returns json language sql stable strict as $$
-	select json_object_agg(key, convert_from(
-		substr(convert_to(body, 'UTF8'), (value ->> 0)::int + 1, (value ->> 1)::int),
-		'UTF8'))
-	from json_each(offsets::json)
+	select case when draftmill.is_typed(offsets) then body::json else (
+		select json_object_agg(key, convert_from(substr(convert_to(body, 'UTF8'),
+			(value ->> 0)::int + 1, (value ->> 1)::int), 'UTF8'))
+		from json_each(offsets::json)) end
 $$;
 
 -- Converts the job row @j to the JSON that query_load_job() reads in C. The web UI and the sender
@@ -262,8 +267,8 @@ grant execute on routine judged_job_of, kept_cost
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine jobs_of_id to draftmill_worker, draftmill_operator;
 grant execute on routine job_json to draftmill_worker, draftmill_operator, draftmill_reviewer;
-grant execute on routine split_fields, cancellation_reason, is_canceled_or_superseded, has_passed
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine is_typed, split_fields, cancellation_reason, is_canceled_or_superseded,
+	has_passed to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 -- Anyone who queries a view needs the right to execute its functions. Users may grant our views to
 -- any role, so this function must be public.
 grant execute on routine is_erased to public;

@@ -53,6 +53,19 @@ begin
 	offsets := '{' || offsets || '}';
 end $$;
 
+-- The same for a profile with `output_schema`. The edit is either @whole, which holds JSON, or
+-- @value. A worker arranges and validates it. The returned `body` is null unless there is one JSON.
+create or replace function typed_edit(whole text, value jsonb, out body text, out offsets text)
+language plpgsql immutable as $$
+begin
+	if num_nonnulls(whole::jsonb, value) = 1 then
+		body := coalesce(whole, value::text);
+		offsets := '{}';
+	end if;
+exception when data_exception or statement_too_complex then
+	return;
+end $$;
+
 -- Returns the names of the checks that a reviewer may not override for job @number. These checks
 -- can be defined in the profile or in the job's Kafka message.
 create or replace function checks_without_override(number bigint) returns setof text
@@ -110,6 +123,7 @@ end $$;
 
 -- Checks that decision @d has what its verdict needs, such as a text for `edit` or a note for
 -- `revise`. Returns {reason, message} if the decision must be refused, and otherwise null.
+-- @field_names is null if the job is typed.
 create or replace function validate_verdict(d decision, reviewed draft, has_edit boolean,
 	field_names text[])
 returns text[] language plpgsql as $$
@@ -124,6 +138,9 @@ begin
 	return case
 	when d.verdict <> 'edit' and has_edit then
 		array['text_mismatch', 'Only the verdict edit brings a text.']
+	when d.verdict = 'edit' and d.body is null and field_names is null then
+		array['no_text',
+			'An edit needs either `fields` with the value, or `text` with its JSON.']
 	when d.verdict = 'edit' and d.body is null and field_names = '{}' then
 		array['no_text', 'An edit needs `text`, not blank, and no `fields`.']
 	when d.verdict = 'edit' and d.body is null then
@@ -215,9 +232,7 @@ begin
 	new.login := session_user;
 	new.note := nullif(note, '');
 	new.override := to_json(nullif(override, '{}'));
-	if draft_sha256 ~* '^[0-9a-f]{64}$' then
-		new.draft_sha := decode(draft_sha256, 'hex');
-	end if;
+	new.draft_sha := decode(substring(lower(draft_sha256), '^[0-9a-f]{64}$'), 'hex');
 
 	perform lock_job(new.job_no);
 	-- decision_id has no unique index, so a lock prevents concurrent duplicates. Lock only ids
@@ -230,9 +245,12 @@ begin
 	select salt, (select body::json from profile where profile_sha = job.profile_sha)
 	into job_salt, job_profile
 	from job where job_no = new.job_no;
-	field_names := array(select json_array_elements_text(job_profile -> 'fields'));
-	select body, offsets into new.body, new.fields
-	from join_edit(field_names, decide.text, fields);
+	if job_profile -> 'output_schema' is null then
+		field_names := array(select json_array_elements_text(job_profile -> 'fields'));
+		select * into new.body, new.fields from join_edit(field_names, decide.text, fields);
+	else
+		select * into new.body, new.fields from typed_edit(decide.text, fields);
+	end if;
 	new.seal := hash_of('seal', job_salt, new.draft_sha,
 		hash_field(new.body), hash_field(new.note));
 
@@ -265,9 +283,7 @@ begin
 	new.n := (select count(*) from decision where job_no = new.job_no);
 	new.at := clock_timestamp();
 	new.due_at := new.at + make_interval(secs => coalesce(
-		(select seconds from undo_window),
-		(job_profile ->> 'undo_seconds')::int,
-		30));
+		(select seconds from undo_window), (job_profile ->> 'undo_seconds')::int, 30));
 	new.hash := decision_hash(new, review_chain_head(new.job_no));
 	insert into decision values (new.*);
 	return decision_by_id(new.decision_id);
