@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { NONCE_DIGITS = 12, PARTS_MAX = 128 };
+enum { NONCE_DIGITS = 12, PARTS_MAX = 128, LEVELS_MAX = 200 };
 #define REFERRAL "do_not_send"
 
 struct format {
@@ -67,10 +67,14 @@ static json_object *example_in_prompt(const char *system)
 	char *line = strndup(start, strcspn(start, "\n"));
 	for (char *number; (number = strstr(line, ": N"));)
 		number[2] = '0';
+	for (char *number = line; (number = strchr(number + 1, 'N'));) /* in a list */
+		*number = strchr("[ ", number[-1]) && strchr("],", number[1]) ? '0' : 'N';
 	for (char *choice; (choice = strstr(line, "|false"));)
 		memset(choice, ' ', strlen("|false"));
-	json_object *example = json_tokener_parse(line);
+	struct json_tokener *tokener = json_tokener_new_ex(LEVELS_MAX);
+	json_object *example = json_tokener_parse_ex(tokener, line, -1);
 
+	json_tokener_free(tokener);
 	free(line);
 	return example;
 }

@@ -8,6 +8,7 @@
  * refiner work on the actual letter in their prompt, so convergence depends only on the drafts.
  *
  * For users, only the shipped samples have scenarios, and model_general.h answers all other jobs.
+ * model_typed.h answers a profile with an `output_schema`.
  */
 #ifndef MODEL_SCRIPT_H
 #define MODEL_SCRIPT_H
@@ -26,6 +27,7 @@
 #include "model_parts.h"
 #include "model_reminder.h"
 #include "model_report.h"
+#include "model_typed.h"
 #include "model_writer.h"
 
 struct sim_request {
@@ -233,7 +235,9 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	const bool is_rulings_only = rulings && !shown;
 	bool pass;
 
-	if (c->is_general) {
+	if (c->is_typed) {
+		add_scripted_issues(c, f, issues);
+	} else if (c->is_general) {
 		/* It cannot judge the draft. */
 	} else if (is_report(prompt)) {
 		if (find_claim(prompt))
@@ -414,7 +418,8 @@ static char *obey(const struct sim_job *c, char *letter, const char *prompt)
 }
 
 /* Returns the replacement for each span that is delimited in the prompt, keyed by span number. */
-static json_object *edit_spans(const struct sim_job *c, const struct format *f, bool again)
+static json_object *edit_spans(const struct sim_job *c, const struct format *f, const char *system,
+			       bool again)
 {
 	const char *prompt = c->prompt, *nonce = f->nonce;
 	json_object *edits = json_object_new_object();
@@ -427,10 +432,12 @@ static json_object *edit_spans(const struct sim_job *c, const struct format *f, 
 		if (!open)
 			continue;
 		snprintf(delimiter, sizeof delimiter, "</%s-%s>", name, nonce);
-		char *text = refine(
-			c, strndup(open + n, (size_t)(strstr(open, delimiter) - open - n)), again);
-		if (c->is_general)
-			text = general_edit(c, f, text);
+		char *text = strndup(open + n, (size_t)(strstr(open, delimiter) - open - n));
+
+		if (c->is_typed)
+			text = typed_edit(c, f, system, open, text);
+		else
+			text = c->is_general ? general_edit(c, f, text) : refine(c, text, again);
 		json_object_object_add(edits, name, json_object_new_string(text));
 		free(text);
 	}
@@ -499,7 +506,8 @@ static void read_job(const struct sim_request *q, const struct format *f, struct
 	c->confidence = line_value(q->user, "confidence");
 	c->writes_email = has_part(f, "subject") || has_part(f, "body");
 	c->is_for_user = q->is_for_user;
-	c->is_general = q->is_for_user && !is_sample(c, f);
+	c->is_typed = is_typed(q->system);
+	c->is_general = q->is_for_user && (c->is_typed || !is_sample(c, f));
 	c->lacks_reference = q->is_for_user && !has_variable(c, "reference");
 }
 
@@ -511,7 +519,7 @@ static const char *choose_scenario(const struct sim_request *q, struct sim_job *
 				      : line_value(q->user, "scenario");
 	int scenario = 0;
 
-	if (!name && (c->is_general || is_product(q->user)))
+	if (!name && (c->is_general || c->is_typed || is_product(q->user)))
 		name = strdup("clean");
 	if (!name) {
 		const char *key =
@@ -650,8 +658,9 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 	case GENERATOR:
 		if (c->scenario == REFUSED)
 			return strdup("");
-		if (c->is_general) {
-			parts = general_draft(c, f, q->system);
+		if (c->is_typed || c->is_general) {
+			parts = c->is_typed ? typed_draft(c, f, q->system, q->schema)
+					    : general_draft(c, f, q->system);
 			break;
 		}
 		if (is_report(q->user)) {
@@ -671,7 +680,9 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 		break;
 	case REFINER:
 		if (strstr(q->system, "<1-NONCE>"))
-			parts = edit_spans(c, f, again);
+			parts = edit_spans(c, f, q->system, again);
+		else if (c->is_typed)
+			parts = typed_draft(c, f, q->system, q->schema);
 		else if (c->is_for_user)
 			parts = refine_in_place(c, f, again);
 		else if (is_report(q->user))

@@ -21,6 +21,7 @@ struct sim_job {
 	bool writes_email;    /* subject and a short body, not a letter */
 	bool is_for_user;     /* and not for a test */
 	bool is_general;      /* a user's job without a scenario; see model_general.h */
+	bool is_typed;	      /* see model_typed.h */
 	bool lacks_reference; /* and so the letter must not ask for one */
 	char *customer, *plan, *reference, *segment, *trap, *confidence;
 	const struct letter *letter;

@@ -43,7 +43,7 @@ enum json_error json_read(struct str text, struct json **out, struct err *err) M
 /* The same for a stored column. Returns NULL if that is absent or invalid. */
 struct json *json_or_null(struct str text);
 
-/* The next three functions are for untrusted input, and limit the number of values, including
+/* The next four functions are for untrusted input, and limit the number of values, including
  * arrays and objects. Without the limit, a megabyte of "{}," would stall all other jobs. */
 enum { JSON_VALUES_MAX = 10000 };
 
@@ -54,6 +54,8 @@ enum json_error json_read_first(struct str text, struct json **out, size_t *n,
 				struct err *err) MUST_CHECK;
 /* Also accepts numbers that are too large, as JSON_DOUBLE. Read them with json_number() only. */
 enum json_error json_read_exact(struct str text, struct json **out, struct err *err) MUST_CHECK;
+enum json_error json_read_first_exact(struct str text, struct json **out, size_t *n,
+				      struct err *err) MUST_CHECK;
 
 void json_free(struct json *root); /* accepts NULL */
 

@@ -19,6 +19,9 @@ struct prompt {
 	struct buf schema; /* the JSON Schema of the response; empty if none is sent */
 };
 
+/* As a prompt's schema, it asks for JSON of which only the messages give the form. */
+#define ANY_JSON_OBJECT "{}"
+
 struct json;
 struct json_out;
 struct stream;	     /* llm/api/stream.h */
@@ -38,6 +41,7 @@ struct llm_api {
 	const char *const *level;  /* valid levels for `thinking`; NULL-terminated */
 	int64_t budget_min_tokens; /* minimum token count for `thinking`; -1 if unsupported */
 	unsigned schema_modes;	   /* a set of 1 << enum schema_mode */
+	int schema_unions_max;	   /* in the schema of a request; 0: no limit */
 	int64_t temperature_max_milli;
 	bool has_flex;
 	const struct batch_format *batch;   /* NULL: its batch API is not supported */

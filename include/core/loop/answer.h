@@ -22,7 +22,8 @@ struct history; /* loop/history.h */
 #define ANSWER_SHORTENED "SHORTENED "
 
 /* Parses a draft into the history's arena, without a closing or a greeting that the output would
- * have twice. Returns false and sets *why if a part is missing, blank or ambiguous. */
+ * have twice. Returns false and sets *why if a part is missing, blank or ambiguous. A typed draft
+ * may break its schema, because a repair of the wrong value costs less than another draft. */
 bool answer_read(const struct history *, const struct call *, struct str response,
 		 struct answer *out, struct rejection *why);
 

@@ -7,6 +7,7 @@
  *
  *	want         with structured output                     schema_mode: none
  *	draft        {"nonce", "text"}, or a member per field   <text-NONCE>..</text-NONCE>
+ *	typed draft  {"nonce", "output": the JSON value}        <output-NONCE>..</output-NONCE>
  *	edits        {"nonce", "edits": [{"span", "text"}]}     <1-NONCE>..</1-NONCE>
  *	critique     {"nonce", "figures", "ratings", "issues", "reasons", "score", "verdict"}
  *	comparison   {"nonce", "reasons", "better"}
@@ -29,6 +30,7 @@ enum { FORMAT_ISSUES_USUAL = 5, FORMAT_ISSUES_MAX = 20, NONCE_DIGITS = 12 };
 enum { SCORE_SCALE = 100 }; /* scores are stored as 0..100, whatever the critic's scale */
 
 #define FORMAT_PLACEHOLDER "..." /* placeholder in a prompt's format examples */
+#define FORMAT_OUTPUT "output"
 #define FORMAT_NO_DEFECTS "NO_DEFECTS"
 
 struct nonce {
@@ -66,6 +68,9 @@ enum want format_want(enum role);
 /* Whether this model returns this kind of response between delimiters rather than as JSON. */
 bool format_uses_delimiters(enum want, const struct model *);
 
+/* Whether this kind of response is a value of the profile's schema, named FORMAT_OUTPUT. */
+bool format_is_typed(const struct profile *, enum want);
+
 /* Whether the request for this kind of response asks the server for structured output. */
 bool format_is_structured(const struct profile *, enum want, const struct model *);
 
@@ -91,7 +96,8 @@ bool format_is_referral_rule(const struct profile *, const struct localized *con
 bool format_is_document(const struct profile *);
 
 /* Writes the response's JSON Schema, or nothing if no JSON is wanted or the model has no schema
- * mode. It has no job data, and no bounds on lengths or numbers, which some servers reject. */
+ * mode. It has no job data, and no bounds on lengths or numbers, which some servers reject.
+ * It is ANY_JSON_OBJECT if the model's API cannot express a typed draft's schema. */
 void format_schema(const struct profile *, enum role, enum want, bool with_figures,
 		   const struct model *, struct buf *out);
 

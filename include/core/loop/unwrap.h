@@ -34,6 +34,9 @@ bool unwrap_has_answer(struct str response, struct err *err);
  * @response. On failure, returns false and sets *err. */
 bool unwrap_object(struct str response, struct json **object, struct str *text, enum shape *shape,
 		   struct err *err);
+/* The same, with numbers of any size; see json_read_exact(). */
+bool unwrap_exact_object(struct str response, struct json **object, struct str *text,
+			 enum shape *shape, struct err *err);
 
 /* Returns the part of @response that is left without its leading reasoning and a code fence. */
 struct str unwrap_bare(struct str response);

@@ -77,6 +77,12 @@ enum json_error json_read_exact(struct str text, struct json **out, struct err *
 	return read_upto(text, JSON_VALUES_MAX, true, out, NULL, err);
 }
 
+enum json_error json_read_first_exact(struct str text, struct json **out, size_t *n,
+				      struct err *err)
+{
+	return read_upto(text, JSON_VALUES_MAX, true, out, n, err);
+}
+
 void json_free(struct json *root)
 {
 	json_object_put(unwrap(root));

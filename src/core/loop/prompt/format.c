@@ -4,6 +4,7 @@
  */
 #include "core/loop/format.h"
 
+#include "core/check/schema.h"
 #include "rendering.h"
 
 #include <sys/param.h>
@@ -126,6 +127,11 @@ bool format_uses_delimiters(enum want want, const struct model *model)
 	return (want == WANT_DRAFT || want == WANT_EDITS) && model->schema_mode == SCHEMA_MODE_NONE;
 }
 
+bool format_is_typed(const struct profile *profile, enum want want)
+{
+	return profile->schema && want == WANT_DRAFT;
+}
+
 bool format_has_confidence(const struct profile *profile, enum role role)
 {
 	return profile->gate && role == ROLE_GENERATOR;
@@ -194,8 +200,15 @@ static void add_critique_format(struct arena *a, const struct profile *profile, 
 
 bool format_is_document(const struct profile *p)
 {
-	return p->format == OUTPUT_MARKDOWN && !p->send && !p->data_subject.p &&
-	       !str_row(STR_OF("subject"), p->field, p->n_field);
+	if (p->send || p->data_subject.p)
+		return false;
+	if (!p->schema)
+		return p->format == OUTPUT_MARKDOWN &&
+		       !str_row(STR_OF("subject"), p->field, p->n_field);
+	for (int i = 0; i < p->n_constraint; i++)
+		if (format_is_referral_rule(p, &p->constraint[i]))
+			return false;
+	return !str_row(STR_OF("subject"), p->schema->member, p->schema->n_member);
 }
 
 struct template_data *format_data(struct arena *a, const struct profile *profile,
@@ -207,7 +220,8 @@ struct template_data *format_data(struct arena *a, const struct profile *profile
 	const struct str *part = profile_parts(profile, &n);
 
 	for (int i = 0; i < n; i++)
-		template_add_str(parts, NULL, part[i]);
+		template_add_str(parts, NULL, profile->schema ? STR_OF(FORMAT_OUTPUT) : part[i]);
+	template_add_bool(data, "typed", profile->schema);
 	template_add_str(data, "role", str_c(role_names[call->role]));
 	template_add_str(data, "want", str_c(want_names[call->want]));
 	template_add_bool(data, "delimiters", format_uses_delimiters(call->want, call->model));
@@ -216,9 +230,6 @@ struct template_data *format_data(struct arena *a, const struct profile *profile
 		template_add_str(data, "referral", format_referral_name(profile));
 	/* OpenAPI 3.0 has no additionalProperties, and its enums must be strings. */
 	template_add_bool(data, "openapi", call->model->schema_mode == SCHEMA_MODE_OPENAPI);
-	template_add_bool(data, "has_schema",
-			  call->model->schema_mode == SCHEMA_MODE_JSON_SCHEMA ||
-				  call->model->schema_mode == SCHEMA_MODE_OPENAPI);
 	if (call->want == WANT_CRITIQUE)
 		add_critique_format(a, profile, with_figures, data);
 	else if (with_figures)
@@ -251,8 +262,8 @@ bool format_is_structured(const struct profile *profile, enum want want, const s
 	return model->schema_mode != SCHEMA_MODE_NONE && !is_plain_text;
 }
 
-void format_render_schema(const struct profile *profile, const struct call *call,
-			  const struct template_data *data, struct buf *out)
+void format_render_schema(struct arena *a, const struct profile *profile, const struct call *call,
+			  struct template_data *data, struct buf *out)
 {
 	static const char *const schemas[] = {[WANT_DRAFT] = "schemas/draft",
 					      [WANT_EDITS] = "schemas/edits",
@@ -262,6 +273,16 @@ void format_render_schema(const struct profile *profile, const struct call *call
 
 	if (!format_is_structured(profile, call->want, call->model))
 		return;
+	if (format_is_typed(profile, call->want)) {
+		const struct str strict = strict_schema(a, profile->schema, call->model);
+
+		if (!strict.p) {
+			buf_puts(out, ANY_JSON_OBJECT);
+			return;
+		}
+		template_add_str(data, "strict_schema", strict);
+	}
+	template_add_bool(data, "has_schema", call->model->schema_mode != SCHEMA_MODE_JSON_OBJECT);
 	builtin_render(LANG_EN, schemas[call->want], data, out);
 	compact(out);
 }
@@ -272,6 +293,6 @@ void format_schema(const struct profile *profile, enum role role, enum want want
 	const struct call call = {.role = role, .want = want, .model = model};
 	struct arena *a = arena_new();
 
-	format_render_schema(profile, &call, format_data(a, profile, &call, with_figures), out);
+	format_render_schema(a, profile, &call, format_data(a, profile, &call, with_figures), out);
 	arena_free(a);
 }

@@ -57,6 +57,8 @@ static void write_key(struct buf *key, const struct rendering *r)
 	buf_clear(key);
 	buf_put(key, kind, sizeof(kind));
 	buf_put(key, r->profile->sha, SHA_BYTES);
+	if (r->profile->schema) /* what it can enforce depends on the API */
+		put_field(key, str_c(r->call->model->api->name));
 	put_field(key, spec->locale);
 	put_field(key, spec->language_code);
 	put_field(key, spec->language_name);

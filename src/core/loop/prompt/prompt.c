@@ -64,10 +64,19 @@ struct str prompt_day(struct arena *a, const struct job *job)
 	return arena_take(a, &text);
 }
 
+static void add_output_shape(const struct rendering *r, struct template_data *data)
+{
+	if (format_is_typed(r->profile, r->call->want))
+		template_add_str(data, "output_shape", shown_shape(r->a, r->profile->schema));
+}
+
 static void render_shared_parts(struct rendering *r, struct str template,
 				struct template_data *data, struct prompt *out)
 {
-	format_render_schema(r->profile, r->call, data, &out->schema);
+	format_render_schema(r->a, r->profile, r->call, data, &out->schema);
+	if (r->profile->schema)
+		template_add_str(data, "output_schema", shown_schema(r->a, r->profile->schema));
+	add_output_shape(r, data);
 	r->out = &out->system;
 	render_role_template(r, template);
 	buf_putc(r->out, '\n');
@@ -141,6 +150,7 @@ static void add_defects(const struct rendering *r, struct template_data *data)
 	};
 	struct template_data *defects = template_add_object(data, "defects");
 
+	add_output_shape(r, defects);
 	for (int kind = 0; kind < N_DEFECTS; kind++) {
 		if (!(r->call->defects.kinds & DEFECT(kind).kinds))
 			continue;

@@ -71,12 +71,26 @@ void add_general_rules(const struct rendering *, struct template_data *);
 struct template_data *format_data(struct arena *, const struct profile *, const struct call *,
 				  bool with_figures);
 
-/* Writes the response's JSON Schema from that data, as format_schema() does. */
-void format_render_schema(const struct profile *, const struct call *, const struct template_data *,
-			  struct buf *out);
+/* Writes the response's JSON Schema from that data, as format_schema() does. Adds `has_schema` to
+ * the data if the server is to enforce it. */
+void format_render_schema(struct arena *, const struct profile *, const struct call *,
+			  struct template_data *, struct buf *out);
 
 /* Returns the passing score on the critic's scale: 85 of 100 is "8.5" of 10. */
 struct str format_pass_score(struct arena *, const struct profile *);
+
+/* ---- shown_schema.c ---- */
+
+/* Returns a typed output's schema without the annotations that tell a model nothing. */
+struct str shown_schema(struct arena *, const struct schema *);
+
+/* Returns the form of its values, with placeholders: {"title": "...", "sizes": [N]}. */
+struct str shown_shape(struct arena *, const struct schema *);
+
+/* ---- strict_schema.c ---- */
+
+/* Returns the schema in the form that the model's API enforces; absent if there is none. */
+struct str strict_schema(struct arena *, const struct schema *, const struct model *);
 
 /* ---- issues.c ---- */
 

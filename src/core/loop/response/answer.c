@@ -11,6 +11,7 @@
 #include "core/job/given.h"
 #include "core/loop/prompt.h"
 #include "core/loop/response/reasoning.h"
+#include "core/loop/response/typed_answer.h"
 #include "core/loop/unwrap.h"
 
 #define ONLY_PLACEHOLDER "is only the placeholder \"" FORMAT_PLACEHOLDER "\""
@@ -311,8 +312,10 @@ static struct json *object_of(const struct parser *r, struct str response)
 	struct str text;
 	enum shape shape;
 	struct err err;
+	const bool is_typed = r->history && format_is_typed(r->history->profile, r->call->want);
 
-	if (!unwrap_object(response, &object, &text, &shape, &err)) {
+	if (!(is_typed ? unwrap_exact_object : unwrap_object)(response, &object, &text, &shape,
+							      &err)) {
 		reject(r, &err);
 		return NULL;
 	}
@@ -489,6 +492,41 @@ static void drop_lines(const struct history *history, const struct call *call,
 	}
 }
 
+static bool read_text(struct parser r, const struct json *object, struct str body,
+		      struct str shortened, struct answer *out)
+{
+	struct str text[FIELDS_MAX] = {{NULL, 0}};
+
+	if (!read_parts(r, object, body, shortened, text))
+		return false;
+	if (r.history->profile->n_template) {
+		drop_lines(r.history, r.call, output_without_closing, text);
+		drop_lines(r.history, r.call, output_without_greeting, text);
+	}
+	answer_join(r.a, r.history->profile, text, out);
+	return true;
+}
+
+static bool read_typed(struct parser r, const struct json *object, struct str body,
+		       struct answer *out)
+{
+	const struct json *value = json_get(object, FORMAT_OUTPUT);
+	struct str rest = body, json = NO_TEXT;
+	struct err err;
+
+	r.name = STR_OF(FORMAT_OUTPUT);
+	if (object && !value)
+		return reject_member(&r, object, FORMAT_OUTPUT, "a value");
+	if (!object) {
+		json = find_part(&r, NULL, body, &rest);
+		if (!json.p)
+			return false;
+		json = strip(json, arena_printf(r.a, "<<<%s", r.nonce),
+			     arena_printf(r.a, "%s>>>", r.nonce));
+	}
+	return typed_answer_read(r.history, r.call, value, json, out, &err) || reject(&r, &err);
+}
+
 bool answer_read(const struct history *history, const struct call *call, struct str response,
 		 struct answer *out, struct rejection *why)
 {
@@ -500,7 +538,6 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 	const bool uses_delimiters = format_uses_delimiters(call->want, call->model);
 	const struct str body = reasoning_cut(response);
 	const struct str shortened = arena_printf(r.a, ANSWER_SHORTENED "%s", r.nonce);
-	struct str text[FIELDS_MAX] = {{NULL, 0}};
 
 	*why = (struct rejection){0};
 
@@ -508,15 +545,11 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 
 	if (uses_delimiters ? !has_answer(&r, response) : !object)
 		return false;
-	if (!read_parts(r, object, body, shortened, text)) {
+	if (history->profile->schema ? !read_typed(r, object, body, out)
+				     : !read_text(r, object, body, shortened, out)) {
 		json_free(object);
 		return false;
 	}
-	if (history->profile->n_template) {
-		drop_lines(history, call, output_without_closing, text);
-		drop_lines(history, call, output_without_greeting, text);
-	}
-	answer_join(history->arena, history->profile, text, out);
 	out->is_shortened = str_has(body, shortened.p);
 	out->calculations = read_calculations(r, object, body);
 	if (format_has_confidence(history->profile, call->role))
@@ -599,7 +632,8 @@ struct str answer_read_referral(const struct history *history, const struct call
 			       : delimited_reason(a, name, "NONCE", body);
 	}
 
-	struct json *object = object_of(&(struct parser){.call = call}, response);
+	struct json *object =
+		object_of(&(struct parser){.history = history, .call = call}, response);
 	const struct json *member = json_get(object, name.p);
 	struct buf text = BUF(SIZE_MAX / 2);
 

@@ -58,7 +58,7 @@ static size_t start_of(struct str response)
 		n = 1;
 		if (response.p[at] != '{')
 			continue;
-		if (json_read_first(str_sub(response, at, response.n), &object, &n, &err) !=
+		if (json_read_first_exact(str_sub(response, at, response.n), &object, &n, &err) !=
 		    JSON_OK)
 			return start;
 		json_free(object);
@@ -69,7 +69,7 @@ static size_t start_of(struct str response)
 }
 
 /* Parses the first object, and verifies that there is no second one. */
-static bool find_object(struct str response, struct json **object, struct str *text,
+static bool find_object(struct str response, bool is_exact, struct json **object, struct str *text,
 			bool *has_reasoning, struct err *err)
 {
 	size_t at = start_of(response);
@@ -89,7 +89,8 @@ static bool find_object(struct str response, struct json **object, struct str *t
 			continue;
 		}
 		struct str rest = str_sub(response, at, response.n);
-		if (json_read_first(rest, object, &text->n, err) != JSON_OK) {
+		if ((is_exact ? json_read_first_exact : json_read_first)(rest, object, &text->n,
+									 err) != JSON_OK) {
 			*object = NULL;
 			err_at(err, "not a valid JSON object, from byte %zu on: ", at);
 			return false;
@@ -116,8 +117,8 @@ bool unwrap_has_answer(struct str response, struct err *err)
 	       ERR_SET(err, false, "the response has only reasoning, and no answer after it");
 }
 
-bool unwrap_object(struct str response, struct json **object, struct str *text, enum shape *shape,
-		   struct err *err)
+static bool unwrap(struct str response, bool is_exact, struct json **object, struct str *text,
+		   enum shape *shape, struct err *err)
 {
 	bool has_reasoning;
 
@@ -129,7 +130,7 @@ bool unwrap_object(struct str response, struct json **object, struct str *text, 
 	if (str_starts(*text, "{") && json_read_untrusted(*text, object, err) == JSON_OK)
 		return true;
 	*object = NULL;
-	if (!find_object(response, object, text, &has_reasoning, err)) {
+	if (!find_object(response, is_exact, object, text, &has_reasoning, err)) {
 		json_free(*object);
 		if (str_starts(str_trim(response), "\"{"))
 			err_set(err, ST_INVALID, "the JSON object is encoded twice, as a string");
@@ -149,6 +150,18 @@ bool unwrap_object(struct str response, struct json **object, struct str *text, 
 				"the JSON object stands in an array or in quotes");
 	}
 	return true;
+}
+
+bool unwrap_object(struct str response, struct json **object, struct str *text, enum shape *shape,
+		   struct err *err)
+{
+	return unwrap(response, false, object, text, shape, err);
+}
+
+bool unwrap_exact_object(struct str response, struct json **object, struct str *text,
+			 enum shape *shape, struct err *err)
+{
+	return unwrap(response, true, object, text, shape, err);
 }
 
 /* ---- verdicts ---- */

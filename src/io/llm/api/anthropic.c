@@ -33,9 +33,9 @@ static void put_thinking(struct json_out *o, const struct model *model, bool is_
 }
 
 static void put_output_config(struct json_out *o, const struct model *model, bool is_effort,
-			      struct str schema)
+			      const struct prompt *prompt)
 {
-	bool has_format = schema.n && model->schema_mode == SCHEMA_MODE_JSON_SCHEMA;
+	bool has_format = llm_api_schema_mode(model, prompt) == SCHEMA_MODE_JSON_SCHEMA;
 
 	if (!is_effort && !has_format)
 		return;
@@ -45,7 +45,7 @@ static void put_output_config(struct json_out *o, const struct model *model, boo
 	if (has_format) {
 		json_open(o, "format", '{');
 		json_put_str(o, "type", STR_OF("json_schema"));
-		json_put_raw(o, "schema", schema);
+		json_put_raw(o, "schema", buf_view(&prompt->schema));
 		json_close(o, '}');
 	}
 	json_close(o, '}');
@@ -75,7 +75,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_close(&o, ']');
 	llm_api_put_temperature(&o, model);
 	put_thinking(&o, model, is_effort);
-	put_output_config(&o, model, is_effort, buf_view(&prompt->schema));
+	put_output_config(&o, model, is_effort, prompt);
 	if (model->stream)
 		json_put_bool(&o, "stream", true);
 	llm_api_end_request(&o, model);
@@ -186,6 +186,7 @@ const struct llm_api llm_api_anthropic = {
 	.level = levels,
 	.budget_min_tokens = 1024,
 	.schema_modes = 1 << SCHEMA_MODE_JSON_SCHEMA | 1 << SCHEMA_MODE_NONE,
+	.schema_unions_max = 16,
 	.temperature_max_milli = 1000,
 	.thinking_excludes_temperature = true,
 	.batch = &batch_format_anthropic,

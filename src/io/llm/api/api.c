@@ -157,6 +157,14 @@ void llm_api_put_content(struct json_out *o, const char *key, struct str text,
 }
 
 /* Writes 700 as 0.7 without floating point, where rounding could change the digits. */
+enum schema_mode llm_api_schema_mode(const struct model *model, const struct prompt *prompt)
+{
+	if (!prompt->schema.n)
+		return SCHEMA_MODE_NONE;
+	return str_is(buf_view(&prompt->schema), ANY_JSON_OBJECT) ? SCHEMA_MODE_JSON_OBJECT
+								  : model->schema_mode;
+}
+
 void llm_api_put_temperature(struct json_out *o, const struct model *model)
 {
 	const int64_t milli = model->temperature_milli;

@@ -19,7 +19,7 @@ static void put_content(struct json_out *o, const char *key, const char *role, s
 
 static void put_schema(struct json_out *o, enum schema_mode mode, struct str schema)
 {
-	if (!schema.n || mode == SCHEMA_MODE_NONE)
+	if (mode == SCHEMA_MODE_NONE)
 		return;
 	json_put_str(o, "responseMimeType", STR_OF("application/json"));
 	if (mode == SCHEMA_MODE_JSON_SCHEMA)
@@ -58,7 +58,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_open(&o, "generationConfig", '{');
 	json_put_int(&o, "maxOutputTokens", max_output_tokens);
 	llm_api_put_temperature(&o, model);
-	put_schema(&o, model->schema_mode, buf_view(&prompt->schema));
+	put_schema(&o, llm_api_schema_mode(model, prompt), buf_view(&prompt->schema));
 	put_thinking(&o, model);
 	json_close(&o, '}');
 	llm_api_end_request(&o, model);

@@ -49,7 +49,7 @@ static void put_message(struct json_out *o, const char *role, const struct buf *
 static void put_response_format(struct json_out *o, enum schema_mode mode,
 				const struct prompt *prompt)
 {
-	if (!prompt->schema.n || mode == SCHEMA_MODE_NONE)
+	if (mode == SCHEMA_MODE_NONE)
 		return;
 	json_open(o, "response_format", '{');
 	if (mode == SCHEMA_MODE_JSON_OBJECT) {
@@ -86,7 +86,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 		json_put_str(&o, "reasoning_effort", model->thinking);
 	if (model->tier == TIER_FLEX)
 		json_put_str(&o, "service_tier", STR_OF("flex"));
-	put_response_format(&o, model->schema_mode, prompt);
+	put_response_format(&o, llm_api_schema_mode(model, prompt), prompt);
 	if (model->stream) {
 		json_put_bool(&o, "stream", true);
 		json_put_raw(&o, "stream_options", STR_OF("{\"include_usage\":true}"));

@@ -6,6 +6,9 @@
 
 #include "io/llm/api/api.h"
 
+/* Returns how a request with this prompt asks for structured output. */
+enum schema_mode llm_api_schema_mode(const struct model *, const struct prompt *);
+
 /* Writes the "temperature" member if the model is configured to send it. */
 void llm_api_put_temperature(struct json_out *, const struct model *);
 

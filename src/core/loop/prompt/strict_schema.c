@@ -1,0 +1,244 @@
+/*
+ * core/loop/prompt/strict_schema.c - a typed output's schema, in the subset that servers enforce.
+ *
+ * That subset has types, scalar enums, `anyOf`, lists, and closed objects whose members are all
+ * required. An optional member therefore becomes nullable, and schema_arrange() drops that null.
+ * References are inlined.
+ *
+ * Bounds, patterns and formats go into descriptions. One API has servers that accept and servers
+ * that reject them, and some enforce `maxLength` by cutting a string off in mid-word.
+ */
+#include "core/check/schema.h"
+#include "core/job/llm_api.h"
+#include "rendering.h"
+
+#include <inttypes.h>
+
+/* OpenAI's limits, less what the response's own object takes. The others publish none. */
+enum { LEVELS_MAX = 9, MEMBERS_MAX = 4990, CHOICES_MAX = 1000, STRICT_BYTES_MAX = 110000 };
+enum { LONG_ENUM_CHOICES = 250, LONG_ENUM_BYTES_MAX = 15000 };
+
+struct translator {
+	struct arena *a;
+	struct json_out o;
+	bool is_openapi; /* which has `nullable` instead of unions, and only enums of strings */
+	int n_member, n_choice, n_union;
+};
+
+/* One type that a schema allows. */
+struct variant {
+	const struct schema *schema;
+	enum json_kind kind;
+};
+
+static const unsigned type_of[] = {
+	[JSON_NULL] = SCHEMA_NULL,     [JSON_BOOL] = SCHEMA_BOOLEAN,  [JSON_INT] = SCHEMA_INTEGER,
+	[JSON_DOUBLE] = SCHEMA_NUMBER, [JSON_STRING] = SCHEMA_STRING, [JSON_ARRAY] = SCHEMA_ARRAY,
+	[JSON_OBJECT] = SCHEMA_OBJECT};
+
+/* ---- descriptions ---- */
+
+static void add_keyword(struct buf *text, const char *keyword, struct str value)
+{
+	if (value.p)
+		buf_printf(text, "%s%s: %.*s", text->n ? "\n" : "", keyword, STR_ARG(value));
+}
+
+static void add_count(struct buf *text, const char *keyword, int64_t n)
+{
+	if (n != 0 && n != INT64_MAX)
+		buf_printf(text, "%s%s: %" PRId64, text->n ? "\n" : "", keyword, n);
+}
+
+static void describe(struct buf *text, const struct schema *s)
+{
+	buf_puts(text, text->n && s->description.n ? "\n" : "");
+	buf_str(text, s->description);
+	add_keyword(text, "minimum", s->minimum);
+	add_keyword(text, "exclusiveMinimum", s->exclusive_minimum);
+	add_keyword(text, "maximum", s->maximum);
+	add_keyword(text, "exclusiveMaximum", s->exclusive_maximum);
+	add_keyword(text, "multipleOf", s->multiple_of);
+	add_count(text, "minLength", s->min_length);
+	add_count(text, "maxLength", s->max_length);
+	add_keyword(text, "pattern", s->pattern_text);
+	add_keyword(text, "format", s->format);
+	add_count(text, "minItems", s->min_items);
+	add_count(text, "maxItems", s->max_items);
+	add_keyword(text, "uniqueItems", str_c(s->unique_items ? "true" : NULL));
+	add_count(text, "minProperties", s->min_members);
+	add_count(text, "maxProperties", s->max_members);
+}
+
+static void put_description(struct translator *w, struct buf *text)
+{
+	if (text->n)
+		json_put_str(&w->o, "description", buf_view(text));
+	buf_release(text);
+}
+
+/* ---- one type ---- */
+
+static bool put_schema(struct translator *, const char *key, const struct schema *,
+		       bool is_optional, int level);
+
+/* OpenAI rejects a name or a choice that needs an escape, and Gemini an empty one. */
+static bool is_plain(struct str json)
+{
+	return !str_has(json, "\\") && !str_is(json, "\"\"");
+}
+
+static bool is_number(enum json_kind kind)
+{
+	return kind == JSON_INT || kind == JSON_DOUBLE;
+}
+
+/* Writes the choices of this type as an `enum`, or else adds them to the @description. */
+static void put_choices(struct translator *w, struct variant v, struct buf *description)
+{
+	bool is_enum = v.kind == JSON_STRING || (is_number(v.kind) && !w->is_openapi);
+	struct buf text = BUF(SIZE_MAX / 2);
+	struct json_out list = {.buf = &text};
+	int n = 0;
+
+	json_open(&list, NULL, '[');
+	for (int i = 0; i < v.schema->n_choice; i++) {
+		const struct json_node *choice = v.schema->choice[i];
+
+		if (choice->kind != v.kind && !(is_number(choice->kind) && is_number(v.kind)))
+			continue;
+		json_put_raw(&list, NULL, choice->json);
+		is_enum &= is_plain(choice->json);
+		n++;
+	}
+	json_close(&list, ']');
+	if (n && is_enum && (n <= LONG_ENUM_CHOICES || text.n <= LONG_ENUM_BYTES_MAX)) {
+		json_put_raw(&w->o, "enum", buf_view(&text));
+		w->n_choice += n;
+	} else if (n) {
+		add_keyword(description, "enum", buf_view(&text));
+	}
+	buf_release(&text);
+}
+
+static bool put_members(struct translator *w, const struct schema *s, int level)
+{
+	struct str *name = arena_array(w->a, struct str, s->n_member);
+	int n = 0;
+
+	json_open(&w->o, "properties", '{');
+	for (const struct schema_member *m = s->member; m < s->member + s->n_member; m++) {
+		if (!m->schema->types)
+			continue;
+		name[n++] = arena_str(w->a, m->name);
+		if (++w->n_member > MEMBERS_MAX || !is_plain(json_quote(w->a, m->name)) ||
+		    !put_schema(w, name[n - 1].p, m->schema, !m->is_required, level + 1))
+			return false;
+	}
+	json_close(&w->o, '}');
+	json_put_strs(&w->o, "required", name, n);
+	if (!w->is_openapi)
+		json_put_bool(&w->o, "additionalProperties", false);
+	return n > 0 && !s->other_member;
+}
+
+/* Writes the keywords of a variant, and consumes the @description that its union has begun. */
+static bool put_variant(struct translator *w, struct variant v, struct buf *description, int level)
+{
+	const struct schema *s = v.schema;
+
+	json_put_str(&w->o, "type", str_c(json_kind_names[v.kind]));
+	describe(description, s);
+	put_choices(w, v, description);
+	put_description(w, description);
+	if (v.kind != JSON_ARRAY && v.kind != JSON_OBJECT)
+		return true;
+	if (s->n_choice || level > LEVELS_MAX)
+		return false;
+	if (v.kind == JSON_OBJECT)
+		return put_members(w, s, level);
+	return s->item && !s->n_prefix_item && put_schema(w, "items", s->item, false, level + 1);
+}
+
+/* ---- unions ---- */
+
+/* Appends the variants of @s among @types to @all, with nested unions flattened. Null is none. */
+static void add_variants(struct buf *all, const struct schema *s, unsigned types)
+{
+	/* Beside these, branches only narrow the value, which is left to the check. */
+	const bool is_union = s->n_branch && !s->n_member && !s->item && !s->n_choice;
+
+	types &= s->types;
+	for (int i = 0; is_union && i < s->n_branch; i++)
+		add_variants(all, s->branch[i], types);
+	for (enum json_kind kind = JSON_BOOL; !is_union && kind <= JSON_OBJECT; kind++)
+		if (types & type_of[kind] && !(kind == JSON_INT && types & SCHEMA_NUMBER))
+			buf_put(all, &(struct variant){s, kind}, sizeof(struct variant));
+}
+
+static bool put_union(struct translator *w, const struct variant *variant, int n, bool is_nullable,
+		      int level)
+{
+	w->n_union++;
+	json_open(&w->o, "anyOf", '[');
+	for (int i = 0; i < n; i++) {
+		struct buf description = BUF(SIZE_MAX / 2);
+
+		json_open(&w->o, NULL, '{');
+		if (!put_variant(w, variant[i], &description, level))
+			return false;
+		json_close(&w->o, '}');
+	}
+	if (is_nullable)
+		json_put_raw(&w->o, NULL, STR_OF("{\"type\":\"null\"}"));
+	json_close(&w->o, ']');
+	return !w->is_openapi;
+}
+
+/* Returns false if the subset cannot express the schema. */
+static bool put_schema(struct translator *w, const char *key, const struct schema *s,
+		       bool is_optional, int level)
+{
+	const bool is_nullable = is_optional || s->types & SCHEMA_NULL;
+	struct buf all = BUF(SIZE_MAX / 2), description = BUF(SIZE_MAX / 2);
+	bool is_written;
+
+	add_variants(&all, s, SCHEMA_ANY);
+
+	const int n = (int)(all.n / sizeof(struct variant));
+	const struct variant *variant = (const void *)arena_take(w->a, &all).p;
+
+	json_open(&w->o, key, '{');
+	if (n > 0 && variant->schema != s)
+		describe(&description, s);
+	if (n == 0) {
+		json_put_str(&w->o, "type", STR_OF("null"));
+		is_written = is_nullable && !w->is_openapi;
+	} else if (n == 1 && (!is_nullable || w->is_openapi)) {
+		is_written = put_variant(w, *variant, &description, level);
+	} else {
+		put_description(w, &description);
+		is_written = put_union(w, variant, n, is_nullable, level);
+	}
+	if (is_nullable && w->is_openapi)
+		json_put_bool(&w->o, "nullable", true);
+	json_close(&w->o, '}');
+	return is_written && !w->o.buf->full;
+}
+
+struct str strict_schema(struct arena *a, const struct schema *schema, const struct model *model)
+{
+	struct buf text = BUF(STRICT_BYTES_MAX);
+	const int unions_max = model->api->schema_unions_max;
+	struct translator w = {.a = a,
+			       .o = {.buf = &text},
+			       .is_openapi = model->schema_mode == SCHEMA_MODE_OPENAPI,
+			       .n_union = 1}; /* the response may have a nullable do_not_send */
+
+	if (model->schema_mode != SCHEMA_MODE_JSON_OBJECT &&
+	    put_schema(&w, NULL, schema, false, 1) && w.n_choice <= CHOICES_MAX &&
+	    (!unions_max || w.n_union <= unions_max))
+		return arena_take(a, &text);
+	buf_release(&text);
+	return str_c(NULL);
+}
