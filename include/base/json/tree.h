@@ -45,6 +45,9 @@ bool json_tree_of(struct arena *a, const struct json *value, struct json_tree *o
 /* The same for untrusted text, which is read with json_read_exact(). */
 bool json_tree_read(struct arena *a, struct str json, struct json_tree *out,
 		    struct err *err) MUST_CHECK;
+/* The same with another limit, for a schema, which is deeper than its values. */
+bool json_tree_read_deep(struct arena *a, struct str json, int depth_max, struct json_tree *out,
+			 struct err *err) MUST_CHECK;
 
 static inline bool json_node_is_container(const struct json_node *node)
 {

@@ -28,6 +28,11 @@ enum regex_result { REGEX_NOT_FOUND, REGEX_FOUND, REGEX_UNDECIDED };
 enum status regex_compile(struct arena *a, struct str pattern, struct regex *out,
 			  struct err *err) MUST_CHECK;
 
+/* The same in the dialect of JavaScript, where \d, \w and \b know only ASCII, and $ does not match
+ * before a final line break. */
+enum status regex_compile_ecma(struct arena *a, struct str pattern, struct regex *out,
+			       struct err *err) MUST_CHECK;
+
 /*
  * Finds the first match at or after byte @from of @text, which must be valid UTF-8. Subtracts the
  * cost from *work_left. REGEX_UNDECIDED: that was not enough, or PCRE2 hit a limit; see @why.

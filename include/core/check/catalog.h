@@ -26,6 +26,10 @@
 	X(visible_markdown) X(visible_html) X(subject_line_break) X(encoded_subject)               \
 	X(visible_escape) X(invisible_character) X(look_alike)                                     \
 	X(subject_in_body) X(label_in_subject)                                                     \
+	/* how a value breaks its schema */                                                        \
+	X(wrong_value) X(missing_member) X(undeclared_member) X(surplus_value)                     \
+	X(too_few_values) X(duplicate_item) X(short_string) X(long_string) X(wrong_format)         \
+	X(unmatched_pattern) X(wrong_number) X(extreme_number) X(ambiguous_value)                  \
 	/* why a check is skipped */                                                               \
 	X(japanese_only) X(english_and_japanese_only) X(too_short_to_judge)                        \
 	X(unknown_language) X(unknown_script) X(too_many_quotations)                               \

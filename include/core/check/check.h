@@ -29,6 +29,7 @@ enum {
 	CHECK_DETAIL_BYTES_MAX = 1000, /* a longer detail is truncated and ends in "..." */
 	CHECK_SPANS_MAX = 32,	       /* per failed check */
 	CHECK_MESSAGES_MAX = 9,	       /* likewise */
+	CHECK_FINDINGS_MAX = 100,      /* likewise */
 };
 
 /* A check is immutable, and is owned by the arena that it was parsed into. */
@@ -53,6 +54,12 @@ struct check {
 enum check_status { CHECK_PASSED, CHECK_FAILED, CHECK_SKIPPED };
 extern const char *const check_status_names[]; /* NULL at the end */
 
+/* A message that concerns exactly one span. */
+struct finding {
+	struct span span;
+	struct check_message message;
+};
+
 struct check_result {
 	const struct check *check;
 	enum check_status status;
@@ -67,6 +74,8 @@ struct check_result {
 
 	struct span *span; /* of a local failure, in order; the first is at and n */
 	int n_span;
+	struct finding *finding; /* of a type that has its own messages for each span; not stored */
+	int n_finding;
 
 	struct figures figures;	  /* set by `grounding`, whether it passes or not */
 	bool only_unproven_dates; /* it fails only on dates that no formula proves; not stored */
@@ -248,6 +257,9 @@ int64_t check_distance(const struct check_result *);
 
 /* Returns what reviewers are told about a failed result of check_run(), allocated in @a. */
 struct str check_explain(struct arena *a, const struct check_result *, enum language);
+
+/* The same for its @i-th span alone. It is absent unless the result has findings. */
+struct str check_explain_span(struct arena *a, const struct check_result *, int i, enum language);
 
 /* Writes a result's members into an open JSON object, for the audit trail and for events. */
 void check_put(const struct check_result *, bool with_detail, struct json_out *);

@@ -10,6 +10,15 @@
 
 #include "base/json/tree.h"
 #include "base/text/regex.h"
+#include "core/check/catalog.h"
+
+enum {
+	SCHEMA_BYTES_MAX = 1 << 20, /* as it is written, and its texts with references expanded */
+	SCHEMA_PARTS_MAX = 10000,   /* subschemas, with references expanded */
+	SCHEMA_NESTING_MAX = 128,   /* of the schema itself; values have JSON_TREE_DEPTH_MAX */
+	SCHEMA_DIGITS_MAX = 400,    /* the length of any number, and the size of its exponent */
+	SCHEMA_VIOLATIONS_MAX = 100 /* that are listed */
+};
 
 /* The types that a schema allows, as a mask. A number with an integer's value is both. */
 enum schema_type {
@@ -23,6 +32,9 @@ enum schema_type {
 	SCHEMA_ANY = (1 << 7) - 1,
 };
 
+enum { SCHEMA_N_TYPES = 7 };
+extern const char *const schema_type_names[]; /* for each bit, and then NULL */
+
 struct schema_member {
 	struct str name;
 	const struct schema *schema;
@@ -31,8 +43,8 @@ struct schema_member {
 
 /*
  * A compiled schema. It is immutable, has no cycles, and lives in one arena. References are
- * resolved, so several places may share one. A keyword that is not given is NULL or absent, 0 for a
- * minimum count, and INT64_MAX for a maximum count.
+ * expanded, and a union has no constraints: those beside it are in each branch. A keyword that is
+ * not given is NULL or absent, 0 for a minimum count, and INT64_MAX for a maximum count.
  */
 struct schema {
 	struct str json; /* as the user wrote it, without white space; only at the root */
@@ -48,7 +60,8 @@ struct schema {
 	const struct schema *const *branch; /* `anyOf` or `oneOf` */
 	int n_branch;
 	bool is_one_of;
-	struct str discriminator; /* the member whose choices tell the branches apart */
+	struct str discriminator;  /* the member whose choices tell the branches apart */
+	const struct schema *tags; /* a union of that member's schemas; NULL without one */
 
 	/* Numbers, as they are written. */
 	struct str minimum, maximum, exclusive_minimum, exclusive_maximum, multiple_of;
@@ -58,6 +71,7 @@ struct schema {
 	const struct regex *pattern;
 	struct str pattern_text; /* as it is written */
 	struct str format;
+	const struct regex *format_pattern; /* NULL if any string has the format */
 
 	/* Arrays. */
 	const struct schema *const *prefix_item; /* of a tuple */
@@ -74,12 +88,16 @@ struct schema {
 	int64_t min_members, max_members;
 };
 
+/* The `other_member` of an open object that has no schema for them. It allows any value, although
+ * its own `other_member` is NULL so that walks end. */
+extern const struct schema schema_anything;
+
 /* Compiles a schema into @a. Returns NULL if it is invalid or unsupported. *place is then the path
  * of the keyword within the schema (base/json/tree.h). */
 const struct schema *schema_compile(struct arena *a, struct str json, struct str *place,
 				    struct err *err) MUST_CHECK;
 
-/* Whether a value satisfies the schema. The check below says how it does not. */
+/* Whether a value satisfies the schema. schema_violations_of() says how it does not. */
 bool schema_accepts(const struct schema *, const struct json_node *value);
 
 /* Returns the JSON of @value in @a, with its members in the schema's order. A null member that is
@@ -116,6 +134,25 @@ const struct schema *schema_at(const struct schema *, struct json_path);
  * go into what erasure does not reach, such as a log or a refusal. */
 struct str schema_public_path(struct arena *a, const struct value_schema *described,
 			      const struct json_node *);
+
+struct schema_violation {
+	const struct json_node *node; /* the wrong value, or the container that lacks one */
+	struct str path;	      /* of that node, or of the member that it lacks */
+	struct span span;	      /* see schema_check */
+	/* For catalog_text(). Both name the path and the rule, and neither quotes a value. The second
+	 * has the path of schema_public_path(). */
+	struct check_message message, public_message;
+};
+
+struct schema_violations {
+	const struct schema_violation *violation; /* at most SCHEMA_VIOLATIONS_MAX */
+	int n;
+	int64_t distance; /* of all, listed or not; see check_distance() */
+};
+
+/* Says how a value breaks the schema, in @a. There are none exactly if schema_accepts() it. */
+struct schema_violations schema_violations_of(struct arena *a, const struct schema *,
+					      const struct json_node *root);
 
 /*
  * The hard check that every typed draft gets, and that nobody can override. It reads `schema` and

@@ -20,15 +20,15 @@ static const struct json *child_of(const struct json *value, size_t i, struct st
 	return json_member(value, i, key, &child) ? child : NULL;
 }
 
-static bool count_nodes(const struct json *value, int depth, int *n, struct err *err)
+static bool count_nodes(const struct json *value, int depth, int depth_max, int *n, struct err *err)
 {
 	struct str key;
 
-	if (depth > JSON_TREE_DEPTH_MAX)
-		return ERR_SET(err, false, "the JSON has more than %d levels", JSON_TREE_DEPTH_MAX);
+	if (depth > depth_max)
+		return ERR_SET(err, false, "the JSON has more than %d levels", depth_max);
 	++*n;
 	for (size_t i = 0; i < json_size(value); i++) {
-		if (!count_nodes(child_of(value, i, &key), depth + 1, n, err))
+		if (!count_nodes(child_of(value, i, &key), depth + 1, depth_max, n, err))
 			return false;
 		if (key.n > JSON_TREE_KEY_BYTES_MAX)
 			return ERR_SET(err, false, "a key of the JSON has more than %d bytes",
@@ -110,11 +110,12 @@ static void add_node(struct builder *b, const struct json_node *root, const stru
 	b->in_json[node - root] = span_between(json_at, (int64_t)b->json.n);
 }
 
-bool json_tree_of(struct arena *a, const struct json *value, struct json_tree *out, struct err *err)
+static bool build(struct arena *a, const struct json *value, int depth_max, struct json_tree *out,
+		  struct err *err)
 {
 	int n = 0;
 
-	if (!count_nodes(value, 0, &n, err))
+	if (!count_nodes(value, 0, depth_max, &n, err))
 		return false;
 
 	struct json_node *root = arena_array(a, struct json_node, n);
@@ -132,14 +133,25 @@ bool json_tree_of(struct arena *a, const struct json *value, struct json_tree *o
 	return true;
 }
 
+bool json_tree_of(struct arena *a, const struct json *value, struct json_tree *out, struct err *err)
+{
+	return build(a, value, JSON_TREE_DEPTH_MAX, out, err);
+}
+
 bool json_tree_read(struct arena *a, struct str json, struct json_tree *out, struct err *err)
+{
+	return json_tree_read_deep(a, json, JSON_TREE_DEPTH_MAX, out, err);
+}
+
+bool json_tree_read_deep(struct arena *a, struct str json, int depth_max, struct json_tree *out,
+			 struct err *err)
 {
 	struct json *value;
 
 	if (json_read_exact(json, &value, err) != JSON_OK)
 		return false;
 
-	const bool is_read = json_tree_of(a, value, out, err);
+	const bool is_read = build(a, value, depth_max, out, err);
 
 	json_free(value);
 	return is_read;

@@ -3,6 +3,7 @@
  * stops a search that costs too much.
  */
 #include "base/text/regex.h"
+#include "base/core/array.h"
 #include "base/core/memory.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
@@ -31,6 +32,10 @@ static enum status compile(struct arena *a, struct str pattern, uint32_t options
 	int error;
 	size_t at;
 
+	if (options & PCRE2_ALT_BSUX) {
+		pcre2_set_compile_extra_options(context, PCRE2_EXTRA_ALT_BSUX); /* \u{1F600} */
+		pcre2_set_newline(context, PCRE2_NEWLINE_ANYCRLF);
+	}
 	options |= PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C;
 	out->pattern = arena_str(a, pattern);
 	out->code = pcre2_compile((PCRE2_SPTR)pattern.p, pattern.n, options, &error, &at, context);
@@ -44,6 +49,39 @@ static enum status compile(struct arena *a, struct str pattern, uint32_t options
 enum status regex_compile(struct arena *a, struct str pattern, struct regex *out, struct err *err)
 {
 	return compile(a, pattern, PCRE2_UCP | PCRE2_AUTO_CALLOUT, out, err);
+}
+
+/* Rewrites the escapes that no option of PCRE2 gives their meaning. \x{...} is Pydantic's. */
+static struct str from_ecma(struct arena *a, struct str pattern)
+{
+	static const struct {
+		const char *from, *to;
+	} escapes[] = {{"\\s-", "\\p{Xsp}\\-"}, {"\\s", "\\p{Xsp}"}, {"\\S", "\\P{Xsp}"},
+		       {"\\w-", "\\w\\-"},	{"\\d-", "\\d\\-"},  {"\\x{", "\\u{"},
+		       {"\\v", "\\x0B"},	{"\\\\", "\\\\"}};
+	struct buf out = BUF(SIZE_MAX / 2);
+
+	while (pattern.n > 0) {
+		size_t i = 0, n = 1;
+
+		while (i < ARRAY_LEN(escapes) && !str_starts(pattern, escapes[i].from))
+			i++;
+		if (i < ARRAY_LEN(escapes))
+			n = strlen(escapes[i].from);
+		buf_str(&out,
+			i < ARRAY_LEN(escapes) ? str_c(escapes[i].to) : str_sub(pattern, 0, 1));
+		pattern = str_sub(pattern, n, pattern.n);
+	}
+	return arena_take(a, &out);
+}
+
+enum status regex_compile_ecma(struct arena *a, struct str pattern, struct regex *out,
+			       struct err *err)
+{
+	return compile(a, from_ecma(a, pattern),
+		       PCRE2_ALT_BSUX | PCRE2_DOLLAR_ENDONLY | PCRE2_ALLOW_EMPTY_CLASS |
+			       PCRE2_MATCH_UNSET_BACKREF | PCRE2_AUTO_CALLOUT,
+		       out, err);
 }
 
 struct walk {

@@ -167,6 +167,18 @@ static bool narrow(struct arena *a, const struct check_result *r, struct str pas
 	return is_quoted;
 }
 
+/* Sets *own to @r with the findings of its @i-th span as its messages. Returns false if there are
+ * none. */
+static bool narrow_to_span(const struct check_result *r, int i, struct check_result *own)
+{
+	*own = *r;
+	own->n_message = 0;
+	for (int j = 0; j < r->n_finding; j++)
+		if (span_overlap(r->finding[j].span, r->span[i]).n > 0)
+			result_fail(own, r->finding[j].message);
+	return own->n_message > 0;
+}
+
 /* A finding quotes a passage of Markdown as it is displayed: [Save] for \[**Save**\]. */
 static struct str without_markup(struct arena *a, struct str passage)
 {
@@ -188,7 +200,8 @@ static struct texts span_instructions_of(struct arena *a, struct arena *scratch,
 		const struct str passage = str_cut(span_text(text, r->span[i]), PASSAGE_BYTES_MAX);
 
 		instruction[i] = STR_OF("");
-		if (narrow(scratch, r, passage, ITEM_IS_PASSAGE, &own) ||
+		if (narrow_to_span(r, i, &own) ||
+		    narrow(scratch, r, passage, ITEM_IS_PASSAGE, &own) ||
 		    narrow(scratch, r, passage, ITEM_IS_FOLDED_PASSAGE, &own) ||
 		    narrow(scratch, r, passage, ITEM_IN_FOLDED_PASSAGE, &own) ||
 		    (checked->markdown.n > 0 &&
@@ -204,6 +217,14 @@ struct str check_explain(struct arena *a, const struct check_result *r, enum lan
 
 	put_messages(r, language, ".reviewer", &out);
 	return arena_take(a, &out);
+}
+
+struct str check_explain_span(struct arena *a, const struct check_result *r, int i,
+			      enum language language)
+{
+	struct check_result own;
+
+	return narrow_to_span(r, i, &own) ? check_explain(a, &own, language) : str_c(NULL);
 }
 
 static void put_rule(const struct check *check, const struct rule_context *context,
@@ -406,6 +427,17 @@ static struct figures copy_figures(struct arena *a, struct figures figures)
 	return (struct figures){copy, figures.n};
 }
 
+static struct finding *copy_findings(struct arena *a, const struct finding *finding, int n)
+{
+	struct finding *copy = n ? arena_array(a, struct finding, n) : NULL;
+
+	for (int i = 0; i < n; i++) {
+		copy[i] = finding[i];
+		copy[i].message.arguments = arena_str(a, finding[i].message.arguments);
+	}
+	return copy;
+}
+
 void check_run(struct arena *a, const struct check *check, const struct job_spec *spec,
 	       struct checked *checked, struct check_result *out)
 {
@@ -435,6 +467,7 @@ void check_run(struct arena *a, const struct check *check, const struct job_spec
 		const size_t bytes = (size_t)out->n_span * sizeof(*out->span);
 		out->span = memcpy(arena_alloc(a, bytes), out->span, bytes);
 	}
+	out->finding = copy_findings(a, out->finding, out->n_finding);
 	out->figures = copy_figures(a, out->figures);
 	arena_free(scratch);
 }

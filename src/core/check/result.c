@@ -41,6 +41,18 @@ void result_add_span(struct arena *scratch, struct check_result *out, struct spa
 	out->local = true;
 }
 
+void result_fail_at(struct arena *scratch, struct check_result *out, struct span span,
+		    struct check_message message)
+{
+	if (!out->finding)
+		out->finding = arena_array(scratch, struct finding, CHECK_FINDINGS_MAX);
+	if (out->n_finding == CHECK_FINDINGS_MAX)
+		return;
+	out->finding[out->n_finding++] = (struct finding){span, message};
+	result_fail(out, message);
+	result_add_span(scratch, out, span);
+}
+
 bool quotes_add(struct quotes *quotes, struct str text)
 {
 	if (quotes->list.n == CHECK_SPANS_MAX || str_row(text, quotes->text, quotes->list.n))

@@ -90,6 +90,10 @@ void result_skip(struct check_result *, enum message_id reason);
  * any beyond CHECK_SPANS_MAX are ignored. */
 void result_add_span(struct arena *scratch, struct check_result *, struct span);
 
+/* Does both, for a message that concerns only this span. Spans must be equal or disjoint. */
+void result_fail_at(struct arena *scratch, struct check_result *, struct span,
+		    struct check_message);
+
 /* Distances. A wrong or missing passage outweighs the few characters that fixing it may add. */
 enum { WORD_CHARACTERS = 6, PASSAGE_CHARACTERS = 40 };
 

@@ -1,0 +1,381 @@
+/*
+ * core/check/schema/validate.c - compares a value with a schema.
+ *
+ * One walk serves every purpose. It can stop at the first breach, add up a distance, or list the
+ * breaches. A union that no branch satisfies has the breaches of the branch that fits best.
+ */
+#include "validate.h"
+
+#include "base/core/array.h"
+#include "base/core/memory.h"
+#include "base/text/text.h"
+
+#include <math.h>
+#include <sys/param.h>
+
+/* Distances. A value that is missing or of the wrong kind outweighs the flaws of its successor. */
+enum { FLAWED = 40, WRONG = 1000, EXCESS_MAX = 1000000 };
+/* Work for patterns, in the units of base/text/regex.h. */
+enum { STRING_WORK = 5000000, VALUE_WORK = 50000000, BYTE_WORK = 2000 };
+
+int64_t schema_work_for(const struct json_node *value)
+{
+	return VALUE_WORK + BYTE_WORK * (int64_t)value->json.n;
+}
+
+static void report(struct validation *v, int64_t distance, struct breach breach)
+{
+	v->distance += distance;
+	if (v->breach && v->n_breach < SCHEMA_VIOLATIONS_MAX)
+		v->breach[v->n_breach++] = breach;
+}
+
+static bool is_over(const struct validation *v)
+{
+	return v->stops_early && v->distance > 0;
+}
+
+/* ---- strings and numbers ---- */
+
+static void match(struct validation *v, const struct regex *pattern, struct breach breach)
+{
+	const struct str text = breach.node->text;
+	const int64_t granted = MIN(*v->work_left, STRING_WORK + BYTE_WORK * (int64_t)text.n);
+	int64_t left = granted;
+	struct span found;
+	struct err why;
+	const enum regex_result result = regex_find(pattern, text, 0, &left, &found, &why);
+
+	*v->work_left -= granted - left;
+	v->is_undecided |= result == REGEX_UNDECIDED;
+	if (result != REGEX_FOUND)
+		report(v, FLAWED, breach);
+}
+
+static void validate_string(struct validation *v, const struct schema *s,
+			    const struct json_node *node)
+{
+	const int64_t n = text_code_points(node->text);
+
+	if (n < s->min_length)
+		report(v, FLAWED + MIN(s->min_length - n, EXCESS_MAX),
+		       (struct breach){.id = MSG_short_string, node, s, n, s->min_length});
+	if (n > s->max_length)
+		report(v, FLAWED + n - s->max_length,
+		       (struct breach){.id = MSG_long_string, node, s, n, s->max_length});
+	if (s->format_pattern)
+		match(v, s->format_pattern, (struct breach){.id = MSG_wrong_format, node, s});
+	if (s->pattern)
+		match(v, s->pattern, (struct breach){.id = MSG_unmatched_pattern, node, s});
+}
+
+/* Grows with the gap between two numbers, but stays below WRONG. */
+static int64_t distance_between(struct str a, struct str b)
+{
+	const double gap = fabs(strtod(a.p, NULL) - strtod(b.p, NULL));
+
+	return FLAWED + (int64_t)fmin(FLAWED * log1p(100 * gap), WRONG - 2 * FLAWED);
+}
+
+static void validate_number(struct validation *v, const struct schema *s,
+			    const struct json_node *node)
+{
+	const struct {
+		const char *keyword;
+		struct str limit;
+		int side, least; /* side * comparison must be at least this */
+	} bounds[] = {{"minimum", s->minimum, 1, 0},
+		      {"maximum", s->maximum, -1, 0},
+		      {"exclusiveMinimum", s->exclusive_minimum, 1, 1},
+		      {"exclusiveMaximum", s->exclusive_maximum, -1, 1}};
+
+	for (size_t i = 0; i < ARRAY_LEN(bounds); i++) {
+		const struct str limit = bounds[i].limit;
+
+		if (limit.p &&
+		    bounds[i].side * value_compare_numbers(node->text, limit) < bounds[i].least)
+			report(v, distance_between(node->text, limit),
+			       (struct breach){.id = MSG_wrong_number,
+					       node,
+					       s,
+					       .keyword = bounds[i].keyword,
+					       .text = limit});
+	}
+	if (s->multiple_of.p && !value_is_multiple(node->text, s->multiple_of))
+		report(v, FLAWED,
+		       (struct breach){.id = MSG_wrong_number,
+				       node,
+				       s,
+				       .keyword = "multipleOf",
+				       .text = s->multiple_of});
+}
+
+/* ---- containers ---- */
+
+const struct schema *schema_of_child(const struct schema *s, const struct json_node *child,
+				     const struct schema_member **member)
+{
+	const struct schema *found = s->item ? s->item : &schema_anything;
+
+	*member = child->key.p ? str_row(child->key, s->member, s->n_member) : NULL;
+	if (s == &schema_anything)
+		return s;
+	if (child->key.p)
+		found = *member ? (*member)->schema : s->other_member;
+	else if (child->index < s->n_prefix_item)
+		found = s->prefix_item[child->index];
+	return found && found->types ? found : NULL;
+}
+
+bool schema_is_absent(const struct schema_member *member, const struct json_node *node)
+{
+	return member && !member->is_required && node->kind == JSON_NULL &&
+	       !(member->schema->types & SCHEMA_NULL);
+}
+
+/* Returns an earlier item that equals @item, or adds @item to the hash table. */
+static const struct json_node *find_or_add(const struct json_node **table, size_t size,
+					   const struct json_node *item)
+{
+	size_t at = value_hash(item) % size;
+
+	while (table[at] && !value_equals(table[at], item))
+		at = (at + 1) % size;
+	if (table[at])
+		return table[at];
+	table[at] = item;
+	return NULL;
+}
+
+/* Duplicates and forbidden items have to go anyway, so they are the first to count as surplus. */
+static void validate_array(struct validation *v, const struct schema *s,
+			   const struct json_node *node)
+{
+	const size_t size = 2 * (size_t)node->n_child + 1;
+	const struct json_node **seen =
+		s->unique_items ? mem_must(calloc(size, sizeof(*seen))) : NULL;
+	int64_t n_kept = 0;
+
+	JSON_FOR_CHILDREN(item, node) {
+		const struct schema_member *none;
+		const struct schema *own = schema_of_child(s, item, &none);
+		const struct json_node *same = seen ? find_or_add(seen, size, item) : NULL;
+
+		if (same)
+			report(v, WRONG,
+			       (struct breach){.id = MSG_duplicate_item, item, s, same->index});
+		else if (!own || n_kept++ >= s->max_items)
+			report(v, WRONG,
+			       (struct breach){.id = MSG_surplus_value,
+					       item,
+					       s,
+					       node->n_child,
+					       own ? s->max_items : item->index});
+		else if (!is_over(v))
+			schema_validate(v, own, item);
+	}
+	free(seen);
+	if (node->n_child < s->min_items)
+		report(v, (WRONG + FLAWED) * MIN(s->min_items - node->n_child, EXCESS_MAX),
+		       (struct breach){
+			       .id = MSG_too_few_values, node, s, node->n_child, s->min_items});
+}
+
+static bool validate_key(struct validation *v, const struct schema *s,
+			 const struct json_node *member)
+{
+	const struct json_node key = {.kind = JSON_STRING, .text = member->key, .size = 1};
+	const int64_t distance = v->distance;
+	int i = v->n_breach;
+
+	schema_validate(v, s, &key);
+	for (; i < v->n_breach; i++) {
+		v->breach[i].node = member;
+		v->breach[i].is_key = true;
+	}
+	return v->distance == distance;
+}
+
+/* @tags is what the discriminator of the union around this object allows, or NULL. */
+static void validate_object(struct validation *v, const struct schema *s,
+			    const struct json_node *node, const struct schema_member *tags)
+{
+	int64_t n = 0;
+
+	JSON_FOR_CHILDREN(child, node) {
+		const struct schema_member *member;
+		const struct schema *own = schema_of_child(s, child, &member);
+
+		if (is_over(v) || (v->drops_nulls && schema_is_absent(member, child)))
+			continue;
+		if (tags && str_eq(child->key, tags->name))
+			own = tags->schema;
+		if (!own)
+			report(v, WRONG, (struct breach){.id = MSG_undeclared_member, child, s});
+		else if (s->key && !validate_key(v, s->key, child))
+			continue;
+		else if (n++ >= s->max_members)
+			report(v, WRONG,
+			       (struct breach){.id = MSG_surplus_value,
+					       child,
+					       s,
+					       node->n_child,
+					       s->max_members});
+		else
+			schema_validate(v, own, child);
+	}
+	for (int i = 0; i < s->n_member && !is_over(v); i++) {
+		const struct schema_member *m = &s->member[i];
+
+		if (m->is_required && !json_node_get(node, m->name))
+			report(v, WRONG + FLAWED,
+			       (struct breach){.id = MSG_missing_member,
+					       node,
+					       tags && str_eq(m->name, tags->name) ? tags->schema
+										   : m->schema,
+					       .text = m->name});
+	}
+	if (!v->drops_nulls)
+		n = node->n_child;
+	if (n < s->min_members)
+		report(v, (WRONG + FLAWED) * MIN(s->min_members - n, EXCESS_MAX),
+		       (struct breach){.id = MSG_too_few_values, node, s, n, s->min_members});
+}
+
+/* ---- unions ---- */
+
+static struct validation try_branch(const struct validation *outer, const struct schema *branch,
+				    const struct json_node *node, bool stops_early)
+{
+	struct validation v = {outer->work_left, stops_early, .drops_nulls = outer->drops_nulls};
+
+	schema_validate(&v, branch, node);
+	return v;
+}
+
+/* Whether a branch allows the value @tag for the member of that name. */
+static bool has_tag(const struct schema *s, const struct json_node *tag)
+{
+	const struct schema_member *member = str_row(tag->key, s->member, s->n_member);
+
+	for (int i = 0; i < s->n_branch; i++)
+		if (has_tag(s->branch[i], tag))
+			return true;
+	return member && value_is_among(tag, member->schema->choice, member->schema->n_choice);
+}
+
+/* Returns the value's discriminator, or NULL if it has none that selects a branch. */
+static const struct json_node *tag_of(const struct schema *s, const struct json_node *node)
+{
+	const struct json_node *tag = s->tags ? json_node_get(node, s->discriminator) : NULL;
+
+	return tag && has_tag(s, tag) ? tag : NULL;
+}
+
+/* Prefers a branch of the value's type, then one that its discriminator selects, then the closest.
+ * Returns NULL if no branch has the type. */
+static const struct schema *best_branch(const struct validation *v, const struct schema *s,
+					const struct json_node *node)
+{
+	const struct json_node *tag = tag_of(s, node);
+	const struct schema *best = NULL;
+	int64_t least = INT64_MAX;
+
+	for (int i = 0; i < s->n_branch && least > 0; i++) {
+		const struct schema *branch = s->branch[i];
+
+		if (!(branch->types & value_types(node)) || (tag && !has_tag(branch, tag)))
+			continue;
+		if (best && least == INT64_MAX) /* a lone candidate is never measured */
+			least = try_branch(v, best, node, false).distance;
+
+		const int64_t distance = best ? try_branch(v, branch, node, false).distance : least;
+
+		if (!best || distance < least) {
+			best = branch;
+			least = distance;
+		}
+	}
+	return best;
+}
+
+const struct schema *schema_fitting(const struct validation *v, const struct schema *s,
+				    const struct json_node *node)
+{
+	const struct schema *best = s->n_branch ? best_branch(v, s, node) : NULL;
+
+	if (s->n_branch == 0)
+		return s;
+	return schema_fitting(v, best ? best : s->branch[0], node);
+}
+
+static void validate_as(struct validation *v, const struct schema *s, const struct json_node *node,
+			const struct schema *whole, const struct schema_member *tags);
+
+static void validate_union(struct validation *v, const struct schema *s,
+			   const struct json_node *node, const struct schema *whole)
+{
+	const bool only_measures = !v->stops_early && !v->breach;
+	int64_t least = INT64_MAX;
+	int n_valid = 0;
+	bool is_undecided = false;
+
+	for (int i = 0; i < s->n_branch && n_valid < (s->is_one_of ? 2 : 1); i++) {
+		const struct validation tried = try_branch(v, s->branch[i], node, !only_measures);
+
+		n_valid += tried.distance == 0;
+		is_undecided |= tried.is_undecided;
+		least = MIN(least, tried.distance);
+	}
+	v->is_undecided |= is_undecided;
+	if (n_valid > 1 || (n_valid == 1 && s->is_one_of && is_undecided)) {
+		report(v, FLAWED, (struct breach){.id = MSG_ambiguous_value, node, s});
+	} else if (n_valid == 0 && !v->breach) {
+		v->distance += least; /* another walk of a branch would take exponential time */
+	} else if (n_valid == 0) {
+		const struct schema_member tags = {s->discriminator, .schema = s->tags};
+		const struct schema *best = best_branch(v, s, node);
+
+		validate_as(v, best ? best : s->branch[0], node, whole,
+			    s->tags && !tag_of(s, node) ? &tags : NULL);
+	}
+}
+
+/* ---- any value ---- */
+
+/* @whole is @s or the outermost union around it, which says what else the value could be. */
+static void validate_as(struct validation *v, const struct schema *s, const struct json_node *node,
+			const struct schema *whole, const struct schema_member *tags)
+{
+	const unsigned types = value_types(node);
+
+	if (types == 0)
+		report(v, WRONG, (struct breach){.id = MSG_extreme_number, node, s});
+	else if (!(s->types & types))
+		report(v, WRONG, (struct breach){.id = MSG_wrong_value, node, whole});
+	else if (s->n_branch)
+		validate_union(v, s, node, whole);
+	else if (s->n_choice && !value_is_among(node, s->choice, s->n_choice))
+		report(v, WRONG - FLAWED, (struct breach){.id = MSG_wrong_value, node, whole});
+	else if (types & SCHEMA_STRING)
+		validate_string(v, s, node);
+	else if (types & SCHEMA_NUMBER)
+		validate_number(v, s, node);
+	else if (types & SCHEMA_ARRAY)
+		validate_array(v, s, node);
+	else if (types & SCHEMA_OBJECT)
+		validate_object(v, s, node, tags);
+}
+
+void schema_validate(struct validation *v, const struct schema *s, const struct json_node *value)
+{
+	validate_as(v, s, value, s, NULL);
+}
+
+bool schema_accepts(const struct schema *s, const struct json_node *value)
+{
+	struct validation v = {&(int64_t){schema_work_for(value)}, .stops_early = true};
+
+	schema_validate(&v, s, value);
+	return v.distance == 0;
+}

@@ -1,0 +1,82 @@
+/*
+ * core/check/schema/validate.h - the walk that compares a value with a schema, and what the files
+ * of this folder share.
+ */
+#ifndef SCHEMA_VALIDATE_H
+#define SCHEMA_VALIDATE_H
+
+#include "base/number/decimal.h"
+#include "core/check/schema.h"
+
+/* A rule that a value breaks. */
+struct breach {
+	enum message_id id;
+	const struct json_node *node;
+	const struct schema *schema; /* that has the rule */
+	int64_t n, limit;	     /* if the rule is about a count */
+	const char *keyword;	     /* if it is about a number */
+	struct str text;	     /* that keyword's value, or the name of a missing member */
+	bool is_key;		     /* the node's key breaks the rule, and not its value */
+};
+
+struct validation {
+	int64_t *work_left; /* for all patterns; see base/text/regex.h */
+	bool stops_early;   /* at the first breach */
+	bool drops_nulls;   /* as schema_arrange() does */
+
+	struct breach *breach; /* NULL, or room for the first SCHEMA_VIOLATIONS_MAX */
+	int n_breach;
+	int64_t distance;  /* 0 if the value is valid */
+	bool is_undecided; /* a pattern ran out of work */
+};
+
+/* ---- validate.c ---- */
+
+/* Returns the first value of validation.work_left. */
+int64_t schema_work_for(const struct json_node *value);
+
+void schema_validate(struct validation *, const struct schema *, const struct json_node *value);
+
+/* Returns the schema itself, or the branch that fits @value best, which is no union. */
+const struct schema *schema_fitting(const struct validation *, const struct schema *,
+				    const struct json_node *value);
+
+/* Returns the schema of a container's child, or NULL if that is not allowed. *member is its
+ * declaration, or NULL. */
+const struct schema *schema_of_child(const struct schema *, const struct json_node *child,
+				     const struct schema_member **member);
+
+/* Whether a member is a null that stands for its absence. @member may be NULL. */
+bool schema_is_absent(const struct schema_member *member, const struct json_node *);
+
+/* ---- value.c ---- */
+
+enum { DIVISOR_DIGITS_MAX = 18 };
+
+/* Returns a value's mask of enum schema_type. It is 0 for a number beyond the limits. */
+unsigned value_types(const struct json_node *);
+
+/* For these, the numbers must be within the limits. The result is like that of strcmp(). */
+int value_compare_numbers(struct str a, struct str b);
+bool value_is_multiple(struct str number, struct str divisor);
+
+/* Equality as JSON Schema defines it: 1 equals 1.0, and the order of members does not count. */
+bool value_equals(const struct json_node *, const struct json_node *);
+bool value_is_among(const struct json_node *, const struct json_node *const *list, int n);
+uint64_t value_hash(const struct json_node *);
+
+/* ---- format.c ---- */
+
+struct string_format {
+	struct str name;
+	const char *pattern; /* NULL if any string has this format */
+	const char *example;
+};
+
+/* Returns NULL if the format is unknown. */
+const struct string_format *string_format_named(struct str name);
+
+/* Whether @name is only Zod's name for the `pattern` that it exports with it. */
+bool string_format_names_pattern(struct str name);
+
+#endif
