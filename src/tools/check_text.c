@@ -97,17 +97,20 @@ static enum status read_checklist(const struct context *ctx,
 		return status;
 
 	const int n_of_profile = list->profile ? list->profile->n_check : 0;
-	const struct check *html =
-		list->profile ? output_html_check(ctx->a, list->profile, &list->job) : NULL;
 
 	list->check = arena_array(ctx->a, const struct check *,
-				  n_of_profile + list->job.spec.n_check + n_listed + 1);
+				  n_of_profile + list->job.spec.n_check + n_listed + OWN_CHECKS_MAX);
 	if (list->profile)
 		add_checks(list, list->profile->check, n_of_profile);
 	add_checks(list, list->job.spec.check, list->job.spec.n_check);
 	add_checks(list, listed, n_listed);
-	if (html)
-		add_checks(list, html, 1);
+	if (list->profile) {
+		int n_own;
+		const struct check *own =
+			output_own_checks(ctx->a, list->profile, &list->job, &n_own);
+
+		add_checks(list, own, n_own);
+	}
 	return ST_OK;
 }
 

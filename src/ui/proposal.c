@@ -191,12 +191,14 @@ static void put_unchanged(struct ui_request *req, const struct proposal *edit)
 void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 			  const struct proposal *edit)
 {
+	int n_own;
+
+	output_own_checks(req->a, view->profile, &view->job, &n_own);
 	json_open(&req->data, "checked", '{');
 	json_put_bool(&req->data, "has_errors", edit->fatal_error || edit->checks.n > 0);
 	json_put_int(&req->data, "n_failed", edit->checks.n);
 	json_put_int(&req->data, "n_checks",
-		     view->profile->n_check + view->job.spec.n_check +
-			     (output_html_check(req->a, view->profile, &view->job) != NULL));
+		     view->profile->n_check + view->job.spec.n_check + n_own);
 	if (!edit->fatal_error)
 		request_put(req, "override",
 			    proposal_override_token(req, edit->checks, edit->text.text));

@@ -76,9 +76,9 @@ struct doubt;
 enum dead_reason output_validate_job(const struct profile *, const struct job *,
 				     struct doubt *doubt, struct err *err) MUST_CHECK;
 
-/* Every release passes this. It refuses raw HTML, and checks the job's values again, now around
- * @draft. That stops a draft that completes a link with a value, and a job that an earlier version
- * accepted. *err names the variable but not its value. */
+/* Every release passes this. It refuses a broken schema and raw HTML, and checks the job's values
+ * again, now around @draft. That stops a draft that completes a link with a value, and a job that an
+ * earlier version accepted. *err names the variable but not its value. */
 bool output_may_release(const struct profile *, const struct job *, const struct answer *draft,
 			struct err *err) MUST_CHECK;
 
@@ -101,9 +101,11 @@ struct draft_defect output_find_defect(struct arena *a, const struct profile *, 
 struct draft_defect output_find_markdown_defect(const struct profile *, const struct job *,
 						const struct answer *draft);
 
-/* Raw HTML is not a defect, because it can be repaired. It fails this check, which runs after the
- * listed ones. The check is allocated in @a, and is NULL unless the format is Markdown. */
-const struct check *output_html_check(struct arena *a, const struct profile *, const struct job *);
+/* A broken schema and raw HTML are not defects, because they can be repaired. They fail these *n
+ * checks, which run after the listed ones. The checks are allocated in @a. */
+enum { OWN_CHECKS_MAX = 2 };
+const struct check *output_own_checks(struct arena *a, const struct profile *, const struct job *,
+				      int *n);
 bool output_has_raw_html(const struct profile *, const struct answer *draft);
 
 /* Returns the parts of @draft that are Markdown, in @a. If @field is not NULL, the result is for

@@ -54,9 +54,10 @@ struct check_result *history_new_results(const struct history *history, int *n)
 	const struct profile *profile = history->profile;
 	const struct job_spec *spec = &history->job->spec;
 	const int n_check = profile->n_check + spec->n_check;
-	const struct check *html = output_html_check(history->arena, profile, history->job);
+	int n_own;
+	const struct check *own = output_own_checks(history->arena, profile, history->job, &n_own);
 	struct check_result *result =
-		arena_array(history->arena, struct check_result, n_check + (html != NULL));
+		arena_array(history->arena, struct check_result, n_check + n_own);
 
 	*n = 0;
 	for (int i = 0; i < n_check; i++) {
@@ -67,8 +68,8 @@ struct check_result *history_new_results(const struct history *history, int *n)
 		if (check_applies(check, spec))
 			result[(*n)++] = (struct check_result){.check = check, .at = -1};
 	}
-	if (html)
-		result[(*n)++] = (struct check_result){.check = html, .at = -1};
+	for (int i = 0; i < n_own; i++)
+		result[(*n)++] = (struct check_result){.check = &own[i], .at = -1};
 	return result;
 }
 
@@ -157,7 +158,7 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	const struct job *job = history->job;
 	struct check_result *result = history_new_results(history, &draft->n_result);
 	struct checked whole = {.scratch = scratch, .text = draft->text};
-	struct checked fields[FIELDS_MAX];
+	struct checked *fields = arena_array(scratch, struct checked, draft->n_field);
 	const struct answer answer = answer_of_draft(draft);
 
 	whole.markdown = output_markdown_parts(scratch, profile, &answer, NULL);
@@ -177,6 +178,8 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 
 		whole.supplied = view_of(scratch, given.text, parts, VIEW_ALL).text;
 	}
+	whole.schema = profile->schema;
+	whole.root = fields_root(draft->field, draft->n_field);
 	whole.subject = subject_of(draft->field, draft->n_field);
 	whole.body = body_span_of(draft->field, draft->n_field);
 	for (int i = 0; i < draft->n_field; i++)

@@ -140,19 +140,3 @@ bool output_has_raw_html(const struct profile *profile, const struct answer *dra
 	arena_free(a);
 	return is_found;
 }
-
-const struct check *output_html_check(struct arena *a, const struct profile *profile,
-				      const struct job *job)
-{
-	if (profile->format != OUTPUT_MARKDOWN)
-		return NULL;
-	struct check *check = arena_alloc(a, sizeof(*check));
-
-	*check = raw_html_check;
-	/* Results are stored by name, and a listed check may have this one. */
-	for (int no = 2; str_row(check->name, profile->check, profile->n_check) ||
-			 str_row(check->name, job->spec.check, job->spec.n_check);
-	     no++)
-		check->name = arena_printf(a, "%s-%d", raw_html_check.name.p, no);
-	return check;
-}

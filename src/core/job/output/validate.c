@@ -9,6 +9,8 @@
 #include "printed.h"
 
 #include "base/text/text.h"
+#include "core/check/raw_html.h"
+#include "core/check/schema.h"
 
 /* Stands for the draft at intake. Its spaces keep it from joining a value. */
 #define ANY_DRAFT " x "
@@ -164,6 +166,11 @@ enum dead_reason output_validate_job(const struct profile *profile, const struct
 bool output_may_release(const struct profile *profile, const struct job *job,
 			const struct answer *draft, struct err *err)
 {
+	const struct json_node *root = fields_root(draft->field, draft->n_field);
+
+	if (profile->schema && !(root && schema_accepts(profile->schema, root)))
+		return ERR_SET(err, false, "the output does not match the profile's schema");
+
 	/* An earlier version may have stored a draft with a defect. */
 	enum message_id refusal = output_find_markdown_defect(profile, job, draft).message.id;
 
@@ -185,6 +192,32 @@ bool output_may_release(const struct profile *profile, const struct job *job,
 }
 
 /* ---- drafts ---- */
+
+static struct check with_free_name(struct arena *a, const struct profile *profile,
+				   const struct job *job, const struct check *model)
+{
+	struct check check = *model;
+
+	/* Results are stored by name, and a listed check may have this one. */
+	for (int no = 2; str_row(check.name, profile->check, profile->n_check) ||
+			 str_row(check.name, job->spec.check, job->spec.n_check);
+	     no++)
+		check.name = arena_printf(a, "%s-%d", model->name.p, no);
+	return check;
+}
+
+const struct check *output_own_checks(struct arena *a, const struct profile *profile,
+				      const struct job *job, int *n)
+{
+	struct check *check = arena_array(a, struct check, OWN_CHECKS_MAX);
+
+	*n = 0;
+	if (profile->schema)
+		check[(*n)++] = with_free_name(a, profile, job, &schema_check);
+	if (profile->format == OUTPUT_MARKDOWN)
+		check[(*n)++] = with_free_name(a, profile, job, &raw_html_check);
+	return check;
+}
 
 /* Unlike placeholder_next(), this is not misled by stray braces. */
 static bool has_placeholder(struct str text, struct str name)
