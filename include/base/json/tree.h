@@ -64,6 +64,12 @@ const struct json_node *json_node_get(const struct json_node *object, struct str
 /* Returns the last node whose part begins at or before byte @at of the flat text. */
 const struct json_node *json_node_at(const struct json_node *root, int64_t at);
 
+/* The parts of a node and of all its descendants. */
+static inline struct span json_node_extent(const struct json_node *node)
+{
+	return span_between(node->span.at, span_end(node[node->size - 1].span));
+}
+
 /* A container's part stands for all of it. The last byte alone stands for what it lacks. */
 static inline struct span json_node_end(const struct json_node *container)
 {

@@ -27,6 +27,7 @@ enum { ANCHOR_MATCHES_MAX = 64 };
 /* Something to fix in a draft, raised by the job, a check, a tool or the critic. */
 struct issue {
 	struct str category, snippet, suggestion;
+	struct str field; /* the path of a typed draft's value; stored only as the span */
 	int64_t severity;
 	/* The snippet's bytes in the draft. `at` is -1 if it has no span there. */
 	int64_t at, n;
@@ -44,6 +45,13 @@ struct issue {
 
 /* Sets the span or the matches of each issue. The matches are allocated in @a. */
 void anchor_issues(struct arena *a, struct str draft, struct issue *issue, int n);
+
+/* After that, looks for the snippet in the value that `field` names. Without a snippet, the span is
+ * the value's part or, if the value is missing, the end of its container (base/json/tree.h). Does
+ * nothing if @root is NULL. */
+struct json_node;
+void anchor_issue_in_field(struct arena *a, struct str draft, const struct json_node *root,
+			   struct issue *);
 
 bool issue_is_unanchored(const struct issue *);
 

@@ -18,6 +18,10 @@
  * least one exact quote from the job's data. All issues of the span must be the critic's own, about
  * a fact or a source. The refiner may also question passages outside the spans.
  *
+ * In a typed draft, only prose has spans of words. Any other value is one span, and an empty edit
+ * of a whole value removes it. The last byte of a container's part is the span for its new items or
+ * members. An issue about a container offers that span and the values below it, all optional.
+ *
  * A rewrite that drops most of a document is rejected. Only a model can tell whether an issue asks
  * for that, so the repeated call tells the refiner to return the whole text, or else to confirm
  * with ANSWER_SHORTENED that it was asked to shorten it.
@@ -35,6 +39,7 @@ struct flagged {
 	struct span quote;	   /* the offending words; n is 0 for a whole-text issue */
 	const struct issue *issue; /* of those that share an ambiguous snippet, the first */
 	int part;		   /* the index for draft_part() */
+	bool is_offered;	   /* the issue is about a container, so this flag is optional */
 };
 
 struct edit_span {
@@ -49,6 +54,8 @@ struct edit_span {
 /* One refinement or repair (loop/refine/repair.h) of a draft. It lives in the history's arena. */
 struct refinement {
 	const struct draft *draft;
+	const struct schema *schema;	      /* of a typed draft, or NULL */
+	const struct value_schema *described; /* for each of its values */
 	enum origin origin;	/* of the result */
 	struct defects defects; /* of the latest discarded repair of the draft */
 	bool may_break_checks;	/* accept edits even if they fail a hard check that passed before */
@@ -74,6 +81,13 @@ bool edit_span_has_issue(const struct edit_span *, const struct issue *);
 
 /* Whether the edits of other spans may settle all issues of this one. */
 bool edit_span_is_optional(const struct refinement *, const struct edit_span *);
+
+/* Returns the value of a typed draft that has this span. It is NULL for any rewrite. */
+const struct json_node *edit_span_node(const struct refinement *, const struct edit_span *);
+
+/* Whether the span is a whole value or what a container lacks, and whether it is the latter. */
+bool edit_span_is_value(const struct refinement *, const struct edit_span *);
+bool edit_span_adds(const struct refinement *, const struct edit_span *);
 
 /* Whether the issue quotes some of the bytes at @place, in its span or in any of its matches. */
 bool issue_quotes(const struct issue *, struct span place);

@@ -81,7 +81,8 @@ static bool add_figure(const struct rendering *r, struct template_data *list,
 			continue;
 		}
 
-		const struct str context = context_of(draft->text, figure->span);
+		const struct str context = prompt_with_path(r->a, draft, figure->span.at,
+							    context_of(draft->text, figure->span));
 
 		if (str_row(context, shown, n_shown))
 			continue;

@@ -7,6 +7,15 @@
 
 #include "core/job/anchor.h"
 
+/* Returns the words of a span, or the JSON of the container that it stands for. */
+static struct str quote_of(const struct draft *draft, struct span span)
+{
+	const struct json_node *node =
+		draft_root(draft) ? json_node_at(draft_root(draft), span.at) : NULL;
+
+	return node && json_node_is_container(node) ? node->json : span_text(draft->text, span);
+}
+
 /* Adds an item for issue.txt to @list, and returns it. */
 static struct template_data *add_issue(const struct rendering *r, struct template_data *list,
 				       const struct issue *issue)
@@ -28,7 +37,12 @@ static void add_issue_with_snippet(const struct rendering *r, struct template_da
 {
 	struct template_data *item = add_issue(r, list, issue);
 
-	if (issue->snippet.n && (!issue->failed || issue->failed->local))
+	if (draft_root(r->draft) && issue->at >= 0)
+		template_add_str(item, "snippet",
+				 prompt_with_path(r->a, r->draft, issue->at,
+						  quote_of(r->draft,
+							   (struct span){issue->at, issue->n})));
+	else if (issue->snippet.n && (!issue->failed || issue->failed->local))
 		template_add_str(item, "snippet", issue->snippet);
 }
 
@@ -82,10 +96,12 @@ void add_passages(const struct rendering *r, struct template_data *data)
 		const int n = passage_occurrences(passage, r->draft, &rank);
 
 		template_add_int(item, "no", i + 1);
-		template_add_str(item, "text", span_text(text, passage->span));
-		if (context.n > passage->span.n)
-			template_add_str(item, "context", span_text(text, context));
-		if (n > 1) {
+		template_add_str(item, "text", quote_of(r->draft, passage->span));
+		if (context.n > passage->span.n || draft_root(r->draft))
+			template_add_str(item, "context",
+					 prompt_with_path(r->a, r->draft, context.at,
+							  quote_of(r->draft, context)));
+		if (n > 1 && !draft_root(r->draft)) {
 			template_add_int(item, "occurrence", rank);
 			template_add_int(item, "n_occurrences", n);
 		}
@@ -117,14 +133,18 @@ static void add_wrong_span(const struct rendering *r, struct template_data *list
 	struct template_data *issues = NULL;
 
 	for (const struct flagged *flag = span->flag; flag < span->flag + span->n_flag; flag++) {
-		if (flag->issue->n_match > 0 ||
+		if (flag->issue->n_match > 0 || flag->is_offered ||
 		    (flag->issue == last && str_eq(suggestion_for(flag), own.suggestion)))
 			continue;
 		if (!issues) {
 			struct template_data *item = template_add_object(list, NULL);
 
 			template_add_int(item, "no", i + 1);
-			template_add_str(item, "text", span_text(text, span->range));
+			template_add_str(item, "text", quote_of(refinement->draft, span->range));
+			template_add_bool(item, "adds", edit_span_adds(refinement, span));
+			if (refinement->schema)
+				template_add_str(item, "path",
+						 prompt_path(edit_span_node(refinement, span)));
 			template_add_bool(item, "may_be_right",
 					  edit_span_is_optional(refinement, span) ||
 						  edit_span_is_disputable(refinement, span));
@@ -168,11 +188,36 @@ static void add_ambiguous_snippet(const struct rendering *r, struct template_dat
 
 		template_add_int(match, "no", i + 1);
 		template_add_str(match, "context",
-				 span_text(text, anchor_context(text, span->range)));
+				 prompt_with_path(r->a, refinement->draft, span->range.at,
+						  span_text(text, anchor_context(text, span->range))));
 	}
 	for (int i = 0; issues && i < refinement->n_issue; i++)
 		if (refinement_shares_spans(issue, &refinement->issue[i]))
 			add_issue(r, issues, &refinement->issue[i]);
+}
+
+/* Lists the open spans that are offered for an issue about a container, and then that issue. */
+static void add_offer(const struct rendering *r, struct template_data *list,
+		      const struct issue *issue)
+{
+	const struct refinement *refinement = r->history->refinement;
+	struct template_data *spans = NULL;
+
+	for (int i = 0; i < refinement->n_span; i++) {
+		const struct edit_span *span = &refinement->span[i];
+
+		for (const struct flagged *f = span->flag; f < span->flag + span->n_flag; f++) {
+			if (!span->is_open || !f->is_offered || f->issue != issue)
+				continue;
+			if (!spans) {
+				struct template_data *item = template_add_object(list, NULL);
+
+				spans = template_add_list(item, "spans");
+				add_issue(r, template_add_list(item, "issues"), issue);
+			}
+			template_add_int(spans, NULL, i + 1);
+		}
+	}
 }
 
 void add_issues(const struct rendering *r, struct template_data *data)
@@ -185,6 +230,7 @@ void add_issues(const struct rendering *r, struct template_data *data)
 	struct template_data *plan = template_add_object(data, "refinement");
 	struct template_data *wrong_spans = template_add_list(plan, "wrong_spans");
 	struct template_data *ambiguous = template_add_list(plan, "ambiguous_snippets");
+	struct template_data *offers = template_add_list(plan, "offers");
 	struct template_data *issues = template_add_list(plan, "issues");
 
 	for (int i = 0; !refinement->whole && i < refinement->n_span; i++)
@@ -195,5 +241,7 @@ void add_issues(const struct rendering *r, struct template_data *data)
 			add_issue_with_snippet(r, issues, &refinement->issue[i]);
 		else if (refinement->issue[i].n_match > 0)
 			add_ambiguous_snippet(r, ambiguous, &refinement->issue[i]);
+		else if (refinement->schema)
+			add_offer(r, offers, &refinement->issue[i]);
 	}
 }

@@ -9,8 +9,6 @@
 
 #include "base/locale/locale.h"
 
-#include <sys/param.h>
-
 /* ---- plain values, which come from the profile ---- */
 
 static void put_rubric(const struct rendering *r)
@@ -156,28 +154,11 @@ static void add_task(const struct rendering *r, struct template_data *data)
 	template_add_str(data, "task", r->job->spec.task);
 }
 
-static bool has_line_break(struct str text)
-{
-	return str_has_any(text, "\n\v\f\r") || str_has(text, "\xC2\x85") ||
-	       str_has(text, "\u2028") || str_has(text, "\u2029");
-}
-
-/* Puts a value of several lines between more quotation marks than it has in a row, so that none of
- * its lines can pose as a variable. Indenting would change the text that checks search for. */
 static struct str delimited(struct arena *a, struct str value)
 {
-	size_t n_marks = 3;
+	const struct str marks = prompt_marks_around(a, value);
 
-	if (!has_line_break(value))
-		return value;
-	for (size_t i = 0, n_in_row = 0; i < value.n; i++) {
-		n_in_row = value.p[i] == '"' ? n_in_row + 1 : 0;
-		n_marks = MAX(n_marks, n_in_row + 1);
-	}
-
-	const char *marks = memset(arena_alloc(a, n_marks + 1), '"', n_marks);
-
-	return arena_printf(a, "%s\n%.*s\n%s", marks, STR_ARG(value), marks);
+	return marks.p ? arena_printf(a, "%s\n%.*s\n%s", marks.p, STR_ARG(value), marks.p) : value;
 }
 
 static void add_variable_list(const struct rendering *r, struct template_data *data, bool delimits)
@@ -227,58 +208,16 @@ static void add_sources(const struct rendering *r, struct template_data *data)
 	}
 }
 
-/* @span_no is 0 for text outside the open spans. */
-static void add_piece(struct template_data *pieces, int span_no, struct str text)
-{
-	struct template_data *piece = template_add_object(pieces, NULL);
-
-	if (span_no)
-		template_add_int(piece, "span", span_no);
-	template_add_str(piece, "text", text);
-}
-
-/* With a @refinement, cuts each part at its spans, and applies the accepted edits. */
-static void add_parts(struct template_data *data, const struct draft *draft,
-		      const struct refinement *refinement)
-{
-	struct template_data *parts = template_add_list(data, "parts");
-
-	for (int part = 0; draft && part < draft_parts(draft); part++) {
-		struct template_data *item = template_add_object(parts, NULL);
-		struct template_data *pieces = template_add_list(item, "pieces");
-		const struct span all = draft_part(draft, part);
-		int64_t done = all.at;
-
-		if (draft->n_field)
-			template_add_str(item, "field", draft->field[part].name);
-		for (int i = 0; refinement && i < refinement->n_span; i++) {
-			const struct edit_span *span = &refinement->span[i];
-			const struct str original = span_text(draft->text, span->range);
-
-			if (span->flag->part != part)
-				continue;
-			add_piece(pieces, 0,
-				  span_text(draft->text, span_between(done, span->range.at)));
-			if (span->is_open)
-				add_piece(pieces, i + 1, original);
-			else
-				add_piece(pieces, 0, span->edit.p ? span->edit : original);
-			done = span_end(span->range);
-		}
-		add_piece(pieces, 0, span_text(draft->text, span_between(done, span_end(all))));
-	}
-}
-
 static void add_draft(const struct rendering *r, struct template_data *data)
 {
-	add_parts(data, r->draft, r->call->want == WANT_EDITS ? r->history->refinement : NULL);
+	add_draft_parts(r->a, data, r->draft, r->call->want == WANT_EDITS ? r->history->refinement : NULL);
 }
 
 /* The second of two drafts that are compared. */
 static void add_other(const struct rendering *r, struct template_data *data)
 {
 	if (r->call->want == WANT_COMPARISON)
-		add_parts(data, &r->history->draft[1 - r->call->draft_no], NULL);
+		add_draft_parts(r->a, data, &r->history->draft[1 - r->call->draft_no], NULL);
 }
 
 /* ---- filling in ---- */

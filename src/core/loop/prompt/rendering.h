@@ -65,6 +65,24 @@ void render_role_template(struct rendering *, struct str part);
 /* Adds `rules`: the profile's constraints and checks, which are the same for all its jobs. */
 void add_general_rules(const struct rendering *, struct template_data *);
 
+/* ---- draft_parts.c ---- */
+
+/* Adds a draft, which may be NULL. With a refinement, its open spans are marked and its accepted
+ * edits are applied. */
+void add_draft_parts(struct arena *, struct template_data *, const struct draft *,
+		     const struct refinement *);
+
+/* Returns more quotation marks than a value of several lines has in a row; absent for one line.
+ * Between those, none of its lines can pose as another value. Indenting would change the text that
+ * checks search for. */
+struct str prompt_marks_around(struct arena *, struct str value);
+
+/* Returns the path of a value as prompts show it. That of the root is ".". */
+struct str prompt_path(const struct json_node *);
+
+/* If the draft is typed, puts the path of the value at byte @at before @text. */
+struct str prompt_with_path(struct arena *, const struct draft *, int64_t at, struct str text);
+
 /* ---- format.c ---- */
 
 /* Returns the data that describes the call's response, for its instructions and its schema. */

@@ -16,6 +16,18 @@ struct str edit_fit(struct arena *a, const struct draft *, const struct edit_spa
  * draft has not been checked. */
 struct draft edits_splice(struct arena *a, const struct refinement *, const struct str *edit);
 
+/* The same for a typed draft. The one edit of a rewrite is the JSON. */
+struct draft edits_rebuild(struct arena *a, const struct refinement *, const struct str *edit);
+
+/* Returns what the @edit of a span for which edit_span_is_value() holds puts there: the value's
+ * JSON, the new items or members without brackets, or an empty string if it removes the value. The
+ * result is absent if the edit changes nothing. */
+struct str value_edit_json(struct arena *a, const struct refinement *, const struct edit_span *,
+			   struct str edit);
+
+/* The same for an edit that leaves nothing of a value. One that the schema requires stays. */
+struct str value_emptied(const struct refinement *, const struct json_node *);
+
 /* Whether any span of the issue has an edit. */
 bool edits_address(const struct refinement *, const struct str *edit, const struct issue *);
 

@@ -7,19 +7,36 @@
  */
 #include "core/loop/refinement.h"
 
+#include "core/check/schema.h"
 #include "core/job/anchor.h"
 #include "core/job/kept.h"
 #include "core/job/standard.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 struct flags {
 	struct flagged flag[FLAGS_MAX];
 	int n;
+	const struct json_node *root; /* NULL unless the draft is typed */
+	const struct value_schema *described;
 };
+
+/* Returns what may change if @span of a typed draft's value @i is wrong. The first byte of a
+ * container stands for all of it, so that it does not overlap the last. */
+static struct span editable(const struct flags *all, int i, struct span span)
+{
+	const struct json_node *node = &all->root[i];
+
+	if (json_node_is_container(node))
+		return (struct span){span.at, 1};
+	return all->described[i].role == VALUE_PROSE && node->text.n ? span : node->span;
+}
 
 static void add_flag(struct flags *all, struct flagged flag)
 {
+	if (all->root)
+		flag.span = editable(all, flag.part, flag.span);
 	if (all->n < FLAGS_MAX)
 		all->flag[all->n++] = flag;
 }
@@ -52,7 +69,7 @@ static void flag_quote(const struct draft *draft, int i, const struct issue *iss
 	/* The claim around an unsupported figure may have to go too. */
 	const struct span span = issue->figure_no ? sentence_in_part(draft, i, quote) : quote;
 
-	add_flag(all, (struct flagged){span, quote, issue, i});
+	add_flag(all, (struct flagged){span, quote, issue, i, false});
 }
 
 bool issue_quotes(const struct issue *issue, struct span place)
@@ -95,7 +112,7 @@ static bool flag_sentence(const struct draft *draft, int i, const struct issue *
 	const struct span sentence = sentence_in_part(draft, i, here);
 
 	if (sentence.n > 0)
-		add_flag(all, (struct flagged){sentence, here, issue, i});
+		add_flag(all, (struct flagged){sentence, here, issue, i, false});
 	return true;
 }
 
@@ -117,13 +134,74 @@ static void flag_failure(const struct draft *draft, int i, const struct issue *i
 		flag_sentence(draft, i, issue, found, all);
 }
 
+/* ---- typed drafts ---- */
+
+static void flag_value(const struct json_node *node, struct span span, const struct issue *issue,
+		       bool is_offered, struct flags *all)
+{
+	add_flag(all, (struct flagged){span, span, issue, (int)(node - all->root), is_offered});
+}
+
+/* Offers what could fix an issue about a container. A check has read no keys or choices. */
+static void offer_values(const struct json_node *container, const struct issue *issue,
+			 struct flags *all)
+{
+	const bool is_list = container->kind == JSON_ARRAY;
+	const bool is_small = container->size <= ANCHOR_MATCHES_MAX;
+
+	/* A list is changed item by item, so that the others stay as they are. */
+	if (!issue->failed && container->parent && !(is_list && container->key.p))
+		flag_value(container, container->span, issue, true, all);
+	if (!issue->failed || is_list)
+		flag_value(container, json_node_end(container), issue, true, all);
+	for (const struct json_node *node = container + 1; node < container + container->size;
+	     node++) {
+		const enum value_role role = all->described[node - all->root].role;
+
+		if (issue->failed ? role != VALUE_CHOICE && role != VALUE_CONTAINER
+				  : is_small || node->parent == container)
+			flag_value(node, node->span, issue, true, all);
+	}
+}
+
+/* Flags an issue that is about whole values. Returns false if it is about words, or has no span. */
+static bool flag_values(const struct draft *draft, const struct issue *issue, struct flags *all)
+{
+	const struct check_result *failed = issue->failed;
+	const struct span span = failed ? (struct span){MAX(failed->at, 0), failed->n}
+					: (struct span){issue->at, issue->n};
+	const struct json_node *node = json_node_at(all->root, span.at);
+
+	for (int k = 0; failed && failed->local && k < failed->n_span; k++) {
+		const struct span found = failed->span[k];
+		const struct json_node *value = json_node_at(all->root, found.at);
+
+		if (json_node_is_container(value) || found.n == value->span.n)
+			flag_value(value, found, issue, false, all);
+		else
+			flag_sentence(draft, (int)(value - all->root), issue, found, all);
+	}
+	if (failed && failed->local)
+		return true;
+	if (span.at < 0 || (!failed && span_end(span) > span_end(node->span)))
+		return false;
+	if (json_node_is_container(node) && span.at == node->span.at)
+		offer_values(node, issue, all);
+	else
+		flag_value(node, failed ? node->span : span, issue, false, all);
+	return true;
+}
+
+/* ---- the plan ---- */
+
 /* Flags the text that an unambiguous issue refers to. If there is none, as when the issue has no
  * snippet or a check fails on whitespace alone, it flags the whole draft. */
 static void flag_issue(const struct draft *draft, const struct issue *issue, struct flags *all)
 {
 	const int n_before = all->n;
+	const bool is_flagged = all->root && flag_values(draft, issue, all);
 
-	for (int i = 0; i < draft_parts(draft); i++) {
+	for (int i = 0; !is_flagged && i < draft_parts(draft); i++) {
 		if (issue->failed)
 			flag_failure(draft, i, issue, all);
 		else if (issue->at >= 0)
@@ -149,13 +227,15 @@ static int flag_order(const void *a, const void *b)
 /* Merges the @n sorted flags into the refinement's spans. */
 static void merge_flags(struct refinement *refinement, const struct flagged *flag, int n)
 {
+	const struct draft *draft = refinement->draft;
 	struct edit_span *last = NULL;
 
 	for (int i = 0; i < n; i++) {
-		const struct span span = refinement->whole
-						 ? draft_part(refinement->draft, flag[i].part)
-						 : flag[i].span;
+		struct span span = flag[i].span;
 
+		if (refinement->whole)
+			span = refinement->schema ? span_of(draft->text, draft->text)
+						  : draft_part(draft, flag[i].part);
 		if (!last || span.at >= span_end(last->range)) {
 			last = &refinement->span[refinement->n_span++];
 			*last = (struct edit_span){
@@ -172,8 +252,11 @@ struct refinement *refinement_plan(const struct history *history, int draft_no,
 {
 	const struct draft *draft = &history->draft[draft_no];
 	struct refinement *refinement = arena_alloc(history->arena, sizeof(*refinement));
-	struct flags all = {.n = 0};
+	const struct schema *schema = history->profile->schema;
+	struct flags all = {.root = draft_root(draft)};
 
+	if (schema)
+		all.described = schema_describe(history->arena, schema, all.root);
 	for (int i = 0; i < n; i++) {
 		if (issue[i].n_match > 0)
 			flag_matches(draft, issue, i, &all);
@@ -187,6 +270,8 @@ struct refinement *refinement_plan(const struct history *history, int draft_no,
 
 	*refinement =
 		(struct refinement){.draft = draft,
+				    .schema = schema,
+				    .described = all.described,
 				    .origin = ORIGIN_refined,
 				    .issue = issue,
 				    .n_issue = n,
@@ -213,7 +298,7 @@ bool edit_span_is_optional(const struct refinement *refinement, const struct edi
 
 		for (int i = 0; flag->issue->figure_no && i < refinement->n_span; i++)
 			n_span += edit_span_has_issue(&refinement->span[i], flag->issue);
-		if (flag->issue->n_match == 0 && n_span < 2)
+		if (flag->issue->n_match == 0 && !flag->is_offered && n_span < 2)
 			return false;
 	}
 	return true;

@@ -29,6 +29,27 @@ static bool changes_nothing(struct arena *a, struct str old, struct str edit)
 	       str_eq(text_normalize(a, old), text_normalize(a, edit));
 }
 
+/* Returns the new text for @span, or absent if there is none. */
+static struct str new_edit(struct arena *a, const struct refinement *refinement,
+			   const struct edit_span *span, struct str edit,
+			   const struct answer *rewrite)
+{
+	const struct draft *draft = refinement->draft;
+	struct str old = span_text(draft->text, span->range);
+
+	if (edit_span_is_value(refinement, span))
+		return edit.p && value_edit_json(a, refinement, span, edit).p ? edit : str_c(NULL);
+	if (refinement->whole && (draft_root(draft) || !draft->n_field)) {
+		old = draft_body(draft);
+		edit = answer_body(rewrite);
+	} else if (refinement->whole) {
+		edit = field_text(&rewrite->field[span->flag->part], rewrite->text);
+	} else if (edit.n > 0) {
+		edit = edit_fit(a, draft, span, edit);
+	}
+	return edit.p && !changes_nothing(a, old, edit) ? edit : str_c(NULL);
+}
+
 /* Sets edit[i] to the text for span i: a new edit, else the one that an earlier response gave it,
  * else absent. Even for edits, *rewrite gets the calculations. Returns false and sets *why if the
  * response has the wrong format. */
@@ -36,8 +57,6 @@ static bool read_edits(const struct history *history, const struct refinement *r
 		       const struct call *call, struct str response, struct str *edit,
 		       struct answer *rewrite, struct rejection *why)
 {
-	const struct draft *draft = refinement->draft;
-
 	if (refinement->whole ? !answer_read(history, call, response, rewrite, why)
 			      : !answer_read_edits(history, call, response, edit,
 						   refinement->n_span, &rewrite->calculations, why))
@@ -45,15 +64,8 @@ static bool read_edits(const struct history *history, const struct refinement *r
 	for (int i = 0; i < refinement->n_span; i++) {
 		const struct edit_span *span = &refinement->span[i];
 
-		if (refinement->whole && draft->n_field)
-			edit[i] = field_text(&rewrite->field[span->flag->part], rewrite->text);
-		else if (refinement->whole)
-			edit[i] = rewrite->text;
-		else if (edit[i].n > 0)
-			edit[i] = edit_fit(history->arena, draft, span, edit[i]);
-
-		if (!span->is_open || !edit[i].p ||
-		    changes_nothing(history->arena, span_text(draft->text, span->range), edit[i]))
+		edit[i] = new_edit(history->arena, refinement, span, edit[i], rewrite);
+		if (!span->is_open || !edit[i].p)
 			edit[i] = span->edit;
 	}
 	return true;
@@ -101,9 +113,16 @@ static struct str why_incomplete(const struct refinement *refinement, const stru
 
 /* ---- the result ---- */
 
+static struct draft with_edits(struct arena *a, const struct refinement *refinement,
+			       const struct str *edit)
+{
+	return (refinement->schema ? edits_rebuild : edits_splice)(a, refinement, edit);
+}
+
+/* In a typed draft, only the schema decides what may be empty. */
 static bool has_blank_part(const struct draft *draft)
 {
-	for (int i = 0; i < draft_parts(draft); i++)
+	for (int i = 0; !draft_root(draft) && i < draft_parts(draft); i++)
 		if (text_trim(span_text(draft->text, draft_part(draft, i))).n == 0)
 			return true;
 	return false;
@@ -226,7 +245,7 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	if (count_new(refinement, edit) == 0 && !(call->is_repair && rewrite.calculations.n > 0))
 		return defects;
 
-	*next = edits_splice(history->arena, refinement, edit);
+	*next = with_edits(history->arena, refinement, edit);
 	next->calculations = calculations_join(history->arena, rewrite.calculations,
 					       earlier_calculations(refinement));
 	const struct defects unusable =
@@ -281,7 +300,7 @@ static struct draft *restore_edits(struct arena *a, struct refinement *refinemen
 	}
 	if (count_new(refinement, edit) == 0)
 		return NULL;
-	*next = edits_splice(a, refinement, edit);
+	*next = with_edits(a, refinement, edit);
 	next->calculations = stored->calculations;
 	next->calculations.proofs = refinement->draft->calculations.proofs;
 	accept_edits(refinement, edit, next);
@@ -310,7 +329,8 @@ void refinement_restore(const struct history *history, struct refinement *refine
 	/* The stored text counts. Unless the edits lead to it, it is taken for a rewrite. */
 	const struct draft *edited = refinement->result ? refinement->result : refinement->draft;
 
-	draft->rewritten = refinement->whole || !str_eq(edited->text, draft->text);
+	draft->rewritten = refinement->whole || !str_eq(draft_body(edited), draft_body(draft)) ||
+			   (refinement->result && refinement->result->rewritten);
 	if (!draft->rewritten && refinement->result) {
 		draft->change = refinement->result->change;
 		draft->n_change = refinement->result->n_change;

@@ -118,7 +118,7 @@ static bool lacks_only_proof(const struct draft *before, const struct draft *aft
 			return false;
 		has_date |= now->only_unproven_dates;
 	}
-	return has_date && !str_eq(before->text, after->text);
+	return has_date && !str_eq(draft_body(before), draft_body(after));
 }
 
 struct defects repair_apply(const struct history *history, struct refinement *repair,
@@ -138,7 +138,7 @@ struct defects repair_apply(const struct history *history, struct refinement *re
 	const struct check_result *refused = draft_failed_formulas(repair->result);
 
 	/* It has changed only formulas, and the check still fails on them. */
-	if (refused && fails_hard(refused) && str_eq(repair->result->text, repair->draft->text)) {
+	if (refused && fails_hard(refused) && str_eq(draft_body(repair->result), draft_body(repair->draft))) {
 		defects = DEFECT(DEFECT_FORMULA);
 		defects.detail[DEFECT_FORMULA] = refused->instruction;
 		out->rejected = STR_OF("formula");

@@ -114,7 +114,7 @@ struct draft edits_splice(struct arena *a, const struct refinement *refinement,
 	struct change *change = arena_array(a, struct change, refinement->n_span);
 	struct field *field = arena_array(a, struct field, draft->n_field);
 	struct buf text = BUF(SIZE_MAX / 2);
-	int64_t done = 0, growth[FIELDS_MAX] = {0}, shift = 0;
+	int64_t *growth = arena_array(a, int64_t, draft_parts(draft)), done = 0, shift = 0;
 	int n = 0;
 
 	for (int i = 0; i < refinement->n_span; i++) {

@@ -647,13 +647,26 @@ struct str answer_read_referral(const struct history *history, const struct call
 
 /* ---- edits ---- */
 
-static bool read_json_edit(const struct json *item, int64_t *no, struct str *text, struct err *err)
+static bool read_json_edit(const struct parser *r, const struct json *item, int64_t *no,
+			   struct str *text, struct err *err)
 {
+	const struct json *value = json_get(item, "text");
+
 	if (json_kind(item) != JSON_OBJECT)
 		return ERR_CODE(err, false, BREAKS_SCHEMA, "is %s, must be an object",
 				json_kind_names[json_kind(item)]);
 	if (!json_get_int(item, "span", INT64_MIN, INT64_MAX, no))
 		return format_wrong_type(item, "span", "an integer", err);
+	/* A server without schemas lets a typed value through as it is. Null stays an error,
+	 * because it could mean no edit as well as a removal. */
+	if (r->history->profile->schema && json_kind(value) != JSON_STRING &&
+	    json_kind(value) != JSON_NULL) {
+		struct buf json = BUF(SIZE_MAX / 2);
+
+		json_print(value, &json);
+		*text = arena_take(r->a, &json);
+		return true;
+	}
 	return json_get_str(item, "text", text) || format_wrong_type(item, "text", "a string", err);
 }
 
@@ -670,7 +683,7 @@ static bool read_json_edits(const struct parser *r, const struct json *object, s
 		struct str text = NO_TEXT;
 		int64_t no = 0;
 
-		if (!read_json_edit(json_item(list, i), &no, &text, &err)) {
+		if (!read_json_edit(r, json_item(list, i), &no, &text, &err)) {
 			err_at(&err, "edit %zu: ", i + 1);
 			return reject(r, &err);
 		}

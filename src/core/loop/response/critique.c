@@ -13,9 +13,6 @@
 #include <math.h>
 #include <sys/param.h>
 
-/* "source" is first so that it can be skipped for profiles without citations. */
-static const char *const issue_keys[] = {"source",     "category", "snippet",
-					 "suggestion", "severity", NULL};
 static const struct str text_category = STR("text"); /* default for plain-string issues */
 
 /* Parser state. */
@@ -93,6 +90,20 @@ static bool read_citation(const struct parser *r, const struct json *object, str
 	return true;
 }
 
+static bool has_only_issue_members(const struct parser *r, const struct json *object)
+{
+	enum { N_ALWAYS = 4, N_SOMETIMES = 2 };
+	const char *known[N_ALWAYS + N_SOMETIMES + 1] = {"category", "snippet", "suggestion",
+							 "severity"};
+	int n = N_ALWAYS;
+
+	if (r->profile->cite_sources)
+		known[n++] = "source";
+	if (r->profile->schema)
+		known[n] = "field";
+	return format_has_only(object, known, r->err);
+}
+
 static bool read_issue(const struct parser *r, const struct json *object, struct issue *out)
 {
 	if (json_kind(object) != JSON_OBJECT)
@@ -108,9 +119,9 @@ static bool read_issue(const struct parser *r, const struct json *object, struct
 		return ERR_CODE(r->err, false, BREAKS_SCHEMA,
 				"severity must be an integer, %d to %d", ISSUE_SEVERITY_MIN,
 				ISSUE_SEVERITY_MAX);
-	return format_has_only(object, r->profile->cite_sources ? issue_keys : issue_keys + 1,
-			       r->err) &&
-	       read_citation(r, object, out);
+	if (json_get_str(object, "field", &out->field))
+		out->field = arena_str(r->a, out->field);
+	return has_only_issue_members(r, object) && read_citation(r, object, out);
 }
 
 /* Keeps the most severe issues. Those of equal severity keep their order. */
@@ -129,6 +140,8 @@ static void keep_issues(const struct parser *r, const struct issue *all, int n)
 				kept[n_kept++] = all[i];
 	}
 	anchor_issues(r->a, r->draft->text, kept, n_kept);
+	for (int i = 0; i < n_kept; i++)
+		anchor_issue_in_field(r->a, r->draft->text, draft_root(r->draft), &kept[i]);
 	r->out->issue = kept;
 	r->out->n_issue = n_kept;
 	r->out->n_cut = n - n_kept;
