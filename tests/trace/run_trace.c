@@ -242,7 +242,7 @@ static bool choice_matches(const struct play *p, const struct trace_step *s)
 
 static bool draft_matches(const struct play *p, const struct trace_step *s)
 {
-	const struct str text = p->out.draft ? p->out.draft->text : STR_OF("");
+	const struct str text = p->out.draft ? draft_body(p->out.draft) : STR_OF("");
 	const struct refinement_result *refinement = p->out.refinement;
 	const struct str rejected =
 		refinement && refinement->rejected.p ? refinement->rejected : STR_OF("");
