@@ -129,6 +129,11 @@ const char *settings_own_or_shipped(struct arena *a, const struct settings *, co
  * its critic test. A profile in user_profiles hides one of the same name in profiles/. */
 const char *settings_profile_path(struct arena *a, const struct settings *, struct str name);
 
+/* Returns the path of a file that a profile names, or NULL unless @name is a file with @suffix next
+ * to the profiles or in a folder among them. Only those are watched for changes. */
+const char *settings_profile_file(struct arena *a, const struct settings *, struct str name,
+				  const char *suffix);
+
 /* Parses a YAML configuration file into @a, borrowing @path. Returns NULL on error. */
 struct node *settings_read_yaml(struct arena *a, const char *path, struct diagnostics *);
 

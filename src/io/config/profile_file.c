@@ -169,6 +169,10 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 {
 	struct field_reader *r = &l->reader;
 	const int n_before = r->errors->n;
+
+	if (!profile_insert_schema(r, root, l->settings))
+		return NULL;
+
 	struct profile_keys *keys = profile_read_keys(r, root);
 	struct profile *profile = &keys->profile;
 	struct model *model = profile->model;
@@ -206,6 +210,8 @@ static const struct node *merge_arm(struct arena *a, const struct node *root,
 	for (const struct node *member = root->child; member; member = member->next)
 		if (!str_is(member->key, "arms"))
 			node_merge(a, merged, member->key, member);
+	if (node_get(arm, STR_OF("output_schema"))) /* two schemas are never merged */
+		node_merge(a, merged, STR_OF("output_schema"), &(struct node){.kind = NODE_NULL});
 	for (const struct node *member = arm->child; member; member = member->next)
 		if (!str_is(member->key, "name") && !str_is(member->key, "share"))
 			node_merge(a, merged, member->key, member);

@@ -104,7 +104,6 @@ struct node *profile_write_field_texts(struct arena *a, const struct field_templ
 bool profile_check_template_lines(const struct profile *, struct str field, struct str text,
 				  int *n_field, struct err *err) MUST_CHECK;
 
-extern const struct field_type as_schema;    /* the member is the whole struct profile */
 extern const struct field_type as_templates; /* the member is the whole struct profile */
 
 /* Takes the fields that a template fixes out of `field`. The stored form already has both lists. */
@@ -113,6 +112,14 @@ void profile_find_fixed_fields(struct arena *a, struct profile *);
 /* Validates each template against the profile's fields and variables. */
 void profile_check_templates(struct field_reader *, const struct node *root,
 			     const struct profile *);
+
+/* ---- profile_schema.c ---- */
+
+extern const struct field_type as_schema; /* the member is the whole struct profile */
+
+/* If `output_schema` names a file, replaces that name in the tree with the file's content. Returns
+ * false on error. */
+bool profile_insert_schema(struct field_reader *, const struct node *root, const struct settings *);
 
 /* ---- profile_standard.c ---- */
 

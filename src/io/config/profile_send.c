@@ -63,13 +63,6 @@ static struct node *write_send(struct arena *a, const struct field_row *row, con
 
 const struct field_type as_send = {"map", NODE_MAP, read_send, write_send, NULL};
 
-/* These are the files that profiles.c watches for changes. */
-static bool is_layout_name(struct str name)
-{
-	return str_ends(name, STR_OF(".html")) && str_count(name, '/') <= 1 &&
-	       !strchr("./", name.p[0]) && !str_has(name, "/.");
-}
-
 void profile_read_layout(struct field_reader *r, const struct node *root,
 			 const struct settings *settings, struct profile *profile)
 {
@@ -81,12 +74,9 @@ void profile_read_layout(struct field_reader *r, const struct node *root,
 	*html = (struct str){default_layout, (size_t)(default_layout_end - default_layout)};
 	if (!name)
 		return;
-	const char *path = file_path(r->a, file_path(r->a, settings->directory, "profiles"), name);
+	const char *path = settings_profile_file(r->a, settings, keys->layout_file, ".html");
 
-	if (settings->user_profiles &&
-	    access(file_path(r->a, settings->user_profiles, name), F_OK) == 0)
-		path = file_path(r->a, settings->user_profiles, name);
-	if (!is_layout_name(keys->layout_file))
+	if (!path)
 		field_reject(r, root, "send.layout",
 			     "expected a file in the profiles directory: NAME.html or "
 			     "FOLDER/NAME.html");

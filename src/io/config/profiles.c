@@ -267,7 +267,7 @@ static void digest_directory(struct digest *d, struct arena *a, const char *dire
 	}
 }
 
-/* A layout is next to the profiles, or in a folder among them. */
+/* Also covers the files of settings_profile_file(). */
 static void digest_profiles(struct digest *d, struct arena *a, const char *directory)
 {
 	const char *const *name;
@@ -275,10 +275,13 @@ static void digest_profiles(struct digest *d, struct arena *a, const char *direc
 
 	digest_directory(d, a, directory, ".yaml");
 	digest_directory(d, a, directory, ".html");
+	digest_directory(d, a, directory, ".json");
 	if (file_list(a, directory, "", &name, &n, NULL) != ST_OK)
 		return;
-	for (int i = 0; i < n; i++)
+	for (int i = 0; i < n; i++) {
 		digest_directory(d, a, file_path(a, directory, name[i]), ".html");
+		digest_directory(d, a, file_path(a, directory, name[i]), ".json");
+	}
 }
 
 /* Hashes the contents, because a deployment may preserve a file's size and mtime. */

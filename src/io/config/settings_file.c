@@ -105,6 +105,19 @@ const char *settings_profile_path(struct arena *a, const struct settings *s, str
 	return arena_printf(a, "%s/profiles/%.*s", s->directory, STR_ARG(name)).p;
 }
 
+const char *settings_profile_file(struct arena *a, const struct settings *s, struct str name,
+				  const char *suffix)
+{
+	if (str_starts(name, "./"))
+		name = str_sub(name, 2, name.n);
+	if (!str_ends(name, str_c(suffix)) || str_count(name, '/') > 1 || strchr("./", name.p[0]) ||
+	    str_has(name, "/."))
+		return NULL;
+	if (s->user_profiles && access(file_path(a, s->user_profiles, name.p), F_OK) == 0)
+		return file_path(a, s->user_profiles, name.p);
+	return file_path(a, file_path(a, s->directory, "profiles"), name.p);
+}
+
 /* Returns the file's directory or, if there is no file, the default parent of profiles/. */
 static const char *directory_of(struct arena *a, const char *path)
 {
