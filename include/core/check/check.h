@@ -55,7 +55,7 @@ enum check_status { CHECK_PASSED, CHECK_FAILED, CHECK_SKIPPED };
 extern const char *const check_status_names[]; /* NULL at the end */
 
 /* A message that concerns exactly one span. */
-struct finding {
+struct check_finding {
 	struct span span;
 	struct check_message message;
 };
@@ -74,7 +74,8 @@ struct check_result {
 
 	struct span *span; /* of a local failure, in order; the first is at and n */
 	int n_span;
-	struct finding *finding; /* of a type that has its own messages for each span; not stored */
+	struct check_finding
+		*finding; /* of a type that has its own messages for each span; not stored */
 	int n_finding;
 
 	struct figures figures;	  /* set by `grounding`, whether it passes or not */

@@ -427,9 +427,10 @@ static struct figures copy_figures(struct arena *a, struct figures figures)
 	return (struct figures){copy, figures.n};
 }
 
-static struct finding *copy_findings(struct arena *a, const struct finding *finding, int n)
+static struct check_finding *copy_findings(struct arena *a, const struct check_finding *finding,
+					   int n)
 {
-	struct finding *copy = n ? arena_array(a, struct finding, n) : NULL;
+	struct check_finding *copy = n ? arena_array(a, struct check_finding, n) : NULL;
 
 	for (int i = 0; i < n; i++) {
 		copy[i] = finding[i];

@@ -45,10 +45,10 @@ void result_fail_at(struct arena *scratch, struct check_result *out, struct span
 		    struct check_message message)
 {
 	if (!out->finding)
-		out->finding = arena_array(scratch, struct finding, CHECK_FINDINGS_MAX);
+		out->finding = arena_array(scratch, struct check_finding, CHECK_FINDINGS_MAX);
 	if (out->n_finding == CHECK_FINDINGS_MAX)
 		return;
-	out->finding[out->n_finding++] = (struct finding){span, message};
+	out->finding[out->n_finding++] = (struct check_finding){span, message};
 	result_fail(out, message);
 	result_add_span(scratch, out, span);
 }
