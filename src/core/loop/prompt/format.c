@@ -224,7 +224,6 @@ struct template_data *format_data(struct arena *a, const struct profile *profile
 	template_add_bool(data, "typed", profile->schema);
 	template_add_str(data, "role", str_c(role_names[call->role]));
 	template_add_str(data, "want", str_c(want_names[call->want]));
-	template_add_bool(data, "typed", profile->schema != NULL);
 	template_add_bool(data, "delimiters", format_uses_delimiters(call->want, call->model));
 	template_add_bool(data, "confidence", format_has_confidence(profile, call->role));
 	if (call->role == ROLE_GENERATOR && !format_is_document(profile))
