@@ -36,6 +36,7 @@
 	/* why a draft can never be released; see job/output.h */                                  \
 	X(bad_subject) X(mask_in_draft) X(template_placeholder) X(raw_html)                        \
 	X(complex_markdown) X(uncontained_markdown) X(surplus_cell) X(reordered_text)              \
+	X(output_too_long) X(value_needed) X(value_joins_template)                                 \
 	/* what a check requires */                                                                \
 	X(rule_length) X(rule_must_include) X(rule_forbidden) X(rule_regex) X(rule_json)           \
 	X(rule_register) X(rule_glyphs) X(rule_markdown) X(rule_urls) X(rule_no_placeholders)      \

@@ -7,6 +7,9 @@
  * Neither the draft nor a value is searched for placeholders. A template without that placeholder
  * fixes its field: outputs have the field, drafts do not, and its whole text is in frame.after.
  *
+ * A typed output stays JSON. Its templates may also print the draft's values, as in {{.tags[]}}. One
+ * goes around a string member, or fixes a member that the schema does not declare.
+ *
  * Checks, spans, edits and the judge work on the draft. It is rendered once, when it is released.
  * That cannot fail, because the profile, the job and the draft have each been validated before.
  */
@@ -24,7 +27,15 @@ enum { FRAME_BYTES_MAX = 64 << 10 };	/* the same with the values filled in */
 struct field_template {
 	struct str field; /* "text" if the profile has no fields */
 	struct localized text;
+	/* As in the profile. In the `text` of a typed one, a draft's value is a dot and its path. */
+	struct localized written;
 };
+
+/* Returns the schema of a top-level member that a typed profile declares, or else NULL. */
+const struct schema *output_member(const struct profile *, struct str key);
+
+/* Whether every output has this field, or this top-level string. */
+bool output_always_has(const struct profile *, struct str field);
 
 struct placeholder {
 	struct str whole; /* "{{ name }}"; the rest of the text if the braces are never closed */

@@ -3,6 +3,9 @@
  */
 #include "core/job/profile.h"
 
+#include "core/check/schema.h"
+#include "core/job/output.h"
+
 const char *const role_names[] = {"generator", "critic", "refiner", "tool", NULL};
 const char *const stakes_names[] = {"low", "normal", "high", NULL};
 const char *const language_names[] = {"en", "ja", NULL};
@@ -35,13 +38,40 @@ bool profile_allows_objections(const struct profile *profile)
 	       profile->critique == CRITIQUE_JSON;
 }
 
-bool profile_writes_emails(const struct profile *profile)
+static const struct schema *declared_member(const struct schema *schema, struct str key)
 {
+	const struct schema_member *member = str_row(key, schema->member, schema->n_member);
+	const struct schema *found = member ? member->schema : NULL;
+
+	for (int i = 0; !found && i < schema->n_branch; i++)
+		found = declared_member(schema->branch[i], key);
+	return found;
+}
+
+const struct schema *output_member(const struct profile *profile, struct str key)
+{
+	return profile->schema ? declared_member(profile->schema, key) : NULL;
+}
+
+bool output_always_has(const struct profile *profile, struct str field)
+{
+	const struct schema *schema = profile->schema;
 	int n;
 	const struct str *part = profile_output_parts(profile, &n);
 
-	return profile->send ||
-	       (str_row(STR_OF("subject"), part, n) && str_row(STR_OF("body"), part, n));
+	if (!schema)
+		return str_row(field, part, n);
+	const struct schema_member *member = str_row(field, schema->member, schema->n_member);
+
+	return profile_fixes(profile, field) ||
+	       (schema->types == SCHEMA_OBJECT && member && member->is_required &&
+		member->schema->types == SCHEMA_STRING);
+}
+
+bool profile_writes_emails(const struct profile *profile)
+{
+	return profile->send || (output_always_has(profile, STR_OF("subject")) &&
+				 output_always_has(profile, STR_OF("body")));
 }
 
 bool profile_uses(const struct profile *profile, struct str model_name)
@@ -86,6 +116,9 @@ const struct str *profile_output_parts(const struct profile *profile, int *n)
 
 bool profile_fixes(const struct profile *profile, struct str field)
 {
+	if (profile->schema)
+		return str_row(field, profile->template, profile->n_template) &&
+		       !output_member(profile, field);
 	return str_row(field, profile->output_field, profile->n_output_field) &&
 	       !str_row(field, profile->field, profile->n_field);
 }

@@ -17,6 +17,7 @@ struct screening {
 	size_t required_bytes;	  /* of the values that feasible.c has screened */
 	struct err *err;
 	struct doubt *doubt; /* gets the first doubt; NULL unless a template prints the values */
+	const struct members *members; /* of a typed draft that it prints too; may be NULL */
 };
 
 struct screening screening_new(const struct job *, const struct profile *, struct err *err);

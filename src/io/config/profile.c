@@ -161,7 +161,7 @@ static const struct field_row tool_rows[] = {
 };
 
 static const struct field_row label_rows[] = {
-	{"name", &as_text, "Name of a variable or field.",
+	{"name", &as_text, "Name of a variable or field, or the path of a typed value.",
 	 MEMBER(struct name_label, name), .required = true},
 	{"en", &as_text, "English label.",
 	 MEMBER(struct name_label, text[LANG_EN])},
@@ -415,6 +415,8 @@ struct profile_keys *profile_read_keys(struct field_reader *r, const struct node
 		/* Where the key has no effect, it must not make a new version. */
 		keys->profile.disputes = profile_allows_objections(&keys->profile);
 	}
+	if (is_read && keys->profile.schema)
+		profile_resolve_templates(r, root, &keys->profile);
 	if (is_read && keys->profile.n_variable)
 		profile_complete_formulas(r, root, &keys->profile);
 	if (keys->profile.language.p)

@@ -121,6 +121,25 @@ extern const struct field_type as_schema; /* the member is the whole struct prof
  * false on error. */
 bool profile_insert_schema(struct field_reader *, const struct node *root, const struct settings *);
 
+/* ---- profile_members.c ---- */
+
+/* A value of a typed draft that a template prints. */
+struct printed_member {
+	struct str path; /* with the [] that the template may leave out */
+	struct str list; /* the path of the list that it is in, or absent */
+	bool is_optional;
+};
+
+/* Finds the value at the path @name, and allocates the result in @a. */
+bool profile_find_member(struct arena *a, const struct profile *, struct str name,
+			 struct printed_member *out, struct err *err) MUST_CHECK;
+
+/* Sets the `text` of a typed profile's templates; see struct field_template. */
+void profile_resolve_templates(struct field_reader *, const struct node *root, struct profile *);
+
+/* Whether a typed profile's outputs satisfy its schema with a template for @field. */
+bool profile_allows_template(const struct profile *, struct str field, struct err *err) MUST_CHECK;
+
 /* ---- profile_standard.c ---- */
 
 extern const struct field_type as_standard; /* const struct standard_text *, or NULL */

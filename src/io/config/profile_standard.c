@@ -147,6 +147,12 @@ void profile_check_standard(struct field_reader *r, const struct node *root,
 {
 	const struct node *node = node_get(root, STR_OF("standard_text"));
 
+	if (p->schema) {
+		field_reject(r, node, NULL,
+			     "cannot be used with output_schema; remove it, and supply a draft "
+			     "with the jobs that need no model");
+		return;
+	}
 	for (int i = 0; i < p->standard->n_when; i++)
 		profile_check_condition(r, node_item(node_get(node, STR_OF("when")), i), p,
 					p->standard->when[i].variable, &p->standard->when[i].test);

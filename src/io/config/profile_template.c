@@ -28,6 +28,7 @@ bool profile_read_field_texts(struct field_reader *r, const struct node *node,
 	for (const struct node *field = node->child; field; field = field->next) {
 		all[field->index].field = arena_str(r->a, field->key);
 		field_read_value(r, &text_row, field, &all[field->index]);
+		all[field->index].written = all[field->index].text;
 	}
 	qsort(all, (size_t)node->n_child, sizeof(*all), str_order); /* as in the stored form */
 	*out = all;
@@ -40,7 +41,8 @@ struct node *profile_write_field_texts(struct arena *a, const struct field_templ
 	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
 
 	for (int i = 0; i < n; i++)
-		node_append(map, texts[i].field, as_localized.write(a, &text_row, &texts[i].text));
+		node_append(map, texts[i].field,
+			    as_localized.write(a, &text_row, &texts[i].written));
 	return map->child ? map : NULL;
 }
 
@@ -93,6 +95,8 @@ void profile_find_fixed_fields(struct arena *a, struct profile *p)
 	const struct str subject = STR("subject");
 	int n = 0, n_written = 0;
 
+	if (p->schema)
+		return;
 	/* Any other name that `fields` lacks is more likely a typo. */
 	if (is_whole_field(a, p, subject) && !str_row(subject, p->field, p->n_field))
 		all[n++] = subject;
@@ -116,12 +120,37 @@ void profile_find_fixed_fields(struct arena *a, struct profile *p)
 
 /* What one line of a template names. */
 struct line {
-	int n_field;			/* placeholders of the template's own field */
-	const struct declaration *list; /* or NULL */
-	struct str varying;		/* a list or an optional variable, or absent */
+	int n_field;	    /* placeholders of the template's own field */
+	struct str list;    /* its name, or absent */
+	struct str varying; /* a list or an optional variable, or absent */
 };
 
-static bool add_placeholder(const struct profile *profile, struct str field,
+static bool add_value(struct line *line, struct str name, struct str list, bool is_optional,
+		      struct err *err)
+{
+	if (list.p && line->list.p && !str_eq(list, line->list))
+		return ERR_SET(err, false,
+			       "names the lists \"%s\" and \"%s\"; put each on its own line",
+			       line->list.p, list.p);
+	if (list.p)
+		line->list = list;
+	if (list.p || is_optional)
+		line->varying = name;
+	return true;
+}
+
+static bool add_member(struct arena *a, const struct profile *profile, struct str name,
+		       struct line *line, struct err *err)
+{
+	struct printed_member member;
+
+	return profile_find_member(a, profile, str_sub(name, 1, name.n), &member, err) &&
+	       add_value(line, name,
+			 member.list.p ? arena_printf(a, ".%s", member.list.p) : member.list,
+			 member.is_optional, err);
+}
+
+static bool add_placeholder(struct arena *a, const struct profile *profile, struct str field,
 			    const struct placeholder *p, struct line *line, struct err *err)
 {
 	int n_field;
@@ -135,30 +164,31 @@ static bool add_placeholder(const struct profile *profile, struct str field,
 		line->n_field++;
 		return true;
 	}
-	if (str_row(p->name, fields, n_field))
+	if (profile->schema && str_starts(p->name, "."))
+		return add_member(a, profile, p->name, line, err);
+	if (!profile->schema && str_row(p->name, fields, n_field))
 		return ERR_SET(err, false, "{{%.*s}} is another field; use only {{%s}} here",
 			       STR_ARG(p->name), field.p);
 	if (!declarations_allow(profile, p->name, USE_IN_TEMPLATE, err))
 		return false;
-	if (list && line->list && list != line->list)
-		return ERR_SET(err, false,
-			       "names the lists \"%s\" and \"%s\"; put each on its own line",
-			       line->list->name.p, list->name.p);
-	if (list)
-		line->list = list;
-	if (list || (found && found->value.is_optional && !found->value.default_value.p))
-		line->varying = p->name;
-	return true;
+	return add_value(line, p->name, list ? list->name : str_c(NULL),
+			 found && found->value.is_optional && !found->value.default_value.p, err);
 }
 
 static bool validate_line(const struct profile *profile, struct str field, struct str text,
 			  int *n_field, struct err *err)
 {
+	struct arena *scratch = arena_new();
 	struct line line = {0};
+	bool is_valid = true;
 
-	for (struct placeholder p; placeholder_next(&text, &p);)
-		if (!add_placeholder(profile, field, &p, &line, err))
-			return false;
+	for (struct placeholder p; is_valid && placeholder_next(&text, &p);)
+		is_valid = add_placeholder(scratch, profile, field, &p, &line, err);
+	const bool has_list = line.list.p != NULL;
+
+	arena_free(scratch);
+	if (!is_valid)
+		return false;
 	*n_field += line.n_field;
 	if (*n_field > 1)
 		return ERR_SET(err, false, "{{%s}} is used twice; remove one", field.p);
@@ -167,13 +197,14 @@ static bool validate_line(const struct profile *profile, struct str field, struc
 			       "a subject cannot be left out or repeated, so it cannot name "
 			       "{{%.*s}}, which is %s",
 			       STR_ARG(line.varying),
-			       line.list ? "in a list" : "optional; give it a default");
+			       has_list			       ? "in a list"
+			       : str_starts(line.varying, ".") ? "optional"
+							       : "optional; give it a default");
 	if (line.n_field && line.varying.p)
 		return ERR_SET(err, false,
 			       "the line with {{%s}} cannot be left out or repeated, so it cannot "
 			       "name {{%.*s}}, which is %s",
-			       field.p, STR_ARG(line.varying),
-			       line.list ? "in a list" : "optional");
+			       field.p, STR_ARG(line.varying), has_list ? "in a list" : "optional");
 	return true;
 }
 
@@ -203,6 +234,11 @@ static bool validate_text(const struct profile *profile, struct str field, struc
 
 	if (!profile_check_template_lines(profile, field, text, &n_field, err))
 		return false;
+	if (n_field && profile->schema && profile_fixes(profile, field))
+		return ERR_SET(err, false,
+			       "output_schema has no member \"%s\" to put here; declare it, or "
+			       "remove {{%s}}",
+			       field.p, field.p);
 	return n_field == 1 || profile_fixes(profile, field) ||
 	       ERR_SET(err, false, "{{%s}} is missing; add it where the model's text belongs",
 		       field.p);
@@ -219,7 +255,11 @@ void profile_check_templates(struct field_reader *r, const struct node *root,
 	     t++) {
 		const struct node *node = node_get(node_get(root, STR_OF("template")), t->field);
 
-		if (!str_row(t->field, fields, n_field)) {
+		if (p->schema && !profile_allows_template(p, t->field, &err)) {
+			field_reject(r, node, NULL, "%s", err.text);
+			continue;
+		}
+		if (!p->schema && !str_row(t->field, fields, n_field)) {
 			field_reject(r, node, NULL, "there is no such field; %s",
 				     p->n_field ? "name one of `fields`"
 						: "without `fields`, the only one is `text`");

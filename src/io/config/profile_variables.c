@@ -333,7 +333,7 @@ static void check_reserved_names(struct field_reader *r, const struct node *root
 	for (const struct declaration *d = p->variable; d && d < p->variable + p->n_variable; d++) {
 		const bool is_member = str_among(d->name, job_members) >= 0;
 
-		if (is_member || str_row(d->name, part, n_part))
+		if (is_member || (!p->schema && str_row(d->name, part, n_part)))
 			field_reject(r, root, key_of(r, "variables", d->name),
 				     "\"%s\" is the name of a %s; choose another, and "
 				     "add `from: %s`",

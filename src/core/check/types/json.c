@@ -1,7 +1,7 @@
 /*
  * core/check/types/json.c - the `json` check: requires the whole text to be a single JSON value.
  *
- * To validate that value against a schema, use the tool config/tools/json_schema.py.
+ * A profile with `output_schema` does not need it.
  */
 #include "core/check/types.h"
 

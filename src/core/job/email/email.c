@@ -249,12 +249,12 @@ static bool is_unsubscribe_valid(struct arena *a, const struct profile *profile,
 static const char *invalid_key(struct arena *a, const struct profile *profile, struct err *err)
 {
 	const struct send_rules *send = profile->send;
-	int n;
-	const struct str *field = profile_output_parts(profile, &n);
 
-	if (!str_row(SUBJECT, field, n) || !str_row(BODY, field, n))
-		return ERR_SET(err, "send",
-			       "an email needs a subject and a body; set fields: [subject, body]");
+	if (!output_always_has(profile, SUBJECT) || !output_always_has(profile, BODY))
+		return ERR_SET(err, "send", "an email needs a subject and a body; %s",
+			       profile->schema ? "make each a required string in output_schema, or "
+						 "a key of `template`"
+					       : "set fields: [subject, body]");
 	if (!email_read_from(a, send->from, &(struct email){0}))
 		return ERR_SET(err, "send.from",
 			       "expected one fixed address, such as Acme <billing@example.com>");

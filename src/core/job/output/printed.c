@@ -13,6 +13,8 @@
 
 #include "base/text/text.h"
 
+#include <sys/param.h>
+
 /* Fields with these names become email headers. */
 static const char *const address_headers[] = {"to",	"cc",	    "bcc",	"from",
 					      "sender", "reply_to", "reply-to", NULL};
@@ -459,4 +461,43 @@ bool printed_validate(struct screening *s, const struct rendered *field)
 		*seen = true;
 	}
 	return are_links_safe(&in) && is_layout_safe(&in);
+}
+
+/* ---- the values of a typed draft ---- */
+
+/* The checks have read a link that lies in one value, but not one that is put together. Such a link
+ * could also take a private value to a site that a model chose. */
+static bool is_joined_link(const struct rendered *field, const struct rendered *members,
+			   const struct link *link)
+{
+	const struct printed *p = printed_in(members, site_of(field->text, link));
+
+	if (extends_host(members, link))
+		return true;
+	if (!p)
+		return false;
+	const struct span head = span_between(link->span.at, span_end(link->host_span));
+	const struct span tail =
+		span_between(MIN(span_end(p->span), span_end(link->span)), span_end(link->span));
+
+	return span_overlap(p->span, head).n != head.n || printed_in(field, link->span) ||
+	       printed_in(members, tail);
+}
+
+bool printed_validate_members(struct screening *s, const struct rendered *field)
+{
+	const struct rendered members = {.field = field->field,
+					 .text = field->text,
+					 .printed = field->member,
+					 .n_printed = field->n_member};
+	struct link_finder finder = {.arena = s->scratch, .text = field->text};
+
+	for (struct link link; field->n_member && link_next(&finder, &link);)
+		if (is_joined_link(field, &members, &link))
+			return ERR_SET(
+				s->err, false,
+				"in the template for %.*s, a value of the draft would form a "
+				"link with the text around it",
+				STR_ARG(field->field));
+	return is_header_safe(&(struct inspection){.s = s, .field = &members});
 }

@@ -26,4 +26,8 @@ struct str printed_in_link(struct arena *a, const struct variable *, struct str 
  * names the variable but does not quote it. */
 bool printed_validate(struct screening *s, const struct rendered *) MUST_CHECK;
 
+/* The same for the values of a typed draft. They have passed the checks, so this is only about how
+ * they join the text around them. printed_validate() does not include it. */
+bool printed_validate_members(struct screening *s, const struct rendered *) MUST_CHECK;
+
 #endif

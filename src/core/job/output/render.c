@@ -9,41 +9,49 @@
 #include "render.h"
 
 #include "base/format/markdown.h"
-#include "core/job/variables.h"
+#include "base/text/text.h"
 #include "printed.h"
 #include "repeats.h"
+
+#include <sys/param.h>
 
 enum { NO_ITEM = -1, ESCAPED_BYTES_MAX = 6 * FRAME_BYTES_MAX };
 
 /* ---- one template ---- */
 
 struct renderer {
-	const struct job *job;
+	struct filling with;
 	struct str field, template;
-	bool escapes, in_code_block;
+	bool in_code_block;
 	bool in_paragraph; /* `out` ends with a line of it */
 	struct buf out;
 	size_t field_at;    /* where in `out` the draft belongs */
 	struct buf printed; /* of struct printed, with spans in `out` */
+	struct buf printed_members;
 };
 
 /* Returns the last item of the list that @line names, or NO_ITEM. */
-static int last_item(const struct job *job, struct str line)
+static int last_item(const struct renderer *r, struct str line)
 {
+	const struct job *job = r->with.job;
 	int last = NO_ITEM;
 
-	for (struct placeholder p; placeholder_next(&line, &p);)
+	for (struct placeholder p; placeholder_next(&line, &p);) {
+		if (is_member(r->with.members, p.name))
+			last = MAX(last, members_last_item(r->with.members, p.name));
 		for (int i = 0; i < job->n_variable; i++)
 			if (job->variable[i].item > last &&
 			    variable_is_named(job->variable[i].typed.name, p.name))
 				last = job->variable[i].item;
+	}
 	return last;
 }
 
 static bool has_all_values(const struct renderer *r, struct str line, int item)
 {
 	for (struct placeholder p; placeholder_next(&line, &p);)
-		if (!str_eq(p.name, r->field) && !variables_find(r->job, p.name, item))
+		if (!str_eq(p.name, r->field) &&
+		    !members_find(r->with.members, r->with.job, p.name, item))
 			return false;
 	return true;
 }
@@ -52,16 +60,16 @@ static void put_value(struct renderer *r, const struct job_variable *variable,
 		      struct markdown_place place, int item)
 {
 	struct arena *scratch = arena_new();
-	const struct str link = printed_link_before(scratch, r->job, place.before, item);
+	const struct str link = printed_link_before(scratch, r->with.job, place.before, item);
 	/* A standard text with a mask must be refused, so the mask has to stay readable. */
 	const bool is_in_link =
-		link.p && !(r->job->is_masked && str_has(variable->typed.value, PRIVACY_MASK));
+		link.p && !(r->with.job->is_masked && str_has(variable->typed.value, PRIVACY_MASK));
 	const struct str value = is_in_link ? printed_in_link(scratch, &variable->typed, link)
 					    : printed_text(scratch, variable->typed.value);
 	const struct printed printed = {variable, {(int64_t)r->out.n, (int64_t)value.n}};
 	const enum variable_type type = variable->typed.type;
 
-	if (r->escapes) {
+	if (r->with.escapes) {
 		markdown_escape(&r->out, value,
 				is_in_link || type == VARIABLE_URL || type == VARIABLE_EMAIL,
 				place);
@@ -71,6 +79,26 @@ static void put_value(struct renderer *r, const struct job_variable *variable,
 			buf_put(&r->printed, &printed, sizeof(printed));
 	}
 	arena_free(scratch);
+}
+
+/* Unlike a variable, a draft's prose keeps its paragraphs and its Markdown. */
+static void put_member(struct renderer *r, const struct job_variable *member,
+		       struct markdown_place place, int item)
+{
+	struct arena *a = r->with.members->a;
+	const enum variable_type type = member->typed.type;
+	const bool is_in_link = printed_link_before(a, r->with.job, place.before, item).p;
+	const struct str value =
+		is_in_link ? text_percent_encode(a, member->typed.value, "") : member->typed.value;
+	const struct printed printed = {member, {(int64_t)r->out.n, (int64_t)value.n}};
+
+	if (r->with.escapes && (type != VARIABLE_STRING || is_in_link || place.in_code_block)) {
+		markdown_escape(&r->out, value, is_in_link || is_address(&member->typed), place);
+		return;
+	}
+	buf_str(&r->out, value);
+	if (value.n > 0 && r->with.members->root)
+		buf_put(&r->printed_members, &printed, sizeof(printed));
 }
 
 /* Markdown joins the lines of a paragraph, unless they end with two spaces. List items, the rows of
@@ -97,18 +125,21 @@ static void put_line(struct renderer *r, struct str line, int item)
 	const char *const begin = line.p;
 	struct str rest = line;
 
-	if (r->escapes && r->in_paragraph)
+	if (r->with.escapes && r->in_paragraph)
 		break_line_before(r, line);
 	r->in_paragraph = true;
 	for (struct placeholder p; placeholder_next(&rest, &p); line = rest) {
 		const struct str before = {begin, (size_t)(p.whole.p - begin)};
+		const struct markdown_place place = {before, rest, r->in_code_block};
 
 		buf_put(&r->out, line.p, (size_t)(p.whole.p - line.p));
 		if (str_eq(p.name, r->field))
 			r->field_at = r->out.n;
+		else if (is_member(r->with.members, p.name))
+			put_member(r, members_find(r->with.members, r->with.job, p.name, item),
+				   place, item);
 		else
-			put_value(r, variables_find(r->job, p.name, item),
-				  (struct markdown_place){before, rest, r->in_code_block}, item);
+			put_value(r, variables_find(r->with.job, p.name, item), place, item);
 	}
 	buf_str(&r->out, line);
 	buf_putc(&r->out, '\n');
@@ -117,7 +148,7 @@ static void put_line(struct renderer *r, struct str line, int item)
 /* Writes @line once, or once for each item of its list. Returns false if it is left out. */
 static bool put_lines(struct renderer *r, struct str line)
 {
-	const int last = last_item(r->job, line);
+	const int last = last_item(r, line);
 	bool is_written = false;
 
 	for (int item = last == NO_ITEM ? NO_ITEM : 0; item <= last && !r->out.full; item++)
@@ -152,11 +183,12 @@ static void put_template(struct renderer *r, struct str template)
 	}
 }
 
-/* The caller releases r->printed. */
+/* The caller releases r->printed and r->printed_members. */
 static struct frame fill_frame(struct arena *a, struct renderer *r)
 {
-	buf_init(&r->out, r->escapes ? ESCAPED_BYTES_MAX : FRAME_BYTES_MAX);
+	buf_init(&r->out, r->with.escapes ? ESCAPED_BYTES_MAX : FRAME_BYTES_MAX);
 	buf_init(&r->printed, SIZE_MAX / 2);
+	buf_init(&r->printed_members, SIZE_MAX / 2);
 	put_template(r, r->template);
 	const bool is_too_large = r->out.full;
 	struct str text = arena_take(a, &r->out);
@@ -169,15 +201,27 @@ static struct frame fill_frame(struct arena *a, struct renderer *r)
 	return (struct frame){str_sub(text, 0, r->field_at), str_sub(text, r->field_at, text.n)};
 }
 
-struct frame render_frame(struct arena *a, const struct profile *profile, const struct job *job,
-			  struct str field, struct str template)
+bool render_escapes(struct arena *a, const struct profile *profile, struct str field)
 {
-	const bool escapes = profile_is_markdown(profile, field) && !is_address_header(a, field);
-	struct renderer r = {.job = job, .field = field, .template = template, .escapes = escapes};
+	return profile_is_markdown(profile, field) && !is_address_header(a, field);
+}
+
+static struct frame frame_of(struct arena *a, struct filling with, struct str field,
+			     struct str template)
+{
+	struct renderer r = {.with = with, .field = field, .template = template};
 	const struct frame frame = fill_frame(a, &r);
 
 	buf_release(&r.printed);
+	buf_release(&r.printed_members);
 	return frame;
+}
+
+struct frame render_frame(struct arena *a, const struct profile *profile, const struct job *job,
+			  struct str field, struct str template)
+{
+	return frame_of(a, (struct filling){job, NULL, render_escapes(a, profile, field)}, field,
+			template);
 }
 
 struct frame output_frame(struct arena *a, const struct profile *profile, const struct job *job,
@@ -202,23 +246,71 @@ static struct str framed(struct arena *a, struct frame frame, struct str draft)
 	return arena_take(a, &whole);
 }
 
-struct rendered render_field(struct arena *a, const struct job *job, struct str field,
+/* Moves a list into @a, and its spans behind the @draft if they follow it. */
+static const struct printed *take_printed(struct arena *a, struct buf *list, struct span draft,
+					  int *n)
+{
+	*n = (int)(list->n / sizeof(struct printed));
+	struct printed *printed = (void *)arena_take(a, list).p;
+
+	for (int i = 0; i < *n; i++)
+		if (printed[i].span.at >= draft.at)
+			printed[i].span.at += draft.n;
+	return printed;
+}
+
+struct rendered render_field(struct arena *a, struct filling with, struct str field,
 			     struct str template, struct str draft)
 {
-	struct renderer r = {.job = job, .field = field, .template = template};
+	struct renderer r = {.with = with, .field = field, .template = template};
 	const struct frame frame = fill_frame(a, &r);
-	const int n = (int)(r.printed.n / sizeof(struct printed));
-	struct printed *printed = (void *)arena_take(a, &r.printed).p;
+	struct rendered out = {field, template, framed(a, frame, draft),
+			       .draft = {(int64_t)r.field_at, (int64_t)draft.n}};
 
-	if (!frame.before.p)
-		return (struct rendered){.field = field};
-	for (int i = 0; i < n; i++)
-		if (printed[i].span.at >= (int64_t)r.field_at)
-			printed[i].span.at += (int64_t)draft.n;
-	return (struct rendered){field, template, framed(a, frame, draft), printed, n};
+	out.printed = take_printed(a, &r.printed, out.draft, &out.n_printed);
+	out.member = take_printed(a, &r.printed_members, out.draft, &out.n_member);
+	return frame.before.p ? out : (struct rendered){.field = field};
 }
 
 /* ---- the output ---- */
+
+static void put_rendered(struct json_out *o, const struct profile *profile, struct filling with,
+			 struct str field, struct str draft)
+{
+	struct arena *a = with.members->a;
+
+	with.escapes = render_escapes(a, profile, field);
+	const struct frame frame =
+		frame_of(a, with, field, output_template(profile, with.job, field));
+
+	json_put_pair(o, field, framed(a, frame_without_repeats(a, frame, draft), draft));
+}
+
+/* A reviewer is also shown the output of a draft that breaks its schema. */
+static struct answer render_typed(struct arena *a, const struct profile *profile,
+				  const struct job *job, const struct answer *draft)
+{
+	const struct filling with = {.job = job, .members = members_of(a, profile, draft)};
+	struct buf json = BUF(SIZE_MAX / 2);
+	struct json_out o = {.buf = &json};
+
+	if (!with.members->root || with.members->root->kind != JSON_OBJECT)
+		return *draft;
+	json_open(&o, NULL, '{');
+	JSON_FOR_CHILDREN(member, with.members->root) {
+		if (profile_fixes(profile, member->key))
+			continue;
+		if (member->kind == JSON_STRING && output_template(profile, job, member->key).p)
+			put_rendered(&o, profile, with, member->key, member->text);
+		else
+			json_put_raw(&o, member->key.p, member->json);
+	}
+	for (int i = 0; i < profile->n_template; i++)
+		if (profile_fixes(profile, profile->template[i].field))
+			put_rendered(&o, profile, with, profile->template[i].field, STR_OF(""));
+	json_close(&o, '}');
+	return answer_of_json(a, NULL, arena_take(a, &json));
+}
 
 struct answer output_render(struct arena *a, const struct profile *profile, const struct job *job,
 			    const struct answer *draft)
@@ -229,6 +321,8 @@ struct answer output_render(struct arena *a, const struct profile *profile, cons
 
 	if (!profile->n_template)
 		return *draft;
+	if (profile->schema)
+		return render_typed(a, profile, job, draft);
 	for (int i = 0; i < n; i++) {
 		const struct str part = answer_part(draft, field[i]);
 

@@ -8,12 +8,10 @@
  */
 #include "printed.h"
 
+#include "base/format/markdown.h"
 #include "base/text/text.h"
 #include "core/check/raw_html.h"
 #include "core/check/schema.h"
-
-/* Stands for the draft at intake. Its spaces keep it from joining a value. */
-#define ANY_DRAFT " x "
 
 static const struct str SUBJECT = STR("subject");
 
@@ -41,12 +39,13 @@ bool output_prints(const struct profile *profile, const struct job *job,
 		   const struct job_variable *v)
 {
 	struct arena *scratch = arena_new();
+	const struct filling with = {.job = job, .members = members_of(scratch, profile, NULL)};
 	bool is_found = false;
 
 	for (int i = 0; i < profile->n_template && !is_found; i++) {
 		const struct str field = profile->template[i].field;
 		const struct rendered rendered = render_field(
-			scratch, job, field, output_template(profile, job, field), STR_OF(""));
+			scratch, with, field, output_template(profile, job, field), STR_OF(""));
 
 		is_found = is_printed(&rendered, v);
 	}
@@ -55,14 +54,14 @@ bool output_prints(const struct profile *profile, const struct job *job,
 }
 
 /* Returns a variable that shares a line of @template with @v and has no value. May be absent. */
-static struct str missing_neighbor(struct str template, const struct job *job,
+static struct str missing_neighbor(const struct screening *s, struct str template,
 				   const struct job_variable *v)
 {
 	for (struct str line; str_part(&template, "\n", &line);) {
-		if (!template_prints(line, job, v))
+		if (!template_prints(line, s->job, v))
 			continue;
 		for (struct placeholder p; placeholder_next(&line, &p);)
-			if (!variables_find(job, p.name, v->item))
+			if (!members_find(s->members, s->job, p.name, v->item))
 				return p.name;
 	}
 	return str_c(NULL);
@@ -78,7 +77,7 @@ static bool keeps_required_values(struct screening *s, struct str template,
 	     v++) {
 		if (!v->declaration || v->declaration->value.is_optional || is_printed(rendered, v))
 			continue;
-		const struct str missing = missing_neighbor(template, job, v);
+		const struct str missing = missing_neighbor(s, template, v);
 
 		if (missing.p)
 			return ERR_IN_VARIABLE(
@@ -98,10 +97,13 @@ enum dead_reason validate_template(struct screening *s, struct str field, struct
 
 	/* If variables are declared, only optional ones can be missing at this point. */
 	for (struct placeholder p; !s->profile->n_variable && placeholder_next(&rest, &p);)
-		if (!str_eq(p.name, field) && !variables_find(job, p.name, -1))
+		if (!str_eq(p.name, field) && !is_member(s->members, p.name) &&
+		    !variables_find(job, p.name, -1))
 			return variables_missing(job, p.name, "the profile's template", s->err);
 
-	const struct rendered rendered = render_field(s->scratch, job, field, template, draft);
+	const struct rendered rendered =
+		render_field(s->scratch, (struct filling){.job = job, .members = s->members}, field,
+			     template, draft);
 
 	if (!rendered.text.p)
 		return ERR_IN(s->err, DEAD_too_large, "variables",
@@ -114,7 +116,9 @@ enum dead_reason validate_template(struct screening *s, struct str field, struct
 	    !text_trim(rendered.text).n)
 		return ERR_IN(s->err, DEAD_missing_field, "variables",
 			      "with these values, the subject is empty; add words to its template");
-	return printed_validate(s, &rendered) ? DEAD_NONE : DEAD_out_of_range;
+	return printed_validate(s, &rendered) && printed_validate_members(s, &rendered)
+		       ? DEAD_NONE
+		       : DEAD_out_of_range;
 }
 
 static enum dead_reason validate_field(struct screening *s, struct str field, struct str draft)
@@ -135,6 +139,19 @@ static enum dead_reason validate_field(struct screening *s, struct str field, st
 	return validate_template(s, field, template, draft);
 }
 
+/* Returns what the template of @field goes around. It is absent if a typed draft lacks that. */
+static struct str inner_part(const struct profile *profile, const struct answer *draft,
+			     struct str field)
+{
+	if (!profile->schema)
+		return answer_part(draft, field);
+	if (profile_fixes(profile, field))
+		return STR_OF("");
+	const struct json_node *node = json_node_get(draft->field->node, field);
+
+	return node && node->kind == JSON_STRING ? node->text : str_c(NULL);
+}
+
 /* @draft is NULL at intake. */
 static enum dead_reason validate_fields(const struct profile *profile, const struct job *job,
 					const struct answer *draft, struct doubt *doubt,
@@ -147,11 +164,14 @@ static enum dead_reason validate_fields(const struct profile *profile, const str
 	struct screening s = screening_new(job, profile, err);
 
 	s.doubt = doubt;
+	s.members = members_of(s.scratch, profile, draft);
 	for (int i = 0; i < profile->n_template && reason == DEAD_NONE; i++) {
 		const struct str field = profile->template[i].field;
 		const struct str any = str_c(profile_fixes(profile, field) ? "" : ANY_DRAFT);
+		const struct str part = draft ? inner_part(profile, draft, field) : any;
 
-		reason = validate_field(&s, field, draft ? answer_part(draft, field) : any);
+		if (part.p || !profile->schema)
+			reason = validate_field(&s, field, part);
 	}
 	arena_free(s.scratch);
 	return reason;
@@ -162,6 +182,89 @@ enum dead_reason output_validate_job(const struct profile *profile, const struct
 {
 	return validate_fields(profile, job, NULL, doubt, err);
 }
+
+/* ---- typed drafts in their templates ---- */
+
+/* Each value with markup makes the parser read the whole text, so there is a limit to that. */
+static bool is_contained(struct str text, struct span value, size_t *n_read)
+{
+	enum { READ_BYTES_MAX = 8 << 20 };
+	const struct str own = span_text(text, value);
+
+	if (!own.n || (text_is_word(text_at(own, 0)) && !str_has_any(own, "\\`*_~[]()<>|!&\r\n")))
+		return true;
+	return (*n_read += text.n) <= READ_BYTES_MAX &&
+	       markdown_is_contained(str_sub(text, 0, (size_t)value.at), own,
+				     str_sub(text, (size_t)span_end(value), text.n));
+}
+
+static bool is_markdown_contained(struct arena *a, const struct profile *profile,
+				  const struct job *job, const struct answer *draft)
+{
+	const struct filling with = {job, members_of(a, profile, draft), .escapes = true};
+	size_t n_read = 0;
+
+	for (int i = 0; i < profile->n_template; i++) {
+		const struct str field = profile->template[i].field;
+		const struct str part = inner_part(profile, draft, field);
+
+		if (!part.p || !render_escapes(a, profile, field))
+			continue;
+		const struct rendered all =
+			render_field(a, with, field, output_template(profile, job, field), part);
+
+		if (!is_contained(all.text, all.draft, &n_read))
+			return false;
+		for (int k = 0; k < all.n_member; k++)
+			if (!is_contained(all.text, all.member[k].span, &n_read))
+				return false;
+	}
+	return true;
+}
+
+static enum message_id misfit_of(struct arena *a, const struct profile *profile,
+				 const struct job *job, const struct answer *draft)
+{
+	struct err unused;
+	const enum dead_reason reason =
+		validate_fields(profile, job, draft, &(struct doubt){0}, &unused);
+	const struct answer output = output_render(a, profile, job, draft);
+	const struct str subject = answer_part(&output, SUBJECT);
+
+	if (reason == DEAD_too_large || output.field->node->kind != JSON_OBJECT)
+		return MSG_output_too_long;
+	if ((profile->send || output_template(profile, job, SUBJECT).p) && is_bad_subject(subject))
+		return MSG_bad_subject;
+	if (reason == DEAD_missing_field ||
+	    (profile->send &&
+	     !(text_trim(subject).n && text_trim(answer_part(&output, STR_OF("body"))).n)))
+		return MSG_value_needed;
+	if (reason != DEAD_NONE)
+		return MSG_value_joins_template;
+	/* An open tag swallows what follows it, so the rest is judged after the repair. */
+	return output_has_raw_html(profile, draft) || is_markdown_contained(a, profile, job, draft)
+		       ? MSG_NONE
+		       : MSG_uncontained_markdown;
+}
+
+/* Tells why a typed draft makes no output or no email. One that breaks its schema is repaired
+ * first. */
+static enum message_id find_misfit(const struct profile *profile, const struct job *job,
+				   const struct answer *draft)
+{
+	const struct json_node *root = fields_root(draft->field, draft->n_field);
+
+	if (!profile->schema || !(profile->n_template || profile->send) || !root ||
+	    !schema_accepts(profile->schema, root))
+		return MSG_NONE;
+	struct arena *scratch = arena_new();
+	const enum message_id misfit = misfit_of(scratch, profile, job, draft);
+
+	arena_free(scratch);
+	return misfit;
+}
+
+/* ---- releases ---- */
 
 bool output_may_release(const struct profile *profile, const struct job *job,
 			const struct answer *draft, struct err *err)
@@ -174,6 +277,8 @@ bool output_may_release(const struct profile *profile, const struct job *job,
 	/* An earlier version may have stored a draft with a defect. */
 	enum message_id refusal = output_find_markdown_defect(profile, job, draft).message.id;
 
+	if (refusal == MSG_NONE)
+		refusal = find_misfit(profile, job, draft);
 	if (output_has_raw_html(profile, draft))
 		refusal = MSG_raw_html;
 	if (refusal != MSG_NONE)
@@ -278,5 +383,7 @@ struct draft_defect output_find_defect(struct arena *a, const struct profile *pr
 		if (str_has(answer_part(draft, field[i]), "{{"))
 			defect = find_placeholder(a, profile, job, field[i],
 						  answer_part(draft, field[i]));
+	if (!defect.field.p && (defect.message.id = find_misfit(profile, job, draft)) != MSG_NONE)
+		defect.field = STR_OF("text");
 	return defect.field.p ? defect : output_find_markdown_defect(profile, job, draft);
 }

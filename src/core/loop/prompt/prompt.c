@@ -31,18 +31,21 @@ static bool adds_nothing(struct str template, struct str field)
 static void add_output_templates(const struct rendering *r, struct template_data *data)
 {
 	struct template_data *list = template_add_list(data, "templates");
+	const struct profile *p = r->profile;
 	int n;
-	const struct str *field = profile_parts(r->profile, &n);
+	const struct str *part = profile_parts(p, &n);
 
-	for (int i = 0; i < n; i++) {
-		const struct str text = output_template(r->profile, r->job, field[i]);
+	template_add_bool(data, "prints_values", p->schema != NULL);
+	for (int i = 0; i < (p->schema ? p->n_template : n); i++) {
+		const struct str field = p->schema ? p->template[i].field : part[i];
+		const struct str text = output_template(p, r->job, field);
 
-		if (!text.p || adds_nothing(text, field[i]))
+		if (!text.p || adds_nothing(text, field))
 			continue;
 
 		struct template_data *item = template_add_object(list, NULL);
 
-		template_add_str(item, "field", field[i]);
+		template_add_str(item, "field", field);
 		template_add_str(item, "text", str_trim(text));
 	}
 }
