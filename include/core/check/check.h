@@ -74,8 +74,7 @@ struct check_result {
 
 	struct span *span; /* of a local failure, in order; the first is at and n */
 	int n_span;
-	struct check_finding
-		*finding; /* of a type that has its own messages for each span; not stored */
+	struct check_finding *finding; /* see result_fail_at(); not stored */
 	int n_finding;
 
 	struct figures figures;	  /* set by `grounding`, whether it passes or not */

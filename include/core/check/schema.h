@@ -15,7 +15,7 @@
 enum {
 	SCHEMA_BYTES_MAX = 1 << 20, /* as it is written, and its texts with references expanded */
 	SCHEMA_PARTS_MAX = 10000,   /* subschemas, with references expanded */
-	SCHEMA_NESTING_MAX = 128,   /* of the schema itself; values have JSON_TREE_DEPTH_MAX */
+	SCHEMA_NESTING_MAX = 128,   /* of subschemas, with references expanded */
 	SCHEMA_DIGITS_MAX = 400,    /* the length of any number, and the size of its exponent */
 	SCHEMA_VIOLATIONS_MAX = 100 /* that are listed */
 };

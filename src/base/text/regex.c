@@ -56,9 +56,10 @@ static struct str from_ecma(struct arena *a, struct str pattern)
 {
 	static const struct {
 		const char *from, *to;
-	} escapes[] = {{"\\s-", "\\p{Xsp}\\-"}, {"\\s", "\\p{Xsp}"}, {"\\S", "\\P{Xsp}"},
-		       {"\\w-", "\\w\\-"},	{"\\d-", "\\d\\-"},  {"\\x{", "\\u{"},
-		       {"\\v", "\\x0B"},	{"\\\\", "\\\\"}};
+	} escapes[] = {{"\\s-", "\\p{Xsp}\\-"},	  {"\\s", "\\p{Xsp}"},	     {"\\S", "\\P{Xsp}"},
+		       {"\\w-", "\\w\\-"},	  {"\\d-", "\\d\\-"},	     {"\\x{", "\\u{"},
+		       {"\\p{Letter}", "\\p{L}"}, {"\\p{Number}", "\\p{N}"}, {"\\v", "\\x0B"},
+		       {"\\\\", "\\\\"}};
 	struct buf out = BUF(SIZE_MAX / 2);
 
 	while (pattern.n > 0) {

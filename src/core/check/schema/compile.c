@@ -101,6 +101,11 @@ static void compile_format(struct compiler *c, struct schema *s, const struct js
 
 	if (!format && s->pattern && string_format_names_pattern(value->text))
 		return;
+	if (format && format->least) {
+		merge_bound(&s->minimum, &(struct json_node){.text = str_c(format->least)}, 1);
+		merge_bound(&s->maximum, &(struct json_node){.text = str_c(format->most)}, -1);
+		return;
+	}
 	merge_text(c, &s->format, value);
 	if (!format)
 		compiler_refuse(c, value, "the format %s is not supported; use a pattern instead",
@@ -119,6 +124,11 @@ static void merge_limits(struct compiler *c, struct schema *s, const struct laye
 	merge_bound(&s->exclusive_minimum, keyword[KEY_exclusiveMinimum], 1);
 	merge_bound(&s->exclusive_maximum, keyword[KEY_exclusiveMaximum], -1);
 	merge_text(c, &s->multiple_of, keyword[KEY_multipleOf]);
+	merge_bound(&s->minimum, keyword[KEY_ge], 1);
+	merge_bound(&s->maximum, keyword[KEY_le], -1);
+	merge_bound(&s->exclusive_minimum, keyword[KEY_gt], 1);
+	merge_bound(&s->exclusive_maximum, keyword[KEY_lt], -1);
+	merge_text(c, &s->multiple_of, keyword[KEY_multiple_of]);
 	merge_count(&s->min_length, keyword[KEY_minLength], 1);
 	merge_count(&s->max_length, keyword[KEY_maxLength], -1);
 	merge_count(&s->min_items, keyword[KEY_minItems], 1);
@@ -305,6 +315,7 @@ static void merge_choices(struct compiler *c, struct schema *s, const struct lay
 					layer->types & SCHEMA_STRING ? "; put it in quotes" : "");
 		if (schema_accepts(s, value)) {
 			kept[n++] = value;
+			c->bytes += value->json.n;
 			types |= type_of_choice(value);
 		}
 	}
@@ -367,14 +378,15 @@ static bool are_disjoint(const struct schema *const *tag, int n)
 	return true;
 }
 
-static void try_discriminator(struct compiler *c, struct schema *s, struct str name)
+static void try_discriminator(struct compiler *c, struct schema *s, struct str name,
+			      bool is_declared)
 {
 	struct buf found = BUF(SIZE_MAX / 2);
 	const bool has_tags = list_tags(s, name, &found);
 	const int n = (int)(found.n / sizeof(const struct schema *));
 	const struct schema *const *tag = (const void *)arena_take(c->a, &found).p;
 
-	if (!has_tags || n < 2 || !are_disjoint(tag, n))
+	if (!has_tags || n < 2 || !(is_declared || are_disjoint(tag, n)))
 		return;
 
 	struct schema *tags = arena_array(c->a, struct schema, 1);
@@ -412,11 +424,11 @@ static void compile_union(struct compiler *c, const struct place *place, struct 
 	s->branch = branch;
 	s->is_one_of = one_of != NULL;
 	if (tag && !c->refused)
-		try_discriminator(c, s, tag->text);
+		try_discriminator(c, s, tag->text, true);
 	/* Zod does not say which member it is. */
 	for (int i = 0; i < s->n_branch && !c->refused; i++) {
 		for (int j = 0; j < branch[i]->n_member && !s->tags; j++)
-			try_discriminator(c, s, branch[i]->member[j].name);
+			try_discriminator(c, s, branch[i]->member[j].name, false);
 		if (branch[i]->n_member)
 			break;
 	}

@@ -45,43 +45,47 @@
 #define UUID(version, variant) \
 	HEX "{8}-" HEX "{4}-" version HEX "{3}-" variant HEX "{3}-" HEX "{12}"
 #define UUID_ROW(version) \
-	{STR("uuid" version), UUID(version, "[89ABab]"), \
+	{.name = STR("uuid" version), UUID(version, "[89ABab]"), \
 	 "123e4567-e89b-" version "2d3-a456-426614174000"}
 #define BASE64(also, padding) \
 	"([A-Za-z0-9" also "]{4})*+([A-Za-z0-9" also "]{2}(==)" padding "|" \
 	"[A-Za-z0-9" also "]{3}=" padding ")?"
 
 static const struct string_format formats[] = {
-	{STR("date"), DATE, "2027-01-31"},
-	{STR("date-time"), DATE "[Tt]" TIME OFFSET, "2027-01-31T09:30:00Z"},
-	{STR("time"), TIME OFFSET "?", "09:30:00"},
-	{STR("duration"), DURATION, "P1DT2H30M"},
-	{STR("email"), EMAIL, "name@example.com"},
-	{STR("idn-email"), EMAIL, "name@example.com"},
-	{STR("name-email"), EMAIL "|[^<>@\\r\\n]*+<" EMAIL ">", "Name <name@example.com>"},
-	{STR("hostname"), "(?!.{254})(" LABEL("A-Za-z0-9") "\\.)*+" LABEL("A-Za-z0-9"),
+	{.name = STR("date"), DATE, "2027-01-31"},
+	{.name = STR("date-time"), DATE "[Tt]" TIME OFFSET, "2027-01-31T09:30:00Z"},
+	{.name = STR("time"), TIME OFFSET "?", "09:30:00"},
+	{.name = STR("duration"), DURATION, "P1DT2H30M"},
+	{.name = STR("email"), EMAIL, "name@example.com"},
+	{.name = STR("idn-email"), EMAIL, "name@example.com"},
+	{.name = STR("name-email"), EMAIL "|[^<>@\\r\\n]*+<" EMAIL ">", "Name <name@example.com>"},
+	{.name = STR("hostname"), "(?!.{254})(" LABEL("A-Za-z0-9") "\\.)*+" LABEL("A-Za-z0-9"),
 	 "www.example.com"},
-	{STR("uri"), URI, "https://example.com/page"},
-	{STR("url"), URI, "https://example.com/page"},
-	{STR("iri"), URI, "https://example.com/page"},
-	{STR("uri-reference"), URI_REFERENCE, "/page"},
-	{STR("iri-reference"), URI_REFERENCE, "/page"},
-	{STR("uuid"), UUID(HEX, HEX), "123e4567-e89b-42d3-a456-426614174000"},
+	{.name = STR("uri"), URI, "https://example.com/page"},
+	{.name = STR("url"), URI, "https://example.com/page"},
+	{.name = STR("iri"), URI, "https://example.com/page"},
+	{.name = STR("uri-reference"), URI_REFERENCE, "/page"},
+	{.name = STR("iri-reference"), URI_REFERENCE, "/page"},
+	{.name = STR("uuid"), UUID(HEX, HEX), "123e4567-e89b-42d3-a456-426614174000"},
 	UUID_ROW("1"), UUID_ROW("3"), UUID_ROW("4"), UUID_ROW("5"),
 	UUID_ROW("6"), UUID_ROW("7"), UUID_ROW("8"),
-	{STR("ipv4"), IPV4, "192.0.2.1"},
-	{STR("ipv6"), IPV6, "2001:db8::1"},
-	{STR("ipvanyaddress"), IPV4 "|" IPV6, "192.0.2.1"},
-	{STR("ipv4network"), CIDR4, "192.0.2.0/24"},
-	{STR("ipv6network"), CIDR6, "2001:db8::/32"},
-	{STR("ipvanynetwork"), CIDR4 "|" CIDR6, "192.0.2.0/24"},
-	{STR("ipv4interface"), CIDR4, "192.0.2.1/24"},
-	{STR("ipv6interface"), CIDR6, "2001:db8::1/32"},
-	{STR("ipvanyinterface"), CIDR4 "|" CIDR6, "192.0.2.1/24"},
-	{STR("base64"), BASE64("+/", ""), "dGV4dA=="},
-	{STR("base64url"), BASE64("_-", "?"), "dGV4"},
-	{.name = STR("binary")}, {.name = STR("password")},
-	{.name = STR("path")}, {.name = STR("file-path")}, {.name = STR("directory-path")},
+	{.name = STR("ipv4"), IPV4, "192.0.2.1"},
+	{.name = STR("ipv6"), IPV6, "2001:db8::1"},
+	{.name = STR("ipvanyaddress"), IPV4 "|" IPV6, "192.0.2.1"},
+	{.name = STR("ipv4network"), CIDR4, "192.0.2.0/24"},
+	{.name = STR("ipv6network"), CIDR6, "2001:db8::/32"},
+	{.name = STR("ipvanynetwork"), CIDR4 "|" CIDR6, "192.0.2.0/24"},
+	{.name = STR("ipv4interface"), CIDR4, "192.0.2.1/24"},
+	{.name = STR("ipv6interface"), CIDR6, "2001:db8::1/32"},
+	{.name = STR("ipvanyinterface"), CIDR4 "|" CIDR6, "192.0.2.1/24"},
+	{.name = STR("base64"), BASE64("+/", ""), "dGV4dA=="},
+	{.name = STR("base64url"), BASE64("_-", "?"), "dGV4"},
+	{.name = STR("fraction"), "-?\\d+(/[1-9]\\d*|\\.\\d+)?", "3/4"},
+	{.name = STR("int32"), .least = "-2147483648", "2147483647"},
+	{.name = STR("int64"), .least = "-9223372036854775808", "9223372036854775807"},
+	{.name = STR("float")}, {.name = STR("double")}, {.name = STR("binary")},
+	{.name = STR("password")}, {.name = STR("path")},
+	{.name = STR("file-path")}, {.name = STR("directory-path")},
 };
 /* clang-format on */
 
@@ -97,5 +101,5 @@ bool string_format_names_pattern(struct str name)
 		"nanoid",      "cuid",	    "cuid2",	"ulid",	     "xid",	  "ksuid",
 		"cidrv4",      "cidrv6",    "mac",	"e164",	     "hex",	  NULL};
 
-	return str_among(name, names) >= 0;
+	return str_among(name, names) >= 0 || str_starts(name, "md5_") || str_starts(name, "sha");
 }

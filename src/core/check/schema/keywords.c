@@ -192,10 +192,27 @@ static void follow_all_of(struct compiler *c, struct layers *all, const struct l
 	}
 }
 
+/* Otherwise, every job would fail after it has paid for its repairs. */
+static void refuse_empty_ranges(struct compiler *c, const struct layer *layer)
+{
+	static const enum keyword ranges[][2] = {{KEY_minimum, KEY_maximum},
+						 {KEY_minLength, KEY_maxLength},
+						 {KEY_minItems, KEY_maxItems},
+						 {KEY_minProperties, KEY_maxProperties}};
+
+	for (size_t i = 0; i < ARRAY_LEN(ranges); i++) {
+		const struct json_node *least = layer->keyword[ranges[i][0]];
+		const struct json_node *most = layer->keyword[ranges[i][1]];
+
+		if (least && most && value_compare_numbers(least->text, most->text) > 0)
+			compiler_refuse(c, least, "must not be greater than %s", most->key.p);
+	}
+}
+
 static void enforce_limits(struct compiler *c, const struct layers *all, const struct layer *layer)
 {
-	static const enum keyword copied[] = {KEY_enum,	 KEY_const,	  KEY_pattern, KEY_required,
-					      KEY_title, KEY_description, KEY_default};
+	static const enum keyword copied[] = {KEY_pattern, KEY_required, KEY_title, KEY_description,
+					      KEY_default};
 	int depth = 0;
 
 	for (const struct layer *outer = layer; outer; outer = outer->outer)
@@ -232,6 +249,7 @@ void layers_add(struct compiler *c, struct layers *all, const struct layer *oute
 		layer->types = 0;
 	if (layer->keyword[KEY_anyOf] && layer->keyword[KEY_oneOf])
 		compiler_refuse(c, layer->keyword[KEY_oneOf], "cannot be combined with anyOf");
+	refuse_empty_ranges(c, layer);
 	enforce_limits(c, all, layer);
 	if (c->refused)
 		return;

@@ -15,6 +15,8 @@
 	X(allOf, BRANCHES) X(not, EMPTY) X(discriminator, ANY)                                     \
 	X(minimum, NUMBER) X(maximum, NUMBER) X(exclusiveMinimum, NUMBER)                          \
 	X(exclusiveMaximum, NUMBER) X(multipleOf, DIVISOR)                                         \
+	/* Pydantic exports these for a field that has a validator or a union. */                  \
+	X(ge, NUMBER) X(le, NUMBER) X(gt, NUMBER) X(lt, NUMBER) X(multiple_of, DIVISOR)            \
 	X(minLength, COUNT) X(maxLength, COUNT) X(pattern, TEXT) X(format, TEXT)                   \
 	X(prefixItems, LIST) X(items, ANY) X(additionalItems, ANY) X(minItems, COUNT)              \
 	X(maxItems, COUNT) X(uniqueItems, FLAG)                                                    \

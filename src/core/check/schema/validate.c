@@ -16,7 +16,7 @@
 /* Distances. A value that is missing or of the wrong kind outweighs the flaws of its successor. */
 enum { FLAWED = 40, WRONG = 1000, EXCESS_MAX = 1000000 };
 /* Work for patterns, in the units of base/text/regex.h. */
-enum { STRING_WORK = 5000000, VALUE_WORK = 50000000, BYTE_WORK = 2000 };
+enum { STRING_WORK = 5000000, VALUE_WORK = 50000000, BYTE_WORK = 500 };
 
 int64_t schema_work_for(const struct json_node *value)
 {

@@ -71,6 +71,7 @@ struct string_format {
 	struct str name;
 	const char *pattern; /* NULL if any string has this format */
 	const char *example;
+	const char *least, *most; /* instead, for a format of numbers */
 };
 
 /* Returns NULL if the format is unknown. */
