@@ -84,8 +84,12 @@ def test_a_sender_that_was_taken_for_dead_stores_its_reply_and_sends_no_lost_cla
         wait_until(lambda: len(waiting) == 2)
         zombie.sigstop()
         with sending(stack, relay):
-            wait_until(lambda: bury_senders(stack) or hurry(stack) or relay.ledger)
-            assert mails.wait_settled() == {"data": "sent", "dot": "unknown"}
+            # This buries the new sender too, so "data" looks unknown until its reply is stored.
+            expected = {"data": "sent", "dot": "unknown"}
+            wait_until(
+                lambda: bury_senders(stack) or hurry(stack) or mails.emails() == expected,
+                what=mails.emails,
+            )
             may_go_on.set()
             zombie.sigcont()
             wait_until(lambda: mails.emails()["dot"] == "sent")
@@ -216,6 +220,28 @@ def start_slowly(stack, relay, n_sent):
     return senders
 
 
+def take_turns(relay, n):
+    """Returns a semaphore with `n` turns, each of which lets the relay accept one email.
+
+    An attempt can end without one, and then gives its turn back. For example, a sender withholds
+    the dot while a stalled sender has a lock on the email."""
+    turns, holders = threading.Semaphore(n), set()
+
+    def script(step, session):
+        if step == "mail":
+            turns.acquire()
+            holders.add(session)
+        elif step == "dot":
+            holders.remove(session)
+
+    def give_back(session):
+        if session in holders:
+            turns.release()
+
+    relay.script, relay.on_close = script, give_back
+    return turns
+
+
 def paused_mailing(stack, n):
     mails = Emails(stack, "may")
     mails.write(*reminders(n))
@@ -242,13 +268,7 @@ def test_a_failover_to_a_synchronous_standby_loses_nothing(stack, relay, n_stand
 def test_lost_commits_make_queued_emails_unknown(stack, relay):
     mails = paused_mailing(stack, 100)
     copy = standby(stack, "behind")
-    turns = threading.Semaphore(10)
-
-    def script(step, session):
-        if step == "mail":
-            turns.acquire()
-
-    relay.script = script
+    turns = take_turns(relay, 10)
     senders = start_slowly(stack, relay, 10)
     copy.disconnect()
     turns.release(10)

@@ -153,7 +153,8 @@ def act(stack, model, dice, batches):
 
 
 def run_sender(stack, relay, behaviors):
-    """Lets a sender try each email that it may send."""
+    """Lets a sender try each email that it may send. A claim does not prove that it has, because
+    the sender gives an email back if the worker has a lock on it."""
 
     def script(step, session):
         at, reply, *_ = BEHAVIORS[behaviors.get((session.recipient or "").split("-")[0], "accept")]
@@ -161,14 +162,15 @@ def run_sender(stack, relay, behaviors):
 
     relay.script = script
     ((began,),) = stack.sql("SELECT now()")
-    untried = (
-        "SELECT FROM draftmill.email e WHERE state IN ('queued', 'sending')"
-        " AND (sender_id IS NOT NULL OR (claimed_at > %s) IS NOT TRUE) AND NOT EXISTS"
-        " (SELECT FROM draftmill.batch b WHERE b.batch = e.batch AND b.state = 'paused')"
-    )
+    deferred = [id for id, behavior in behaviors.items() if behavior == "defer"]
+    untried = """
+        SELECT FROM draftmill.email e JOIN draftmill.job USING (job_no)
+        WHERE state IN ('queued', 'sending')
+            AND (id = ANY(%s) AND sender_id IS NULL AND claimed_at > %s) IS NOT TRUE AND NOT EXISTS
+            (SELECT FROM draftmill.batch b WHERE b.batch = e.batch AND b.state = 'paused')"""
     hurry(stack)
     with sending(stack, relay, {"TEST_SPEEDUP": "10"}):
-        wait_until(lambda: not stack.sql(untried, [began]))
+        wait_until(lambda: not stack.sql(untried, [deferred, began]))
 
 
 def test_emails_follow_the_model():

@@ -94,6 +94,7 @@ class Session(socketserver.BaseRequestHandler):
         finally:
             self.relay.sessions.discard(self)
             self.cut()
+            self.relay.on_close(self)
 
     def cut(self):
         with contextlib.suppress(OSError):
@@ -157,13 +158,14 @@ class Server(socketserver.ThreadingTCPServer):
 class Relay:
     """With a `certificate` it offers STARTTLS, unless it `is_implicit_tls`. With a `login`, which
     is (user, password), it offers AUTH. `latency_s` delays each reply. `commands` has each command
-    as (line, whether it was encrypted)."""
+    as (line, whether it was encrypted). `on_close` is called with each session that has ended."""
 
     def __init__(self, certificate=None, is_implicit_tls=False, login=None, latency_s=0):
         self.is_implicit_tls, self.login, self.latency_s = is_implicit_tls, login, latency_s
         self.ledger, self.commands, self.sessions = [], [], set()
         self.extensions = ["SMTPUTF8", "8BITMIME", "ENHANCEDSTATUSCODES"]
         self.script = lambda step, session: None
+        self.on_close = lambda session: None
         self.tls, self.port = None, 0
         if certificate:
             self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
