@@ -51,7 +51,8 @@ select draftmill.open_output_batch($1, $2, $3, $4);
 
 -- name: rerun_request
 -- Requests a rerun of a batch that has $2 pending jobs. $1 is the row for table `rerun`, as JSON.
-select draftmill.request_rerun(json_populate_record(null::draftmill.rerun, $1), $2);
+-- $3 is the program's schema version.
+select draftmill.request_rerun(json_populate_record(null::draftmill.rerun, $1), $2, $3);
 
 -- name: rerun_sample
 -- For the preview of a rerun: a repeatable sample of up to $4 of the rerun_candidates, as arrays
@@ -110,7 +111,8 @@ from draftmill.output_targets($1) t, lateral (select (t.old).*) job;
 
 -- fragment: new_revisions
 -- The rest of a call that stores new revisions. rerun_put_revision() in C builds the JSON in $1.
-(array_agg(old_no), array_agg(job), array_agg(decode(sha, 'hex')), array_agg(rank))
+-- $2 is the program's schema version.
+(array_agg(old_no), array_agg(job), array_agg(decode(sha, 'hex')), array_agg(rank), $2)
 from json_to_recordset($1) as (old_no bigint, job draftmill.job, sha text, rank int)
 having count(*) > 0
 

@@ -254,9 +254,10 @@ from (select key as batch from json_each_text($1::json)
 
 -- name: submit_begin
 -- Begins a submission, and locks the id and the batch of each input row in the JSON array $1.
+-- $2 is the program's schema version.
 select draftmill.begin_submission(
 	:input_rows
-	);
+	, $2);
 
 -- name: submit_expect
 -- Adds the jobs in the JSON array $2 to submission $1, on behalf of the person $3.

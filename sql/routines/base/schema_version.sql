@@ -1,4 +1,5 @@
--- Keeps the workers and senders of other releases out. See also sql/before_changes.sql.
+-- Keeps the workers and senders of other releases out, and also the commands that create jobs,
+-- because some of their rules are in C. See also sql/before_changes.sql.
 
 -- A number that grows with each migration, and with each release that changes a routine file.
 -- src/io/db/schema.c computes the program's own in the same way.

@@ -189,7 +189,7 @@ end $$;
 -- Raises an error if an old job is no longer pending, or if its release may already be under way.
 -- Callers should therefore lock the old jobs before reading their texts.
 create or replace function rerun_jobs(numbers bigint[], jobs job[], content_shas bytea[],
-	ranks int[]) returns void
+	ranks int[], built_for int default null) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_hashjoin = off as $$
 declare
@@ -198,6 +198,7 @@ declare
 		in ('edit', 'replace', 'review') then 'superseded' else 'rerun' end;
 	pending record;
 begin
+	perform require_schema(built_for);
 	perform lock_batch(name) where name is not null;
 	perform limit_idle_time(), lock_rounds(numbers);
 	perform require_next_revisions(name, numbers, jobs);
@@ -453,12 +454,12 @@ end $$;
 
 -- Like rerun_jobs(), for the released jobs @numbers. Their outputs stay current for now.
 create or replace function rerun_outputs(numbers bigint[], jobs job[], content_shas bytea[],
-	ranks int[]) returns void
+	ranks int[], built_for int) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	name constant text := (jobs[1]).batch;
 begin
-	perform lock_batch(name), lock_outputs(numbers);
+	perform require_schema(built_for), lock_batch(name), lock_outputs(numbers);
 	perform require_next_revisions(name, numbers, jobs, are_released => true);
 	if exists (select from unnest(jobs) with ordinality j,
 			last_round(numbers[ordinality]) as last_no
@@ -507,8 +508,8 @@ end $$;
 -- profile versions that @r names must already be stored. If the batch has an unfinished rerun, the
 -- new one replaces it and starts over. Workers leave the new rerun alone for three seconds, so that
 -- the caller can process it instead.
-create or replace function request_rerun(r rerun, n_jobs bigint) returns bigint
-language plpgsql security definer set search_path = draftmill, pg_temp
+create or replace function request_rerun(r rerun, n_jobs bigint, built_for int default null)
+returns bigint language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off as $$
 declare
 	calls constant json := usual_calls(r.batch);
@@ -516,7 +517,7 @@ declare
 	newest_no bigint;
 begin
 	r.actor := coalesce(r.actor, session_user);
-	perform require_name_and_note(r.actor, null);
+	perform require_schema(built_for), require_name_and_note(r.actor, null);
 	if r.batch = '' then
 		perform require_read_committed(), limit_idle_time();
 		newest_no := (select max(job_no) from open_review);

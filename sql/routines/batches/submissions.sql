@@ -30,13 +30,14 @@ end $$;
 --
 -- It also takes a global lock that every submission needs. If an id or a batch is busy, it gives up
 -- all its locks while it waits, so that other submissions are not blocked.
-create or replace function begin_submission(rows input_row[] default '{}') returns bigint
+create or replace function begin_submission(rows input_row[] default '{}',
+	built_for int default null) returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	identities constant uuid[] := array(select first_key from unnest(rows));
 	batches constant text[] := array(select distinct batch from unnest(rows) order by 1);
 begin
-	perform require_read_committed(), limit_idle_time();
+	perform require_schema(built_for), require_read_committed(), limit_idle_time();
 	while not try_lock_submission(identities, batches) loop
 		perform probe_ids(null, array[name], may_wait => true) from unnest(batches) as name;
 		perform probe_ids(busy[:1], null, may_wait => true)

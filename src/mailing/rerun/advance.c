@@ -7,6 +7,7 @@
  */
 #include "advance.h"
 
+#include "io/db/migrate.h"
 #include "io/db/query.h"
 
 #include <poll.h>
@@ -91,7 +92,9 @@ static enum status replace_jobs(struct arena *a, struct chunk *c, const char *no
 	json_close(&c->deferred, ']');
 	if (status == ST_OK)
 		status = pg_query(pg, c->names_source ? SQL(rerun_outputs) : SQL(rerun_jobs),
-				  QUERY_PARAMS(buf_view(&revisions).p), NULL, err);
+				  QUERY_PARAMS(buf_view(&revisions).p,
+					       arena_int(a, program_schema.version).p),
+				  NULL, err);
 	if (status == ST_OK)
 		status = pg_query(pg, SQL(rerun_end_chunk),
 				  QUERY_PARAMS(no, pg_text(locked, 0, IS_LAST).p,

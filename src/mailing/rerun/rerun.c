@@ -9,6 +9,7 @@
 
 #include "advance.h"
 #include "core/loop/stop_reason.h"
+#include "io/db/migrate.h"
 #include "io/db/profile_store.h"
 #include "mailing/batch/wait.h"
 
@@ -232,7 +233,8 @@ static int64_t record(struct context *ctx, struct rerun *r)
 	}
 	const char *request = request_json(ctx, r, arena_take(ctx->a, &r->text));
 	const struct pg_rows *recorded =
-		context_rows(ctx, SQL(rerun_request), request, arena_int(ctx->a, n_jobs).p);
+		context_rows(ctx, SQL(rerun_request), request, arena_int(ctx->a, n_jobs).p,
+			     arena_int(ctx->a, program_schema.version).p);
 
 	context_script(ctx, SQL(commit));
 	return pg_int(recorded, 0, 0);

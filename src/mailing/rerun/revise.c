@@ -8,6 +8,7 @@
 #include "chunk.h"
 #include "core/job/content.h"
 #include "core/job/standard.h"
+#include "io/db/migrate.h"
 #include "io/db/query.h"
 
 #include <stdlib.h>
@@ -89,5 +90,8 @@ enum status pending_text_store(struct arena *a, struct pg *pg, const struct pend
 	json_open(&o, NULL, '[');
 	rerun_put_revision(a, &o, pending->row.job_no, &row, sha, rank);
 	json_close(&o, ']');
-	return pg_query(pg, SQL(rerun_jobs), QUERY_PARAMS(arena_take(a, &revisions).p), NULL, err);
+	return pg_query(
+		pg, SQL(rerun_jobs),
+		QUERY_PARAMS(arena_take(a, &revisions).p, arena_int(a, program_schema.version).p),
+		NULL, err);
 }

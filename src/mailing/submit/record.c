@@ -11,6 +11,7 @@
 #include "absent.h"
 #include "base/os/clock.h"
 #include "earlier_reviews.h"
+#include "io/db/migrate.h"
 #include "list.h"
 #include "rows.h"
 
@@ -91,13 +92,20 @@ static bool is_idle(const struct item *item)
 	return !acts(item);
 }
 
+/* Returns a row with the number of the new submission. */
+static const struct pg_rows *begin_submission(struct context *ctx, const char *locks)
+{
+	return context_rows(ctx, SQL(submit_begin), locks,
+			    arena_int(ctx->a, program_schema.version).p);
+}
+
 void record_begin(struct recorder *r)
 {
 	struct run *run = r->items->run;
 
 	r->began_mono_ms = clock_mono_ms();
 	if (!run->options->is_dry_run)
-		r->early_number = pg_int(context_rows(run->ctx, SQL(submit_begin), "[]"), 0, 0);
+		r->early_number = pg_int(begin_submission(run->ctx, "[]"), 0, 0);
 }
 
 static void put_lock(struct json_out *o, const uint8_t *first_key, const char *batch)
@@ -171,7 +179,7 @@ void record_only_doubts(struct recorder *r)
 	struct context *ctx = r->items->run->ctx;
 
 	context_script(ctx, SQL(begin));
-	context_execute(ctx, SQL(submit_begin), list_locks(r->items));
+	begin_submission(ctx, list_locks(r->items));
 	doubts_record(r->doubts);
 	context_script(ctx, SQL(commit));
 }
@@ -193,7 +201,7 @@ void record_submission(struct recorder *r)
 	struct context *ctx = items->run->ctx;
 
 	context_script(ctx, SQL(begin));
-	const struct pg_rows *number = context_rows(ctx, SQL(submit_begin), list_locks(items));
+	const struct pg_rows *number = begin_submission(ctx, list_locks(items));
 
 	r->number = pg_text(number, 0, 0).p;
 	items->are_locked = true;

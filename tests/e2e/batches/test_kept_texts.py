@@ -6,7 +6,7 @@ import json
 import psycopg2
 import pytest
 import reviews
-from emails import FROM, Emails, address, reminder
+from emails import FROM, Emails, address, reminder, schema_version
 from fixes import FORBID, PHRASE, REWORDED, Month, letter
 from golden import golden, without_progress
 from invoices import OPERATOR, decide, mailing_stack
@@ -542,9 +542,12 @@ def test_an_operator_cannot_name_another_as_the_one_who_approved(stack):
             stack.sql(
                 (
                     "SELECT draftmill.rerun_jobs(ARRAY[job_no], ARRAY[json_populate_record(j, %s)],"
-                    " '{x}', '{0}') FROM draftmill.job j WHERE id = 'q1'"
+                    " '{x}', '{0}', %s) FROM draftmill.job j WHERE id = 'q1'"
                 ),
-                [json.dumps({"job_no": 7, "revision": 1, "kept": json.dumps(kept)})],
+                [
+                    json.dumps({"job_no": 7, "revision": 1, "kept": json.dumps(kept)}),
+                    schema_version(stack),
+                ],
                 role=OPERATOR,
             )
 

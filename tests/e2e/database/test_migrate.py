@@ -1,4 +1,5 @@
 """The rules for the files in sql/, and `migrate` on a database that is in use."""
+import json
 import re
 import socket
 import subprocess
@@ -6,8 +7,9 @@ from pathlib import Path
 
 import psycopg2
 import pytest
-from emails import start_sender
+from emails import Emails, reminder, start_sender
 from golden import golden
+from invoices import mailing_stack
 from relay import Relay
 from stack import ROOT, wait_until
 
@@ -20,6 +22,13 @@ CHANGE_A_ROUTINE = "UPDATE draftmill.routine_file SET sha = '' WHERE name LIKE '
 OLD_WORKER = "INSERT INTO draftmill.worker (host, pid, version) VALUES ('a', 1, '0.6.6')"
 OLD_SENDER = "SELECT draftmill.register_sender()"
 OLD_STEP = """SELECT draftmill.sender_step(99, '{"n_commits": 0, "lease_ms": 10000}')"""
+# Their first writes in `submit`, which had no rows there at first, in `rerun`, and in an edit.
+OLD_COMMANDS = [
+    "begin_submission()",
+    "begin_submission('{}'::draftmill.input_row[])",
+    """request_rerun(json_populate_record(null::draftmill.rerun, '{"batch": "may"}'), 1)""",
+    "rerun_jobs('{}', '{}', '{}', '{}')",
+]
 
 
 def name(path):
@@ -135,6 +144,31 @@ def test_an_old_process_that_starts_during_migrate_waits_and_is_refused(own_stac
     with pytest.raises(psycopg2.Error, match="a newer version of draftmill") as refusal:
         stack.sql(OLD_SENDER, role="draftmill_sender")
     assert refusal.value.pgcode == "DM001"
+
+
+@pytest.mark.parametrize("call", OLD_COMMANDS)
+def test_an_old_command_that_creates_jobs_is_refused(stack, call):
+    with pytest.raises(psycopg2.Error, match="a newer version of draftmill") as refusal:
+        stack.sql(f"SELECT draftmill.{call}", role="draftmill_operator")
+    assert refusal.value.pgcode == "DM001"
+
+
+def test_submit_and_rerun_change_nothing_in_the_schema_of_another_release():
+    written = "SELECT FROM draftmill.submission UNION ALL SELECT FROM draftmill.rerun"
+    shift = "UPDATE draftmill.routine_file SET version = version + %s"
+    with mailing_stack() as stack:
+        mails = Emails(stack, "may", hold=True)
+        mails.write(reminder("dana"))
+        mails.change(template={"body": "{{body}}\n\nBest wishes"})
+        correction = json.dumps(reminder("dana", email="new@example.com"))
+        before = stack.sql(written)
+        for step, advice in (1, "use the newer version"), (-1, "run `draftmill migrate`"):
+            stack.sql(shift, [step])
+            for words in ["submit", "--profile", "may", "-"], ["rerun"]:
+                done = mails.run(*words, "--batch", "may", input=correction, status=65)
+                assert advice in done.stderr
+            stack.sql(shift, [-step])
+        assert stack.sql(written) == before
 
 
 def test_reapplying_gives_the_same_schema_and_keeps_the_operators_changes(stack):

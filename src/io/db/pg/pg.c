@@ -287,8 +287,9 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 	if (pg_failed_with(pg, PG_LOCK_NOT_AVAILABLE))
 		return ERR_CODE(err, ST_INVALID, "locked", "PostgreSQL (%s): %s", pg->sqlstate,
 				why);
-	/* These are invalid_schema_name and undefined_table. */
-	bool no_schema = pg_failed_with(pg, "3F000") || pg_failed_with(pg, "42P01");
+	/* These are invalid_schema_name, undefined_table and undefined_function. */
+	bool no_schema = pg_failed_with(pg, "3F000") || pg_failed_with(pg, "42P01") ||
+			 pg_failed_with(pg, "42883");
 	return err_set(err, ST_INVALID, "PostgreSQL (%s): %s%s", pg->sqlstate, why,
 		       no_schema ? "; run `draftmill migrate`" : "");
 }
