@@ -204,8 +204,30 @@ static struct numeral next_numeral(const struct scanner *s, size_t *at)
 	return (struct numeral){0};
 }
 
-const struct span *words_find_amounts(struct arena *a, const struct vocabulary *vocabulary,
-				      struct str text, size_t *n)
+/* "One" is also an article, and "a few hundred" or "multi-million" is no exact number. */
+static bool is_exact(const struct scanner *s, size_t at, int64_t value)
+{
+	const struct numeral first = part_at(s, at);
+	const bool is_bare = is_multiplier(first) && !str_has(plain_between(s, at, first.end), " ");
+
+	return value > 1 && !(is_bare && value % HUNDRED == 0);
+}
+
+/* The sign of "two $50 vouchers" belongs to the next number, "a hundred percent" is an idiom, and
+ * the names of many currencies are ordinary words elsewhere: "three real reasons", "two pounds". */
+static bool is_certain_unit(const struct scanner *s, struct word_match unit, bool is_currency,
+			    int64_t value)
+{
+	if (!locale_is_letter(text_before(s->plain, &unit.end)))
+		return false;
+	if (!is_currency)
+		return value != HUNDRED;
+	return currencies_overlap(unit.word->names, STR_OF("EUR USD")) ||
+	       currencies_overlap(unit.word->names, str_c(s->vocabulary->currency));
+}
+
+const struct spelled *words_find_amounts(struct arena *a, const struct vocabulary *vocabulary,
+					 struct str text, size_t *n)
 {
 	const struct scanner s = scanner_for_words(a, vocabulary, text);
 	struct buf found = BUF(INT32_MAX), unused = BUF(1);
@@ -218,14 +240,19 @@ const struct span *words_find_amounts(struct arena *a, const struct vocabulary *
 			currency.word ? currency : word_after(&s, WORD_PERCENT, end);
 
 		if (unit.word && !number.is_ordinal) {
-			const struct span span = original_span(&s, at, unit.end);
+			const struct numeral cents = cents_after(&s, unit.end);
+			const struct spelled amount = {
+				original_span(&s, at, unit.end),
+				could_be_cents(cents) ? (int)cents.value : 0,
+				is_exact(&s, at, number.value) &&
+					is_certain_unit(&s, unit, currency.word, number.value)};
 
-			buf_put(&found, &span, sizeof(span));
+			buf_put(&found, &amount, sizeof(amount));
 		}
 		at = unit.word ? unit.end : end;
 	}
 	buf_release(&unused);
-	*n = found.n / sizeof(struct span);
+	*n = found.n / sizeof(struct spelled);
 	return (const void *)arena_take(a, &found).p;
 }
 

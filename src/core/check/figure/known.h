@@ -6,6 +6,7 @@
 #define CHECK_FIGURE_KNOWN_H
 
 #include "core/check/evidence.h"
+#include "core/check/figure.h"
 #include "periods.h"
 
 enum { NO_DURATION = 1 << 30 }; /* in interpretation.durations; it matches no unit of time */
@@ -88,9 +89,20 @@ bool is_whole_cell(struct str text, struct span span);
 
 /* For known.c, in in_words.c. Returns @text with digits for its numbers in words. */
 struct str words_to_digits(struct arena *, const struct vocabulary *, struct str text);
+
+struct spelled {
+	struct span span;
+	int cents;	 /* those that may follow it, as in "and fifty cents" */
+	bool is_certain; /* it is certainly an amount, and an exact one */
+};
+
 /* Returns the *n amounts and percentages that @text has in words, such as "ten dollars". */
-const struct span *words_find_amounts(struct arena *, const struct vocabulary *, struct str text,
-				      size_t *n);
+const struct spelled *words_find_amounts(struct arena *, const struct vocabulary *, struct str text,
+					 size_t *n);
+
+/* In uncopied.c. Returns the exact amounts and percentages that the text of a scanner has in words,
+ * and that the job lacks in any form. */
+struct figures spelled_amounts_lacking(struct arena *, struct evidence *, const struct scanner *);
 
 /* For known.c, in spelling.c. Whether the letters and digits of @value occur in a text of the job,
  * whatever separates them there. With @are_whole, they must not be part of a longer token. */

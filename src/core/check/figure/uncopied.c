@@ -185,24 +185,30 @@ static struct placed place(const struct scanner *s, struct evidence *evidence, s
 		.after = neighbor(s, f.end, true)};
 }
 
-/* No check reads "four hundred fifty dollars", so each such amount is scanned in digits. */
+/* Reads @words such as "four hundred fifty dollars" in digits. */
+static bool scan_spelled(struct arena *a, const struct vocabulary *vocabulary, struct str words,
+			 struct scanner *scanner, struct scanned *f)
+{
+	*scanner = scanner_of(a, vocabulary, words_to_digits(a, vocabulary, words));
+	return scan_next(scanner, f);
+}
+
 static void add_spelled(struct arena *a, struct evidence *evidence, struct str text,
 			struct buf *all)
 {
 	const struct vocabulary *vocabulary = evidence_vocabulary(evidence);
 	size_t n;
-	const struct span *span = words_find_amounts(a, vocabulary, text, &n);
+	const struct spelled *amount = words_find_amounts(a, vocabulary, text, &n);
 
 	for (size_t i = 0; i < n; i++) {
-		struct scanner scanner = scanner_of(
-			a, vocabulary, words_to_digits(a, vocabulary, span_text(text, span[i])));
+		struct scanner scanner;
 		struct scanned f;
 
-		if (!scan_next(&scanner, &f))
+		if (!scan_spelled(a, vocabulary, span_text(text, amount[i].span), &scanner, &f))
 			continue;
 		struct placed one = place(&scanner, evidence, f);
 
-		one.figure.span = span[i];
+		one.figure.span = amount[i].span;
 		buf_put(all, &one, sizeof(one));
 	}
 }
@@ -333,6 +339,41 @@ struct figures figures_uncopied(struct arena *a, struct evidence *evidence, stru
 		figure[n++].is_doubtful |= before.n ? replaces_any(p, lost) : is_large(p);
 	}
 	arena_free(scratch);
+	return (struct figures){figure, n};
+}
+
+static bool may_be_given(struct arena *a, struct evidence *evidence, struct scanned f, int cents)
+{
+	struct interpretation *r = &f.interpretation[0];
+
+	if (known_source(a, evidence, &f, 0).p || known_opposite(a, evidence, &f).p ||
+	    lenient_source(a, evidence, &f).p || known_has_in_words(a, evidence, r))
+		return true;
+	r->value = arena_printf(a, "%.*s.%02d", STR_ARG(r->value), cents);
+	r->value.n -= cents % 10 == 0; /* a value has no trailing zero */
+	return cents && known_figure(evidence, r, 0, &(struct known_figure){0});
+}
+
+struct figures spelled_amounts_lacking(struct arena *a, struct evidence *evidence,
+				       const struct scanner *s)
+{
+	size_t n_amount;
+	const struct spelled *amount = words_find_amounts(a, s->vocabulary, s->plain, &n_amount);
+	struct figure *figure = arena_array(a, struct figure, n_amount);
+	int n = 0;
+
+	for (const struct spelled *one = amount; one < amount + n_amount; one++) {
+		struct scanner digits;
+		struct scanned f;
+
+		if (!one->is_certain ||
+		    !scan_spelled(a, s->vocabulary, span_text(s->plain, one->span), &digits, &f) ||
+		    may_be_given(a, evidence, f, one->cents))
+			continue;
+		figure[n++] = (struct figure){
+			original_span(s, (size_t)one->span.at, (size_t)span_end(one->span)),
+			.value = scanned_value(&digits, &f)};
+	}
 	return (struct figures){figure, n};
 }
 

@@ -370,6 +370,26 @@ static void ground_figure(struct search *s, const struct scanned *f)
 	}
 }
 
+/* An amount in words that the job lacks is derived, but fails only where there is no critic. A
+ * person's edit has its own rules for it. */
+static void ground_spelled(struct search *s)
+{
+	if (s->checked->derived == DERIVED_RECORDED)
+		return;
+	const struct figures lacking =
+		spelled_amounts_lacking(s->scratch, s->evidence, &s->scanner);
+
+	for (const struct figure *f = lacking.figure; f < lacking.figure + lacking.n; f++) {
+		bool is_allowed = is_confirmed(s, f->span);
+
+		for (int i = 0; i < s->args->allow.n; i++)
+			is_allowed |= str_find(s->args->allow.text[i],
+					       span_text(s->checked->text, f->span), 0) >= 0;
+		if (!is_allowed)
+			record(s, *f, s->checked->derived != DERIVED_FAILS);
+	}
+}
+
 /* ---- formulas ---- */
 
 static bool takes_formulas(const void *args)
@@ -589,6 +609,7 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 	scanner_hide_citations(&s.scanner, spec);
 	for (struct scanned f; scan_next(&s.scanner, &f);)
 		ground_figure(&s, &f);
+	ground_spelled(&s);
 
 	const size_t n = s.figures.n / sizeof(struct figure);
 	struct figure *figure = (void *)arena_take(scratch, &s.figures).p;

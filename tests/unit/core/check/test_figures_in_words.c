@@ -1,6 +1,6 @@
 /*
- * tests/unit/core/check/test_figures_in_words.c - figures that a source has in words, or with the
- * year first.
+ * tests/unit/core/check/test_figures_in_words.c - figures that a source or a draft has in words,
+ * or a source with the year first.
  */
 #include "history_fixture.h"
 
@@ -124,6 +124,64 @@ static void it_fails_where_only_copies_pass(void **state)
 	assert_int_equal(verdict_on("12%", NULL), FAILS);
 }
 
+static void a_draft_s_wrong_amount_in_words_fails_without_a_critic(void **state)
+{
+	static const struct example examples[] = {
+		{"en", "$400", "four hundred dollars", "five hundred dollars"},
+		{"en", "$400", "a Four-Hundred-Dollar credit", "four hundred euros"},
+		{"en", "$120", "a hundred and twenty dollars", "one hundred dollars"},
+		{"en", "$12.50", "twelve dollars and fifty cents", "twelve dollars and five cents"},
+		{"en", "$12.05", "twelve dollars and five cents", "twelve dollars"},
+		{"en", "12%, for 30 days", "twelve percent", "thirty percent"},
+		{"en", "a balance of -$40", "a credit of forty dollars", "fifty dollars"},
+		{"en", "forty dollars", "forty dollars", "fourteen dollars"},
+		{"en", "$2,500,000", "two point five million dollars", "two million dollars"},
+		{"en-GB", "£40", "forty pounds", "fifty pounds"},
+		{"de", "450 €", "vierhundertfünfzig Euro", "fünfhundertvierzig Euro"},
+		{"fr", "98 €", "quatre-vingt-dix-huit euros", "quatre-vingts euros"},
+		{"es", "12 %", "doce por ciento", "trece por ciento"},
+		{"ja", "400円", "四百円です", "五百円です"},
+	};
+
+	for (const struct example *e = examples; e < examples + COUNT(examples); e++) {
+		start(PROFILE(""), e->language, e->source);
+		const bool asks_critic = verdict_on(e->wrong, NULL) != COPIED;
+
+		profile.mode = MODE_ONESHOT;
+		if (!asks_critic || verdict_on(e->right, NULL) != COPIED ||
+		    verdict_on(e->wrong, NULL) != FAILS)
+			fail_msg("%s, %s", e->right, e->wrong);
+	}
+	/* A derived figure also keeps a confident draft from skipping the critic. */
+	start(PROFILE(", 'derived': 'never'"), "en", "$400");
+	assert_int_equal(verdict_on("five hundred dollars", NULL), TO_CRITIC);
+}
+
+static void words_that_are_no_exact_amount_pass(void **state)
+{
+	static const char *const texts[] = {
+		"a multi-billion dollar industry",
+		"a few hundred dollars",
+		"half a million dollars",
+		"one real reason",
+		"three real reasons",
+		"Those two won.",
+		"I am one hundred percent sure.",
+		"two $400 vouchers",
+		"ten pounds of apples",
+		"the three Rs",
+		"https://example.com/five-dollars",
+		"the Five Dollar Club",
+	};
+
+	start(PROFILE(", 'allow': ['Five Dollar Club']"), "en",
+	      "$400 at https://example.com/five-dollars");
+	profile.mode = MODE_ONESHOT;
+	for (size_t i = 0; i < COUNT(texts); i++)
+		if (verdict_on(texts[i], NULL) != COPIED)
+			fail_msg("%s", texts[i]);
+}
+
 static void a_source_may_put_the_year_first(void **state)
 {
 	static const struct example examples[] = {
@@ -147,6 +205,8 @@ int main(void)
 		cmocka_unit_test(a_figure_in_words_is_left_to_the_critic),
 		cmocka_unit_test(it_can_be_an_operand),
 		cmocka_unit_test(it_fails_where_only_copies_pass),
+		cmocka_unit_test(a_draft_s_wrong_amount_in_words_fails_without_a_critic),
+		cmocka_unit_test(words_that_are_no_exact_amount_pass),
 		cmocka_unit_test(a_source_may_put_the_year_first),
 	};
 
