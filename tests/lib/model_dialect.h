@@ -71,6 +71,31 @@ static json_object *part_text(json_object *content)
 	return member(item(member(content, "parts"), 0), "text");
 }
 
+/* Whether `responseSchema`, if there is one, has only the fields and types of Gemini's Schema. */
+static bool is_openapi(json_object *schema)
+{
+	if (!schema)
+		return true;
+
+	json_object *type = member(schema, "type"), *unknown = json_object_new_object();
+
+	reject_unknown_fields(unknown, schema,
+			      " type description nullable enum items properties required ");
+
+	bool is_valid = json_object_is_type(type, json_type_string) &&
+			strcmp(json_object_get_string(type), "null") &&
+			!json_object_object_length(unknown) && is_openapi(member(schema, "items"));
+
+	json_object_put(unknown);
+	if (member(schema, "enum"))
+		is_valid &= json_object_is_type(item(member(schema, "enum"), 0), json_type_string);
+	if (member(schema, "properties")) {
+		json_object_object_foreach(member(schema, "properties"), name, property)
+			is_valid &= name && is_openapi(property);
+	}
+	return is_valid;
+}
+
 static json_object *from_gemini(const char *path, json_object *root)
 {
 	json_object *request = json_object_new_object(), *messages = json_object_new_array();
@@ -87,6 +112,8 @@ static json_object *from_gemini(const char *path, json_object *root)
 	schema = member(config, "responseJsonSchema");
 	if (member(config, "responseMimeType"))
 		add_schema(request, schema ? schema : member(config, "responseSchema"));
+	if (!is_openapi(member(config, "responseSchema")))
+		add_text(request, "responseSchema", "is not a schema of OpenAPI 3.0");
 	take(request, "service_tier", root, "serviceTier");
 	reject_unknown_fields(request, root,
 			      " systemInstruction contents generationConfig serviceTier ");
@@ -108,6 +135,8 @@ static json_object *from_anthropic(json_object *root)
 	add_message(messages, "user", member(item(member(root, "messages"), 0), "content"));
 	take(request, "max_tokens", root, "max_tokens");
 	take(request, "temperature", root, "temperature");
+	if (form && !member(form, "schema"))
+		add_text(request, "format", "needs a schema");
 	if (form)
 		add_schema(request, member(form, "schema"));
 	reject_unknown_fields(

@@ -27,6 +27,16 @@ struct sim_calculation {
 	const char *figure, *formula; /* NULL: the response has none */
 };
 
+/* json-c's default allows too few levels for a user's schema. */
+static json_object *parse_deep(const char *json)
+{
+	struct json_tokener *tokener = json_tokener_new_ex(LEVELS_MAX);
+	json_object *value = json_tokener_parse_ex(tokener, json, -1);
+
+	json_tokener_free(tokener);
+	return value;
+}
+
 static void add_part(struct format *f, const char *name)
 {
 	if (!strcmp(name, "calculations"))
@@ -71,10 +81,8 @@ static json_object *example_in_prompt(const char *system)
 		*number = strchr("[ ", number[-1]) && strchr("],", number[1]) ? '0' : 'N';
 	for (char *choice; (choice = strstr(line, "|false"));)
 		memset(choice, ' ', strlen("|false"));
-	struct json_tokener *tokener = json_tokener_new_ex(LEVELS_MAX);
-	json_object *example = json_tokener_parse_ex(tokener, line, -1);
+	json_object *example = parse_deep(line);
 
-	json_tokener_free(tokener);
 	free(line);
 	return example;
 }

@@ -73,7 +73,9 @@ static size_t pick(struct inventor *g, long nth, size_t n)
 
 #define DAY "\\d{4}-\\d\\d-\\d\\d"
 #define CLOCK "\\d\\d:\\d\\d:\\d\\d(Z|[+-]\\d\\d:\\d\\d)"
-#define HEX_4 "[0-9a-f]{4}"
+#define UUID(version)                                                                              \
+	"^[\\da-f]{8}-[\\da-f]{4}-" version "[\\da-f]{3}-[89ab][\\da-f]{3}-[\\da-f]{12}$"
+#define OWN_UUID(version) "00000000-0000-" version "000-8000-00000000[a-f]{4}"
 
 /* Each format has a pattern for the values to accept, and one for those to invent. */
 static const struct sim_format {
@@ -88,10 +90,21 @@ static const struct sim_format {
 	{" uri url iri uri-reference iri-reference ", "^https?://[\\w./?=&-]+$",
 	 "https://example\\.com/[a-z]{2}"},
 	{" hostname idn-hostname ", "^[a-z\\d]+(\\.[a-z]+)+$", "[a-z]{2}\\.example\\.com"},
-	{" ipv4 ", "^\\d+(\\.\\d+){3}$", "192\\.0\\.2\\.[1-9]\\d"},
+	{" name-email ", "^\\w+ <\\w+@example\\.com>$", "Name <[a-z]{2}@example\\.com>"},
+	{" ipv4 ipvanyaddress ", "^\\d+(\\.\\d+){3}$", "192\\.0\\.2\\.[1-9]\\d"},
 	{" ipv6 ", "^[0-9a-f:]+::[0-9a-f]+$", "2001:db8::[1-9]\\d"},
-	{" uuid uuid4 ", "^(" HEX_4 "){2}(-" HEX_4 "){4}(" HEX_4 "){2}$",
-	 "00000000-0000-4000-8000-00000000" HEX_4},
+	{" ipv4network ipv4interface ipvanynetwork ipvanyinterface ", "^\\d+(\\.\\d+){3}/\\d\\d?$",
+	 "10\\.[1-9]\\d\\.0\\.0/16"},
+	{" ipv6network ipv6interface ", "^[0-9a-f:]+::/\\d\\d$", "2001:db8:[1-9]\\d::/48"},
+	{" base64 base64url ", "^([A-Za-z\\d]{4})+$", "([a-z]{4})+"},
+	{" uuid ", UUID("[1-8]"), OWN_UUID("4")},
+	{" uuid1 ", UUID("1"), OWN_UUID("1")},
+	{" uuid3 ", UUID("3"), OWN_UUID("3")},
+	{" uuid4 ", UUID("4"), OWN_UUID("4")},
+	{" uuid5 ", UUID("5"), OWN_UUID("5")},
+	{" uuid6 ", UUID("6"), OWN_UUID("6")},
+	{" uuid7 ", UUID("7"), OWN_UUID("7")},
+	{" uuid8 ", UUID("8"), OWN_UUID("8")},
 };
 
 static const struct sim_format *format_of(json_object *schema)

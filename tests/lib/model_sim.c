@@ -49,6 +49,7 @@
 #include "model_http.h"
 #include "model_ledger.h"
 #include "model_script.h"
+#include "model_strict.h"
 
 enum fault {
 	NO_FAULT,
@@ -333,6 +334,8 @@ static bool read_request(struct client *c, json_object *root, struct sim_request
 	else if (format_wanted && !response_format_is_valid(format_wanted))
 		reject(c, "invalid_value", "response_format",
 		       "json_schema needs name, strict and schema");
+	else if ((unknown = schema_fault(dialect, schema_wanted(format_wanted))))
+		reject(c, "invalid_json_schema", "response_format", unknown);
 	else {
 		json_object *cap = json_object_object_get(root, "max_completion_tokens");
 
@@ -464,7 +467,7 @@ static void prepare_completion(struct client *c, json_object *root, uint64_t req
 
 static void complete(struct client *c, const char *path, const char *body)
 {
-	json_object *root = dialect_request(dialect, path, json_tokener_parse(body));
+	json_object *root = dialect_request(dialect, path, parse_deep(body));
 	uint64_t request = fnv1a(body, strlen(body), 0);
 	struct sim_request q;
 	struct sim_response a = {0};

@@ -9,6 +9,7 @@
  *	sim_issues: [{"field": "title", "snippet": "best"}]
  *	                                the critic's issues, while the draft has their snippets
  *	sim_edits: {"best": "good"}     the edit for each span with that text, or else that path
+ *	                                ("tags +" for the span that adds to `tags`)
  *
  * A brief repair gets no constraints and variables, so it cannot be scripted. Only model_script.h
  * includes this file.
@@ -26,10 +27,8 @@ static bool is_typed(const char *system)
 static json_object *json_of_line(const char *text, const char *name)
 {
 	char *line = line_value(text, name);
-	struct json_tokener *tokener = json_tokener_new_ex(LEVELS_MAX);
-	json_object *value = line ? json_tokener_parse_ex(tokener, line, -1) : NULL;
+	json_object *value = line ? parse_deep(line) : NULL;
 
-	json_tokener_free(tokener);
 	free(line);
 	return value;
 }
@@ -102,6 +101,7 @@ static void add_scripted_issues(const struct sim_job *c, const struct format *f,
 		json_object *issue = json_object_array_get_idx(all, i);
 
 		add_default(issue, "category", json_object_new_string("fact"));
+		add_default(issue, "field", json_object_new_string(""));
 		add_default(issue, "snippet", json_object_new_string(""));
 		add_default(issue, "suggestion",
 			    json_object_new_string("The data says otherwise."));
@@ -115,48 +115,116 @@ static void add_scripted_issues(const struct sim_job *c, const struct format *f,
 
 /* ---- edits ---- */
 
-/* Returns the path that begins the line of the draft in which @at is. The caller frees it. */
-static char *path_before(const char *at)
+/* Returns the line "PATH: value" of the draft in which @at is. A value with several lines follows
+ * it, between two lines of quotation marks. */
+static const char *line_of_value(const char *prompt, const char *at)
 {
-	const char *line = at;
+	const char *line = prompt;
+	bool is_quoted = false;
 
-	while (line[-1] != '\n')
-		line--;
-	return strndup(line, strcspn(line, ":<"));
+	for (const char *p = prompt; (p = strchr(p, '\n')) && p < at;) {
+		const bool opens = !is_quoted && p - line > 5 && !strncmp(p - 3, "\"\"\"", 3);
+
+		p++;
+		if ((!is_quoted && !opens) || !strncmp(p, "\"\"\"", 3))
+			line = p;
+		is_quoted = line != p;
+	}
+	return line;
 }
 
-/* Follows a path whose keys are plain words. Past the end of a list, it takes the last item. */
-static json_object *value_at(json_object *value, const char *path)
+/* Follows a path whose keys have no punctuation. Returns false if *@value has no such part. */
+static bool follow(json_object **value, const char *path)
 {
-	for (size_t n; *(path += strspn(path, ".[]\"")); path += n) {
-		char *step = strndup(path, n = strcspn(path, ".[]\""));
-		const size_t n_item = length_of(value), i = (size_t)atoi(step);
+	bool is_found = true;
 
-		value = n_item ? json_object_array_get_idx(value, i < n_item ? i : n_item - 1)
-			       : keyword(value, step);
+	for (size_t n; is_found && *(path += strspn(path, ".[]\"")); path += n) {
+		char *step = strndup(path, n = strcspn(path, ".[]\""));
+
+		is_found = length_of(*value) ? (size_t)atoi(step) < length_of(*value)
+					     : json_object_object_get_ex(*value, step, value);
+		if (is_found && isdigit((unsigned char)*step) && path[-1] == '[')
+			*value = json_object_array_get_idx(*value, (size_t)atoi(step));
 		free(step);
 	}
-	return value;
+	return is_found;
 }
 
-/* Returns the edit for the @span that begins at @at, and consumes @span. */
+static bool draft_has(const char *prompt, const char *path, const char *step)
+{
+	char *start;
+	bool is_found = false;
+
+	if (!strcmp(path, "."))
+		path = "";
+	if (asprintf(&start, "\n%s%s%s", path, *path && *step != '[' ? "." : "", step) < 0)
+		abort();
+	for (const char *p = prompt; !is_found && (p = strstr(p, start)); p++)
+		is_found = strchr(":.[ ", p[strlen(start)]);
+	free(start);
+	return is_found;
+}
+
+/* Returns the items or members of the @valid container that the draft lacks. */
+static char *additions(const char *prompt, const char *path, json_object *valid)
+{
+	const bool is_object = json_object_is_type(valid, json_type_object);
+	json_object *lacking = is_object ? json_object_new_object() : json_object_new_array();
+	char index[24];
+
+	for (size_t i = 0; i < length_of(valid); i++) {
+		snprintf(index, sizeof index, "[%zu]", i);
+		if (!draft_has(prompt, path, index))
+			json_object_array_add(lacking,
+					      json_object_get(json_object_array_get_idx(valid, i)));
+	}
+	if (is_object) {
+		json_object_object_foreach(valid, name, value) {
+			if (!draft_has(prompt, path, name))
+				json_object_object_add(lacking, name, json_object_get(value));
+		}
+	}
+	return as_json(lacking);
+}
+
+/* Takes a whole value from a valid draft. It removes flagged words, and what that draft lacks. */
+static char *repair(const struct sim_job *c, json_object *valid, char *path, bool is_whole)
+{
+	const bool adds = strlen(path) > 2 && !strcmp(path + strlen(path) - 2, " +");
+
+	if (adds)
+		path[strlen(path) - 2] = '\0';
+	if (!is_whole || !follow(&valid, path))
+		return strdup("");
+	if (adds)
+		return additions(c->prompt, path, valid);
+	return strdup(valid ? json_object_get_string(valid) : "null");
+}
+
+/* Returns the edit for the @span whose delimiter is at @at, and consumes @span. It cannot
+ * understand a critic's issue, so without a script it changes only what a check has failed. */
 static char *typed_edit(const struct sim_job *c, const struct format *f, const char *system,
 			const char *at, char *span)
 {
 	json_object *edits = scripted(c, "sim_edits"), *valid = valid_value(c, f, system, false);
-	char *path = path_before(at);
-	json_object *edit = keyword(edits, span) ? keyword(edits, span) : keyword(edits, path);
+	const char *line = line_of_value(c->prompt, at);
+	char *path = strndup(line, strcspn(line, ":")), *edit = span;
+	const char *after = strchr(strchr(at, '>') + 1 + strlen(span), '>') + 1;
+	const bool is_whole =
+		at == line + strlen(path) + 2
+			? *after == '\n'
+			: !strncmp(after, "\n\"\"\"", 4) && !strncmp(at - 4, "\"\"\"\n", 4);
 
-	if (!edit && strstr(c->prompt, "\nInstructions:\n<<<"))
-		edit = value_at(valid, path);
-	if (edit) {
+	if (keyword(edits, span) || keyword(edits, path))
+		edit = strdup(keyword_text(edits, keyword(edits, span) ? span : path));
+	else if (strstr(c->prompt, "\nInstructions:\n<<<") || strstr(c->prompt, "\n指示:\n<<<"))
+		edit = repair(c, valid, path, is_whole);
+	if (edit != span)
 		free(span);
-		span = strdup(json_object_get_string(edit));
-	}
 	json_object_put(edits);
 	json_object_put(valid);
 	free(path);
-	return span;
+	return edit;
 }
 
 #endif

@@ -5,6 +5,7 @@
 #include "io/config/estimate.h"
 
 #include "base/os/clock.h"
+#include "core/check/schema.h"
 #include "core/job/cost.h"
 #include "core/loop/cap.h"
 #include "core/loop/loop.h"
@@ -20,6 +21,7 @@ enum { CACHED_TOKENS_MIN = 1024 }; /* providers do not cache a shorter prefix */
  * meant for texts that grow with their material. */
 enum { EMAIL_TOKENS = 130, JAPANESE_EMAIL_TOKENS = 200 };
 enum { LIMITS_PER_DRAFT = 10, MATERIAL_PER_TOKEN = 4, CELL_TOKENS = 2 };
+enum { SCALAR_TOKENS = 3, STRING_TOKENS = 20, USUAL_ITEMS = 3 }; /* of a typed draft */
 enum { CRITIQUE_TOKENS = 100 };
 enum { ISSUES_TOKENS = 300 }; /* what a refiner reads besides the task and the draft */
 
@@ -98,11 +100,38 @@ static int64_t measure_prompt(struct job_size *size, const struct history *histo
 	return MIN(n_bytes, PROMPT_BYTES_MAX);
 }
 
+/* Returns the tokens of a usual value with its keys and punctuation, up to @limit. */
+static int64_t value_tokens(const struct schema *s, int64_t limit)
+{
+	int64_t n = SCALAR_TOKENS;
+
+	if (!s)
+		return STRING_TOKENS;
+	if (s->types & SCHEMA_STRING && !s->n_choice && !s->n_branch)
+		n += MAX(s->min_length / BYTES_PER_TOKEN,
+			 MIN(s->max_length / BYTES_PER_TOKEN, STRING_TOKENS));
+	for (int i = 0; i < s->n_member; i++)
+		n += tokens_of(s->member[i].name) + value_tokens(s->member[i].schema, limit);
+	for (int i = 0; i < s->n_prefix_item; i++)
+		n += value_tokens(s->prefix_item[i], limit);
+	if (s->item || s->other_member)
+		n += MAX(MIN(s->min_items, limit), MIN(s->max_items, USUAL_ITEMS)) *
+		     value_tokens(s->item ? s->item : s->other_member, limit);
+	for (int i = 0; i < s->n_branch; i++) {
+		const int64_t branch = value_tokens(s->branch[i], limit);
+
+		n = MAX(n, branch);
+	}
+	return MIN(n, limit);
+}
+
 static void measure_draft(struct job_size *size, const struct job *job)
 {
 	const struct job_spec *spec = &job->spec;
 	const int64_t limit = size->profile->max_output_tokens[ROLE_GENERATOR];
 	const int64_t email = spec->language == LANG_JA ? JAPANESE_EMAIL_TOKENS : EMAIL_TOKENS;
+	const int64_t usual =
+		size->profile->schema ? value_tokens(size->profile->schema, limit) : email;
 	int64_t material = 0;
 
 	for (int i = 0; i < job->n_draft_part; i++)
@@ -114,9 +143,9 @@ static void measure_draft(struct job_size *size, const struct job *job)
 	for (int i = 0; i < spec->n_variable; i++)
 		if (memchr(spec->variable[i].name.p, '[', spec->variable[i].name.n))
 			size->table += tokens_of(spec->variable[i].value) + CELL_TOKENS;
-	const int64_t prose = MIN(email + material / MATERIAL_PER_TOKEN, limit / LIMITS_PER_DRAFT);
+	const int64_t prose = MIN(usual + material / MATERIAL_PER_TOKEN, limit / LIMITS_PER_DRAFT);
 
-	size->draft = MIN(MAX(email, prose) + size->table, limit);
+	size->draft = MIN(MAX(usual, prose) + size->table, limit);
 }
 
 /* What a budget reserves for a call, with the output cap that the loop would give it. */

@@ -18,6 +18,9 @@ static const char *const code_keys[] = {
 	"stop_reason", "blockReason", "finish_reason", "finishReason", "service_tier",
 	"serviceTier", NULL};
 
+/* These hold a tool call's arguments, in which the keys and the numbers are a model's text too. */
+static const char *const argument_keys[] = {"arguments", "args", "input", NULL};
+
 static struct str note_of(struct arena *a, struct str body)
 {
 	uint8_t sha[SHA_BYTES];
@@ -47,6 +50,10 @@ static void put_redacted(struct arena *a, struct json_out *o, const char *key,
 	const struct json *member;
 	struct str name;
 
+	if (key && str_among(str_c(key), argument_keys) >= 0) {
+		json_put_str(o, key, note);
+		return;
+	}
 	switch (json_kind(value)) {
 	case JSON_OBJECT:
 		json_open(o, key, '{');

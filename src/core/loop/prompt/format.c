@@ -221,7 +221,7 @@ struct template_data *format_data(struct arena *a, const struct profile *profile
 
 	for (int i = 0; i < n; i++)
 		template_add_str(parts, NULL, profile->schema ? STR_OF(FORMAT_OUTPUT) : part[i]);
-	template_add_bool(data, "typed", profile->schema);
+	template_add_bool(data, "typed", profile->schema != NULL);
 	template_add_str(data, "role", str_c(role_names[call->role]));
 	template_add_str(data, "want", str_c(want_names[call->want]));
 	template_add_bool(data, "delimiters", format_uses_delimiters(call->want, call->model));

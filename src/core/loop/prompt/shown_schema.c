@@ -59,8 +59,8 @@ struct str shown_schema(struct arena *a, const struct schema *schema)
 	struct json_tree tree;
 	struct err err;
 
-	if (!json_tree_read(a, schema->json, &tree, &err)) /* it is deeper than its values */
-		return schema->json;
+	if (!json_tree_read_deep(a, schema->json, SCHEMA_NESTING_MAX, &tree, &err))
+		BUG("a compiled schema is no JSON: %s", err.text);
 	put_node(a, &(struct json_out){.buf = &text}, tree.root, false);
 	return arena_take(a, &text);
 }
@@ -102,7 +102,7 @@ static void put_shape(struct arena *a, struct buf *out, const struct schema *s)
 
 	while (s && branch < s->n_branch && s->branch[branch]->types == SCHEMA_NULL)
 		branch++;
-	if (s && branch < s->n_branch && !s->n_member)
+	if (s && branch < s->n_branch)
 		put_shape(a, out, s->branch[branch]);
 	else if (s && s->n_member)
 		put_object_shape(a, out, s);

@@ -29,6 +29,7 @@ struct translator {
 struct variant {
 	const struct schema *schema;
 	enum json_kind kind;
+	int first; /* of an object: the member that is written first */
 };
 
 static const unsigned type_of[] = {
@@ -121,13 +122,16 @@ static void put_choices(struct translator *w, struct variant v, struct buf *desc
 	buf_release(&text);
 }
 
-static bool put_members(struct translator *w, const struct schema *s, int level)
+static bool put_members(struct translator *w, struct variant v, int level)
 {
+	const struct schema *s = v.schema;
 	struct str *name = arena_array(w->a, struct str, s->n_member);
 	int n = 0;
 
 	json_open(&w->o, "properties", '{');
-	for (const struct schema_member *m = s->member; m < s->member + s->n_member; m++) {
+	for (int i = 0; i < s->n_member; i++) {
+		const struct schema_member *m = &s->member[i == 0 ? v.first : i - (i <= v.first)];
+
 		if (!m->schema->types)
 			continue;
 		name[n++] = arena_str(w->a, m->name);
@@ -156,27 +160,40 @@ static bool put_variant(struct translator *w, struct variant v, struct buf *desc
 	if (s->n_choice || level > LEVELS_MAX)
 		return false;
 	if (v.kind == JSON_OBJECT)
-		return put_members(w, s, level);
+		return put_members(w, v, level);
 	return s->item && !s->n_prefix_item && put_schema(w, "items", s->item, false, level + 1);
 }
 
 /* ---- unions ---- */
 
-/* Appends the variants of @s among @types to @all, with nested unions flattened. Null is none. */
-static void add_variants(struct buf *all, const struct schema *s, unsigned types)
+/* Appends the variants of @s to @all, with nested unions flattened. Null is none. */
+static void add_variants(struct buf *all, const struct schema *s)
 {
-	/* Beside these, branches only narrow the value, which is left to the check. */
-	const bool is_union = s->n_branch && !s->n_member && !s->item && !s->n_choice;
-
-	types &= s->types;
-	for (int i = 0; is_union && i < s->n_branch; i++)
-		add_variants(all, s->branch[i], types);
-	for (enum json_kind kind = JSON_BOOL; !is_union && kind <= JSON_OBJECT; kind++)
-		if (types & type_of[kind] && !(kind == JSON_INT && types & SCHEMA_NUMBER))
-			buf_put(all, &(struct variant){s, kind}, sizeof(struct variant));
+	for (int i = 0; i < s->n_branch; i++)
+		add_variants(all, s->branch[i]);
+	for (enum json_kind kind = JSON_BOOL; !s->n_branch && kind <= JSON_OBJECT; kind++)
+		if (s->types & type_of[kind] && !(kind == JSON_INT && s->types & SCHEMA_NUMBER))
+			buf_put(all, &(struct variant){s, kind, 0}, sizeof(struct variant));
 }
 
-static bool put_union(struct translator *w, const struct variant *variant, int n, bool is_nullable,
+/* A model must choose the branch before it writes the rest, so an object's tag comes first. */
+static int tag_of(const struct schema *s)
+{
+	for (int i = 0; i < s->n_member; i++)
+		if (s->member[i].schema->n_choice == 1)
+			return i;
+	return 0;
+}
+
+/* Azure rejects a union of objects that begin with the same member, unless that is a tag. */
+static bool begin_alike(struct variant x, struct variant y)
+{
+	return x.kind == JSON_OBJECT && y.kind == JSON_OBJECT && x.schema->n_member &&
+	       y.schema->n_member && x.schema->member[x.first].schema->n_choice != 1 &&
+	       str_eq(x.schema->member[x.first].name, y.schema->member[y.first].name);
+}
+
+static bool put_union(struct translator *w, struct variant *variant, int n, bool is_nullable,
 		      int level)
 {
 	w->n_union++;
@@ -184,6 +201,10 @@ static bool put_union(struct translator *w, const struct variant *variant, int n
 	for (int i = 0; i < n; i++) {
 		struct buf description = BUF(SIZE_MAX / 2);
 
+		variant[i].first = n > 1 ? tag_of(variant[i].schema) : 0;
+		for (int k = 0; k < i; k++)
+			if (begin_alike(variant[k], variant[i]))
+				return false;
 		json_open(&w->o, NULL, '{');
 		if (!put_variant(w, variant[i], &description, level))
 			return false;
@@ -203,11 +224,14 @@ static bool put_schema(struct translator *w, const char *key, const struct schem
 	struct buf all = BUF(SIZE_MAX / 2), description = BUF(SIZE_MAX / 2);
 	bool is_written;
 
-	add_variants(&all, s, SCHEMA_ANY);
+	add_variants(&all, s);
 
 	const int n = (int)(all.n / sizeof(struct variant));
-	const struct variant *variant = (const void *)arena_take(w->a, &all).p;
+	struct variant *variant = arena_array(w->a, struct variant, n);
 
+	if (n > 0)
+		memcpy(variant, all.p, all.n);
+	buf_release(&all);
 	json_open(&w->o, key, '{');
 	if (n > 0 && variant->schema != s)
 		describe(&description, s);

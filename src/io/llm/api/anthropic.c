@@ -99,10 +99,17 @@ static struct usage usage_of(const struct json *root)
 	return u;
 }
 
+/* No other block of a response to our requests has an `input`. */
+static const struct json *as_call(const struct json *block)
+{
+	return json_get(block, "input") ? block : NULL;
+}
+
 static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
 	static const char *const normal[] = {"end_turn", "schema_enforcement_failed", NULL};
 	const struct json *content = json_get(root, "content");
+	struct tool_calls calls = {0};
 	struct str why;
 
 	response_tier(a, json_get(root, "usage"), "service_tier", out);
@@ -112,7 +119,10 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 		response_fail(a, RESPONSE_unreadable, STR_OF("content is not a list"), out);
 		return;
 	}
-	response_end(a, normal, response_join(a, content, response_part_is_text), out);
+	for (size_t i = 0; i < json_size(content); i++)
+		tool_calls_add(&calls, as_call(json_item(content, i)), "input");
+	response_end_with_calls(a, normal, response_join(a, content, response_part_is_text), calls,
+				out);
 	/* This text must be discarded. The loop retries an empty response as malformed. */
 	if (str_is(out->finish_reason, "schema_enforcement_failed")) {
 		out->text = STR_OF("");
@@ -146,6 +156,7 @@ static const char *const output_keys[] = {"output_tokens", NULL};
 static void fold_event(struct stream *s, const struct json *event)
 {
 	const struct json *message = json_get(event, "message"), *delta = json_get(event, "delta");
+	const int64_t index = response_count(event, "index", 0);
 
 	stream_keep(s, message, root_keys);
 	stream_keep(s, delta, root_keys);
@@ -155,6 +166,9 @@ static void fold_event(struct stream *s, const struct json *event)
 	if (response_part_is_text(json_get(event, "content_block")))
 		stream_append(s, STREAM_ANSWER, json_get(event, "content_block"), "text");
 	stream_append(s, STREAM_ANSWER, delta, "text"); /* only a text_delta has this member */
+	stream_append_call(s, index, as_call(json_get(event, "content_block")), "input");
+	if (json_get(delta, "partial_json"))
+		stream_append_call(s, index, delta, "partial_json");
 	stream_finish(s, delta, "stop_reason");
 }
 
@@ -167,6 +181,7 @@ static void write_folded(struct stream *s, struct str finish_reason, struct json
 	json_put_str(o, "type", STR_OF("text"));
 	json_put_str(o, "text", stream_text(s, STREAM_ANSWER));
 	json_close(o, '}');
+	stream_put_call(s, o, NULL, "input");
 	json_close(o, ']');
 	json_put_str(o, "stop_reason", finish_reason);
 	json_open(o, "usage", '{');

@@ -4,7 +4,8 @@
  */
 #include "parts.h"
 
-static void put_content(struct json_out *o, const char *key, const char *role, struct str text)
+/* Leaves the content and its list of parts open. */
+static void open_content(struct json_out *o, const char *key, const char *role, struct str text)
 {
 	json_open(o, key, '{');
 	if (role)
@@ -13,6 +14,11 @@ static void put_content(struct json_out *o, const char *key, const char *role, s
 	json_open(o, NULL, '{');
 	json_put_str(o, "text", text);
 	json_close(o, '}');
+}
+
+static void put_content(struct json_out *o, const char *key, const char *role, struct str text)
+{
+	open_content(o, key, role, text);
 	json_close(o, ']');
 	json_close(o, '}');
 }
@@ -112,6 +118,7 @@ static void read_candidate(struct arena *a, const struct json *candidate, struct
 {
 	static const char *const normal[] = {"STOP", NULL};
 	const struct json *parts = json_get(json_get(candidate, "content"), "parts");
+	struct tool_calls calls = {0};
 
 	out->finish_reason = response_word(a, candidate, "finishReason");
 	if (json_kind(parts) != JSON_NULL && json_kind(parts) != JSON_ARRAY) {
@@ -119,7 +126,9 @@ static void read_candidate(struct arena *a, const struct json *candidate, struct
 			      STR_OF("candidates[0].content.parts is not a list"), out);
 		return;
 	}
-	response_end(a, normal, response_join(a, parts, is_text), out);
+	for (size_t i = 0; i < json_size(parts); i++)
+		tool_calls_add(&calls, json_get(json_item(parts, i), "functionCall"), "args");
+	response_end_with_calls(a, normal, response_join(a, parts, is_text), calls, out);
 	if (out->class == RESPONSE_unfinished && has_blocking_rating(candidate))
 		out->class = RESPONSE_blocked;
 }
@@ -157,10 +166,14 @@ static const char *const candidate_keys[] = {"safetyRatings", NULL};
 static void fold_event(struct stream *s, const struct json *event)
 {
 	const struct json *candidate = response_first(json_get(event, "candidates"));
+	const struct json *parts = json_get(json_get(candidate, "content"), "parts");
 
 	stream_keep(s, event, root_keys);
 	stream_keep(s, candidate, candidate_keys);
-	stream_append_parts(s, json_get(json_get(candidate, "content"), "parts"), is_text);
+	stream_append_parts(s, parts, is_text);
+	for (size_t i = 0; json_kind(parts) == JSON_ARRAY && i < json_size(parts); i++)
+		stream_append_call(s, STREAM_NEW_CALL,
+				   json_get(json_item(parts, i), "functionCall"), "args");
 	stream_finish(s, candidate, "finishReason");
 	stream_finish(s, json_get(event, "promptFeedback"), "blockReason");
 }
@@ -171,7 +184,14 @@ static void write_folded(struct stream *s, struct str finish_reason, struct json
 	stream_put_kept(s, o, root_keys);
 	json_open(o, "candidates", '[');
 	json_open(o, NULL, '{');
-	put_content(o, "content", NULL, stream_text(s, STREAM_ANSWER));
+	open_content(o, "content", NULL, stream_text(s, STREAM_ANSWER));
+	if (stream_text(s, STREAM_CALL).n) {
+		json_open(o, NULL, '{');
+		stream_put_call(s, o, "functionCall", "args");
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+	json_close(o, '}');
 	json_put_str(o, "finishReason", finish_reason);
 	stream_put_kept(s, o, candidate_keys);
 	json_close(o, '}');

@@ -130,6 +130,18 @@ static void explain_no_content(const struct json *message, struct response *out)
 	}
 }
 
+static struct tool_calls calls_of(const struct json *message)
+{
+	const struct json *list = json_get(message, "tool_calls");
+	struct tool_calls calls = {0};
+
+	for (size_t i = 0; json_kind(list) == JSON_ARRAY && i < json_size(list); i++)
+		tool_calls_add(&calls, json_get(json_item(list, i), "function"), "arguments");
+	if (!calls.n) /* the older form */
+		tool_calls_add(&calls, json_get(message, "function_call"), "arguments");
+	return calls;
+}
+
 /* OpenRouter may report a failure as "stop", or a safety stop as "error", and keep the vendor's own
  * reason beside it. */
 static struct str finish_reason_of(struct arena *a, const struct json *choice)
@@ -175,7 +187,7 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 	else if (response_is_error(choice) && !finish_is_safety_stop(out->finish_reason))
 		read_choice_error(a, choice, out);
 	else if (has_text)
-		response_end(a, normal, content, out);
+		response_end_with_calls(a, normal, content, calls_of(message), out);
 	else if (finish_is_failure(out->finish_reason)) /* Azure and Gemini omit the message */
 		response_end(a, normal, STR_OF(""), out);
 	else
@@ -201,12 +213,17 @@ static void fold_event(struct stream *s, const struct json *chunk)
 {
 	const struct json *choice = response_first(json_get(chunk, "choices"));
 	const struct json *delta = json_get(choice, "delta");
+	const struct json *calls = json_get(delta, "tool_calls");
 
 	stream_keep(s, chunk, root_keys);
 	stream_keep(s, choice, choice_keys);
 	stream_append(s, STREAM_ANSWER, delta, "content");
 	stream_append_parts(s, json_get(delta, "content"), response_part_is_text);
 	stream_append(s, STREAM_REFUSAL, delta, "refusal");
+	for (size_t i = 0; json_kind(calls) == JSON_ARRAY && i < json_size(calls); i++)
+		stream_append_call(s, response_count(json_item(calls, i), "index", (int64_t)i),
+				   json_get(json_item(calls, i), "function"), "arguments");
+	stream_append_call(s, 0, json_get(delta, "function_call"), "arguments");
 	stream_finish(s, choice, "finish_reason");
 	if (json_kind(json_get(chunk, "usage")) == JSON_OBJECT)
 		stream_may_end(s);
@@ -221,6 +238,7 @@ static void write_folded(struct stream *s, struct str finish_reason, struct json
 	json_open(o, "message", '{');
 	json_put_str(o, "content", stream_text(s, STREAM_ANSWER));
 	json_put_str(o, "refusal", stream_text(s, STREAM_REFUSAL));
+	stream_put_call(s, o, "function_call", "arguments");
 	json_close(o, '}');
 	json_put_str(o, "finish_reason", finish_reason);
 	stream_put_kept(s, o, choice_keys);

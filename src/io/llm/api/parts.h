@@ -84,15 +84,39 @@ bool response_part_is_text(const struct json *part);
 /* The first item of a list; NULL if it is empty or not a list. */
 const struct json *response_first(const struct json *list);
 
+/* ---- tool_call.c ---- */
+
+struct tool_calls {
+	int n;
+	const struct json *arguments; /* of the last one: an object, or a string with its JSON */
+};
+
+/* Counts @call if it is an object. Its member @key has the arguments. */
+void tool_calls_add(struct tool_calls *, const struct json *call, const char *key);
+
+/* Returns the JSON text of a call's arguments, which is empty if it has none. */
+struct str tool_call_text(struct arena *, const struct json *arguments);
+
+/* Like response_end(). A single call whose arguments have a nonce takes the place of @text, unless
+ * that is another answer. */
+void response_end_with_calls(struct arena *, const char *const *normal, struct str text,
+			     struct tool_calls, struct response *out);
+
 /* ---- for api.stream.fold() and api.stream.write() ---- */
 
-enum stream_text { STREAM_ANSWER, STREAM_REFUSAL, N_STREAM_TEXTS };
+enum stream_text { STREAM_ANSWER, STREAM_REFUSAL, STREAM_CALL, N_STREAM_TEXTS };
 
 /* Appends a string member, if there is one, to one of the stream's texts. */
 void stream_append(struct stream *, enum stream_text, const struct json *object, const char *key);
 /* Like response_join(), but appends to the answer. */
 void stream_append_parts(struct stream *, const struct json *parts,
 			 bool (*is_text)(const struct json *part));
+/* Appends the member @key of @call, if that is an object, to STREAM_CALL. That text stays empty
+ * once there is a second call, which has another @index, or STREAM_NEW_CALL. */
+enum { STREAM_NEW_CALL = -1 };
+void stream_append_call(struct stream *, int64_t index, const struct json *call, const char *key);
+/* Writes that text, unless it is empty, as the member @key of the object @name. */
+void stream_put_call(const struct stream *, struct json_out *, const char *name, const char *key);
 struct str stream_text(const struct stream *, enum stream_text);
 
 /* Takes a string member, if there is one, as the finish reason. */

@@ -28,6 +28,7 @@ struct stream {
 		struct buf json;
 	} kept[KEPT_MAX];
 	bool has_last_event;
+	int64_t n_calls, call_index; /* of tool calls */
 
 	struct buf body; /* before stream_end(), not empty only if the stream has failed */
 };
@@ -94,6 +95,31 @@ void stream_append_parts(struct stream *s, const struct json *parts,
 	for (size_t i = 0; json_kind(parts) == JSON_ARRAY && i < json_size(parts); i++)
 		if (is_text(json_item(parts, i)))
 			stream_append(s, STREAM_ANSWER, json_item(parts, i), "text");
+}
+
+void stream_append_call(struct stream *s, int64_t index, const struct json *call, const char *key)
+{
+	if (json_kind(call) != JSON_OBJECT)
+		return;
+
+	struct arena *scratch = arena_new();
+
+	if (s->n_calls == 0 || index != s->call_index || index == STREAM_NEW_CALL)
+		s->n_calls++;
+	s->call_index = index;
+	buf_str(&s->text[STREAM_CALL], tool_call_text(scratch, json_get(call, key)));
+	if (s->n_calls > 1)
+		buf_clear(&s->text[STREAM_CALL]);
+	arena_free(scratch);
+}
+
+void stream_put_call(const struct stream *s, struct json_out *o, const char *name, const char *key)
+{
+	if (!s->text[STREAM_CALL].n)
+		return;
+	json_open(o, name, '{');
+	json_put_str(o, key, stream_text(s, STREAM_CALL));
+	json_close(o, '}');
 }
 
 struct str stream_text(const struct stream *s, enum stream_text which)
@@ -197,7 +223,7 @@ bool stream_read(struct stream *s, struct str bytes)
 		}
 		s->is_after_cr = c == '\r';
 		if (s->line.full || s->data.full || s->other.full || s->text[STREAM_ANSWER].full ||
-		    s->text[STREAM_REFUSAL].full)
+		    s->text[STREAM_REFUSAL].full || s->text[STREAM_CALL].full)
 			fail(s, TOO_LONG);
 	}
 	return s->body.n == 0;
@@ -251,7 +277,7 @@ struct stream *stream_new(const struct llm_api *api, size_t max_bytes)
 	s->arena = arena;
 	s->api = api;
 	s->line = s->data = s->other = s->finish_reason = s->body = empty;
-	s->text[STREAM_ANSWER] = s->text[STREAM_REFUSAL] = empty;
+	s->text[STREAM_ANSWER] = s->text[STREAM_REFUSAL] = s->text[STREAM_CALL] = empty;
 	for (int i = 0; i < KEPT_MAX; i++)
 		s->kept[i].json = (struct buf)BUF(KEPT_BYTES_MAX);
 	return s;

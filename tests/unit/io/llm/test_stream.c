@@ -6,6 +6,7 @@
 #include "io/llm/api/stream.h"
 
 #include "io/llm/api/api.h"
+#include "io/llm/redact.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -85,7 +86,66 @@ static const struct { const char *api; int status; const char *events; enum resp
 	{"anthropic", 200, OVERLOADED, RESPONSE_overloaded},
 	{"anthropic", 200, START OVERLOADED, RESPONSE_broken_off}, /* may be billed */
 };
+
+#define ARGUMENTS "{\\'nonce\\':\\'c\\'}"
+#define CALL(index, json) "{'index':" index ",'function':{'arguments':'" json "'}}"
+#define CALLS(calls) DELTA("'tool_calls':[" calls "]", "null")
+#define CALLED DELTA("", "'tool_calls'") DONE
+#define CHAT(message, finish) "{'choices':[{'message':{" message "},'finish_reason':'" finish "'}]}"
+#define USE(input) "{'type':'tool_use','input':" input "}"
+#define USE_START(index, input) EVENT("content_block_start", ",'index':" index ",'content_block':" USE(input))
+#define USE_DELTA(index, json) EVENT("content_block_delta", ",'index':" index ",'delta':{'partial_json':'" json "'}")
+#define USED EVENT("message_delta", ",'delta':{'stop_reason':'tool_use'}") EVENT("message_stop", "")
+#define FUNCTION "{'functionCall':{'name':'f','args':{'nonce':'c'}}}"
+#define GEMINI_STOP ",'finishReason':'STOP'}]}"
+
+/* A body without events is a response without streaming. */
+static const struct { const char *api; bool is_used; const char *events; } tool_calls[] = {
+	{"openai", true, CHAT("'content':null,'tool_calls':[" CALL("0", ARGUMENTS) "]", "tool_calls")},
+	{"openai", true, CHAT("'content':' ','tool_calls':[{'function':{'arguments':{'nonce':'c'}}}]", "stop")},
+	{"openai", true, CHAT("'content':'<think>Hm.</think>','function_call':{'arguments':'" ARGUMENTS "'}", "function_call")},
+	{"openai", true, CHAT("'content':' " ARGUMENTS "','tool_calls':[" CALL("0", ARGUMENTS) "]", "tool_calls")},
+	{"openai", true, CALLS(CALL("0", "")) CALLS(CALL("0", "{\\'nonce")) CALLS(CALL("0", "\\':\\'c\\'}")) CALLED},
+	{"openai", false, CHAT("'content':'Dear','tool_calls':[" CALL("0", ARGUMENTS) "]", "tool_calls")},
+	{"openai", false, CHAT("'tool_calls':[" CALL("0", ARGUMENTS) "," CALL("1", ARGUMENTS) "]", "tool_calls")},
+	{"openai", false, CHAT("'tool_calls':[" CALL("0", "{\\'query\\':1}") "]", "tool_calls")},
+	{"openai", false, CHAT("'tool_calls':[" CALL("0", ARGUMENTS) "]", "content_filter")},
+	{"openai", false, CHAT("'tool_calls':[" CALL("0", ARGUMENTS) "]", "length")},
+	{"openai", false, CALLS(CALL("0", "")) CALLS(CALL("1", ARGUMENTS)) CALLED},
+	{"openai", false, DEAR CALLS(CALL("0", ARGUMENTS)) CALLED},
+	{"anthropic", true, "{'content':[{'type':'thinking'}," USE("{'nonce':'c'}") "],'stop_reason':'tool_use'}"},
+	{"anthropic", true, START USE_START("1", "{}") USE_DELTA("1", "{\\'nonce") USE_DELTA("1", "\\':\\'c\\'}") USED},
+	{"anthropic", true, START USE_START("0", "{'nonce':'c'}") USED},
+	{"anthropic", false, "{'content':[" USE("{}") "," USE("{'nonce':'c'}") "],'stop_reason':'tool_use'}"},
+	{"anthropic", false, START USE_START("0", "{}") USE_DELTA("0", ARGUMENTS) USE_START("1", "{}") USED},
+	{"gemini", true, "{'candidates':[{'content':{'parts':[" FUNCTION "]}" GEMINI_STOP},
+	{"gemini", true, PARTS(FUNCTION, "}]}") PARTS("{'text':''}", GEMINI_STOP)},
+	{"gemini", false, PARTS("{'functionCall':{'name':'f'}}", "}]}") PARTS(FUNCTION, GEMINI_STOP)},
+	{"gemini", false, PARTS("{'text':'Dear'}," FUNCTION, GEMINI_STOP)},
+};
 /* clang-format on */
+
+static void a_single_tool_call_is_the_response(void **state)
+{
+	for (size_t i = 0; i < sizeof(tool_calls) / sizeof(*tool_calls); i++) {
+		const struct response r =
+			fold(tool_calls[i].api, 200, str_c(tool_calls[i].events), true);
+		const bool is_used =
+			r.class == RESPONSE_complete && str_is(r.text, "{\"nonce\":\"c\"}");
+
+		if (is_used != tool_calls[i].is_used || r.class == RESPONSE_unreadable)
+			fail_msg("case %zu: %s, %.*s", i, response_class_names[r.class],
+				 STR_ARG(r.text));
+	}
+}
+
+static void the_arguments_of_another_call_are_not_stored(void **state)
+{
+	const struct str stored = redact_text(
+		a, STR_OF("[{\"input\":{\"Ito\":4711}},{\"args\":{\"Ito\":4711}},\"Ito\"]"));
+
+	assert_false(str_has(stored, "Ito") || str_has(stored, ":4711"));
+}
 
 static void events_yield_the_text_usage_and_ids(void **state)
 {
@@ -202,6 +262,8 @@ int main(void)
 		cmocka_unit_test(events_yield_the_text_usage_and_ids),
 		cmocka_unit_test(a_stream_that_is_cut_anywhere_is_no_answer),
 		cmocka_unit_test(each_ending_has_its_class),
+		cmocka_unit_test(a_single_tool_call_is_the_response),
+		cmocka_unit_test(the_arguments_of_another_call_are_not_stored),
 		cmocka_unit_test(the_limit_applies_to_the_text_and_not_to_the_stream),
 		cmocka_unit_test(a_tier_without_a_price_is_reported),
 	};
