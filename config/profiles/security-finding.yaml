@@ -30,9 +30,14 @@ max_output_tokens:
   critic: 800
   refiner: 1200
 
-fields: [verdict, assessment]
+output_schema:
+  type: object
+  required: [verdict, assessment]
+  properties:
+    verdict:    {enum: [true positive, false positive, needs a person]}
+    assessment: {type: string}
 
-stakes_rules:                   # any other verdict, such as "needs a person", is escalated
+stakes_rules:                   # the verdict "needs a person" is escalated
   - field: verdict
     none_of: [true positive, false positive]
     stakes: high
@@ -46,22 +51,6 @@ constraints:
     ja: 値をパラメーターとして渡すクエリ、コメント内の一致、テスト用の架空の値は誤検知とすること。
 
 checks:
-  - name: verdict
-    type: regex
-    field: verdict
-    match: true
-    severity: 5
-    pattern: '\A(?:true positive|false positive|needs a person)\z'
-    describe: Exactly "true positive", "false positive" or "needs a person", never translated.
-    except_languages: [ja]
-  - name: verdict-ja
-    type: regex
-    field: verdict
-    match: true
-    severity: 5
-    pattern: '\A(?:true positive|false positive|needs a person)\z'
-    describe: 「true positive」「false positive」「needs a person」のいずれかを、翻訳せずにそのまま書くこと。
-    languages: [ja]
   - type: must_include          # not the location, which has many wordings and is in the event
     field: assessment
     variables: [rule]

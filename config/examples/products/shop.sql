@@ -1,10 +1,16 @@
 -- The sample table of config/manual/backfills.md.
+create type category as enum ('Lighting', 'Furniture', 'Kitchen', 'Decor');
+
 create table product (
-	sku         text primary key,
-	name        text not null,
-	material    text not null,
-	price       numeric(10, 2) not null,
-	description text
+	sku          text primary key,
+	name         text not null,
+	material     text not null,
+	price        numeric(10, 2) not null,
+	-- The listing, which write-back fills in.
+	title        text,
+	bullets      text[],
+	category     category,
+	listed_price numeric
 );
 
 insert into product (sku, name, material, price) values

@@ -85,13 +85,13 @@
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A verdict in other words makes a check fail, whatever the critic says.
+# A verdict in other words breaks the schema, whatever the critic says.
 - id: no-verdict
   outcome: passed
   stop_reason: no_issues
   responses:
     - generator: '{"verdict": "probably fine", "assessment": "weak-hash at app/cache.py:9 is a false positive. MD5 names a cache file here; nothing secret depends on it, and a collision costs a wrong page at most."}'
-    - refiner: '{"verdict": "false positive", "assessment": "weak-hash at app/cache.py:9 is a false positive. MD5 names a cache file here; nothing secret depends on it, and a collision costs a wrong page at most."}'
+    - refiner: '{"edits": [{"span": 1, "text": "false positive"}]}'
     - critic: '{"issues": [], "score": 9, "verdict": "pass"}'
 
 # Quoted code is in the source, and the proposed fix does not have to be.

@@ -108,7 +108,7 @@ def test_a_night_without_rows_is_done(stack):
 )
 def test_three_nights_keep_a_table_current(page, own_stack):
     manual = pathlib.Path(ROOT, GUIDE).read_text()
-    assert pathlib.Path(ROOT, "config/examples/products/products.yaml").read_text() in manual
+    assert pathlib.Path(ROOT, "config/examples/listing.yaml").read_text() in manual
 
     def run_and_settle(command):
         printed = shell(command)
@@ -123,13 +123,15 @@ def test_three_nights_keep_a_table_current(page, own_stack):
         own_stack.start_worker()
         page.follow(run_and_settle, "withdraw")
         page.follow(shell, "write-back")
-        assert "wool" in shell.read("descriptions/B-2.txt")
+        assert "wool" in shell.read("listings/B-2.json")
 
         own_stack.sql("INSERT INTO product VALUES ('E-5', 'Stool', 'pine', 40)")
         page.run(shell, "PATH=", INSTALLED | {"/usr/local/bin": "$PWD/build"})
         paths = {"/etc/draftmill/operator": "/dev/null", "/etc/draftmill": "$example"}
         page.run(shell.cron, replace=paths)
-    assert own_stack.sql("SELECT sku FROM product WHERE description IS NULL") == [("B-2",)]
+    assert own_stack.sql("SELECT sku FROM product WHERE title IS NULL") == [("B-2",)]
+    stool = "SELECT cardinality(bullets), category, listed_price FROM product WHERE sku = 'E-5'"
+    assert own_stack.sql(stool) == [(3, "Furniture", 40)]
     assert len(own_stack.model.ledger()) == 2 * (3 + 3 + 1 + 1)
 
 

@@ -172,18 +172,19 @@ def test_a_template_states_values_and_a_new_profile_loses_none(stack):
 
 
 def test_every_export_says_so_and_write_back_clears_only_wrong_texts(stack, tmp_path):
-    shop = Shop(stack, "products")
+    shop = Shop(stack, "products", fields=["title"])
     cheap = dict(price="1.99") | GOLD
     changes = dict(same={}, stock=dict(stock="6") | GOLD, review=cheap, rejected=cheap)
     changes |= dict(invalid=dict(price=""), harmless=dict(stock=""))
-    stack.sql("CREATE TABLE product (sku text, description text)")
-    stack.sql("INSERT INTO product SELECT unnest(%s)", [[*changes, "held", "failed"]])
+    with open(f"{ROOT}/config/examples/products/shop.sql") as tables:
+        stack.sql(f"{tables.read()}; TRUNCATE product")
+    stack.sql("INSERT INTO product SELECT unnest(%s), '', '', 0", [[*changes, "held", "failed"]])
 
     def cleared():
         env = dict(DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of("draftmill_reader"))
         env |= dict(SOURCE_CONNINFO=stack.conninfo, PATH=os.environ["PATH"])
         subprocess.run([f"{ROOT}/config/examples/products/write-back"], env=env, check=True)
-        return {sku for (sku,) in stack.sql("SELECT sku FROM product WHERE description IS NULL")}
+        return {sku for (sku,) in stack.sql("SELECT sku FROM product WHERE title IS NULL")}
 
     shop.night(dict.fromkeys([*changes, "held", "failed"], {}))
     assert cleared() == set()

@@ -312,68 +312,6 @@ def test_no_setting_turns_the_sandbox_off(stack):
 
 
 @needs_bubblewrap
-def test_a_draft_is_validated_against_a_json_schema(stack, tools, tmp_path):
-    with open(f"{ROOT}/config/tools/json_schema.py") as script:
-        env = tools(("order", script.read(), "{tools}/order.schema.json"))
-    schema = tmp_path / "config/tools/order.schema.json"
-    schema.write_text(
-        json.dumps(
-            {"properties": {"price": {"$ref": "#/$defs/price"}}, "$defs": {"price": {"minimum": 1}}}
-        )
-    )
-    schema.chmod(0o644)
-    for id, price in (("schema-valid", 1), ("schema-invalid", 0)):
-        note = (
-            f"Dear Baker, your plan Team has changed as you asked. Your reference is R-{id}. Write"
-            " to us if you have a question."
-        )
-        send(stack, job(id, draft=json.dumps({"note": note, "price": price})))
-    drain(stack, env=env)
-    assert stack.sql(
-        "SELECT j.id, i.severity, split_part(i.suggestion, ':', 1) FROM draftmill.issue i JOIN"
-        " draftmill.critique c USING (job_no, step_no) JOIN draftmill.job j USING (job_no) WHERE"
-        " category = 'tool:order' AND c.draft_no = 0"
-    ) == [("schema-invalid", 5, "$.price")]
-    assert ("tool:order", "complete") in steps(stack, "schema-valid", "requested_model, class")
-    assert ends(stack, "schema-invalid")["schema-invalid"][0] == "escalated"
-
-
-@pytest.mark.parametrize(
-    "schema, text, status, said",
-    [
-        (
-            {"$ref": "https://example.com/order.json"},
-            "",
-            1,
-            "is not in this file; copy it into $defs",
-        ),
-        (
-            {"items": {"$id": "https://example.com/", "$ref": "#/x"}},
-            "",
-            1,
-            "is not at the top level",
-        ),
-        ({"type": "text"}, "", 1, "$.type: "),
-        ({}, "```json\n{}\n```", 0, "must be one JSON value"),
-        ({}, '{"a": 1, "a": 2}', 0, "occurs twice"),
-        ({}, "NaN", 0, "NaN is not a JSON value"),
-        ({}, "[" * 100000, 0, "nested too deeply"),
-        ({"maxLength": 3}, json.dumps("x" * 5000), 0, "... is too long"),
-    ],
-    ids=lambda value: str(value)[:20],
-)
-def test_the_json_schema_tool_explains_bad_schemas_and_drafts(tmp_path, schema, text, status, said):
-    (tmp_path / "schema.json").write_text(json.dumps(schema))
-    done = subprocess.run(
-        ["/usr/bin/python3", "-B", f"{ROOT}/config/tools/json_schema.py", tmp_path / "schema.json"],
-        input=text,
-        capture_output=True,
-        text=True,
-    )
-    assert done.returncode == status and said in (done.stderr if status else done.stdout)
-
-
-@needs_bubblewrap
 @runs("config/manual/tools.md", "Run code from a draft")
 def test_the_manuals_tool_runs_a_draft(page, stack, tmp_path):
     script, config = [], own_config(tmp_path)
@@ -407,38 +345,3 @@ def test_the_manuals_tool_runs_a_draft(page, stack, tmp_path):
         assert (done.returncode, "must print 42" in done.stdout) == (status, status == 1), (
             done.stdout + done.stderr
         )
-
-
-@needs_bubblewrap
-@runs("config/manual/tools.md", "Example: JSON output")
-def test_the_manuals_json_example_works_in_a_project(page, stack, tmp_path):
-    def run(command):
-        return subprocess.run(
-            command.replace("draftmill try", f"{program_for(stack.settings)} try"),
-            shell=True,
-            cwd=tmp_path,
-            env=stack.environment(DRAFTMILL_CONFIG=str(tmp_path / "draftmill.yaml")),
-            capture_output=True,
-            text=True,
-        )
-
-    def try_draft(**draft):
-        return run(command.replace("'{", f'\'{{"draft": {json.dumps(json.dumps(draft))}, '))
-
-    shutil.copy(own_config(tmp_path), tmp_path / "draftmill.yaml")
-    page.run(run, "cp ")
-    command = page.run(str).replace("echo", "printf %s")
-    text = {
-        block.language: block.text
-        for block in blocks("config/manual/tools.md", "Example: JSON output")
-    }
-    (tmp_path / "tools/listing.schema.json").write_text(text["json"])
-    (tmp_path / "profiles").mkdir()
-    # The simulated critic would ask for a letter.
-    (tmp_path / "profiles/listing.yaml").write_text(text["yaml"] + "mode: oneshot\n")
-
-    done = try_draft(title="Mug", bullets=["Blue"])
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert "$.bullets" in try_draft(title="Mug", bullets="Blue").stdout
-    (tmp_path / "tools/findings.py").unlink()
-    assert "No module named 'findings'" in " ".join(try_draft(title="Mug").stdout.split())

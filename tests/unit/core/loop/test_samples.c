@@ -55,7 +55,10 @@ static struct str complete_response(struct arena *a, const struct profile *profi
 			json_put_pair(&o, profile->category[i], STR_OF("ok"));
 		json_close(&o, '}');
 	}
-	if (is_object) {
+	if (format_is_typed(profile, call->want)) {
+		json_put_raw(&o, FORMAT_OUTPUT, text);
+		json_close(&o, '}');
+	} else if (is_object) {
 		buf_printf(&response, ",%.*s", STR_ARG(str_sub(text, 1, text.n)));
 	} else {
 		json_put_str(&o, "text", text);
