@@ -7,6 +7,7 @@
 #include "base/os/terminal.h"
 #include "base/text/decode.h"
 #include "base/text/text.h"
+#include "core/job/draft_checks.h"
 #include "core/job/output.h"
 #include "core/loop/answer.h"
 #include "io/config/job_line.h"
@@ -98,8 +99,9 @@ static enum status read_checklist(const struct context *ctx,
 
 	const int n_of_profile = list->profile ? list->profile->n_check : 0;
 
-	list->check = arena_array(ctx->a, const struct check *,
-				  n_of_profile + list->job.spec.n_check + n_listed + OWN_CHECKS_MAX);
+	list->check =
+		arena_array(ctx->a, const struct check *,
+			    n_of_profile + list->job.spec.n_check + n_listed + OWN_CHECKS_MAX);
 	if (list->profile)
 		add_checks(list, list->profile->check, n_of_profile);
 	add_checks(list, list->job.spec.check, list->job.spec.n_check);
@@ -138,6 +140,19 @@ static enum status read_text(const char *name, struct buf *text, struct err *err
 	return status == ST_OK ? ST_OK : ST_INVALID;
 }
 
+static enum status read_typed(struct arena *a, const struct profile *profile, struct str read,
+			      struct answer *out, struct err *err)
+{
+	struct json_tree tree;
+
+	if (!json_tree_read(a, str_trim(read), &tree, err)) {
+		err_at(err, "is not JSON, but the profile has an output_schema: ");
+		return ST_INVALID;
+	}
+	*out = answer_of_tree(a, profile->schema, tree);
+	return ST_OK;
+}
+
 /* If the profile has fields, the file must contain them as a JSON object, like a model response. */
 static enum status read_fields(struct arena *a, const struct profile *profile, struct str read,
 			       struct answer *out, struct err *err)
@@ -147,6 +162,8 @@ static enum status read_fields(struct arena *a, const struct profile *profile, s
 	enum status status = ST_OK;
 
 	*out = (struct answer){.text = read};
+	if (profile && profile->schema)
+		return read_typed(a, profile, read, out, err);
 	if (!profile || !profile->n_field)
 		return ST_OK;
 	if (json_read(str_trim(read), &doc, err) != JSON_OK) {
@@ -185,6 +202,29 @@ static struct position position_of(struct str text, int64_t at)
 	return position;
 }
 
+/* Returns what the offsets of a result count from: the value that has byte @at of a typed text, the
+ * check's field, or else the whole text. */
+static struct field part_at(const struct answer *answer, const struct check_result *r, int64_t at)
+{
+	const struct json_node *root = fields_root(answer->field, answer->n_field);
+	const struct field *field = root ? &answer->field[json_node_at(root, at) - root]
+					 : str_row(r->check->field, answer->field, answer->n_field);
+
+	return field ? *field : (struct field){.n = (int64_t)answer->text.n};
+}
+
+/* Sets *part to where a result is. Returns false if it has no position within that. */
+static bool locate(const struct answer *answer, const struct check_result *r, struct field *part,
+		   struct position *position)
+{
+	*part = r->at < 0 ? (struct field){0} : part_at(answer, r, r->at);
+	if (r->at < 0 || (part->name.p && !r->local && r->n == part->n))
+		return false;
+	*position = position_of(str_sub(answer->text, (size_t)part->at, (size_t)part->n),
+				r->at - part->at);
+	return true;
+}
+
 static void print_figures(struct terminal *term, struct str text, struct figures figures)
 {
 	for (const struct figure *f = figures.figure; f && f < figures.figure + figures.n; f++) {
@@ -196,13 +236,20 @@ static void print_figures(struct terminal *term, struct str text, struct figures
 	}
 }
 
-static void put_figures(struct json_out *o, struct str text, struct figures figures)
+static void put_figures(struct json_out *o, const struct answer *answer,
+			const struct check_result *r)
 {
+	const struct figures figures = r->figures;
+
 	json_open(o, "figures", '[');
 	for (const struct figure *f = figures.figure; f && f < figures.figure + figures.n; f++) {
+		const struct field part = part_at(answer, r, f->span.at);
+
 		json_open(o, NULL, '{');
-		json_put_str(o, "text", span_text(text, f->span));
-		json_put_int(o, "at", f->span.at);
+		json_put_str(o, "text", span_text(answer->text, f->span));
+		if (part.node)
+			json_put_str(o, "path", part.name);
+		json_put_int(o, "at", f->span.at - part.at);
 		json_put_int(o, "bytes", f->span.n);
 		json_put_str(o, "source", f->source);
 		json_close(o, '}');
@@ -220,6 +267,8 @@ static void print_result(struct terminal *term, const struct answer *answer,
 		     [CHECK_FAILED] = {TERMINAL_RED, "FAIL"},
 		     [CHECK_SKIPPED] = {TERMINAL_PLAIN, "skip"}};
 	const char *label = looks[r->status].label;
+	struct field part;
+	struct position position;
 
 	terminal_printf(term, "  ");
 	terminal_style(term, looks[r->status].style);
@@ -231,31 +280,36 @@ static void print_result(struct terminal *term, const struct answer *answer,
 	terminal_say(term, check_is_hard(r) ? "{}" : "{} (soft)", r->check->name);
 	if (r->detail.p)
 		terminal_say(term, ": {}", r->detail);
-	if (r->at >= 0) {
-		const struct position position =
-			position_of(answer_part(answer, r->check->field), r->at);
-		terminal_printf(term, " (at %lld:%lld)", (long long)position.line,
+	if (locate(answer, r, &part, &position)) {
+		terminal_printf(term, " (at ");
+		if (part.node && part.name.n)
+			terminal_say(term, "{} ", part.name);
+		terminal_printf(term, "%lld:%lld)", (long long)position.line,
 				(long long)position.column);
 	}
 	terminal_printf(term, "\n");
-	print_figures(term, answer_part(answer, r->check->field), r->figures);
+	print_figures(term, answer->text, r->figures);
 }
 
 static void put_result(struct json_out *o, const struct answer *answer,
 		       const struct check_result *r)
 {
+	struct field part;
+	struct position position;
+	const bool has_position = locate(answer, r, &part, &position);
+
 	json_open(o, NULL, '{');
 	check_put(r, true, o);
-	if (r->at >= 0) {
-		const struct position position =
-			position_of(answer_part(answer, r->check->field), r->at);
+	if (part.node)
+		json_put_str(o, "path", part.name);
+	if (has_position) {
 		json_put_int(o, "line", position.line);
 		json_put_int(o, "column", position.column);
-		json_put_int(o, "at", r->at);
+		json_put_int(o, "at", r->at - part.at);
 		json_put_int(o, "bytes", r->n);
 	}
 	if (r->figures.n > 0)
-		put_figures(o, answer_part(answer, r->check->field), r->figures);
+		put_figures(o, answer, r);
 	json_close(o, '}');
 }
 
@@ -303,27 +357,17 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 {
 	static const struct profile no_profile;
 	const struct profile *profile = list->profile ? list->profile : &no_profile;
-	struct checked whole = {.scratch = a, .text = answer->text}, part[FIELDS_MAX];
+	const struct checked shared = {.scratch = a,
+				       .evidence = job_evidence(a, &list->job, profile),
+				       .derived = list->profile ? profile_derived_policy(profile)
+								: DERIVED_TO_CRITIC};
 	bool passed = true;
 
-	whole.evidence = job_evidence(a, &list->job, profile);
-	whole.markdown = output_markdown_parts(a, profile, answer, NULL);
-	whole.derived = list->profile ? profile_derived_policy(list->profile) : DERIVED_TO_CRITIC;
-	for (int i = 0; i < answer->n_field; i++) {
-		part[i] = whole;
-		part[i].shared_usage = &whole.usage;
-		part[i].markdown = output_markdown_parts(a, profile, answer, &answer->field[i]);
-		part[i].text = field_text(&answer->field[i], answer->text);
-	}
-	whole.subject = subject_of(answer->field, answer->n_field);
-	whole.body = body_span_of(answer->field, answer->n_field);
-	for (int i = 0; i < list->n_check; i++) {
-		const struct field *f =
-			str_row(list->check[i]->field, answer->field, answer->n_field);
-		check_run(a, list->check[i], &list->job.spec, f ? &part[f - answer->field] : &whole,
-			  &result[i]);
+	for (int i = 0; i < list->n_check; i++)
+		result[i].check = list->check[i];
+	draft_checks_run(a, profile, &list->job.spec, answer, &shared, result, list->n_check);
+	for (int i = 0; i < list->n_check; i++)
 		passed = passed && (result[i].status != CHECK_FAILED || !check_is_hard(&result[i]));
-	}
 	return passed;
 }
 

@@ -3,6 +3,7 @@
  */
 #include "stakes.h"
 
+#include "core/job/excerpt.h"
 #include "core/job/variables.h"
 
 enum { VALUE_BYTES_MAX = 100 };
@@ -39,10 +40,17 @@ static struct values values_of(struct ui_request *req, const struct job_view *vi
 {
 	const struct field *field = str_row(name, view->draft.field, view->draft.n_field);
 	const struct job *job = &view->job;
-	struct str *value = arena_array(req->a, struct str, 1 + job->n_variable + job->n_null);
-	int n = 0;
+	const struct json_node *root = fields_root(view->draft.field, view->draft.n_field);
+	struct str *value = arena_array(req->a, struct str,
+					view->draft.n_field + job->n_variable + job->n_null);
+	int n = 0, n_scalar = 0;
+	const struct json_node *const *scalar =
+		is_field && root ? path_scalars(req->a, root, name, &n_scalar) : NULL;
 
-	if (is_field && field)
+	for (int i = 0; i < n_scalar; i++)
+		if (scalar[i])
+			value[n++] = scalar[i]->text;
+	if (is_field && field && !root)
 		value[n++] = field_text(field, view->draft.text);
 	for (int i = 0; !is_field && i < job->n_variable; i++)
 		if (variable_is_named(job->variable[i].typed.name, name))

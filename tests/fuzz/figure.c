@@ -101,7 +101,8 @@ static void what_is_reported_missing_is_text(struct fuzz *f)
 		run(f, "{\"name\":\"c\",\"type\":\"must_include\",\"variables\":[\"v\"]}", &spec,
 		    text, (struct calculations){0});
 	int n;
-	const struct str *lost = figures_lost(f->a, &spec, spec.task, text, &n);
+	const struct str *lost = figures_lost(f->a, &spec, (struct figure_text){.text = spec.task},
+					      (struct figure_text){.text = text}, &n);
 
 	FUZZ_TRUE(f, text_is_utf8(r.detail));
 	while (n-- > 0)

@@ -21,7 +21,7 @@
 	X(uneven_table) X(long_table_row)                                                          \
 	X(host_not_allowed) X(link_with_user) X(script_link) X(untrusted_link)                     \
 	X(unsupported_figure) X(no_such_day) X(wrong_weekday) X(too_many_figures)                  \
-	X(wrong_result) X(no_formula) X(mixed_currencies)                                          \
+	X(wrong_result) X(no_formula) X(mixed_currencies) X(may_exempt)                            \
 	X(unknown_source) X(unknown_quotation)                                                     \
 	X(visible_markdown) X(visible_html) X(subject_line_break) X(encoded_subject)               \
 	X(visible_escape) X(invisible_character) X(look_alike)                                     \

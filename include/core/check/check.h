@@ -30,6 +30,7 @@ enum {
 	CHECK_SPANS_MAX = 32,	       /* per failed check */
 	CHECK_MESSAGES_MAX = 9,	       /* likewise */
 	CHECK_FINDINGS_MAX = 100,      /* likewise */
+	PATH_CHARACTERS_MAX = 1000,
 };
 
 /* A check is immutable, and is owned by the arena that it was parsed into. */
@@ -40,7 +41,7 @@ struct check {
 	int64_t severity; /* 1 to 5 */
 	bool hard;	  /* a draft never passes while a hard check fails */
 	bool overridable; /* a reviewer may release a draft that fails it; if not, it is hard */
-	struct str field; /* the draft field to check; absent for the whole draft */
+	struct str field; /* the field or the path to check; absent for the whole draft */
 	bool is_from_job; /* and not from a profile */
 	bool is_default;  /* its profile does not list it; see check_applies() */
 	int n_value;	  /* the items in all of its lists */
@@ -103,8 +104,9 @@ struct checked {
 	struct arena *scratch; /* the caller frees it after the last check */
 	struct str text;
 	struct markdown_parts markdown; /* checks read a view of these; see check/view.h */
-	struct span subject, body;	/* the fields of these names, if they are parts of `text` */
-	const struct schema *schema;	/* only for schema_check; `text` is then a flat text */
+	struct json_numbers numbers;
+	struct span subject, body;   /* the fields of these names, if they are parts of `text` */
+	const struct schema *schema; /* only for schema_check; `text` is then a flat text */
 	const struct json_node *root;
 	struct evidence *evidence;	  /* if NULL, built from the job spec */
 	struct check_usage *shared_usage; /* for a field, that of the whole draft; or NULL */
@@ -179,6 +181,8 @@ struct check_type {
 	bool (*takes_proposals)(const void *args); /* likewise, for figures of the writer's own */
 
 	bool needs_data; /* the default for its results */
+
+	bool reads_data; /* besides the prose of a typed draft, its numbers and formatted strings */
 
 	enum view_kind view; /* what run() gets of a text with Markdown */
 	/* Optional. Whether no added text can make it pass. If so, it gets VIEW_ALL and then the

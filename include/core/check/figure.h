@@ -75,18 +75,34 @@ struct figures {
 	int n;
 };
 
+/* A number of a typed draft. */
+struct json_number {
+	struct span span;
+	bool is_cents; /* its key says so, as in price_cents */
+};
+
+struct json_numbers {
+	const struct json_number *item; /* in order */
+	int n;
+};
+
+struct figure_text {
+	struct str text;
+	struct json_numbers numbers;
+};
+
 /* Returns up to 100 figures and variable values that @before has and @after lacks, each once and as
  * @before writes it. The *n strings are allocated in @a or point into @before. */
-const struct str *figures_lost(struct arena *a, const struct job_spec *, struct str before,
-			       struct str after, int *n);
+const struct str *figures_lost(struct arena *a, const struct job_spec *, struct figure_text before,
+			       struct figure_text after, int *n);
 
 struct evidence;
 
 /* Returns the figures of @text that the job lacks, except links, in @a. Those that a person should
  * confirm if they have typed them over the text @before, which may be empty, are doubtful. A
  * malformed amount is doubtful too, and never a copy. */
-struct figures figures_uncopied(struct arena *a, struct evidence *, struct str text,
-				struct str before);
+struct figures figures_uncopied(struct arena *a, struct evidence *, struct figure_text text,
+				struct figure_text before);
 
 /* Whether `grounding` would take the text of one figure for a copy from this evidence. */
 bool figure_is_copied(struct arena *a, struct evidence *, struct str figure);

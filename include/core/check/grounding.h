@@ -8,7 +8,8 @@
 
 bool grounding_is_lenient(const struct check *); /* false for a check of another type */
 
-/* Returns the terms in `allow`. A check of another type has none. */
+/* These return `allow` and `except_fields`. A check of another type has none. */
 struct texts grounding_allowed_terms(const struct check *);
+struct texts grounding_exempt_fields(const struct check *);
 
 #endif

@@ -41,6 +41,9 @@ struct view view_of(struct arena *a, struct str source, struct markdown_parts, e
 /* Returns the bytes of the source that a span of the view's text comes from. */
 struct span view_source_span(const struct view *, struct span);
 
+/* Returns where the view's text has these numbers of its source, in @a. */
+struct json_numbers view_numbers(struct arena *a, const struct view *, struct json_numbers);
+
 /* Whether all of a span of the view's text, which is not empty, is in code spans or blocks. */
 bool view_is_code(const struct view *, struct span);
 

@@ -91,6 +91,9 @@ bool history_needs_formulas(const struct history *);
  * spans of their failures, and gathers its figures. */
 void history_check_draft(const struct history *, struct draft *);
 
+/* Sets after->lost to the figures and values that a rewrite has dropped. */
+void history_note_losses(const struct history *, const struct draft *before, struct draft *after);
+
 /* Whether a person has approved or edited the job's kept text, and it would be repaired only for
  * presumed placeholders, such as "[see attachment]". They may have meant those, so no model may
  * remove them. The draft must have been checked. It is false for a draft that is replayed. */

@@ -7,6 +7,7 @@
 #include "base/locale/locale.h"
 #include "base/text/text.h"
 #include "core/check/raw_html.h"
+#include "core/check/schema.h"
 
 enum { WHOLE_TEXT_DISTANCE = 10000 };
 enum { WORDING_BYTES_MAX = INT32_MAX }; /* the size of a job is the real limit */
@@ -270,6 +271,7 @@ static struct checked_view *view_for(struct checked *source, const struct job_sp
 	check_evidence(source, spec);
 	v->checked = *source;
 	v->checked.text = v->view.text;
+	v->checked.numbers = view_numbers(source->scratch, &v->view, source->numbers);
 	v->checked.own_view = &v->view;
 	v->checked.folded = v->checked.closed = str_c(NULL);
 	v->checked.look_alikes = NULL;
@@ -448,7 +450,8 @@ void check_run(struct arena *a, const struct check *check, const struct job_spec
 		.check = check, .at = -1, .needs_data = check->type->needs_data};
 	if (check->is_from_job && !limit_allows_check(checked, check, spec))
 		result_fail(out, (struct check_message){.id = MSG_too_many_checks});
-	else if (checked->markdown.n > 0 && check->type != raw_html_check.type)
+	else if (checked->markdown.n > 0 && check->type != raw_html_check.type &&
+		 check->type != schema_check.type)
 		run_on_markdown(scratch, spec, checked, out);
 	else
 		check->type->run(scratch, check->args, spec, checked, out);

@@ -89,8 +89,10 @@ const struct field_row check_rows[] = {
 	{"overridable", &as_bool,
 	 "A reviewer may release a draft that fails the check. Only a hard check can forbid that.",
 	 MEMBER(struct check, overridable), .fallback = "true"},
-	{"field", &as_text, "The draft field to check. By default, the whole draft is checked.",
-	 MEMBER(struct check, field), CHARACTERS(NAME_BYTES_MAX)},
+	{"field", &as_text,
+	 "The draft field to check, or a path in a typed output, such as `bullets[]`. By default, "
+	 "the whole draft is checked.",
+	 MEMBER(struct check, field), CHARACTERS(PATH_CHARACTERS_MAX)},
 	{"languages", &as_language, "Applies the check only to jobs in these languages.",
 	 LIST(struct check, language, n_language), .min_items = 1},
 	{"except_languages", &as_language, "Applies the check only to jobs in other languages.",
@@ -126,7 +128,8 @@ static struct str default_name(struct field_reader *r, const struct node *spec,
 	struct str name = n_of_type > 1 && check->field.p
 				  ? arena_printf(r->a, "%s-%s", stem, check->field.p)
 				  : str_c(stem);
-	bool is_usable = n_of_field == 1 && name.n <= NAME_BYTES_MAX;
+	bool is_usable = n_of_field == 1 && name.n <= NAME_BYTES_MAX &&
+			 str_only(name, "abcdefghijklmnopqrstuvwxyz0123456789_-");
 
 	for (const struct node *other = first; other; other = other->next)
 		is_usable = is_usable && !str_eq(text_of(other, "name"), name);

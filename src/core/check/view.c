@@ -311,6 +311,21 @@ struct span view_source_span(const struct view *view, struct span span)
 	return span_between(MIN(first.at, last.at), MAX(span_end(first), span_end(last)));
 }
 
+struct json_numbers view_numbers(struct arena *a, const struct view *view, struct json_numbers all)
+{
+	struct json_number *number = arena_array(a, struct json_number, all.n);
+	const struct view_run *run = view->run;
+
+	/* A number is no Markdown, so it lies within one verbatim run. */
+	for (int i = 0; i < all.n; i++) {
+		number[i] = all.item[i];
+		while (span_overlap(run->source, number[i].span).n < number[i].span.n)
+			run++;
+		number[i].span.at += run->text.at - run->source.at;
+	}
+	return (struct json_numbers){number, all.n};
+}
+
 bool view_is_code(const struct view *view, struct span span)
 {
 	const struct view_run *run =

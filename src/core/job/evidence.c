@@ -9,6 +9,15 @@
 #include "core/job/output.h"
 #include "core/job/standard.h"
 
+/* A typed draft is submitted as JSON, where its values have escapes. */
+static struct str submitted_part(struct arena *a, const struct job *job,
+				 const struct profile *profile, int i)
+{
+	const struct str text = job->submitted_draft.text[i];
+
+	return profile->schema ? answer_of_json(a, NULL, text).text : text;
+}
+
 static struct texts wording_of(struct arena *a, const struct job *job,
 			       const struct profile *profile)
 {
@@ -16,7 +25,7 @@ static struct texts wording_of(struct arena *a, const struct job *job,
 	int n = 0;
 
 	for (; n < job->submitted_draft.n; n++)
-		text[n] = job->submitted_draft.text[n];
+		text[n] = submitted_part(a, job, profile, n);
 	text[n++] = profile->prompt[job->spec.language][ROLE_GENERATOR];
 	return (struct texts){text, n};
 }
@@ -33,10 +42,11 @@ static bool has_figures(const struct job *job)
 
 /* A lenient check must not repair away what a person has submitted for proofreading. So that draft
  * supports its links, and its figures too unless the job has some to compare them with. */
-static void add_submitted_draft(struct evidence *e, const struct job *job)
+static void add_submitted_draft(struct evidence *e, const struct job *job,
+				const struct profile *profile)
 {
 	for (int i = 0; i < job->submitted_draft.n; i++) {
-		const struct str text = job->submitted_draft.text[i];
+		const struct str text = submitted_part(e->arena, job, profile, i);
 		struct link_finder finder = {e->arena, text, .with_phones = true};
 
 		if (!has_figures(job))
@@ -94,7 +104,7 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
 	for (int i = 0; i < profile->n_check; i++)
 		if (grounding_is_lenient(&profile->check[i]))
-			add_submitted_draft(e, job);
+			add_submitted_draft(e, job, profile);
 	e->wording = wording_of(a, job, profile);
 	return e;
 }

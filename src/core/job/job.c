@@ -3,6 +3,7 @@
  * checks rely on.
  */
 #include "bind.h"
+#include "core/job/excerpt.h"
 
 #include "base/locale/locale.h"
 #include "base/number/decimal.h"
@@ -53,16 +54,22 @@ static bool is_own_check_valid(const struct check *check, const struct profile *
 			       struct err *err)
 {
 	const struct check *namesake = str_row(check->name, profile->check, profile->n_check);
+	const char *key;
 	struct str name;
 
 	if (namesake && !namesake->is_default)
 		return ERR_SET(err, false,
 			       "name: the profile has a check with this name; choose another");
-	if (check->field.p && profile_fixes(profile, check->field))
+	if (!check_fits_schema(check, profile->schema, &key, err)) {
+		err_at(err, "%s: ", key);
+		return false;
+	}
+	if (check->field.p && !profile->schema && profile_fixes(profile, check->field))
 		return ERR_SET(err, false,
 			       "field: the profile's template fixes this field, so no draft has "
 			       "it; remove the check");
-	if (check->field.p && !str_row(check->field, profile->field, profile->n_field))
+	if (check->field.p && !profile->schema &&
+	    !str_row(check->field, profile->field, profile->n_field))
 		return ERR_SET(err, false,
 			       "field: the profile has no such field; name one of its fields");
 	for (int i = 0; (name = check_variable(check, i)).p; i++)

@@ -34,11 +34,18 @@ const struct check *screening_check(const struct screening *s, int i)
 	return own < s->job->spec.n_check ? &s->job->spec.check[own] : NULL;
 }
 
+/* Whether @field is @outer, or a path below it. */
+static bool is_within(struct str field, struct str outer)
+{
+	return field.p && str_starts(field, outer.p) &&
+	       (field.n == outer.n || strchr(".[", field.p[outer.n]));
+}
+
 /* An absent @field means anywhere in the draft, so a check of one field can be avoided. */
 static bool prohibits_in(const struct screening *s, const struct check *check, struct str field)
 {
 	return check->hard && check->type->prohibits && check_applies(check, &s->job->spec) &&
-	       (!check->field.p || str_eq(check->field, field) ||
+	       (!check->field.p || is_within(field, check->field) ||
 		(!field.p && s->profile->n_field == 1));
 }
 

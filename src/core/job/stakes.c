@@ -7,6 +7,7 @@
 #include "condition.h"
 #include "core/check/grounding.h"
 #include "core/job/email.h"
+#include "core/job/excerpt.h"
 #include "core/job/output.h"
 #include "core/job/variables.h"
 
@@ -159,12 +160,41 @@ static struct str displayed(struct arena *a, const struct profile *profile,
 	return view_of(a, field_text(field, draft->text), parts, VIEW_VISIBLE).text;
 }
 
+/* A value that is absent or null is empty. Unlike a variable, it is within no bounds, because the
+ * schema says that it may be left out. */
+static bool matches_value(struct arena *a, const struct profile *profile,
+			  const struct answer *draft, const struct stakes_rule *rule)
+{
+	const struct draft_values v = draft_values_of(a, profile, draft);
+	int n;
+	const struct json_node *const *value = path_scalars(a, v.root, rule->field, &n);
+
+	for (int i = 0; i < n; i++) {
+		const struct str text = value[i] ? value[i]->text : STR_OF("");
+		const struct span whole = span_of(text, text);
+
+		if (!value[i] && predicate_has_bounds(&rule->test))
+			continue;
+		if (condition_test_text(&rule->test, text))
+			return true;
+		if (value[i] && v.is_markdown[value[i] - v.root] &&
+		    condition_test_text(
+			    &rule->test,
+			    view_of(a, text, (struct markdown_parts){&whole, 1}, VIEW_VISIBLE)
+				    .text))
+			return true;
+	}
+	return false;
+}
+
 /* Tests a rule about a field, as it is written and as it is displayed. */
 static bool matches_field(struct arena *a, const struct profile *profile,
 			  const struct answer *draft, const struct stakes_rule *rule)
 {
 	const struct field *field = str_row(rule->field, draft->field, draft->n_field);
 
+	if (fields_root(draft->field, draft->n_field))
+		return matches_value(a, profile, draft, rule);
 	return !field || condition_test_text(&rule->test, field_text(field, draft->text)) ||
 	       condition_test_text(&rule->test, displayed(a, profile, draft, field));
 }

@@ -6,48 +6,12 @@
  */
 #include "core/loop/failed_checks.h"
 
+#include "core/job/draft_checks.h"
 #include "core/job/given.h"
 #include "core/job/kept.h"
 #include "core/job/output.h"
 #include "core/loop/history.h"
 #include "edited_figures.h"
-
-/* Makes the spans of a field's result relative to the whole draft. */
-static void shift_result(struct arena *a, const struct field *field, struct check_result *result)
-{
-	struct figure *figure = arena_array(a, struct figure, result->figures.n);
-
-	for (int i = 0; i < result->figures.n; i++) {
-		figure[i] = result->figures.figure[i];
-		figure[i].span.at += field->at;
-	}
-	result->figures.figure = figure;
-	if (result->status != CHECK_FAILED)
-		return;
-	if (result->at < 0) { /* the whole field fails */
-		result->at = 0;
-		result->n = field->n;
-	}
-	result->at += field->at;
-	for (int i = 0; i < result->n_span; i++)
-		result->span[i].at += field->at;
-}
-
-/* Runs a check on the whole draft, or on the field that it names. Spans in the result are relative
- * to the whole draft. */
-static void run_check(const struct history *history, const struct check *check,
-		      const struct draft *draft, struct checked *whole, struct checked *fields,
-		      struct check_result *out)
-{
-	const struct field *field = str_row(check->field, draft->field, draft->n_field);
-
-	if (!field) {
-		check_run(history->arena, check, &history->job->spec, whole, out);
-		return;
-	}
-	check_run(history->arena, check, &history->job->spec, &fields[field - draft->field], out);
-	shift_result(history->arena, field, out);
-}
 
 struct check_result *history_new_results(const struct history *history, int *n)
 {
@@ -157,11 +121,9 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	const struct profile *profile = history->profile;
 	const struct job *job = history->job;
 	struct check_result *result = history_new_results(history, &draft->n_result);
-	struct checked whole = {.scratch = scratch, .text = draft->text};
-	struct checked *fields = arena_array(scratch, struct checked, draft->n_field);
+	struct checked whole = {.scratch = scratch};
 	const struct answer answer = answer_of_draft(draft);
 
-	whole.markdown = output_markdown_parts(scratch, profile, &answer, NULL);
 	whole.evidence =
 		history->evidence ? history->evidence : job_evidence(scratch, job, profile);
 	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
@@ -178,27 +140,11 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 
 		whole.supplied = view_of(scratch, given.text, parts, VIEW_ALL).text;
 	}
-	whole.schema = profile->schema;
-	whole.root = fields_root(draft->field, draft->n_field);
-	whole.subject = subject_of(draft->field, draft->n_field);
-	whole.body = body_span_of(draft->field, draft->n_field);
-	for (int i = 0; i < draft->n_field; i++)
-		fields[i] = (struct checked){.scratch = scratch,
-					     .evidence = whole.evidence,
-					     .derived = whole.derived,
-					     .calculations = whole.calculations,
-					     .supplied = whole.supplied,
-					     .confirmed = whole.confirmed,
-					     .is_approved = whole.is_approved,
-					     .shared_usage = &whole.usage,
-					     .markdown = output_markdown_parts(
-						     scratch, profile, &answer, &draft->field[i]),
-					     .text = field_text(&draft->field[i], draft->text)};
-	for (struct check_result *r = result; r < result + draft->n_result; r++) {
-		run_check(history, r->check, draft, &whole, fields, r);
+	draft_checks_run(history->arena, profile, &job->spec, &answer, &whole, result,
+			 draft->n_result);
+	for (struct check_result *r = result; r < result + draft->n_result; r++)
 		if (r->status == CHECK_FAILED)
 			r->distance = check_distance(r);
-	}
 	draft->result = result;
 	draft->figures = figures_gather(history->arena, result, draft->n_result);
 	mark_unstated(history, draft, whole.calculations.use);

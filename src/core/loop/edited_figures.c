@@ -5,7 +5,7 @@
  */
 #include "edited_figures.h"
 
-#include "core/job/output.h"
+#include "core/job/excerpt.h"
 
 #include <stdlib.h>
 
@@ -33,22 +33,31 @@ static int earlier_order(const void *a, const void *b)
 	return (x->text.p > y->text.p) - (x->text.p < y->text.p);
 }
 
-static struct view view_of_draft(const struct history *history, const struct draft *draft)
+/* What a reader gets of the values whose figures matter. */
+struct shown {
+	struct excerpt excerpt;
+	struct view view;
+	struct figure_text text;
+};
+
+static struct shown shown_of(const struct history *history, const struct draft *draft)
 {
 	struct arena *a = history->arena;
 	const struct answer answer = answer_of_draft(draft);
+	const struct excerpt e = excerpt_of_figures(a, history->profile, history->job, &answer);
+	const struct view view = view_of(a, e.figures.text, e.markdown, VIEW_ALL);
 
-	return view_of(a, draft->text, output_markdown_parts(a, history->profile, &answer, NULL),
-		       VIEW_ALL);
+	return (struct shown){e, view, {view.text, view_numbers(a, &view, e.figures.numbers)}};
 }
 
-static struct figures uncopied_in(const struct history *history, struct view view,
-				  struct str before)
+static struct figures uncopied_in(const struct history *history, struct shown shown,
+				  struct figure_text before)
 {
 	struct arena *a = history->arena;
+	const struct figures found = figures_uncopied(a, history->evidence, shown.text, before);
 
-	return view_source_figures(a, &view,
-				   figures_uncopied(a, history->evidence, view.text, before));
+	return excerpt_source_figures(a, &shown.excerpt,
+				      view_source_figures(a, &shown.view, found));
 }
 
 static struct earlier_values values_of(const struct history *history, const struct draft *draft,
@@ -105,11 +114,10 @@ static int drop_pieces(const struct draft_figure *figure, int n, struct span amo
 struct draft_figures edited_figures(const struct history *history, const struct draft *draft,
 				    const struct draft *edit)
 {
-	const struct view draft_view = view_of_draft(history, draft);
+	const struct shown shown = shown_of(history, draft);
 	const struct earlier_values before =
-		values_of(history, draft, uncopied_in(history, draft_view, STR_OF("")));
-	const struct figures found =
-		uncopied_in(history, view_of_draft(history, edit), draft_view.text);
+		values_of(history, draft, uncopied_in(history, shown, (struct figure_text){0}));
+	const struct figures found = uncopied_in(history, shown_of(history, edit), shown.text);
 	const struct draft_figure *checked = edit->figures.figure;
 	struct draft_figure *figure =
 		arena_array(history->arena, struct draft_figure, edit->figures.n + found.n);
@@ -140,4 +148,17 @@ struct draft_figures edited_figures(const struct history *history, const struct 
 			f->draft_text = earlier->text;
 	}
 	return (struct draft_figures){figure, n, .n_derived = edit->figures.n_derived};
+}
+
+void history_note_losses(const struct history *history, const struct draft *before,
+			 struct draft *after)
+{
+	struct arena *a = history->arena;
+	const struct answer old = answer_of_draft(before), new = answer_of_draft(after);
+
+	after->lost =
+		figures_lost(a, &history->job->spec,
+			     excerpt_of_figures(a, history->profile, history->job, &old).figures,
+			     excerpt_of_figures(a, history->profile, history->job, &new).figures,
+			     &after->n_lost);
 }

@@ -337,6 +337,13 @@ static bool is_sound_standard_text(const struct history *history, const struct d
 	return draft->n_hard_failed == 0 && n_issue == 0 && history_is_accounted(history, draft);
 }
 
+static bool has_private_value(const struct loop *loop, const struct draft *draft)
+{
+	const struct answer answer = answer_of_draft(draft);
+
+	return kept_is_private(loop->history.job, answer_with_keys(loop->history.arena, &answer));
+}
+
 static void start_with_kept_text(struct loop *loop, const struct draft *draft)
 {
 	const struct history *history = &loop->history;
@@ -347,7 +354,7 @@ static void start_with_kept_text(struct loop *loop, const struct draft *draft)
 	if (job->kept->plan == PLAN_check && draft->n_hard_failed == 0 && n_issue == 0 &&
 	    history_is_accounted(history, draft))
 		loop_accept(loop, STOP_kept, draft);
-	else if (job->kept->plan == PLAN_review || kept_is_private(job, draft->text) ||
+	else if (job->kept->plan == PLAN_review || has_private_value(loop, draft) ||
 		 history_needs_person(history, draft))
 		loop_return_to_review(loop, draft->no);
 	else
@@ -365,7 +372,7 @@ static void start_with_supplied_draft(struct loop *loop)
 		loop_finish(loop, STOP_spot_check_failed, draft->no);
 	else if (draft->origin == ORIGIN_kept)
 		start_with_kept_text(loop, draft);
-	else if (!loop->input->stored && kept_is_private(loop->history.job, draft->text))
+	else if (!loop->input->stored && has_private_value(loop, draft))
 		loop_finish(loop, STOP_sent_to_review, draft->no); /* in a later round */
 	else if (history_has_given_issues(&loop->history, draft->no))
 		refine(loop, draft);

@@ -138,8 +138,8 @@ static const struct field_row prompt_text_rows[] = {
 static const struct field_row stakes_rule_rows[] = {
 	{"variable", &as_text, "Job variable to test. A rule has either this key or `field`.",
 	 MEMBER(struct stakes_rule, variable), .max = RULE_BYTES_MAX},
-	{"field", &as_text, "Draft field to test.",
-	 MEMBER(struct stakes_rule, field), .max = RULE_BYTES_MAX},
+	{"field", &as_text, "Draft field to test, or a path in a typed output.",
+	 MEMBER(struct stakes_rule, field), CHARACTERS(PATH_CHARACTERS_MAX)},
 	PREDICATE_ROWS(struct stakes_rule),
 	{"stakes", &as_choice, "Stakes assigned when the rule matches.",
 	 MEMBER(struct stakes_rule, stakes), .required = true, .choices = stakes_names},

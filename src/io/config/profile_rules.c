@@ -4,6 +4,7 @@
  */
 #include "io/config/profile_keys.h"
 
+#include "core/job/excerpt.h"
 #include "core/job/model.h"
 #include "core/job/stakes.h"
 #include "core/loop/prompt.h"
@@ -46,6 +47,14 @@ static void check_models(struct field_reader *r, const struct node *root, const 
 static void check_field_exists(struct field_reader *r, const struct node *root,
 			       const struct profile *p, const char *list, int i, struct str field)
 {
+	struct err err;
+
+	if (field.p && p->schema) {
+		if (!path_is_in_schema(p->schema, field, &err))
+			field_reject(r, node_item(node_get(root, str_c(list)), i), "field", "%s",
+				     err.text);
+		return;
+	}
 	if (field.p && profile_fixes(p, field))
 		field_reject(r, node_item(node_get(root, str_c(list)), i), "field",
 			     "template.%s is the whole field, so no draft has it; remove this "
@@ -68,8 +77,16 @@ static void check_fields(struct field_reader *r, const struct node *root, const 
 			field_reject(
 				r, f, NULL,
 				"a field name cannot contain - or be \"nonce\" or \"confidence\"");
-	for (int i = 0; i < p->n_check; i++)
-		check_field_exists(r, root, p, "checks", i, p->check[i].field);
+	for (int i = 0; i < p->n_check; i++) {
+		const char *key;
+		struct err err;
+
+		if (check_fits_schema(&p->check[i], p->schema, &key, &err))
+			check_field_exists(r, root, p, "checks", i, p->check[i].field);
+		else
+			field_reject(r, node_item(node_get(root, STR_OF("checks")), i), key, "%s",
+				     err.text);
+	}
 	for (int i = 0; i < p->n_stakes_rule; i++)
 		check_field_exists(r, root, p, "stakes_rules", i, p->stakes_rule[i].field);
 }

@@ -30,7 +30,7 @@ void run_prepare_live_request(struct run *r)
 
 	if (call->role == ROLE_TOOL) { /* it gets only the draft, which the trail has already */
 		run_drop_request(r);
-		buf_str(&r->body, loop_history(r->loop)->draft[call->draft_no].text);
+		buf_str(&r->body, draft_body(&loop_history(r->loop)->draft[call->draft_no]));
 		return;
 	}
 	struct model model = *call->model;

@@ -193,12 +193,23 @@ static void find_target(struct work *w, const struct claim *claim, int n)
 	}
 }
 
+static bool is_json_number(const struct checked *checked, struct str figure)
+{
+	for (int i = 0; i < checked->numbers.n; i++)
+		if (str_eq(figure, span_text(checked->text, checked->numbers.item[i].span)))
+			return true;
+	return false;
+}
+
 static void read_stated(struct calculator *c, struct work *w)
 {
 	struct scanner scanner =
 		scanner_of(c->a, evidence_vocabulary(c->checked->evidence), w->calculation->figure);
+	const struct json_number whole = {.span = span_of(scanner.text, scanner.text)};
 	struct scanned figure;
 
+	if (is_json_number(c->checked, scanner.text))
+		scanner.numbers = (struct json_numbers){&whole, 1};
 	if (scan_next(&scanner, &figure))
 		w->stated = claim_of(&scanner, &figure, false);
 	if (w->stated.date.month && scan_next(&scanner, &figure))

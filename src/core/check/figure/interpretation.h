@@ -27,6 +27,7 @@ struct day {
 struct interpretation {
 	enum interpretation_kind kind;
 	bool is_guess;	 /* possible, but too uncertain to call the figure copied */
+	bool is_json;	 /* a number of a typed draft, which has no word beside it */
 	bool is_partial; /* a guess that leaves out a part of the figure */
 
 	/* Of the first three kinds, a decimal as in struct variable. Of the last two, the token in

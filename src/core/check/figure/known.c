@@ -385,6 +385,8 @@ static bool is_copy(struct arena *a, const struct interpretation *r, int weekday
 
 	switch (r->kind) {
 	case INTERPRETATION_NUMBER:
+		if (r->is_json) /* its other interpretations are the amounts */
+			return known->kind == INTERPRETATION_NUMBER;
 		/* Without the same word, "14 days" supports "14 Tage", but not "14 Monate". */
 		if (interpretation_is_small(r) && e->key.kind == KEY_AMOUNT &&
 		    ((e->text->needs_words && !is_loose) ||

@@ -74,6 +74,8 @@ bool lenient_matters(const struct job_spec *spec, const struct scanner *s, const
 {
 	const struct interpretation *r = &f->interpretation[0];
 
+	if (r->is_json)
+		return !interpretation_is_small(r);
 	if (r->kind == INTERPRETATION_MONEY || r->kind == INTERPRETATION_PERCENT ||
 	    continues_amount(*s, f->at))
 		return true;

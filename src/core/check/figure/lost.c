@@ -91,16 +91,19 @@ static void find_lost_value(struct losses *l, const struct variable *v)
 		add_loss(l, written.p ? written : v->value);
 }
 
-const struct str *figures_lost(struct arena *a, const struct job_spec *spec, struct str before,
-			       struct str after, int *n)
+const struct str *figures_lost(struct arena *a, const struct job_spec *spec,
+			       struct figure_text before, struct figure_text after, int *n)
 {
 	struct arena *scratch = arena_new();
 	const struct vocabulary *vocabulary = locale_vocabulary(spec->locale);
-	struct losses l = {mentions_of(scratch, vocabulary, before),
-			   mentions_of(scratch, vocabulary, after),
+	struct losses l = {mentions_of(scratch, vocabulary, before.text),
+			   mentions_of(scratch, vocabulary, after.text),
 			   .lost = arena_array(a, struct str, LOSSES_MAX),
-			   .searches_left = SEARCHED_BYTES_MAX / (before.n + after.n + 1)};
+			   .searches_left =
+				   SEARCHED_BYTES_MAX / (before.text.n + after.text.n + 1)};
 
+	l.before.scanner.numbers = before.numbers;
+	l.after.scanner.numbers = after.numbers;
 	find_lost_links(&l, scratch);
 	scanner_hide_citations(&l.before.scanner, spec);
 	find_lost_figures(&l);

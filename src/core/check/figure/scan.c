@@ -297,6 +297,10 @@ static bool find_figure(struct scanner *s, struct scanned *f)
 		if (!digit_at(s, at))
 			continue;
 		*f = (struct scanned){0};
+		if (scan_json_number(s, at, f)) {
+			s->at = s->floor = f->end;
+			return true;
+		}
 		if (!scan_date(s, at, f) || is_inside_code(s, at, f)) {
 			const size_t item = item_number_end(s, at), citation = citation_end(s, at);
 

@@ -9,6 +9,7 @@
 #define CHECK_FIGURE_SCAN_H
 
 #include "base/locale/locale_words.h"
+#include "core/check/figure.h"
 #include "interpretation.h"
 
 enum { INTERPRETATIONS_MAX = 6 };
@@ -32,8 +33,9 @@ struct scanner {
 	struct arena *arena;
 	const struct vocabulary *vocabulary;
 	struct str text, plain;
-	uint32_t *origin; /* see locale_plain() */
-	bool is_foreign;  /* the text may be in English, whatever the locale */
+	uint32_t *origin;	     /* see locale_plain() */
+	struct json_numbers numbers; /* of `text` */
+	bool is_foreign;	     /* the text may be in English, whatever the locale */
 
 	size_t at;	      /* where the search continues */
 	size_t floor;	      /* the end of the previous figure */
@@ -65,7 +67,7 @@ static inline void scanned_add(struct scanned *f, struct interpretation r)
 		f->interpretation[f->n_interpretation++] = r;
 }
 
-/* ---- amount.c, date.c, weekday.c, time.c, code.c ---- */
+/* ---- amount.c, date.c, weekday.c, time.c, code.c, json_number.c ---- */
 
 /* Reads the number or amount whose first digit is at @at, which always succeeds. */
 void scan_amount(const struct scanner *, size_t at, struct scanned *f);
@@ -77,6 +79,7 @@ bool scan_date(const struct scanner *, size_t at, struct scanned *f);
 bool scan_time(const struct scanner *, size_t at, struct scanned *f);
 bool scan_code(const struct scanner *, size_t at, struct scanned *f);
 bool scan_digits(const struct scanner *, size_t at, struct scanned *f);
+bool scan_json_number(const struct scanner *, size_t at, struct scanned *f);
 
 /* Reads a date that is only a day and a month in digits, which could also be something else. */
 bool scan_short_date(const struct scanner *, size_t at, struct scanned *f);

@@ -168,9 +168,10 @@ static struct placed place(const struct scanner *s, struct evidence *evidence, s
 	const bool is_malformed = read_malformed(*s, &f);
 	const struct str value = is_malformed ? arena_str(s->arena, plain_between(s, f.at, f.end))
 					      : scanned_value(s, &f);
-	const bool is_doubtful = is_malformed || r->kind == INTERPRETATION_MONEY ||
-				 r->kind == INTERPRETATION_PERCENT ||
-				 r->kind == INTERPRETATION_DATE || looks_like_amount(s, &f);
+	const bool is_doubtful =
+		is_malformed || r->kind == INTERPRETATION_MONEY ||
+		r->kind == INTERPRETATION_PERCENT || r->kind == INTERPRETATION_DATE ||
+		(r->is_json ? !interpretation_is_small(r) : looks_like_amount(s, &f));
 
 	return (struct placed){
 		.key = r->kind <= INTERPRETATION_MONEY ? r->value : value,
@@ -220,13 +221,15 @@ static int reading_order(const void *a, const void *b)
 	return (x->figure.span.at > y->figure.span.at) - (x->figure.span.at < y->figure.span.at);
 }
 
-static struct placed_list read_figures(struct arena *a, struct evidence *evidence, struct str text)
+static struct placed_list read_figures(struct arena *a, struct evidence *evidence,
+				       struct figure_text text)
 {
-	struct scanner scanner = scanner_of(a, evidence_vocabulary(evidence), text);
-	struct link_finder finder = {.arena = a, .text = text};
+	struct scanner scanner = scanner_of(a, evidence_vocabulary(evidence), text.text);
+	struct link_finder finder = {.arena = a, .text = text.text};
 	struct buf all = BUF(INT32_MAX); /* the size of the text is the real limit */
 	int64_t malformed_end = 0;
 
+	scanner.numbers = text.numbers;
 	for (struct link link; link_next(&finder, &link);)
 		scanner_hide(&scanner, link.span);
 	scanner_hide_citations(&scanner, evidence->spec);
@@ -239,7 +242,7 @@ static struct placed_list read_figures(struct arena *a, struct evidence *evidenc
 			malformed_end = span_end(one.figure.span);
 		buf_put(&all, &one, sizeof(one));
 	}
-	add_spelled(a, evidence, text, &all);
+	add_spelled(a, evidence, text.text, &all);
 
 	const size_t n = all.n / sizeof(struct placed);
 	const struct placed_list list = {(void *)arena_take(a, &all).p, n};
@@ -320,8 +323,8 @@ static bool is_large(const struct placed *p)
 	return p->kind == INTERPRETATION_NUMBER && !is_small(p) && !p->is_duration;
 }
 
-struct figures figures_uncopied(struct arena *a, struct evidence *evidence, struct str text,
-				struct str before)
+struct figures figures_uncopied(struct arena *a, struct evidence *evidence, struct figure_text text,
+				struct figure_text before)
 {
 	struct arena *scratch = arena_new();
 	const struct placed_list all = read_figures(scratch, evidence, text);
@@ -329,14 +332,14 @@ struct figures figures_uncopied(struct arena *a, struct evidence *evidence, stru
 	struct placed_list lost = {.n = 0};
 	int n = 0;
 
-	if (before.n)
+	if (before.text.n)
 		lost = find_lost(scratch, read_figures(scratch, evidence, before), all);
 	for (const struct placed *p = all.item; p < all.item + all.n; p++) {
 		if (p->is_copied)
 			continue;
 		figure[n] = p->figure;
 		figure[n].value = arena_str(a, p->figure.value);
-		figure[n++].is_doubtful |= before.n ? replaces_any(p, lost) : is_large(p);
+		figure[n++].is_doubtful |= before.text.n ? replaces_any(p, lost) : is_large(p);
 	}
 	arena_free(scratch);
 	return (struct figures){figure, n};

@@ -202,6 +202,7 @@ const struct check_type check_type_forbidden = {
 	.prepare = prepare_forbidden,
 	.run = run_forbidden,
 	.only_forbids = check_always,
+	.reads_data = true,
 	.rule = rule_forbidden,
 	.variable = terms_variable,
 	.prohibits = "a forbidden term",

@@ -37,7 +37,7 @@ static const char *const derived_rules[] = {"critic", "never", NULL};
 
 struct grounding {
 	bool proposals, is_lenient;
-	struct texts allow;
+	struct texts allow, except_fields;
 	enum derived_rule derived;
 	bool sets_derived; /* or allows proposals, which need formulas */
 };
@@ -142,14 +142,20 @@ static void mark_copies(struct search *s, struct str value, const struct str *so
 static struct str copy_source(struct search *s, const struct scanned *f)
 {
 	static const struct str profile = STR("profile");
+	const struct texts allow = s->args->allow;
 
+	/* In German, a variable's "1.299" is not the JSON number 1.299. */
+	if (f->interpretation[0].is_json)
+		return str_row(span_text(s->checked->text, f->span), allow.text, allow.n)
+			       ? profile
+			       : str_c(NULL);
 	if (!s->copy) {
 		s->copy = arena_array(s->scratch, struct copy, s->scanner.plain.n);
 		for (const struct evidence_text *t = s->evidence->first; t; t = t->next)
 			if (t->variable)
 				mark_copies(s, t->text, &t->source);
-		for (int i = 0; i < s->args->allow.n; i++)
-			mark_copies(s, s->args->allow.text[i], &profile);
+		for (int i = 0; i < allow.n; i++)
+			mark_copies(s, allow.text[i], &profile);
 	}
 	const struct copy *copy = &s->copy[f->at];
 
@@ -297,6 +303,12 @@ static bool is_confirmed(const struct search *s, struct span span)
 
 static bool is_tolerated(struct search *s, const struct scanned *f)
 {
+	/* A JSON number cannot be written in words, as the job has it. */
+	if (f->interpretation[0].is_json && allows_only_copies(s) &&
+	    !str_starts(f->interpretation[0].value, "-") &&
+	    !known_figure(s->evidence, f->interpretation, 0, &(struct known_figure){0}) &&
+	    known_has_in_words(s->scratch, s->evidence, f->interpretation))
+		return true;
 	if (!s->args->is_lenient)
 		return false;
 	return !lenient_matters(s->evidence->spec, &s->scanner, f) ||
@@ -605,6 +617,7 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 		.candidates = BUF(INT32_MAX),
 	};
 
+	s.scanner.numbers = checked->numbers;
 	ground_links(&s);
 	scanner_hide_citations(&s.scanner, spec);
 	for (struct scanned f; scan_next(&s.scanner, &f);)
@@ -640,7 +653,8 @@ static struct check_message rule_grounding(struct arena *a, const void *args,
 	if (context->for_critic)
 		return NO_RULE;
 	return CHECK_MESSAGE(a, MSG_rule_grounding, {"may_derive", .number = may_derive},
-			     {"may_propose", .number = may_derive && grounding->proposals});
+			     {"may_propose", .number = may_derive && grounding->proposals},
+			     {"exempt", .list = &grounding->except_fields});
 }
 
 static void prepare_grounding(struct field_reader *r, const struct node *spec, void *args)
@@ -667,6 +681,10 @@ static const struct field_row grounding_rows[] = {
 	 "Terms whose figures need no support. A term that looks like a domain, "
 	 "such as Socket.IO, also needs no review.",
 	 TEXTS(struct grounding, allow), .max_items = ALLOW_MAX},
+	{"except_fields", &as_text,
+	 "Paths in a typed output whose values need no support, such as a `rating` that is the "
+	 "model's own judgment.",
+	 TEXTS(struct grounding, except_fields), .max_items = ALLOW_MAX},
 	{"proposals", &as_flag, "Whether the model may propose figures of its own.",
 	 MEMBER(struct grounding, proposals), .fallback = "false"},
 	{"lenient", &as_flag,
@@ -693,6 +711,7 @@ const struct check_type check_type_grounding = {
 	.takes_formulas = takes_formulas,
 	.takes_proposals = takes_proposals,
 	.needs_data = true,
+	.reads_data = true,
 };
 
 void checks_prefer_copying(const struct check *check, int n)
@@ -716,4 +735,11 @@ struct texts grounding_allowed_terms(const struct check *check)
 	const struct grounding *args = check->args;
 
 	return check->type == &check_type_grounding ? args->allow : (struct texts){0};
+}
+
+struct texts grounding_exempt_fields(const struct check *check)
+{
+	const struct grounding *args = check->args;
+
+	return check->type == &check_type_grounding ? args->except_fields : (struct texts){0};
 }

@@ -61,10 +61,12 @@ static enum mention find_value(struct search *s, const struct variable *v)
 	if (v->type == VARIABLE_NAME &&
 	    !limit_allows_search(checked, NAME_SEARCH_PASSES * checked->text.n))
 		return PERHAPS_MENTIONED;
-	if (!s->mentions.scanner.arena)
+	if (!s->mentions.scanner.arena) {
 		s->mentions = mentions_of(s->scratch,
 					  evidence_vocabulary(check_evidence(checked, s->spec)),
 					  checked->text);
+		s->mentions.scanner.numbers = checked->numbers;
+	}
 
 	const enum mention mention = mention_of(&s->mentions, v);
 
@@ -228,5 +230,6 @@ const struct check_type check_type_must_include = {
 	.variable = terms_variable,
 	.requires_variables = true,
 	.needs_data = true,
+	.reads_data = true,
 	.needs_critic_if_unsure = true,
 };

@@ -642,4 +642,5 @@ const struct check_type check_type_no_placeholders = {
 	.plain_rule = MSG_rule_no_placeholders,
 	.prohibits = "a placeholder",
 	.only_forbids = check_always,
+	.reads_data = true,
 };

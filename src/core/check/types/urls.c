@@ -146,6 +146,7 @@ const struct check_type check_type_urls = {
 	.prepare = prepare_urls,
 	.run = run_urls,
 	.only_forbids = check_always,
+	.reads_data = true,
 	.judges_links = true,
 	.rule = rule_urls,
 	.prohibits = "a link that is not allowed",

@@ -8,6 +8,7 @@
 
 #include "base/text/text.h"
 #include "core/check/raw_html.h"
+#include "core/check/schema.h"
 #include "printed.h"
 #include "render.h"
 
@@ -16,9 +17,30 @@ static bool is_markdown(struct arena *a, const struct profile *profile, struct s
 	return profile_is_markdown(profile, field) && !is_address_header(a, field);
 }
 
+static struct markdown_parts prose_parts(struct arena *a, const struct profile *profile,
+					 const struct json_node *root)
+{
+	const struct value_schema *described = schema_describe(a, profile->schema, root);
+	struct span *span = arena_array(a, struct span, root->size);
+	int n = 0;
+
+	for (int i = 0; i < root->size; i++)
+		if (described[i].role == VALUE_PROSE && root[i].text.n > 0 &&
+		    is_markdown(a, profile, root[i].path))
+			span[n++] = root[i].span;
+	return (struct markdown_parts){span, n};
+}
+
 struct markdown_parts output_markdown_parts(struct arena *a, const struct profile *profile,
 					    const struct answer *draft, const struct field *field)
 {
+	const struct json_node *root = fields_root(draft->field, draft->n_field);
+
+	if (profile->format != OUTPUT_MARKDOWN)
+		return (struct markdown_parts){0};
+	if (root && !field)
+		return prose_parts(a, profile, root);
+
 	const struct field only = {field ? field->name : STR_OF("text"), 0,
 				   field ? field->n : (int64_t)draft->text.n, NULL};
 	const struct field *part = field || !draft->n_field ? &only : draft->field;
@@ -99,6 +121,24 @@ static enum message_id defect_of(struct arena *a, struct frame frame, struct str
 	return MSG_NONE;
 }
 
+/* Each value of a typed draft is a document of its own. */
+static struct draft_defect defect_of_values(const struct profile *profile, const struct job *job,
+					    const struct answer *draft)
+{
+	struct arena *a = arena_new();
+	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, NULL);
+	enum message_id id = MSG_NONE;
+
+	for (int i = 0; i < parts.n && id == MSG_NONE; i++) {
+		const struct json_node *node = json_node_at(draft->field->node, parts.span[i].at);
+		struct str earlier = STR("");
+
+		id = defect_of(a, output_frame(a, profile, job, node->path), node->text, &earlier);
+	}
+	arena_free(a);
+	return (struct draft_defect){id == MSG_NONE ? str_c(NULL) : STR_OF("text"), {.id = id}};
+}
+
 struct draft_defect output_find_markdown_defect(const struct profile *profile,
 						const struct job *job, const struct answer *draft)
 {
@@ -106,6 +146,8 @@ struct draft_defect output_find_markdown_defect(const struct profile *profile,
 
 	if (profile->format != OUTPUT_MARKDOWN)
 		return defect;
+	if (fields_root(draft->field, draft->n_field))
+		return defect_of_values(profile, job, draft);
 	struct arena *a = arena_new();
 	struct str earlier = STR("");
 	int n;

@@ -365,6 +365,13 @@ static struct draft_defect find_placeholder(struct arena *a, const struct profil
 	return (struct draft_defect){0};
 }
 
+/* The one part of a typed draft has all of its values and keys. */
+static struct str written_part(struct arena *a, const struct answer *draft, struct str name)
+{
+	return fields_root(draft->field, draft->n_field) ? answer_with_keys(a, draft)
+							 : answer_part(draft, name);
+}
+
 struct draft_defect output_find_defect(struct arena *a, const struct profile *profile,
 				       const struct job *job, const struct answer *draft)
 {
@@ -375,14 +382,16 @@ struct draft_defect output_find_defect(struct arena *a, const struct profile *pr
 	if (is_bad_subject(span_text(draft->text, subject_of(draft->field, draft->n_field))))
 		return (struct draft_defect){SUBJECT, {.id = MSG_bad_subject}};
 	for (int i = 0; i < n_field && job->is_masked; i++)
-		if (str_has(answer_part(draft, field[i]), PRIVACY_MASK))
+		if (str_has(written_part(a, draft, field[i]), PRIVACY_MASK))
 			return (struct draft_defect){
 				field[i], CHECK_MESSAGE(a, MSG_mask_in_draft,
 							{"mask", .text = STR(PRIVACY_MASK)})};
-	for (int i = 0; i < n_field && profile->n_template && !defect.field.p; i++)
-		if (str_has(answer_part(draft, field[i]), "{{"))
-			defect = find_placeholder(a, profile, job, field[i],
-						  answer_part(draft, field[i]));
+	for (int i = 0; i < n_field && profile->n_template && !defect.field.p; i++) {
+		const struct str text = written_part(a, draft, field[i]);
+
+		if (str_has(text, "{{"))
+			defect = find_placeholder(a, profile, job, field[i], text);
+	}
 	if (!defect.field.p && (defect.message.id = find_misfit(profile, job, draft)) != MSG_NONE)
 		defect.field = STR_OF("text");
 	return defect.field.p ? defect : output_find_markdown_defect(profile, job, draft);

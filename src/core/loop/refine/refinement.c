@@ -265,8 +265,7 @@ struct defects refinement_apply(const struct history *history, struct refinement
 
 	out->n_edits = refinement->whole ? 0 : count_new(refinement, edit);
 	if (is_rewrite(refinement) && profile_has_role(history->profile, ROLE_CRITIC))
-		next->lost = figures_lost(history->arena, &history->job->spec,
-					  refinement->draft->text, next->text, &next->n_lost);
+		history_note_losses(history, refinement->draft, next);
 	accept_edits(refinement, edit, next);
 	return defects;
 }

@@ -306,8 +306,10 @@ static void a_rewrite_loses_figures_and_values(void **state)
 				      "at a.example/pay. Pay €49.");
 	int n;
 	const struct str *lost = figures_lost(
-		arena, &spec, before,
-		STR_OF("Ms Miller: pay by March 4th, in three to 5 business days."), &n);
+		arena, &spec, (struct figure_text){.text = before},
+		(struct figure_text){
+			.text = STR("Ms Miller: pay by March 4th, in three to 5 business days.")},
+		&n);
 
 	assert_int_equal(n, 3);
 	assert_true(str_is(lost[0], "a.example/pay") && str_is(lost[1], "€49") &&

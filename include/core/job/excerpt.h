@@ -1,0 +1,85 @@
+/*
+ * core/job/excerpt.h - the part of a draft that a check or a stakes rule reads.
+ *
+ * That is all of a plain draft, one field, or some values of a typed draft with a blank line
+ * between them. Keys and punctuation are never read.
+ */
+#ifndef JOB_EXCERPT_H
+#define JOB_EXCERPT_H
+
+#include "core/check/check.h"
+#include "core/check/schema.h"
+#include "core/job/fields.h"
+#include "core/job/job.h"
+
+/* ---- paths ---- */
+
+/* Whether an output of the schema can have a value at @path. If not, *err says what it has. */
+bool path_is_in_schema(const struct schema *, struct str path, struct err *err) MUST_CHECK;
+
+/* The same for a check's `field` and `except_fields`. On failure, *key is the wrong one. */
+bool check_fits_schema(const struct check *, const struct schema *schema_or_null, const char **key,
+		       struct err *err) MUST_CHECK;
+
+struct path_match {
+	const struct json_node *node;
+	struct json_path missing; /* the steps that lead from `node` to an absent value, if any */
+};
+
+struct path_matches {
+	const struct path_match *item;
+	int n;
+};
+
+/* Follows a path, which may be absent for the root. A list that is absent or null has no items. */
+struct path_matches path_follow(struct arena *a, const struct json_node *root, struct str path);
+
+/* Returns the scalars at or below @path, in @a. NULL stands for an absent value, a null or an empty
+ * container. */
+const struct json_node *const *path_scalars(struct arena *a, const struct json_node *root,
+					    struct str path, int *n);
+
+/* ---- excerpts ---- */
+
+/* A draft, and what its profile says about its values. */
+struct draft_values {
+	struct arena *arena; /* for all excerpts */
+	const struct profile *profile;
+	const struct answer *draft;
+	struct markdown_parts markdown;
+	const struct json_node *root;	      /* NULL unless it is typed; so are the next two */
+	const struct value_schema *described; /* for each node */
+	const bool *is_markdown;	      /* likewise */
+};
+
+struct draft_values draft_values_of(struct arena *a, const struct profile *,
+				    const struct answer *draft);
+
+struct excerpt_piece {
+	int64_t at;	    /* in the excerpt */
+	struct span source; /* in the draft */
+};
+
+struct excerpt {
+	struct figure_text figures; /* its text and its JSON numbers */
+	struct markdown_parts markdown;
+	struct span subject, body;
+	const struct excerpt_piece *piece;
+	int n_piece;
+};
+
+/* Returns a field of a draft that is not typed, or all of it if @field is NULL. */
+struct excerpt excerpt_of_field(const struct draft_values *, const struct field *field);
+
+/* Returns what a check reads at these places of a typed draft. */
+struct excerpt excerpt_of_matches(const struct draft_values *, const struct check *,
+				  struct path_matches);
+
+/* Returns the part of any draft whose figures matter, so without what `grounding` exempts. */
+struct excerpt excerpt_of_figures(struct arena *a, const struct profile *, const struct job *,
+				  const struct answer *draft);
+
+/* Returns the figures of an excerpt, which are in order, with their spans in the draft. */
+struct figures excerpt_source_figures(struct arena *a, const struct excerpt *, struct figures);
+
+#endif

@@ -1,0 +1,179 @@
+/*
+ * core/job/excerpt.c - picks the values of a draft that a check reads, and joins them into a text.
+ */
+#include "core/job/excerpt.h"
+
+#include "base/text/text.h"
+#include "core/check/grounding.h"
+#include "core/job/output.h"
+
+struct draft_values draft_values_of(struct arena *a, const struct profile *profile,
+				    const struct answer *draft)
+{
+	struct draft_values v = {a, profile, draft, output_markdown_parts(a, profile, draft, NULL),
+				 .root = fields_root(draft->field, draft->n_field)};
+
+	if (!v.root)
+		return v;
+	bool *is_markdown = arena_array(a, bool, v.root->size);
+
+	for (int i = 0; i < v.markdown.n; i++)
+		is_markdown[json_node_at(v.root, v.markdown.span[i].at) - v.root] = true;
+	v.is_markdown = is_markdown;
+	v.described = schema_describe(a, profile->schema, v.root);
+	return v;
+}
+
+struct excerpt excerpt_of_field(const struct draft_values *v, const struct field *field)
+{
+	const struct answer *draft = v->draft;
+	struct excerpt_piece *piece = arena_alloc(v->arena, sizeof(*piece));
+	struct excerpt e = {.markdown = v->markdown, .piece = piece, .n_piece = 1};
+
+	if (field) {
+		piece->source = (struct span){field->at, field->n};
+		e.markdown = output_markdown_parts(v->arena, v->profile, draft, field);
+	} else {
+		piece->source = (struct span){0, (int64_t)draft->text.n};
+		e.subject = subject_of(draft->field, draft->n_field);
+		e.body = body_span_of(draft->field, draft->n_field);
+	}
+	e.figures.text = span_text(draft->text, piece->source);
+	return e;
+}
+
+/* ---- typed drafts ---- */
+
+static bool is_in_cents(struct arena *a, const struct json_node *number)
+{
+	const struct str key = number->key.p || !number->parent ? number->key : number->parent->key;
+	struct str name = key.n ? text_snake_case(a, key) : key;
+
+	for (struct str word; name.n && str_part(&name, "_", &word);)
+		if (str_is(word, "cents"))
+			return true;
+	return false;
+}
+
+static struct excerpt join(const struct draft_values *v, const struct json_node *const *value,
+			   int n)
+{
+	struct excerpt_piece *piece = arena_array(v->arena, struct excerpt_piece, n);
+	struct json_number *number = arena_array(v->arena, struct json_number, n);
+	struct span *markdown = arena_array(v->arena, struct span, n);
+	struct excerpt e = {.figures.numbers.item = number,
+			    .markdown.span = markdown,
+			    .piece = piece,
+			    .n_piece = n};
+	struct buf text = BUF(SIZE_MAX / 2);
+
+	for (int i = 0; i < n; i++) {
+		const struct json_node *node = value[i];
+
+		buf_puts(&text, i ? "\n\n" : "");
+
+		const struct span span = {(int64_t)text.n, (int64_t)node->text.n};
+
+		buf_str(&text, node->text);
+		piece[i] = (struct excerpt_piece){span.at, node->span};
+		if (node->kind == JSON_INT || node->kind == JSON_DOUBLE)
+			number[e.figures.numbers.n++] =
+				(struct json_number){span, is_in_cents(v->arena, node)};
+		if (v->is_markdown[node - v->root])
+			markdown[e.markdown.n++] = span;
+		if (str_is(node->path, "subject"))
+			e.subject = span;
+		if (str_is(node->path, "body"))
+			e.body = span;
+	}
+	e.figures.text = arena_take(v->arena, &text);
+	return e;
+}
+
+/* A value that a check names is read whatever its role, and so are the items of such a list. */
+static bool is_read(const struct draft_values *v, const struct json_node *node,
+		    const struct json_node *named, bool with_data)
+{
+	const enum value_role role = v->described[node - v->root].role;
+
+	if (role == VALUE_CONTAINER || node->kind == JSON_NULL || !node->text.n)
+		return false;
+	if (named && (node == named || (node->parent == named && named->kind == JSON_ARRAY)))
+		return true;
+	return role == VALUE_PROSE || (with_data && role != VALUE_CHOICE);
+}
+
+static void mark_exempt(const struct draft_values *v, const struct check *check, bool *is_exempt)
+{
+	const struct texts paths = grounding_exempt_fields(check);
+
+	for (int i = 0; i < paths.n; i++) {
+		const struct path_matches all = path_follow(v->arena, v->root, paths.text[i]);
+
+		for (const struct path_match *m = all.item; m < all.item + all.n; m++)
+			if (!m->missing.n)
+				memset(is_exempt + (m->node - v->root), true,
+				       (size_t)m->node->size);
+	}
+}
+
+struct excerpt excerpt_of_matches(const struct draft_values *v, const struct check *check,
+				  struct path_matches all)
+{
+	bool *is_exempt = NULL;
+	int n_max = 0, n = 0;
+
+	if (grounding_exempt_fields(check).n > 0) {
+		is_exempt = arena_array(v->arena, bool, v->root->size);
+		mark_exempt(v, check, is_exempt);
+	}
+	for (int i = 0; i < all.n; i++)
+		n_max += all.item[i].missing.n ? 0 : all.item[i].node->size;
+
+	const struct json_node **value = arena_array(v->arena, const struct json_node *, n_max);
+
+	for (const struct path_match *m = all.item; m < all.item + all.n; m++)
+		for (const struct json_node *node = m->node;
+		     !m->missing.n && node < m->node + m->node->size; node++)
+			if (is_read(v, node, check->field.p ? m->node : NULL,
+				    check->type->reads_data) &&
+			    !(is_exempt && is_exempt[node - v->root]))
+				value[n++] = node;
+	return join(v, value, n);
+}
+
+struct excerpt excerpt_of_figures(struct arena *a, const struct profile *profile,
+				  const struct job *job, const struct answer *draft)
+{
+	const struct draft_values v = draft_values_of(a, profile, draft);
+
+	if (!v.root)
+		return excerpt_of_field(&v, NULL);
+	const struct json_node **value = arena_array(a, const struct json_node *, v.root->size);
+	bool *is_exempt = arena_array(a, bool, v.root->size);
+	int n = 0;
+
+	for (int i = 0; i < profile->n_check; i++)
+		mark_exempt(&v, &profile->check[i], is_exempt);
+	for (int i = 0; i < job->spec.n_check; i++)
+		mark_exempt(&v, &job->spec.check[i], is_exempt);
+	for (int i = 0; i < v.root->size; i++)
+		if (!is_exempt[i] && is_read(&v, &v.root[i], NULL, true))
+			value[n++] = &v.root[i];
+	return join(&v, value, n);
+}
+
+struct figures excerpt_source_figures(struct arena *a, const struct excerpt *e, struct figures all)
+{
+	struct figure *figure = arena_array(a, struct figure, all.n);
+	const struct excerpt_piece *piece = e->piece;
+
+	for (int i = 0; i < all.n; i++) {
+		figure[i] = all.figure[i];
+		while (piece + 1 < e->piece + e->n_piece && piece[1].at <= figure[i].span.at)
+			piece++;
+		figure[i].span.at += piece->source.at - piece->at;
+		figure[i].span = span_overlap(figure[i].span, piece->source);
+	}
+	return (struct figures){figure, all.n};
+}
