@@ -472,13 +472,17 @@ cross join lateral (select (theirs.first_key = own.first_key and theirs.revision
 where source_no is not null and (not is_earlier or s.salt is not null and (
 	what <> 'edit' and d.origin = 'kept' and d.body <> source_text
 		and not (what = 'text' and k.cause in ('edit', 'replace'))
+		-- A newer schema may order the members differently, or drop a null.
+		and case when is_typed(d.fields) and is_typed(t.fields) then
+			jsonb_strip_nulls(d.body::jsonb) <> jsonb_strip_nulls(t.body::jsonb)
+			else true end
 		-- Ignore a field for which a revision in between had a fixed text.
 		and (select bool_and(strpos(source_text, value) > 0 or is_fixed) from (
 			select value, bool_or(
 				v -> 'output_fields' ? field and not v -> 'fields' ? field)
 			from job_key x join job using (job_no) join profile p using (profile_sha),
 				lateral (select p.body::jsonb) version (v),
-				json_each_text(coalesce(split_fields(d.body, d.fields),
+				json_each_text(coalesce(split_fields(d.body, nullif(d.fields, '{}')),
 					json_build_object('text', d.body))) part (field, value)
 			where x.first_key = own.first_key and v ? 'output_fields'
 				and x.revision between theirs.revision and own.revision

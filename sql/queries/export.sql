@@ -73,13 +73,18 @@ where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 
 -- name: export_outputs
 -- An output that fails its integrity check may be malformed, and parsing it could abort the whole
--- export, so its JSON column is null.
+-- export, so its JSON column is null. The last column is the profile version of a typed output.
 select case when is_intact then
 	:output_json
-	end, job_no, to_json(id), count(*) over ()
+	end, job_no, to_json(id), count(*) over (),
+	(select (select encode(profile_sha, 'hex') from job j where j.job_no = o.job_no)
+		from output t where t.job_no = o.job_no and is_typed(t.fields))
 from v_output o join v_output_integrity using (job_no)
 :selected_outputs
 order by ready_at, job_no;
+
+-- name: export_schema
+select body::json ->> 'output_schema' from profile where profile_sha = decode($1, 'hex');
 
 -- fragment: output_files
 -- The outputs to export as files, each as the JSON that tools/export/output_file.h describes. The
@@ -87,7 +92,7 @@ order by ready_at, job_no;
 -- (`pt`).
 select case when is_intact then json_build_object('id', id,
 	'first_key', delivery_key(source, id, 0), 'format', format, 'text', text,
-	'fields', fields, 'batch', batch,
+	'fields', fields, 'is_typed', fields::text = text, 'batch', batch,
 	'sources', (select json_agg(json_build_object('id', s ->> 'id', 'title', s ->> 'title'))
 		from job j, lateral (select message_of(payload) -> 'sources' offset 0) m (list),
 			json_array_elements(case json_typeof(list) when 'array' then list end) s
@@ -249,19 +254,22 @@ set local plan_cache_mode = force_custom_plan;
 
 -- name: export_download_columns
 -- A download's header must name every column, but outputs differ in their fields, their variables
--- and whether they are emailed. This returns one example of each kind, to build the header from.
+-- and whether they are emailed. This returns one example of each kind, to build the header from,
+-- and its schema if it is typed.
 select (select
 	:output_json
-	from v_output o where o.job_no = shapes.job_no)
-from (select distinct on (3, 4, 5, 6) job_no, ready_at,
+	from v_output o where o.job_no = shapes.job_no),
+	(select body::json ->> 'output_schema' from profile where profile_sha = typed_sha)
+from (select distinct on (3, 4, 5, 6, 7) job_no, ready_at,
 		(select json_object_agg(key, null)::text from json_object_keys(t.fields::json) key),
 		:variable_names
 		, profile_sha in (select profile_sha from profile where send is not null),
-		j.profile in (table v_backfill_profile)
+		j.profile in (table v_backfill_profile),
+		case when is_typed(t.fields) then profile_sha end as typed_sha
 	from matching_jobs($1) l join job j using (job_no) join release using (job_no)
 		join output t using (job_no)
 	where l.status = 'released' and not is_erased(j.salt)
-	order by 3, 4, 5, 6, ready_at, job_no
+	order by 3, 4, 5, 6, 7, ready_at, job_no
 	) shapes (job_no, first_at, field_names, variable_names)
 order by first_at, job_no;
 
@@ -290,7 +298,7 @@ order by batch, state, row_no
 -- name: export_download_missing_columns
 -- For the download of jobs without an output: dummy rows whose JSON keys become the column names.
 (select json_build_object('id', null, 'state', null, 'reason', null, 'variables', names::json,
-	'source', null, 'revision', null, 'batch', null)
+	'source', null, 'revision', null, 'batch', null), null
 from (select min(job_no) as job_no,
 		:variable_names
 		as names
@@ -298,9 +306,10 @@ from (select min(job_no) as job_no,
 	union all
 	select null, '{}') shapes
 order by job_no)
-union all (
+union all
+select *, null from (
 	:matching_invalid_rows
-	limit 1);
+	limit 1) skipped;
 
 -- name: export_download_missing
 -- The jobs that match filter $1 but have no output to export, followed by the invalid and filtered
@@ -321,7 +330,7 @@ union all (
 
 -- name: export_download_held_columns
 -- For the download of held outputs: dummy rows whose JSON keys become the column names.
-select json_build_object('id', null, 'text', null, 'fields', names::json)
+select json_build_object('id', null, 'text', null, 'fields', names::json), null
 from (select min(job_no) as job_no,
 		(select json_object_agg(key, null)::text from json_object_keys(t.fields::json) key)
 			as names

@@ -283,7 +283,7 @@ comparisons as (
 	where job_no = $1::bigint and (better is not null or chosen_by is not null)
 ),
 figures as (
-	select text, min(at) as at, origin, source, formula, derivation, supported
+	select text, min(flat_at) as at, origin, source, formula, derivation, supported
 	from draftmill.v_figure
 	where job_no = $1::bigint and case
 		when exists (
@@ -426,7 +426,8 @@ decisions as (
 		decision.login, decision.at, decision.due_at, state, reason, detail,
 		(select at from draftmill.revocation
 			where job_no = $1::bigint and n = decision.n) as revoked_at,
-		note, override::json, body as text, fields::json
+		note, override::json, fields::json,
+		(select body from draftmill.edited_text(decision)) as text
 	from draftmill.v_decision
 	join draftmill.decision using (job_no, n)
 	where job_no = $1::bigint

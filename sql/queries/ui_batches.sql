@@ -411,7 +411,7 @@ from (select place, source, name, n_jobs, n_not_passed, n_overruled, overruled_b
 	left join lateral (
 		select convert_from(substr(bytes, 1, t.at), 'UTF8') as before,
 			convert_from(substr(bytes, t.at + t.length + 1), 'UTF8') as after
-		from draft d, convert_to(body, 'UTF8') as bytes
+		from draft d, convert_to(flat_text(body, fields), 'UTF8') as bytes
 		where (d.job_no, d.draft_no) = (t.job_no, t.draft_no) and passage is not null
 		limit 1) around on true) x
 having count(*) > 0;

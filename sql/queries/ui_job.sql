@@ -33,7 +33,8 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 		and length(r #>> '{request,sources,0,text}') < 2000,
 	-- The figures, such as amounts, in the final text. A text that a reviewer edited is not a
 	-- draft, so its figures have a null draft_no.
-	'figures', (select json_agg(f order by at)
+	'figures', (select json_agg(to_jsonb(f) || jsonb_build_object('at', flat_at)
+			order by flat_at)
 		from v_figure f where job_no = $1 and case when r #>> '{status,verdict}' = 'edit'
 				and r -> 'decisions' <> '[]'
 			then draft_no is null

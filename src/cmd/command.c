@@ -225,7 +225,7 @@ void command_print_json(struct context *ctx, const struct arguments *args, struc
 	struct json *parsed;
 	struct err err;
 
-	if (json_read(answer, &parsed, &err) != JSON_OK)
+	if (json_read_stored(answer, &parsed, &err) != JSON_OK)
 		BUG("%s produced invalid JSON: %s", ctx->name, err.text);
 	command_print(ctx, args, context_keep(ctx, parsed), put_text);
 }

@@ -39,20 +39,12 @@ static bool is_container(const struct json *value)
 	return json_kind(value) == JSON_ARRAY || json_kind(value) == JSON_OBJECT;
 }
 
-static struct str printed(struct arena *a, const struct json *value)
-{
-	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
-
-	json_print(value, &text);
-	return arena_take(a, &text);
-}
-
 struct str mapper_content(struct mapper *m, const struct binding *b, const struct json *value)
 {
 	const struct job keeper = {.literal = m->input->literal, .n_literal = m->input->n_literal};
 
 	if (is_container(value))
-		return json_size(value) ? printed(m->a, value) : str_c(NULL);
+		return json_size(value) ? json_text(m->a, value) : str_c(NULL);
 	const struct str text = content_text(m->a, value);
 
 	return job_is_null(&keeper, b->name, text) ? str_c(NULL) : text_trim(text);
@@ -189,12 +181,26 @@ static void put_member(struct mapper *m, const struct binding *b)
 		json_put_pair(&m->job, b->name, text);
 }
 
+/* Passes on a list or an object, which a typed draft may be or have. */
+static bool put_container(struct mapper *m, const struct binding *b, const char *key)
+{
+	const struct json *value = find(m, b);
+
+	if (is_container(value))
+		json_put_raw(&m->job, key, json_text(m->a, value));
+	return is_container(value);
+}
+
 static void put_draft_field(struct mapper *m, const struct binding *b)
 {
+	const char *key = b->name.p + strlen(DRAFT_FIELD_PREFIX);
+
+	if (put_container(m, b, key))
+		return;
+
 	const struct str text = find_text(m, b, false);
 
-	json_put_pair(&m->job, str_sub(b->name, strlen(DRAFT_FIELD_PREFIX), b->name.n),
-		      text.p ? text : STR_OF(""));
+	json_put_str(&m->job, key, text.p ? text : STR_OF(""));
 }
 
 const struct json *mapper_list(struct mapper *m, const struct json *value)
@@ -254,7 +260,7 @@ static void put_members(struct mapper *m)
 			continue;
 		if (str_starts(b->name, DRAFT_FIELD_PREFIX))
 			has_draft_fields = true;
-		else
+		else if (!str_is(b->name, "draft") || !put_container(m, b, "draft"))
 			put_member(m, b);
 	}
 	if (has_draft_fields) {
@@ -515,7 +521,7 @@ static void put_sorted(struct arena *a, struct json_out *o, const char *key,
 	const char **item = arena_array(a, const char *, n);
 
 	for (size_t i = 0; i < n; i++)
-		item[i] = printed(a, json_item(list, i)).p;
+		item[i] = json_text(a, json_item(list, i)).p;
 	qsort(item, n, sizeof(*item), in_natural_order);
 	json_open(o, key, '[');
 	for (size_t i = 0; i < n; i++)

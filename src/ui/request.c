@@ -83,7 +83,7 @@ const struct json *request_parse(struct ui_request *req, struct str text)
 
 	if (!text.p)
 		return NULL;
-	if (json_read(text, &document->root, &err) != JSON_OK) {
+	if (json_read_stored(text, &document->root, &err) != JSON_OK) {
 		request_fail(req, &err);
 		return NULL;
 	}

@@ -295,6 +295,15 @@ def check_requests(trail, job, errors):
         )
 
 
+TYPED = "{}"  # the column `fields` of a typed text
+
+
+def without_nulls(value):
+    if isinstance(value, dict):
+        return {key: without_nulls(one) for key, one in value.items() if one is not None}
+    return list(map(without_nulls, value)) if isinstance(value, list) else value
+
+
 def check_output(trail, job, errors):
     """Checks that exactly the passed and approved jobs have an output, and that it has
     their text."""
@@ -322,6 +331,13 @@ def check_output(trail, job, errors):
         )
     source = decision if end.get("reason") == "edit" else trail.drafts[job_no][outcome["draft_no"]]
     templates = json.loads(trail.profiles[job["profile_sha"]]["body"]).get("template", {})
+    if source["fields"] == TYPED:
+        # An edit is stored as it was sent, and may have nulls that the worker has dropped.
+        errors.expect(
+            bool(templates) or without_nulls(parts_of(output)) == without_nulls(parts_of(source)),
+            f"{job_no}: the value of the output",
+        )
+        return
     rendered = parts_of(output) or {"text": output["body"]}
     for name, text in (parts_of(source) or {"text": source["body"]}).items():
         errors.expect(
@@ -446,7 +462,9 @@ def headers_of(record):
 
 
 def parts_of(draft):
-    """Returns a draft's fields by name, or None if it has none."""
+    """Returns a draft's fields by name, or None if it has none. A typed one gives its value."""
+    if draft["fields"] == TYPED:
+        return json.loads(draft["body"])
     spans = json.loads(draft["fields"]) if draft["fields"] else {}
     return {
         name: draft["body"].encode()[at : at + n].decode() for name, (at, n) in spans.items()
@@ -588,8 +606,32 @@ def apply_edits(texts, edits):
     return {name: text.decode() for name, text in texts.items()}
 
 
+def apply_typed_edits(value, edits, path=""):
+    """The same for a typed draft, whose keys must be plain words."""
+    own = [edit for edit in edits if edit["field"] == path]
+    if own and own[0].get("is_json"):
+        assert json.loads(own[0]["old"]) == value
+        return json.loads(own[0]["new"])
+    if own:
+        return apply_edits({path: value}, own)[path]
+    if isinstance(value, list):
+        return [apply_typed_edits(one, edits, f"{path}[{i}]") for i, one in enumerate(value)]
+    if isinstance(value, dict):
+        return {
+            key: apply_typed_edits(one, edits, f"{path}.{key}" if path else key)
+            for key, one in value.items()
+        }
+    return value
+
+
 def check_early(drafts, event, what, errors):
     if "content_omitted" in event:
+        return
+    if drafts[0]["fields"] == TYPED:
+        shown = event.get("draft_fields")
+        if event["kind"] == "edits":
+            shown = apply_typed_edits(parts_of(drafts[event["from"]]), event["edits"])
+        errors.expect(shown == parts_of(drafts[event["draft_no"]]), f"{what}: another draft")
         return
     texts = [parts_of(draft) or {None: draft["body"]} for draft in drafts]
     if event["kind"] == "draft":

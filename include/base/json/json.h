@@ -42,6 +42,8 @@ enum json_kind {
 enum json_error json_read(struct str text, struct json **out, struct err *err) MUST_CHECK;
 /* The same for a stored column. Returns NULL if that is absent or invalid. */
 struct json *json_or_null(struct str text);
+/* For our own JSON that may hold a typed text, whose numbers can be too large for json_read(). */
+enum json_error json_read_stored(struct str text, struct json **out, struct err *err) MUST_CHECK;
 
 /* The next four functions are for untrusted input, and limit the number of values, including
  * arrays and objects. Without the limit, a megabyte of "{}," would stall all other jobs. */
@@ -94,6 +96,8 @@ bool json_get_bool(const struct json *object, const char *key, bool *out);
 
 /* Keeps the order of members, and prints doubles as they were written. */
 void json_print(const struct json *, struct buf *out);
+/* The same as a string in @a. */
+struct str json_text(struct arena *a, const struct json *);
 /* Prints the form that we hash: keys are sorted by bytes. ST_INVALID: the value has a double. */
 enum status json_canonical(const struct json *, struct buf *out) MUST_CHECK;
 /* Prints a form for comparison: the output for two values is identical if and only if they are

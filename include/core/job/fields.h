@@ -37,6 +37,15 @@ static inline const struct json_node *fields_root(const struct field *field, int
 	return n_field ? field->node : NULL;
 }
 
+/* Where a span of a flat text is, in the terms that users see. */
+struct value_place {
+	struct str field; /* the path of the value; absent if the text is not typed */
+	struct span span; /* within that value; empty for a list or an object */
+};
+
+/* @root may be NULL, and @span may begin at -1. The span is then returned as it is. */
+struct value_place fields_place(const struct json_node *root, struct span span);
+
 /* Returns what is stored and published as the text: the JSON if it is typed. */
 struct str answer_body(const struct answer *);
 

@@ -21,10 +21,15 @@
 
 enum { GIVEN_ISSUES_MAX = 20 }; /* from the sender; each later round adds one */
 
-/* Parses the members `draft` and SUBMITTED_DRAFT_MEMBER, which may be NULL, into @a. Checks that
+/* Parses the members `draft` and SUBMITTED_DRAFT_MEMBER of a message's @body into @a. Checks that
  * the issues have a draft to refer to, so parse them first. Errors are as for job_read(). */
-enum dead_reason given_read(struct arena *a, const struct node *draft, const struct node *submitted,
-			    struct job *, struct err *err) MUST_CHECK;
+enum dead_reason given_read(struct arena *a, const struct json *body, struct job *,
+			    struct err *err) MUST_CHECK;
+
+/* Reads the draft as the profile needs it. For a typed one, it becomes one part, the JSON. Errors
+ * are as for job_bind(). */
+enum dead_reason given_select(struct arena *a, struct job *, const struct profile *,
+			      struct err *err) MUST_CHECK;
 
 /* Checks that the draft has the profile's fields and no defect (job/output.h), and that each open
  * issue quotes it correctly. Errors are as for job_bind(). */
@@ -37,7 +42,9 @@ bool given_has_draft(const struct job *);
 struct answer given_draft(struct arena *a, const struct job *, const struct profile *);
 
 /* Writes the open issues with their spans in @draft to @out, and returns their number. @out must
- * have space for all of the job's issues. They borrow from the job and from @a. */
-int given_issues(struct arena *a, const struct job *, struct str draft, struct issue *out);
+ * have space for all of the job's issues. They borrow from the job and from @a. @root is NULL
+ * unless the draft is typed. */
+int given_issues(struct arena *a, const struct job *, struct str draft,
+		 const struct json_node *root, struct issue *out);
 
 #endif

@@ -32,6 +32,7 @@ struct kept;	     /* job/kept.h */
 
 struct given_issue {
 	struct str snippet, suggestion; /* an empty snippet means the whole draft */
+	struct str field;		/* or the whole value at this path of a typed draft */
 };
 
 struct job {
@@ -76,7 +77,8 @@ struct job {
 
 	/* A draft supplied with the job, and the issues to fix in it; see job/given.h. */
 	const struct variable *draft;
-	int n_draft_part; /* 0: the generator writes the draft */
+	int n_draft_part;		       /* 0: the generator writes the draft */
+	struct str draft_json, submitted_json; /* those members, for given_select() */
 	const struct given_issue *issue;
 	int n_issue;
 	/* The parts of the draft that the message had. A later round has another `draft`. */

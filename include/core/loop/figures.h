@@ -64,8 +64,9 @@ void figure_put(struct json_out *, const struct draft_figure *, struct str text)
 
 /* Returns the figures of @text as a JSON array in @a, or an absent string if there are none. An
  * item has the members of figure_put(), and perhaps `failed`, `proposed`, `draft_text` and
- * `confirmed`. */
-struct str figures_json(struct arena *a, const struct draft_figures *, struct str text);
+ * `confirmed`. If the text is typed, and so has a @root, it also has `field` and `field_at`. */
+struct str figures_json(struct arena *a, const struct draft_figures *, struct str text,
+			const struct json_node *root);
 
 /* Writes the member `calculations`, an array of {figure, formula, age}, if they were required. A
  * stored draft has it in the result of its `grounding` check. */

@@ -4,6 +4,9 @@
  * A row is a JSON object, usually with an "id". In CSV each of its members is a column, and so is
  * each member of its objects "fields" and "variables". A row with fields has no "text" cell.
  *
+ * The columns of a typed output follow from its schema. A nested object has a column for each
+ * member, such as size.width. If the schema allows more than they can hold, "text" has the JSON.
+ *
  * Rows are spooled to an unnamed temporary file, because the header depends on all of them.
  */
 #ifndef TOOLS_EXPORT_EXPORT_H
@@ -22,6 +25,8 @@ void export_free(struct export *); /* NULL is fine */
 
 /* Copies the row. Errors are deferred to export_write(). */
 void export_add(struct export *, struct str json);
+/* The same for an output, which is typed unless the JSON of its @schema is absent. */
+void export_add_output(struct export *, struct str json, struct str schema);
 int64_t export_count(const struct export *);
 
 /* Writes all rows so far, and flushes. ST_DOWN: the output is not complete. */

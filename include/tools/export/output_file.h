@@ -1,9 +1,10 @@
 /*
- * tools/export/output_file.h - one output as a file: plain text, Markdown, or a self-contained HTML
- * page.
+ * tools/export/output_file.h - one output as a file: plain text, Markdown, JSON if it is typed, or
+ * a self-contained HTML page.
  *
- * The output is a JSON object with id, first_key, format, language, text, fields and sources, as
- * the query export_files returns it. The file ends with a list of the sources that the text cites.
+ * The output is a JSON object with id, first_key, format, language, text, fields, is_typed and
+ * sources, as the query export_files returns it. Unless it is JSON, the file ends with a list of
+ * the sources that the text cites.
  */
 #ifndef TOOLS_EXPORT_OUTPUT_FILE_H
 #define TOOLS_EXPORT_OUTPUT_FILE_H

@@ -20,7 +20,8 @@ begin
 		select from critique join issues_of(number) using (step_no)
 		where job_no = number and draft_no > best.draft_no and verdict is not null
 			and shown -> 'is_cleared' = 'false' and severity >= threshold
-			and strpos(best.body, coalesce(shown ->> 'snippet', '')) > 0);
+			and strpos(flat_text(best.body, best.fields),
+				coalesce(shown ->> 'snippet', '')) > 0);
 end $$;
 
 -- Whether an unchanged row that is submitted to @new_batch retries its pending job, @number.

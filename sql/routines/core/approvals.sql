@@ -22,6 +22,16 @@ select job_no, k.* from job, json_to_record(kept::json) as k (cause text, actor 
 	sent_by text, has_private boolean, fixed_text_reruns bigint[])
 where kept is not null and round = 0;
 
+-- The text of the decision @d, which is null unless it is an edit. A typed edit is stored as it was
+-- sent, so once it has taken effect, this returns the output's JSON, which the worker has arranged.
+create or replace function edited_text(d decision) returns table (body text)
+language sql stable as $$
+	select coalesce(case when draftmill.is_typed(d.fields) then (
+		select t.body from draftmill.output t
+		where t.job_no = d.job_no and draftmill.is_typed(t.fields) and d.n = (
+			select n from draftmill.review_end where job_no = d.job_no)) end, d.body)
+$$;
+
 -- Returns the final text of job @number: a reviewer's edit, or else the final draft. So that no
 -- work is lost, an edit counts even if the job was replaced, was canceled or expired before the
 -- edit took effect. Returns no row for an unfinished or failed job.
@@ -32,7 +42,7 @@ language sql stable as $$
 		d, o, p.decided
 	from draftmill.outcome o left join draftmill.draft d using (job_no, draft_no)
 	left join lateral (
-		select p.body, p.fields, p as decided
+		select (select body from draftmill.edited_text(p)), p.fields, p as decided
 		from draftmill.decision p left join draftmill.revocation r using (job_no, n)
 		where job_no = number and (r.reason is null
 			or r.reason in ('superseded', 'canceled', 'expired'))
@@ -142,5 +152,6 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine final_text to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine edited_text, final_text
+	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_kept, v_approval to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -318,10 +318,24 @@ end $$;
 -- ---- for workers ----
 
 -- Applies a decision message from Kafka. @m conforms to config/schema/decision.schema.json.
+-- Only the job says how its `fields` must be read, so the worker adds both readings:
+--   typed_fields  their JSON as a string, because jsonb would reorder it
+--   fields_error  {reason, detail} if they are not a string for each field
 create or replace function decide_message(m jsonb) returns v_decision language plpgsql as $$
 declare
 	id constant uuid := m ->> 'decision_id';
 begin
+	if m ? 'typed_fields' and (select p.body::json -> 'output_schema' is not null
+			from draftmill.job join draftmill.profile p using (profile_sha)
+			where job_no = (m ->> 'job_no')::bigint)
+	then
+		if m ->> 'verdict' = 'edit' and not m ? 'text' then
+			m := m - 'fields' || jsonb_build_object('text', m -> 'typed_fields');
+		end if;
+	elsif m ? 'fields_error' then
+		return draftmill.refusal_result(id, (m ->> 'job_no')::bigint,
+			m #>> '{fields_error,reason}', m #>> '{fields_error,detail}');
+	end if;
 	if m ->> 'verdict' = 'undo' then
 		return draftmill.undo(id, m ->> 'reviewer');
 	end if;

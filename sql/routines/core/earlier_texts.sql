@@ -201,7 +201,8 @@ returns table (from_no bigint, rank bigint, is_cleared boolean, shown jsonb)
 language plpgsql stable security definer rows 5 set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 declare
-	final_body constant text := (select (final_draft).body from final_text(number));
+	final_body constant text := (select flat_text((final_draft).body, (final_draft).fields)
+		from final_text(number));
 	threshold constant int := serious_severity(number);
 begin
 	return query
@@ -292,6 +293,7 @@ end $$;
 -- ---- what a job inherits, for its `opened` event ----
 
 -- Converts an issue from standing_issues() to the form of config/schema/review-opened.schema.json.
+-- The worker replaces `at` with the path of a typed draft's value.
 create or replace function event_issue(shown jsonb) returns jsonb language sql stable
 return jsonb_build_object(
 	'category', shown -> 'category',
@@ -300,6 +302,7 @@ return jsonb_build_object(
 	'suggestion', shown -> 'suggestion',
 	'source', shown -> 'source',
 	'invalid_citation', shown -> 'invalid_citation',
+	'at', shown -> 'at',
 	'anchored', (shown ->> 'at')::int >= 0 or shown @> '{"is_ambiguous": true}',
 	'objections', shown -> 'objections');
 
@@ -380,7 +383,7 @@ language sql stable as $$
 	where standing_step_no in (select step_no from draftmill.critique
 			where job_no = earlier.job_no and draft_no = earlier.draft_no)
 		and step_no < later.step_no and shown -> 'is_cleared' = 'false'
-		and (strpos(later.body, shown ->> 'snippet') = 0
+		and (strpos(draftmill.flat_text(later.body, later.fields), shown ->> 'snippet') = 0
 			or shown -> 'is_disputed' = 'false'
 				and severity >= draftmill.serious_severity(earlier.job_no))
 	union all
@@ -452,7 +455,8 @@ language sql stable as $$
 		select line, int8range(at - start, at - start + length) as place
 		from (select line, sum(octet_length(line) + 1) over (order by n)
 				- octet_length(line) - 1 as start
-			from string_to_table((final_draft).body, E'\n')
+			from string_to_table(draftmill.flat_text((final_draft).body,
+					(final_draft).fields), E'\n')
 				with ordinality as l (line, n)) lines
 		where start <= at and length > 0 and snippet <> ''
 		order by start desc limit 1) found on true

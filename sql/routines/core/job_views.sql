@@ -114,14 +114,16 @@ end $$;
 
 -- One row for each figure, such as an amount or a date, in a draft or in a reviewer's final edit.
 --   draft_no               Null for a reviewer's edit.
---   at, length             The figure's position in bytes.
+--   at, length             The figure's position in bytes. In a typed text, that is within the
+--                          value `field`, and `flat_at` is where it is in the flat text.
 --   source                 Where in the job's data the figure was copied from.
 --   figure                 A serial number for each distinct figure that was not copied.
 --   formula                How the figure was computed, if it was.
 --   derivation, supported  The critic's explanation of the figure, and whether it accepts it.
 --   origin                 See config/manual/database.md. Keep in sync with figure_origin() in C.
 create or replace view v_figure as
-select d.job_no, d.draft_no, f.at, f.length, f.text, f.source, f.figure, a.derivation, a.supported,
+select d.job_no, d.draft_no, coalesce(f.field_at, f.at) as at, f.length, f.text, f.source, f.figure,
+	a.derivation, a.supported,
 	case when f.failed or (d.draft_no is not null and f.source is null and f.figure is null)
 			then 'failed'
 		when f.source <> 'reviewer' then 'copied'
@@ -132,12 +134,12 @@ select d.job_no, d.draft_no, f.at, f.length, f.text, f.source, f.figure, a.deriv
 		when a.supported then 'accepted'
 		when d.draft_no is null and coalesce(f.draft_text, kept.text) is null then 'added'
 		else 'unverified' end as origin,
-	f.formula
+	f.formula, f.field, f.at as flat_at
 from (select job_no, draft_no, figures, origin from draft
 	union all select job_no, null, figures, null from output) d
 cross join json_to_recordset(d.figures::json) as f (text text, at int, length int, source text,
 	figure int, formula text, failed boolean, proposed boolean, draft_text text,
-	confirmed boolean)
+	confirmed boolean, field text, field_at int)
 -- If a text was edited by a reviewer or reused from an earlier revision, the critic may have read
 -- only the original draft. Find the same figure there, to get the critic's verdict on it.
 left join lateral (
@@ -163,8 +165,8 @@ left join lateral (
 -- results are comparable. issue_names lists the profile's check names and issue categories.
 create or replace view v_profile as
 select profile_sha, name, body::json ->> 'mode' as mode,
-	sha256(convert_to(concat(body::json ->> 'checks', body::json ->> 'fields'), 'UTF8'))
-		as checks_sha,
+	sha256(convert_to(concat(body::json ->> 'checks', body::json ->> 'fields',
+		body::json ->> 'output_schema'), 'UTF8')) as checks_sha,
 	(body::json ->> 'severity_threshold')::int as severity_threshold,
 	array(select json_array_elements_text(body::json -> 'categories')
 		union select json_array_elements(body::json -> 'checks') ->> 'name'
@@ -241,22 +243,28 @@ returns table (job_no bigint, draft_no smallint, source text, name text, generic
 					where job_no = i.job_no and step_no = disputed.step_no)))
 $$;
 
+-- The JSON of a draft of job @number, or null if it is not typed.
+create or replace function typed_draft(number bigint, draft_number int) returns text
+language sql stable security definer set search_path = draftmill, pg_temp
+return (select body from draft
+	where job_no = number and draft_no = draft_number and is_typed(fields));
+
 -- The members of an issue that v_trail shows.
 create or replace function trail_issue(shown jsonb) returns jsonb language sql stable
 return (select jsonb_object_agg(key, value) from jsonb_each(shown)
-	where key in ('category', 'severity', 'snippet', 'suggestion', 'tool')
+	where key in ('category', 'severity', 'snippet', 'suggestion', 'tool', 'field')
 		or key in ('objections', 'is_cleared') and shown -> 'objections' <> '[]');
 
 -- The open issues with which job @number went to review, as its review page lists them.
 create or replace function escalated_issues(number bigint)
 returns table (is_inherited boolean, rank bigint, issue jsonb)
 language sql stable security definer rows 2 set search_path = draftmill, pg_temp as $$
-	select from_no <> number, rank, trail_issue(shown || jsonb_build_object(
+	select from_no <> number, rank, trail_issue(placed_in_value(shown || jsonb_build_object(
 		'is_cleared', false,
 		'objections', array(
 			select placed || jsonb_build_object('draft_no', draft_no)
-			from jsonb_array_elements(shown -> 'objections') as placed)))
-	from (select job_no, draft_no from outcome
+			from jsonb_array_elements(shown -> 'objections') as placed)), typed_body))
+	from (select job_no, draft_no, typed_draft(job_no, draft_no) as typed_body from outcome
 		where job_no = number and outcome = 'escalated' offset 0) escalation
 	cross join standing_issues(job_no)
 	where not is_cleared
@@ -279,7 +287,8 @@ language sql stable security definer rows 2 set search_path = draftmill, pg_temp
 	left join outcome o on o.job_no = number
 	left join lateral (
 		select score, verdict, to_jsonb(array(
-			select trail_issue(shown)
+			select trail_issue(placed_in_value(shown,
+				case when is_typed(d.fields) then d.body end))
 			from raised where standing_step_no = critique.step_no
 			order by severity desc, raised.step_no, n)) as issues
 		from critique
@@ -295,11 +304,14 @@ select j.job_no, j.source, j.id, j.revision, j.batch, d.draft_no + 1 as draft, d
 		where d.is_final and is_inherited and issue -> 'tool' is null
 			and issue -> 'severity' <> 'null')) as issues,
 	d.is_final, d.stop_reason,
-	(select jsonb_agg(shown order by objection) from objections_of(j.job_no) o
+	(select jsonb_agg(placed_in_value(shown, typed_draft(j.job_no, d.draft_no))
+			order by objection)
+		from objections_of(j.job_no) o
 		where o.draft_no = d.draft_no and kind = 'question') as questions,
 	(select jsonb_agg(placed order by placed -> 'objection') from (
-			select shown || open_place from objections_of(j.job_no)
-			where open_place is not null
+			select placed_in_value(shown || open_place,
+				typed_draft(j.job_no, d.draft_no))
+			from objections_of(j.job_no) where open_place is not null
 			union all
 			select jsonb_array_elements(issue -> 'objections')
 			from escalated_issues(j.job_no) where is_inherited
@@ -323,7 +335,8 @@ comment on column v_trail.draft is 'The number in `draftmill show` and the web U
 comment on column v_trail.origin is
 	'generated, supplied, standard, kept, repaired, regenerated or refined.';
 comment on column v_trail.text is 'The draft, without the profile''s template. '
-	'A blank line separates its fields. Null once it is erased or pruned.';
+	'A blank line separates its fields, and a typed draft is JSON. '
+	'Null once it is erased or pruned.';
 comment on column v_trail.failed_checks is
 	'The names of the failed checks, hard or soft. Null if they were erased or pruned.';
 comment on column v_trail.score is
@@ -332,6 +345,7 @@ comment on column v_trail.verdict is 'pass or fail, from this job''s last valid 
 	'draft, or null. To pass, a draft also needs pass_score and no open serious issue.';
 comment on column v_trail.issues is 'The critic''s issues, most severe first, each with '
 	'category, severity, snippet and suggestion. Erasure leaves only the severity. '
+	'In a typed draft, field is the path of the value. '
 	'One that was disputed, or comes with a ruling, also has objections and is_cleared. '
 	'Null without a verdict, unless the draft went to review with the open issues of an '
 	'earlier round or revision. For the findings of tools, see open_issues.';
@@ -356,5 +370,5 @@ grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_figure, v_job, v_job_label, v_trail
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine drafts_of, escalated_issues, lacks_fixed_subject
+grant execute on routine drafts_of, typed_draft, escalated_issues, lacks_fixed_subject
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -571,7 +571,7 @@ create or replace function issue_example(of_source text, of_name text, recent_jo
 returns table (job_no bigint, draft_no smallint, at int, length int, passage text, note text)
 language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	select i.job_no, i.draft_no, i.at, i.length,
-		(select convert_from(substr(convert_to(body, 'UTF8'), i.at + 1,
+		(select convert_from(substr(convert_to(flat_text(body, fields), 'UTF8'), i.at + 1,
 				nullif(i.length, 0)), 'UTF8')
 			from draft d where d.job_no = number and d.draft_no = i.draft_no),
 		note

@@ -103,7 +103,8 @@ select j.job_no, visible.* from job j, lateral (
 
 create or replace view draftmill_reviewer.v_figure as
 select j.job_no, visible.* from job j, lateral (
-	select draft_no, at, length, text, source, figure, derivation, supported, origin, formula
+	select draft_no, at, length, text, source, figure, derivation, supported, origin, formula,
+		field, flat_at
 	from v_figure where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 
 create or replace view draftmill_reviewer.v_score as

@@ -54,6 +54,11 @@ enum json_error json_read(struct str text, struct json **out, struct err *err)
 	return read_upto(text, INT32_MAX, false, out, NULL, err);
 }
 
+enum json_error json_read_stored(struct str text, struct json **out, struct err *err)
+{
+	return read_upto(text, INT32_MAX, true, out, NULL, err);
+}
+
 struct json *json_or_null(struct str text)
 {
 	struct json *doc;

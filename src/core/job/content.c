@@ -237,11 +237,33 @@ static void digest_titles(struct digest *digest, struct arena *a, const struct j
 	}
 }
 
+static struct str normal_json(struct arena *a, const struct json *value)
+{
+	struct buf json = BUF(2 * MESSAGE_BYTES_MAX);
+
+	json_normal(value, &json);
+	return arena_take(a, &json);
+}
+
+/* Whether @draft is a value that only a typed profile accepts. */
+static bool is_typed_draft(const struct json *draft)
+{
+	const struct json *part;
+	struct str name;
+
+	for (size_t i = 0; json_kind(draft) == JSON_OBJECT && json_member(draft, i, &name, &part);
+	     i++)
+		if (json_kind(part) != JSON_STRING)
+			return true;
+	return json_kind(draft) != JSON_OBJECT && json_kind(draft) != JSON_STRING;
+}
+
 /* Adds nothing for a job without a draft. A null field separates the draft from the variables. */
 static void digest_given(struct digest *digest, struct arena *a, const struct json *body)
 {
 	const struct json *draft = json_get(body, "draft"), *part;
-	const struct str text = normal_text(a, draft);
+	const bool is_typed = message_has(body, "draft") && is_typed_draft(draft);
+	const struct str text = is_typed ? normal_json(a, draft) : normal_text(a, draft);
 	bool has_text = text.p;
 	struct str name;
 
@@ -253,7 +275,8 @@ static void digest_given(struct digest *digest, struct arena *a, const struct js
 	digest_bytes(digest, str_c(NULL));
 	digest_list(digest, json_get(body, "issues"));
 	digest_bytes(digest, text);
-	digest_variables(digest, a, draft);
+	if (!is_typed)
+		digest_variables(digest, a, draft);
 }
 
 static void hash_body(struct arena *a, const struct json *body, bool has_titles,

@@ -5,6 +5,8 @@
 
 #include "core/check/schema.h"
 
+#include <sys/param.h>
+
 struct str answer_body(const struct answer *answer)
 {
 	const struct json_node *root = fields_root(answer->field, answer->n_field);
@@ -25,6 +27,18 @@ struct str answer_with_keys(struct arena *a, const struct answer *answer)
 		buf_str(&all, node->key);
 	}
 	return arena_take(a, &all);
+}
+
+struct value_place fields_place(const struct json_node *root, struct span span)
+{
+	if (!root || span.at < 0)
+		return (struct value_place){.span = span};
+
+	const struct json_node *node = json_node_at(root, span.at);
+	const int64_t n = (int64_t)node->text.n, at = MIN(span.at - node->span.at, n);
+
+	return (struct value_place){node->path.n ? node->path : STR_OF(""),
+				    {at, MIN(span.n, n - at)}};
 }
 
 struct str field_text(const struct field *f, struct str whole)

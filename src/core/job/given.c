@@ -4,9 +4,11 @@
  */
 #include "core/job/given.h"
 
+#include "core/check/schema.h"
 #include "core/job/content.h"
 #include "core/job/kept.h"
 #include "core/job/standard.h"
+#include "given_typed.h"
 
 static void add_part(struct arena *a, struct str name, struct str text, struct variable *part,
 		     struct job *job)
@@ -19,38 +21,52 @@ static void add_part(struct arena *a, struct str name, struct str text, struct v
 			(struct variable){.name = arena_str(a, name), .value = arena_str(a, value)};
 }
 
-static void read_draft(struct arena *a, const struct node *draft, struct job *job)
+/* Until the profile is known, a value that is no string counts as its JSON. */
+static struct str part_text(struct arena *a, const struct json *value)
 {
-	struct variable *part = arena_array(a, struct variable, draft->n_child + 1);
-
-	job->draft = part;
-	if (draft->kind == NODE_STRING)
-		add_part(a, STR_OF("text"), draft->text, part, job);
-	for (const struct node *field = draft->child; field; field = field->next)
-		add_part(a, field->key, field->text, part, job);
+	return json_kind(value) == JSON_STRING ? arena_str(a, json_str(value))
+					       : json_text(a, value);
 }
 
-static struct texts texts_of(struct arena *a, const struct node *draft)
+static void read_draft(struct arena *a, const struct json *draft, struct job *job)
 {
-	struct str *text = arena_array(a, struct str, draft->n_child + 1);
+	struct variable *part = arena_array(a, struct variable, json_size(draft) + 1);
+	const struct json *value;
+	struct str key;
+
+	job->draft = part;
+	job->draft_json = json_text(a, draft);
+	if (json_kind(draft) != JSON_OBJECT)
+		add_part(a, STR_OF("text"), part_text(a, draft), part, job);
+	for (size_t i = 0; json_kind(draft) == JSON_OBJECT && json_member(draft, i, &key, &value);
+	     i++)
+		add_part(a, key, part_text(a, value), part, job);
+}
+
+static struct texts texts_of(struct arena *a, const struct json *draft)
+{
+	struct str *text = arena_array(a, struct str, json_size(draft) + 1), key;
+	const struct json *value;
 	int n = 0;
 
-	if (draft->kind == NODE_STRING)
-		text[n++] = arena_str(a, draft->text);
-	for (const struct node *field = draft->child; field; field = field->next)
-		text[n++] = arena_str(a, field->text);
+	if (json_kind(draft) != JSON_OBJECT)
+		text[n++] = part_text(a, draft);
+	while (json_kind(draft) == JSON_OBJECT && json_member(draft, (size_t)n, &key, &value))
+		text[n++] = part_text(a, value);
 	return (struct texts){text, n};
 }
 
-enum dead_reason given_read(struct arena *a, const struct node *draft, const struct node *submitted,
-			    struct job *job, struct err *err)
+enum dead_reason given_read(struct arena *a, const struct json *body, struct job *job,
+			    struct err *err)
 {
-	if (draft)
-		read_draft(a, draft, job);
-	if (!job->round)
-		submitted = draft;
-	if (submitted)
-		job->submitted_draft = texts_of(a, submitted);
+	const char *submitted = job->round ? SUBMITTED_DRAFT_MEMBER : "draft";
+
+	if (message_has(body, "draft"))
+		read_draft(a, json_get(body, "draft"), job);
+	if (message_has(body, submitted)) {
+		job->submitted_json = json_text(a, json_get(body, submitted));
+		job->submitted_draft = texts_of(a, json_get(body, submitted));
+	}
 	if (job->round) /* a reviewer may request changes even if there is no draft */
 		return DEAD_NONE;
 	if (job->n_issue > GIVEN_ISSUES_MAX)
@@ -63,6 +79,54 @@ enum dead_reason given_read(struct arena *a, const struct node *draft, const str
 		err_set_code(err, "no_value");
 		return DEAD_missing_field;
 	}
+	return DEAD_NONE;
+}
+
+static enum dead_reason check_strings(struct str member, struct err *err)
+{
+	struct json *draft = NULL;
+	enum dead_reason reason = DEAD_NONE;
+	const struct json *value;
+	struct str key;
+
+	if (!member.p || str_starts(member, "\"") ||
+	    json_read_exact(member, &draft, err) != JSON_OK)
+		return DEAD_NONE;
+	if (json_kind(draft) != JSON_OBJECT)
+		reason = ERR_IN(err, DEAD_wrong_type, "draft",
+				"must be a string, or a map with a string for each field");
+	for (size_t i = 0; reason == DEAD_NONE && json_member(draft, i, &key, &value); i++)
+		if (json_kind(value) != JSON_STRING)
+			reason = ERR_SET(err, DEAD_wrong_type, "draft.%.*s: must be a string",
+					 STR_ARG(key));
+	json_free(draft);
+	return reason;
+}
+
+enum dead_reason given_select(struct arena *a, struct job *job, const struct profile *profile,
+			      struct err *err)
+{
+	if (!profile->schema)
+		return check_strings(job->draft_json, err);
+
+	struct variable *part = arena_alloc(a, sizeof(*part));
+	struct str *flat = arena_alloc(a, sizeof(*flat)), json;
+
+	if (job->submitted_json.p &&
+	    given_typed_json(a, profile->schema, job->submitted_json, &json, err)) {
+		*flat = answer_of_json(a, NULL, json).text;
+		job->submitted_draft = (struct texts){flat, 1};
+	}
+	if (!job->n_draft_part || job->round) /* round.c has written the JSON as a string */
+		return DEAD_NONE;
+	if (!given_typed_json(a, profile->schema, job->draft_json, &json, err)) {
+		err_at(err, "must be JSON, because the profile has an output_schema: ");
+		err_in(err, "draft");
+		return DEAD_wrong_type;
+	}
+	*part = (struct variable){.name = STR("text"), .value = json};
+	job->draft = part;
+	job->n_draft_part = 1;
 	return DEAD_NONE;
 }
 
@@ -94,6 +158,14 @@ static enum dead_reason check_parts(const struct job *job, const struct profile 
 	return DEAD_NONE;
 }
 
+static bool is_path_of(struct arena *a, const struct profile *profile, struct str field)
+{
+	struct json_path path;
+
+	return profile->schema && json_path_read(a, field, &path) &&
+	       schema_at(profile->schema, path);
+}
+
 enum dead_reason given_bind(const struct job *job, const struct profile *profile, struct err *err)
 {
 	if (!job->n_draft_part)
@@ -106,7 +178,8 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 	struct issue *issue = arena_array(a, struct issue, job->n_issue);
 	const struct answer draft = given_draft(a, job, profile);
 	const struct draft_defect defect = output_find_defect(a, profile, job, &draft);
-	const int n = given_issues(a, job, draft.text, issue);
+	const int n =
+		given_issues(a, job, draft.text, fields_root(draft.field, draft.n_field), issue);
 
 	if (defect.field.p)
 		reason =
@@ -114,7 +187,12 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 				profile->n_field ? "." : "", profile->n_field ? defect.field.p : "",
 				catalog_text(a, LANG_EN, defect.message).p);
 	for (int i = 0; i < n && reason == DEAD_NONE; i++)
-		if (issue_is_unanchored(&issue[i]))
+		if (issue[i].field.p && !is_path_of(a, profile, issue[i].field))
+			reason = ERR_SET(err, DEAD_unknown_field,
+					 "issues[%d].field: is no path in the profile's "
+					 "output_schema; correct it, or remove it",
+					 i);
+		else if (issue_is_unanchored(&issue[i]))
 			reason = ERR_SET(err, DEAD_out_of_range,
 					 "issues[%d].snippet: %s, or omit the snippet", i,
 					 issue[i].is_ambiguous
@@ -146,16 +224,20 @@ struct answer given_draft(struct arena *a, const struct job *job, const struct p
 	return joined;
 }
 
-int given_issues(struct arena *a, const struct job *job, struct str draft, struct issue *out)
+int given_issues(struct arena *a, const struct job *job, struct str draft,
+		 const struct json_node *root, struct issue *out)
 {
 	int n = 0;
 
 	for (int i = 0; i < job->n_issue; i++)
 		if (!job->round || i == job->n_issue - 1)
 			out[n++] = (struct issue){.category = STR_OF("request"),
+						  .field = job->issue[i].field,
 						  .snippet = job->issue[i].snippet,
 						  .suggestion = job->issue[i].suggestion,
 						  .severity = ISSUE_SEVERITY_MAX};
 	anchor_issues(a, draft, out, n);
+	for (int i = 0; i < n; i++)
+		anchor_issue_in_field(a, draft, root, &out[i]);
 	return n;
 }

@@ -210,6 +210,10 @@ static enum dead_reason bind_values(struct arena *a, struct job *job, const stru
 enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile *profile,
 			  struct err *err)
 {
+	const enum dead_reason draft_error = given_select(a, job, profile, err);
+
+	if (draft_error != DEAD_NONE)
+		return draft_error;
 	if (!begin_binding(a, job, profile, err))
 		return DEAD_limits_loosened;
 	if (job->spec.locale.p && str_eq(job->spec.locale, job->spec.language_code))
@@ -270,6 +274,7 @@ bool job_restore(struct arena *a, const struct stored_job *stored, const struct 
 		 struct job *out, struct err *err)
 {
 	if (job_read_stored(a, stored, out, err) != DEAD_NONE ||
+	    given_select(a, out, profile, err) != DEAD_NONE ||
 	    !begin_binding(a, out, profile, err) ||
 	    variables_restore(a, out, profile, stored->formatted_values, err) != DEAD_NONE)
 		return false;

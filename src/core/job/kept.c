@@ -132,7 +132,7 @@ void kept_add_requests(struct arena *a, struct job *job)
 	struct given_issue *issue = arena_array(a, struct given_issue, requests.n + job->n_issue);
 
 	for (int i = 0; i < requests.n; i++)
-		issue[i] = (struct given_issue){STR_OF(""), requests.text[i]};
+		issue[i] = (struct given_issue){.snippet = STR(""), .suggestion = requests.text[i]};
 	for (int i = 0; i < job->n_issue; i++)
 		issue[requests.n + i] = job->issue[i];
 	job->issue = issue;

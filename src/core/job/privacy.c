@@ -160,7 +160,8 @@ static void mask_instructions(struct arena *a, struct secrets *s, struct job *jo
 					    .title = masked(a, s, spec->sources[i].title)};
 	for (int i = 0; i < job->n_issue; i++)
 		issue[i] = (struct given_issue){masked(a, s, job->issue[i].snippet),
-						masked(a, s, job->issue[i].suggestion)};
+						masked(a, s, job->issue[i].suggestion),
+						job->issue[i].field};
 	spec->constraint = constraint;
 	spec->sources = source;
 	job->issue = issue;

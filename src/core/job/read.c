@@ -28,7 +28,7 @@ enum { CONSTRAINTS_MAX = 100, CONSTRAINT_CHARACTERS_MAX = 2000 };
 struct body {
 	struct job job;
 	struct str id, source, replaces, task, language;
-	const struct node *draft, *submitted_draft;
+	const struct node *draft, *submitted_draft; /* given_read() reads them as JSON */
 };
 
 /* ---- the types of the members ---- */
@@ -92,19 +92,6 @@ static bool read_variables(struct field_reader *r, const struct field_row *row,
 	return true;
 }
 
-/* Checks the parts of a draft, and leaves the node for given_read(). */
-static bool read_draft(struct field_reader *r, const struct field_row *row, const struct node *node,
-		       void *member)
-{
-	for (const struct node *part = node->child; part; part = part->next) {
-		if (part->kind == NODE_STRING)
-			continue;
-		field_wrong_type(r);
-		return field_reject(r, part, NULL, "must be a string");
-	}
-	return as_node.read(r, row, node, member);
-}
-
 /* A string is shorthand for an issue with only a suggestion. */
 static bool read_issue(struct field_reader *r, const struct field_row *row, const struct node *node,
 		       void *member)
@@ -144,9 +131,6 @@ static const struct field_type as_time = {"timestamp", NODE_STRING, .read = read
 static const struct field_type as_day = {"date", NODE_STRING, .read = read_day,
 					 .syntax = "a date, such as 2026-11-30"};
 static const struct field_type as_variables = {"map", NODE_MAP, .read = read_variables};
-static const struct field_type as_draft = {
-	"draft", NODE_STRING | NODE_MAP, .read = read_draft,
-	.syntax = "a string, or a map with a string for each field"};
 static const struct field_type as_issue = {"issue", NODE_STRING | NODE_MAP, .read = read_issue,
 					   .syntax = "a string, or a map with a suggestion"};
 
@@ -160,6 +144,7 @@ static const struct field_row source_rows[] = {
 };
 
 static const struct field_row issue_rows[] = {
+	{"field", &as_text, MEMBER(struct given_issue, field)},
 	{"snippet", &as_text, MEMBER(struct given_issue, snippet)},
 	{"suggestion", &as_text, MEMBER(struct given_issue, suggestion), .required = true},
 	{0},
@@ -198,7 +183,7 @@ static const struct field_row limit_rows[] = {
 
 static const struct field_row stored_rows[] = {
 	{KEPT_MEMBER, &as_kept, BODY(job.kept)},
-	{SUBMITTED_DRAFT_MEMBER, &as_draft, BODY(submitted_draft)},
+	{SUBMITTED_DRAFT_MEMBER, &as_node, BODY(submitted_draft)},
 	{DOUBT_MEMBER, &as_text, BODY(job.returned_for)},
 	/* A message has the members from here on. */
 	{"id", &as_id, BODY(id), .max = JOB_ID_BYTES_MAX}, /* or in the CloudEvents envelope */
@@ -224,7 +209,7 @@ static const struct field_row stored_rows[] = {
 	 .max_items = CHECKS_MAX, .is_unique = true},
 	{"sources", &as_map, LIST(struct body, job.spec.sources, job.spec.n_source),
 	 .max_items = SOURCES_MAX, .rows = source_rows},
-	{"draft", &as_draft, BODY(draft)},
+	{"draft", &as_node, BODY(draft)},
 	{"issues", &as_issue, LIST(struct body, job.issue, job.n_issue), .rows = issue_rows},
 	{"limits", &as_map, BODY(job.limits), .rows = limit_rows},
 	{"stakes", &as_choice, BODY(job.stakes), .choices = stakes_names},
@@ -368,7 +353,7 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 	if (reason == DEAD_NONE)
 		reason = check_source_ids(job->spec.sources, job->spec.n_source, err);
 	if (reason == DEAD_NONE)
-		reason = given_read(a, body->draft, body->submitted_draft, job, err);
+		reason = given_read(a, message->body, job, err);
 	return reason;
 }
 

@@ -4,6 +4,8 @@
  */
 #include "core/loop/figures.h"
 
+#include "core/job/fields.h"
+
 #include <stdlib.h>
 
 struct finding {
@@ -138,7 +140,8 @@ void figure_put(struct json_out *o, const struct draft_figure *f, struct str tex
 }
 
 /* The size of a text bounds the number of figures, so these buffers need no limit of their own. */
-struct str figures_json(struct arena *a, const struct draft_figures *all, struct str text)
+struct str figures_json(struct arena *a, const struct draft_figures *all, struct str text,
+			const struct json_node *root)
 {
 	struct buf json = BUF(SIZE_MAX / 2);
 	struct json_out o = {.buf = &json};
@@ -147,8 +150,13 @@ struct str figures_json(struct arena *a, const struct draft_figures *all, struct
 		return str_c(NULL);
 	json_open(&o, NULL, '[');
 	for (const struct draft_figure *f = all->figure; f < all->figure + all->n; f++) {
+		const struct value_place place = fields_place(root, f->span);
+
 		json_open(&o, NULL, '{');
 		figure_put(&o, f, text);
+		json_put_optional(&o, "field", place.field);
+		if (root)
+			json_put_int(&o, "field_at", place.span.at);
 		if (f->has_failed)
 			json_put_bool(&o, "failed", true);
 		if (f->is_proposed)

@@ -286,7 +286,8 @@ const struct issue *history_actionable(const struct history *history, int draft_
 						critique->n_issue + wrong.n);
 
 	*n = history_has_given_issues(history, draft_no)
-		     ? given_issues(history->arena, history->job, draft->text, all)
+		     ? given_issues(history->arena, history->job, draft->text, draft_root(draft),
+				    all)
 		     : 0;
 	for (int i = 0; i < draft->n_result; i++) {
 		if (draft->result[i].status != CHECK_FAILED)

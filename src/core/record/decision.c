@@ -6,6 +6,7 @@
 
 #include "base/core/array.h"
 #include "base/text/text.h"
+#include "core/check/schema.h"
 #include "core/loop/failed_checks.h"
 
 #include <ctype.h>
@@ -65,9 +66,12 @@ static const struct field_row decision_rows[] = {
 	{0},
 };
 
-/* Leaves out the optional members that have no value, which decide() would take for one. */
-static struct str without_empty_members(struct arena *a, const struct json *body)
+/* Returns the argument of decide_message() in SQL. It lacks the optional members that have no value,
+ * which decide() would take for one. */
+static struct str sql_argument(struct arena *a, const struct json *body,
+			       enum dead_reason fields_reason, const struct err *fields_error)
 {
+	const struct json *fields = json_get(body, "fields");
 	const char *empty[ARRAY_LEN(decision_rows)] = {NULL};
 	struct buf text = BUF(SIZE_MAX / 2);
 	struct json_out o = {.buf = &text};
@@ -78,6 +82,14 @@ static struct str without_empty_members(struct arena *a, const struct json *body
 			empty[n++] = row->key;
 	json_open(&o, NULL, '{');
 	json_put_members(&o, body, empty);
+	if (json_kind(fields) != JSON_NULL)
+		json_put_str(&o, "typed_fields", json_text(a, fields));
+	if (fields_reason != DEAD_NONE) {
+		json_open(&o, "fields_error", '{');
+		json_put_str(&o, "reason", str_c(dead_names[fields_reason]));
+		json_put_str(&o, "detail", str_c(fields_error->text));
+		json_close(&o, '}');
+	}
 	json_close(&o, '}');
 	return arena_take(a, &text);
 }
@@ -92,9 +104,18 @@ enum dead_reason decision_read(struct arena *a, const struct record *record, str
 	if (reason != DEAD_NONE)
 		return reason;
 	struct arena *scratch = arena_new();
-	reason = message_read_members(scratch, decision_rows, node_of_json(scratch, message.body),
-				      &decision, err);
-	*json = without_empty_members(a, message.body);
+	struct node *body = node_of_json(scratch, message.body);
+	struct node *fields = node_get(body, STR_OF("fields"));
+	const enum dead_reason untyped =
+		message_read_members(scratch, decision_rows, body, &decision, err);
+
+	/* A typed job's fields can be any value, so this error stands only if it is elsewhere. */
+	*json = sql_argument(a, message.body, untyped, err);
+	reason = untyped;
+	if (untyped != DEAD_NONE && fields) {
+		fields->kind = NODE_NULL;
+		reason = message_read_members(scratch, decision_rows, body, &decision, err);
+	}
 	*job_no = arena_str(a, decision.job_no);
 	arena_free(scratch);
 	json_free(message.doc);
@@ -137,7 +158,8 @@ struct texts decision_override_names(struct arena *a, struct str override)
 
 /* Adds where the byte @at of an edit is to @places. A refusal cannot quote the words themselves,
  * because it is logged and outlives an erasure. */
-static void add_place(struct arena *a, struct str *places, const struct answer *edit, int64_t at)
+static void add_place(struct arena *a, struct str *places, const struct schema *schema,
+		      const struct answer *edit, int64_t at)
 {
 	struct field part = {.name = STR("text")};
 	int64_t line_at = at;
@@ -146,6 +168,9 @@ static void add_place(struct arena *a, struct str *places, const struct answer *
 		return;
 	for (int i = 0; i < edit->n_field && edit->field[i].at <= at; i++)
 		part = edit->field[i];
+	if (part.node)
+		part.name = schema_public_path(a, schema_describe(a, schema, edit->field->node),
+					       part.node);
 	while (line_at > part.at && edit->text.p[line_at - 1] != '\n')
 		line_at--;
 	const size_t line = 1 + str_count(str_sub(edit->text, part.at, at - part.at), '\n');
@@ -156,8 +181,9 @@ static void add_place(struct arena *a, struct str *places, const struct answer *
 }
 
 /* Names the hard checks that an edit fails without a valid override, as "a, b". */
-static struct decision_refusal blocking_checks(struct arena *a, const struct answer *edit,
-					       struct failed_checks all, struct texts override)
+static struct decision_refusal blocking_checks(struct arena *a, const struct schema *schema,
+					       const struct answer *edit, struct failed_checks all,
+					       struct texts override)
 {
 	struct decision_refusal out = {STR("failed_check"), STR(""), STR("")};
 
@@ -169,15 +195,34 @@ static struct decision_refusal blocking_checks(struct arena *a, const struct ans
 		out.detail = arena_printf(a, "%s%s%.*s", out.detail.p, out.detail.n ? ", " : "",
 					  STR_ARG(failed->check->name));
 		for (int i = 0; i < failed->n_span; i++)
-			add_place(a, &out.places, edit, failed->span[i].at);
+			add_place(a, &out.places, schema, edit, failed->span[i].at);
 	}
 	return out;
+}
+
+/* No override applies here. The refusal has each broken rule with its place, but no value. */
+static bool fits_schema(struct arena *a, const struct schema *schema, const struct answer *text,
+			struct decision_refusal *refusal)
+{
+	const struct json_node *root = fields_root(text->field, text->n_field);
+	const struct schema_violations all = schema && root ? schema_violations_of(a, schema, root)
+							    : (struct schema_violations){0};
+
+	*refusal = (struct decision_refusal){STR("failed_check"), schema_check.name, STR("")};
+	for (int i = 0; i < all.n && refusal->places.n < PLACES_BYTES_MAX; i++)
+		refusal->places =
+			arena_printf(a, "%s%s%s", refusal->places.p, i ? "; " : "",
+				     catalog_text(a, LANG_EN, all.violation[i].public_message).p);
+	return all.n == 0;
 }
 
 /* Even a draft can have a defect, if it was kept under a new template. */
 static bool is_releasable(struct arena *a, const struct profile *profile, const struct job *job,
 			  const struct answer *text, struct decision_refusal *refusal)
 {
+	if (!fits_schema(a, profile->schema, text, refusal))
+		return false;
+
 	const struct draft_defect defect = output_find_defect(a, profile, job, text);
 	struct err err;
 
@@ -203,15 +248,35 @@ bool decision_check_edit(struct arena *a, const struct profile *profile, const s
 	struct failed_checks all = failed_checks_of_edit(a, profile, job, draft, edit);
 
 	all.figures.is_confirmed = str_row(STR_OF(CONFIRMED_FIGURES), names.text, names.n);
-	*figures = figures_json(a, &all.figures, edit->text);
-	*refusal = blocking_checks(a, edit, all, names);
+	*figures =
+		figures_json(a, &all.figures, edit->text, fields_root(edit->field, edit->n_field));
+	*refusal = blocking_checks(a, profile->schema, edit, all, names);
 	if (refusal->detail.n > 0)
 		return false;
 	refusal->reason = STR_OF("unconfirmed_figures");
 	for (int i = 0; i < all.figures.n && !all.figures.is_confirmed; i++)
 		if (all.figures.figure[i].needs_confirmation)
-			add_place(a, &refusal->places, edit, all.figures.figure[i].span.at);
+			add_place(a, &refusal->places, profile->schema, edit,
+				  all.figures.figure[i].span.at);
 	return refusal->places.n == 0;
+}
+
+/* An edit is stored as it was sent. SQL has accepted its JSON, but also allows duplicate keys. */
+static bool arrange_edit(struct arena *a, const struct schema *schema, struct str json,
+			 struct answer *out, struct decision_refusal *refusal)
+{
+	struct json_tree tree;
+	struct err unused; /* it may quote a key */
+
+	if (!json_tree_read(a, json, &tree, &unused)) {
+		*refusal = (struct decision_refusal){
+			STR("invalid"),
+			.detail =
+				STR("The JSON has a duplicate key, or is too large or too deep.")};
+		return false;
+	}
+	*out = answer_of_tree(a, schema, tree);
+	return true;
 }
 
 /* decide() has validated an approval against the stored check results of its draft. */
@@ -224,10 +289,13 @@ const struct output *decision_output(struct arena *a, const struct profile *prof
 		.job_no = decision->job_no, .draft = ending->text, .previous = decision->hash};
 	struct answer draft = ending->draft;
 
+	if (decision->body.p && profile->schema &&
+	    !arrange_edit(a, profile->schema, decision->body, &source.draft, refusal))
+		return NULL;
 	draft.calculations = calculations_of_draft(a, ending->draft_checks, ending->draft_figures);
 
 	const bool is_valid =
-		decision->body.p ? decision_check_edit(a, profile, job, &draft, &ending->text,
+		decision->body.p ? decision_check_edit(a, profile, job, &draft, &source.draft,
 						       decision->override, &source.figures, refusal)
 				 : is_releasable(a, profile, job, &ending->text, refusal);
 

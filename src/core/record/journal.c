@@ -196,7 +196,7 @@ static struct journal_draft draft_entry(struct arena *a, const struct draft *dra
 	for (int i = 0; i < draft->n_result; i++)
 		check[i] = check_entry(&draft->result[i]);
 	return (struct journal_draft){.bytes = (int64_t)draft->text.n,
-				      .sha = journal_sha(a, draft->text),
+				      .sha = journal_sha(a, draft_body(draft)),
 				      .check = check,
 				      .n_check = draft->n_result,
 				      .figure = draft->figures.figure,

@@ -94,7 +94,7 @@ static const struct draft *restore_draft(const struct replay *r, const struct dr
 	draft->origin = (enum origin)origin;
 	draft->confidence_permille = or_else(row->confidence_permille, -1);
 	if (stored->bytes == (int64_t)text.text.n &&
-	    str_eq(stored->sha, journal_sha(r->a, text.text)))
+	    str_eq(stored->sha, journal_sha(r->a, answer_body(&text))))
 		restore_findings(r, draft);
 	else /* 0.1.0 kept no results here if it had accepted the edits in an earlier step */
 		history_check_draft(r->history, draft);

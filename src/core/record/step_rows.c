@@ -96,7 +96,8 @@ static const struct draft_row *make_draft_row(const struct history *history, int
 		.n_changed = changed_bytes(history, draft),
 		.fields = answer_spans_json(history->arena, draft->field, draft->n_field),
 		.checks = checks_json(history->arena, draft),
-		.figures = figures_json(history->arena, &draft->figures, draft->text),
+		.figures = figures_json(history->arena, &draft->figures, draft->text,
+					draft_root(draft)),
 		.n_hard_failed = draft->n_hard_failed,
 		.n_failed = draft->n_failed,
 		.confidence_permille = or_null(draft->confidence_permille)};

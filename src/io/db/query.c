@@ -22,7 +22,7 @@ enum status query_json(struct pg *pg, const char *sql, const char *const *param,
 	if (status != ST_OK)
 		return status;
 	struct str text = pg_text(rows, 0, 0);
-	if (json_read(text.p ? text : STR_OF("null"), out, err) != JSON_OK)
+	if (json_read_stored(text.p ? text : STR_OF("null"), out, err) != JSON_OK)
 		status = ST_INVALID;
 	pg_rows_free(rows);
 	return status;

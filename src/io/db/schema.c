@@ -65,6 +65,7 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/base, locks) \
 	X(routines/base, names) \
 	X(routines/base, jobs) \
+	X(routines/base, typed_texts) \
 	X(routines/base, profiles) \
 	X(routines/base, partitions) \
 	X(routines/base, hashes) \

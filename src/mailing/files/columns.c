@@ -311,6 +311,8 @@ enum status columns_check_row(const struct profile *profile, const struct input 
 		profile && profile->input ? NULL : input_member(input, "draft");
 	struct str text;
 
+	if (profile && profile->schema) /* compact JSON is one word */
+		return ST_OK;
 	if (draft && json_kind(json_get(row, draft->from.p)) == JSON_BOOL)
 		text = STR_OF("false"); /* a status, as in GitHub's releases */
 	else if (!draft || !json_get_str(row, draft->from.p, &text) || content_is_null(text))

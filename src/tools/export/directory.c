@@ -15,6 +15,7 @@
  */
 #include "directory.h"
 
+#include "base/core/array.h"
 #include "base/core/digest.h"
 #include "base/core/memory.h"
 #include "base/os/file.h"
@@ -275,7 +276,7 @@ static struct output_file file_of(const struct directory *d, struct arena *a, st
 {
 	struct json *json;
 
-	if (json_read_exact(output, &json, &d->ctx->err) != JSON_OK)
+	if (json_read_stored(output, &json, &d->ctx->err) != JSON_OK)
 		context_fail(d->ctx, EXIT_DATA, "cannot read an output: %s", d->ctx->err.text);
 	const struct output_file file = output_file_of(a, json, d->as_html);
 
@@ -318,24 +319,22 @@ static bool was_changed(const struct directory *d, struct arena *a, const struct
 	       read_whole(d, a, entry->name, CONTENT_BYTES_MAX).p;
 }
 
-/* Turns NAME.txt into NAME.md, and the reverse. */
-static const char *in_other_format(struct arena *a, const char *name)
+static const char *with_extension(struct arena *a, const char *name, const char *extension)
 {
-	const char *extension = strrchr(name, '.');
-	const char *other = strcmp(extension, ".md") == 0 ? ".txt" : ".md";
-
-	return arena_printf(a, "%.*s%s", (int)(extension - name), name, other).p;
+	return arena_printf(a, "%.*s%s", (int)(strrchr(name, '.') - name), name, extension).p;
 }
 
 /* Removes the file that the id had before its profile's format was changed. */
 static void remove_other_format(struct directory *d, struct arena *a,
-				const struct output_file *file)
+				const struct output_file *file, const char *extension)
 {
-	const char *unique_name = in_other_format(a, file->unique_name);
+	const char *unique_name = with_extension(a, file->unique_name, extension);
 	struct file_entry *entry = find_entry(d, unique_name);
 
+	if (strcmp(unique_name, file->unique_name) == 0)
+		return;
 	if (!entry)
-		entry = find_entry(d, in_other_format(a, file->name));
+		entry = find_entry(d, with_extension(a, file->name, extension));
 	if (!entry || !entry->origin.job_no || !str_is(entry->origin.unique_name, unique_name) ||
 	    !file_has_sha(d, entry->name, entry->origin.sha))
 		return;
@@ -346,6 +345,7 @@ static void remove_other_format(struct directory *d, struct arena *a,
 
 void directory_add(struct directory *d, int64_t job_no, struct str output)
 {
+	static const char *const extensions[] = {".txt", ".md", ".json"};
 	struct arena *a = arena_new();
 	const struct output_file file = file_of(d, a, output);
 	const struct origin origin = {sha_of(d->ctx->a, file.content), job_no,
@@ -378,7 +378,8 @@ void directory_add(struct directory *d, int64_t job_no, struct str output)
 	if (!file_has_sha(d, entry->name, origin.sha))
 		write_whole(d, a, entry->name, file.content);
 	if (!d->as_html)
-		remove_other_format(d, a, &file);
+		for (int i = 0; i < ARRAY_LEN(extensions); i++)
+			remove_other_format(d, a, &file, extensions[i]);
 	d->n_output++;
 	arena_free(a);
 }

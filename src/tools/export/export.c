@@ -6,8 +6,8 @@
 
 #include "base/core/memory.h"
 #include "base/format/csv.h"
-#include "base/json/json.h"
 #include "base/text/text.h"
+#include "core/check/schema.h"
 #include "core/job/content.h"
 
 #include <errno.h>
@@ -20,8 +20,13 @@ enum group { LEADING, FIELDS, VARIABLES, TRAILING, N_GROUPS };
 static const char *const object_names[N_GROUPS] = {[FIELDS] = "fields", [VARIABLES] = "variables"};
 static const char *const leading_names[] = {"id", "text", "state", "reason", "detail", NULL};
 
+struct column {
+	struct str key;	       /* first, for str_row() */
+	struct json_path path; /* within `fields`; the key is this path */
+};
+
 struct columns {
-	struct str *key;
+	struct column *column;
 	int n, cap;
 };
 
@@ -33,54 +38,139 @@ struct export
 	int64_t n_rows;
 	struct columns columns[N_GROUPS];
 	int n_columns;
-	struct err error; /* empty: all rows are in the spool */
+	struct columns schemas; /* the keys are those whose columns have been added */
+	struct err error;	/* empty: all rows are in the spool */
 };
 
 /* ---- collecting ---- */
 
 static bool has_column(const struct export *export, enum group group, struct str key)
 {
-	return str_row(key, export->columns[group].key, export->columns[group].n) != NULL;
+	return str_row(key, export->columns[group].column, export->columns[group].n) != NULL;
+}
+
+/* Returns NULL if there is such a column already. */
+static struct column *append(struct arena *a, struct columns *columns, struct str key)
+{
+	if (str_row(key, columns->column, columns->n))
+		return NULL;
+	mem_grow(columns->column, columns->n, columns->cap);
+	columns->column[columns->n] = (struct column){.key = arena_str(a, key)};
+	return &columns->column[columns->n++];
 }
 
 static void add_column(struct export *export, enum group group, struct str key)
 {
-	struct columns *columns = &export->columns[group];
+	struct column *column = append(export->a, &export->columns[group], key);
 
-	if (has_column(export, group, key))
+	if (!column)
 		return;
-	mem_grow(columns->key, columns->n, columns->cap);
-	columns->key[columns->n++] = arena_str(export->a, key);
+	if (group == FIELDS && !json_path_read(export->a, key, &column->path))
+		column->path.n = 0;
 	if (++export->n_columns > COLUMNS_MAX)
 		(void)err_set(&export->error, ST_DOWN, "over %d columns; export JSON lines instead",
 			      COLUMNS_MAX);
 }
 
-/* Returns NULL if the row has no such cell. */
-static const struct json *cell_of(const struct json *row, enum group group, struct str key)
+/* Whether every value but null is an object that has only declared members. */
+static bool is_record(const struct schema *schema)
 {
-	if (object_names[group])
-		return json_get(json_get(row, object_names[group]), key.p);
-	if (str_is(key, "fields") || str_is(key, "variables") ||
-	    (str_is(key, "text") && json_size(json_get(row, "fields"))))
-		return NULL;
-	return json_get(row, key.p);
+	for (int i = 0; i < schema->n_branch; i++)
+		if (schema->branch[i]->types != SCHEMA_NULL && !is_record(schema->branch[i]))
+			return false;
+	if (schema->n_branch)
+		return schema->types & SCHEMA_OBJECT;
+	return (schema->types & ~(unsigned)SCHEMA_NULL) == SCHEMA_OBJECT && schema->n_member &&
+	       !schema->other_member;
 }
 
-static void add_columns(struct export *export, const struct json *row)
+/* Only the schema names columns, because the key of a map is a model's text. */
+static void add_member_columns(struct export *export, const struct schema *schema, struct str path)
 {
+	for (int i = 0; i < schema->n_member && !export->error.text[0]; i++) {
+		const struct schema_member *member = &schema->member[i];
+		const struct str own = json_path_member(export->a, path, member->name);
+
+		if (is_record(member->schema))
+			add_member_columns(export, member->schema, own);
+		else
+			add_column(export, FIELDS, own);
+	}
+	for (int i = 0; i < schema->n_branch; i++)
+		add_member_columns(export, schema->branch[i], path);
+}
+
+static void add_schema_columns(struct export *export, struct str json)
+{
+	struct str place;
+
+	if (!append(export->a, &export->schemas, json))
+		return;
+
+	const struct schema *schema = schema_compile(export->a, json, &place, &export->error);
+
+	if (schema && !is_record(schema))
+		add_column(export, LEADING, STR_OF("text"));
+	if (schema)
+		add_member_columns(export, schema, STR_OF(""));
+}
+
+/* Whether the columns of the fields hold the whole text. */
+static bool has_all_fields(const struct export *export, const struct json *fields)
+{
+	const struct columns *columns = &export->columns[FIELDS];
+	const struct json *value;
+	struct str key;
+
+	if (json_kind(fields) != JSON_OBJECT)
+		return false;
+	for (size_t i = 0; json_member(fields, i, &key, &value); i++) {
+		const struct column *c = columns->column, *end = c + columns->n;
+
+		while (c < end && !str_eq(c->key, key) &&
+		       !(c->path.n && str_eq(c->path.step->key, key)))
+			c++;
+		if (c == end)
+			return false;
+	}
+	return json_size(fields) > 0;
+}
+
+/* Returns NULL if the row has no such cell. */
+static const struct json *cell_of(const struct export *export, const struct json *row,
+				  enum group group, const struct column *column)
+{
+	const struct json *parent = object_names[group] ? json_get(row, object_names[group]) : row;
+
+	if (group == LEADING && str_is(column->key, "text") &&
+	    has_all_fields(export, json_get(row, "fields")))
+		return NULL;
+
+	const struct json *nested = column->path.n ? parent : NULL;
+
+	for (int i = 0; nested && i < column->path.n; i++)
+		nested = column->path.step[i].key.p ? json_get(nested, column->path.step[i].key.p)
+						    : NULL;
+	return nested ? nested : json_get(parent, column->key.p);
+}
+
+/* @schema is absent unless the row is a typed output. */
+static void add_columns(struct export *export, const struct json *row, struct str schema)
+{
+	const bool has_fields = schema.p || json_size(json_get(row, "fields"));
 	const struct json *value;
 	struct str key;
 
 	if (json_get(row, "id"))
 		add_column(export, LEADING, STR_OF("id"));
-	for (size_t i = 0; json_member(row, i, &key, &value); i++) {
-		const enum group group = str_among(key, leading_names) >= 0 ? LEADING : TRAILING;
-
-		if (cell_of(row, group, key))
-			add_column(export, group, key);
-	}
-	for (enum group group = FIELDS; group <= VARIABLES; group++) {
+	if (schema.p)
+		add_schema_columns(export, schema);
+	for (size_t i = 0; json_member(row, i, &key, &value); i++)
+		if (!str_is(key, "fields") && !str_is(key, "variables") &&
+		    !(has_fields && str_is(key, "text")))
+			add_column(export, str_among(key, leading_names) >= 0 ? LEADING : TRAILING,
+				   key);
+	for (enum group group = schema.p ? VARIABLES : FIELDS; group <= VARIABLES; group++) {
 		const struct json *object = json_get(row, object_names[group]);
 
 		for (size_t i = 0; i < json_size(object) && json_member(object, i, &key, &value);
@@ -113,20 +203,26 @@ void export_free(struct export *export)
 	if (export->spool)
 		(void)fclose(export->spool);
 	for (enum group group = 0; group < N_GROUPS; group++)
-		free(export->columns[group].key);
+		free(export->columns[group].column);
+	free(export->schemas.column);
 	arena_free(export->a);
 }
 
 void export_add(struct export *export, struct str json)
 {
+	export_add_output(export, json, str_c(NULL));
+}
+
+void export_add_output(struct export *export, struct str json, struct str schema)
+{
 	struct buf line = BUF(ROW_BYTES_MAX);
 	struct json *row;
 
 	export->n_rows++;
-	if (export->error.text[0] || json_read_exact(json, &row, &export->error) != JSON_OK)
+	if (export->error.text[0] || json_read_stored(json, &row, &export->error) != JSON_OK)
 		return;
 	if (export->format == EXPORT_CSV)
-		add_columns(export, row);
+		add_columns(export, row, schema);
 	json_print(row, &line);
 	if (line.full || fprintf(export->spool, "%s\n", line.p) < 0)
 		spool_failed(export);
@@ -167,12 +263,9 @@ static struct str title_of(const struct export *export, struct arena *a, enum gr
 /* A list or a map is written as JSON, which `submit` reads back. */
 static struct str cell_text(struct arena *a, const struct json *value)
 {
-	struct buf json = BUF(ROW_BYTES_MAX);
-
 	if (json_kind(value) != JSON_ARRAY && json_kind(value) != JSON_OBJECT)
 		return content_text(a, value);
-	json_print(value, &json);
-	return arena_take(a, &json);
+	return json_text(a, value);
 }
 
 /* Writes the header if @row is NULL. */
@@ -183,11 +276,15 @@ static void put_record(const struct export *export, const struct json *row, FILE
 
 	for (enum group group = 0; group < N_GROUPS; group++) {
 		for (int i = 0; i < export->columns[group].n; i++) {
-			const struct str key = export->columns[group].key[i];
-			const struct str cell = row ? cell_text(a, cell_of(row, group, key))
-						    : title_of(export, a, group, key);
+			const struct column *column = &export->columns[group].column[i];
+			const struct json *value = cell_of(export, row, group, column);
+			const struct str cell =
+				row ? cell_text(a, value) : title_of(export, a, group, column->key);
 
-			put_cell(out, cell, n_cells++ == 0);
+			if (json_kind(value) == JSON_DOUBLE) /* -1e-5 is no formula */
+				fprintf(out, "%s%s", n_cells++ ? "," : "", cell.p);
+			else
+				put_cell(out, cell, n_cells++ == 0);
 		}
 	}
 	fputs("\r\n", out);
@@ -212,7 +309,7 @@ enum status export_write_row(const struct export *export, struct str json, FILE 
 {
 	struct json *row;
 
-	if (json_read_exact(json, &row, err) != JSON_OK)
+	if (json_read_stored(json, &row, err) != JSON_OK)
 		return ST_DOWN;
 	put_record(export, row, out);
 	json_free(row);

@@ -165,12 +165,39 @@ static void put_part(struct arena *a, struct buf *out, struct str text, bool is_
 	buf_str(out, is_markdown ? markdown_to_html(a, text) : email_plain_to_html(a, NULL, text));
 }
 
+/* Lists the values of a typed output under their paths. */
+static void put_values(struct arena *a, struct buf *out, struct str json, bool is_markdown)
+{
+	const struct answer text = answer_of_json(a, NULL, json);
+
+	buf_puts(out, "<dl>\n");
+	for (const struct field *f = text.field; f < text.field + text.n_field; f++) {
+		if (json_node_is_container(f->node))
+			continue;
+		put_element(out, "<dt>", f->name, "</dt>\n<dd>");
+		put_part(a, out, f->node->text, is_markdown);
+		buf_puts(out, "</dd>\n");
+	}
+	buf_puts(out, "</dl>\n");
+}
+
+static bool is_typed(const struct json *output)
+{
+	bool is = false;
+
+	return json_get_bool(output, "is_typed", &is) && is;
+}
+
 static struct str body_of(struct arena *a, const struct json *output, bool is_markdown)
 {
 	const struct json *fields = json_get(output, "fields"), *value;
 	struct buf out = BUF(SIZE_MAX / 2);
 	struct str name;
 
+	if (is_typed(output)) {
+		put_values(a, &out, member_str(output, "text"), is_markdown);
+		return arena_take(a, &out);
+	}
 	if (member_str(fields, "subject").n)
 		put_element(&out, "<h1>", member_str(fields, "subject"), "</h1>\n");
 	if (!json_size(fields))
@@ -246,6 +273,10 @@ struct output_file output_file_of(struct arena *a, const struct json *output, bo
 		set_names(a, output, "html", &file);
 		file.media_type = "text/html; charset=utf-8";
 		put_page(a, &content, output, is_markdown);
+	} else if (is_typed(output)) {
+		set_names(a, output, "json", &file);
+		file.media_type = "application/json";
+		buf_str(&content, member_str(output, "text"));
 	} else if (is_markdown) {
 		set_names(a, output, "md", &file);
 		file.media_type = "text/markdown; charset=utf-8";
@@ -255,7 +286,7 @@ struct output_file output_file_of(struct arena *a, const struct json *output, bo
 		file.media_type = "text/plain; charset=utf-8";
 		buf_str(&content, member_str(output, "text"));
 	}
-	if (!as_html)
+	if (!as_html && !is_typed(output))
 		put_source_list(&content, cited_sources(a, output), is_markdown);
 	buf_putc(&content, '\n');
 	file.content = arena_take(a, &content);

@@ -11,6 +11,7 @@
 #include "tools/export/outputs.h"
 
 #include "base/os/terminal.h"
+#include "base/schema/node.h"
 #include "base/time/duration.h"
 #include "base/time/timestamp.h"
 #include "base/time/zone.h"
@@ -90,11 +91,24 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 }
 
 /* The columns of export_outputs and export_files. */
-enum { OUTPUT_JSON, OUTPUT_JOB_NO, OUTPUT_ID, N_OUTPUTS };
+enum { OUTPUT_JSON, OUTPUT_JOB_NO, OUTPUT_ID, N_OUTPUTS, TYPED_VERSION /* not of export_files */ };
+
+/* Returns the schema of a profile @version, which may be absent. @known is a map of the earlier
+ * results. */
+static struct str schema_of(struct context *ctx, struct node *known, struct str version)
+{
+	if (version.p && !node_get(known, version)) {
+		const struct pg_rows *rows = context_rows(ctx, SQL(export_schema), version.p);
+
+		node_append(known, arena_str(ctx->a, version),
+			    node_new(ctx->a, NODE_STRING, pg_text(rows, 0, 0)));
+	}
+	return version.p ? node_get(known, version)->text : version;
+}
 
 /* Returns false, and names the job, if the output fails its integrity check. */
 static bool add_output(struct context *ctx, struct export *export, struct directory *directory,
-		       const struct pg_rows *rows, int i)
+		       struct node *schemas, const struct pg_rows *rows, int i)
 {
 	const struct str json = pg_text(rows, i, OUTPUT_JSON), id = pg_text(rows, i, OUTPUT_ID);
 
@@ -105,7 +119,8 @@ static bool add_output(struct context *ctx, struct export *export, struct direct
 	} else if (directory) {
 		directory_add(directory, pg_int(rows, i, OUTPUT_JOB_NO), json);
 	} else {
-		export_add(export, json);
+		export_add_output(export, json,
+				  schema_of(ctx, schemas, pg_text(rows, i, TYPED_VERSION)));
 	}
 	return json.p != NULL;
 }
@@ -155,6 +170,7 @@ static long long read_rows(struct context *ctx, const struct outputs_query *quer
 	const char *param[] = {query->options->batch, time_text(ctx->a, query->since_ms),
 			       time_text(ctx->a, query->until_ms), query->options->source};
 	const int n_param = query->options->wants_missing ? N_PARAMS - 1 : N_PARAMS;
+	struct node *schemas = node_new(ctx->a, NODE_MAP, str_c(NULL));
 	struct cursor c = {0};
 	long long n_altered = 0;
 
@@ -162,7 +178,7 @@ static long long read_rows(struct context *ctx, const struct outputs_query *quer
 	for (long long n = 1; cursor_has_row(&c); n++) {
 		if (query->options->wants_missing)
 			add_missing(export, c.rows, c.at);
-		else if (!add_output(ctx, export, directory, c.rows, c.at))
+		else if (!add_output(ctx, export, directory, schemas, c.rows, c.at))
 			n_altered++;
 		if (n % PROGRESS_ROWS == 0 && query->options->wants_missing)
 			progress_show(&ctx->progress, 0, 0, "%lld rows read", n);

@@ -17,8 +17,8 @@ static struct str draft_json(struct arena *a, const struct answer *shown)
 	struct buf json = BUF(MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &json};
 
-	if (!shown->n_field) {
-		json_put_str(&o, NULL, shown->text);
+	if (!shown->n_field || fields_root(shown->field, shown->n_field)) {
+		json_put_str(&o, NULL, answer_body(shown));
 		return arena_take(a, &json);
 	}
 	json_open(&o, NULL, '{');

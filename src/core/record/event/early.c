@@ -15,12 +15,59 @@ bool event_is_early(struct str kind)
 	return str_among(kind, early_kinds) >= 0;
 }
 
+static bool has_same_children(const struct json_node *old, const struct json_node *new)
+{
+	const struct json_node *other = new + 1;
+
+	if (!json_node_is_container(old) || old->kind != new->kind || old->n_child != new->n_child)
+		return false;
+	JSON_FOR_CHILDREN(child, old) {
+		if (!str_eq(child->path, other->path))
+			return false;
+		other += other->size;
+	}
+	return true;
+}
+
+/* Writes an edit for each value that differs. Only a string is edited in place. Any other value,
+ * and a list or an object that has gained or lost something, is replaced as JSON. */
+static void put_value_edits(struct json_out *o, const struct json_node *old,
+			    const struct json_node *new)
+{
+	if (str_eq(old->json, new->json))
+		return;
+	if (has_same_children(old, new)) {
+		const struct json_node *other = new + 1;
+
+		JSON_FOR_CHILDREN(child, old) {
+			put_value_edits(o, child, other);
+			other += other->size;
+		}
+		return;
+	}
+
+	const bool is_string = old->kind == JSON_STRING && new->kind == JSON_STRING;
+	const size_t head = is_string ? str_common_head(old->text, new->text) : 0;
+	const struct str from = is_string ? str_sub(old->text, head, old->text.n) : old->json;
+	const struct str to = is_string ? str_sub(new->text, head, new->text.n) : new->json;
+	const size_t tail = is_string ? str_common_tail(from, to) : 0;
+
+	json_open(o, NULL, '{');
+	json_put_str(o, "field", old->parent ? old->path : STR_OF(""));
+	json_put_int(o, "at", (int64_t)head);
+	json_put_int(o, "length", (int64_t)(from.n - tail));
+	json_put_str(o, "old", str_sub(from, 0, from.n - tail));
+	json_put_str(o, "new", str_sub(to, 0, to.n - tail));
+	if (!is_string)
+		json_put_bool(o, "is_json", true);
+	json_close(o, '}');
+}
+
 /* Offsets are bytes in the previous draft, relative to the start of their field. */
 static void put_edits(struct json_out *o, const struct draft *before, const struct draft *after)
 {
 	int part = 0;
 
-	json_open(o, "edits", '[');
 	for (const struct change *c = after->change; c < after->change + after->n_change; c++) {
 		while (c->before.at > span_end(draft_part(before, part)))
 			part++;
@@ -33,7 +80,6 @@ static void put_edits(struct json_out *o, const struct draft *before, const stru
 		json_put_str(o, "new", span_text(after->text, c->after));
 		json_close(o, '}');
 	}
-	json_close(o, ']');
 }
 
 struct early {
@@ -53,10 +99,19 @@ static void put_early(struct arena *a, struct json_out *o, const void *source, b
 	event_put_format(o, early->history->profile->format);
 	if (!with_content)
 		return;
-	if (draft->from < 0)
+	if (draft->from < 0) {
 		event_put_draft(o, "draft", "draft_fields", draft);
+		return;
+	}
+
+	const struct draft *before = &early->history->draft[draft->from];
+
+	json_open(o, "edits", '[');
+	if (draft_root(draft))
+		put_value_edits(o, draft_root(before), draft_root(draft));
 	else
-		put_edits(o, &early->history->draft[draft->from], draft);
+		put_edits(o, before, draft);
+	json_close(o, ']');
 }
 
 /* Returns the draft to publish early after this step, or NULL. With two candidates, only the chosen

@@ -38,6 +38,14 @@ void event_put_draft(struct json_out *o, const char *text_key, const char *field
 	answer_put(o, text_key, fields_key, &text);
 }
 
+struct span event_put_field(struct json_out *o, const struct draft *draft, struct span span)
+{
+	const struct value_place place = fields_place(draft_root(draft), span);
+
+	json_put_optional(o, "field", place.field);
+	return place.span;
+}
+
 void event_put_format(struct json_out *o, enum output_format format)
 {
 	if (format != OUTPUT_TEXT)

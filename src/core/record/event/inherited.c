@@ -20,7 +20,7 @@ static bool was_read_again(const struct inherited *in, struct str tool)
 
 	for (int i = 0; i < n; i++)
 		if (own[i].valid && (!tool.p || str_eq(own[i].tool, tool)) &&
-		    str_eq(history->draft[own[i].draft_no].text, in->draft->text))
+		    str_eq(draft_body(&history->draft[own[i].draft_no]), draft_body(in->draft)))
 			return true;
 	return false;
 }
@@ -39,7 +39,8 @@ struct inherited inherited_read(const struct ending *ending)
 	const bool has_earlier_text = history->job->round > 0 || kept_has_text(history->job);
 	struct inherited in = {.history = history, .draft = ending_draft(ending)};
 
-	if (!has_earlier_text || !in.draft || !str_eq(in.draft->text, history->draft[0].text) ||
+	if (!has_earlier_text || !in.draft ||
+	    !str_eq(draft_body(in.draft), draft_body(&history->draft[0])) ||
 	    was_read_again(&in, str_c(NULL)))
 		return in;
 	in.json = json_or_null(ending->inherited_issues);
@@ -54,17 +55,18 @@ struct inherited inherited_read(const struct ending *ending)
 
 /* A search and replace may have shifted the passage, which is then the nearest occurrence of its
  * words, as in moved_span() in SQL. The span is empty if the words are gone. */
-static struct span place_of(const struct inherited *in, const struct json *objection)
+static struct span place_of(const struct inherited *in, const struct json *item,
+			    const char *words_key)
 {
 	const struct str text = in->draft->text;
 	struct span old = {0}, nearest = {0};
 	struct str body, words;
 
-	json_get_int(objection, "at", 0, INT32_MAX, &old.at);
-	json_get_int(objection, "length", 0, INT32_MAX, &old.n);
-	if (json_get_str(in->json, "body", &body) && str_eq(body, text))
+	json_get_int(item, "at", -1, INT32_MAX, &old.at);
+	json_get_int(item, "length", 0, INT32_MAX, &old.n);
+	if (json_get_str(in->json, "body", &body) && str_eq(body, draft_body(in->draft)))
 		return old;
-	if (!json_get_str(objection, "text", &words) || words.n == 0)
+	if (!json_get_str(item, words_key, &words) || words.n == 0)
 		return nearest;
 	for (int64_t at = str_find(text, words, 0); at >= 0;
 	     at = str_find(text, words, (size_t)at + words.n))
@@ -77,9 +79,11 @@ static void put_objections(struct json_out *o, const struct inherited *in, const
 {
 	for (size_t i = 0; i < json_size(list); i++) {
 		const struct json *objection = json_item(list, i);
-		const struct span place = place_of(in, objection);
+		struct span place = place_of(in, objection, "text");
 
 		json_open(o, NULL, '{');
+		if (place.n)
+			place = event_put_field(o, in->draft, place);
 		json_put_members(o, objection,
 				 (const char *const[]){"draft_no", "at", "length", NULL});
 		json_put_int(o, "draft_no", in->draft->no);
@@ -96,6 +100,7 @@ void inherited_put_objections(struct json_out *o, const struct inherited *in)
 
 static void put_issue(struct json_out *o, const struct inherited *in, const struct json *issue)
 {
+	const struct span place = place_of(in, issue, "snippet");
 	struct str snippet;
 	bool is_anchored = false;
 
@@ -103,7 +108,9 @@ static void put_issue(struct json_out *o, const struct inherited *in, const stru
 	if (json_get_str(issue, "snippet", &snippet) && str_find(in->draft->text, snippet, 0) < 0)
 		is_anchored = false;
 	json_open(o, NULL, '{');
-	json_put_members(o, issue, (const char *const[]){"anchored", "objections", NULL});
+	json_put_members(o, issue, (const char *const[]){"anchored", "at", "objections", NULL});
+	if (is_anchored && (place.at || place.n))
+		event_put_field(o, in->draft, place);
 	json_put_bool(o, "anchored", is_anchored);
 	if (in->n_objection > 0) {
 		json_put_bool(o, "cleared", false);

@@ -20,6 +20,7 @@ static void put_given_issues(struct json_out *o, const struct job *job)
 	json_open(o, "issues", '[');
 	for (int i = 0; i < job->n_issue; i++) {
 		json_open(o, NULL, '{');
+		json_put_optional(o, "field", job->issue[i].field);
 		json_put_str(o, "snippet", job->issue[i].snippet);
 		json_put_str(o, "suggestion", job->issue[i].suggestion);
 		json_close(o, '}');
@@ -75,11 +76,35 @@ static void put_figures(struct json_out *o, const struct history *history, const
 		const int no = d->figures.figure[i].no;
 		const struct account *account =
 			no && no <= critique->n_account ? &critique->account[no - 1] : NULL;
+		struct draft_figure figure = d->figures.figure[i];
+		const int64_t at = figure.span.at;
 
 		json_open(o, NULL, '{');
-		figure_put(o, &d->figures.figure[i], d->text);
+		figure.span = event_put_field(o, d, figure.span);
+		figure_put(o, &figure, str_sub(d->text, (size_t)(at - figure.span.at), d->text.n));
 		json_put_str(o, "origin", str_c(figure_origin(&d->figures, i, account)));
 		json_close(o, '}');
+	}
+	json_close(o, ']');
+}
+
+/* Names the values of a typed draft that fail a check. A model may have written their keys. */
+static void put_failed_paths(struct json_out *o, const struct draft *d,
+			     const struct check_result *result)
+{
+	const struct span whole = {result->at, result->n};
+	struct str last = {0};
+
+	if (!draft_root(d) || result->status != CHECK_FAILED)
+		return;
+	json_open(o, "paths", '[');
+	for (int i = 0; i == 0 || i < result->n_span; i++) {
+		const struct str path =
+			fields_place(draft_root(d), result->n_span ? result->span[i] : whole).field;
+
+		if (path.p && !(last.p && str_eq(path, last)))
+			json_put_str(o, NULL, path);
+		last = path;
 	}
 	json_close(o, ']');
 }
@@ -104,6 +129,8 @@ static void put_drafts(struct json_out *o, const struct history *history, bool w
 		for (int j = 0; j < d->n_result; j++) {
 			json_open(o, NULL, '{');
 			check_put(&d->result[j], with_content, o);
+			if (with_content)
+				put_failed_paths(o, d, &d->result[j]);
 			json_close(o, '}');
 		}
 		json_close(o, ']');
@@ -123,6 +150,7 @@ static void put_objection(struct json_out *o, const struct history *history,
 	placed.span = objection_place(objection, draft_no);
 	placed.text = span_text(history->draft[draft_no].text, placed.span);
 	json_open(o, NULL, '{');
+	placed.span = event_put_field(o, &history->draft[draft_no], placed.span);
 	objection_put(o, &placed);
 	if (ruling) {
 		json_put_str(o, "ruling", str_c(ruling_kind_names[ruling->kind]));
@@ -155,6 +183,7 @@ static void put_issue(struct json_out *o, const struct history *history, const s
 	json_open(o, NULL, '{');
 	json_put_str(o, "category", issue->category);
 	json_put_int(o, "severity", issue->severity);
+	event_put_field(o, &history->draft[c->draft_no], (struct span){issue->at, issue->n});
 	json_put_str(o, "snippet", issue->snippet.p ? issue->snippet : STR_OF(""));
 	json_put_str(o, "suggestion", issue->suggestion);
 	json_put_optional(o, "source", issue->source);
@@ -244,7 +273,8 @@ static void put_diff(struct json_out *o, const struct history *history, const st
 	const struct draft *first =
 		&history->draft[history->choice ? history->choice->draft_no : 0];
 	int n;
-	const struct diff *run = diff_words(history->arena, first->text, best->text, &n);
+	const struct diff *run =
+		diff_words(history->arena, draft_body(first), draft_body(best), &n);
 
 	json_open(o, "diff", '[');
 	for (int i = 0; i < n; i++) {

@@ -97,7 +97,7 @@ static void take_record(void *owner, const struct record *m)
 	struct json *event = NULL;
 	struct err err;
 
-	if (!m->value.p || json_read(m->value, &event, &err) != JSON_OK ||
+	if (!m->value.p || json_read_stored(m->value, &event, &err) != JSON_OK ||
 	    !read_result(event, &e)) {
 		(void)err_set(
 			&err, ST_INVALID,

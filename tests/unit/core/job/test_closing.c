@@ -411,7 +411,8 @@ static void the_generator_may_sign_after_a_request(void **state)
 	assert_string_equal(draft_of(BODY SIGNED), BODY SIGNED);
 
 	start(SIGNS, "");
-	job.issue = &(struct given_issue){STR(""), STR("Sign it as Dana.")};
+	job.issue =
+		&(struct given_issue){.snippet = STR(""), .suggestion = STR("Sign it as Dana.")};
 	job.n_issue = 1;
 	assert_string_equal(draft_of(BODY SIGNED), BODY SIGNED);
 }

@@ -181,7 +181,7 @@ static struct answers origin_of_figure(const char **arg)
 					  .is_confirmed = str_has(facts, "confirmed")};
 	const struct account account = {STR("six weeks"), str_has(facts, "supported")};
 	const bool has_account = account.supported || str_has(facts, "refuted");
-	const char *stored = figures_json(arena, &all, text).p;
+	const char *stored = figures_json(arena, &all, text, NULL).p;
 	const char *kept = figure.draft_text.p ? "[{\"text\":\"42\",\"figure\":1}]" : NULL;
 
 	store_outcome("no_issues");
