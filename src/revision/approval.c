@@ -108,15 +108,28 @@ static struct str unmatched_field(const struct answer *output, const struct answ
 	return str_c(NULL);
 }
 
+/* An approval of a typed text is for its JSON, byte for byte. */
+static bool is_other_value(const struct answer *old, const struct answer *new)
+{
+	const struct json_node *before = fields_root(old->field, old->n_field);
+	const struct json_node *after = fields_root(new->field, new->n_field);
+
+	return before && after ? !str_eq(before->json, after->json) : before != after;
+}
+
 static void compare_fields(struct arena *a, struct revision approved, struct revision later,
 			   struct buf *gaps)
 {
 	const struct answer old = output_render(a, approved.profile, approved.job, &approved.text);
 	const struct answer new = output_render(a, later.profile, later.job, &later.text);
-	struct str name = unmatched_field(&new, &old);
+	struct str name = str_c(NULL);
 
-	if (!name.p)
-		name = unmatched_field(&old, &new);
+	if (is_other_value(&approved.text, &later.text) || is_other_value(&old, &new)) {
+		name = STR_OF("text");
+	} else if (!fields_root(new.field, new.n_field)) {
+		name = unmatched_field(&new, &old);
+		name = name.p ? name : unmatched_field(&old, &new);
+	}
 	if (approved.profile->format != later.profile->format) /* the same body reads differently */
 		name = STR_OF("format");
 	if (name.p)

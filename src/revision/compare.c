@@ -10,6 +10,8 @@
 #include "core/job/output.h"
 #include "core/job/variables.h"
 #include "io/config/profile.h"
+#include "core/job/values.h"
+#include "core/check/schema.h"
 
 #include <stdlib.h>
 
@@ -79,7 +81,7 @@ bool has_same_output(struct arena *a, struct revision before, struct revision la
 	const struct answer old = output_render(a, before.profile, before.job, &before.text);
 	const struct answer new = output_render(a, later.profile, later.job, &later.text);
 
-	return str_eq(old.text, new.text) &&
+	return str_eq(answer_body(&old), answer_body(&new)) &&
 	       str_eq(html_of(a, before, &old), html_of(a, later, &new));
 }
 
@@ -90,9 +92,29 @@ bool is_same_version(const struct profile *before, const struct profile *later)
 	return memcmp(before->own_sha, later->own_sha, SHA_BYTES) == 0;
 }
 
+/* The rest of a schema is enforced like a check, so only these can change the critic's verdict. */
+static struct str schema_descriptions(struct arena *a, const struct schema *schema)
+{
+	struct buf all = BUF(SIZE_MAX / 2);
+	struct json_tree tree;
+
+	if (!schema || !json_tree_read(a, schema->json, &tree, &(struct err){0}))
+		return schema ? schema->json : STR_OF("");
+	for (const struct json_node *node = tree.root; node < tree.root + tree.root->size; node++)
+		if (str_is(node->key, "description") && node->kind == JSON_STRING)
+			buf_printf(&all, "%s %.*s\n", node->path.p, STR_ARG(node->json));
+	return arena_take(a, &all);
+}
+
 bool has_same_critique_rules(const struct profile *before, const struct profile *later)
 {
-	return memcmp(before->critique_sha, later->critique_sha, SHA_BYTES) == 0;
+	struct arena *a = arena_new();
+	const bool is_same = memcmp(before->critique_sha, later->critique_sha, SHA_BYTES) == 0 &&
+			     str_eq(schema_descriptions(a, before->schema),
+				    schema_descriptions(a, later->schema));
+
+	arena_free(a);
+	return is_same;
 }
 
 static struct str check_json(struct arena *a, const struct check *check)
@@ -139,6 +161,41 @@ static bool prints_private(const struct current_text *before, struct str field)
 	return false;
 }
 
+/* Fields are the same as an object of strings. Any other text cannot change its kind. */
+static struct answer typed_text_for(struct arena *a, const struct answer *text,
+				    const struct profile *profile)
+{
+	const struct json_node *root = fields_root(text->field, text->n_field);
+	struct str part[FIELDS_MAX];
+
+	if (root && profile->schema)
+		return answer_of_json(a, profile->schema, root->json);
+	if (!root) {
+		struct buf json = BUF(SIZE_MAX / 2);
+		struct json_out o = {.buf = &json};
+
+		json_open(&o, NULL, '{');
+		for (const struct field *f = text->field; f < text->field + text->n_field; f++)
+			json_put_pair(&o, f->name, field_text(f, text->text));
+		json_close(&o, '}');
+
+		const struct answer typed = answer_of_json(a, profile->schema, arena_take(a, &json));
+		const bool fits = text->n_field && schema_accepts(profile->schema, typed.field->node);
+
+		return fits ? typed : (struct answer){0};
+	}
+	if (!profile->n_field || root->n_child != profile->n_field)
+		return (struct answer){0};
+	for (int i = 0; i < profile->n_field; i++) {
+		const struct json_node *member = json_node_get(root, profile->field[i]);
+
+		if (!member || member->kind != JSON_STRING || !str_trim(member->text).n)
+			return (struct answer){0};
+		part[i] = member->text;
+	}
+	return answer_of_fields(a, profile->field, profile->n_field, part);
+}
+
 struct current_text with_fields_of(struct arena *a, const struct current_text *before,
 				   const struct profile *profile)
 {
@@ -148,6 +205,12 @@ struct current_text with_fields_of(struct arena *a, const struct current_text *b
 	none.text = (struct answer){0};
 	if (!before->text.text.p)
 		return none;
+	if (profile->schema || before->profile->schema) {
+		out.text = typed_text_for(a, &before->text, profile);
+		out.text.calculations = before->text.calculations;
+		out.standing.parts = answer_split(a, profile, &out.text);
+		return out.text.text.p ? out : none;
+	}
 	const struct str *name = profile_parts(profile, &n);
 	const struct str *old = profile_parts(before->profile, &n_old);
 	struct str *part = arena_array(a, struct str, n);

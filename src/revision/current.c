@@ -7,6 +7,7 @@
 #include "core/loop/figures.h"
 #include "io/config/profile.h"
 #include "io/db/query.h"
+#include "core/job/values.h"
 
 static struct texts texts_with(struct arena *a, struct texts first, const struct json *more)
 {
@@ -66,19 +67,28 @@ static const struct profile *profile_of(struct arena *a, struct profiles *profil
 		       : NULL;
 }
 
+/* An edit that was made through SQL has its members in another order. */
+static struct answer stored_text(struct arena *a, const struct profile *profile,
+				 const struct json *row)
+{
+	const struct str body = arena_str(a, member_str(row, "body"));
+
+	return profile->schema ? answer_of_json(a, profile->schema, body)
+			       : decision_stored_text(a, body, member_str(row, "fields"));
+}
+
 struct revision revision_read(struct arena *a, struct profiles *profiles, const struct json *stored)
 {
 	const bool is_erased = !member_str(stored, "payload").p;
 	const struct profile *profile = is_erased ? NULL : profile_of(a, profiles, stored);
-	const struct str body = member_str(stored, "body");
 	struct job *job = arena_alloc(a, sizeof(*job));
 	struct answer text = {0};
 	struct err unused;
 
 	if (!profile || !query_load_job(a, stored, profile, job, &unused))
 		return (struct revision){.job = NULL};
-	if (body.p)
-		text = decision_stored_text(a, arena_str(a, body), member_str(stored, "fields"));
+	if (member_str(stored, "body").p)
+		text = stored_text(a, profile, stored);
 	else if (kept_has_text(job)) /* a person's edit counts before a worker gets to it */
 		text = kept_text(a, job->kept, profile);
 	return (struct revision){profile, job, text};
@@ -105,15 +115,9 @@ static void read_text(struct arena *a, const struct json *row, struct current_te
 {
 	const struct str figures = member_str(row, "figures");
 	struct kept *kept = &out->standing;
-	int n;
-	const struct str *name = profile_parts(out->profile, &n);
-	struct str *part = arena_array(a, struct str, n);
 
-	out->text = decision_stored_text(a, arena_str(a, member_str(row, "body")),
-					 member_str(row, "fields"));
-	for (int i = 0; i < n; i++)
-		part[i] = answer_part(&out->text, name[i]);
-	kept->parts = (struct texts){part, n};
+	out->text = stored_text(a, out->profile, row);
+	kept->parts = answer_split(a, out->profile, &out->text);
 	kept->calculations = calculations_of_draft(a, member_str(row, "checks"), figures);
 	if (kept->edit_no == kept->from_no) /* an edit is one more change, as in its check */
 		kept->calculations = calculations_join(
@@ -203,14 +207,17 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 		standing->approval.is_compared = planned->approval.is_compared;
 	}
 	if (standing->edit_no && out.text.text.p)
-		standing->has_private_value |= has_private_value(&out, out.text.text);
+		standing->has_private_value |= has_private_value(a, &out, &out.text);
 	json_free(row);
 	return out;
 }
 
 /* A revision that cannot be read may have had any value. */
-bool has_private_value(const struct current_text *current, struct str text)
+bool has_private_value(struct arena *a, const struct current_text *current,
+const struct answer *answer)
 {
+	const struct str text = answer_words(a, current->profile, answer);
+
 	for (int i = 0; i < current->n_earlier; i++)
 		if (!current->earlier[i].job || variables_occur_in(current->earlier[i].job, text))
 			return true;

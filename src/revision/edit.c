@@ -9,6 +9,7 @@
 
 #include "core/loop/failed_checks.h"
 #include "core/loop/stop_reason.h"
+#include "core/job/values.h"
 
 /* Returns the name of a check that the edit fails and the text passed, or the absent string. */
 static struct str newly_failed(struct arena *a, const struct current_text *current,
@@ -28,18 +29,6 @@ static struct str newly_failed(struct arena *a, const struct current_text *curre
 			return now->check->name;
 	}
 	return str_c(NULL);
-}
-
-static struct texts parts_of(struct arena *a, const struct profile *profile,
-			     const struct answer *text)
-{
-	int n;
-	const struct str *name = profile_parts(profile, &n);
-	struct str *part = arena_array(a, struct str, n);
-
-	for (int i = 0; i < n; i++)
-		part[i] = answer_part(text, name[i]);
-	return (struct texts){part, n};
 }
 
 /* Whether a held text may stay held after words are replaced in it. Nobody reads it, so that must
@@ -74,12 +63,12 @@ static bool apply_edit(struct arena *a, const struct current_text *before, bool 
 	if (!was_read && (refusal->detail = newly_failed(a, before, &change->text)).p)
 		return false;
 
-	kept->parts = parts_of(a, profile, &change->text);
+	kept->parts = answer_split(a, profile, &change->text);
 	kept->calculations = calculations_join(a, (struct calculations){0}, kept->calculations);
 	kept->verdict_no = 0;
 	kept->edit_no = kept->last_decision_no = KEPT_THIS_JOB;
 	kept->has_private_value = (kept->has_private_value && !was_read) ||
-				  has_private_value(before, change->text.text);
+				  has_private_value(a, before, &change->text);
 	if (is_held && (was_read || needs_no_reader(a, before, &change->text))) {
 		kept->plan = PLAN_check;
 		kept->approval = (struct approval){.job_no = KEPT_THIS_JOB,

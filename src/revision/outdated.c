@@ -18,6 +18,7 @@
 #include "core/job/message.h"
 #include "core/job/variables.h"
 #include "io/db/query.h"
+#include "core/job/values.h"
 
 /* In a value of a few words, each word tells. In a sentence, a short one may be in any text. */
 enum { FEW_WORDS = 2, SHORT_WORD_BYTES = 3, LONG_WORD_BYTES = 6 };
@@ -307,6 +308,8 @@ static bool draft_states(const struct comparison *c, const struct job_variable *
 	const struct str now =
 		arena_printf(c->a, "%.*s ;\n%.*s", STR_ARG(loss->new), STR_ARG(loss->rest));
 
+	if (has_bare_value(c->a, &c->old.text, &old->typed, c->after))
+		return true;
 	if (old->typed.type == VARIABLE_BOOLEAN)
 		return false;
 	return is_in_formula(c, old) || states_figure(c, loss) ||
@@ -377,7 +380,9 @@ enum staleness outdated_compare(struct profiles *profiles, struct str stored,
 
 	c.old = revision_read(c.a, profiles, json);
 	c.formulas = text_fold(c.a, member_str(json, "formulas"));
-	c.text = arena_printf(c.a, "%.*s\n%.*s", STR_ARG(c.old.text.text), STR_ARG(c.formulas));
+	const struct str words = answer_words(c.a, c.old.profile, &c.old.text);
+
+	c.text = arena_printf(c.a, "%.*s\n%.*s", STR_ARG(words), STR_ARG(c.formulas));
 	const enum staleness staleness =
 		c.old.job && message.p ? compare(&c, member_str(json, "payload"), profile, message)
 				       : ROW_UNREADABLE;

@@ -15,6 +15,7 @@
 #include "core/loop/standard.h"
 #include "core/loop/stop_reason.h"
 #include "io/config/job_line.h"
+#include "core/job/values.h"
 
 #include <sys/param.h>
 
@@ -43,7 +44,7 @@ static bool has_same_standard_text(const struct change *c)
 {
 	const struct answer *old = c->before.job->standard_text, *new = c->later.job->standard_text;
 
-	return str_eq(old ? old->text : STR_OF(""), new ? new->text : STR_OF(""));
+	return str_eq(old ? answer_body(old) : STR_OF(""), new ? answer_body(new) : STR_OF(""));
 }
 
 /* The standard text newly applies, no longer applies, or has other words. A text on which a person
@@ -65,10 +66,11 @@ static bool standard_text_changed(const struct change *c)
 static bool is_outdated(const struct change *c)
 {
 	const struct answer *text = &c->current->text;
+	const struct str words = answer_words(c->scratch, c->later.profile, text);
 
 	return !has_same_visible_values(c->scratch, c->before, c->later) ||
-	       !str_eq(variables_mask(c->scratch, c->before.job, text->text),
-		       variables_mask(c->scratch, c->later.job, text->text)) ||
+	       !str_eq(variables_mask(c->scratch, c->before.job, words),
+		       variables_mask(c->scratch, c->later.job, words)) ||
 	       output_find_defect(c->scratch, c->later.profile, c->later.job, text).field.p;
 }
 

@@ -20,7 +20,8 @@ struct revision revision_read(struct arena *a, struct profiles *profiles,
 void sort_figures(struct arena *a, struct str figures, struct kept *kept);
 
 /* Whether @text has a private value of @current or of one of its earlier revisions. */
-bool has_private_value(const struct current_text *current, struct str text);
+bool has_private_value(struct arena *a, const struct current_text *current,
+const struct answer *text);
 
 /* ---- compare.c ---- */
 
@@ -39,7 +40,8 @@ bool has_same_critique_rules(const struct profile *before, const struct profile 
 struct texts changed_checks(struct arena *a, struct revision before, struct revision later);
 
 /* Returns @before with its text as a draft of @profile, or without a text if it cannot be one. A
- * field that is now fixed is dropped, and one that is no longer fixed starts with its old text. */
+ * field that is now fixed is dropped, and one that is no longer fixed starts with its old text.
+ * A typed text stays even if it breaks the new schema, because the loop then repairs it. */
 struct current_text with_fields_of(struct arena *a, const struct current_text *before,
 				   const struct profile *profile);
 
@@ -54,6 +56,11 @@ struct str revision_prose(struct arena *a, const struct job *, bool is_draft);
 
 /* Whether a template, the standard text or the email's own parts print this value of the job. */
 bool is_in_fixed_text(const struct profile *, const struct job *, const struct job_variable *);
+
+/* Whether a typed text has the value of @old as a bare number more often than the variables of the
+ * job @now explain, or as a boolean of the same name. */
+bool has_bare_value(struct arena *a, const struct answer *, const struct variable *old,
+		    const struct job *now);
 
 /* Counts how often @text has @phrase as whole words. Both are folded. */
 int count_phrase(struct str text, struct str phrase);

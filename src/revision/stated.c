@@ -9,6 +9,7 @@
 #include "core/job/standard.h"
 #include "core/job/variables.h"
 #include "core/loop/standard.h"
+#include "base/number/decimal.h"
 
 const struct job *revision_bind(struct arena *a, const struct profile *profile, struct str message,
 				struct str today)
@@ -50,6 +51,41 @@ bool is_in_fixed_text(const struct profile *profile, const struct job *job,
 		if (template_prints(standard_template(profile, job, part[i]), job, v))
 			return true;
 	return output_prints(profile, job, v) || email_prints(profile, job, v);
+}
+
+/* Returns the same text for equal numbers, or the absent string. */
+static struct str normal_number(struct arena *a, struct str text)
+{
+	struct buf normal = BUF(SIZE_MAX / 2);
+	struct decimal number;
+
+	if (!decimal_read(text, &number))
+		return str_c(NULL);
+	decimal_put(&number, &normal);
+	return arena_take(a, &normal);
+}
+
+static bool is_number(const struct variable *v)
+{
+	return v->exact.p && v->type != VARIABLE_DATE && v->type != VARIABLE_DATETIME;
+}
+
+bool has_bare_value(struct arena *a, const struct answer *text, const struct variable *old,
+		    const struct job *now)
+{
+	const struct json_node *root = fields_root(text->field, text->n_field);
+	int n = 0;
+
+	for (int i = 0; root && i < root->size; i++) {
+		if (root[i].kind == JSON_BOOL && old->type == VARIABLE_BOOLEAN)
+			n += str_eq(root[i].key, old->name) && str_eq(root[i].text, old->value);
+		if ((root[i].kind == JSON_INT || root[i].kind == JSON_DOUBLE) && is_number(old))
+			n += str_eq(normal_number(a, root[i].text), normal_number(a, old->exact));
+	}
+	for (const struct variable *v = now->spec.variable;
+	     v < now->spec.variable + now->spec.n_variable; v++)
+		n -= is_number(v) && str_eq(v->exact, old->exact);
+	return n > 0;
 }
 
 int count_phrase(struct str text, struct str phrase)

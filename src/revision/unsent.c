@@ -19,6 +19,7 @@
 #include "core/job/variables.h"
 #include "io/db/query.h"
 #include "mapping/filter.h"
+#include "core/job/values.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -216,6 +217,8 @@ static bool is_in_draft(const struct comparison *c, const struct job_variable *o
 {
 	const struct str before = old->typed.value, after = new->typed.value;
 
+	if (has_bare_value(c->a, &c->old.text, &old->typed, c->then))
+		return true;
 	if (!before.n || old->typed.type == VARIABLE_BOOLEAN)
 		return false;
 	if (check_has_only_old(&c->old.job->spec, c->draft, &old->typed, &new->typed) ||
@@ -326,7 +329,7 @@ static bool compare(struct comparison *c, const struct newer_row *row)
 	c->days = days_between(old_day, row->today);
 	c->draft = arena_alloc(c->a, sizeof(*c->draft));
 	*c->draft = (struct checked){.scratch = c->a, .text = c->old.text.text};
-	c->text = text_fold(c->a, c->old.text.text);
+	c->text = text_fold(c->a, answer_words(c->a, c->old.profile, &c->old.text));
 	c->figures = figures_of(c, c->old.text.text);
 	return has_other_reader(c) || prints_changed_variable(c) || prints_changed_prose(c) ||
 	       has_left_bounds(c, row);

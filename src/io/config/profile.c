@@ -434,7 +434,7 @@ static const char *const keys_without_critique[] = {
 	"once_per",	 "name",	 "hold",	  "events",
 	"batch_api",	 "labels",	 "undo_seconds",  "send",
 	"standard_text", "fields",	 "output_fields", "holidays",
-	"disputes",	 NULL,
+	"disputes", "output_schema", NULL,
 };
 
 static void hash_without_defaults(const struct json *version, uint8_t sha[SHA_BYTES])

@@ -6,6 +6,7 @@
 #include "base/json/json.h"
 #include "base/text/text.h"
 #include "core/job/variables.h"
+#include "core/job/values.h"
 
 enum { BYTES_MAX = 64 << 20 };
 
@@ -56,8 +57,10 @@ static struct str without_value(struct arena *a, struct str text, struct str val
 	return arena_take(a, &out);
 }
 
-static struct str masked(struct arena *a, const struct job *job, struct str text)
+static struct str masked(struct arena *a, const void *owner, struct str text, int no)
 {
+	const struct job *job = owner;
+
 	text = variables_mask(a, job, text);
 	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
 		if (v->typed.type == VARIABLE_URL && v->typed.value.n)
@@ -68,19 +71,16 @@ static struct str masked(struct arena *a, const struct job *job, struct str text
 struct str reading_copy(struct arena *a, struct profiles *profiles, struct str json)
 {
 	const struct current_text current = current_text_read(a, profiles, json);
-	const struct answer *text = &current.text;
 	struct buf row = BUF(BYTES_MAX);
 	struct json_out o = {.buf = &row};
 
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "id", arena_printf(a, "job %lld", (long long)current.standing.from_no));
-	if (text->text.p && !text->n_field)
-		json_put_str(&o, "text", masked(a, &current.job, text->text));
-	json_open(&o, "fields", '{');
-	for (const struct field *f = text->field; f < text->field + text->n_field; f++)
-		json_put_str(&o, arena_str(a, f->name).p,
-			     masked(a, &current.job, field_text(f, text->text)));
-	json_close(&o, '}');
+	if (current.text.text.p) {
+		const struct answer text = answer_edit_parts(a, &current.text, masked, &current.job);
+
+		answer_put(&o, "text", "fields", &text);
+	}
 	json_close(&o, '}');
 	return arena_take(a, &row);
 }

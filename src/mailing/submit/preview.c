@@ -11,6 +11,7 @@
 #include "core/job/output.h"
 #include "core/job/standard.h"
 #include "core/job/variables.h"
+#include "core/job/values.h"
 #include "list.h"
 #include "lookup.h"
 
@@ -215,7 +216,7 @@ void preview_kind(struct preview *p, const struct kinds *kinds, const struct ite
 		return;
 	const struct answer output =
 		output_render(p->arena, line->profile, &line->job, line->job.standard_text);
-	struct email email = {.text = output.text};
+	struct email email = {.text = answer_readable(p->arena, &output)};
 	struct json_out *o = p->email;
 
 	if (line->profile->send &&

@@ -10,6 +10,7 @@
 #include "core/job/variables.h"
 #include "core/record/decision.h"
 #include "core/record/row.h"
+#include "core/job/values.h"
 
 enum { DRAFTS_MAX = 2, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
 
@@ -53,24 +54,18 @@ static bool read_side(struct arena *a, const struct pg_rows *rows, int i, struct
 
 /* ---- drafts of two profiles ---- */
 
+static struct str mask_part(struct arena *a, const void *job, struct str text, int no)
+{
+	return variables_mask(a, job, text);
+}
+
 /* A draft may quote a value that its own profile shows to models and the other does not. */
 static void mask_draft(struct arena *a, struct draft *draft, const struct job *other)
 {
-	struct field *field = arena_array(a, struct field, draft_parts(draft));
-	struct buf text = BUF(TEXT_BYTES_MAX);
+	const struct answer text = answer_of_draft(draft);
+	const struct answer masked = answer_edit_parts(a, &text, mask_part, other);
 
-	for (int i = 0; i < draft_parts(draft); i++) {
-		const struct str part =
-			variables_mask(a, other, span_text(draft->text, draft_part(draft, i)));
-
-		if (draft->n_field)
-			field[i] = (struct field){.name = draft->field[i].name,
-						  .at = (int64_t)text.n,
-						  .n = (int64_t)part.n};
-		buf_str(&text, part);
-	}
-	draft->text = arena_take(a, &text);
-	draft->field = field;
+	*draft = draft_of_answer(&masked);
 }
 
 static bool has_constraint(const struct profile *profile, const struct localized *constraint,

@@ -4,6 +4,9 @@
 #include "page.h"
 
 #include "core/check/text/excerpt.h"
+#include "base/json/readable.h"
+#include "base/text/text.h"
+#include "core/job/fields.h"
 
 enum { CONTEXT_BYTES = 30 }; /* of unchanged text on each side of an edit */
 
@@ -80,12 +83,55 @@ static struct str field_of(const struct json *draft, const char *name)
 		       (size_t)json_int(json_item(range, 1)));
 }
 
+const struct json_node *show_value_of(const struct page *p, const struct json *version)
+{
+	const struct json *fields = json_get(version, "fields");
+	const struct str text = member_str(version, "text");
+
+	if (!text.p || json_kind(fields) != JSON_OBJECT || json_size(fields))
+		return NULL;
+	return answer_of_json(p->a, NULL, text).field->node;
+}
+
+struct str show_quote(const struct page *p, const struct json *draft, const struct json *place,
+		      const char *key)
+{
+	return json_readable_quote(p->a, show_value_of(p, draft), member_int(place, "at"),
+				   member_str(place, key));
+}
+
+/* A single word, such as a choice, is easier to read whole than with marks. */
+static void put_changes(const struct page *p, const struct json_node *before,
+			const struct json_node *after)
+{
+	int n;
+	const struct json_change *change = json_changes(p->a, before, after, &n);
+
+	for (int i = 0; i < n; i++) {
+		const struct json_node *old = change[i].before, *new = change[i].after;
+		const bool is_prose = old && new && old->kind == JSON_STRING &&
+				      new->kind == JSON_STRING && new->parent &&
+				      text_words(old->text) > 1;
+
+		terminal_printf(p->term, "  %*s", p->term->indent, "");
+		terminal_say(p->term, is_prose ? "{}:\n" : "{}\n",
+			     is_prose ? new->path : json_readable_change(p->a, &change[i]));
+		if (is_prose)
+			put_diff(p, old->text, new->text);
+	}
+}
+
 void show_version(const struct page *p, const struct json *earlier, const struct json *version)
 {
 	const struct json *fields = json_get(version, "fields"), *range;
+	const struct json_node *old = show_value_of(p, earlier), *new = show_value_of(p, version);
 	struct str name;
 
-	if (!member_str(version, "text").p)
+	if (old && new)
+		put_changes(p, old, new);
+	if (new && (!old || p->is_full))
+		terminal_block(p->term, json_readable(p->a, new));
+	if (new || !member_str(version, "text").p)
 		return;
 	if (!json_size(fields))
 		put_diff(p, member_str(earlier, "text"), member_str(version, "text"));

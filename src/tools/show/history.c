@@ -54,19 +54,27 @@ static void put_draft(const struct page *p, const struct json *entry)
 	for (size_t i = 0; i < json_size(checks); i++) {
 		const struct json *check = json_item(checks, i);
 
-		if (has_status(check, CHECK_FAILED))
-			terminal_fill(p->term, check,
-				      member_bool(check, "hard")
-					      ? "    Failed check \"{name}\": {detail}\n"
-					      : "    Failed soft check \"{name}\": {detail}\n");
+		if (!has_status(check, CHECK_FAILED))
+			continue;
+
+		const struct str path = show_quote(p, draft, check, "");
+
+		terminal_fill(p->term, check,
+			      member_bool(check, "hard") ? "    Failed check \"{name}\""
+							 : "    Failed soft check \"{name}\"");
+		if (path.n)
+			terminal_say(p->term, " in {}", path);
+		terminal_fill(p->term, check, ": {detail}\n");
 	}
 }
 
 /* Each occurrence of some words has its own ruling. */
-static void put_occurrence(struct terminal *term, const struct json *draft,
+static void put_occurrence(const struct page *p, const struct json *draft,
 			   const struct json *place)
 {
-	const struct draft words = {.text = member_str(draft, "text")};
+	const struct str body = member_str(draft, "text");
+	const struct draft words = {
+		.text = show_value_of(p, draft) ? answer_of_json(p->a, NULL, body).text : body};
 	const int64_t n_bytes = (int64_t)words.text.n;
 	struct passage passage = {0};
 	int no;
@@ -78,14 +86,16 @@ static void put_occurrence(struct terminal *term, const struct json *draft,
 	const int n = passage_occurrences(&passage, &words, &no);
 
 	if (n > 1)
-		terminal_printf(term, ", occurrence %d of %d", no, n);
+		terminal_printf(p->term, ", occurrence %d of %d", no, n);
 }
 
-static void put_objection(struct terminal *term, const struct json *draft,
+static void put_objection(const struct page *p, const struct json *draft,
 			  const struct json *objection)
 {
+	struct terminal *term = p->term;
+
 	terminal_fill(term, objection, "      Refiner's {kind}");
-	put_occurrence(term, draft, objection);
+	put_occurrence(p, draft, objection);
 	terminal_fill(term, objection, ": {reason}\n");
 	terminal_fill_each(term, json_get(objection, "quotes"), "        In the data: \"{}\"\n");
 	terminal_fill(term, objection,
@@ -94,17 +104,20 @@ static void put_objection(struct terminal *term, const struct json *draft,
 			      : "      The critic has not ruled on it.\n");
 }
 
-static void put_objections(struct terminal *term, const struct json *draft,
+static void put_objections(const struct page *p, const struct json *draft,
 			   const struct json *issue)
 {
 	const struct json *objections = json_get(issue, "objections");
 
 	for (size_t i = 0; i < json_size(objections); i++)
-		put_objection(term, draft, json_item(objections, i));
+		put_objection(p, draft, json_item(objections, i));
 }
 
-static void put_issue(struct terminal *term, const struct json *issue)
+static void put_issue(const struct page *p, const struct json *draft, const struct json *issue)
 {
+	const struct str quote = show_quote(p, draft, issue, "snippet");
+	struct terminal *term = p->term;
+
 	terminal_printf(term,
 			member_bool(issue, "is_cleared") ? "    Cleared issue: " : "    Issue: ");
 	terminal_fill(term, issue,
@@ -114,14 +127,13 @@ static void put_issue(struct terminal *term, const struct json *issue)
 		terminal_fill(term, issue, "[      \"{snippet}\" (occurs more than once)\n]");
 	else if (member_int(issue, "at") < 0)
 		terminal_fill(term, issue, "[      \"{snippet}\" (not in the draft)\n]");
-	else
-		terminal_fill(term, issue, "[      \"{snippet}\"\n]");
+	else if (quote.n)
+		terminal_say(term, "      {}\n", quote);
 	terminal_fill(term, issue, "[      -> {suggestion}\n]");
 }
 
-static void put_open_objections(const struct page *p, const struct json *issues)
+static void put_open_objections(const struct page *p, const struct json *draft, const struct json *issues)
 {
-	const struct json *draft = show_draft_of(p, json_get(p->record, "outcome"), "draft_no");
 	int n = 0;
 
 	for (size_t i = 0; i < json_size(issues); i++) {
@@ -131,14 +143,14 @@ static void put_open_objections(const struct page *p, const struct json *issues)
 			continue;
 		if (n++ == 0)
 			terminal_fill(p->term, NULL, "\n*OPEN DISPUTES AND QUESTIONS*\n");
-		terminal_fill(p->term, issue,
-			      "  \"{snippet}\"\n[      Issue ({category}): {suggestion}\n]");
-		put_objections(p->term, draft, issue);
+		terminal_say(p->term, "  {}\n", show_quote(p, draft, issue, "snippet"));
+		terminal_fill(p->term, issue, "[      Issue ({category}): {suggestion}\n]");
+		put_objections(p, draft, issue);
 	}
 }
 
 /* The job's own issues are in its history. */
-static void put_inherited_issues(struct terminal *term, const struct json *issues)
+static void put_inherited_issues(const struct page *p, const struct json *draft, const struct json *issues)
 {
 	int n = 0;
 
@@ -148,38 +160,43 @@ static void put_inherited_issues(struct terminal *term, const struct json *issue
 		if (!member_bool(issue, "is_inherited") || json_size(json_get(issue, "objections")))
 			continue;
 		if (n++ == 0)
-			terminal_fill(term, NULL, "\n*OPEN ISSUES FROM EARLIER CRITIQUES*\n");
-		put_issue(term, issue);
+			terminal_fill(p->term, NULL, "\n*OPEN ISSUES FROM EARLIER CRITIQUES*\n");
+		put_issue(p, draft, issue);
 	}
 }
 
 void show_open_issues(const struct page *p)
 {
 	const struct json *issues = json_get(p->record, "open_issues");
+	const struct json *draft = show_draft_of(p, json_get(p->record, "outcome"), "draft_no");
 
 	if (!str_is(member_str(json_get(p->record, "status"), "state"), "needs_review"))
 		return;
-	put_open_objections(p, issues);
-	put_inherited_issues(p->term, issues);
+	put_open_objections(p, draft, issues);
+	put_inherited_issues(p, draft, issues);
 }
 
 /* The reason for a ruling is beside its dispute or question, so it is not repeated here. */
-static void put_rulings_and_issues(struct terminal *term, const struct json *draft,
+static void put_rulings_and_issues(const struct page *p, const struct json *draft,
 				   const struct json *critique)
 {
 	const struct json *rulings = json_get(critique, "rulings");
 	const struct json *issues = json_get(critique, "issues");
+	struct terminal *term = p->term;
 
-	terminal_fill_each(term, rulings, "    Ruling on \"{text}\": {ruling}\n");
+	for (size_t i = 0; i < json_size(rulings); i++)
+		terminal_say(term, "    Ruling on {}: {}\n",
+			     show_quote(p, draft, json_item(rulings, i), "text"),
+			     member_str(json_item(rulings, i), "ruling"));
 	if (!json_size(rulings) && member_int(critique, "n_rulings") > 0) /* they were erased */
 		terminal_fill(term, critique, "    {n_cleared} of {n_rulings#passage} cleared\n");
 	for (size_t i = 0; i < json_size(issues); i++) {
 		const struct json *issue = json_item(issues, i);
 
 		if (!member_bool(issue, "is_ruling"))
-			put_issue(term, issue);
+			put_issue(p, draft, issue);
 		if (member_bool(issue, "is_disputed"))
-			put_objections(term, draft, issue);
+			put_objections(p, draft, issue);
 	}
 	if (member_bool(critique, "is_list_full"))
 		terminal_fill(term, critique,
@@ -205,7 +222,7 @@ static void put_critique(const struct page *p, const struct json *critique)
 				: "{verdict}[, score {score}]\n");
 	if (p->is_full || (!json_size(issues) && !str_is(member_str(critique, "verdict"), "pass")))
 		terminal_block(p->term, member_str(critique, "reasons"));
-	put_rulings_and_issues(p->term, show_draft_of(p, critique, "draft_no"), critique);
+	put_rulings_and_issues(p, show_draft_of(p, critique, "draft_no"), critique);
 	terminal_fill(p->term, critique,
 		      "[    {n_unlisted#rating} reported a problem without listing an issue\n]");
 	if (p->is_full && shape.p && !str_is(shape, shape_names[SHAPE_whole]))
@@ -237,8 +254,11 @@ static void put_questions(const struct page *p, const struct json *call)
 
 		if (!str_is(member_str(objection, "kind"), "question"))
 			continue;
-		terminal_fill(p->term, objection, "    \"{text}\"\n");
-		put_objection(p->term, show_draft_of(p, objection, "draft_no"), objection);
+
+		const struct json *draft = show_draft_of(p, objection, "draft_no");
+
+		terminal_say(p->term, "    {}\n", show_quote(p, draft, objection, "text"));
+		put_objection(p, draft, objection);
 	}
 }
 

@@ -7,6 +7,7 @@
 #ifndef TOOLS_SHOW_PAGE_H
 #define TOOLS_SHOW_PAGE_H
 
+#include "base/json/tree.h"
 #include "base/os/terminal.h"
 #include "io/db/query.h"
 #include "tools/history/job_history.h"
@@ -21,6 +22,7 @@ struct page {
 	const struct job_history *history;
 	const struct json *record; /* of that */
 	bool is_full;
+	struct arena *a;
 };
 
 /* The parts, from top to bottom. One that has nothing to say prints nothing. */
@@ -35,6 +37,8 @@ void show_job(const struct page *);
 void show_details(const struct page *);
 void show_bodies(const struct page *);
 
+/* Prints the record as JSON, instead of those parts. */
+void show_json(const struct page *);
 /* Lists the jobs and dead letters of history_matches, instead of those parts. */
 void show_matches(const struct page *);
 
@@ -54,6 +58,11 @@ void show_reply(const struct page *, const struct json *attempt, const char *ind
 
 /* Returns the draft whose number is in the member @key of @row, or NULL. */
 const struct json *show_draft_of(const struct page *, const struct json *row, const char *key);
+/* Returns the value of a draft, an edit or an output, or NULL unless it is typed. */
+const struct json_node *show_value_of(const struct page *, const struct json *version);
+/* Returns the member @key of @place as a quote from @draft; see json_readable_quote(). */
+struct str show_quote(const struct page *, const struct json *draft, const struct json *place,
+		      const char *key);
 /* Prints a draft or a reviewer's edit, compared with @earlier unless that is NULL. */
 void show_version(const struct page *, const struct json *earlier, const struct json *version);
 /* Prints a draft among the fields that templates fix, which only an output stores. */

@@ -50,7 +50,6 @@ static void put_job(const struct page *p)
 const char *show_print(const struct job_history *history, enum show_format format,
 		       struct terminal *term)
 {
-	const struct page page = {term, history, history->record, format == SHOW_FULL};
 	const struct json *skipped_rows = json_get(history->skipped, "skipped_rows");
 	const struct json *letters = json_get(history->matches, "dead_letters");
 	const size_t n_match = history->record ? 1
@@ -59,11 +58,14 @@ const char *show_print(const struct job_history *history, enum show_format forma
 
 	if (!n_match && !json_size(skipped_rows))
 		return "no job or dead letter has this id or number";
+
+	const struct page page = {term, history, history->record, format == SHOW_FULL, arena_new()};
+
 	if (format == SHOW_JSON) {
-		json_print(history->record ? history->record
-			   : n_match	   ? history->matches
-					   : history->skipped,
-			   &term->text);
+		if (history->record)
+			show_json(&page);
+		else
+			json_print(n_match ? history->matches : history->skipped, &term->text);
 		buf_putc(&term->text, '\n');
 	} else {
 		terminal_fill_each(term, skipped_rows,
@@ -75,6 +77,7 @@ const char *show_print(const struct job_history *history, enum show_format forma
 		else if (n_match)
 			show_matches(&page);
 	}
+	arena_free(page.a);
 	return n_match > 1 ? "there are several matches; to see one, run the command in its row"
 			   : NULL;
 }

@@ -200,7 +200,7 @@ static void add_to_rates(struct trial *trial, const struct trial_job *job,
 	job->group->n_jobs--;
 	if (h->n_draft) {
 		rates->n_jobs++;
-		rates->draft_bytes += (int64_t)h->draft[0].text.n;
+		rates->draft_bytes += (int64_t)draft_body(&h->draft[0]).n;
 	}
 }
 

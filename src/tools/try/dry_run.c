@@ -7,6 +7,7 @@
 #include "core/job/standard.h"
 #include "core/job/variables.h"
 #include "core/loop/loop.h"
+#include "core/job/values.h"
 
 #include <stdlib.h>
 
@@ -84,7 +85,7 @@ void try_dry_run(struct dry_run *run, struct arena *a, const struct kinds *kinds
 	if (line->job.standard.p)
 		terminal_say(&term, "  Written {}\n", kinds_explain(a, line->job.standard));
 	if (is_standard)
-		terminal_block(&term, line->job.standard_text->text);
+		terminal_block(&term, answer_readable(a, line->job.standard_text));
 	else
 		take_first_step(run, a, title, line, &term);
 	terminal_printf(&term, "\n");

@@ -15,6 +15,8 @@
 #include "core/loop/disputed.h"
 #include "core/loop/refinement.h"
 #include "mailing/batch/kinds.h"
+#include "core/job/values.h"
+#include "base/json/readable.h"
 
 #include <ctype.h>
 #include <sys/param.h>
@@ -61,6 +63,12 @@ void try_put_note(struct trial_job *job, const char *label, struct str text)
 	terminal_block_at(page.term, page.label_columns, text);
 }
 
+static struct str quote_of(const struct page *p, const struct draft *draft, int64_t at,
+			   struct str words)
+{
+	return json_readable_quote(p->history->arena, draft_root(draft), at, words);
+}
+
 /* A figure such as "5%" says little without its sentence. */
 static void put_issue(const struct page *p, const char *label, const struct draft *draft,
 		      const struct issue *issue)
@@ -71,9 +79,10 @@ static void put_issue(const struct page *p, const char *label, const struct draf
 	if (issue->figure_no && issue->at >= 0)
 		quote = span_text(draft->text,
 				  anchor_sentence(draft->text, (struct span){issue->at, issue->n}));
+	quote = quote_of(p, draft, issue->at, quote);
 	put_label(p, str_c(label));
 	if (quote.n)
-		terminal_say(p->term, "\"{}\" ({})\n", quote, why);
+		terminal_say(p->term, "{} ({})\n", quote, why);
 	else
 		terminal_say(p->term, "{}\n", why);
 }
@@ -101,6 +110,16 @@ static bool addresses(const struct draft *draft, const struct issue *issue)
 	       draft->origin == ORIGIN_regenerated;
 }
 
+static void put_changes(const struct page *p, const struct draft *before, const struct draft *after)
+{
+	struct arena *a = p->history->arena;
+	int n;
+	const struct json_change *change = json_changes(a, draft_root(before), draft_root(after), &n);
+
+	for (int i = 0; i < n; i++)
+		put_note(p, "Changed", json_readable_change(a, &change[i]));
+}
+
 /* Lists the issues that led from the first draft to @last, oldest first. */
 static void put_fixes(const struct page *p, const char *label, const struct draft *last)
 {
@@ -117,6 +136,8 @@ static void put_fixes(const struct page *p, const char *label, const struct draf
 		for (int i = 0; i < n; i++)
 			if (addresses(draft, &issue[i]))
 				put_issue(p, label, &p->history->draft[draft->from], &issue[i]);
+		if (draft_root(draft) && draft->n_change)
+			put_changes(p, &p->history->draft[draft->from], draft);
 	}
 }
 
@@ -143,7 +164,7 @@ static void put_cleared(const struct page *p, const struct draft *draft)
 		if (!ruling || ruling->kind != RULING_cleared || passage.span.n == 0)
 			continue;
 		put_label(p, STR_OF("Cleared"));
-		terminal_say(p->term, "\"{}\"", objection->text);
+		terminal_line(p->term, quote_of(p, draft, passage.span.at, objection->text));
 		put_occurrence(p, draft, &passage);
 		terminal_say(p->term, " ({})\n", ruling->reason);
 	}
@@ -226,15 +247,17 @@ static void put_objection(const struct page *p, const struct draft *draft,
 }
 
 /* For an objection on words that the draft's last critique has not flagged. */
-static void put_objection_as_issue(const struct page *p, const struct objection *objection)
+static void put_objection_as_issue(const struct page *p, const struct draft *draft,
+const struct passage *passage)
 {
-	const struct issue *issue = objection_issue(p->history, objection);
+	const struct issue *issue = objection_issue(p->history, passage->objection);
+	const struct str quote = quote_of(p, draft, passage->span.at, passage->objection->text);
 
 	put_label(p, STR_OF("Issue"));
 	if (issue)
-		terminal_say(p->term, "\"{}\" ({})\n", objection->text, issue->suggestion);
+		terminal_say(p->term, "{} ({})\n", quote, issue->suggestion);
 	else
-		terminal_say(p->term, "\"{}\"\n", objection->text);
+		terminal_say(p->term, "{}\n", quote);
 }
 
 /* A critique with only rulings adds to the one before it. */
@@ -277,7 +300,7 @@ static void put_open_issues(const struct page *p, const struct draft *draft)
 	for (int k = 0; k < open.n; k++) {
 		if (is_printed[k])
 			continue;
-		put_objection_as_issue(p, open.item[k].objection);
+		put_objection_as_issue(p, draft, &open.item[k]);
 		put_objection(p, draft, &open.item[k]);
 	}
 	put_unanchored_issues(p, draft);
@@ -312,6 +335,11 @@ static void put_output(const struct page *p, const struct draft *draft)
 		put_label(p, STR_OF("To"));
 		terminal_block_at(p->term, p->label_columns,
 				  email_recipients(h->arena, h->profile, h->job));
+	}
+	if (fields_root(output.field, output.n_field)) {
+		put_label(p, STR_OF("Output"));
+		terminal_block_at(p->term, p->label_columns, answer_readable(h->arena, &output));
+		return;
 	}
 	for (int i = 0; i < n; i++) {
 		put_label(p, name[i]);

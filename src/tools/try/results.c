@@ -46,11 +46,13 @@ static struct str format_row(struct arena *a, const struct step_rows *rows, cons
 
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "id", h->job->id);
-	json_put_str(&o, "text", output->text);
-	json_open(&o, "fields", '{');
-	for (int i = 0; h->profile->n_field && i < n; i++)
-		json_put_pair(&o, name[i], answer_part(output, name[i]));
-	json_close(&o, '}');
+	answer_put(&o, "text", "fields", output);
+	if (!output->n_field) { /* the file has the profile's columns even if no job passes */
+		json_open(&o, "fields", '{');
+		for (int i = 0; h->profile->n_field && i < n; i++)
+			json_put_null(&o, name[i].p);
+		json_close(&o, '}');
+	}
 	event_put_variables(&o, h->job->originals);
 	json_put_str(&o, "outcome", rows->outcome->outcome);
 	json_put_str(&o, "stop_reason", rows->outcome->stop_reason);

@@ -7,6 +7,7 @@
 #include "core/loop/compare.h"
 #include "core/loop/disputed.h"
 #include "core/loop/refinement.h"
+#include "base/json/readable.h"
 
 static void put_checks(struct terminal *term, const struct draft *d)
 {
@@ -24,7 +25,12 @@ static void put_checks(struct terminal *term, const struct draft *d)
 	}
 }
 
-static void put_issue(struct terminal *term, const struct issue *i)
+static struct str quote_of(const struct history *h, int draft_no, int64_t at, struct str words)
+{
+	return json_readable_quote(h->arena, draft_root(&h->draft[draft_no]), at, words);
+}
+
+static void put_issue(struct terminal *term, const struct issue *i, struct str quote)
 {
 	terminal_printf(term, "    %lld ", (long long)i->severity);
 	terminal_line(term, i->category);
@@ -32,7 +38,7 @@ static void put_issue(struct terminal *term, const struct issue *i)
 		terminal_say(term, ", source {}", i->source);
 	else if (i->invalid_citation.p)
 		terminal_say(term, ", cites unknown source {}", i->invalid_citation);
-	terminal_say(term, ": \"{}\" -> {}\n", i->snippet, i->suggestion);
+	terminal_say(term, ": {} -> {}\n", quote.n ? quote : STR_OF("\"\""), i->suggestion);
 }
 
 static void put_objection(struct terminal *term, const struct history *h,
@@ -78,14 +84,14 @@ static void put_critique(struct terminal *term, const struct history *h, const s
 		terminal_printf(term, "  %s: %s, score %lld\n",
 				c->is_rulings_only ? "rulings only" : "critique",
 				c->pass ? "pass" : "fail", (long long)c->score);
-	for (int i = 0; i < c->n_ruling; i++)
-		terminal_say(term, "    {}: \"{}\" ({})\n",
-			     str_c(ruling_kind_names[c->ruling[i].kind]),
-			     span_text(h->draft[c->draft_no].text, c->ruling[i].passage.span),
-			     c->ruling[i].reason);
-	for (int i = 0; i < c->n_issue; i++)
-		if (!issue_is_ruling(h, &c->issue[i]))
-			put_issue(term, &c->issue[i]);
+	for (const struct ruling *r = c->ruling; r < c->ruling + c->n_ruling; r++)
+		terminal_say(term, "    {}: {} ({})\n", str_c(ruling_kind_names[r->kind]),
+			     quote_of(h, c->draft_no, r->passage.span.at,
+				      span_text(h->draft[c->draft_no].text, r->passage.span)),
+			     r->reason);
+	for (const struct issue *i = c->issue; i < c->issue + c->n_issue; i++)
+		if (!issue_is_ruling(h, i))
+			put_issue(term, i, quote_of(h, c->draft_no, i->at, i->snippet));
 	if (c->is_list_full)
 		terminal_printf(term, "    the list is full, so there may be more issues\n");
 }
