@@ -6,12 +6,12 @@
  */
 #include "private.h"
 
+#include "core/check/schema.h"
 #include "core/job/email.h"
 #include "core/job/output.h"
+#include "core/job/values.h"
 #include "core/job/variables.h"
 #include "io/config/profile.h"
-#include "core/job/values.h"
-#include "core/check/schema.h"
 
 #include <stdlib.h>
 
@@ -179,8 +179,10 @@ static struct answer typed_text_for(struct arena *a, const struct answer *text,
 			json_put_pair(&o, f->name, field_text(f, text->text));
 		json_close(&o, '}');
 
-		const struct answer typed = answer_of_json(a, profile->schema, arena_take(a, &json));
-		const bool fits = text->n_field && schema_accepts(profile->schema, typed.field->node);
+		const struct answer typed =
+			answer_of_json(a, profile->schema, arena_take(a, &json));
+		const bool fits =
+			text->n_field && schema_accepts(profile->schema, typed.field->node);
 
 		return fits ? typed : (struct answer){0};
 	}

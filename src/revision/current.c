@@ -3,11 +3,11 @@
  */
 #include "private.h"
 
+#include "core/job/values.h"
 #include "core/job/variables.h"
 #include "core/loop/figures.h"
 #include "io/config/profile.h"
 #include "io/db/query.h"
-#include "core/job/values.h"
 
 static struct texts texts_with(struct arena *a, struct texts first, const struct json *more)
 {
@@ -214,7 +214,7 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 
 /* A revision that cannot be read may have had any value. */
 bool has_private_value(struct arena *a, const struct current_text *current,
-const struct answer *answer)
+		       const struct answer *answer)
 {
 	const struct str text = answer_words(a, current->profile, answer);
 

@@ -7,9 +7,9 @@
  */
 #include "private.h"
 
+#include "core/job/values.h"
 #include "core/loop/failed_checks.h"
 #include "core/loop/stop_reason.h"
-#include "core/job/values.h"
 
 /* Returns the name of a check that the edit fails and the text passed, or the absent string. */
 static struct str newly_failed(struct arena *a, const struct current_text *current,

@@ -16,9 +16,9 @@
 #include "core/check/check.h"
 #include "core/check/occurrences.h"
 #include "core/job/message.h"
+#include "core/job/values.h"
 #include "core/job/variables.h"
 #include "io/db/query.h"
-#include "core/job/values.h"
 
 /* In a value of a few words, each word tells. In a sentence, a short one may be in any text. */
 enum { FEW_WORDS = 2, SHORT_WORD_BYTES = 3, LONG_WORD_BYTES = 6 };

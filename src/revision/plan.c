@@ -11,11 +11,11 @@
 #include "private.h"
 
 #include "base/core/array.h"
+#include "core/job/values.h"
 #include "core/job/variables.h"
 #include "core/loop/standard.h"
 #include "core/loop/stop_reason.h"
 #include "io/config/job_line.h"
-#include "core/job/values.h"
 
 #include <sys/param.h>
 

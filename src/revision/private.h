@@ -21,7 +21,7 @@ void sort_figures(struct arena *a, struct str figures, struct kept *kept);
 
 /* Whether @text has a private value of @current or of one of its earlier revisions. */
 bool has_private_value(struct arena *a, const struct current_text *current,
-const struct answer *text);
+		       const struct answer *text);
 
 /* ---- compare.c ---- */
 

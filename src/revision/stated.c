@@ -3,13 +3,13 @@
  */
 #include "private.h"
 
+#include "base/number/decimal.h"
 #include "base/text/text.h"
 #include "core/job/email.h"
 #include "core/job/output.h"
 #include "core/job/standard.h"
 #include "core/job/variables.h"
 #include "core/loop/standard.h"
-#include "base/number/decimal.h"
 
 const struct job *revision_bind(struct arena *a, const struct profile *profile, struct str message,
 				struct str today)

@@ -16,10 +16,10 @@
 #include "core/check/occurrences.h"
 #include "core/job/email.h"
 #include "core/job/standard.h"
+#include "core/job/values.h"
 #include "core/job/variables.h"
 #include "io/db/query.h"
 #include "mapping/filter.h"
-#include "core/job/values.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -66,4 +66,8 @@ struct node *node_of_json(struct arena *a, const struct json *);
  * than @max_bytes. A word becomes a string. */
 struct str node_to_json(struct arena *a, const struct node *, size_t max_bytes);
 
+/* Returns the tree as JSON in its own order. As in YAML's JSON schema, a scalar without quotes can
+ * be a number or a boolean. */
+struct str node_to_value(struct arena *a, const struct node *);
+
 #endif

@@ -40,10 +40,17 @@ const char *critic_test_path(struct arena *a, const struct profiles *, const str
 bool critic_test_read(struct arena *a, const struct profiles *, const struct profile *,
 		      struct critic_test_case **out, int *n, struct diagnostics *) MUST_CHECK;
 
-/* Replaces the first occurrence of @old in a field of *draft, which is then in @a and not checked.
- * Returns false if there is none. */
+/* Returns the part of the draft's text in which *old is sought. That is one value of a typed draft
+ * if *old begins with its path, as in "price: 49.9". The path is then removed from both strings. */
+struct str critic_test_scope(const struct draft *, struct str *old, struct str *new);
+
+/* Replaces the first occurrence of @old in a field or a value of *draft, or else in its JSON. It is
+ * then in @a and not checked. Returns false if there is none. */
 bool critic_test_seed(struct arena *a, const struct profile *, struct draft *draft, struct str old,
 		      struct str new) MUST_CHECK;
+
+/* Whether the profile has no schema, or the draft satisfies it. No critic sees any other draft. */
+bool critic_test_fits(const struct profile *, const struct draft *);
 
 /* Returns an entry of the file in @a: the case @clean of the @n generated ones, and its copies. */
 struct str critic_test_entry(struct arena *a, const struct profile *,

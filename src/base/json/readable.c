@@ -13,7 +13,8 @@ struct str json_readable(struct arena *a, const struct json_node *top)
 
 		if (node->n_child)
 			continue;
-		buf_printf(&out, "%s%s%s", out.n ? "\n" : "", node->path.p, node->parent ? ": " : "");
+		buf_printf(&out, "%s%s%s", out.n ? "\n" : "", node->path.p,
+			   node->parent ? ": " : "");
 		while (str_part(&rest, "\n", &line))
 			buf_printf(&out, "%.*s%s", STR_ARG(line), rest.p ? "\n  " : "");
 	}

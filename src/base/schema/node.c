@@ -163,3 +163,38 @@ struct str node_to_json(struct arena *a, const struct node *node, size_t max_byt
 	buf_release(&text);
 	return str_c(NULL);
 }
+
+static bool is_literal(const struct node *node)
+{
+	struct json *value = node->is_plain ? json_or_null(node->text) : NULL;
+	const bool is_parsed = value != NULL;
+
+	json_free(value);
+	return is_parsed || node->kind == NODE_LITERAL;
+}
+
+static void put_value(struct json_out *o, const struct node *node)
+{
+	if (node->kind == NODE_MAP || node->kind == NODE_LIST) {
+		json_open(o, node->key.p, node->kind == NODE_MAP ? '{' : '[');
+		for (const struct node *child = node->child; child; child = child->next)
+			put_value(o, child);
+		json_close(o, node->kind == NODE_MAP ? '}' : ']');
+	} else if (node->kind == NODE_NULL) {
+		json_put_null(o, node->key.p);
+	} else if (is_literal(node)) {
+		json_put_raw(o, node->key.p, node->text);
+	} else {
+		json_put_str(o, node->key.p, node->text);
+	}
+}
+
+struct str node_to_value(struct arena *a, const struct node *node)
+{
+	struct buf text = BUF(SIZE_MAX / 2);
+	struct node root = *node;
+
+	root.key = str_c(NULL);
+	put_value(&(struct json_out){.buf = &text}, &root);
+	return arena_take(a, &text);
+}

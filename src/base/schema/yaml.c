@@ -298,9 +298,14 @@ static int add_value(yaml_document_t *document, const struct json *value)
 		return add_scalar(document, json_str(value),
 				  str_has(json_str(value), "\n") ? YAML_LITERAL_SCALAR_STYLE
 								 : YAML_SINGLE_QUOTED_SCALAR_STYLE);
-	if (json_kind(value) == JSON_BOOL)
-		return add_scalar(document, str_c(json_bool(value) ? "true" : "false"),
-				  YAML_PLAIN_SCALAR_STYLE);
+	if (json_kind(value) != JSON_ARRAY && json_kind(value) != JSON_OBJECT) {
+		struct buf literal = BUF(INT32_MAX);
+
+		json_print(value, &literal);
+		id = add_scalar(document, buf_view(&literal), YAML_PLAIN_SCALAR_STYLE);
+		buf_release(&literal);
+		return id;
+	}
 	if (json_kind(value) == JSON_ARRAY) {
 		id = yaml_document_add_sequence(document, NULL, YAML_BLOCK_SEQUENCE_STYLE);
 		for (size_t i = 0; i < json_size(value); i++)

@@ -6,6 +6,8 @@
 
 #include "base/os/file.h"
 #include "base/schema/yaml.h"
+#include "core/check/schema.h"
+#include "core/job/values.h"
 #include "core/loop/answer.h"
 #include "core/loop/format.h"
 #include "io/config/job_line.h"
@@ -53,7 +55,8 @@ const struct field_row critic_test_rows[] = {
 	 "tested.",
 	 MEMBER(struct item, decision), .choices = case_decision_names, .fallback = "none"},
 	{"clean", &as_node,
-	 "Draft that must pass, as a map of its fields or with the single key `text`.",
+	 "Draft that must pass: a map of its fields or with the single key `text`, or a typed "
+	 "value.",
 	 MEMBER(struct item, clean), .required = true},
 	{"calculations", &as_text, "The draft's formulas, each as `figure = formula`.",
 	 LIST(struct item, calculation, n_calculation), .max_items = CALCULATIONS_MAX},
@@ -80,27 +83,70 @@ const char *critic_test_path(struct arena *a, const struct profiles *profiles,
 			 CRITIC_TEST_FILE);
 }
 
+struct str critic_test_scope(const struct draft *draft, struct str *old, struct str *new)
+{
+	for (const struct field *f = draft->field; f < draft->field + draft->n_field; f++) {
+		const struct str label = str_sub(*old, 0, f->name.n + strlen(": "));
+
+		if (!f->node || json_node_is_container(f->node) || !str_starts(label, f->name.p) ||
+		    !str_is(str_sub(label, f->name.n, label.n), ": "))
+			continue;
+		*old = str_sub(*old, label.n, old->n);
+		if (str_common_head(*new, label) == label.n)
+			*new = str_sub(*new, label.n, new->n);
+		return field_text(f, draft->text);
+	}
+	return draft->text;
+}
+
+struct seed {
+	int part_no;
+	struct str old, new;
+};
+
+static struct str seed_part(struct arena *a, const void *owner, struct str text, int no)
+{
+	const struct seed *seed = owner;
+	const int64_t at = no == seed->part_no ? str_find(text, seed->old, 0) : -1;
+
+	return at < 0 ? text
+		      : arena_printf(a, "%.*s%.*s%.*s", (int)at, text.p, STR_ARG(seed->new),
+				     STR_ARG(str_sub(text, (size_t)at + seed->old.n, text.n)));
+}
+
 bool critic_test_seed(struct arena *a, const struct profile *profile, struct draft *draft,
 		      struct str old, struct str new)
 {
-	struct answer answer;
-	struct str part[FIELDS_MAX];
-	bool is_found = false;
+	struct answer answer = answer_of_draft(draft);
+	struct seed seed = {0, old, new};
+	const struct span scope =
+		span_of(draft->text, critic_test_scope(draft, &seed.old, &seed.new));
 
-	for (int i = 0; i < draft_parts(draft); i++) {
-		const struct str text = span_text(draft->text, draft_part(draft, i));
-		const int64_t at = is_found ? -1 : str_find(text, old, 0);
-		const struct str rest = str_sub(text, (size_t)at + old.n, text.n);
+	for (; seed.part_no < draft_parts(draft); seed.part_no++) {
+		const struct str text =
+			draft->n_field ? field_text(&draft->field[seed.part_no], draft->text)
+				       : draft->text;
+		const int64_t at = draft_part(draft, seed.part_no).at;
 
-		is_found |= at >= 0;
-		part[i] = at < 0 ? text
-				 : arena_printf(a, "%.*s%.*s%.*s", (int)at, text.p, STR_ARG(new),
-						STR_ARG(rest));
+		if (at >= scope.at && at < span_end(scope) && str_find(text, seed.old, 0) >= 0)
+			break;
 	}
-	answer_join(a, profile, part, &answer);
+	if (seed.part_no < draft_parts(draft))
+		answer = answer_edit_parts(a, &answer, seed_part, &seed);
+	else if (profile->schema && str_find(draft_body(draft), old, 0) >= 0)
+		answer = answer_of_json(
+			a, profile->schema,
+			seed_part(a, &(struct seed){0, old, new}, draft_body(draft), 0));
+	else
+		return false;
 	answer.calculations = draft->calculations;
 	*draft = draft_of_answer(&answer);
-	return is_found;
+	return true;
+}
+
+bool critic_test_fits(const struct profile *profile, const struct draft *draft)
+{
+	return !profile->schema || schema_accepts(profile->schema, draft_root(draft));
 }
 
 /* ---- reading ---- */
@@ -128,11 +174,18 @@ static bool replace(struct critic_test *test, struct draft *draft, const struct 
 static void add_defect(struct critic_test *test, const struct seeded_defect *defect,
 		       struct critic_test_case text)
 {
+	const struct draft clean = text.draft;
+
 	if (!defect->old->child)
 		replace(test, &text.draft, defect->old, defect->new);
 	for (const struct node *old = defect->old->child; old; old = old->next)
 		if (!replace(test, &text.draft, old, node_item(defect->new, old->index)))
 			break;
+	if (critic_test_fits(test->profile, &clean) &&
+	    !critic_test_fits(test->profile, &text.draft))
+		field_reject(&test->reader, defect->new, NULL,
+			     "this breaks output_schema, so no critic would see the draft; "
+			     "seed a value that is valid but wrong");
 	text.category = defect->category;
 	text.reason = defect->reason;
 	text.is_generated = defect->is_generated;
@@ -171,7 +224,9 @@ static void add_item(struct critic_test *test, const struct item *item)
 		return;
 	}
 	const struct str *name = profile_parts(test->profile, &n_part);
-	for (int i = 0; i < n_part; i++) {
+	if (test->profile->schema)
+		part[0] = node_to_value(a, item->clean);
+	for (int i = 0; i < n_part && !test->profile->schema; i++) {
 		const struct node *given = node_get(item->clean, name[i]);
 
 		if (!given || !given->text.n) {
@@ -188,6 +243,9 @@ static void add_item(struct critic_test *test, const struct item *item)
 					   .draft = draft_of_answer(&answer),
 					   .clean = clean,
 					   .decision = item->decision});
+	if (!critic_test_fits(test->profile, &test->text[clean].draft))
+		field_reject(&test->reader, item->clean, NULL,
+			     "it breaks output_schema; `draftmill check text` shows where");
 	for (int i = 0; i < item->n_defect; i++)
 		add_defect(test, &item->defect[i], test->text[clean]);
 }
@@ -227,10 +285,14 @@ static void put_clean(struct arena *a, struct json_out *o, const struct profile 
 	int n;
 	const struct str *name = profile_parts(profile, &n);
 
-	json_open(o, "clean", '{');
-	for (int i = 0; i < n; i++)
-		json_put_pair(o, name[i], span_text(draft->text, draft_part(draft, i)));
-	json_close(o, '}');
+	if (profile->schema) {
+		json_put_raw(o, "clean", draft_body(draft));
+	} else {
+		json_open(o, "clean", '{');
+		for (int i = 0; i < n; i++)
+			json_put_pair(o, name[i], span_text(draft->text, draft_part(draft, i)));
+		json_close(o, '}');
+	}
 	if (draft->calculations.n == 0)
 		return;
 	json_open(o, "calculations", '[');
@@ -270,7 +332,7 @@ struct str critic_test_entry(struct arena *a, const struct profile *profile,
 		json_close(&o, '}');
 	}
 	buf_puts(&json, "]}]");
-	if (json_read(arena_take(a, &json), &entry, &err) != JSON_OK)
+	if (json_read_exact(arena_take(a, &json), &entry, &err) != JSON_OK)
 		BUG("a test case is not JSON: %s", err.text);
 	yaml_write(entry, &yaml);
 	json_free(entry);

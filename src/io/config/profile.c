@@ -429,12 +429,11 @@ struct profile_keys *profile_read_keys(struct field_reader *r, const struct node
  * and the standard text count through their values, and the fields through with_fields_of(). A key
  * that is not listed makes the critic read every text again. */
 static const char *const keys_without_critique[] = {
-	"template",	 "checks",	 "stakes",	  "stakes_rules",
-	"variables",	 "data_subject", "input",	  "campaign",
-	"once_per",	 "name",	 "hold",	  "events",
-	"batch_api",	 "labels",	 "undo_seconds",  "send",
-	"standard_text", "fields",	 "output_fields", "holidays",
-	"disputes", "output_schema", NULL,
+	"template",	"checks",	 "stakes",    "stakes_rules",  "variables",
+	"data_subject", "input",	 "campaign",  "once_per",      "name",
+	"hold",		"events",	 "batch_api", "labels",	       "undo_seconds",
+	"send",		"standard_text", "fields",    "output_fields", "holidays",
+	"disputes",	"output_schema", NULL,
 };
 
 static void hash_without_defaults(const struct json *version, uint8_t sha[SHA_BYTES])

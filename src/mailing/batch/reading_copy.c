@@ -5,8 +5,8 @@
 
 #include "base/json/json.h"
 #include "base/text/text.h"
-#include "core/job/variables.h"
 #include "core/job/values.h"
+#include "core/job/variables.h"
 
 enum { BYTES_MAX = 64 << 20 };
 
@@ -77,7 +77,8 @@ struct str reading_copy(struct arena *a, struct profiles *profiles, struct str j
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "id", arena_printf(a, "job %lld", (long long)current.standing.from_no));
 	if (current.text.text.p) {
-		const struct answer text = answer_edit_parts(a, &current.text, masked, &current.job);
+		const struct answer text =
+			answer_edit_parts(a, &current.text, masked, &current.job);
 
 		answer_put(&o, "text", "fields", &text);
 	}

@@ -10,8 +10,8 @@
 #include "core/job/email.h"
 #include "core/job/output.h"
 #include "core/job/standard.h"
-#include "core/job/variables.h"
 #include "core/job/values.h"
+#include "core/job/variables.h"
 #include "list.h"
 #include "lookup.h"
 

@@ -7,10 +7,10 @@
  */
 #include "drafts.h"
 
+#include "core/job/values.h"
 #include "core/job/variables.h"
 #include "core/record/decision.h"
 #include "core/record/row.h"
-#include "core/job/values.h"
 
 enum { DRAFTS_MAX = 2, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
 

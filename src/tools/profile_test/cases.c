@@ -5,6 +5,7 @@
 
 #include "base/os/file.h"
 #include "base/os/terminal.h"
+#include "core/job/values.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -26,6 +27,15 @@ int test_n_asked(const struct test_cases *cases)
 	for (int i = 0; i < cases->n_text; i++)
 		n += test_asks_about(&cases->text[i]);
 	return n;
+}
+
+struct draft test_copy_draft(struct arena *a, const struct profile *profile,
+			     const struct answer *text)
+{
+	struct answer copy;
+
+	answer_join(a, profile, answer_split(a, profile, text).text, &copy);
+	return draft_of_answer(&copy);
 }
 
 /* ---- cases from the file ---- */

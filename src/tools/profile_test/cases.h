@@ -25,4 +25,7 @@ void test_check_saving(struct context *, const char *path);
 void test_save_cases(struct context *, const struct profile *, const struct test_cases *,
 		     const char *path);
 
+/* Returns a copy of @text in @a, as a draft of @profile without calculations. */
+struct draft test_copy_draft(struct arena *a, const struct profile *, const struct answer *text);
+
 #endif

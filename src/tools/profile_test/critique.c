@@ -111,7 +111,13 @@ static struct finding finding_of(const struct reading *r, const struct question 
 			continue;
 		if (points_at(issue, text, run, n_run))
 			return (struct finding){.verdict = CRITIC_CAUGHT};
-		finding = (struct finding){CRITIC_FAILED, issue->snippet, issue->suggestion};
+
+		const struct json_node *root = issue->at < 0 ? NULL : draft_root(&text->draft);
+		const struct json_node *node = root ? json_node_at(root, issue->at) : NULL;
+
+		finding = (struct finding){CRITIC_FAILED,
+					   node && !node->text.n ? node->path : issue->snippet,
+					   issue->suggestion};
 	}
 	return finding;
 }

@@ -10,9 +10,12 @@
  */
 #include "decisions.h"
 
+#include "base/json/readable.h"
 #include "base/os/terminal.h"
 #include "base/text/text.h"
+#include "core/check/schema.h"
 #include "core/check/text/excerpt.h"
+#include "core/job/values.h"
 #include "core/job/variables.h"
 #include "io/db/snapshot.h"
 #include "revision/revision.h"
@@ -89,7 +92,7 @@ static bool has_secret(const struct job *secrets, const struct job *writer, stru
 	return variables_occur_in(secrets, text);
 }
 
-static bool is_private(const struct judged_text *text, const struct job *secrets)
+static bool is_private(struct arena *a, const struct judged_text *text, const struct job *secrets)
 {
 	const struct job *job = &text->stored.job;
 	const struct calculations *all = &text->stored.text.calculations;
@@ -99,8 +102,8 @@ static bool is_private(const struct judged_text *text, const struct job *secrets
 		    has_secret(secrets, job, all->item[i].formula))
 			return true;
 	return text->stored.standing.has_private_value ||
-	       has_secret(secrets, job, text->before.text) ||
-	       has_secret(secrets, job, text->after.text);
+	       has_secret(secrets, job, answer_words(a, text->stored.profile, &text->before)) ||
+	       has_secret(secrets, job, answer_words(a, text->stored.profile, &text->after));
 }
 
 /* ---- the job ---- */
@@ -160,7 +163,7 @@ static bool bind_job(struct arena *a, const struct loader *loader, const struct 
 		return ERR_SET(err, false,
 			       "%s was submitted as private, but the critic would now see it",
 			       exposed.p);
-	if (is_private(text, &secrets))
+	if (is_private(a, text, &secrets))
 		return ERR_SET(err, false, "its text has a private value");
 	line.job.payload = message_with_members(
 		a, line.job.payload, (const char *const[]){"constraints", NULL}, &constraints);
@@ -173,7 +176,10 @@ static bool has_fields_of(const struct profile *profile, const struct answer *te
 {
 	int n;
 	const struct str *name = profile_parts(profile, &n);
+	const struct json_node *root = fields_root(text->field, text->n_field);
 
+	if (profile->schema || root)
+		return profile->schema && root && schema_accepts(profile->schema, root);
 	for (int i = 0; i < n; i++)
 		if (answer_part(text, name[i]).n == 0)
 			return false;
@@ -186,19 +192,13 @@ static struct draft draft_of(const struct loader *loader, const struct judged_te
 	struct arena *a = loader->ctx->a;
 	const struct calculations *stored = &text->stored.text.calculations;
 	struct calculation *item = arena_array(a, struct calculation, stored->n);
-	struct str part[FIELDS_MAX];
-	struct answer answer;
-	int n;
-	const struct str *name = profile_parts(loader->profile, &n);
+	struct draft draft = test_copy_draft(a, loader->profile, &text->after);
 
-	for (int i = 0; i < n; i++)
-		part[i] = arena_str(a, answer_part(&text->after, name[i]));
 	for (int i = 0; i < stored->n; i++)
 		item[i] = (struct calculation){arena_str(a, stored->item[i].figure),
 					       arena_str(a, stored->item[i].formula), .age = 1};
-	answer_join(a, loader->profile, part, &answer);
-	answer.calculations = (struct calculations){stored->n > 0, item, .n = stored->n};
-	return draft_of_answer(&answer);
+	draft.calculations = (struct calculations){stored->n > 0, item, .n = stored->n};
+	return draft;
 }
 
 /* The place of a correction in the two versions of a field. */
@@ -264,13 +264,72 @@ static bool undo_correction(const struct loader *loader, struct critic_test_case
 				copy->new);
 }
 
+/* Returns the JSON of the parent of a @change with only that change undone. */
+static struct str parent_before(struct arena *a, const struct json_change *change)
+{
+	const struct json_node *parent = change->parent, *old = change->before, *child = parent + 1;
+	struct buf json = BUF(SIZE_MAX / 2);
+	struct json_out o = {.buf = &json};
+
+	json_open(&o, NULL, parent->json.p[0]);
+	for (int i = 0; i <= parent->n_child; i++) {
+		if (old && i == change->index)
+			json_put_raw(&o, old->key.p, old->json);
+		if (i < parent->n_child && child != change->after)
+			json_put_raw(&o, child->key.p, child->json);
+		child += i < parent->n_child ? child->size : 0;
+	}
+	json_close(&o, parent->json.p[parent->json.n - 1]);
+	return arena_take(a, &json);
+}
+
+/* The edit names a scalar by its path. Any other edit replaces the whole JSON. */
+static bool undo_change(const struct loader *loader, struct critic_test_case *copy,
+			const struct json_change *change)
+{
+	struct arena *a = loader->ctx->a;
+	const struct json_node *old = change->before, *new = change->after;
+	const struct str whole = draft_body(&copy->draft);
+
+	if (!change->parent) {
+		copy->old = whole;
+		copy->new = arena_str(a, old->json);
+	} else if (old && new && old->text.n &&new->text.n &&
+		   (old->kind == JSON_STRING) == (new->kind == JSON_STRING)) {
+		copy->old = arena_printf(a, "%s: %.*s", new->path.p, STR_ARG(new->text));
+		copy->new = arena_printf(a, "%s: %.*s", new->path.p, STR_ARG(old->text));
+	} else {
+		const struct span place = span_of(whole, change->parent->json);
+
+		copy->old = whole;
+		copy->new = arena_printf(a, "%.*s%s%s", (int)place.at, whole.p,
+					 parent_before(a, change).p, whole.p + span_end(place));
+	}
+	return critic_test_seed(a, loader->profile, &copy->draft, copy->old, copy->new) &&
+	       critic_test_fits(loader->profile, &copy->draft);
+}
+
 /* Writes up to PASSAGES_MAX copies of @corrected to @copy, and returns their number. */
 static int make_copies(struct arena *a, const struct loader *loader, const struct judged_text *text,
 		       const struct critic_test_case *corrected, struct critic_test_case *copy)
 {
 	int n_part, n_found, n = 0;
 	const struct str *name = profile_parts(loader->profile, &n_part);
+	struct critic_test_case blank = *corrected;
 
+	blank.category = text->category;
+	blank.is_generated = true;
+	if (loader->profile->schema) {
+		const struct draft before = test_copy_draft(a, loader->profile, &text->before);
+		const struct json_change *change =
+			json_changes(a, draft_root(&before), draft_root(&blank.draft), &n_found);
+
+		for (int k = 0; k < n_found && n < PASSAGES_MAX; k++) {
+			copy[n] = blank;
+			n += undo_change(loader, &copy[n], &change[k]);
+		}
+		return n;
+	}
 	for (int i = 0; i < n_part; i++) {
 		const struct span field = draft_part(&corrected->draft, i);
 		const struct str before = answer_part(&text->before, name[i]);
@@ -278,9 +337,7 @@ static int make_copies(struct arena *a, const struct loader *loader, const struc
 			a, before, span_text(corrected->draft.text, field), &n_found);
 
 		for (int k = 0; k < n_found && n < PASSAGES_MAX; k++) {
-			copy[n] = *corrected;
-			copy[n].category = text->category;
-			copy[n].is_generated = true;
+			copy[n] = blank;
 			if (undo_correction(loader, &copy[n], field, found[k].after,
 					    span_text(before, found[k].before)))
 				n++;
@@ -333,7 +390,10 @@ static bool add_cases(struct arena *a, struct loader *loader, const struct pg_ro
 	if (!is_readable(&text))
 		return ERR_SET(err, false, "one of its revisions was pruned or cannot be read");
 	if (!has_fields_of(loader->profile, &text.after))
-		return ERR_SET(err, false, "the profile now has other fields");
+		return ERR_SET(err, false,
+			       loader->profile->schema
+				       ? "it does not fit the profile's output_schema"
+				       : "the profile now has other fields");
 	if (!bind_job(a, loader, &text, clean, err))
 		return false;
 	clean->draft = draft_of(loader, &text);
@@ -341,7 +401,10 @@ static bool add_cases(struct arena *a, struct loader *loader, const struct pg_ro
 	const int n_copies = text.category.p ? make_copies(a, loader, &text, clean, clean + 1) : 0;
 
 	if (text.category.p && n_copies == 0)
-		return ERR_SET(err, false, "its edit changed only spacing or fixed text");
+		return ERR_SET(err, false,
+			       loader->profile->schema
+				       ? "its edit changed nothing that the schema allowed"
+				       : "its edit changed only spacing or fixed text");
 	loader->cases.n_text += 1 + n_copies;
 	loader->cases.n_clean++;
 	return true;

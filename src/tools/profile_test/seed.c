@@ -49,20 +49,16 @@ static void keep_draft(struct seeder *s, struct sampled_row *row, const struct d
 {
 	struct arena *a = s->a;
 	struct calculation *copy = arena_array(a, struct calculation, draft->calculations.n);
-	struct str part[FIELDS_MAX];
-	struct answer answer;
+	const struct answer answer = answer_of_draft(draft);
 
-	for (int i = 0; i < draft_parts(draft); i++)
-		part[i] = arena_str(a, span_text(draft->text, draft_part(draft, i)));
-	answer_join(a, s->profile, part, &answer);
+	row->text.draft = test_copy_draft(a, s->profile, &answer);
 	for (int i = 0; i < draft->calculations.n; i++) {
 		copy[i] = draft->calculations.item[i];
 		copy[i].figure = arena_str(a, copy[i].figure);
 		copy[i].formula = arena_str(a, copy[i].formula);
 	}
-	answer.calculations = draft->calculations;
-	answer.calculations.item = copy;
-	row->text.draft = draft_of_answer(&answer);
+	row->text.draft.calculations = draft->calculations;
+	row->text.draft.calculations.item = copy;
 }
 
 /* A loop that ends before its first critique, such as for a failed check, yields no case. */
@@ -123,7 +119,8 @@ static bool is_known(const struct seeder *s, const struct critic_test_case *copy
 {
 	for (const struct critic_test_case *t = s->cases.text; t < s->cases.text + s->cases.n_text;
 	     t++)
-		if (t->clean == copy->clean && str_eq(t->draft.text, copy->draft.text))
+		if (t->clean == copy->clean &&
+		    str_eq(draft_body(&t->draft), draft_body(&copy->draft)))
 			return true;
 	return false;
 }
@@ -133,10 +130,12 @@ static struct defects add_copy(struct seeder *s, struct arena *scratch,
 			       struct critic_test_case copy)
 {
 	const struct history h = {.arena = scratch, .job = copy.job, .profile = s->profile};
-	const int64_t at = str_find(copy.draft.text, copy.old, 0);
 	struct draft before = copy.draft, after;
+	struct str old = copy.old, new = copy.new;
+	const struct str scope = critic_test_scope(&before, &old, &new);
+	const int64_t at = str_find(scope, old, 0);
 
-	if (at < 0 || str_find(before.text, copy.old, (size_t)at + 1) >= 0 ||
+	if (at < 0 || str_find(scope, old, (size_t)at + 1) >= 0 ||
 	    !critic_test_seed(s->a, h.profile, &copy.draft, copy.old, copy.new))
 		return rejection(DEFECT_FORMAT,
 				 STR_OF("replace must occur exactly once in the draft"));
@@ -239,7 +238,7 @@ static struct defects add_defect(struct seeder *s, const struct question *q,
 		return DEFECT(DEFECT_FORMAT);
 	if (copy.old.n == 0) /* the draft has no room for such a defect */
 		return (struct defects){0};
-	if (!is_small_edit(copy.draft.text, copy.old, copy.new))
+	if (!is_small_edit(draft_body(&copy.draft), copy.old, copy.new))
 		return rejection(DEFECT_FORMAT,
 				 STR_OF("the edit is too large; change fewer words"));
 	if (json_get_str(object, "reason", &copy.reason))
@@ -288,13 +287,13 @@ static bool are_of_a_kind(const struct variable *x, const struct variable *y)
 		       SHARED_NAME_BYTES_MIN;
 }
 
-/* Returns the last place where the last field of a checked draft has the value as whole words; its
- * n is 0 if there is none. An amount may be in another form, such as $10 for $10.00. */
+/* Returns the last place where the last field of a checked draft, or any typed value, has the value
+ * as whole words; its n is 0 if there is none. An amount may be in another form, such as $10. */
 static struct span find_value(struct arena *a, const struct draft *draft, const struct variable *v)
 {
 	const struct str text = draft->text;
 	const struct str source = arena_printf(a, "variables.%.*s", STR_ARG(v->name));
-	const int64_t from = draft_part(draft, draft_parts(draft) - 1).at;
+	const int64_t from = draft_root(draft) ? 0 : draft_part(draft, draft_parts(draft) - 1).at;
 	struct span found = {0};
 
 	for (int64_t at = from; (at = str_find(text, v->value, (size_t)at)) >= 0; at++)
@@ -323,6 +322,21 @@ static struct str exchange(struct arena *a, struct str text, const char *one, co
 		buf_puts(&out, text.p ? other : "");
 	}
 	return arena_take(a, &out);
+}
+
+/* Puts @y at @place in a typed draft. The path keeps the edit within that value. */
+static void misplace_value(struct arena *a, struct critic_test_case *copy, struct span place,
+			   const struct variable *y)
+{
+	const struct json_node *node = json_node_at(draft_root(&copy->draft), place.at);
+	const struct str label = node->parent ? arena_printf(a, "%s: ", node->path.p) : STR_OF("");
+	const struct str old = span_text(copy->draft.text, place);
+	const bool is_bare =
+		y->exact.p && (node->kind != JSON_STRING ||
+			       (y->type == VARIABLE_DATE && str_only(old, "0123456789-")));
+
+	copy->old = arena_printf(a, "%s%.*s", label.p, STR_ARG(old));
+	copy->new = arena_printf(a, "%s%.*s", label.p, STR_ARG(is_bare ? y->exact : y->value));
 }
 
 /* Puts @y in the place of @x, and @x in that of @y if the same field has it later. */
@@ -354,6 +368,8 @@ static bool add_swap(struct seeder *s, struct arena *scratch, int clean,
 		copy.new = exchange(scratch, copy.new,
 				    locale_weekday(scratch, copy.job->spec.locale, x->exact).p,
 				    locale_weekday(scratch, copy.job->spec.locale, y->exact).p);
+	if (draft_root(checked))
+		misplace_value(scratch, &copy, first, y);
 	copy.reason = arena_printf(scratch, "The value of %.*s stands where %.*s belongs.",
 				   STR_ARG(variable_label(y)), STR_ARG(variable_label(x)));
 	return !add_copy(s, scratch, copy).kinds;

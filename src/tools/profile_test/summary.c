@@ -10,6 +10,7 @@
 #include "base/number/decimal.h"
 #include "base/os/terminal.h"
 #include "core/check/text/excerpt.h"
+#include "core/job/values.h"
 #include "seed.h"
 #include "targets.h"
 #include "verdict.h"
@@ -312,7 +313,7 @@ static uint32_t checksum(const struct test_result *test)
 	uint32_t sum = 0;
 
 	for (int i = 0; i < test->cases.n_text; i++)
-		sum += str_hash(test->cases.text[i].draft.text);
+		sum += str_hash(draft_body(&test->cases.text[i].draft));
 	return sum;
 }
 
@@ -368,11 +369,19 @@ static void put_detail(struct terminal *term, const struct test_result *test, co
 		      arena_printf(test->ctx->a, "%.*s%s", STR_ARG(start), rest).p);
 }
 
+static struct str readable(const struct test_result *test, const struct critic_test_case *text)
+{
+	const struct answer answer = answer_of_draft(&text->draft);
+
+	return answer_readable(test->ctx->a, &answer);
+}
+
 /* Writes the changed words of a copy and a few around them, as they were and as they are. */
 static void put_edit(struct terminal *term, const struct test_result *test,
 		     const struct critic_test_case *copy)
 {
-	const struct str old = test->cases.text[copy->clean].draft.text, new = copy->draft.text;
+	const struct str old = readable(test, &test->cases.text[copy->clean]),
+			 new = readable(test, copy);
 	const size_t head = str_common_head(old, new);
 	const size_t tail = str_common_tail(str_sub(old, head, old.n), str_sub(new, head, new.n));
 	const size_t from = head - excerpt_end(str_sub(old, 0, head), CONTEXT_BYTES).n;
@@ -413,7 +422,7 @@ static void put_case(struct terminal *term, const struct test_result *test, int 
 		put_detail(term, test, "Critic: ", finding->remark);
 	if (!text->category.p && test->options->is_verbose) {
 		terminal_printf(term, "%*s", INDENT, "");
-		terminal_block_at(term, INDENT - 2, text->draft.text);
+		terminal_block_at(term, INDENT - 2, readable(test, text));
 	}
 }
 

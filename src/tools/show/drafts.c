@@ -3,9 +3,9 @@
  */
 #include "page.h"
 
-#include "core/check/text/excerpt.h"
 #include "base/json/readable.h"
 #include "base/text/text.h"
+#include "core/check/text/excerpt.h"
 #include "core/job/fields.h"
 
 enum { CONTEXT_BYTES = 30 }; /* of unchanged text on each side of an edit */
@@ -109,9 +109,9 @@ static void put_changes(const struct page *p, const struct json_node *before,
 
 	for (int i = 0; i < n; i++) {
 		const struct json_node *old = change[i].before, *new = change[i].after;
-		const bool is_prose = old && new && old->kind == JSON_STRING &&
-				      new->kind == JSON_STRING && new->parent &&
-				      text_words(old->text) > 1;
+		const bool is_prose = old && new &&
+				      old->kind == JSON_STRING &&new->kind ==
+					      JSON_STRING &&new->parent &&text_words(old->text) > 1;
 
 		terminal_printf(p->term, "  %*s", p->term->indent, "");
 		terminal_say(p->term, is_prose ? "{}:\n" : "{}\n",

@@ -69,8 +69,7 @@ static void put_draft(const struct page *p, const struct json *entry)
 }
 
 /* Each occurrence of some words has its own ruling. */
-static void put_occurrence(const struct page *p, const struct json *draft,
-			   const struct json *place)
+static void put_occurrence(const struct page *p, const struct json *draft, const struct json *place)
 {
 	const struct str body = member_str(draft, "text");
 	const struct draft words = {
@@ -104,8 +103,7 @@ static void put_objection(const struct page *p, const struct json *draft,
 			      : "      The critic has not ruled on it.\n");
 }
 
-static void put_objections(const struct page *p, const struct json *draft,
-			   const struct json *issue)
+static void put_objections(const struct page *p, const struct json *draft, const struct json *issue)
 {
 	const struct json *objections = json_get(issue, "objections");
 
@@ -132,7 +130,8 @@ static void put_issue(const struct page *p, const struct json *draft, const stru
 	terminal_fill(term, issue, "[      -> {suggestion}\n]");
 }
 
-static void put_open_objections(const struct page *p, const struct json *draft, const struct json *issues)
+static void put_open_objections(const struct page *p, const struct json *draft,
+				const struct json *issues)
 {
 	int n = 0;
 
@@ -150,7 +149,8 @@ static void put_open_objections(const struct page *p, const struct json *draft, 
 }
 
 /* The job's own issues are in its history. */
-static void put_inherited_issues(const struct page *p, const struct json *draft, const struct json *issues)
+static void put_inherited_issues(const struct page *p, const struct json *draft,
+				 const struct json *issues)
 {
 	int n = 0;
 

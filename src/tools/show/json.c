@@ -7,7 +7,7 @@
 #include "page.h"
 
 /* The members of the record that have versions of the text, or places in them. */
-static const char *const typed_parts[] = {"drafts", "critiques", "open_issues", "output",
+static const char *const typed_parts[] = {"drafts",	     "critiques", "open_issues", "output",
 					  "withheld_output", "decisions", NULL};
 
 static void put_part(const struct page *p, struct json_out *o, const char *key,

@@ -5,9 +5,9 @@
 
 #include "base/os/clock.h"
 #include "core/job/standard.h"
+#include "core/job/values.h"
 #include "core/job/variables.h"
 #include "core/loop/loop.h"
-#include "core/job/values.h"
 
 #include <stdlib.h>
 

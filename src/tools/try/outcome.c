@@ -9,14 +9,14 @@
  */
 #include "outcome.h"
 
+#include "base/json/readable.h"
 #include "base/number/decimal.h"
 #include "core/job/email.h"
 #include "core/job/stakes.h"
+#include "core/job/values.h"
 #include "core/loop/disputed.h"
 #include "core/loop/refinement.h"
 #include "mailing/batch/kinds.h"
-#include "core/job/values.h"
-#include "base/json/readable.h"
 
 #include <ctype.h>
 #include <sys/param.h>
@@ -114,7 +114,8 @@ static void put_changes(const struct page *p, const struct draft *before, const 
 {
 	struct arena *a = p->history->arena;
 	int n;
-	const struct json_change *change = json_changes(a, draft_root(before), draft_root(after), &n);
+	const struct json_change *change =
+		json_changes(a, draft_root(before), draft_root(after), &n);
 
 	for (int i = 0; i < n; i++)
 		put_note(p, "Changed", json_readable_change(a, &change[i]));
@@ -248,7 +249,7 @@ static void put_objection(const struct page *p, const struct draft *draft,
 
 /* For an objection on words that the draft's last critique has not flagged. */
 static void put_objection_as_issue(const struct page *p, const struct draft *draft,
-const struct passage *passage)
+				   const struct passage *passage)
 {
 	const struct issue *issue = objection_issue(p->history, passage->objection);
 	const struct str quote = quote_of(p, draft, passage->span.at, passage->objection->text);

@@ -3,11 +3,11 @@
  */
 #include "steps.h"
 
+#include "base/json/readable.h"
 #include "base/number/decimal.h"
 #include "core/loop/compare.h"
 #include "core/loop/disputed.h"
 #include "core/loop/refinement.h"
-#include "base/json/readable.h"
 
 static void put_checks(struct terminal *term, const struct draft *d)
 {
