@@ -3,14 +3,14 @@ import copy
 import csv
 import json
 import os
-import re
+import pathlib
 
 import pytest
 import yaml
 from fixes import Month
-from invoices import OPERATOR, decide
+from invoices import OPERATOR, decide, working
 from jobs import drain, started_stack
-from stack import DRAFTMILL, own_config
+from stack import DRAFTMILL, own_config, replace_in
 from stand_in import Project, critique
 from verify import with_command
 
@@ -60,6 +60,8 @@ def writer(draft, edit="Lighting"):
     def write(prompt, schema):
         if "edits" in schema["properties"]:
             return {"edits": [{"span": 1, "text": edit}]}
+        if "better" in schema["properties"]:
+            return {"reasons": "They are alike.", "better": "tie"}
         if "output" not in schema["properties"]:
             return {"title": "A desk lamp", "blurb": "Warm light for long evenings."}
         members = {key: [] for key in schema["properties"] if key == "calculations"}
@@ -96,6 +98,7 @@ def project(tmp_path):
 def shared():
     with started_stack() as stack:
         stack.config = own_config(stack.folder)
+        replace_in(stack.config, "luna\n    family: gpt", "luna\n    family: other")
         yield stack
         with_command(stack)
 
@@ -110,12 +113,9 @@ def stack(shared, project):
 
 class Shop(Month):
     def write_profile(self, **keys):
-        self.path = self.profile_path(self.name)
+        self.path = pathlib.Path(self.stack.config).parent / f"profiles/{self.name}.yaml"
         self.profile = PROFILE
         self.change(**{"campaign": self.name, "hold": True} | keys)
-
-    def profile_path(self, name):
-        return __import__("pathlib").Path(self.stack.config).parent / f"profiles/{name}.yaml"
 
     def change_members(self, **members):
         schema = copy.deepcopy(self.profile["output_schema"])
@@ -287,7 +287,25 @@ def test_a_bare_number_states_a_value(stack, project):
     shop.send(product("stated"), product("unstated"))
     drain(stack)
     shop.change(stakes="high")  # The new revisions wait, so the old outputs stay in use.
-    shop.send(product("stated", price="59.90"), product("unstated", old_price="70.00"))
+    shop.send(product("stated", price="69.90"), product("unstated", old_price="80.00"))
     drain(stack)
-    query = "SELECT id, is_outdated FROM draftmill.v_current_output WHERE id LIKE '%%stated'"
+    query = "SELECT id, states_old_value FROM draftmill.v_current_output WHERE profile = 'prices'"
     assert dict(stack.sql(query)) == {"stated": True, "unstated": False}
+
+
+def test_the_judge_compares_whole_records_without_private_values(stack, project):
+    baseline = Shop(stack, "before")
+    project.writer = writer(LAMP | {"specs": {"Luna desk lamp": "matte"}})
+    baseline.send(product("j1"))
+    drain(stack)
+    Shop(stack, "after", variables=PROFILE["variables"] | {"name": STRING | {"private": True}})
+    project.writer = writer(LAMP | {"category": "Furniture"})
+    with working(stack):
+        baseline.run("eval", "--baseline=before", "--profile=after")
+    [(batch,)] = stack.sql("SELECT batch FROM draftmill.evaluation")
+    project.calls = []
+    stack.draftmill("judge", f"--batch={batch}", env={"DRAFTMILL_JUDGE_MODEL": "critiquing"})
+    assert len(project.calls) == 2
+    for call in project.calls:
+        assert "category: Lighting" in call.prompt and "category: Furniture" in call.prompt
+        assert "offer.price: 49.9" in call.prompt and "Luna desk lamp" not in call.prompt
