@@ -117,10 +117,11 @@ select to_json(body) from profile where profile_sha = decode($1, 'hex');
 
 -- name: ui_job_caption
 -- Identifies job $1 to a reviewer, by its recipient and the start of its draft.
-select json_build_object('opening', left(body, 2000),
+select json_build_object('opening', left(draftmill.words_of(body, fields), 2000),
 	'who', left(coalesce(variables ->> 'customer', variables ->> 'name', data_subject, id), 60),
 	'is_markdown', (select body::jsonb @> '{"format": "markdown"}' from profile
 		where profile_sha = t.profile_sha))
-from (select j.id, j.data_subject, coalesce(p.body, d.body) as body, j.payload, j.profile_sha
+from (select j.id, j.data_subject, coalesce(p.body, d.body) as body,
+		coalesce(p.fields, d.fields) as fields, j.payload, j.profile_sha
 	:from_finished_job
 	) t, draftmill.variables_of(payload) as variables;

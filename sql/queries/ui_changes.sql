@@ -47,8 +47,9 @@ shown as (
 			page.kept ->> 'cause' as cause,
 			page.kept ->> 'actor' as actor,
 			page.kept ->> 'login' as login,
-			(select body::json ->> 'format' from profile
-				where profile_sha = job.profile_sha) as format
+			(select body::json ->> 'format' = 'markdown' from profile
+				where profile_sha = job.profile_sha) as is_markdown,
+			(select fields = '{}' from final_text(page.job_no)) as is_typed
 		from job
 		join v_job_label label using (job_no)
 		join v_job_state status using (job_no)

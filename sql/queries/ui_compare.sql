@@ -81,6 +81,8 @@ sides as (
 				and origin in ('refined', 'repaired')) as n_refinements,
 		(select body from draft
 			where job_no = number and draft_no = final_no) as body,
+		(select fields = '{}' from draft
+			where job_no = number and draft_no = final_no) as is_typed,
 		exists (select from profile
 			where profile_sha = job.profile_sha
 				and body::jsonb ->> 'format' = 'markdown') as is_markdown,

@@ -5,7 +5,9 @@
 -- job's text as `body`, and the positions of the matches as `marks`.
 listed as (
 	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at,
-		subject, opening, is_markdown,
+		subject, opening, is_markdown, pattern,
+		(select fields = '{}' from final_text(job_no) where pattern is not null)
+			as is_typed,
 		case when pattern is not null then body end as body,
 		find_words(body, pattern) as marks, lacks_fixed_subject(job_no),
 		(select state from v_email_state e where e.job_no = job_no.job_no) as email_state,

@@ -24,7 +24,8 @@ select to_json(withdraw($1, $2, $3));
 -- Job $1, with the matches of the pattern $2 in its text.
 select to_json(x) from (
 	select job_no::text as no, id, customer, language, body, is_markdown,
-		find_words(body, $2) as marks
+		(select fields = '{}' from final_text($1)) as is_typed,
+		$2::text as pattern, find_words(body, $2) as marks
 	from job join v_job_label using (job_no), shown_text(job_no) where job_no = $1) x;
 
 -- name: ui_matches_ids

@@ -126,10 +126,53 @@ static struct placed_changes place(struct arena *a, const struct comparison *c, 
 	return visible;
 }
 
+/* Returns the members or items of @old that @node lacks, as omissions. */
+static struct placed_changes omitted_children(struct arena *a, const struct json_node *old,
+					      const struct json_node *node,
+					      const struct json_node *root)
+{
+	struct placed_changes all = {arena_array(a, struct placed_change, old->n_child), 0};
+
+	JSON_FOR_CHILDREN(child, old)
+		if (!values_counterpart(child, root))
+			all.change[all.n++] = (struct placed_change){{node->span.at, 0},
+								     values_list(a, child).text};
+	return all;
+}
+
+/* Compares each value of a typed text with its counterpart. */
+static struct departures find_in_values(struct arena *a, const struct job_view *view,
+					const struct draft_figures *figures,
+					const struct json_node *known)
+{
+	const struct json_node *root = values_root(&view->text);
+	struct departures found = {.part = arena_array(a, struct placed_changes, root->size)};
+
+	for (int i = 0; known && i < root->size; i++) {
+		const struct json_node *old = values_counterpart(&root[i], known);
+		struct comparison c = {.before = old ? old->text : STR_OF(""),
+				       .after = root[i].text,
+				       .at = root[i].span.at,
+				       .figures = figures};
+
+		if (old && old->n_child && old->kind == root[i].kind) {
+			found.part[i] = omitted_children(a, old, &root[i], root);
+		} else if (!str_eq(c.before, c.after)) {
+			compare(a, &c);
+			found.part[i] = place(a, &c, view->profile->format == OUTPUT_MARKDOWN);
+		}
+		found.n += found.part[i].n;
+	}
+	return found;
+}
+
 struct departures departures_find(struct arena *a, const struct job_view *view,
 				  const struct draft_figures *figures, const struct answer *known)
 {
-	struct departures found = {.n = 0};
+	if (view->profile->schema)
+		return find_in_values(a, view, figures, values_root(known));
+
+	struct departures found = {.part = arena_array(a, struct placed_changes, FIELDS_MAX)};
 	size_t n_kept = 0;
 	int n_part;
 	const struct str *name = profile_parts(view->profile, &n_part);

@@ -8,8 +8,8 @@
 #include "passages.h"
 
 struct departures {
-	/* As in profile_parts(), with spans in the whole text. */
-	struct placed_changes part[FIELDS_MAX];
+	/* For each field or value, with spans in the whole text. NULL if nothing is marked. */
+	struct placed_changes *part;
 	int n;		   /* in all parts */
 	bool is_rewritten; /* most of the text differs, so none are listed */
 };

@@ -201,7 +201,7 @@ static void put_difference(struct ui_request *req, const struct difference *one)
 	json_put_str(&req->data, "label", one->label);
 	json_put_str(&req->data, "old", one->old);
 	json_put_str(&req->data, "new", one->new);
-	passages_put_changes(req, "changes", OUTPUT_TEXT, is_long ? one->old : str_c(NULL),
+	passages_put_changes(req, "changes", TEXT_PLAIN, is_long ? one->old : str_c(NULL),
 			     one->new);
 	json_close(&req->data, '}');
 }
@@ -246,7 +246,7 @@ void earlier_put(struct ui_request *req, const struct job_view *view)
 		return;
 
 	struct differences values = find_differences(req, &before, view);
-	const bool is_same_text = str_eq(before.text.text, view->draft.text);
+	const bool is_same_text = str_eq(answer_body(&before.text), answer_body(&view->draft));
 
 	if (is_same_text && values.n == 0 && !approved_by.p && !editor.p)
 		return;
@@ -262,8 +262,8 @@ void earlier_put(struct ui_request *req, const struct job_view *view)
 	json_put_bool(&req->data, "is_approved_edit",
 		      editor.p && !is_replacement && str_eq(editor, approved_by));
 	json_put_bool(&req->data, "is_same_text", is_same_text);
-	passages_put_changes(req, "text_changes", view->profile->format, before.text.text,
-			     view->draft.text);
+	passages_put_changes(req, "text_changes", passages_form_of(view->profile),
+			     answer_body(&before.text), answer_body(&view->draft));
 	if ((approved_by.p || editor.p) && view->draft.text.p)
 		put_gaps(req, &before, view);
 	json_open(&req->data, "values", '[');
@@ -284,7 +284,7 @@ void earlier_put_loop_changes(struct ui_request *req, const struct job_view *vie
 		const struct json *one = json_item(changes, i);
 
 		json_open(&req->data, NULL, '{');
-		passages_put_brief_changes(req, "changes", view->profile->format,
+		passages_put_brief_changes(req, "changes", passages_form_of(view->profile),
 					   member_str(one, "before"), member_str(one, "after"));
 		request_put_json(req, "reasons", json_get(one, "reasons"));
 		request_put_json(req, "request", json_get(one, "request"));

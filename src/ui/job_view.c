@@ -16,6 +16,9 @@
 static struct answer read_text(struct ui_request *req, const struct job_view *view, struct str body,
 			       const struct json *spans)
 {
+	if (view->profile->schema && body.p)
+		return answer_of_json(req->a, view->profile->schema, body);
+
 	struct field *field = arena_array(req->a, struct field, view->profile->n_field);
 
 	for (int i = 0; i < view->profile->n_field; i++) {
@@ -91,21 +94,86 @@ const char *job_view_label(struct ui_request *req, const struct job_view *view, 
 	return own ? own : format_words(req, str_c(translate_name(req, "parts", name.p))).p;
 }
 
-const char *job_view_check_message(struct ui_request *req, const struct job_view *view,
-				   const struct failed_check *failed)
+const struct json_node *job_view_failed_value(struct arena *a, const struct json_node *root,
+					      const struct failed_check *failed)
 {
-	const struct str sentence = failed->sentence[req->language];
+	const struct json_node *node = failed->n_span ? json_node_at(root, failed->span->at)
+						      : values_find(a, root, failed->check->field);
 
-	if (!failed->check->field.p)
-		return arena_str(req->a, sentence).p;
-	return arena_printf(req->a, "%s: %.*s", job_view_label(req, view, failed->check->field),
-			    STR_ARG(sentence))
+	return node ? node : root;
+}
+
+static const char *label_of_failure(struct ui_request *req, const struct job_view *view,
+				    const struct json_node *root, const struct failed_check *failed)
+{
+	if (!root)
+		return failed->check->field.p ? job_view_label(req, view, failed->check->field)
+					      : NULL;
+	if (failed->check == &schema_check) /* its sentence has the path */
+		return NULL;
+
+	const struct value_tree tree = values_describe(req, view->profile, root);
+	const struct json_node *node = job_view_failed_value(req->a, root, failed);
+
+	return node->parent ? arena_str(req->a, values_place(&tree, node)).p : NULL;
+}
+
+const char *job_view_check_message(struct ui_request *req, const struct job_view *view,
+				   const struct answer *text, const struct failed_check *failed)
+{
+	const char *label = label_of_failure(req, view, values_root(text), failed);
+
+	return arena_printf(req->a, "%s%s%.*s", label ? label : "", label ? ": " : "",
+			    STR_ARG(failed->sentence[req->language]))
 		.p;
 }
 
-enum output_format job_view_format_of(const struct json *row)
+struct failed_checks job_view_list_violations(struct ui_request *req, const struct job_view *view,
+					      const struct answer *text,
+					      struct failed_checks checks)
 {
-	return member_bool(row, "is_markdown") ? OUTPUT_MARKDOWN : OUTPUT_TEXT;
+	const struct json_node *root = values_root(text);
+
+	if (!root || !checks.n)
+		return checks;
+
+	const struct schema_violations all =
+		schema_violations_of(req->a, view->profile->schema, root);
+	struct failed_check *failed = arena_array(req->a, struct failed_check, all.n + checks.n);
+	int n = 0;
+
+	for (const struct schema_violation *one = all.violation; n < all.n; one++, n++) {
+		failed[n] =
+			(struct failed_check){&schema_check, true, .span = &one->span, .n_span = 1};
+		for (enum language language = 0; language < N_LANGUAGES; language++)
+			failed[n].sentence[language] = catalog_text(req->a, language, one->message);
+	}
+	for (int i = 0; i < checks.n; i++)
+		if (checks.failed[i].check->type != schema_check.type)
+			failed[n++] = checks.failed[i];
+	checks.failed = failed;
+	checks.n = n;
+	return checks;
+}
+
+enum text_form job_view_format_of(const struct json *row)
+{
+	if (member_bool(row, "is_typed"))
+		return TEXT_TYPED;
+	return member_bool(row, "is_markdown") ? TEXT_MARKDOWN : TEXT_PLAIN;
+}
+
+/* SQL cannot tell where the words are in the flat text of a typed one. */
+void job_view_put_matches(struct ui_request *req, const struct json *row)
+{
+	const struct str body = member_str(row, "body");
+	const struct json *marks = json_get(row, "marks");
+
+	if (member_bool(row, "is_typed"))
+		marks = request_query(req, SQL(ui_matches_spans),
+				      answer_of_json(req->a, NULL, body).text.p,
+				      member_str(row, "pattern").p);
+	passages_put_marks(req, "excerpt", job_view_format_of(row), body, marks, true);
 }
 
 static struct str plain_opening(struct arena *a, const struct json *row)
@@ -177,7 +245,9 @@ struct failed_checks job_view_check(struct ui_request *req, const struct job_vie
 	if (!view->text.text.p)
 		return (struct failed_checks){.n = 0};
 	if (!job_view_is_edited(view))
-		return failed_checks_of(req->a, view->profile, &view->job, &view->draft);
+		return job_view_list_violations(
+			req, view, &view->draft,
+			failed_checks_of(req->a, view->profile, &view->job, &view->draft));
 
 	const struct json *override = json_get(view->row, "override");
 	struct failed_checks checks =
@@ -186,14 +256,18 @@ struct failed_checks job_view_check(struct ui_request *req, const struct job_vie
 	for (size_t i = 0; i < json_size(override); i++)
 		checks.figures.is_confirmed |=
 			str_is(json_str(json_item(override, i)), CONFIRMED_FIGURES);
-	return checks;
+	return job_view_list_violations(req, view, &view->text, checks);
 }
 
 static struct str find_subject(struct arena *a, const struct job_view *view)
 {
 	int n;
 	const struct str *name = profile_output_parts(view->profile, &n);
+	const struct json_node *root = values_root(&view->text);
 
+	for (int i = 0; root && i < root->size; i++)
+		if (root[i].kind == JSON_STRING && job_view_is_subject(root[i].path))
+			return root[i].text;
 	for (int i = 0; view->text.text.p && i < n; i++)
 		if (job_view_is_subject(name[i]))
 			return profile_fixes(view->profile, name[i])

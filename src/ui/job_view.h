@@ -6,7 +6,8 @@
 #define UI_JOB_VIEW_H
 
 #include "core/loop/failed_checks.h"
-#include "request.h"
+#include "passages.h"
+#include "values.h"
 
 struct job_view {
 	const char *job_no;
@@ -30,13 +31,22 @@ bool job_view_load_revision(struct ui_request *, const char *job_no, struct job_
 /* Returns the byte range of part @i, in the order of profile_parts(). */
 struct span job_view_part(const struct answer *, int i);
 const char *job_view_label(struct ui_request *, const struct job_view *, struct str name);
-/* Returns the message of a failed check, prefixed with the label of its field. */
+/* Returns the message of a failed check, prefixed with the label of its field in @text. */
 const char *job_view_check_message(struct ui_request *, const struct job_view *,
-				   const struct failed_check *);
+				   const struct answer *text, const struct failed_check *);
+/* Returns the value of a typed text that a check has failed on. */
+const struct json_node *job_view_failed_value(struct arena *, const struct json_node *root,
+					      const struct failed_check *);
+/* Returns @checks of @text with one failure for each violation of the schema. */
+struct failed_checks job_view_list_violations(struct ui_request *, const struct job_view *,
+					      const struct answer *text,
+					      struct failed_checks checks);
 /* Returns a short caption for a job: the customer, and the subject or first words of the draft. */
 const char *job_view_caption(struct ui_request *, const char *job_no);
 /* The format of a row of a list, which has the columns of shown_text(). */
-enum output_format job_view_format_of(const struct json *row);
+enum text_form job_view_format_of(const struct json *row);
+/* Adds `excerpt` for such a row, with the matches of its `pattern`. */
+void job_view_put_matches(struct ui_request *, const struct json *row);
 /* Adds `heading` and `beginning` for such a row, which also has `no` and `lacks_fixed_subject`. */
 void job_view_put_heading(struct ui_request *, const struct json *row);
 
@@ -79,7 +89,12 @@ struct issue_numbers {
 
 /* Returns the serious ones among the open @issues that have a passage which @edit still has. */
 struct issue_numbers job_view_unchanged_issues(struct ui_request *, const struct job_view *,
-					       const struct json *issues, struct str edit);
+					       const struct json *issues,
+					       const struct answer *edit);
+
+/* Adds the form of a typed text with its @checks, and the open @issues of the job's draft. */
+void job_view_put_form(struct ui_request *, const struct job_view *, const struct json *issues,
+		       const struct answer *text, struct failed_checks checks);
 
 struct shown_variable {
 	struct str name, value;

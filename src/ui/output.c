@@ -13,6 +13,7 @@
 #include "core/job/output.h"
 #include "core/loop/format.h"
 #include "departures.h"
+#include "form.h"
 #include "rendering.h"
 #include "sources.h"
 
@@ -20,7 +21,7 @@
 #include <sys/param.h>
 
 enum { LINE_BYTES_MAX = 60, LONG_BYTES = 2500, LONG_LINES = 20, QUOTE_BYTES_MAX = 300 };
-enum { ROW_BYTES = 70, ROWS_MIN = 3, ROWS_MAX = 60 };
+enum { LONG_VALUES = 40, ROW_BYTES = 70, ROWS_MIN = 3, ROWS_MAX = 60 };
 enum { REMARK_LINKS_MAX = 8, SELECTION_BYTES_MAX = 4000 };
 
 /* A failed check, or an issue that the critic or a tool raised. */
@@ -51,6 +52,7 @@ struct layout {
 	struct sources *sources;
 	int *figure_passage, *citation_passage; /* where each of them leads; see sources.h */
 	int64_t n_counted, n_units; /* the bytes of the part that offset_in_editor() has read */
+	struct value_tree tree;	    /* its root is NULL unless the text is typed */
 	struct departures departures;
 	struct span part;	       /* the field that is being laid out */
 	struct placed_changes changes; /* its departures that are still to come */
@@ -104,6 +106,7 @@ static void find_remarks(struct layout *l, struct failed_checks checks, const st
 {
 	const size_t n = (size_t)checks.n + json_size(issues);
 	size_t n_flags = (size_t)checks.n * CHECK_SPANS_MAX;
+	const struct json_node *root = values_root(&l->view->text);
 	int no = 0;
 
 	for (size_t i = 0; i < json_size(issues); i++)
@@ -115,6 +118,9 @@ static void find_remarks(struct layout *l, struct failed_checks checks, const st
 			(struct remark){.failed = &checks.failed[i], .is_serious = true};
 		for (int k = 0; k < checks.failed[i].n_span; k++)
 			add_flag(l, checks.failed[i].span[k]);
+		if (root && !checks.failed[i].n_span && checks.failed[i].check->field.p)
+			add_flag(l,
+				 job_view_failed_value(l->req->a, root, &checks.failed[i])->span);
 	}
 	for (size_t i = 0; i < json_size(issues); i++) {
 		const struct json *issue = json_item(issues, i);
@@ -146,15 +152,17 @@ static void put_deletion(struct layout *l, struct span span)
 	struct json_out *out = &l->req->data;
 	int n_part;
 	const struct str *name = profile_parts(l->view->profile, &n_part);
-	const struct span sentence = anchor_sentence(l->view->text.text, span);
+	const struct answer *text = &l->view->text;
+	const struct span sentence = anchor_sentence(text->text, span);
 
-	for (int i = 0; i < n_part; i++) {
-		const struct span part = job_view_part(&l->view->text, i);
+	for (int i = 0; i < (l->tree.root ? text->n_field : n_part); i++) {
+		const struct span part = job_view_part(text, i);
 
-		if (span_overlap(sentence, part).n != sentence.n || sentence.n == part.n)
+		if (span_overlap(sentence, part).n != sentence.n || sentence.n == part.n ||
+		    (l->tree.root && l->tree.described[i].role != VALUE_PROSE))
 			continue;
 		json_open(out, "deletion", '{');
-		json_put_str(out, "field", name[i]);
+		json_put_str(out, "field", l->tree.root ? text->field[i].name : name[i]);
 		json_put_str(out, "sentence", span_text(l->view->text.text, sentence));
 		json_put_int(out, "at", span.at);
 		json_put_int(out, "length", span.n);
@@ -210,20 +218,30 @@ static void put_links(struct layout *l, const struct remark *remark)
 static void put_remark(struct layout *l, const struct remark *remark)
 {
 	struct json_out *out = &l->req->data;
+	const struct json_node *node =
+		l->tree.root && remark->span.n ? json_node_at(l->tree.root, remark->span.at) : NULL;
+	const struct span quoted =
+		node ? span_overlap(remark->span,
+				    (struct span){node->span.at, (int64_t)node->text.n})
+		     : remark->span;
 	const struct str quote =
-		remark->quote.p ? remark->quote : span_text(l->view->text.text, remark->span);
+		remark->quote.p ? remark->quote : span_text(l->view->text.text, quoted);
 
 	json_open(out, NULL, '{');
 	json_put_int(out, "no", remark->no);
 	request_put(l->req, "key", remark->no < 10 ? format_count(l->req, remark->no) : NULL);
 	request_put(l->req, "tone", tone_of(remark));
 	json_put_bool(out, "is_serious", remark->is_serious);
+	json_put_bool(out, "is_flagged", node || quote.n);
+	if (node && node->parent)
+		json_put_str(out, "value_label", values_place(&l->tree, node));
 	json_put_str(out, "quote", str_cut(quote, QUOTE_BYTES_MAX));
 	request_put_json(l->req, "issue", remark->issue);
 	if (remark->failed) {
 		json_put_str(out, "check", remark->failed->check->name);
-		request_put(l->req, "message",
-			    job_view_check_message(l->req, l->view, remark->failed));
+		request_put(
+			l->req, "message",
+			job_view_check_message(l->req, l->view, &l->view->text, remark->failed));
 	}
 	if (quote.n)
 		put_deletion(l, remark->span);
@@ -247,6 +265,7 @@ static void put_remarks(struct layout *l)
 /* Both texts are in the form of text_normalize(), so a passage may be moved or wrapped anew. */
 struct comparison {
 	struct str draft, edit;
+	const struct answer *edited;
 };
 
 static bool keeps_passage(struct arena *a, struct comparison texts, struct str passage)
@@ -271,26 +290,47 @@ static bool keeps_any_match(const struct layout *l, struct comparison texts, str
 	return keeps_passage(l->req->a, texts, snippet); /* there may be too many to list */
 }
 
+/* In a typed text, the same words in another value do not count. */
+static bool keeps_flag(const struct layout *l, struct comparison texts, struct span flag)
+{
+	const struct json_node *root = values_root(&l->view->text);
+	struct arena *a = l->req->a;
+
+	if (!root)
+		return keeps_passage(a, texts, span_text(l->view->text.text, flag));
+
+	const struct json_node *old = json_node_at(root, flag.at);
+	const struct json_node *new = values_counterpart(old, values_root(texts.edited));
+
+	if (!new || old->kind != JSON_STRING || !old->text.n)
+		return new &&str_eq(old->json, new->json);
+	texts.draft = text_normalize(a, old->text);
+	texts.edit = text_normalize(a, new->text);
+	return keeps_passage(a, texts,
+			     span_text(l->view->text.text, span_overlap(flag, old->span)));
+}
+
 static bool is_unchanged(const struct layout *l, struct comparison texts,
 			 const struct remark *remark)
 {
 	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++)
-		if (flag->remark == remark &&
-		    keeps_passage(l->req->a, texts, span_text(l->view->text.text, flag->span)))
+		if (flag->remark == remark && keeps_flag(l, texts, flag->span))
 			return true;
 	if (!remark->span.n && member_bool(remark->issue, "is_ambiguous"))
 		return keeps_any_match(l, texts, member_str(remark->issue, "snippet"));
+	if (l->view->profile->schema)
+		return str_eq(answer_body(&l->view->text), answer_body(texts.edited));
 	return str_eq(texts.draft, texts.edit); /* an issue without a passage is about all of it */
 }
 
 struct issue_numbers job_view_unchanged_issues(struct ui_request *req, const struct job_view *view,
-					       const struct json *issues, struct str edit)
+					       const struct json *issues, const struct answer *edit)
 {
 	if (!json_size(issues) || !view->text.text.p)
 		return (struct issue_numbers){.n = 0};
 
 	const struct comparison texts = {text_normalize(req->a, view->text.text),
-					 text_normalize(req->a, edit)};
+					 text_normalize(req->a, edit->text), edit};
 	struct layout l = {.req = req, .view = view};
 	struct issue_numbers unchanged = {.no = arena_array(req->a, int, json_size(issues))};
 
@@ -670,6 +710,13 @@ static int64_t count_rows(struct str text)
 	return n < ROWS_MAX ? (int64_t)n : ROWS_MAX;
 }
 
+static void begin_part(struct layout *l, int i)
+{
+	l->part = job_view_part(&l->view->text, i);
+	l->n_counted = l->n_units = 0;
+	l->changes = l->departures.part ? l->departures.part[i] : (struct placed_changes){.n = 0};
+}
+
 /* A subject, or a short field such as a verdict, is a line in the header. Returns whether it is. */
 static bool put_part(struct layout *l, int i, const struct answer *typed)
 {
@@ -690,9 +737,7 @@ static bool put_part(struct layout *l, int i, const struct answer *typed)
 	const bool is_line =
 		(job_view_is_subject(name) || is_short) && !str_has(value, "\n") && !has_markup;
 
-	l->part = span;
-	l->n_counted = l->n_units = 0;
-	l->changes = l->departures.part[i];
+	begin_part(l, i);
 	json_open(out, NULL, '{');
 	json_put_str(out, "field", name);
 	request_put(l->req, "label", job_view_label(l->req, view, name));
@@ -734,11 +779,167 @@ static bool put_fixed_part(struct layout *l, struct str name)
 	return is_line;
 }
 
+/* ---- typed texts ---- */
+
+/* Adds a note, unless the last one says the same there. */
+static void add_note(struct notes *all, struct note note)
+{
+	const struct note *last = all->n ? &all->note[all->n - 1] : NULL;
+
+	if (note.node && !(last && last->node == note.node && last->no == note.no &&
+			   str_eq(last->message, note.message)))
+		all->note[all->n++] = note;
+}
+
+/* Returns a note for each remark. If @text is in a form, the failures and unconfirmed figures in its
+ * @checks take the place of the draft's. */
+static struct notes find_notes(const struct layout *l, const struct answer *text,
+			       const struct failed_checks *checks)
+{
+	const struct json_node *root = values_root(text), *own = values_root(&l->view->text);
+	const int n_failed = checks ? checks->n : 0, n_figure = checks ? checks->figures.n : 0;
+	struct notes all = {arena_array(l->req->a, struct note,
+					l->n_flag + n_failed * CHECK_SPANS_MAX + n_figure),
+			    0};
+
+	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++) {
+		const struct remark *r = flag->remark;
+		const struct json_node *node = json_node_at(own, flag->span.at);
+
+		if (r->issue || !checks)
+			add_note(&all,
+				 (struct note){root == own ? node : values_counterpart(node, root),
+					       r->no, tone_of(r),
+					       r->failed ? r->failed->sentence[l->req->language]
+							 : str_c(NULL),
+					       r->issue});
+	}
+	for (int i = 0; i < n_failed; i++) {
+		const struct failed_check *failed = &checks->failed[i];
+		struct note note = {job_view_failed_value(l->req->a, root, failed), .tone = "bad",
+				    .message = failed->sentence[l->req->language]};
+
+		add_note(&all, note);
+		for (int k = 1; k < failed->n_span; k++) {
+			note.node = json_node_at(root, failed->span[k].at);
+			add_note(&all, note);
+		}
+	}
+	for (int i = 0; i < n_figure; i++) {
+		const struct draft_figure *figure = &checks->figures.figure[i];
+		const char *words = arena_str(l->req->a, span_text(text->text, figure->span)).p;
+
+		if (figure->needs_confirmation)
+			add_note(
+				&all,
+				(struct note){
+					json_node_at(root, figure->span.at), .tone = "warn",
+					.message = str_c(tr(
+						l->req,
+						"Confirm {figure}, which is not in the job’s data.",
+						"figure", words, NULL))});
+	}
+	return all;
+}
+
+void job_view_put_form(struct ui_request *req, const struct job_view *view,
+		       const struct json *issues, const struct answer *text,
+		       struct failed_checks checks)
+{
+	struct layout l = {.req = req, .view = view};
+
+	if (json_size(issues))
+		find_remarks(&l, job_view_check(req, view), issues);
+	form_put(req, view->profile, text, find_notes(&l, text, &checks));
+}
+
+/* The part of a container or an empty string is never shown, but its pins and omissions are. */
+static void put_pins_only(struct layout *l)
+{
+	json_open(&l->req->data, "runs", '[');
+	json_open(&l->req->data, NULL, '{');
+	put_pins(l, span_end(l->part) - 1);
+	json_close(&l->req->data, '}');
+	put_omissions(l, span_end(l->part));
+	json_close(&l->req->data, ']');
+}
+
+static void put_value(struct layout *l, struct notes notes, const struct json_node *node)
+{
+	struct json_out *out = &l->req->data;
+	const int i = (int)(node - l->tree.root);
+	const bool is_markdown = l->view->profile->format == OUTPUT_MARKDOWN &&
+				 l->tree.described[i].role == VALUE_PROSE;
+
+	begin_part(l, i);
+	json_open(out, NULL, '{');
+	json_put_str(out, "field", node->path);
+	json_put_str(out, "label", values_label(&l->tree, node));
+	json_put_bool(out, "is_root", !node->parent);
+	json_put_bool(out, "is_item", node->parent && !node->key.p);
+	json_put_bool(out, "is_group", node->n_child > 0);
+	values_put_notes(l->req, notes, node, 1);
+	if (!node->n_child && (!node->text.n || node->kind == JSON_NULL))
+		request_put(l->req, "placeholder",
+			    node->kind == JSON_NULL ? tr(l->req, "No value", NULL)
+						    : tr(l->req, "Empty", NULL));
+	if (!node->text.n || node->kind == JSON_NULL)
+		put_pins_only(l);
+	else if (!is_markdown || !put_markdown(l, (struct frame){.before.n = 0}))
+		put_runs(l, node->span);
+	json_close(out, '}');
+	JSON_FOR_CHILDREN(child, node)
+		put_value(l, notes, child);
+	if (node->n_child)
+		json_put_raw(out, NULL, STR_OF("{\"is_end\":true}"));
+}
+
+/* A template can print any value, so the members that have one are shown again, as released. */
+static void put_templated(const struct layout *l)
+{
+	const struct profile *profile = l->view->profile;
+	struct ui_request *req = l->req;
+	const struct answer output = output_render(req->a, profile, &l->view->job, &l->view->text);
+
+	json_open(&req->data, "templated", '[');
+	for (int i = 0; i < profile->n_template; i++) {
+		const struct str key = profile->template[i].field;
+		const struct json_node *member = json_node_get(values_root(&output), key);
+
+		if (!member)
+			continue;
+		json_open(&req->data, NULL, '{');
+		request_put(req, "label", job_view_label(req, l->view, key));
+		json_put_str(&req->data, "rendered", member->text);
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+}
+
+/* Adds `values`, and `form` unless proposal_put_verdict() has added that of an edit. */
+static void put_values(struct layout *l, struct failed_checks checks, bool has_form)
+{
+	const struct job_view *view = l->view;
+	const struct answer text = l->tree.root ? view->text : form_blank(l->req, view->profile);
+
+	json_open(&l->req->data, "values", '[');
+	if (l->tree.root)
+		put_value(l, find_notes(l, &text, NULL), l->tree.root);
+	json_close(&l->req->data, ']');
+	if (l->tree.root && view->profile->n_template)
+		put_templated(l);
+	if (!has_form)
+		form_put(l->req, view->profile, &text, find_notes(l, &text, &checks));
+}
+
+/* ---- the whole output ---- */
+
 /* Whether the text is likely to be higher than a screen. Markdown has many short lines. */
 static bool is_long(const struct job_view *view)
 {
-	return view->text.text.n > LONG_BYTES || (view->profile->format == OUTPUT_MARKDOWN &&
-						  str_count(view->text.text, '\n') > LONG_LINES);
+	return view->text.text.n > LONG_BYTES || view->text.n_field > LONG_VALUES ||
+	       (view->profile->format == OUTPUT_MARKDOWN &&
+		str_count(view->text.text, '\n') > LONG_LINES);
 }
 
 /* Returns whether there is one. With `send`, the email may go to others than the job's customer. */
@@ -779,6 +980,8 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 	int n_part;
 	const struct str *name = profile_output_parts(view->profile, &n_part);
 
+	if (view->profile->schema && view->text.text.p)
+		l.tree = values_describe(req, view->profile, values_root(&view->text));
 	find_remarks(&l, checks, json_get(findings, "open"));
 	find_passages(&l, findings);
 	json_open(&req->data, "output", '{');
@@ -793,11 +996,13 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 		      job_view_is_edited(view) || (view->job.kept && view->job.kept->edit_no));
 	json_put_bool(&req->data, "is_long", is_long(view));
 	json_open(&req->data, "parts", '[');
-	for (int i = 0, written = 0; i < n_part; i++)
+	for (int i = 0, written = 0; !view->profile->schema && i < n_part; i++)
 		has_header |= profile_fixes(view->profile, name[i])
 				      ? put_fixed_part(&l, name[i])
 				      : put_part(&l, written++, typed ? typed : &view->text);
 	json_close(&req->data, ']');
+	if (view->profile->schema)
+		put_values(&l, checks, typed != NULL);
 	json_put_bool(&req->data, "has_header", has_header);
 	json_put_bool(&req->data, "has_remarks", l.n_remark > 0);
 	json_put_int(&req->data, "n_remarks", l.n_remark);

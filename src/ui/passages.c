@@ -6,6 +6,7 @@
 
 #include "core/check/text/excerpt.h"
 #include "rendering.h"
+#include "values.h"
 
 enum { CONTEXT_BYTES = 60, BEGINNING_BYTES = 240, LONG_BYTES = 2000 };
 
@@ -227,9 +228,23 @@ static struct passages find_marks(struct ui_request *req, struct str text, const
 	return p;
 }
 
-/* ---- either format ---- */
+/* ---- any format ---- */
 
-void passages_put_changes(struct ui_request *req, const char *key, enum output_format format,
+enum text_form passages_form_of(const struct profile *profile)
+{
+	if (profile->schema)
+		return TEXT_TYPED;
+	return profile->format == OUTPUT_MARKDOWN ? TEXT_MARKDOWN : TEXT_PLAIN;
+}
+
+static struct listing listing_of(struct arena *a, struct str json)
+{
+	const struct answer text = answer_of_json(a, NULL, json);
+
+	return values_list(a, values_root(&text));
+}
+
+void passages_put_changes(struct ui_request *req, const char *key, enum text_form format,
 			  struct str before, struct str after)
 {
 	int n;
@@ -238,9 +253,13 @@ void passages_put_changes(struct ui_request *req, const char *key, enum output_f
 		json_put_null(&req->data, key);
 		return;
 	}
+	if (format == TEXT_TYPED) {
+		passages_put_brief_changes(req, key, format, before, after);
+		return;
+	}
 	const struct diff *run = diff_phrases(req->a, before, after, &n);
 
-	if (format == OUTPUT_MARKDOWN) {
+	if (format == TEXT_MARKDOWN) {
 		struct passages changes = find_changes(req, before, after, run, n);
 
 		if (put_rendered(&changes, key, true))
@@ -258,25 +277,27 @@ void passages_put_changes(struct ui_request *req, const char *key, enum output_f
 	close_quote(&q);
 }
 
-static struct str without_markup(struct arena *a, enum output_format format, struct str text)
+static struct str without_markup(struct arena *a, enum text_form format, struct str text)
 {
-	if (format != OUTPUT_MARKDOWN || !text.p)
+	if (format == TEXT_TYPED && text.p)
+		return listing_of(a, text).text;
+	if (format != TEXT_MARKDOWN || !text.p)
 		return text;
 	struct markdown_pieces pieces = markdown_walk(a, text);
 
 	return rendering_quote(a, &pieces, text, (struct span){.n = (int64_t)text.n});
 }
 
-void passages_put_brief_changes(struct ui_request *req, const char *key, enum output_format format,
+void passages_put_brief_changes(struct ui_request *req, const char *key, enum text_form format,
 				struct str before, struct str after)
 {
 	const struct str old = without_markup(req->a, format, before);
 	const struct str new = without_markup(req->a, format, after);
 
-	if (str_eq(old, new)) /* only the markup has changed */
-		passages_put_changes(req, key, OUTPUT_TEXT, before, after);
+	if (str_eq(old, new)) /* only the markup or a type has changed */
+		passages_put_changes(req, key, TEXT_PLAIN, before, after);
 	else
-		passages_put_changes(req, key, OUTPUT_TEXT, old, new);
+		passages_put_changes(req, key, TEXT_PLAIN, old, new);
 }
 
 /* Takes up to @n bytes from *rest, without splitting a character. */
@@ -289,21 +310,25 @@ static struct str take(struct str *rest, int64_t n)
 }
 
 /* Where marks overlap, the later one begins at the end of the earlier one. */
-void passages_put_marks(struct ui_request *req, const char *key, enum output_format format,
+void passages_put_marks(struct ui_request *req, const char *key, enum text_form format,
 			struct str text, const struct json *marks, bool may_abridge)
 {
-	if (format == OUTPUT_MARKDOWN) {
+	if (format == TEXT_MARKDOWN) {
 		struct passages flagged = find_marks(req, text, marks);
 
 		if (put_rendered(&flagged, key, may_abridge))
 			return;
 	}
+	const struct listing listing =
+		format == TEXT_TYPED ? listing_of(req->a, text) : (struct listing){.text = text};
 	struct quote q = open_quote(req, key);
-	struct str rest = text;
+	struct str rest = text = listing.text;
 
 	for (size_t i = 0; i < json_size(marks); i++) {
 		const struct json *mark = json_item(marks, i);
-		const int64_t at = member_int(mark, "at"), end = at + member_int(mark, "length");
+		const struct span given = {member_int(mark, "at"), member_int(mark, "length")};
+		const struct span span = listing.root ? values_span_in(&listing, given) : given;
+		const int64_t at = span.at, end = span_end(span);
 		const struct str between = take(&rest, at - (int64_t)(text.n - rest.n));
 
 		if (may_abridge)

@@ -8,20 +8,25 @@
 #include "core/job/profile.h"
 #include "request.h"
 
+/* A typed text is given as its JSON, with marks in its flat text, and is quoted with its keys. */
+enum text_form { TEXT_PLAIN, TEXT_MARKDOWN, TEXT_TYPED };
+
+enum text_form passages_form_of(const struct profile *);
+
 /* Each adds the member @key for passages.html: {runs, is_long, is_abridged}. A run is {kind, run},
  * and a flagged one also has the `mark` that it stands for. Markdown has `markdown` in place of
  * `runs`, and is abridged to whole blocks. */
 
 /* Adds null if a text is absent, or if they are equal. */
-void passages_put_changes(struct ui_request *, const char *key, enum output_format,
-			  struct str before, struct str after);
+void passages_put_changes(struct ui_request *, const char *key, enum text_form, struct str before,
+			  struct str after);
 /* The same for a narrow column. A block of Markdown can be higher than the screen, so this quotes
  * only the words around each change. */
-void passages_put_brief_changes(struct ui_request *, const char *key, enum output_format,
+void passages_put_brief_changes(struct ui_request *, const char *key, enum text_form,
 				struct str before, struct str after);
 /* @marks is an array of {at, length} in bytes, sorted by `at`. Without marks, an abridged text is
  * its beginning. */
-void passages_put_marks(struct ui_request *, const char *key, enum output_format, struct str text,
+void passages_put_marks(struct ui_request *, const char *key, enum text_form, struct str text,
 			const struct json *marks, bool may_abridge);
 
 /* An insertion, or the empty place of a deletion. */

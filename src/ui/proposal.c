@@ -6,6 +6,7 @@
 #include "base/text/text.h"
 #include "core/job/output.h"
 #include "core/loop/format.h"
+#include "form.h"
 
 enum { EDIT_BYTES_MAX = 2000000 }; /* as in decide() */
 enum { ADDED_FIGURES_MAX = 1000, CONFIRMATION_BYTES = 8, OVERRIDE_BYTES = 12 };
@@ -127,7 +128,7 @@ struct proposal proposal_of_edit(struct ui_request *req, const struct job_view *
 					      job_view_label(req, view, name[i]), NULL);
 	}
 	answer_join(req->a, view->profile, value, &edit.text);
-	if (edit.text.text.n > EDIT_BYTES_MAX) {
+	if (answer_body(&edit.text).n > EDIT_BYTES_MAX) {
 		edit.fatal_error = tr(req, "The output is longer than 2 MB.", NULL);
 		return edit;
 	}
@@ -136,8 +137,9 @@ struct proposal proposal_of_edit(struct ui_request *req, const struct job_view *
 
 	if (!edit.fatal_error && defect.field.p)
 		edit.fatal_error = catalog_text(req->a, req->language, defect.message).p;
-	edit.checks =
-		failed_checks_of_edit(req->a, view->profile, &view->job, &view->draft, &edit.text);
+	edit.checks = job_view_list_violations(
+		req, view, &edit.text,
+		failed_checks_of_edit(req->a, view->profile, &view->job, &view->draft, &edit.text));
 	if (!edit.fatal_error)
 		edit.fatal_error = proposal_override_refusal(req, edit.checks);
 	find_added(req, &edit);
@@ -150,12 +152,31 @@ struct proposal proposal_of_edit(struct ui_request *req, const struct job_view *
 	return edit;
 }
 
+static struct proposal read_form(struct ui_request *req, const struct job_view *view)
+{
+	const char *error = NULL;
+	struct str json = form_read(req, view->profile, &error);
+	struct proposal edit = proposal_of_edit(req, view, &json);
+
+	if (error)
+		edit.fatal_error = error;
+	return edit;
+}
+
+bool proposal_is_check(const struct ui_request *req)
+{
+	return request_field(req, "change") ||
+	       str_is(str_c(request_field(req, "verdict")), "check");
+}
+
 struct proposal proposal_read(struct ui_request *req, const struct job_view *view)
 {
 	struct str value[FIELDS_MAX];
 	int n;
 	const struct str *name = profile_parts(view->profile, &n);
 
+	if (view->profile->schema)
+		return read_form(req, view);
 	for (int i = 0; i < n; i++) {
 		const char *typed =
 			request_field(req, arena_printf(req->a, "field.%s", name[i].p).p);
@@ -188,15 +209,27 @@ static void put_unchanged(struct ui_request *req, const struct proposal *edit)
 	json_close(&req->data, '}');
 }
 
+/* The violations of a schema are one check. */
+static int count_failed(struct failed_checks checks)
+{
+	int n = 0;
+
+	for (int i = 0; i < checks.n; i++)
+		n += i == 0 || checks.failed[i].check != checks.failed[i - 1].check;
+	return n;
+}
+
 void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 			  const struct proposal *edit)
 {
 	int n_own;
 
 	output_own_checks(req->a, view->profile, &view->job, &n_own);
+	if (view->profile->schema)
+		job_view_put_form(req, view, edit->issues, &edit->text, edit->checks);
 	json_open(&req->data, "checked", '{');
 	json_put_bool(&req->data, "has_errors", edit->fatal_error || edit->checks.n > 0);
-	json_put_int(&req->data, "n_failed", edit->checks.n);
+	json_put_int(&req->data, "n_failed", count_failed(edit->checks));
 	json_put_int(&req->data, "n_checks",
 		     view->profile->n_check + view->job.spec.n_check + n_own);
 	if (!edit->fatal_error)
@@ -212,7 +245,9 @@ void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 		put_unchanged(req, edit);
 	json_open(&req->data, "errors", '[');
 	for (int i = 0; i < edit->checks.n; i++)
-		request_put(req, NULL, job_view_check_message(req, view, &edit->checks.failed[i]));
+		request_put(
+			req, NULL,
+			job_view_check_message(req, view, &edit->text, &edit->checks.failed[i]));
 	if (edit->fatal_error)
 		request_put(req, NULL, edit->fatal_error);
 	json_close(&req->data, ']');

@@ -16,18 +16,23 @@ struct proposal {
 	struct failed_checks checks;
 	const struct str *added; /* the distinct figures that need confirmation, as written */
 	int n_added;
+	const struct json *issues;	/* the open ones of a review's draft, or NULL */
 	bool has_serious_issue;		/* of a draft that is approved without an edit */
 	struct issue_numbers unchanged; /* the serious issues that a review's edit leaves */
 	const char *flagging_tools;	/* with an open finding in an edit's draft, or NULL */
 	const char *fatal_error;	/* an error that cannot be overridden, or NULL */
 };
 
-/* Checks an edit of view->draft. @value has the text of each field, and is trimmed in place. */
+/* Checks an edit of view->draft. @value has the text of each field, and is trimmed in place.
+ * A typed text has one, which is its JSON. */
 struct proposal proposal_of_edit(struct ui_request *, const struct job_view *, struct str *value);
 /* The same for the fields of editor.html. */
 struct proposal proposal_read(struct ui_request *, const struct job_view *);
 
-/* Adds the data of verdict.html. A box stays checked while it covers what the page shows. */
+/* Whether the editor's form asks only to be checked or changed, and shown again. */
+bool proposal_is_check(const struct ui_request *);
+
+/* Adds the data of checked.html. A box stays checked while it covers what the page shows. */
 void proposal_put_verdict(struct ui_request *, const struct job_view *, const struct proposal *);
 
 /* Returns why the form cannot approve the text, or NULL if it can. */

@@ -14,7 +14,7 @@
 
 #include <sys/types.h>
 
-enum { HTTP_FIELDS_MAX = 300, HTTP_FORM_BYTES_MAX = 8 << 20, HTTP_FILE_BYTES_MAX = 64 << 20 };
+enum { HTTP_FIELDS_MAX = 2100, HTTP_FORM_BYTES_MAX = 8 << 20, HTTP_FILE_BYTES_MAX = 64 << 20 };
 
 struct http_server;
 

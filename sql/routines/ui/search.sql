@@ -116,13 +116,29 @@ end $$;
 
 -- ---- texts ----
 
+-- The strings and numbers of the compact JSON @body, in order, with a blank line between them.
+create or replace function values_in(body text) returns text
+language sql immutable strict as $$
+	select coalesce(string_agg(token[1]::json #>> '{}', E'\n\n' order by n), '')
+	from regexp_matches(body collate "C", '("(?:[^"\\]|\\.)*"|[-0-9][-+.eE0-9]*)(:?)', 'g')
+		with ordinality m (token, n)
+	where token[2] = ''
+$$;
+
+-- What a search or a preview reads of a text. Of a typed one, that is neither keys nor escapes.
+create or replace function words_of(body text, fields text) returns text
+language sql immutable as $$
+	select case when fields = '{}' then draftmill.values_in(body) else body end
+$$;
+
 -- The text that the web UI's lists show for a job: its output, or its final draft if it has no
 -- output. `opening` is enough of it for a preview.
 create or replace function shown_text(number bigint)
 returns table (body text, subject text, opening text, is_markdown boolean)
 language sql stable as $$
 	select body::text, left(draftmill.split_fields(body, fields) ->> 'subject', 200),
-		left(body, 2000), (select p.body::jsonb @> '{"format": "markdown"}'
+		left(draftmill.words_of(body, fields), 2000),
+		(select p.body::jsonb @> '{"format": "markdown"}'
 			from draftmill.job join draftmill.profile p using (profile_sha)
 			where job_no = number)
 	from (select body, fields, 1 as place from draftmill.output where job_no = number
@@ -207,13 +223,15 @@ begin
 		left join (select job_no from release where job_no between low and high) r
 			using (job_no)
 		where batch = name and o.job_no between low and high
-			and j.job_no between low and high and body collate "C" ~ pattern
+			and j.job_no between low and high
+			and words_of(o.body, o.fields) collate "C" ~ pattern
 			and not exists (select from withdrawal w
 				where w.job_no = o.job_no and w.job_no between low and high)
 		union all
 		select job_no, 'needs_review'
 		from open_review r join draft d using (job_no, draft_no)
-		where batch = name and d.job_no between low and high and body collate "C" ~ pattern
+		where batch = name and d.job_no between low and high
+			and words_of(d.body, d.fields) collate "C" ~ pattern
 			and not exists (select from review_end e where e.job_no = r.job_no))
 	select * from matches f where not exists (select from replacement x
 			where x.job_no = f.job_no
@@ -676,4 +694,6 @@ grant execute on routine skipped_rows_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine status_candidates_query, figure_candidates_query, matching_figure,
 	matching_among, reviewed_jobs to draftmill_operator, draftmill_reader;
+grant execute on routine values_in, words_of
+	to draftmill_reviewer, draftmill_operator, draftmill_reader;
 grant select on v_job_list to draftmill_operator, draftmill_reader;

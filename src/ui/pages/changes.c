@@ -3,7 +3,7 @@
  */
 #include "ui/pages.h"
 
-#include "ui/passages.h"
+#include "ui/job_view.h"
 
 #define JOBS_EXAMINED_MAX "50000" /* for one page */
 
@@ -23,12 +23,11 @@ static void changes_get(struct ui_request *req)
 	json_open(&req->data, "changed", '[');
 	for (size_t i = 0; i < json_size(jobs); i++) {
 		const struct json *job = json_item(jobs, i);
-		const bool is_markdown = str_is(member_str(job, "format"), "markdown");
 
 		json_open(&req->data, NULL, '{');
 		request_put_json(req, "job", job);
 		json_put_str(&req->data, "text_lang", member_str(job, "language"));
-		passages_put_changes(req, "changes", is_markdown ? OUTPUT_MARKDOWN : OUTPUT_TEXT,
+		passages_put_changes(req, "changes", job_view_format_of(job),
 				     member_str(job, "before"), member_str(job, "after"));
 		json_close(&req->data, '}');
 	}

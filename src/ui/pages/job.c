@@ -43,9 +43,9 @@ static void put_editor(struct ui_request *req, const char *job_no, const struct 
 
 /* The figures are those that were stored, which a newer version might not find again. Returns
  * the format of the job's drafts. */
-static enum output_format put_output(struct ui_request *req, const char *job_no,
-				     const struct json *page, const struct json *timeline,
-				     const struct answer *typed)
+static enum text_form put_output(struct ui_request *req, const char *job_no,
+				 const struct json *page, const struct json *timeline,
+				 const struct answer *typed)
 {
 	const struct json *figures = json_get(page, "figures");
 	struct draft_figure *figure = arena_array(req->a, struct draft_figure, json_size(figures));
@@ -56,7 +56,7 @@ static enum output_format put_output(struct ui_request *req, const char *job_no,
 
 	if (member_bool(page, "is_unchecked") ? !job_view_load_revision(req, job_no, &view)
 					      : !job_view_load(req, job_no, &view))
-		return OUTPUT_TEXT;
+		return TEXT_PLAIN;
 	if (member_bool(page, "may_edit"))
 		put_editor(req, job_no, typed);
 	else if (typed) /* it has stopped being held during this request */
@@ -80,7 +80,7 @@ static enum output_format put_output(struct ui_request *req, const char *job_no,
 	job_view_put_request(req, &view);
 	job_view_put_output(req, &view, stored, timeline, NULL, typed);
 	json_put_bool(&req->data, "has_tools", view.profile->n_tool > 0);
-	return view.profile->format;
+	return passages_form_of(view.profile);
 }
 
 static void put_unfinished_variables(struct ui_request *req, const struct json *variables)
@@ -107,7 +107,7 @@ static void put_doubts(struct ui_request *req, const char *job_no, const struct 
 		earlier_put_doubts(req, &view, true);
 }
 
-static void put_entry(struct ui_request *req, enum output_format format, const struct json *entry,
+static void put_entry(struct ui_request *req, enum text_form format, const struct json *entry,
 		      struct job_bodies *bodies)
 {
 	const struct str text = member_str(entry, "text");
@@ -162,7 +162,7 @@ static enum status put_history(struct ui_request *req, const char *job_no,
 				 request_query(req, SQL(ui_job_email), job_no,
 					       request_json_text(req, email).p));
 
-	const enum output_format format = put_output(req, job_no, page, history->timeline, typed);
+	const enum text_form format = put_output(req, job_no, page, history->timeline, typed);
 	struct job_bodies bodies = job_bodies_begin(req, json_get(record, "calls"));
 
 	put_doubts(req, job_no, record);

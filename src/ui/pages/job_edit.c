@@ -69,7 +69,7 @@ void job_check_post(struct ui_request *req)
 	} else {
 		request_put(req, "taken", why_not_held(req, &view));
 	}
-	request_fragment(req, HTTP_OK, "verdict");
+	request_fragment(req, HTTP_OK, "checked");
 }
 
 static void run_script(struct ui_request *req, const char *sql)
@@ -126,7 +126,7 @@ static const char *find_saved(struct ui_request *req, const struct job_view *vie
 	struct job_view next;
 
 	return found && job_view_load_revision(req, json_str(found).p, &next) &&
-			       str_eq(next.text.text, edit->text.text)
+			       str_eq(answer_body(&next.text), answer_body(&edit->text))
 		       ? next.job_no
 		       : NULL;
 }
@@ -134,7 +134,7 @@ static const char *find_saved(struct ui_request *req, const struct job_view *vie
 const char *job_edit(struct ui_request *req, job_show_fn *show,
 		     const char *(*also)(struct ui_request *))
 {
-	const bool is_check = str_is(str_c(request_field(req, "verdict")), "check");
+	const bool is_check = proposal_is_check(req);
 	const char *refusal = NULL, *saved = NULL;
 	struct job_view view;
 	struct pending_text pending;
@@ -145,7 +145,7 @@ const char *job_edit(struct ui_request *req, job_show_fn *show,
 	const bool was_held = load_held(req, false, &view, &pending);
 	const struct proposal edit = proposal_read(req, &view);
 
-	if (was_held && !is_check && !str_eq(edit.text.text, view.text.text))
+	if (was_held && !is_check && !str_eq(answer_body(&edit.text), answer_body(&view.text)))
 		refusal = proposal_refusal(req, &edit);
 	else if (was_held && !is_check && also)
 		refusal = tr(req, "Nothing was saved, because you have not changed the output.",

@@ -7,7 +7,6 @@
 #include "ui/download.h"
 #include "ui/job_view.h"
 #include "ui/pages.h"
-#include "ui/passages.h"
 
 enum { SKIPPED_MAX = 1000000000, WORDS_BYTES_MAX = 800 };
 
@@ -76,8 +75,7 @@ static void put_rows(struct ui_request *req, const struct json *jobs)
 		request_put_json(req, "job", job);
 		job_view_put_heading(req, job);
 		if (member_str(job, "body").p)
-			passages_put_marks(req, "excerpt", job_view_format_of(job),
-					   member_str(job, "body"), json_get(job, "marks"), true);
+			job_view_put_matches(req, job);
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');

@@ -42,6 +42,7 @@ enum result {
 	FAILED_CHECK,
 	UNCONFIRMED_FIGURES,
 	INVALID,
+	NOT_IN_PROSE,
 	N_RESULTS
 };
 /* Their names in the table match_results of translations/. */
@@ -49,7 +50,7 @@ static const char *const result_names[N_RESULTS] = {
 	"stays_held",	       "goes_to_review",   "stays_in_review", "was_held",
 	"was_in_review",       "overtaken",	   "undoable",	      "already_in_review",
 	"already_replaced",    "only_in_template", "blank",	      "failed_check",
-	"unconfirmed_figures", "invalid"};
+	"unconfirmed_figures", "invalid",	   "not_in_prose"};
 
 struct match {
 	const char *job_no;
@@ -119,6 +120,30 @@ static struct str replaced_part(struct arena *a, struct str whole, struct str pa
 	return arena_take(a, &out);
 }
 
+/* Like replace_words(). Only the schema decides what may be empty. */
+static enum result replace_in_prose(const struct pass *p, struct arena *a,
+				    const struct current_text *before, const struct json *spans,
+				    struct answer *after)
+{
+	const struct json_node *root = values_root(&before->text);
+	const struct value_schema *described = schema_describe(a, before->profile->schema, root);
+	struct str *text = arena_array(a, struct str, root->size);
+	enum result if_same = NOT_IN_PROSE;
+
+	for (size_t i = 0; i < json_size(spans); i++) {
+		const int64_t no = json_node_at(root, member_int(json_item(spans, i), "at")) - root;
+
+		if (described[no].role != VALUE_PROSE || text[no].p)
+			continue;
+		text[no] = replaced_part(a, before->text.text,
+					 field_text(&before->text.field[no], before->text.text),
+					 spans, p->replacement);
+		if_same = ALREADY_REPLACED;
+	}
+	*after = answer_of_json(a, before->profile->schema, values_replace(a, root, text));
+	return str_eq(answer_body(after), root->json) ? if_same : STAYS_HELD;
+}
+
 /* Sets *after to the text with the replacement. Returns STAYS_HELD, or why it is left alone. */
 static enum result replace_words(const struct pass *p, struct arena *a,
 				 const struct current_text *before, struct answer *after)
@@ -132,6 +157,8 @@ static enum result replace_words(const struct pass *p, struct arena *a,
 
 	if (!json_size(spans))
 		return ONLY_IN_TEMPLATE;
+	if (values_root(&before->text))
+		return replace_in_prose(p, a, before, spans, after);
 	for (int i = 0; i < n; i++) {
 		part[i] = replaced_part(a, whole, answer_part(&before->text, name[i]), spans,
 					p->replacement);
@@ -278,11 +305,11 @@ static void put_examples(const struct pass *p)
 		request_put_json(req, "job", job);
 		request_put(req, "result", result_names[m->result]);
 		if (p->action != REPLACE)
-			passages_put_marks(req, "excerpt", job_view_format_of(job),
-					   member_str(job, "body"), json_get(job, "marks"), true);
+			job_view_put_matches(req, job);
 		else if (plan_text(p, req->a, m->job_no, &plan) < OVERTAKEN)
 			passages_put_changes(req, "excerpt", job_view_format_of(job),
-					     plan.before.current.text.text, plan.change.text.text);
+					     answer_body(&plan.before.current.text),
+					     answer_body(&plan.change.text));
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');

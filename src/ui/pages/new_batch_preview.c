@@ -347,7 +347,7 @@ static void put_standard_markdown(struct ui_request *req, const struct json *ema
 	const struct json *email = json_size(emails) ? json_item(emails, 0) : NULL;
 
 	if (str_is(member_str(email, "format"), "markdown"))
-		passages_put_marks(req, "standard_markdown", OUTPUT_MARKDOWN,
+		passages_put_marks(req, "standard_markdown", TEXT_MARKDOWN,
 				   member_str(email, "text"), NULL, false);
 }
 

@@ -57,13 +57,12 @@ static bool has_new_issue(const struct job_view *view, const struct json *issues
 
 bool review_has_serious_issue(struct ui_request *req, const struct job_view *view)
 {
-	return has_serious_issue(view, json_get(load_issues(req, view), "open"));
+	return has_serious_issue(view, review_open_issues(req, view));
 }
 
-struct issue_numbers review_unchanged_issues(struct ui_request *req, const struct job_view *view,
-					     struct str edit)
+const struct json *review_open_issues(struct ui_request *req, const struct job_view *view)
 {
-	return job_view_unchanged_issues(req, view, json_get(load_issues(req, view), "open"), edit);
+	return json_get(load_issues(req, view), "open");
 }
 
 /* Adds the reviewer's last decision of today, if there is one, and whether it can be undone. */
@@ -124,10 +123,12 @@ static struct answer put_changes(struct ui_request *req, const struct job_view *
 	struct job_view revised = {0};
 
 	if (revised_no && job_view_load_revision(req, revised_no, &revised))
-		passages_put_brief_changes(req, "requested_changes", view->profile->format,
-					   revised.text.text, view->draft.text);
+		passages_put_brief_changes(req, "requested_changes",
+					   passages_form_of(view->profile),
+					   answer_body(&revised.text), answer_body(&view->draft));
 	json_put_bool(&req->data, "is_unrevised",
-		      revised.text.text.n > 0 && str_eq(revised.text.text, view->draft.text));
+		      revised.text.text.n > 0 &&
+			      str_eq(answer_body(&revised.text), answer_body(&view->draft)));
 	earlier_put_loop_changes(req, view, revised.text.text.p != NULL);
 	return revised.text;
 }

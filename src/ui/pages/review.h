@@ -17,9 +17,8 @@ const char *review_status_text(struct ui_request *, const struct job_view *);
 /* Whether the critic, a tool or a spot check found a serious issue in the draft. */
 bool review_has_serious_issue(struct ui_request *, const struct job_view *);
 
-/* Returns the serious issues whose passages @edit leaves unchanged. */
-struct issue_numbers review_unchanged_issues(struct ui_request *, const struct job_view *,
-					     struct str edit);
+/* Returns the open issues of the review's draft, or NULL. */
+const struct json *review_open_issues(struct ui_request *, const struct job_view *);
 
 /* ---- review_decide.c ---- */
 

@@ -29,8 +29,9 @@ static struct str without(struct arena *a, struct str text, struct span cut)
 static struct proposal with_issues(struct ui_request *req, const struct job_view *view,
 				   struct proposal edit)
 {
+	edit.issues = review_open_issues(req, view);
 	if (!edit.fatal_error)
-		edit.unchanged = review_unchanged_issues(req, view, edit.text.text);
+		edit.unchanged = job_view_unchanged_issues(req, view, edit.issues, &edit.text);
 	return edit;
 }
 
@@ -56,6 +57,20 @@ void review_open(struct ui_request *req, const struct job_view *view)
 	review_show(req, HTTP_OK, view, &edit.text, why);
 }
 
+/* Returns the JSON of a typed text without the part of @sentence that is in the value at @at. */
+static struct str json_without(struct arena *a, const struct json_node *root, int64_t at,
+			       struct span sentence)
+{
+	const struct json_node *node = json_node_at(root, at);
+	const struct span cut = span_overlap(sentence, node->span);
+	struct str *text = arena_array(a, struct str, root->size);
+
+	if (node->kind == JSON_STRING && node->text.n && cut.n > 0)
+		text[node - root] = str_trim(
+			without(a, node->text, (struct span){cut.at - node->span.at, cut.n}));
+	return values_replace(a, root, text);
+}
+
 void review_delete_sentence(struct ui_request *req, const struct job_view *view, struct span span)
 {
 	const struct span sentence = anchor_sentence(view->text.text, span);
@@ -63,7 +78,9 @@ void review_delete_sentence(struct ui_request *req, const struct job_view *view,
 	int n;
 
 	profile_parts(view->profile, &n);
-	for (int i = 0; i < n; i++) {
+	if (view->profile->schema)
+		value[0] = json_without(req->a, values_root(&view->text), span.at, sentence);
+	for (int i = 0; !view->profile->schema && i < n; i++) {
 		const struct span part = job_view_part(&view->text, i);
 		const struct span cut = span_overlap(sentence, part);
 
@@ -94,7 +111,7 @@ void review_check_post(struct ui_request *req)
 		proposal_put_verdict(req, &view, &edit);
 	}
 	request_put(req, "taken", review_status_text(req, &view));
-	request_fragment(req, HTTP_OK, "verdict");
+	request_fragment(req, HTTP_OK, "checked");
 }
 
 static const char *fields_json(struct ui_request *req, const struct answer *text)
@@ -113,12 +130,12 @@ static const char *fields_json(struct ui_request *req, const struct answer *text
 static const struct json *store(struct ui_request *req, const struct job_view *view,
 				const struct proposal *p, bool is_edit)
 {
-	const bool has_fields = p->text.n_field > 0;
+	const bool has_fields = view->profile->n_field > 0;
 
 	return request_query(req, SQL(review_decide), view->job_no, request_field(req, "verdict"),
 			     member_str(view->row, "draft_sha256").p, req->reviewer,
 			     request_field(req, "note"),
-			     is_edit && !has_fields ? p->text.text.p : NULL,
+			     is_edit && !has_fields ? answer_body(&p->text).p : NULL,
 			     is_edit && has_fields ? fields_json(req, &p->text) : NULL,
 			     proposal_override_json(req, p).p, request_field(req, "decision_id"));
 }
@@ -163,7 +180,9 @@ void review_decide_post(struct ui_request *req)
 	enum { APPROVE, EDIT, CHECK };
 	static const char *const verdicts[] = {"approve", "edit",   "check",
 					       "reject",  "revise", NULL};
-	const int verdict = str_among(str_c(request_field(req, "verdict")), verdicts);
+	const int verdict = proposal_is_check(req)
+				    ? CHECK
+				    : str_among(str_c(request_field(req, "verdict")), verdicts);
 	struct job_view view;
 	const bool is_readable =
 		job_view_load(req, request_number(req, "job_no", INT64_MAX), &view);

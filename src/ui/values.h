@@ -1,0 +1,70 @@
+/*
+ * ui/values.h - the values of a typed text: their labels, the notes that stand beside them, and
+ * what has become of them in another version. Everything lives until the request ends.
+ */
+#ifndef UI_VALUES_H
+#define UI_VALUES_H
+
+#include "core/check/schema.h"
+#include "core/job/fields.h"
+#include "request.h"
+
+struct value_tree {
+	struct ui_request *req;
+	const struct profile *profile;
+	const struct json_node *root;
+	const struct value_schema *described; /* parallel to the nodes */
+};
+
+/* Returns NULL unless the text is typed. */
+static inline const struct json_node *values_root(const struct answer *text)
+{
+	return fields_root(text->field, text->n_field);
+}
+
+struct value_tree values_describe(struct ui_request *, const struct profile *,
+				  const struct json_node *root);
+/* Returns the label of the member @key of @object, which @schema declares. */
+struct str values_member_label(const struct value_tree *, const struct json_node *object,
+			       struct str key, const struct schema *schema);
+/* Returns the label of a value within its parent, or with those of its ancestors. */
+struct str values_label(const struct value_tree *, const struct json_node *);
+struct str values_place(const struct value_tree *, const struct json_node *);
+
+/* Returns the first value that @path selects, or NULL. */
+const struct json_node *values_find(struct arena *, const struct json_node *root, struct str path);
+/* Returns the value under @root that stands for @node of another version, or NULL if none does. */
+const struct json_node *values_counterpart(const struct json_node *node,
+					   const struct json_node *root);
+/* Returns the JSON of @root, in which each node has the string @text[i] unless that is absent. */
+struct str values_replace(struct arena *, const struct json_node *root, const struct str *text);
+
+/* What a page says beside a value. */
+struct note {
+	const struct json_node *node;
+	int no; /* of its remark, or 0 */
+	const char *tone;
+	struct str message;
+	const struct json *issue; /* in place of the message */
+};
+
+struct notes {
+	struct note *note;
+	int n;
+};
+
+/* Adds `notes`, the data of notes.html, for @n_node nodes from @first on. */
+void values_put_notes(struct ui_request *, struct notes, const struct json_node *first, int n_node);
+
+/* A value as lines of text with its keys, for quoting and comparing it. */
+struct listing {
+	struct str text;
+	const struct json_node *root;
+	struct span *span; /* of each node: its text, or the key of a container */
+};
+
+struct listing values_list(struct arena *, const struct json_node *root);
+/* Converts a span of the flat text. */
+struct span values_span_in(const struct listing *, struct span);
+
+#endif

@@ -1,0 +1,403 @@
+"""Typed outputs in the web UI: the form, and each page that quotes a text.
+
+PICTURES=FOLDER saves screenshots."""
+import html.parser
+import json
+import os
+import pathlib
+import subprocess
+import urllib.parse
+
+import pytest
+import yaml
+from browser import Browser
+from jobs import started_stack
+from reviews import set_undo_seconds
+from stack import BUILD, ROOT, own_config, wait_until
+from ui import WebUI, decisions, proxy_headers, run_jobs
+
+LISTING = {
+    "type": "object",
+    "required": ["title", "description", "bullets", "category", "price"],
+    "properties": {
+        "title": {"type": "string", "maxLength": 60},
+        "description": {"type": "string"},
+        "bullets": {"type": "array", "items": {"type": "string"}, "minItems": 3, "maxItems": 5},
+        "category": {"enum": ["Lighting", "Furniture", "Kitchen"]},
+        "price": {"type": "number", "description": "In dollars, without tax."},
+        "in_stock": {"type": "boolean"},
+    },
+}
+LAMP = {
+    "title": "Brass desk lamp",
+    "description": 'A "warm" light for late work. It is guaranteed to last. The arm folds flat.',
+    "bullets": ["Solid brass", "Dims with one touch", "Lighting for any desk"],
+    "category": "Lighting",
+    "price": 49.5,
+    "in_stock": True,
+}
+ORDER = {
+    "summary": "Two lamps and a shade, as a gift.",
+    "priority": "normal",
+    "total": 120,
+    "gift": True,
+    "payment": {"kind": "card", "holder": "Ana Baker", "last4": "4242"},
+    "lines": [
+        {"name": "Desk lamp", "quantity": 2, "tags": ["brass"]},
+        {"name": "Shade", "quantity": 1},
+    ],
+    "attributes": {"finish": "matte"},
+    "position": [52.5, 13.4],
+    "due": None,
+}
+BROKEN_ORDER = {
+    **{key: value for key, value in ORDER.items() if key != "gift"},
+    "priority": "asap",
+    "total": "120",
+    "payment": {"kind": "card", "holder": "Ana Baker", "last4": "42"},
+    "<b>coupon</b>": "SPRING",
+}
+FORBIDDEN = {"name": "promises", "type": "forbidden", "terms": ["guaranteed"]}
+PROFILES = {
+    "listing": {"output_schema": LISTING, "checks": [FORBIDDEN]},
+    "grounded": {"output_schema": LISTING, "checks": [{"type": "grounding"}]},
+    "held": {"output_schema": LISTING, "hold": True},
+    "order": {
+        "output_schema": json.loads(
+            pathlib.Path(ROOT, "tests/data/typed/order_form.schema.json").read_text()
+        ),
+        "labels": {"lines[].name": {"en": "Product", "ja": "商品"}},
+    },
+    "numbers": {"output_schema": {"type": "array", "items": {"type": "integer"}}},
+}
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with started_stack() as stack:
+        stack.config = own_config(stack.folder)
+        folder = pathlib.Path(stack.config).parent / "profiles"
+        for name, keys in PROFILES.items():
+            profile = {"task": "Describe the product.", **keys}
+            (folder / f"{name}.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
+        set_undo_seconds(stack, 3600)
+        stack.start_worker()
+        yield stack
+
+
+@pytest.fixture(scope="module")
+def ui(stack):
+    with WebUI(stack, operators=["olga"]) as started:
+        yield started
+
+
+@pytest.fixture
+def ana(ui, request):
+    """Each test has its own reviewer, who need not wait after another test's decision."""
+    return ui.person(request.node.name[:40])
+
+
+@pytest.fixture(scope="module")
+def browser(stack):
+    with Browser(stack.folder) as started:
+        yield started
+
+
+@pytest.fixture
+def sit(ui, browser):
+    def open_tab(number, **options):
+        tab = browser.tab(headers=proxy_headers(f"ben{number}"), **options)
+        tab.open(f"{ui.url}/review/{number}")
+        return tab
+
+    yield open_tab
+    tabs = list(browser.tabs)
+    browser.close_tabs()
+    for tab in tabs:
+        assert not tab.events("Runtime.exceptionThrown")
+        assert "security" not in [one["entry"]["source"] for one in tab.events("Log.entryAdded")]
+
+
+def review(stack, profile, draft=None, batch="typed"):
+    """Returns the number of a job that is escalated with this draft, as it can afford no call."""
+    given = {} if draft is None else {"draft": draft}
+    return run_jobs(stack, batch, {"profile": profile, "limits": {"max_total_tokens": 1}, **given})[
+        0
+    ]
+
+
+def compact(value):
+    return json.dumps(value, separators=(",", ":"), ensure_ascii=False)
+
+
+def saved(stack, number):
+    ((body,),) = decisions(stack, number, columns="body")
+    return body
+
+
+class Form(html.parser.HTMLParser):
+    """What a browser would send of a page's form, its buttons, and the notes beside each value."""
+
+    def __init__(self, page):
+        super().__init__()
+        self.values, self.buttons, self.notes = {}, {}, {}
+        self._name = self._path = self._reads = None
+        self.feed(page.html[page.html.index('<form id="edit"') :].split("</form>")[0])
+
+    def handle_starttag(self, tag, attributes):
+        given = dict(attributes)
+        self._name = given.get("name", self._name)
+        self._path = given.get("data-path", self._path)
+        if given.get("type") == "text" or "checked" in given or "selected" in given:
+            self.values[self._name] = given["value"]
+        elif given.get("name") == "change":
+            self.buttons[given["aria-label"]] = given["value"]
+        elif tag == "textarea" or given.get("class", "").startswith("note "):
+            self._reads = tag
+
+    def handle_data(self, data):
+        if self._reads == "textarea":
+            self.values[self._name] = data[1:].replace("\n", "\r\n")
+        elif self._reads:
+            self.notes[self._path] = self.notes.get(self._path, "") + data
+
+    def handle_endtag(self, tag):
+        if tag == self._reads:
+            self._reads = None
+
+
+def send(person, page, button=None, **typed):
+    """Presses a button of the form, or else saves it. A typed None clears a checkbox."""
+    form = Form(page)
+    fields = {name: value for name, value in {**form.values, **typed}.items() if value is not None}
+    if button:
+        return person.post("/decide", page, change=form.buttons[button], **fields)
+    return person.decide(page, "edit", **fields)
+
+
+def test_an_invalid_draft_is_shown_as_it_is_and_can_be_fixed(stack, ana):
+    number = review(stack, "order", BROKEN_ORDER)
+    page = ana.get(f"/review/{number}")
+    form = Form(page)
+    assert (form.values["field.priority"], form.values["field.total"]) == ('"asap"', '"120"')
+    assert set(form.notes) == {"", "priority", "total", "payment.last4", '["<b>coupon</b>"]'}
+    assert len(page.texts_of(".note")) == 2 * 5 and "Product" in page.texts_of(".name")
+    assert "<b>coupon" not in page.html and "{}" not in page.text and "[]" not in page.text
+    assert 'value="approve"' not in page.html and ana.decide(page, "approve").status == 422
+
+    page = send(ana, page, **{"field.summary": "Kept.", "field.total": "12,5"})
+    assert page.status == 422 and 'name="override"' not in page.html
+    assert [Form(page).values[f"field.{name}"] for name in ("summary", "total")] == [
+        "Kept.",
+        "12,5",
+    ]
+    page = send(ana, page, "Output: Add Gift", **{"field.total": "120.50"})
+    page = send(ana, page, "Remove <b>coupon</b>", **{"field.priority": '"low"'})
+    assert set(Form(page).notes) == {"payment.last4"} and not decisions(stack, number)
+    assert send(ana, page, **{"field.payment.last4": "4242"}).status == 303
+    fixed = {**ORDER, "summary": "Kept.", "priority": "low", "total": 120.5, "gift": False}
+    assert saved(stack, number) == compact(fixed).replace("120.5", "120.50")
+
+
+def test_lists_maps_unions_and_optional_members_can_change(stack, ana):
+    number = review(stack, "order", ORDER)
+    page = ana.get(f"/review/{number}")
+    assert not {"Remove Summary", "Remove Position #1", "Position: Add Item"} & set(
+        Form(page).buttons
+    )
+    for button, typed in (
+        ("Remove Lines #1", {"field.lines[1].name": "Silk shade", "field.gift": None}),
+        ("Lines: Add Item", {}),
+        ("Lines #2: Add Tags", {"field.lines[1].name": "Bulb", "field.lines[1].quantity": "3"}),
+        ("Lines #2 › Tags: Add Item", {}),
+        ("Payment: Change to transfer", {"field.payment.holder": "A. Baker"}),
+        ("Attributes: Add Key", {"field.payment.iban": "DE02"}),
+        ("Due: Change to Text", {'key.attributes[""]': "a.b c", 'field.attributes[""]': "x"}),
+        ("Output: Add Note", {"field.due": "2027-02-01"}),
+        ("Note: Change to No value", {}),
+        ("Output: Add Extra", {}),
+        ("Extra: Change to Object", {}),
+        ("Extra: Add Key", {}),
+    ):
+        page = send(ana, page, button, **typed)
+        assert page.status == 200
+    twice = send(ana, page, **{'key.attributes["a.b c"]': "finish"})
+    assert twice.status == 422 and "x" in Form(twice).values.values()
+    assert send(ana, page, **{'key.extra[""]': "k"}).status == 303
+    assert saved(stack, number) == compact(
+        {
+            **ORDER,
+            "gift": False,
+            "payment": {"kind": "transfer", "holder": "A. Baker", "iban": "DE02"},
+            "lines": [
+                {"name": "Silk shade", "quantity": 1},
+                {"name": "Bulb", "quantity": 3, "tags": [""]},
+            ],
+            "attributes": {"finish": "matte", "a.b c": "x"},
+            "due": "2027-02-01",
+            "note": None,
+            "extra": {"k": ""},
+        }
+    )
+
+
+def test_a_review_without_a_draft_gets_an_empty_form(stack, ana):
+    number = review(stack, "listing")
+    page = send(ana, ana.get(f"/review/{number}"))
+    assert page.status == 422 and set(Form(page).notes) == {"category", "price"}
+    assert send(ana, page, **{"field.category": '"Kitchen"', "field.price": "1e2"}).status == 303
+    assert saved(stack, number) == (
+        '{"title":"","description":"","bullets":["","",""],"category":"Kitchen","price":1e2}'
+    )
+
+
+@pytest.mark.parametrize("n, field, typed", [(999, "field.[998]", "7"), (3000, "field.", "[7]")])
+def test_a_large_record_is_never_cut(stack, ana, n, field, typed):
+    number = review(stack, "numbers", list(range(n)))
+    page = send(ana, ana.get(f"/review/{number}"), **{field: "[7"})
+    assert page.status == 422 and Form(page).values[field] == "[7"
+    assert send(ana, page, **{field: typed}).status == 303
+    assert json.loads(saved(stack, number)) == ([*range(998), 7] if n == 999 else [7])
+
+
+def test_a_failed_check_stands_beside_its_value(stack, ana):
+    number = review(stack, "listing", LAMP)
+    page = ana.get(f"/review/{number}")
+    assert set(Form(page).notes) == {"description"} and set(page.texts_of("mark")) == {"guaranteed"}
+    moved = send(ana, page, **{"field.description": "", "field.bullets[1]": "It is guaranteed"})
+    assert moved.status == 422 and set(Form(moved).notes) == {"bullets[1]"}
+    assert send(ana, ana.get(page.links["1"])).status == 303
+    shorter = LAMP["description"].replace(" It is guaranteed to last.", "")
+    assert saved(stack, number) == compact({**LAMP, "description": shorter})
+
+
+def test_a_new_figure_is_confirmed_at_its_value(stack, ana):
+    number = review(stack, "grounded", LAMP)
+    page = send(ana, ana.get(f"/review/{number}"), **{"field.bullets[0]": "Weighs 870 g"})
+    assert page.status == 422 and "870" in Form(page).notes["bullets[0]"]
+    assert send(ana, page, confirm=page.box).status == 303
+
+
+def test_search_replace_and_edit_of_held_outputs(stack, ui):
+    olga = ui.person("olga")
+    (number,) = run_jobs(stack, "held", {"profile": "held", "draft": LAMP})
+
+    def search(words):
+        return olga.get("/jobs?" + urllib.parse.urlencode({"batch": "held", "text": words}))
+
+    def newest():
+        return wait_until(
+            lambda: stack.sql(
+                "SELECT job_no, body FROM draftmill.output WHERE job_no = "
+                "(SELECT max(job_no) FROM draftmill.job WHERE batch = 'held')"
+            )
+        )[0]
+
+    assert search('"warm" light').texts_of("mark") == ['"warm" light']
+    assert not search("bullets").texts_of("mark") and LAMP["title"] not in search("bullets").text
+    page = olga.get("/matches?batch=held&text=lighting&action=replace&replacement=Light")
+    assert (page.texts_of("del"), page.texts_of("ins")) == (["Lighting"], ["Light"])
+    olga.post("/matches/apply", page)
+    replaced = {**LAMP, "bullets": [*LAMP["bullets"][:2], "Light for any desk"]}
+    number, body = newest()
+    assert body == compact(replaced)
+    page = olga.get("/matches?batch=held&text=lighting&action=replace&replacement=Light")
+    assert 'data-result="not_in_prose"' in page.html
+
+    page = olga.get(f"/job?no={number}")
+    remove = Form(page).buttons["Remove Bullets #1"]
+    short = olga.post("/job/edit", page, change=remove, **Form(page).values)
+    assert short.status == 200 and set(Form(short).notes) == {"bullets"}
+    assert olga.post("/job/edit", short, verdict="edit", **Form(short).values).status == 422
+    typed = {**Form(page).values, "field.price": "45.00"}
+    assert olga.post("/job/edit", page, verdict="edit", **typed).status == 303
+    number, body = newest()
+    assert body == compact(replaced).replace("49.5", "45.00")
+    for path in (
+        "/jobs?batch=held",
+        "/batch?name=held",
+        "/changes?batch=held",
+        f"/job?no={number}",
+    ):
+        page = olga.get(path)
+        assert page.status == 200 and ("45.00" in page.text or "Brass desk lamp" in page.text)
+        assert not any(part in page.text for part in ("{}", "[]", '"title":')), path
+
+
+def test_an_untouched_form_saves_the_same_json(stack, sit):
+    odd = {
+        **ORDER,
+        "summary": "\n a\r\nb\rc\t</textarea> \u0085 \n",
+        "total": 12345678901234567890123,
+        "lines": [{"name": " two\nlines ", "quantity": 1, "tags": ["", " ", "5", "null"]}],
+        "attributes": {"": "", " a\r\nb ": '"', "a b": "\\"},
+        "extra": [[], {}, None, 1e-7, False],
+    }
+    number = review(stack, "order", odd)
+    tab = sit(number)
+    tab.press("e")
+    tab.submit("Ctrl+Enter")
+    ((draft,),) = stack.sql("SELECT body FROM draftmill.draft WHERE job_no = %s", [number])
+    assert saved(stack, number) == draft and json.loads(draft) == odd
+
+
+def press(tab, label):
+    tab.value(f"document.querySelector('[aria-label=\"{label}\"]').focus()")
+    tab.press("Enter")
+
+
+def test_the_form_works_without_the_script(stack, sit):
+    number = review(stack, "order", ORDER)
+    tab = sit(number, script=False)
+    tab.click("[href='#edit']")
+    with tab.loading(0):
+        press(tab, "Remove Lines #1")
+    with tab.loading(0):
+        tab.click("[value=edit]")
+    assert saved(stack, number) == compact({**ORDER, "lines": ORDER["lines"][1:]})
+
+
+def test_the_script_checks_at_once_and_keeps_the_edit(stack, sit):
+    number = review(stack, "listing", LAMP)
+    tab = sit(number)
+    tab.press("e")
+    tab.commit("built")  # the flagged word is selected
+    press(tab, "Remove Bullets #1")
+    tab.wait("document.querySelector('#edit [data-path=bullets] > .notes .bad') !== null")
+    press(tab, "Bullets: Add Item")
+    tab.wait("document.activeElement.name === 'field.bullets[2]'")
+    tab.type("Folds")
+    tab.reload()
+    tab.wait("editor.elements['field.bullets[2]'].value === 'Folds'")
+    tab.value("editor.elements['field.price'].select()")
+    tab.type("x")
+    tab.wait("document.querySelector('#edit [data-path=price] .bad') !== null")
+    tab.value("editor.elements['field.price'].select()")
+    tab.type("50")
+    tab.submit("Ctrl+Enter")
+    assert json.loads(saved(stack, number)) == {
+        **LAMP,
+        "description": LAMP["description"].replace("guaranteed", "built"),
+        "bullets": [*LAMP["bullets"][1:], "Folds"],
+        "price": 50,
+    }
+    tab.submit("u")
+    tab.wait("editor.elements['field.price'].value === '50'")
+
+
+def test_axe_finds_nothing(stack, sit):
+    path = subprocess.check_output([f"{ROOT}/scripts/support/fetch-axe", f"{BUILD}/axe"], text=True)
+    axe = pathlib.Path(path.strip()).read_text()
+    for profile, draft in (("listing", LAMP), ("order", BROKEN_ORDER)):
+        tab = sit(review(stack, profile, draft))
+        tab.value(axe + ";0")
+        for state in ("review", "form"):
+            for width in (1280, 390):
+                tab.resize(width, 800)
+                assert tab.value("document.documentElement.scrollWidth <= innerWidth")
+                if os.environ.get("PICTURES"):
+                    tab.resize(width, tab.value("document.documentElement.scrollHeight"))
+                    tab.screenshot(f"{os.environ['PICTURES']}/{profile}-{state}-{width}.png")
+            faults = "all => all.violations.map(fault => [fault.id, fault.nodes[0].html])"
+            assert tab.value(f"axe.run({{preload: false}}).then({faults})") == []
+            tab.press("e")
