@@ -378,7 +378,7 @@ void directory_add(struct directory *d, int64_t job_no, struct str output)
 	if (!file_has_sha(d, entry->name, origin.sha))
 		write_whole(d, a, entry->name, file.content);
 	if (!d->as_html)
-		for (int i = 0; i < ARRAY_LEN(extensions); i++)
+		for (size_t i = 0; i < ARRAY_LEN(extensions); i++)
 			remove_other_format(d, a, &file, extensions[i]);
 	d->n_output++;
 	arena_free(a);
