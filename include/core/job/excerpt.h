@@ -32,7 +32,7 @@ struct path_matches {
 };
 
 /* Follows a path, which may be absent for the root. A list that is absent or null has no items. */
-struct path_matches path_follow(struct arena *a, const struct json_node *root, struct str path);
+struct path_matches path_matches_of(struct arena *a, const struct json_node *root, struct str path);
 
 /* Returns the scalars at or below @path, in @a. NULL stands for an absent value, a null or an empty
  * container. */

@@ -211,7 +211,7 @@ static void run_on_matches(struct run *run, struct merged *m)
 {
 	const struct draft_values *v = &run->values;
 	const struct check *check = m->result->check;
-	const struct path_matches all = path_follow(v->arena, v->root, check->field);
+	const struct path_matches all = path_matches_of(v->arena, v->root, check->field);
 	const struct path_match root = {.node = v->root};
 
 	if (check->type->takes_formulas) { /* a formula is for the draft, and not for one item */

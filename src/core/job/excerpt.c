@@ -108,7 +108,7 @@ static void mark_exempt(const struct draft_values *v, const struct check *check,
 	const struct texts paths = grounding_exempt_fields(check);
 
 	for (int i = 0; i < paths.n; i++) {
-		const struct path_matches all = path_follow(v->arena, v->root, paths.text[i]);
+		const struct path_matches all = path_matches_of(v->arena, v->root, paths.text[i]);
 
 		for (const struct path_match *m = all.item; m < all.item + all.n; m++)
 			if (!m->missing.n)

@@ -92,7 +92,7 @@ static void follow(const struct json_node *node, struct json_path path, struct b
 	}
 }
 
-struct path_matches path_follow(struct arena *a, const struct json_node *root, struct str text)
+struct path_matches path_matches_of(struct arena *a, const struct json_node *root, struct str text)
 {
 	struct buf all = BUF(SIZE_MAX / 2);
 	struct json_path path = {0};
@@ -108,7 +108,7 @@ struct path_matches path_follow(struct arena *a, const struct json_node *root, s
 const struct json_node *const *path_scalars(struct arena *a, const struct json_node *root,
 					    struct str path, int *n)
 {
-	const struct path_matches all = path_follow(a, root, path);
+	const struct path_matches all = path_matches_of(a, root, path);
 	const struct json_node **scalar = arena_array(a, const struct json_node *, root->size);
 
 	*n = 0;

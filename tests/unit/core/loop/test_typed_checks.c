@@ -7,6 +7,7 @@
 
 #include "core/job/output.h"
 #include "core/job/stakes.h"
+#include "core/job/variables.h"
 #include "core/loop/failed_checks.h"
 
 #define SCHEMA                                                                                     \
