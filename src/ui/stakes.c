@@ -3,7 +3,7 @@
  */
 #include "stakes.h"
 
-#include "core/job/excerpt.h"
+#include "core/job/selection.h"
 #include "core/job/variables.h"
 
 enum { VALUE_BYTES_MAX = 100 };

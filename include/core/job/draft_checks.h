@@ -4,7 +4,7 @@
 #ifndef JOB_DRAFT_CHECKS_H
 #define JOB_DRAFT_CHECKS_H
 
-#include "core/job/excerpt.h"
+#include "core/job/selection.h"
 
 /*
  * Sets @n results, whose `check` is given, in @a. @shared has what does not depend on the text,

@@ -56,9 +56,9 @@ struct refinement {
 	const struct draft *draft;
 	const struct schema *schema;	      /* of a typed draft, or NULL */
 	const struct value_schema *described; /* for each of its values */
-	enum origin origin;	/* of the result */
-	struct defects defects; /* of the latest discarded repair of the draft */
-	bool may_break_checks;	/* accept edits even if they fail a hard check that passed before */
+	enum origin origin;		      /* of the result */
+	struct defects defects;		      /* of the latest discarded repair of the draft */
+	bool may_break_checks; /* accept edits even if they fail a hard check that passed before */
 	const struct issue *issue;
 	int n_issue;
 	bool whole;		/* the refiner returns the whole text, not edits */

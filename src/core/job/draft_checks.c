@@ -1,7 +1,7 @@
 /*
- * core/job/draft_checks.c - runs a check on an excerpt of a draft, and places what it finds.
+ * core/job/draft_checks.c - runs a check on a selection of a draft, and places what it finds.
  *
- * A path with [] has an excerpt for each item, and their results are merged into one.
+ * A path with [] has a selection for each item, and their results are merged into one.
  */
 #include "core/job/draft_checks.h"
 
@@ -9,9 +9,9 @@
 
 #include <sys/param.h>
 
-/* An excerpt, and the state that its checks share. */
+/* A selection, and the state that its checks share. */
 struct reading {
-	struct excerpt excerpt;
+	struct selection selection;
 	struct checked checked;
 };
 
@@ -24,12 +24,12 @@ struct run {
 	struct reading *reading[FIELDS_MAX];
 };
 
-static struct reading *reading_of(struct run *run, struct excerpt e)
+static struct reading *reading_of(struct run *run, struct selection e)
 {
 	const struct checked *whole = &run->whole;
 	struct reading *reading = arena_alloc(whole->scratch, sizeof(*reading));
 
-	reading->excerpt = e;
+	reading->selection = e;
 	reading->checked = (struct checked){.scratch = whole->scratch,
 					    .text = e.figures.text,
 					    .numbers = e.figures.numbers,
@@ -51,9 +51,9 @@ static void run_on_field(struct run *run, const struct field *field, struct chec
 	struct reading **reading = &run->reading[field - run->values.draft->field];
 
 	if (!*reading)
-		*reading = reading_of(run, excerpt_of_field(&run->values, field));
+		*reading = reading_of(run, selection_of_field(&run->values, field));
 	check_run(run->a, out->check, run->spec, &(*reading)->checked, out);
-	out->figures = excerpt_source_figures(run->a, &(*reading)->excerpt, out->figures);
+	out->figures = selection_source_figures(run->a, &(*reading)->selection, out->figures);
 	if (out->status != CHECK_FAILED)
 		return;
 	if (out->at < 0) { /* the whole field fails */
@@ -67,7 +67,7 @@ static void run_on_field(struct run *run, const struct field *field, struct chec
 
 /* ---- the values of a typed draft ---- */
 
-/* The result of a check, while those of its excerpts are added. */
+/* The result of a check, while those of its selections are added. */
 struct merged {
 	struct check_result *result;
 	struct str *span_instruction;
@@ -85,14 +85,15 @@ static void add_span(struct merged *m, struct span span, struct str instruction)
 }
 
 /* Returns false if the failure has no words of a value. */
-static bool add_passages(struct merged *m, const struct excerpt *e, const struct check_result *one)
+static bool add_passages(struct merged *m, const struct selection *e,
+			 const struct check_result *one)
 {
 	bool has_any = false;
 
 	for (int i = 0; one->local && i < one->n_span; i++) {
 		const struct texts own = one->span_instructions;
 
-		for (const struct excerpt_piece *p = e->piece; p < e->piece + e->n_piece; p++) {
+		for (const struct selection_piece *p = e->piece; p < e->piece + e->n_piece; p++) {
 			const struct span moved = {one->span[i].at + p->source.at - p->at,
 						   one->span[i].n};
 			const struct span span = span_overlap(moved, p->source);
@@ -158,9 +159,9 @@ static struct str name_of(const struct draft_values *v, const struct path_match 
 	return path;
 }
 
-/* @place stands for the whole excerpt. */
-static void run_on_excerpt(struct run *run, struct merged *m, struct reading *reading,
-			   const struct path_match *place)
+/* @place stands for the whole selection. */
+static void run_on_selection(struct run *run, struct merged *m, struct reading *reading,
+			     const struct path_match *place)
 {
 	const struct json_node *node = place->node;
 	const struct check *check = m->result->check;
@@ -173,8 +174,8 @@ static void run_on_excerpt(struct run *run, struct merged *m, struct reading *re
 	const bool is_item = !str_eq(named.field, check->field);
 
 	check_run(run->a, is_item ? &named : check, run->spec, &reading->checked, &one);
-	m->result->figures = excerpt_source_figures(run->a, &reading->excerpt, one.figures);
-	if (one.status == CHECK_SKIPPED && !m->n_failed && reading->excerpt.n_piece > 0) {
+	m->result->figures = selection_source_figures(run->a, &reading->selection, one.figures);
+	if (one.status == CHECK_SKIPPED && !m->n_failed && reading->selection.n_piece > 0) {
 		m->result->status = CHECK_SKIPPED;
 		m->result->detail = one.detail;
 	}
@@ -185,7 +186,7 @@ static void run_on_excerpt(struct run *run, struct merged *m, struct reading *re
 		m->container = node;
 	while (node >= m->container + m->container->size)
 		m->container = m->container->parent;
-	if (add_passages(m, &reading->excerpt, &one))
+	if (add_passages(m, &reading->selection, &one))
 		return;
 	if (!json_node_is_container(node))
 		add_span(m, node->span, one.instruction);
@@ -215,21 +216,22 @@ static void run_on_matches(struct run *run, struct merged *m)
 	const struct path_match root = {.node = v->root};
 
 	if (check->type->takes_formulas) { /* a formula is for the draft, and not for one item */
-		run_on_excerpt(run, m, reading_of(run, excerpt_of_matches(v, check, all)), &root);
+		run_on_selection(run, m, reading_of(run, selection_of_matches(v, check, all)),
+				 &root);
 	} else if (!check->field.p) {
 		struct reading **reading = &run->reading[check->type->reads_data];
 
 		if (!*reading)
-			*reading = reading_of(run, excerpt_of_matches(v, check, all));
-		run_on_excerpt(run, m, *reading, &root);
+			*reading = reading_of(run, selection_of_matches(v, check, all));
+		run_on_selection(run, m, *reading, &root);
 	} else {
 		for (const struct path_match *one = all.item; one < all.item + all.n; one++) {
 			if (!is_checked(run, check, one))
 				continue;
-			const struct excerpt e =
-				excerpt_of_matches(v, check, (struct path_matches){one, 1});
+			const struct selection e =
+				selection_of_matches(v, check, (struct path_matches){one, 1});
 
-			run_on_excerpt(run, m, reading_of(run, e), one);
+			run_on_selection(run, m, reading_of(run, e), one);
 		}
 	}
 }

@@ -3,7 +3,7 @@
  * checks rely on.
  */
 #include "bind.h"
-#include "core/job/excerpt.h"
+#include "core/job/selection.h"
 
 #include "base/locale/locale.h"
 #include "base/number/decimal.h"

@@ -2,7 +2,7 @@
  * core/job/paths.c - validates and follows the paths with which checks and stakes rules name the
  * values of a typed draft.
  */
-#include "core/job/excerpt.h"
+#include "core/job/selection.h"
 
 #include "base/text/suggest.h"
 #include "core/check/grounding.h"

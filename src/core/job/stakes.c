@@ -7,8 +7,8 @@
 #include "condition.h"
 #include "core/check/grounding.h"
 #include "core/job/email.h"
-#include "core/job/excerpt.h"
 #include "core/job/output.h"
+#include "core/job/selection.h"
 #include "core/job/variables.h"
 
 enum { CAUSE_BYTES_MAX = 1 << 16, DOMAINS_MAX = 10 };

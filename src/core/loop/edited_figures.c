@@ -5,7 +5,7 @@
  */
 #include "edited_figures.h"
 
-#include "core/job/excerpt.h"
+#include "core/job/selection.h"
 
 #include <stdlib.h>
 
@@ -35,7 +35,7 @@ static int earlier_order(const void *a, const void *b)
 
 /* What a reader gets of the values whose figures matter. */
 struct shown {
-	struct excerpt excerpt;
+	struct selection selection;
 	struct view view;
 	struct figure_text text;
 };
@@ -44,7 +44,7 @@ static struct shown shown_of(const struct history *history, const struct draft *
 {
 	struct arena *a = history->arena;
 	const struct answer answer = answer_of_draft(draft);
-	const struct excerpt e = excerpt_of_figures(a, history->profile, history->job, &answer);
+	const struct selection e = selection_of_figures(a, history->profile, history->job, &answer);
 	const struct view view = view_of(a, e.figures.text, e.markdown, VIEW_ALL);
 
 	return (struct shown){e, view, {view.text, view_numbers(a, &view, e.figures.numbers)}};
@@ -56,8 +56,8 @@ static struct figures uncopied_in(const struct history *history, struct shown sh
 	struct arena *a = history->arena;
 	const struct figures found = figures_uncopied(a, history->evidence, shown.text, before);
 
-	return excerpt_source_figures(a, &shown.excerpt,
-				      view_source_figures(a, &shown.view, found));
+	return selection_source_figures(a, &shown.selection,
+					view_source_figures(a, &shown.view, found));
 }
 
 static struct earlier_values values_of(const struct history *history, const struct draft *draft,
@@ -158,7 +158,7 @@ void history_note_losses(const struct history *history, const struct draft *befo
 
 	after->lost =
 		figures_lost(a, &history->job->spec,
-			     excerpt_of_figures(a, history->profile, history->job, &old).figures,
-			     excerpt_of_figures(a, history->profile, history->job, &new).figures,
+			     selection_of_figures(a, history->profile, history->job, &old).figures,
+			     selection_of_figures(a, history->profile, history->job, &new).figures,
 			     &after->n_lost);
 }

@@ -4,8 +4,8 @@
  */
 #include "io/config/profile_keys.h"
 
-#include "core/job/excerpt.h"
 #include "core/job/model.h"
+#include "core/job/selection.h"
 #include "core/job/stakes.h"
 #include "core/loop/prompt.h"
 #include "mapping/input.h"

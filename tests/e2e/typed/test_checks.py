@@ -112,17 +112,21 @@ def test_numbers_and_formatted_strings_are_grounded_by_value(project, language, 
         format=format,
     )
     numbers = "49.9 49.90 7 7.00 1299 -5 1e3 2.5 15 0.15 2027 3 4006381333931".split()
-    right = [f'{{"title": "A **lamp**", "price": {number}}}' for number in numbers] + [
-        {"price_cents": 4990, "category": "Top 10"},
-        {"category": "TBD", "note": None, "bullets": [""]},
-        {"due": "2027-03-04"},
-        {"at": "2027-05-06T14:30:00Z"},
-        {"opens": "09:15:00Z"},
-        {"takes": "PT1H30M"},
-        {"url": "https://shop.example.com/p/7"},
-        {"email": "help@example.com"},
-        {"id": UUID},
-    ] + [{"number": 9}] * (language == "en-US")
+    right = (
+        [f'{{"title": "A **lamp**", "price": {number}}}' for number in numbers]
+        + [
+            {"price_cents": 4990, "category": "Top 10"},
+            {"category": "TBD", "note": None, "bullets": [""]},
+            {"due": "2027-03-04"},
+            {"at": "2027-05-06T14:30:00Z"},
+            {"opens": "09:15:00Z"},
+            {"takes": "PT1H30M"},
+            {"url": "https://shop.example.com/p/7"},
+            {"email": "help@example.com"},
+            {"id": UUID},
+        ]
+        + [{"number": 9}] * (language == "en-US")
+    )
     numbers = "49.99 4990 1.299 5 -7 1e2 25 2024 4.03 4006381333932 1e300".split()
     wrong = [f'{{"title": "A **lamp**", "price": {number}}}' for number in numbers] + [
         {"price_cents": 7},

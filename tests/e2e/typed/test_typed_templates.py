@@ -209,7 +209,9 @@ def test_the_guide(page, own_stack):
         own_stack.start_worker()
         page.follow(shell)
 
-        profile = yaml.safe_load(pathlib.Path(shell.folder, "config/profiles/listing.yaml").read_text())
+        profile = yaml.safe_load(
+            pathlib.Path(shell.folder, "config/profiles/listing.yaml").read_text()
+        )
         for block in blocks(GUIDE):
             profile |= yaml.safe_load(block.text) if block.language == "yaml" else {}
         profile["output_schema"]["properties"]["rating"] = {"type": "integer"}

@@ -123,7 +123,7 @@ static void add_values(const struct shown_draft *v, const struct json_node *node
 	}
 	if (!add_container_span(v, node, false) && node->n_child == 0)
 		add_text(template_add_list(add_line(v, node), "pieces"), node->json);
-	JSON_FOR_CHILDREN (child, node)
+	JSON_FOR_CHILDREN(child, node)
 		add_values(v, child);
 	add_container_span(v, node, true);
 }
@@ -133,7 +133,7 @@ void add_draft_parts(struct arena *a, struct template_data *data, const struct d
 {
 	const struct json_node *root = draft ? draft_root(draft) : NULL;
 	const struct shown_draft v = {a, draft, refinement,
-					template_add_list(data, root ? "values" : "parts")};
+				      template_add_list(data, root ? "values" : "parts")};
 
 	if (root)
 		add_values(&v, root);

@@ -38,10 +38,10 @@ static void add_issue_with_snippet(const struct rendering *r, struct template_da
 	struct template_data *item = add_issue(r, list, issue);
 
 	if (draft_root(r->draft) && issue->at >= 0)
-		template_add_str(item, "snippet",
-				 prompt_with_path(r->a, r->draft, issue->at,
-						  quote_of(r->draft,
-							   (struct span){issue->at, issue->n})));
+		template_add_str(
+			item, "snippet",
+			prompt_with_path(r->a, r->draft, issue->at,
+					 quote_of(r->draft, (struct span){issue->at, issue->n})));
 	else if (issue->snippet.n && (!issue->failed || issue->failed->local))
 		template_add_str(item, "snippet", issue->snippet);
 }
@@ -187,9 +187,10 @@ static void add_ambiguous_snippet(const struct rendering *r, struct template_dat
 		struct template_data *match = template_add_object(spans, NULL);
 
 		template_add_int(match, "no", i + 1);
-		template_add_str(match, "context",
-				 prompt_with_path(r->a, refinement->draft, span->range.at,
-						  span_text(text, anchor_context(text, span->range))));
+		template_add_str(
+			match, "context",
+			prompt_with_path(r->a, refinement->draft, span->range.at,
+					 span_text(text, anchor_context(text, span->range))));
 	}
 	for (int i = 0; issues && i < refinement->n_issue; i++)
 		if (refinement_shares_spans(issue, &refinement->issue[i]))

@@ -210,7 +210,8 @@ static void add_sources(const struct rendering *r, struct template_data *data)
 
 static void add_draft(const struct rendering *r, struct template_data *data)
 {
-	add_draft_parts(r->a, data, r->draft, r->call->want == WANT_EDITS ? r->history->refinement : NULL);
+	add_draft_parts(r->a, data, r->draft,
+			r->call->want == WANT_EDITS ? r->history->refinement : NULL);
 }
 
 /* The second of two drafts that are compared. */

@@ -78,7 +78,7 @@ static void put_value(const struct rebuild *r, const struct json_node *node, str
 		return;
 	}
 	json_open(o, node->key.p, node->kind == JSON_ARRAY ? '[' : '{');
-	JSON_FOR_CHILDREN (child, node)
+	JSON_FOR_CHILDREN(child, node)
 		put_value(r, child, o);
 	if (change->added.p)
 		json_put_raw(o, NULL, change->added);
@@ -136,7 +136,7 @@ static void compare(struct rebuild *r, const struct json_node *old, const struct
 		add_word_changes(r, old, new);
 	r->old_end = span_end(old->span);
 	r->new_end = span_end(new->span);
-	JSON_FOR_CHILDREN (child, old) {
+	JSON_FOR_CHILDREN(child, old) {
 		if (is_removed(&r->of[child - r->root])) {
 			add_change(r, json_node_extent(child), (struct span){r->new_end, 0});
 			continue;

@@ -138,7 +138,8 @@ struct defects repair_apply(const struct history *history, struct refinement *re
 	const struct check_result *refused = draft_failed_formulas(repair->result);
 
 	/* It has changed only formulas, and the check still fails on them. */
-	if (refused && fails_hard(refused) && str_eq(draft_body(repair->result), draft_body(repair->draft))) {
+	if (refused && fails_hard(refused) &&
+	    str_eq(draft_body(repair->result), draft_body(repair->draft))) {
 		defects = DEFECT(DEFECT_FORMULA);
 		defects.detail[DEFECT_FORMULA] = refused->instruction;
 		out->rejected = STR_OF("formula");

@@ -75,7 +75,7 @@ struct str value_emptied(const struct refinement *refinement, const struct json_
 static bool is_repeated(const struct json_node *container, const struct json_node *child,
 			bool *is_used)
 {
-	JSON_FOR_CHILDREN (old, container) {
+	JSON_FOR_CHILDREN(old, container) {
 		if (is_used[old->index] ||
 		    !(child->key.p ? str_eq(old->key, child->key) : str_eq(old->json, child->json)))
 			continue;
@@ -111,7 +111,7 @@ static struct str addition(struct arena *a, const struct json_node *container,
 
 	if (!added || added->kind != container->kind)
 		return NO_CHANGE;
-	JSON_FOR_CHILDREN (child, added)
+	JSON_FOR_CHILDREN(child, added)
 		if (!is_repeated(container, child, is_used))
 			json_put_raw(&o, child->key.p, child->json);
 	return text.n ? arena_take(a, &text) : NO_CHANGE;

@@ -126,7 +126,8 @@ static void any_other_value_is_replaced_as_a_whole(void **state)
 	static const struct row rows[] = {
 		{WITH("'kind':'Floor lamp'"), "kind", "Floor", "Desk lamp",
 		 WITH("'kind':'Desk lamp'")},
-		{WITH("'kind':'Floor lamp'"), "kind", "", "'Desk lamp'", WITH("'kind':'Desk lamp'")},
+		{WITH("'kind':'Floor lamp'"), "kind", "", "'Desk lamp'",
+		 WITH("'kind':'Desk lamp'")},
 		{WITH("'kind':'Floor lamp'"), "kind", "", "kind: 7", WITH("'kind':7")},
 		{WITH("'price':4.50"), "price", "price: 4.50", "1.20", WITH("'price':1.20")},
 		{WITH("'price':4.50"), "", "50", "5", WITH("'price':5")},
@@ -222,10 +223,13 @@ static void the_refiner_sees_each_span_at_its_path(void **state)
 	const struct str user =
 		messages_of(call_of(ROLE_REFINER, WANT_EDITS, SCHEMA_MODE_NONE)).user;
 
-	assert_non_null(strstr(user.p, FENCED("title: \"\"\"\nA\nlamp\n\"\"\"\n"
-					      "tags[0]: " MARKED("2", "a") "\n"
-					      "tags +: " MARKED("1", "[]") "\n"
-					      "parts: []\nmap.k: \"\"")));
+	assert_non_null(strstr(
+		user.p,
+		FENCED("title: \"\"\"\nA\nlamp\n\"\"\"\n"
+		       "tags[0]: " MARKED("2", "a") "\n"
+						    "tags +: " MARKED(
+							    "1", "[]") "\n"
+								       "parts: []\nmap.k: \"\"")));
 	assert_non_null(strstr(user.p, "Of the spans 1, 2, edit as few"));
 }
 
@@ -239,7 +243,7 @@ static unsigned below(unsigned *seed, unsigned n)
 
 static void put_random(struct json_out *o, const char *key, unsigned *seed, int depth)
 {
-	static const char *const scalars[] = {"1.50",	"true",	     "null",	    "\"\"",
+	static const char *const scalars[] = {"1.50",	 "true",	 "null",	"\"\"",
 					      "\"a b\"", "\"a\\n\\nb\"", "\"{} [] é\"", "\" \""};
 	static const char *const keys[] = {"a", "b.c", "", "nonce"};
 	const unsigned kind = depth == 0 ? below(seed, 2) : depth == 3 ? 2 : below(seed, 4);

@@ -1,11 +1,11 @@
 /*
- * core/job/excerpt.h - the part of a draft that a check or a stakes rule reads.
+ * core/job/selection.h - the part of a draft that a check or a stakes rule reads.
  *
  * That is all of a plain draft, one field, or some values of a typed draft with a blank line
  * between them. Keys and punctuation are never read.
  */
-#ifndef JOB_EXCERPT_H
-#define JOB_EXCERPT_H
+#ifndef JOB_SELECTION_H
+#define JOB_SELECTION_H
 
 #include "core/check/check.h"
 #include "core/check/schema.h"
@@ -39,11 +39,11 @@ struct path_matches path_matches_of(struct arena *a, const struct json_node *roo
 const struct json_node *const *path_scalars(struct arena *a, const struct json_node *root,
 					    struct str path, int *n);
 
-/* ---- excerpts ---- */
+/* ---- selections ---- */
 
 /* A draft, and what its profile says about its values. */
 struct draft_values {
-	struct arena *arena; /* for all excerpts */
+	struct arena *arena; /* for all selections */
 	const struct profile *profile;
 	const struct answer *draft;
 	struct markdown_parts markdown;
@@ -55,31 +55,31 @@ struct draft_values {
 struct draft_values draft_values_of(struct arena *a, const struct profile *,
 				    const struct answer *draft);
 
-struct excerpt_piece {
-	int64_t at;	    /* in the excerpt */
+struct selection_piece {
+	int64_t at;	    /* in the selection */
 	struct span source; /* in the draft */
 };
 
-struct excerpt {
+struct selection {
 	struct figure_text figures; /* its text and its JSON numbers */
 	struct markdown_parts markdown;
 	struct span subject, body;
-	const struct excerpt_piece *piece;
+	const struct selection_piece *piece;
 	int n_piece;
 };
 
 /* Returns a field of a draft that is not typed, or all of it if @field is NULL. */
-struct excerpt excerpt_of_field(const struct draft_values *, const struct field *field);
+struct selection selection_of_field(const struct draft_values *, const struct field *field);
 
 /* Returns what a check reads at these places of a typed draft. */
-struct excerpt excerpt_of_matches(const struct draft_values *, const struct check *,
-				  struct path_matches);
+struct selection selection_of_matches(const struct draft_values *, const struct check *,
+				      struct path_matches);
 
 /* Returns the part of any draft whose figures matter, so without what `grounding` exempts. */
-struct excerpt excerpt_of_figures(struct arena *a, const struct profile *, const struct job *,
-				  const struct answer *draft);
+struct selection selection_of_figures(struct arena *a, const struct profile *, const struct job *,
+				      const struct answer *draft);
 
-/* Returns the figures of an excerpt, which are in order, with their spans in the draft. */
-struct figures excerpt_source_figures(struct arena *a, const struct excerpt *, struct figures);
+/* Returns the figures of a selection, which are in order, with their spans in the draft. */
+struct figures selection_source_figures(struct arena *a, const struct selection *, struct figures);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * core/job/excerpt.c - picks the values of a draft that a check reads, and joins them into a text.
+ * core/job/selection.c - picks the values of a draft that a check reads, and joins them into a text.
  */
-#include "core/job/excerpt.h"
+#include "core/job/selection.h"
 
 #include "base/text/text.h"
 #include "core/check/grounding.h"
@@ -24,11 +24,11 @@ struct draft_values draft_values_of(struct arena *a, const struct profile *profi
 	return v;
 }
 
-struct excerpt excerpt_of_field(const struct draft_values *v, const struct field *field)
+struct selection selection_of_field(const struct draft_values *v, const struct field *field)
 {
 	const struct answer *draft = v->draft;
-	struct excerpt_piece *piece = arena_alloc(v->arena, sizeof(*piece));
-	struct excerpt e = {.markdown = v->markdown, .piece = piece, .n_piece = 1};
+	struct selection_piece *piece = arena_alloc(v->arena, sizeof(*piece));
+	struct selection e = {.markdown = v->markdown, .piece = piece, .n_piece = 1};
 
 	if (field) {
 		piece->source = (struct span){field->at, field->n};
@@ -55,16 +55,16 @@ static bool is_in_cents(struct arena *a, const struct json_node *number)
 	return false;
 }
 
-static struct excerpt join(const struct draft_values *v, const struct json_node *const *value,
-			   int n)
+static struct selection join(const struct draft_values *v, const struct json_node *const *value,
+			     int n)
 {
-	struct excerpt_piece *piece = arena_array(v->arena, struct excerpt_piece, n);
+	struct selection_piece *piece = arena_array(v->arena, struct selection_piece, n);
 	struct json_number *number = arena_array(v->arena, struct json_number, n);
 	struct span *markdown = arena_array(v->arena, struct span, n);
-	struct excerpt e = {.figures.numbers.item = number,
-			    .markdown.span = markdown,
-			    .piece = piece,
-			    .n_piece = n};
+	struct selection e = {.figures.numbers.item = number,
+			      .markdown.span = markdown,
+			      .piece = piece,
+			      .n_piece = n};
 	struct buf text = BUF(SIZE_MAX / 2);
 
 	for (int i = 0; i < n; i++) {
@@ -75,7 +75,7 @@ static struct excerpt join(const struct draft_values *v, const struct json_node 
 		const struct span span = {(int64_t)text.n, (int64_t)node->text.n};
 
 		buf_str(&text, node->text);
-		piece[i] = (struct excerpt_piece){span.at, node->span};
+		piece[i] = (struct selection_piece){span.at, node->span};
 		if (node->kind == JSON_INT || node->kind == JSON_DOUBLE)
 			number[e.figures.numbers.n++] =
 				(struct json_number){span, is_in_cents(v->arena, node)};
@@ -117,8 +117,8 @@ static void mark_exempt(const struct draft_values *v, const struct check *check,
 	}
 }
 
-struct excerpt excerpt_of_matches(const struct draft_values *v, const struct check *check,
-				  struct path_matches all)
+struct selection selection_of_matches(const struct draft_values *v, const struct check *check,
+				      struct path_matches all)
 {
 	bool *is_exempt = NULL;
 	int n_max = 0, n = 0;
@@ -142,13 +142,13 @@ struct excerpt excerpt_of_matches(const struct draft_values *v, const struct che
 	return join(v, value, n);
 }
 
-struct excerpt excerpt_of_figures(struct arena *a, const struct profile *profile,
-				  const struct job *job, const struct answer *draft)
+struct selection selection_of_figures(struct arena *a, const struct profile *profile,
+				      const struct job *job, const struct answer *draft)
 {
 	const struct draft_values v = draft_values_of(a, profile, draft);
 
 	if (!v.root)
-		return excerpt_of_field(&v, NULL);
+		return selection_of_field(&v, NULL);
 	const struct json_node **value = arena_array(a, const struct json_node *, v.root->size);
 	bool *is_exempt = arena_array(a, bool, v.root->size);
 	int n = 0;
@@ -163,10 +163,11 @@ struct excerpt excerpt_of_figures(struct arena *a, const struct profile *profile
 	return join(&v, value, n);
 }
 
-struct figures excerpt_source_figures(struct arena *a, const struct excerpt *e, struct figures all)
+struct figures selection_source_figures(struct arena *a, const struct selection *e,
+					struct figures all)
 {
 	struct figure *figure = arena_array(a, struct figure, all.n);
-	const struct excerpt_piece *piece = e->piece;
+	const struct selection_piece *piece = e->piece;
 
 	for (int i = 0; i < all.n; i++) {
 		figure[i] = all.figure[i];
