@@ -507,7 +507,8 @@ static void read_job(const struct sim_request *q, const struct format *f, struct
 	c->writes_email = has_part(f, "subject") || has_part(f, "body");
 	c->is_for_user = q->is_for_user;
 	c->is_typed = is_typed(q->system);
-	c->is_general = q->is_for_user && (c->is_typed || !is_sample(c, f));
+	c->is_general = q->is_for_user ? c->is_typed || !is_sample(c, f)
+				       : !c->is_typed && strstr(q->user, "sim_output: ");
 	c->lacks_reference = q->is_for_user && !has_variable(c, "reference");
 }
 
@@ -658,6 +659,8 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 	case GENERATOR:
 		if (c->scenario == REFUSED)
 			return strdup("");
+		if (!c->is_typed && (parts = scripted(c, "sim_output")))
+			break;
 		if (c->is_typed || c->is_general) {
 			parts = c->is_typed ? typed_draft(c, f, q->system, q->schema)
 					    : general_draft(c, f, q->system);

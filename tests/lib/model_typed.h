@@ -11,8 +11,8 @@
  *	sim_edits: {"best": "good"}     the edit for each span with that text, or else that path
  *	                                ("tags +" for the span that adds to `tags`)
  *
- * A brief repair gets no constraints and variables, so it cannot be scripted. Only model_script.h
- * includes this file.
+ * `sim_output` can also give the fields of a text that is not typed. A brief repair gets no
+ * constraints and variables, so it cannot be scripted. Only model_script.h includes this file.
  */
 #ifndef MODEL_TYPED_H
 #define MODEL_TYPED_H

@@ -121,6 +121,7 @@ static struct str without(struct str text, const char *open, const char *close)
 /* Names of members and categories are single words, so two in a row are a sign of a sentence. */
 static void assert_no_english(struct str text)
 {
+	text = without(text, "JSON Schema: ", "\n");
 	for (size_t i = 2; i + 2 < text.n; i++)
 		if (text.p[i] == ' ' && isalpha((uint8_t)text.p[i - 2]) &&
 		    isalpha((uint8_t)text.p[i - 1]) && isalpha((uint8_t)text.p[i + 1]))
