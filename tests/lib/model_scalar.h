@@ -24,6 +24,7 @@ struct inventor {
 	} variable[VARIABLES_MAX];
 	int n_variable;
 	bool wants_nulls; /* for absent members, as a server that enforces the schema does */
+	bool wants_all;	  /* nothing is left out, even if it must be invented */
 	long n_invented;  /* values that may fail `grounding`, and are left out where possible */
 	uint64_t random;
 };
@@ -359,7 +360,7 @@ static json_object *scalar_for(struct inventor *g, struct place at, const char *
 		return invent_prose(g, at);
 	if (!strcmp(type, "boolean"))
 		return json_object_new_boolean(pick(g, at.nth, 2) == 1);
-	g->n_invented++;
+	g->n_invented += !g->wants_all;
 	value = from_variables(g, at, type, NULL);
 	if (value)
 		return value;

@@ -40,13 +40,12 @@ static json_object *scripted(const struct sim_job *c, const char *name)
 
 /* Returns a value that the schema of the system message allows. */
 static json_object *valid_value(const struct sim_job *c, const struct format *f, const char *system,
-				bool wants_nulls)
+				struct inventor g)
 {
-	struct inventor g = {.root = json_of_line(system, "JSON Schema"),
-			     .garbage = json_object_new_array(),
-			     .wants_nulls = wants_nulls};
 	char *variables = section(c, f, headings[c->language].variables), *rest = variables;
 
+	g.root = json_of_line(system, "JSON Schema");
+	g.garbage = json_object_new_array();
 	for (char *name, *value;
 	     g.n_variable < VARIABLES_MAX && next_variable(&rest, &name, &value);)
 		if (*value && strncmp(name, "sim_", 4) && strcmp(name, "today"))
@@ -70,7 +69,8 @@ static json_object *typed_draft(const struct sim_job *c, const struct format *f,
 	json_object *parts = json_object_new_object();
 
 	if (!json)
-		json = as_json(valid_value(c, f, system, is_enforced));
+		json = as_json(
+			valid_value(c, f, system, (struct inventor){.wants_nulls = is_enforced}));
 	/* json-c prints such a number as its text, whatever that is. */
 	json_object_object_add(parts, "output", json_object_new_double_s(0, json));
 	if (has_part(f, "confidence"))
@@ -188,17 +188,26 @@ static char *additions(const char *prompt, const char *path, json_object *valid)
 }
 
 /* Takes a whole value from a valid draft. It removes flagged words, and what that draft lacks. */
-static char *repair(const struct sim_job *c, json_object *valid, char *path, bool is_whole)
+static char *repair(const struct sim_job *c, const struct format *f, const char *system, char *path,
+		    bool is_whole)
 {
 	const bool adds = strlen(path) > 2 && !strcmp(path + strlen(path) - 2, " +");
+	char *edit = NULL;
 
 	if (adds)
 		path[strlen(path) - 2] = '\0';
-	if (!is_whole || !follow(&valid, path))
-		return strdup("");
-	if (adds)
-		return additions(c->prompt, path, valid);
-	return strdup(valid ? json_object_get_string(valid) : "null");
+	/* The usual draft may leave out the container that this one has. */
+	for (int wants_all = 0; is_whole && !edit && wants_all <= 1; wants_all++) {
+		json_object *draft =
+			valid_value(c, f, system, (struct inventor){.wants_all = wants_all});
+		json_object *valid = draft;
+
+		if (follow(&valid, path) && (valid || !adds))
+			edit = adds ? additions(c->prompt, path, valid)
+				    : strdup(valid ? json_object_get_string(valid) : "null");
+		json_object_put(draft);
+	}
+	return edit ? edit : strdup("");
 }
 
 /* Returns the edit for the @span whose delimiter is at @at, and consumes @span. It cannot
@@ -206,7 +215,7 @@ static char *repair(const struct sim_job *c, json_object *valid, char *path, boo
 static char *typed_edit(const struct sim_job *c, const struct format *f, const char *system,
 			const char *at, char *span)
 {
-	json_object *edits = scripted(c, "sim_edits"), *valid = valid_value(c, f, system, false);
+	json_object *edits = scripted(c, "sim_edits");
 	const char *line = line_of_value(c->prompt, at);
 	char *path = strndup(line, strcspn(line, ":")), *edit = span;
 	const char *after = strchr(strchr(at, '>') + 1 + strlen(span), '>') + 1;
@@ -218,11 +227,10 @@ static char *typed_edit(const struct sim_job *c, const struct format *f, const c
 	if (keyword(edits, span) || keyword(edits, path))
 		edit = strdup(keyword_text(edits, keyword(edits, span) ? span : path));
 	else if (strstr(c->prompt, "\nInstructions:\n<<<") || strstr(c->prompt, "\n指示:\n<<<"))
-		edit = repair(c, valid, path, is_whole);
+		edit = repair(c, f, system, path, is_whole);
 	if (edit != span)
 		free(span);
 	json_object_put(edits);
-	json_object_put(valid);
 	free(path);
 	return edit;
 }

@@ -21,7 +21,6 @@ LIMITS = {
         "maximum": [1, 2.5],
         "exclusiveMinimum": [-2, 0],
         "exclusiveMaximum": [2, 3.0],
-        "multipleOf": [0.5, 1, 2],
     },
     "array": {"minItems": [0, 1, 2], "maxItems": [2, 3], "uniqueItems": [True, False]},
     "object": {"minProperties": [1], "maxProperties": [1, 2]},
@@ -138,6 +137,8 @@ Peer = jsonschema.validators.extend(
 
 for _ in range(N_SCHEMAS):
     definitions = {}
+    # Two different divisors for one value are refused.
+    LIMITS["number"]["multipleOf"] = [rng.choice([0.5, 1, 2])]
     root = {**new_schema(rng.randint(1, 3), definitions), "$defs": definitions}
     peer = Peer(closed(root))
     case = {"schema": root, "valid": [], "invalid": []}

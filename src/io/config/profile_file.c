@@ -199,6 +199,13 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 	return r->errors->n == n_before && profile_write_version(r, root, keys) ? keys : NULL;
 }
 
+/* An arm's `fields` or `output_schema` takes the place of both, because schemas do not merge. */
+static bool is_replaced(struct str key, const struct node *arm)
+{
+	return (str_is(key, "fields") || str_is(key, "output_schema")) &&
+	       (node_get(arm, STR_OF("fields")) || node_get(arm, STR_OF("output_schema")));
+}
+
 /* Returns the tree of an arm's profile: the file's keys, overridden by the arm's. */
 static const struct node *merge_arm(struct arena *a, const struct node *root,
 				    const struct node *arm)
@@ -208,10 +215,8 @@ static const struct node *merge_arm(struct arena *a, const struct node *root,
 	merged->source = root->source;
 	merged->line = root->line;
 	for (const struct node *member = root->child; member; member = member->next)
-		if (!str_is(member->key, "arms"))
+		if (!str_is(member->key, "arms") && !is_replaced(member->key, arm))
 			node_merge(a, merged, member->key, member);
-	if (node_get(arm, STR_OF("output_schema"))) /* two schemas are never merged */
-		node_merge(a, merged, STR_OF("output_schema"), &(struct node){.kind = NODE_NULL});
 	for (const struct node *member = arm->child; member; member = member->next)
 		if (!str_is(member->key, "name") && !str_is(member->key, "share"))
 			node_merge(a, merged, member->key, member);

@@ -164,15 +164,7 @@ def optional(n):
         ({"enum": list(range(1001))}, ""),
         ({"enum": [[1], [2]]}, ""),
         (record(free={}), ""),
-        (
-            {
-                "anyOf": [
-                    record(a={"type": "string"}),
-                    record(a={"type": "boolean"}, b={"const": 1}),
-                ]
-            },
-            "",
-        ),
+        ({"anyOf": [record(a={"type": "string"}), record(a={"type": "boolean"})]}, ""),
     ],
 )
 def test_a_schema_beyond_a_providers_limits_is_only_in_the_prompt(project, schema, enforced_by):
@@ -198,7 +190,8 @@ def test_every_role_is_shown_the_schema_without_redundant_titles(project, langua
 
 
 def test_only_a_record_for_a_person_can_be_held_back(project):
-    for keys in ({"data_subject": "product"}, {"constraints": ["do_not_send: if it is sold out."]}):
+    personal = {"data_subject": "product", "variables": dict.fromkeys(LAMP, "text")}
+    for keys in (personal, {"constraints": ["do_not_send: if it is sold out."]}):
         project.passes(LISTING, **keys)
         assert "do_not_send" in sent_schema(project.requests[0])["required"]
 

@@ -35,6 +35,15 @@ static bool is_over(const struct validation *v)
 	return v->stops_early && v->distance > 0;
 }
 
+static struct validation try_branch(const struct validation *outer, const struct schema *branch,
+				    const struct json_node *node, bool stops_early)
+{
+	struct validation v = {outer->work_left, stops_early, .drops_nulls = outer->drops_nulls};
+
+	schema_validate(&v, branch, node);
+	return v;
+}
+
 /* ---- strings and numbers ---- */
 
 static void match(struct validation *v, const struct regex *pattern, struct breach breach)
@@ -214,8 +223,8 @@ static void validate_object(struct validation *v, const struct schema *s,
 			report(v, WRONG, (struct breach){.id = MSG_undeclared_member, child, s});
 		else if (s->key && !validate_key(v, s->key, child))
 			continue;
-		else if (n++ >= s->max_members)
-			report(v, WRONG,
+		else if (n++ >= s->max_members) /* the order must not change the distance */
+			report(v, WRONG + try_branch(v, own, child, false).distance,
 			       (struct breach){.id = MSG_surplus_value,
 					       child,
 					       s,
@@ -243,15 +252,6 @@ static void validate_object(struct validation *v, const struct schema *s,
 }
 
 /* ---- unions ---- */
-
-static struct validation try_branch(const struct validation *outer, const struct schema *branch,
-				    const struct json_node *node, bool stops_early)
-{
-	struct validation v = {outer->work_left, stops_early, .drops_nulls = outer->drops_nulls};
-
-	schema_validate(&v, branch, node);
-	return v;
-}
 
 /* Whether a branch allows the value @tag for the member of that name. */
 static bool has_tag(const struct schema *s, const struct json_node *tag)

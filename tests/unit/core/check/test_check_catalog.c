@@ -115,6 +115,8 @@ static void the_wording_is_as_in_the_golden_files(void **state)
 
 		for (size_t i = 0; i < ARRAY_LEN(examples); i++)
 			put_example(&examples[i], language, &out, is_shown);
+		for (enum message_id id = MSG_wrong_value; id <= MSG_ambiguous_value; id++)
+			is_shown[id] = true; /* by test_schema.c */
 		/* The remaining messages are shown without their arguments. */
 		for (enum message_id id = MSG_NONE + 1; id < N_MESSAGE_IDS; id++)
 			if (!is_shown[id] && !str_starts(str_c(message_id_names[id]), "rule_"))

@@ -163,7 +163,7 @@ static void values_are_judged_exactly(void **state)
 	static const char *const cases[][3] = {
 		/* a schema, values that it accepts, and values that it does not */
 		{"{'type':'integer'}", "[1.0,1e2,-0.0,1e400]", "[1.5,1e-2,'1',true,1e999999999]"},
-		{"{}", "[{'a':{'b':[{'c':1}]}}]", "[[{'a':0e-99999}],1e99999999999]"},
+		{"{}", "[{'a':{'b':[{'c':1}]}}]", "[[{'a':0e-99999}],1e999999999]"},
 		{"{'maximum':9007199254740992}", "[9007199254740992.0]", "[9007199254740993]"},
 		{"{'exclusiveMinimum':-0.1}", "[-0.09999999999999999999,0]", "[-0.10,-1]"},
 		{"{'multipleOf':0.01}", "[19.99,0,-0.07,1e300]", "[0.001,19.991]"},

@@ -731,7 +731,7 @@ static void an_arm_replaces_a_schema_as_a_whole(void **state)
 		open_note("output_schema: {type: string, maxLength: 5}\narms:\n"
 			  "- {name: a, share: 1, output_schema: {type: string}}\n"
 			  "- {name: b, share: 1, output_schema: s.json}\n"
-			  "- {name: c, share: 1, output_schema: null, fields: [body]}\n");
+			  "- {name: c, share: 1, fields: [body]}\n");
 
 	assert_string_equal(profiles_at(profiles, 0)->schema->json.p, "{\"type\":\"string\"}");
 	assert_int_equal(profiles_at(profiles, 1)->schema->types, SCHEMA_INTEGER);
