@@ -1,7 +1,7 @@
 /*
  * tests/lib/model_pattern.h - makes up a string for a regular expression. It follows groups,
- * alternatives and quantifiers at random, and skips lookarounds and back references, so the caller
- * must test the result and try again. Only model_value.h includes it.
+ * alternatives, quantifiers and lookaheads at random, and skips other assertions and back references,
+ * so the caller must test the result and try again. Only model_scalar.h includes it.
  */
 #ifndef MODEL_PATTERN_H
 #define MODEL_PATTERN_H
@@ -62,7 +62,8 @@ static const char *end_of_atom(const char *p)
 	if (first == '\\')
 		p += strnlen(p, *p == 'u' ? 5 : *p == 'x' ? 3 : 1);
 	while (first == '[' && *p && *p != ']')
-		p += *p == '\\' && p[1] ? 2 : 1;
+		p = *p == '\\' || (!strncmp(p, "[:", 2) && strstr(p, ":]")) ? end_of_atom(p)
+									    : p + 1;
 	while (first == '(' && *p && *p != ')')
 		p = end_of_atom(p);
 	p += (first == '[' || first == '(') && *p;
@@ -125,6 +126,8 @@ static void put_atom(struct pattern_writer *w, const char *p, const char *end)
 		put_character(w, p, end);
 	else if (p[1] != '?')
 		put_alternative(w, p + 1, end - 1);
+	else if (p[2] == '=' && random_below(w, 2))
+		put_alternative(w, p + 3, end - 1);
 	else if (!strchr("=!", p[p[2] == '<' ? 3 : 2])) /* it has a name or flags */
 		put_alternative(w, p + strcspn(p, ":>)") + 1, end - 1);
 }

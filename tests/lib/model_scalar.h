@@ -98,6 +98,7 @@ static const struct sim_format {
 	 "10\\.[1-9]\\d\\.0\\.0/16"},
 	{" ipv6network ipv6interface ", "^[0-9a-f:]+::/\\d\\d$", "2001:db8:[1-9]\\d::/48"},
 	{" base64 base64url ", "^([A-Za-z\\d]{4})+$", "([a-z]{4})+"},
+	{" fraction ", "^\\d+/[1-9]\\d*$", "[1-9]/[1-9]"},
 	{" uuid ", UUID("[1-8]"), OWN_UUID("4")},
 	{" uuid1 ", UUID("1"), OWN_UUID("1")},
 	{" uuid3 ", UUID("3"), OWN_UUID("3")},
@@ -278,13 +279,14 @@ static json_object *invent_match(struct place at)
 					      i % 3 == 2 ? 2 * min : 4 - i % 3 * 3);
 		char *padded; /* for a pattern that only gives the start */
 
-		if (asprintf(&padded, "%s%0*d", text, (int)fmax(min - count_characters(text), 1),
-			     0) < 0)
+		if (asprintf(&padded, "%s%0*ld", text, (int)fmax(min - count_characters(text), 1),
+			     at.nth) < 0)
 			abort();
-		if ((*text && string_fits(at.schema, text)) || i == TRIES_MAX)
-			value = json_object_new_string(text);
-		else if (i > TRIES_MAX / 2 && string_fits(at.schema, padded))
+		if ((i > TRIES_MAX / 2 || (at.nth && own && !strchr(own, '$'))) &&
+		    string_fits(at.schema, padded))
 			value = json_object_new_string(padded);
+		else if ((*text && string_fits(at.schema, text)) || i == TRIES_MAX)
+			value = json_object_new_string(text);
 		free(padded);
 		free(text);
 	}

@@ -21,6 +21,33 @@ static json_object *temporary(struct inventor *g, json_object *o)
 	return o;
 }
 
+/* Pydantic has other names for the bounds of a member with a validator. */
+static const char *usual_name(const char *name)
+{
+	static const char *const names[][2] = {{"ge", "minimum"},
+					       {"le", "maximum"},
+					       {"gt", "exclusiveMinimum"},
+					       {"lt", "exclusiveMaximum"},
+					       {"multiple_of", "multipleOf"}};
+
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+		if (!strcmp(name, names[i][0]))
+			return names[i][1];
+	return name;
+}
+
+/* Several patterns become one, in which each is a lookahead. */
+static void add_pattern(json_object *schema, const char *pattern)
+{
+	const char *old = keyword_text(schema, "pattern");
+	char *both = NULL;
+
+	if (old && asprintf(&both, "^(?=.*?(?:%s))(?=.*?(?:%s))", old, pattern) < 0)
+		abort();
+	json_object_object_add(schema, "pattern", json_object_new_string(both ? both : pattern));
+	free(both);
+}
+
 /* Adds the keywords of @from to @all, with those of what it refers to. */
 static void merge(struct inventor *g, json_object *all, json_object *from)
 {
@@ -42,14 +69,17 @@ static void merge(struct inventor *g, json_object *all, json_object *from)
 	for (size_t i = 0; i < length_of(parts); i++)
 		merge(g, all, json_object_array_get_idx(parts, i));
 	json_object_object_foreach(from, name, value) {
-		if (strcmp(name, "$ref") && strcmp(name, "allOf"))
-			json_object_object_add(all, name, json_object_get(value));
+		if (!strcmp(name, "pattern"))
+			add_pattern(all, json_object_get_string(value));
+		else if (strcmp(name, "$ref") && strcmp(name, "allOf"))
+			json_object_object_add(all, usual_name(name), json_object_get(value));
 	}
 }
 
 static bool is_false(json_object *schema)
 {
-	return json_object_is_type(schema, json_type_boolean) && !json_object_get_boolean(schema);
+	return keyword(schema, "not") ||
+	       (json_object_is_type(schema, json_type_boolean) && !json_object_get_boolean(schema));
 }
 
 /* Returns the schema @s with its union @key narrowed to one entry. */
@@ -66,6 +96,15 @@ static json_object *narrowed(struct inventor *g, json_object *s, const char *key
 	return one;
 }
 
+/* Pydantic exports a `Decimal` as a number or a string, but that string must be a number too. */
+static bool is_decimal_text(json_object *branches, size_t i)
+{
+	const char *first = keyword_text(json_object_array_get_idx(branches, 0), "type");
+	const char *own = keyword_text(json_object_array_get_idx(branches, i), "type");
+
+	return first && own && !strcmp(first, "number") && !strcmp(own, "string");
+}
+
 /* Prefers a branch for which nothing must be invented, and then null. */
 static json_object *union_for(struct inventor *g, struct place at, const char *key)
 {
@@ -75,7 +114,8 @@ static json_object *union_for(struct inventor *g, struct place at, const char *k
 	bool is_nullable = false;
 
 	for (size_t i = 0; i < n; i++) {
-		if (is_false(json_object_array_get_idx(branches, (first + i) % n)))
+		if (is_false(json_object_array_get_idx(branches, (first + i) % n)) ||
+		    is_decimal_text(branches, (first + i) % n))
 			continue;
 
 		json_object *branch = narrowed(g, at.schema, key, (first + i) % n);
@@ -137,16 +177,24 @@ static void add_entries(struct inventor *g, struct place at, json_object *object
 {
 	json_object *s = at.schema, *rest = keyword(s, "additionalProperties");
 	json_object *keys = temporary(g, json_object_new_object());
+
+	merge(g, keys, keyword(s, "propertyNames"));
+	if (keyword(s, "patternProperties")) {
+		json_object_object_foreach(keyword(s, "patternProperties"), pattern, schema) {
+			add_pattern(keys, pattern);
+			rest = schema;
+		}
+	}
+
 	const long double usual = rest && !is_false(rest) && !keyword(s, "properties");
 	const long double wanted = fminl(fmaxl(usual, bound(s, "minProperties", 0)),
 					 bound(s, "maxProperties", INFINITY));
 
-	merge(g, keys, keyword(s, "propertyNames"));
 	for (long try = 0; json_object_object_length(object) < wanted && try < wanted + TRIES_MAX;
 	     try++) {
 		const char *key = try < g->n_variable ? g->variable[try].name : NULL;
 
-		if (!key || keyword(s, "propertyNames"))
+		if (!key || json_object_object_length(keys))
 			key = json_object_get_string(
 				temporary(g, value_for(g, (struct place){keys, "key", try})));
 		if (key && !json_object_object_get_ex(keyword(s, "properties"), key, NULL))

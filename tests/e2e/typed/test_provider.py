@@ -190,7 +190,7 @@ def test_every_role_is_shown_the_schema_without_redundant_titles(project, langua
 
 
 def test_only_a_record_for_a_person_can_be_held_back(project):
-    personal = {"data_subject": "product", "variables": dict.fromkeys(LAMP, "text")}
+    personal = {"data_subject": "product", "variables": dict.fromkeys(LAMP, {"type": "string"})}
     for keys in (personal, {"constraints": ["do_not_send: if it is sold out."]}):
         project.passes(LISTING, **keys)
         assert "do_not_send" in sent_schema(project.requests[0])["required"]
@@ -324,6 +324,18 @@ def test_the_simulator_writes_from_the_jobs_values(project):
 def test_the_simulator_answers_pydantics_constraints(project, name):
     project.passes(PYDANTIC[name])
     project.passes(PYDANTIC[name], job={"variables": {}})
+
+
+def test_the_simulator_answers_the_forms_of_exporters(project):
+    schema = record(
+        decimal={"anyOf": [{"type": "number"}, {"type": "string"}]},
+        validated={"type": "integer", "gt": 5000, "multiple_of": 7},
+        affixes={"type": "string", "allOf": [{"pattern": "^a.*"}, {"pattern": ".*z$"}]},
+        posix={"type": "string", "pattern": "^[[:upper:]]{3}$"},
+        fraction={"type": "string", "format": "fraction"},
+        keyed={"type": "object", "patternProperties": {"^x_": {"const": 1}}, "minProperties": 2},
+    )
+    assert project.passes(schema, job={"variables": {}})["decimal"] == 1
 
 
 @pytest.mark.parametrize(

@@ -156,7 +156,6 @@ void llm_api_put_content(struct json_out *o, const char *key, struct str text,
 	json_close(o, ']');
 }
 
-/* Writes 700 as 0.7 without floating point, where rounding could change the digits. */
 enum schema_mode llm_api_schema_mode(const struct model *model, const struct prompt *prompt)
 {
 	if (!prompt->schema.n)
@@ -165,6 +164,7 @@ enum schema_mode llm_api_schema_mode(const struct model *model, const struct pro
 								  : model->schema_mode;
 }
 
+/* Writes 700 as 0.7 without floating point, where rounding could change the digits. */
 void llm_api_put_temperature(struct json_out *o, const struct model *model)
 {
 	const int64_t milli = model->temperature_milli;
