@@ -1,7 +1,7 @@
 /*
  * tests/lib/model_pattern.h - makes up a string for a regular expression. It follows groups,
- * alternatives, quantifiers and lookaheads at random, and skips other assertions and back references,
- * so the caller must test the result and try again. Only model_scalar.h includes it.
+ * alternatives, quantifiers and lookaheads at random, and skips other assertions and back
+ * references, so the caller must test the result and try again. Only model_scalar.h includes it.
  */
 #ifndef MODEL_PATTERN_H
 #define MODEL_PATTERN_H

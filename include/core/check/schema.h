@@ -139,8 +139,8 @@ struct schema_violation {
 	const struct json_node *node; /* the wrong value, or the container that lacks one */
 	struct str path;	      /* of that node, or of the member that it lacks */
 	struct span span;	      /* see schema_check */
-	/* For catalog_text(). Both name the path and the rule, and neither quotes a value. The second
-	 * has the path of schema_public_path(). */
+	/* For catalog_text(). Both name the path and the rule, and neither quotes a value. The
+	 * second has the path of schema_public_path(). */
 	struct check_message message, public_message;
 };
 
