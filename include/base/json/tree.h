@@ -76,6 +76,17 @@ static inline struct span json_node_end(const struct json_node *container)
 	return (struct span){span_end(container->span) - 1, 1};
 }
 
+/* What becomes of a node. An absent member changes nothing. */
+struct json_edit {
+	struct str key;
+	struct str json;  /* its replacement; empty to remove it */
+	struct str added; /* the JSON of new items or members, without brackets */
+};
+
+/* Returns the JSON of @root in @a, with @edit[i] applied to its i-th node. */
+struct str json_tree_edit(struct arena *a, const struct json_node *root,
+			  const struct json_edit *edit);
+
 /* ---- paths ---- */
 
 enum { JSON_PATH_EACH = -1 };

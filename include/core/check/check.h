@@ -105,10 +105,10 @@ struct checked {
 	struct str text;
 	struct markdown_parts markdown; /* checks read a view of these; see check/view.h */
 	struct json_numbers numbers;
-	struct span subject, body;   /* the fields of these names, if they are parts of `text` */
-	const struct schema *schema; /* only for schema_check; `text` is then a flat text */
-	const struct json_node *root;
-	struct evidence *evidence;	  /* if NULL, built from the job spec */
+	struct span subject, body;    /* the fields of these names, if they are parts of `text` */
+	const struct schema *schema;  /* NULL unless the draft is typed */
+	const struct json_node *root; /* only for schema_check; `text` is then a flat text */
+	struct evidence *evidence;    /* if NULL, built from the job spec */
 	struct check_usage *shared_usage; /* for a field, that of the whole draft; or NULL */
 	enum derived_policy derived;
 	struct calculations calculations;

@@ -78,7 +78,7 @@ struct figures {
 /* A number of a typed draft. */
 struct json_number {
 	struct span span;
-	bool is_cents; /* its key says so, as in price_cents */
+	struct str key; /* its own or its list's, which may name its unit, as in price_cents */
 };
 
 struct json_numbers {

@@ -49,10 +49,6 @@ struct value_place fields_place(const struct json_node *root, struct span span);
 /* Returns what is stored and published as the text: the JSON if it is typed. */
 struct str answer_body(const struct answer *);
 
-/* Returns everything that its writer wrote, to be searched: the text, and a typed one's keys. It is
- * in @a, or borrowed. */
-struct str answer_with_keys(struct arena *a, const struct answer *);
-
 /* For a typed text, this is the node's `text`, which can be empty. */
 struct str field_text(const struct field *, struct str whole);
 /* Returns the field @name, or the whole text if there are no fields or @name is absent. A draft's

@@ -179,3 +179,32 @@ const struct json_node *json_node_at(const struct json_node *root, int64_t at)
 	}
 	return &root[low];
 }
+
+static void put_edited(struct json_out *o, const struct json_node *node,
+		       const struct json_edit *edit)
+{
+	const char *key = edit->key.p ? edit->key.p : node->key.p;
+	const struct str json = edit->json.p ? edit->json : node->json;
+
+	if (json.n == 0)
+		return;
+	if (edit->json.p || !json_node_is_container(node)) {
+		json_put_raw(o, key, json);
+		return;
+	}
+	json_open(o, key, json.p[0]);
+	JSON_FOR_CHILDREN(child, node)
+		put_edited(o, child, edit + (child - node));
+	if (edit->added.p)
+		json_put_raw(o, NULL, edit->added);
+	json_close(o, json.p[json.n - 1]);
+}
+
+struct str json_tree_edit(struct arena *a, const struct json_node *root,
+			  const struct json_edit *edit)
+{
+	struct buf json = BUF(SIZE_MAX / 2);
+
+	put_edited(&(struct json_out){.buf = &json}, root, edit);
+	return arena_take(a, &json);
+}

@@ -36,6 +36,7 @@ static struct reading *reading_of(struct run *run, struct selection e)
 					    .markdown = e.markdown,
 					    .subject = e.subject,
 					    .body = e.body,
+					    .schema = whole->schema,
 					    .evidence = whole->evidence,
 					    .shared_usage = &run->whole.usage,
 					    .derived = whole->derived,
@@ -298,7 +299,7 @@ static void run_on_values(struct run *run, struct check_result *out)
 	out->span_instructions = (struct texts){
 		memcpy(arena_array(run->a, struct str, n), instruction, n * sizeof(*instruction)),
 		out->n_span};
-	if (out->message[0].id == MSG_unsupported_figure)
+	if (out->check->type->takes_formulas)
 		explain_exemption(run, out);
 }
 

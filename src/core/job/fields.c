@@ -14,21 +14,6 @@ struct str answer_body(const struct answer *answer)
 	return root ? root->json : answer->text;
 }
 
-struct str answer_with_keys(struct arena *a, const struct answer *answer)
-{
-	const struct json_node *root = fields_root(answer->field, answer->n_field);
-	struct buf all = BUF(SIZE_MAX / 2);
-
-	if (!root)
-		return answer->text;
-	buf_str(&all, answer->text);
-	for (const struct json_node *node = root; node < root + root->size; node++) {
-		buf_puts(&all, node->key.n ? "\n\n" : "");
-		buf_str(&all, node->key);
-	}
-	return arena_take(a, &all);
-}
-
 struct value_place fields_place(const struct json_node *root, struct span span)
 {
 	if (!root || span.at < 0)

@@ -3,7 +3,6 @@
  */
 #include "core/job/selection.h"
 
-#include "base/text/text.h"
 #include "core/check/grounding.h"
 #include "core/job/output.h"
 
@@ -44,17 +43,6 @@ struct selection selection_of_field(const struct draft_values *v, const struct f
 
 /* ---- typed drafts ---- */
 
-static bool is_in_cents(struct arena *a, const struct json_node *number)
-{
-	const struct str key = number->key.p || !number->parent ? number->key : number->parent->key;
-	struct str name = key.n ? text_snake_case(a, key) : key;
-
-	for (struct str word; name.n && str_part(&name, "_", &word);)
-		if (str_is(word, "cents"))
-			return true;
-	return false;
-}
-
 static struct selection join(const struct draft_values *v, const struct json_node *const *value,
 			     int n)
 {
@@ -77,8 +65,8 @@ static struct selection join(const struct draft_values *v, const struct json_nod
 		buf_str(&text, node->text);
 		piece[i] = (struct selection_piece){span.at, node->span};
 		if (node->kind == JSON_INT || node->kind == JSON_DOUBLE)
-			number[e.figures.numbers.n++] =
-				(struct json_number){span, is_in_cents(v->arena, node)};
+			number[e.figures.numbers.n++] = (struct json_number){
+				span, node->key.p || !node->parent ? node->key : node->parent->key};
 		if (v->is_markdown[node - v->root])
 			markdown[e.markdown.n++] = span;
 		if (str_is(node->path, "subject"))
@@ -94,12 +82,15 @@ static struct selection join(const struct draft_values *v, const struct json_nod
 static bool is_read(const struct draft_values *v, const struct json_node *node,
 		    const struct json_node *named, bool with_data)
 {
-	const enum value_role role = v->described[node - v->root].role;
+	const struct value_schema *described = &v->described[node - v->root];
+	const enum value_role role = described->role;
 
 	if (role == VALUE_CONTAINER || node->kind == JSON_NULL || !node->text.n)
 		return false;
 	if (named && (node == named || (node->parent == named && named->kind == JSON_ARRAY)))
 		return true;
+	if (role == VALUE_FORMATTED && str_is(described->fitting->format, "duration"))
+		return false; /* PT1H30M is neither a figure nor a code */
 	return role == VALUE_PROSE || (with_data && role != VALUE_CHOICE);
 }
 

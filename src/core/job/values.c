@@ -43,56 +43,40 @@ struct str answer_words(struct arena *a, const struct profile *profile, const st
 
 /* ---- edits ---- */
 
-struct editing {
-	struct arena *a;
-	part_editor *edit;
-	const void *owner;
-	const struct json_node *root;
-};
-
-/* Two keys may get the same new text, such as a mask, so their places keep them apart. */
-static const char *edited_key(const struct editing *e, const struct json_node *node)
+static struct str edited_json(struct arena *a, const struct json_node *root, part_editor *edit,
+			      const void *owner)
 {
-	const struct str key = node->key.p ? e->edit(e->a, e->owner, node->key, -1) : node->key;
+	struct json_edit *of = arena_array(a, struct json_edit, root->size);
 
-	return str_eq(key, node->key)
-		       ? node->key.p
-		       : arena_printf(e->a, "%.*s (%d)", STR_ARG(key), node->index + 1).p;
-}
+	for (int i = 0; i < root->size; i++) {
+		const struct json_node *node = &root[i];
+		const struct str key = node->key.p ? edit(a, owner, node->key, -1) : node->key;
+		struct json_tree value;
 
-static void put_edited(const struct editing *e, struct json_out *o, const struct json_node *node)
-{
-	const char *key = edited_key(e, node);
-	struct json_tree value;
+		/* Two keys may get the same new text, such as a mask, so their places keep them apart. */
+		if (!str_eq(key, node->key))
+			of[i].key = arena_printf(a, "%.*s (%d)", STR_ARG(key), node->index + 1);
+		if (json_node_is_container(node))
+			continue;
 
-	if (json_node_is_container(node)) {
-		json_open(o, key, node->json.p[0]);
-		JSON_FOR_CHILDREN(child, node)
-			put_edited(e, o, child);
-		json_close(o, node->json.p[node->json.n - 1]);
-		return;
+		const struct str text = edit(a, owner, node->text, i);
+
+		of[i].json = node->kind != JSON_STRING &&
+					     json_tree_read(a, text, &value, &(struct err){0})
+				     ? value.root->json
+				     : json_quote(a, text);
 	}
-
-	const struct str text = e->edit(e->a, e->owner, node->text, (int)(node - e->root));
-
-	if (node->kind != JSON_STRING && json_tree_read(e->a, text, &value, &(struct err){0}))
-		json_put_raw(o, key, value.root->json);
-	else
-		json_put_str(o, key, text);
+	return json_tree_edit(a, root, of);
 }
 
 struct answer answer_edit_parts(struct arena *a, const struct answer *text, part_editor *edit,
 				const void *owner)
 {
-	const struct editing e = {a, edit, owner, fields_root(text->field, text->n_field)};
+	const struct json_node *root = fields_root(text->field, text->n_field);
 	struct str name[FIELDS_MAX], part[FIELDS_MAX];
 
-	if (e.root) {
-		struct buf json = BUF(SIZE_MAX / 2);
-
-		put_edited(&e, &(struct json_out){.buf = &json}, e.root);
-		return answer_of_json(a, NULL, arena_take(a, &json));
-	}
+	if (root)
+		return answer_of_json(a, NULL, edited_json(a, root, edit, owner));
 	if (!text->n_field)
 		part[0] = edit(a, owner, text->text, 0);
 	for (int i = 0; i < text->n_field; i++) {

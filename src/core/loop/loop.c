@@ -32,6 +32,7 @@
 #include "core/job/kept.h"
 #include "core/job/stakes.h"
 #include "core/job/standard.h"
+#include "core/job/values.h"
 #include "core/loop/cap.h"
 #include "core/loop/compare.h"
 #include "core/loop/one_shot.h"
@@ -341,7 +342,8 @@ static bool has_private_value(const struct loop *loop, const struct draft *draft
 {
 	const struct answer answer = answer_of_draft(draft);
 
-	return kept_is_private(loop->history.job, answer_with_keys(loop->history.arena, &answer));
+	return kept_is_private(loop->history.job,
+			       answer_words(loop->history.arena, loop->history.profile, &answer));
 }
 
 static void start_with_kept_text(struct loop *loop, const struct draft *draft)

@@ -141,6 +141,20 @@ def test_numbers_and_formatted_strings_are_grounded_by_value(project, language, 
     assert_verdicts(project, right, wrong)
 
 
+@pytest.mark.parametrize("lenient", [False, True])
+def test_the_job_may_have_a_value_in_a_form_that_json_lacks(project, lenient):
+    text = (
+        "Rated 4/5. 1920x1080, 30x21x1.6 cm. Add 2 1/2 cups and ¾ tsp. Now -20%. Sales were $7.3"
+        " billion. Customer 00731. Due 06/08/2026. Doors open on June 12, 2026 at 6:30 PM."
+    )
+    job = {"sources": [{"id": "s", "text": text}], "variables": {"listed": "24.50"}}
+    write(project, [{"type": "grounding", "lenient": lenient}], job | {"language": "en-US"})
+    right = [{"price": n} for n in (4, 5, 1080, 21, 1.6, 2.5, 0.75, 20, 7.3, 731)]
+    right += [{"price_cents": 2450}, {"due": "2026-06-08"}, {"at": "2026-06-12T18:30:00-05:00"}]
+    wrong = [{"price": n} for n in (8, 25, 108, 3.5, 0.25, -4, 73, 31)]
+    assert_verdicts(project, right, wrong + [{"price_cents": 2540}, {"due": "2027-06-08"}])
+
+
 def test_the_failure_says_how_to_exempt_a_judgment(project):
     draft = {"title": "Lamp", "rating": 4, "scores": {"Dana's": 8}, "lines": [{"quantity": 2}]}
     write(project, [{"type": "grounding"}])

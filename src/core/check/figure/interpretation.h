@@ -28,6 +28,7 @@ struct interpretation {
 	enum interpretation_kind kind;
 	bool is_guess;	 /* possible, but too uncertain to call the figure copied */
 	bool is_json;	 /* a number of a typed draft, which has no word beside it */
+	bool has_unit;	 /* such a number whose key says that it is an amount or a percentage */
 	bool is_partial; /* a guess that leaves out a part of the figure */
 
 	/* Of the first three kinds, a decimal as in struct variable. Of the last two, the token in

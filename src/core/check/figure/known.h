@@ -5,6 +5,7 @@
 #ifndef CHECK_FIGURE_KNOWN_H
 #define CHECK_FIGURE_KNOWN_H
 
+#include "core/check/check.h"
 #include "core/check/evidence.h"
 #include "core/check/figure.h"
 #include "periods.h"
@@ -78,6 +79,16 @@ bool lenient_matters(const struct job_spec *, const struct scanner *, const stru
 struct str lenient_source(struct arena *a, struct evidence *, const struct scanned *);
 /* Whether the job may have the figure in words, or as a date in a doubtful form. */
 bool lenient_may_be_given(struct arena *a, struct evidence *, const struct scanned *);
+
+/* Whether a name in snake case has one of these @words. */
+bool name_has_word(struct str name, const char *words);
+#define PERCENT_WORDS "percent percentage pct prozent"
+#define MONEY_WORDS "amount price balance cost usd eur gbp betrag preis"
+
+/* In json_number.c. Whether the job may have a typed draft's number, date or time in a form that
+ * JSON or a `format` does not allow. That never makes a copy. */
+bool json_may_be_given(struct arena *a, struct checked *, const struct scanner *,
+		       const struct scanned *);
 
 /* For known.c, in cells.c. Returns a copy of @text in which the scanner reads each cell of a CSV or
  * TSV row by itself. */

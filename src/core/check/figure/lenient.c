@@ -75,7 +75,7 @@ bool lenient_matters(const struct job_spec *spec, const struct scanner *s, const
 	const struct interpretation *r = &f->interpretation[0];
 
 	if (r->is_json)
-		return !interpretation_is_small(r);
+		return r->has_unit || !interpretation_is_small(r);
 	if (r->kind == INTERPRETATION_MONEY || r->kind == INTERPRETATION_PERCENT ||
 	    continues_amount(*s, f->at))
 		return true;
@@ -118,7 +118,7 @@ static bool is_only_count(const struct job_spec *spec, const struct variable *v,
 	return false;
 }
 
-static bool has_word(struct str name, const char *words)
+bool name_has_word(struct str name, const char *words)
 {
 	for (struct str word; str_part(&name, "_", &word);)
 		for (struct str rest = str_c(words), one; str_part(&rest, " ", &one);)
@@ -136,16 +136,18 @@ static bool is_named_otherwise(struct arena *a, const struct variable *v,
 	const size_t at = dot ? (size_t)(dot + 1 - v->name.p) : 0;
 	const struct str name = text_snake_case(a, str_sub(v->name, at, v->name.n));
 
-	if (has_word(name, "percent percentage pct prozent"))
+	if (name_has_word(name, PERCENT_WORDS))
 		return r->kind == INTERPRETATION_MONEY;
-	if (has_word(name, "amount price balance cost usd eur gbp betrag preis"))
+	if (name_has_word(name, MONEY_WORDS))
 		return r->kind == INTERPRETATION_PERCENT;
 	/* `overdue_30_days` is a column of an aging report. */
-	if (has_word(name, "fee charge rate per discount tax value paid spend revenue 30 60 90") ||
+	if (name_has_word(name,
+			  "fee charge rate per discount tax value paid spend revenue 30 60 90") ||
 	    str_ends(name, STR_OF("total")))
 		return false;
-	return has_word(name, "count qty quantity num number no id zip age year seats users items "
-			      "units licenses points days weeks months years anzahl menge tage");
+	return name_has_word(name,
+			     "count qty quantity num number no id zip age year seats users items "
+			     "units licenses points days weeks months years anzahl menge tage");
 }
 
 /* The 42 of "INV-42" or of a link is no amount, and a small number in a sentence is rarely one. */

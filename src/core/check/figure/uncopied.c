@@ -168,10 +168,11 @@ static struct placed place(const struct scanner *s, struct evidence *evidence, s
 	const bool is_malformed = read_malformed(*s, &f);
 	const struct str value = is_malformed ? arena_str(s->arena, plain_between(s, f.at, f.end))
 					      : scanned_value(s, &f);
-	const bool is_doubtful =
-		is_malformed || r->kind == INTERPRETATION_MONEY ||
-		r->kind == INTERPRETATION_PERCENT || r->kind == INTERPRETATION_DATE ||
-		(r->is_json ? !interpretation_is_small(r) : looks_like_amount(s, &f));
+	const bool is_doubtful = is_malformed || r->kind == INTERPRETATION_MONEY ||
+				 r->kind == INTERPRETATION_PERCENT ||
+				 r->kind == INTERPRETATION_DATE ||
+				 (r->is_json ? r->has_unit || !interpretation_is_small(r)
+					     : looks_like_amount(s, &f));
 
 	return (struct placed){
 		.key = r->kind <= INTERPRETATION_MONEY ? r->value : value,

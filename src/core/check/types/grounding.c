@@ -9,7 +9,7 @@
  * number of a source is copied, unless the text cites only other sources for it.
  *
  * If the writer was asked for formulas, a figure also fails when it contradicts its formula, and a
- * derived amount, percentage or date fails unless it is computed, or proposed where the check
+ * derived amount, percentage, date or JSON number fails unless it is computed, or proposed where the check
  * allows that. One that the job has in words needs no formula, but is still derived.
  *
  * A lenient check trusts every variable. Where a derived figure would fail, it fails only those
@@ -53,7 +53,8 @@ struct candidate {
 	size_t index; /* in `figures` */
 	int weekdays; /* written beside a date, as in struct scanned */
 	bool weekday_is_certain;
-	bool is_date;	     /* and certainly not something else */
+	bool is_date; /* and certainly not something else */
+	bool is_tolerated;
 	struct str opposite; /* from known_opposite() */
 };
 
@@ -303,16 +304,13 @@ static bool is_confirmed(const struct search *s, struct span span)
 
 static bool is_tolerated(struct search *s, const struct scanned *f)
 {
-	/* A JSON number cannot be written in words, as the job has it. */
-	if (f->interpretation[0].is_json && allows_only_copies(s) &&
-	    !str_starts(f->interpretation[0].value, "-") &&
-	    !known_figure(s->evidence, f->interpretation, 0, &(struct known_figure){0}) &&
-	    known_has_in_words(s->scratch, s->evidence, f->interpretation))
+	if (json_may_be_given(s->scratch, s->checked, &s->scanner, f))
 		return true;
 	if (!s->args->is_lenient)
 		return false;
 	return !lenient_matters(s->evidence->spec, &s->scanner, f) ||
-	       (allows_only_copies(s) && lenient_may_be_given(s->scratch, s->evidence, f));
+	       (allows_only_copies(s) && !f->interpretation[0].is_json &&
+		lenient_may_be_given(s->scratch, s->evidence, f));
 }
 
 /* Returns the sources of the next citation after a figure, and of one that leads it. Returns all if
@@ -360,8 +358,11 @@ static void ground_figure(struct search *s, const struct scanned *f)
 
 	struct figure figure = {f->span, scanned_value(&s->scanner, f), .source = source,
 				.is_loose = source.p && !is_given};
-	const struct candidate candidate = {s->figures.n / sizeof(struct figure), f->weekdays,
-					    f->weekday_is_certain, scanned_is_date(f),
+	const struct candidate candidate = {s->figures.n / sizeof(struct figure),
+					    f->weekdays,
+					    f->weekday_is_certain,
+					    scanned_is_date(f),
+					    !source.p && is_tolerated(s, f),
 					    is_given ? str_c(NULL)
 						     : known_opposite(s->scratch, s->evidence, f)};
 
@@ -373,7 +374,7 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		figure.value = arena_printf(s->scratch, "%s/%d", figure.value.p,
 					    __builtin_ctz((unsigned)f->weekdays) + 1);
 	}
-	record(s, figure, !source.p && is_tolerated(s, f));
+	record(s, figure, candidate.is_tolerated);
 	if (s->has_formulas && s->figures.n / sizeof(struct figure) > candidate.index) {
 		const struct claim claim = claim_of(&s->scanner, f, is_given);
 
@@ -441,10 +442,13 @@ static bool has_bare(struct search *s, struct str magnitude)
 
 /* "$0" and "100%" are rarely calculated, and a table may have an amount without its currency and
  * its "million". */
-static bool amount_needs_formula(struct search *s, const struct claim *claim)
+static bool amount_needs_formula(struct search *s, const struct claim *claim,
+				 const struct candidate *c)
 {
 	const struct interpretation *r = &claim->amount;
 
+	if (r->is_json) /* any number of a record is a value that somebody will act on */
+		return !c->is_tolerated && !str_is(r->value, "0");
 	return (r->kind == INTERPRETATION_MONEY ||
 		(r->kind == INTERPRETATION_PERCENT && !str_is(r->value, "100"))) &&
 	       !str_is(r->value, "0") && !has_bare(s, r->value) && !has_bare(s, claim->mantissa);
@@ -455,7 +459,7 @@ static bool needs_formula(struct search *s, const struct claim *claim, const str
 {
 	return s->checked->derived == DERIVED_TO_CRITIC && !claim->is_copied &&
 	       (c->is_date ? !known_may_have(s->evidence, claim->date)
-			   : amount_needs_formula(s, claim)) &&
+			   : amount_needs_formula(s, claim, c)) &&
 	       !(s->checked->supplied.n && is_supplied(s, figure->value));
 }
 

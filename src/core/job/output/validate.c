@@ -12,6 +12,7 @@
 #include "base/text/text.h"
 #include "core/check/raw_html.h"
 #include "core/check/schema.h"
+#include "core/job/values.h"
 
 static const struct str SUBJECT = STR("subject");
 
@@ -366,9 +367,10 @@ static struct draft_defect find_placeholder(struct arena *a, const struct profil
 }
 
 /* The one part of a typed draft has all of its values and keys. */
-static struct str written_part(struct arena *a, const struct answer *draft, struct str name)
+static struct str written_part(struct arena *a, const struct profile *profile,
+			       const struct answer *draft, struct str name)
 {
-	return fields_root(draft->field, draft->n_field) ? answer_with_keys(a, draft)
+	return fields_root(draft->field, draft->n_field) ? answer_words(a, profile, draft)
 							 : answer_part(draft, name);
 }
 
@@ -382,12 +384,12 @@ struct draft_defect output_find_defect(struct arena *a, const struct profile *pr
 	if (is_bad_subject(span_text(draft->text, subject_of(draft->field, draft->n_field))))
 		return (struct draft_defect){SUBJECT, {.id = MSG_bad_subject}};
 	for (int i = 0; i < n_field && job->is_masked; i++)
-		if (str_has(written_part(a, draft, field[i]), PRIVACY_MASK))
+		if (str_has(written_part(a, profile, draft, field[i]), PRIVACY_MASK))
 			return (struct draft_defect){
 				field[i], CHECK_MESSAGE(a, MSG_mask_in_draft,
 							{"mask", .text = STR(PRIVACY_MASK)})};
 	for (int i = 0; i < n_field && profile->n_template && !defect.field.p; i++) {
-		const struct str text = written_part(a, draft, field[i]);
+		const struct str text = written_part(a, profile, draft, field[i]);
 
 		if (str_has(text, "{{"))
 			defect = find_placeholder(a, profile, job, field[i], text);

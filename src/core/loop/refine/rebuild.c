@@ -8,18 +8,12 @@
 
 #include "base/text/text.h"
 
-/* What the edits do to one node. */
-struct value_change {
-	struct str json;  /* its replacement; empty if it is removed */
-	struct str added; /* the JSON of its new items or members, without brackets */
-	bool is_reworded; /* by edits of some of its words */
-};
-
 struct rebuild {
 	const struct json_node *root;
-	struct value_change *of; /* for each node */
-	struct draft worded;	 /* the flat text with only the edits of words */
-	int n_worded;		 /* the changes of that which have been seen */
+	struct json_edit *of; /* for each node */
+	bool *is_reworded;    /* likewise: by edits of some of its words */
+	struct draft worded;  /* the flat text with only the edits of words */
+	int n_worded;	      /* the changes of that which have been seen */
 
 	struct change *change;
 	int n_change;
@@ -27,7 +21,7 @@ struct rebuild {
 	bool is_lost;		  /* members have moved, or there are too many changes */
 };
 
-static bool is_removed(const struct value_change *change)
+static bool is_removed(const struct json_edit *change)
 {
 	return change->json.p && change->json.n == 0;
 }
@@ -41,7 +35,7 @@ static void apply_edits(struct arena *a, const struct refinement *refinement,
 
 	for (int i = 0; i < refinement->n_span; i++) {
 		const struct edit_span *span = &refinement->span[i];
-		struct value_change *change = &r->of[span->flag->part];
+		struct json_edit *change = &r->of[span->flag->part];
 
 		if (!edit[i].p)
 			continue;
@@ -51,38 +45,20 @@ static void apply_edits(struct arena *a, const struct refinement *refinement,
 			change->json = value_edit_json(a, refinement, span, edit[i]);
 		} else {
 			of_words[i] = edit[i];
-			change->is_reworded = true;
+			r->is_reworded[span->flag->part] = true;
 		}
 	}
 	r->worded = edits_splice(a, refinement, of_words);
 	for (int i = 0; i < r->root->size; i++) {
-		if (!r->of[i].is_reworded)
+		if (!r->is_reworded[i])
 			continue;
 
 		const struct str text = span_text(r->worded.text, draft_part(&r->worded, i));
 
-		r->of[i].is_reworded = text_trim(text).n > 0;
-		r->of[i].json = r->of[i].is_reworded ? json_quote(a, text)
-						     : value_emptied(refinement, &r->root[i]);
+		r->is_reworded[i] = text_trim(text).n > 0;
+		r->of[i].json = r->is_reworded[i] ? json_quote(a, text)
+						  : value_emptied(refinement, &r->root[i]);
 	}
-}
-
-static void put_value(const struct rebuild *r, const struct json_node *node, struct json_out *o)
-{
-	const struct value_change *change = &r->of[node - r->root];
-
-	if (is_removed(change))
-		return;
-	if (change->json.p || !json_node_is_container(node)) {
-		json_put_raw(o, node->key.p, change->json.p ? change->json : node->json);
-		return;
-	}
-	json_open(o, node->key.p, node->kind == JSON_ARRAY ? '[' : '{');
-	JSON_FOR_CHILDREN(child, node)
-		put_value(r, child, o);
-	if (change->added.p)
-		json_put_raw(o, NULL, change->added);
-	json_close(o, node->kind == JSON_ARRAY ? ']' : '}');
 }
 
 /* ---- the changes ---- */
@@ -125,14 +101,14 @@ static const struct json_node *skip_added(struct rebuild *r, const struct json_n
 
 static void compare(struct rebuild *r, const struct json_node *old, const struct json_node *new)
 {
-	const struct value_change *change = &r->of[old - r->root];
+	const struct json_edit *change = &r->of[old - r->root];
 	const struct json_node *next = new + 1;
 
-	if (change->json.p && !change->is_reworded) {
+	if (change->json.p && !r->is_reworded[old - r->root]) {
 		add_change(r, json_node_extent(old), json_node_extent(new));
 		return;
 	}
-	if (change->is_reworded)
+	if (r->is_reworded[old - r->root])
 		add_word_changes(r, old, new);
 	r->old_end = span_end(old->span);
 	r->new_end = span_end(new->span);
@@ -156,19 +132,18 @@ struct draft edits_rebuild(struct arena *a, const struct refinement *refinement,
 {
 	struct rebuild r = {.root = draft_root(refinement->draft),
 			    .change = arena_array(a, struct change, FLAGS_MAX)};
-	struct buf json = BUF(SIZE_MAX / 2);
 
-	r.of = arena_array(a, struct value_change, r.root->size);
+	r.of = arena_array(a, struct json_edit, r.root->size);
+	r.is_reworded = arena_array(a, bool, r.root->size);
 	if (refinement->whole)
 		r.of->json = edit[0];
 	else
 		apply_edits(a, refinement, edit, &r);
-	put_value(&r, r.root, &(struct json_out){.buf = &json});
 
-	const struct answer text = answer_of_json(a, refinement->schema, buf_view(&json));
+	const struct answer text =
+		answer_of_json(a, refinement->schema, json_tree_edit(a, r.root, r.of));
 	struct draft next = draft_of_answer(&text);
 
-	buf_release(&json);
 	compare(&r, r.root, draft_root(&next));
 	next.origin = refinement->origin;
 	next.from = refinement->draft->no;

@@ -152,7 +152,8 @@ static void the_longest_lists_of_values_are_cheap(void **state)
 
 	for (size_t i = 0; (type = check_type_at(i)); i++)
 		for (const struct field_row *row = type->arg; row && row->key; row++)
-			if (row->item_bytes) {
+			/* This profile has no schema, so it refuses paths. */
+			if (row->item_bytes && strcmp(row->key, "except_fields") != 0) {
 				process_list(type, row, 1);
 				process_list(type, row, CHECKS_MAX);
 			}

@@ -160,6 +160,33 @@ static void a_number_is_proven_by_its_formula_in_any_language(void **state)
 	}
 }
 
+static void an_invented_number_fails_although_there_is_a_critic(void **state)
+{
+	static const struct {
+		const char *lenient, *draft, *flagged;
+	} cases[] = {
+		{"false", "{'price': 139, 'rating': 3}", "price=139|rating=3"},
+		{"false", "{'price': 0, 'rating': 4}", "passed"},
+		{"true", "{'price': 39, 'rating': 3}", "price=39"},
+	};
+
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		start(arena_printf(arena,
+				   "'checks': [{'name': 'g', 'type': 'grounding', 'lenient': %s}]",
+				   cases[i].lenient)
+			      .p,
+		      "{'task': 'It costs $149, and is rated 4/5.'}");
+		const struct answer answer = answer_of(cases[i].draft);
+		struct draft draft = draft_of_answer(&answer);
+
+		draft.calculations.are_required = true;
+		history_check_draft(&history, &draft);
+		assert_string_equal(flagged(&draft), cases[i].flagged);
+		assert_true(draft.result->status == CHECK_PASSED ||
+			    str_has(draft.result->detail, "except_fields"));
+	}
+}
+
 static void a_reviewer_confirms_a_new_price_but_no_judgment(void **state)
 {
 	static const struct {
@@ -168,6 +195,7 @@ static void a_reviewer_confirms_a_new_price_but_no_judgment(void **state)
 		{"{'price': 49.90, 'rating': 500}", ""},
 		{"{'title': 'Neu', 'price': 1299, 'rating': 4}", ""},
 		{"{'title': 'Neu', 'price': 1.299, 'rating': 4}", "1.299"},
+		{"{'price': 39, 'rating': 4}", "39"},
 		{"{'title': 'Nur 39,90 €', 'price': 49.9}", "39,90 €"},
 	};
 
@@ -261,6 +289,7 @@ int main(void)
 		cmocka_unit_test(each_item_has_its_instruction_and_its_distance),
 		cmocka_unit_test(only_people_are_told_how_to_exempt),
 		cmocka_unit_test(a_number_is_proven_by_its_formula_in_any_language),
+		cmocka_unit_test(an_invented_number_fails_although_there_is_a_critic),
 		cmocka_unit_test(a_reviewer_confirms_a_new_price_but_no_judgment),
 		cmocka_unit_test(a_rewrite_loses_a_number_by_its_value),
 		cmocka_unit_test(stakes_rules_test_each_value),
