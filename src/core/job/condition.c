@@ -48,6 +48,18 @@ enum match condition_test_text(const struct predicate *test, struct str text)
 	return match(test, operand_of(text));
 }
 
+enum match condition_test_number(struct arena *scratch, const struct predicate *test,
+				 struct str json)
+{
+	struct operand v = operand_of(json);
+
+	v.number = value_read_number(scratch, NULL, json,
+				     &(struct value_context){.is_json_number = true}, NULL);
+	if (v.number.p && !predicate_lists(scratch, test, json))
+		v.text = v.number;
+	return match(test, v);
+}
+
 static bool is_in_item(struct str name, struct str item, struct str wanted)
 {
 	return str_common_head(name, item) == item.n && variable_is_named(name, wanted);

@@ -15,6 +15,8 @@ enum { CONDITION_VALUE_BYTES_MAX = 1000 };
 enum match { MATCH_NO, MATCH_YES, MATCH_OVERLONG, MATCH_NOT_A_NUMBER };
 
 enum match condition_test_text(const struct predicate *, struct str text);
+/* Compares a JSON number by value, so that `one_of: [5]` matches 5.0. */
+enum match condition_test_number(struct arena *scratch, const struct predicate *, struct str json);
 
 /* A name such as "items.kind" has a value for each item. */
 struct matches {

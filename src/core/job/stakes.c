@@ -172,10 +172,13 @@ static bool matches_value(struct arena *a, const struct profile *profile,
 	for (int i = 0; i < n; i++) {
 		const struct str text = value[i] ? value[i]->text : STR_OF("");
 		const struct span whole = span_of(text, text);
+		const bool is_number =
+			value[i] && (value[i]->kind == JSON_INT || value[i]->kind == JSON_DOUBLE);
 
 		if (!value[i] && predicate_has_bounds(&rule->test))
 			continue;
-		if (condition_test_text(&rule->test, text))
+		if (is_number ? condition_test_number(a, &rule->test, text)
+			      : condition_test_text(&rule->test, text))
 			return true;
 		if (value[i] && v.is_markdown[value[i] - v.root] &&
 		    condition_test_text(

@@ -131,7 +131,7 @@ def test_three_nights_keep_a_table_current(page, own_stack):
         page.run(shell.cron, replace=paths)
     assert own_stack.sql("SELECT sku FROM product WHERE title IS NULL") == [("B-2",)]
     stool = "SELECT cardinality(bullets), category, listed_price FROM product WHERE sku = 'E-5'"
-    assert own_stack.sql(stool) == [(3, "Furniture", 40)]
+    assert own_stack.sql(stool) == [(3, "Lighting", 40)]
     assert len(own_stack.model.ledger()) == 2 * (3 + 3 + 1 + 1)
 
 

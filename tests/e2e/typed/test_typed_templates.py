@@ -54,7 +54,8 @@ def stack():
 
 def shop(stack, name, template, **keys):
     typed = dict(fields=None, send=None, output_schema=SCHEMA, variables=VARIABLES)
-    return Emails(stack, name, **typed | dict(template=template) | keys)
+    # A copy shares no objects, which would become anchors in YAML.
+    return Emails(stack, name, **json.loads(json.dumps(typed | dict(template=template) | keys)))
 
 
 def job(id="one", variables=(), **values):

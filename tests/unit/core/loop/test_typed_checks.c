@@ -235,6 +235,7 @@ static void stakes_rules_test_each_value(void **state)
 		{"'price', 'at_least': '1000'", "{'price': 1e3}", "{'price': 1.299}"},
 		{"'price', 'at_most': '0'", "{'price': -5}", "{'price': null}"},
 		{"'price', 'at_least': '5'", "{'price': 1e300}", "{}"},
+		{"'price', 'one_of': ['5']", "{'price': 5.0}", "{'price': 5.5}"},
 		{"'price', 'empty': true", "{'price': null}", "{'price': 0}"},
 		{"'safe', 'none_of': ['true']", "{}", "{'safe': true}"},
 		{"'safe', 'one_of': ['false']", "{'safe': false}", "{}"},
