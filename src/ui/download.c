@@ -111,8 +111,7 @@ static enum status start(struct download *d, const char *columns_sql, const char
 	if (status == ST_OK)
 		status = cursor_open(c, d->pg, "columns", columns_sql, &param, 1, err);
 	for (; status == ST_OK && cursor_has_row(c); status = cursor_next(c, err))
-		export_add_output(d->export, pg_text(c->rows, c->at, 0),
-				  pg_text(c->rows, c->at, 1));
+		export_add(d->export, pg_text(c->rows, c->at, 0), pg_text(c->rows, c->at, 1));
 	cursor_release(c);
 	if (status == ST_OK)
 		status = export_write_header(d->export, d->out, err);

@@ -23,10 +23,9 @@ struct export; /* the rows of one export */
 struct export *export_new(enum export_format);
 void export_free(struct export *); /* NULL is fine */
 
-/* Copies the row. Errors are deferred to export_write(). */
-void export_add(struct export *, struct str json);
-/* The same for an output, which is typed unless the JSON of its @schema is absent. */
-void export_add_output(struct export *, struct str json, struct str schema);
+/* Copies the row. @schema is the JSON Schema of a typed output, and otherwise absent. Errors are
+ * deferred to export_write(). */
+void export_add(struct export *, struct str json, struct str schema);
 int64_t export_count(const struct export *);
 
 /* Writes all rows so far, and flushes. ST_DOWN: the output is not complete. */

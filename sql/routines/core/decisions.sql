@@ -396,7 +396,8 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine decide_message, settle_decision, refuse_decision to draftmill_worker;
+grant execute on routine decide_message, refusal_result, settle_decision, refuse_decision
+	to draftmill_worker;
 grant execute on routine decide, undo to draftmill_worker, draftmill_operator, draftmill_reviewer;
 grant select on v_decision
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -7,7 +7,6 @@
 #include "base/os/clock.h"
 #include "base/os/terminal.h"
 #include "checks.h"
-#include "core/check/schema.h"
 #include "core/job/cost.h"
 #include "io/db/pg/pg.h"
 #include "worker/process/preflight.h"
@@ -47,23 +46,6 @@ static void on_error(void *owner, const struct err *err)
 	put_line(report, err->text);
 }
 
-static void put_schemas(const struct report *report, struct arena *a, const struct profiles *all)
-{
-	const struct profile *p;
-
-	for (int i = 0; (p = profiles_at(all, i)); i++) {
-		struct buf line = BUF(SIZE_MAX / 2);
-
-		if (!p->schema)
-			continue;
-		buf_printf(&line, "profile %s: output_schema is valid", profiles_name_at(all, i).p);
-		for (int k = 0; k < p->schema->n_member; k++)
-			buf_printf(&line, "%s%.*s", k ? ", " : ", with the members ",
-				   STR_ARG(p->schema->member[k].name));
-		put_line(report, arena_take(a, &line).p);
-	}
-}
-
 /* Checks the settings first, because everything else depends on them. Returns the profiles, which
  * the caller frees, or NULL if they or the settings are invalid. */
 static struct profiles *check_all(struct report *report, struct settings *settings,
@@ -81,7 +63,6 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 		diagnostics_add(errors, NULL, "%s", err.text);
 	struct profiles *profiles = profiles_open(settings, NULL, errors);
 	if (profiles) {
-		put_schemas(report, ctx->a, profiles);
 		profiles_check_mappings(profiles, errors);
 		preflight_tools(settings, profiles, errors);
 		report->probes = check_config_models(ctx->a, settings, profiles,

@@ -38,8 +38,8 @@ struct export
 	int64_t n_rows;
 	struct columns columns[N_GROUPS];
 	int n_columns;
-	struct columns schemas; /* the keys are those whose columns have been added */
-	struct err error;	/* empty: all rows are in the spool */
+	struct columns record_schemas, open_schemas; /* whose columns have been added, as keys */
+	struct err error;			     /* empty: all rows are in the spool */
 };
 
 /* ---- collecting ---- */
@@ -100,39 +100,50 @@ static void add_member_columns(struct export *export, const struct schema *schem
 		add_member_columns(export, schema->branch[i], path);
 }
 
-static void add_schema_columns(struct export *export, struct str json)
+/* Returns whether the schema is that of a record. */
+static bool add_schema_columns(struct export *export, struct str json)
 {
 	struct str place;
 
-	if (!append(export->a, &export->schemas, json))
-		return;
+	if (str_row(json, export->open_schemas.column, export->open_schemas.n))
+		return false;
+	if (str_row(json, export->record_schemas.column, export->record_schemas.n))
+		return true;
 
 	const struct schema *schema = schema_compile(export->a, json, &place, &export->error);
 
-	if (schema && !is_record(schema))
+	if (!schema)
+		return false;
+	append(export->a, is_record(schema) ? &export->record_schemas : &export->open_schemas,
+	       json);
+	if (!is_record(schema))
 		add_column(export, LEADING, STR_OF("text"));
-	if (schema)
-		add_member_columns(export, schema, STR_OF(""));
+	add_member_columns(export, schema, STR_OF(""));
+	return is_record(schema);
+}
+
+/* Whether the member @key of `fields` has a column, or columns for its own members. */
+static bool has_field(const struct export *export, struct str key)
+{
+	const struct columns *columns = &export->columns[FIELDS];
+
+	for (const struct column *c = columns->column; c < columns->column + columns->n; c++)
+		if (str_eq(c->key, key) || (c->path.n && str_eq(c->path.step->key, key)))
+			return true;
+	return false;
 }
 
 /* Whether the columns of the fields hold the whole text. */
 static bool has_all_fields(const struct export *export, const struct json *fields)
 {
-	const struct columns *columns = &export->columns[FIELDS];
 	const struct json *value;
 	struct str key;
 
 	if (json_kind(fields) != JSON_OBJECT)
 		return false;
-	for (size_t i = 0; json_member(fields, i, &key, &value); i++) {
-		const struct column *c = columns->column, *end = c + columns->n;
-
-		while (c < end && !str_eq(c->key, key) &&
-		       !(c->path.n && str_eq(c->path.step->key, key)))
-			c++;
-		if (c == end)
+	for (size_t i = 0; json_member(fields, i, &key, &value); i++)
+		if (!has_field(export, key))
 			return false;
-	}
 	return json_size(fields) > 0;
 }
 
@@ -163,19 +174,21 @@ static void add_columns(struct export *export, const struct json *row, struct st
 
 	if (json_get(row, "id"))
 		add_column(export, LEADING, STR_OF("id"));
-	if (schema.p)
-		add_schema_columns(export, schema);
+	/* The other members of a record are those of templates. */
+	const bool has_own_keys = !schema.p || add_schema_columns(export, schema);
+
 	for (size_t i = 0; json_member(row, i, &key, &value); i++)
 		if (!str_is(key, "fields") && !str_is(key, "variables") &&
 		    !(has_fields && str_is(key, "text")))
 			add_column(export, str_among(key, leading_names) >= 0 ? LEADING : TRAILING,
 				   key);
-	for (enum group group = schema.p ? VARIABLES : FIELDS; group <= VARIABLES; group++) {
+	for (enum group group = has_own_keys ? FIELDS : VARIABLES; group <= VARIABLES; group++) {
 		const struct json *object = json_get(row, object_names[group]);
 
 		for (size_t i = 0; i < json_size(object) && json_member(object, i, &key, &value);
 		     i++)
-			add_column(export, group, key);
+			if (group != FIELDS || !schema.p || !has_field(export, key))
+				add_column(export, group, key);
 	}
 }
 
@@ -204,16 +217,12 @@ void export_free(struct export *export)
 		(void)fclose(export->spool);
 	for (enum group group = 0; group < N_GROUPS; group++)
 		free(export->columns[group].column);
-	free(export->schemas.column);
+	free(export->record_schemas.column);
+	free(export->open_schemas.column);
 	arena_free(export->a);
 }
 
-void export_add(struct export *export, struct str json)
-{
-	export_add_output(export, json, str_c(NULL));
-}
-
-void export_add_output(struct export *export, struct str json, struct str schema)
+void export_add(struct export *export, struct str json, struct str schema)
 {
 	struct buf line = BUF(ROW_BYTES_MAX);
 	struct json *row;

@@ -86,7 +86,7 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 		     pg_text(rows, i, REVISION).p ? pg_text(rows, i, REVISION) : STR_OF("null"));
 	json_put_str(&o, "batch", pg_text(rows, i, BATCH));
 	json_close(&o, '}');
-	export_add(export, arena_take(a, &text));
+	export_add(export, arena_take(a, &text), str_c(NULL));
 	arena_free(a);
 }
 
@@ -119,8 +119,7 @@ static bool add_output(struct context *ctx, struct export *export, struct direct
 	} else if (directory) {
 		directory_add(directory, pg_int(rows, i, OUTPUT_JOB_NO), json);
 	} else {
-		export_add_output(export, json,
-				  schema_of(ctx, schemas, pg_text(rows, i, TYPED_VERSION)));
+		export_add(export, json, schema_of(ctx, schemas, pg_text(rows, i, TYPED_VERSION)));
 	}
 	return json.p != NULL;
 }

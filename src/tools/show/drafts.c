@@ -100,6 +100,11 @@ struct str show_quote(const struct page *p, const struct json *draft, const stru
 				   member_str(place, key));
 }
 
+static bool is_string(const struct json_node *node)
+{
+	return node && node->kind == JSON_STRING;
+}
+
 /* A single word, such as a choice, is easier to read whole than with marks. */
 static void put_changes(const struct page *p, const struct json_node *before,
 			const struct json_node *after)
@@ -108,16 +113,15 @@ static void put_changes(const struct page *p, const struct json_node *before,
 	const struct json_change *change = json_changes(p->a, before, after, &n);
 
 	for (int i = 0; i < n; i++) {
-		const struct json_node *old = change[i].before, *new = change[i].after;
-		const bool is_prose = old && new &&
-				      old->kind == JSON_STRING &&new->kind ==
-					      JSON_STRING &&new->parent &&text_words(old->text) > 1;
+		const struct json_node *old = change[i].before, *now = change[i].after;
+		const bool is_prose = is_string(old) && is_string(now) && now->parent &&
+				      text_words(old->text) > 1;
 
 		terminal_printf(p->term, "  %*s", p->term->indent, "");
 		terminal_say(p->term, is_prose ? "{}:\n" : "{}\n",
-			     is_prose ? new->path : json_readable_change(p->a, &change[i]));
+			     is_prose ? now->path : json_readable_change(p->a, &change[i]));
 		if (is_prose)
-			put_diff(p, old->text, new->text);
+			put_diff(p, old->text, now->text);
 	}
 }
 

@@ -115,7 +115,7 @@ static void print_job(struct driver *d, struct trial_job *job)
 	terminal_print(&job->text);
 	terminal_print(&job->draft_text);
 	if (job->has_ended && d->exit_status != EXIT_IO &&
-	    !results_add(&d->trial->results, job->result))
+	    !results_add(&d->trial->results, job->profile, job->result))
 		stop(d, EXIT_IO);
 }
 

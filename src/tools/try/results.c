@@ -4,6 +4,7 @@
 #include "results.h"
 
 #include "base/os/terminal.h"
+#include "core/check/schema.h"
 #include "tools/export/export.h"
 
 #include <errno.h>
@@ -85,13 +86,13 @@ static bool write_csv(const struct results *results)
 	return false;
 }
 
-bool results_add(struct results *results, struct str result)
+bool results_add(struct results *results, const struct profile *profile, struct str result)
 {
 	if (!result.p)
 		return true;
 	if (!results->export)
 		return write_event(results->file, result);
-	export_add(results->export, result);
+	export_add(results->export, result, profile->schema ? profile->schema->json : str_c(NULL));
 	return write_csv(results);
 }
 

@@ -19,7 +19,7 @@ bool results_open(struct results *, const char *path);
 struct str results_format(struct arena *a, const struct results *, const struct step_rows *last,
 			  const struct history *);
 /* Saves that. On failure, it prints the error and returns false. */
-bool results_add(struct results *, struct str result);
+bool results_add(struct results *, const struct profile *, struct str result);
 /* Sets errno on failure. */
 bool results_close(struct results *);
 

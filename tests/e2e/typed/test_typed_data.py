@@ -10,7 +10,7 @@ import uuid
 import pytest
 import stand_in
 import verify
-from jobs import QUICK_GROUP, send, wait_ended
+from jobs import QUICK_GROUP, send
 from reviews import decide, message, review_of, set_undo_seconds, state_of, wait_settled
 from stack import Stack, own_config, wait_until
 from ui import WebUI
@@ -42,6 +42,7 @@ LIST = {"type": "array", "items": STRING}
 PROFILES = {
     "record": PROFILE,
     "list": PROFILE | {"output_schema": LIST},
+    "template": PROFILE | {"template": {"teaser": "New: {{title}}"}},
     "strings": {key: PROFILE[key] for key in PROFILE if key != "output_schema"}
     | {"fields": ["subject", "body"]},
 }
@@ -54,7 +55,9 @@ SHUFFLED = (
     ' "bullets": ["Bright", ""], "id": 12345678901234567890123, "title": "A \\"lamp\\""}'
 )
 PLAIN = {"title": "Pan", "price": 2, "bullets": ["Wide"], "category": "Kitchen"}
-KEY = "Quokkakey"
+KEY, VALUE = "Quokkakey", "Wombatvalue"
+CONFIRMED = ["confirmed:figures"]
+WRITTEN = PLAIN | {"id": 12345678901234567890, "bullets": [VALUE]}
 FIXES = {"Lamps": "Lighting", "gloomy": "warm", "Wide": "Deep"}
 
 
@@ -66,7 +69,7 @@ class Handler(stand_in.Handler):
 def writer(prompt, schema):
     """Writes a draft with two faults. An edit is one of FIXES, or else changes nothing."""
     if "edits" not in schema["properties"]:
-        return {"output": PLAIN | {"category": "Lamps", "specs": {KEY: "Très gloomy"}}}
+        return {"output": WRITTEN | {"category": "Lamps", "specs": {KEY: "Très gloomy"}}}
     spans = re.findall(r'^span (\d+).* wrong: "(.*)"$', prompt, re.M)
     return {"edits": [{"span": int(no), "text": FIXES.get(old, old)} for no, old in spans]}
 
@@ -140,8 +143,8 @@ def dead_letter(stack, marker):
     return wait_until(lambda: stack.sql(query, [marker.encode()]), what="a dead letter")[0]
 
 
-def by_topic(stack, review, fields):
-    edit = message(review, "edit")
+def by_topic(stack, review, fields, **more):
+    edit = message(review, "edit", **more)
     stack.produce("draftmill.decisions", f'{json.dumps(edit)[:-1]}, "fields": {fields}}}')
     return edit["decision_id"]
 
@@ -157,6 +160,8 @@ def test_a_supplied_value_keeps_its_digits_in_the_order_of_the_schema(stack):
     assert f'"fields":{LAMP}' in event_of(stack, "value", "outcome")
     assert f'"draft_fields":{LAMP}' in event_of(stack, "value", "draft")
     wait_until(lambda: export(stack, "digits", "--json").count(f'"fields":{LAMP}') == 2)
+    assert export(stack, "digits").count(",12345678901234567890123,1.50,") == 2
+    assert f'"fields":{LAMP}' in stack.draftmill("show", "--json", "value").stdout
 
 
 def test_a_supplied_draft_is_repaired_and_its_issues_name_values(stack):
@@ -170,6 +175,7 @@ def test_a_supplied_draft_is_repaired_and_its_issues_name_values(stack):
     "draft, more, reason, detail",
     [
         ('"{nope"', {}, "wrong_type", "draft: must be JSON"),
+        (json.dumps('["\\u0000"]'), {"profile": "list"}, "wrong_type", "draft: must be JSON"),
         ("[1]", {"profile": "strings"}, "wrong_type", "draft: must be a string, or a map"),
         ('{"body": 1}', {"profile": "strings"}, "wrong_type", "draft.body: must be a string"),
         (LAMP, {"issues": [{"field": "x", "suggestion": "y"}]}, "unknown_field", "issues[0].field"),
@@ -193,13 +199,14 @@ def test_lists_with_one_flat_text_are_different_jobs_and_texts(stack):
 
 
 def test_an_edit_is_arranged_however_it_arrives(stack):
-    by_topic(stack, new_review(stack, "topic"), SHUFFLED)
+    by_topic(stack, new_review(stack, "topic"), SHUFFLED, override=CONFIRMED)
     review, id = new_review(stack, "text"), str(uuid.uuid4())
-    decide(stack, review, "edit", text=SHUFFLED, decision_id=id)
+    edit = dict(text=SHUFFLED, decision_id=id, override=CONFIRMED)
+    decide(stack, review, "edit", **edit)
     assert output_of(stack, "topic") == output_of(stack, "text") == LAMP
     assert f'"fields":{LAMP}' in event_of(stack, "topic", "reviewed")
-    assert decide(stack, review, "edit", text=SHUFFLED, decision_id=id).state == "final"
-    assert decide(stack, review, "edit", text=json.dumps(PLAIN), decision_id=id)[2] == "id_in_use"
+    assert decide(stack, review, "edit", **edit).state == "final"
+    assert decide(stack, review, "edit", **edit | {"text": json.dumps(PLAIN)})[2] == "id_in_use"
     assert stack.sql("SELECT body FROM draftmill.final_text(%s)", [review.job_no]) == [(LAMP,)]
     decide(stack, new_review(stack, "jsonb"), "edit", fields=PLAIN | {"title": ""})
     assert list(json.loads(output_of(stack, "jsonb")).items()) == [*(PLAIN | {"title": ""}).items()]
@@ -225,6 +232,9 @@ def test_an_invalid_draft_cannot_be_approved(stack):
     review = new_review(stack, "invalid", json.dumps(PLAIN | {"category": "Garden"}))
     assert decide(stack, review, "approve").reason == "failed_check"
     assert decide(stack, review, "approve", override=["schema"]).reason == "override_forbidden"
+    unchanged = decide(stack, review, "edit", fields=review.fields, override=["rival", *CONFIRMED])
+    assert refusal_of(stack, unchanged.decision_id)[0] == "failed_check"
+    assert not stack.sql("SELECT FROM draftmill.output WHERE job_no = %s", [review.job_no])
     checks = json.loads(event_of(stack, "invalid", "opened"))["drafts"][0]["checks"]
     assert [check["paths"] for check in checks if check["status"] == "failed"] == [["category"]]
 
@@ -235,7 +245,7 @@ def test_a_held_edit_is_released_and_a_later_round_starts_from_the_same_json(sta
     review = wait_until(lambda: (found := review_of(stack, "held")) != first and found)
     drafts = "SELECT text FROM draftmill.v_trail WHERE id = 'held' AND draft = 1"
     assert stack.sql(drafts) == [(LAMP,), (LAMP,)]
-    answer = decide(stack, review, "edit", text=SHUFFLED)
+    answer = decide(stack, review, "edit", text=SHUFFLED, override=CONFIRMED)
     wait_until(lambda: state_of(stack, answer.decision_id)[0] == "final")
     stack.draftmill("batch", "release", "held", "--yes")
     assert output_of(stack, "held") == LAMP
@@ -249,7 +259,7 @@ def test_csv_has_a_column_for_each_member_and_is_read_back(stack, tmp_path):
         'c2,=1+A1,7,1.50,"[""b""]",Kitchen,2.0\n'
     )
     (tmp_path / "rows.csv").write_text(rows)
-    stack.draftmill("submit", f"{tmp_path}/rows.csv", "--profile=record", "--batch=csv", "--yes")
+    stack.draftmill("submit", f"{tmp_path}/rows.csv", "--profile=record", "--batch=csv")
     submit(stack, "c3", '["x"]', profile="list", batch="csv")
     assert output_of(stack, "c1").startswith('{"title":"12","price":-1e-5,"bullets":["a"]')
     assert output_of(stack, "c2") and output_of(stack, "c3")
@@ -269,6 +279,15 @@ def test_csv_has_a_column_for_each_member_and_is_read_back(stack, tmp_path):
     assert "<dt>size.width</dt>" in (tmp_path / "pages/c2.html").read_text()
 
 
+def test_csv_has_the_members_of_templates_and_no_formula(stack):
+    draft = PLAIN | {"title": "@SUM(A1)", "price": -2, "specs": {"=A1": "=A2"}}
+    submit(stack, "teaser", json.dumps(draft), profile="template", batch="teaser")
+    text = wait_until(lambda: (found := export(stack, "teaser")).count("\n") == 2 and found)
+    [row] = csv.DictReader(io.StringIO(text))
+    assert (row["title"], row["price"], row["teaser"]) == ("'@SUM(A1)", "-2", "New: @SUM(A1)")
+    assert row["specs"] == '{"=A1":"=A2"}' and "text" not in row and "size" not in row
+
+
 def test_sql_has_the_flat_text_and_the_paths_of_c(stack):
     body = '{"a.b":["é\\n",""]," x":{"n":1.50},"t":null}'
     query = "SELECT path, start, part FROM draftmill.flat_values(%s) ORDER BY start"
@@ -283,20 +302,21 @@ def test_sql_has_the_flat_text_and_the_paths_of_c(stack):
     ]
 
 
-def test_the_trail_and_the_topics_agree_and_tampering_is_found(stack):
-    submit(stack, "tampered", json.dumps(PLAIN))
-    output_of(stack, "tampered")
+@pytest.mark.parametrize("table", ["draft", "decision", "output"])
+def test_verify_tells_lists_with_one_flat_text_apart(stack, table):
+    review = new_review(stack, f"changed-{table}", '["a","b"]', profile="list")
+    decide(stack, review, "edit", text='["a","b"]')
+    output_of(stack, f"changed-{table}")
     wait_settled(stack)
-    verify.everything(stack)
-    stack.draftmill("verify", "--results")
     change = (
-        "SET session_replication_role = replica; UPDATE draftmill.output"
-        " SET body = replace(body, %s, %s) WHERE job_no = (SELECT job_no FROM draftmill.job"
-        " WHERE id = 'tampered'); RESET session_replication_role"
+        f"SET session_replication_role = replica; UPDATE draftmill.{table} SET body = %s"
+        " WHERE job_no = %s; RESET session_replication_role"
     )
-    stack.sql(change, ['"price":2', '"price":"2"'])
-    assert stack.draftmill("verify", check=False).returncode == 1
-    stack.sql(change, ['"price":"2"', '"price":2'])
+    stack.sql(change, ['["a\\n\\nb"]', review.job_no])
+    found = stack.draftmill("verify", check=False)
+    stack.sql(change, ['["a","b"]', review.job_no])
+    assert found.returncode == 1 and str(review.job_no) in found.stdout
+    stack.draftmill("verify", "--results")
 
 
 def test_a_job_survives_a_crash_and_erasure_reaches_its_keys(stack):
@@ -310,9 +330,8 @@ def test_a_job_survives_a_crash_and_erasure_reaches_its_keys(stack):
     wait_until(lambda: not victim.alive, what="the critique of the repaired draft")
     stack.bury(victim)
     stack.start_worker()
-    wait_ended(stack, "erased")
-    review = review_of(stack, "erased")
-    assert review.fields == PLAIN | {"category": "Lighting", "specs": {KEY: "Très warm"}}
+    review = wait_until(lambda: review_of(stack, "erased"), what="the review")
+    assert review.fields == WRITTEN | {"category": "Lighting", "specs": {KEY: "Très warm"}}
     trail = stack.sql("SELECT origin, issues FROM draftmill.v_trail WHERE id = 'erased'")
     assert [origin for origin, _ in trail] == ["generated", "repaired", "refined"]
     opened = json.loads(event_of(stack, "erased", "opened"))
@@ -335,5 +354,7 @@ def test_a_job_survives_a_crash_and_erasure_reaches_its_keys(stack):
     wait_settled(stack)
     dump = subprocess.check_output(["pg_dump", "--data-only", stack.conninfo], text=True)
     lines = "\n".join([dump, *(worker.log() for worker in stack.workers)]).split("\n")
-    assert [line[:200] for line in lines if KEY in line or KEY.encode().hex() in line] == []
+    for word in KEY, VALUE, "gloomy":
+        forms = word, word.lower(), word.encode().hex()
+        assert [line[:200] for line in lines if any(form in line for form in forms)] == []
     stack.draftmill("verify")

@@ -85,7 +85,8 @@ def critic(prompt, schema):
 @pytest.fixture
 def project(tmp_path):
     with Project(os.path.abspath(DRAFTMILL), tmp_path, writer(LAMP)) as project:
-        project.init("id,name\n1,Lamp\n", "--kind=documents", "--task=Write.", "--id=id")
+        answers = "--kind=documents", "--task=Write.", "--sources=none", "--columns=name"
+        project.init("id,name\n1,Lamp\n", "--id=id", *answers)
         models = yaml.safe_load(project.profile.read_text())["models"]
         project.profile.write_text(yaml.safe_dump(PROFILE | {"models": models}, sort_keys=False))
         lines = (json.dumps(product(f"p{n}") | {"profile": "reminder"}) for n in range(3))
@@ -145,7 +146,6 @@ def test_try_prints_values_and_their_changes(project):
     assert project.run("try", "rows.jsonl", "--out=out.csv").returncode == 0
     row = next(csv.DictReader((project.folder / "out.csv").open()))
     assert (row["category"], row["offer.price"]) == ("Lighting", "49.9")
-    assert "output_schema" in project.run("check", "config", "--offline").stdout
 
 
 def test_profile_test_seeds_any_value_and_saves_it(project):

@@ -30,9 +30,10 @@ struct job_row event_job_row(const struct history *, int64_t job_no, bool is_era
 /* Omits the member if @n is ROW_NULL or -1. */
 void event_put_optional_int(struct json_out *, const char *key, int64_t n);
 
-/* Omits the member for plain text, as 0.1.0 did. */
 /* If the draft is typed, writes the path of the value at @span, and returns the span within it. */
 struct span event_put_field(struct json_out *, const struct draft *, struct span span);
+
+/* Omits the member for plain text, as 0.1.0 did. */
 void event_put_format(struct json_out *, enum output_format);
 
 void event_put_uuid(struct json_out *, const char *key, const uint8_t uuid[UUID_BYTES]);
