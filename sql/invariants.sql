@@ -472,10 +472,11 @@ cross join lateral (select (theirs.first_key = own.first_key and theirs.revision
 where source_no is not null and (not is_earlier or s.salt is not null and (
 	what <> 'edit' and d.origin = 'kept' and d.body <> source_text
 		and not (what = 'text' and k.cause in ('edit', 'replace'))
-		-- A newer schema may order the members differently, or drop a null.
-		and case when is_typed(d.fields) and is_typed(t.fields) then
-			jsonb_strip_nulls(d.body::jsonb) <> jsonb_strip_nulls(t.body::jsonb)
-			else true end
+		-- A newer schema may reorder the members, drop a null, or replace a list of fields.
+		and case when is_typed(d.fields) or is_typed(t.fields) then
+			jsonb_strip_nulls(split_fields(d.body, d.fields)::jsonb)
+				<> jsonb_strip_nulls(split_fields(t.body, t.fields)::jsonb)
+			end is not false
 		-- Ignore a field for which a revision in between had a fixed text.
 		and (select bool_and(strpos(source_text, value) > 0 or is_fixed) from (
 			select value, bool_or(

@@ -626,7 +626,7 @@ class Stack:
         )
         assert (
             not check or done.returncode == 0
-        ), f"draftmill {' '.join(words)}: {done.returncode}\n{done.stderr[-3000:]}"
+        ), f"draftmill {' '.join(words)}: {done.returncode}\n{(done.stderr or done.stdout)[-3000:]}"
         return done
 
     def migrate(self):

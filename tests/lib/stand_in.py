@@ -48,6 +48,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def respond(self, request, prompt, schema):
         project = self.server.project
+        schema = schema or {"properties": {}}  # one that the API cannot express is in the prompt
         role = "critic" if "score" in schema["properties"] else "writer"
         role = "seeder" if "replace" in schema["properties"] else role
         members = getattr(project, role)(prompt, schema)

@@ -61,15 +61,11 @@ WRITTEN = PLAIN | {"id": 12345678901234567890, "bullets": [VALUE]}
 FIXES = {"Lamps": "Lighting", "gloomy": "warm", "Wide": "Deep"}
 
 
-class Handler(stand_in.Handler):
-    def respond(self, request, prompt, schema):
-        return super().respond(request, prompt, schema or {"properties": {}})
-
-
 def writer(prompt, schema):
-    """Writes a draft with two faults. An edit is one of FIXES, or else changes nothing."""
+    """The draft for a quince has two faults. An edit is one of FIXES, or changes nothing."""
     if "edits" not in schema["properties"]:
-        return {"output": WRITTEN | {"category": "Lamps", "specs": {KEY: "Très gloomy"}}}
+        faulty = WRITTEN | {"category": "Lamps", "specs": {KEY: "Très gloomy"}}
+        return {"output": faulty if "quince" in prompt else PLAIN}
     spans = re.findall(r'^span (\d+).* wrong: "(.*)"$', prompt, re.M)
     return {"edits": [{"span": int(no), "text": FIXES.get(old, old)} for no, old in spans]}
 
@@ -95,7 +91,7 @@ def stack(tmp_path_factory):
     for name, profile in PROFILES.items():
         (pathlib.Path(config).parent / f"profiles/{name}.yaml").write_text(json.dumps(profile))
     with stand_in.Project(None, folder, writer) as model, Stack(config) as stack:
-        model.critic, model.server.RequestHandlerClass = critic, Handler
+        model.critic = critic
         url = f"http://127.0.0.1:{model.server.server_port}/v1"
         stack.settings.update(QUICK_GROUP, DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=url)
         stack.stand_in = model
@@ -247,7 +243,7 @@ def test_a_held_edit_is_released_and_a_later_round_starts_from_the_same_json(sta
     assert stack.sql(drafts) == [(LAMP,), (LAMP,)]
     answer = decide(stack, review, "edit", text=SHUFFLED, override=CONFIRMED)
     wait_until(lambda: state_of(stack, answer.decision_id)[0] == "final")
-    stack.draftmill("batch", "release", "held", "--yes")
+    stack.draftmill("batch", "release", "held")
     assert output_of(stack, "held") == LAMP
     assert f'"fields":{LAMP}' in event_of(stack, "held", "released")
 
@@ -271,8 +267,8 @@ def test_csv_has_a_column_for_each_member_and_is_read_back(stack, tmp_path):
         ["c2", "", "'=1+A1", "7", "1.50", '["b"]', "Kitchen", "2.0", "", ""],
         ["c3", '["x"]', *[""] * 8],
     ]
-    with WebUI(stack, role="draftmill_operator", operators=["Ana"]) as ui:
-        assert ui.person("Ana").get("/jobs.csv?batch=csv").text.splitlines() == text.splitlines()
+    with WebUI(stack, operators=["Ana"]) as ui:
+        assert ui.person("Ana").get("/jobs.csv?batch=csv").html.splitlines() == text.splitlines()
     export(stack, "csv", f"--dir={tmp_path}/files")
     assert (tmp_path / "files/c3.json").read_text() == '["x"]\n'
     export(stack, "csv", f"--dir={tmp_path}/pages", "--format=html")
@@ -326,7 +322,8 @@ def test_a_job_survives_a_crash_and_erasure_reaches_its_keys(stack):
         return critic(prompt, schema)
 
     victim, stack.stand_in.critic = stack.workers[-1], kill_the_worker
-    send(stack, {"id": "erased", "profile": "record", "stakes": "high", "data_subject": "c-7"})
+    job = {"id": "erased", "profile": "record", "stakes": "high", "data_subject": "c-7"}
+    send(stack, job | {"variables": {"fruit": "quince"}})
     wait_until(lambda: not victim.alive, what="the critique of the repaired draft")
     stack.bury(victim)
     stack.start_worker()

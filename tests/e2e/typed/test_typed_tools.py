@@ -1,5 +1,4 @@
 """`try`, `show`, `eval`, `judge`, `rerun` and `profile test` on a typed profile."""
-import copy
 import csv
 import json
 import os
@@ -8,9 +7,9 @@ import pathlib
 import pytest
 import yaml
 from fixes import Month
-from invoices import OPERATOR, decide, working
-from jobs import drain, started_stack
-from stack import DRAFTMILL, own_config, replace_in
+from invoices import OPERATOR, UNFINISHED, decide, working
+from jobs import n_left, started_stack
+from stack import DRAFTMILL, own_config, replace_in, wait_until
 from stand_in import Project, critique
 from verify import with_command
 
@@ -51,6 +50,11 @@ PROFILE = {
 }
 
 
+def unshared(value):
+    """A copy that YAML writes without anchors."""
+    return json.loads(json.dumps(value))
+
+
 def product(id, **more):
     variables = dict(name="Luna desk lamp", price="49.90", old_price="64.50", tier="basic")
     return {"id": id, "variables": variables | more}
@@ -62,10 +66,9 @@ def writer(draft, edit="Lighting"):
             return {"edits": [{"span": 1, "text": edit}]}
         if "better" in schema["properties"]:
             return {"reasons": "They are alike.", "better": "tie"}
-        if "output" not in schema["properties"]:
+        if "blurb" in schema["properties"]:
             return {"title": "A desk lamp", "blurb": "Warm light for long evenings."}
-        members = {key: [] for key in schema["properties"] if key == "calculations"}
-        return members | {"output": draft, "confidence": 0.1}
+        return {"output": draft, "confidence": 0.1}
 
     return write
 
@@ -78,7 +81,7 @@ def critic(prompt, schema):
             issue = dict(field=field, snippet=wrong, suggestion="Use the right one.", severity=5)
             issue["category"] = next(iter(answer["ratings"]))
             answer |= dict(issues=[issue], score=30, verdict="fail")
-            answer["ratings"][issue["category"]] = "problem"
+            answer["ratings"][issue["category"]] = "issue"
     return answer
 
 
@@ -88,7 +91,8 @@ def project(tmp_path):
         answers = "--kind=documents", "--task=Write.", "--sources=none", "--columns=name"
         project.init("id,name\n1,Lamp\n", "--id=id", *answers)
         models = yaml.safe_load(project.profile.read_text())["models"]
-        project.profile.write_text(yaml.safe_dump(PROFILE | {"models": models}, sort_keys=False))
+        own = {"models": models, "checks": [{"type": "grounding"}]}
+        project.profile.write_text(json.dumps(PROFILE | own))
         lines = (json.dumps(product(f"p{n}") | {"profile": "reminder"}) for n in range(3))
         (tmp_path / "rows.jsonl").write_text("\n".join(lines))
         project.critic = critic
@@ -106,10 +110,11 @@ def shared():
 
 @pytest.fixture
 def stack(shared, project):
-    """Its models are those of the project."""
+    """It has a worker, whose models are those of the project."""
     url = f"http://127.0.0.1:{project.server.server_port}/v1"
     shared.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"] = url
-    return shared
+    with working(shared):
+        yield shared
 
 
 class Shop(Month):
@@ -118,8 +123,12 @@ class Shop(Month):
         self.profile = PROFILE
         self.change(**{"campaign": self.name, "hold": True} | keys)
 
+    def change(self, **keys):
+        self.profile = unshared(self.profile)
+        super().change(**unshared(keys))
+
     def change_members(self, **members):
-        schema = copy.deepcopy(self.profile["output_schema"])
+        schema = unshared(self.profile["output_schema"])
         schema["properties"] |= members
         self.change(output_schema=schema)
 
@@ -127,17 +136,19 @@ class Shop(Month):
         return {id: json.loads(text) for id, text in self.texts().items()}
 
 
-def roles(project, stack):
-    """Runs all jobs, and returns the roles of their calls."""
-    project.calls = []
-    drain(stack)
-    return sorted(call.role for call in project.calls)
+def finish(project, stack):
+    """Waits for all jobs and decisions, and returns the roles of the calls since the last time."""
+    pending = "SELECT FROM draftmill.v_decision WHERE state = 'pending'"
+    wait_until(lambda: not (stack.sql(pending) or stack.sql(UNFINISHED, ["%"]) or n_left(stack)))
+    calls, project.calls = project.calls, []
+    return sorted(call.role for call in calls)
 
 
 def test_try_prints_values_and_their_changes(project):
     project.writer = writer(LAMP | {"category": "Kitchen"})
-    screen = project.run("try", "rows.jsonl", "--out=out.jsonl").stdout
-    assert screen.count("passed after 1 edit") == 3, screen
+    done = project.run("try", "rows.jsonl", "--out=out.jsonl")
+    screen = done.stdout
+    assert screen.count("passed after 1 edit") == 3, screen + done.stderr
     assert 'Fixed    category: "Kitchen" (Use the right one.)' in screen
     assert 'Changed  category: "Kitchen" → "Lighting"' in screen
     assert "| bullets[1]: A steady base\n" in screen and "| offer.price: 49.9\n" in screen
@@ -181,10 +192,10 @@ def test_show_and_profile_test_follow_an_edit(stack, project):
     shop = Shop(stack, "edits")
     project.writer = writer(LAMP | {"category": "Kitchen"})
     shop.send(product("e1", tier="gold"))
-    drain(stack)
+    finish(project, stack)
     edit = LAMP | {"bullets": ["Easy to clean", *LAMP["bullets"]], "category": "Furniture"}
     decide(stack, "e1", "edit", fields=edit | {"title": 'The "Luna" table lamp'})
-    drain(stack)
+    finish(project, stack)
 
     screen = shop.run("show", "e1").stdout
     for line in (
@@ -204,7 +215,7 @@ def test_show_and_profile_test_follow_an_edit(stack, project):
 
     models = yaml.safe_load(project.profile.read_text())["models"]
     (project.folder / "profiles/edits.yaml").write_text(
-        yaml.safe_dump(shop.profile | {"models": models}, sort_keys=False)
+        json.dumps(shop.profile | {"models": models})
     )
     database = f"--database.conninfo={stack.conninfo_of(OPERATOR)}"
     done = project.run("profile", "test", "--batch=edits", database, "--save")
@@ -219,37 +230,37 @@ def test_show_and_profile_test_follow_an_edit(stack, project):
 def test_a_changed_schema_keeps_what_is_still_valid(stack, project):
     shop = Shop(stack, "schema")
     shop.send(product("plain"), product("approved", tier="gold"), product("edited", tier="gold"))
-    drain(stack)
+    finish(project, stack)
     shop.approve("approved")
     decide(stack, "edited", "edit", fields=LAMP | {"category": "Furniture"})
-    drain(stack)
+    finish(project, stack)
     values, held = shop.values(), shop.states()
     assert set(held.values()) == {"held"}
 
     shop.change_members(title=STRING | {"maxLength": 60})
     assert shop.rerun()["unchanged"] == 3
-    assert (roles(project, stack), shop.values(), shop.states()) == ([], values, held)
+    assert (finish(project, stack), shop.values(), shop.states()) == ([], values, held)
 
     shop.change_members(title=STRING | {"description": "Without the brand."})
     shop.rerun()
-    assert (roles(project, stack), shop.states()) == (["critic"] * 3, held)
+    assert (finish(project, stack), shop.states()) == (["critic"] * 3, held)
 
     shop.change_members(category={"enum": ["Lighting", "Kitchen"]})
     assert shop.rerun()["repaired"] == 1
-    drain(stack)
+    finish(project, stack)
     assert shop.values()["edited"] == LAMP
     assert shop.states() == held | {"edited": "needs_approval"}
 
     members = shop.profile["output_schema"]["properties"]
     shop.change(output_schema=SCHEMA | {"properties": dict(reversed(members.items()))})
     shop.rerun()
-    drain(stack)
+    finish(project, stack)
     assert list(shop.values()["approved"])[0] == "specs"
     assert shop.states()["approved"] != "held"
 
     project.writer = writer(LAMP | {"offer": {"price": 59.9}})
     shop.send(product("plain", price="59.90"))
-    drain(stack)
+    finish(project, stack)
     assert shop.values()["plain"]["offer"] == {"price": 59.9}
 
 
@@ -257,38 +268,38 @@ def test_a_profile_can_switch_between_fields_and_a_schema(stack, project):
     names = ["title", "blurb"]
     shop = Shop(stack, "switch", output_schema=None, fields=names)
     shop.send(product("s1", tier="gold"))
-    drain(stack)
+    finish(project, stack)
     edit = {"title": "My lamp", "blurb": "My own words."}
     decide(stack, "s1", "edit", fields=edit)
-    drain(stack)
+    finish(project, stack)
 
     strings = {"type": "object", "properties": dict.fromkeys(names, STRING)}
     shop.change(fields=None, output_schema=strings)
     shop.rerun()
-    assert (roles(project, stack), shop.values()) == ([], {"s1": edit})
+    assert (finish(project, stack), shop.values()) == ([], {"s1": edit})
     assert shop.states() != {"s1": "held"}
 
     shop.change(fields=names, output_schema=None)
     shop.rerun()
-    assert (roles(project, stack), shop.texts()) == ([], {"s1": "My lamp\n\nMy own words."})
+    assert (finish(project, stack), shop.texts()) == ([], {"s1": "My lamp\n\nMy own words."})
 
     shop.change(fields=None, output_schema=SCHEMA)
     assert shop.rerun()["rewritten"] == 1
-    drain(stack)
+    finish(project, stack)
     assert shop.values() == {"s1": LAMP}
     shop.change(fields=names, output_schema=None)
     assert shop.rerun()["rewritten"] == 1
-    drain(stack)
+    finish(project, stack)
     assert shop.texts()["s1"].startswith("A desk lamp\n\n")
 
 
 def test_a_bare_number_states_a_value(stack, project):
     shop = Shop(stack, "prices", hold=None, once_per="change")
     shop.send(product("stated"), product("unstated"))
-    drain(stack)
+    finish(project, stack)
     shop.change(stakes="high")  # The new revisions wait, so the old outputs stay in use.
     shop.send(product("stated", price="69.90"), product("unstated", old_price="80.00"))
-    drain(stack)
+    finish(project, stack)
     query = "SELECT id, states_old_value FROM draftmill.v_current_output WHERE profile = 'prices'"
     assert dict(stack.sql(query)) == {"stated": True, "unstated": False}
 
@@ -297,13 +308,12 @@ def test_the_judge_compares_whole_records_without_private_values(stack, project)
     baseline = Shop(stack, "before")
     project.writer = writer(LAMP | {"specs": {"Luna desk lamp": "matte"}})
     baseline.send(product("j1"))
-    drain(stack)
+    finish(project, stack)
     Shop(stack, "after", variables=PROFILE["variables"] | {"name": STRING | {"private": True}})
     project.writer = writer(LAMP | {"category": "Furniture"})
-    with working(stack):
-        baseline.run("eval", "--baseline=before", "--profile=after")
+    baseline.run("eval", "--baseline=before", "--profile=after")
+    finish(project, stack)
     [(batch,)] = stack.sql("SELECT batch FROM draftmill.evaluation")
-    project.calls = []
     stack.draftmill("judge", f"--batch={batch}", env={"DRAFTMILL_JUDGE_MODEL": "critiquing"})
     assert len(project.calls) == 2
     for call in project.calls:
