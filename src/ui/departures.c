@@ -5,6 +5,7 @@
  */
 #include "departures.h"
 
+#include "base/json/readable.h"
 #include "base/core/array.h"
 
 #include <sys/param.h>
@@ -136,7 +137,7 @@ static struct placed_changes omitted_children(struct arena *a, const struct json
 	JSON_FOR_CHILDREN(child, old)
 		if (!values_counterpart(child, root))
 			all.change[all.n++] = (struct placed_change){{node->span.at, 0},
-								     values_list(a, child).text};
+								     json_readable(a, child)};
 	return all;
 }
 

@@ -10,8 +10,7 @@ struct reader {
 	struct value_tree tree;
 	struct json_out out;
 	const char **error;
-	const struct json_node *changed; /* by a button, or NULL */
-	struct str verb;
+	struct str verb, path; /* of the button that was pressed, if any */
 	int64_t argument;
 };
 
@@ -85,11 +84,11 @@ static const char *read_key(struct reader *r, const struct json_node *node, stru
 }
 
 /* The argument is the index of a declared member. Any other adds an item or a key. */
-static void add_child(struct reader *r, const struct schema *schema, struct str *used, int n)
+static void add_child(struct reader *r, const struct json_node *node, const struct schema *schema, struct str *used, int n)
 {
 	struct arena *a = r->tree.req->a;
 
-	if (r->changed->kind == JSON_ARRAY) {
+	if (node->kind == JSON_ARRAY) {
 		controls_put_blank(a, &r->out, NULL, controls_item(schema, n), NULL);
 	} else if (r->argument >= schema->n_member) {
 		controls_put_blank(a, &r->out, unique_key(r, STR_OF(""), used, n),
@@ -102,7 +101,7 @@ static void add_child(struct reader *r, const struct schema *schema, struct str 
 
 static bool is_asked(const struct reader *r, const struct json_node *node, const char *verb)
 {
-	return node == r->changed && str_is(r->verb, verb);
+	return r->path.p && str_eq(node->path, r->path) && str_is(r->verb, verb);
 }
 
 static void read_value(struct reader *r, const char *key, const struct json_node *node);
@@ -146,7 +145,7 @@ static void read_value(struct reader *r, const char *key, const struct json_node
 		n++;
 	}
 	if (is_asked(r, node, "add"))
-		add_child(r, place.shape->schema, used, n);
+		add_child(r, node, place.shape->schema, used, n);
 	json_close(&r->out, node->json.p[node->json.n - 1]);
 }
 
@@ -157,7 +156,7 @@ static void read_change(struct reader *r)
 
 	if (str_part(&rest, " ", &r->verb) && str_part(&rest, " ", &argument) &&
 	    str_to_int(argument, 0, INT32_MAX, &r->argument))
-		r->changed = values_find(r->tree.req->a, r->tree.root, rest);
+		r->path = rest;
 }
 
 struct str form_read(struct ui_request *req, const struct profile *profile, const char **error)

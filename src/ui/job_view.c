@@ -6,6 +6,7 @@
 #include "base/os/log.h"
 #include "base/text/text.h"
 #include "core/job/kept.h"
+#include "core/job/excerpt.h"
 #include "core/job/output.h"
 #include "core/job/variables.h"
 #include "core/record/decision.h"
@@ -97,10 +98,12 @@ const char *job_view_label(struct ui_request *req, const struct job_view *view, 
 const struct json_node *job_view_failed_value(struct arena *a, const struct json_node *root,
 					      const struct failed_check *failed)
 {
-	const struct json_node *node = failed->n_span ? json_node_at(root, failed->span->at)
-						      : values_find(a, root, failed->check->field);
+	if (failed->n_span)
+		return json_node_at(root, failed->span->at);
 
-	return node ? node : root;
+	const struct path_matches matches = path_matches_of(a, root, failed->check->field);
+
+	return matches.n ? matches.item->node : root;
 }
 
 static const char *label_of_failure(struct ui_request *req, const struct job_view *view,

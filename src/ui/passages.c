@@ -4,6 +4,7 @@
  */
 #include "passages.h"
 
+#include "base/json/readable.h"
 #include "core/check/text/excerpt.h"
 #include "rendering.h"
 #include "values.h"
@@ -237,11 +238,33 @@ enum text_form passages_form_of(const struct profile *profile)
 	return profile->format == OUTPUT_MARKDOWN ? TEXT_MARKDOWN : TEXT_PLAIN;
 }
 
-static struct listing listing_of(struct arena *a, struct str json)
+static const struct json_node *tree_of(struct arena *a, struct str json)
 {
 	const struct answer text = answer_of_json(a, NULL, json);
 
-	return values_list(a, values_root(&text));
+	return values_root(&text);
+}
+
+/* Replaces the JSON of two typed texts with the values in which they differ. */
+static void keep_changed_values(struct arena *a, struct str *before, struct str *after)
+{
+	struct buf old = BUF(PAGE_BYTES_MAX), new = BUF(PAGE_BYTES_MAX);
+	int n;
+	const struct json_change *all = json_changes(a, tree_of(a, *before), tree_of(a, *after), &n);
+
+	for (const struct json_change *one = all; one < all + n; one++) {
+		struct str was = one->before ? json_readable(a, one->before) : STR_OF("");
+		struct str is = one->after ? json_readable(a, one->after) : STR_OF("");
+
+		if (str_eq(was, is)) { /* only the type has changed */
+			was = arena_printf(a, "%s: %.*s", one->before->path.p, STR_ARG(one->before->json));
+			is = arena_printf(a, "%s: %.*s", one->after->path.p, STR_ARG(one->after->json));
+		}
+		buf_printf(&old, "%s%.*s", old.n && was.n ? "\n" : "", STR_ARG(was));
+		buf_printf(&new, "%s%.*s", new.n && is.n ? "\n" : "", STR_ARG(is));
+	}
+	*before = arena_take(a, &old);
+	*after = arena_take(a, &new);
 }
 
 void passages_put_changes(struct ui_request *req, const char *key, enum text_form format,
@@ -253,10 +276,9 @@ void passages_put_changes(struct ui_request *req, const char *key, enum text_for
 		json_put_null(&req->data, key);
 		return;
 	}
-	if (format == TEXT_TYPED) {
-		passages_put_brief_changes(req, key, format, before, after);
-		return;
-	}
+	if (format == TEXT_TYPED)
+		keep_changed_values(req->a, &before, &after);
+
 	const struct diff *run = diff_phrases(req->a, before, after, &n);
 
 	if (format == TEXT_MARKDOWN) {
@@ -279,8 +301,6 @@ void passages_put_changes(struct ui_request *req, const char *key, enum text_for
 
 static struct str without_markup(struct arena *a, enum text_form format, struct str text)
 {
-	if (format == TEXT_TYPED && text.p)
-		return listing_of(a, text).text;
 	if (format != TEXT_MARKDOWN || !text.p)
 		return text;
 	struct markdown_pieces pieces = markdown_walk(a, text);
@@ -294,7 +314,9 @@ void passages_put_brief_changes(struct ui_request *req, const char *key, enum te
 	const struct str old = without_markup(req->a, format, before);
 	const struct str new = without_markup(req->a, format, after);
 
-	if (str_eq(old, new)) /* only the markup or a type has changed */
+	if (format == TEXT_TYPED)
+		passages_put_changes(req, key, format, before, after);
+	else if (str_eq(old, new)) /* only the markup has changed */
 		passages_put_changes(req, key, TEXT_PLAIN, before, after);
 	else
 		passages_put_changes(req, key, TEXT_PLAIN, old, new);
@@ -319,16 +341,20 @@ void passages_put_marks(struct ui_request *req, const char *key, enum text_form 
 		if (put_rendered(&flagged, key, may_abridge))
 			return;
 	}
-	const struct listing listing =
-		format == TEXT_TYPED ? listing_of(req->a, text) : (struct listing){.text = text};
-	struct quote q = open_quote(req, key);
-	struct str rest = text = listing.text;
+	const int n = (int)json_size(marks);
+	struct span *span = arena_array(req->a, struct span, n);
 
-	for (size_t i = 0; i < json_size(marks); i++) {
+	for (int i = 0; i < n; i++)
+		span[i] = (struct span){member_int(json_item(marks, i), "at"), member_int(json_item(marks, i), "length")};
+	if (format == TEXT_TYPED)
+		text = json_readable_marked(req->a, tree_of(req->a, text), span, n);
+
+	struct quote q = open_quote(req, key);
+	struct str rest = text;
+
+	for (int i = 0; i < n; i++) {
 		const struct json *mark = json_item(marks, i);
-		const struct span given = {member_int(mark, "at"), member_int(mark, "length")};
-		const struct span span = listing.root ? values_span_in(&listing, given) : given;
-		const int64_t at = span.at, end = span_end(span);
+		const int64_t at = span[i].at, end = span_end(span[i]);
 		const struct str between = take(&rest, at - (int64_t)(text.n - rest.n));
 
 		if (may_abridge)

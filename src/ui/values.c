@@ -1,11 +1,9 @@
 /*
- * ui/values.c - labels, finds and lists the values of a typed text.
+ * ui/values.c - labels the values of a typed text, and follows them into other versions.
  */
 #include "values.h"
 
 #include "format.h"
-
-#include <sys/param.h>
 
 /* ---- labels ---- */
 
@@ -73,19 +71,7 @@ struct str values_place(const struct value_tree *tree, const struct json_node *n
 			    STR_ARG(own));
 }
 
-/* ---- finding and replacing ---- */
-
-const struct json_node *values_find(struct arena *a, const struct json_node *root, struct str path)
-{
-	struct json_path steps;
-
-	if (!path.p || !json_path_read(a, path, &steps))
-		return NULL;
-	for (const struct json_node *node = root; node < root + root->size; node++)
-		if (json_path_selects(steps, node))
-			return node;
-	return NULL;
-}
+/* ---- other versions ---- */
 
 static const struct json_node *equal_item(const struct json_node *list,
 					  const struct json_node *wanted)
@@ -121,28 +107,6 @@ const struct json_node *values_counterpart(const struct json_node *node,
 	return item && !equal_item(node->parent, item) ? item : NULL;
 }
 
-static void put_replaced(struct json_out *out, const struct json_node *node, const struct str *text)
-{
-	if (text->p) {
-		json_put_str(out, node->key.p, *text);
-	} else if (!node->n_child) {
-		json_put_raw(out, node->key.p, node->json);
-	} else {
-		json_open(out, node->key.p, node->json.p[0]);
-		JSON_FOR_CHILDREN(child, node)
-			put_replaced(out, child, text + (child - node));
-		json_close(out, node->json.p[node->json.n - 1]);
-	}
-}
-
-struct str values_replace(struct arena *a, const struct json_node *root, const struct str *text)
-{
-	struct buf json = BUF(PAGE_BYTES_MAX);
-
-	put_replaced(&(struct json_out){.buf = &json}, root, text);
-	return arena_take(a, &json);
-}
-
 /* ---- notes ---- */
 
 void values_put_notes(struct ui_request *req, struct notes notes, const struct json_node *first,
@@ -160,53 +124,4 @@ void values_put_notes(struct ui_request *req, struct notes notes, const struct j
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
-}
-
-/* ---- listings ---- */
-
-static void list_value(struct listing *listing, struct buf *out, const struct json_node *node,
-		       int depth)
-{
-	struct span *span = &listing->span[node - listing->root];
-	const bool continues_line = depth == 0 ? out->n == 0 : !node->index && !node->parent->key.p;
-
-	if (!continues_line)
-		buf_printf(out, "\n%*s", 2 * depth, "");
-	span->at = (int64_t)out->n;
-	if (node->key.p)
-		buf_printf(out, "%s:%s", node->key.p, node->n_child ? "" : " ");
-	else if (node->parent)
-		buf_puts(out, "• ");
-	if (!node->n_child) {
-		span->at = (int64_t)out->n;
-		buf_str(out,
-			node->text.n ? node->text : str_c(node->kind == JSON_STRING ? "“”" : "—"));
-	}
-	span->n = (int64_t)out->n - span->at;
-	JSON_FOR_CHILDREN(child, node)
-		list_value(listing, out, child, depth + (node->parent != NULL));
-}
-
-struct listing values_list(struct arena *a, const struct json_node *root)
-{
-	struct listing listing = {.root = root, .span = arena_array(a, struct span, root->size)};
-	struct buf text = BUF(PAGE_BYTES_MAX);
-
-	list_value(&listing, &text, root, 0);
-	listing.text = arena_take(a, &text);
-	return listing;
-}
-
-/* A value without a text is marked only as a whole. */
-struct span values_span_in(const struct listing *listing, struct span span)
-{
-	const struct json_node *first = json_node_at(listing->root, span.at);
-	const struct json_node *last = json_node_at(listing->root, span_end(span) - 1);
-	const struct span from = listing->span[first - listing->root];
-	const struct span to = listing->span[last - listing->root];
-	const int64_t at = from.at + (first->text.n ? MIN(span.at - first->span.at, from.n) : 0);
-	const int64_t end =
-		to.at + (last->text.n ? MIN(span_end(span) - last->span.at, to.n) : to.n);
-
-	return span_between(at, MAX(at, end));
 }

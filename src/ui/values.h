@@ -31,13 +31,9 @@ struct str values_member_label(const struct value_tree *, const struct json_node
 struct str values_label(const struct value_tree *, const struct json_node *);
 struct str values_place(const struct value_tree *, const struct json_node *);
 
-/* Returns the first value that @path selects, or NULL. */
-const struct json_node *values_find(struct arena *, const struct json_node *root, struct str path);
 /* Returns the value under @root that stands for @node of another version, or NULL if none does. */
 const struct json_node *values_counterpart(const struct json_node *node,
 					   const struct json_node *root);
-/* Returns the JSON of @root, in which each node has the string @text[i] unless that is absent. */
-struct str values_replace(struct arena *, const struct json_node *root, const struct str *text);
 
 /* What a page says beside a value. */
 struct note {
@@ -55,16 +51,5 @@ struct notes {
 
 /* Adds `notes`, the data of notes.html, for @n_node nodes from @first on. */
 void values_put_notes(struct ui_request *, struct notes, const struct json_node *first, int n_node);
-
-/* A value as lines of text with its keys, for quoting and comparing it. */
-struct listing {
-	struct str text;
-	const struct json_node *root;
-	struct span *span; /* of each node: its text, or the key of a container */
-};
-
-struct listing values_list(struct arena *, const struct json_node *root);
-/* Converts a span of the flat text. */
-struct span values_span_in(const struct listing *, struct span);
 
 #endif

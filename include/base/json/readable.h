@@ -16,6 +16,10 @@
 
 /* Returns @node and its descendants as above, without a final line break. */
 struct str json_readable(struct arena *a, const struct json_node *node);
+/* The same for a whole tree. Turns each @mark in the flat text into a span of the result, which is
+ * empty for a value without a text. */
+struct str json_readable_marked(struct arena *a, const struct json_node *root, struct span *mark,
+				int n_mark);
 
 /* Returns @words in quotes, after the path of the value at byte @at of the flat text. A container's
  * part is no text, so it gives only the path. There is no path if @root is NULL or @at negative. */

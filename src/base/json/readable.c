@@ -3,7 +3,8 @@
  */
 #include "base/json/readable.h"
 
-struct str json_readable(struct arena *a, const struct json_node *top)
+/* Sets @start[i], unless that is NULL, to where the text of each node begins. */
+static struct str list(struct arena *a, const struct json_node *top, int64_t *start)
 {
 	struct buf out = BUF(SIZE_MAX / 2);
 
@@ -11,14 +12,41 @@ struct str json_readable(struct arena *a, const struct json_node *top)
 		const char *empty = json_node_is_container(node) ? "(none)" : "(empty)";
 		struct str rest = node->text.n ? node->text : str_c(empty), line;
 
-		if (node->n_child)
-			continue;
-		buf_printf(&out, "%s%s%s", out.n ? "\n" : "", node->path.p,
-			   node->parent ? ": " : "");
-		while (str_part(&rest, "\n", &line))
+		if (node > top && !node[-1].n_child)
+			buf_puts(&out, "\n");
+		if (node->parent && !node->n_child)
+			buf_printf(&out, "%s: ", node->path.p);
+		if (start)
+			start[node - top] = (int64_t)out.n;
+		while (!node->n_child && str_part(&rest, "\n", &line))
 			buf_printf(&out, "%.*s%s", STR_ARG(line), rest.p ? "\n  " : "");
 	}
 	return arena_take(a, &out);
+}
+
+struct str json_readable(struct arena *a, const struct json_node *top)
+{
+	return list(a, top, NULL);
+}
+
+static int64_t offset_in_list(const struct json_node *root, const int64_t *start, int64_t at)
+{
+	const struct json_node *node = json_node_at(root, at);
+	const struct str before = str_cut(node->text, (size_t)(at - node->span.at));
+
+	return start[node - root] + (int64_t)(before.n + 2 * str_count(before, '\n'));
+}
+
+struct str json_readable_marked(struct arena *a, const struct json_node *root, struct span *mark,
+				int n_mark)
+{
+	int64_t *start = arena_array(a, int64_t, root->size);
+	const struct str text = list(a, root, start);
+
+	for (int i = 0; i < n_mark; i++)
+		mark[i] = span_between(offset_in_list(root, start, mark[i].at),
+				       offset_in_list(root, start, span_end(mark[i])));
+	return text;
 }
 
 static const char *name_of(const struct json_node *node)

@@ -9,6 +9,7 @@
  * Any request can be repeated. A change makes a new job, which is not on the list, and the listed
  * job is then no longer pending. A decision keeps the job, so the list also says if it was held.
  */
+#include "core/job/values.h"
 #include "ui/job_view.h"
 #include "ui/pages.h"
 
@@ -97,14 +98,14 @@ static struct span with_space(struct str text, struct span span, int64_t done)
 }
 
 /* @spans are positions in @whole, of which @part is one field. */
-static struct str replaced_part(struct arena *a, struct str whole, struct str part,
+static struct str replaced_part(struct arena *a, struct str part, int64_t part_at,
 				const struct json *spans, struct str replacement)
 {
 	struct buf out = BUF(PAGE_BYTES_MAX);
 	int64_t done = 0;
 
 	for (size_t i = 0; i < json_size(spans); i++) {
-		struct span span = {member_int(json_item(spans, i), "at") - span_of(whole, part).at,
+		struct span span = {member_int(json_item(spans, i), "at") - part_at,
 				    member_int(json_item(spans, i), "length")};
 
 		if (span.at < done || span_end(span) > (int64_t)part.n ||
@@ -120,53 +121,52 @@ static struct str replaced_part(struct arena *a, struct str whole, struct str pa
 	return arena_take(a, &out);
 }
 
-/* Like replace_words(). Only the schema decides what may be empty. */
-static enum result replace_in_prose(const struct pass *p, struct arena *a,
-				    const struct current_text *before, const struct json *spans,
-				    struct answer *after)
+struct replacing {
+	const struct answer *text;
+	const struct value_schema *described; /* NULL unless the text is typed */
+	const struct json *spans;
+	struct str replacement;
+};
+
+static bool is_prose(const struct replacing *r, int64_t no)
 {
-	const struct json_node *root = values_root(&before->text);
-	const struct value_schema *described = schema_describe(a, before->profile->schema, root);
-	struct str *text = arena_array(a, struct str, root->size);
-	enum result if_same = NOT_IN_PROSE;
+	return no >= 0 && (!r->described || r->described[no].role == VALUE_PROSE);
+}
 
-	for (size_t i = 0; i < json_size(spans); i++) {
-		const int64_t no = json_node_at(root, member_int(json_item(spans, i), "at")) - root;
+static struct str replace_in_part(struct arena *a, const void *replacing, struct str part, int no)
+{
+	const struct replacing *r = replacing;
 
-		if (described[no].role != VALUE_PROSE || text[no].p)
-			continue;
-		text[no] = replaced_part(a, before->text.text,
-					 field_text(&before->text.field[no], before->text.text),
-					 spans, p->replacement);
-		if_same = ALREADY_REPLACED;
-	}
-	*after = answer_of_json(a, before->profile->schema, values_replace(a, root, text));
-	return str_eq(answer_body(after), root->json) ? if_same : STAYS_HELD;
+	if (!is_prose(r, no))
+		return part;
+	return replaced_part(a, part, job_view_part(r->text, no).at, r->spans, r->replacement);
 }
 
 /* Sets *after to the text with the replacement. Returns STAYS_HELD, or why it is left alone. */
 static enum result replace_words(const struct pass *p, struct arena *a,
 				 const struct current_text *before, struct answer *after)
 {
-	const struct str whole = before->text.text;
-	const struct json *spans =
-		request_query(p->req, SQL(ui_matches_spans), arena_str(a, whole).p, p->pattern);
-	int n;
-	const struct str *name = profile_parts(before->profile, &n);
-	struct str *part = arena_array(a, struct str, n);
+	const struct json_node *root = values_root(&before->text);
+	const struct replacing r = {
+		&before->text, root ? schema_describe(a, before->profile->schema, root) : NULL,
+		request_query(p->req, SQL(ui_matches_spans), arena_str(a, before->text.text).p, p->pattern),
+		p->replacement};
+	bool has_prose = !root;
 
-	if (!json_size(spans))
+	if (!json_size(r.spans))
 		return ONLY_IN_TEMPLATE;
-	if (values_root(&before->text))
-		return replace_in_prose(p, a, before, spans, after);
-	for (int i = 0; i < n; i++) {
-		part[i] = replaced_part(a, whole, answer_part(&before->text, name[i]), spans,
-					p->replacement);
-		if (!text_fold_compact(a, part[i]).n)
+	for (size_t i = 0; !has_prose && i < json_size(r.spans); i++)
+		has_prose = is_prose(&r, json_node_at(root, member_int(json_item(r.spans, i), "at")) - root);
+	if (!has_prose)
+		return NOT_IN_PROSE;
+	*after = answer_edit_parts(a, &before->text, replace_in_part, &r);
+
+	const struct texts parts = answer_split(a, before->profile, after);
+
+	for (int i = 0; i < parts.n; i++)
+		if (!text_fold_compact(a, parts.text[i]).n)
 			return BLANK;
-	}
-	answer_join(a, before->profile, part, after);
-	return str_eq(after->text, whole) ? ALREADY_REPLACED : STAYS_HELD;
+	return str_eq(answer_body(after), answer_body(&before->text)) ? ALREADY_REPLACED : STAYS_HELD;
 }
 
 struct plan {

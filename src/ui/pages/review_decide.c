@@ -8,6 +8,7 @@
 #include "review.h"
 
 #include "core/job/anchor.h"
+#include "core/job/values.h"
 #include "ui/pages.h"
 #include "ui/proposal.h"
 #include "ui/queue.h"
@@ -57,38 +58,34 @@ void review_open(struct ui_request *req, const struct job_view *view)
 	review_show(req, HTTP_OK, view, &edit.text, why);
 }
 
-/* Returns the JSON of a typed text without the part of @sentence that is in the value at @at. */
-static struct str json_without(struct arena *a, const struct json_node *root, int64_t at,
-			       struct span sentence)
-{
-	const struct json_node *node = json_node_at(root, at);
-	const struct span cut = span_overlap(sentence, node->span);
-	struct str *text = arena_array(a, struct str, root->size);
+struct deletion {
+	const struct answer *text;
+	struct span sentence;
+};
 
-	if (node->kind == JSON_STRING && node->text.n && cut.n > 0)
-		text[node - root] = str_trim(
-			without(a, node->text, (struct span){cut.at - node->span.at, cut.n}));
-	return values_replace(a, root, text);
+static struct str delete_in_part(struct arena *a, const void *deletion, struct str text, int no)
+{
+	const struct deletion *d = deletion;
+
+	if (no < 0)
+		return text;
+
+	const struct span part = {job_view_part(d->text, no).at, (int64_t)text.n};
+	const struct span cut = span_overlap(d->sentence, part);
+
+	return cut.n > 0 ? str_trim(without(a, text, (struct span){cut.at - part.at, cut.n})) : text;
 }
 
 void review_delete_sentence(struct ui_request *req, const struct job_view *view, struct span span)
 {
-	const struct span sentence = anchor_sentence(view->text.text, span);
+	const struct deletion deletion = {&view->text, anchor_sentence(view->text.text, span)};
+	const struct answer rest = answer_edit_parts(req->a, &view->text, delete_in_part, &deletion);
+	const struct texts parts = answer_split(req->a, view->profile, &rest);
 	struct str value[FIELDS_MAX];
-	int n;
 
-	profile_parts(view->profile, &n);
-	if (view->profile->schema)
-		value[0] = json_without(req->a, values_root(&view->text), span.at, sentence);
-	for (int i = 0; !view->profile->schema && i < n; i++) {
-		const struct span part = job_view_part(&view->text, i);
-		const struct span cut = span_overlap(sentence, part);
+	for (int i = 0; i < parts.n; i++)
+		value[i] = parts.text[i];
 
-		value[i] = span_text(view->text.text, part);
-		if (cut.n > 0)
-			value[i] =
-				without(req->a, value[i], (struct span){cut.at - part.at, cut.n});
-	}
 	const struct proposal edit = with_issues(req, view, proposal_of_edit(req, view, value));
 
 	proposal_put_verdict(req, view, &edit);
