@@ -6,7 +6,7 @@
 #include "base/os/log.h"
 #include "base/text/text.h"
 #include "core/job/kept.h"
-#include "core/job/excerpt.h"
+#include "core/job/selection.h"
 #include "core/job/output.h"
 #include "core/job/variables.h"
 #include "core/record/decision.h"

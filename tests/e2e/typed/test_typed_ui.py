@@ -5,6 +5,7 @@ import html.parser
 import json
 import os
 import pathlib
+import re
 import subprocess
 import urllib.parse
 
@@ -58,15 +59,21 @@ BROKEN_ORDER = {
     "<b>coupon</b>": "SPRING",
 }
 FORBIDDEN = {"name": "promises", "type": "forbidden", "terms": ["guaranteed"]}
+COMMON = {
+    "task": "Describe the product.",
+    "models": {"generator": "drafting", "critic": "critiquing"},
+    "limits": {"max_cost_usd": 0.3},
+}
 PROFILES = {
     "listing": {"output_schema": LISTING, "checks": [FORBIDDEN]},
+    "plain": {"output_schema": LISTING},
     "grounded": {"output_schema": LISTING, "checks": [{"type": "grounding"}]},
     "held": {"output_schema": LISTING, "hold": True},
     "order": {
         "output_schema": json.loads(
             pathlib.Path(ROOT, "tests/data/typed/order_form.schema.json").read_text()
         ),
-        "labels": {"lines[].name": {"en": "Product", "ja": "商品"}},
+        "labels": [{"name": "lines[].name", "en": "Product", "ja": "商品"}],
     },
     "numbers": {"output_schema": {"type": "array", "items": {"type": "integer"}}},
 }
@@ -78,7 +85,7 @@ def stack():
         stack.config = own_config(stack.folder)
         folder = pathlib.Path(stack.config).parent / "profiles"
         for name, keys in PROFILES.items():
-            profile = {"task": "Describe the product.", **keys}
+            profile = {**COMMON, **keys}
             (folder / f"{name}.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
         set_undo_seconds(stack, 3600)
         stack.start_worker()
@@ -271,6 +278,40 @@ def test_a_failed_check_stands_beside_its_value(stack, ana):
     assert saved(stack, number) == compact({**LAMP, "description": shorter})
 
 
+def criticized(stack):
+    """Returns the number of a job in review, with issues in a passage, a choice and an item."""
+    issues = [
+        {"field": "description", "snippet": "folds flat", "suggestion": "The arm is <i>fixed</i>."},
+        {"field": "category", "snippet": "Lighting", "suggestion": "It is furniture."},
+        {"field": "bullets[1]", "snippet": "one touch", "suggestion": "It has a dial."},
+    ]
+    job = {
+        "profile": "plain",
+        "draft": LAMP,
+        "constraints": [f"sim_issues: {json.dumps(issues)}"],
+        "limits": {"max_refinements": 0},
+    }
+    return run_jobs(stack, "criticized", job)[0]
+
+
+def test_an_issue_follows_its_value(stack, ui, ana):
+    number = criticized(stack)
+    page = ana.get(f"/review/{number}")
+    assert set(Form(page).notes) == {"description", "bullets[1]", "category"}
+    assert set(page.texts_of("mark")) == {"folds flat", "one touch", "Lighting"}
+    assert "<i>" not in page.html
+    history = ui.person("olga").get(f"/job?no={number}")
+    assert set(history.texts_of("mark")) == {"folds flat", "one touch", "Lighting"}
+    assert "The arm folds flat." in ui.person("olga").get("/batch?name=criticized").text
+
+    page = send(ana, page, "Bullets: Add Item", **{"field.category": '"Furniture"'})
+    page = send(ana, page, "Remove Bullets #1", **{"field.bullets[3]": "Heavy base"})
+    assert "It has a dial." in Form(page).notes["bullets[0]"]
+    page = send(ana, page, **{"field.description": "A lamp."})
+    assert page.status == 422 and re.findall(r"\d+", page.text_of("#unchanged")) == ["2"]
+    assert send(ana, page, **{"field.bullets[0]": "Dims with a dial"}).status == 303
+
+
 def test_a_new_figure_is_confirmed_at_its_value(stack, ana):
     number = review(stack, "grounded", LAMP)
     page = send(ana, ana.get(f"/review/{number}"), **{"field.bullets[0]": "Weighs 870 g"})
@@ -388,8 +429,9 @@ def test_the_script_checks_at_once_and_keeps_the_edit(stack, sit):
 def test_axe_finds_nothing(stack, sit):
     path = subprocess.check_output([f"{ROOT}/scripts/support/fetch-axe", f"{BUILD}/axe"], text=True)
     axe = pathlib.Path(path.strip()).read_text()
-    for profile, draft in (("listing", LAMP), ("order", BROKEN_ORDER)):
-        tab = sit(review(stack, profile, draft))
+    jobs = {"listing": criticized(stack), "order": review(stack, "order", BROKEN_ORDER)}
+    for profile, number in jobs.items():
+        tab = sit(number)
         tab.value(axe + ";0")
         for state in ("review", "form"):
             for width in (1280, 390):
