@@ -5,8 +5,8 @@
  */
 #include "departures.h"
 
-#include "base/json/readable.h"
 #include "base/core/array.h"
+#include "base/json/readable.h"
 
 #include <sys/param.h>
 
@@ -136,8 +136,8 @@ static struct placed_changes omitted_children(struct arena *a, const struct json
 
 	JSON_FOR_CHILDREN(child, old)
 		if (!values_counterpart(child, root))
-			all.change[all.n++] = (struct placed_change){{node->span.at, 0},
-								     json_readable(a, child)};
+			all.change[all.n++] =
+				(struct placed_change){{node->span.at, 0}, json_readable(a, child)};
 	return all;
 }
 

@@ -54,11 +54,16 @@ static struct str name_of_shape(const struct form *f, struct shape shape)
 	return str_c(translate_name(f->req, "value_types", type));
 }
 
+/* No other type helps a member that its parent does not allow. */
 static void put_other_shapes(const struct form *f, const struct json_node *node,
-			     const struct place *place)
+			     const struct place *place, const struct schema *parent)
 {
+	const bool is_surplus = node->key.p && !parent->other_member &&
+				!str_row(node->key, parent->member, parent->n_member) &&
+				parent->n_member;
+
 	json_open(&f->req->data, "shapes", '[');
-	for (int i = 0; !place->has_only_choices && i < place->shapes.n; i++) {
+	for (int i = 0; !is_surplus && !place->has_only_choices && i < place->shapes.n; i++) {
 		const struct shape *shape = &place->shapes.shape[i];
 
 		if (shape != place->shape &&
@@ -189,7 +194,7 @@ static void put_rows(const struct form *f, const struct json_node *node,
 	json_put_str(out, "own_key", node->key);
 	json_put_bool(out, "is_removable", is_removable(node, parent));
 	json_put_bool(out, "is_checked", str_is(node->json, "true"));
-	put_other_shapes(f, node, &place);
+	put_other_shapes(f, node, &place, parent);
 	values_put_notes(f->req, f->notes, node, is_group ? 1 : node->size);
 	if (place.control == CONTROL_CHOICE)
 		put_options(f, node, &place);

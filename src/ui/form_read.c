@@ -84,7 +84,8 @@ static const char *read_key(struct reader *r, const struct json_node *node, stru
 }
 
 /* The argument is the index of a declared member. Any other adds an item or a key. */
-static void add_child(struct reader *r, const struct json_node *node, const struct schema *schema, struct str *used, int n)
+static void add_child(struct reader *r, const struct json_node *node, const struct schema *schema,
+		      struct str *used, int n)
 {
 	struct arena *a = r->tree.req->a;
 

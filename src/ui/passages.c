@@ -250,18 +250,21 @@ static void keep_changed_values(struct arena *a, struct str *before, struct str 
 {
 	struct buf old = BUF(PAGE_BYTES_MAX), new = BUF(PAGE_BYTES_MAX);
 	int n;
-	const struct json_change *all = json_changes(a, tree_of(a, *before), tree_of(a, *after), &n);
+	const struct json_change *all =
+		json_changes(a, tree_of(a, *before), tree_of(a, *after), &n);
 
 	for (const struct json_change *one = all; one < all + n; one++) {
 		struct str was = one->before ? json_readable(a, one->before) : STR_OF("");
 		struct str is = one->after ? json_readable(a, one->after) : STR_OF("");
 
 		if (str_eq(was, is)) { /* only the type has changed */
-			was = arena_printf(a, "%s: %.*s", one->before->path.p, STR_ARG(one->before->json));
-			is = arena_printf(a, "%s: %.*s", one->after->path.p, STR_ARG(one->after->json));
+			was = arena_printf(a, "%s: %.*s", one->before->path.p,
+					   STR_ARG(one->before->json));
+			is = arena_printf(a, "%s: %.*s", one->after->path.p,
+					  STR_ARG(one->after->json));
 		}
 		buf_printf(&old, "%s%.*s", old.n && was.n ? "\n" : "", STR_ARG(was));
-		buf_printf(&new, "%s%.*s", new.n && is.n ? "\n" : "", STR_ARG(is));
+		buf_printf(&new, "%s%.*s", new.n &&is.n ? "\n" : "", STR_ARG(is));
 	}
 	*before = arena_take(a, &old);
 	*after = arena_take(a, &new);
@@ -345,7 +348,8 @@ void passages_put_marks(struct ui_request *req, const char *key, enum text_form 
 	struct span *span = arena_array(req->a, struct span, n);
 
 	for (int i = 0; i < n; i++)
-		span[i] = (struct span){member_int(json_item(marks, i), "at"), member_int(json_item(marks, i), "length")};
+		span[i] = (struct span){member_int(json_item(marks, i), "at"),
+					member_int(json_item(marks, i), "length")};
 	if (format == TEXT_TYPED)
 		text = json_readable_marked(req->a, tree_of(req->a, text), span, n);
 

@@ -209,27 +209,17 @@ static void put_unchanged(struct ui_request *req, const struct proposal *edit)
 	json_close(&req->data, '}');
 }
 
-/* The violations of a schema are one check. */
-static int count_failed(struct failed_checks checks)
-{
-	int n = 0;
-
-	for (int i = 0; i < checks.n; i++)
-		n += i == 0 || checks.failed[i].check != checks.failed[i - 1].check;
-	return n;
-}
-
 void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 			  const struct proposal *edit)
 {
-	int n_own;
+	const struct failed_check *failed = edit->checks.failed;
+	int n_own, n_failed = 0;
 
 	output_own_checks(req->a, view->profile, &view->job, &n_own);
 	if (view->profile->schema)
 		job_view_put_form(req, view, edit->issues, &edit->text, edit->checks);
 	json_open(&req->data, "checked", '{');
 	json_put_bool(&req->data, "has_errors", edit->fatal_error || edit->checks.n > 0);
-	json_put_int(&req->data, "n_failed", count_failed(edit->checks));
 	json_put_int(&req->data, "n_checks",
 		     view->profile->n_check + view->job.spec.n_check + n_own);
 	if (!edit->fatal_error)
@@ -244,13 +234,16 @@ void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 	if (edit->unchanged.n > 0)
 		put_unchanged(req, edit);
 	json_open(&req->data, "errors", '[');
-	for (int i = 0; i < edit->checks.n; i++)
-		request_put(
-			req, NULL,
-			job_view_check_message(req, view, &edit->text, &edit->checks.failed[i]));
+	for (int i = 0; i < edit->checks.n; i++) {
+		if (i && failed[i].check == failed[i - 1].check)
+			continue; /* the form has the schema's other violations */
+		request_put(req, NULL, job_view_check_message(req, view, &edit->text, &failed[i]));
+		n_failed++;
+	}
 	if (edit->fatal_error)
 		request_put(req, NULL, edit->fatal_error);
 	json_close(&req->data, ']');
+	json_put_int(&req->data, "n_failed", n_failed);
 	json_close(&req->data, '}');
 }
 

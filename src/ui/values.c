@@ -5,6 +5,8 @@
 
 #include "format.h"
 
+#include <ctype.h>
+
 /* ---- labels ---- */
 
 struct value_tree values_describe(struct ui_request *req, const struct profile *profile,
@@ -44,7 +46,12 @@ struct str values_member_label(const struct value_tree *tree, const struct json_
 	}
 	if (schema && schema->title.n && !is_class_name(schema))
 		return schema->title;
-	return format_words(req, key);
+
+	const struct str words = format_words(req, key);
+
+	if (!words.n || !islower((unsigned char)words.p[0]))
+		return words;
+	return arena_printf(req->a, "%c%s", toupper(words.p[0]), words.p + 1);
 }
 
 struct str values_label(const struct value_tree *tree, const struct json_node *node)

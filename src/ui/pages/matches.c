@@ -147,16 +147,18 @@ static enum result replace_words(const struct pass *p, struct arena *a,
 				 const struct current_text *before, struct answer *after)
 {
 	const struct json_node *root = values_root(&before->text);
-	const struct replacing r = {
-		&before->text, root ? schema_describe(a, before->profile->schema, root) : NULL,
-		request_query(p->req, SQL(ui_matches_spans), arena_str(a, before->text.text).p, p->pattern),
-		p->replacement};
+	const struct replacing r = {&before->text,
+				    root ? schema_describe(a, before->profile->schema, root) : NULL,
+				    request_query(p->req, SQL(ui_matches_spans),
+						  arena_str(a, before->text.text).p, p->pattern),
+				    p->replacement};
 	bool has_prose = !root;
 
 	if (!json_size(r.spans))
 		return ONLY_IN_TEMPLATE;
 	for (size_t i = 0; !has_prose && i < json_size(r.spans); i++)
-		has_prose = is_prose(&r, json_node_at(root, member_int(json_item(r.spans, i), "at")) - root);
+		has_prose = is_prose(
+			&r, json_node_at(root, member_int(json_item(r.spans, i), "at")) - root);
 	if (!has_prose)
 		return NOT_IN_PROSE;
 	*after = answer_edit_parts(a, &before->text, replace_in_part, &r);
@@ -166,7 +168,8 @@ static enum result replace_words(const struct pass *p, struct arena *a,
 	for (int i = 0; i < parts.n; i++)
 		if (!text_fold_compact(a, parts.text[i]).n)
 			return BLANK;
-	return str_eq(answer_body(after), answer_body(&before->text)) ? ALREADY_REPLACED : STAYS_HELD;
+	return str_eq(answer_body(after), answer_body(&before->text)) ? ALREADY_REPLACED
+								      : STAYS_HELD;
 }
 
 struct plan {

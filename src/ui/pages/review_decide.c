@@ -73,13 +73,15 @@ static struct str delete_in_part(struct arena *a, const void *deletion, struct s
 	const struct span part = {job_view_part(d->text, no).at, (int64_t)text.n};
 	const struct span cut = span_overlap(d->sentence, part);
 
-	return cut.n > 0 ? str_trim(without(a, text, (struct span){cut.at - part.at, cut.n})) : text;
+	return cut.n > 0 ? str_trim(without(a, text, (struct span){cut.at - part.at, cut.n}))
+			 : text;
 }
 
 void review_delete_sentence(struct ui_request *req, const struct job_view *view, struct span span)
 {
 	const struct deletion deletion = {&view->text, anchor_sentence(view->text.text, span)};
-	const struct answer rest = answer_edit_parts(req->a, &view->text, delete_in_part, &deletion);
+	const struct answer rest =
+		answer_edit_parts(req->a, &view->text, delete_in_part, &deletion);
 	const struct texts parts = answer_split(req->a, view->profile, &rest);
 	struct str value[FIELDS_MAX];
 

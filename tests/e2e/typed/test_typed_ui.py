@@ -54,7 +54,7 @@ ORDER = {
 BROKEN_ORDER = {
     **{key: value for key, value in ORDER.items() if key != "gift"},
     "priority": "asap",
-    "total": "120",
+    "total": "about 120",
     "payment": {"kind": "card", "holder": "Ana Baker", "last4": "42"},
     "<b>coupon</b>": "SPRING",
 }
@@ -74,6 +74,12 @@ PROFILES = {
             pathlib.Path(ROOT, "tests/data/typed/order_form.schema.json").read_text()
         ),
         "labels": [{"name": "lines[].name", "en": "Product", "ja": "商品"}],
+    },
+    "note": {"output_schema": {"type": "string", "maxLength": 20}},
+    "post": {
+        "output_schema": LISTING,
+        "format": "markdown",
+        "template": {"body": "New: {{title}}\n\n- {{bullets}}\n"},
     },
     "numbers": {"output_schema": {"type": "array", "items": {"type": "integer"}}},
 }
@@ -182,12 +188,19 @@ def send(person, page, button=None, **typed):
     return person.decide(page, "edit", **fields)
 
 
+def save_and_confirm(person, page, **typed):
+    """Saves an edit with figures that the job's data lacks."""
+    question = send(person, page, **typed)
+    assert question.status == 422 and question.text_of("#added"), question.text
+    return send(person, question, confirm=question.box)
+
+
 def test_an_invalid_draft_is_shown_as_it_is_and_can_be_fixed(stack, ana):
     number = review(stack, "order", BROKEN_ORDER)
     page = ana.get(f"/review/{number}")
     form = Form(page)
-    assert (form.values["field.priority"], form.values["field.total"]) == ('"asap"', '"120"')
-    assert set(form.notes) == {"", "priority", "total", "payment.last4", '["<b>coupon</b>"]'}
+    assert (form.values["field.priority"], form.values["field.total"]) == ('"asap"', "about 120")
+    assert set(form.notes) == {"", "priority", "total", "payment.last4", "<b>coupon</b>"}
     assert len(page.texts_of(".note")) == 2 * 5 and "Product" in page.texts_of(".name")
     assert "<b>coupon" not in page.html and "{}" not in page.text and "[]" not in page.text
     assert 'value="approve"' not in page.html and ana.decide(page, "approve").status == 422
@@ -201,7 +214,7 @@ def test_an_invalid_draft_is_shown_as_it_is_and_can_be_fixed(stack, ana):
     page = send(ana, page, "Output: Add Gift", **{"field.total": "120.50"})
     page = send(ana, page, "Remove <b>coupon</b>", **{"field.priority": '"low"'})
     assert set(Form(page).notes) == {"payment.last4"} and not decisions(stack, number)
-    assert send(ana, page, **{"field.payment.last4": "4242"}).status == 303
+    assert save_and_confirm(ana, page, **{"field.payment.last4": "4242"}).status == 303
     fixed = {**ORDER, "summary": "Kept.", "priority": "low", "total": 120.5, "gift": False}
     assert saved(stack, number) == compact(fixed).replace("120.5", "120.50")
 
@@ -230,7 +243,7 @@ def test_lists_maps_unions_and_optional_members_can_change(stack, ana):
         assert page.status == 200
     twice = send(ana, page, **{'key.attributes["a.b c"]': "finish"})
     assert twice.status == 422 and "x" in Form(twice).values.values()
-    assert send(ana, page, **{'key.extra[""]': "k"}).status == 303
+    assert save_and_confirm(ana, page, **{'key.extra[""]': "k"}).status == 303
     assert saved(stack, number) == compact(
         {
             **ORDER,
@@ -252,7 +265,8 @@ def test_a_review_without_a_draft_gets_an_empty_form(stack, ana):
     number = review(stack, "listing")
     page = send(ana, ana.get(f"/review/{number}"))
     assert page.status == 422 and set(Form(page).notes) == {"category", "price"}
-    assert send(ana, page, **{"field.category": '"Kitchen"', "field.price": "1e2"}).status == 303
+    typed = {"field.category": '"Kitchen"', "field.price": "1e2"}
+    assert save_and_confirm(ana, page, **typed).status == 303
     assert saved(stack, number) == (
         '{"title":"","description":"","bullets":["","",""],"category":"Kitchen","price":1e2}'
     )
@@ -265,6 +279,21 @@ def test_a_large_record_is_never_cut(stack, ana, n, field, typed):
     assert page.status == 422 and Form(page).values[field] == "[7"
     assert send(ana, page, **{field: typed}).status == 303
     assert json.loads(saved(stack, number)) == ([*range(998), 7] if n == 999 else [7])
+
+
+def test_a_bare_string_is_one_box(stack, ana):
+    number = review(stack, "note", '"Much too long for a short note"')
+    page = ana.get(f"/review/{number}")
+    assert set(Form(page).notes) == {""}
+    assert send(ana, page, **{"field.": ""}).status == 303 and saved(stack, number) == '""'
+
+
+def test_markdown_is_rendered_and_a_template_is_shown(stack, ana):
+    number = review(stack, "post", {**LAMP, "title": "A **brass** lamp"})
+    page = ana.get(f"/review/{number}")
+    assert page.texts_of("strong") == ["brass"] and "- Solid brass" in page.text_of(".fixed")
+    assert "field.body" not in Form(page).values
+    assert send(ana, page, **{"field.title": "A lamp"}).status == 303
 
 
 def test_a_failed_check_stands_beside_its_value(stack, ana):
@@ -307,14 +336,14 @@ def test_an_issue_follows_its_value(stack, ui, ana):
     page = send(ana, page, "Bullets: Add Item", **{"field.category": '"Furniture"'})
     page = send(ana, page, "Remove Bullets #1", **{"field.bullets[3]": "Heavy base"})
     assert "It has a dial." in Form(page).notes["bullets[0]"]
-    page = send(ana, page, **{"field.description": "A lamp."})
-    assert page.status == 422 and re.findall(r"\d+", page.text_of("#unchanged")) == ["2"]
+    page = ana.decide(page, "check", **{**Form(page).values, "field.description": "A lamp."})
+    assert re.findall(r"\d+", page.text_of("#unchanged")) == ["2"]
     assert send(ana, page, **{"field.bullets[0]": "Dims with a dial"}).status == 303
 
 
 def test_a_new_figure_is_confirmed_at_its_value(stack, ana):
     number = review(stack, "grounded", LAMP)
-    page = send(ana, ana.get(f"/review/{number}"), **{"field.bullets[0]": "Weighs 870 g"})
+    page = send(ana, ana.get(f"/review/{number}"), **{"field.bullets[0]": "Worth $870"})
     assert page.status == 422 and "870" in Form(page).notes["bullets[0]"]
     assert send(ana, page, confirm=page.box).status == 303
 
@@ -351,6 +380,9 @@ def test_search_replace_and_edit_of_held_outputs(stack, ui):
     assert short.status == 200 and set(Form(short).notes) == {"bullets"}
     assert olga.post("/job/edit", short, verdict="edit", **Form(short).values).status == 422
     typed = {**Form(page).values, "field.price": "45.00"}
+    question = olga.post("/job/edit", page, verdict="edit", **typed)
+    assert question.status == 422 and "45.00" in Form(question).notes["price"]
+    typed["confirm"] = question.box
     assert olga.post("/job/edit", page, verdict="edit", **typed).status == 303
     number, body = newest()
     assert body == compact(replaced).replace("49.5", "45.00")
@@ -415,6 +447,8 @@ def test_the_script_checks_at_once_and_keeps_the_edit(stack, sit):
     tab.wait("document.querySelector('#edit [data-path=price] .bad') !== null")
     tab.value("editor.elements['field.price'].select()")
     tab.type("50")
+    tab.wait("document.querySelector('#edit [data-path=price] .warn') !== null")
+    tab.click("[name=confirm]")
     tab.submit("Ctrl+Enter")
     assert json.loads(saved(stack, number)) == {
         **LAMP,
