@@ -213,7 +213,8 @@ def test_an_invalid_draft_is_shown_as_it_is_and_can_be_fixed(stack, ana):
     ]
     page = send(ana, page, "Output: Add Gift", **{"field.total": "120.50"})
     page = send(ana, page, "Remove <b>coupon</b>", **{"field.priority": '"low"'})
-    assert set(Form(page).notes) == {"payment.last4"} and not decisions(stack, number)
+    assert set(Form(page).notes) == {"payment.last4", "total"} and not decisions(stack, number)
+    assert "Confirm 120.50" in Form(page).notes["total"]
     assert save_and_confirm(ana, page, **{"field.payment.last4": "4242"}).status == 303
     fixed = {**ORDER, "summary": "Kept.", "priority": "low", "total": 120.5, "gift": False}
     assert saved(stack, number) == compact(fixed).replace("120.5", "120.50")
