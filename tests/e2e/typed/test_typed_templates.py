@@ -169,7 +169,8 @@ def test_a_template_that_cannot_work_is_refused_when_it_loads(attempt, template,
 def test_models_see_the_template_but_no_private_value(stack):
     m = shop(stack, "prompt", {"body": "{{email}}\n- {{bullets}}"})
     one = {"id": "one", "variables": job()["variables"]}
-    prompt = m.run("try", "--profile", m.name, "--dry-run", "-", input=json.dumps(one)).stdout
+    printed = m.run("try", "--profile", m.name, "--dry-run", "-", input=json.dumps(one)).stdout
+    prompt = printed.split("The generator's prompt")[1]
     assert "- {{.bullets[]}}" in prompt and address("one") not in prompt
 
 
@@ -183,7 +184,7 @@ def test_an_email_arrives(stack):
         wait_until(lambda: stack.sql("SELECT FROM draftmill.v_review WHERE id = 'mail-2'"))
         decide(stack, "mail-2", "edit", fields=DRAFT | {"title": "Brass lamp"})
         wait_until(lambda: list(m.emails().values()) == ["sent"] * 3, what=lambda: str(m.emails()))
-        first, edited, third = (relay.to(address(f"mail-{n}"))[0].message for n in (1, 2, 3))
+        first, edited, third = (relay.to(address(f"mail-{n}"))[0] for n in (1, 2, 3))
     assert (first["Subject"], edited["Subject"]) == ("New: Desk lamp", "New: Brass lamp")
     html = first.get_body("html").get_content()
     assert "<strong>here</strong>" in html and html.count("<li") == 2
