@@ -483,7 +483,8 @@ where source_no is not null and (not is_earlier or s.salt is not null and (
 				v -> 'output_fields' ? field and not v -> 'fields' ? field)
 			from job_key x join job using (job_no) join profile p using (profile_sha),
 				lateral (select p.body::jsonb) version (v),
-				json_each_text(coalesce(split_fields(d.body, nullif(d.fields, '{}')),
+				json_each_text(coalesce(
+					split_fields(d.body, nullif(d.fields, '{}')),
 					json_build_object('text', d.body))) part (field, value)
 			where x.first_key = own.first_key and v ? 'output_fields'
 				and x.revision between theirs.revision and own.revision

@@ -57,8 +57,8 @@ begin
 	end if;
 	return item || coalesce((
 		select jsonb_build_object('field', path, 'at', flat_at - start)
-			|| case when kind in ('object', 'array') then '{"at": 0, "length": 0}'::jsonb
-				else '{}' end
+			|| case when kind in ('object', 'array')
+				then '{"at": 0, "length": 0}'::jsonb else '{}' end
 		from flat_values(body) where start <= flat_at order by start desc limit 1), '{}');
 end $$;
 

@@ -26,8 +26,7 @@ static struct str cell_json(struct arena *a, const struct schema *schema,
 		       : cell->json;
 }
 
-/* Returns the path of a column, which is just its name unless the schema has such a nested member.
- */
+/* Returns the path of a column: just its name, unless the schema has such a nested member. */
 static struct json_path path_of(struct arena *a, const struct schema *schema, struct str name)
 {
 	struct json_step *own = arena_alloc(a, sizeof(*own));

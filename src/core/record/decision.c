@@ -66,7 +66,7 @@ static const struct field_row decision_rows[] = {
 	{0},
 };
 
-/* Returns the argument of decide_message() in SQL. It lacks the optional members that have no value,
+/* Returns the argument of decide_message() in SQL. It lacks the optional members without a value,
  * which decide() would take for one. */
 static struct str sql_argument(struct arena *a, const struct json *body,
 			       enum dead_reason fields_reason, const struct err *fields_error)
