@@ -101,20 +101,22 @@ def project(tmp_path):
 
 @pytest.fixture(scope="module")
 def shared():
-    with started_stack() as stack:
+    with started_stack() as stack, Project(None, stack.folder, writer(LAMP)) as models:
         stack.config = own_config(stack.folder)
         replace_in(stack.config, "luna\n    family: gpt", "luna\n    family: other")
-        yield stack
+        url = f"http://127.0.0.1:{models.server.server_port}/v1"
+        stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"] = url
+        with working(stack):
+            yield stack, models.server
         with_command(stack)
 
 
 @pytest.fixture
 def stack(shared, project):
     """It has a worker, whose models are those of the project."""
-    url = f"http://127.0.0.1:{project.server.server_port}/v1"
-    shared.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"] = url
-    with working(shared):
-        yield shared
+    stack, server = shared
+    server.project = project
+    return stack
 
 
 class Shop(Month):
