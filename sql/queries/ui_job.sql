@@ -11,7 +11,9 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 		:written
 		,
 	'is_released', r -> 'output' <> 'null',
-	'file_format', (select format from v_output where job_no = $1::bigint and text is not null),
+	'file_format', (select case when (select fields = '{}' from final_text($1::bigint))
+			then 'json' else format end
+		from v_output where job_no = $1::bigint and text is not null),
 	'may_withdraw', not is_erased(j.salt)
 		and r #>> '{status,state}' in ('running', 'parked', 'needs_review', 'pending',
 			'held', 'released', 'approved', 'edited'),

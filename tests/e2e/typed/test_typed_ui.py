@@ -398,6 +398,14 @@ def test_search_replace_and_edit_of_held_outputs(stack, ui):
         assert not any(part in page.text for part in ("{}", "[]", '"title":')), path
 
 
+def test_a_released_output_is_downloaded_as_json(stack, ui):
+    olga = ui.person("olga")
+    (number,) = run_jobs(stack, "released", {"profile": "plain", "draft": LAMP})
+    wait_until(lambda: olga.get(f"/job/output?no={number}").status == 200)
+    assert "Download output as JSON" in olga.get(f"/job?no={number}").text
+    assert json.loads(olga.get(f"/job/output?no={number}").html) == LAMP
+
+
 def test_an_untouched_form_saves_the_same_json(stack, sit):
     odd = {
         **ORDER,
