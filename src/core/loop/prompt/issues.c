@@ -37,7 +37,7 @@ static void add_issue_with_snippet(const struct rendering *r, struct template_da
 {
 	struct template_data *item = add_issue(r, list, issue);
 
-	if (draft_root(r->draft) && issue->at >= 0)
+	if (r->draft && draft_root(r->draft) && issue->at >= 0)
 		template_add_str(
 			item, "snippet",
 			prompt_with_path(r->a, r->draft, issue->at,
