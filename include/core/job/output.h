@@ -7,8 +7,8 @@
  * Neither the draft nor a value is searched for placeholders. A template without that placeholder
  * fixes its field: outputs have the field, drafts do not, and its whole text is in frame.after.
  *
- * A typed output stays JSON. Its templates may also print the draft's values, as in {{.tags[]}}. One
- * goes around a string member, or fixes a member that the schema does not declare.
+ * A typed output stays JSON. Its templates may also print the draft's values, as in {{.tags[]}}.
+ * One goes around a string member, or fixes a member that the schema does not declare.
  *
  * Checks, spans, edits and the judge work on the draft. It is rendered once, when it is released.
  * That cannot fail, because the profile, the job and the draft have each been validated before.
@@ -27,7 +27,7 @@ enum { FRAME_BYTES_MAX = 64 << 10 };	/* the same with the values filled in */
 struct field_template {
 	struct str field; /* "text" if the profile has no fields */
 	struct localized text;
-	/* As in the profile. In the `text` of a typed one, a draft's value is a dot and its path. */
+	/* As in the profile. In a typed one's `text`, a draft's value is a dot and its path. */
 	struct localized written;
 };
 
@@ -88,8 +88,8 @@ enum dead_reason output_validate_job(const struct profile *, const struct job *,
 				     struct doubt *doubt, struct err *err) MUST_CHECK;
 
 /* Every release passes this. It refuses a broken schema and raw HTML, and checks the job's values
- * again, now around @draft. That stops a draft that completes a link with a value, and a job that an
- * earlier version accepted. *err names the variable but not its value. */
+ * again, now around @draft. That stops a draft that completes a link with a value, and a job that
+ * an earlier version accepted. *err names the variable but not its value. */
 bool output_may_release(const struct profile *, const struct job *, const struct answer *draft,
 			struct err *err) MUST_CHECK;
 

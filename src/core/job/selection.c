@@ -1,5 +1,5 @@
 /*
- * core/job/selection.c - picks the values of a draft that a check reads, and joins them into a text.
+ * core/job/selection.c - picks the values of a draft that a check reads, and joins them.
  */
 #include "core/job/selection.h"
 

@@ -53,7 +53,7 @@ static struct str edited_json(struct arena *a, const struct json_node *root, par
 		const struct str key = node->key.p ? edit(a, owner, node->key, -1) : node->key;
 		struct json_tree value;
 
-		/* Two keys may get the same new text, such as a mask, so their places keep them apart. */
+		/* Two keys may get the same new text, such as a mask, so an index is added. */
 		if (!str_eq(key, node->key))
 			of[i].key = arena_printf(a, "%.*s (%d)", STR_ARG(key), node->index + 1);
 		if (json_node_is_container(node))

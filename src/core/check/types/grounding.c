@@ -9,8 +9,8 @@
  * number of a source is copied, unless the text cites only other sources for it.
  *
  * If the writer was asked for formulas, a figure also fails when it contradicts its formula, and a
- * derived amount, percentage, date or JSON number fails unless it is computed, or proposed where the check
- * allows that. One that the job has in words needs no formula, but is still derived.
+ * derived amount, percentage, date or JSON number fails unless it is computed, or proposed where
+ * the check allows that. One that the job has in words needs no formula, but is still derived.
  *
  * A lenient check trusts every variable. Where a derived figure would fail, it fails only those
  * that figure/lenient.c picks.
