@@ -791,8 +791,8 @@ static void add_note(struct notes *all, struct note note)
 		all->note[all->n++] = note;
 }
 
-/* Returns a note for each remark. If @text is in a form, the failures and unconfirmed figures in its
- * @checks take the place of the draft's. */
+/* Returns a note for each remark. If @text is in a form, the failures and unconfirmed figures in
+ * its @checks take the place of the draft's. */
 static struct notes find_notes(const struct layout *l, const struct answer *text,
 			       const struct failed_checks *checks)
 {

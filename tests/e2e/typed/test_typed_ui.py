@@ -233,7 +233,7 @@ def test_lists_maps_unions_and_optional_members_can_change(stack, ana):
         ("Lines #2 › Tags: Add Item", {}),
         ("Payment: Change to transfer", {"field.payment.holder": "A. Baker"}),
         ("Attributes: Add Key", {"field.payment.iban": "DE02"}),
-        ("Due: Change to Text", {'key.attributes[""]': "a.b c", 'field.attributes[""]': "x"}),
+        ("Due: Change to String", {'key.attributes[""]': "a.b c", 'field.attributes[""]': "x"}),
         ("Output: Add Note", {"field.due": "2027-02-01"}),
         ("Note: Change to No value", {}),
         ("Output: Add Extra", {}),
