@@ -127,3 +127,11 @@ void json_put_members(struct json_out *o, const struct json *object, const char 
 		json_print(value, o->buf);
 	}
 }
+
+struct str json_text(struct arena *a, const struct json *value)
+{
+	struct buf json = BUF(SIZE_MAX / 2);
+
+	json_print(value, &json);
+	return arena_take(a, &json);
+}

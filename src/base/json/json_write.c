@@ -150,14 +150,6 @@ void json_put_raw(struct json_out *o, const char *key, struct str json)
 	buf_str(o->buf, json);
 }
 
-struct str json_text(struct arena *a, const struct json *value)
-{
-	struct buf json = BUF(SIZE_MAX / 2);
-
-	json_print(value, &json);
-	return arena_take(a, &json);
-}
-
 struct str json_quote(struct arena *a, struct str text)
 {
 	struct buf json = BUF(sizeof("\\u0000") * text.n + sizeof("null"));

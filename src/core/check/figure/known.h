@@ -85,7 +85,7 @@ bool name_has_word(struct str name, const char *words);
 #define PERCENT_WORDS "percent percentage pct prozent"
 #define MONEY_WORDS "amount price balance cost usd eur gbp betrag preis"
 
-/* In json_number.c. Whether the job may have a typed draft's number, date or time in a form that
+/* In json_given.c. Whether the job may have a typed draft's number, date or time in a form that
  * JSON or a `format` does not allow. That never makes a copy. */
 bool json_may_be_given(struct arena *a, struct checked *, const struct scanner *,
 		       const struct scanned *);

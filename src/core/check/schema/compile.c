@@ -8,11 +8,6 @@
 
 #include <sys/param.h>
 
-const struct schema schema_anything = {.types = SCHEMA_ANY,
-				       .max_length = INT64_MAX,
-				       .max_items = INT64_MAX,
-				       .max_members = INT64_MAX};
-
 /* The layers of one value. */
 struct place {
 	struct layers layers;

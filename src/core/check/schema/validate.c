@@ -7,11 +7,16 @@
 #include "validate.h"
 
 #include "base/core/array.h"
-#include "base/core/memory.h"
 #include "base/text/text.h"
 
 #include <math.h>
+#include <stdlib.h>
 #include <sys/param.h>
+
+const struct schema schema_anything = {.types = SCHEMA_ANY,
+				       .max_length = INT64_MAX,
+				       .max_items = INT64_MAX,
+				       .max_members = INT64_MAX};
 
 /* Distances. A value that is missing or of the wrong kind outweighs the flaws of its successor. */
 enum { FLAWED = 40, WRONG = 1000, EXCESS_MAX = 1000000 };
@@ -161,8 +166,9 @@ static void validate_array(struct validation *v, const struct schema *s,
 			   const struct json_node *node)
 {
 	const size_t size = 2 * (size_t)node->n_child + 1;
+	struct arena *scratch = s->unique_items ? arena_new() : NULL;
 	const struct json_node **seen =
-		s->unique_items ? mem_must(calloc(size, sizeof(*seen))) : NULL;
+		scratch ? arena_array(scratch, const struct json_node *, size) : NULL;
 	int64_t n_kept = 0;
 
 	JSON_FOR_CHILDREN(item, node) {
@@ -183,7 +189,7 @@ static void validate_array(struct validation *v, const struct schema *s,
 		else if (!is_over(v))
 			schema_validate(v, own, item);
 	}
-	free(seen);
+	arena_free(scratch);
 	if (node->n_child < s->min_items)
 		report(v, (WRONG + FLAWED) * MIN(s->min_items - node->n_child, EXCESS_MAX),
 		       (struct breach){

@@ -91,7 +91,7 @@ static struct template_data *add_line(const struct shown_draft *v, const struct 
 	return line;
 }
 
-/* Adds a line for the span that replaces @container or @adds to it. Returns false if it has none. */
+/* Adds a line for the span that replaces @container or @adds to it. Returns false without one. */
 static bool add_container_span(const struct shown_draft *v, const struct json_node *container,
 			       bool adds)
 {

@@ -1,6 +1,6 @@
 /*
- * tests/unit/core/loop/test_typed_edit.c - which values of a typed draft an issue flags, and how the
- * refiner's edits change its JSON. JSON is written with ' for ".
+ * tests/unit/core/loop/test_typed_edit.c - which values of a typed draft an issue flags, and how
+ * the refiner's edits change its JSON. JSON is written with ' for ".
  */
 #include "core/loop/refinement.h"
 
