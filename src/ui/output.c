@@ -784,10 +784,10 @@ static bool put_fixed_part(struct layout *l, struct str name)
 /* Adds a note, unless the last one says the same there. */
 static void add_note(struct notes *all, struct note note)
 {
-	const struct note *last = all->n ? &all->note[all->n - 1] : NULL;
+	const struct note last = all->n ? all->note[all->n - 1] : (struct note){0};
 
-	if (note.node && !(last && last->node == note.node && last->no == note.no &&
-			   str_eq(last->message, note.message)))
+	if (note.node &&
+	    !(last.node == note.node && last.no == note.no && str_eq(last.message, note.message)))
 		all->note[all->n++] = note;
 }
 

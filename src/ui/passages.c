@@ -257,7 +257,7 @@ static void keep_changed_values(struct arena *a, struct str *before, struct str 
 		struct str was = one->before ? json_readable(a, one->before) : STR_OF("");
 		struct str is = one->after ? json_readable(a, one->after) : STR_OF("");
 
-		if (str_eq(was, is)) { /* only the type has changed */
+		if (one->before && one->after && str_eq(was, is)) { /* only the type differs */
 			was = arena_printf(a, "%s: %.*s", one->before->path.p,
 					   STR_ARG(one->before->json));
 			is = arena_printf(a, "%s: %.*s", one->after->path.p,

@@ -80,6 +80,7 @@ static void try_case(struct arena *a, const struct json_node *all, int n_tried[2
 
 static void the_verdicts_are_those_of_the_peer(void **state)
 {
+	/* NOLINTNEXTLINE(cert-env33-c): the command is a constant. */
 	FILE *cases = popen("/usr/bin/python3 tests/property/schema_cases.py", "r");
 	char *line = NULL;
 	size_t size = 0;

@@ -185,7 +185,7 @@ static void run_on_selection(struct run *run, struct merged *m, struct reading *
 	add_failure(run, m, &one, is_item ? named.field : str_c(NULL));
 	if (!m->container)
 		m->container = node;
-	while (node >= m->container + m->container->size)
+	while (m->container->parent && node >= m->container + m->container->size)
 		m->container = m->container->parent;
 	if (add_passages(m, &reading->selection, &one))
 		return;

@@ -240,8 +240,10 @@ static int add_members(struct compiler *c, const struct place *place, const stru
 		return n;
 	JSON_FOR_CHILDREN(entry, list) {
 		const struct str name = entry->key.p ? entry->key : entry->text;
-		struct schema_member *m = c->refused ? member : str_row(name, member, n);
+		struct schema_member *m = str_row(name, member, n);
 
+		if (c->refused)
+			break;
 		if (!m) {
 			const struct schema *own =
 				compile_child(c, place, false, (struct json_step){.key = name});

@@ -167,7 +167,7 @@ static void follow_reference(struct compiler *c, struct layers *all, const struc
 	const struct json_node *reference = json_node_get(layer->node, STR_OF("$ref"));
 	const struct json_node *target = reference ? resolve(c, reference) : NULL;
 
-	for (const struct layer *outer = layer; outer; outer = outer->outer)
+	for (const struct layer *outer = layer; target && outer; outer = outer->outer)
 		if (outer->node == target)
 			compiler_refuse(c, reference,
 					"recursion is not supported: %s contains itself",
@@ -213,9 +213,9 @@ static void enforce_limits(struct compiler *c, const struct layers *all, const s
 {
 	static const enum keyword copied[] = {KEY_pattern, KEY_required, KEY_title, KEY_description,
 					      KEY_default};
-	int depth = 0;
+	int depth = 1;
 
-	for (const struct layer *outer = layer; outer; outer = outer->outer)
+	for (const struct layer *outer = layer->outer; outer; outer = outer->outer)
 		depth++;
 	c->bytes += layer->node->key.n;
 	for (size_t i = 0; i < ARRAY_LEN(copied); i++)
