@@ -197,6 +197,8 @@ static bool loop_gave_up(const struct change *c)
 	case STOP_no_progress:
 	case STOP_loop_detected:
 	case STOP_max_iterations:
+	case STOP_passages_dropped:
+	case STOP_nothing_chosen:
 	case STOP_request_too_large:
 	case STOP_budget:
 	case STOP_timeout:

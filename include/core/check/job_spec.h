@@ -68,7 +68,29 @@ typedef unsigned __int128 source_set; /* bit i stands for the job's source i */
 
 struct source {
 	struct str id, text;
-	struct str title; /* may be empty or absent */
+	struct str title;   /* may be empty or absent */
+	int64_t first_page; /* 0 if it is not given */
+	/* If the job has excerpts: those of this source, as spans of its text. */
+	const struct span *excerpt;
+	int n_excerpt;
+};
+
+/* A form feed ends a page. A source without one has no pages. */
+static inline bool source_has_pages(const struct source *source)
+{
+	return source->text.n > 0 && memchr(source->text.p, '\f', source->text.n);
+}
+
+static inline int64_t source_first_page(const struct source *source)
+{
+	return source->first_page ? source->first_page : 1;
+}
+
+/* What the models see of sources that are too long; see job/excerpts.h. */
+struct excerpts {
+	const struct span *span;
+	int n;
+	bool has_dropped; /* passages that bear on the task did not fit */
 };
 
 struct job_spec {
@@ -87,6 +109,7 @@ struct job_spec {
 	bool has_declarations;
 	const struct source *sources;
 	int n_source;
+	const struct excerpts *excerpts; /* NULL: the models see the whole sources */
 
 	/* Job-specific rules, applied after the profile's. */
 	const struct str *constraint;

@@ -50,6 +50,11 @@ void cost_check_usage(struct arena *a, int64_t prompt_bytes, int64_t max_output_
 /* Returns a conservative estimate of the number of tokens in @bytes of text. */
 int64_t cost_estimate_tokens(const struct model *, int64_t bytes);
 
+/* The tokens that most tokenizers make of a text, and a number that all of them exceed. */
+int64_t cost_usual_tokens(struct str text);
+int64_t cost_least_tokens(struct str text);
+enum { COST_MOST_BYTES_PER_TOKEN = 5 }; /* some gateways do not count, but divide the length by 4 */
+
 /* The worst case of a call: no input from the cache, the whole output cap, and the highest price
  * that can apply within a day. */
 int64_t cost_reserve_tokens(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens);

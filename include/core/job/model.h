@@ -39,6 +39,7 @@ struct model {
 	const struct llm_api *api;
 	int64_t tokens_per_kb;	   /* conservative estimate of tokens per 1,000 bytes of prompt */
 	int64_t max_output_tokens; /* the model's maximum */
+	int64_t context_tokens;	   /* of a prompt and its response together; 0: unknown */
 	int64_t timeout_ms;	   /* of one request; the job's remaining time may lower it */
 	int64_t temperature_milli; /* in thousandths; TEMPERATURE_UNSET: not sent */
 	enum schema_mode schema_mode;

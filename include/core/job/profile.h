@@ -23,13 +23,29 @@ enum mode {
 	MODE_REFLECT, /* the generator's model is critic and refiner too */
 };
 
-/* The first N_ROLES are LLMs. Running a tool also counts as a call, so tools have a role. */
-enum role { ROLE_GENERATOR, ROLE_CRITIC, ROLE_REFINER, N_ROLES, ROLE_TOOL = N_ROLES, ROLE_NONE };
+/* The first N_ROLES have a model each, and the reader of long sources borrows one. Running a tool
+ * also counts as a call, so tools have a role. */
+enum role {
+	ROLE_GENERATOR,
+	ROLE_CRITIC,
+	ROLE_REFINER,
+	N_ROLES,
+	ROLE_READER = N_ROLES,
+	N_CALLERS, /* of LLMs */
+	ROLE_TOOL = N_CALLERS,
+	ROLE_NONE
+};
 
 enum stakes { STAKES_LOW, STAKES_NORMAL, STAKES_HIGH, N_STAKES };
 
 /* The kind of response that a call expects; see loop/format.h. The loop never asks for the last. */
-enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON, WANT_DEFECT };
+enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON, WANT_PASSAGES, WANT_DEFECT };
+
+/* Sources that do not fit are sent anyway, or are read in parts; see loop/reading/reading.h. */
+enum long_sources { LONG_SOURCES_WHOLE, LONG_SOURCES_EXCERPT };
+/* Whose model reads them. After the first, these are in the order of the roles. */
+enum reader_choice { READER_CHEAPEST, READER_GENERATOR, READER_CRITIC, READER_REFINER };
+enum { READER_CHUNKS_MAX = 300, READER_PASSES_MAX = 3 };
 
 /* A critic's issues are objects, plain strings about the whole draft, or text without JSON. */
 enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES, CRITIQUE_TEXT };
@@ -119,6 +135,8 @@ struct profile {
 	const struct input *input; /* NULL: the columns of a CSV file are matched by name */
 
 	/* Generation. */
+	enum long_sources long_sources;
+	enum reader_choice reader;
 	struct model model[N_ROLES];
 	int64_t max_output_tokens[N_ROLES];	 /* for the text of a response, see loop/cap.h */
 	struct str prompt[N_LANGUAGES][N_ROLES]; /* templates, see loop/prompt.h */
@@ -167,6 +185,9 @@ bool profile_has_role(const struct profile *, enum role);
 
 /* Returns a role's model. In oneshot mode, the generator's model also fixes supplied issues. */
 const struct model *profile_model(const struct profile *, enum role);
+
+/* The most tokens of text in a response of this role, which may be the reader. */
+int64_t profile_output_tokens(const struct profile *, enum role);
 
 /* Derived figures go to the critic only where a structured critique follows every draft. Anywhere
  * else they fail, because nothing would verify them. */

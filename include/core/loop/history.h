@@ -32,6 +32,9 @@ struct history {
 	struct evidence *evidence; /* cached job_evidence(); if NULL, recomputed for each draft */
 	struct prompt_memo *memo;  /* may be NULL; see loop/prompt.h */
 
+	struct reading *reading;	 /* NULL unless its sources are read in parts */
+	int64_t learned_room[N_CALLERS]; /* see window_learn(); 0: no call was too long */
+
 	struct draft draft[LOOP_DRAFTS];
 	int n_draft;
 	struct critique critique[LOOP_CRITIQUES];
@@ -59,7 +62,7 @@ struct history {
 	int64_t input_tokens, cached_tokens, output_tokens;
 	int64_t cost_micro_usd;
 	int64_t active_ms;
-	int64_t reasoning_tokens[N_ROLES]; /* maximum observed for each role's model */
+	int64_t reasoning_tokens[N_CALLERS]; /* maximum observed for each role's model */
 
 	const struct writer *writers;
 	bool is_self_critiqued; /* one of them has also answered as the critic */
@@ -74,6 +77,10 @@ struct history {
 /* Switches to these models; an entry without a name leaves its role unchanged. The profile's hash
  * and earlier calls are not affected. Data that the entries point to must outlive the job. */
 void history_use_models(struct history *, const struct model model[N_ROLES]);
+
+/* Shows the models and the checks only these excerpts from now on. Returns false if they are not
+ * within the job's sources. */
+bool history_use_excerpts(struct history *, struct excerpts) MUST_CHECK;
 
 /* Notes which model answered a call, which behind a gateway need not be the requested one. */
 void history_note_model(struct history *, const struct call *, const struct response *);

@@ -36,13 +36,16 @@ struct parsed_response {
 
 	const struct critique *critique; /* also a tool's findings; it may be invalid */
 	const struct comparison *comparison;
+	const struct span *chosen; /* by a reader */
+	int n_chosen;
 };
 
 /* A step that has been stored and acted on. It did not end its job. */
 struct stored_step {
 	struct parsed_response parsed; /* it has a draft only if the step added one */
 	int64_t n_denied;	       /* calls that a limit prevented before one was opened */
-	struct call opened; /* only the prompt size, output cap and reserves of that one */
+	struct call opened; /* only the part, prompt size, output cap and reserves of that one */
+	struct excerpts excerpts; /* no spans unless it ended a reading */
 	int64_t cost_micro_usd;
 };
 

@@ -174,6 +174,13 @@ struct choice {
 /* The limit that determined a call's max_output_tokens. */
 enum capped_by { CAPPED_BY_PROFILE, CAPPED_BY_MODEL, CAPPED_BY_TOKENS, CAPPED_BY_MONEY };
 
+/* What one call reads of long sources: the chunks in a span (job/excerpts.h) that all passes before
+ * this one have chosen. */
+struct part {
+	struct span span;
+	int64_t pass; /* from 0 */
+};
+
 /* One request to a model or a tool. At most one response is ever stored for it. */
 struct call {
 	int no; /* counts from 0 within the job */
@@ -183,7 +190,8 @@ struct call {
 	int draft_no;  /* the draft under review, or -1; in a comparison, the first shown */
 	int candidate; /* which first draft the generator writes, 0 or 1 */
 	int target; /* of WANT_DEFECT: an index of the profile's categories, then its constraints */
-	bool is_repair; /* it counts toward max_repairs; the generator's is a fresh draft */
+	bool is_repair;	  /* it counts toward max_repairs; the generator's is a fresh draft */
+	struct part part; /* of a reader; else empty */
 	struct nonce nonce;
 	bool is_repeat;
 	struct defects defects; /* of the response that is repeated, or of a discarded repair */
@@ -221,6 +229,7 @@ struct loop_output {
 	const struct refinement_result *refinement; /* of a refiner's response, or NULL */
 	const struct comparison *comparison;	    /* read by this step, or NULL */
 	const struct choice *choice;		    /* made by this step, or NULL */
+	const struct excerpts *excerpts;	    /* chosen by this step, or NULL */
 	enum role role;		   /* of the call that the input is about, or ROLE_NONE */
 	const struct model *model; /* of that call, or NULL */
 	int64_t cost_micro_usd;	   /* charged by this step */

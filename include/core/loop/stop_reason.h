@@ -42,6 +42,9 @@
 	X(kept, direct, \
 	  "the draft of an earlier revision was kept, and it still passes the checks", \
 	  "前の版の本文を引き継ぎ、チェックにも引き続き合格しました") \
+	X(passages_dropped, escalated, \
+	  "the draft passed, but not all passages that bear on the task fit into the prompts", \
+	  "合格しましたが、依頼に関係する資料の一部がプロンプトに収まりませんでした") \
 	X(changes_requested, escalated, \
 	  "a reviewer requested changes, and the revised draft passed", \
 	  "差し戻しを受けて修正し、合格しました") \
@@ -96,6 +99,9 @@
 	X(max_iterations, escalated, \
 	  "the draft did not pass within the allowed number of refinements", \
 	  "許された最後の回でも、批評者またはチェックにより合格しませんでした") \
+	X(nothing_chosen, escalated, \
+	  "the reader found no passage in the long sources that bears on the task", \
+	  "長い資料の中に、依頼に関係する段落が見つかりませんでした") \
 	X(request_too_large, escalated, \
 	  "the job and its max_output_tokens are too large for the model or the account", \
 	  "大きすぎます。ジョブの短縮、max_output_tokens の削減、アカウント上限の引き上げのいずれかが必要です") \

@@ -19,6 +19,7 @@
 	X(generator) /* an attempt's request and response, by role */ \
 	X(critic) \
 	X(refiner) \
+	X(reader) \
 	X(tool)      /* one run of a tool */ \
 	X(commit)    /* from sending a batch of writes to its commit */ \
 	X(publish)   /* from an event's commit to its delivery */ \

@@ -9,7 +9,9 @@
 #include "bind.h"
 
 #include "base/number/decimal.h"
+#include "core/job/affordable.h"
 #include "core/job/cost.h"
+#include "core/job/excerpts.h"
 #include "screening.h"
 
 #include <sys/param.h>
@@ -66,6 +68,7 @@ enum {
 	REST_OF_PROMPT_BYTES = 8000,
 	SHORT_VARIABLES_BYTES = 2000, /* in total; these count as the rest of the prompt */
 	CALLS_MAX = 4,
+	EXCERPTS_BYTES_MIN = 4000, /* for which the limits must leave room after a reading */
 };
 
 /* Lists the calls that take a job through one refinement, or one repair if it has no critic. */
@@ -89,13 +92,14 @@ static int planned_calls(const struct job *job, const struct profile *profile,
 }
 
 /* Returns how many bytes each prompt has from the job, and sets *place to the largest part. */
-static int64_t data_bytes(struct arena *a, const struct job_spec *spec, struct str *place)
+static int64_t data_bytes(struct arena *a, const struct job_spec *spec, int64_t source_bytes,
+			  struct str *place)
 {
 	const struct variable *longest = spec->variable;
-	size_t in_sources = 0, in_variables = 0;
+	size_t in_sources = (size_t)source_bytes, in_variables = 0;
 
 	for (int i = 0; i < spec->n_source; i++)
-		in_sources += spec->sources[i].title.n + spec->sources[i].text.n;
+		in_sources += spec->sources[i].title.n;
 	for (int i = 0; i < spec->n_variable; i++) {
 		in_variables += spec->variable[i].value.n;
 		if (spec->variable[i].value.n > longest->value.n)
@@ -112,19 +116,21 @@ static int64_t data_bytes(struct arena *a, const struct job_spec *spec, struct s
 	return (int64_t)(in_sources + in_variables);
 }
 
+struct need {
+	int n_calls;
+	int64_t tokens, micro_usd;
+};
+
 /* Counts as the loop does: each call must fit with its reserve, after the usual usage of the calls
  * before it. The date is unknown here, so the lower of the first and the last price applies. */
-static enum dead_reason validate_size(struct arena *scratch, const struct job *job,
-				      const struct profile *profile, struct err *err)
+static struct need need_of(const struct job *job, const struct profile *profile, int64_t own_bytes)
 {
 	enum role role[CALLS_MAX];
-	const int n_calls = planned_calls(job, profile, role);
-	int64_t tokens = 0, micro_usd = 0, peak_tokens = 0, peak_micro_usd = 0;
-	struct str place;
-	const int64_t own_bytes = data_bytes(scratch, &job->spec, &place);
+	struct need peak = {.n_calls = planned_calls(job, profile, role)};
+	int64_t tokens = 0, micro_usd = 0;
 	const int64_t bytes = own_bytes + MIN(own_bytes / QUARTER, REST_OF_PROMPT_BYTES);
 
-	for (int i = 0; bytes > 0 && profile->model->n_price > 0 && i < n_calls; i++) {
+	for (int i = 0; bytes > 0 && profile->model->n_price > 0 && i < peak.n_calls; i++) {
 		const struct model *model = profile_model(profile, role[i]);
 		const int64_t in =
 			MIN(bytes / USUAL_BYTES_PER_TOKEN, cost_estimate_tokens(model, bytes));
@@ -133,24 +139,71 @@ static enum dead_reason validate_size(struct arena *scratch, const struct job *j
 		const int64_t reserve = MIN(cost_reserve_micro_usd(model, bytes, out, 0),
 					    cost_reserve_micro_usd(model, bytes, out, INT64_MAX));
 
-		peak_tokens = MAX(peak_tokens, tokens + cost_reserve_tokens(model, bytes, out));
-		peak_micro_usd = MAX(peak_micro_usd, micro_usd + reserve);
+		peak.tokens = MAX(peak.tokens, tokens + cost_reserve_tokens(model, bytes, out));
+		peak.micro_usd = MAX(peak.micro_usd, micro_usd + reserve);
 		tokens += in + out;
 		micro_usd += MIN(cost_micro_usd(model, usual, 0),
 				 cost_micro_usd(model, usual, INT64_MAX));
 	}
-	const bool is_tokens = peak_tokens > job->limits.max_total_tokens;
+	return peak;
+}
 
-	if (!is_tokens && peak_micro_usd <= job->limits.max_cost_micro_usd)
+bool job_affords(const struct job *job, const struct profile *profile, int64_t source_bytes,
+		 int64_t tokens, int64_t micro_usd)
+{
+	struct arena *scratch = arena_new();
+	struct str unused;
+	const struct need need =
+		need_of(job, profile, data_bytes(scratch, &job->spec, source_bytes, &unused));
+
+	arena_free(scratch);
+	return need.tokens <= tokens && need.micro_usd <= micro_usd;
+}
+
+/* Parts are short, so the price of long prompts does not apply to them. */
+static void add_reading(struct need *need, const struct model *reader, int64_t source_bytes)
+{
+	const int64_t tokens = source_bytes / USUAL_BYTES_PER_TOKEN;
+	const int64_t price = reader->n_price > 0 ? MIN(price_at(reader, 0, 0)->in,
+							price_at(reader, 0, INT64_MAX)->in)
+						  : 0;
+
+	need->tokens += tokens;
+	need->micro_usd += tokens * price / ONE_USD;
+}
+
+static enum dead_reason validate_size(struct arena *scratch, const struct job *job,
+				      const struct profile *profile, struct err *err)
+{
+	const int64_t all = sources_bytes(&job->spec);
+	const bool is_read =
+		profile->long_sources == LONG_SOURCES_EXCERPT && all > EXCERPTS_BYTES_MIN;
+	struct str place;
+	const int64_t own_bytes =
+		data_bytes(scratch, &job->spec, is_read ? EXCERPTS_BYTES_MIN : all, &place);
+	struct need need = need_of(job, profile, own_bytes);
+
+	if (is_read)
+		add_reading(&need, profile_model(profile, ROLE_READER), all);
+
+	const bool is_tokens = need.tokens > job->limits.max_total_tokens;
+	const char *limit = is_tokens ? "max_total_tokens" : "max_cost_usd";
+	const struct str least = arena_printf(
+		scratch, "%s",
+		decimal_format(is_tokens ? need.tokens : need.micro_usd, is_tokens ? 1 : ONE_USD)
+			.text);
+
+	if (!is_tokens && need.micro_usd <= job->limits.max_cost_micro_usd)
 		return DEAD_NONE;
+	if (is_read && str_is(place, "sources"))
+		return ERR_IN(err, DEAD_out_of_range, place.p,
+			      "reading %lld bytes does not fit the job's limits; "
+			      "shorten them, or raise limits.%s above %s",
+			      (long long)all, limit, least.p);
 	return ERR_IN(err, DEAD_out_of_range, place.p,
 		      "%lld bytes in each of %d prompts do not fit the job's limits; "
 		      "shorten them, or raise limits.%s above %s",
-		      (long long)own_bytes, n_calls,
-		      is_tokens ? "max_total_tokens" : "max_cost_usd",
-		      (is_tokens ? decimal_format(peak_tokens, 1)
-				 : decimal_format(peak_micro_usd, ONE_USD))
-			      .text);
+		      (long long)own_bytes, need.n_calls, limit, least.p);
 }
 
 enum dead_reason feasible_validate(const struct job *job, const struct profile *profile,

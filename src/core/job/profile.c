@@ -4,12 +4,14 @@
 #include "core/job/profile.h"
 
 #include "core/check/schema.h"
+#include "core/job/cost.h"
 #include "core/job/output.h"
 
-const char *const role_names[] = {"generator", "critic", "refiner", "tool", NULL};
+const char *const role_names[] = {"generator", "critic", "refiner", "reader", "tool", NULL};
 const char *const stakes_names[] = {"low", "normal", "high", NULL};
 const char *const language_names[] = {"en", "ja", NULL};
-const char *const want_names[] = {"draft", "edits", "critique", "comparison", "defect", NULL};
+const char *const want_names[] = {"draft",    "edits",	"critique", "comparison",
+				  "passages", "defect", NULL};
 
 bool profile_has_role(const struct profile *profile, enum role role)
 {
@@ -18,9 +20,38 @@ bool profile_has_role(const struct profile *profile, enum role role)
 	return profile->mode != MODE_REPAIR || role != ROLE_CRITIC;
 }
 
+/* A reader's cost is nearly all input. */
+static int64_t input_price(const struct model *model)
+{
+	return model->n_price > 0 ? price_at(model, 0, INT64_MAX)->in : 0;
+}
+
+static enum role reader_role(const struct profile *profile)
+{
+	enum role cheapest = ROLE_GENERATOR;
+
+	if (profile->reader != READER_CHEAPEST)
+		return (enum role)(profile->reader - READER_GENERATOR);
+	for (enum role role = 0; role < N_ROLES; role++)
+		if (input_price(profile_model(profile, role)) <
+		    input_price(profile_model(profile, cheapest)))
+			cheapest = role;
+	return cheapest;
+}
+
 const struct model *profile_model(const struct profile *profile, enum role role)
 {
+	if (role == ROLE_READER)
+		role = reader_role(profile);
 	return &profile->model[profile_has_role(profile, role) ? role : ROLE_GENERATOR];
+}
+
+int64_t profile_output_tokens(const struct profile *profile, enum role role)
+{
+	enum { NUMBER_TOKENS = 5, FRAME_TOKENS = 100 };
+
+	return role == ROLE_READER ? FRAME_TOKENS + NUMBER_TOKENS * READER_CHUNKS_MAX
+				   : profile->max_output_tokens[role];
 }
 
 enum derived_policy profile_derived_policy(const struct profile *profile)

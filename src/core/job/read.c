@@ -140,6 +140,7 @@ static const struct field_row source_rows[] = {
 	{"id", &as_text, MEMBER(struct source, id), CHARACTERS(JOB_ID_BYTES_MAX), .required = true},
 	{"text", &as_text, MEMBER(struct source, text), .may_be_empty = true, .required = true},
 	{"title", &as_text, MEMBER(struct source, title), .may_be_empty = true},
+	{"first_page", &as_integer, MEMBER(struct source, first_page), RANGE(1, 1000000)},
 	{0},
 };
 

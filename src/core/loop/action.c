@@ -7,6 +7,7 @@
 #include "core/job/kept.h"
 #include "core/job/stakes.h"
 #include "core/loop/cap.h"
+#include "reading/reading.h"
 
 #include <sys/param.h>
 
@@ -79,10 +80,38 @@ enum stop_reason loop_open_call(struct loop *loop, struct call call)
 	return STOP_NONE;
 }
 
+/* Parts are sized by estimates, so a replay takes the stored one. */
+struct call loop_reader_call(const struct loop *loop)
+{
+	const struct stored_step *stored = loop->input->stored;
+
+	return (struct call){.role = ROLE_READER,
+			     .want = WANT_PASSAGES,
+			     .draft_no = loop->history.n_draft - 1,
+			     .part = stored ? stored->opened.part
+					    : reading_next_part(&loop->history)};
+}
+
+static bool must_read_first(const struct loop *loop, const struct call *call)
+{
+	const struct stored_step *stored = loop->input->stored;
+
+	if (loop->has_called_model || call->role == ROLE_TOOL)
+		return false;
+	return stored ? stored->opened.part.span.n > 0 : reading_is_needed(&loop->history);
+}
+
 enum stop_reason loop_try_call(struct loop *loop, struct call call)
 {
 	struct history *history = &loop->history;
 
+	if (must_read_first(loop, &call)) {
+		reading_begin(history);
+		loop->waiting = call;
+		call = loop_reader_call(loop);
+		if (call.part.span.n == 0) /* the sources are only white space */
+			return STOP_nothing_chosen;
+	}
 	call.no = history->n_calls;
 	call.nonce = format_nonce(history->job, call.no);
 	call.end_ms = cap_end_ms(history, &call);
@@ -91,6 +120,7 @@ enum stop_reason loop_try_call(struct loop *loop, struct call call)
 
 	if (reason == STOP_NONE) {
 		history->n_calls++;
+		loop->has_called_model |= call.role != ROLE_TOOL;
 		loop->n_earlier_failures = 0;
 	}
 	return reason;
@@ -157,6 +187,8 @@ void loop_accept(struct loop *loop, enum stop_reason reason, const struct draft 
 	    passages_open(&loop->history, draft->no).n > 0 ||
 	    !output_may_release(loop->history.profile, job, &answer, &unused))
 		reason = STOP_checks_failed;
+	else if (job->spec.excerpts && job->spec.excerpts->has_dropped)
+		reason = STOP_passages_dropped;
 	else if (job->round)
 		reason = STOP_changes_requested;
 	else if (!is_approved && job->kept && job->kept->review_reason.p)

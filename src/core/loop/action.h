@@ -10,9 +10,11 @@
 struct loop {
 	struct history history;
 	int n_step;
-	bool is_open;		/* false before the first step and after the last */
-	struct call open;	/* the call awaiting a response */
-	struct call last;	/* the latest call that was opened, or denied by a limit */
+	bool is_open;	     /* false before the first step and after the last */
+	struct call open;    /* the call awaiting a response */
+	struct call last;    /* the latest call that was opened, or denied by a limit */
+	struct call waiting; /* the call that waits until long sources have been read */
+	bool has_called_model;
 	int n_earlier_failures; /* n_maybe_billed of the open call when it was last resumed */
 	int extra_call_no;	/* the repeat after the job's first mishap, or 0 */
 
@@ -22,9 +24,12 @@ struct loop {
 	struct loop_output *out;
 };
 
-/* Makes a new call the output of this step. Returns STOP_NONE, or the limit that prevents it. */
+/* Makes a new call the output of this step. Returns STOP_NONE, or the limit that prevents it. If it
+ * is the first to a model and the sources do not fit, a reader's call takes its place. */
 enum stop_reason loop_try_call(struct loop *, struct call);
-/* The same for a call that already has its number, nonce and deadline. */
+/* Returns the reader's call for the next part. The part is empty if the reading is over. */
+struct call loop_reader_call(const struct loop *);
+/* Like loop_try_call(), for a call that already has its number, nonce and deadline. */
 enum stop_reason loop_open_call(struct loop *, struct call);
 /* Opens a required call, or gives up if a limit prevents it. */
 void loop_call(struct loop *, struct call);

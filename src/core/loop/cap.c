@@ -9,6 +9,7 @@
 #include "core/job/cost.h"
 #include "core/loop/prompt.h"
 #include "core/loop/refine/repair.h"
+#include "core/loop/window.h"
 
 #include <sys/param.h>
 
@@ -44,7 +45,7 @@ static int64_t configured_allowance(const struct model *model)
 
 int64_t cap_first(const struct profile *profile, enum role role, const struct model *model)
 {
-	return MIN(profile->max_output_tokens[role] + configured_allowance(model),
+	return MIN(profile_output_tokens(profile, role) + configured_allowance(model),
 		   model->max_output_tokens);
 }
 
@@ -59,8 +60,8 @@ static int64_t text_tokens(const struct history *history, const struct call *cal
 	const bool is_critique = call->want == WANT_CRITIQUE && call->draft_no >= 0;
 	const int64_t n_rulings = is_critique ? history->draft[call->draft_no].passages.n : 0;
 
-	return history->profile->max_output_tokens[call->role] + cap_for_figures(history, call) +
-	       RULING_TOKENS * n_rulings;
+	return profile_output_tokens(history->profile, call->role) +
+	       cap_for_figures(history, call) + RULING_TOKENS * n_rulings;
 }
 
 static bool may_object(const struct history *history, const struct call *call)
@@ -85,12 +86,14 @@ void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money,
 	     struct call *call)
 {
 	const int64_t text = text_tokens(history, call);
-	const int64_t ceiling = call->model->max_output_tokens;
+	const int64_t ceiling = window_output_max(call->model, call->prompt_bytes);
 	/* Most responses need no formulas or objections, so like reasoning, they get room only if
 	 * it is affordable. */
 	const int64_t objections = may_object(history, call) ? OBJECTIONS_TOKENS : 0;
-	const int64_t formulas =
-		call->role != ROLE_CRITIC && history_needs_formulas(history) ? text / 2 : 0;
+	const int64_t formulas = (call->role == ROLE_GENERATOR || call->role == ROLE_REFINER) &&
+						 history_needs_formulas(history)
+					 ? text / 2
+					 : 0;
 	/* A retry may need the text's cap twice; see cap_widen(). There is none after that. */
 	const int64_t room = call->min_output_tokens > 0 ? INT64_MAX : by_half - 2 * text;
 	const int64_t allowance = allowance_for(history, call, formulas + objections, room);
@@ -141,8 +144,8 @@ void cap_learn(struct history *history, const struct call *call, int64_t reasoni
 {
 	const struct profile *profile = history->profile;
 
-	for (int role = 0; role < N_ROLES; role++)
-		if (str_eq(profile->model[role].name, call->model->name))
+	for (int role = 0; role < N_CALLERS; role++)
+		if (str_eq(profile_model(profile, role)->name, call->model->name))
 			history->reasoning_tokens[role] =
 				MAX(history->reasoning_tokens[role], reasoning_tokens);
 }
@@ -166,7 +169,8 @@ static int calls_after(const struct limits *limits, const struct call *call)
 {
 	if (call->role == ROLE_REFINER)
 		return 1; /* its critique */
-	if (call->role != ROLE_GENERATOR && call->want != WANT_COMPARISON)
+	if (call->role != ROLE_GENERATOR && call->role != ROLE_READER &&
+	    call->want != WANT_COMPARISON)
 		return 0;
 	/* A critique, and possibly a refinement and its critique. */
 	return limits->max_refinements > 0 ? 3 : 1;
@@ -236,10 +240,13 @@ static struct str output_cap_name(const struct history *history, const struct ca
 	case CAPPED_BY_MONEY:
 		return cost_limit(history);
 	case CAPPED_BY_MODEL:
+		if (call->max_output_tokens < call->model->max_output_tokens)
+			return model_setting(history, call->model, "context_tokens",
+					     call->model->context_tokens);
 		return model_setting(history, call->model, "max_output_tokens",
 				     call->model->max_output_tokens);
 	default:
-		return profile_output_cap(history, call);
+		return call->role == ROLE_READER ? str_c(NULL) : profile_output_cap(history, call);
 	}
 }
 

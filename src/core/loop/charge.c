@@ -16,6 +16,7 @@ static void reserve(const struct history *history, int64_t at_ms, int64_t tokens
 {
 	const int64_t bytes = prompt_bytes(history, call, prompt);
 
+	call->prompt_bytes = bytes;
 	if (call->role != ROLE_TOOL) {
 		const int64_t in = cost_estimate_tokens(call->model, bytes);
 		const int64_t by_money =
@@ -25,7 +26,6 @@ static void reserve(const struct history *history, int64_t at_ms, int64_t tokens
 
 		cap_fit(history, tokens - in, by_money, MIN(tokens / 2 - in, by_half_money), call);
 	}
-	call->prompt_bytes = bytes;
 	call->reserve_tokens = cost_reserve_tokens(call->model, bytes, call->max_output_tokens);
 	call->reserve_micro_usd =
 		cost_reserve_micro_usd(call->model, bytes, call->max_output_tokens, at_ms);

@@ -5,6 +5,7 @@
 #include "core/loop/history.h"
 
 #include "core/job/anchor.h"
+#include "core/job/excerpts.h"
 #include "core/job/given.h"
 #include "core/job/kept.h"
 #include "core/loop/refinement.h"
@@ -328,12 +329,24 @@ void history_use_models(struct history *history, const struct model model[N_ROLE
 	history->profile = current;
 }
 
+bool history_use_excerpts(struct history *history, struct excerpts excerpts)
+{
+	struct job *job = arena_alloc(history->arena, sizeof(*job));
+
+	*job = *history->job;
+	if (!excerpts_apply(history->arena, &job->spec, excerpts))
+		return false;
+	history->job = job;
+	history->evidence = job_evidence(history->arena, job, history->profile);
+	return true;
+}
+
 void history_note_model(struct history *history, const struct call *call,
 			const struct response *response)
 {
 	const struct model answered = {.id = response->model.n ? response->model : call->model->id};
 
-	if (call->role == ROLE_TOOL || response->class != RESPONSE_complete)
+	if (call->role >= N_ROLES || response->class != RESPONSE_complete)
 		return;
 	if (call->role != ROLE_CRITIC) {
 		struct writer *writer = arena_alloc(history->arena, sizeof(*writer));

@@ -1,6 +1,7 @@
 /*
  * core/loop/loop.c - the critic-refiner loop:
  *
+ *	if the sources do not fit: choose excerpts          on_passages()
  *	draft = generate(job)                               on_started(), on_draft()
  *	if the generator asks for a person: escalate        on_referral()
  *	loop:                                               assess_draft()
@@ -37,6 +38,7 @@
 #include "core/loop/compare.h"
 #include "core/loop/one_shot.h"
 #include "core/loop/refine/repair.h"
+#include "reading/reading.h"
 #include "stuck.h"
 
 #include <sys/param.h>
@@ -54,6 +56,7 @@ static bool passes_gate(const struct loop *, const struct draft *);
 static void next_candidate(struct loop *, const struct call *, enum stop_reason);
 static void repeat_call(struct loop *, const struct call *, struct defects, enum stop_reason);
 static void repeat_unactionable(struct loop *, const struct call *, const struct critique *);
+static void skip_or_give_up(struct loop *, const struct call *, enum stop_reason);
 
 /* ---- the loop ---- */
 
@@ -460,6 +463,59 @@ static void on_comparison(struct loop *loop, const struct call *call)
 	choose_candidate(loop);
 }
 
+/* ---- long sources ---- */
+
+/* Reads the next part, or else makes the call that has waited for the excerpts. */
+static void continue_reading(struct loop *loop)
+{
+	const struct stored_step *stored = loop->input->stored;
+	const struct call reader = loop_reader_call(loop);
+
+	if (reader.part.span.n > 0) {
+		loop_call(loop, reader);
+		return;
+	}
+
+	const struct excerpts excerpts =
+		stored ? stored->excerpts : reading_excerpts(&loop->history);
+
+	if (excerpts.n == 0 || !history_use_excerpts(&loop->history, excerpts)) {
+		loop_give_up(loop, STOP_nothing_chosen);
+		return;
+	}
+	loop->out->excerpts = loop->history.job->spec.excerpts;
+	loop->waiting.model = NULL; /* it may have changed since */
+
+	const enum stop_reason reason = loop_try_call(loop, loop->waiting);
+
+	if (reason != STOP_NONE)
+		skip_or_give_up(loop, &loop->waiting, reason);
+}
+
+static void on_passages(struct loop *loop, const struct call *call)
+{
+	if (loop->parsed.defects.kinds) {
+		repeat_call(loop, call, loop->parsed.defects, STOP_response_invalid);
+		return;
+	}
+	reading_note(&loop->history, call->part, loop->parsed.chosen, loop->parsed.n_chosen);
+	continue_reading(loop);
+}
+
+/* The server has refused or cut the prompt. The same request is never sent again. */
+static void on_too_long(struct loop *loop, const struct call *call, enum stop_reason reason)
+{
+	if (loop->history.profile->long_sources != LONG_SOURCES_EXCERPT) {
+		skip_or_give_up(loop, call, reason);
+	} else if (!reading_shrink(&loop->history, call) && !loop->input->stored) {
+		loop_give_up(loop, reason);
+	} else {
+		if (call->role != ROLE_READER)
+			loop->waiting = *call;
+		continue_reading(loop);
+	}
+}
+
 /*
  * ---- failures ----
  *
@@ -467,6 +523,7 @@ static void on_comparison(struct loop *loop, const struct call *call)
  *   - A response has a defect, such as the wrong format. repeat_call() tries once more, and
  *     explains the defect in the prompt.
  *   - A response is cut off or unfinished. repeat_mishap() tries once more too.
+ *   - A prompt is too long. on_too_long() sends less of the sources, if the profile allows it.
  *   - The repeat fails too. skip_or_give_up() continues only if the call was optional.
  *   - The worker dies. Another replays the stored steps, and on_resumed() resends the open call.
  */
@@ -586,7 +643,10 @@ static void on_call_failed(struct loop *loop, const struct call *call)
 	if (loop->parsed.critique) /* what a failed tool has printed */
 		loop->out->critique =
 			history_add_tool_result(&loop->history, loop->parsed.critique);
-	skip_or_give_up(loop, call, reason);
+	if (loop->input->response.class == RESPONSE_too_large)
+		on_too_long(loop, call, reason);
+	else
+		skip_or_give_up(loop, call, reason);
 }
 
 /* Another worker took over the job. Reopens the call, with that worker's current model. */
@@ -639,7 +699,7 @@ static void on_call_ended(struct loop *loop)
 	history_note_model(&loop->history, &call, &input->response);
 
 	if (loop->parsed.was_prompt_truncated)
-		skip_or_give_up(loop, &call, STOP_truncated);
+		on_too_long(loop, &call, STOP_truncated);
 	else if (input->response.class == RESPONSE_truncated)
 		on_truncated(loop, &call);
 	else if (input->response.class == RESPONSE_refused)
@@ -652,6 +712,8 @@ static void on_call_ended(struct loop *loop)
 		skip_or_give_up(loop, &call, STOP_response_invalid);
 	else if (loop->parsed.referral.p)
 		on_referral(loop);
+	else if (call.role == ROLE_READER)
+		on_passages(loop, &call);
 	else if (call.is_repair)
 		on_repair(loop);
 	else if (call.role == ROLE_GENERATOR)

@@ -165,6 +165,13 @@ static const struct field_row journal_rows[] = {
 	{"calculations", &as_object,
 	 LIST(ROW, step.parsed.calculations.item, step.parsed.calculations.n),
 	 .rows = calculation_rows},
+	{"chosen", &as_object, LIST(ROW, step.parsed.chosen, step.parsed.n_chosen),
+	 .rows = span_rows},
+	{"excerpts", &as_object, LIST(ROW, step.excerpts.span, step.excerpts.n), .rows = span_rows},
+	FLAG("dropped", step.excerpts.has_dropped),
+	COUNT("pass", step.opened.part.pass, READER_PASSES_MAX - 1),
+	COUNT("part_at", step.opened.part.span.at, INT32_MAX),
+	COUNT("part_bytes", step.opened.part.span.n, INT32_MAX),
 	COUNT("denied", step.n_denied, INT32_MAX),
 	COUNT("prompt_bytes", step.opened.prompt_bytes, INT64_MAX),
 	COUNT("cap", step.opened.max_output_tokens, INT64_MAX),
@@ -224,6 +231,8 @@ struct str journal_write(struct arena *a, const struct loop_output *out)
 		.defect = parsed->defects.detail[DEFECT_CHECK],
 		.is_incomplete = parsed->defects.kinds & DEFECT(DEFECT_UNCHANGED).kinds};
 
+	if (out->excerpts)
+		journal.step.excerpts = *out->excerpts;
 	if (!journal.defect.p)
 		journal.defect = parsed->defects.detail[DEFECT_FORMULA];
 	if (checked) {

@@ -245,6 +245,11 @@ static bool restore_parsed_response(const struct replay *r, const struct loop_in
 		out->refinement = restore_refinement(r);
 		return out->refinement != NULL;
 	}
+	if (r->open->role == ROLE_READER) {
+		if (r->row->rejected.p)
+			out->defects = restore_defects(r);
+		return true;
+	}
 	if (r->open->want == WANT_COMPARISON) {
 		out->comparison = restore_comparison(r);
 		return true;

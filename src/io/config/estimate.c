@@ -70,18 +70,6 @@ struct estimate_past estimate_read_past(struct str usual_calls)
 
 /* ---- the size of a job ---- */
 
-/* Any character beyond ASCII takes about a token. */
-static int64_t tokens_of(struct str text)
-{
-	int64_t n_ascii = 0, n_other = 0;
-
-	for (size_t i = 0; i < text.n; i++) {
-		n_ascii += (unsigned char)text.p[i] < 0x80;
-		n_other += (unsigned char)text.p[i] >= 0xc0;
-	}
-	return howmany(n_ascii, BYTES_PER_TOKEN) + n_other;
-}
-
 /* Returns the bytes of the prompt. */
 static int64_t measure_prompt(struct job_size *size, const struct history *history, enum role role)
 {
@@ -91,10 +79,10 @@ static int64_t measure_prompt(struct job_size *size, const struct history *histo
 				  .draft_no = history->n_draft - 1};
 	struct prompt prompt = PROMPT;
 	const int64_t n_bytes = prompt_bytes(history, &call, &prompt);
-	const int64_t system = tokens_of(buf_view(&prompt.system));
+	const int64_t system = cost_usual_tokens(buf_view(&prompt.system));
 
-	size->prompt[role] =
-		system + tokens_of(buf_view(&prompt.user)) + tokens_of(buf_view(&prompt.schema));
+	size->prompt[role] = system + cost_usual_tokens(buf_view(&prompt.user)) +
+			     cost_usual_tokens(buf_view(&prompt.schema));
 	size->cacheable[role] = system >= CACHED_TOKENS_MIN ? system : 0;
 	prompt_release(&prompt);
 	return MIN(n_bytes, PROMPT_BYTES_MAX);
@@ -111,7 +99,8 @@ static int64_t value_tokens(const struct schema *s, int64_t limit)
 		n += MAX(s->min_length / BYTES_PER_TOKEN,
 			 MIN(s->max_length / BYTES_PER_TOKEN, STRING_TOKENS));
 	for (int i = 0; i < s->n_member; i++)
-		n += tokens_of(s->member[i].name) + value_tokens(s->member[i].schema, limit);
+		n += cost_usual_tokens(s->member[i].name) +
+		     value_tokens(s->member[i].schema, limit);
 	for (int i = 0; i < s->n_prefix_item; i++)
 		n += value_tokens(s->prefix_item[i], limit);
 	if (s->item || s->other_member)
@@ -135,14 +124,14 @@ static void measure_draft(struct job_size *size, const struct job *job)
 	int64_t material = 0;
 
 	for (int i = 0; i < job->n_draft_part; i++)
-		size->draft += tokens_of(job->draft[i].value);
+		size->draft += cost_usual_tokens(job->draft[i].value);
 	if (size->has_draft)
 		return;
 	for (int i = 0; i < spec->n_source; i++)
-		material += tokens_of(spec->sources[i].text);
+		material += cost_usual_tokens(spec->sources[i].text);
 	for (int i = 0; i < spec->n_variable; i++)
 		if (memchr(spec->variable[i].name.p, '[', spec->variable[i].name.n))
-			size->table += tokens_of(spec->variable[i].value) + CELL_TOKENS;
+			size->table += cost_usual_tokens(spec->variable[i].value) + CELL_TOKENS;
 	const int64_t prose = MIN(usual + material / MATERIAL_PER_TOKEN, limit / LIMITS_PER_DRAFT);
 
 	size->draft = MIN(MAX(usual, prose) + size->table, limit);

@@ -65,6 +65,10 @@ const struct field_row model_rows[] = {
 	 "Maximum number of tokens that the model can generate per response, including reasoning.",
 	 MODEL(max_output_tokens), .fallback = "16384", RANGE(1, MODEL_TOKENS_MAX),
 	 .unit = "tokens"},
+	{"context_tokens", &as_integer,
+	 "Context window: the most tokens of a prompt and its response together. If unset, only "
+	 "the server's error shows that a job does not fit.",
+	 MODEL(context_tokens), RANGE(1024, MODEL_TOKENS_MAX), .unit = "tokens"},
 	{"timeout_ms", &as_integer, "Timeout for a single call.",
 	 MODEL(timeout_ms), .fallback = "300000", RANGE(1, DAY_MS), .unit = "ms"},
 	{"stream", &as_bool,

@@ -26,6 +26,8 @@ enum { NAME_BYTES_MAX = 40, HOLIDAYS_MAX = 1000 };
 static const char *const mode_names[] = {"oneshot", "repair", "critic_refiner", "reflect", NULL};
 static const char *const critique_names[] = {"json", "plain_issues", "text", NULL};
 static const char *const once_per_names[] = {"campaign", "batch", "change", NULL};
+static const char *const long_sources_names[] = {"whole", "excerpt", NULL};
+static const char *const reader_names[] = {"cheapest", "generator", "critic", "refiner", NULL};
 static const char *const events_names[] = {"outcome", "drafts", NULL};
 
 static const struct field_type as_stakes_rule, as_tool, as_arm, as_language, as_holiday;
@@ -193,6 +195,12 @@ const struct field_row profile_rows[] = {
 	{"max_output_tokens", &as_map,
 	 "Maximum response length for each role, excluding reasoning tokens.",
 	 .rows = output_rows},
+	{"long_sources", &as_added_choice,
+	 "What to do with sources that do not fit a model's window or the job's limits. With "
+	 "`excerpt`, they are read in parts, and the loop gets the passages that bear on the task.",
+	 PROFILE(long_sources), .choices = long_sources_names, .fallback = "whole"},
+	{"reader", &as_added_choice, "Role whose model reads long sources.",
+	 PROFILE(reader), .choices = reader_names, .fallback = "cheapest"},
 	{"task", &as_text, "What to write, for jobs that have no task of their own.",
 	 PROFILE(task)},
 	{"language", &as_language, "Language and region of the output, for jobs that have none.",

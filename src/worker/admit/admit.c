@@ -176,7 +176,7 @@ static size_t request_bytes(const struct permit *p)
 	if (!profile || call->role == ROLE_TOOL)
 		return 0;
 	return client_transfer_bytes(&p->service->endpoint) + (size_t)call->prompt_bytes +
-	       (size_t)profile->max_output_tokens[call->role] * KEPT_BYTES_PER_TOKEN;
+	       (size_t)profile_output_tokens(profile, call->role) * KEPT_BYTES_PER_TOKEN;
 }
 
 /* ---- the process has no lease, no database or no API key ---- */

@@ -40,7 +40,7 @@ struct circuit {
 	struct health *health;
 	struct service *service;
 	struct routes routes;
-	struct streaks streaks[N_ROLES];
+	struct streaks streaks[N_CALLERS];
 	struct error_rate errors;
 	int64_t busy_until_mono_ms; /* it has recently applied a rate limit that passed */
 	int64_t most_tokens;	    /* reserved by the largest call that it has answered */
@@ -171,7 +171,7 @@ static void clear_alert_if_healthy(struct circuit *circuit)
 	LIST_FOREACH(route, &circuit->routes, link)
 		if (route->is_down)
 			return;
-	for (int role = 0; role < N_ROLES; role++) {
+	for (int role = 0; role < N_CALLERS; role++) {
 		if (streaks_are_blocked(&circuit->streaks[role]))
 			return;
 		LIST_FOREACH(streak, &circuit->streaks[role].all, link)
@@ -439,7 +439,7 @@ void health_answered(struct health *health, struct service *service, struct requ
 void health_forget_batch(struct health *health, struct str batch)
 {
 	for (int i = 0; i < health->n_circuit; i++) {
-		for (int role = 0; role < N_ROLES; role++)
+		for (int role = 0; role < N_CALLERS; role++)
 			streaks_forget(&health->circuit[i].streaks[role], batch);
 		clear_alert_if_healthy(&health->circuit[i]);
 	}
@@ -529,7 +529,7 @@ void health_blocked_keys(const struct health *health, struct park_keys *keys)
 		LIST_FOREACH(route, &circuit->routes, link)
 			if (route_blocks(route) && !route->lacks_payer)
 				park_keys_add(keys, route_key(route));
-		for (int role = 0; role < N_ROLES; role++) {
+		for (int role = 0; role < N_CALLERS; role++) {
 			LIST_FOREACH(streak, &circuit->streaks[role].all, link)
 				add_streak_keys(circuit, role, streak, keys);
 			add_streak_keys(circuit, role, &circuit->streaks[role].blocked, keys);
@@ -553,7 +553,7 @@ struct health *health_new(struct services *services, const struct health_events 
 	for (int i = 0; i < n; i++) {
 		health->circuit[i] =
 			(struct circuit){.health = health, .service = &services->model[i]};
-		for (int role = 0; role < N_ROLES; role++)
+		for (int role = 0; role < N_CALLERS; role++)
 			streaks_init(&health->circuit[i].streaks[role]);
 	}
 	return health;
@@ -567,7 +567,7 @@ void health_ignore_streaks(struct health *health)
 static void sweep(struct circuit *circuit, bool is_final)
 {
 	routes_sweep(&circuit->routes, is_final);
-	for (int role = 0; role < N_ROLES; role++)
+	for (int role = 0; role < N_CALLERS; role++)
 		streaks_sweep(&circuit->streaks[role], is_final);
 }
 

@@ -17,7 +17,8 @@
 	X(format_calculations, "format-calculations") X(format_referral, "format-referral") \
 	X(format_critique, "format-critique") X(format_comparison, "format-comparison") \
 	X(format_objections, "format-objections") X(passages, "passages") \
-	X(seeder, "seeder") X(format_defect, "format-defect")
+	X(seeder, "seeder") X(format_defect, "format-defect") \
+	X(reader, "reader") X(reader_system, "reader-system") X(reader_user, "reader-user")
 
 #define SHARED_FILES(X) \
 	X(task, "task", ".txt") X(variables, "variables", ".txt") X(sources, "sources", ".txt") \
@@ -26,6 +27,7 @@
 	X(calculations_schema, "schemas/calculations", ".json") \
 	X(critique_schema, "schemas/critique", ".json") \
 	X(comparison_schema, "schemas/comparison", ".json") \
+	X(passages_schema, "schemas/passages", ".json") \
 	X(defect_schema, "schemas/defect", ".json")
 
 #define EMBED_EACH(id, name) \

@@ -119,6 +119,8 @@ bool format_has_only(const struct json *object, const char *const *known, struct
 
 enum want format_want(enum role role)
 {
+	if (role == ROLE_READER)
+		return WANT_PASSAGES;
 	return role == ROLE_CRITIC ? WANT_CRITIQUE : WANT_DRAFT;
 }
 
@@ -265,11 +267,10 @@ bool format_is_structured(const struct profile *profile, enum want want, const s
 void format_render_schema(struct arena *a, const struct profile *profile, const struct call *call,
 			  struct template_data *data, struct buf *out)
 {
-	static const char *const schemas[] = {[WANT_DRAFT] = "schemas/draft",
-					      [WANT_EDITS] = "schemas/edits",
-					      [WANT_CRITIQUE] = "schemas/critique",
-					      [WANT_COMPARISON] = "schemas/comparison",
-					      [WANT_DEFECT] = "schemas/defect"};
+	static const char *const schemas[] = {
+		[WANT_DRAFT] = "schemas/draft",	      [WANT_EDITS] = "schemas/edits",
+		[WANT_CRITIQUE] = "schemas/critique", [WANT_COMPARISON] = "schemas/comparison",
+		[WANT_PASSAGES] = "schemas/passages", [WANT_DEFECT] = "schemas/defect"};
 
 	if (!format_is_structured(profile, call->want, call->model))
 		return;

@@ -194,20 +194,6 @@ struct str prompt_variables(struct arena *a, const struct job *job, bool delimit
 	return arena_take(a, &text);
 }
 
-static void add_sources(const struct rendering *r, struct template_data *data)
-{
-	struct template_data *list = template_add_list(data, "sources");
-
-	for (int i = 0; !r->is_brief && i < r->job->spec.n_source; i++) {
-		struct template_data *source = template_add_object(list, NULL);
-
-		template_add_str(source, "id", r->job->spec.sources[i].id);
-		if (r->job->spec.sources[i].title.n)
-			template_add_str(source, "title", r->job->spec.sources[i].title);
-		template_add_str(source, "text", r->job->spec.sources[i].text);
-	}
-}
-
 static void add_draft(const struct rendering *r, struct template_data *data)
 {
 	add_draft_parts(r->a, data, r->draft,

@@ -13,6 +13,7 @@
 
 #include "core/job/standard.h"
 #include "core/job/variables.h"
+#include "core/loop/reading/reading.h"
 
 /* ---- the system message ---- */
 
@@ -87,7 +88,8 @@ static void render_shared_parts(struct rendering *r, struct str template,
 	if (!r->is_brief)
 		add_general_rules(r, data);
 	add_output_templates(r, data);
-	builtin_render(r->job->spec.language, "system", data, r->out);
+	builtin_render(r->job->spec.language,
+		       r->call->role == ROLE_READER ? "reader-system" : "system", data, r->out);
 }
 
 /* Writes the schema and the system message. Of the job, they have only its language and day. */
@@ -202,6 +204,18 @@ static void add_target(const struct rendering *r, struct template_data *data)
 			localized_text(&p->constraint[constraint_no], r->job->spec.locale));
 }
 
+static void add_part(const struct rendering *r, struct template_data *data)
+{
+	const struct part part = r->call->part;
+	int n = 0;
+
+	for (const struct chunk *c = NULL;
+	     part.span.n > 0 && (c = reading_next_chunk(r->history->reading, part, c));)
+		n++;
+	template_add_int(data, "n_passages", n);
+	template_add_bool(data, "is_again", part.pass > 0);
+}
+
 static void write_user_message(struct rendering *r, struct str template, struct template_data *data)
 {
 	const struct call *call = r->call;
@@ -210,6 +224,14 @@ static void write_user_message(struct rendering *r, struct str template, struct 
 	if (!str_ends(buf_view(r->out), STR_OF("\n")))
 		buf_putc(r->out, '\n');
 	template_add_str(data, "nonce", str_c(call->nonce.text));
+	if (call->defects.kinds)
+		add_defects(r, data);
+	if (call->role == ROLE_READER) {
+		add_part(r, data);
+		builtin_render(r->job->spec.language, "reader-user", data, r->out);
+		return;
+	}
+	add_source_notes(r, data);
 	/* The name is from our own list (base/locale/locale.h), so it needs no fence. */
 	template_add_str(data, "language", r->job->spec.language_name);
 	template_add_bool(data, "has_author", r->job->n_draft_part > 0);
@@ -228,8 +250,6 @@ static void write_user_message(struct rendering *r, struct str template, struct 
 	}
 	if (call->want == WANT_DEFECT)
 		add_target(r, data);
-	if (call->defects.kinds)
-		add_defects(r, data);
 	builtin_render(r->job->spec.language, "user", data, r->out);
 }
 
@@ -242,6 +262,8 @@ static struct str template_of(const struct profile *p, const struct call *call,
 		return p->candidate[language].compare;
 	if (call->want == WANT_DEFECT)
 		return builtin_text(language, "seeder");
+	if (call->role == ROLE_READER)
+		return builtin_text(language, "reader");
 	if (call->is_repair && call->role == ROLE_REFINER)
 		return p->repair_prompt[language];
 	return p->prompt[language][call->role];
@@ -303,8 +325,9 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	r.a = arena_new();
 	if (call->want == WANT_DRAFT || call->want == WANT_EDITS)
 		r.day = day_of(r.job);
-	r.with_figures = call->role == ROLE_CRITIC ? history_figures_asked(history, call) > 0
-						   : asks_for_formulas(&r);
+	r.with_figures = call->role == ROLE_CRITIC
+				 ? history_figures_asked(history, call) > 0
+				 : call->role != ROLE_READER && asks_for_formulas(&r);
 
 	/* The job's data is added last, so it cannot reach the schema or the system message. */
 	struct template_data *data = format_data(r.a, p, call, r.with_figures);

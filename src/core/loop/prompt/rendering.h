@@ -65,6 +65,13 @@ void render_role_template(struct rendering *, struct str part);
 /* Adds `rules`: the profile's constraints and checks, which are the same for all its jobs. */
 void add_general_rules(const struct rendering *, struct template_data *);
 
+/* ---- sources.c ---- */
+
+void add_sources(const struct rendering *, struct template_data *);
+
+/* Adds whether the prompt's sources are excerpts, and whether they have pages. */
+void add_source_notes(const struct rendering *, struct template_data *);
+
 /* ---- draft_parts.c ---- */
 
 /* Adds a draft, which may be NULL. With a refinement, its open spans are marked and its accepted

@@ -9,6 +9,7 @@
 #include "core/loop/cap.h"
 #include "core/loop/compare.h"
 #include "core/loop/prompt.h"
+#include "core/loop/reading/reading.h"
 #include "core/loop/refine/repair.h"
 
 static const struct draft *first_draft(const struct history *history, const struct answer *answer,
@@ -179,6 +180,17 @@ static void read_comparison(const struct history *history, const struct call *ca
 	out->comparison = comparison;
 }
 
+static void read_passages(const struct history *history, const struct call *call,
+			  const struct response *response, struct parsed_response *out)
+{
+	struct rejection why;
+
+	if (reading_parse(history, call, response->text, out, &why))
+		return;
+	out->defects = FORMAT_DEFECT(why.reason);
+	reject_text(history->arena, response, why.code, why.breaks_schema, out);
+}
+
 static void read_response(const struct history *history, const struct call *call,
 			  const struct response *response, struct parsed_response *out)
 {
@@ -200,6 +212,8 @@ static void read_response(const struct history *history, const struct call *call
 		read_edits(history, call, response, out);
 	else if (call->role == ROLE_GENERATOR)
 		read_draft(history, call, response, out);
+	else if (call->role == ROLE_READER)
+		read_passages(history, call, response, out);
 	else if (call->want == WANT_COMPARISON)
 		read_comparison(history, call, response, out);
 	else
