@@ -24,7 +24,13 @@ struct citation {
 	source_set sources; /* several, if the id ends a range such as [S1-S3] */
 	int source;	    /* the id's index in the job */
 	bool is_leading;    /* its sentence names a source first, and then what that says */
+	/* The pages that follow the id, from the lowest to the highest; both 0 if there are none. */
+	int64_t first_page, last_page;
 };
+
+/* Returns the span of the pages @first to @last in a source's text. It is empty, at -1, if the
+ * source has none of them. */
+struct span source_pages(const struct source *, int64_t first, int64_t last);
 
 struct citations {
 	struct str text;
