@@ -66,12 +66,15 @@ static bool is_heading(struct str text, size_t at)
 		return text_at(line, n_marks) == ' ';
 	if (!begins_title(text_at(title, 0)) || text_is_stop(last) || text_is_among(last, ",;:、|"))
 		return false;
-	if (str_has(str_sub(line, 0, n_number), "."))
-		return true;
+
+	const struct str below = str_trim(line_at(text, next));
+
+	if (str_has(str_sub(line, 0, n_number), ".")) /* or else a list's item that runs on */
+		return below.n == 0 || begins_title(text_at(below, 0));
 
 	const size_t n_blank = count_leading(str_sub(text, next - 1, HEADING_BYTES_MAX), " \t\r\n");
 
-	return follows_blank_line(text, at) && str_trim(line_at(text, next)).n == 0 &&
+	return follows_blank_line(text, at) && below.n == 0 &&
 	       text_at(text, next - 1 + n_blank) != '\f';
 }
 
