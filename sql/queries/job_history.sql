@@ -373,6 +373,9 @@ calls as (
 	left join draftmill.step
 		on step.job_no = $1::bigint and step.call_no = opened.call_no
 ),
+readings as ( -- the usable ones, which are too many to list
+	select * from calls where role = 'reader' and class = 'complete' and rejected is null
+),
 takeovers as (
 	select step_no, at, worker_id, lost as n_lost,
 		trim_scale(cost_micro_usd / 1e6) as cost_usd,
@@ -388,6 +391,7 @@ takeovers as (
 with stored as materialized ( -- so that each request is assembled only once
 	select call_no, request, request_status, response
 	from draftmill.v_call where job_no = $1::bigint
+		and not ($5::boolean and call_no in (select call_no from readings))
 )
 select call_no, request, response,
 	coalesce(request_status, (
@@ -413,6 +417,7 @@ ending as (
 		draftmill.last_error(job_no),
 		stakes_rule,
 		(select referral from draftmill.v_referral where job_no = $1::bigint),
+		excerpts::jsonb - 'spans' as excerpts,
 		self_critiqued, draft_no, score, n_iterations, n_calls,
 		input_tokens, cached_tokens, output_tokens,
 		trim_scale(cost_micro_usd / 1e6) as cost_usd,

@@ -86,6 +86,7 @@ end_entries (kind, x) as (
 -- The entries for:
 --   * another worker taking over the job;
 --   * model calls that failed, have not finished, or returned an unusable response;
+--   * all readings of long sources together;
 --   * the refiner's disputes and questions;
 --   * the choice of the best draft among several candidates.
 call_entries (kind, x) as (
@@ -110,6 +111,13 @@ call_entries (kind, x) as (
 	from calls,
 		nullif(rejected, case when role in ('critic', 'tool') then 'format' end) rejection
 	where class is distinct from 'complete' or rejection is not null
+	union all
+	select 'reading', jsonb_build_object('step_no', max(step_no), 'shares_call', true,
+		'n', count(*), 'input_tokens', sum(input_tokens),
+		'cached_tokens', sum(cached_tokens), 'output_tokens', sum(output_tokens),
+		'cost_usd', sum(cost_usd), 'latency_ms', sum(latency_ms),
+		'models', string_agg(distinct requested_model, ', '))
+	from readings having count(*) > 0
 	union all
 	select 'objections', jsonb_build_object('step_no', step_no,
 		'n_disputes', n_disputes, 'n_questions', n_questions, 'raised', calls.objections,
@@ -257,8 +265,8 @@ relatives (kind, at, other_no, no) as (
 -- clocks may differ. They also get their step's time and model call.
 phases (phase, kinds) as (values
 	(1, '{submission}'::text[]),
-	(2, '{takeover, attempts, call, objections, draft, checks, critique, tool, comparison,
-		choice}'),
+	(2, '{takeover, attempts, call, reading, objections, draft, checks, critique, tool,
+		comparison, choice}'),
 	(3, '{outcome, approval}'),
 	(4, '{decision, undo, refusal, closed, score, batch_release, release, withdrawal, replaced,
 		round, cancellation, revision, conflict, erasure, email, test_copy}')
@@ -296,6 +304,7 @@ timeline as (
 --   $2  the explanation of its stop reason
 --   $3  the job's input, which is copied into the record as `input`
 --   $4  whether the record's calls have their requests and responses
+--   $5  whether those of `readings` are left out
 with
 :record_status
 :record_kept

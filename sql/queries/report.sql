@@ -229,7 +229,7 @@ calls as (
 	from totals
 	where measure in ('call', 'time') and kind <> 'job'
 	group by kind
-	order by array_position(array['generator', 'tool', 'critic', 'refiner'], kind)
+	order by array_position(array['reader', 'generator', 'tool', 'critic', 'refiner'], kind)
 ),
 running as materialized (
 	select job_no from draftmill.v_running

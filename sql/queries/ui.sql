@@ -43,7 +43,7 @@ when j.standard is not null then json_build_object('code', split_part(j.standard
 -- name: ui_job
 -- The finished job $1 with its text, checks and decision, as a reviewer sees it.
 select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.profile,
-	job_json(j) as to_load,
+	job_json(j) || jsonb_build_object('excerpts', o.excerpts) as to_load,
 	(select body from profile where profile_sha = j.profile_sha) as version,
 	case when j.round = 0 then 0 else (
 		with recursive rounds as (select j.parent_no, j.failed_spot_check
@@ -93,7 +93,9 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 -- name: ui_revision
 -- The input, profile and final text of job $1, under the same JSON keys as in the query ui_job.
 -- Unlike ui_job, this also works for an unfinished job.
-select to_json(t) from (select job_json(j) as to_load, f.body, f.fields::json as spans,
+select to_json(t) from (select f.body, f.fields::json as spans,
+	job_json(j) || jsonb_build_object(
+		'excerpts', (select excerpts from outcome where job_no = $1)) as to_load,
 	(select body from profile where profile_sha = j.profile_sha) as version
 from job j left join final_text($1) f on true where job_no = $1) t;
 

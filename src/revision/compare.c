@@ -41,6 +41,7 @@ static struct str visible_values(struct arena *a, struct revision revision)
 		const struct source *s = &spec->sources[i];
 
 		add_texts(digest, (struct str[]){s->id, s->text, s->title}, s->title.n ? 3 : 2);
+		digest_int(digest, source_first_page(s));
 	}
 	for (int i = 0; i < job->n_draft_part; i++)
 		add_texts(digest, &job->draft[i].value, 1);

@@ -3,6 +3,7 @@
  */
 #include "private.h"
 
+#include "core/job/excerpts.h"
 #include "core/job/values.h"
 #include "core/job/variables.h"
 #include "core/loop/figures.h"
@@ -103,8 +104,10 @@ static void read_revisions(struct arena *a, struct profiles *profiles, const str
 	struct revision *earlier = arena_array(a, struct revision, json_size(others));
 
 	out->profile = own.profile;
-	if (own.job)
+	if (own.job) {
 		out->job = *own.job;
+		excerpts_restore(a, &out->job.spec, out->standing.excerpts);
+	}
 	out->approved = approved ? revision_read(a, profiles, approved) : own;
 	for (size_t i = 0; i < json_size(others); i++)
 		earlier[out->n_earlier++] = revision_read(a, profiles, json_item(others, i));
@@ -153,6 +156,7 @@ static struct kept read_standing(struct arena *a, const struct json *row)
 			     .sent_to_review_by = arena_str(a, member_str(row, "sent_by")),
 			     .review_reason = arena_str(a, member_str(row, "review_reason")),
 			     .review_note = arena_str(a, member_str(row, "note")),
+			     .excerpts = arena_str(a, member_str(row, "excerpts")),
 			     .referral = arena_str(a, member_str(row, "referral"))};
 }
 
@@ -165,6 +169,8 @@ static void take_over(struct arena *a, const struct kept *planned, struct curren
 	out->standing.from_no = read.from_no;
 	if (read.referral.p) /* or its generator gave only this */
 		out->standing.referral = read.referral;
+	if (read.excerpts.p)
+		out->standing.excerpts = read.excerpts;
 	if (out->predates_withdrawal) {
 		out->standing.sent_to_review_by = read.sent_to_review_by;
 		out->standing.review_note = read.review_note;

@@ -79,6 +79,28 @@ static bool model_text_outdated(const struct change *c)
 	return !c->kept->edit_no && is_outdated(c);
 }
 
+/* A new reading could keep more, or other passages. */
+static bool reading_changed(const struct change *c)
+{
+	const struct profile *before = c->before.profile, *later = c->later.profile;
+	const struct limits *old = &c->before.job->limits, *new = &c->later.job->limits;
+	bool has_more_room = new->max_total_tokens > old->max_total_tokens ||
+			     new->max_cost_micro_usd > old->max_cost_micro_usd;
+
+	for (enum role role = 0; role < N_ROLES; role++)
+		has_more_room |= profile_model(later, role)->context_tokens >
+				 profile_model(before, role)->context_tokens;
+	return !str_eq(c->before.job->spec.task, c->later.job->spec.task) ||
+	       (has_more_room && c->before.job->spec.excerpts->has_dropped);
+}
+
+/* A text on which a person has worked keeps its excerpts, and needs a person anyway. */
+static bool excerpts_outdated(const struct change *c)
+{
+	return c->before.job->spec.excerpts && !c->kept->last_decision_no &&
+	       !c->kept->change_requests.n && reading_changed(c);
+}
+
 static bool edit_outdated(const struct change *c)
 {
 	return c->kept->edit_no && is_outdated(c);
@@ -253,6 +275,7 @@ static const struct rule {
 	{has_no_text,           PLAN_write,           NOTHING},
 	{standard_text_changed, PLAN_write,           NOTHING},
 	{model_text_outdated,   PLAN_write,           NOTHING},
+	{excerpts_outdated,     PLAN_write,           NOTHING},
 	{new_rules_lack_critic, PLAN_write,           NOTHING},
 	{is_late_and_unseen,    PLAN_write,           NOTHING},
 	{objection_is_unseen,   PLAN_write,           NOTHING},
@@ -306,6 +329,20 @@ struct str reason_for_person(const struct kept *kept)
 	return kept->last_decision_no ? REASON(needs_approval) : str_c(NULL);
 }
 
+/* Excerpts were chosen for the job's values, and are offsets in its sources. */
+static bool has_same_sources(const struct change *c)
+{
+	return c->before.job->spec.excerpts &&
+	       has_same_visible_values(c->scratch, c->before, c->later);
+}
+
+/* Whether a text that is written again can do without another reading. */
+static bool may_skip_reading(const struct change *c)
+{
+	return !is_from_scratch(c) && c->later.profile->long_sources == LONG_SOURCES_EXCERPT &&
+	       has_same_sources(c) && !reading_changed(c);
+}
+
 /* Adds what the loop needs to know about a text that is kept. */
 static void keep_text(struct arena *a, const struct change *c, struct kept *kept)
 {
@@ -318,6 +355,8 @@ static void keep_text(struct arena *a, const struct change *c, struct kept *kept
 	}
 	kept->change_requests.text = request;
 	kept->changed_checks = changed_checks(a, c->before, c->later);
+	if (!has_same_sources(c))
+		kept->excerpts = str_c(NULL);
 	if (for_person.p || kept->plan != PLAN_review)
 		kept->review_reason = for_person;
 }
@@ -413,6 +452,7 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 	const bool is_same_case =
 		kept->referral.p && current.profile &&
 		has_same_visible_values(change.scratch, change.before, change.later);
+	const struct str excerpts = may_skip_reading(&change) ? kept->excerpts : str_c(NULL);
 
 	arena_free(change.scratch);
 	if (kept->plan != PLAN_write && kept_attach(a, job, kept)) {
@@ -423,6 +463,7 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 	set_today(a, job, profile, change.row_day);
 	/* With the standard text, no model could ask for a person again. */
 	*kept = written_again(kept, is_same_case && standard_is_used(job));
+	kept->excerpts = excerpts;
 	if (!kept_attach(a, job, kept)) /* the job leaves no room at all */
 		job->stakes = kept->review_reason.p ? STAKES_HIGH : job->stakes;
 }

@@ -42,11 +42,12 @@ struct job {
 	bool batch_api;	       /* its generator and refiner calls may wait for half price */
 	bool has_batch_api;    /* set by the message; otherwise binding takes the profile's */
 
-	/* No message can set these seven. */
+	/* No message can set these eight. */
 	const struct kept *kept; /* NULL unless it follows an earlier revision */
 	int round;		 /* times a reviewer requested changes */
 	bool failed_spot_check;	 /* this round only takes its draft to review */
 	struct str returned_for; /* with this stop reason, if a doubt is why; or absent */
+	struct str excerpts;	 /* of the round before, as excerpts_json(); or absent */
 	bool is_evaluation;	 /* it only measures a profile */
 	bool is_test_case;	 /* only a critic sees it, so it needs no private values */
 	bool is_reread;		 /* it was stored, so drop any value that is now computed */

@@ -79,6 +79,7 @@ struct kept {
 	struct texts change_requests;	/* of reviewers, in earlier revisions */
 	struct str review_note;		/* of the person who sent it to review */
 	struct str referral;		/* why the generator asked for a person */
+	struct str excerpts;		/* that the text was written from, as excerpts_json() */
 };
 
 /* The type of a `const struct kept *`, for the stored payload. */

@@ -198,7 +198,8 @@ struct table {
 	H(BOOLEAN, one_shot_passes) H(BIGINT, one_shot_micro_usd) /* see loop/one_shot.h */ \
 	A(TEXT, stakes_cause) /* of stakes_rule; see stakes_cause_json() */ \
 	A(TEXT, open_objections) \
-	A(BOOLEAN, withheld) /* it passed, but was canceled or replaced, so it is not released */
+	A(BOOLEAN, withheld) /* it passed, but was canceled or replaced, so it is not released */ \
+	A(TEXT, excerpts) /* see excerpts_json() */
 
 /* The text for the recipient. Its hash follows that of the last step, or of the final decision. */
 #define OUTPUT_ROW(H, P, I, U, T, A) \

@@ -40,7 +40,7 @@ struct job_row query_job_row(struct arena *a, const struct pg_rows *, int i);
 enum status query_job(struct pg *, const char *job_no, struct arena *a, struct job_row *out,
 		      struct str *profile_json, struct err *err) MUST_CHECK;
 
-/* Calls job_load() with a result of job_json() in SQL. */
+/* Calls job_load() with a result of job_json() in SQL, to which `excerpts` may be added. */
 bool query_load_job(struct arena *a, const struct json *stored, const struct profile *,
 		    struct job *out, struct err *err) MUST_CHECK;
 

@@ -37,6 +37,7 @@ struct job_history_options {
 	 * `earlier_requests`, the {at, request} of attempts that differed. They can take many
 	 * megabytes. */
 	bool has_bodies;
+	bool omits_readings; /* their bodies, unless they failed */
 };
 
 struct job_history {

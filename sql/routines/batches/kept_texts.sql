@@ -283,6 +283,7 @@ $$;
 --   requests                       the changes that reviewers requested in each round
 --   referral                       why the generator asked for a review; null once approved
 --   open_objection                 a dispute or question from the refiner is still unresolved
+--   excerpts                       of its long sources, as in table `outcome`
 --   job                            the job itself
 --   approved_job                   the earlier revision that was approved, with its text
 --   earlier_jobs                   the earlier revisions, if a person has edited the text
@@ -324,6 +325,7 @@ begin
 		'referral', case when not is_approved
 			then (select referral from v_referral where job_no = number) end,
 		'open_objection', open_objection,
+		'excerpts', (select excerpts from outcome where job_no = number),
 		'review_reason', case
 			when has_defect then 'spot_check_failed'
 			when (ended).outcome = 'escalated' and not is_approved

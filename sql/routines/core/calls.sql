@@ -97,13 +97,16 @@ from step s left join model_set m on m.sha = s.model_set
 where s.model_set is not null or s.models is not null;
 
 -- One row for each failed attempt at a model call. `requested_model` comes from the job's profile,
--- unless the job had switched models before the attempt.
+-- unless the job had switched models before the attempt. A reader has no model of its own there.
 create or replace view v_failure as
 select a.job_no, j.batch, a.call_no, c.role,
-	coalesce((select m.models from v_model_change m
+	case c.role when 'reader' then (select r.model from request r
+		where r.job_no = a.job_no and r.call_no = a.call_no
+		order by r.request_no desc limit 1)
+	else coalesce((select m.models from v_model_change m
 		where m.job_no = a.job_no and m.step_no < a.step_no
 		order by m.step_no desc limit 1), p.body::json -> 'models') #>> array[c.role, 'id']
-		as requested_model,
+	end as requested_model,
 	a.reason as class, a.http_status, a.at, a.attempt_no, a.detail::text as message
 from attempt a join job j using (job_no)
 left join profile p using (profile_sha)

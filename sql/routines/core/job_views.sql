@@ -4,7 +4,8 @@
 
 -- One row for each job, with its outcome if it has one. elapsed_ms is the time from intake to the
 -- outcome, model_ms is the part spent in model calls, and overhead_ms is the rest: rate limiting,
--- retry backoff, the database and the worker itself.
+-- retry backoff, the database and the worker itself. `excerpts` says how much of long sources the
+-- models saw, as in the job's events.
 create or replace view v_job as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.data_subject, j.profile,
 	j.profile_sha, j.arm,
@@ -13,7 +14,8 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.data_subject, 
 	j.at as received_at, o.at as ended_at, o.outcome, o.stop_reason,
 	o.draft_no, o.score, o.n_iterations, o.n_calls, o.input_tokens, o.cached_tokens,
 	o.output_tokens, trim_scale(o.cost_micro_usd / 1e6) as cost_usd, o.active_ms, c.model_ms,
-	e.elapsed_ms, greatest(e.elapsed_ms - c.model_ms, 0) as overhead_ms, j.baseline_no
+	e.elapsed_ms, greatest(e.elapsed_ms - c.model_ms, 0) as overhead_ms, j.baseline_no,
+	o.excerpts::jsonb - 'spans' as excerpts
 from job j
 left join outcome o using (job_no)
 cross join lateral (select (extract(epoch from o.at - j.at) * 1000)::bigint as elapsed_ms) e

@@ -1,7 +1,7 @@
 -- The cost of model calls by UTC day, batch, model and purpose. Every call has exactly one of these
 -- purposes, so the totals add up to the provider's bill:
 --
---   first_drafts  a job's calls until it has a first draft
+--   first_drafts  a job's calls until it has a first draft, such as those that read long sources
 --   checking      its later calls: critiques, repairs, refinements and a second candidate
 --   replaced      the drafting and checking of a text that was later rewritten or canceled
 --   fixes         the calls for a kept text, and for changes that a reviewer requested
@@ -20,11 +20,14 @@
 create or replace function interrupted_model(number bigint, before_step int) returns text
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
-	return (select coalesce((select models from v_model_change m
+	return (select case role when 'reader' then (select model from request r
+			where r.job_no = number and r.call_no = c.call_no
+			order by request_no desc limit 1)
+		else coalesce((select models from v_model_change m
 			where m.job_no = number and m.step_no <= c.step_no
 			order by m.step_no desc limit 1),
 		(select body::json -> 'models' from job join profile using (profile_sha)
-			where job_no = number)) #>> array[role, 'id']
+			where job_no = number)) #>> array[role, 'id'] end
 		from v_opened_call c where job_no = number and step_no < before_step
 		order by step_no desc limit 1);
 end $$;

@@ -46,7 +46,7 @@ set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 			('outcomes', 'count', '{passed, high_stakes, escalated, failed}'::text[]),
 			('checks', 'percent', '{first_drafts, final_drafts}'),
 			('wins', 'count', '{win, tie, loss}'),
-			('latency', 'seconds', '{generator, critic, refiner}'),
+			('latency', 'seconds', '{generator, critic, refiner, reader}'),
 			('cost', 'usd', '{loop, one_shot}')
 			) shown (panel, unit, members) on series = any(members),
 			array_position(members, series) as place

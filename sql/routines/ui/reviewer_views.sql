@@ -82,7 +82,8 @@ select j.job_no, visible.* from job j, lateral (
 create or replace view draftmill_reviewer.outcome as
 select j.job_no, visible.* from job j, lateral (
 	select outcome, stop_reason, draft_no, score, n_iterations, n_calls, input_tokens,
-		output_tokens, cost_micro_usd, active_ms, at, cap, stakes_rule, stakes_cause
+		output_tokens, cost_micro_usd, active_ms, at, cap, stakes_rule, stakes_cause,
+		excerpts
 	from outcome where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 
 create or replace view draftmill_reviewer.output as

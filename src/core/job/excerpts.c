@@ -1,5 +1,5 @@
 /*
- * core/job/excerpts.c - gives each source of a job its excerpts.
+ * core/job/excerpts.c - gives each source of a job its excerpts, and stores them.
  */
 #include "core/job/excerpts.h"
 
@@ -57,4 +57,59 @@ bool excerpts_apply(struct arena *a, struct job_spec *spec, struct excerpts exce
 	spec->sources = source;
 	spec->excerpts = memcpy(arena_alloc(a, sizeof(excerpts)), &excerpts, sizeof(excerpts));
 	return true;
+}
+
+void excerpts_put_summary(struct json_out *o, const struct job_spec *spec)
+{
+	json_put_int(o, "kept_bytes", sources_shown_bytes(spec));
+	json_put_int(o, "source_bytes", sources_bytes(spec));
+	json_put_bool(o, "has_dropped", spec->excerpts->has_dropped);
+}
+
+struct str excerpts_json(struct arena *a, const struct job_spec *spec)
+{
+	struct buf text = BUF(SIZE_MAX / 2);
+	struct json_out o = {.buf = &text};
+
+	if (!spec->excerpts)
+		return str_c(NULL);
+	json_open(&o, NULL, '{');
+	excerpts_put_summary(&o, spec);
+	json_open(&o, "spans", '[');
+	for (int i = 0; i < spec->excerpts->n; i++) {
+		json_open(&o, NULL, '[');
+		json_put_int(&o, NULL, spec->excerpts->span[i].at);
+		json_put_int(&o, NULL, spec->excerpts->span[i].n);
+		json_close(&o, ']');
+	}
+	json_close(&o, ']');
+	json_close(&o, '}');
+	return arena_take(a, &text);
+}
+
+/* A damaged pair becomes an empty span, which excerpts_apply() refuses. */
+static struct span read_span(const struct json *pair)
+{
+	if (json_kind(pair) != JSON_ARRAY || json_size(pair) != 2 ||
+	    json_kind(json_item(pair, 0)) != JSON_INT || json_kind(json_item(pair, 1)) != JSON_INT)
+		return (struct span){0, 0};
+	return (struct span){json_int(json_item(pair, 0)), json_int(json_item(pair, 1))};
+}
+
+void excerpts_restore(struct arena *a, struct job_spec *spec, struct str json)
+{
+	if (!json.p)
+		return;
+
+	struct json *stored = json_or_null(json);
+	const struct json *list = json_get(stored, "spans");
+	struct span *span = arena_array(a, struct span, json_size(list));
+	struct excerpts excerpts = {.span = span,
+				    .n = json_kind(list) == JSON_ARRAY ? (int)json_size(list) : 0};
+
+	for (int i = 0; i < excerpts.n; i++)
+		span[i] = read_span(json_item(list, (size_t)i));
+	if (excerpts.n && json_get_bool(stored, "has_dropped", &excerpts.has_dropped))
+		(void)!excerpts_apply(a, spec, excerpts);
+	json_free(stored);
 }

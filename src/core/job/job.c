@@ -12,7 +12,9 @@
 #include "base/time/zone.h"
 #include "core/check/grounding.h"
 #include "core/job/email.h"
+#include "core/job/excerpts.h"
 #include "core/job/given.h"
+#include "core/job/kept.h"
 #include "core/job/output.h"
 #include "core/job/stakes.h"
 #include "core/job/standard.h"
@@ -279,6 +281,9 @@ bool job_restore(struct arena *a, const struct stored_job *stored, const struct 
 	    variables_restore(a, out, profile, stored->formatted_values, err) != DEAD_NONE)
 		return false;
 	end_binding(a, out, profile);
+	if (out->kept)
+		excerpts_restore(a, &out->spec, out->kept->excerpts);
+	excerpts_restore(a, &out->spec, out->excerpts);
 	if (out->standard.p && profile->standard)
 		(void)standard_fill(a, out, profile);
 	stakes_stored(a, out, stored->stakes, stored->stakes_source);

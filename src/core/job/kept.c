@@ -8,6 +8,7 @@
 #include "core/job/kept.h"
 
 #include "bind.h"
+#include "core/job/excerpts.h"
 
 static const char *const cause_names[] = {"rerun",  "row", "from_scratch", "edit", "replace",
 					  "review", NULL};
@@ -79,6 +80,7 @@ static const struct field_row personal_rows[] = {
 	KEPT_LIST("requests", change_requests),
 	KEPT_TEXT("note", review_note),
 	KEPT_TEXT("referral", referral),
+	KEPT_TEXT("excerpts", excerpts),
 	{0},
 };
 /* clang-format on */
@@ -152,6 +154,7 @@ bool kept_attach(struct arena *a, struct job *job, const struct kept *kept)
 	if (fits) {
 		job->kept = kept;
 		kept_add_requests(a, job);
+		excerpts_restore(a, &job->spec, kept->excerpts);
 	}
 	return fits;
 }

@@ -157,7 +157,8 @@ static void mask_instructions(struct arena *a, struct secrets *s, struct job *jo
 	for (int i = 0; i < spec->n_source; i++)
 		source[i] = (struct source){.id = spec->sources[i].id,
 					    .text = masked(a, s, spec->sources[i].text),
-					    .title = masked(a, s, spec->sources[i].title)};
+					    .title = masked(a, s, spec->sources[i].title),
+					    .first_page = spec->sources[i].first_page};
 	for (int i = 0; i < job->n_issue; i++)
 		issue[i] = (struct given_issue){masked(a, s, job->issue[i].snippet),
 						masked(a, s, job->issue[i].suggestion),

@@ -13,6 +13,7 @@
 #include "base/text/text.h"
 #include "base/time/timestamp.h"
 #include "core/job/content.h"
+#include "core/job/excerpts.h"
 #include "core/job/given.h"
 #include "core/job/kept.h"
 #include "core/job/value_doubts.h"
@@ -186,6 +187,7 @@ static const struct field_row stored_rows[] = {
 	{KEPT_MEMBER, &as_kept, BODY(job.kept)},
 	{SUBMITTED_DRAFT_MEMBER, &as_node, BODY(submitted_draft)},
 	{DOUBT_MEMBER, &as_text, BODY(job.returned_for)},
+	{EXCERPTS_MEMBER, &as_text, BODY(job.excerpts)},
 	/* A message has the members from here on. */
 	{"id", &as_id, BODY(id), .max = JOB_ID_BYTES_MAX}, /* or in the CloudEvents envelope */
 	{"source", &as_text, BODY(source), .max = JOB_ID_BYTES_MAX},
@@ -225,7 +227,7 @@ static const struct field_row stored_rows[] = {
 	 CHARACTERS(NAME_CHARACTERS_MAX)},
 	{0},
 };
-static const struct field_row *const job_rows = stored_rows + 3;
+static const struct field_row *const job_rows = stored_rows + 4;
 
 bool job_has_member(struct str key)
 {

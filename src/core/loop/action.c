@@ -187,7 +187,7 @@ void loop_accept(struct loop *loop, enum stop_reason reason, const struct draft 
 	    passages_open(&loop->history, draft->no).n > 0 ||
 	    !output_may_release(loop->history.profile, job, &answer, &unused))
 		reason = STOP_checks_failed;
-	else if (job->spec.excerpts && job->spec.excerpts->has_dropped)
+	else if (!is_approved && job->spec.excerpts && job->spec.excerpts->has_dropped)
 		reason = STOP_passages_dropped;
 	else if (job->round)
 		reason = STOP_changes_requested;

@@ -241,10 +241,10 @@ struct failed_checks failed_checks_of_edit(struct arena *a, const struct profile
 					   const struct job *job, const struct answer *draft,
 					   const struct answer *edit)
 {
-	const struct history history = {.arena = a,
-					.profile = profile,
-					.job = job,
-					.evidence = job_evidence(a, job, profile)};
+	struct history history = {.arena = a,
+				  .profile = profile,
+				  .job = job,
+				  .evidence = job_evidence(a, job, profile)};
 	const struct calculations given = draft->calculations;
 	const struct calculations none = {.are_required = given.are_required};
 	struct draft before = draft_of_answer(draft);
@@ -254,7 +254,10 @@ struct failed_checks failed_checks_of_edit(struct arena *a, const struct profile
 	else
 		before.text = STR_OF("");
 
-	struct draft after = check_edit(&history, &before, edit, calculations_join(a, none, given));
+	struct draft after = draft_of_answer(edit);
+
+	history.evidence = edit_evidence(&history, &before, &after);
+	after = check_edit(&history, &before, edit, calculations_join(a, none, given));
 
 	if (given.n > 0 && keeps_failed_figure(&after))
 		after = check_edit(&history, &before, edit, given);

@@ -5,6 +5,7 @@
  */
 #include "edited_figures.h"
 
+#include "core/check/evidence.h"
 #include "core/job/selection.h"
 
 #include <stdlib.h>
@@ -148,6 +149,33 @@ struct draft_figures edited_figures(const struct history *history, const struct 
 			f->draft_text = earlier->text;
 	}
 	return (struct draft_figures){figure, n, .n_derived = edit->figures.n_derived};
+}
+
+struct evidence *edit_evidence(const struct history *history, const struct draft *draft,
+			       const struct draft *edit)
+{
+	if (!history->job->spec.excerpts)
+		return history->evidence;
+
+	struct arena *a = history->arena;
+	const struct figure_text none = {0};
+	const struct earlier_values before =
+		values_of(history, draft, uncopied_in(history, shown_of(history, draft), none));
+	const struct figures found = uncopied_in(history, shown_of(history, edit), none);
+	struct evidence *evidence = job_evidence(a, history->job, history->profile);
+	struct job whole = *history->job;
+
+	whole.spec.excerpts = NULL;
+
+	struct evidence *all = job_evidence(a, &whole, history->profile);
+
+	for (const struct figure *f = found.figure; f < found.figure + found.n; f++) {
+		const struct str text = span_text(edit->text, f->span);
+
+		if (!find(before, f->value) && figure_is_copied(a, all, text))
+			evidence_add(evidence, text, STR_OF(CONFIRMED_SOURCE), TRUSTED);
+	}
+	return evidence;
 }
 
 void history_note_losses(const struct history *history, const struct draft *before,

@@ -12,4 +12,9 @@
 struct draft_figures edited_figures(const struct history *, const struct draft *draft,
 				    const struct draft *edit);
 
+/* Returns the job's evidence, with the figures that a person has added to the checked @draft from
+ * beyond its excerpts. Those of the model still count as copied only if it saw them. */
+struct evidence *edit_evidence(const struct history *, const struct draft *draft,
+			       const struct draft *edit);
+
 #endif

@@ -8,6 +8,7 @@
 
 #include "base/json/json.h"
 #include "core/job/cost.h"
+#include "core/job/excerpts.h"
 #include "core/job/stakes.h"
 #include "core/loop/loop.h"
 #include "core/loop/one_shot.h"
@@ -328,6 +329,7 @@ static const struct outcome_row *make_outcome_row(const struct history *history,
 		.one_shot_micro_usd = history->cost_micro_usd - history->one_shot.extra_micro_usd,
 		.draft_no = or_null(no),
 		.open_objections = has_draft ? open_objections_json(history, no) : str_c(NULL),
+		.excerpts = excerpts_json(history->arena, &history->job->spec),
 		.score = has_draft ? or_null(history->draft[no].score) : ROW_NULL,
 		.n_iterations = history->n_iterations,
 		.n_calls = history->n_calls,

@@ -3,6 +3,7 @@
  */
 #include "io/db/query.h"
 
+#include "core/job/excerpts.h"
 #include "core/job/message.h"
 #include "io/db/pg/row.h"
 
@@ -92,7 +93,10 @@ bool query_load_job(struct arena *a, const struct json *stored, const struct pro
 				    .payload = member_str(stored, "payload"),
 				    .formatted_values = member_str(stored, "formatted_values")};
 
-	return job_load(a, &row, profile, out, err);
+	if (!job_load(a, &row, profile, out, err))
+		return false;
+	excerpts_restore(a, &out->spec, member_str(stored, "excerpts"));
+	return true;
 }
 
 struct str member_str(const struct json *object, const char *key)

@@ -82,8 +82,9 @@ static const char *explain(struct arena *a, const struct json *stop)
 		.p;
 }
 
-static enum status read_job(struct arena *a, struct pg *pg, const char *job_no, bool has_bodies,
-			    struct job_history *h, struct err *err)
+static enum status read_job(struct arena *a, struct pg *pg, const char *job_no,
+			    const struct job_history_options *options, struct job_history *h,
+			    struct err *err)
 {
 	struct buf input = BUF(INPUT_BYTES_MAX);
 	struct json *stop = NULL;
@@ -92,10 +93,12 @@ static enum status read_job(struct arena *a, struct pg *pg, const char *job_no, 
 	if (status == ST_OK)
 		status = query_json(pg, SQL(history_stop), &job_no, 1, &stop, err);
 
-	const char *param[] = {job_no, explain(a, stop), input.p, has_bodies ? "true" : "false"};
+	const char *param[] = {job_no, explain(a, stop), input.p,
+			       options->has_bodies ? "true" : "false",
+			       options->omits_readings ? "true" : "false"};
 
 	if (status == ST_OK)
-		status = query_json(pg, SQL(history_read), param, 4, &h->all, err);
+		status = query_json(pg, SQL(history_read), param, 5, &h->all, err);
 	if (json_kind(json_get(json_get(h->all, "record"), "job")) == JSON_OBJECT) {
 		h->record = json_get(h->all, "record");
 		h->timeline = json_get(h->all, "timeline");
@@ -144,7 +147,7 @@ enum status job_history_read(struct arena *a, struct pg *pg,
 	if (status == ST_OK)
 		status = verify_run(pg, &scope, &out->verification, err);
 	if (status == ST_OK && job_no)
-		status = read_job(a, pg, job_no, options->has_bodies, out, err);
+		status = read_job(a, pg, job_no, options, out, err);
 	return status;
 }
 

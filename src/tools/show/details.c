@@ -5,6 +5,7 @@
 
 #include "mailing/batch/kinds.h"
 
+#include "core/job/excerpts.h"
 #include "core/record/event.h"
 #include "io/llm/api/api.h"
 
@@ -52,6 +53,14 @@ static const char *round_template(const struct json *job)
 	return "[  Round         {round}, after changes were requested on job {parent_no}\n]";
 }
 
+static void put_excerpts(struct terminal *term, const struct json *excerpts)
+{
+	terminal_fill(term, excerpts,
+		      "[  Excerpts      {kept_bytes,} of {source_bytes,} bytes of the sources\n]");
+	if (member_bool(excerpts, "has_dropped"))
+		terminal_printf(term, "                " PASSAGES_DROPPED "\n");
+}
+
 void show_job(const struct page *p)
 {
 	const struct json *job = json_get(p->record, "job");
@@ -75,6 +84,7 @@ void show_job(const struct page *p)
 	}
 	if (json_get(outcome, "self_critiqued") && json_bool(json_get(outcome, "self_critiqued")))
 		terminal_printf(p->term, "  Critic        " SELF_CRITIQUED "\n");
+	put_excerpts(p->term, json_get(outcome, "excerpts"));
 	terminal_fill(p->term, outcome, "[  Cost          {cost_usd$}\n]");
 	if (!p->is_full)
 		return;
@@ -128,20 +138,26 @@ static void put_request(struct terminal *term, const struct json *record)
 	}
 }
 
+#define CALL_TOTALS                                                                                \
+	"{input_tokens,:11}{cached_tokens,:8}{output_tokens,:8}{cost_usd$:11}{latency_ms~:9}"
+
 static void put_call(struct terminal *term, const struct json *call)
 {
-	const struct json *attempts = json_get(call, "attempts");
 	const struct str class = member_str(call, "class"), model = member_str(call, "model");
 
-	terminal_fill(
-		term, call,
-		"  {role:-9}{input_tokens,:11}{cached_tokens,:8}{output_tokens,:8}{cost_usd$:11}"
-		"{latency_ms~:9}  {requested_model|in progress}");
+	if (str_is(member_str(call, "role"), role_names[ROLE_READER]) &&
+	    str_is(class, "complete") && !member_str(call, "rejected").p)
+		return; /* the timeline has their sum */
+	terminal_fill(term, call, "  {role:-9}" CALL_TOTALS "  {requested_model|in progress}");
 	if (model.p && !str_eq(model, member_str(call, "requested_model")))
 		terminal_fill(term, call, ", served by {model}");
 	if (class.p && !str_is(class, "complete"))
 		terminal_fill(term, call, " ({class})");
 	terminal_fill(term, call, "\n[    In provider batch {provider_batch}\n]");
+}
+
+static void put_failed_attempts(struct terminal *term, const struct json *attempts)
+{
 	for (size_t i = 0; i < json_size(attempts); i++) {
 		if (response_class_read(member_str(json_item(attempts, i), "reason")) <
 		    N_RESPONSE_CLASSES)
@@ -151,7 +167,7 @@ static void put_call(struct terminal *term, const struct json *call)
 	}
 }
 
-static void put_calls(struct terminal *term, const struct json *record)
+static void put_calls(struct terminal *term, const struct json *record, const struct json *timeline)
 {
 	const struct json *calls = json_get(record, "calls");
 
@@ -160,8 +176,14 @@ static void put_calls(struct terminal *term, const struct json *record)
 			term, NULL,
 			"\n*CALLS*\n"
 			"  Role       Tokens in  Cached     Out       Cost  Latency  Model\n");
-	for (size_t i = 0; i < json_size(calls); i++)
+	for (size_t i = 0; i < json_size(timeline); i++)
+		if (str_is(member_str(json_item(timeline, i), "kind"), "reading"))
+			terminal_fill(term, json_item(timeline, i),
+				      "  reader   " CALL_TOTALS "  {models}, {n#call}\n");
+	for (size_t i = 0; i < json_size(calls); i++) {
 		put_call(term, json_item(calls, i));
+		put_failed_attempts(term, json_get(json_item(calls, i), "attempts"));
+	}
 	terminal_fill_each(term, json_get(record, "takeovers"),
 			   "  Worker {worker_id} took over at {at@}[, using {requested_model}]"
 			   "[; {n_lost#attempt} lost][, charged {cost_usd$}]\n");
@@ -185,7 +207,7 @@ static void put_events(struct terminal *term, const struct json *events)
 void show_details(const struct page *p)
 {
 	put_request(p->term, p->record);
-	put_calls(p->term, p->record);
+	put_calls(p->term, p->record, p->history->timeline);
 	put_events(p->term, json_get(p->record, "events"));
 	show_bodies(p);
 }

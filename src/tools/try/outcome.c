@@ -12,6 +12,7 @@
 #include "base/json/readable.h"
 #include "base/number/decimal.h"
 #include "core/job/email.h"
+#include "core/job/excerpts.h"
 #include "core/job/stakes.h"
 #include "core/job/values.h"
 #include "core/loop/disputed.h"
@@ -348,6 +349,14 @@ static void put_output(const struct page *p, const struct draft *draft)
 	}
 }
 
+static void put_excerpts(const struct page *p, const struct job_spec *spec)
+{
+	put_label(p, STR_OF("Read"));
+	terminal_printf(p->term, "in parts; the excerpts have %lld of %lld bytes%s\n",
+			(long long)sources_shown_bytes(spec), (long long)sources_bytes(spec),
+			spec->excerpts->has_dropped ? "; " PASSAGES_DROPPED : "");
+}
+
 static void put_headline(struct trial_job *job, const struct step_rows *last, int n_edits)
 {
 	const struct outcome_row *o = last->outcome;
@@ -373,6 +382,8 @@ void try_put_outcome(struct trial_job *job, const struct step_rows *last, const 
 	put_headline(job, last, count_edits(h, draft));
 	if (h->job->standard.p)
 		put_note(&page, "Written", kinds_explain(h->arena, h->job->standard));
+	if (h->job->spec.excerpts)
+		put_excerpts(&page, &h->job->spec);
 	if (!last->output)
 		put_reason(&page, o, job);
 	page.term = &job->draft_text;

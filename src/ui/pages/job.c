@@ -189,7 +189,7 @@ static void put_verification(struct ui_request *req, const struct json *verified
 void job_show(struct ui_request *req, int http_status, const char *job_no,
 	      const struct answer *typed)
 {
-	struct job_history_options options = {.has_bodies = true};
+	struct job_history_options options = {.has_bodies = true, .omits_readings = true};
 	struct job_history history;
 	struct err err;
 

@@ -19,6 +19,7 @@
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
+#include "core/job/excerpts.h"
 #include "io/db/coordinator/outputs.h"
 #include "io/db/coordinator/reviews.h"
 #include "round.h"
@@ -82,13 +83,16 @@ static const struct output *make_output(struct reviews *reviews, struct arena *a
 	if (review->decision.body.p)
 		failpoint("edit", review->decision.body);
 	if (profiles_pinned(profiles, review->job.profile_sha, review->profile_json, &profile,
-			    &err) != ST_OK)
+			    &err) != ST_OK) {
 		refusal->detail = arena_str(a, str_c(err.text));
-	else if (!job_load(a, &review->job, profile, &job, &err))
+		return NULL;
+	}
+	if (!job_load(a, &review->job, profile, &job, &err)) {
 		refusal->detail = STR_OF(JOB_UNREADABLE);
-	else
-		return decision_output(a, profile, &job, &review->ending, refusal);
-	return NULL;
+		return NULL;
+	}
+	excerpts_restore(a, &job.spec, review->excerpts);
+	return decision_output(a, profile, &job, &review->ending, refusal);
 }
 
 /* Sets the output of a pending approval or edit, or else its refusal. */
@@ -122,6 +126,7 @@ static void settle(void *owner, struct arena *a, struct review *review)
 		const struct sent_back back = {.job = &review->job,
 					       .text = review->ending.text,
 					       .note = review->decision.note,
+					       .excerpts = review->excerpts,
 					       .round_no = review->round_no,
 					       .at_ms = review->ending.at_ms};
 
@@ -175,6 +180,7 @@ static void settle_output(void *owner, struct arena *a, struct claimed_output *o
 				       .note = output->note,
 				       .failed_spot_check = true,
 				       .doubt = output->doubt,
+				       .excerpts = output->excerpts,
 				       .round_no = output->round_no,
 				       .at_ms = output->change.at_ms};
 

@@ -5,6 +5,7 @@
  */
 #include "round.h"
 
+#include "core/job/excerpts.h"
 #include "core/job/given.h"
 #include "core/job/message.h"
 #include "core/job/standard.h"
@@ -52,8 +53,21 @@ static struct str issues_json(struct arena *a, struct str message, struct str no
 	return arena_take(a, &json);
 }
 
+/* Returns @payload with another member, or as it is if that would be too large for a message. */
+static struct str with_member(struct arena *a, struct str payload, const char *key, struct str json)
+{
+	const struct record larger = {
+		.value = message_with_members(a, payload, (const char *const[]){key, NULL}, &json)};
+	struct message m;
+	struct err unused;
+	const bool fits = message_read(a, &larger, &m, &unused) == DEAD_NONE;
+
+	json_free(m.doc);
+	return fits ? larger.value : payload;
+}
+
 /* Adds the draft that the @first round's message has to the second round's @payload, so that its
- * brackets remain a person's own words. Returns @payload if the two are too large for a message. */
+ * brackets remain a person's own words. */
 static struct str with_submitted_draft(struct arena *a, struct str payload, struct str first)
 {
 	struct buf json = BUF(2 * MESSAGE_BYTES_MAX);
@@ -67,16 +81,7 @@ static struct str with_submitted_draft(struct arena *a, struct str payload, stru
 
 	const struct str draft = arena_take(a, &json);
 
-	if (draft.n == 0)
-		return payload;
-
-	const struct record larger = {
-		.value = message_with_members(
-			a, payload, (const char *const[]){SUBMITTED_DRAFT_MEMBER, NULL}, &draft)};
-	const bool fits = message_read(a, &larger, &m, &unused) == DEAD_NONE;
-
-	json_free(m.doc);
-	return fits ? larger.value : payload;
+	return draft.n ? with_member(a, payload, SUBMITTED_DRAFT_MEMBER, draft) : payload;
 }
 
 const struct round *round_after(struct arena *a, const struct sent_back *back, int64_t worker_id)
@@ -98,6 +103,9 @@ const struct round *round_after(struct arena *a, const struct sent_back *back, i
 	if (str_is(job.standard, STANDARD_USED) && !job.failed_spot_check)
 		job.standard = STR_OF(STANDARD_REVISED);
 	job.payload = message_with_members(a, parent->payload, members, values);
+	if (back->excerpts.p)
+		job.payload =
+			with_member(a, job.payload, EXCERPTS_MEMBER, json_quote(a, back->excerpts));
 	if (parent->round == 0)
 		job.payload = with_submitted_draft(a, job.payload, parent->payload);
 	job.worker_id = worker_id;

@@ -5,8 +5,8 @@
  * A round is a row in the job table with its own job number, hash chain and limits. It shares its
  * parent's identity, batch and profile version. Its message is the parent's, with the reviewed text
  * as `draft` and the reviewer's note appended to `issues` (job/given.h). A draft that came
- * with the job moves to another member. A round is stored without a step; the worker that adopts it
- * computes the first one.
+ * with the job moves to another member, and one more has the excerpts of long sources. A round is
+ * stored without a step; the worker that adopts it computes the first one.
  */
 #ifndef WORKER_REVIEW_ROUND_H
 #define WORKER_REVIEW_ROUND_H
@@ -21,6 +21,7 @@ struct sent_back {
 	struct str note;	/* may be absent */
 	bool failed_spot_check; /* else a reviewer has requested changes */
 	struct str doubt;	/* if that is a doubt and no defect: its stop reason */
+	struct str excerpts;	/* the column outcome.excerpts; may be absent */
 	int64_t round_no;	/* the job number of the next round */
 	int64_t at_ms;		/* Unix time */
 };

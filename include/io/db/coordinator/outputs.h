@@ -17,9 +17,10 @@ struct claimed_output {
 	struct job_row job;
 	struct output_change change;
 	/* For a review, change.text is the output without its templates. */
-	int64_t round_no; /* the job number of the round that reviews it; else ROW_NULL */
-	struct str note;  /* of the person who found the defect; may be absent */
-	struct str doubt; /* the stop reason of the review, if a doubt is its cause; or absent */
+	int64_t round_no;    /* the job number of the round that reviews it; else ROW_NULL */
+	struct str note;     /* of the person who found the defect; may be absent */
+	struct str doubt;    /* the stop reason of the review, if a doubt is its cause; or absent */
+	struct str excerpts; /* for a review, the column outcome.excerpts */
 
 	/* The owner sets either the event or the round. */
 	struct outbox_row event;

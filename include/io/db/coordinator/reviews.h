@@ -17,6 +17,7 @@ struct review {
 	struct decision_row decision;
 	struct review_ending ending;
 	struct str profile_json;
+	struct str excerpts; /* the column outcome.excerpts */
 	int64_t n_crash;
 	int64_t round_no; /* the next round's job number; ROW_NULL unless `revise` */
 

@@ -6,6 +6,8 @@
  */
 #include "private.h"
 
+#include "core/job/excerpts.h"
+
 #define OPENED_KIND "opened"
 
 /* A job can name its own checks, so the event of an erased job names none. */
@@ -43,6 +45,11 @@ static void put_result(struct json_out *o, const struct ending *ending)
 	json_put_str(o, "outcome", end->outcome);
 	json_put_str(o, "stop_reason", end->stop_reason);
 	json_put_str(o, "reason", explain(ending));
+	if (job->spec.excerpts) {
+		json_open(o, "excerpts", '{');
+		excerpts_put_summary(o, &job->spec);
+		json_close(o, '}');
+	}
 }
 
 /* Keep these stop reasons and the members in sync with last_error() in SQL. */

@@ -18,14 +18,15 @@ enum { CLAIM_MAX = 100 };
 /* $1: this worker; $2: the limit. If no claimed output needs an action, the one row is all null. */
 static const char claim_sql[] =
 	"select @, outcome_head, output_hash, body, fields, people, remark, round_no,"
-	"  is_withdrawal, format, erased_id, is_emailed, doubt"
+	"  is_withdrawal, format, erased_id, is_emailed, doubt, case when round_no is not null then"
+	"   (select excerpts from draftmill.outcome where job_no = job.job_no) end"
 	" from (select array_agg(number) filter (where action is not null) as numbers,"
 	"    array_agg(action) filter (where action is not null) as actions"
 	"   from draftmill.claim_outputs($2::int) having count(*) > 0) claimed"
 	" left join draftmill.load_outputs(numbers, actions) on true,"
 	" lateral (select (stored).*) job";
 enum { OUTCOME_HEAD, OUTPUT_HASH, BODY, FIELDS, PEOPLE, NOTE, ROUND_NO, IS_WITHDRAWAL, FORMAT,
-       ERASED_ID, IS_EMAILED, DOUBT };
+       ERASED_ID, IS_EMAILED, DOUBT, EXCERPTS };
 /* clang-format on */
 
 static const uint8_t *read_sha(struct arena *a, const struct pg_rows *rows, int i, int column)
@@ -60,6 +61,7 @@ static void read_output(struct arena *a, const struct pg_rows *rows, int i,
 	out->round_no = pg_int(rows, i, after + ROUND_NO);
 	out->note = arena_str(a, pg_text(rows, i, after + NOTE));
 	out->doubt = arena_str(a, pg_text(rows, i, after + DOUBT));
+	out->excerpts = arena_str(a, pg_text(rows, i, after + EXCERPTS));
 }
 
 /* If the commit's result is lost, lost_rows.c finds the events in this worker's queue rows. */

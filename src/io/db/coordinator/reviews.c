@@ -21,9 +21,10 @@ static const char fence_sql[] = "select draftmill.fence($1)";
 static const char job_sql[] =
 	"select @, (select head from draftmill.outcome where job_no = $1),"
 	" (select reason from draftmill.review_end where job_no = $1),"
-	" (select count(*) from draftmill.crash where target = $1::text)"
+	" (select count(*) from draftmill.crash where target = $1::text),"
+	" (select excerpts from draftmill.outcome where job_no = $1)"
 	" from draftmill.job where job_no = $1";
-enum { OUTCOME_HEAD, CLOSED_REASON, N_CRASH };
+enum { OUTCOME_HEAD, CLOSED_REASON, N_CRASH, EXCERPTS };
 
 /* The decision that is pending, or that was pending when the review closed. */
 #define OF_FINAL_DRAFT \
@@ -64,6 +65,7 @@ static struct review *read_review(struct coordinator *f, const struct op *op, in
 
 	row_read(&job_table, job, 0, a, &r->job);
 	r->n_crash = pg_int(job, 0, after_job + N_CRASH);
+	r->excerpts = arena_str(a, pg_text(job, 0, after_job + EXCERPTS));
 	r->ending = (struct review_ending){
 		.job = &r->job,
 		.outcome_head = stored_head.n == SHA_BYTES ? (const uint8_t *)stored_head.p : NULL,
