@@ -12,6 +12,7 @@
 #include "core/record/decision.h"
 #include "format.h"
 #include "io/config/profile.h"
+#include "long_sources.h"
 #include "rendering.h"
 
 static struct answer read_text(struct ui_request *req, const struct job_view *view, struct str body,
@@ -523,6 +524,10 @@ void job_view_put_context(struct ui_request *req, const struct job_view *view)
 	for (int i = 0; i < spec->n_constraint; i++)
 		json_put_str(&req->data, NULL, spec->constraint[i]);
 	json_close(&req->data, ']');
+	if (sources_are_long(spec)) {
+		long_sources_put(req, view);
+		return;
+	}
 	json_open(&req->data, "sources", '[');
 	for (int i = 0; i < spec->n_source; i++) {
 		json_open(&req->data, NULL, '{');

@@ -25,6 +25,7 @@
 	X(review) \
 	X(read) \
 	X(sample) \
+	X(source) \
 	X(unsaved) \
 	X(spending) \
 	X(quality)

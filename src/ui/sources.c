@@ -2,20 +2,28 @@
  * ui/sources.c - finds passages in a job's data, and splits its texts into runs at their edges.
  *
  * A text is indexed when it is first searched, and is on the page once, however many links lead to
- * it. If a page has used up its steps, further links open their text at the top.
+ * it. If a page has used up its steps, further links open their text at the top. Of long sources,
+ * only the passages and their surroundings are on the page.
  */
 #include "sources.h"
 
+#include "base/core/array.h"
 #include "base/text/text.h"
 #include "core/check/link.h"
 #include "core/check/occurrences.h"
 #include "core/job/anchor.h"
+#include "long_sources.h"
 #include "ranking.h"
 
 #include <sys/param.h>
 
 enum { PASSAGES_MAX = 3000, STEPS_MAX = 50000000, FOCUS_BYTES = 50 };
-enum { LOOSE_SEARCH_STEPS = 4 /* per byte */, SCORE_STEPS = 20 };
+enum { CONTEXT_BYTES = 1000, PASSAGE_BYTES_MAX = 8000 }; /* in a long source */
+enum {
+	LOOSE_SEARCH_STEPS = 4 /* per byte */,
+	SCORE_STEPS = 20,
+	PAGE_SEARCH_BYTES = 64 /* per step */
+};
 enum { SAME_KIND_SCORE = 1000 }; /* "$5" is a better match for $5 than any "5" */
 enum { TASK, VARIABLES, CONSTRAINTS, N_OTHER_TEXTS }; /* these follow the job's sources */
 
@@ -25,16 +33,21 @@ static const char *const match_names[] = {"none", "closest", "exact"};
 struct passage {
 	int no;
 	struct span span;
+	struct span context; /* what is shown with it */
 	enum match match;
 	struct str quote; /* absent unless a dispute quotes it */
 	struct passage *next;
 };
 
 struct panel {
-	struct str name; /* as in figure.source */
-	struct str id;	 /* absent unless it is a source */
-	struct str text; /* begins with the title, which can have figures too */
+	struct str name;  /* as in figure.source */
+	struct str id;	  /* absent unless it is a source */
+	struct str whole; /* begins with the title, which can have figures too */
+	struct str text;  /* what is searched: the same, or the title and the excerpts */
 	int64_t title_end;
+	int64_t source_at;	 /* where the source's own text begins, in both */
+	struct page_marks marks; /* its `source` is NULL unless it is one */
+	bool is_long;
 	struct passage *passages;
 
 	/* Made on demand. */
@@ -44,6 +57,7 @@ struct panel {
 
 struct sources {
 	struct ui_request *req;
+	const char *job_no;
 	const struct job_spec *spec;
 	const struct citations *citations;
 	struct str draft;
@@ -61,6 +75,34 @@ static struct str titled_text(struct arena *a, const struct source *source)
 	if (str_common_head(source->text, source->title) == source->title.n)
 		return source->text;
 	return arena_printf(a, "%.*s\n\n%.*s", STR_ARG(source->title), STR_ARG(source->text));
+}
+
+/* What the models saw is what their figures and claims come from. */
+static struct str excerpts_text(struct arena *a, const struct panel *panel)
+{
+	const struct source *source = panel->marks.source;
+	struct buf text = BUF(PAGE_BYTES_MAX);
+
+	buf_str(&text, str_sub(panel->whole, 0, (size_t)panel->source_at));
+	for (int i = 0; i < source->n_excerpt; i++)
+		buf_printf(&text, "%.*s\n\n", STR_ARG(span_text(source->text, source->excerpt[i])));
+	return arena_take(a, &text);
+}
+
+/* Converts an offset in a panel's `text` to one in its `whole`. */
+static int64_t whole_offset(const struct panel *panel, int64_t at)
+{
+	const struct source *source = panel->marks.source;
+	int64_t rest = at - panel->source_at;
+
+	for (int i = 0; source && rest >= 0 && i < source->n_excerpt; i++) {
+		const struct span excerpt = source->excerpt[i];
+
+		if (rest < excerpt.n + 2 || i == source->n_excerpt - 1)
+			return panel->source_at + excerpt.at + MIN(rest, excerpt.n);
+		rest -= excerpt.n + 2;
+	}
+	return at;
 }
 
 static struct str variables_text(struct sources *s, const struct job_view *view)
@@ -99,17 +141,23 @@ struct sources *sources_new(struct ui_request *req, const struct job_view *view,
 	struct sources *s = arena_array(req->a, struct sources, 1);
 	const struct job_spec *spec = &view->job.spec;
 
-	*s = (struct sources){req, spec, citations, view->text.text,
-			      .n_panel = spec->n_source + N_OTHER_TEXTS};
+	*s = (struct sources){
+		req,	   view->job_no,    spec,
+		citations, view->text.text, .n_panel = spec->n_source + N_OTHER_TEXTS};
 	s->panel = arena_array(req->a, struct panel, s->n_panel);
 	for (int i = 0; i < spec->n_source; i++) {
 		const struct source *source = &spec->sources[i];
+		const struct str whole = titled_text(req->a, source);
 
 		s->panel[i] = (struct panel){
 			.name = arena_printf(req->a, "sources.%.*s", STR_ARG(source->id)),
 			.id = source->id,
-			.text = titled_text(req->a, source),
-			.title_end = (int64_t)source->title.n};
+			.whole = whole,
+			.title_end = (int64_t)source->title.n,
+			.source_at = (int64_t)(whole.n - source->text.n),
+			.marks.source = source,
+			.is_long = sources_are_long(spec)};
+		s->panel[i].text = spec->excerpts ? excerpts_text(req->a, &s->panel[i]) : whole;
 	}
 	s->other = s->panel + spec->n_source;
 	s->other[TASK] =
@@ -117,13 +165,26 @@ struct sources *sources_new(struct ui_request *req, const struct job_view *view,
 	s->other[VARIABLES] = (struct panel){STR("variables"), .text = variables_text(s, view)};
 	s->other[CONSTRAINTS] =
 		(struct panel){STR("constraints"), .text = constraints_text(s, view->profile)};
+	for (int i = 0; i < N_OTHER_TEXTS; i++)
+		s->other[i].whole = s->other[i].text;
 	return s;
 }
 
-static int add_passage(struct sources *s, struct panel *panel, struct passage wanted)
+/* @wanted is in the panel's `whole`. */
+static int add_to_whole(struct sources *s, struct panel *panel, struct passage wanted)
 {
 	if (!wanted.span.n || s->n_passage >= PASSAGES_MAX)
 		wanted = (struct passage){.quote = wanted.quote};
+	wanted.context = (struct span){0, (int64_t)panel->whole.n};
+	if (panel->is_long) {
+		const int64_t at = wanted.span.at;
+
+		if (wanted.span.n > PASSAGE_BYTES_MAX)
+			wanted.span.n = long_sources_cut(panel->whole, at + PASSAGE_BYTES_MAX) - at;
+		wanted.context = span_between(
+			long_sources_cut(panel->whole, at - CONTEXT_BYTES),
+			long_sources_cut(panel->whole, span_end(wanted.span) + CONTEXT_BYTES));
+	}
 	for (const struct passage *p = panel->passages; p; p = p->next)
 		if (p->span.at == wanted.span.at && p->span.n == wanted.span.n &&
 		    p->match == wanted.match && str_eq(p->quote, wanted.quote))
@@ -133,6 +194,13 @@ static int add_passage(struct sources *s, struct panel *panel, struct passage wa
 	panel->passages = arena_array(s->req->a, struct passage, 1);
 	*panel->passages = wanted;
 	return wanted.no;
+}
+
+static int add_passage(struct sources *s, struct panel *panel, struct passage wanted)
+{
+	wanted.span = span_between(whole_offset(panel, wanted.span.at),
+				   whole_offset(panel, span_end(wanted.span)));
+	return add_to_whole(s, panel, wanted);
 }
 
 /* ---- claims ---- */
@@ -168,13 +236,6 @@ int sources_find_claim(struct sources *s, int source, struct span claim)
 	struct panel *panel = &s->panel[source];
 
 	return add_passage(s, panel, rank(s, panel, span_text(s->draft, claim), STR_OF("")));
-}
-
-int sources_find_citation(struct sources *s, const struct citation *citation)
-{
-	struct panel *panel = &s->panel[citation->source];
-
-	return add_passage(s, panel, rank_link(s, panel, citation->sentence, citation->bracket));
 }
 
 /* ---- figures ---- */
@@ -293,6 +354,72 @@ int sources_find_figure(struct sources *s, const struct draft_figure *figure)
 	return panel && cited ? add_passage(s, panel, closest) : 0;
 }
 
+/* ---- citations ---- */
+
+/* Returns the last words in quotation marks that the sentence has before the citation. If it names
+ * its source first, they may follow. */
+static struct str quotation_of(const struct sources *s, const struct citation *citation)
+{
+	static const char *const marks[][2] = {
+		{"\"", "\""}, {"“", "”"}, {"「", "」"}, {"„", "“"}, {"«", "»"}};
+	struct str best = {0}, words;
+
+	for (size_t i = 0; i < ARRAY_LEN(marks); i++) {
+		struct str rest = span_text(s->draft, citation->sentence);
+
+		for (int64_t at, n; (at = str_find(rest, str_c(marks[i][0]), 0)) >= 0;) {
+			rest = str_sub(rest, (size_t)at + strlen(marks[i][0]), rest.n);
+			if ((n = str_find(rest, str_c(marks[i][1]), 0)) < 0)
+				break;
+			words = str_sub(rest, 0, (size_t)n);
+			rest = str_sub(rest, (size_t)n + strlen(marks[i][1]), rest.n);
+			if (span_of(s->draft, words).at < citation->bracket.at
+				    ? !best.p || words.p > best.p
+				    : !best.p && citation->is_leading)
+				best = words;
+		}
+	}
+	while (best.n > 0 && strchr(".,", best.p[best.n - 1]))
+		best.n--;
+	return best;
+}
+
+/* Finds the quoted words, or else the closest paragraph. */
+static struct passage find_cited(struct sources *s, struct panel *panel,
+				 const struct citation *citation)
+{
+	const struct str words = quotation_of(s, citation);
+	const struct span quoted = words.n ? find_words(s, panel->text, words) : (struct span){0};
+
+	return quoted.n ? (struct passage){.span = quoted, .match = MATCH_EXACT}
+			: rank_link(s, panel, citation->sentence, citation->bracket);
+}
+
+int sources_find_citation(struct sources *s, const struct citation *citation)
+{
+	struct panel *panel = &s->panel[citation->source];
+	struct span pages = {0};
+
+	if (citation->first_page && s->n_step <= STEPS_MAX) {
+		pages = source_pages(panel->marks.source, citation->first_page,
+				     citation->last_page);
+		s->n_step += span_end(pages) / PAGE_SEARCH_BYTES;
+	}
+	if (pages.n == 0)
+		return add_passage(s, panel, find_cited(s, panel, citation));
+
+	struct panel cited = {.text = span_text(panel->marks.source->text, pages)};
+
+	s->n_step += pages.n * LOOSE_SEARCH_STEPS;
+
+	struct passage found = find_cited(s, &cited, citation);
+
+	if (found.span.n == 0)
+		found = (struct passage){.span.n = pages.n, .match = MATCH_EXACT};
+	found.span.at += panel->source_at + pages.at;
+	return add_to_whole(s, panel, found);
+}
+
 /* ---- quotes ---- */
 
 static bool has_quote(const struct sources *s, struct str quote)
@@ -357,13 +484,36 @@ void sources_find_quotes(struct sources *s, const struct json *findings)
 
 /* ---- the panels ---- */
 
-/* Adds the run that begins at @at, and returns its end, which is the next edge of a passage. */
-static int64_t put_run(struct ui_request *req, const struct panel *panel, int64_t at)
+/* Returns the first part of the panel from @at on that is shown. It is empty if there is none. */
+static struct span next_shown(const struct panel *panel, int64_t at)
 {
-	struct json_out *out = &req->data;
-	int64_t end = at < panel->title_end ? panel->title_end : (int64_t)panel->text.n;
+	struct span first = {(int64_t)panel->whole.n, 0};
+
+	if (at < panel->title_end)
+		return span_between(at, panel->title_end);
+	for (const struct passage *p = panel->passages; p; p = p->next)
+		if (span_end(p->context) > at && MAX(p->context.at, at) < first.at)
+			first = span_between(MAX(p->context.at, at), span_end(p->context));
+	return first;
+}
+
+/* Adds the first run from @from on, and returns its end: the next edge of a passage or a page. */
+static int64_t put_run(struct sources *s, struct panel *panel, int64_t from)
+{
+	struct json_out *out = &s->req->data;
+	const struct span shown = next_shown(panel, from);
+	const int64_t at = shown.at;
+	int64_t end = span_end(shown);
+	const bool is_in_source = panel->marks.source && at >= panel->source_at && shown.n > 0;
 
 	json_open(out, NULL, '{');
+	json_put_str(out, "gap_link",
+		     at == from ? str_c(NULL)
+				: arena_printf(s->req->a, "/source?job=%s&no=%d&at=%lld", s->job_no,
+					       (int)(panel - s->panel) + 1,
+					       (long long)MAX(from - panel->source_at, 0)));
+	json_put_int(out, "page_no",
+		     is_in_source ? page_mark_at(&panel->marks, at - panel->source_at) : 0);
 	json_open(out, "starts", '[');
 	for (const struct passage *p = panel->passages; p; p = p->next) {
 		if (p->span.at != at)
@@ -371,7 +521,7 @@ static int64_t put_run(struct ui_request *req, const struct panel *panel, int64_
 		json_open(out, NULL, '{');
 		json_put_int(out, "no", p->no);
 		json_put_str(out, "quote", p->quote);
-		request_put(req, "match", match_names[p->match]);
+		request_put(s->req, "match", match_names[p->match]);
 		json_close(out, '}');
 	}
 	json_close(out, ']');
@@ -386,9 +536,13 @@ static int64_t put_run(struct ui_request *req, const struct panel *panel, int64_
 	}
 	json_close(out, ']');
 	json_put_bool(out, "is_title", at < panel->title_end);
-	json_put_str(out, "run", span_text(panel->text, span_between(at, end)));
+
+	const struct str run = span_text(panel->whole, span_between(at, end));
+	const int64_t form_feed = str_find(run, STR_OF("\f"), 0);
+
+	json_put_str(out, "run", form_feed < 0 ? run : str_sub(run, 0, (size_t)form_feed));
 	json_close(out, '}');
-	return end;
+	return form_feed < 0 ? end : at + form_feed + 1;
 }
 
 void sources_put(struct sources *s)
@@ -397,7 +551,7 @@ void sources_put(struct sources *s)
 
 	json_put_bool(out, "has_sources", s->spec->n_source > 0);
 	json_open(out, "panels", '[');
-	for (const struct panel *panel = s->panel; panel < s->panel + s->n_panel; panel++) {
+	for (struct panel *panel = s->panel; panel < s->panel + s->n_panel; panel++) {
 		int64_t at = 0;
 
 		if (!panel->passages)
@@ -406,11 +560,11 @@ void sources_put(struct sources *s)
 		json_put_int(out, "no", panel - s->panel + 1);
 		json_put_str(out, "name", panel->name);
 		json_put_str(out, "id", panel->id);
-		json_put_str(out, "title", str_sub(panel->text, 0, (size_t)panel->title_end));
+		json_put_str(out, "title", str_sub(panel->whole, 0, (size_t)panel->title_end));
 		json_open(out, "runs", '[');
 		do
-			at = put_run(s->req, panel, at);
-		while (at < (int64_t)panel->text.n);
+			at = put_run(s, panel, at);
+		while (at < (int64_t)panel->whole.n);
 		json_close(out, ']');
 		json_close(out, '}');
 	}

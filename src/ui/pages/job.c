@@ -12,6 +12,7 @@
 #include "tools/history/job_history.h"
 #include "ui/download.h"
 #include "ui/earlier.h"
+#include "ui/long_sources.h"
 #include "ui/pages.h"
 #include "ui/passages.h"
 #include "ui/stakes.h"
@@ -107,6 +108,15 @@ static void put_doubts(struct ui_request *req, const char *job_no, const struct 
 		earlier_put_doubts(req, &view, true);
 }
 
+static void put_long_sources(struct ui_request *req, const char *job_no, const struct json *page)
+{
+	struct job_view view;
+
+	if (json_size(json_get(page, "sources")) && job_view_load_revision(req, job_no, &view) &&
+	    sources_are_long(&view.job.spec))
+		long_sources_put(req, &view);
+}
+
 static void put_entry(struct ui_request *req, enum text_form format, const struct json *entry,
 		      struct job_bodies *bodies)
 {
@@ -166,6 +176,7 @@ static enum status put_history(struct ui_request *req, const char *job_no,
 	struct job_bodies bodies = job_bodies_begin(req, json_get(record, "calls"));
 
 	put_doubts(req, job_no, record);
+	put_long_sources(req, job_no, page);
 	put_unfinished_variables(req, json_get(page, "unfinished_variables"));
 	json_open(&req->data, "timeline", '[');
 	for (size_t i = 0; i < json_size(history->timeline); i++)

@@ -1,0 +1,185 @@
+"""A job that was read in parts keeps its excerpts through reviews, rounds and revisions."""
+import json
+
+import pytest
+import windowed
+from jobs import QUICK_GROUP, number_of, send
+from reviews import decide, review_of, set_undo_seconds, state_of, wait_settled
+from stack import Stack, wait_until
+from ui import WebUI
+from windowed import long_text, passages
+
+FACTS = {2: "The warden of Alder is Moss.", 30: "The warden of Birch is Pike."}
+UNREAD = {40: "The ferry costs $7,431.", 50: "The bridge costs $8,952."}
+SOURCE = long_text(200, {**FACTS, **UNREAD})
+SHORTER = long_text(20, {2: FACTS[2]})
+KEY = {"OPENAI_API_KEY": "unused"}
+
+
+@pytest.fixture(scope="module")
+def server():
+    with windowed.Models() as models:
+        yield models
+
+
+@pytest.fixture(scope="module")
+def stack(server):
+    with Stack() as stack:
+        stack.settings.pop("DRAFTMILL_PROVIDERS_OPENAI_BASE_URL", None)
+        stack.settings.update(QUICK_GROUP)
+        stack.config = server.write_project(stack.folder)
+        stack.create_database()
+        stack.start_broker()
+        set_undo_seconds(stack, 0)
+        stack.start_worker(env=KEY)
+        yield stack
+        stack.draftmill("verify")
+
+
+@pytest.fixture
+def models(server):
+    server.reset()
+    return server
+
+
+@pytest.fixture(scope="module")
+def ui(stack):
+    with WebUI(stack, operators=["olga"]) as ui:
+        yield ui
+
+
+def choose_all(user):
+    return {"passages": list(passages(user))}
+
+
+def ends(stack, id, n):
+    """Waits until this ID has `n` finished jobs, and returns their stop reasons and excerpts."""
+    query = (
+        "SELECT stop_reason, excerpts FROM draftmill.v_job"
+        " WHERE id = %s AND outcome IS NOT NULL ORDER BY job_no"
+    )
+    wait_until(lambda: len(stack.sql(query, [id])) == n, what=stack.describe)
+    return stack.sql(query, [id])
+
+
+def run(stack, id, text=SOURCE, **members):
+    sources = [{"id": "S1", "text": text}]
+    send(stack, {"id": id, "batch": id, "profile": "long", "sources": sources, **members})
+    return ends(stack, id, 1)[0]
+
+
+def rerun(stack, id, *words):
+    stack.draftmill("rerun", "--batch", id, "--yes", *words, env=KEY)
+
+
+def test_the_trail_says_how_much_was_kept(stack, models, ui):
+    reason, excerpts = run(stack, "kept", stakes="high")
+    n_readings = len(models.answered("reader"))
+    assert (reason, excerpts["has_dropped"]) == ("high_stakes", False)
+    assert 0 < excerpts["kept_bytes"] < 3000 and excerpts["source_bytes"] == len(SOURCE)
+
+    no = number_of(stack, "kept")
+    events = stack.sql("SELECT payload FROM draftmill.outbox WHERE job_no = %s", [no])
+    assert [json.loads(bytes(event))["excerpts"] for event, in events] == [excerpts] * 2
+    record = json.loads(stack.draftmill("show", "--json", "kept").stdout)
+    assert record["outcome"]["excerpts"] == excerpts
+    assert f"of {len(SOURCE):,} bytes" in stack.draftmill("show", "kept").stdout
+    page = ui.person("olga").get(f"/job?no={no}")
+    assert f"Sources read in parts {n_readings} model calls" in page.text_of("#trail")
+    assert "ferry" not in page.text
+
+
+def test_a_reviewer_sees_the_excerpts_and_can_read_the_rest(stack, models, ui):
+    text = 'The file says "warden of Birch is Pike" [S1, p. 30]. Alder has a warden [S1, p. 2].'
+    models.writer = lambda user: {"text": text}
+    run(stack, "seen", stakes="high")
+    no, ana = number_of(stack, "seen"), ui.person("ana")
+
+    page = ana.get(f"/review/{no}")
+    assert f"of their {len(SOURCE):,} bytes" in page.text_of("#kept-excerpts")
+    assert all(f"Page {no}" in page.text_of(".long-source") for no in FACTS)
+    assert "warden of Birch is Pike" in page.texts_of("#passage-1")
+    assert FACTS[2] in page.text_of("#passage-2")
+    assert "ferry" not in page.text and len(page.text) < 20000
+
+    for query in ["page=40", "q=THE+FERRY"]:
+        assert UNREAD[40] in ana.get(f"/source?job={no}&no=1&{query}").text_of(".typed")
+    assert FACTS[30] in ana.get(f"/source?job={no}&no=1&page=30").text_of(".kept")
+    for query in ["page=201", "q=ferry&from=999999999"]:
+        assert "Nothing was found" in ana.get(f"/source?job={no}&no=1&{query}").text
+    assert ana.get(f"/source?job={no}&no=2").status == 404
+
+    run(stack, "released", SHORTER.replace("Moss.", "Moss. \n"), draft=FACTS[2])
+    assert ana.get(f"/source?job={number_of(stack, 'released')}&no=1").status == 404
+
+
+def test_only_a_person_may_take_a_figure_from_the_unread_part(stack, models, ui):
+    models.writer = lambda user: {"text": UNREAD[40]}
+    run(stack, "figure", stakes="high", limits={"max_repairs": 0})
+    review = review_of(stack, "figure")
+    assert "7,431" in ui.person("ana").get(f"/review/{review.job_no}").text_of(".figure")
+
+    def edit(text):
+        decision = decide(stack, review, "edit", text=text)
+        wait_settled(stack)
+        return state_of(stack, decision.decision_id)[1]
+
+    assert edit("The bridge costs $6,118.") == "unconfirmed_figures"
+    assert edit(UNREAD[50]) is None
+    query = "SELECT text, origin FROM draftmill.v_figure WHERE job_no = %s AND draft_no IS NULL"
+    assert stack.sql(query, [review.job_no]) == [("$8,952", "confirmed")]
+
+
+def test_a_round_is_not_read_again(stack, models):
+    _, excerpts = run(stack, "round", SHORTER, stakes="high")
+    for n in (2, 3):
+        models.reset()
+        decide(stack, review_of(stack, "round"), "revise", note="Make it shorter.")
+        assert ends(stack, "round", n)[-1][1] == excerpts
+        assert models.requests and all(FACTS[2] in request.user for request in models.requests)
+        assert not any(r.role == "reader" or r.was_refused for r in models.requests)
+
+
+@pytest.mark.parametrize("member", ["excerpts", "kept"])
+def test_a_message_cannot_bring_excerpts(stack, member):
+    excerpts = json.dumps({"has_dropped": False, "spans": [[0, 5]]})
+    value = {"excerpts": excerpts} if member == "kept" else excerpts
+    send(stack, {"id": f"own-{member}", "profile": "long", member: value})
+    query = "SELECT reason FROM draftmill.dead_letter WHERE id = %s"
+    assert wait_until(lambda: stack.sql(query, [f"own-{member}"])) == [("unknown_field",)]
+
+
+def test_a_rerun_neither_reads_again_nor_releases_what_was_dropped(stack, models, ui):
+    models.reader = choose_all
+    first = run(stack, "dropped", SHORTER, hold=True)
+    assert first[0] == "passages_dropped" and first[1]["has_dropped"]
+    page = ui.person("ana").get(f"/review/{number_of(stack, 'dropped')}")
+    assert "did not fit" in page.text_of("#dropped")
+
+    models.reset()
+    rerun(stack, "dropped", "--reason", "passages_dropped")
+    assert ends(stack, "dropped", 2)[-1] == first
+    assert not models.answered("reader")
+
+    decide(stack, review_of(stack, "dropped"), "approve")
+    wait_settled(stack)
+    models.write_project(stack.folder, checks=[{"type": "grounding"}])
+    try:
+        rerun(stack, "dropped")
+    finally:
+        models.write_project(stack.folder)
+    assert ends(stack, "dropped", 3)[-1] == ("kept", first[1])
+
+
+def test_a_larger_window_starts_over(stack, models):
+    models.reader = choose_all
+    run(stack, "larger", SHORTER)
+    models.reset(32000, 32000)
+    models.write_project(stack.folder)
+    try:
+        rerun(stack, "larger", "--reason", "passages_dropped")
+        assert ends(stack, "larger", 2)[-1] == ("no_issues", None)
+        assert models.answered("writer")
+    finally:
+        models.reset()
+        models.write_project(stack.folder)
