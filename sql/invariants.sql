@@ -211,6 +211,11 @@ from job j join outcome using (job_no) where outcome in ('passed', 'direct') and
 	and not exists (select from v_approval join v_kept k using (job_no)
 		where job_no = j.job_no and not unread offset 0)
 union all
+select 'I8', job_no, null, 'outcome', 'the job passed although passages were dropped'
+from outcome o
+where outcome in ('passed', 'direct') and excerpts like '%"has_dropped":true%'
+	and not exists (select from v_kept where job_no = o.job_no and approval_no is not null)
+union all
 select 'I8', job_no, null, 'outcome', 'a revised draft was released without review'
 from outcome join job using (job_no) where outcome in ('passed', 'direct') and round > 0
 union all
@@ -297,7 +302,8 @@ select 'I8', job_no, null, 'output', 'the output was released but is not stored'
 from release x where not exists (select from output t where t.job_no = x.job_no)
 
 -- I9: an error never counts as a pass. A job may pass after a failed call only if the call was for
--- a candidate draft or their comparison, or retried a refinement that was partly accepted.
+-- a candidate draft or their comparison, or retried a refinement that was partly accepted. A
+-- prompt that was too long is no error either, if the job went on with excerpts.
 union all
 select 'I9', job_no, null, 'outcome', 'the output was released after an invalid critique'
 from outcome o where outcome in ('passed', 'direct')
@@ -308,6 +314,7 @@ select 'I9', job_no, step_no, 'outcome', 'the output was released although a cal
 from step s join outcome using (job_no)
 where outcome in ('passed', 'direct') and input = 'call_failed' and not exists (select from step c
 	where c.job_no = s.job_no and c.step_no >= s.step_no and c.chosen_draft_no is not null)
+	and (class = 'too_large' and next_role is not null and excerpts is not null) is not true
 	and not exists (select from step r where r.job_no = s.job_no
 		and r.call_no = (select max(p.call_no) from step p
 			where p.job_no = s.job_no and p.call_no < s.call_no

@@ -69,7 +69,7 @@ def run(stack, id, text=SOURCE, **members):
 
 
 def rerun(stack, id, *words):
-    stack.draftmill("rerun", "--batch", id, "--yes", *words, env=KEY)
+    stack.draftmill("rerun", "--batch", id, *words, env=KEY)
 
 
 def test_the_trail_says_how_much_was_kept(stack, models, ui):
@@ -109,7 +109,7 @@ def test_a_reviewer_sees_the_excerpts_and_can_read_the_rest(stack, models, ui):
         assert "Nothing was found" in ana.get(f"/source?job={no}&no=1&{query}").text
     assert ana.get(f"/source?job={no}&no=2").status == 404
 
-    run(stack, "released", SHORTER.replace("Moss.", "Moss. \n"), draft=FACTS[2])
+    assert run(stack, "released", SHORTER, draft=FACTS[2])[0] == "no_issues"
     assert ana.get(f"/source?job={number_of(stack, 'released')}&no=1").status == 404
 
 
