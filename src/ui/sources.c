@@ -7,10 +7,10 @@
  */
 #include "sources.h"
 
-#include "base/core/array.h"
 #include "base/text/text.h"
 #include "core/check/link.h"
 #include "core/check/occurrences.h"
+#include "core/check/text/quotation.h"
 #include "core/job/anchor.h"
 #include "long_sources.h"
 #include "ranking.h"
@@ -360,23 +360,20 @@ int sources_find_figure(struct sources *s, const struct draft_figure *figure)
  * its source first, they may follow. */
 static struct str quotation_of(const struct sources *s, const struct citation *citation)
 {
-	static const char *const marks[][2] = {
-		{"\"", "\""}, {"“", "”"}, {"「", "」"}, {"„", "“"}, {"«", "»"}};
-	struct str best = {0}, words;
+	const struct str text = span_text(s->draft, citation->sentence);
+	const char *closers = NULL;
+	struct str best = {0};
+	int32_t c;
 
-	for (size_t i = 0; i < ARRAY_LEN(marks); i++) {
-		struct str rest = span_text(s->draft, citation->sentence);
-
-		for (int64_t at, n; (at = str_find(rest, str_c(marks[i][0]), 0)) >= 0;) {
-			rest = str_sub(rest, (size_t)at + strlen(marks[i][0]), rest.n);
-			if ((n = str_find(rest, str_c(marks[i][1]), 0)) < 0)
-				break;
-			words = str_sub(rest, 0, (size_t)n);
-			rest = str_sub(rest, (size_t)n + strlen(marks[i][1]), rest.n);
-			if (span_of(s->draft, words).at < citation->bracket.at
-				    ? !best.p || words.p > best.p
-				    : !best.p && citation->is_leading)
-				best = words;
+	for (size_t at = 0, from = 0, end = 0; (c = text_next(text, &end)) >= 0; at = end) {
+		if (!closers) {
+			closers = quotation_closers(text, at);
+			from = end;
+		} else if (text_is_among(c, closers)) {
+			closers = NULL;
+			if (citation->sentence.at + (int64_t)from < citation->bracket.at ||
+			    (!best.p && citation->is_leading))
+				best = str_sub(text, from, at - from);
 		}
 	}
 	while (best.n > 0 && strchr(".,", best.p[best.n - 1]))

@@ -1,5 +1,6 @@
 """A job that was read in parts keeps its excerpts through reviews, rounds and revisions."""
 import json
+import threading
 
 import pytest
 import windowed
@@ -31,7 +32,7 @@ def stack(server):
         stack.create_database()
         stack.start_broker()
         set_undo_seconds(stack, 0)
-        stack.start_worker(env=KEY)
+        stack.worker = stack.start_worker(env=KEY)
         yield stack
         stack.draftmill("verify")
 
@@ -56,15 +57,19 @@ def ends(stack, id, n):
     """Waits until this ID has `n` finished jobs, and returns their stop reasons and excerpts."""
     query = (
         "SELECT stop_reason, excerpts FROM draftmill.v_job"
-        " WHERE id = %s AND outcome IS NOT NULL ORDER BY job_no"
+        " WHERE id = %s AND outcome IS NOT NULL ORDER BY revision, received_at"
     )
     wait_until(lambda: len(stack.sql(query, [id])) == n, what=stack.describe)
     return stack.sql(query, [id])
 
 
-def run(stack, id, text=SOURCE, **members):
+def submit(stack, id, text=SOURCE, **members):
     sources = [{"id": "S1", "text": text}]
     send(stack, {"id": id, "batch": id, "profile": "long", "sources": sources, **members})
+
+
+def run(stack, id, text=SOURCE, **members):
+    submit(stack, id, text, **members)
     return ends(stack, id, 1)[0]
 
 
@@ -140,6 +145,37 @@ def test_a_round_is_not_read_again(stack, models):
         assert not any(r.role == "reader" or r.was_refused for r in models.requests)
 
 
+def kill_during_call(stack, models, role, start):
+    """Calls `start`, and replaces the worker while it waits for this role."""
+    answer, is_held, is_killed = getattr(models, role), threading.Event(), threading.Event()
+
+    def held(*request):
+        is_held.set()
+        is_killed.wait()
+        return answer(*request)
+
+    setattr(models, role, held)
+    start()
+    wait_until(is_held.is_set, what=stack.describe)
+    stack.worker.kill()
+    stack.bury(stack.worker)
+    is_killed.set()
+    stack.worker = stack.start_worker(env=KEY)
+
+
+def test_a_crash_loses_neither_the_readers_model_nor_a_rounds_excerpts(stack, models):
+    kill_during_call(stack, models, "reader", lambda: submit(stack, "crash", stakes="high"))
+    ((_, excerpts),) = ends(stack, "crash", 1)
+    review = review_of(stack, "crash")
+    query = "SELECT DISTINCT item FROM draftmill.job_spending(%s, null) WHERE kind = 'interrupted'"
+    assert stack.sql(query, [[review.job_no]]) == [("cheap",)]
+
+    models.reset()
+    kill_during_call(stack, models, "writer", lambda: decide(stack, review, "revise", note="Less."))
+    assert ends(stack, "crash", 2)[-1][1] == excerpts
+    assert not any(r.role == "reader" or r.was_refused for r in models.requests)
+
+
 @pytest.mark.parametrize("member", ["excerpts", "kept"])
 def test_a_message_cannot_bring_excerpts(stack, member):
     excerpts = json.dumps({"has_dropped": False, "spans": [[0, 5]]})
@@ -183,3 +219,15 @@ def test_a_larger_window_starts_over(stack, models):
     finally:
         models.reset()
         models.write_project(stack.folder)
+
+
+def test_a_correction_with_other_sources_is_read_again(stack, models):
+    run(stack, "other", SHORTER, stakes="high")
+    decide(stack, review_of(stack, "other"), "revise", note="Make it shorter.")
+    ends(stack, "other", 2)
+    models.reset()
+    corrected = long_text(21, {9: FACTS[30]})
+    submit(stack, "other", corrected, revision=1, stakes="high")
+
+    assert ends(stack, "other", 3)[-1][1]["source_bytes"] == len(corrected)
+    assert review_of(stack, "other").text == FACTS[30]
