@@ -4,6 +4,7 @@
  */
 #include "grader.h"
 
+#include "base/os/terminal.h"
 #include "core/job/cost.h"
 #include "core/loop/cap.h"
 #include "core/loop/compare.h"
@@ -37,6 +38,8 @@ struct session {
 	struct reactor *reactor;
 	struct gates gates;
 	int n_questions, n_taken, n_slots_open, n_in_flight, n_given_up;
+	int n_too_large;	      /* questions */
+	struct model refusing;	      /* the last of them */
 	int64_t reserved_micro_usd; /* the worst case of the requests in flight */
 	bool is_over_budget;	    /* a request does not fit, although none is in flight */
 	enum status status;	    /* of the first error */
@@ -180,7 +183,10 @@ static void give_up(struct slot *slot, enum response_class class, struct str why
 	const struct model *model = slot->question.call.model;
 	struct err err;
 
-	s->n_given_up++;
+	s->n_too_large += class == RESPONSE_too_large;
+	s->n_given_up += class != RESPONSE_too_large; /* which says nothing about the others */
+	if (class == RESPONSE_too_large)
+		s->refusing = *model;
 	if (s->n_given_up == GIVEN_UP_MAX || s->n_given_up == s->n_questions ||
 	    class == RESPONSE_credentials)
 		record_status(s,
@@ -274,7 +280,7 @@ static void ask(struct slot *slot)
 
 	call->prompt_bytes = prompt_bytes(&slot->question.history, call, NULL);
 	if (call->prompt_bytes == INT64_MAX) {
-		give_up(slot, RESPONSE_unsent, STR_OF("the prompt is too large"));
+		give_up(slot, RESPONSE_too_large, STR_OF("the prompt is too large"));
 		timer_start(slot->timer, 0, 0);
 		return;
 	}
@@ -303,6 +309,24 @@ static void advance(void *owner)
 	}
 }
 
+/* This is an error only if it leaves nothing to grade. */
+static void report_too_large(struct session *s)
+{
+	struct err err;
+
+	err_set(&err, ST_INVALID,
+		"%d of %d requests are too large for %.*s; check models.%.*s.context_tokens "
+		"and the profile's long_sources",
+		s->n_too_large, s->n_questions, STR_ARG(s->refusing.id),
+		STR_ARG(s->refusing.name));
+	if (s->grader->progress)
+		progress_clear(s->grader->progress);
+	if (s->n_too_large == s->n_questions)
+		record_status(s, ST_INVALID, &err);
+	else
+		terminal_error(NULL, 0, "warning", err.text);
+}
+
 enum status grader_run(struct grader *grader, int n, struct err *err)
 {
 	static const struct permit_events events = {.wake = advance, .replied = request_ended};
@@ -327,6 +351,8 @@ enum status grader_run(struct grader *grader, int n, struct err *err)
 	}
 	if (s.status == ST_OK)
 		reactor_run(s.reactor);
+	if (s.n_too_large)
+		report_too_large(&s);
 	grader->is_out_of_money |= s.is_over_budget;
 	services_free(s.gates.services);
 	reactor_free(s.reactor);

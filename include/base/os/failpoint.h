@@ -10,6 +10,7 @@
  *	start     the first step of a job     the job ID
  *	step      a later step                the job ID
  *	response  parsing a response          the job ID
+ *	failure   acting on a stored failure  the job ID
  *	replay    replaying a stored step     the job ID
  *	edit      checking a reviewer's edit  the edited text
  *	release   releasing a held output     the job ID

@@ -20,6 +20,11 @@ enum {
 /* Whether a person must change the settings, the account or the request if this failure repeats. */
 bool retry_is_setup_error(enum response_class);
 
+/* A request that is too large is never sent again, and says nothing about the model. But if most of
+ * it is the output cap, the account may never allow that cap, which a probe can show. */
+struct call;
+bool retry_may_blame_cap(const struct call *);
+
 /* Whether the request's content can cause this failure. Only a probe can confirm that it did. */
 bool retry_may_be_request_error(enum response_class);
 

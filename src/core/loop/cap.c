@@ -250,6 +250,20 @@ static struct str output_cap_name(const struct history *history, const struct ca
 	}
 }
 
+static struct str window_settings(const struct history *history, const struct model *model)
+{
+	const struct profile *profile = history->profile;
+	const struct str window = model->context_tokens
+					  ? arena_int(history->arena, model->context_tokens)
+					  : STR_OF("unset");
+
+	return arena_printf(history->arena,
+			    "models.%.*s.context_tokens (settings: %s), "
+			    "long_sources (profile %.*s: %s)",
+			    STR_ARG(model->name), window.p, STR_ARG(profile->name),
+			    profile->long_sources == LONG_SOURCES_EXCERPT ? "excerpt" : "whole");
+}
+
 static bool timed_out(const struct call *call, const struct loop_input *input)
 {
 	return call->role != ROLE_TOOL && input->response.class == RESPONSE_broken_off &&
@@ -274,6 +288,8 @@ struct str cap_name(const struct history *history, enum stop_reason reason, cons
 				    (long long)last->prompt_bytes);
 	if (reason == STOP_truncated)
 		return output_cap_name(history, last);
+	if (reason == STOP_request_too_large && input->response.class == RESPONSE_too_large)
+		return window_settings(history, last->model);
 	if (reason == STOP_timeout)
 		return LIMIT(history, max_active_ms);
 	if (reason == STOP_max_iterations && history->job->limits.max_refinements < REFINEMENTS_MAX)

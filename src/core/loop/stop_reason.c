@@ -42,6 +42,9 @@ static struct str advice(struct arena *a, enum stop_reason reason, struct str ca
 {
 	const char *first = "";
 
+	if (reason == STOP_request_too_large)
+		return arena_printf(a, japanese ? "。%.*s を確認してください" : "; check %.*s",
+				    STR_ARG(cap));
 	if (reason == STOP_max_iterations)
 		first = japanese
 				? "指摘が上限に達していなければ、追加の修正はまれにしか効きません。"

@@ -92,8 +92,9 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 
 	if (class == RESPONSE_too_large)
 		return arena_printf(a,
-				    "models.%.*s.max_output_tokens and the limits of the account",
-				    STR_ARG(model->name));
+				    "models.%.*s.max_output_tokens, models.%.*s.context_tokens, "
+				    "the profile's long_sources and the limits of the account",
+				    STR_ARG(model->name), STR_ARG(model->name));
 	if (response_is_safety_stop(class))
 		return arena_printf(a, "the content filter or guardrail of providers.%.*s",
 				    STR_ARG(model->provider));

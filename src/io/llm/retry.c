@@ -5,6 +5,8 @@
 #include "io/llm/retry.h"
 
 #include "base/os/speedup.h"
+#include "core/job/cost.h"
+#include "core/loop/step.h"
 
 #include <math.h>
 #include <sys/param.h>
@@ -50,8 +52,12 @@ static bool is_lasting(const struct response *response)
 
 bool retry_may_be_request_error(enum response_class class)
 {
-	return class == RESPONSE_rejected || class == RESPONSE_too_large ||
-	       retry_is_server_error(class);
+	return class == RESPONSE_rejected || retry_is_server_error(class);
+}
+
+bool retry_may_blame_cap(const struct call *call)
+{
+	return cost_estimate_tokens(call->model, call->prompt_bytes) < call->max_output_tokens;
 }
 
 bool retry_is_server_error(enum response_class class)
@@ -160,7 +166,8 @@ int64_t retry_without_probes(struct retry_state *state, const struct response *r
 
 	const int64_t wait_ms = retry_backoff_ms(state, response, true, random);
 
-	if (is_lasting(response) || ++state->n_failed == UNPROBED_FAILURES_MAX ||
+	if (is_lasting(response) || response->class == RESPONSE_too_large ||
+	    ++state->n_failed == UNPROBED_FAILURES_MAX ||
 	    (state->is_suspect && retry_blame(&state->blame, response->class, 0)))
 		return -1;
 	return MIN(wait_ms, LONG_WAIT_MS);

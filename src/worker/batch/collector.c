@@ -364,12 +364,17 @@ static void add_result(struct results *all, const struct batch_result *row)
 		is_known ? MIN(all->cost_micro_usd + row->cost_micro_usd, COST_MAX) : ROW_NULL;
 }
 
-/* While nothing is known to have succeeded, an error counts as a row that was not run. */
-static void withhold_error(struct collector *c, struct http_response *http)
+/* While nothing is known to have succeeded, an error counts as a row that was not run. But a row
+ * that is too large must not be sent again. */
+static void withhold_error(struct collector *c, struct arena *a, struct http_response *http)
 {
 	struct results *r = &c->results;
+	struct response response;
 
 	if (!http->status || http->status == HTTP_OK || c->info.n_succeeded || r->n_succeeded)
+		return;
+	c->model->api->response(http, c->batch.sent_ms, a, &response);
+	if (response.class == RESPONSE_too_large)
 		return;
 	if (r->n_withheld++ == 0)
 		r->first_error = batch_describe_error(c->arena, http);
@@ -391,7 +396,7 @@ static void store_page(struct collector *c, const struct batch_reply *unused)
 		n_read++;
 		if (!job_no)
 			continue;
-		withhold_error(c, &row.http);
+		withhold_error(c, a, &row.http);
 		result[n_own] = result_of(c, a, job_no, &row.http);
 		add_result(&c->results, &result[n_own++]);
 	}

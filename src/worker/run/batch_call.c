@@ -45,8 +45,7 @@ void batch_call_count_failure(struct run *r, enum response_class class, int64_t 
 	/* The model or the access to it can go away in the middle of a provider batch. */
 	const bool is_about_model = http_status == HTTP_NOT_FOUND || http_status == HTTP_FORBIDDEN;
 
-	if ((class == RESPONSE_rejected && !is_about_model) || class == RESPONSE_too_large ||
-	    class == RESPONSE_unreadable)
+	if ((class == RESPONSE_rejected && !is_about_model) || class == RESPONSE_unreadable)
 		r->call.n_batch_failures = FAILURES_MAX;
 	else if (class < N_RESPONSE_CLASSES && class != RESPONSE_unsent)
 		r->call.n_batch_failures++;

@@ -17,6 +17,8 @@
  *    If the model is the cause, the attempt's time is not charged, and the job retries or is
  *    parked. Otherwise only the job's first slow failure is exempt, because one call that hangs can
  *    take all the time that the job has.
+ *  - The request is too large. The loop gets that failure without another attempt, unless a probe
+ *    shows that the output cap alone is too large. Then the job waits for better settings.
  *  - The worker dies. The worker that takes over the job charges an open intent, because the call
  *    may have been sent. That is why an intent is stored only when its call can be sent
  *    immediately.
@@ -421,6 +423,8 @@ enum run_state call_diagnose(struct run *r, const struct run_event *event)
 		r->runs->gates.health, r->permit.service, &r->request, c->probe_no);
 	if (cause == CAUSE_UNKNOWN)
 		return RUN_DIAGNOSING;
+	if (c->last.response.class == RESPONSE_too_large)
+		return step_feed(r, &c->last);
 	if (cause == CAUSE_MODEL || r->request.health.is_trial || !c->retry.is_suspect)
 		return retry_without_charge(r);
 	return blame_request(r);
@@ -429,6 +433,8 @@ enum run_state call_diagnose(struct run *r, const struct run_event *event)
 /* A probe would only use up the allowance of a model that is known to be at its rate limit. */
 static bool wants_probe(const struct run *r, const struct response *response)
 {
+	if (response->class == RESPONSE_too_large)
+		return true;
 	if (response->class == RESPONSE_rate_limited && response->retry_after_ms <= LONG_WAIT_MS &&
 	    health_explains_rate_limit(r->runs->gates.health, r->permit.service, &r->request))
 		return false;
@@ -444,9 +450,13 @@ enum run_state call_failure_stored(struct run *r, const struct run_event *event)
 
 	if (stop != STOP_NONE)
 		return step_stop(r, stop);
+	failpoint("failure", r->job->id);
 	if (r->job->not_after_ms &&
 	    c->last.at_ms + response->retry_after_ms >= r->job->not_after_ms)
 		return step_stop(r, STOP_expired);
+	if (response->class == RESPONSE_too_large &&
+	    (r->request.is_batched || !retry_may_blame_cap(call)))
+		return step_feed(r, &c->last);
 	if (r->request.is_batched) { /* the collector backs off for all calls together */
 		r->request.is_batched = batch_call_is_possible(r);
 		return retry(r);

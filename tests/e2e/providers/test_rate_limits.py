@@ -49,7 +49,7 @@ def test_a_request_that_is_too_large_ends_its_job_and_no_other(stack):
         "size-huge": ("escalated", "request_too_large"),
         "size-small": PASSED,
     }
-    assert stack.model.stats()["faults"]["too_large"] == 3
+    assert stack.model.stats()["faults"]["too_large"] == 1
     assert stack.sql(
         "SELECT class FROM draftmill.step JOIN draftmill.job USING (job_no) "
         "WHERE id = 'size-huge' AND class IS NOT NULL"

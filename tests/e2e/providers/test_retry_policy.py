@@ -75,7 +75,7 @@ def test_retry_after_is_obeyed(stack, gateway, tmp_path, caller):
 
 
 @CALLERS
-@pytest.mark.parametrize("status, n_attempts", [(400, 3), (500, 6), (504, 3)])
+@pytest.mark.parametrize("status, n_attempts", [(400, 3), (413, 1), (500, 6), (504, 3)])
 def test_a_failing_request_gets_as_many_attempts(
     stack, gateway, tmp_path, caller, status, n_attempts
 ):

@@ -66,17 +66,37 @@ static const struct class_mapping error_messages[] = {
 	{"litellm.BadRequestError: litellm.ContentPolicyViolationError", RESPONSE_blocked},
 	{"Could not finish the message because max_tokens", RESPONSE_truncated}, /* OpenAI */
 	{"Request too large", RESPONSE_too_large},  /* OpenAI and Groq, as rate_limit_exceeded */
-	{"prompt is too long", RESPONSE_too_large}, /* Anthropic */
-	{"input length and `max_tokens` exceed", RESPONSE_too_large},	   /* Anthropic */
-	{"The input token count", RESPONSE_too_large},			   /* Gemini */
-	{"This model's maximum context length", RESPONSE_too_large},	   /* vLLM */
-	{"Input is too long", RESPONSE_too_large},			   /* Bedrock */
-	{"prompt too long", RESPONSE_too_large},			   /* Ollama */
-	{"the request exceeds the available context", RESPONSE_too_large}, /* llama.cpp */
-	{"litellm.ContextWindowExceededError", RESPONSE_too_large},
 	{"Your credit balance is too low", RESPONSE_credentials}, /* Anthropic, with 400 */
 	{0},
 };
+
+/* Gateways wrap these errors in their own words, so they are matched anywhere in a message. */
+static const char *const context_phrases[] = {
+	"context length",	  /* vLLM, SGLang, Ollama, LM Studio, Mistral, OpenRouter */
+	"context window",	  /* OpenAI */
+	"available context",	  /* llama.cpp */
+	"maximum model length",	  /* vLLM */
+	"maximum prompt length",  /* xAI */
+	"prompt is too long",	  /* Anthropic */
+	"exceed context limit",	  /* Anthropic */
+	"prompt too long",	  /* Ollama */
+	"Input is too long",	  /* Bedrock */
+	"The input token count",  /* Gemini */
+	"`inputs` tokens + `max", /* TGI, Together */
+	"reduce the length of the messages", /* Groq, Cerebras */
+	"exceeded model token limit",	     /* Moonshot */
+	"Range of input length",	     /* Alibaba */
+	"ContextWindowExceededError",	     /* LiteLLM */
+	NULL,
+};
+
+static bool is_about_context(struct str message)
+{
+	for (const char *const *phrase = context_phrases; *phrase; phrase++)
+		if (str_has(message, *phrase))
+			return true;
+	return false;
+}
 
 /* Sets *class if the member @key is one of the @codes. */
 static bool class_of_code(const struct class_mapping *codes, const struct json *object,
@@ -255,6 +275,10 @@ void response_read_error(struct arena *a, const struct json *root, const struct 
 		message = arena_printf(a, "redirects to %.*s", STR_ARG(location));
 	else if (root)
 		message = error_text(a, root, error);
+	if ((class == RESPONSE_rejected || class == RESPONSE_server_error ||
+	     class == RESPONSE_unreadable) &&
+	    is_about_context(message))
+		class = RESPONSE_too_large;
 	/* An error that interrupts a stream comes after tokens that may be billed. */
 	if (http->status == HTTP_OK && !http->whole && !response_maybe_billed(class))
 		class = RESPONSE_broken_off;

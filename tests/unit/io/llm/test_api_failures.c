@@ -123,6 +123,13 @@ static const struct failure limits[] = {
 	{"Bedrock", RESPONSE_too_large, BODY(400, "{'message':'Input is too long for requested model.'}")},
 	{"Ollama", RESPONSE_too_large, MESSAGE(400, "prompt too long; exceeded max context length")},
 	{"llama.cpp", RESPONSE_too_large, MESSAGE(400, "the request exceeds the available context size")},
+	{"llama.cpp", RESPONSE_too_large, MESSAGE(400, "request (9000 tokens) exceeds the available context size")},
+	{"llama.cpp", RESPONSE_server_error, MESSAGE(500, "Context size has been exceeded.")},
+	{"Mistral", RESPONSE_too_large, MESSAGE(400, "Prompt contains 9000 tokens, too large for model with 8192 maximum context length")},
+	{"xAI", RESPONSE_too_large, MESSAGE(400, "This maximum prompt length is 8192 but the request contains 9000 tokens.")},
+	{"TGI", RESPONSE_too_large, MESSAGE(422, "Input validation error: `inputs` tokens + `max_new_tokens` must be <= 8192.")},
+	{"Ollama", RESPONSE_too_large, MESSAGE(500, "the input length exceeds the context length")},
+	{"any", RESPONSE_rate_limited, MESSAGE(429, "Too many requests for this context window")},
 	{"LiteLLM", RESPONSE_too_large, MESSAGE(400, "litellm.ContextWindowExceededError: Too long.")},
 };
 
