@@ -253,6 +253,7 @@ models:
     id: gpt-6.2-sol
     family: gpt
     provider: openai
+    context_tokens: 1050000
     thinking: low
     #retirement_date: YYYY-MM-DD
     batch_api: true
@@ -284,6 +285,7 @@ models:
     id: gpt-6-luna
     family: gpt
     provider: openai
+    context_tokens: 1050000
     thinking: low
     timeout_ms: 60000
     batch_api: true
@@ -305,6 +307,7 @@ models:
     family: gemini
     provider: gemini
     api: gemini
+    context_tokens: 1048576
     thinking: low
     batch_api: true
     prices:
@@ -318,6 +321,7 @@ models:
     family: gemini
     provider: gemini
     api: gemini
+    context_tokens: 1000000
     thinking: minimal  # `low` would add a third to the cost of an email
     timeout_ms: 60000
     batch_api: true
@@ -332,6 +336,7 @@ models:
     family: claude
     provider: anthropic
     api: anthropic
+    context_tokens: 1000000
     thinking: low
     batch_api: true
     prices:
@@ -345,6 +350,7 @@ models:
     family: claude
     provider: anthropic
     api: anthropic
+    context_tokens: 1000000
     thinking: low
     timeout_ms: 60000
     batch_api: true

@@ -25,11 +25,13 @@ variables:
       status:   {type: string}
       total:    {type: money, minor_units: true, currency_from: currency, from: amount_due}
 
-limits:
+long_sources: excerpt           # sources that do not fit a model are read in parts
+
+limits:                         # enough to read 8 MiB; a short report uses a small part of them
   max_refinements: 2
-  max_total_tokens: 200000
-  max_cost_usd: 1.00
-  max_active_ms: 840000
+  max_total_tokens: 12000000
+  max_cost_usd: 5.00
+  max_active_ms: 7200000
 
 stakes_rules:                   # these reports need review even if they pass
   - variable: audience

@@ -7,10 +7,10 @@
 
 #include <string.h>
 
-enum role { GENERATOR, CRITIC, REFINER, OTHER, N_ROLES };
+enum role { GENERATOR, CRITIC, REFINER, READER, OTHER, N_ROLES };
 enum language { ENGLISH, JAPANESE };
 
-static const char *const role_names[N_ROLES] = {"generator", "critic", "refiner", "other"};
+static const char *const role_names[N_ROLES] = {"generator", "critic", "refiner", "reader", "other"};
 
 static const struct {
 	const char *line;
@@ -23,6 +23,8 @@ static const struct {
 	{"あなたは批評者です。", CRITIC, JAPANESE},
 	{"You are the refiner.", REFINER, ENGLISH},
 	{"あなたは推敲者です。", REFINER, JAPANESE},
+	{"You are the reader.", READER, ENGLISH},
+	{"あなたは読み手です。", READER, JAPANESE},
 	{"You prepare a test for a critic.", CRITIC, ENGLISH},
 	{"あなたは批評者のための試験を作ります。", CRITIC, JAPANESE},
 	{"You compare two drafts.", CRITIC, ENGLISH},

@@ -8,7 +8,7 @@
  * refiner work on the actual letter in their prompt, so convergence depends only on the drafts.
  *
  * For users, only the shipped samples have scenarios, and model_general.h answers all other jobs.
- * model_typed.h answers a profile with an `output_schema`.
+ * model_typed.h answers a profile with an `output_schema`, and model_reader.h long sources.
  */
 #ifndef MODEL_SCRIPT_H
 #define MODEL_SCRIPT_H
@@ -25,6 +25,7 @@
 #include "model_general.h"
 #include "model_objections.h"
 #include "model_parts.h"
+#include "model_reader.h"
 #include "model_reminder.h"
 #include "model_report.h"
 #include "model_typed.h"
@@ -509,6 +510,7 @@ static void read_job(const struct sim_request *q, const struct format *f, struct
 	c->is_typed = is_typed(q->system);
 	c->is_general = q->is_for_user ? c->is_typed || !is_sample(c, f)
 				       : !c->is_typed && strstr(q->user, "sim_output: ");
+	c->is_general |= !c->is_typed && writes_from_pages(c, q->system);
 	c->lacks_reference = q->is_for_user && !has_variable(c, "reference");
 }
 
@@ -656,11 +658,17 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 			return seed_defect(c, q, f->nonce);
 		text = compare(q->system, q->user, f->nonce);
 		return text ? text : prose ? strdup(c->letter->prose) : critique(c, q, f);
+	case READER:
+		return choose_passages(c, f);
 	case GENERATOR:
 		if (c->scenario == REFUSED)
 			return strdup("");
 		if (!c->is_typed && (parts = scripted(c, "sim_output")))
 			break;
+		if (!c->is_typed && writes_from_pages(c, q->system)) {
+			parts = parts_of(c, f, write_from_pages(c, f));
+			break;
+		}
 		if (c->is_typed || c->is_general) {
 			parts = c->is_typed ? typed_draft(c, f, q->system, q->schema)
 					    : general_draft(c, f, q->system);

@@ -14,6 +14,7 @@
  *                this includes probes, and responses that never reach the client
  *   --reasoning  the generator and refiner spend this many output tokens on reasoning; usage
  *                does not itemize them, and with --inline 1 they appear in the text
+ *   --context-tokens N  rejects a request whose prompt and output cap exceed this window
  *   --flex 0     serves flex requests on the standard tier
  *   --tier NAME  names this service tier in place of the standard one
  *   --cold-cache 1  starts with an empty prompt cache, which then fills; see model_cache.h
@@ -110,9 +111,9 @@ static const struct {
 
 static struct {
 	double port, scale, role_ms[N_ROLES], share[N_FAULTS];
-	double reasoning, is_inline, flex, is_testing;
+	double reasoning, is_inline, flex, is_testing, context_tokens;
 	const char *key, *bill, *ledger, *prompts, *shares, *models, *tier;
-} options = {.tier = "default", .flex = 1, .is_testing = 1, .scale = 1, .role_ms = {60, 25, 40, 1}};
+} options = {.tier = "default", .flex = 1, .is_testing = 1, .scale = 1, .role_ms = {60, 25, 40, 10, 1}};
 
 static struct {
 	enum fault fault;
@@ -429,6 +430,13 @@ static bool is_probe(const struct sim_request *q)
 	return strstr(q->system, "This is a connection test.") == q->system;
 }
 
+static bool exceeds_context(const struct sim_request *q)
+{
+	const long tokens = count_tokens(q->system) + count_tokens(q->user) + q->max_tokens;
+
+	return options.context_tokens > 0 && tokens > (long)options.context_tokens;
+}
+
 static bool is_flex(json_object *request)
 {
 	const char *tier = json_object_get_string(json_object_object_get(request, "service_tier"));
@@ -499,6 +507,9 @@ static void complete(struct client *c, const char *path, const char *body)
 			faults[fault].message
 				? faults[fault].message
 				: "ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。");
+	else if (exceeds_context(&q))
+		prepare_error(c, 400, "invalid_request_error", "context_length_exceeded", "messages",
+			      "The request exceeds this model's maximum context length.");
 	else if (a.refusal)
 		prepare_error(c, 400, "invalid_request_error", "invalid_value", "messages",
 			      a.refusal);
@@ -684,6 +695,7 @@ static void read_options(int argc, char **argv)
 	} known[] = {
 		{"--port", &options.port, NULL},
 		{"--reasoning", &options.reasoning, NULL},
+		{"--context-tokens", &options.context_tokens, NULL},
 		{"--inline", &options.is_inline, NULL},
 		{"--scale", &options.scale, NULL},
 		{"--generator-ms", &options.role_ms[GENERATOR], NULL},

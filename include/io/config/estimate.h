@@ -10,6 +10,7 @@
 
 #include "base/json/json.h"
 #include "core/job/response.h"
+#include "core/loop/window.h"
 #include "io/config/job_line.h"
 
 enum { ESTIMATE_FIXED_ONE_IN = 4 }; /* drafts that get one repair or refinement */
@@ -45,7 +46,11 @@ struct job_size {
 	int64_t draft; /* supplied, or else assumed */
 	int64_t table; /* the part of it that repeats the job's lists */
 
-	/* The worst cases of the call for a draft, and of that for a fix, at the list price. */
+	/* If the job is read in parts, the prompts above have only excerpts. */
+	struct reading_forecast reading;
+	int64_t reading_micro_usd;
+
+	/* The worst cases of the call for a draft, and of any call, at the list price. */
 	int64_t draft_reserve, fix_reserve;
 };
 

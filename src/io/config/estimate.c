@@ -7,6 +7,7 @@
 #include "base/os/clock.h"
 #include "core/check/schema.h"
 #include "core/job/cost.h"
+#include "core/job/excerpts.h"
 #include "core/loop/cap.h"
 #include "core/loop/loop.h"
 
@@ -22,7 +23,8 @@ enum { CACHED_TOKENS_MIN = 1024 }; /* providers do not cache a shorter prefix */
 enum { EMAIL_TOKENS = 130, JAPANESE_EMAIL_TOKENS = 200 };
 enum { LIMITS_PER_DRAFT = 10, MATERIAL_PER_TOKEN = 4, CELL_TOKENS = 2 };
 enum { SCALAR_TOKENS = 3, STRING_TOKENS = 20, USUAL_ITEMS = 3 }; /* of a typed draft */
-enum { CRITIQUE_TOKENS = 100 };
+enum { CRITIQUE_TOKENS = 100, CHOICE_TOKENS = 50 };
+enum { CHOSEN_ONE_IN = 10 }; /* of the sources that are read in parts, as far as that fits */
 enum { ISSUES_TOKENS = 300 }; /* what a refiner reads besides the task and the draft */
 
 /* The assumed rates count as this many jobs, so that one unusual job does not set them. */
@@ -165,14 +167,59 @@ static void measure_reserves(struct job_size *size, const struct history *histor
 			MAX(size->draft_reserve, reserve_of(history, ROLE_REFINER, fix_bytes));
 }
 
-struct job_size estimate_size(const struct job *job, const struct profile *profile)
+/* Returns a job with the start of each source, in place of @n_bytes of excerpts. */
+static const struct job *with_shorter_sources(struct arena *a, const struct job *whole,
+					      int64_t n_bytes)
 {
-	struct job_size size = {
-		.profile = profile, .limits = job->limits, .has_draft = job->n_draft_part > 0};
+	struct job *job = memcpy(arena_alloc(a, sizeof(*job)), whole, sizeof(*job));
+	struct source *source = arena_array(a, struct source, job->spec.n_source);
+	const size_t n_all = (size_t)sources_bytes(&job->spec);
+
+	for (int i = 0; i < job->spec.n_source; i++) {
+		source[i] = job->spec.sources[i];
+		source[i].text = str_cut(source[i].text, source[i].text.n * (size_t)n_bytes / n_all);
+	}
+	job->spec.sources = source;
+	job->spec.excerpts = NULL;
+	return job;
+}
+
+/* Prices the first pass, and returns what one of its calls reserves. */
+static int64_t measure_reading(struct job_size *size, const struct history *history,
+			       const struct job_spec *whole)
+{
+	const struct call call = {.role = ROLE_READER,
+				  .want = WANT_PASSAGES,
+				  .model = profile_model(size->profile, ROLE_READER),
+				  .draft_no = -1};
+	const int64_t n_parts = size->reading.n_parts;
+	const int64_t frame_bytes = prompt_bytes(history, &call, NULL);
+	struct usage usage = {.in = frame_bytes / BYTES_PER_TOKEN, .out = CHOICE_TOKENS};
+
+	for (int i = 0; i < whole->n_source; i++)
+		usage.in += cost_usual_tokens(whole->sources[i].text) / n_parts;
+	size->reading_micro_usd = n_parts * cost_micro_usd(call.model, usage, clock_unix_ms());
+	return reserve_of(history, ROLE_READER, frame_bytes + sources_bytes(whole) / n_parts);
+}
+
+struct job_size estimate_size(const struct job *whole, const struct profile *profile)
+{
+	struct job_size size = {.profile = profile,
+				.limits = whole->limits,
+				.has_draft = whole->n_draft_part > 0,
+				.reading = reading_forecast(whole, profile)};
+	const int64_t all = sources_bytes(&whole->spec);
+	const int64_t most = MIN(all, size.reading.room);
+	const int64_t shown = size.reading.n_parts ? MIN(all / CHOSEN_ONE_IN, most)
+						   : sources_shown_bytes(&whole->spec);
+	const int64_t spare = MAX(most - shown, 0); /* more may be chosen than is assumed */
 	struct arena *a = arena_new();
+	const struct job *job = shown < all ? with_shorter_sources(a, whole, shown) : whole;
 	struct history history = *loop_history(loop_new(a, job, profile));
 	struct draft empty = draft_of_answer(&(struct answer){.text = STR("")});
 	const int64_t task_bytes = measure_prompt(&size, &history, ROLE_GENERATOR);
+	const int64_t reader_reserve =
+		size.reading.n_parts ? measure_reading(&size, &history, &whole->spec) : 0;
 	int64_t critic_bytes = 0;
 
 	size.prompt[ROLE_REFINER] = size.prompt[ROLE_GENERATOR] + ISSUES_TOKENS;
@@ -181,7 +228,8 @@ struct job_size estimate_size(const struct job *job, const struct profile *profi
 	if (profile_has_role(profile, ROLE_CRITIC))
 		critic_bytes = measure_prompt(&size, &history, ROLE_CRITIC);
 	measure_draft(&size, job);
-	measure_reserves(&size, &history, task_bytes, critic_bytes);
+	measure_reserves(&size, &history, task_bytes + spare, critic_bytes + spare);
+	size.fix_reserve = MAX(size.fix_reserve, reader_reserve);
 	arena_free(a);
 	return size;
 }
@@ -290,7 +338,7 @@ int64_t estimate_call_cost(const struct job_size *size, const struct estimate_pa
 
 int64_t estimate_cost(const struct job_size *size, const struct estimate_past *past, bool batch_api)
 {
-	double cost = 0;
+	double cost = (double)size->reading_micro_usd;
 
 	for (enum role role = 0; role < N_ROLES; role++)
 		cost += estimate_calls(size, past, role) *

@@ -434,14 +434,14 @@ struct profile_keys *profile_read_keys(struct field_reader *r, const struct node
 }
 
 /* The keys of a stored profile version that no verdict depends on. The variables, the holidays
- * and the standard text count through their values, and the fields through with_fields_of(). A key
- * that is not listed makes the critic read every text again. */
+ * and the standard text count through their values, the fields through with_fields_of(), and the
+ * models without their windows. A key that is not listed makes the critic read every text again. */
 static const char *const keys_without_critique[] = {
 	"template",	"checks",	 "stakes",    "stakes_rules",  "variables",
 	"data_subject", "input",	 "campaign",  "once_per",      "name",
 	"hold",		"events",	 "batch_api", "labels",	       "undo_seconds",
 	"send",		"standard_text", "fields",    "output_fields", "holidays",
-	"disputes",	"output_schema", NULL,
+	"disputes",	"output_schema", "models", "long_sources", "reader", NULL,
 };
 
 static void hash_without_defaults(const struct json *version, uint8_t sha[SHA_BYTES])
@@ -465,6 +465,12 @@ static void set_hashes(struct profile *profile)
 	struct buf rules = BUF(profile->json.n);
 
 	json_put_members(&(struct json_out){.buf = &rules}, version, keys_without_critique);
+	for (int role = 0; role < N_ROLES; role++) {
+		buf_putc(&rules, '\n');
+		json_put_members(&(struct json_out){.buf = &rules},
+				 json_get(json_get(version, "models"), role_names[role]),
+				 (const char *const[]){"context_tokens", NULL});
+	}
 	sha256(profile->json, profile->sha);
 	sha256(buf_view(&rules), profile->critique_sha);
 	hash_without_defaults(version, profile->own_sha);

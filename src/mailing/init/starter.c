@@ -27,7 +27,8 @@ static const char email_rules[] = "\nfields: [subject, body]\n"
 static const char document_rules[] =
 	"\nformat: markdown\n"
 	"max_output_tokens: {generator: 8000, critic: 2000, refiner: 8000}\n"
-	"limits: {max_cost_usd: 1.00, max_total_tokens: 200000, max_active_ms: 840000}\n";
+	"long_sources: excerpt  # sources that do not fit a model are read in parts\n"
+	"limits: {max_cost_usd: 5.00, max_total_tokens: 12000000, max_active_ms: 7200000}\n";
 /* Documents do not get `glyphs`, because it fails symbols such as μ and π. */
 static const char email_checks[] = "  - {type: plain_text}\n"
 				   "  - {type: glyphs}  # no stray characters from other scripts\n";

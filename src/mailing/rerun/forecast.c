@@ -105,7 +105,9 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 		return;
 	}
 
-	const bool is_repaired = first->call->is_repair;
+	const bool is_read = first->call->role == ROLE_READER; /* before the call that it needs */
+	const bool is_repaired =
+		is_read ? first->draft && first->draft->n_hard_failed > 0 : first->call->is_repair;
 	const bool may_stay_approved = !is_repaired && job->kept->approval.job_no;
 	const bool is_high = stakes_of_draft(job, line->profile, &before->text) == STAKES_HIGH;
 
@@ -115,6 +117,9 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 	f->count[COUNT_approved_changed] += changes_approved && may_stay_approved;
 	f->count[COUNT_to_review] +=
 		has_output && !may_stay_approved && (needs_decision || is_high);
+	if (is_read)
+		f->count[COUNT_cost_micro_usd] +=
+			estimate_size(job, line->profile).reading_micro_usd;
 	if (is_repaired)
 		add_call(f, line, ROLE_REFINER);
 	add_call(f, line, ROLE_CRITIC);

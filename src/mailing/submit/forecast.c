@@ -9,6 +9,7 @@
 #include "batch_api.h"
 #include "core/job/cost.h"
 #include "core/job/standard.h"
+#include "io/config/fit.h"
 
 #include <sys/param.h>
 
@@ -17,6 +18,7 @@ struct forecast {
 	struct shares jobs;
 	struct budget budget;
 	struct batch_api batch_api;
+	struct fit fit;
 };
 
 struct forecast *forecast_new(struct run *run)
@@ -27,7 +29,7 @@ struct forecast *forecast_new(struct run *run)
 	return forecast;
 }
 
-void forecast_add_job(struct forecast *forecast, const struct job_line *line)
+void forecast_add_job(struct forecast *forecast, const struct job_line *line, int64_t row_no)
 {
 	struct run *run = forecast->run;
 	struct shares *jobs = &forecast->jobs;
@@ -49,7 +51,7 @@ void forecast_add_job(struct forecast *forecast, const struct job_line *line)
 		jobs->first = share;
 	}
 	batch_api_add(run, &forecast->batch_api, share, line);
-	estimate_add(run->arena, &share->groups, line);
+	fit_add(&forecast->fit, estimate_add(run->arena, &share->groups, line), line, row_no);
 	share->n_jobs++;
 }
 
@@ -116,6 +118,7 @@ struct str forecast_describe(const struct forecast *forecast)
 	describe_cost(&forecast->jobs, &forecast->batch_api, &lines);
 	budget_describe(&forecast->budget, &lines);
 	batch_api_describe(&forecast->batch_api, &lines);
+	fit_describe(&forecast->fit, &lines);
 	buf_truncate(&lines, lines.n - strlen("\n"));
 	return arena_take(forecast->run->arena, &lines);
 }
@@ -139,5 +142,6 @@ void forecast_put(const struct forecast *forecast, struct json_out *o)
 	}
 	budget_put(&forecast->budget, o);
 	batch_api_put(&forecast->batch_api, o);
+	fit_put(&forecast->fit, o);
 	json_close(o, '}');
 }

@@ -5,7 +5,7 @@
 #include "run.h"
 
 struct forecast *forecast_new(struct run *);
-void forecast_add_job(struct forecast *, const struct job_line *);
+void forecast_add_job(struct forecast *, const struct job_line *, int64_t row_no);
 /* Call this after the last job. It fails if the batch's budget cannot be used. */
 void forecast_finish(struct forecast *);
 

@@ -102,7 +102,7 @@ static void take_row(struct submission *s, struct item *item, const struct job_l
 	if (!item_is_new_job(item))
 		return;
 	notices_add_new(s->notices, line);
-	forecast_add_job(s->forecast, line);
+	forecast_add_job(s->forecast, line, item->row_no);
 	kinds_add(&s->kinds, line, item->row_no);
 	if (s->counts->preview && s->kinds.has_standard)
 		preview_kind(s->counts->preview, &s->kinds, item, line);

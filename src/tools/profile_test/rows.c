@@ -9,6 +9,7 @@
 #include "core/job/content.h"
 #include "core/job/standard.h"
 #include "core/job/variables.h"
+#include "core/loop/window.h"
 #include "mailing/files/jobfile.h"
 
 #include <sys/param.h>
@@ -131,6 +132,9 @@ static bool read_row(struct arena *a, const struct profiles *profiles,
 		return ERR_SET(err, false, "it is for the profile %s", row->line.profile->name.p);
 	if (standard_is_used(&row->line.job))
 		return ERR_SET(err, false, "it gets the standard text, which no critic reads");
+	if (reading_forecast(&row->line.job, profile).n_parts)
+		return ERR_SET(err, false,
+			       "it would be read in parts, and a test case needs whole sources");
 	return test_strip_job(a, profiles, &row->line, &row->text, err);
 }
 

@@ -11,6 +11,8 @@
 
 #include <stdlib.h>
 
+enum { MESSAGE_BYTES_SHOWN = 64 << 10, PART_BYTES_SHOWN = 4 << 10 };
+
 /* The lines look like those in the prompt. */
 static void put_values(struct terminal *term, const struct job *job)
 {
@@ -28,6 +30,22 @@ static void put_values(struct terminal *term, const struct job *job)
 	}
 }
 
+/* Leaves out the middle of a long message, which is nearly all sources. */
+static void put_message(struct terminal *term, struct str text, size_t max_bytes)
+{
+	if (text.n <= max_bytes) {
+		terminal_block(term, text);
+		return;
+	}
+
+	const struct str head = str_cut(text, max_bytes / 2);
+	const size_t tail_at = str_cut(text, text.n - max_bytes / 2).n;
+
+	terminal_block(term, head);
+	terminal_printf(term, "  (%zu bytes are sent, but not shown here)\n", tail_at - head.n);
+	terminal_block(term, str_sub(text, tail_at, text.n));
+}
+
 static void put_prompt(struct terminal *term, struct str title, const struct call *call,
 		       const struct prompt *prompt)
 {
@@ -36,7 +54,8 @@ static void put_prompt(struct terminal *term, struct str title, const struct cal
 	terminal_printf(term, "  System message\n");
 	terminal_block(term, buf_view(&prompt->system));
 	terminal_printf(term, "  User message\n");
-	terminal_block(term, buf_view(&prompt->user));
+	put_message(term, buf_view(&prompt->user),
+		    call->role == ROLE_READER ? PART_BYTES_SHOWN : MESSAGE_BYTES_SHOWN);
 	terminal_printf(term, "\n");
 }
 

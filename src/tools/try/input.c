@@ -174,6 +174,8 @@ static void add_job(struct reader *r, struct arena *a, const struct jobfile_line
 		value_doubts_count_past(ctx->a, &r->past_dates, 0, &line->job, line->profile);
 	struct size_group *group = add_to_estimate(r, line);
 
+	if (r->options->is_dry_run && group)
+		fit_add(&r->input.fit, group, line, row_no);
 	if (r->options->is_dry_run)
 		try_dry_run(&r->input.dry_run, a, &r->input.kinds, title_of(a, line, row_no), line);
 	else

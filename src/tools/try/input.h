@@ -5,7 +5,7 @@
 #define TOOLS_TRY_INPUT_H
 
 #include "dry_run.h"
-#include "io/config/estimate.h"
+#include "io/config/fit.h"
 #include "job.h"
 #include "tools/try/try.h"
 
@@ -25,6 +25,7 @@ struct trial_input {
 	struct kinds kinds;	   /* with a standard text, it includes the rest of the file */
 	struct size_group *groups; /* of its jobs that need a model, and have not ended */
 	struct dry_run dry_run;
+	struct fit fit; /* only of a dry run */
 };
 
 /* Takes the first jobs and counts the others, or passes them all to the dry run. It reports each

@@ -45,6 +45,7 @@ static void put_dry_run_notes(struct terminal *term, const struct trial_input *i
 	if (input->dry_run.n_printed < input->n_job)
 		terminal_printf(term, "Jobs shown: %lld. To see more, use --first N.\n",
 				(long long)input->dry_run.n_printed);
+	fit_describe(&input->fit, &term->text);
 	if (micro_usd)
 		terminal_printf(term, "Cost: probably %s\n  Estimated " ESTIMATE_BASIS ".\n",
 				usd_format(micro_usd).text,

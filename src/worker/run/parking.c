@@ -129,7 +129,8 @@ static struct budget_need need_of(const struct run *r, enum park_reason reason)
 		return (struct budget_need){ROW_NULL, ROW_NULL};
 	if (standard_is_used(r->job))
 		return (struct budget_need){.call_reserve = r->permit.bill.micro_usd};
-	const struct job_size size = estimate_size(r->job, r->profile);
+	const struct job *job = r->loop ? loop_history(r->loop)->job : r->job; /* with excerpts */
+	const struct job_size size = estimate_size(job, r->profile);
 
 	return (struct budget_need){.probable_cost = estimate_cost(&size, NULL, r->job->batch_api),
 				    .call_reserve =

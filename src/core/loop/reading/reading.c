@@ -23,13 +23,20 @@ enum {
 
 /* ---- room ---- */
 
+static bool may_be_read(const struct history *history)
+{
+	const struct job_spec *spec = &history->job->spec;
+
+	return history->profile->long_sources == LONG_SOURCES_EXCERPT && !spec->excerpts &&
+	       sources_bytes(spec) > CHUNK_BYTES_MIN;
+}
+
 bool reading_is_needed(const struct history *history)
 {
 	const struct job *job = history->job;
 	const int64_t n_bytes = sources_bytes(&job->spec);
 
-	if (history->profile->long_sources != LONG_SOURCES_EXCERPT || job->spec.excerpts ||
-	    n_bytes <= CHUNK_BYTES_MIN)
+	if (!may_be_read(history))
 		return false;
 	return n_bytes > PROMPT_BYTES_MAX - (1 << 20) ||
 	       !job_affords(job, history->profile, n_bytes, job->limits.max_total_tokens,
@@ -73,6 +80,34 @@ static int64_t excerpts_room(const struct history *history, int64_t least)
 		room = MIN(room, own);
 	}
 	return room;
+}
+
+static int64_t chunk_bytes_max(const struct history *history)
+{
+	const int64_t share = excerpts_room(history, 0) / CHUNKS_IN_ROOM;
+
+	return MIN(MAX(share, CHUNK_BYTES_MIN), CHUNK_BYTES_MAX);
+}
+
+/* A usual chunk is half as long as it may be. */
+struct reading_forecast reading_forecast(const struct job *job, const struct profile *profile)
+{
+	if (job->spec.excerpts)
+		return (struct reading_forecast){0};
+
+	const struct history history = {.arena = arena_new(), .job = job, .profile = profile};
+	struct reading_forecast forecast = {.misfit = window_misfit(&history, TOKENS_USUAL)};
+
+	if (may_be_read(&history) && (forecast.misfit.model || reading_is_needed(&history))) {
+		const int64_t chunk = chunk_bytes_max(&history);
+		const int64_t part = room_of(&history, ROLE_READER, chunk);
+
+		forecast.n_parts = howmany(sources_bytes(&job->spec),
+					   MIN(part, READER_CHUNKS_MAX * chunk / 2));
+		forecast.room = excerpts_room(&history, chunk);
+	}
+	arena_free(history.arena);
+	return forecast;
 }
 
 bool reading_shrink(struct history *history, const struct call *call)
@@ -142,9 +177,8 @@ void reading_begin(struct history *history)
 		return;
 
 	struct reading *reading = arena_alloc(history->arena, sizeof(*reading));
-	const int64_t share = excerpts_room(history, 0) / CHUNKS_IN_ROOM;
 
-	reading->chunk_bytes_max = MIN(MAX(share, CHUNK_BYTES_MIN), CHUNK_BYTES_MAX);
+	reading->chunk_bytes_max = chunk_bytes_max(history);
 	reading->chunk = chunks_split(history->arena, spec, (size_t)reading->chunk_bytes_max,
 				      &reading->n_chunk);
 	history->reading = reading;
