@@ -351,6 +351,15 @@ def test_a_row_that_is_also_rejected_live_is_escalated_with_its_error(rig):
     assert error["http_status"] == 400 and error["message"]
 
 
+def test_a_row_that_is_too_large_is_not_sent_again(rig):
+    (one,) = jobs = letters("large", "clean")
+    rig.sim.plan(errors={0: 413})
+    rig.start("large", jobs)
+    rig.until(lambda: ends(rig.stack, one["id"]), "the job's end", gathers=["large"])
+    assert ends(rig.stack, one["id"]) == {one["id"]: ("escalated", "request_too_large")}
+    assert rig.failures("large") == {"too_large": 1} and sizes(rig) == [1]
+
+
 def test_a_row_that_fails_validation_does_not_block_the_others(rig):
     jobs = letters("invalid", *CLEAN)
     rig.sim.plan(invalid_rows=[2])
