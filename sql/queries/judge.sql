@@ -51,7 +51,8 @@ with shown as (
 	where j.job_no = $1),
 found as (
 	select j.id, j.payload, j.profile_sha, p.body as profile, d.body, d.fields,
-		j.formatted_values, is_baseline, place
+		j.formatted_values, is_baseline,
+		(select excerpts from draftmill.outcome o where o.job_no = j.job_no), place
 	from shown join draftmill.job j using (job_no) join draftmill.profile p using (profile_sha)
 	join draftmill.draft d using (job_no, draft_no) where not draftmill.is_erased(j.salt))
 select * from found where (select count(*) from found) = (select count(*) from shown)

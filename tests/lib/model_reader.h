@@ -166,7 +166,8 @@ static char *write_from_pages(const struct sim_job *c, const struct format *f)
 	fputs(long_texts[c->language].opening, out);
 	for (const char *p = c->prompt; (p = strchr(p, '\n')) && n_quotes < QUOTES_MAX;) {
 		const bool ends_source = !strncmp(++p, f->nonce, NONCE_DIGITS);
-		const bool is_mark = !strncmp(p, "[page ", 6) || !strncmp(p, "[…]", 5);
+		const bool is_mark = !strncmp(p, "[page ", 6) ||
+				     (!strncmp(p, "[…]", 5) && !strchr(citation, ','));
 
 		if ((ends_source || is_mark) && best.text) {
 			fprintf(out, long_texts[c->language].quote, (int)best.n, best.text, citation);

@@ -7,10 +7,13 @@
  */
 #include "drafts.h"
 
+#include "core/job/excerpts.h"
 #include "core/job/values.h"
 #include "core/job/variables.h"
 #include "core/record/decision.h"
 #include "core/record/row.h"
+
+#include <sys/param.h>
 
 enum { DRAFTS_MAX = 2, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
 
@@ -23,7 +26,8 @@ enum {
 	COLUMN_TEXT,
 	COLUMN_FIELDS,
 	COLUMN_VALUES,
-	COLUMN_IS_BASELINE
+	COLUMN_IS_BASELINE,
+	COLUMN_EXCERPTS
 };
 
 /* A draft, with its job and that job's pinned profile version. */
@@ -48,6 +52,7 @@ static bool read_side(struct arena *a, const struct pg_rows *rows, int i, struct
 		    ST_OK ||
 	    !job_load(a, &row, side->profile, side->job, err))
 		return false;
+	excerpts_restore(a, &side->job->spec, pg_text(rows, i, COLUMN_EXCERPTS));
 	side->draft = draft_of_answer(&text);
 	return true;
 }
@@ -118,6 +123,30 @@ static void keep_shared_rules(struct arena *a, struct profile *profile, const st
 	profile->n_check = n_check;
 }
 
+/* Shows whatever either writer saw of the sources, so that neither seems to invent a fact. */
+static void join_excerpts(struct arena *a, struct job_spec *spec, const struct job_spec *other)
+{
+	const struct excerpts *own = spec->excerpts, *more = other->excerpts;
+
+	spec->excerpts = NULL;
+	if (!own || !more || sources_bytes(spec) != sources_bytes(other))
+		return;
+
+	struct span *all = arena_array(a, struct span, own->n + more->n);
+	int n = 0;
+
+	for (int i = 0, k = 0; i < own->n || k < more->n;) {
+		const bool is_own = k == more->n || (i < own->n && own->span[i].at < more->span[k].at);
+		const struct span next = is_own ? own->span[i++] : more->span[k++];
+
+		if (n > 0 && next.at < span_end(all[n - 1]))
+			all[n - 1].n = MAX(all[n - 1].n, span_end(next) - all[n - 1].at);
+		else
+			all[n++] = next;
+	}
+	(void)!excerpts_apply(a, spec, (struct excerpts){.span = all, .n = n});
+}
+
 /* Returns the side whose job the judge sees, or NULL. That is the baseline, which has every
  * variable that either draft can rely on, unless the candidate has made one of them private. */
 static const struct side *choose_job(const struct side *baseline, const struct side *candidate,
@@ -165,8 +194,10 @@ enum status drafts_load(const struct pg_rows *rows, struct profiles *profiles,
 	profile->prompt[language][ROLE_CRITIC] = prompts->strict[language];
 	profile->candidate[language].compare = prompts->compare[language];
 	if (baseline) {
-		keep_shared_rules(a, profile, (shown == baseline ? candidate : baseline)->profile,
-				  &shown->job->spec);
+		const struct side *other = shown == baseline ? candidate : baseline;
+
+		keep_shared_rules(a, profile, other->profile, &shown->job->spec);
+		join_excerpts(a, &shown->job->spec, &other->job->spec);
 		mask_draft(a, &baseline->draft, candidate->job);
 		mask_draft(a, &candidate->draft, baseline->job);
 	}

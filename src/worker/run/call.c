@@ -96,8 +96,22 @@ static enum run_state apply_verdict(struct run *r, struct verdict verdict, enum 
 	return verdict.kind == VERDICT_STOP ? step_stop(r, verdict.stop) : otherwise;
 }
 
+static enum run_state fail_as_too_large(struct run *r)
+{
+	return step_feed(r, &(struct loop_input){.type = INPUT_call_failed,
+						 .at_ms = clock_unix_ms(),
+						 .active_ms = r->active_ms,
+						 .call_no = r->request.call->no,
+						 .response = {.class = RESPONSE_too_large,
+							      .usage = {.in = -1, .out = -1},
+							      .retry_after_ms = -1}});
+}
+
 enum run_state call_admit(struct run *r, const struct run_event *event)
 {
+	if (r->call.was_too_large)
+		return fail_as_too_large(r);
+
 	const struct verdict verdict = admit(&r->permit);
 
 	if (verdict.kind == VERDICT_BATCH)

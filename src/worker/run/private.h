@@ -94,6 +94,7 @@ struct run_call {
 	int attempt_no;		  /* of the last row; 0: there is none */
 	struct retry_state retry; /* only its n_failed is rebuilt */
 	int n_overloads;	  /* the failures that were a rate limit or an overload */
+	bool was_too_large;	  /* for the worker before, which did not tell the loop */
 	int n_batch_failures;	  /* see batch_call_count_failure() */
 
 	int n_maybe_billed;

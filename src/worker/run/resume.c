@@ -189,6 +189,7 @@ static void count_attempts(struct run *r, int call_no)
 			continue;
 		r->call.attempt_no = (int)t->attempt_no;
 		r->call.retry.n_failed += class < N_RESPONSE_CLASSES;
+		r->call.was_too_large = class == RESPONSE_too_large;
 		batch_call_count_failure(r, class, t->http_status);
 		r->call.n_overloads +=
 			class == RESPONSE_rate_limited || class == RESPONSE_overloaded;
@@ -313,9 +314,9 @@ static enum run_state resume(struct run *r)
 	return verdict.kind == VERDICT_PARK ? run_park(r, verdict.key) : step_make_rows(r);
 }
 
-/* The open call already has a result, which must be read and priced as the model's that it was sent
- * to. If this worker has other models, the job is then parked, and resumes with them. */
-static void keep_call(struct run *r)
+/* Takes the result of the job's batch call, which must be read and priced as the model's that it
+ * was sent to. If this worker has other models, the job is then parked, and resumes with them. */
+static enum run_state collect(struct run *r)
 {
 	const struct profile_binding *binding = run_binding(r, r->orphan->profile_stored_ms);
 
@@ -326,41 +327,10 @@ static void keep_call(struct run *r)
 	    !str_eq(role_models_json(r->arena, with_fallbacks(r, run_models(r, binding))),
 		    role_models_json(r->arena, r->request.profile->model)))
 		r->request.blocked_version = binding->version;
-}
-
-static enum run_state collect(struct run *r)
-{
-	keep_call(r);
 
 	const enum run_state state = call_collected(r, r->orphan->batch_call);
 	leave_replay(r);
 	return state;
-}
-
-/* A job that was parked for its output cap tries again, because the settings may have changed. */
-static bool was_too_large(const struct run *r, const struct call *open)
-{
-	const struct orphan_job *o = r->orphan;
-	const struct attempt_row *last = o->n_attempt ? &o->attempt[o->n_attempt - 1] : NULL;
-
-	return last && last->step_no == o->n_step &&
-	       response_class_read(last->reason) == RESPONSE_too_large &&
-	       !(o->was_parked && retry_may_blame_cap(open));
-}
-
-/* Gives the loop the failure that the last worker has stored, but not acted on. */
-static enum run_state fail_as_too_large(struct run *r)
-{
-	keep_call(r);
-	leave_replay(r);
-	return step_feed(r, &(struct loop_input){.type = INPUT_call_failed,
-						 .at_ms = clock_unix_ms(),
-						 .active_ms = r->active_ms,
-						 .call_no = r->request.call->no,
-						 .response = {.class = RESPONSE_too_large,
-							      .usage = {.in = -1, .out = -1},
-							      .retry_after_ms = -1},
-						 .n_maybe_billed = r->call.n_maybe_billed});
 }
 
 /* All stored steps are replayed. */
@@ -377,11 +347,11 @@ static enum run_state continue_call(struct run *r)
 	}
 	restore_active_time(r);
 	count_attempts(r, open->no);
+	if (o->was_parked && retry_may_blame_cap(open)) /* the settings may have changed */
+		r->call.was_too_large = false;
 	/* A failure that is already stored leaves its row behind. */
 	if (batched && batched->result.p && batched->attempt_no > r->call.attempt_no)
 		return collect(r);
-	if (was_too_large(r, open))
-		return fail_as_too_large(r);
 	if (batched && !batched->result.p && admit_stop_reason(&r->request) == STOP_NONE) {
 		leave_replay(r);
 		return batch_call_wait(r);

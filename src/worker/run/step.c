@@ -23,7 +23,7 @@ static enum run_state ready_to_store(struct run *r)
  * and its intent needs a separate write. */
 static enum run_state make_rows(struct run *r, const struct history *h)
 {
-	const bool has_intent = r->out.call && admit_if_free(&r->permit);
+	const bool has_intent = r->out.call && !r->call.was_too_large && admit_if_free(&r->permit);
 
 	run_drop_request(r);
 	if (has_intent) /* only a permit accounts for the memory of a request */

@@ -97,6 +97,18 @@ def test_the_simulator_cites_pages_in_a_long_document(stack, small, windows):
         assert f"“{fact[:-1]}” [S1, p. {page}]" in done.stdout
 
 
+def test_the_judge_reads_the_excerpts(stack, small):
+    env = WINDOWS | small.env
+    send(stack, report("judged", batch="judged"))
+    drain(stack, env=env)
+    model = ["--judge.model=critiquing", "--models.critiquing.family=other"]
+    small.reset()
+    with stack.copied_database():
+        stack.draftmill("judge", "--batch=judged", "--passed=1", *model, env=env)
+
+    assert [line["role"] for line in small.ledger()] == ["critic"]
+
+
 def test_refused_jobs_are_sent_once_and_hold_up_no_other(stack, small, roomy):
     small.reset()
     jobs = [with_source(f"many-{no}") | {"batch": "many"} for no in range(15)]
