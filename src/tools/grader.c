@@ -38,8 +38,8 @@ struct session {
 	struct reactor *reactor;
 	struct gates gates;
 	int n_questions, n_taken, n_slots_open, n_in_flight, n_given_up;
-	int n_too_large;	      /* questions */
-	struct model refusing;	      /* the last of them */
+	int n_too_large;	    /* questions */
+	struct model refusing;	    /* the last of them */
 	int64_t reserved_micro_usd; /* the worst case of the requests in flight */
 	bool is_over_budget;	    /* a request does not fit, although none is in flight */
 	enum status status;	    /* of the first error */
@@ -317,8 +317,7 @@ static void report_too_large(struct session *s)
 	err_set(&err, ST_INVALID,
 		"%d of %d requests are too large for %.*s; check models.%.*s.context_tokens "
 		"and the profile's long_sources",
-		s->n_too_large, s->n_questions, STR_ARG(s->refusing.id),
-		STR_ARG(s->refusing.name));
+		s->n_too_large, s->n_questions, STR_ARG(s->refusing.id), STR_ARG(s->refusing.name));
 	if (s->grader->progress)
 		progress_clear(s->grader->progress);
 	if (s->n_too_large == s->n_questions)

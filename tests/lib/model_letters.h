@@ -10,7 +10,8 @@
 enum role { GENERATOR, CRITIC, REFINER, READER, OTHER, N_ROLES };
 enum language { ENGLISH, JAPANESE };
 
-static const char *const role_names[N_ROLES] = {"generator", "critic", "refiner", "reader", "other"};
+static const char *const role_names[N_ROLES] = {"generator", "critic", "refiner", "reader",
+						"other"};
 
 static const struct {
 	const char *line;

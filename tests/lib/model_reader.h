@@ -27,14 +27,15 @@ static const struct {
 		     "Then run the same job with a real model, because only that can show whether "
 		     "the right passages were chosen, and whether the report is of use to a reader "
 		     "who has not seen the sources."},
-	[JAPANESE] = {"起草者への依頼", "\n資料は、長い文書から", "「概要」の節で始め",
-		      "## 概要\n\nこれは模擬の文章です。本物のモデルであれば、渡された段落を読み比べ、"
-		      "依頼に自分の言葉で答えます。シミュレーターには内容が分からないため、依頼にある言葉を探し、"
-		      "それをもっとも多く含む文をページごとに引用します。\n\n## 調査結果\n\n",
-		      "- 資料には「%.*s」とあります %s。\n",
-		      "\n## 提言\n\nここからは資料の範囲を超えます。それぞれの出典を開き、引用をその前後の文と"
-		      "比べてください。そのあとで、同じジョブを本物のモデルで実行してください。ふさわしい段落が"
-		      "選ばれたかどうか、また資料を読んでいない読み手の役に立つかどうかは、それで初めて分かります。"},
+	[JAPANESE] =
+		{"起草者への依頼", "\n資料は、長い文書から", "「概要」の節で始め",
+		 "## 概要\n\nこれは模擬の文章です。本物のモデルであれば、渡された段落を読み比べ、"
+		 "依頼に自分の言葉で答えます。シミュレーターには内容が分からないため、依頼にある言葉を探し、"
+		 "それをもっとも多く含む文をページごとに引用します。\n\n## 調査結果\n\n",
+		 "- 資料には「%.*s」とあります %s。\n",
+		 "\n## 提言\n\nここからは資料の範囲を超えます。それぞれの出典を開き、引用をその前後の文と"
+		 "比べてください。そのあとで、同じジョブを本物のモデルで実行してください。ふさわしい段落が"
+		 "選ばれたかどうか、また資料を読んでいない読み手の役に立つかどうかは、それで初めて分かります。"},
 };
 
 static bool begins_kana_or_kanji(const char *p)
@@ -90,11 +91,13 @@ static char *choose_passages(const struct sim_job *c, const struct format *f)
 		snprintf(mark, sizeof mark, "\n[#%d] ", no + 1);
 		next = strstr(at, mark);
 
-		const int n = count_task_words(task, at, (size_t)((next ? next : strstr(at, ">>>")) - at));
+		const int n = count_task_words(task, at,
+					       (size_t)((next ? next : strstr(at, ">>>")) - at));
 
 		if (n > most)
 			json_object_array_del_idx(chosen, 0, json_object_array_length(chosen));
-		if (n > most || (n == most && n > 0 && json_object_array_length(chosen) < CHOSEN_MAX))
+		if (n > most ||
+		    (n == most && n > 0 && json_object_array_length(chosen) < CHOSEN_MAX))
 			json_object_array_add(chosen, json_object_new_int(no));
 		most = n > most ? n : most;
 	}
@@ -170,13 +173,15 @@ static char *write_from_pages(const struct sim_job *c, const struct format *f)
 				     (!strncmp(p, "[…]", 5) && !strchr(citation, ','));
 
 		if ((ends_source || is_mark) && best.text) {
-			fprintf(out, long_texts[c->language].quote, (int)best.n, best.text, citation);
+			fprintf(out, long_texts[c->language].quote, (int)best.n, best.text,
+				citation);
 			best = (struct quote){0};
 			n_quotes++;
 		}
 		if (ends_source)
 			*id = '\0';
-		else if (!*id && !strncmp(p, "id: ", 4) && !strncmp(p - 1 - NONCE_DIGITS, f->nonce, NONCE_DIGITS) &&
+		else if (!*id && !strncmp(p, "id: ", 4) &&
+			 !strncmp(p - 1 - NONCE_DIGITS, f->nonce, NONCE_DIGITS) &&
 			 sscanf(p, "id: %31s", id) == 1)
 			snprintf(citation, sizeof citation, "[%s]", id);
 		else if (is_mark && sscanf(p, "[page %d]", &page) == 1)

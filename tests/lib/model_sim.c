@@ -113,7 +113,8 @@ static struct {
 	double port, scale, role_ms[N_ROLES], share[N_FAULTS];
 	double reasoning, is_inline, flex, is_testing, context_tokens;
 	const char *key, *bill, *ledger, *prompts, *shares, *models, *tier;
-} options = {.tier = "default", .flex = 1, .is_testing = 1, .scale = 1, .role_ms = {60, 25, 40, 10, 1}};
+} options = {
+	.tier = "default", .flex = 1, .is_testing = 1, .scale = 1, .role_ms = {60, 25, 40, 10, 1}};
 
 static struct {
 	enum fault fault;
@@ -508,7 +509,8 @@ static void complete(struct client *c, const char *path, const char *body)
 				? faults[fault].message
 				: "ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。");
 	else if (exceeds_context(&q))
-		prepare_error(c, 400, "invalid_request_error", "context_length_exceeded", "messages",
+		prepare_error(c, 400, "invalid_request_error", "context_length_exceeded",
+			      "messages",
 			      "The request exceeds this model's maximum context length.");
 	else if (a.refusal)
 		prepare_error(c, 400, "invalid_request_error", "invalid_value", "messages",

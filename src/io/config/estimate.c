@@ -24,7 +24,7 @@ enum { EMAIL_TOKENS = 130, JAPANESE_EMAIL_TOKENS = 200 };
 enum { LIMITS_PER_DRAFT = 10, MATERIAL_PER_TOKEN = 4, CELL_TOKENS = 2 };
 enum { SCALAR_TOKENS = 3, STRING_TOKENS = 20, USUAL_ITEMS = 3 }; /* of a typed draft */
 enum { CRITIQUE_TOKENS = 100, CHOICE_TOKENS = 50 };
-enum { CHOSEN_ONE_IN = 10 }; /* of the sources that are read in parts, as far as that fits */
+enum { CHOSEN_ONE_IN = 10 };  /* of the sources that are read in parts, as far as that fits */
 enum { ISSUES_TOKENS = 300 }; /* what a refiner reads besides the task and the draft */
 
 /* The assumed rates count as this many jobs, so that one unusual job does not set them. */
@@ -177,7 +177,8 @@ static const struct job *with_shorter_sources(struct arena *a, const struct job 
 
 	for (int i = 0; i < job->spec.n_source; i++) {
 		source[i] = job->spec.sources[i];
-		source[i].text = str_cut(source[i].text, source[i].text.n * (size_t)n_bytes / n_all);
+		source[i].text =
+			str_cut(source[i].text, source[i].text.n * (size_t)n_bytes / n_all);
 	}
 	job->spec.sources = source;
 	job->spec.excerpts = NULL;

@@ -441,7 +441,8 @@ static const char *const keys_without_critique[] = {
 	"data_subject", "input",	 "campaign",  "once_per",      "name",
 	"hold",		"events",	 "batch_api", "labels",	       "undo_seconds",
 	"send",		"standard_text", "fields",    "output_fields", "holidays",
-	"disputes",	"output_schema", "models", "long_sources", "reader", NULL,
+	"disputes",	"output_schema", "models",    "long_sources",  "reader",
+	NULL,
 };
 
 static void hash_without_defaults(const struct json *version, uint8_t sha[SHA_BYTES])

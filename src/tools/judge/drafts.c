@@ -136,7 +136,8 @@ static void join_excerpts(struct arena *a, struct job_spec *spec, const struct j
 	int n = 0;
 
 	for (int i = 0, k = 0; i < own->n || k < more->n;) {
-		const bool is_own = k == more->n || (i < own->n && own->span[i].at < more->span[k].at);
+		const bool is_own =
+			k == more->n || (i < own->n && own->span[i].at < more->span[k].at);
 		const struct span next = is_own ? own->span[i++] : more->span[k++];
 
 		if (n > 0 && next.at < span_end(all[n - 1]))

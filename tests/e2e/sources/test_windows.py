@@ -12,7 +12,9 @@ from ui import WebUI
 from windowed import long_text
 
 FACTS = {1: "The warden of Alder is Moss.", 60: "The warden of Cedar is Wren."}
-WINDOWS = {f"DRAFTMILL_MODELS_{name}_CONTEXT_TOKENS": "20000" for name in ("DRAFTING", "CRITIQUING")}
+WINDOWS = {
+    f"DRAFTMILL_MODELS_{name}_CONTEXT_TOKENS": "20000" for name in ("DRAFTING", "CRITIQUING")
+}
 TOO_LARGE = ("escalated", "request_too_large")
 
 
@@ -33,7 +35,13 @@ def small(stack, tmp_path_factory):
 
 def report(id, n_pages=60, text=None, **members):
     sources = [{"id": "S1", "text": text or long_text(n_pages, FACTS)}]
-    return {"id": id, "profile": "document", "task": "Name each warden.", "sources": sources, **members}
+    return {
+        "id": id,
+        "profile": "document",
+        "task": "Name each warden.",
+        "sources": sources,
+        **members,
+    }
 
 
 def lines(*jobs):
@@ -121,7 +129,9 @@ def test_refused_jobs_are_sent_once_and_hold_up_no_other(stack, small, roomy):
     assert wait_until(lambda: ends(stack, "fits"))["fits"][1] == "no_issues"
     assert set(ends(stack, "many-").values()) == {TOO_LARGE}
     assert not events(worker, "model_unavailable") and worker.terminate() == 0
-    assert count(stack, "outcome WHERE stop_reason = 'request_too_large' AND cost_micro_usd > 0") == 0
+    assert (
+        count(stack, "outcome WHERE stop_reason = 'request_too_large' AND cost_micro_usd > 0") == 0
+    )
     shown = stack.draftmill("show", "many-0").stdout
     assert "models.drafting.context_tokens" in shown and "long_sources" in shown
     with WebUI(stack) as ui:

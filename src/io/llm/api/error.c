@@ -65,7 +65,7 @@ static const struct class_mapping error_messages[] = {
 	{"litellm.ContentPolicyViolationError", RESPONSE_blocked},
 	{"litellm.BadRequestError: litellm.ContentPolicyViolationError", RESPONSE_blocked},
 	{"Could not finish the message because max_tokens", RESPONSE_truncated}, /* OpenAI */
-	{"Request too large", RESPONSE_too_large},  /* OpenAI and Groq, as rate_limit_exceeded */
+	{"Request too large", RESPONSE_too_large}, /* OpenAI and Groq, as rate_limit_exceeded */
 	{"Your credit balance is too low", RESPONSE_credentials}, /* Anthropic, with 400 */
 	{0},
 };
