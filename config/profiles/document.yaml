@@ -1,4 +1,4 @@
-# A multi-page Markdown report based only on the job's sources, which it cites by ID, as in [S1].
+# A multi-page Markdown report based only on the job's sources, which it cites by ID and page.
 # document/accounts.jsonl is a sample export: account reviews, with invoices and sources.
 
 task: Write a report from the data and the sources. Show a list of records as a table.
@@ -83,15 +83,16 @@ checks:
   - name: cites
     type: regex
     match: true
-    pattern: '\[[A-Za-z0-9_-]{1,20}\]'
-    describe: Follow each fact from a source with that source's id in brackets, as in [S1]. Variables
-      need no citation. Do not list the sources, because the program does.
+    pattern: '\[[A-Za-z0-9_-]{1,20}\]|\[[A-Za-z0-9_-]{1,20}[ ,;:、，（・][^]\n]{1,200}\](?!\()'
+    describe: Follow each fact from a source with that source's id in brackets, as in [S1], and with
+      its page if the source has pages, as in [S1, p. 4]. Variables need no citation.
+      Do not list the sources, because the program does.
     except_languages: [ja]
   - name: cites-ja
     type: regex
     match: true
-    pattern: '\[[A-Za-z0-9_-]{1,20}\]'
-    describe: 資料にある事実を述べるごとに、その資料の id を [S1] のように角括弧で示すこと。変数の値に出典は要らない。資料の一覧はプログラムが付けるので書かないこと。
+    pattern: '\[[A-Za-z0-9_-]{1,20}\]|\[[A-Za-z0-9_-]{1,20}[ ,;:、，（・][^]\n]{1,200}\](?!\()'
+    describe: 資料にある事実を述べるごとに、その資料の id を [S1] のように角括弧で示すこと。ページのある資料では [S1, p. 4] のようにページも示すこと。変数の値に出典は要らない。資料の一覧はプログラムが付けるので書かないこと。
     languages: [ja]
   - type: markdown
   - type: no_placeholders
@@ -99,6 +100,6 @@ checks:
   - type: grounding             # every figure is copied, computed, or accepted by the critic
     severity: 5
     proposals: true             # a recommendation may have its own figures, marked as proposed
-  - type: citations             # cited ids exist, and quotations are in a source
+  - type: citations             # cited ids and pages exist, and have the quotations
     severity: 5
   - type: language

@@ -210,8 +210,8 @@ const struct json *mapper_list(struct mapper *m, const struct json *value)
 	return json_kind(value) == JSON_ARRAY ? value : NULL;
 }
 
-/* @value is a text, or an object with `text` and perhaps `id` and `title`. Any other object is its
- * own text. Returns false if it is empty. */
+/* @value is a text, or an object with `text` and perhaps `id`, `title` and `first_page`. Any other
+ * object is its own text. Returns false if it is empty. */
 static bool put_source(struct mapper *m, const struct binding *b, struct str id,
 		       const struct json *value)
 {
@@ -219,12 +219,20 @@ static bool put_source(struct mapper *m, const struct binding *b, struct str id,
 	const struct str own_id = content_text(m->a, json_get(value, "id"));
 	const struct str title = content_text(m->a, json_get(value, "title"));
 	const struct str content = mapper_content(m, b, text ? text : value);
+	const struct str whole = content_text(m->a, text ? text : value);
+	const struct str first_page = content_text(m->a, json_get(value, "first_page"));
+	int64_t page;
 
 	if (!content.p)
 		return false;
 	json_open(&m->job, NULL, '{');
 	json_put_str(&m->job, "id", own_id.n ? own_id : id);
-	json_put_str(&m->job, "text", content);
+	/* Trimming would take away blank pages, and so renumber the others. */
+	json_put_str(&m->job, "text", str_has(whole, "\f") ? whole : content);
+	if (text && str_to_int(first_page, 0, INT32_MAX, &page))
+		json_put_int(&m->job, "first_page", page);
+	else if (text && !content_is_null(first_page)) /* the job's reader rejects it */
+		json_put_str(&m->job, "first_page", first_page);
 	if (!content_is_null(title))
 		json_put_str(&m->job, "title", title);
 	json_close(&m->job, '}');
@@ -435,7 +443,7 @@ enum dead_reason input_job(struct arena *a, const struct input *input, const str
 /* Appends the keys that put_source() leaves out of @item. */
 static void put_unread_keys(struct buf *out, const struct json *item)
 {
-	static const char *const read[] = {"id", "text", "title", NULL};
+	static const char *const read[] = {"id", "text", "title", "first_page", NULL};
 	const struct json *value;
 	struct str key;
 

@@ -7,6 +7,7 @@
 #include "private.h"
 
 #include "core/check/schema.h"
+#include "core/job/content.h"
 #include "core/job/email.h"
 #include "core/job/output.h"
 #include "core/job/values.h"
@@ -39,8 +40,9 @@ static struct str visible_values(struct arena *a, struct revision revision)
 	add_texts(digest, spec->constraint, spec->n_constraint);
 	for (int i = 0; i < spec->n_source; i++) {
 		const struct source *s = &spec->sources[i];
+		const struct str text = content_without_pages(a, s->text);
 
-		add_texts(digest, (struct str[]){s->id, s->text, s->title}, s->title.n ? 3 : 2);
+		add_texts(digest, (struct str[]){s->id, text, s->title}, s->title.n ? 3 : 2);
 		digest_int(digest, source_first_page(s));
 	}
 	for (int i = 0; i < job->n_draft_part; i++)

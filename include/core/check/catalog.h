@@ -22,7 +22,7 @@
 	X(host_not_allowed) X(link_with_user) X(script_link) X(untrusted_link)                     \
 	X(unsupported_figure) X(no_such_day) X(wrong_weekday) X(too_many_figures)                  \
 	X(wrong_result) X(no_formula) X(mixed_currencies) X(may_exempt)                            \
-	X(unknown_source) X(unknown_quotation)                                                     \
+	X(unknown_source) X(unknown_quotation) X(unknown_page) X(misplaced_quotation)              \
 	X(visible_markdown) X(visible_html) X(subject_line_break) X(encoded_subject)               \
 	X(visible_escape) X(invisible_character) X(look_alike)                                     \
 	X(subject_in_body) X(label_in_subject)                                                     \

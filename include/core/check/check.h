@@ -80,7 +80,7 @@ struct check_result {
 
 	struct figures figures;	  /* set by `grounding`, whether it passes or not */
 	bool only_unproven_dates; /* it fails only on dates that no formula proves; not stored */
-	bool only_presumed;	  /* only on placeholders that a person may mean; not stored */
+	bool only_presumed; /* only on placeholders or pages that a person may mean; not stored */
 	bool has_bracketed_words; /* one of those is in square brackets; not stored */
 
 	/* check_run() words these two from the messages. They are absent if the check passed. */

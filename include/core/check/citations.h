@@ -26,7 +26,11 @@ struct citation {
 	bool is_leading;    /* its sentence names a source first, and then what that says */
 	/* The pages that follow the id, from the lowest to the highest; both 0 if there are none. */
 	int64_t first_page, last_page;
+	struct span pages; /* where the text names them; empty if it does not */
 };
+
+/* Whether any of the job's sources has pages. */
+bool job_spec_has_pages(const struct job_spec *);
 
 /* Returns the span of the pages @first to @last in a source's text. It is empty, at -1, if the
  * source has none of them. */

@@ -19,14 +19,16 @@ enum quotation_kind { QUOTATION_PROSE, QUOTATION_CODE, N_QUOTATION_KINDS };
 
 struct evidence_text {
 	struct str text;
+	struct str seen;   /* what the models have seen of it, and so may copy figures from */
 	struct str source; /* as in struct figure */
 	enum trust trust;
 	/* A source or a template. Its small integers count only with the word beside them, because
 	 * most of them have nothing to do with a draft's. */
 	bool needs_words;
-	int source_no;			   /* from 1; 0 unless the text belongs to a source */
-	const struct variable *variable;   /* NULL unless the text is a variable's value */
-	struct str key[N_QUOTATION_KINDS]; /* built on demand by text/quotation.c */
+	bool is_from_draft;		 /* see evidence_add_copied() */
+	int source_no;			 /* from 1; 0 unless the text belongs to a source */
+	const struct variable *variable; /* NULL unless the text is a variable's value */
+	struct quotation_key *key[N_QUOTATION_KINDS]; /* built on demand by text/quotation.c */
 	struct evidence_text *next;
 };
 
@@ -34,7 +36,7 @@ struct evidence {
 	struct arena *arena;
 	const struct job_spec *spec;
 	struct evidence_text *first, *last; /* if several have a value, the first is its source */
-	size_t search_bytes;		    /* what one search through all of them costs */
+	size_t search_bytes;		    /* what one search through all of them is charged */
 	/* Further texts that people wrote, such as a submitted draft. They support no figure, link
 	 * or quotation, and only check_is_given() reads them. */
 	struct texts wording;
@@ -51,11 +53,16 @@ struct evidence {
  * profile. */
 struct evidence *evidence_new(struct arena *, const struct job_spec *);
 
+/* Returns the excerpts of a source, in @a, or else its text. */
+struct str source_seen(struct arena *a, const struct job_spec *, const struct source *);
+
 /* Returns the words of the job's locale, which are looked up on first use. */
 const struct vocabulary *evidence_vocabulary(struct evidence *);
 
 /* These add more texts, which is only allowed before the first lookup. */
 void evidence_add(struct evidence *, struct str text, struct str source, enum trust);
+/* Adds a @figure that a draft has copied from @source, if that names one of the job's sources. */
+void evidence_add_copied(struct evidence *, struct str figure, struct str source);
 /* Adds the values and hosts that the checks require or allow. */
 void evidence_add_checks(struct evidence *, const struct check *, int n, struct str source,
 			 enum trust);

@@ -104,6 +104,9 @@ struct evidence;
 struct figures figures_uncopied(struct arena *a, struct evidence *, struct figure_text text,
 				struct figure_text before);
 
+/* Adds to the evidence those figures of a person's @draft that the whole sources have. */
+void figures_keep_copied(struct evidence *, struct str draft);
+
 /* Whether `grounding` would take the text of one figure for a copy from this evidence. */
 bool figure_is_copied(struct arena *a, struct evidence *, struct str figure);
 

@@ -45,12 +45,20 @@ struct str content_clean_batch(struct arena *a, struct str name);
  * profile, task, language, variables, constraints, checks, sources, draft, issues, stakes, tenant
  * and data_subject. Remove undeclared variables first, see job/variables.h.
  *
- * Member order, missing values, repeated whitespace and the case of variable names are ignored. A
- * message that is not a JSON object is hashed as raw bytes. */
+ * Member order, missing values, repeated whitespace and the case of variable names are ignored, and
+ * a form feed in a source equals a newline. A message that is not a JSON object is hashed as raw
+ * bytes. */
 void content_sha(struct str message, uint8_t out[SHA_BYTES]);
 
-/* The same without the titles of sources, as releases before 0.4.0 stored it. A row without an id
- * still gets its id from this hash, because with another id it would get a second output. */
+/* Whether a message with form feeds had this hash in a release that knew no pages. */
+bool content_had_sha(struct str message, const uint8_t sha[SHA_BYTES]);
+bool content_may_have_pages(struct str message); /* if not, it had no other hash */
+
+/* Returns a source's text with a newline for each form feed, in @a if it has any. */
+struct str content_without_pages(struct arena *a, struct str text);
+
+/* Hashes a message without the titles of sources, as releases before 0.4.0 stored it. A row without
+ * an id still gets its id from this hash, because with another id it would get a second output. */
 void content_untitled_sha(struct str message, uint8_t out[SHA_BYTES]);
 
 #endif

@@ -8,8 +8,11 @@
 #include "base/text/text.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum { TEXT_BYTES_MIN = 64 }; /* even the search of an empty text takes time */
+/* Longer texts are charged no more, so that their size never leaves a check undecided. */
+enum { SEARCH_BYTES_MAX = 512 << 10 };
 
 struct known_link {
 	struct str key; /* of a link, or of its bare host */
@@ -24,10 +27,36 @@ void evidence_add(struct evidence *e, struct str text, struct str source, enum t
 {
 	struct evidence_text *added = arena_array(e->arena, struct evidence_text, 1);
 
-	*added = (struct evidence_text){.text = text, .source = source, .trust = trust};
+	*added = (struct evidence_text){text, .seen = text, .source = source, .trust = trust};
 	*(e->last ? &e->last->next : &e->first) = added;
 	e->last = added;
-	e->search_bytes += TEXT_BYTES_MIN + text.n;
+	e->search_bytes = MIN(e->search_bytes + TEXT_BYTES_MIN + text.n, SEARCH_BYTES_MAX);
+}
+
+void evidence_add_copied(struct evidence *e, struct str figure, struct str source)
+{
+	const struct source *from = str_row(str_sub(source, strlen("sources."), source.n),
+					    e->spec->sources, e->spec->n_source);
+
+	if (!from || !str_starts(source, "sources."))
+		return;
+	evidence_add(e, figure, source, UNTRUSTED);
+	e->last->source_no = (int)(from - e->spec->sources) + 1;
+	e->last->is_from_draft = true;
+}
+
+struct str source_seen(struct arena *a, const struct job_spec *spec, const struct source *source)
+{
+	struct buf seen = BUF(INT32_MAX); /* the size of a job is the real limit */
+
+	if (!spec->excerpts)
+		return source->text;
+	for (const struct span *e = source->excerpt; e < source->excerpt + source->n_excerpt; e++) {
+		if (e > source->excerpt && e->at > span_end(e[-1]))
+			buf_puts(&seen, "\n\n");
+		buf_str(&seen, span_text(source->text, *e));
+	}
+	return arena_take(a, &seen);
 }
 
 void evidence_add_checks(struct evidence *e, const struct check *check, int n, struct str source,
@@ -63,6 +92,8 @@ struct evidence *evidence_new(struct arena *a, const struct job_spec *spec)
 
 		for (int k = 0; k < (s->title.n ? 3 : 2); k++) {
 			evidence_add(e, part[k], name, TRUSTED);
+			if (k == 0)
+				e->last->seen = source_seen(a, spec, s);
 			e->last->needs_words = true;
 			e->last->source_no = k == 1 ? 0 : i + 1; /* an id states no fact */
 		}

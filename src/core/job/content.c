@@ -199,31 +199,66 @@ static void digest_list(struct digest *digest, const struct json *array)
 	buf_release(&list);
 }
 
-/* Titles are left to digest_titles(). */
-static void digest_sources(struct digest *digest, const struct json *sources)
+struct str content_without_pages(struct arena *a, struct str text)
 {
-	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
-	struct json_out o = {.buf = &text};
-	struct json *untitled = NULL;
-	bool has_title = false;
+	if (!str_has(text, "\f"))
+		return text;
+
+	char *copy = (char *)arena_str(a, text).p;
+
+	for (size_t i = 0; i < text.n; i++)
+		copy[i] = copy[i] == '\f' ? '\n' : copy[i];
+	return (struct str){copy, text.n};
+}
+
+/* How earlier releases hashed the sources. */
+enum earlier_form {
+	KEEPS_FORM_FEEDS = 1,
+	TRIMS_FORM_FEEDS = 2, /* when it mapped a row */
+	LACKS_TITLES = 4,
+};
+
+static void put_source(struct json_out *o, struct arena *a, const struct json *source, int form)
+{
+	struct str text = {0};
+	const bool has_pages = json_get_str(source, "text", &text) && str_has(text, "\f");
+
+	json_open(o, NULL, '{');
+	if (json_kind(source) == JSON_OBJECT)
+		json_put_members(o, source,
+				 (const char *const[]){"title", has_pages ? "text" : NULL, NULL});
+	if (has_pages) {
+		text = form & TRIMS_FORM_FEEDS ? text_trim(text) : text;
+		json_put_str(o, "text",
+			     form & KEEPS_FORM_FEEDS ? text : content_without_pages(a, text));
+	}
+	json_close(o, '}');
+}
+
+/* Titles are left to digest_titles(). */
+static void digest_sources(struct digest *digest, struct arena *a, const struct json *sources,
+			   int form)
+{
+	struct buf list = BUF(2 * MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &list};
+	struct json *rewritten = NULL;
+	bool differs = false;
 	struct err unused;
+	struct str text;
 
 	for (size_t i = 0; json_kind(sources) == JSON_ARRAY && i < json_size(sources); i++)
-		has_title |= json_get(json_item(sources, i), "title") != NULL;
+		differs |=
+			json_get(json_item(sources, i), "title") ||
+			(json_get_str(json_item(sources, i), "text", &text) && str_has(text, "\f"));
 	json_open(&o, NULL, '[');
-	for (size_t i = 0; has_title && i < json_size(sources); i++) {
-		json_open(&o, NULL, '{');
-		if (json_kind(json_item(sources, i)) == JSON_OBJECT)
-			json_put_members(&o, json_item(sources, i),
-					 (const char *const[]){"title", NULL});
-		json_close(&o, '}');
-	}
+	for (size_t i = 0; differs && i < json_size(sources); i++)
+		put_source(&o, a, json_item(sources, i), form);
 	json_close(&o, ']');
-	if (has_title && json_read(buf_view(&text), &untitled, &unused) == JSON_OK)
-		sources = untitled;
+	if (differs && json_read(buf_view(&list), &rewritten, &unused) == JSON_OK)
+		sources = rewritten;
 	digest_list(digest, sources);
-	json_free(untitled);
-	buf_release(&text);
+	json_free(rewritten);
+	buf_release(&list);
 }
 
 /* Adds nothing for a source without a title, whose hash must stay what earlier releases stored. */
@@ -279,8 +314,7 @@ static void digest_given(struct digest *digest, struct arena *a, const struct js
 		digest_variables(digest, a, draft);
 }
 
-static void hash_body(struct arena *a, const struct json *body, bool has_titles,
-		      uint8_t out[SHA_BYTES])
+static void hash_body(struct arena *a, const struct json *body, int form, uint8_t out[SHA_BYTES])
 {
 	static const char *const texts[] = {"profile", "task",	       "stakes",
 					    "tenant",  "data_subject", NULL};
@@ -292,26 +326,26 @@ static void hash_body(struct arena *a, const struct json *body, bool has_titles,
 		digest_bytes(digest, normal_text(a, json_get(body, *key)));
 	for (const char *const *key = lists; *key; key++)
 		digest_list(digest, json_get(body, *key));
-	digest_sources(digest, json_get(body, "sources"));
+	digest_sources(digest, a, json_get(body, "sources"), form);
 	if (locale_read(a, normal_text(a, json_get(body, "language")), &locale))
 		digest_bytes(digest, locale_shortest_tag(&locale));
 	else
 		digest_bytes(digest, STR_OF("en"));
 	digest_variables(digest, a, json_get(body, "variables"));
 	digest_given(digest, a, body);
-	if (has_titles)
+	if (!(form & LACKS_TITLES))
 		digest_titles(digest, a, json_get(body, "sources"));
 	digest_end(digest, out);
 }
 
-static void hash_message(struct str message, bool has_titles, uint8_t out[SHA_BYTES])
+static void hash_message(struct str message, int form, uint8_t out[SHA_BYTES])
 {
 	struct arena *a = arena_new();
 	struct message m;
 	struct err unused;
 
 	if (message_read(a, &(struct record){.value = message}, &m, &unused) == DEAD_NONE)
-		hash_body(a, m.body, has_titles, out);
+		hash_body(a, m.body, form, out);
 	else
 		sha256(message, out);
 	json_free(m.doc);
@@ -320,10 +354,29 @@ static void hash_message(struct str message, bool has_titles, uint8_t out[SHA_BY
 
 void content_sha(struct str message, uint8_t out[SHA_BYTES])
 {
-	hash_message(message, true, out);
+	hash_message(message, 0, out);
 }
 
 void content_untitled_sha(struct str message, uint8_t out[SHA_BYTES])
 {
-	hash_message(message, false, out);
+	hash_message(message, LACKS_TITLES | KEEPS_FORM_FEEDS, out);
+}
+
+bool content_may_have_pages(struct str message)
+{
+	return str_has(message, "\\f") || str_has(message, "\\u000c") ||
+	       str_has(message, "\\u000C");
+}
+
+bool content_had_sha(struct str message, const uint8_t sha[SHA_BYTES])
+{
+	uint8_t earlier[SHA_BYTES];
+
+	for (int form = KEEPS_FORM_FEEDS; form < LACKS_TITLES && content_may_have_pages(message);
+	     form++) {
+		hash_message(message, form, earlier);
+		if (memcmp(earlier, sha, SHA_BYTES) == 0)
+			return true;
+	}
+	return false;
 }

@@ -105,6 +105,8 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 	for (int i = 0; i < profile->n_check; i++)
 		if (grounding_is_lenient(&profile->check[i]))
 			add_submitted_draft(e, job, profile);
+	for (int i = 0; job->spec.excerpts && i < job->submitted_draft.n; i++)
+		figures_keep_copied(e, submitted_part(a, job, profile, i));
 	e->wording = wording_of(a, job, profile);
 	return e;
 }

@@ -14,9 +14,11 @@
 #include "base/text/text.h"
 
 #include <ctype.h>
+#include <sys/param.h>
 
 enum { SPELLINGS_MAX = 4, SECRET_BYTES_MIN = 8, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
-enum { SEARCH_BYTES_MAX = 16 << 20 }; /* the number of secrets times the size of the message */
+enum { SEARCH_BYTES_MAX = 16 << 20 };	/* the number of secrets times the size of the message */
+enum { CHARGED_BYTES_MAX = 256 << 10 }; /* a longer message may have as many secrets */
 
 /* The spellings to search for. Free `scratch` afterward. */
 struct secrets {
@@ -131,7 +133,7 @@ static struct str masked(struct arena *a, struct secrets *s, struct str text)
 		const bool is_masked = n < 0 || (n == 0 && was_secret) ||
 				       memchr(is_secret + folded_at, true, (size_t)n);
 
-		if (!is_masked)
+		if (!is_masked || str_is(grapheme, "\f")) /* later pages keep their numbers */
 			buf_str(&out, grapheme);
 		else if (!was_secret)
 			buf_puts(&out, PRIVACY_MASK);
@@ -154,11 +156,11 @@ static void mask_instructions(struct arena *a, struct secrets *s, struct job *jo
 	spec->task = masked(a, s, spec->task);
 	for (int i = 0; i < spec->n_constraint; i++)
 		constraint[i] = masked(a, s, spec->constraint[i]);
-	for (int i = 0; i < spec->n_source; i++)
-		source[i] = (struct source){.id = spec->sources[i].id,
-					    .text = masked(a, s, spec->sources[i].text),
-					    .title = masked(a, s, spec->sources[i].title),
-					    .first_page = spec->sources[i].first_page};
+	for (int i = 0; i < spec->n_source; i++) {
+		source[i] = spec->sources[i];
+		source[i].text = masked(a, s, source[i].text);
+		source[i].title = masked(a, s, source[i].title);
+	}
 	for (int i = 0; i < job->n_issue; i++)
 		issue[i] = (struct given_issue){masked(a, s, job->issue[i].snippet),
 						masked(a, s, job->issue[i].suggestion),
@@ -260,7 +262,7 @@ enum dead_reason privacy_validate(const struct job *job, struct err *err)
 	const struct secrets s = secrets_of(job);
 	enum dead_reason reason = DEAD_NONE;
 
-	if ((size_t)s.n * job->payload.n > SEARCH_BYTES_MAX)
+	if ((size_t)s.n * MIN(job->payload.n, CHARGED_BYTES_MAX) > SEARCH_BYTES_MAX)
 		reason = ERR_IN(err, DEAD_too_large, "variables",
 				"too many private values for a message of %zu bytes; "
 				"send fewer of them, or less text",

@@ -338,6 +338,12 @@ bool history_use_excerpts(struct history *history, struct excerpts excerpts)
 		return false;
 	history->job = job;
 	history->evidence = job_evidence(history->arena, job, history->profile);
+	/* These drafts were written or checked with the whole sources. */
+	for (const struct draft *d = history->draft; d < history->draft + history->n_draft; d++)
+		for (int i = 0; i < d->figures.n; i++)
+			evidence_add_copied(history->evidence,
+					    span_text(d->text, d->figures.figure[i].span),
+					    d->figures.figure[i].source);
 	return true;
 }
 

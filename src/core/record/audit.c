@@ -132,15 +132,16 @@ static void check_children(const struct audit *audit, const struct children *chi
 
 /* ---- the chain ---- */
 
-/* Releases before 0.4.0 left the titles of sources out of the hash. */
-static bool has_untitled_sha(const struct key_row *key, const struct job_row *job)
+/* Releases before 0.4.0 left the titles of sources out of the hash, and later ones had form feeds
+ * in it. */
+static bool has_earlier_sha(const struct key_row *key, const struct job_row *job)
 {
 	uint8_t sha[SHA_BYTES];
 
 	if (!job->payload.p)
 		return false;
 	content_untitled_sha(job->payload, sha);
-	return memcmp(key->sha, sha, SHA_BYTES) == 0;
+	return memcmp(key->sha, sha, SHA_BYTES) == 0 || content_had_sha(job->payload, key->sha);
 }
 
 /* The key is derived from the job's row. If the id was a content hash, erasure deletes both. */
@@ -163,7 +164,7 @@ static void check_key(const struct audit *audit)
 		key);
 	const struct key_row expected = key_row_of(job, key);
 	const bool has_other_content = (memcmp(stored->sha, expected.sha, SHA_BYTES) != 0 &&
-					!has_untitled_sha(stored, job)) ||
+					!has_earlier_sha(stored, job)) ||
 				       !str_eq(stored->data_subject, expected.data_subject);
 
 	if (memcmp(stored->key, expected.key, UUID_BYTES) != 0 ||

@@ -54,7 +54,8 @@ static void mark_read_columns(struct table *table, const struct profile *profile
 
 	for_columns(c, table, ANY) {
 		const bool is_label =
-			c->list && (str_is(c->path, "id") || str_is(c->path, "title"));
+			c->list && (str_is(c->path, "id") || str_is(c->path, "title") ||
+				    str_is(c->path, "first_page"));
 
 		for (const struct binding *b = input.binding; b < input.binding + input.n_binding;
 		     b++)

@@ -57,7 +57,8 @@ static bool compare_under_owners(struct run *run, struct chunk *chunk, const str
 /* ---- grouped rows in another order ---- */
 
 /* A group has not changed just because its rows come in another order, so it is compared by the
- * hash of the job that has the same rows. Returns whether any must be planned again. */
+ * hash of the job that has the same rows. Nor has a row with pages that an earlier release hashed
+ * in another way. Returns whether any must be planned again. */
 static bool compare_in_any_order(struct run *run, struct chunk *chunk)
 {
 	enum { POSITION, SHA, PROFILE, PAYLOAD };
@@ -67,7 +68,8 @@ static bool compare_in_any_order(struct run *run, struct chunk *chunk)
 	for (int i = 0; i < chunk->n; i++) {
 		const struct item *item = chunk->item[i];
 
-		if (!item->is_grouped || !item->is_changed)
+		if (!item->is_changed ||
+		    !(item->is_grouped || content_may_have_pages(chunk->line[i].value)))
 			continue;
 		json_open(o, NULL, '{');
 		json_put_int(o, "n", i);
@@ -86,7 +88,9 @@ static bool compare_in_any_order(struct run *run, struct chunk *chunk)
 
 		if (owner.p && chunk->item[at]->is_foreign)
 			message = under_profile(chunk->arena, message, owner);
-		if (!chunk_has_same_rows(chunk, message, sha, pg_text(jobs, i, PAYLOAD)))
+		if (!content_had_sha(message, (const uint8_t *)sha.p) &&
+		    !(chunk->item[at]->is_grouped &&
+		      chunk_has_same_rows(chunk, message, sha, pg_text(jobs, i, PAYLOAD))))
 			continue;
 		chunk->item[at]->compared_sha = (const uint8_t *)arena_str(run->arena, sha).p;
 		has_reordered = true;
@@ -104,7 +108,8 @@ static void sort_repeated_messages(struct chunk *chunk)
 		const bool is_sent_again =
 			item->action == ACTION_repeat || item->action == ACTION_resend;
 
-		if (!is_sent_again || !item->compared_sha || item->is_foreign || item->is_changed)
+		if (!is_sent_again || !item->is_grouped || !item->compared_sha ||
+		    item->is_foreign || item->is_changed)
 			continue;
 		line->value = input_sort_items(chunk->arena, chunk->input, line->value);
 		content_sha(line->value, item->sha);

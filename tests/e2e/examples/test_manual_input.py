@@ -3,6 +3,7 @@ import datetime
 import json
 import re
 import shutil
+import zipfile
 
 import pytest
 import xlsxwriter
@@ -107,6 +108,7 @@ def test_each_document_becomes_a_job(page, shell, contracts):
     assert page.run(shell, "documents-to-jobs") == ""
     found = texts(shell)
     assert found["Acme lease.PDF"].split() == "Rent is $1,200. It ends in May.".split()
+    assert found["Acme lease.PDF"].count("\f") == 2
     assert found['-"Sato" 契約.docx'] == f"Terms\n\n{JAPANESE}"
     assert "2 valid jobs" in page.run(shell)
 
@@ -140,10 +142,33 @@ def test_columns_and_text_files_are_in_reading_order(page, shell, contracts):
         for n, text in enumerate(column)
     ]
     write_pdf(contracts / "notice.pdf", "\n".join(lines))
-    (contracts / "call.vtt").write_bytes(b"WEBVTT\r\n\r\nAnn: Hello.\r\n")
+    (contracts / "call.vtt").write_bytes(b"WEBVTT\r\n\rAnn: Hello.\r\n")
     assert "2 valid jobs" in page.run(shell)
     assert texts(shell)["notice.pdf"].split() == " ".join(left + right).split()
     assert texts(shell)["call.vtt"] == "WEBVTT\n\nAnn: Hello."
+
+
+@runs(MANUAL, "config/recipes/documents-to-jobs")
+def test_a_word_file_keeps_what_is_outside_its_body(page, shell, contracts):
+    shell("pandoc -M title=Lease -o contracts/a.docx", input="Rent is due.^[Not in May.]")
+    with zipfile.ZipFile(contracts / "a.docx", "a") as file:
+        header = "<w:p><w:t>SUPER</w:t><w:t>SEDED &amp; void</w:t></w:p>"
+        file.writestr(
+            "word/header1.xml", f'<w:hdr>{header}<v:textpath a="" string="DRAFT"/></w:hdr>'
+        )
+        file.writestr("word/header2.xml", f"<w:hdr>{header}</w:hdr>")
+        file.writestr(
+            "word/footer1.xml", "<w:p><w:t>社外秘</w:t><w:instrText>PAGE</w:instrText></w:p>"
+        )
+    page.run(shell, "documents-to-jobs")
+    assert texts(shell)["a.docx"].split("\n\n") == [
+        "Header: SUPERSEDED & void",
+        "Header: DRAFT",
+        "Lease",
+        "Rent is due.[1]",
+        "[1] Not in May.",
+        "Footer: 社外秘",
+    ]
 
 
 @runs(MANUAL, "jq -cn --rawfile text CHANGELOG.md")

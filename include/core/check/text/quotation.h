@@ -15,6 +15,8 @@ const char *quotation_closers(struct str text, size_t at);
 
 /* Whether @text has three words or more. Fewer in quotation marks may be a term or a title. */
 bool quotation_has_enough_words(struct str text);
+/* Whether it has so many that it is hardly a name or a set phrase. */
+bool quotation_is_long(struct str text);
 
 /*
  * Returns whether a text of the evidence contains @quotation, ignoring case and whitespace.
@@ -26,7 +28,19 @@ bool quotation_has_enough_words(struct str text);
 bool quotation_is_in(struct arena *scratch, struct evidence *, struct str quotation,
 		     enum quotation_kind);
 
-/* The same for prose that must prove something, so a quotation of nothing but gaps is not in every
+/* Where a quotation is. Its pages are 0 if it is in a title, or in a source without pages. */
+struct quotation_place {
+	const struct source *source; /* NULL if it was not found */
+	int64_t first_page, last_page;
+};
+
+/* Searches the sources @among these for prose. If a source has pages, some of the quotation must be
+ * on the pages @first to @last. At a page break, it may leave out a footer and a header. */
+struct quotation_place quotation_find(struct arena *scratch, struct evidence *,
+				      struct str quotation, source_set among, int64_t first,
+				      int64_t last);
+
+/* Like quotation_is_in(), for prose that must prove something, so a quotation of nothing but gaps is not in every
  * text. If all of its words are in brackets, as in a JSON array, they are no insertion. */
 bool quotation_has_words_of(struct arena *scratch, struct evidence *, struct str quotation);
 

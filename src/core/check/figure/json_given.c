@@ -77,7 +77,7 @@ static bool may_have_number(struct arena *a, struct checked *checked, struct evi
 	if (!limit_allows_search(checked, e->search_bytes))
 		return false;
 	for (const struct evidence_text *t = e->first; t; t = t->next)
-		if (text_has_part(t->text, r->value) || text_has_fraction(a, t->text, r->value))
+		if (text_has_part(t->seen, r->value) || text_has_fraction(a, t->seen, r->value))
 			return true;
 	return false;
 }

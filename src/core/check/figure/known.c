@@ -19,7 +19,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { ENTRIES_MAX = 400000 /* enough for a message full of numbers */, SAME_KEY_MAX = 32 };
+enum { DISTINCT_MAX = 300000 /* more than any model's window has */, SAME_KEY_MAX = 32 };
+enum { ENTRIES_MAX = DISTINCT_MAX + 100000 };
 enum { SERIES_DIGITS_MIN = 3, LEAP_YEAR = 2000 };
 enum { EVERYDAY_NUMBER_MAX = 12 }; /* any prose has these in words, so they need their unit */
 enum { DURATION_YEAR = DURATION_DAY << 3 };
@@ -129,8 +130,58 @@ static int entry_order(const void *a, const void *b)
 
 /* ---- building the index ---- */
 
+/* Whether @e adds nothing to an earlier entry with the same key. */
+static bool repeats(const struct entry *e, const struct entry *earlier)
+{
+	const struct interpretation *a = &e->interpretation, *b = &earlier->interpretation;
+
+	return a->kind == b->kind && str_eq(a->value, b->value) && a->date.year == b->date.year &&
+	       a->currencies.p == b->currencies.p && str_eq(a->zone, b->zone) &&
+	       a->has_offset == b->has_offset && a->offset_minutes == b->offset_minutes &&
+	       a->order_is_assumed == b->order_is_assumed && e->weekdays == earlier->weekdays &&
+	       e->is_cell == earlier->is_cell && e->has_leading_year == earlier->has_leading_year &&
+	       (a->durations == DURATION_YEAR) == (b->durations == DURATION_YEAR) &&
+	       (!interpretation_is_small(a) ||
+		(a->durations == b->durations && is_typed(e) == is_typed(earlier) &&
+		 e->text->needs_words == earlier->text->needs_words));
+}
+
+/* Sorts the entries, and removes repetitions. */
+static void keep_distinct(struct buf *all)
+{
+	struct entry *entry = (void *)all->p;
+	const size_t n_all = all->n / sizeof(*entry);
+	size_t n = 0;
+
+	if (n_all == 0)
+		return;
+	qsort(entry, n_all, sizeof(*entry), entry_order);
+	for (size_t i = 0, first = 0; i < n_all; i++) {
+		if (n > 0 && key_order(&entry[i].key, &entry[first].key) != 0)
+			first = n;
+		size_t k = first;
+
+		while (k < n && !repeats(&entry[i], &entry[k]))
+			k++;
+		if (k < n) {
+			entry[k].sources |= entry[i].sources;
+			entry[k].is_elsewhere |= entry[i].is_elsewhere;
+		} else if (n - first < SAME_KEY_MAX) {
+			entry[n] = entry[i];
+			entry[n].order = n; /* before those that are added later */
+			n++;
+		}
+	}
+	buf_truncate(all, n * sizeof(*entry));
+}
+
 static void put(struct buf *all, struct entry *e, struct key key)
 {
+	/* A long source repeats most of its figures. If it does not, the index is full. */
+	if (!all->full && all->n == ENTRIES_MAX * sizeof(*e)) {
+		keep_distinct(all);
+		all->full = all->n > DISTINCT_MAX * sizeof(*e);
+	}
 	e->key = key;
 	e->order = all->n;
 	e->sources = e->text->source_no ? (source_set)1 << (e->text->source_no - 1) : 0;
@@ -231,18 +282,18 @@ static void put_text(struct arena *a, const struct vocabulary *vocabulary, struc
 		put_interpretation(all, (struct entry){.interpretation = typed[i], .text = text});
 		put_year(a, all, &typed[i], text);
 	}
-	if (n_typed > 0 || all->full || !has_digit(text->text))
+	if (n_typed > 0 || all->full || !has_digit(text->seen))
 		return;
 
 	struct scanner s = scanner_of(
-		a, vocabulary, text->needs_words ? cells_separated(a, text->text) : text->text);
+		a, vocabulary, text->needs_words ? cells_separated(a, text->seen) : text->seen);
 
-	s.is_foreign = true;
+	s.is_foreign = !text->is_from_draft;
 	for (struct scanned f; !all->full && scan_next(&s, &f);) {
 		put_named(s, all, &f, text);
 		put_leading_year(&s, all, &f, text);
 		/* In prose, a number that no word follows is a name, as in "Room 4." */
-		if (!f.interpretation[0].unit.n && f.span.n < (int64_t)text->text.n &&
+		if (!f.interpretation[0].unit.n && f.span.n < (int64_t)text->seen.n &&
 		    !has_key(s, &f))
 			f.interpretation[0].durations = NO_DURATION;
 		else if (counts_business_days(&s, &f))
@@ -262,44 +313,6 @@ static void put_text(struct arena *a, const struct vocabulary *vocabulary, struc
 								       a, &f.interpretation[i])});
 		}
 	}
-}
-
-/* Whether @e adds nothing to an earlier entry with the same key. */
-static bool repeats(const struct entry *e, const struct entry *earlier)
-{
-	const struct interpretation *a = &e->interpretation, *b = &earlier->interpretation;
-
-	return a->kind == b->kind && str_eq(a->value, b->value) && a->date.year == b->date.year &&
-	       a->currencies.p == b->currencies.p && str_eq(a->zone, b->zone) &&
-	       a->has_offset == b->has_offset && a->offset_minutes == b->offset_minutes &&
-	       a->order_is_assumed == b->order_is_assumed && e->weekdays == earlier->weekdays &&
-	       e->is_cell == earlier->is_cell && e->has_leading_year == earlier->has_leading_year &&
-	       (a->durations == DURATION_YEAR) == (b->durations == DURATION_YEAR) &&
-	       (!interpretation_is_small(a) ||
-		(a->durations == b->durations && is_typed(e) == is_typed(earlier) &&
-		 e->text->needs_words == earlier->text->needs_words));
-}
-
-/* Removes repetitions from sorted entries, and returns how many are left. */
-static size_t keep_distinct(struct entry *entry, size_t n_all)
-{
-	size_t n = 0;
-
-	for (size_t i = 0, first = 0; i < n_all; i++) {
-		if (n > 0 && key_order(&entry[i].key, &entry[first].key) != 0)
-			first = n;
-		size_t k = first;
-
-		while (k < n && !repeats(&entry[i], &entry[k]))
-			k++;
-		if (k < n) {
-			entry[k].sources |= entry[i].sources;
-			entry[k].is_elsewhere |= entry[i].is_elsewhere;
-		} else if (n - first < SAME_KEY_MAX) {
-			entry[n++] = entry[i];
-		}
-	}
-	return n;
 }
 
 /* The index outlives the scanner's copies of the texts, which are five times their size. */
@@ -325,12 +338,10 @@ static const struct known_figures *index_of(struct evidence *e)
 	for (const struct evidence_text *text = e->first; text; text = text->next)
 		put_text(scratch, evidence_vocabulary(e), &all, text);
 
-	struct entry *sorted = (void *)all.p;
+	keep_distinct(&all);
 
-	if (all.n > 0)
-		qsort(sorted, all.n / sizeof(*sorted), sizeof(*sorted), entry_order);
-
-	const size_t n = keep_distinct(sorted, all.n / sizeof(*sorted));
+	const struct entry *sorted = (void *)all.p;
+	const size_t n = all.n / sizeof(*sorted);
 	struct entry *kept = arena_array(e->arena, struct entry, n);
 
 	for (size_t i = 0; i < n; i++)
@@ -541,7 +552,7 @@ const struct periods *known_periods(struct evidence *e)
 static void add_with_digits(struct evidence *e, const struct vocabulary *vocabulary,
 			    const struct evidence_text *t)
 {
-	evidence_add(e, words_to_digits(e->arena, vocabulary, t->text), t->source, UNTRUSTED);
+	evidence_add(e, words_to_digits(e->arena, vocabulary, t->seen), t->source, UNTRUSTED);
 	e->last->variable = t->variable;
 	e->last->needs_words = t->needs_words;
 }

@@ -459,7 +459,7 @@ static bool is_spelled_out(struct calculator *c, int number)
 		struct buf all = BUF(INT32_MAX); /* the size of a job is the real limit */
 
 		for (const struct evidence_text *t = evidence->first; t; t = t->next)
-			buf_printf(&all, "%.*s\n", STR_ARG(t->text));
+			buf_printf(&all, "%.*s\n", STR_ARG(t->seen));
 
 		const struct str text = arena_take(c->a, &all);
 

@@ -349,7 +349,7 @@ const struct periods *periods_of_job(struct arena *a, struct evidence *e)
 		if (t->variable)
 			read_variable(&r, t->variable);
 		else
-			read_text(&r, t->text);
+			read_text(&r, t->seen);
 	return r.out;
 }
 

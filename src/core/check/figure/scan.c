@@ -3,6 +3,8 @@
  */
 #include "scan.h"
 
+#include "core/check/citations.h"
+
 #include "base/number/rational.h"
 #include "base/text/text.h"
 
@@ -135,6 +137,16 @@ static bool is_cited(struct str text, size_t at, size_t end)
 
 void scanner_hide_citations(struct scanner *s, const struct job_spec *spec)
 {
+	struct arena *a = arena_new();
+	const struct citations all = citations_list(a, s->text, spec);
+
+	for (const struct citation *c = all.item; c < all.item + all.n; c++) {
+		if (c->pages.n == 0)
+			continue;
+		scanner_hide(s, c->span);
+		scanner_hide(s, c->pages);
+	}
+	arena_free(a);
 	for (int i = 0; i < spec->n_source; i++) {
 		const struct str id = spec->sources[i].id;
 

@@ -51,7 +51,7 @@ struct scanner scanner_of(struct arena *a, const struct vocabulary *, struct str
 /* Keeps the scanner from reading a span of the original text, such as a link. */
 void scanner_hide(struct scanner *, struct span);
 
-/* Does so for each citation of one of the job's sources, such as "[notes-1]". */
+/* Does so for each citation of one of the job's sources, such as "[notes-1, p. 4]". */
 void scanner_hide_citations(struct scanner *, const struct job_spec *);
 
 /* Finds the next figure, or returns false. Each takes constant time, besides skipping text. */

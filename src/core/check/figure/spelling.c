@@ -23,14 +23,14 @@ static const struct known_spellings *spellings_of(struct evidence *e)
 	size_t size = 1, n = 0;
 
 	for (const struct evidence_text *text = e->first; text; text = text->next)
-		size += text->text.n;
+		size += text->seen.n;
 
 	char *joined = arena_alloc(e->arena, size);
 	bool *is_boundary = arena_array(e->arena, bool, size);
 
 	is_boundary[0] = true;
 	for (const struct evidence_text *text = e->first; text; text = text->next) {
-		const struct str plain = locale_plain(scratch, text->text, NULL);
+		const struct str plain = locale_plain(scratch, text->seen, NULL);
 
 		for (size_t i = 0; i < plain.n; i++) {
 			if (isalnum((unsigned char)plain.p[i]))

@@ -381,6 +381,23 @@ struct figures spelled_amounts_lacking(struct arena *a, struct evidence *evidenc
 	return (struct figures){figure, n};
 }
 
+void figures_keep_copied(struct evidence *e, struct str draft)
+{
+	struct arena *a = arena_new();
+	struct job_spec whole = *e->spec;
+	struct scanner scanner = scanner_of(a, evidence_vocabulary(e), draft);
+
+	whole.excerpts = NULL;
+
+	struct evidence *all = evidence_new(a, &whole);
+
+	scanner_hide_citations(&scanner, &whole);
+	for (struct scanned f; scan_next(&scanner, &f);)
+		evidence_add_copied(e, span_text(draft, f.span),
+				    arena_str(e->arena, known_source(a, all, &f, 0)));
+	arena_free(a);
+}
+
 bool figure_is_copied(struct arena *a, struct evidence *evidence, struct str figure)
 {
 	struct scanner scanner = scanner_of(a, evidence_vocabulary(evidence), figure);

@@ -1,15 +1,28 @@
 /*
  * core/check/text/quotation.c - recognizes quotations, and compares them with sources by their
- * keys.
+ * keys. A key has no spaces and no line breaks, so a word that is hyphenated there is whole again.
  */
 #include "core/check/text/quotation.h"
 
 #include "base/core/array.h"
 #include "base/text/text.h"
 
+#include <sys/param.h>
+
 #define GAP "\n" /* separates the parts of a quotation; text_fold() leaves no line break */
 
-enum { QUOTATION_WORDS_MIN = 3, UNSPACED_LETTERS_PER_WORD = 4 };
+enum { QUOTATION_WORDS_MIN = 3, LONG_WORDS_MIN = 6, UNSPACED_LETTERS_PER_WORD = 4 };
+enum { MARGIN_LINES_MAX = 5, MARGIN_BYTES_MAX = 240 }; /* of a header, or of a footer */
+enum { RUN_ON_BYTES_MAX = 2000 };		       /* of a quotation, before a page break */
+enum { TELLING_BYTES = 16 }; /* a shorter part of a quotation may be on any page */
+
+struct quotation_key {
+	struct str text;
+	/* Each array has one more item for the end. */
+	const uint32_t *line; /* where each line that is not empty begins */
+	const uint32_t *page; /* the index of each page's first line */
+	int64_t n_page;
+};
 
 /* A mark after a word opens nothing, because it may be an inch sign. */
 const char *quotation_closers(struct str text, size_t at)
@@ -29,7 +42,7 @@ const char *quotation_closers(struct str text, size_t at)
 	return NULL;
 }
 
-bool quotation_has_enough_words(struct str text)
+static int count_words(struct str text)
 {
 	int n_words = 0, n_unspaced = 0;
 	bool in_word = false;
@@ -40,7 +53,17 @@ bool quotation_has_enough_words(struct str text)
 		n_unspaced += text_is_word(c) && !text_is_spaced(c) && c != '_';
 		in_word = text_is_spaced(c) || (in_word && !text_is_space(c));
 	}
-	return n_words + n_unspaced / UNSPACED_LETTERS_PER_WORD >= QUOTATION_WORDS_MIN;
+	return n_words + n_unspaced / UNSPACED_LETTERS_PER_WORD;
+}
+
+bool quotation_has_enough_words(struct str text)
+{
+	return count_words(text) >= QUOTATION_WORDS_MIN;
+}
+
+bool quotation_is_long(struct str text)
+{
+	return count_words(text) >= LONG_WORDS_MIN;
 }
 
 static void put_code_key(struct buf *key, struct str folded)
@@ -77,16 +100,45 @@ static void put_key(struct arena *scratch, struct buf *key, struct str text,
 		put_prose_key(key, text_fold(scratch, text));
 }
 
-static struct str key_of(struct arena *scratch, struct evidence *evidence, struct evidence_text *t,
-			 enum quotation_kind kind)
+static void put_offset(struct buf *offsets, size_t offset)
 {
-	if (!t->key[kind].p) {
-		struct buf key = BUF(INT32_MAX); /* the size of a job is the real limit */
+	buf_put(offsets, &(uint32_t){(uint32_t)offset}, sizeof(uint32_t));
+}
 
-		put_key(scratch, &key, t->text, kind);
-		t->key[kind] = arena_take(evidence->arena, &key);
+static const struct quotation_key *key_of(struct evidence *evidence, struct evidence_text *t,
+					  enum quotation_kind kind)
+{
+	if (t->key[kind])
+		return t->key[kind];
+
+	/* The size of a job is the real limit. */
+	struct buf text = BUF(INT32_MAX), lines = BUF(INT32_MAX), pages = BUF(INT32_MAX);
+	struct quotation_key *key = arena_array(evidence->arena, struct quotation_key, 1);
+	struct arena *scratch = arena_new();
+
+	for (struct str rest = t->text, page, line; str_part(&rest, "\f", &page); key->n_page++) {
+		put_offset(&pages, lines.n / sizeof(uint32_t));
+		while (str_part(&page, "\n", &line)) {
+			const size_t at = text.n;
+
+			if (line.n > 0)
+				put_key(scratch, &text, line, kind);
+			if (text.n > at)
+				put_offset(&lines, at);
+		}
 	}
-	return t->key[kind];
+	put_offset(&pages, lines.n / sizeof(uint32_t));
+	put_offset(&lines, text.n);
+	arena_free(scratch);
+	key->text = arena_take(evidence->arena, &text);
+	key->line = (const void *)arena_take(evidence->arena, &lines).p;
+	key->page = (const void *)arena_take(evidence->arena, &pages).p;
+	return t->key[kind] = key;
+}
+
+static int64_t page_start(const struct quotation_key *key, int64_t page)
+{
+	return key->line[key->page[MAX(0, MIN(page, key->n_page))]];
 }
 
 /* Returns the length of the omission or insertion that @rest begins with, or 0. */
@@ -132,25 +184,140 @@ static struct str parts_of(struct arena *scratch, struct str quotation, enum quo
 	return arena_take(scratch, &parts);
 }
 
-static bool has_parts(struct str key, struct str parts)
+/* ---- searching ---- */
+
+static const struct span nowhere = {-1, 0};
+
+/* Returns the end of @rest if it follows the header of @page, or else 0. */
+static int64_t end_after_header(const struct quotation_key *key, int64_t page, struct str rest)
 {
-	size_t from = 0;
+	const uint32_t *top = &key->line[key->page[page]];
 
-	for (struct str part; str_part(&parts, GAP, &part) && part.n > 0;) {
-		const int64_t at = str_find(key, part, from);
-
-		if (at < 0)
-			return false;
-		from = (size_t)at + part.n;
-	}
-	return true;
+	for (const uint32_t *line = top; line - top <= MARGIN_LINES_MAX && *line < key->text.n &&
+					 *line - *top <= MARGIN_BYTES_MAX;
+	     line++)
+		if (str_eq(str_sub(key->text, *line, rest.n), rest))
+			return *line + (int64_t)rest.n;
+	return 0;
 }
 
-static bool any_text_has(struct arena *scratch, struct evidence *evidence, struct str parts,
-			 enum quotation_kind kind)
+/* Finds a @part that begins before the footer of the page before @page, and goes on after it. */
+static struct span find_over_break(const struct quotation_key *key, int64_t page, struct str part,
+				   int64_t from)
+{
+	const uint32_t *bottom = &key->line[key->page[page]];
+
+	from = MAX(from, page_start(key, page - 1));
+	for (const uint32_t *line = bottom; *line > from && bottom - line <= MARGIN_LINES_MAX &&
+					    *bottom - *line <= MARGIN_BYTES_MAX;
+	     line--) {
+		const char *const cut = key->text.p + *line;
+		const char *at =
+			cut - MIN(MIN(*line - from, (int64_t)part.n - 1), RUN_ON_BYTES_MAX);
+
+		for (; (at = memchr(at, *part.p, (size_t)(cut - at))); at++) {
+			const size_t n = (size_t)(cut - at);
+			const int64_t end =
+				memcmp(at, part.p, n) == 0
+					? end_after_header(key, page, str_sub(part, n, part.n))
+					: 0;
+
+			if (end)
+				return span_between(at - key->text.p, end);
+		}
+	}
+	return nowhere;
+}
+
+/* Finds a @part of a quotation that begins at @from or later, and touches the pages @first to
+ * @last, which count from 0. */
+static struct span find_part(const struct quotation_key *key, struct str part, int64_t from,
+			     int64_t first, int64_t last)
+{
+	const struct span pages = span_between(page_start(key, first), page_start(key, last + 1));
+	const int64_t at = str_find(str_sub(key->text, 0, (size_t)span_end(pages) + part.n - 1),
+				    part, (size_t)MAX(from, pages.at - (int64_t)part.n + 1));
+
+	if (pages.n <= 0)
+		return nowhere;
+	for (int64_t page = MAX(first, 1);
+	     page <= MIN(last + 1, key->n_page - 1) && (at < 0 || page_start(key, page) <= at);
+	     page++) {
+		const struct span found = find_over_break(key, page, part, from);
+
+		if (span_overlap(found, pages).n > 0)
+			return found;
+	}
+	return at < 0 ? nowhere : (struct span){at, (int64_t)part.n};
+}
+
+static bool has_parts(const struct quotation_key *key, struct str parts)
+{
+	struct span found = {0, 0};
+
+	for (struct str part; found.at >= 0 && str_part(&parts, GAP, &part) && part.n > 0;)
+		found = find_part(key, part, span_end(found), 0, key->n_page);
+	return found.at >= 0;
+}
+
+/* Returns a part that is on these pages and long enough to tell, if the text has all @parts. */
+static struct span find_on_pages(const struct quotation_key *key, struct str parts, int64_t first,
+				 int64_t last)
+{
+	struct span found = nowhere;
+	size_t longest = 0;
+
+	for (struct str rest = parts, part; str_part(&rest, GAP, &part);)
+		longest = MAX(longest, part.n);
+	for (struct str rest = parts, part;
+	     found.at < 0 && str_part(&rest, GAP, &part) && part.n > 0;)
+		if (part.n >= MIN(longest, TELLING_BYTES))
+			found = find_part(key, part, 0, first, last);
+	return found.at >= 0 && (parts.n == longest + strlen(GAP) || has_parts(key, parts))
+		       ? found
+		       : nowhere;
+}
+
+static int64_t page_at(const struct quotation_key *key, int64_t at)
+{
+	int64_t page = 0;
+
+	while (page_start(key, page + 1) <= at)
+		page++;
+	return page;
+}
+
+struct quotation_place quotation_find(struct arena *scratch, struct evidence *evidence,
+				      struct str quotation, source_set among, int64_t first,
+				      int64_t last)
+{
+	const struct str parts = parts_of(scratch, quotation, QUOTATION_PROSE);
+
+	for (struct evidence_text *t = evidence->first; t; t = t->next) {
+		if (!t->source_no || t->is_from_draft || !(among >> (t->source_no - 1) & 1))
+			continue;
+		const struct source *source = &evidence->spec->sources[t->source_no - 1];
+		const struct quotation_key *key = key_of(evidence, t, QUOTATION_PROSE);
+		const int64_t base = source_first_page(source);
+
+		if (key->n_page <= 1 || parts.n == 0) {
+			if (has_parts(key, parts))
+				return (struct quotation_place){.source = source};
+			continue;
+		}
+		const struct span found = find_on_pages(key, parts, first - base, last - base);
+
+		if (found.at >= 0)
+			return (struct quotation_place){source, base + page_at(key, found.at),
+							base + page_at(key, span_end(found) - 1)};
+	}
+	return (struct quotation_place){0};
+}
+
+static bool any_text_has(struct evidence *evidence, struct str parts, enum quotation_kind kind)
 {
 	for (struct evidence_text *t = evidence->first; t; t = t->next)
-		if (has_parts(key_of(scratch, evidence, t, kind), parts))
+		if (has_parts(key_of(evidence, t, kind), parts))
 			return true;
 	return false;
 }
@@ -158,7 +325,7 @@ static bool any_text_has(struct arena *scratch, struct evidence *evidence, struc
 bool quotation_is_in(struct arena *scratch, struct evidence *evidence, struct str quotation,
 		     enum quotation_kind kind)
 {
-	return any_text_has(scratch, evidence, parts_of(scratch, quotation, kind), kind);
+	return any_text_has(evidence, parts_of(scratch, quotation, kind), kind);
 }
 
 bool quotation_has_words_of(struct arena *scratch, struct evidence *evidence, struct str quotation)
@@ -171,5 +338,5 @@ bool quotation_has_words_of(struct arena *scratch, struct evidence *evidence, st
 		put_key(scratch, &whole, quotation, QUOTATION_PROSE);
 		parts = arena_take(scratch, &whole);
 	}
-	return parts.n > 0 && any_text_has(scratch, evidence, parts, QUOTATION_PROSE);
+	return parts.n > 0 && any_text_has(evidence, parts, QUOTATION_PROSE);
 }

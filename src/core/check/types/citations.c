@@ -1,13 +1,15 @@
 /*
- * core/check/types/citations.c - the `citations` check: cited sources must exist, and cited
- * quotations must be in the job.
+ * core/check/types/citations.c - the `citations` check: cited sources and pages must exist, and
+ * a quotation must be where its citation says.
  *
  * Brackets and quotation marks have many other uses, so only the certain cases count: an id that is
- * numbered like those of the job, and a quotation that such an id follows. The rest is left to the
- * critic, as is whether a source supports the sentence that cites it.
+ * numbered like those of the job, and a quotation that such an id follows. A long quotation
+ * elsewhere in a sentence with citations may be the writer's own words, so it fails only if another
+ * source or page has it. The rest is left to the critic, as is whether a source supports a claim.
  */
 #include "core/check/citations.h"
 
+#include "core/check/text/pages.h"
 #include "core/check/text/quotation.h"
 #include "core/check/types.h"
 
@@ -15,11 +17,19 @@
 
 #include <ctype.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum { BRACKET_BYTES_MAX = 600, LISTED_MAX = 5000 };
+enum { NEIGHBORS_MAX = 100, NEIGHBOR_BYTES_MAX = 1000 }; /* for the citations beside a quotation */
+enum { ANY_PAGE = INT32_MAX };
 
 struct citations_args {
 	bool code; /* code spans and code blocks are quotations */
+};
+
+struct quoted {
+	struct span span;
+	int64_t bracket_at; /* of the citation that directly follows it; or 0 */
 };
 
 struct search {
@@ -40,11 +50,15 @@ struct search {
 
 	source_set cited;
 	bool is_silent, is_next_only; /* for citations_find() */
-	struct buf *listed;	      /* struct citation, for citations_list(); or NULL */
-	struct span bracket;	      /* the one that is being read */
+	/* struct citation; or NULL. Unless `is_silent`, an id has one for each range of pages. */
+	struct buf *listed;
+	struct buf quoted;   /* struct quoted, unless `is_silent` */
+	int64_t *last_page;  /* of each source, on demand; -1 if it has no pages */
+	struct span bracket; /* the one that is being read */
 	struct check_result *out;
 	struct quotes ids, quotations; /* those that the job lacks */
 	bool has_unchecked_quotation;
+	bool has_wrong_source;
 };
 
 static struct str between(const struct search *s, size_t from, size_t to)
@@ -78,16 +92,133 @@ static void report(struct search *s, struct quotes *findings, struct str part)
 
 /* ---- quotations ---- */
 
-static void check_quotation(struct search *s, struct str quotation, enum quotation_kind kind)
+/* Returns the evidence, or NULL if there have been too many searches. */
+static struct evidence *begin_search(struct search *s)
 {
-	if (s->is_silent)
-		return;
 	struct evidence *evidence = check_evidence(s->checked, s->spec);
 
-	if (!limit_allows_search(s->checked, evidence->search_bytes))
-		s->has_unchecked_quotation = true;
-	else if (!quotation_is_in(s->scratch, evidence, quotation, kind))
-		report(s, &s->quotations, text_trim(quotation));
+	if (limit_allows_search(s->checked, evidence->search_bytes))
+		return evidence;
+	s->has_unchecked_quotation = true;
+	return NULL;
+}
+
+/* The pages of a range such as [S1-S3, p. 4] belong to its last source. */
+static bool is_cited_rightly(struct search *s, struct evidence *evidence, struct str quotation,
+			     const struct citation *c)
+{
+	const source_set paged = c->pages.n ? (source_set)1 << c->source : 0;
+
+	return quotation_find(s->scratch, evidence, quotation, paged, c->first_page, c->last_page)
+		       .source ||
+	       quotation_find(s->scratch, evidence, quotation, c->sources & ~paged, 0, ANY_PAGE)
+		       .source;
+}
+
+/* Whether two brackets are in one row, as in "[S1], [S2]" or "[S1] (see also [S2])". */
+static bool are_in_row(const struct search *s, struct span before, struct span after)
+{
+	const struct str gap = span_text(s->text, span_between(span_end(before), after.at));
+
+	return after.at <= span_end(before) ||
+	       (gap.n <= strlen(" (see also ") && !str_has_any(gap, "\n.\"") &&
+		!str_has(gap, "。") && !str_has(gap, "”") && !str_has(gap, "」"));
+}
+
+static bool is_near(const struct search *s, int64_t from, int64_t to)
+{
+	return to - from <= NEIGHBOR_BYTES_MAX &&
+	       !str_has(span_text(s->text, span_between(from, to)), "\n");
+}
+
+/* Whether @c introduces the quotation, as in: [S1] says "..." [S2]. One that follows a claim
+ * belongs to that. */
+static bool leads(const struct search *s, const struct citation *c, const struct quoted *q)
+{
+	const struct str head = span_text(s->text, span_between(c->sentence.at, c->bracket.at));
+
+	return span_overlap(c->sentence, q->span).n && !quotation_has_enough_words(head);
+}
+
+/* Returns the citations that a quotation may rely on: the row that follows it and those that
+ * lead it, or else all that are near it in its line. @next is the first after it. */
+static struct citations cited_beside(const struct search *s, const struct citations *all,
+				     const struct quoted *q, int next)
+{
+	const struct citation *item = all->item;
+	int from = next, to = next;
+
+	if (q->bracket_at && (next == all->n || item[next].bracket.at != q->bracket_at))
+		return (struct citations){0}; /* it cites no source of the job */
+	for (; to < all->n && to - next < NEIGHBORS_MAX; to++)
+		if (q->bracket_at
+			    ? to > next && !are_in_row(s, item[to - 1].bracket, item[to].bracket)
+			    : !is_near(s, span_end(q->span), item[to].bracket.at))
+			break;
+	for (; from > 0 && next - from < NEIGHBORS_MAX; from--)
+		if (q->bracket_at ? !leads(s, &item[from - 1], q)
+				  : !is_near(s, item[from - 1].bracket.at, span_end(q->span)))
+			break;
+	return (struct citations){s->text, item + from, to - from};
+}
+
+/* @next is the index of the first citation after the quotation. */
+static void check_quotation(struct search *s, const struct citations *all, const struct quoted *q,
+			    int next)
+{
+	const struct str quotation = text_trim(span_text(s->text, q->span));
+	const struct citations beside = cited_beside(s, all, q, next);
+	const struct citation *own = NULL; /* the one that a repair has to change */
+	source_set cited = 0;
+
+	for (const struct citation *c = beside.item; c < beside.item + beside.n; c++)
+		if ((q->bracket_at || span_overlap(c->sentence, q->span).n) &&
+		    (!own || own->bracket.at < q->span.at))
+			own = c;
+
+	struct evidence *evidence = own || q->bracket_at ? begin_search(s) : NULL;
+
+	if (!evidence)
+		return;
+	for (const struct citation *c = beside.item; c < beside.item + beside.n; c++) {
+		if (is_cited_rightly(s, evidence, quotation, c))
+			return;
+		cited |= c->sources;
+	}
+	struct quotation_place found =
+		quotation_find(s->scratch, evidence, quotation, cited, 0, ANY_PAGE);
+	const bool is_in_cited = found.source != NULL;
+
+	if (!is_in_cited)
+		found = quotation_find(s->scratch, evidence, quotation, ~cited, 0, ANY_PAGE);
+	if (!found.source && q->bracket_at)
+		report(s, &s->quotations, quotation);
+	if (!found.source || !own)
+		return;
+	s->has_wrong_source |= !is_in_cited;
+	result_fail_at(s->scratch, s->out,
+		       span_between(MIN(q->span.at, own->bracket.at),
+				    MAX(span_end(q->span), span_end(own->bracket))),
+		       CHECK_MESSAGE(s->scratch, MSG_misplaced_quotation,
+				     {"quotation", .text = str_cut(quotation, PASSAGE_BYTES_MAX)},
+				     {"source", .text = found.source->id},
+				     {"page", .number = found.first_page},
+				     {"last", .number = found.last_page > found.first_page
+								? found.last_page
+								: 0}));
+}
+
+static void check_quotations(struct search *s, const struct citations *all)
+{
+	const struct str list = arena_take(s->scratch, &s->quoted);
+	const struct quoted *q = (const void *)list.p, *end = q + list.n / sizeof(*q);
+
+	for (int next = 0; q < end && s->out->n_span < CHECK_SPANS_MAX; q++) {
+		while (next < all->n && all->item[next].bracket.at < span_end(q->span))
+			next++;
+		if (q->bracket_at || quotation_is_long(span_text(s->text, q->span)))
+			check_quotation(s, all, q, next);
+	}
 }
 
 /* Follows the quotation marks. @c is at bytes [at, end). */
@@ -96,6 +227,10 @@ static void read_character(struct search *s, int32_t c, size_t at, size_t end)
 	if (s->closers && text_is_among(c, s->closers)) {
 		s->quotation = between(s, s->quotation_from, at);
 		s->closers = NULL;
+		if (!s->is_silent)
+			buf_put(&s->quoted,
+				&(struct quoted){.span = span_of(s->text, s->quotation)},
+				sizeof(struct quoted));
 		return;
 	}
 	if (s->quotation.p && !text_is_among(c, " .,。、*_(（"))
@@ -115,8 +250,12 @@ static void check_code(struct search *s, struct str code)
 
 	if (str_ends(name, STR_OF("()")))
 		name.n -= strlen("()");
-	if (s->args->code && str_has_any(name, " \n([=+"))
-		check_quotation(s, code, QUOTATION_CODE);
+
+	struct evidence *evidence =
+		s->args->code && str_has_any(name, " \n([=+") ? begin_search(s) : NULL;
+
+	if (evidence && !quotation_is_in(s->scratch, evidence, code, QUOTATION_CODE))
+		report(s, &s->quotations, text_trim(code));
 }
 
 /* Whether only the markers of lists and block quotes precede @at in its line. */
@@ -260,6 +399,122 @@ static bool check_ids(struct search *s, struct str list, bool stands_alone)
 	return has_id;
 }
 
+/* ---- pages ---- */
+
+static bool read_pages(const struct search *s, struct str text, struct page_list *out)
+{
+	return page_list_read(text, str_is(job_spec_language_code(s->spec), "en"), out);
+}
+
+/* Finds the first pages in the content of a bracket. An id such as "P2" is none. */
+static bool find_pages(const struct search *s, struct str content, struct page_list *out)
+{
+	int32_t before = ' ';
+
+	for (size_t at = 0; at < content.n; before = text_next(content, &at)) {
+		struct str rest = str_sub(content, at, content.n), item;
+
+		if (text_is_spaced(before) || text_is_among(before, "-_.") ||
+		    !text_is_word(text_at(rest, 0)) || !read_pages(s, rest, out))
+			continue;
+		next_part(&rest, ",;、， ", &item);
+		if (!is_in_series(s, item))
+			return true;
+	}
+	return false;
+}
+
+static void check_page(struct search *s, const struct citation *c, struct page_range range)
+{
+	const struct source *source = &s->spec->sources[c->source];
+	int64_t *last = &s->last_page[c->source];
+
+	if (*last == 0)
+		*last = source_has_pages(source) ? source_last_page(source) : -1;
+	if (*last > 0 && (range.first < source_first_page(source) || range.last > *last))
+		result_fail_at(
+			s->scratch, s->out, s->bracket,
+			CHECK_MESSAGE(s->scratch, MSG_unknown_page, {"source", .text = source->id},
+				      {"page", .number = range.first < source_first_page(source)
+								 ? range.first
+								 : range.last},
+				      {"first", .number = source_first_page(source)},
+				      {"last", .number = *last}));
+}
+
+/* Gives the pages to the latest citation, if that is in the bracket that is being read. */
+static void add_pages(struct search *s, const struct page_list *pages)
+{
+	const struct span written = span_of(s->text, pages->text);
+
+	for (int i = 0; s->listed && s->listed->n > 0 && i < pages->n; i++) {
+		struct citation *latest = (struct citation *)(s->listed->p + s->listed->n) - 1;
+		const struct page_range range = pages->range[i];
+		struct citation c = *latest;
+
+		if (c.bracket.at != s->bracket.at)
+			return;
+		c.bracket = s->bracket;
+		c.pages = written;
+		c.first_page = range.first;
+		c.last_page = range.is_open && !s->is_silent ? ANY_PAGE : range.last;
+		if (latest->pages.n && s->is_silent) {
+			c.pages = span_between(latest->pages.at, span_end(written));
+			c.first_page = MIN(c.first_page, latest->first_page);
+			c.last_page = MAX(c.last_page, latest->last_page);
+		}
+		if (latest->pages.n && !s->is_silent)
+			buf_put(s->listed, &c, sizeof(c));
+		else
+			*latest = c;
+		if (!s->is_silent)
+			check_page(s, &c, range);
+	}
+}
+
+/* Checks the ids of a bracket, each with its pages, and returns whether it has any. */
+static bool check_content(struct search *s, struct str content, bool stands_alone)
+{
+	struct page_list pages, leading = {0}; /* as in [page 4 of S1] */
+	bool has_id = false;
+
+	while (find_pages(s, content, &pages)) {
+		struct str ids = str_sub(content, 0, (size_t)(pages.text.p - content.p));
+
+		content = str_sub(content, ids.n + pages.text.n, content.n);
+		for (size_t end = ids.n; text_is_among(text_before(ids, &end), " 　(（#:：・/|の");)
+			ids.n = end;
+		has_id |= check_ids(s, ids, stands_alone);
+		if (has_id)
+			add_pages(s, &pages);
+		else
+			leading = pages;
+	}
+	has_id |= check_ids(s, content, stands_alone);
+	add_pages(s, &leading);
+	return has_id;
+}
+
+/* Reads the pages that follow a citation, as in "[S1] (p. 4)". Returns where to go on. */
+static size_t read_pages_after(struct search *s, size_t end)
+{
+	struct str rest = between(s, end + (text_at(s->text, end) == ' '), s->text.n);
+	struct page_list pages;
+	size_t at = 0;
+
+	rest = str_cut(rest, BRACKET_BYTES_MAX);
+	if (!text_is_among(text_next(rest, &at), "([（") ||
+	    !find_pages(s, str_sub(rest, at, rest.n), &pages) || pages.text.p != rest.p + at)
+		return end;
+	at += pages.text.n;
+	if (!text_is_among(text_next(rest, &at), ")]）"))
+		return end;
+	end = (size_t)(rest.p - s->text.p) + at;
+	s->bracket = span_between(s->bracket.at, (int64_t)end);
+	add_pages(s, &pages);
+	return end;
+}
+
 /* Reads the bracket that opens at @at and whose content begins at @from. Returns where to go on. */
 static size_t read_bracket(struct search *s, size_t at, size_t from, struct str closer)
 {
@@ -278,12 +533,11 @@ static size_t read_bracket(struct search *s, size_t at, size_t from, struct str 
 
 	s->bracket = span_between((int64_t)at, (int64_t)end);
 	mark_cited(s, content, content);
-	if (exists(s, content) || check_ids(s, content, !is_subscript && !s->closers)) {
-		s->citation_end = end;
-		if (quotation_has_enough_words(s->quotation))
-			check_quotation(s, s->quotation, QUOTATION_PROSE);
-	}
-	return end;
+	if (!exists(s, content) && !check_content(s, content, !is_subscript && !s->closers))
+		return end;
+	if (s->quoted.n > 0 && quotation_has_enough_words(s->quotation))
+		((struct quoted *)(s->quoted.p + s->quoted.n))[-1].bracket_at = (int64_t)at;
+	return s->citation_end = read_pages_after(s, end);
 }
 
 /* ---- the check ---- */
@@ -318,13 +572,39 @@ static void read_text(struct search *s)
 	}
 }
 
+static struct citations placed(struct arena *a, struct str text, struct buf *listed)
+{
+	const int n = (int)(listed->n / sizeof(struct citation));
+	struct citation *item = (void *)arena_take(a, listed).p;
+
+	if (n)
+		citations_place(a, text, item, n);
+	return (struct citations){text, item, n};
+}
+
 static void run_citations(struct arena *scratch, const void *args, const struct job_spec *spec,
 			  struct checked *checked, struct check_result *out)
 {
-	struct search s = {scratch, args, spec, checked, checked->text, .out = out};
+	struct buf listed = BUF(INT32_MAX); /* the size of the text is the real limit */
+	struct search s = {scratch,
+			   args,
+			   spec,
+			   checked,
+			   checked->text,
+			   .listed = &listed,
+			   .quoted = BUF(INT32_MAX),
+			   .out = out};
 
+	s.last_page = arena_array(scratch, int64_t, spec->n_source);
 	index_ids(&s);
 	read_text(&s);
+
+	const struct citations all = placed(scratch, s.text, &listed);
+
+	check_quotations(&s, &all);
+	/* A person may count pages as they are printed. */
+	out->only_presumed = out->status == CHECK_FAILED && !s.has_wrong_source &&
+			     s.ids.list.n + s.quotations.list.n == 0;
 	result_fail_quoting(scratch, out, MSG_unknown_source, &s.ids);
 	result_fail_quoting(scratch, out, MSG_unknown_quotation, &s.quotations);
 	if (out->status != CHECK_FAILED && s.has_unchecked_quotation)
@@ -358,13 +638,7 @@ struct citations citations_list(struct arena *a, struct str text, const struct j
 
 	if (spec->n_source)
 		read_silently((struct search){.spec = spec, .text = text, .listed = &all});
-
-	const int n = (int)(all.n / sizeof(struct citation));
-	struct citation *item = (void *)arena_take(a, &all).p;
-
-	if (n)
-		citations_place(a, text, item, n);
-	return (struct citations){text, item, n};
+	return placed(a, text, &all);
 }
 
 struct citation_reader {
@@ -385,7 +659,8 @@ bool citation_reader_accepts(struct citation_reader *reader, struct str content)
 	struct search *s = &reader->search;
 
 	s->text = text_trim(content);
-	return content.n < BRACKET_BYTES_MAX && (exists(s, s->text) || check_ids(s, s->text, true));
+	return content.n < BRACKET_BYTES_MAX &&
+	       (exists(s, s->text) || check_content(s, s->text, true));
 }
 
 static struct check_message rule_citations(struct arena *a, const void *args,
@@ -395,7 +670,8 @@ static struct check_message rule_citations(struct arena *a, const void *args,
 
 	/* A critic that did not know these forms would object to them. */
 	return CHECK_MESSAGE(a, MSG_rule_citations, {"code", .number = citations->code},
-			     {"for_critic", .number = context->for_critic});
+			     {"for_critic", .number = context->for_critic},
+			     {"has_pages", .number = job_spec_has_pages(context->spec)});
 }
 
 static const struct field_row citations_rows[] = {
@@ -408,8 +684,9 @@ static const struct field_row citations_rows[] = {
 
 const struct check_type check_type_citations = {
 	.name = "citations",
-	.about = "Requires every source id cited in brackets to exist, and every quotation of "
-		 "three or more words that such an id follows to be in the job.",
+	.about = "Requires every source id and page cited in brackets to exist, and every "
+		 "quotation of three or more words that a citation follows to be in that source, "
+		 "on that page.",
 	.arg = citations_rows,
 	DEFAULTS(struct citations_args, .code = false),
 	.run = run_citations,

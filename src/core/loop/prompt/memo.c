@@ -5,6 +5,8 @@
  */
 #include "rendering.h"
 
+#include "core/check/citations.h"
+
 enum { ENTRIES = 64, KEY_BYTES_MAX = 4 << 10, TEXT_BYTES_MAX = 64 << 10 };
 
 struct prompt_memo {
@@ -49,10 +51,10 @@ static void put_field(struct buf *key, struct str text)
 static void write_key(struct buf *key, const struct rendering *r)
 {
 	const struct job_spec *spec = &r->job->spec;
-	const uint8_t kind[] = {r->call->role,	 r->call->want,	    r->call->is_repair,
-				r->is_brief,	 r->with_figures,   r->call->model->schema_mode,
-				spec->language,	 r->may_dispute,    r->may_question,
-				r->with_rulings, r->is_rulings_only};
+	const uint8_t kind[] = {r->call->role,	 r->call->want,	     r->call->is_repair,
+				r->is_brief,	 r->with_figures,    r->call->model->schema_mode,
+				spec->language,	 r->may_dispute,     r->may_question,
+				r->with_rulings, r->is_rulings_only, job_spec_has_pages(spec)};
 
 	buf_clear(key);
 	buf_put(key, kind, sizeof(kind));

@@ -4,6 +4,7 @@
  */
 #include "rendering.h"
 
+#include "core/check/citations.h"
 #include "core/loop/reading/reading.h"
 
 /* One source, as far as it has been shown. */
@@ -115,10 +116,7 @@ void add_sources(const struct rendering *r, struct template_data *data)
 void add_source_notes(const struct rendering *r, struct template_data *data)
 {
 	const struct job_spec *spec = &r->job->spec;
-	bool has_pages = false;
 
-	for (int i = 0; !has_pages && i < spec->n_source; i++)
-		has_pages = source_has_pages(&spec->sources[i]);
-	template_add_bool(data, "has_pages", has_pages && !r->is_brief);
+	template_add_bool(data, "has_pages", job_spec_has_pages(spec) && !r->is_brief);
 	template_add_bool(data, "has_excerpts", spec->excerpts && !r->is_brief);
 }

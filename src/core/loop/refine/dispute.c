@@ -113,7 +113,7 @@ static struct evidence *quotable_texts(const struct parser *r)
 		add_text(data, spec->constraint[i]);
 	for (int i = 0; i < spec->n_source; i++) {
 		add_text(data, spec->sources[i].title);
-		add_text(data, spec->sources[i].text);
+		add_text(data, source_seen(r->scratch, spec, &spec->sources[i]));
 	}
 	return data;
 }

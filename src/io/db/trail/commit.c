@@ -8,6 +8,7 @@
 
 #include "base/core/digest.h"
 #include "base/core/memory.h"
+#include "core/job/content.h"
 #include "core/job/profile.h"
 
 /* ---- versions ---- */
@@ -399,7 +400,8 @@ static void read_key(struct commit *c, const struct pg_rows *rows, int i)
 	w->why.first_job_no = first_job_no;
 	w->stored = STORED_DUPLICATE;
 	/* An erased job has no hash. Reporting a conflict would store the erased data again. */
-	if (sha.n == SHA_BYTES && memcmp(sha.p, w->key.sha, SHA_BYTES) != 0) {
+	if (sha.n == SHA_BYTES && memcmp(sha.p, w->key.sha, SHA_BYTES) != 0 &&
+	    !content_had_sha(w->intake.job->payload, (const uint8_t *)sha.p)) {
 		w->stored = STORED_CONFLICT;
 		memcpy(w->why.first_sha, sha.p, SHA_BYTES);
 	}

@@ -56,6 +56,7 @@ static const struct example {
 	{TYPE("grounding", ""), "Monday, 5 January 2027 or 30 February 2027, at bit.ly/pay"},
 	{TYPE("grounding", ", \"derived\": \"never\""), "We have 90 shops and 800 cars."},
 	{TYPE("citations", ""), "It says \"all is well\" [S9]."},
+	{TYPE("citations", ""), "It says \"this is text\" [S1, p. 9]."},
 	{TYPE("citations", ", \"code\": true"), "`a = b`"},
 	{TYPE("plain_text", ", \"field\": \"subject\""), "**a** <br> S\u0410VE20 b\u200B"},
 	{TYPE("plain_text", ", \"field\": \"subject\""), "=?utf-8?q?x?=\nb"},
@@ -71,7 +72,7 @@ static const struct variable variables[] = {
 	{STR("credit"), STR("-$588.00"), VARIABLE_MONEY, STR("-588"), .currency = STR("USD")},
 	{STR("note"), .value = STR("bit.ly/pay")},
 };
-static const struct source source = {STR("S1"), .text = STR("Text.")};
+static const struct source source = {STR("S1"), .text = STR("This is\fText.")};
 
 static void put_example(const struct example *example, enum language language, struct buf *out,
 			bool is_shown[N_MESSAGE_IDS])

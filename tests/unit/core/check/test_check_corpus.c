@@ -16,6 +16,8 @@ static const struct corpus {
 	{"links", 0},
 	{"urls", 0},
 
+	{"pages", 0},
+
 	/* These have many flaws that are not certain, and so are left to the critic. */
 	{"citations", 42},
 	{"forbidden", 43},

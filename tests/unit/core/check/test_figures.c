@@ -212,7 +212,7 @@ static void a_citation_and_the_one_of_per_seat_are_not_figures(void **state)
 static void a_figure_may_be_copied_from_a_title(void **state)
 {
 	const struct source log = {STR("S1"), STR("It failed."),
-				   STR("Log, December 9, 2026 (UTC)")};
+				   .title = STR("Log, December 9, 2026 (UTC)")};
 	const struct job_spec spec = {.sources = &log, .n_source = 1};
 	const struct str text = STR("It failed on December 9, 2026.");
 

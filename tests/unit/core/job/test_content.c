@@ -33,6 +33,8 @@ static void spelling_does_not_change_the_hash(void **state)
 		{"{'language':'en-US'}", "{'language':'English'}"},
 		{"{'sources':[{'id':'a','text':'x'},{'id':'b','text':'y'}]}",
 		 "{'sources':[{'id':'a','text':'x'},{'title':'','id':'b','text':'y'}]}"},
+		{"{'sources':[{'text':'\\nx\\n\\ny\\n'}]}",
+		 "{'sources':[{'text':'\\fx\\n\\fy\\f'}]}"},
 		{"{'task':'t'}", "{'specversion':'1.0','time':'now','data':{'task':'t'}}"},
 	};
 
@@ -57,6 +59,7 @@ static void a_changed_value_changes_the_hash(void **state)
 					   "{'sources':[{'title':'T'},{}]}",
 					   "{'sources':[{'title':'U'},{}]}",
 					   "{'sources':[{},{'title':'T'}]}",
+					   "{'sources':[{'first_page':2},{}]}",
 					   "{'checks':['x']}",
 					   "{'variables':{'a':'bc'}}",
 					   "{'variables':{'ab':'c'}}",
@@ -74,6 +77,19 @@ static void a_title_is_no_part_of_an_id(void **state)
 	content_untitled_sha(str_c(with_double_quotes(a, "{'sources':[{'id':'a','title':'T'}]}")),
 			     sha);
 	assert_string_equal(arena_hex(a, sha, SHA_BYTES).p, hash_of("{'sources':[{'id':'a'}]}"));
+}
+
+static void the_earlier_hash_of_form_feeds_is_known(void **state)
+{
+	const char *json = "{'sources':[{'id':'a','text':'x\\fy'}]}";
+	const struct str message = str_c(with_double_quotes(a, json));
+	uint8_t sha[SHA_BYTES];
+
+	content_untitled_sha(message, sha);
+	assert_string_not_equal(arena_hex(a, sha, SHA_BYTES).p, hash_of(json));
+	assert_true(content_had_sha(message, sha));
+	sha[0]++;
+	assert_false(content_had_sha(message, sha));
 }
 
 static void blanks_are_no_part_of_an_id(void **state)
@@ -115,6 +131,7 @@ int main(void)
 		cmocka_unit_test(spelling_does_not_change_the_hash),
 		cmocka_unit_test(a_changed_value_changes_the_hash),
 		cmocka_unit_test(a_title_is_no_part_of_an_id),
+		cmocka_unit_test(the_earlier_hash_of_form_feeds_is_known),
 		cmocka_unit_test(blanks_are_no_part_of_an_id),
 		cmocka_unit_test(words_for_no_value),
 		cmocka_unit_test(languages_by_any_usual_name),
