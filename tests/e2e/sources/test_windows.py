@@ -61,15 +61,16 @@ def with_source(id, n_pages=45):
     return spare_letter(id, sources=report(id, n_pages)["sources"])
 
 
-def test_each_command_names_the_jobs_and_refuses_none(stack, roomy):
-    rows = lines(spare_letter("n-short"), with_source("n-long"), report("n-read"))
+def test_each_command_names_the_jobs_and_refuses_none(stack, roomy, tmp_path):
+    path = tmp_path / "jobs.jsonl"
+    path.write_text(lines(spare_letter("n-short"), with_source("n-long"), report("n-read")))
     for words in (["try", "--dry-run"], ["submit", "--dry-run", "--batch=n"]):
-        done = stack.draftmill(*words, "-", input=rows, env=WINDOWS)
+        done = stack.draftmill(*words, str(path), env=WINDOWS)
         unfit, _, read = (done.stdout + done.stderr).partition("will then be read in parts")
         need = r"row (\d): the generator needs about \d+ tokens, and models.drafting.context_tokens"
         assert re.findall(need, unfit) == ["2"] and "long_sources: excerpt" in unfit
         assert re.findall(need, read) == ["3"]
-        assert "not fit" not in str(stack.draftmill(*words, "-", input=rows))
+        assert "not fit" not in str(stack.draftmill(*words, str(path)))
     with stack.copied_database():
         stack.settings.update(WINDOWS)
         try:
