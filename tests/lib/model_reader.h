@@ -112,6 +112,8 @@ static bool writes_from_pages(const struct sim_job *c, const char *system)
 {
 	const char *rule = long_texts[c->language].sections_rule;
 
+	if (strstr(c->prompt, long_texts[c->language].opening)) /* its own draft */
+		return true;
 	if (strstr(c->prompt, long_texts[c->language].excerpts_note))
 		return strstr(system, "Markdown");
 	return strstr(c->prompt, "\n[page ") && !is_report(c->prompt) &&

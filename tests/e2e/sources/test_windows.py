@@ -3,11 +3,11 @@ import json
 import re
 
 import pytest
+import verify
 from fixes import Month, letter
-from invoices import mailing_stack
 from jobs import count, drain, ends, events, job, number_of, send
 from patience import wait_until
-from stack import Model
+from stack import Model, own_config
 from ui import WebUI
 from windowed import long_text
 
@@ -19,9 +19,10 @@ TOO_LARGE = ("escalated", "request_too_large")
 
 
 @pytest.fixture(scope="module")
-def stack():
-    with mailing_stack() as stack:
-        yield stack
+def stack(stack):
+    stack.config = own_config(stack.folder)
+    yield stack
+    verify.with_command(stack, "--results")
 
 
 @pytest.fixture(scope="module")
@@ -64,7 +65,7 @@ def with_source(id, n_pages=45):
 def test_each_command_names_the_jobs_and_refuses_none(stack, roomy, tmp_path):
     path = tmp_path / "jobs.jsonl"
     path.write_text(lines(spare_letter("n-short"), with_source("n-long"), report("n-read")))
-    for words in (["try", "--dry-run"], ["submit", "--dry-run", "--batch=n"]):
+    for words in (["try", "--dry-run"], ["submit", "--dry-run", "--batch=n", "--profile=roomy"]):
         done = stack.draftmill(*words, str(path), env=WINDOWS)
         unfit, _, read = (done.stdout + done.stderr).partition("will then be read in parts")
         need = r"row (\d): the generator needs about \d+ tokens, and models.drafting.context_tokens"
