@@ -161,6 +161,9 @@ judge:
 # models.NAME.max_output_tokens
 #     Maximum number of tokens that the model can generate per response, including reasoning. Type:
 #     integer (1 to 1000000000 tokens). Default: `16384`.
+# models.NAME.context_tokens
+#     Context window: the most tokens of a prompt and its response together. If unset, only the
+#     server's error shows that a job does not fit. Type: integer (1024 to 1000000000 tokens).
 # models.NAME.timeout_ms
 #     Timeout for a single call. Type: integer (1 to 86400000 ms). Default: `300000`.
 # models.NAME.stream
