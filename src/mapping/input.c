@@ -404,7 +404,7 @@ static void put_rows_as_list(struct mapper *m, const struct binding *first)
 
 struct str mapper_write(struct mapper *m)
 {
-	struct buf text = BUF(MESSAGE_BYTES_MAX);
+	struct buf text = BUF(JOB_BYTES_MAX);
 
 	m->job = (struct json_out){.buf = &text};
 	json_open(&m->job, NULL, '{');
@@ -426,7 +426,7 @@ struct str mapper_write(struct mapper *m)
 	if (!text.full)
 		return arena_take(m->a, &text);
 	buf_release(&text);
-	m->reason = ERR_SET(m->err, DEAD_too_large, "the job is over 1 MiB");
+	m->reason = ERR_SET(m->err, DEAD_too_large, "the job is over %d MiB", JOB_BYTES_MAX >> 20);
 	return str_c(NULL);
 }
 
@@ -547,7 +547,7 @@ static bool is_list_of_rows(const struct input *input, struct str name)
 
 struct str input_sort_items(struct arena *a, const struct input *input, struct str message)
 {
-	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct buf text = BUF(2 * PAYLOAD_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 	const struct json *value;
 	struct message m;

@@ -11,7 +11,7 @@
 #include "core/job/variables.h"
 #include "mapper.h"
 
-enum { RECORD_BYTES_MAX = 8 * MESSAGE_BYTES_MAX }; /* it may hold a row twice, and a schema */
+enum { RECORD_BYTES_MAX = 3 * JOB_BYTES_MAX }; /* it may hold a row twice, and a schema */
 
 struct event {
 	struct mapper mapper; /* first, so that find_in_event() can convert it */

@@ -92,7 +92,7 @@ static struct typed_json step_by_path(struct arena *a, struct typed_json at, str
 
 static struct typed_json decode(struct mapper *m, struct typed_json typed, struct err *why)
 {
-	struct buf text = BUF(MESSAGE_BYTES_MAX);
+	struct buf text = BUF(JOB_BYTES_MAX);
 	const bool is_decoded = connect_put(&(struct json_out){.buf = &text}, NULL, typed, why);
 
 	typed.value = is_decoded && !text.full ? mapper_parse(m, buf_view(&text)) : NULL;

@@ -37,7 +37,7 @@ struct comparison {
 
 static struct str json_of(struct arena *a, const struct json *value)
 {
-	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct buf text = BUF(2 * PAYLOAD_BYTES_MAX);
 
 	if (!value)
 		return str_c(NULL);

@@ -30,6 +30,20 @@ def long_text(n_pages, facts):
     return "".join(page(no) for no in range(1, n_pages + 1))
 
 
+def job_of_size(id, n_bytes, fact="The warden of Alder is Moss.", **members):
+    """Returns a job message of exactly `n_bytes` for the profile `long`. The fact is at its end."""
+
+    def message(text):
+        sources = [{"id": "S1", "text": f"{text}\n\n{fact}"}]
+        job = {"id": id, "profile": "long", "sources": sources, **members}
+        return json.dumps(job, separators=(",", ":"))
+
+    pages = long_text(20, {})
+    room = n_bytes - len(message(""))
+    n_times, n_left = divmod(room, len(json.dumps(pages)) - len('""'))
+    return message(pages * n_times + ("Stone. " * n_left)[:n_left])
+
+
 def passages(user):
     """Returns the numbered passages of a reader's prompt."""
     found = re.findall(r"^\[#(\d+)\] (.*?)(?=^\[#\d+\] |>>>)", user, re.M | re.S)

@@ -18,7 +18,7 @@
 #define DEAD_REASONS(X)                                                                            \
 	X(null)	     /* no value: a tombstone */                                                   \
 	X(empty)     /* only whitespace */                                                         \
-	X(too_large) /* over MESSAGE_BYTES_MAX */                                                  \
+	X(too_large) /* over JOB_BYTES_MAX or MESSAGE_BYTES_MAX */                                 \
 	X(not_utf8)                                                                                \
 	X(not_json)                                                                                \
 	X(duplicate_key)                                                                           \
@@ -38,7 +38,10 @@ enum dead_reason { DEAD_REASONS(X) N_DEAD_REASONS, DEAD_NONE = N_DEAD_REASONS };
 extern const char *const dead_names[]; /* NULL at the end */
 
 enum {
-	MESSAGE_BYTES_MAX = 1 << 20, /* of a record's value */
+	JOB_BYTES_MAX = 8 << 20,     /* of a job as it is sent */
+	MESSAGE_BYTES_MAX = 1 << 20, /* of a job without its sources, and of a decision */
+	/* Of a job with all that `submit`, revisions and rounds add to it, and so of a record. */
+	PAYLOAD_BYTES_MAX = 10 << 20,
 	/* Other CloudEvents attributes are copied into every event of the job, so they are
 	 * limited. */
 	ATTRIBUTES_MAX = 64,
@@ -82,6 +85,10 @@ struct message {
 /* Returns DEAD_NONE, or a dead letter reason with the details in *err. */
 enum dead_reason message_read(struct arena *a, const struct record *, struct message *out,
 			      struct err *err) MUST_CHECK;
+
+/* Returns DEAD_too_large if a job that was sent with @n_bytes is over the limit, or else DEAD_NONE.
+ * One that @is_pinned to a profile version may have the few members more that `submit` adds. */
+enum dead_reason message_check_size(size_t n_bytes, bool is_pinned, struct err *err) MUST_CHECK;
 
 /* Whether @body has a value for an optional member. null, "", [] and {} mean that it has none. */
 bool message_has(const struct json *body, const char *key);

@@ -36,7 +36,8 @@ struct topic {
 	struct {
 		int partition, n_in_sync, n_replicas;
 	} least_in_sync;
-	int64_t retention_ms; /* for cluster_create() */
+	int64_t retention_ms;  /* for cluster_create() */
+	int message_bytes_max; /* 0: the default of the broker */
 };
 /* Describes a topic, except for its retention. A missing topic is not an error, and is not
  * created. */

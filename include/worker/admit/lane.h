@@ -8,6 +8,9 @@
  *  - When memory is full, intake keeps consuming. A job of a small lane is admitted from the spare
  *    capacity. Any other job is stored and then parked under the key of its lane.
  *  - Free memory is filled evenly from all keys. See lock_due_jobs() in the schema.
+ *
+ * Jobs over MESSAGE_BYTES_MAX are large. They stay for long, so together they get only a share of
+ * the memory. The others are parked under a key of their own, and small jobs pass them.
  */
 #ifndef WORKER_ADMIT_LANE_H
 #define WORKER_ADMIT_LANE_H
@@ -43,7 +46,7 @@ enum batch_hold lanes_hold(const struct lanes *, struct str batch); /* @batch ma
 bool lanes_is_closed(const struct lanes *, struct str batch);	    /* released or canceled */
 
 /* Adds a job that arrived on @topic to its lane, and sets request->lane and ->is_admitted. With a
- * NULL @capacity, every job of a running batch is admitted. */
+ * NULL @capacity, every job of a running batch is admitted, unless it is one large job too many. */
 void lane_join(struct lanes *, const struct job *, struct str topic,
 	       const struct capacity *capacity, struct request *request);
 /* Does nothing if the request has no lane. */
@@ -56,6 +59,9 @@ struct park_key lane_key(const struct request *);
 const struct requester *lane_requester(const struct lane *);
 /* Counts a slot that was taken (1) or returned (-1). */
 void lane_count_calls(struct lane *, int change);
+
+/* Adds the key of the large jobs while they have their share. */
+void lanes_blocked_keys(const struct lanes *, struct park_keys *);
 
 int lanes_n_admitted(const struct lanes *);
 /* Whether intake should keep consuming although memory is full. */

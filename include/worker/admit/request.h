@@ -26,7 +26,8 @@ struct request {
 
 	/* The rest is zero for a probe, the judge and the critic test. */
 	struct lane *lane;
-	bool is_admitted; /* its lane had memory for it */
+	bool is_admitted;   /* its lane had memory for it */
+	size_t large_bytes; /* the size of its job if that is large (lane.h), otherwise 0 */
 	const struct profile *profile;
 	struct str blocked_version; /* that profile's, if this worker cannot run it */
 	int64_t not_after_ms;	    /* Unix time; 0: no deadline */

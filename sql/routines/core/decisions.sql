@@ -166,9 +166,12 @@ begin
 		and job_no = any(array(select * from rounds_of(array[d.job_no])))) >= 2 then
 		array['max_rounds',
 			'This job was already revised twice. Approve, edit or reject it.']
-	-- `revise` creates a job that includes the draft and the note, and must fit in 1 MiB.
+	-- `revise` creates a job that includes the draft and the note. Without its sources, it must
+	-- fit in 1 MiB.
 	when d.verdict = 'revise' and octet_length(json_build_array(reviewed.body, d.note)::text)
-		+ (select octet_length(payload) from job where job_no = d.job_no) > 1040000 then
+		+ (select least(octet_length(payload), octet_length((convert_from(payload,
+			'UTF8')::jsonb - 'sources' #- '{data,sources}')::text))
+			from job where job_no = d.job_no) > 1040000 then
 		array['invalid',
 			'This review is too large to send back. Approve, edit or reject it.']
 	end;

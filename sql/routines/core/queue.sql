@@ -4,6 +4,7 @@
 -- Parked jobs that wait for the same thing, such as one model or one batch's budget, form a group.
 -- The columns parked_for, parked_batch, parked_name and parked_variant together identify a group.
 -- Groups with a lower parked_rank, which is the priority of their Kafka topic, resume first.
+-- Large jobs that wait for their turn have the variant -1; see include/worker/admit/lane.h.
 --
 -- Functions that need only the first rows of an index disable bitmap scans. With stale statistics,
 -- the planner would otherwise expect few rows, and fetch and sort the whole backlog.
@@ -11,6 +12,7 @@
 -- Parked jobs are grouped by what they wait for, such as a model or a budget. This finds up to
 -- 1,000 groups that may resume now, and returns the first job of each. It skips:
 --   * the groups listed in the arguments, which the worker knows are still blocked;
+--   * the large jobs of all batches, if the arguments have the reason `turn`;
 --   * the groups of paused batches;
 --   * the groups whose first job is about to be replaced by a rerun.
 -- This is a loose index scan, so its cost does not depend on the number of parked jobs.
@@ -35,6 +37,8 @@ begin
 		elsif k.parked_until <= now()
 			and (k.parked_for, k.parked_batch, k.parked_name, k.parked_variant)
 				not in (select * from unnest(reasons, batches, names, variants))
+			and not (k.parked_rank >= 0 and k.parked_variant = -1
+				and 'turn' = any(reasons))
 			and (k.parked_batch = '' or not draftmill.awaits_rerun(k.job_no))
 		then
 			return next k;
@@ -160,6 +164,7 @@ end $$;
 
 -- Locks and returns up to @max_rows parked jobs for a worker to resume, highest priority first.
 -- Jobs are grouped by what they wait for, and groups of equal priority share @max_rows equally.
+-- A group of large jobs gives only one, because the next may not fit.
 --
 -- On top of that, it returns up to 64 jobs that are past their deadline, for the worker to end.
 create or replace function lock_due_jobs(reasons text[], batches text[], names text[],
@@ -184,7 +189,8 @@ begin
 				= (k.parked_rank, k.parked_batch, k.parked_for, k.parked_name,
 					k.parked_variant) and parked_until <= now()
 			order by parked_until
-			limit ceil((max_rows - cardinality(due))::numeric / k.n_keys_left)
+			limit case when k.parked_rank >= 0 and k.parked_variant = -1 then 1 else
+				ceil((max_rows - cardinality(due))::numeric / k.n_keys_left) end
 			for update skip locked);
 	end loop;
 	return due || array(select job_no from draftmill.queue where not_after <= now()

@@ -191,7 +191,7 @@ static void digest_variables(struct digest *digest, struct arena *a, const struc
 
 static void digest_list(struct digest *digest, const struct json *array)
 {
-	struct buf list = BUF(2 * MESSAGE_BYTES_MAX);
+	struct buf list = BUF(2 * PAYLOAD_BYTES_MAX);
 
 	if (json_size(array))
 		json_normal(array, &list);
@@ -239,7 +239,7 @@ static void put_source(struct json_out *o, struct arena *a, const struct json *s
 static void digest_sources(struct digest *digest, struct arena *a, const struct json *sources,
 			   int form)
 {
-	struct buf list = BUF(2 * MESSAGE_BYTES_MAX);
+	struct buf list = BUF(2 * PAYLOAD_BYTES_MAX);
 	struct json_out o = {.buf = &list};
 	struct json *rewritten = NULL;
 	bool differs = false;

@@ -15,6 +15,7 @@
 enum { TRACE_ID_DIGITS = 32, PARENT_ID_DIGITS = 16, TRACE_FLAGS_DIGITS = 2 };
 enum { SCALAR_BYTES_MAX = 64 }; /* of an attribute that is a number or a boolean */
 enum { JOB_NO_DIGITS_MAX = 19 };
+enum { PINNED_BYTES = 64 << 10 }; /* for the members that `submit` adds to a job */
 
 #define X(name) #name,
 const char *const dead_names[] = {DEAD_REASONS(X) NULL};
@@ -213,7 +214,7 @@ static bool has_huge_number(const struct json *json)
 /* Replaces a Connect envelope by its decoded payload, which is what the audit trail stores. */
 static enum dead_reason decode_payload(struct arena *a, struct unwrapped *value, struct err *err)
 {
-	struct buf text = BUF(MESSAGE_BYTES_MAX);
+	struct buf text = BUF(JOB_BYTES_MAX);
 	const bool ok = connect_put(&(struct json_out){.buf = &text}, NULL, value->payload, err);
 	const bool is_full = text.full;
 
@@ -224,7 +225,35 @@ static enum dead_reason decode_payload(struct arena *a, struct unwrapped *value,
 	value->doc = NULL;
 	if (is_full || json_read_exact(value->text, &value->doc, NULL) != JSON_OK)
 		return ERR_SET(err, DEAD_too_large, "the decoded payload exceeds %d bytes",
-			       MESSAGE_BYTES_MAX);
+			       JOB_BYTES_MAX);
+	return DEAD_NONE;
+}
+
+enum dead_reason message_check_size(size_t n_bytes, bool is_pinned, struct err *err)
+{
+	if (n_bytes <= JOB_BYTES_MAX + (is_pinned ? PINNED_BYTES : 0))
+		return DEAD_NONE;
+	return ERR_SET(err, DEAD_too_large,
+		       "the job has %zu bytes; the maximum is %d (%d MiB), so split its sources",
+		       n_bytes, JOB_BYTES_MAX, JOB_BYTES_MAX >> 20);
+}
+
+/* Only sources can be read in parts. All else is in every prompt, and in events. */
+static enum dead_reason check_rest(const struct message *m, struct err *err)
+{
+	struct buf rest = BUF(MESSAGE_BYTES_MAX);
+
+	if (m->value.n > MESSAGE_BYTES_MAX)
+		json_put_members(&(struct json_out){.buf = &rest}, m->body,
+				 (const char *const[]){"sources", NULL});
+	const bool is_full = rest.full;
+
+	buf_release(&rest);
+	if (is_full)
+		return ERR_SET(err, DEAD_too_large,
+			       "the job has over %d MiB besides its sources; "
+			       "send long texts as `sources`",
+			       MESSAGE_BYTES_MAX >> 20);
 	return DEAD_NONE;
 }
 
@@ -233,7 +262,7 @@ static enum dead_reason read_value(struct arena *a, struct str bytes, struct mes
 				   struct err *err)
 {
 	struct unwrapped value;
-	enum dead_reason reason = connect_unwrap(bytes, MESSAGE_BYTES_MAX, &value, err);
+	enum dead_reason reason = connect_unwrap(bytes, PAYLOAD_BYTES_MAX, &value, err);
 
 	if (reason == DEAD_NONE && !value.text.p)
 		reason = decode_payload(a, &value, err);
@@ -258,6 +287,8 @@ enum dead_reason message_read(struct arena *a, const struct record *record, stru
 	enum dead_reason reason;
 
 	*out = (struct message){0};
+	if (record->value.n > PAYLOAD_BYTES_MAX)
+		return message_check_size(record->value.n, false, err);
 	reason = read_value(a, record->value, out, err);
 	if (reason == DEAD_not_json && record->topic.p && is_first_line(record->value))
 		reason = ERR_SET(
@@ -266,6 +297,8 @@ enum dead_reason message_read(struct arena *a, const struct record *record, stru
 			"kcat send each line as a message");
 	if (reason == DEAD_NONE)
 		reason = read_envelope(a, record, out, err);
+	if (reason == DEAD_NONE)
+		reason = check_rest(out, err);
 	if (reason == DEAD_NONE)
 		return reason;
 	json_free(out->doc);
@@ -337,7 +370,7 @@ const struct record *record_copy(struct arena *a, const struct record *record)
 struct str message_with_members(struct arena *a, struct str message, const char *const *keys,
 				const struct str *json_values)
 {
-	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct buf text = BUF(2 * PAYLOAD_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 	struct message m;
 	struct err err;

@@ -16,7 +16,7 @@
 #include <ctype.h>
 #include <sys/param.h>
 
-enum { SPELLINGS_MAX = 4, SECRET_BYTES_MIN = 8, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
+enum { SPELLINGS_MAX = 4, SECRET_BYTES_MIN = 8, TEXT_BYTES_MAX = 4 * PAYLOAD_BYTES_MAX };
 enum { SEARCH_BYTES_MAX = 16 << 20 };	/* the number of secrets times the size of the message */
 enum { CHARGED_BYTES_MAX = 256 << 10 }; /* a longer message may have as many secrets */
 

@@ -99,6 +99,11 @@ enum dead_reason decision_read(struct arena *a, const struct record *record, str
 {
 	struct decision_message decision = {0};
 	struct message message;
+
+	if (record->value.n > MESSAGE_BYTES_MAX)
+		return ERR_SET(err, DEAD_too_large, "the message has %zu bytes; the maximum is %d",
+			       record->value.n, MESSAGE_BYTES_MAX);
+
 	enum dead_reason reason = message_read(a, record, &message, err);
 
 	if (reason != DEAD_NONE)

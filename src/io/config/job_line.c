@@ -126,7 +126,7 @@ static struct str with_defaults(struct arena *a, const struct job_defaults *d,
 		      {"id", made_id}};
 	enum { N_MEMBERS = ARRAY_LEN(member) };
 	const char *replaced[N_MEMBERS + 1] = {NULL};
-	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct buf text = BUF(2 * PAYLOAD_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
 	json_open(&o, NULL, '{');
@@ -180,8 +180,12 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	struct message m;
 	enum dead_reason reason = message_read(a, &(struct record){.value = line}, &m, err);
 
-	if (reason != DEAD_NONE)
+	if (reason == DEAD_NONE && !defaults->is_reread)
+		reason = message_check_size(line.n, message_has(m.body, "profile_version"), err);
+	if (reason != DEAD_NONE) {
+		json_free(m.doc);
 		return reason;
+	}
 	const bool is_event = m.body != m.doc;
 	const bool is_message = is_event || defaults->is_test_case || resembles_message(m.body);
 	struct str name = defaults->profile;
@@ -231,11 +235,13 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	job_key(job, out->key);
 	content_sha(out->value, out->sha);
 	out->value = pinned(a, out, day);
-	if (out->value.n > MESSAGE_BYTES_MAX)
-		return ERR_SET(err, DEAD_too_large,
-			       "with its profile version, the job is over %d bytes; shorten it",
-			       MESSAGE_BYTES_MAX);
-	return reason;
+	if (reason != DEAD_NONE || out->value.n <= MESSAGE_BYTES_MAX)
+		return reason;
+	/* What was added must not make a worker reject the job. */
+	reason = message_read(a, &(struct record){.value = out->value}, &m, err);
+	json_free(m.doc);
+	return reason == DEAD_NONE && !d.is_reread ? message_check_size(out->value.n, true, err)
+						   : reason;
 }
 
 bool job_line_reread(struct arena *a, struct profiles *profiles, const struct job_row *stored,

@@ -74,7 +74,7 @@ enum status query_job(struct pg *pg, const char *job_no, struct arena *a, struct
 const char *job_row_json(struct arena *a, const struct job_row *row)
 {
 	/* A message doubles in size as hex, and its formatted values are escaped a second time. */
-	struct buf json = BUF(16 * MESSAGE_BYTES_MAX);
+	struct buf json = BUF(2 * PAYLOAD_BYTES_MAX + 16 * MESSAGE_BYTES_MAX);
 
 	row_json(a, &(struct json_out){.buf = &json}, &job_table, row);
 	return arena_take(a, &json).p;

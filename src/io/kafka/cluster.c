@@ -340,7 +340,7 @@ static void await_topic(struct cluster *c, const char *name)
 enum status cluster_create(struct cluster *c, const char *name, struct topic *topic,
 			   struct err *err)
 {
-	char why[KAFKA_ERROR_BYTES], retention[24];
+	char why[KAFKA_ERROR_BYTES], retention[24], size[24];
 
 	if (!topic->n_replicas && count_replicas(c, name, &topic->n_replicas, err) != ST_OK)
 		return ST_DOWN;
@@ -350,8 +350,17 @@ enum status cluster_create(struct cluster *c, const char *name, struct topic *to
 		return err_set(err, ST_INVALID, "%s", why);
 	snprintf(retention, sizeof(retention), "%lld", (long long)topic->retention_ms);
 	rd_kafka_NewTopic_set_config(new, "retention.ms", retention);
+	snprintf(size, sizeof(size), "%d", topic->message_bytes_max);
+	if (topic->message_bytes_max)
+		rd_kafka_NewTopic_set_config(new, "max.message.bytes", size);
 	enum status status = create(c, new, err);
 	rd_kafka_NewTopic_destroy(new);
+	/* Some hosted brokers allow less. Their default serves all but the largest jobs. */
+	if (status == ST_INVALID && topic->message_bytes_max &&
+	    strstr(err->text, "max.message.bytes")) {
+		topic->message_bytes_max = 0;
+		return cluster_create(c, name, topic, err);
+	}
 	if (status == ST_OK) {
 		await_topic(c, name);
 		topic->state = TOPIC_EXISTS;

@@ -170,8 +170,10 @@ static const struct {
 	 "grant this user access to the topic with kafka-acls (see config/manual/operations.md)"},
 	{"Unknown topic", 0, "create the topic with `draftmill topics --create`, or fix its name"},
 	{"Message size too large", 0,
-	 "raise the topic's max.message.bytes; if the record is smaller, keep "
-	 "kafka.options.batch.size under it"},
+	 "raise the topic's max.message.bytes, or the broker's message.max.bytes, to 10485760; "
+	 "if the record is smaller, keep kafka.options.batch.size under it"},
+	{"larger than configured server segment size", 0,
+	 "raise the topic's segment.bytes to 10485760 or more"},
 	{"Message timed out", 0, KAFKA_UNCONFIRMED_HINT},
 	{"in-sync replicas", 0,
 	 "restore the brokers that are down or behind, or lower the topic's min.insync.replicas"},

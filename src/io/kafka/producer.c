@@ -194,7 +194,8 @@ enum status producer_send(struct producer *p, struct str topic, struct str key, 
 	rd_kafka_headers_destroy(all);
 	if (code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE)
 		return err_set(err, ST_INVALID,
-			       "kafka: a record of %zu bytes for %s exceeds message.max.bytes",
+			       "kafka: a record of %zu bytes for %s exceeds "
+			       "kafka.options.message.max.bytes",
 			       key.n + value.n, name);
 	return err_set(err, ST_AGAIN, "kafka: %s: %s", name, rd_kafka_err2str(code));
 }

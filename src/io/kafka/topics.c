@@ -20,10 +20,13 @@
 static const struct {
 	const char *suffix;
 	int n_partitions, days;
+	int message_bytes_max; /* 0: events and decisions fit the broker's default */
 } recommended[] = {
-	{ANY_JOB_TOPIC, 12, 14}, /* also the default for unlisted suffixes */
-	{RESULTS_TOPIC, 6, 14},	    {REVIEW_TOPIC, 3, 30},
-	{DEAD_LETTER_TOPIC, 1, 30}, {DECISIONS_TOPIC, 1, 30},
+	{ANY_JOB_TOPIC, 12, 14, PAYLOAD_BYTES_MAX}, /* also the default for unlisted suffixes */
+	{RESULTS_TOPIC, 6, 14, 0},
+	{REVIEW_TOPIC, 3, 30, 0},
+	{DEAD_LETTER_TOPIC, 1, 30, PAYLOAD_BYTES_MAX},
+	{DECISIONS_TOPIC, 1, 30, 0},
 };
 
 static struct topic_need need_of(const struct topics *topics, const char *suffix,
@@ -37,7 +40,8 @@ static struct topic_need need_of(const struct topics *topics, const char *suffix
 		.name = arena_printf(topics->arena, "%s%s", topics->prefix, suffix).p,
 		.operation = operation,
 		.recommended = {.n_partitions = recommended[i].n_partitions,
-				.retention_ms = recommended[i].days * DAY_MS}};
+				.retention_ms = recommended[i].days * DAY_MS,
+				.message_bytes_max = recommended[i].message_bytes_max}};
 }
 
 const struct topic_need *topics_needed(const struct topics *topics, int *n)

@@ -242,7 +242,7 @@ bool array_may_begin(const struct buf *head, const struct rowfile_options *optio
 	if (!head->n)
 		return false;
 	struct search s = {mem_must(fmemopen(head->p, head->n, "r")), options,
-			   .piece = BUF(2 * MESSAGE_BYTES_MAX)};
+			   .piece = BUF(2 * JOB_BYTES_MAX)};
 	const enum finding finding = search(&s);
 
 	(void)fclose(s.file);
@@ -253,7 +253,7 @@ bool array_may_begin(const struct buf *head, const struct rowfile_options *optio
 enum status array_find(FILE *file, const struct rowfile_options *options, off_t *start,
 		       struct err *err)
 {
-	struct search s = {file, options, .piece = BUF(2 * MESSAGE_BYTES_MAX)};
+	struct search s = {file, options, .piece = BUF(2 * JOB_BYTES_MAX)};
 	const enum finding finding = search(&s);
 
 	buf_release(&s.piece);

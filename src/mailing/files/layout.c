@@ -117,7 +117,7 @@ static void read_sample(FILE *file, off_t start, const char *encoding,
 {
 	if (fseeko(file, start, SEEK_SET) != 0)
 		return;
-	struct csv *csv = csv_new(file, encoding, s->delimiter, MESSAGE_BYTES_MAX);
+	struct csv *csv = csv_new(file, encoding, s->delimiter, JOB_BYTES_MAX);
 	struct csv_row row;
 	struct err why = {0};
 
@@ -202,7 +202,7 @@ enum status layout_name_columns(struct arena *a, const struct csv_row *header,
 
 	if (header->is_too_long || header->has_stray_quote)
 		return err_set(err, ST_INVALID, "the header %s",
-			       header->is_too_long ? "is over 1 MiB"
+			       header->is_too_long ? "is over 8 MiB"
 						   : "has a quote inside an unquoted name");
 	if (header->n_field > COLUMNS_MAX)
 		return err_set(err, ST_INVALID,

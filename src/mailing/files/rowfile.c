@@ -52,7 +52,7 @@ static enum row_result invalid(struct file_row *row, const char *error, const ch
 
 static enum row_result too_large(struct file_row *row)
 {
-	return invalid(row, dead_names[DEAD_too_large], "over 1 MiB");
+	return invalid(row, dead_names[DEAD_too_large], "over 8 MiB");
 }
 
 static enum status io_error(struct rowfile *f)
@@ -178,23 +178,42 @@ static struct str without_padding(struct str text)
 						   : text);
 }
 
+static bool is_indented_object(struct str head)
+{
+	return str_starts(head, "{\n") || str_starts(head, "{\r\n");
+}
+
+/* Reads enough to tell the format. Only a file that is one indented object is needed whole. */
+static struct str read_start(struct rowfile *f)
+{
+	struct buf text = BUF(PAYLOAD_BYTES_MAX);
+	char piece[COPY_BYTES];
+
+	for (size_t n; (n = fread(piece, 1, sizeof(piece), f->file)) > 0;) {
+		buf_put(&text, piece, n);
+		if (text.n >= (is_indented_object(without_padding(buf_view(&text)))
+				       ? JOB_BYTES_MAX + MESSAGE_BYTES_MAX
+				       : MESSAGE_BYTES_MAX))
+			break;
+	}
+	return arena_take(f->arena, &text);
+}
+
 /* Only the content counts, because an upload has no reliable name, unless the name says JSON. */
 static enum status detect_format(struct rowfile *f, const char *path)
 {
-	char *start = arena_alloc(f->arena, MESSAGE_BYTES_MAX);
-	const size_t n = fread(start, 1, MESSAGE_BYTES_MAX, f->file);
-	const struct str head = without_padding((struct str){start, n});
+	const struct str start = read_start(f), head = without_padding(start);
 	const bool is_named_json =
 		ends_with(path, ".jsonl") || ends_with(path, ".ndjson") || ends_with(path, ".json");
 	struct json *object = NULL;
-	struct err why = {.text = "over 1 MiB"};
+	struct err why = {.text = "over 8 MiB"};
 
-	if (ferror(f->file) || fseeko(f->file, -(off_t)n, SEEK_CUR) != 0)
+	if (ferror(f->file) || fseeko(f->file, -(off_t)start.n, SEEK_CUR) != 0)
 		return io_error(f);
-	if (n < MESSAGE_BYTES_MAX && str_has(head, "\n") &&
+	if (head.n <= JOB_BYTES_MAX && str_has(head, "\n") &&
 	    json_read_exact(head, &object, &why) == JSON_OK)
 		f->layout.format = FORMAT_ONE_OBJECT;
-	else if (str_starts(head, "{\n") || str_starts(head, "{\r\n"))
+	else if (is_indented_object(head))
 		return ERR_CODE(&f->why, ST_INVALID, "not_a_table",
 				"it is neither JSON Lines nor a single row (%s); " SEE_OTHER_JSON,
 				why.text);
@@ -316,7 +335,7 @@ static enum status read_header(struct rowfile *f, struct csv_row *header)
 	enum status status = fseeko(f->file, f->start, SEEK_SET) == 0 ? ST_OK : io_error(f);
 
 	csv_free(f->csv);
-	f->csv = csv_new(f->file, f->encoding, f->layout.delimiter, MESSAGE_BYTES_MAX);
+	f->csv = csv_new(f->file, f->encoding, f->layout.delimiter, JOB_BYTES_MAX);
 	if (f->unwraps_text)
 		csv_unwrap_text(f->csv);
 	while (status == ST_OK && (status = next_cells(f, header)) == ST_OK && header->n_field &&
@@ -451,9 +470,9 @@ struct rowfile *rowfile_open(const char *path, const struct rowfile_options *opt
 	f->layout.format = options->format;
 	f->unwraps_text = options->is_export;
 	f->compression = 1;
-	buf_init(&f->text, 2 * MESSAGE_BYTES_MAX);
-	buf_init(&f->shifted, 2 * MESSAGE_BYTES_MAX);
-	buf_init(&f->line_above, 2 * MESSAGE_BYTES_MAX);
+	buf_init(&f->text, 2 * JOB_BYTES_MAX);
+	buf_init(&f->shifted, 2 * JOB_BYTES_MAX);
+	buf_init(&f->line_above, 2 * JOB_BYTES_MAX);
 	f->status = open_file(f, path, options);
 	if (f->status != ST_OK)
 		f->layout.footer_no = f->layout.n_column = 0;

@@ -15,7 +15,7 @@
 
 /* The columns of rerun_pending_text. */
 enum { FIRST_NO, IS_HELD, CURRENT_TEXT, LOGIN };
-enum { REVISION_BYTES_MAX = 32 * MESSAGE_BYTES_MAX };
+enum { REVISION_BYTES_MAX = 2 * PAYLOAD_BYTES_MAX + 32 * MESSAGE_BYTES_MAX };
 
 static bool load_job(struct arena *a, const struct pending_text *pending, const struct kept *kept,
 		     struct job_row *row, struct job *job)
@@ -73,7 +73,8 @@ enum status pending_text_store(struct arena *a, struct pg *pg, const struct pend
 		return status;
 	revision_set_number(kept, *job_no);
 	if (!load_job(a, pending, kept, &row, &job))
-		return ERR_CODE(err, ST_INVALID, "too_large", "the job would exceed %d bytes",
+		return ERR_CODE(err, ST_INVALID, "too_large",
+				"the job would exceed %d bytes without its sources",
 				MESSAGE_BYTES_MAX);
 	row.job_no = *job_no;
 	row.kept = kept_column(a, kept);

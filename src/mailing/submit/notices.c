@@ -132,7 +132,7 @@ static bool change_is_paid_for(const struct item *item)
 
 static struct str normal_json(struct arena *a, const struct json *value)
 {
-	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct buf text = BUF(2 * PAYLOAD_BYTES_MAX);
 
 	if (value)
 		json_normal(value, &text);

@@ -13,6 +13,8 @@
 
 enum { QUEUED_MAX = 10000, SILENCE_MAX_MS = 30000, TICK_MS = 100 };
 
+enum { QUEUED_BYTES_MAX = 64 << 20 };
+
 #define SILENCE_ERROR "the broker is not confirming any jobs"
 #define SILENCE_FIX KAFKA_UNCONFIRMED_HINT ", then submit it again"
 
@@ -23,6 +25,7 @@ struct sender {
 	int64_t n_jobs;
 	struct producer *producer;
 	int64_t last_report_mono_ms; /* the time of the last delivery report */
+	size_t n_bytes;		     /* sent since the producer's queue was last empty */
 	bool has_given_up;
 };
 
@@ -88,8 +91,12 @@ static void send_message(struct sender *sender, const struct spooled_job *job)
 	/* The timeout runs only while a delivery report is pending. */
 	if (!producer_queued(sender->producer))
 		sender->last_report_mono_ms = clock_mono_ms();
-	while (producer_queued(sender->producer) > QUEUED_MAX && !sender->has_given_up)
+	while (producer_queued(sender->producer) >
+		       (sender->n_bytes > QUEUED_BYTES_MAX ? 0 : QUEUED_MAX) &&
+	       !sender->has_given_up)
 		wait_for_broker(sender);
+	sender->n_bytes =
+		job->message.n + (producer_queued(sender->producer) ? sender->n_bytes : 0);
 
 	failpoint("send", job->id);
 	record_sending(sender->recorder);

@@ -12,7 +12,7 @@
 #include "io/db/verify.h"
 #include "revision/approval.h"
 
-enum { INPUT_BYTES_MAX = 8 * MESSAGE_BYTES_MAX };
+enum { INPUT_BYTES_MAX = 4 * PAYLOAD_BYTES_MAX };
 
 /* Implied currencies and zones are left out, because the formatted values show them. */
 static void put_input(struct arena *a, const struct profile *profile, const struct job *job,

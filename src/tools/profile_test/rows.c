@@ -41,7 +41,7 @@ static bool formats_a_value(struct str name, const struct declaration *declared,
 static void put_scalar(struct stripping *s, const char *key, const struct json *value, bool is_text)
 {
 	const struct str text = content_text(s->a, value);
-	struct buf json = BUF(MESSAGE_BYTES_MAX);
+	struct buf json = BUF(JOB_BYTES_MAX);
 
 	if (is_text && text.p && variables_occur_in(&s->line->job, text)) {
 		json_put_str(&s->out, key, variables_mask(s->a, &s->line->job, text));
@@ -90,7 +90,7 @@ static struct str public_message(struct arena *a, const struct job_line *line)
 					   "issues",	  NULL};
 	const struct declaration variables = {.member = line->profile->variable,
 					      .n_member = line->profile->n_variable};
-	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct buf text = BUF(2 * PAYLOAD_BYTES_MAX);
 	struct stripping s = {a, line, {.buf = &text}};
 	struct message m;
 	struct err err;

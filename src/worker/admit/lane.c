@@ -15,6 +15,11 @@ enum {
 	SLOW_SWEEPS = 4,     /* after this many slower sweeps, parking is unlimited */
 };
 
+enum {
+	LARGE_BYTES_MAX = 64 << 20, /* as sent; in memory, a job takes several times as much */
+	LARGE_VARIANT = -1,	    /* of their keys; sql/routines/core/queue.sql knows it */
+};
+
 /* A batch that has jobs in memory, is not running, or has a hold. Jobs without a batch have the
  * empty name. */
 struct batch {
@@ -44,6 +49,7 @@ struct lanes {
 	struct load tenant[TENANT_GROUPS];
 	int64_t n_served;
 	int n_admitted;
+	size_t large_bytes; /* of the admitted jobs */
 	/* Jobs that were not admitted, and admitted jobs that ended, since the last sweep. */
 	int n_overflow, n_ended;
 	int n_slow_sweeps;
@@ -185,7 +191,10 @@ void lane_join(struct lanes *all, const struct job *job, struct str topic,
 	const bool is_running = lane->batch->state == BATCH_RUNNING;
 
 	request->lane = lane;
-	request->is_admitted = is_running && (!capacity || may_admit(lane, capacity));
+	request->large_bytes = job->payload.n > MESSAGE_BYTES_MAX ? job->payload.n : 0;
+	request->is_admitted = is_running && (!capacity || may_admit(lane, capacity)) &&
+			       (!request->large_bytes || all->large_bytes < LARGE_BYTES_MAX);
+	all->large_bytes += request->is_admitted ? request->large_bytes : 0;
 	lane->n_jobs++;
 	lane->n_admitted += request->is_admitted;
 	all->n_admitted += request->is_admitted;
@@ -201,6 +210,7 @@ void lane_leave(struct request *request, bool has_ended)
 	request->lane = NULL;
 	lane->n_admitted -= request->is_admitted;
 	lane->all->n_admitted -= request->is_admitted;
+	lane->all->large_bytes -= request->is_admitted ? request->large_bytes : 0;
 	lane->all->n_ended += request->is_admitted && has_ended;
 	if (--lane->n_jobs > 0)
 		return;
@@ -224,8 +234,16 @@ struct park_key lane_key(const struct request *request)
 
 	return (struct park_key){.reason = is_paused ? PARK_pause : PARK_turn,
 				 .batch = batch->name.n ? batch->name : str_c(NULL),
-				 .variant = lane->tenant_group,
+				 .variant =
+					 request->large_bytes ? LARGE_VARIANT : lane->tenant_group,
 				 .rank = lane->requester.rank};
+}
+
+void lanes_blocked_keys(const struct lanes *all, struct park_keys *keys)
+{
+	if (all->large_bytes >= LARGE_BYTES_MAX)
+		park_keys_add(keys,
+			      (struct park_key){.reason = PARK_turn, .variant = LARGE_VARIANT});
 }
 
 const struct requester *lane_requester(const struct lane *lane)

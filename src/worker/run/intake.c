@@ -97,12 +97,16 @@ static struct str day_of_submission(const struct run *r)
 
 enum run_state intake_read(struct run *r, const struct run_event *event)
 {
+	const bool is_as_sent = !r->job && !r->mapping;
 	struct err err = {0};
 
 	run_begin_processing(r);
 	r->job = arena_alloc(r->arena, sizeof(*r->job));
 	failpoint("parse", r->message->value);
 	enum dead_reason reason = job_read(r->arena, r->message, r->job, &err);
+	if (is_as_sent &&
+	    message_check_size(r->message->value.n, r->job->profile_version, &err) != DEAD_NONE)
+		reason = DEAD_too_large;
 	if (reason == DEAD_NONE && !r->mapping && !r->runs->config.is_trial &&
 	    settings_reserve(r->runs->config.settings, r->job, &err))
 		reason = DEAD_out_of_range;

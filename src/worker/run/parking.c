@@ -41,6 +41,7 @@ static int64_t batch_patience_ms(const struct run *);
 static int64_t flex_wait_ms(const struct run *);
 static void unhealthy_models(const struct runs *, struct park_keys *);
 static void missing_keys(const struct runs *, struct park_keys *);
+static void large_jobs(const struct runs *, struct park_keys *);
 static void spent_budgets(const struct runs *, struct park_keys *);
 static void spent_daily_cap(const struct runs *, struct park_keys *);
 
@@ -75,8 +76,11 @@ static const struct reason reasons[N_PARK_REASONS] = {
 	/* Its batch is paused. It wakes when the batch is resumed. */
 	[PARK_pause] = {.delay_ms = run_backoff_ms, .is_lane = true},
 
-	/* Memory was full, and its lane had its share. It wakes when a worker has room. */
-	[PARK_turn] = {.delay_ms = run_backoff_ms, .is_lane = true, .needs_only_room = true},
+	/* Memory was full, and its lane had its share, or large jobs had theirs. It wakes when a worker has room. */
+	[PARK_turn] = {.delay_ms = run_backoff_ms,
+		       .blocked_keys = large_jobs,
+		       .is_lane = true,
+		       .needs_only_room = true},
 };
 
 static int64_t batch_patience_ms(const struct run *r)
@@ -106,6 +110,11 @@ static void missing_keys(const struct runs *runs, struct park_keys *keys)
 			park_keys_add(keys,
 				      (struct park_key){.reason = PARK_api_key, .name = name});
 	}
+}
+
+static void large_jobs(const struct runs *runs, struct park_keys *keys)
+{
+	lanes_blocked_keys(runs->lanes, keys);
 }
 
 static void spent_budgets(const struct runs *runs, struct park_keys *keys)

@@ -415,7 +415,9 @@ enum run_state resume_begin(struct run *r, struct orphan_job *o)
 	r->orphan = o;
 	run_set_number(r, o->job->job_no);
 	job_of_row(r, o->job);
+	r->job->payload = o->job->payload; /* for its size; the row is freed before the job */
 	run_join_lane(r, o->job->topic, NULL);
+	r->job->payload = str_c(NULL);
 	r->inherited_issues = arena_str(r->arena, o->inherited_issues);
 	r->has_batch_call = o->batch_call != NULL;
 	r->placement.previous_revision = o->previous_revision;

@@ -151,7 +151,7 @@ def test_a_bad_row_is_named_and_the_others_are_sent(submit):
         "S-6,a,b",
         "",
         "S-8,fine",
-        "S-9," + "x" * (1 << 20),
+        "S-9," + "x" * (8 << 20),
         "S-10,last",
     ]
     counts, told, jobs = submit("\r\n".join(rows), status=65)

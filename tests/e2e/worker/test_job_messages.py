@@ -31,7 +31,7 @@ BAD = {
     "no bytes": (b"", "empty"),
     "white space": (b" \r\n\t", "empty"),
     "2 MiB": (body(id="bad-large", task="x" * (2 << 20)), "too_large"),
-    "one byte over the cap": (body(id="bad-over").ljust((1 << 20) + 1), "too_large"),
+    "over 1 MiB of variables": (body(id="bad-over", variables={"v": "x" * (1 << 20)}), "too_large"),
     "bad UTF-8": (b'{"id":"bad-\xff","profile":"customer-letter"}', "not_utf8"),
     "overlong UTF-8": (b'{"id":"bad-\xc0\xaf","profile":"customer-letter"}', "not_utf8"),
     "words": (b"hello", "not_json"),

@@ -203,6 +203,12 @@ struct outbox_row event_row(struct arena *a, const struct event *event, struct s
 
 	event_id(job, event->kind, row.event_id);
 	write_payload(a, event, &row, !event->omits_content, &payload);
+	if (payload.full && event->smaller) {
+		struct event smaller = *event;
+
+		smaller.source = event->smaller;
+		write_payload(a, &smaller, &row, !event->omits_content, &payload);
+	}
 	if (payload.full)
 		write_payload(a, event, &row, false, &payload);
 	if (payload.full)

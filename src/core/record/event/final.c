@@ -137,10 +137,12 @@ static void put_outcome(struct arena *a, struct json_out *o, const void *source,
 
 static void put_opened(struct arena *a, struct json_out *o, const void *source, bool with_content)
 {
-	put_result(o, source);
-	put_last_error(o, source, with_content);
-	event_put_review(o, source, with_content);
-	put_totals(o, source);
+	const struct opened *opened = source;
+
+	put_result(o, opened->ending);
+	put_last_error(o, opened->ending, with_content);
+	event_put_review(o, opened, with_content);
+	put_totals(o, opened->ending);
 }
 
 const struct outbox_row *event_rows(const struct ending *ending, struct str topic_prefix, int *n)
@@ -164,6 +166,8 @@ const struct outbox_row *event_rows(const struct ending *ending, struct str topi
 		event.kind = OPENED_KIND;
 		event.topic = REVIEW_TOPIC;
 		event.put_members = put_opened;
+		event.source = &(struct opened){ending, .omits_source_text = false};
+		event.smaller = &(struct opened){ending, .omits_source_text = true};
 		row[(*n)++] = event_row(a, &event, topic_prefix);
 	}
 	return row;

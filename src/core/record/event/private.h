@@ -18,6 +18,7 @@ struct event {
 	void (*put_members)(struct arena *, struct json_out *, const void *source,
 			    bool with_content);
 	const void *source;
+	const void *smaller; /* tried as the source before all content is omitted; may be NULL */
 };
 
 /* Writes and seals the event in @a. It omits its content if it would exceed EVENT_BYTES_MAX. */
@@ -68,7 +69,13 @@ struct inherited inherited_read(const struct ending *);
 void inherited_put_critiques(struct json_out *, const struct inherited *, enum role reader);
 void inherited_put_objections(struct json_out *, const struct inherited *);
 
+/* The source of the event `opened`. */
+struct opened {
+	const struct ending *ending;
+	bool omits_source_text;
+};
+
 /* Writes the members of `opened` that `outcome` lacks: what a reviewer needs to decide. */
-void event_put_review(struct json_out *, const struct ending *, bool with_content);
+void event_put_review(struct json_out *, const struct opened *, bool with_content);
 
 #endif

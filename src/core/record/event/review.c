@@ -28,14 +28,17 @@ static void put_given_issues(struct json_out *o, const struct job *job)
 	json_close(o, ']');
 }
 
-static void put_sources(struct json_out *o, const struct job_spec *spec)
+static void put_sources(struct json_out *o, const struct job_spec *spec, bool omits_text)
 {
 	json_open(o, "sources", '[');
 	for (int i = 0; i < spec->n_source; i++) {
 		json_open(o, NULL, '{');
 		json_put_str(o, "id", spec->sources[i].id);
 		json_put_optional(o, "title", spec->sources[i].title);
-		json_put_str(o, "text", spec->sources[i].text);
+		if (omits_text)
+			json_put_bool(o, "text_omitted", true);
+		else
+			json_put_str(o, "text", spec->sources[i].text);
 		json_close(o, '}');
 	}
 	json_close(o, ']');
@@ -61,8 +64,6 @@ static void put_request(struct json_out *o, const struct job *job, const struct 
 
 	if (job->n_issue)
 		put_given_issues(o, job);
-	if (job->spec.n_source)
-		put_sources(o, &job->spec);
 }
 
 static void put_figures(struct json_out *o, const struct history *history, const struct draft *d)
@@ -307,8 +308,9 @@ static void put_rejected_response(struct json_out *o, const struct history *hist
 	json_close(o, '}');
 }
 
-void event_put_review(struct json_out *o, const struct ending *ending, bool with_content)
+void event_put_review(struct json_out *o, const struct opened *opened, bool with_content)
 {
+	const struct ending *ending = opened->ending;
 	const struct history *history = ending->history;
 	const struct job *job = history->job;
 	const struct draft *best = ending_draft(ending);
@@ -325,6 +327,8 @@ void event_put_review(struct json_out *o, const struct ending *ending, bool with
 	if (with_content) {
 		json_put_optional(o, "referral", history_referral(history));
 		put_request(o, job, history->profile);
+		if (job->spec.n_source)
+			put_sources(o, &job->spec, opened->omits_source_text);
 	}
 
 	put_drafts(o, history, with_content);

@@ -105,11 +105,11 @@ static void anything_but_a_json_object_is_a_dead_letter(void **state)
 static void a_value_has_a_cap(void **state)
 {
 	struct fixture *f = *state;
-	size_t n = MESSAGE_BYTES_MAX + 1;
+	size_t n = PAYLOAD_BYTES_MAX + 1;
 	char *p = malloc(n);
 
 	memset(p, ' ', n);
-	assert_int_equal(read_with(f, (struct str){p, n}, NULL, 0), DEAD_empty);
+	assert_int_equal(read_with(f, (struct str){p, n - 1}, NULL, 0), DEAD_empty);
 	memcpy(p, "{}", 2);
 	assert_int_equal(read_with(f, (struct str){p, n}, NULL, 0), DEAD_too_large);
 	assert_int_equal(read_with(f, (struct str){p, n - 1}, NULL, 0), DEAD_NONE);

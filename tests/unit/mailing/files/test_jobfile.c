@@ -5,7 +5,7 @@
 
 static struct str long_line(const char *before, char filler, const char *after)
 {
-	enum { BYTES = 3 << 20 };
+	enum { BYTES = 2 * JOB_BYTES_MAX + 1 };
 
 	return arena_printf(a, "%s%.*s%s", before, BYTES,
 			    (char *)memset(arena_alloc(a, BYTES), filler, BYTES), after);

@@ -1,0 +1,92 @@
+"""Jobs of 8 MiB. Each has its own partition, because the mock broker retains only 5 MB of one."""
+import json
+import threading
+import uuid
+
+import pytest
+import verify
+import windowed
+from jobs import count, drain, ends
+from stack import TOPICS, Stack, wait_until
+from windowed import job_of_size
+
+JOB_BYTES = 8 << 20
+PASSED = ("passed", "no_issues")
+N_IN_MEMORY = 8
+
+
+@pytest.fixture
+def models():
+    with windowed.Models() as models:
+        models.reset(large=200000, cheap=200000)
+        yield models
+
+
+@pytest.fixture
+def stack(models):
+    with Stack(topics={**TOPICS, "draftmill.jobs": 12}) as stack:
+        stack.settings.pop("DRAFTMILL_PROVIDERS_OPENAI_BASE_URL", None)
+        stack.settings["OPENAI_API_KEY"] = "unused"
+        stack.config = models.write_project(stack.folder, undo_seconds=0)
+        stack.create_database()
+        stack.start_broker()
+        yield stack
+
+
+def test_a_submitted_job_is_reviewed_sent_back_and_rerun(stack):
+    job = job_of_size("large", JOB_BYTES, stakes="high")
+    stack.draftmill("submit", "--batch", "large", "-", input=job)
+    drain(stack)
+
+    (opened,) = (json.loads(record.value) for record in stack.consume("draftmill.review"))
+    assert opened["sources"][0]["text_omitted"] and "text" not in opened["sources"][0]
+    assert opened["preview"] == "The warden of Alder is Moss."
+
+    decision = {
+        "decision_id": str(uuid.uuid4()),
+        "job_no": opened["job_no"],
+        "draft_sha256": opened["draft_sha256"],
+        "reviewer": "ana",
+        "verdict": "revise",
+        "note": "Again.",
+    }
+    stack.produce("draftmill.decisions", json.dumps(decision))
+    drain(stack)
+    assert count(stack, "outcome JOIN draftmill.job USING (job_no) WHERE round = 1") == 1
+
+    stack.draftmill("rerun", "--batch", "large", "--from-scratch")
+    drain(stack)
+    assert count(stack, "outcome JOIN draftmill.job USING (job_no) WHERE revision = 1") == 1
+    verify.everything(stack)
+
+
+def test_one_byte_more_is_refused(stack):
+    job = job_of_size("over", JOB_BYTES + 1)
+    told = "the job has 8388609 bytes; the maximum is 8388608 (8 MiB)"
+    for command in "submit", "try":
+        done = stack.draftmill(command, "-", input=job, check=False)
+        assert done.returncode and told in done.stderr
+
+    stack.produce("draftmill.jobs", job)
+    drain(stack)
+    (letter,) = stack.consume("draftmill.jobs.dlq")
+    assert letter.value == job.encode()
+    assert count(stack, "dead_letter WHERE reason = 'too_large'") == 1
+
+
+def test_a_small_job_passes_the_large_ones_that_wait_for_memory(stack, models):
+    may_answer = threading.Event()
+    models.reader = lambda user: may_answer.wait() and {"passages": []}
+    for n in range(N_IN_MEMORY + 2):
+        stack.produce("draftmill.jobs", job_of_size(f"large-{n}", JOB_BYTES), partition=n)
+    worker = stack.start_worker("--drain")
+    wait_until(lambda: count(stack, "queue WHERE parked_for = 'turn'") == 2, what="parked jobs")
+
+    stack.produce("draftmill.jobs", job_of_size("small", 1000), partition=11)
+    wait_until(lambda: ends(stack) == {"small": PASSED}, what="the small job")
+    assert count(stack, "queue WHERE parked_for = 'turn'") == 2
+
+    models.reader = lambda user: {"passages": "unreadable"}  # ends each job after a few calls
+    may_answer.set()
+    assert worker.wait() == 0
+    assert len(ends(stack, "large-")) == N_IN_MEMORY + 2
