@@ -19,11 +19,16 @@ def long_text(n_pages, facts):
     chance = random.Random(n_pages)
 
     def paragraph():
-        sentences = (" ".join(chance.choices(WORDS, k=12)).capitalize() for _ in range(5))
+        sentences = (
+            " ".join(chance.choices(WORDS, k=12)).capitalize() for _ in range(5)
+        )
         return ". ".join(sentences) + "."
 
     def page(no):
-        parts = [f"{no}.1 Matters of {chance.choice(WORDS)}", *(paragraph() for _ in range(5))]
+        parts = [
+            f"{no}.1 Matters of {chance.choice(WORDS)}",
+            *(paragraph() for _ in range(5)),
+        ]
         parts[3] += f" {facts[no]}" if no in facts else ""
         return "\n\n".join(parts) + "\n\f"
 
@@ -51,7 +56,9 @@ def passages(user):
 
 
 def choose_facts(user):
-    return {"passages": [no for no, text in passages(user).items() if FACT.search(text)]}
+    return {
+        "passages": [no for no, text in passages(user).items() if FACT.search(text)]
+    }
 
 
 def state_facts(user):
@@ -64,7 +71,13 @@ class Handler(stand_in.Handler):
     def respond(self, request, prompt, schema):
         models, members = self.server.models, schema["properties"]
         user = stand_in.text_of(request["messages"][-1]["content"])
-        role = "reader" if "passages" in members else "critic" if "score" in members else "writer"
+        role = (
+            "reader"
+            if "passages" in members
+            else "critic"
+            if "score" in members
+            else "writer"
+        )
         n_in, window = len(prompt.encode()) // 4, models.windows[request["model"]]
         is_refused = n_in + request["max_completion_tokens"] > window
         if "This is a connection test." in prompt:
@@ -75,9 +88,13 @@ class Handler(stand_in.Handler):
                 message = f"This model's maximum context length is {window} tokens."
                 return 400, json.dumps({"error": {"message": message}})
             answer = (
-                models.critic(prompt, schema) if role == "critic" else getattr(models, role)(user)
+                models.critic(prompt, schema)
+                if role == "critic"
+                else getattr(models, role)(user)
             )
-        content = json.dumps({"nonce": prompt.split()[-1], **answer}, ensure_ascii=False)
+        content = json.dumps(
+            {"nonce": prompt.split()[-1], **answer}, ensure_ascii=False
+        )
         response = {
             "model": request["model"],
             "choices": [{"message": {"content": content}, "finish_reason": "stop"}],
@@ -95,11 +112,17 @@ class Models:
         self.server.models = self
         self.url = f"http://127.0.0.1:{self.server.server_port}/v1"
         self.reset()
-        threading.Thread(target=self.server.serve_forever, args=[0.01], daemon=True).start()
+        threading.Thread(
+            target=self.server.serve_forever, args=[0.01], daemon=True
+        ).start()
 
     def reset(self, large=8000, cheap=8000):
         self.windows, self.requests = {"large": large, "cheap": cheap}, []
-        self.reader, self.writer, self.critic = choose_facts, state_facts, stand_in.critique
+        self.reader, self.writer, self.critic = (
+            choose_facts,
+            state_facts,
+            stand_in.critique,
+        )
 
     def __enter__(self):
         return self
@@ -119,7 +142,9 @@ class Models:
                 "id": name,
                 "provider": "own",
                 "thinking": "none",
-                "prices": [{**FREE[0], "input_usd_per_mtok": 2 if name == "large" else 0.1}],
+                "prices": [
+                    {**FREE[0], "input_usd_per_mtok": 2 if name == "large" else 0.1}
+                ],
                 **({"context_tokens": window} if knows_windows else {}),
             }
             for name, window in self.windows.items()
@@ -131,7 +156,11 @@ class Models:
             "models": {"generator": "large", "critic": "cheap"},
             "max_output_tokens": {"generator": 500, "critic": 500, "refiner": 500},
             "checks": [{"type": "grounding"}, {"type": "citations"}],
-            "limits": {"max_cost_usd": 5, "max_total_tokens": 5000000, "max_active_ms": 3600000},
+            "limits": {
+                "max_cost_usd": 5,
+                "max_total_tokens": 5000000,
+                "max_active_ms": 3600000,
+            },
             **keys,
         }
         (folder / "profiles").mkdir(exist_ok=True)

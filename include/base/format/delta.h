@@ -14,9 +14,14 @@
 
 #include "base/core/arena.h"
 
+/* Indexes @bytes in @a, so that a large source need not be indexed again for each target. */
+const struct delta_index *delta_index_new(struct arena *a, struct str bytes);
+
 struct delta_source {
 	struct str bytes;
-	size_t min_match; /* shorter matches are not copied from it */
+	size_t min_match;		 /* shorter matches are not copied from it */
+	const struct delta_index *index; /* may be NULL; at most one source has one */
+	bool is_skipped;		 /* nothing is copied from it */
 };
 
 struct delta {

@@ -20,12 +20,17 @@ struct slot {
 	uint32_t check;	    /* more bits of its hash, which save most comparisons */
 };
 
+struct delta_index {
+	struct slot *slot;
+	int slot_bits;
+};
+
 struct encoder {
 	const struct delta_source *source;
 	size_t *start; /* the offset of each source in their concatenation */
 	size_t n_source_bytes;
-	struct slot *slot;
-	int slot_bits;
+	struct delta_index index;
+	int indexed_no; /* the source that has its own index, or -1 */
 
 	struct str target;
 	size_t n_done; /* bytes of the target that the ranges cover so far */
@@ -47,9 +52,9 @@ static uint64_t hash_block(const char *block)
 	       word[3] * factor[3];
 }
 
-static struct slot *slot_of(const struct encoder *e, uint64_t hash)
+static struct slot *slot_of(const struct delta_index *index, uint64_t hash)
 {
-	return &e->slot[hash >> (HASH_BITS - e->slot_bits)];
+	return &index->slot[hash >> (HASH_BITS - index->slot_bits)];
 }
 
 static uint32_t check_of(uint64_t hash)
@@ -57,40 +62,75 @@ static uint32_t check_of(uint64_t hash)
 	return (uint32_t)(hash >> CHECK_SHIFT);
 }
 
-/* Blocks are added backward, so the first of equal blocks stays. It has the longest match ahead. */
-static void index_source(struct encoder *e, int i)
+static struct delta_index empty_index(struct arena *a, size_t n_bytes)
 {
-	const struct str bytes = e->source[i].bytes;
+	int bits = 1;
 
-	if (bytes.n < e->source[i].min_match)
+	while ((size_t)1 << bits < n_bytes / BLOCK_BYTES * SLOTS_PER_BLOCK)
+		bits++;
+	return (struct delta_index){arena_array(a, struct slot, (size_t)1 << bits), bits};
+}
+
+/* Blocks are added backward, so the first of equal blocks stays. It has the longest match ahead. */
+static void index_source(struct delta_index *index, const struct delta_source *source, int i)
+{
+	const struct str bytes = source->bytes;
+
+	if (bytes.n < source->min_match || source->index || source->is_skipped)
 		return;
 	for (size_t block = bytes.n / BLOCK_BYTES; block-- > 0;) {
 		const size_t at = block * BLOCK_BYTES;
 		const uint64_t hash = hash_block(bytes.p + at);
 
-		*slot_of(e, hash) = (struct slot){(uint32_t)i + 1, (uint32_t)at, check_of(hash)};
+		*slot_of(index, hash) =
+			(struct slot){(uint32_t)i + 1, (uint32_t)at, check_of(hash)};
 	}
+}
+
+const struct delta_index *delta_index_new(struct arena *a, struct str bytes)
+{
+	struct delta_index *index = arena_alloc(a, sizeof(*index));
+
+	*index = empty_index(a, bytes.n);
+	index_source(index, &(struct delta_source){.bytes = bytes}, 0);
+	return index;
 }
 
 static void index_sources(struct encoder *e, struct arena *scratch, int n_sources)
 {
+	size_t n_bytes = 0;
+
 	e->start = arena_array(scratch, size_t, n_sources);
+	e->indexed_no = -1;
 	for (int i = 0; i < n_sources; i++) {
 		e->start[i] = e->n_source_bytes;
 		e->n_source_bytes += e->source[i].bytes.n;
+		if (e->source[i].index)
+			e->indexed_no = i;
+		else if (!e->source[i].is_skipped)
+			n_bytes += e->source[i].bytes.n;
 	}
-	e->slot_bits = 1;
-	while ((size_t)1 << e->slot_bits < e->n_source_bytes / BLOCK_BYTES * SLOTS_PER_BLOCK)
-		e->slot_bits++;
-	e->slot = arena_array(scratch, struct slot, (size_t)1 << e->slot_bits);
+	e->index = empty_index(scratch, n_bytes);
 
 	/* A block of a source with a minimum must not hide an equal one that has none. */
 	for (int i = n_sources; i-- > 0;)
 		if (e->source[i].min_match > 0)
-			index_source(e, i);
+			index_source(&e->index, &e->source[i], i);
 	for (int i = n_sources; i-- > 0;)
 		if (e->source[i].min_match == 0)
-			index_source(e, i);
+			index_source(&e->index, &e->source[i], i);
+}
+
+/* Returns a slot with the source_no 0 if no source has the block. */
+static struct slot find_block(const struct encoder *e, uint64_t hash)
+{
+	struct slot slot = *slot_of(&e->index, hash);
+
+	if ((!slot.source_no || slot.check != check_of(hash)) && e->indexed_no >= 0) {
+		slot = *slot_of(e->source[e->indexed_no].index, hash);
+		slot.source_no += slot.source_no ? (uint32_t)e->indexed_no : 0;
+	}
+	return slot.check == check_of(hash) ? slot : (struct slot){0};
 }
 
 /* ---- encoding ---- */
@@ -175,11 +215,10 @@ struct delta delta_encode(struct arena *a, const struct delta_source *source, in
 	index_sources(&e, scratch, n_sources);
 	json_open(&e.ranges, NULL, '[');
 	for (size_t at = 0; at + BLOCK_BYTES <= target.n; at = next_window(&e, at)) {
-		const uint64_t hash = hash_block(target.p + at);
-		const struct slot *slot = slot_of(&e, hash);
+		const struct slot slot = find_block(&e, hash_block(target.p + at));
 
-		if (slot->check == check_of(hash) && slot->source_no)
-			copy_match(&e, at, slot);
+		if (slot.source_no)
+			copy_match(&e, at, &slot);
 	}
 	add_until(&e, target.n);
 	json_close(&e.ranges, ']');

@@ -11,6 +11,8 @@ enum { SOURCE_TEMPLATE, SOURCE_PROFILE, SOURCE_MESSAGE, SOURCE_FIRST_REQUEST };
  * Each request would then store the gaps between them again, whereas a text that is added whole
  * serves all later requests. */
 enum { MESSAGE_MATCH_BYTES_MIN = 512 };
+/* The requests of a reading grow in number with the message, so none may cost as much as that. */
+enum { INDEXED_BYTES_MIN = 128 << 10, FIRST_REQUESTS = 2 };
 
 /* ---- the log ---- */
 
@@ -30,11 +32,16 @@ static void add_source(struct request_log *log, struct delta_source source)
 void request_log_init(struct request_log *log, struct arena *a, const struct job_row *job,
 		      const struct profile *profile)
 {
+	struct delta_source message = {.bytes = arena_str(a, job->payload),
+				       .min_match = MESSAGE_MATCH_BYTES_MIN};
+
+	if (profile->long_sources == LONG_SOURCES_EXCERPT && message.bytes.n >= INDEXED_BYTES_MIN)
+		message.index = delta_index_new(a, message.bytes);
 	*log = (struct request_log){.arena = a, .job_no = job->job_no, .last.call_no = ROW_NULL};
 	memcpy(log->salt, job->salt, SALT_BYTES);
 	add_source(log, (struct delta_source){0}); /* each request has its own template */
 	add_source(log, (struct delta_source){.bytes = profile->json});
-	add_source(log, (struct delta_source){arena_str(a, job->payload), MESSAGE_MATCH_BYTES_MIN});
+	add_source(log, message);
 }
 
 void request_log_add(struct request_log *log, const struct request_row *row)
@@ -64,15 +71,18 @@ static struct shared_row make_template(struct arena *a, const struct outgoing_re
 	return row;
 }
 
-/* Encodes @body as the job's request number @request_no. */
-static struct delta encode(const struct request_log *log, int request_no, struct str body,
-			   const struct request_rows *rows)
+/* Encodes @body as the job's request number @request_no. A reader's shares its instructions with
+ * the first requests, and its part only with the last one, if that was for the same part. */
+static struct delta encode(const struct request_log *log, int request_no, enum role role,
+			   struct str body, const struct request_rows *rows)
 {
 	const int n = SOURCE_FIRST_REQUEST + request_no;
 	struct delta_source *source = arena_array(rows->arena, struct delta_source, n);
 
 	memcpy(source, log->source, (size_t)n * sizeof(*source));
 	source[SOURCE_TEMPLATE].bytes = rows->template.body;
+	for (int i = SOURCE_FIRST_REQUEST + FIRST_REQUESTS; role == ROLE_READER && i < n - 1; i++)
+		source[i].is_skipped = true;
 	return delta_encode(rows->arena, source, n, body);
 }
 
@@ -82,14 +92,14 @@ static int n_requests(const struct request_log *log)
 }
 
 /* Two bodies are equal if they have the same delta against the same sources. */
-static bool repeats_last(const struct request_log *log, int call_no, struct str body,
+static bool repeats_last(const struct request_log *log, const struct call *call, struct str body,
 			 const struct request_rows *rows)
 {
-	if (log->last.call_no != call_no ||
+	if (log->last.call_no != call->no ||
 	    memcmp(log->last.template_sha, rows->template.sha, SHA_BYTES) != 0)
 		return false;
 
-	const struct delta delta = encode(log, n_requests(log) - 1, body, rows);
+	const struct delta delta = encode(log, n_requests(log) - 1, call->role, body, rows);
 
 	return str_eq(delta.additions, log->last.additions) &&
 	       str_eq(delta.ranges, log->last.ranges);
@@ -106,12 +116,12 @@ struct request_rows *request_write(const struct request_log *log,
 				     body);
 	out->arena = a;
 	out->template = make_template(a, request);
-	if (repeats_last(log, call->no, buf_view(body), out)) {
+	if (repeats_last(log, call, buf_view(body), out)) {
 		request_rows_free(out);
 		return NULL;
 	}
 
-	const struct delta delta = encode(log, n_requests(log), buf_view(body), out);
+	const struct delta delta = encode(log, n_requests(log), call->role, buf_view(body), out);
 
 	out->row = (struct request_row){.job_no = log->job_no,
 					.request_no = n_requests(log),

@@ -21,7 +21,11 @@ def body(**fields):
 
 def without(*names, **fields):
     return json.dumps(
-        {key: value for key, value in {**job("x"), **fields}.items() if key not in names}
+        {
+            key: value
+            for key, value in {**job("x"), **fields}.items()
+            if key not in names
+        }
     ).encode()
 
 
@@ -31,9 +35,15 @@ BAD = {
     "no bytes": (b"", "empty"),
     "white space": (b" \r\n\t", "empty"),
     "2 MiB": (body(id="bad-large", task="x" * (2 << 20)), "too_large"),
-    "over 1 MiB of variables": (body(id="bad-over", variables={"v": "x" * (1 << 20)}), "too_large"),
+    "over 1 MiB of variables": (
+        body(id="bad-over", variables={"v": "x" * (1 << 20)}),
+        "too_large",
+    ),
     "bad UTF-8": (b'{"id":"bad-\xff","profile":"customer-letter"}', "not_utf8"),
-    "overlong UTF-8": (b'{"id":"bad-\xc0\xaf","profile":"customer-letter"}', "not_utf8"),
+    "overlong UTF-8": (
+        b'{"id":"bad-\xc0\xaf","profile":"customer-letter"}',
+        "not_utf8",
+    ),
     "words": (b"hello", "not_json"),
     "half an object": (b'{"id":"bad-half"', "not_json"),
     "two objects": (b'{"id":"a"}{"id":"b"}', "not_json"),
@@ -42,11 +52,17 @@ BAD = {
     "a NUL in a text": (b'{"id":"a\\u0000b","profile":"customer-letter"}', "not_json"),
     "half a surrogate": (b'{"id":"a\\ud800b","profile":"customer-letter"}', "not_json"),
     "a NUL byte behind": (body(id="bad-nul") + b"\0", "not_json"),
-    "a key twice": (b'{"id":"a","id":"b","profile":"customer-letter"}', "duplicate_key"),
+    "a key twice": (
+        b'{"id":"a","id":"b","profile":"customer-letter"}',
+        "duplicate_key",
+    ),
     "a list": (b"[1]", "wrong_type"),
     "a number": (b"42", "wrong_type"),
     "a list as id": (body(id=[42]), "wrong_type"),
-    "a list as variable": (body(id="bad-var", variables={"customer": ["Baker"]}), "wrong_type"),
+    "a list as variable": (
+        body(id="bad-var", variables={"customer": ["Baker"]}),
+        "wrong_type",
+    ),
     "no id": (without("id"), "missing_field"),
     "no profile": (without("profile"), "missing_field"),
     "no variable that a hard check wants": (
@@ -80,8 +96,15 @@ BAD = {
     ),
     "an unknown profile": (body(id="late-profile", profile="fixed"), "unknown_profile"),
 }
-RECORD_BYTES_MAX = 1_000_000  # the limit that brokers have by default; the mock has none
-HEADERS = [("trace", b"\xff\x00bytes"), ("reason", b"mine"), ("none", None), ("trace", b"again")]
+RECORD_BYTES_MAX = (
+    1_000_000  # the limit that brokers have by default; the mock has none
+)
+HEADERS = [
+    ("trace", b"\xff\x00bytes"),
+    ("reason", b"mine"),
+    ("none", None),
+    ("trace", b"again"),
+]
 
 
 def review_position(name):
@@ -106,7 +129,18 @@ def sent(stack):
     at(0, body(id="neighbour-last"))
 
     subprocess.run(
-        ["kcat", "-b", stack.brokers, "-t", "draftmill.jobs", "-P", "-p", "1", "-k", "key"],
+        [
+            "kcat",
+            "-b",
+            stack.brokers,
+            "-t",
+            "draftmill.jobs",
+            "-P",
+            "-p",
+            "1",
+            "-k",
+            "key",
+        ],
         input=body(id="by-kcat"),
         check=True,
     )
@@ -120,7 +154,11 @@ def sent(stack):
         "traceparent": PARENT,
         "data": json.loads(without("id")),
     }
-    at(1, json.dumps(event).encode(), headers=[("content-type", b"application/cloudevents+json")])
+    at(
+        1,
+        json.dumps(event).encode(),
+        headers=[("content-type", b"application/cloudevents+json")],
+    )
     at(
         1,
         without("id"),
@@ -194,7 +232,9 @@ def test_a_bad_message_becomes_a_dead_letter(trail, name):
     )
     assert dead_letter["detail"]
     event_id = next(
-        row["event_id"] for row in trail.outbox if row["job_no"] == dead_letter["dead_letter_no"]
+        row["event_id"]
+        for row in trail.outbox
+        if row["job_no"] == dead_letter["dead_letter_no"]
     )
     record = trail.dlq[event_id.encode()]
     omitted = value is not None and len(value) >= RECORD_BYTES_MAX
@@ -212,11 +252,20 @@ def test_adjacent_messages_are_unaffected(stack, trail):
 
 def test_the_detail_includes_the_location(trail):
     golden(dead_letter_at(trail, *review_position("a list as id"))["detail"])
-    assert "prioritiy" in dead_letter_at(trail, *review_position("an unknown field"))["detail"]
     assert (
-        "50000" in dead_letter_at(trail, *review_position("more tokens than the profile"))["detail"]
+        "prioritiy"
+        in dead_letter_at(trail, *review_position("an unknown field"))["detail"]
     )
-    assert "fixed" in dead_letter_at(trail, *review_position("an unknown profile"))["detail"]
+    assert (
+        "50000"
+        in dead_letter_at(trail, *review_position("more tokens than the profile"))[
+            "detail"
+        ]
+    )
+    assert (
+        "fixed"
+        in dead_letter_at(trail, *review_position("an unknown profile"))["detail"]
+    )
 
 
 def test_plain_json_by_kcat_is_a_job(stack, trail):
@@ -258,20 +307,34 @@ def test_a_higher_revision_is_a_new_job(stack, trail):
 
 
 def test_a_duplicate_is_only_counted(trail, sent):
-    assert len([one for one in trail.jobs if one["id"] == "double" and one["source"] == ""]) == 1
+    assert (
+        len(
+            [one for one in trail.jobs if one["id"] == "double" and one["source"] == ""]
+        )
+        == 1
+    )
     assert events(sent, "worker_ended")[0]["n_duplicate"] == 2
 
 
 def test_another_source_is_another_job(trail):
     assert (
-        len([one for one in trail.jobs if one["id"] == "double" and one["source"] == "other"]) == 1
+        len(
+            [
+                one
+                for one in trail.jobs
+                if one["id"] == "double" and one["source"] == "other"
+            ]
+        )
+        == 1
     )
 
 
 def test_a_conflict_names_both_hashes(stack, trail):
     (first,) = [one for one in trail.jobs if one["id"] == "conflict"]
     (dead_letter,) = [
-        dead_letter for dead_letter in trail.dead_letters if dead_letter["reason"] == "conflict"
+        dead_letter
+        for dead_letter in trail.dead_letters
+        if dead_letter["reason"] == "conflict"
     ]
     second = body(id="conflict", task="Something else.")
     ((content,),) = stack.sql(
@@ -284,7 +347,9 @@ def test_a_conflict_names_both_hashes(stack, trail):
     )
     assert dead_letter["first_job_no"] == first["job_no"]
     headers = next(
-        verify.headers_of(record) for record in trail.dlq.values() if record.value == second
+        verify.headers_of(record)
+        for record in trail.dlq.values()
+        if record.value == second
     )
     assert (
         headers["first_sha256"] == dead_letter["first_sha"].hex()
@@ -292,7 +357,9 @@ def test_a_conflict_names_both_hashes(stack, trail):
     )
 
 
-def test_redelivery_creates_only_the_job_whose_profile_was_fixed(stack, trail, tmp_path):
+def test_redelivery_creates_only_the_job_whose_profile_was_fixed(
+    stack, trail, tmp_path
+):
     """A new group reads every record again. The drain waits for that, whatever offsets
     are stored."""
     config = own_config(tmp_path)
@@ -342,8 +409,13 @@ def test_a_binary_header_name_is_harmless(own_stack):
 
 
 def test_a_dead_letter_can_be_found_by_its_id(trail):
-    assert dead_letter_at(trail, *review_position("an unknown field"))["id"] == "bad-field"
-    assert dead_letter_at(trail, *review_position("an unknown profile"))["id"] == "late-profile"
+    assert (
+        dead_letter_at(trail, *review_position("an unknown field"))["id"] == "bad-field"
+    )
+    assert (
+        dead_letter_at(trail, *review_position("an unknown profile"))["id"]
+        == "late-profile"
+    )
     assert dead_letter_at(trail, *review_position("a list as id"))["id"] is None
 
 

@@ -53,8 +53,8 @@ static void any_mix_of_copies_and_noise_decodes_to_itself(void **state)
 		struct buf target = BUF(TEXT_BYTES_MAX);
 
 		for (int i = 0; i < 3; i++)
-			source[i] = (struct delta_source){noise(a, below(300), n_symbols),
-							  below(2) * 100};
+			source[i] = (struct delta_source){.bytes = noise(a, below(300), n_symbols),
+							  .min_match = below(2) * 100};
 		for (size_t n = below(6); n > 0; n--) {
 			const struct str from = source[below(3)].bytes;
 
