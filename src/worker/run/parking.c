@@ -76,7 +76,8 @@ static const struct reason reasons[N_PARK_REASONS] = {
 	/* Its batch is paused. It wakes when the batch is resumed. */
 	[PARK_pause] = {.delay_ms = run_backoff_ms, .is_lane = true},
 
-	/* Memory was full, and its lane had its share, or large jobs had theirs. It wakes when a worker has room. */
+	/* Memory was full, and its lane had its share, or large jobs had theirs. It wakes when a
+	 * worker has room. */
 	[PARK_turn] = {.delay_ms = run_backoff_ms,
 		       .blocked_keys = large_jobs,
 		       .is_lane = true,

@@ -317,7 +317,7 @@ static const char *inflating_event(int n_pad)
 
 static void decoding_cannot_exceed_the_size_of_a_message(void **state)
 {
-	const char *large = inflating_event(600000);
+	const char *large = inflating_event(8000000);
 	struct job job;
 
 	assert_string_equal(map(large), "out_of_range");
@@ -328,7 +328,7 @@ static void decoding_cannot_exceed_the_size_of_a_message(void **state)
 	mapping.variable =
 		(const struct mapped_variable[]){{STR("a"), STR("/v")}, {STR("b"), STR("/v")}};
 	mapping.n_variable = 2;
-	assert_string_equal(map(inflating_event(100000)), "too_large");
+	assert_string_equal(map(inflating_event(4000000)), "too_large");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

@@ -21,7 +21,7 @@ static void lines_end_with_lf_crlf_or_the_file(void **state)
 	ASSERT_READ(BOM "a\nx" BOM "y\n", "1|a\n2|x" BOM "y\n");
 }
 
-static void a_row_over_1_mib_is_an_error_and_the_next_is_read(void **state)
+static void a_row_over_8_mib_is_an_error_and_the_next_is_read(void **state)
 {
 	const struct str rows = long_line("x\n", 'x', "\nb\n");
 	const struct str blanks = long_line("", ' ', "x\nb"); /* the cut part may be the job */
@@ -675,7 +675,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(lines_end_with_lf_crlf_or_the_file),
-		T(a_row_over_1_mib_is_an_error_and_the_next_is_read),
+		T(a_row_over_8_mib_is_an_error_and_the_next_is_read),
 		T(the_content_gives_the_format),
 		T(a_pipe_is_read_like_a_file),
 		T(a_read_error_is_not_an_empty_file),
