@@ -8,6 +8,7 @@ import verify
 import windowed
 from jobs import count, drain, ends
 from stack import TOPICS, Stack, wait_until
+from ui import WebUI, row_counts
 from windowed import job_of_size
 
 JOB_BYTES = 8 << 20
@@ -80,6 +81,17 @@ def test_one_byte_more_is_refused(stack):
     (letter,) = stack.consume("draftmill.jobs.dlq")
     assert letter.value == job.encode()
     assert count(stack, "dead_letter WHERE reason = 'too_large'") == 1
+
+
+def test_the_upload_page_has_the_same_limit(stack):
+    lines = f"{job_of_size('large', JOB_BYTES)}\n{job_of_size('over', JOB_BYTES + 1)}\n"
+    with WebUI(stack, operators=["olga"]) as ui:
+        olga = ui.person("olga")
+        page = olga.follow(olga.upload(lines, profile="long", file_name="large.jsonl"))
+        assert row_counts(page) == dict(new=1, invalid=1)
+        assert "8 MiB" in page.texts_of("tr")[-1]
+        started = olga.post("/new-batch/start", page, budget="50")
+        assert started.status == 303, started.text_of("main")
 
 
 def test_a_small_job_passes_the_large_ones_that_wait_for_memory(stack, models):
