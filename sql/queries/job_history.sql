@@ -388,10 +388,12 @@ takeovers as (
 -- fragment: call_bodies
 -- The HTTP bodies of each call. v_call lacks an open call that has no stored request. Such a call
 -- either waits for its first attempt, or was sent before requests were recorded.
-with stored as materialized ( -- so that each request is assembled only once
+with omitted as (
+	select call_no from readings where $5::boolean
+),
+stored as materialized ( -- so that each request is assembled only once
 	select call_no, request, request_status, response
-	from draftmill.v_call where job_no = $1::bigint
-		and not ($5::boolean and call_no in (select call_no from readings))
+	from draftmill.v_call where job_no = $1::bigint and call_no not in (table omitted)
 )
 select call_no, request, response,
 	coalesce(request_status, (
@@ -409,6 +411,7 @@ select call_no, request, response,
 	) as earlier_requests
 from (select distinct call_no, role from draftmill.v_opened_call where job_no = $1::bigint) opened
 left join stored using (call_no)
+where call_no not in (table omitted)
 
 -- fragment: record_result
 -- The job's outcome, its reviewers' decisions and its output.

@@ -17,7 +17,7 @@ int64_t sources_shown_bytes(const struct job_spec *);
  * false, and changes nothing, unless each span is within one source and after the one before it. */
 bool excerpts_apply(struct arena *a, struct job_spec *, struct excerpts excerpts) MUST_CHECK;
 
-/* The member of a later round's payload with its parent's excerpts_json(). No message may have it. */
+/* In a later round's payload, this has its parent's excerpts_json(). No message may have it. */
 #define EXCERPTS_MEMBER "excerpts"
 
 #define PASSAGES_DROPPED "some passages that bear on the task did not fit, and were dropped"

@@ -179,7 +179,8 @@ static void put_calls(struct terminal *term, const struct json *record, const st
 	for (size_t i = 0; i < json_size(timeline); i++)
 		if (str_is(member_str(json_item(timeline, i), "kind"), "reading"))
 			terminal_fill(term, json_item(timeline, i),
-				      "  reader   " CALL_TOTALS "  {models}, {n#call}\n");
+				      "  reader   " CALL_TOTALS "  {models}\n"
+				      "    This sums {n#call}. Add --json for each request.\n");
 	for (size_t i = 0; i < json_size(calls); i++) {
 		put_call(term, json_item(calls, i));
 		put_failed_attempts(term, json_get(json_item(calls, i), "attempts"));

@@ -89,6 +89,10 @@ def test_the_trail_says_how_much_was_kept(stack, models, ui):
     record = json.loads(stack.draftmill("show", "--json", "kept").stdout)
     assert record["outcome"]["excerpts"] == excerpts
     assert f"of {len(SOURCE):,} bytes" in stack.draftmill("show", "kept").stdout
+    full = stack.draftmill("show", "--full", "kept").stdout
+    assert f"This sums {n_readings} calls" in full and "to the reader" not in full
+    calls = json.loads(stack.draftmill("show", "--full", "--json", "kept").stdout)["calls"]
+    assert [call["request_status"] for call in calls] == ["recorded"] * (n_readings + 2)
     page = ui.person("olga").get(f"/job?no={no}")
     assert f"Sources read in parts {n_readings} model calls" in page.text_of("#trail")
     assert "ferry" not in page.text
