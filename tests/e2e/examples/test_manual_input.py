@@ -160,7 +160,7 @@ def test_a_word_file_keeps_what_is_outside_its_body(page, shell, contracts):
         file.writestr(
             "word/footer1.xml", "<w:p><w:t>社外秘</w:t><w:instrText>PAGE</w:instrText></w:p>"
         )
-    page.run(shell, "documents-to-jobs")
+    assert "1 valid job" in page.run(shell)
     assert texts(shell)["a.docx"].split("\n\n") == [
         "Header: SUPERSEDED & void",
         "Header: DRAFT",

@@ -4,9 +4,9 @@ import pathlib
 
 import pytest
 import windowed
-from invoices import decide
 from jobs import drain, send
-from stack import Stack
+from reviews import decide, review_of, set_undo_seconds
+from stack import Stack, wait_until
 from windowed import long_text
 
 FACT = "The warden of Birch is Pike."
@@ -107,8 +107,10 @@ def test_an_edit_keeps_the_figures_of_a_supplied_draft(stack, models):
     job = {"id": "a", "profile": "long", "stakes": "high", "draft": f"{toll} It is high."}
     send(stack, {**job, "sources": [{"id": "S1", "text": SOURCE}]})
     drain(stack, env=env)
-    decide(stack, "a", "edit", text=f"{toll} It is fair.")
-    drain(stack, env=env)
+    set_undo_seconds(stack, 0)
+    decide(stack, review_of(stack, "a"), "edit", text=f"{toll} It is fair.")
+    stack.start_worker(env=env)
+    wait_until(lambda: stack.sql("SELECT 1 FROM draftmill.output"), what=stack.describe)
 
     assert stack.sql("SELECT body FROM draftmill.output") == [(f"{toll} It is fair.",)]
 
