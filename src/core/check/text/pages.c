@@ -18,18 +18,18 @@ enum { DIGITS_MAX = 9 };
 /* clang-format off */
 static const char *const words_before[] = {
 	"p", "pp", "pg", "pgs", "page", "pages", "seite", "seiten", "pag", "pagg", "pág", "págs",
-	"pagina", "pagine", "pagina's", "página", "páginas", "blz", "str", "strona", "strana", "sid",
-	"sida", "side", "sivu", "sayfa", "hal", "hlm", "halaman", "tr", "trang", "с", "С", "стр",
-	"страница", "σελ", "ص", "صفحة", "עמ'", "עמ׳", "עמוד", "पृ", "पृष्ठ", "หน้า", "ページ", "頁", "页",
-	"페이지", "ｐ", "ｐｐ", NULL};
+	"pagina", "pagine", "pagina's", "página", "páginas", "blz", "str", "strona", "strana",
+	"sid", "sida", "side", "sivu", "sayfa", "hal", "hlm", "halaman", "tr", "trang",
+	"с", "С", "стр", "страница", "σελ", "ص", "صفحة", "עמ'", "עמ׳", "עמוד", "पृ", "पृष्ठ",
+	"หน้า", "ページ", "頁", "页", "페이지", "ｐ", "ｐｐ", NULL};
 static const char *const words_after[] = {
 	"ページ目", "ページ", "頁", "页", "쪽", "페이지", ". oldal", ". o.", NULL};
 static const char *const range_signs[] = {
-	"--", "-", "‐", "‑", "–", "—", "−", "－", "~", "〜", "～", "to ", "through ", "bis ", "à ", "a ",
-	"から", "至", NULL};
+	"--", "-", "‐", "‑", "–", "—", "−", "－", "~", "〜", "～",
+	"to ", "through ", "bis ", "à ", "a ", "から", "至", NULL};
 static const char *const list_signs[] = {
-	", and ", ",", "、", "，", "・", "&", "and ", "und ", "et ", "y ", "e ", "en ", "и ", "と", "和",
-	NULL};
+	",", "、", "，", "・", "&",
+	", and ", "and ", "und ", "et ", "y ", "e ", "en ", "и ", "と", "和", NULL};
 /* clang-format on */
 
 bool job_spec_has_pages(const struct job_spec *spec)
