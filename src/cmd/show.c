@@ -9,11 +9,11 @@
 
 static int run(struct context *ctx, const struct arguments *args)
 {
-	const struct job_history_options options = {
-		.name = args->operand[0],
-		.source = command_value(args, "source"),
-		.has_bodies = command_value(args, "full") != NULL,
-		.omits_readings = !command_value(args, "json")};
+	const struct job_history_options options = {.name = args->operand[0],
+						    .source = command_value(args, "source"),
+						    .has_bodies =
+							    command_value(args, "full") != NULL,
+						    .omits_readings = !command_value(args, "json")};
 	const enum show_format format = command_value(args, "json") ? SHOW_JSON
 					: options.has_bodies	    ? SHOW_FULL
 								    : SHOW_BRIEF;

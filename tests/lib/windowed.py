@@ -19,9 +19,7 @@ def long_text(n_pages, facts):
     chance = random.Random(n_pages)
 
     def paragraph():
-        sentences = (
-            " ".join(chance.choices(WORDS, k=12)).capitalize() for _ in range(5)
-        )
+        sentences = (" ".join(chance.choices(WORDS, k=12)).capitalize() for _ in range(5))
         return ". ".join(sentences) + "."
 
     def page(no):
@@ -56,9 +54,7 @@ def passages(user):
 
 
 def choose_facts(user):
-    return {
-        "passages": [no for no, text in passages(user).items() if FACT.search(text)]
-    }
+    return {"passages": [no for no, text in passages(user).items() if FACT.search(text)]}
 
 
 def state_facts(user):
@@ -71,13 +67,7 @@ class Handler(stand_in.Handler):
     def respond(self, request, prompt, schema):
         models, members = self.server.models, schema["properties"]
         user = stand_in.text_of(request["messages"][-1]["content"])
-        role = (
-            "reader"
-            if "passages" in members
-            else "critic"
-            if "score" in members
-            else "writer"
-        )
+        role = "reader" if "passages" in members else "critic" if "score" in members else "writer"
         n_in, window = len(prompt.encode()) // 4, models.windows[request["model"]]
         is_refused = n_in + request["max_completion_tokens"] > window
         if "This is a connection test." in prompt:
@@ -88,13 +78,9 @@ class Handler(stand_in.Handler):
                 message = f"This model's maximum context length is {window} tokens."
                 return 400, json.dumps({"error": {"message": message}})
             answer = (
-                models.critic(prompt, schema)
-                if role == "critic"
-                else getattr(models, role)(user)
+                models.critic(prompt, schema) if role == "critic" else getattr(models, role)(user)
             )
-        content = json.dumps(
-            {"nonce": prompt.split()[-1], **answer}, ensure_ascii=False
-        )
+        content = json.dumps({"nonce": prompt.split()[-1], **answer}, ensure_ascii=False)
         response = {
             "model": request["model"],
             "choices": [{"message": {"content": content}, "finish_reason": "stop"}],
@@ -112,9 +98,7 @@ class Models:
         self.server.models = self
         self.url = f"http://127.0.0.1:{self.server.server_port}/v1"
         self.reset()
-        threading.Thread(
-            target=self.server.serve_forever, args=[0.01], daemon=True
-        ).start()
+        threading.Thread(target=self.server.serve_forever, args=[0.01], daemon=True).start()
 
     def reset(self, large=8000, cheap=8000):
         self.windows, self.requests = {"large": large, "cheap": cheap}, []
@@ -142,9 +126,7 @@ class Models:
                 "id": name,
                 "provider": "own",
                 "thinking": "none",
-                "prices": [
-                    {**FREE[0], "input_usd_per_mtok": 2 if name == "large" else 0.1}
-                ],
+                "prices": [{**FREE[0], "input_usd_per_mtok": 2 if name == "large" else 0.1}],
                 **({"context_tokens": window} if knows_windows else {}),
             }
             for name, window in self.windows.items()

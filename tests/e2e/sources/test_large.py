@@ -39,9 +39,7 @@ def test_a_submitted_job_is_reviewed_sent_back_and_rerun(stack, models):
     stack.draftmill("submit", "--batch", "large", "-", input=job)
     drain(stack)
 
-    (opened,) = (
-        json.loads(record.value) for record in stack.consume("draftmill.review")
-    )
+    (opened,) = (json.loads(record.value) for record in stack.consume("draftmill.review"))
     assert opened["sources"][0]["text_omitted"] and "text" not in opened["sources"][0]
     assert opened["preview"] == "The warden of Alder is Moss."
 
@@ -55,17 +53,12 @@ def test_a_submitted_job_is_reviewed_sent_back_and_rerun(stack, models):
     }
     stack.produce("draftmill.decisions", json.dumps(decision))
     drain(stack)
-    assert (
-        count(stack, "outcome JOIN draftmill.job USING (job_no) WHERE round = 1") == 1
-    )
+    assert count(stack, "outcome JOIN draftmill.job USING (job_no) WHERE round = 1") == 1
 
     models.write_project(stack.folder, task="Name the warden.")
     told = stack.draftmill("rerun", "--batch", "large").stdout
     drain(stack)
-    assert (
-        count(stack, "outcome JOIN draftmill.job USING (job_no) WHERE revision = 1")
-        == 1
-    ), told
+    assert count(stack, "outcome JOIN draftmill.job USING (job_no) WHERE revision = 1") == 1, told
     verify.everything(stack)
 
 
@@ -98,21 +91,15 @@ def test_a_small_job_passes_the_large_ones_that_wait_for_memory(stack, models):
     may_answer = threading.Event()
     models.reader = lambda user: may_answer.wait() and {"passages": []}
     for n in range(N_IN_MEMORY + 2):
-        stack.produce(
-            "draftmill.jobs", job_of_size(f"large-{n}", JOB_BYTES), partition=n
-        )
+        stack.produce("draftmill.jobs", job_of_size(f"large-{n}", JOB_BYTES), partition=n)
     worker = stack.start_worker("--drain")
-    wait_until(
-        lambda: count(stack, "queue WHERE parked_for = 'turn'") == 2, what="parked jobs"
-    )
+    wait_until(lambda: count(stack, "queue WHERE parked_for = 'turn'") == 2, what="parked jobs")
 
     stack.produce("draftmill.jobs", job_of_size("small", 1000), partition=11)
     wait_until(lambda: ends(stack) == {"small": PASSED}, what="the small job")
     assert count(stack, "queue WHERE parked_for = 'turn'") == 2
 
-    models.reader = lambda user: {
-        "passages": "unreadable"
-    }  # ends each job after a few calls
+    models.reader = lambda user: {"passages": "unreadable"}  # ends each job after a few calls
     may_answer.set()
     assert worker.wait() == 0
     assert len(ends(stack, "large-")) == N_IN_MEMORY + 2

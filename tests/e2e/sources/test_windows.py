@@ -13,8 +13,7 @@ from windowed import long_text
 
 FACTS = {1: "The warden of Alder is Moss.", 60: "The warden of Cedar is Wren."}
 WINDOWS = {
-    f"DRAFTMILL_MODELS_{name}_CONTEXT_TOKENS": "20000"
-    for name in ("DRAFTING", "CRITIQUING")
+    f"DRAFTMILL_MODELS_{name}_CONTEXT_TOKENS": "20000" for name in ("DRAFTING", "CRITIQUING")
 }
 TOO_LARGE = ("escalated", "request_too_large")
 
@@ -29,9 +28,7 @@ def stack(stack):
 @pytest.fixture(scope="module")
 def small(stack, tmp_path_factory):
     """A simulator with a window of 20,000 tokens. `env` makes a command use it."""
-    model = Model(
-        tmp_path_factory.mktemp("small"), context_tokens=20000, key="test-key"
-    )
+    model = Model(tmp_path_factory.mktemp("small"), context_tokens=20000, key="test-key")
     model.env = {"DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{model.url}/v1"}
     yield model
     model.end()
@@ -72,17 +69,13 @@ def with_source(id, n_pages=45):
 
 def test_each_command_names_the_jobs_and_refuses_none(stack, roomy, tmp_path):
     path = tmp_path / "jobs.jsonl"
-    path.write_text(
-        lines(spare_letter("n-short"), with_source("n-long"), report("n-read"))
-    )
+    path.write_text(lines(spare_letter("n-short"), with_source("n-long"), report("n-read")))
     for words in (
         ["try", "--dry-run"],
         ["submit", "--dry-run", "--batch=n", "--profile=roomy"],
     ):
         done = stack.draftmill(*words, str(path), env=WINDOWS)
-        unfit, _, read = (done.stdout + done.stderr).partition(
-            "will then be read in parts"
-        )
+        unfit, _, read = (done.stdout + done.stderr).partition("will then be read in parts")
         need = r"row (\d): the generator needs about \d+ tokens, and models.drafting.context_tokens"
         assert re.findall(need, unfit) == ["2"] and "long_sources: excerpt" in unfit
         assert re.findall(need, read) == ["3"]
@@ -93,9 +86,7 @@ def test_each_command_names_the_jobs_and_refuses_none(stack, roomy, tmp_path):
             with WebUI(stack, operators=["Ann"]) as ui:
                 ann = ui.person("Ann")
                 rows = lines(spare_letter("n-short"), with_source("n-long"))
-                page = ann.follow(
-                    ann.upload(rows, "jobs.jsonl", profile="roomy", name="n")
-                )
+                page = ann.follow(ann.upload(rows, "jobs.jsonl", profile="roomy", name="n"))
         finally:
             for name in WINDOWS:
                 del stack.settings[name]
@@ -118,9 +109,7 @@ def test_the_estimate_counts_the_reading_once(stack, small):
 
 @pytest.mark.parametrize("windows", [WINDOWS, {}])
 def test_the_simulator_cites_pages_in_a_long_document(stack, small, windows):
-    done = stack.draftmill(
-        "try", "-", input=lines(report("cited")), env=windows | small.env
-    )
+    done = stack.draftmill("try", "-", input=lines(report("cited")), env=windows | small.env)
 
     for page, fact in FACTS.items():
         assert f"“{fact[:-1]}” [S1, p. {page}]" in done.stdout
@@ -167,9 +156,7 @@ def test_refused_jobs_are_sent_once_and_hold_up_no_other(stack, small, roomy):
 def test_a_crash_does_not_repeat_a_refused_request(stack, small, roomy):
     small.reset()
     send(stack, with_source("crashed"))
-    worker = stack.start_worker(
-        env=small.env | {"DRAFTMILL_FAILPOINT": "failure:crashed"}
-    )
+    worker = stack.start_worker(env=small.env | {"DRAFTMILL_FAILPOINT": "failure:crashed"})
     assert worker.wait() != 0
     stack.bury(worker)
     drain(stack, env=small.env)
@@ -182,9 +169,7 @@ def test_a_cap_that_never_fits_makes_its_job_wait(stack, tmp_path):
     tiny = Model(tmp_path, context_tokens=1500, key="test-key")
     try:
         send(stack, job("capped"))
-        worker = stack.start_worker(
-            env={"DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{tiny.url}/v1"}
-        )
+        worker = stack.start_worker(env={"DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{tiny.url}/v1"})
         (alert,) = wait_until(lambda: events(worker, "model_unavailable"))
         wait_until(lambda: count(stack, "queue WHERE parked_for = 'model'"))
         assert "max_output_tokens" in alert["setting"] and worker.terminate() == 0
@@ -210,7 +195,4 @@ def test_a_profile_test_leaves_out_what_would_be_read_in_parts(stack, tmp_path):
     (tmp_path / "rows.jsonl").write_text(lines(report("tested")))
     words = ["profile", "test", "document", f"--from={tmp_path}/rows.jsonl"]
 
-    assert (
-        "would be read in parts"
-        in stack.draftmill(*words, env=WINDOWS, check=False).stderr
-    )
+    assert "would be read in parts" in stack.draftmill(*words, env=WINDOWS, check=False).stderr

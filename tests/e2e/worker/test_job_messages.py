@@ -21,11 +21,7 @@ def body(**fields):
 
 def without(*names, **fields):
     return json.dumps(
-        {
-            key: value
-            for key, value in {**job("x"), **fields}.items()
-            if key not in names
-        }
+        {key: value for key, value in {**job("x"), **fields}.items() if key not in names}
     ).encode()
 
 
@@ -96,9 +92,7 @@ BAD = {
     ),
     "an unknown profile": (body(id="late-profile", profile="fixed"), "unknown_profile"),
 }
-RECORD_BYTES_MAX = (
-    1_000_000  # the limit that brokers have by default; the mock has none
-)
+RECORD_BYTES_MAX = 1_000_000  # the limit that brokers have by default; the mock has none
 HEADERS = [
     ("trace", b"\xff\x00bytes"),
     ("reason", b"mine"),
@@ -232,9 +226,7 @@ def test_a_bad_message_becomes_a_dead_letter(trail, name):
     )
     assert dead_letter["detail"]
     event_id = next(
-        row["event_id"]
-        for row in trail.outbox
-        if row["job_no"] == dead_letter["dead_letter_no"]
+        row["event_id"] for row in trail.outbox if row["job_no"] == dead_letter["dead_letter_no"]
     )
     record = trail.dlq[event_id.encode()]
     omitted = value is not None and len(value) >= RECORD_BYTES_MAX
@@ -252,20 +244,11 @@ def test_adjacent_messages_are_unaffected(stack, trail):
 
 def test_the_detail_includes_the_location(trail):
     golden(dead_letter_at(trail, *review_position("a list as id"))["detail"])
+    assert "prioritiy" in dead_letter_at(trail, *review_position("an unknown field"))["detail"]
     assert (
-        "prioritiy"
-        in dead_letter_at(trail, *review_position("an unknown field"))["detail"]
+        "50000" in dead_letter_at(trail, *review_position("more tokens than the profile"))["detail"]
     )
-    assert (
-        "50000"
-        in dead_letter_at(trail, *review_position("more tokens than the profile"))[
-            "detail"
-        ]
-    )
-    assert (
-        "fixed"
-        in dead_letter_at(trail, *review_position("an unknown profile"))["detail"]
-    )
+    assert "fixed" in dead_letter_at(trail, *review_position("an unknown profile"))["detail"]
 
 
 def test_plain_json_by_kcat_is_a_job(stack, trail):
@@ -307,34 +290,20 @@ def test_a_higher_revision_is_a_new_job(stack, trail):
 
 
 def test_a_duplicate_is_only_counted(trail, sent):
-    assert (
-        len(
-            [one for one in trail.jobs if one["id"] == "double" and one["source"] == ""]
-        )
-        == 1
-    )
+    assert len([one for one in trail.jobs if one["id"] == "double" and one["source"] == ""]) == 1
     assert events(sent, "worker_ended")[0]["n_duplicate"] == 2
 
 
 def test_another_source_is_another_job(trail):
     assert (
-        len(
-            [
-                one
-                for one in trail.jobs
-                if one["id"] == "double" and one["source"] == "other"
-            ]
-        )
-        == 1
+        len([one for one in trail.jobs if one["id"] == "double" and one["source"] == "other"]) == 1
     )
 
 
 def test_a_conflict_names_both_hashes(stack, trail):
     (first,) = [one for one in trail.jobs if one["id"] == "conflict"]
     (dead_letter,) = [
-        dead_letter
-        for dead_letter in trail.dead_letters
-        if dead_letter["reason"] == "conflict"
+        dead_letter for dead_letter in trail.dead_letters if dead_letter["reason"] == "conflict"
     ]
     second = body(id="conflict", task="Something else.")
     ((content,),) = stack.sql(
@@ -347,9 +316,7 @@ def test_a_conflict_names_both_hashes(stack, trail):
     )
     assert dead_letter["first_job_no"] == first["job_no"]
     headers = next(
-        verify.headers_of(record)
-        for record in trail.dlq.values()
-        if record.value == second
+        verify.headers_of(record) for record in trail.dlq.values() if record.value == second
     )
     assert (
         headers["first_sha256"] == dead_letter["first_sha"].hex()
@@ -357,9 +324,7 @@ def test_a_conflict_names_both_hashes(stack, trail):
     )
 
 
-def test_redelivery_creates_only_the_job_whose_profile_was_fixed(
-    stack, trail, tmp_path
-):
+def test_redelivery_creates_only_the_job_whose_profile_was_fixed(stack, trail, tmp_path):
     """A new group reads every record again. The drain waits for that, whatever offsets
     are stored."""
     config = own_config(tmp_path)
@@ -409,13 +374,8 @@ def test_a_binary_header_name_is_harmless(own_stack):
 
 
 def test_a_dead_letter_can_be_found_by_its_id(trail):
-    assert (
-        dead_letter_at(trail, *review_position("an unknown field"))["id"] == "bad-field"
-    )
-    assert (
-        dead_letter_at(trail, *review_position("an unknown profile"))["id"]
-        == "late-profile"
-    )
+    assert dead_letter_at(trail, *review_position("an unknown field"))["id"] == "bad-field"
+    assert dead_letter_at(trail, *review_position("an unknown profile"))["id"] == "late-profile"
     assert dead_letter_at(trail, *review_position("a list as id"))["id"] is None
 
 
