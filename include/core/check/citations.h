@@ -24,7 +24,7 @@ struct citation {
 	source_set sources; /* several, if the id ends a range such as [S1-S3] */
 	int source;	    /* the id's index in the job */
 	bool is_leading;    /* its sentence names a source first, and then what that says */
-	/* The pages that follow the id, from the lowest to the highest; both 0 if there are none. */
+	/* The pages that follow the id, from the lowest to the highest; both 0 without any. */
 	int64_t first_page, last_page;
 	struct span pages; /* where the text names them; empty if it does not */
 };

@@ -11,6 +11,10 @@
 
 #include "core/loop/history.h"
 
+/* The share of a context window that is kept for the response. A cap may well exceed a small
+ * window, but few responses reach it. */
+enum { CAP_WINDOW_ONE_IN = 3 };
+
 /* Returns the cap of a role's first call to this model, ignoring the job's budget. */
 int64_t cap_first(const struct profile *, enum role, const struct model *);
 

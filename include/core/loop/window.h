@@ -29,9 +29,6 @@ struct reading_forecast {
 };
 struct reading_forecast reading_forecast(const struct job *, const struct profile *);
 
-/* The most output tokens that a call with such a prompt may ask for. */
-int64_t window_output_max(const struct model *, int64_t prompt_bytes);
-
 /* The bytes of sources that fit into a prompt of this role, which may be the reader. This can be
  * negative. It is large if the window is unknown. */
 int64_t window_room(const struct history *, enum role);

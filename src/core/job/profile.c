@@ -4,7 +4,6 @@
 #include "core/job/profile.h"
 
 #include "core/check/schema.h"
-#include "core/job/cost.h"
 #include "core/job/output.h"
 
 const char *const role_names[] = {"generator", "critic", "refiner", "reader", "tool", NULL};
@@ -20,10 +19,15 @@ bool profile_has_role(const struct profile *profile, enum role role)
 	return profile->mode != MODE_REPAIR || role != ROLE_CRITIC;
 }
 
-/* A reader's cost is nearly all input. */
+/* A reader's cost is nearly all input, at the latest price for short prompts. */
 static int64_t input_price(const struct model *model)
 {
-	return model->n_price > 0 ? price_at(model, 0, INT64_MAX)->in : 0;
+	int64_t in = 0;
+
+	for (int i = 0; i < model->n_price; i++)
+		if (model->price[i].over_prompt_tokens == 0)
+			in = model->price[i].in;
+	return in;
 }
 
 static enum role reader_role(const struct profile *profile)

@@ -9,7 +9,6 @@
 #include "core/job/cost.h"
 #include "core/loop/prompt.h"
 #include "core/loop/refine/repair.h"
-#include "core/loop/window.h"
 
 #include <sys/param.h>
 
@@ -19,6 +18,7 @@ enum {
 	ACCOUNT_TOKENS = 80,	  /* a short sentence in any language, and the JSON around it */
 	RULING_TOKENS = 120,	  /* likewise, for two sentences */
 	OBJECTIONS_TOKENS = 1000, /* for five disputes with their quotes, and five questions */
+	SAFE_BYTES_PER_TOKEN = 3,
 	CALLS_PER_ITERATION = 2,
 	TIMER_SLACK_MS = 20, /* a call that timed out may report slightly less time */
 };
@@ -82,11 +82,21 @@ static int64_t allowance_for(const struct history *history, const struct call *c
 	return MAX(configured, room >= seen ? MIN(learned, room) : learned);
 }
 
+/* Servers refuse a request whose prompt and cap together exceed the window. */
+static int64_t ceiling_of(const struct model *model, int64_t prompt_bytes)
+{
+	const int64_t window = model->context_tokens;
+	const int64_t left = window - prompt_bytes / SAFE_BYTES_PER_TOKEN;
+
+	return window ? MIN(model->max_output_tokens, MAX(left, window / CAP_WINDOW_ONE_IN))
+		      : model->max_output_tokens;
+}
+
 void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money, int64_t by_half,
 	     struct call *call)
 {
 	const int64_t text = text_tokens(history, call);
-	const int64_t ceiling = window_output_max(call->model, call->prompt_bytes);
+	const int64_t ceiling = ceiling_of(call->model, call->prompt_bytes);
 	/* Most responses need no formulas or objections, so like reasoning, they get room only if
 	 * it is affordable. */
 	const int64_t objections = may_object(history, call) ? OBJECTIONS_TOKENS : 0;

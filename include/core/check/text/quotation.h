@@ -40,8 +40,9 @@ struct quotation_place quotation_find(struct arena *scratch, struct evidence *,
 				      struct str quotation, source_set among, int64_t first,
 				      int64_t last);
 
-/* Like quotation_is_in(), for prose that must prove something, so a quotation of nothing but gaps is not in every
- * text. If all of its words are in brackets, as in a JSON array, they are no insertion. */
+/* Like quotation_is_in(), for prose that must prove something, so a quotation of nothing but gaps
+ * is not in every text. If all of its words are in brackets, as in a JSON array, they are no
+ * insertion. */
 bool quotation_has_words_of(struct arena *scratch, struct evidence *, struct str quotation);
 
 #endif

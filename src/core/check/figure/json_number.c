@@ -32,6 +32,15 @@ static struct interpretation scaled(struct arena *a, enum interpretation_kind ki
 	return (struct interpretation){kind, .value = rational_to_decimal(a, result, PLACES_MAX)};
 }
 
+bool name_has_word(struct str name, const char *words)
+{
+	for (struct str word; str_part(&name, "_", &word);)
+		for (struct str rest = str_c(words), one; str_part(&rest, " ", &one);)
+			if (str_eq(word, one))
+				return true;
+	return false;
+}
+
 bool scan_json_number(const struct scanner *s, size_t at, struct scanned *f)
 {
 	const struct json_number *number =

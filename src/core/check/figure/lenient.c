@@ -118,15 +118,6 @@ static bool is_only_count(const struct job_spec *spec, const struct variable *v,
 	return false;
 }
 
-bool name_has_word(struct str name, const char *words)
-{
-	for (struct str word; str_part(&name, "_", &word);)
-		for (struct str rest = str_c(words), one; str_part(&rest, " ", &one);)
-			if (str_eq(word, one))
-				return true;
-	return false;
-}
-
 /* Whether the name of a variable says that it is something else than the amount or percentage @r,
  * as `seats` does. A name that says nothing, or both, may be either. */
 static bool is_named_otherwise(struct arena *a, const struct variable *v,

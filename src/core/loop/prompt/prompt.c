@@ -13,7 +13,7 @@
 
 #include "core/job/standard.h"
 #include "core/job/variables.h"
-#include "core/loop/reading/reading.h"
+#include "core/loop/reading/chunks.h"
 
 /* ---- the system message ---- */
 

@@ -5,7 +5,7 @@
 #include "rendering.h"
 
 #include "core/check/citations.h"
-#include "core/loop/reading/reading.h"
+#include "core/loop/reading/chunks.h"
 
 /* One source, as far as it has been shown. */
 struct shown_source {

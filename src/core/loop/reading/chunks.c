@@ -147,3 +147,31 @@ struct chunk *chunks_split(struct arena *a, const struct job_spec *spec, size_t 
 	buf_release(&all);
 	return chunk;
 }
+
+struct chunk *reading_chunk_after(const struct reading *reading, int64_t at)
+{
+	int low = 0, high = reading->n_chunk;
+
+	while (low < high) {
+		const int middle = low + (high - low) / 2;
+
+		if (span_end(reading->chunk[middle].span) <= at)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return &reading->chunk[low];
+}
+
+const struct chunk *reading_next_chunk(const struct reading *reading, struct part part,
+				       const struct chunk *previous)
+{
+	const struct chunk *end = reading->chunk + reading->n_chunk;
+	const struct chunk *c =
+		previous ? previous + 1 : reading_chunk_after(reading, part.span.at);
+
+	for (; c < end && c->span.at < span_end(part.span); c++)
+		if (c->n_chosen >= part.pass)
+			return c;
+	return NULL;
+}

@@ -128,41 +128,13 @@ bool reading_shrink(struct history *history, const struct call *call)
 
 /* ---- parts ---- */
 
-/* Returns the first chunk that ends after @at, which may be the end of the array. */
-static struct chunk *chunk_after(const struct reading *reading, int64_t at)
-{
-	int low = 0, high = reading->n_chunk;
-
-	while (low < high) {
-		const int middle = low + (high - low) / 2;
-
-		if (span_end(reading->chunk[middle].span) <= at)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return &reading->chunk[low];
-}
-
-const struct chunk *reading_next_chunk(const struct reading *reading, struct part part,
-				       const struct chunk *previous)
-{
-	const struct chunk *end = reading->chunk + reading->n_chunk;
-	const struct chunk *c = previous ? previous + 1 : chunk_after(reading, part.span.at);
-
-	for (; c < end && c->span.at < span_end(part.span); c++)
-		if (c->n_chosen >= part.pass)
-			return c;
-	return NULL;
-}
-
 void reading_note(struct history *history, struct part part, const struct span *chosen, int n)
 {
 	struct reading *reading = history->reading;
 	const struct chunk *end = reading->chunk + reading->n_chunk;
 
 	for (int i = 0; i < n; i++)
-		for (struct chunk *c = chunk_after(reading, chosen[i].at);
+		for (struct chunk *c = reading_chunk_after(reading, chosen[i].at);
 		     c < end && c->span.at < span_end(chosen[i]); c++)
 			c->n_chosen = (int)part.pass + 1;
 	reading->pass = part.pass;
@@ -210,12 +182,12 @@ static struct part part_from(const struct history *history, int64_t pass, int64_
 
 static void add_span(struct span *all, int *n, struct span span, int64_t source_at)
 {
-	struct span *last = *n > 0 ? &all[*n - 1] : NULL;
+	const struct span last = *n > 0 ? all[*n - 1] : (struct span){-1, 0};
 
-	if (span.n == 0 || (last && span_end(span) <= span_end(*last)))
+	if (span.n == 0 || span_end(span) <= span_end(last))
 		return;
-	if (last && span.at <= span_end(*last) && last->at >= source_at)
-		*last = span_between(last->at, span_end(span));
+	if (span.at <= span_end(last) && last.at >= source_at)
+		all[*n - 1] = span_between(last.at, span_end(span));
 	else
 		all[(*n)++] = span;
 }

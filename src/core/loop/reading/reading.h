@@ -14,13 +14,6 @@
 #include "chunks.h"
 #include "core/loop/parsed_response.h"
 
-struct reading {
-	struct chunk *chunk;
-	int n_chunk;
-	int64_t chunk_bytes_max;
-	int64_t pass, at; /* the current pass has read everything before this */
-};
-
 /* Whether a job that may be read in parts cannot fit its models' windows, or its own limits. */
 bool reading_is_needed(const struct history *);
 
@@ -29,10 +22,6 @@ void reading_begin(struct history *);
 
 /* Returns the next part to read. Its span is empty if the reading is over. */
 struct part reading_next_part(const struct history *);
-
-/* Returns the chunk of @part after @previous, or NULL. Start with NULL. */
-const struct chunk *reading_next_chunk(const struct reading *, struct part part,
-				       const struct chunk *previous);
 
 /* Parses a reader's response into out->chosen. Returns false, and sets *why, if it is invalid. */
 bool reading_parse(const struct history *, const struct call *, struct str response,

@@ -12,30 +12,18 @@
 #include <sys/param.h>
 
 enum {
-	SAFE_BYTES_PER_TOKEN = 3,
-	SAFE_PERCENT = 135, /* of the usual tokens; also for the marks between excerpts */
-	/* Of a window. Few responses reach their cap, which may well exceed a small window. */
-	OUTPUT_ONE_IN = 3,
-	DRAFT_ONE_IN = 8,
+	SAFE_PERCENT = 135,	 /* of the usual tokens; also for the marks between excerpts */
+	DRAFT_ONE_IN = 8,	 /* of a window */
 	USUAL_DRAFT_ONE_IN = 10, /* of its cap */
 	ISSUES_TOKENS = 300,	 /* what a refiner reads besides the task and the draft */
 	INSTRUCTIONS_BYTES = 16 << 10,
 };
 
-int64_t window_output_max(const struct model *model, int64_t prompt_bytes)
-{
-	const int64_t window = model->context_tokens;
-	const int64_t left = window - prompt_bytes / SAFE_BYTES_PER_TOKEN;
-
-	return window ? MIN(model->max_output_tokens, MAX(left, window / OUTPUT_ONE_IN))
-		      : model->max_output_tokens;
-}
-
 static int64_t output_tokens(const struct profile *profile, enum role role)
 {
 	const struct model *model = profile_model(profile, role);
 
-	return MIN(cap_first(profile, role, model), model->context_tokens / OUTPUT_ONE_IN);
+	return MIN(cap_first(profile, role, model), model->context_tokens / CAP_WINDOW_ONE_IN);
 }
 
 static int64_t tokens_of(struct str text, enum token_estimate estimate)
