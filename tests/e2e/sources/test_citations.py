@@ -67,6 +67,25 @@ def test_pages_count_from_the_first_page(stack):
     assert "its pages are 401 to 432" in detail and "but in S1, p. 430" in detail
 
 
+@pytest.mark.parametrize("profile", ["document", "long"])
+@pytest.mark.parametrize(
+    "text, is_right",
+    [
+        (f"> {FACT} [S1, p. 30]", True),
+        (f"It says:\n\n> {FACT} [S1, p. 29]\n\nSo it is.", False),
+        (f"> **{FACT}** [S2]", False),
+        ("> **Note:** Birch has one warden, whose name is Pike [S1, p. 29].", True),
+        (f"{FACT} [S2]", True),
+    ],
+)
+def test_a_block_quote_must_be_where_it_is_cited(stack, models, profile, text, is_right):
+    if profile == "long":
+        stack.config = models.write_project(stack.folder)
+    sources = [{"id": "S1", "text": SHORT}, {"id": "S2", "text": "Other."}]
+
+    assert ("citations" not in check(stack, text, sources, profile)) == is_right
+
+
 def test_a_repair_is_told_the_page(stack, models):
     models.writer = lambda user: {"text": f'It says "{FACT}" [S1, p. 29].'}
     run(stack, models)

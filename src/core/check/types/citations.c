@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { BRACKET_BYTES_MAX = 600, LISTED_MAX = 5000 };
+enum { BRACKET_BYTES_MAX = 600, BLOCK_QUOTE_BYTES_MAX = 4000, LISTED_MAX = 5000 };
 enum { NEIGHBORS_MAX = 100, NEIGHBOR_BYTES_MAX = 1000 }; /* for the citations beside a quotation */
 enum { ANY_PAGE = INT32_MAX };
 
@@ -515,6 +515,33 @@ static size_t read_pages_after(struct search *s, size_t end)
 	return end;
 }
 
+static size_t line_start(struct str text, size_t at)
+{
+	const size_t from = at - MIN(at, (size_t)BLOCK_QUOTE_BYTES_MAX);
+	const char *newline = memrchr(text.p + from, '\n', at - from);
+
+	return newline ? (size_t)(newline + 1 - text.p) : from;
+}
+
+/* A block quote may be a note in the writer's own words, so it counts like a quotation that is
+ * elsewhere in its sentence. The citation's bracket opens at @at. */
+static void note_block_quote(struct search *s, size_t at)
+{
+	const struct view *view = s->checked->own_view;
+	const struct str source = view ? view->source : s->text;
+	const size_t in_source =
+		view ? (size_t)view_source_span(view, (struct span){(int64_t)at, 1}).at : at;
+	const size_t from = MAX(line_start(s->text, at), s->citation_end);
+	struct str words = text_trim(between(s, from, at));
+
+	if (!str_starts(str_trim(str_sub(source, line_start(source, in_source), 5)), ">"))
+		return;
+	words = str_sub(words, str_starts(words, ">"), words.n);
+	if (words.n > 0)
+		buf_put(&s->quoted, &(struct quoted){.span = span_of(s->text, words)},
+			sizeof(struct quoted));
+}
+
 /* Reads the bracket that opens at @at and whose content begins at @from. Returns where to go on. */
 static size_t read_bracket(struct search *s, size_t at, size_t from, struct str closer)
 {
@@ -537,6 +564,8 @@ static size_t read_bracket(struct search *s, size_t at, size_t from, struct str 
 		return end;
 	if (s->quoted.n > 0 && quotation_has_enough_words(s->quotation))
 		((struct quoted *)(s->quoted.p + s->quoted.n))[-1].bracket_at = (int64_t)at;
+	else if (!s->is_silent)
+		note_block_quote(s, at);
 	return s->citation_end = read_pages_after(s, end);
 }
 
