@@ -88,8 +88,8 @@ static void fill(struct fuzz *f, struct world *w, bool bland)
 		struct str *args = arena_alloc(f->a, sizeof(*args));
 		*args = piece(f, j, bland);
 		w->variable[i] = (struct variable){piece(f, j, bland), .value = piece(f, j, bland)};
-		w->source[i] =
-			(struct source){piece(f, j, bland), piece(f, j, bland), piece(f, j, bland)};
+		w->source[i] = (struct source){piece(f, j, bland), piece(f, j, bland),
+					       .title = piece(f, j, bland)};
 		w->constraint[i] = piece(f, j, bland);
 		w->check[i] = (struct check){.name = STR("c"),
 					     .type = &quoting,

@@ -467,10 +467,12 @@ static void set_hashes(struct profile *profile)
 
 	json_put_members(&(struct json_out){.buf = &rules}, version, keys_without_critique);
 	for (int role = 0; role < N_ROLES; role++) {
+		const struct json *model = json_get(json_get(version, "models"), role_names[role]);
+
 		buf_putc(&rules, '\n');
-		json_put_members(&(struct json_out){.buf = &rules},
-				 json_get(json_get(version, "models"), role_names[role]),
-				 (const char *const[]){"context_tokens", NULL});
+		if (model)
+			json_put_members(&(struct json_out){.buf = &rules}, model,
+					 (const char *const[]){"context_tokens", NULL});
 	}
 	sha256(profile->json, profile->sha);
 	sha256(buf_view(&rules), profile->critique_sha);

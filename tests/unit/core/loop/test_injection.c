@@ -67,7 +67,8 @@ static const struct check spec = {.name = STR("brief"), .type = &type, .severity
 static void build(struct fixture *w, enum language language, const struct str at[N_PLACES])
 {
 	w->variable = (struct variable){at[PLACE_name], .value = at[PLACE_variable]};
-	w->source = (struct source){at[PLACE_source_id], at[PLACE_source], at[PLACE_source_title]};
+	w->source = (struct source){at[PLACE_source_id], at[PLACE_source],
+				    .title = at[PLACE_source_title]};
 	w->constraint = at[PLACE_constraint];
 	w->result = (struct check_result){
 		.check = &spec, .status = CHECK_FAILED, .detail = at[PLACE_detail], .at = -1};
