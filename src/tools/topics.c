@@ -90,10 +90,11 @@ static void trim(struct context *ctx, struct cluster *cluster, const struct topi
 			continue;
 		if (is_input)
 			input[n_inputs++] = need[i].name;
-		check_broker(ctx,
-			     cluster_set_retention(cluster, need[i].name,
-						   is_input ? -1 : need[i].recommended.retention_ms,
-						   is_input ? SEGMENT_ROLL_MS : DAY_MS, &ctx->err));
+		check_broker(ctx, cluster_set_retention(
+					  cluster, need[i].name,
+					  is_input ? -1 : need[i].recommended.retention_ms,
+					  is_input ? SEGMENT_ROLL_MS : DAY_MS,
+					  need[i].recommended.message_bytes_max, &ctx->err));
 	}
 	const struct partition_end *stored = find_stored(ctx, cluster, input, n_inputs, &n);
 

@@ -70,6 +70,8 @@ class Handler(stand_in.Handler):
         role = "reader" if "passages" in members else "critic" if "score" in members else "writer"
         n_in, window = len(prompt.encode()) // 4, models.windows[request["model"]]
         is_refused = n_in + request["max_completion_tokens"] > window
+        if models.cuts_prompts:
+            n_in, is_refused = min(n_in, window), False
         if "This is a connection test." in prompt:
             answer = {}
         else:
@@ -102,6 +104,7 @@ class Models:
 
     def reset(self, large=8000, cheap=8000):
         self.windows, self.requests = {"large": large, "cheap": cheap}, []
+        self.cuts_prompts = False
         self.reader, self.writer, self.critic = (
             choose_facts,
             state_facts,

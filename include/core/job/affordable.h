@@ -6,9 +6,11 @@
 
 #include "core/job/job.h"
 
-/* Whether so many tokens and micro-USD take a job through one refinement, if each prompt has
- * @source_bytes of its sources. */
-bool job_affords(const struct job *, const struct profile *, int64_t source_bytes, int64_t tokens,
-		 int64_t micro_usd);
+/* Whether the job's limits take it through one refinement with its whole sources. */
+bool job_affords_sources(const struct job *, const struct profile *);
+
+/* Whether so many tokens and micro-USD do so with @n_bytes of excerpts. */
+bool job_affords_excerpts(const struct job *, const struct profile *, int64_t n_bytes,
+			  int64_t tokens, int64_t micro_usd);
 
 #endif

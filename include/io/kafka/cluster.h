@@ -51,7 +51,8 @@ enum status cluster_create(struct cluster *, const char *name, struct topic *,
 
 /* Replaces the topic's whole configuration. With a @retention_ms of -1, nothing expires. */
 enum status cluster_set_retention(struct cluster *, const char *name, int64_t retention_ms,
-				  int64_t segment_ms, struct err *err) MUST_CHECK;
+				  int64_t segment_ms, int message_bytes_max,
+				  struct err *err) MUST_CHECK;
 
 struct partition_end {
 	struct str topic;

@@ -68,6 +68,7 @@ enum {
 	REST_OF_PROMPT_BYTES = 8000,
 	SHORT_VARIABLES_BYTES = 2000, /* in total; these count as the rest of the prompt */
 	CALLS_MAX = 4,
+	READ_BYTES_PER_TOKEN = 3,  /* with each part's instructions and numbers */
 	EXCERPTS_BYTES_MIN = 4000, /* for which the limits must leave room after a reading */
 };
 
@@ -122,24 +123,29 @@ struct need {
 };
 
 /* Counts as the loop does: each call must fit with its reserve, after the usual usage of the calls
- * before it. The date is unknown here, so the lower of the first and the last price applies. */
-static struct need need_of(const struct job *job, const struct profile *profile, int64_t own_bytes)
+ * before it. The date is unknown here, so the lower of the first and the last price applies. A job
+ * that @is_read must afford its whole output caps, or else it would pay for the reading in vain. */
+static struct need need_of(const struct job *job, const struct profile *profile, int64_t own_bytes,
+			   bool is_read)
 {
 	enum role role[CALLS_MAX];
 	struct need peak = {.n_calls = planned_calls(job, profile, role)};
 	int64_t tokens = 0, micro_usd = 0;
-	const int64_t bytes = own_bytes + MIN(own_bytes / QUARTER, REST_OF_PROMPT_BYTES);
+	const int64_t bytes =
+		own_bytes +
+		(is_read ? REST_OF_PROMPT_BYTES : MIN(own_bytes / QUARTER, REST_OF_PROMPT_BYTES));
 
 	for (int i = 0; bytes > 0 && profile->model->n_price > 0 && i < peak.n_calls; i++) {
 		const struct model *model = profile_model(profile, role[i]);
 		const int64_t in =
 			MIN(bytes / USUAL_BYTES_PER_TOKEN, cost_estimate_tokens(model, bytes));
 		const int64_t out = MIN(in / QUARTER, profile->max_output_tokens[role[i]]);
+		const int64_t cap = is_read ? profile->max_output_tokens[role[i]] : out;
 		const struct usage usual = {.in = in, .out = out};
-		const int64_t reserve = MIN(cost_reserve_micro_usd(model, bytes, out, 0),
-					    cost_reserve_micro_usd(model, bytes, out, INT64_MAX));
+		const int64_t reserve = MIN(cost_reserve_micro_usd(model, bytes, cap, 0),
+					    cost_reserve_micro_usd(model, bytes, cap, INT64_MAX));
 
-		peak.tokens = MAX(peak.tokens, tokens + cost_reserve_tokens(model, bytes, out));
+		peak.tokens = MAX(peak.tokens, tokens + cost_reserve_tokens(model, bytes, cap));
 		peak.micro_usd = MAX(peak.micro_usd, micro_usd + reserve);
 		tokens += in + out;
 		micro_usd += MIN(cost_micro_usd(model, usual, 0),
@@ -148,22 +154,37 @@ static struct need need_of(const struct job *job, const struct profile *profile,
 	return peak;
 }
 
-bool job_affords(const struct job *job, const struct profile *profile, int64_t source_bytes,
-		 int64_t tokens, int64_t micro_usd)
+static struct need need_with(const struct job *job, const struct profile *profile,
+			     int64_t source_bytes, bool is_read)
 {
 	struct arena *scratch = arena_new();
 	struct str unused;
-	const struct need need =
-		need_of(job, profile, data_bytes(scratch, &job->spec, source_bytes, &unused));
+	const int64_t own_bytes = data_bytes(scratch, &job->spec, source_bytes, &unused);
 
 	arena_free(scratch);
+	return need_of(job, profile, own_bytes, is_read);
+}
+
+bool job_affords_sources(const struct job *job, const struct profile *profile)
+{
+	const struct need need = need_with(job, profile, sources_bytes(&job->spec), false);
+
+	return need.tokens <= job->limits.max_total_tokens &&
+	       need.micro_usd <= job->limits.max_cost_micro_usd;
+}
+
+bool job_affords_excerpts(const struct job *job, const struct profile *profile, int64_t n_bytes,
+			  int64_t tokens, int64_t micro_usd)
+{
+	const struct need need = need_with(job, profile, n_bytes, true);
+
 	return need.tokens <= tokens && need.micro_usd <= micro_usd;
 }
 
 /* Parts are short, so the price of long prompts does not apply to them. */
 static void add_reading(struct need *need, const struct model *reader, int64_t source_bytes)
 {
-	const int64_t tokens = source_bytes / USUAL_BYTES_PER_TOKEN;
+	const int64_t tokens = source_bytes / READ_BYTES_PER_TOKEN;
 	const int64_t price = reader->n_price > 0 ? MIN(price_at(reader, 0, 0)->in,
 							price_at(reader, 0, INT64_MAX)->in)
 						  : 0;
@@ -176,12 +197,12 @@ static enum dead_reason validate_size(struct arena *scratch, const struct job *j
 				      const struct profile *profile, struct err *err)
 {
 	const int64_t all = sources_bytes(&job->spec);
-	const bool is_read =
-		profile->long_sources == LONG_SOURCES_EXCERPT && all > EXCERPTS_BYTES_MIN;
+	const bool is_read = profile->long_sources == LONG_SOURCES_EXCERPT &&
+			     all > EXCERPTS_BYTES_MIN && !job_affords_sources(job, profile);
 	struct str place;
 	const int64_t own_bytes =
 		data_bytes(scratch, &job->spec, is_read ? EXCERPTS_BYTES_MIN : all, &place);
-	struct need need = need_of(job, profile, own_bytes);
+	struct need need = need_of(job, profile, own_bytes, is_read);
 
 	if (is_read)
 		add_reading(&need, profile_model(profile, ROLE_READER), all);

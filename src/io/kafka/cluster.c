@@ -369,12 +369,12 @@ enum status cluster_create(struct cluster *c, const char *name, struct topic *to
 }
 
 enum status cluster_set_retention(struct cluster *c, const char *name, int64_t retention_ms,
-				  int64_t segment_ms, struct err *err)
+				  int64_t segment_ms, int message_bytes_max, struct err *err)
 {
 	rd_kafka_ConfigResource_t *topic =
 		rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, name);
 	rd_kafka_AdminOptions_t *options = admin_options(c, RD_KAFKA_ADMIN_OP_ALTERCONFIGS);
-	char retention[24], segment[24];
+	char retention[24], segment[24], size[24];
 	rd_kafka_event_t *answer;
 	size_t n;
 
@@ -383,6 +383,9 @@ enum status cluster_set_retention(struct cluster *c, const char *name, int64_t r
 	rd_kafka_ConfigResource_set_config(topic, "cleanup.policy", "delete");
 	rd_kafka_ConfigResource_set_config(topic, "retention.ms", retention);
 	rd_kafka_ConfigResource_set_config(topic, "segment.ms", segment);
+	snprintf(size, sizeof(size), "%d", message_bytes_max);
+	if (message_bytes_max)
+		rd_kafka_ConfigResource_set_config(topic, "max.message.bytes", size);
 	rd_kafka_AlterConfigs(c->rk, &topic, 1, options, c->answers);
 	rd_kafka_resp_err_t code = await_code(c, &answer);
 

@@ -76,9 +76,14 @@ def test_pages_count_from_the_first_page(stack):
         (f"> **{FACT}** [S2]", False),
         ("> **Note:** Birch has one warden, whose name is Pike [S1, p. 29].", True),
         (f"{FACT} [S2]", True),
+        (f"> {FACT} — The Mayor [S1, p. 30]", True),
+        ("> The mayor stole all the money. [S1, p. 30]", False),
+        ('[S1, p. 30] says "the mayor stole all the money".', False),
+        (f'[S1, p. 30] says "{FACT}"', True),
+        ('It says "warden of Birch" — [S2].', False),
     ],
 )
-def test_a_block_quote_must_be_where_it_is_cited(stack, models, profile, text, is_right):
+def test_a_quotation_must_be_where_it_is_cited(stack, models, profile, text, is_right):
     if profile == "long":
         stack.config = models.write_project(stack.folder)
     sources = [{"id": "S1", "text": SHORT}, {"id": "S2", "text": "Other."}]

@@ -117,6 +117,51 @@ def test_an_unknown_window_is_found_by_its_errors(stack, models, windows):
     assert 1 <= len(refused) == len(set(refused)) <= 6
 
 
+def test_a_prompt_that_a_server_cuts_to_its_window_is_read_in_parts(stack, models):
+    models.cuts_prompts = True
+    text = long_text(17, {17: FACTS[1]}).replace("river", "riverbanks")
+
+    assert run(stack, models, long_job(text))["stop_reason"] == "no_issues"
+    assert [request.role for request in models.requests[:2]] == ["writer", "reader"]
+    assert "The sources are excerpts" in models.answered("critic")[0].user
+
+
+def test_only_sources_with_excerpts_take_room(stack, models):
+    models.reset(4096, 4096)
+    sources = [
+        {
+            "id": f"S{no}",
+            "title": "Minutes " * 9,
+            "text": FACTS[1] if no == 50 else "Nothing. " * 20,
+        }
+        for no in range(100)
+    ]
+
+    assert run(stack, models, long_job(sources=sources))["text"] == FACTS[1]
+    assert not any(request.was_refused for request in models.requests)
+
+
+def test_a_tables_row_has_its_header(stack, models):
+    rows = "| Elm | none |\n" * 2000
+    table = f"| Town | Note |\n|---|---|\n{rows}| Alder | {FACTS[1]} |\n{rows}"
+    text = f"# Towns\n\n{long_text(1, {})[20:]}\n{table}\n{'Nothing. ' * 900}{FACTS[30]}"
+    run(stack, models, long_job(text))
+
+    assert "| Town | Note |" in shown_lines(models.answered("writer")[0])
+    assert all("| Town |" in r.user for r in models.answered("reader") if "| Elm" in r.user)
+
+
+@pytest.mark.parametrize("limit", ["max_total_tokens", "max_cost_usd"])
+def test_the_limit_that_a_refusal_names_is_enough(stack, models, limit):
+    limits = {"max_cost_usd": 5, "max_total_tokens": 5000000}
+    low = {"max_cost_usd": 0.001, "max_total_tokens": 9000}[limit]
+    stack.config = models.write_project(stack.folder, limits={**limits, limit: low})
+    done = stack.draftmill("try", "--dry-run", "-", input=json.dumps(long_job()), check=False)
+    named = json.loads(re.search(rf"{limit}\s+above\s+([\d.]*\d)", done.stdout + done.stderr)[1])
+
+    assert run(stack, models, limits={**limits, limit: named})["stop_reason"] == "no_issues"
+
+
 def test_the_critics_window_counts_too(stack, models):
     models.reset(large=200000)
 

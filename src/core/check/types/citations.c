@@ -3,7 +3,7 @@
  * a quotation must be where its citation says.
  *
  * Brackets and quotation marks have many other uses, so only the certain cases count: an id that is
- * numbered like those of the job, and a quotation that such an id follows. A long quotation
+ * numbered like those of the job, and a quotation that such an id follows or leads. A long one
  * elsewhere in a sentence with citations may be the writer's own words, so it fails only if another
  * source or page has it. The rest is left to the critic, as is whether a source supports a claim.
  */
@@ -19,8 +19,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { BRACKET_BYTES_MAX = 600, BLOCK_QUOTE_BYTES_MAX = 4000, LISTED_MAX = 5000 };
+enum { BRACKET_BYTES_MAX = 600, LISTED_MAX = 5000 };
 enum { NEIGHBORS_MAX = 100, NEIGHBOR_BYTES_MAX = 1000 }; /* for the citations beside a quotation */
+enum { BLOCK_QUOTE_BYTES_MAX = 4000, LABEL_BYTES_MAX = 30 };
 enum { ANY_PAGE = INT32_MAX };
 
 struct citations_args {
@@ -191,7 +192,7 @@ static void check_quotation(struct search *s, const struct citations *all, const
 
 	if (!is_in_cited)
 		found = quotation_find(s->scratch, evidence, quotation, ~cited, 0, ANY_PAGE);
-	if (!found.source && q->bracket_at)
+	if (!found.source && (q->bracket_at || leads(s, own, q)))
 		report(s, &s->quotations, quotation);
 	if (!found.source || !own)
 		return;
@@ -233,7 +234,7 @@ static void read_character(struct search *s, int32_t c, size_t at, size_t end)
 				sizeof(struct quoted));
 		return;
 	}
-	if (s->quotation.p && !text_is_among(c, " .,。、*_(（"))
+	if (s->quotation.p && !text_is_among(c, " .,。、*_(（—–|"))
 		s->quotation = str_c(NULL);
 	if (c == '\n' && text_at(s->text, end) == '\n') {
 		s->closers = NULL;
@@ -523,8 +524,21 @@ static size_t line_start(struct str text, size_t at)
 	return newline ? (size_t)(newline + 1 - text.p) : from;
 }
 
-/* A block quote may be a note in the writer's own words, so it counts like a quotation that is
- * elsewhere in its sentence. The citation's bracket opens at @at. */
+/* Whether a block quote has words of the writer's own: a label such as "Note:", an attribution, or
+ * any around a quotation. */
+static bool has_own_words(struct str words)
+{
+	static const char *const marks[] = {"\"", "“", "「", "«", "—", "–", "--", "[", NULL};
+	const struct str head = str_cut(words, LABEL_BYTES_MAX);
+
+	for (const char *const *mark = marks; *mark; mark++)
+		if (str_has(words, *mark))
+			return true;
+	return str_has(head, ":") || str_has(head, "：");
+}
+
+/* A block quote with such words counts like a quotation that is elsewhere in its sentence. The
+ * citation's bracket opens at @at. */
 static void note_block_quote(struct search *s, size_t at)
 {
 	const struct view *view = s->checked->own_view;
@@ -537,9 +551,11 @@ static void note_block_quote(struct search *s, size_t at)
 	if (!str_starts(str_trim(str_sub(source, line_start(source, in_source), 5)), ">"))
 		return;
 	words = str_sub(words, str_starts(words, ">"), words.n);
-	if (words.n > 0)
-		buf_put(&s->quoted, &(struct quoted){.span = span_of(s->text, words)},
-			sizeof(struct quoted));
+
+	const struct quoted q = {span_of(s->text, words), has_own_words(words) ? 0 : (int64_t)at};
+
+	if (quotation_is_long(words))
+		buf_put(&s->quoted, &q, sizeof(q));
 }
 
 /* Reads the bracket that opens at @at and whose content begins at @from. Returns where to go on. */

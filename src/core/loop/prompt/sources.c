@@ -103,6 +103,10 @@ void add_sources(const struct rendering *r, struct template_data *data)
 	}
 	for (int i = 0; !r->is_brief && i < spec->n_source; i++) {
 		const struct source *source = &spec->sources[i];
+
+		if (spec->excerpts && source->n_excerpt == 0)
+			continue;
+
 		struct shown_source s = add_source(list, source, source_has_pages(source));
 
 		if (spec->excerpts)

@@ -3,7 +3,8 @@
  * window.
  *
  * Such a server answers normally, and only its count of input tokens gives it away. We do not know
- * its tokenizer, so the count is compared with a number that every tokenizer exceeds.
+ * its tokenizer, so the count is compared with a number that every tokenizer exceeds, and with
+ * the window, if we know that.
  */
 #include "rendering.h"
 
@@ -11,6 +12,17 @@
 
 /* A lower count is no context window, but a placeholder or only the uncached tokens. */
 enum { CONTEXT_TOKENS_MIN = 256 };
+enum { RESERVED_TOKENS = 16 }; /* that a server may keep free when it cuts */
+
+/* No prompt that was read whole fills the window, because there would be no room for a response. A
+ * higher count only shows that the window is larger than the settings say. */
+static bool fills_window(const struct call *call, int64_t n_read)
+{
+	const int64_t window = call->model->context_tokens;
+
+	return window > 0 && ((n_read <= window && n_read > window - RESERVED_TOKENS) ||
+			      n_read == window - call->max_output_tokens);
+}
 
 bool prompt_was_truncated(const struct history *history, const struct call *call,
 			  const struct response *response)
@@ -18,8 +30,11 @@ bool prompt_was_truncated(const struct history *history, const struct call *call
 	const int64_t n_read = response->usage.in;
 	struct prompt p = PROMPT;
 
-	if (call->role == ROLE_TOOL || n_read < CONTEXT_TOKENS_MIN ||
-	    n_read >= call->prompt_bytes / COST_MOST_BYTES_PER_TOKEN)
+	if (call->role == ROLE_TOOL || n_read < CONTEXT_TOKENS_MIN)
+		return false;
+	if (fills_window(call, n_read))
+		return true;
+	if (n_read >= call->prompt_bytes / COST_MOST_BYTES_PER_TOKEN)
 		return false;
 	/* The system message is left out, because some servers do not count what they cached. */
 	prompt_write(history, call, &p);

@@ -8,7 +8,7 @@
 #include <ctype.h>
 #include <sys/param.h>
 
-enum { HEADING_BYTES_MAX = 100 };
+enum { HEADING_BYTES_MAX = 100, FENCE_BYTES = 80 };
 
 static bool ends_line(char c)
 {
@@ -18,7 +18,7 @@ static bool ends_line(char c)
 /* Returns the line that begins at @at, or as much of it as shows that it is no heading. */
 static struct str line_at(struct str text, size_t at)
 {
-	const struct str rest = str_sub(text, at, 4 * HEADING_BYTES_MAX);
+	const struct str rest = str_cut(str_sub(text, at, text.n), 4 * HEADING_BYTES_MAX);
 	size_t n = 0;
 
 	while (n < rest.n && !ends_line(rest.p[n]))
@@ -101,22 +101,38 @@ static size_t chunk_end(struct str text, size_t from, size_t max_bytes)
 	return limit == text.n ? limit : sentence ? sentence : line ? line : word ? word : limit;
 }
 
+/* Whether the header of a Markdown table begins at @at. */
+static bool is_table_header(struct str text, size_t at)
+{
+	if (text.p[at] != '|')
+		return false;
+
+	const struct str rule = line_at(text, at + line_at(text, at).n + 1);
+
+	return str_has(rule, "--") && str_only(rule, "|-: \r");
+}
+
 static void split_source(struct buf *all, struct chunk next, struct str text, size_t max_bytes)
 {
+	struct span section = {0}; /* the heading that applies again after a table */
+
 	for (size_t from = 0, to; from < text.n; from = to) {
 		struct chunk chunk = next;
 
 		to = chunk_end(text, from, max_bytes);
 		chunk.span = (struct span){next.source_at + (int64_t)from, (int64_t)(to - from)};
 		for (size_t at = from; at < to; at++) {
-			if ((at == 0 || ends_line(text.p[at - 1])) && is_heading(text, at)) {
+			if (at > 0 && !ends_line(text.p[at - 1]))
+				continue;
+			if (is_heading(text, at) || is_table_header(text, at)) {
 				next.heading = (struct span){next.source_at + (int64_t)at,
 							     (int64_t)line_at(text, at).n};
-				next.heading_page = next.page;
+				section = text.p[at] == '|' ? section : next.heading;
 				if (at == from) /* it has its own */
 					chunk.heading.n = 0;
+			} else if (text.p[at] != '|' && text.p[at] != '\f') {
+				next.heading = section;
 			}
-			next.page += text.p[at] == '\f';
 		}
 		if (!str_only(str_sub(text, from, to - from), " \t\r\n\f"))
 			buf_put(all, &chunk, sizeof(chunk));
@@ -132,8 +148,9 @@ struct chunk *chunks_split(struct arena *a, const struct job_spec *spec, size_t 
 		const struct source *source = &spec->sources[i];
 
 		split_source(&all,
-			     (struct chunk){.page = source_first_page(source),
-					    .source_at = at,
+			     (struct chunk){.source_at = at,
+					    .frame_bytes = (int64_t)(FENCE_BYTES + source->id.n +
+								     source->title.n),
 					    .source = i},
 			     source->text, max_bytes);
 		at += (int64_t)source->text.n;

@@ -9,9 +9,9 @@
 /* Spans count as in job/excerpts.h. */
 struct chunk {
 	struct span span;
-	struct span heading; /* the last one that begins before it; its n is 0 if there is none */
-	int64_t page, heading_page;
-	int64_t source_at; /* where its source begins */
+	struct span heading; /* of its section, or its table's header; n is 0 if there is none */
+	int64_t source_at;   /* where its source begins */
+	int64_t frame_bytes; /* what a prompt needs for that source's fence, id and title */
 	int source;
 	int n_chosen; /* how many passes have chosen it */
 };

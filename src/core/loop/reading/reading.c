@@ -39,8 +39,7 @@ bool reading_is_needed(const struct history *history)
 	if (!may_be_read(history))
 		return false;
 	return n_bytes > PROMPT_BYTES_MAX - (1 << 20) ||
-	       !job_affords(job, history->profile, n_bytes, job->limits.max_total_tokens,
-			    job->limits.max_cost_micro_usd) ||
+	       !job_affords_sources(job, history->profile) ||
 	       window_misfit(history, TOKENS_AT_LEAST).model;
 }
 
@@ -53,8 +52,8 @@ static int64_t affordable_room(const struct history *history)
 	int64_t bytes = 0;
 
 	for (int64_t step = EXCERPTS_BYTES_MAX / 2; step > 0; step /= 2)
-		if (job_affords(history->job, history->profile, bytes + step, tokens,
-				limits->max_cost_micro_usd - history->cost_micro_usd))
+		if (job_affords_excerpts(history->job, history->profile, bytes + step, tokens,
+					 limits->max_cost_micro_usd - history->cost_micro_usd))
 			bytes += step;
 	return bytes;
 }
@@ -159,16 +158,29 @@ void reading_begin(struct history *history)
 			     spec->excerpts->span, spec->excerpts->n);
 }
 
+/* A call reserves far more tokens than it uses, so the last parts are shorter if few are left. */
+static int64_t affordable_part(const struct history *history)
+{
+	const int64_t tokens = history->job->limits.max_total_tokens - history->input_tokens -
+			       history->output_tokens;
+
+	return tokens / 2 * 1000 / profile_model(history->profile, ROLE_READER)->tokens_per_kb;
+}
+
 /* Takes as many of a pass's chunks after @at as fit into one call. */
 static struct part part_from(const struct history *history, int64_t pass, int64_t at)
 {
 	const struct reading *reading = history->reading;
 	const struct part rest = {span_between(at, sources_bytes(&history->job->spec)), pass};
-	int64_t room = room_of(history, ROLE_READER, 0), heading_at = -1;
+	const int64_t affordable = affordable_part(history);
+	int64_t room = room_of(history, ROLE_READER, 0), heading_at = -1, source = -1;
 	struct part part = {{at, 0}, pass};
 	int n = 0;
 
+	room = MIN(room, affordable);
 	for (const struct chunk *c = NULL; (c = reading_next_chunk(reading, rest, c)); n++) {
+		room -= c->source == source ? 0 : c->frame_bytes;
+		source = c->source;
 		room -= MARK_BYTES + c->span.n + (c->heading.at == heading_at ? 0 : c->heading.n);
 		if (n == READER_CHUNKS_MAX || (room < 0 && n > 0))
 			break;
@@ -207,12 +219,14 @@ static int64_t gather(const struct reading *reading, int64_t times, int n_kept, 
 		      int *n)
 {
 	const int64_t n_all = count_chosen(reading, times);
-	int64_t n_seen = 0, n_bytes = 0;
+	int64_t n_seen = 0, n_bytes = 0, source = -1;
 
 	*n = 0;
 	for (const struct chunk *c = reading->chunk; c < reading->chunk + reading->n_chunk; c++) {
 		if (c->n_chosen < times || n_seen++ * n_kept % n_all >= n_kept)
 			continue;
+		n_bytes += c->source == source ? 0 : c->frame_bytes;
+		source = c->source;
 		add_span(span, n, c->heading, c->source_at);
 		add_span(span, n, c->span, c->source_at);
 	}
