@@ -141,6 +141,9 @@ def undeclare_variables(config, name):
     replace_in(path, declarations, "")
 
 
+DAY_MS = 86400000  # the most active time, and more than enough tokens
+
+
 def widen_caps(config):
     """Raises the limits of all profiles, so that no job stops with `budget` or `timeout`.
 
@@ -153,7 +156,7 @@ def widen_caps(config):
             file.write(
                 re.sub(
                     r"^(  max_(?:total_tokens|cost_usd|active_ms): )([\d.]+)",
-                    lambda m: f"{m[1]}{float(m[2]) * 100:.0f}",
+                    lambda m: f"{m[1]}{min(float(m[2]) * 100, DAY_MS):.0f}",
                     profile,
                     flags=re.M,
                 )

@@ -470,7 +470,7 @@ static void set_hashes(struct profile *profile)
 		const struct json *model = json_get(json_get(version, "models"), role_names[role]);
 
 		buf_putc(&rules, '\n');
-		if (model)
+		if (json_kind(model) == JSON_OBJECT)
 			json_put_members(&(struct json_out){.buf = &rules}, model,
 					 (const char *const[]){"context_tokens", NULL});
 	}

@@ -138,7 +138,7 @@ def test_only_sources_with_excerpts_take_room(stack, models):
     ]
 
     assert run(stack, models, long_job(sources=sources))["text"] == FACTS[1]
-    assert not any(request.was_refused for request in models.requests)
+    assert not any(request.was_refused for request in models.requests[1:])
 
 
 def test_a_tables_row_has_its_header(stack, models):

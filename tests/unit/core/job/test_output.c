@@ -243,7 +243,8 @@ static void a_standard_text_with_an_escaped_tag_passes_its_checks(void **state)
 	start_job("{'format': 'markdown', 'variables': [{'name': 'title', 'type': 'string'}],"
 		  " 'checks': [{'type': 'grounding'}, {'type': 'citations'}, {'type': 'markdown'}],"
 		  " 'standard_text': {'draft': {'text': 'See “Ticket {{title}}” [S1].'}}}",
-		  "{'sources': [{'id': 'S1', 'text': 'Tickets'}], " TITLE "}");
+		  "{'sources': [{'id': 'S1', 'text': 'Ticket Fix <img src=x> in <5 days'}], " TITLE
+		  "}");
 	standard_choose(arena, &job, &profile);
 	assert_str(job.standard, STANDARD_USED);
 	assert_str(job.standard_text->text, "See “Ticket Fix &lt;img src=x> in &lt;5 days” [S1].");
