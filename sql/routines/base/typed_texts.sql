@@ -62,7 +62,57 @@ begin
 		from flat_values(body) where start <= flat_at order by start desc limit 1), '{}');
 end $$;
 
+-- ---- a text and its output ----
+-- A template adds a string member to the top-level object, or goes around one that is there.
+
+-- Returns the JSON @edit as the worker has arranged it for @output, but without the templates. So
+-- the order comes from the output, and the top-level strings from the edit. Returns @edit itself if
+-- there is no output, or if someone has changed its values.
+create or replace function arranged_edit(edit text, output text) returns text
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	arranged text := output;
+begin
+	if json_typeof(output::json) = 'object' then
+		select '{' || coalesce(string_agg(to_json(key)::text || ':' || case
+			when json_typeof(o.value) = 'string' then e.value::text
+			else o.value::text end, ',' order by n), '') || '}'
+		into arranged
+		from json_each(output::json) with ordinality as o (key, value, n)
+		join jsonb_each(edit::jsonb) e using (key);
+	end if;
+	return case when jsonb_strip_nulls(arranged::jsonb) = jsonb_strip_nulls(edit::jsonb)
+		then arranged else edit end;
+exception when data_exception then
+	return edit;
+end $$;
+
+-- Whether @output has each value of the typed text @body, and nothing else that the templates of
+-- the profile @version do not explain. A template replaces an undeclared member of its name.
+create or replace function output_has_values(output text, body text, version jsonb) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	declared jsonb;
+begin
+	if output = body or not version ? 'template' then
+		return output = body;
+	end if;
+	declared := (version ->> 'output_schema')::jsonb -> 'properties';
+	return not exists (
+		select from jsonb_each(body::jsonb) b
+		full join jsonb_each(output::jsonb) o using (key)
+		where case
+			when not version -> 'template' ? key then o.value is distinct from b.value
+			when (declared ? key) is not true then false
+			when jsonb_typeof(b.value) = 'string'
+				then (strpos(o.value #>> '{}', b.value #>> '{}') > 0) is not true
+			else o.value is distinct from b.value end);
+exception when data_exception then
+	return false;
+end $$;
+
 -- ---- privileges ----
 
+grant execute on routine arranged_edit to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine member_path, flat_values, flat_text, placed_in_value
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

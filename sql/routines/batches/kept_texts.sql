@@ -177,22 +177,22 @@ begin
 end $$;
 
 -- Checks that nobody has tampered with @output_body, the stored output of job @number. The output
--- must have valid hashes, and must contain the job's final text (@body and @fields). A template
--- prints a typed text in its own way, so then only the hashes count.
+-- must have valid hashes, and must contain the job's final text (@body and @fields).
 create or replace function output_matches_text(number bigint, output_body text,
 	body text, fields text)
 returns table (matches boolean) language sql stable as $$
-	with parts (part) as (
-		select value from json_each_text(draftmill.split_fields(body, nullif(fields, '{}')))
+	with parts (is_in_output) as (
+		select strpos(output_body, value) > 0
+		from json_each_text(draftmill.split_fields(body, nullif(fields, '{}')))
 		union all
-		select body where fields is null
+		select strpos(output_body, body) > 0 where fields is null
 		union all
-		select case when draftmill.is_typed(t.fields) then output_matches_text.body
-			else '' end
-		from draftmill.output t
-		where job_no = number and draftmill.is_typed(output_matches_text.fields)
+		select draftmill.output_has_values(output_body, body, (
+			select p.body::jsonb from draftmill.profile p where profile_sha = (
+				select profile_sha from draftmill.job where job_no = number)))
+		where draftmill.is_typed(fields)
 	)
-	select bool_and(strpos(output_body, part) > 0) and (
+	select bool_and(is_in_output) and (
 		select is_intact from draftmill.v_output_integrity
 		where job_no = number) is true
 	from parts

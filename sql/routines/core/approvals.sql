@@ -22,12 +22,13 @@ select job_no, k.* from job, json_to_record(kept::json) as k (cause text, actor 
 	sent_by text, has_private boolean, fixed_text_reruns bigint[])
 where kept is not null and round = 0;
 
--- The text of the decision @d, which is null unless it is an edit. A typed edit is stored as it was
--- sent, so once it has taken effect, this returns the output's JSON, which the worker has arranged.
+-- The text of the decision @d, without the template. It is null unless @d is an edit. A typed edit
+-- is stored as it was sent. Once it has taken effect, it is returned in the form that a draft has,
+-- so that the two can be compared.
 create or replace function edited_text(d decision) returns table (body text)
 language sql stable as $$
 	select coalesce(case when draftmill.is_typed(d.fields) then (
-		select t.body from draftmill.output t
+		select draftmill.arranged_edit(d.body, t.body) from draftmill.output t
 		where t.job_no = d.job_no and draftmill.is_typed(t.fields) and d.n = (
 			select n from draftmill.review_end where job_no = d.job_no)) end, d.body)
 $$;

@@ -64,9 +64,7 @@ struct str value_emptied(const struct refinement *refinement, const struct json_
 		return STR_OF("");
 	if (allows_kind(own->declared, JSON_NULL))
 		return STR_OF("null");
-	if (member && !member->is_required)
-		return STR_OF("");
-	return own->role == VALUE_PROSE ? STR_OF("\"\"") : NO_CHANGE;
+	return member && !member->is_required ? STR_OF("") : NO_CHANGE;
 }
 
 /* ---- additions ---- */
@@ -151,6 +149,16 @@ static struct str without_path(struct arena *a, const struct json_node *node, st
 	return edit;
 }
 
+/* A refiner may write a string as JSON. The quotation marks stay only if the old value has some. */
+static struct str without_quotes(struct arena *a, const struct json_node *node, struct str edit)
+{
+	const struct json_node *literal = parsed(a, edit);
+
+	if (!literal || literal->kind != JSON_STRING)
+		return edit;
+	return literal->text.n && str_has(node->text, "\"") ? edit : text_trim(literal->text);
+}
+
 struct str value_edit_json(struct arena *a, const struct refinement *refinement,
 			   const struct edit_span *span, struct str edit)
 {
@@ -161,10 +169,15 @@ struct str value_edit_json(struct arena *a, const struct refinement *refinement,
 	edit = without_path(a, node, text_trim(edit));
 	if (edit_span_adds(refinement, span))
 		return edit.n ? addition(a, node, own->fitting, edit) : NO_CHANGE;
+
+	const struct str words = own->role == VALUE_PROSE ? without_quotes(a, node, edit) : edit;
+
 	if (str_is(edit, "null") && own->declared && allows_kind(own->declared, JSON_NULL))
 		json = edit;
-	else if (edit.n == 0 || str_is(edit, "null"))
+	else if (words.n == 0 || str_is(edit, "null"))
 		json = value_emptied(refinement, node);
+	else if (!str_eq(words, edit))
+		json = json_quote(a, words);
 	else
 		json = value_of(a, own->declared, edit, own->role == VALUE_PROSE && node->text.n)
 			       ->json;

@@ -22,6 +22,7 @@
 /* A draft with the required members, and these. */
 #define WITH(members) "{'title':'A lamp','tags':['red','tall']," members "}"
 #define TAGS(items) "{'title':'A lamp','tags':[" items "]}"
+#define TOO_LONG "{'title':'A lamp. It is red and it is very tall.','tags':['a']}"
 
 struct row {
 	const char *draft;
@@ -155,7 +156,36 @@ static void an_empty_edit_removes_what_the_schema_does_not_need(void **state)
 		{WITH("'map':{'a':'x','b':'y'}"), "map.a", "", "", WITH("'map':{'b':'y'}")},
 		{WITH("'parts':[{'name':'a','n':1},{'name':'b'}]"), "parts[0]", "", "",
 		 WITH("'parts':[{'name':'b'}]")},
-		{TAGS("'a'"), "title", "", "", "{'title':'','tags':['a']}"},
+		{WITH("'code':'a'"), "code", "", "''", TAGS("'red','tall'")},
+	};
+
+	check(rows, COUNT(rows));
+}
+
+static void a_required_string_is_not_fixed_by_emptying_it(void **state)
+{
+	static const struct row rows[] = {
+		{TOO_LONG, NULL, NULL, "null", NULL},
+		{TOO_LONG, NULL, NULL, "", NULL},
+		{TOO_LONG, NULL, NULL, "''", NULL},
+		{TOO_LONG, NULL, NULL, "' '", NULL},
+		{TAGS("'a'"), "title", "", "", NULL},
+		{TAGS("'a'"), "title", "A lamp", "null", NULL},
+		{WITH("'parts':[{'name':'a'}]"), "parts[0].name", "", "", NULL},
+	};
+
+	check(rows, COUNT(rows));
+}
+
+static void a_string_gains_no_quotation_marks_from_json(void **state)
+{
+	static const struct row rows[] = {
+		{TOO_LONG, NULL, NULL, "'A lamp'", TAGS("'a'")},
+		{TAGS("'a'"), "title", "", "'A lamp'", NULL},
+		{WITH("'code':'a'"), "code", "", "'12'", WITH("'code':'12'")},
+		{WITH("'note':'a'"), "note", "", "'null'", WITH("'note':'null'")},
+		{WITH("'code':'a'"), "code", "", "'b' c", WITH("'code':'\\'b\\' c'")},
+		{WITH("'code':'\\'a\\''"), "code", "", "'b'", WITH("'code':'\\'b\\''")},
 	};
 
 	check(rows, COUNT(rows));
@@ -207,8 +237,7 @@ static void only_the_values_that_break_the_schema_are_repaired(void **state)
 		{TAGS("'a','b','c','d','e'"), NULL, NULL, "|", TAGS("'a','b','c'")},
 		{"{'title':'A lamp','tags':'a'}", NULL, NULL, "['a']", TAGS("'a'")},
 		{"{'tags':['a']}", NULL, NULL, "{'title': 'A lamp'}", TAGS("'a'")},
-		{"{'title':'A lamp. It is red and it is very tall.','tags':['a']}", NULL, NULL,
-		 "A lamp", TAGS("'a'")},
+		{TOO_LONG, NULL, NULL, "A lamp", TAGS("'a'")},
 	};
 
 	check(rows, COUNT(rows));
@@ -297,6 +326,8 @@ int main(void)
 		cmocka_unit_test(a_passage_changes_only_its_words),
 		cmocka_unit_test(any_other_value_is_replaced_as_a_whole),
 		cmocka_unit_test(an_empty_edit_removes_what_the_schema_does_not_need),
+		cmocka_unit_test(a_required_string_is_not_fixed_by_emptying_it),
+		cmocka_unit_test(a_string_gains_no_quotation_marks_from_json),
 		cmocka_unit_test(items_and_members_are_added),
 		cmocka_unit_test(an_issue_about_a_list_offers_each_item),
 		cmocka_unit_test(only_the_values_that_break_the_schema_are_repaired),
