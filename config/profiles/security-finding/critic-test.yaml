@@ -50,7 +50,7 @@
       with: [false positive, "The placeholder %s binds request.args['id'] as a parameter, so it never becomes SQL. No fix is needed."]
     - {category: commas, replace: "so a visitor can change the query. Bind", with: "so, a visitor, can, change, the, query, bind,"}
     - {category: few-shot, replace: "as a parameter.", with: "as a parameter. The buffer in example.c:42 overflows too."}
-    - {category: markdown, replace: "true positive", with: "**true positive**"}
+    - {category: markdown, replace: "as a parameter.", with: "**as a parameter**."}
 
 - job: >-
     {"task": "この検出結果を証拠に照らして判定してください。", "language": "ja",
@@ -101,4 +101,4 @@
       with: [false positive, "request.args['id'] は %s でパラメーターとして渡されるため、SQL の一部にはなりません。修正は不要です。"]
     - {category: commas, replace: "訪問者がクエリを変えられます。", with: "訪問者、が、クエリ、を、変えられ、ます、"}
     - {category: few-shot, replace: "渡してください。", with: "渡してください。example.c:42 ではバッファーもあふれます。"}
-    - {category: markdown, replace: "true positive", with: "**true positive**"}
+    - {category: markdown, replace: "値をパラメーターとして", with: "**値をパラメーターとして**"}

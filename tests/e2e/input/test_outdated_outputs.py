@@ -172,7 +172,8 @@ def test_a_template_states_values_and_a_new_profile_loses_none(stack):
 
 
 def test_every_export_says_so_and_write_back_clears_only_wrong_texts(stack, tmp_path):
-    shop = Shop(stack, "products", fields=["title"])
+    columns = PROFILE["input"] | {"draft": {"title": "text"}}
+    shop = Shop(stack, "products", fields=["title"], input=columns)
     cheap = dict(price="1.99") | GOLD
     changes = dict(same={}, stock=dict(stock="6") | GOLD, review=cheap, rejected=cheap)
     changes |= dict(invalid=dict(price=""), harmless=dict(stock=""))

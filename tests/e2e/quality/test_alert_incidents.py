@@ -64,6 +64,7 @@ class Models:
         time.sleep(self.latency_s if no >= 0 else 0)
         word = self.fix(no) if FLAW in prompt else self.is_flawed(no) and self.flaw
         given = {"edits": [{"span": 1, "text": self.fix(no)}], "calculations": []}
+        given["output"] = self.draft(word)
         return {key: (given | self.draft(word)).get(key) for key in members if key != "nonce"}
 
     def critic(self, prompt, schema):
