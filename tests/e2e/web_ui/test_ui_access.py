@@ -321,7 +321,7 @@ def test_broken_requests_are_refused_without_an_error(stack, ui):
             assert ana.get(path + urllib.parse.quote(junk)).status in (200, 400, 404)
     for language in ("", ",;,", "*", '"}', b"\xff", "ja;q=", "en;q=nan", "en," * 999):
         assert ana.get("/review", {"Accept-Language": language}).status == 200
-    for form in ("a=1&a=2", "&".join(map(str, range(999)))):
+    for form in ("a=1&a=2", "&".join(map(str, range(2200)))):
         assert ana.request("POST", "/decide", form).status == 400
     olga = ui.person("olga")
     token = {"token": olga.get("/review").form["token"]}
