@@ -128,7 +128,8 @@ def test_no_text_is_lost_silently(page, shell, contracts):
         assert f"{name}: skipped" in reported
     assert "signed.pdf: warning" in reported
     assert list(texts(shell)) == ["huge.docx", "signed.pdf"]
-    assert "jobs.jsonl:1: too_large" in page.run(shell, status=65)
+    assert texts(shell)["huge.docx"].count(JAPANESE) == 120
+    assert "2 valid jobs" in page.run(shell)
 
 
 @runs(MANUAL, "config/recipes/documents-to-jobs")
