@@ -40,7 +40,7 @@ def test_a_submitted_job_is_reviewed_sent_back_and_rerun(stack, models):
     drain(stack)
 
     (opened,) = (json.loads(record.value) for record in stack.consume("draftmill.review"))
-    assert opened["sources"][0]["text_omitted"] and "text" not in opened["sources"][0]
+    assert opened["sources"][0]["text_omitted"] and opened["sources"][0]["text"] == ""
     assert opened["preview"] == "The warden of Alder is Moss."
 
     decision = {

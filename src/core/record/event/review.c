@@ -35,10 +35,9 @@ static void put_sources(struct json_out *o, const struct job_spec *spec, bool om
 		json_open(o, NULL, '{');
 		json_put_str(o, "id", spec->sources[i].id);
 		json_put_optional(o, "title", spec->sources[i].title);
+		json_put_str(o, "text", omits_text ? STR_OF("") : spec->sources[i].text);
 		if (omits_text)
 			json_put_bool(o, "text_omitted", true);
-		else
-			json_put_str(o, "text", spec->sources[i].text);
 		json_close(o, '}');
 	}
 	json_close(o, ']');
