@@ -177,8 +177,9 @@ def test_a_prompt_that_the_server_cut_yields_no_draft_and_no_verdict(stack, mode
 @pytest.mark.parametrize(
     "kilobytes, limits, named",
     [
-        (140, {}, "limits.max_total_tokens"),
-        (100, {"max_cost_usd": 0.2}, "limits.max_cost_usd"),
+        (140, {"max_total_tokens": 40000}, "limits.max_total_tokens"),
+        (100, {"max_cost_usd": 0.05}, "limits.max_cost_usd"),
+        (100, {"max_cost_usd": 0.3}, None),  # as excerpts
         (120, {}, None),
         (140, {"max_refinements": 0}, None),
     ],
