@@ -199,4 +199,5 @@ def test_the_job_schema_agrees_with_the_worker(stack):
 
 
 def test_the_decision_schema_agrees_with_the_worker(stack):
-    assert_agreement(stack, "decision", {}, {})
+    stricter = {"only a typed job takes any value as its fields": r"fields: .* map of strings"}
+    assert_agreement(stack, "decision", {}, stricter)
