@@ -81,6 +81,8 @@ void job_view_put_output(struct ui_request *, const struct job_view *, struct fa
 			 const struct json *findings, const struct answer *known,
 			 const struct answer *typed);
 
+/* ---- remarks.c ---- */
+
 /* The numbers that the page gives to some of its issues, in ascending order. */
 struct issue_numbers {
 	int *no;
@@ -92,9 +94,13 @@ struct issue_numbers job_view_unchanged_issues(struct ui_request *, const struct
 					       const struct json *issues,
 					       const struct answer *edit);
 
+/* ---- output_values.c ---- */
+
 /* Adds the form of a typed text with its @checks, and the open @issues of the job's draft. */
 void job_view_put_form(struct ui_request *, const struct job_view *, const struct json *issues,
 		       const struct answer *text, struct failed_checks checks);
+
+/* ---- job_view.c ---- */
 
 struct shown_variable {
 	struct str name, value;

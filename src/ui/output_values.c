@@ -1,0 +1,157 @@
+/*
+ * ui/output_values.c - lays out a typed output as labeled values, each with its remarks, and its form.
+ */
+#include "layout.h"
+
+#include "core/job/output.h"
+#include "form.h"
+
+/* Adds a note, unless the last one says the same there. */
+static void add_note(struct notes *all, struct note note)
+{
+	const struct note last = all->n ? all->note[all->n - 1] : (struct note){0};
+
+	if (note.node &&
+	    !(last.node == note.node && last.no == note.no && str_eq(last.message, note.message)))
+		all->note[all->n++] = note;
+}
+
+/* Returns a note for each remark. If @text is in a form, the failures and unconfirmed figures in
+ * its @checks take the place of the draft's. */
+static struct notes find_notes(const struct layout *l, const struct answer *text,
+			       const struct failed_checks *checks)
+{
+	const struct json_node *root = values_root(text), *own = values_root(&l->view->text);
+	const int n_failed = checks ? checks->n : 0, n_figure = checks ? checks->figures.n : 0;
+	struct notes all = {arena_array(l->req->a, struct note,
+					l->n_flag + n_failed * CHECK_SPANS_MAX + n_figure),
+			    0};
+
+	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++) {
+		const struct remark *r = flag->remark;
+		const struct json_node *node = json_node_at(own, flag->span.at);
+
+		if (r->issue || !checks)
+			add_note(&all,
+				 (struct note){root == own ? node : values_counterpart(node, root),
+					       r->no, remark_tone(r),
+					       r->failed ? r->failed->sentence[l->req->language]
+							 : str_c(NULL),
+					       r->issue});
+	}
+	for (int i = 0; i < n_failed; i++) {
+		const struct failed_check *failed = &checks->failed[i];
+		struct note note = {job_view_failed_value(l->req->a, root, failed), .tone = "bad",
+				    .message = failed->sentence[l->req->language]};
+
+		add_note(&all, note);
+		for (int k = 1; k < failed->n_span; k++) {
+			note.node = json_node_at(root, failed->span[k].at);
+			add_note(&all, note);
+		}
+	}
+	for (int i = 0; i < n_figure; i++) {
+		const struct draft_figure *figure = &checks->figures.figure[i];
+		const char *words = arena_str(l->req->a, span_text(text->text, figure->span)).p;
+
+		if (figure->needs_confirmation)
+			add_note(
+				&all,
+				(struct note){
+					json_node_at(root, figure->span.at), .tone = "warn",
+					.message = str_c(tr(
+						l->req,
+						"Confirm {figure}, which is not in the job’s data.",
+						"figure", words, NULL))});
+	}
+	return all;
+}
+
+void job_view_put_form(struct ui_request *req, const struct job_view *view,
+		       const struct json *issues, const struct answer *text,
+		       struct failed_checks checks)
+{
+	struct layout l = {.req = req, .view = view};
+
+	if (json_size(issues))
+		remarks_find(&l, job_view_check(req, view), issues);
+	form_put(req, view->profile, text, find_notes(&l, text, &checks));
+}
+
+/* The part of a container or an empty string is never shown, but its pins and omissions are. */
+static void put_pins_only(struct layout *l)
+{
+	json_open(&l->req->data, "runs", '[');
+	json_open(&l->req->data, NULL, '{');
+	runs_put_pins(l, span_end(l->part) - 1);
+	json_close(&l->req->data, '}');
+	runs_put_omissions(l, span_end(l->part));
+	json_close(&l->req->data, ']');
+}
+
+static void put_value(struct layout *l, struct notes notes, const struct json_node *node)
+{
+	struct json_out *out = &l->req->data;
+	const int i = (int)(node - l->tree.root);
+	const bool is_markdown = l->view->profile->format == OUTPUT_MARKDOWN &&
+				 l->tree.described[i].role == VALUE_PROSE;
+
+	runs_begin_part(l, i);
+	json_open(out, NULL, '{');
+	json_put_str(out, "field", node->path);
+	json_put_str(out, "label", values_label(&l->tree, node));
+	json_put_bool(out, "is_root", !node->parent);
+	json_put_bool(out, "is_item", node->parent && !node->key.p);
+	json_put_bool(out, "is_group", node->n_child > 0);
+	values_put_notes(l->req, notes, node, 1);
+	if (!node->n_child && (!node->text.n || node->kind == JSON_NULL))
+		request_put(l->req, "placeholder",
+			    node->kind == JSON_NULL ? tr(l->req, "No value", NULL)
+						    : tr(l->req, "Empty", NULL));
+	if (!node->text.n || node->kind == JSON_NULL)
+		put_pins_only(l);
+	else if (!is_markdown || !runs_put_markdown(l, (struct frame){.before.n = 0}))
+		runs_put(l, node->span);
+	json_close(out, '}');
+	JSON_FOR_CHILDREN(child, node)
+		put_value(l, notes, child);
+	if (node->n_child)
+		json_put_raw(out, NULL, STR_OF("{\"is_end\":true}"));
+}
+
+/* A template can print any value, so the members that have one are shown again, as released. */
+static void put_templated(const struct layout *l)
+{
+	const struct profile *profile = l->view->profile;
+	struct ui_request *req = l->req;
+	const struct answer output = output_render(req->a, profile, &l->view->job, &l->view->text);
+
+	json_open(&req->data, "templated", '[');
+	for (int i = 0; i < profile->n_template; i++) {
+		const struct str key = profile->template[i].field;
+		const struct json_node *member = json_node_get(values_root(&output), key);
+
+		if (!member)
+			continue;
+		json_open(&req->data, NULL, '{');
+		request_put(req, "label", job_view_label(req, l->view, key));
+		json_put_str(&req->data, "rendered", member->text);
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+}
+
+void output_values_put(struct layout *l, struct failed_checks checks, bool has_form)
+{
+	const struct job_view *view = l->view;
+	const struct answer text = l->tree.root ? view->text : form_blank(l->req, view->profile);
+
+	json_open(&l->req->data, "values", '[');
+	if (l->tree.root)
+		put_value(l, find_notes(l, &text, NULL), l->tree.root);
+	json_close(&l->req->data, ']');
+	if (l->tree.root && view->profile->n_template)
+		put_templated(l);
+	if (!has_form)
+		form_put(l->req, view->profile, &text, find_notes(l, &text, &checks));
+}
