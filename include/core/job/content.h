@@ -52,6 +52,8 @@ void content_sha(struct str message, uint8_t out[SHA_BYTES]);
 
 /* Whether a message with form feeds had this hash in a release that knew no pages. */
 bool content_had_sha(struct str message, const uint8_t sha[SHA_BYTES]);
+/* Returns all such hashes in hex, each followed by a space. */
+struct str content_earlier_shas(struct arena *a, struct str message);
 bool content_may_have_pages(struct str message); /* if not, it had no other hash */
 
 /* Returns a source's text with a newline for each form feed, in @a if it has any. */

@@ -158,7 +158,8 @@ struct row_event {
 	/* Of its job, if it is valid. */
 	struct str id;
 	uint8_t sha[SHA_BYTES], profile_sha[SHA_BYTES];
-	bool has_time; /* its deadline, if any, has not passed */
+	struct str earlier_shas; /* content_earlier_shas() */
+	bool has_time;		 /* its deadline, if any, has not passed */
 	struct daily_batch daily;
 
 	/* If it is valid or opts out. */

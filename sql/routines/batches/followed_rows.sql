@@ -254,16 +254,30 @@ begin
 	return null;
 end $$;
 
+-- Returns the hash by which @e is compared with the jobs of the id @identity. If an earlier release
+-- stored the same content under another hash, it is that one.
+create or replace function compared_sha(e row_event, identity uuid) returns bytea
+language plpgsql stable as $$
+begin
+	return coalesce((select sha from revisions_of(array[identity])
+		where sha = e.sha or strpos(e.earlier_shas, encode(sha, 'hex')) > 0
+		order by state is null, revision desc limit 1), e.sha);
+end $$;
+
 -- Applies @e, the newest change event of source row @r, by creating, replacing or canceling a job.
 create or replace function apply_event(e row_event, inout r followed_row, out result row_plan)
 language plpgsql as $$
 declare
 	identity constant uuid := coalesce(delivery_key(e.source, e.id, 0), r.first_key,
 		delivery_key(e.source, e.old_id, 0));
+	as_sent constant row_event := e; -- a new job gets the current hash
 	inputs input_row[];
 	input input_row;
 	p row_plan;
 begin
+	if e.earlier_shas <> '' then
+		e.sha := compared_sha(e, identity);
+	end if;
 	if e.output_no is not null and e.kind <> 'deleted' then
 		result.job_no := compare_with_output(e, identity);
 	end if;
@@ -292,7 +306,7 @@ begin
 		-- `escapes_budget` warns that holding the job would move it to another batch and
 		-- budget. There is no user to ask, so leave it in its batch, without a hold.
 		if p.action in ('write', 'replace', 'resend', 'escapes_budget') then
-			p.action := case when expect_event(e, p, input.batch)
+			p.action := case when expect_event(as_sent, p, input.batch)
 				then 'repeat' else 'later' end;
 		elsif p.action = 'none' or p.action = 'skip' and p.is_changed then
 			p.action := case when withdraw_if_in_doubt(input.first_key, p,

@@ -368,15 +368,24 @@ bool content_may_have_pages(struct str message)
 	       str_has(message, "\\u000C");
 }
 
-bool content_had_sha(struct str message, const uint8_t sha[SHA_BYTES])
+struct str content_earlier_shas(struct arena *a, struct str message)
 {
-	uint8_t earlier[SHA_BYTES];
+	struct str all = STR_OF("");
+	uint8_t sha[SHA_BYTES];
 
 	for (int form = KEEPS_FORM_FEEDS; form < LACKS_TITLES && content_may_have_pages(message);
 	     form++) {
-		hash_message(message, form, earlier);
-		if (memcmp(earlier, sha, SHA_BYTES) == 0)
-			return true;
+		hash_message(message, form, sha);
+		all = arena_printf(a, "%s%s ", all.p, arena_hex(a, sha, SHA_BYTES).p);
 	}
-	return false;
+	return all;
+}
+
+bool content_had_sha(struct str message, const uint8_t sha[SHA_BYTES])
+{
+	struct arena *a = arena_new();
+	const bool had = str_has(content_earlier_shas(a, message), arena_hex(a, sha, SHA_BYTES).p);
+
+	arena_free(a);
+	return had;
 }

@@ -57,7 +57,8 @@ enum { ROUTINES_VERSION = 9 };
 	X(migrations, 0044_backfill) \
 	X(migrations, 0045_schema_version) \
 	X(migrations, 0046_refuse_old_commands) \
-	X(migrations, 0047_excerpts)
+	X(migrations, 0047_excerpts) \
+	X(migrations, 0048_earlier_hashes)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \

@@ -707,6 +707,7 @@ static enum run_state follow_job(const struct run *r)
 	event->kind = STR_OF("valid");
 	event->id = r->job->id;
 	content_sha(r->job->payload, event->sha);
+	event->earlier_shas = content_earlier_shas(r->arena, r->job->payload);
 	memcpy(event->profile_sha, r->profile->sha, SHA_BYTES);
 	event->has_time = !r->job->not_after_ms || r->job->not_after_ms > clock_unix_ms();
 	event->daily.hold |= r->profile->hold;

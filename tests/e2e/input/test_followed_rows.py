@@ -676,3 +676,26 @@ def test_once_per_change_follows_a_row_after_its_release(stack, table):
     table.update(2)
     table.settle()
     assert release(table) == [email(1), email(1, 200), email(2)]
+
+
+def test_a_form_feed_changes_no_followed_row(stack, table):
+    """0.6.6 trimmed the form feed that ends a source, so it stored the hashes that these rows get."""
+    replace_in(stack.profile, "\ninput:", "\nonce_per: change\ninput:\n  sources: terms")
+    stack.start_worker()
+    table.make_overdue(1, terms="Net 30.\n")
+    table.settle()
+    release(table)
+    table.make_overdue(2, 3, terms="Net 30.\n")
+    table.settle()
+
+    for no, terms in [(1, "Net 30.\f"), (2, "Net 30.\f"), (3, "Net 60.\f")]:
+        table.update(no, terms=terms)
+    table.settle()
+    for _ in range(2):  # the first data returns, and gets the current hash
+        table.update(3, terms="Net 30.\f")
+        table.settle()
+
+    jobs = stack.sql("SELECT left(id, 1), count(*) FROM draftmill.job GROUP BY 1 ORDER BY 1")
+    assert jobs == [("1", 1), ("2", 1), ("3", 3)]
+    assert not count(stack, "expected_job") and not dead_letters(stack)
+    assert release(table) == [email(1), email(2), email(3)]
