@@ -679,7 +679,7 @@ def test_once_per_change_follows_a_row_after_its_release(stack, table):
 
 
 def test_a_form_feed_changes_no_followed_row(stack, table):
-    """0.6.6 trimmed the form feed that ends a source, so it stored the hashes that these rows get."""
+    """0.6.6 trimmed a final form feed as it did a newline, so it stored the same hashes."""
     replace_in(stack.profile, "\ninput:", "\nonce_per: change\ninput:\n  sources: terms")
     stack.start_worker()
     table.make_overdue(1, terms="Net 30.\n")
