@@ -93,7 +93,8 @@ struct draft {
 	bool rewritten;		/* produced by a rewrite, not by edits */
 	const struct str *lost; /* the figures and values that the rewrite dropped */
 	int n_lost;
-	int64_t confidence_permille; /* reported by the generator, or -1 */
+	int64_t confidence_permille;   /* reported by the generator, or -1 */
+	const struct job *writers_job; /* with the sources as its generator saw them; or NULL */
 
 	/* For the critic's latest call about this draft. */
 	struct passage_list passages; /* to rule on; the critic counts them from 1 */

@@ -141,6 +141,8 @@ static void end_with(struct loop *loop, struct finish finish)
 {
 	if (history_referral(&loop->history).p && !stop_reason_is_external(finish.reason))
 		finish = (struct finish){.reason = STOP_referred, .draft_no = finish.draft_no};
+	if (finish.draft_no >= 0)
+		history_restore_sources(&loop->history, &loop->history.draft[finish.draft_no]);
 	loop->is_open = false;
 	loop->out->call = NULL;
 	loop->out->finished = true;

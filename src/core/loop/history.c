@@ -66,6 +66,12 @@ const struct draft *history_add_draft(struct history *history, const struct draf
 	*draft = *checked;
 	draft->no = history->n_draft++;
 	draft->score = -1;
+	if (draft->origin == ORIGIN_generated || draft->origin == ORIGIN_regenerated ||
+	    (draft->origin == ORIGIN_kept && history->job->spec.excerpts))
+		draft->writers_job = history->job;
+	else
+		draft->writers_job =
+			draft->from < 0 ? NULL : history->draft[draft->from].writers_job;
 	if (draft->from >= 0 && !draft->rewritten && draft->figures.n_derived > 0)
 		carry_accounts(history, draft);
 	objections_follow(history, draft);
@@ -345,6 +351,24 @@ bool history_use_excerpts(struct history *history, struct excerpts excerpts)
 					    span_text(d->text, d->figures.figure[i].span),
 					    d->figures.figure[i].source);
 	return true;
+}
+
+void history_restore_sources(struct history *history, const struct draft *draft)
+{
+	const struct job *seen = draft->writers_job;
+
+	if (!seen || seen == history->job)
+		return;
+	if (!seen->spec.excerpts) {
+		history->job = seen;
+		return;
+	}
+
+	struct excerpts excerpts = *seen->spec.excerpts;
+
+	excerpts.has_dropped |= history->job->spec.excerpts->has_dropped;
+	if (!history_use_excerpts(history, excerpts))
+		BUG("the excerpts were valid before");
 }
 
 void history_note_model(struct history *history, const struct call *call,

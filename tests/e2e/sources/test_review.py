@@ -235,3 +235,46 @@ def test_a_correction_with_other_sources_is_read_again(stack, models):
 
     assert ends(stack, "other", 3)[-1][1]["source_bytes"] == len(corrected)
     assert review_of(stack, "other").text == FACTS[30]
+
+
+@pytest.mark.parametrize("n_pages", [7, 200])
+def test_a_job_records_what_its_writer_saw(stack, models, n_pages):
+    """The critic's prompt overflows, so it gets less than the writer, who saw 7 pages whole."""
+    id, toll = f"overflow-{n_pages}", "The toll is $4,750."
+    source = long_text(n_pages, {2: FACTS[2], 3: toll})
+
+    def reader(user):
+        if toll in user and not models.answered("writer"):
+            return {"passages": list(passages(user))[:16]}
+        return windowed.choose_facts(user)
+
+    def writer(user):
+        models.windows["cheap"] = 3000
+        return {"text": f"{FACTS[2]} {toll}"}
+
+    models.reader, models.writer = reader, writer
+    reason, excerpts = run(stack, id, source, stakes="high")
+
+    assert reason == "high_stakes"
+    assert toll in models.answered("writer")[0].user
+    assert toll not in models.answered("critic")[0].user.split("\nid: S1\n")[1].split(">>>")[0]
+    if n_pages == 7:
+        assert excerpts is None
+    else:
+        assert source.index(toll) < excerpts["kept_bytes"] < len(source) / 10
+    decide(stack, review_of(stack, id), "edit", text=f"{toll} {FACTS[2]}")
+    wait_settled(stack)
+    query = "SELECT origin FROM draftmill.v_figure WHERE job_no = %s AND draft_no IS NULL"
+    assert stack.sql(query, [number_of(stack, id)]) == [("copied",)]
+
+
+def test_a_rerun_releases_no_draft_whose_critic_lacked_passages(stack, models):
+    def writer(user):
+        models.windows["cheap"] = 4000
+        return windowed.state_facts(user)
+
+    models.reader, models.writer = choose_all, writer
+    assert run(stack, "lacked", long_text(7, {2: FACTS[2]})) == ("passages_dropped", None)
+    rerun(stack, "lacked", "--reason", "passages_dropped")
+
+    assert ends(stack, "lacked", 2)[-1][0] == "passages_dropped"
