@@ -17,6 +17,8 @@ const char *quotation_closers(struct str text, size_t at);
 bool quotation_has_enough_words(struct str text);
 /* Whether it has so many that it is hardly a name or a set phrase. */
 bool quotation_is_long(struct str text);
+/* Whether @words only name a speaker, as do "the contract says" and "according to Acme". */
+bool quotation_is_attribution(struct str words);
 
 /*
  * Returns whether a text of the evidence contains @quotation, ignoring case and whitespace.

@@ -7,11 +7,13 @@
 #include "base/core/array.h"
 #include "base/text/text.h"
 
+#include <ctype.h>
 #include <sys/param.h>
 
 #define GAP "\n" /* separates the parts of a quotation; text_fold() leaves no line break */
 
 enum { QUOTATION_WORDS_MIN = 3, LONG_WORDS_MIN = 6, UNSPACED_LETTERS_PER_WORD = 4 };
+enum { SPEAKER_WORDS_MAX = 3 };
 enum { MARGIN_LINES_MAX = 5, MARGIN_BYTES_MAX = 240 }; /* of a header, or of a footer */
 enum { RUN_ON_BYTES_MAX = 2000 };		       /* of a quotation, before a page break */
 enum { TELLING_BYTES = 16 }; /* a shorter part of a quotation may be on any page */
@@ -64,6 +66,33 @@ bool quotation_has_enough_words(struct str text)
 bool quotation_is_long(struct str text)
 {
 	return count_words(text) >= LONG_WORDS_MIN;
+}
+
+static bool is_speaker(struct str words)
+{
+	static const char *const starts[] = {"the", "it", "its", "he", "she", "they", NULL};
+	const bool is_short = count_words(words) <= SPEAKER_WORDS_MAX;
+	struct str first;
+
+	return is_short && !str_has_any(words, ",.;:\n") && str_part(&words, " ", &first) &&
+	       (str_among(first, starts) >= 0 || (first.n && isupper((unsigned char)first.p[0])));
+}
+
+bool quotation_is_attribution(struct str words)
+{
+	static const char *const verbs[] = {
+		"says",	 "said", "states", "stated",  "writes",	  "wrote", "notes",	   "noted",
+		"reads", "adds", "added",  "reports", "reported", "warns", "according to", NULL};
+
+	for (const char *const *verb = verbs; *verb; verb++) {
+		const size_t n = strlen(*verb);
+
+		if (str_starts(words, *verb) && text_at(words, n) == ' ')
+			return is_speaker(str_sub(words, n + 1, words.n));
+		if (str_ends(words, str_c(*verb)) && text_ending_at(words, words.n - n) == ' ')
+			return is_speaker(str_sub(words, 0, words.n - n - 1));
+	}
+	return false;
 }
 
 static void put_code_key(struct buf *key, struct str folded)

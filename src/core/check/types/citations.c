@@ -21,7 +21,7 @@
 
 enum { BRACKET_BYTES_MAX = 600, LISTED_MAX = 5000 };
 enum { NEIGHBORS_MAX = 100, NEIGHBOR_BYTES_MAX = 1000 }; /* for the citations beside a quotation */
-enum { BLOCK_QUOTE_BYTES_MAX = 4000, LABEL_BYTES_MAX = 30 };
+enum { BLOCK_QUOTE_BYTES_MAX = 4000, LABEL_BYTES_MAX = 30, ATTRIBUTION_BYTES_MAX = 80 };
 enum { ANY_PAGE = INT32_MAX };
 
 struct citations_args {
@@ -30,7 +30,7 @@ struct citations_args {
 
 struct quoted {
 	struct span span;
-	int64_t bracket_at; /* of the citation that directly follows it; or 0 */
+	int64_t bracket_at; /* of the citation that follows it or its attribution; or 0 */
 };
 
 struct search {
@@ -558,6 +558,23 @@ static void note_block_quote(struct search *s, size_t at)
 		buf_put(&s->quoted, &q, sizeof(q));
 }
 
+/* Whether only a comma and an attribution stand between @q and the bracket that opens at @at. */
+static bool is_attributed(const struct search *s, const struct quoted *q, size_t at)
+{
+	const struct str quotation = span_text(s->text, q->span);
+	size_t from = (size_t)span_end(q->span);
+
+	text_next(s->text, &from); /* the closing mark */
+	if (byte_at(s->text, from) == ',')
+		from++;
+	else if (!str_ends(quotation, STR_OF(",")))
+		return false;
+	at -= text_ending_at(s->text, at) == '(';
+	return from < at && at - from <= ATTRIBUTION_BYTES_MAX &&
+	       quotation_has_enough_words(quotation) &&
+	       quotation_is_attribution(text_trim(between(s, from, at)));
+}
+
 /* Reads the bracket that opens at @at and whose content begins at @from. Returns where to go on. */
 static size_t read_bracket(struct search *s, size_t at, size_t from, struct str closer)
 {
@@ -578,8 +595,11 @@ static size_t read_bracket(struct search *s, size_t at, size_t from, struct str 
 	mark_cited(s, content, content);
 	if (!exists(s, content) && !check_content(s, content, !is_subscript && !s->closers))
 		return end;
-	if (s->quoted.n > 0 && quotation_has_enough_words(s->quotation))
-		((struct quoted *)(s->quoted.p + s->quoted.n))[-1].bracket_at = (int64_t)at;
+
+	struct quoted *last = s->quoted.n ? (struct quoted *)(s->quoted.p + s->quoted.n) - 1 : NULL;
+
+	if (last && (quotation_has_enough_words(s->quotation) || is_attributed(s, last, at)))
+		last->bracket_at = (int64_t)at;
 	else if (!s->is_silent)
 		note_block_quote(s, at);
 	return s->citation_end = read_pages_after(s, end);
