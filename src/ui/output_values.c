@@ -1,5 +1,5 @@
 /*
- * ui/output_values.c - lays out a typed output as labeled values, each with its remarks, and its form.
+ * ui/output_values.c - lays out a typed output as labeled values with their remarks, and its form.
  */
 #include "layout.h"
 

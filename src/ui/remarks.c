@@ -1,6 +1,6 @@
 /*
- * ui/remarks.c - numbers the failed checks and the issues of a text, finds the spans that they flag,
- * and tells which issues an edit leaves as they are.
+ * ui/remarks.c - numbers the failed checks and the issues of a text, finds the spans that they
+ * flag, and tells which issues an edit leaves as they are.
  */
 #include "layout.h"
 

@@ -1,5 +1,5 @@
 /*
- * ui/runs.c - splits a field into paragraphs, and these into runs of plain, flagged and linked text.
+ * ui/runs.c - splits a field into paragraphs, and these into plain, flagged and linked runs.
  * Flags can overlap each other and the figures, and can extend from one field into the next.
  * rendering.c splits a Markdown field instead. Departures from a known text are marked on top of
  * all that, with a run for each omission.
