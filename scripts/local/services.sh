@@ -161,6 +161,7 @@ kcat_config() {
 	local variable property
 
 	echo "bootstrap.servers=$DRAFTMILL_KAFKA_BROKERS"
+	echo "message.max.bytes=10485760" # for jobs of up to 8 MiB
 	for variable in "${!DRAFTMILL_KAFKA_OPTIONS_@}"; do
 		property=${variable#DRAFTMILL_KAFKA_OPTIONS_}
 		property=${property//_/.}

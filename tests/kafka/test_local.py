@@ -23,16 +23,19 @@ import urllib.request
 
 import dialogue
 import pytest
+import windowed
 from confluent_kafka import KafkaException, Producer
-from confluent_kafka.admin import AdminClient
+from confluent_kafka.admin import AdminClient, ConfigResource, ConfigSource
 from jobs import QUICK_MODEL
 from manuals import blocks, runs
+from real_broker import dotted
 from relay import Relay
 from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, Process, Stack, free_port, wait_until
 from ui import Person
 
 CACHE = f"{BUILD}/kafka/cache"  # the first test downloads Kafka into it
 START_S = 300  # including that download, on a busy machine
+TOPIC_CONFIG = ConfigSource.DYNAMIC_TOPIC_CONFIG.value
 IS_ROOT = os.geteuid() == 0
 
 
@@ -384,6 +387,60 @@ def test_kills_at_random_moments_lose_nothing(stack, project):
         for p in project.processes(lambda command: b"sleep" not in command)
     )
     assert memory_kb < 1_000_000
+
+
+def topic_settings(project, topic, replacement=None):
+    """Returns those that are set on the topic, after it has replaced them if that is asked."""
+    admin = AdminClient(project.kafka_login())
+    resource = ConfigResource(ConfigResource.Type.TOPIC, topic, set_config=replacement)
+    if replacement:
+        admin.alter_configs([resource])[resource].result(PATIENCE_S)
+    entries = admin.describe_configs([resource])[resource].result(PATIENCE_S)
+    return {name: entry.value for name, entry in entries.items() if entry.source == TOPIC_CONFIG}
+
+
+def test_trimming_keeps_the_other_settings_of_a_topic(project):
+    def trimmed(topic, **replacement):
+        def has_policy():
+            project.shell("draftmill topics --trim")
+            found = topic_settings(project, topic)
+            return found if found.pop("segment.ms", None) else None
+
+        topic_settings(project, topic, dotted(replacement))
+        return wait_until(has_policy)
+
+    project.start()
+    policy = {"cleanup.policy": "delete", "retention.ms": "-1"}
+    for topic in "draftmill.jobs", "draftmill.jobs.dlq":
+        assert trimmed(topic)["max.message.bytes"] == "10485760"
+    own = dict(max_message_bytes="20000000", compression_type="zstd")
+    for topic in "draftmill.jobs", "draftmill.decisions":
+        assert trimmed(topic, retention_ms="9999999", **own) == {**policy, **dotted(own)}
+    # Earlier versions created the topic without a limit.
+    assert trimmed("draftmill.jobs", retention_ms="-1")["max.message.bytes"] == "10485760"
+
+
+def test_jobs_of_8_mib_pass_through_every_entrance(stack):
+    project, n_bytes = Project(stack, "large", is_empty=True), 8 << 20
+    for id, profile in ("submitted", "long"), ("produced", "long"), ("dead", "none"):
+        (project.path / f"{id}.jsonl").write_text(
+            windowed.job_of_size(id, n_bytes, profile=profile) + "\n"
+        )
+    with windowed.Models() as models:
+        models.reset(large=200000, cheap=200000)
+        models.write_project(project.path)
+        project.start()
+        project.shell("draftmill topics --trim; draftmill submit --batch may submitted.jsonl")
+        kcat = "kcat -qF .draftmill/kcat.conf"
+        project.shell(f"cat produced.jsonl dead.jsonl | {kcat} -P -t draftmill.jobs")
+        person, job = project.person(), windowed.job_of_size("uploaded", n_bytes)
+        page = person.follow(person.upload(job, profile="long", file_name="june.jsonl"))
+        assert person.post("/new-batch/start", page, budget="50").status == 303
+
+        wait_until(lambda: project.sql("SELECT count(*) FROM draftmill.release") == "3")
+        letter = project.shell(f"{kcat} -C -t draftmill.jobs.dlq -c 1").stdout
+        assert letter == (project.path / "dead.jsonl").read_text()
+        wait_until(lambda: "draftmill.jobs" not in project.topics_with("Alder"), timeout_s=START_S)
 
 
 def test_stored_jobs_and_old_events_leave_the_disk_but_unread_jobs_stay(project):

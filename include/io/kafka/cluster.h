@@ -49,7 +49,8 @@ enum status cluster_topic(struct cluster *, const char *name, struct topic *out,
 enum status cluster_create(struct cluster *, const char *name, struct topic *,
 			   struct err *err) MUST_CHECK;
 
-/* Replaces the topic's whole configuration. With a @retention_ms of -1, nothing expires. */
+/* With a @retention_ms of -1, nothing expires. The topic keeps its other settings, and gets
+ * @message_bytes_max only if it has no such limit of its own. */
 enum status cluster_set_retention(struct cluster *, const char *name, int64_t retention_ms,
 				  int64_t segment_ms, int message_bytes_max,
 				  struct err *err) MUST_CHECK;

@@ -368,6 +368,48 @@ enum status cluster_create(struct cluster *c, const char *name, struct topic *to
 	return status;
 }
 
+static void set_unless_set(rd_kafka_ConfigResource_t *topic, const char *name, const char *value)
+{
+	size_t n;
+	const rd_kafka_ConfigEntry_t **entry = rd_kafka_ConfigResource_configs(topic, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (!strcmp(rd_kafka_ConfigEntry_name(entry[i]), name))
+			return;
+	rd_kafka_ConfigResource_set_config(topic, name, value);
+}
+
+/* Adds the settings that the topic has on the broker, because AlterConfigs resets all that it is
+ * not given. The incremental request needs librdkafka 2.2. */
+static rd_kafka_resp_err_t keep_settings(struct cluster *c, rd_kafka_ConfigResource_t *topic)
+{
+	rd_kafka_AdminOptions_t *options = admin_options(c, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS);
+	rd_kafka_ConfigResource_t *all = rd_kafka_ConfigResource_new(
+		RD_KAFKA_RESOURCE_TOPIC, rd_kafka_ConfigResource_name(topic));
+	rd_kafka_event_t *answer;
+	size_t n;
+
+	rd_kafka_DescribeConfigs(c->rk, &all, 1, options, c->answers);
+	rd_kafka_resp_err_t code = await_code(c, &answer);
+
+	if (!code) {
+		const rd_kafka_ConfigResource_t *found = rd_kafka_DescribeConfigs_result_resources(
+			rd_kafka_event_DescribeConfigs_result(answer), &n)[0];
+		const rd_kafka_ConfigEntry_t **entry = rd_kafka_ConfigResource_configs(found, &n);
+
+		code = rd_kafka_ConfigResource_error(found);
+		for (size_t i = 0; i < n; i++)
+			if (rd_kafka_ConfigEntry_source(entry[i]) ==
+			    RD_KAFKA_CONFIG_SOURCE_DYNAMIC_TOPIC_CONFIG)
+				set_unless_set(topic, rd_kafka_ConfigEntry_name(entry[i]),
+					       rd_kafka_ConfigEntry_value(entry[i]));
+	}
+	rd_kafka_event_destroy(answer);
+	rd_kafka_AdminOptions_destroy(options);
+	rd_kafka_ConfigResource_destroy(all);
+	return code;
+}
+
 enum status cluster_set_retention(struct cluster *c, const char *name, int64_t retention_ms,
 				  int64_t segment_ms, int message_bytes_max, struct err *err)
 {
@@ -375,7 +417,7 @@ enum status cluster_set_retention(struct cluster *c, const char *name, int64_t r
 		rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, name);
 	rd_kafka_AdminOptions_t *options = admin_options(c, RD_KAFKA_ADMIN_OP_ALTERCONFIGS);
 	char retention[24], segment[24], size[24];
-	rd_kafka_event_t *answer;
+	rd_kafka_event_t *answer = NULL;
 	size_t n;
 
 	snprintf(retention, sizeof(retention), "%lld", (long long)retention_ms);
@@ -383,12 +425,15 @@ enum status cluster_set_retention(struct cluster *c, const char *name, int64_t r
 	rd_kafka_ConfigResource_set_config(topic, "cleanup.policy", "delete");
 	rd_kafka_ConfigResource_set_config(topic, "retention.ms", retention);
 	rd_kafka_ConfigResource_set_config(topic, "segment.ms", segment);
+	rd_kafka_resp_err_t code = keep_settings(c, topic);
+
 	snprintf(size, sizeof(size), "%d", message_bytes_max);
 	if (message_bytes_max)
-		rd_kafka_ConfigResource_set_config(topic, "max.message.bytes", size);
-	rd_kafka_AlterConfigs(c->rk, &topic, 1, options, c->answers);
-	rd_kafka_resp_err_t code = await_code(c, &answer);
-
+		set_unless_set(topic, "max.message.bytes", size);
+	if (!code) {
+		rd_kafka_AlterConfigs(c->rk, &topic, 1, options, c->answers);
+		code = await_code(c, &answer);
+	}
 	if (!code)
 		code = rd_kafka_ConfigResource_error(rd_kafka_AlterConfigs_result_resources(
 			rd_kafka_event_AlterConfigs_result(answer), &n)[0]);
