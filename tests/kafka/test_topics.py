@@ -8,8 +8,10 @@ import time
 import confluent_kafka
 import pytest
 import verify
+import windowed
 from jobs import count, drain, ends, events, job, send, wait_ended
 from stack import PATIENCE_S, RECORD_BYTES_MAX, wait_until
+from ui import WebUI
 
 PASSED = ("passed", "no_issues")
 
@@ -316,6 +318,29 @@ def test_submit_gives_a_hint_for_a_record_over_the_limit(stack, limit):
     assert f"stdin:2: {told}" in submit()
     few = submit(DRAFTMILL_KAFKA_OPTIONS_BATCH_SIZE="4000")
     assert f"stdin:2: {told}" in few and "stdin:1:" not in few
+
+
+def test_a_job_of_8_mib_can_be_sent_again_once_the_named_limit_is_raised(own_stack):
+    stack, told = own_stack, "raise the topic's max.message.bytes"
+    stack.broker.set_topic("draftmill.jobs")  # Kafka's default
+    submitted, uploaded = (windowed.job_of_size(id, 8 << 20) for id in ("submitted", "uploaded"))
+    with windowed.Models() as models:
+        models.reset(large=200000, cheap=200000)
+        stack.settings.pop("DRAFTMILL_PROVIDERS_OPENAI_BASE_URL")
+        stack.config = models.write_project(stack.folder)
+        done = stack.draftmill("submit", "--batch", "may", "-", input=submitted, check=False)
+        assert done.returncode == 75 and told in done.stderr
+        with WebUI(stack, operators=["olga"]) as ui:
+            olga = ui.person("olga")
+            page = olga.follow(olga.upload(uploaded, profile="long", file_name="june.jsonl"))
+            page = olga.post("/new-batch/start", page, budget="50")
+            assert told in page.text
+
+            stack.broker.set_topic("draftmill.jobs", max_message_bytes=10485760)
+            assert olga.post("/new-batch/start", page, budget="50").status == 303
+        stack.draftmill("submit", "--batch", "may", "-", input=submitted)
+        drain(stack)
+    assert ends(stack) == {"submitted": PASSED, "uploaded": PASSED}
 
 
 def test_an_event_over_the_limit_waits_until_the_topic_takes_it(stack, limit):

@@ -44,8 +44,9 @@ static void mark_undelivered(struct sender *sender, struct item *item, const cha
 	struct err err;
 
 	item->delivery = DELIVERY_ENDED;
-	sender->counts.n_undelivered++;
 	(void)err_set(&err, ST_DOWN, "%s%s%s", why, *fix ? "; " : "", fix);
+	if (sender->counts.n_undelivered++ == 0)
+		sender->counts.first_error = err;
 	run_log_row(sender->run, item->file, item->row_no, "not submitted", err.text);
 }
 

@@ -7,6 +7,7 @@
 struct deliveries {
 	int64_t n_sent; /* new jobs */
 	int64_t n_undelivered;
+	struct err first_error; /* why the first of those failed, and the fix */
 };
 
 /* Fails unless the topic can be reached, so that no submission is recorded in vain. */

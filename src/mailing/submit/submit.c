@@ -183,6 +183,8 @@ static void put_counts(const struct submission *s, struct json_out *o)
 	json_put_int(o, "sent", s->deliveries.n_sent);
 	counts_put(s->counts, o);
 	json_put_int(o, "undelivered", s->deliveries.n_undelivered);
+	if (s->deliveries.n_undelivered)
+		json_put_str(o, "delivery_error", str_c(s->deliveries.first_error.text));
 	if (s->kinds.has_standard)
 		json_put_raw(o, "kinds", kinds_json(&s->kinds));
 	if (s->recorder.holds.has_any) {

@@ -521,8 +521,12 @@ static const char *submit_upload(struct ui_request *req, struct upload *upload,
 	}
 	if (!counts)
 		return explain_failure(req, o->preview, &err);
-	return tr(req, "{n} jobs could not be queued. Start again to retry; no job runs twice.",
-		  "n", format_count(req, member_int(counts, "undelivered")), NULL);
+	const char *sentence =
+		tr(req, "{n} jobs could not be queued. Start again to retry; no job runs twice.",
+		   "n", format_count(req, member_int(counts, "undelivered")), NULL);
+
+	return join_sentences(req, sentence,
+			      translate_error(req, NULL, member_str(counts, "delivery_error").p));
 }
 
 /* Submits the file, unless a fresh preview does more than the user has seen. That preview then

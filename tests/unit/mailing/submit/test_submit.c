@@ -329,6 +329,7 @@ static void a_rejected_record_is_reported_with_its_line(void **state)
 	fake_broker.refuse_offset = -1;
 	assert_counts(&r, 2, 1, 0, 0);
 	assert_int_equal(member_int(r.counts, "undelivered"), 1);
+	assert_non_null(strstr(r.log, member_str(r.counts, "delivery_error").p));
 	golden_add_str(STR_OF("a rejected record"), golden_line(str_c(r.log), ":2: "));
 }
 
