@@ -105,8 +105,8 @@ bool trail_is_up(const struct trail *);
 void trail_reconnect(struct trail *, const char *why);
 /* How long the current commit has been pending, including retries; 0 until that is 3 s. */
 int64_t trail_stalled_ms(const struct trail *);
-bool trail_is_idle(const struct trail *); /* nothing is queued or in flight */
-size_t trail_bytes(const struct trail *); /* roughly the size of the queued writes */
+bool trail_is_idle(const struct trail *);      /* nothing is queued or in flight */
+bool trail_is_backed_up(const struct trail *); /* so much is queued that intake should pause */
 /* Must not be called from a callback. Callbacks of queued writes never run. Accepts NULL. */
 void trail_free(struct trail *);
 

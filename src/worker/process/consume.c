@@ -17,8 +17,7 @@
 enum {
 	RECORDS_PER_TURN = 64, /* so that a turn stays short */
 	BYTES_PER_TURN = 8 << 20,
-	QUEUED_BYTES_MAX = 64 << 20, /* intake pauses above this many pending bytes */
-	NUMBERS_PER_MESSAGE = 2,     /* one for the job, one in case it becomes a dead letter */
+	NUMBERS_PER_MESSAGE = 2, /* one for the job, one in case it becomes a dead letter */
 };
 
 /* ---- reading ---- */
@@ -37,7 +36,7 @@ static bool may_read(const struct worker *w)
 	const int n_needed = NUMBERS_PER_MESSAGE * MAX(w->settings->n_mapping, 1);
 
 	return consume_is_allowed(w) && trail_is_up(w->trail) &&
-	       coordinator_may_act(w->coordinator) && trail_bytes(w->trail) <= QUEUED_BYTES_MAX &&
+	       coordinator_may_act(w->coordinator) && !trail_is_backed_up(w->trail) &&
 	       coordinator_n_numbers(w->coordinator) >= n_reserved + n_needed &&
 	       !runs_wait_for_profile(w->runs);
 }

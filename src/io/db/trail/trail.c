@@ -41,6 +41,10 @@ enum { SLOW_MS_MAX = 30000 }; /* statement_timeout; more than that is due to a s
 enum { STALL_MS = 3000 };     /* less than lock_timeout, so that the first wait can be observed */
 enum { WRITE_BYTES = 1000 };  /* approximate size of a write without its strings */
 
+/* Writes are committed in order, so each step of a running job waits for all the messages ahead of
+ * it. Their limit is low, which leaves a backlog of large jobs in Kafka. */
+enum { WAITING_BYTES_MAX = 64 << 20, WAITING_MESSAGE_BYTES_MAX = 4 << 20 };
+
 STAILQ_HEAD(queue, write);
 
 struct trail {
@@ -58,7 +62,7 @@ struct trail {
 	struct queue parts;	/* of failed commits; each part becomes a commit of its own */
 	struct queue slow;	/* each has timed out alone; they rest until is_slow_due */
 	struct queue postponed; /* they return to `waiting` after POSTPONE_MS */
-	size_t waiting_bytes;
+	size_t waiting_bytes, waiting_message_bytes;
 	int n_waiting;
 	struct timer *flush_timer, *pause_timer, *postpone_timer, *slow_timer;
 	bool flush_due; /* commit even if no write is waiting */
@@ -88,10 +92,16 @@ static struct write *queue_take(struct queue *q)
 	return w;
 }
 
+static size_t message_bytes(const struct write *w)
+{
+	return w->kind == WRITE_INTAKE || w->kind == WRITE_DEAD_LETTER ? w->bytes : 0;
+}
+
 static void add_waiting(struct trail *t, struct write *w)
 {
 	w->is_suspect = false;
 	t->waiting_bytes += w->bytes;
+	t->waiting_message_bytes += message_bytes(w);
 	t->n_waiting++;
 	STAILQ_INSERT_TAIL(&t->waiting, w, link);
 	reactor_wake(t->reactor);
@@ -296,6 +306,7 @@ static void fill_from(struct trail *t, struct queue *q)
 
 		bytes += w->bytes;
 		t->waiting_bytes -= w->bytes;
+		t->waiting_message_bytes -= message_bytes(w);
 		if (q == &t->waiting)
 			t->n_waiting--;
 	}
@@ -647,9 +658,10 @@ bool trail_is_idle(const struct trail *t)
 	       STAILQ_EMPTY(&t->postponed) && STAILQ_EMPTY(&t->slow);
 }
 
-size_t trail_bytes(const struct trail *t)
+bool trail_is_backed_up(const struct trail *t)
 {
-	return t->waiting_bytes;
+	return t->waiting_bytes > WAITING_BYTES_MAX ||
+	       t->waiting_message_bytes > WAITING_MESSAGE_BYTES_MAX;
 }
 
 static void free_writes(struct queue *q)
