@@ -26,7 +26,7 @@ endif
 once = $(eval $(1) := $$(shell $(2)))$($(1))
 PACKAGES = libuv rdkafka libcurl libmicrohttpd json-c libpq libpcre2-8 \
 	icu-uc icu-i18n libpsl gmp libcmark-gfm yaml-0.1 libcrypto libseccomp zlib gmime-3.0 \
-	glib-2.0 libsystemd
+	glib-2.0 libsystemd libzip expat
 PKG_CFLAGS = $(call once,PKG_CFLAGS,$(PKG_CONFIG) --cflags $(PACKAGES))
 PKG_LIBS   = $(call once,PKG_LIBS,$(PKG_CONFIG) --libs $(PACKAGES))
 DESCRIBE   = $(call once,DESCRIBE,git describe --always --dirty --exclude '*' 2>/dev/null)

@@ -62,15 +62,23 @@ struct filter_condition {
 	const struct binding *reader; /* of that column, or NULL; input_with_variables() sets it */
 };
 
+enum hidden_rows { HIDDEN_ROWS_UNSTATED, HIDDEN_ROWS_READ, HIDDEN_ROWS_SKIP };
+
+/* A workbook's reader puts these in place of a value. A row is invalid if one of them is read. */
+#define CELL_WITHOUT_RESULT "#NO_RESULT!"
+#define CELL_MERGED_AMOUNT "#MERGED_AMOUNT!"
+
 /* All strings are NUL-terminated. A profile's own input has only the bindings of members. */
 struct input {
 	const struct binding *binding;
 	int n_binding;
 	bool has_id_key; /* the profile has `id`, even if it names no column */
 	bool group_rows;
-	bool continuation_rows;	   /* a row without an id may add an item to the group above */
-	bool unique_items;	   /* of the rows that have the same item, only one adds it */
-	struct str encoding;	   /* of CSV files that are not Unicode; may be absent */
+	bool continuation_rows; /* a row without an id may add an item to the group above */
+	bool unique_items;	/* of the rows that have the same item, only one adds it */
+	struct str encoding;	/* of CSV files that are not Unicode; may be absent */
+	struct str sheet;	/* of workbooks; may be absent */
+	enum hidden_rows hidden_rows;
 	const struct str *literal; /* NAME=VALUE, see struct job */
 	int n_literal;
 	const struct filter_condition *filter;

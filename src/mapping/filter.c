@@ -504,6 +504,8 @@ static enum filter_verdict filter_row(struct mapper *m, const struct filter_surv
 		if (m->find_in_event && !cell.value) /* no other row can vouch for the name */
 			truth = ERR_SET(&problem, TRUTH_UNKNOWN,
 					"the event has no such member for input.filter");
+		else if (mapper_is_unreadable(cell.value, &problem))
+			truth = TRUTH_UNKNOWN;
 		else if (is_broken_opt_out(c, cell))
 			truth = reject_opt_out(&problem);
 		else if (cell.operand.is_empty && context[i].has_other)

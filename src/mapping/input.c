@@ -39,6 +39,35 @@ static bool is_container(const struct json *value)
 	return json_kind(value) == JSON_ARRAY || json_kind(value) == JSON_OBJECT;
 }
 
+bool mapper_is_unreadable(const struct json *value, struct err *why)
+{
+	if (json_kind(value) != JSON_STRING)
+		return false;
+	if (str_is(json_str(value), CELL_WITHOUT_RESULT))
+		return ERR_CODE(
+			why, true, "no_result",
+			"is a formula without a result; open the workbook in a spreadsheet, "
+			"recalculate it, and save it");
+	if (str_is(json_str(value), CELL_MERGED_AMOUNT))
+		return ERR_CODE(
+			why, true, "merged_amount",
+			"is merged over several rows, so it may be the amount of each or of "
+			"all; unmerge it, and give each row its own");
+	return false;
+}
+
+/* Returns @value, or NULL after rejecting the job. */
+static const struct json *if_readable(struct mapper *m, const struct binding *b,
+				      const struct json *value)
+{
+	struct err why;
+
+	if (!mapper_is_unreadable(value, &why))
+		return value;
+	mapper_reject(m, DEAD_out_of_range, b, &why);
+	return NULL;
+}
+
 struct str mapper_content(struct mapper *m, const struct binding *b, const struct json *value)
 {
 	const struct job keeper = {.literal = m->input->literal, .n_literal = m->input->n_literal};
@@ -108,7 +137,7 @@ static const struct json *find(struct mapper *m, const struct binding *b)
 		return m->find_in_event(m, b);
 	if (!find_agreed(m, b, &value, &why))
 		mapper_reject(m, DEAD_conflict, b, &why);
-	return value;
+	return if_readable(m, b, value);
 }
 
 /* ---- the members of the job ---- */
@@ -366,7 +395,7 @@ static struct str item_of_row(struct mapper *m, const struct binding *first, con
 	for (int i = 0; i < first->list->n_member; i++) {
 		const struct json *value = is_read[i] ? mapper_value(m, row, first[i].from) : NULL;
 
-		if (!mapper_content(m, &first[i], value).p)
+		if (!mapper_content(m, &first[i], if_readable(m, &first[i], value)).p)
 			continue;
 		has_value |= !first[i].declaration->is_implied;
 		put_value(&o, is_object ? first[i].declaration->name.p : NULL, value);

@@ -67,4 +67,7 @@ struct str mapper_reference(struct mapper *, struct str name, const struct input
  * why. If a value is missing or cannot be compared, it records that error and returns true. */
 bool mapper_filter(struct mapper *);
 
+/* Whether a cell is CELL_WITHOUT_RESULT or CELL_MERGED_AMOUNT. If so, it sets *why. */
+bool mapper_is_unreadable(const struct json *value, struct err *why);
+
 #endif

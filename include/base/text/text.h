@@ -67,6 +67,7 @@ bool text_is_styled(int32_t);	     /* a font variant of another character, such 
 bool text_is_right_to_left(int32_t); /* a letter of Arabic, Hebrew or a similar script */
 bool text_is_control(int32_t);	     /* C0 or C1, which includes tabs and line breaks */
 bool text_is_private_use(int32_t);   /* also a noncharacter, such as U+FFFF */
+bool text_is_currency_sign(int32_t); /* such as $ or ₽ */
 bool text_is_selector(int32_t);	     /* a variation selector */
 /* Default_Ignorable_Code_Point, or an interlinear annotation mark (U+FFF9 to U+FFFB). */
 bool text_is_invisible(int32_t);

@@ -41,6 +41,9 @@ struct value_spec {
 /* Returns the fixed currency of a valid declaration in upper case, or absent. It is static. */
 struct str value_spec_currency(const struct value_spec *);
 
+/* Returns the decimals of that currency, or 2 if it is not fixed. */
+int value_spec_decimals(const struct value_spec *);
+
 /* Validates a declaration when its profile is loaded: each key must suit the type and have a valid
  * value, money needs a currency or a formula, and a datetime needs a zone. On failure, *key is the
  * offending key ("type" if another key is missing), and @err continues "KEY: ". */
@@ -76,6 +79,13 @@ struct str value_read_number(struct arena *a, const struct value_spec *spec, str
 char value_decimal_mark(struct str amount);
 /* A quick test of any text: false means that no amount in it has VALUE_LONE_POINT. */
 bool value_may_have_lone_point(struct str text);
+
+/* Whether @word is an ISO 4217 code, or a sign such as "€", "C$" or "kr". */
+bool value_is_currency(struct arena *, struct str word);
+
+/* Writes a float such as "1.5E-3" like variable.exact, without noise. It is first multiplied by
+ * 10^@shift, and rounded unless @decimals is negative. Returns false if @text is no number. */
+bool value_put_float(struct buf *out, struct str text, int shift, int decimals);
 
 /* Whether @text is a number without a unit or grouping, such as variable.exact or "-0.50". */
 bool value_is_exact(struct str text);

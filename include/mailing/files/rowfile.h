@@ -2,10 +2,11 @@
  * mailing/files/rowfile.h - reads the rows of an export, each as a JSON object.
  *
  * In JSON Lines, every line that is not blank is a row, and in a JSON array every item. A row of a
- * CSV file becomes an object with a string for each cell, under the name of its column. The format,
- * the gzip compression, a Unicode encoding, the delimiter and the header's position are detected.
+ * CSV file or a workbook becomes an object with a string for each cell, under the name of its column.
+ * The format, the gzip compression, a Unicode encoding, the delimiter and the header's position are
+ * detected.
  *
- * A CSV file or a JSON array is read twice. The first pass finds errors that affect the whole file,
+ * Everything but JSON Lines is read twice. The first pass finds errors that affect the whole file,
  * such as a wrong encoding or an unclosed quote; such a file has no rows.
  */
 #ifndef MAILING_FILES_ROWFILE_H
@@ -13,6 +14,7 @@
 
 #include "base/core/err.h"
 #include "base/core/str.h"
+#include "mapping/input.h"
 
 enum row_format {
 	FORMAT_DETECTED, /* from the file's name and content; standard input is JSON Lines */
@@ -20,6 +22,7 @@ enum row_format {
 	FORMAT_JSON_LINES,
 	FORMAT_ONE_OBJECT, /* the whole file is one row, which may span many lines */
 	FORMAT_JSON_ARRAY, /* never requested, but detected unless CSV is; see array.h */
+	FORMAT_WORKBOOK,   /* never requested, but always detected */
 };
 
 struct rowfile_options {
@@ -33,12 +36,25 @@ struct rowfile_options {
 	 * around a JSON array is removed. */
 	bool is_export;
 	bool is_reread; /* rowfile_rewind() will be called, so a pipe is copied first */
+
+	/* For workbooks. */
+	int n_required;	  /* the first of `expected`, which tell the right sheet from others */
+	struct str sheet; /* may be absent */
+	enum hidden_rows hidden_rows;
+};
+
+/* How a column is read. That decides how a workbook's numbers and dates are written in a row. */
+struct cell_use {
+	const struct value_spec *spec; /* NULL if its type is unknown */
+	bool is_id, is_list_item;
+	bool is_unread; /* it becomes no part of a job, and no condition tests it */
 };
 
 struct csv_column {
-	struct str name;    /* unique: the heading, or else "Total (1)", "Total (2)", "Column 3" */
-	struct str heading; /* as the header has it, but trimmed; may be empty */
-	bool is_skipped;    /* the caller may set it, so that rows omit this column */
+	struct str name;     /* unique: the heading, or else "Total (1)", "Total (2)", "Column 3" */
+	struct str heading;  /* as the header has it, but trimmed; may be empty */
+	bool is_skipped;     /* the caller may set it, so that rows omit this column */
+	struct cell_use use; /* the same */
 };
 
 /* What was detected. Only the format applies to JSON. */
@@ -50,6 +66,14 @@ struct layout {
 	int64_t footer_no; /* the first of the totals at the end, which are skipped; 0: none */
 	struct csv_column *column;
 	int n_column;
+
+	/* For workbooks. These are also set if the file is rejected as "several_sheets",
+	 * "no_such_sheet" or "hidden_rows". */
+	struct str sheet;
+	struct str *choice; /* the sheets that may be meant, unless the options name one */
+	int n_choice;
+	bool has_other_sheets; /* it was chosen among several visible ones */
+	int64_t n_hidden;      /* rows of the table */
 };
 
 enum row_result {
@@ -68,6 +92,9 @@ struct file_row {
 	/* For a CSV row with too many or too few cells, `text` counts them from the left, and this
 	 * one from the right. One of the two probably has the right id. */
 	struct str shifted;
+	/* For a workbook's row whose id is a formatted number: the row with the stored number. */
+	struct str unformatted;
+	bool is_hidden;	   /* and the options say to skip such rows */
 	const char *error; /* unless it is ROW_READ: the error in one word */
 	struct err why;	   /* and in a sentence */
 };

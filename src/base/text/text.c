@@ -213,6 +213,11 @@ bool text_is_control(int32_t c)
 	return u_charType(c) == U_CONTROL_CHAR;
 }
 
+bool text_is_currency_sign(int32_t c)
+{
+	return u_charType(c) == U_CURRENCY_SYMBOL;
+}
+
 bool text_is_private_use(int32_t c)
 {
 	return u_charType(c) == U_PRIVATE_USE_CHAR || U_IS_UNICODE_NONCHAR(c);

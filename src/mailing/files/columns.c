@@ -90,13 +90,14 @@ static struct input match_by_name(struct arena *a, const struct profile *profile
 	return has_from ? input_with_variables(a, &input, profile) : input;
 }
 
-static bool is_declared(const struct profile *profile, struct str name)
+/* Returns the variable that reads the column @name because it has no `from`, or NULL. */
+static const struct declaration *declared_as(const struct profile *profile, struct str name)
 {
-	for (int i = 0; i < profile->n_variable; i++)
+	for (int i = 0; profile && i < profile->n_variable; i++)
 		if (variable_is_named(profile->variable[i].name, name) &&
 		    !profile->variable[i].from.p)
-			return true;
-	return false;
+			return &profile->variable[i];
+	return NULL;
 }
 
 static enum status check_names(const struct profile *profile, const struct layout *header,
@@ -124,7 +125,7 @@ static enum status check_names(const struct profile *profile, const struct layou
 		const struct csv_column *column = &header->column[i];
 
 		if (str_eq(column->name, column->heading) ||
-		    (has_declarations(profile) && !is_declared(profile, column->heading)))
+		    (has_declarations(profile) && !declared_as(profile, column->heading)))
 			continue;
 		return err_set(err, ST_INVALID,
 			       "column %d has %s; rename it, or declare a variable with "
@@ -207,21 +208,29 @@ struct rowfile_options columns_options(struct arena *a, const struct profile *pr
 
 	if (profile)
 		input = input_with_variables(a, profile->input ? profile->input : &input, profile);
-	struct str *expected = arena_array(a, struct str, input.n_binding + input.n_filter);
+	const int n = input.n_binding + input.n_filter;
+	struct str *expected = arena_array(a, struct str, n);
+	int n_required = 0, n_optional = 0;
 
-	for (int i = 0; i < input.n_binding; i++)
-		expected[i] = input.binding[i].from;
-	for (int i = 0; i < input.n_filter; i++)
-		expected[input.n_binding + i] = input.filter[i].column;
+	for (; n_required < input.n_filter; n_required++)
+		expected[n_required] = input.filter[n_required].column;
+	for (const struct binding *b = input.binding; b < input.binding + input.n_binding; b++) {
+		const bool is_usual = !b->declaration && !(profile && profile->input);
+
+		expected[is_required(b) && !is_usual ? n_required++ : n - ++n_optional] = b->from;
+	}
 	const struct binding *id = input_member(&input, "id");
 
 	return (struct rowfile_options){format,
 					input.encoding.p,
 					expected,
-					input.n_binding + input.n_filter,
+					n,
 					.id = id ? id->from : str_c(NULL),
 					.is_reread = input.n_filter > 0,
-					.is_export = profile && profile_describes_input(profile)};
+					.is_export = profile && profile_describes_input(profile),
+					.n_required = n_required,
+					.sheet = input.sheet,
+					.hidden_rows = input.hidden_rows};
 }
 
 struct input columns_of_object(struct arena *a, const struct profile *profile,
@@ -238,16 +247,58 @@ struct input columns_of_object(struct arena *a, const struct profile *profile,
 	return input_of(a, profile, &keys);
 }
 
+static bool is_used(const struct profile *profile, const struct binding *b)
+{
+	return b->kind == BINDING_MEMBER || b->declaration || !has_declarations(profile) ||
+	       declared_as(profile, b->name);
+}
+
+static struct cell_use use_of(const struct profile *profile, const struct input *input,
+			      struct str column)
+{
+	static const struct value_spec text = {.type = VARIABLE_STRING};
+	static const struct value_spec number = {.type = VARIABLE_NUMBER};
+	/* A row that names its own profile may have any types. */
+	const bool knows_types = profile && !input_member(input, "profile");
+	struct cell_use use = {knows_types ? &text : NULL, .is_unread = true};
+
+	for (const struct binding *b = input->binding; b < input->binding + input->n_binding; b++) {
+		if (!column_is_in(b->from, column) || !is_used(profile, b))
+			continue;
+		const struct declaration *d =
+			b->declaration ? b->declaration : declared_as(profile, b->name);
+
+		use.is_unread = false;
+		use.is_id |= b->kind == BINDING_MEMBER && str_is(b->name, "id");
+		use.is_list_item |= b->kind == BINDING_ITEM;
+		if (knows_types && b->kind != BINDING_MEMBER && d &&
+		    d->value.type != VARIABLE_STRING)
+			use.spec = &d->value;
+	}
+	for (const struct filter_condition *c = input->filter; c < input->filter + input->n_filter;
+	     c++) {
+		if (!column_is_in(c->column, column))
+			continue;
+		if (!c->reader && (c->test.at_least.p || c->test.at_most.p))
+			use.spec = &number;
+		use.is_unread = false;
+	}
+	use.spec = use.is_id ? &text : use.spec;
+	return use;
+}
+
 enum status columns_of_header(struct arena *a, const struct profile *profile,
 			      const struct layout *header, struct input *out, struct err *err)
 {
 	*out = input_of(a, profile, header);
-	if (!profile || !profile_describes_input(profile))
-		return check_names(profile, header, out, err);
-	if (profile->input) {
+	if (profile && profile->input) {
 		repeats_name_first(a, header, out);
 		repeats_add_sources(a, header, out);
 	}
+	for (int i = 0; header->format == FORMAT_WORKBOOK && i < header->n_column; i++)
+		header->column[i].use = use_of(profile, out, header->column[i].name);
+	if (!profile || !profile_describes_input(profile))
+		return check_names(profile, header, out, err);
 	for (int i = 0; i < header->n_column; i++)
 		header->column[i].is_skipped = !input_reads(out, header->column[i].name);
 	if (repeats_check(header, out, err) != ST_OK)
@@ -270,12 +321,6 @@ static bool has_lost_digits(struct str cell)
 
 	return text_is_digit(mantissa.p[0]) && (mantissa.n == 1 || strchr(".,", mantissa.p[1])) &&
 	       str_only(decimals, "0123456789") && (int64_t)decimals.n < exponent;
-}
-
-static bool is_used(const struct profile *profile, const struct binding *b)
-{
-	return b->kind == BINDING_MEMBER || b->declaration || !has_declarations(profile) ||
-	       is_declared(profile, b->name);
 }
 
 enum status columns_check_digits(const struct profile *profile, const struct input *input,
@@ -354,9 +399,12 @@ struct str columns_describe(struct arena *a, const struct profile *profile,
 {
 	struct buf out = BUF(NOTE_BYTES_MAX);
 
-	if (header->has_title)
-		buf_printf(&out, "skipped the title above the header, which is row %lld",
-			   (long long)header->header_no);
+	if (header->has_other_sheets)
+		buf_printf(&out, "read the sheet \"%s\"", header->sheet.p);
+	if (header->has_title) {
+		begin_part(&out, "skipped the title above the header, which is row ");
+		buf_int(&out, header->header_no);
+	}
 	if (!profile || !profile->input)
 		list_names(input, BINDING_MEMBER, "job fields: ", &out);
 	if (!has_declarations(profile))

@@ -100,10 +100,14 @@ static enum jobfile_result refuse(struct jobfile *j, struct jobfile_line *line)
 	return JOBFILE_REFUSED;
 }
 
+static bool has_header(const struct jobfile *j)
+{
+	return rowfile_layout(j->rows)->n_column > 0;
+}
+
 static bool may_be_row(const struct jobfile *j)
 {
-	return rowfile_layout(j->rows)->format == FORMAT_CSV ||
-	       (j->profile && profile_describes_input(j->profile));
+	return has_header(j) || (j->profile && profile_describes_input(j->profile));
 }
 
 /* Returns how an object is read, or NULL if it is a job message. */
@@ -112,7 +116,7 @@ static const struct input *input_of_object(struct jobfile *j, struct arena *a,
 {
 	if (json_kind(object) != JSON_OBJECT)
 		return NULL;
-	if (rowfile_layout(j->rows)->format == FORMAT_CSV)
+	if (has_header(j))
 		return &j->csv;
 	struct input *input = arena_alloc(a, sizeof(*input));
 
@@ -250,7 +254,6 @@ static enum jobfile_result job_of_object(struct jobfile *j, const struct json *o
 static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *row,
 				      struct jobfile_line *line)
 {
-	const bool is_csv = rowfile_layout(j->rows)->format == FORMAT_CSV;
 	enum jobfile_result result = JOBFILE_JOB;
 	struct json *object = NULL;
 
@@ -260,7 +263,7 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 	if (json_read_exact(row->text, &object, NULL) != JSON_OK && j->groups)
 		groups_give_up(j->groups);
 	line->input = may_be_row(j) ? input_of_object(j, j->line_arena, object) : NULL;
-	if (!is_csv && object && !j->has_id) {
+	if (!has_header(j) && object && !j->has_id) {
 		j->has_id = !line->input || !input_member(line->input, "id") ||
 			    input_identity(j->line_arena, line->input,
 					   &(struct input_row){.object = object}, 1)

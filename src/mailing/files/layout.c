@@ -12,8 +12,6 @@
 
 #define DELIMITERS ",;\t|" /* in the order of preference */
 
-enum { SAMPLE_ROWS = 60, COLUMNS_MAX = 5000 };
-
 struct shape {
 	int64_t row_no;
 	int n_cells;
@@ -26,7 +24,7 @@ struct shape {
 struct sample {
 	char delimiter;
 	char declared; /* by a first line such as "sep=;", which is for Excel; or NUL */
-	struct shape row[SAMPLE_ROWS];
+	struct shape row[LAYOUT_SAMPLE_ROWS];
 	int n_row;
 	int header;    /* an index of `row` */
 	int n_fitting; /* rows with the header's columns; 0 if it has only one */
@@ -121,7 +119,7 @@ static void read_sample(FILE *file, off_t start, const char *encoding,
 	struct csv_row row;
 	struct err why = {0};
 
-	while (s->n_row < SAMPLE_ROWS && csv_next(csv, &row, &why) == ST_OK && row.n_field) {
+	while (s->n_row < LAYOUT_SAMPLE_ROWS && csv_next(csv, &row, &why) == ST_OK && row.n_field) {
 		s->has_broken_quotes |= row.has_stray_quote;
 		s->has_multiline_cell |= str_has(row.text, "\n") || str_has(row.text, "\r");
 		if (declared_delimiter(&row, s->delimiter))
@@ -178,6 +176,20 @@ bool layout_detect(FILE *file, off_t start, const char *encoding,
 	return best.row[best.header].n_expected || 2 * best.n_fitting > best.n_row;
 }
 
+int layout_find_header(const struct csv_row *row, int n, const struct rowfile_options *options,
+		       struct layout *layout)
+{
+	struct sample sample = {.n_row = n};
+
+	for (int i = 0; i < n; i++)
+		sample.row[i] = shape_of(&row[i], options);
+	const int header = find_header(&sample);
+
+	layout->header_no = sample.row[header].row_no;
+	layout->has_title = header > 0;
+	return header;
+}
+
 /* ---- the columns ---- */
 
 /* A repeated heading names none of its columns, so that a profile cannot read the wrong one. */
@@ -204,10 +216,10 @@ enum status layout_name_columns(struct arena *a, const struct csv_row *header,
 		return err_set(err, ST_INVALID, "the header %s",
 			       header->is_too_long ? "is over 8 MiB"
 						   : "has a quote inside an unquoted name");
-	if (header->n_field > COLUMNS_MAX)
+	if (header->n_field > LAYOUT_COLUMNS_MAX)
 		return err_set(err, ST_INVALID,
 			       "the header has %d columns, but at most %d are allowed",
-			       header->n_field, COLUMNS_MAX);
+			       header->n_field, LAYOUT_COLUMNS_MAX);
 	layout->column = arena_array(a, struct csv_column, header->n_field);
 	for (int i = 0; i < header->n_field; i++) {
 		layout->column[i].heading = arena_str(a, text_trim(csv_field(&rest)));

@@ -1,5 +1,5 @@
 /*
- * mailing/files/layout.h - finds the delimiter and the header of a CSV file, for rowfile.c.
+ * mailing/files/layout.h - finds the delimiter of a CSV file, and the header of any table.
  */
 #ifndef MAILING_FILES_LAYOUT_H
 #define MAILING_FILES_LAYOUT_H
@@ -8,11 +8,17 @@
 #include "base/format/csv.h"
 #include "mailing/files/rowfile.h"
 
+enum { LAYOUT_SAMPLE_ROWS = 60, LAYOUT_COLUMNS_MAX = 5000 };
+
 /* Sets the delimiter, header_no and has_title from the rows that follow the offset @start. It
  * cannot fail: reading the file with that layout reports the errors. Returns whether the file
  * looks like a table: its header has an expected name, or most rows have the same columns. */
 bool layout_detect(FILE *, off_t start, const char *encoding, const struct rowfile_options *,
 		   struct layout *);
+
+/* The same for the first @n rows of a sheet, which are not blank. Returns the header's index. */
+int layout_find_header(const struct csv_row *row, int n, const struct rowfile_options *,
+		       struct layout *);
 
 /* Sets the columns, in @a. ST_INVALID: there is no header, or it is malformed. */
 enum status layout_name_columns(struct arena *a, const struct csv_row *header, struct layout *,

@@ -1,6 +1,6 @@
 /*
  * mailing/files/rowfile.c - opens an export, and reads its rows. layout.c finds the header of a CSV
- * file, and array.c the items of a JSON array.
+ * file, array.c the items of a JSON array, and sheet_rows.c the rows of a workbook.
  */
 #include "mailing/files/rowfile.h"
 
@@ -14,6 +14,8 @@
 #include "core/job/recipes.h"
 #include "layout.h"
 #include "mailing/files/totals.h"
+#include "sheet_rows.h"
+#include "workbook/package.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -31,6 +33,8 @@ struct rowfile {
 	double compression; /* bytes of the given file for each byte that is read */
 	struct layout layout;
 	struct csv *csv;
+	struct sheet_rows *sheet;
+	off_t workbook_bytes;
 	bool unwraps_text;
 	const char *encoding;
 	off_t start;
@@ -109,17 +113,28 @@ static enum status open_gzip(struct rowfile *f)
 	return ST_OK;
 }
 
+static enum status open_workbook(struct rowfile *f, const struct rowfile_options *options)
+{
+	f->layout.format = FORMAT_WORKBOOK;
+	f->layout.delimiter = ',';
+	f->ends_well = true;
+	f->workbook_bytes = fseeko(f->file, 0, SEEK_END) == 0 ? ftello(f->file) : 0;
+	rewind(f->file);
+	f->sheet = sheet_rows_open(f->arena, f->file, options, &f->layout, &f->why);
+	return sheet_rows_status(f->sheet);
+}
+
 /* Recognizes binary formats by their first bytes, because a pipe has no name. */
-static enum status open_binary(struct rowfile *f)
+static enum status open_binary(struct rowfile *f, const struct rowfile_options *options)
 {
 	static const struct {
 		const char *magic, *code, *error;
 	} formats[] = {
 		{GZIP_MAGIC, NULL, NULL},
-		{"PK\3\4", "workbook",
-		 "it is a zip archive, a workbook or a Word file; "
-		 "extract it, save it as CSV, or " SEE_CONVERTING},
-		{"\xD0\xCF\x11\xE0", "workbook", "it is an Excel workbook; save it as CSV"},
+		{ZIP_MAGIC, NULL, NULL},
+		{"\xD0\xCF\x11\xE0", "workbook",
+		 "it is an .xls file, or is encrypted; open it, and save it as .xlsx without a "
+		 "password"},
 		{"%PDF-", "not_a_table", "it is a PDF file; " SEE_DOCUMENTS},
 		{"\x28\xB5\x2F\xFD", "", "it is compressed with zstd; decompress it, or use gzip"},
 		{"\3757zXZ", "", "it is compressed with xz; decompress it, or use gzip"},
@@ -139,10 +154,12 @@ static enum status open_binary(struct rowfile *f)
 
 		if (fseeko(f->file, -(off_t)n, SEEK_CUR) != 0)
 			return io_error(f);
-		if (str_starts((struct str){head, n}, formats[i].magic))
-			return formats[i].error ? ERR_CODE(&f->why, ST_INVALID, formats[i].code,
-							   "%s", formats[i].error)
-						: open_gzip(f);
+		if (!str_starts((struct str){head, n}, formats[i].magic))
+			continue;
+		if (formats[i].error)
+			return ERR_CODE(&f->why, ST_INVALID, formats[i].code, "%s",
+					formats[i].error);
+		return first == ZIP_MAGIC[0] ? open_workbook(f, options) : open_gzip(f);
 	}
 	return ST_OK;
 }
@@ -434,6 +451,17 @@ static enum row_result next_row(struct rowfile *f, struct file_row *row)
 
 /* ---- all formats ---- */
 
+static enum row_result next_of_sheet(struct rowfile *f, struct file_row *row)
+{
+	const bool has_row = sheet_rows_next(f->sheet, row);
+
+	f->status = sheet_rows_status(f->sheet);
+	f->row_no = row->no;
+	if (!has_row)
+		return ROW_END;
+	return row->text.p ? ROW_READ : too_large(row);
+}
+
 static enum status open_file(struct rowfile *f, const char *path,
 			     const struct rowfile_options *options)
 {
@@ -448,8 +476,10 @@ static enum status open_file(struct rowfile *f, const char *path,
 			"it is a scanner's report; to make a job of each finding, " SEE_SARIF);
 	if (is_stdin && f->layout.format == FORMAT_DETECTED)
 		f->layout.format = FORMAT_JSON_LINES;
-	enum status status = open_binary(f);
+	enum status status = open_binary(f, options);
 
+	if (f->sheet)
+		return status;
 	if (status == ST_OK && (f->layout.format == FORMAT_DETECTED ||
 				f->layout.format == FORMAT_CSV || options->is_reread))
 		status = make_seekable(f);
@@ -484,6 +514,7 @@ void rowfile_close(struct rowfile *f)
 	if (!f)
 		return;
 	csv_free(f->csv);
+	sheet_rows_close(f->sheet);
 	if (f->copy)
 		(void)fclose(f->copy);
 	if (f->given && f->given != stdin)
@@ -502,6 +533,8 @@ enum row_result rowfile_next(struct rowfile *f, struct file_row *out)
 	*out = (struct file_row){0};
 	if (f->status == ST_OK && f->layout.format == FORMAT_JSON_ARRAY)
 		result = next_item(f, out);
+	else if (f->status == ST_OK && f->sheet)
+		result = next_of_sheet(f, out);
 	else if (f->status == ST_OK)
 		result = f->csv ? next_row(f, out) : next_line(f, out);
 	out->no = f->row_no;
@@ -524,6 +557,8 @@ void rowfile_rewind(struct rowfile *f)
 	buf_clear(&f->text);
 	if (f->csv)
 		f->status = read_header(f, &header);
+	else if (f->sheet)
+		sheet_rows_rewind(f->sheet);
 	else if (fseeko(f->file, f->start, SEEK_SET) != 0)
 		f->status = io_error(f);
 }
@@ -545,6 +580,8 @@ const struct layout *rowfile_layout(const struct rowfile *f)
 
 int64_t rowfile_bytes(const struct rowfile *f)
 {
+	if (f->sheet)
+		return (int64_t)((double)f->workbook_bytes * sheet_rows_progress(f->sheet));
 	const int64_t n = f->csv ? csv_bytes(f->csv) : f->file ? ftello(f->file) : 0;
 
 	return (int64_t)((double)n * f->compression);

@@ -239,7 +239,7 @@ bool survey_columns(struct context *ctx, struct table *table)
 		if (column)
 			column->heading = arena_str(table->a, layout->column[i].heading);
 	}
-	table->delimiter = layout->format == FORMAT_CSV ? layout->delimiter : 0;
+	table->delimiter = layout->delimiter;
 	table->has_title = layout->has_title;
 	for (table->n_row = 0; next_row(&pass);)
 		table->n_row++;

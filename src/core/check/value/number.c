@@ -11,6 +11,7 @@
 #include "base/text/text.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 enum { CELL_BYTES_MAX = 100, WHOLE_DIGITS_MAX = 24, DECIMALS_MAX = 15, MONEY_DECIMALS_MAX = 6 };
@@ -225,25 +226,45 @@ static void trim_zeros(struct number *number)
 	memmove(number->digit, number->digit + n_leading, (size_t)number->n);
 }
 
-/* Rounds 59.970000000000006 to 59.97. */
-static void round_float_noise(struct number *number)
+/* Rounds half away from zero. */
+static void round_to_digits(struct number *number, int n_kept)
 {
-	const int certain = number->point + KEPT_DECIMALS;
-	const int n_kept = MAX(certain, DOUBLE_DIGITS);
-
 	if (number->n <= n_kept)
 		return;
-	const bool rounds_up = number->digit[n_kept] >= '5';
+	const bool rounds_up = n_kept >= 0 && number->digit[n_kept] >= '5';
 
-	number->n = n_kept;
+	number->n = MAX(n_kept, 0);
 	while (number->n && number->digit[number->n - 1] == (rounds_up ? '9' : '0'))
 		number->n--;
-	if (number->n == 0) { /* all nines */
+	if (rounds_up && number->n == 0) { /* all nines */
 		number->digit[number->n++] = '1';
 		number->point++;
 	} else if (rounds_up) {
 		number->digit[number->n - 1]++;
 	}
+}
+
+/* Rounds 59.970000000000006 to 59.97. */
+static void round_float_noise(struct number *number)
+{
+	round_to_digits(number, MAX(number->point + KEPT_DECIMALS, DOUBLE_DIGITS));
+}
+
+static char digit_at(const struct number *number, int at)
+{
+	return at >= 0 && at < number->n ? number->digit[at] : '0';
+}
+
+/* A subtraction moves the noise into the reliable digits, as in 68.3920000000001 or 2.8E-14. Such
+ * a number is within a billionth of one with six decimals. */
+static void round_subtraction_noise(struct number *number)
+{
+	const int at = number->point + MONEY_DECIMALS_MAX;
+	const char first = digit_at(number, at);
+
+	if ((first == '0' || first == '9') && digit_at(number, at + 1) == first &&
+	    digit_at(number, at + 2) == first)
+		round_to_digits(number, at);
 }
 
 static int decimals_of(const struct number *number)
@@ -338,31 +359,62 @@ bool value_is_less(struct str exact, struct str other)
 
 /* ---- the types ---- */
 
+/* Writes the number like variable.exact, and returns that. */
+static struct str put_exact(const struct number *number, char *text)
+{
+	const int point = number->n ? number->point : 0;
+	size_t n = 0;
+
+	if (number->is_negative && number->n)
+		text[n++] = '-';
+	for (int i = point > 0 ? 0 : point - 1; i < point || i < number->n; i++) {
+		if (i == point)
+			text[n++] = '.';
+		text[n++] = digit_at(number, i);
+	}
+	return (struct str){text, n};
+}
+
+bool value_put_float(struct buf *out, struct str text, int shift, int decimals)
+{
+	enum { TYPED_DIGITS_MAX = 11, EXPONENT_MAX = 400 };
+	char exact[CELL_BYTES_MAX + EXPONENT_MAX + sizeof("-0.")];
+	struct number number = {0};
+	struct cell cell;
+
+	if (!split_cell(text, &cell) || has_unit(&cell) ||
+	    !read_digits(cell.mantissa, (struct separators){.point = '.'}, &number))
+		return false;
+	number.is_negative = cell.is_negative;
+	number.point += cell.exponent + shift;
+	trim_zeros(&number);
+	if (abs(number.point) > EXPONENT_MAX)
+		return false;
+	round_to_digits(&number, DOUBLE_DIGITS);
+	if (number.n > TYPED_DIGITS_MAX)
+		round_subtraction_noise(&number);
+	if (decimals >= 0)
+		round_to_digits(&number, number.point + decimals);
+	buf_str(out, put_exact(&number, exact));
+	return true;
+}
+
 /* Sets out->exact, if the number is within its limits. */
 static bool write_exact(const struct parse *p, const struct number *number, int decimals_max)
 {
-	const int point = number->n ? number->point : 0;
 	char text[WHOLE_DIGITS_MAX + DECIMALS_MAX + sizeof("-0.")];
 	struct number min;
-	size_t n = 0;
 
 	if (p->spec->min.p && read_exact(p->spec->min, &min) && is_less(number, &min))
 		return REJECT_AS(
 			p, "below_min",
 			"is below the profile's minimum of %.*s; correct it, or leave the row out",
 			STR_ARG(p->spec->min));
-	if (point > WHOLE_DIGITS_MAX)
+	if (number->n && number->point > WHOLE_DIGITS_MAX)
 		return REJECT(p, "is too large; the maximum is %d digits", WHOLE_DIGITS_MAX);
 	if (decimals_of(number) > decimals_max)
 		return REJECT(p, "has more than %d decimals; round it in the export", decimals_max);
-	if (number->is_negative && number->n)
-		text[n++] = '-';
-	for (int i = point > 0 ? 0 : point - 1; i < point || i < number->n; i++) {
-		if (i == point)
-			text[n++] = '.';
-		text[n++] = i >= 0 && i < number->n ? number->digit[i] : '0';
-	}
-	p->out->exact = arena_str(p->a, (struct str){text, n});
+	p->out->exact = arena_str(p->a, put_exact(number, text));
 	return true;
 }
 
@@ -472,6 +524,22 @@ struct str currency_of_sign(const struct parse *p)
 	return str_c(NULL);
 }
 
+bool value_is_currency(struct arena *a, struct str word)
+{
+	const struct parse amount = {.text = arena_printf(a, "1 %.*s", STR_ARG(word))};
+
+	if (word.n == strlen("all") && str_only(word, "abcdefghijklmnopqrstuvwxyz"))
+		return false; /* a word, although it may be spelled like a code */
+	return currency_of_sign(&amount).p || text_is_currency_sign(text_ending_at(word, word.n));
+}
+
+int value_spec_decimals(const struct value_spec *spec)
+{
+	struct currency currency;
+
+	return spec->currency.p && currency_find(spec->currency, &currency) ? currency.exponent : 2;
+}
+
 /* "4900.0" is an integer that went through a float, but "49.00" is written like a price. */
 static bool is_plain_integer(const struct cell *cell, const struct number *number)
 {
@@ -554,6 +622,7 @@ bool parse_money(const struct parse *p)
 				 "currency, or export only the number");
 	if (!read_number(p, &cell, known_separators(p, &cell, currency), &number))
 		return false;
+	round_subtraction_noise(&number);
 	if (p->spec->is_minor_units && !is_plain_integer(&cell, &number))
 		return REJECT_AS(p, "not_minor_units",
 				 "is not a plain integer, as minor_units requires; export 4900 for "
