@@ -2,7 +2,7 @@
  * mailing/files/rowfile.h - reads the rows of an export, each as a JSON object.
  *
  * In JSON Lines, every line that is not blank is a row, and in a JSON array every item. A row of a
- * CSV file or a workbook becomes an object with a string for each cell, under the name of its column.
+ * CSV file or a workbook becomes an object with a string for each cell, under its column's name.
  * The format, the gzip compression, a Unicode encoding, the delimiter and the header's position are
  * detected.
  *

@@ -1,6 +1,6 @@
 /*
- * mailing/files/sheet_rows.c - finds the sheet that has the profile's columns, and its header and totals
- * as in a CSV file. It refuses a workbook that leaves open which rows are meant.
+ * mailing/files/sheet_rows.c - finds the sheet that has the profile's columns, and its header and
+ * totals as in a CSV file. It refuses a workbook that leaves open which rows are meant.
  */
 #include "sheet_rows.h"
 
@@ -207,8 +207,8 @@ static void check_hidden_rows(struct sheet_rows *t)
 	}
 	put_range(&list, first, last);
 	err_set(&why, ST_INVALID,
-		"the sheet \"%s\" has hidden rows (%s%s); show them, or set input.hidden_rows in the "
-		"profile to read or skip",
+		"the sheet \"%s\" has hidden rows (%s%s); show them, or set input.hidden_rows in "
+		"the profile to read or skip",
 		t->layout->sheet.p, buf_view(&list).p, list.full ? " and more" : "");
 	if (first && t->options->hidden_rows == HIDDEN_ROWS_UNSTATED)
 		package_refuse(t->book->package, ST_INVALID, "hidden_rows", why.text);
@@ -237,7 +237,8 @@ struct sheet_rows *sheet_rows_open(struct arena *a, FILE *file,
 	if (find_header(t, a, t->sheet, layout, &why) != ST_OK)
 		package_refuse(t->book->package, ST_INVALID, "", why.text);
 	find_footer(t);
-	check_hidden_rows(t);
+	if (sheet_has_hidden_rows(t->sheet))
+		check_hidden_rows(t);
 	sheet_rows_rewind(t);
 	return t;
 }

@@ -256,15 +256,17 @@ static char digit_at(const struct number *number, int at)
 }
 
 /* A subtraction moves the noise into the reliable digits, as in 68.3920000000001 or 2.8E-14. Such
- * a number is within a billionth of one with six decimals. */
+ * a number is within a billionth of one with four decimals. */
 static void round_subtraction_noise(struct number *number)
 {
-	const int at = number->point + MONEY_DECIMALS_MAX;
-	const char first = digit_at(number, at);
+	enum { BILLIONTH_DECIMALS = 9 };
+	const int n_kept = number->point + KEPT_DECIMALS;
+	const char first = digit_at(number, n_kept);
 
-	if ((first == '0' || first == '9') && digit_at(number, at + 1) == first &&
-	    digit_at(number, at + 2) == first)
-		round_to_digits(number, at);
+	for (int at = n_kept; at < number->point + BILLIONTH_DECIMALS; at++)
+		if (digit_at(number, at) != first || (first != '0' && first != '9'))
+			return;
+	round_to_digits(number, n_kept);
 }
 
 static int decimals_of(const struct number *number)

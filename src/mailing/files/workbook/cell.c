@@ -1,9 +1,9 @@
 /*
  * mailing/files/workbook/cell.c - writes a cell so that its variable can read it in only one way.
  *
- * A date is written in ISO 8601, which every `format` accepts. A number gets the decimal mark of its
- * variable, and the currency or the percent sign of its cell. Only a text variable gets a number as
- * the sheet shows it, with the zeros and letters of a code.
+ * A date is written in ISO 8601, which every `format` accepts. A number gets the decimal mark of
+ * its variable, and the currency or the percent sign of its cell. Only a text variable gets a
+ * number as the sheet shows it, with the zeros and letters of a code.
  */
 #include "cell.h"
 
@@ -229,7 +229,7 @@ bool cell_is_code(const struct cell *cell)
 		return false;
 	const struct format_section *s = number_format_section(cell->format, cell->text);
 
-	return s->n_whole && !str_is(s->code, "General");
+	return s->n_whole && s->code.n;
 }
 
 void cell_put(const struct cell *cell, struct cell_use use, struct buf *out)

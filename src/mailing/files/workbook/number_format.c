@@ -198,7 +198,7 @@ static void read_number(struct arena *a, struct format_section *s)
 	s->currency = s->currency.p ? s->currency : written;
 	if (hides_digits)
 		s->decimals_min = s->decimals_max = s->whole_min = 0;
-	if (hides_digits || !s->n_whole)
+	if (hides_digits || !s->n_whole || str_is(s->code, "General"))
 		s->code = STR_OF("");
 }
 
@@ -315,13 +315,17 @@ void number_format_put(const struct format_section *s, struct str whole, struct 
 	int n_left = s->n_whole;
 	size_t at = 0;
 
-	for (struct str code = s->code.n ? s->code : STR_OF("@"); code.n;) {
+	if (!s->code.n) {
+		buf_str(out, whole);
+		buf_str(out, rest);
+	}
+	for (struct str code = s->code; code.n;) {
 		const struct token token = take_token(&code);
 		const bool is_separator = follows_digit && is_one_of(token, ".,");
 
 		follows_digit = is_placeholder(token);
 		if (follows_digit && rest.p) {
-			n_left = s->code.n ? n_left - 1 : 0;
+			n_left--;
 			put_digits(whole, &at, (size_t)n_left, with_groups && s->has_groups, out);
 			if (!n_left)
 				buf_str(out, rest);

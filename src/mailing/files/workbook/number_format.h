@@ -9,7 +9,7 @@
 
 /* A code has up to four sections, each for other values. */
 struct format_section {
-	struct str code;       /* empty if it cannot show all digits, as with fractions or "1.2K" */
+	struct str code;       /* empty for General, or if it hides digits, as in "1/3" or "1.2K" */
 	struct str comparison; /* such as "<=", if it applies only to values that compare so */
 	double bound;
 	bool is_for_negatives;

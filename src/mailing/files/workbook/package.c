@@ -179,15 +179,24 @@ static void on_text(void *package, const char *text, int n)
 
 static const char *local_name(const char *name)
 {
-	const char *colon = strchr(name, ':');
+	for (const char *at = name; *at; at++)
+		if (*at == ':')
+			return at + 1;
+	return name;
+}
 
-	return colon ? colon + 1 : name;
+/* The names are so short that a call to the C library would cost more than the comparison. */
+static bool is_name(const char *name, const char *wanted)
+{
+	for (; *name && *name == *wanted; name++)
+		wanted++;
+	return *name == *wanted;
 }
 
 struct str package_attribute(const char **attributes, const char *name)
 {
 	for (; *attributes; attributes += 2)
-		if (strcmp(local_name(attributes[0]), name) == 0)
+		if (is_name(local_name(attributes[0]), name))
 			return str_c(attributes[1]);
 	return str_c(NULL);
 }
@@ -203,9 +212,8 @@ bool package_flag(const char **attributes, const char *name)
  * names of other elements. A Choice has a Fallback beside it. */
 static bool is_ignored(const char *element)
 {
-	static const char *const names[] = {"rPh", "dxfs", "extLst", "Choice", NULL};
-
-	return element[0] && element[1] && str_among(str_c(element), names) >= 0;
+	return is_name(element, "rPh") || is_name(element, "dxfs") || is_name(element, "extLst") ||
+	       is_name(element, "Choice");
 }
 
 static void on_open(void *package, const char *name, const char **attributes)

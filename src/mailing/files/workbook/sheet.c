@@ -50,6 +50,7 @@ struct sheet {
 	off_t spool_bytes;
 	struct buf cells; /* of one row, as they are spooled */
 	int n_column;
+	bool has_hidden_rows;
 	struct merge *merge; /* in the order of their first rows */
 	size_t n_merge, merge_cap;
 
@@ -177,6 +178,7 @@ static void close_row(struct sheet *s)
 	if (!s->cells.n)
 		return;
 	s->row.bytes = (uint32_t)s->cells.n;
+	s->has_hidden_rows |= s->row.is_hidden;
 	if (s->cells.full)
 		package_refuse(s->package, ST_INVALID, "", "a row is over 32 MiB");
 	else if (fwrite(&s->row, sizeof(s->row), 1, s->spool) != 1 ||
@@ -366,6 +368,11 @@ bool sheet_next(struct sheet *s, struct sheet_row *out)
 	} while (!apply_merges(s));
 	*out = (struct sheet_row){s->row.no, s->row.is_hidden, s->cell, s->n_column};
 	return true;
+}
+
+bool sheet_has_hidden_rows(const struct sheet *s)
+{
+	return s->has_hidden_rows;
 }
 
 double sheet_progress(const struct sheet *s)

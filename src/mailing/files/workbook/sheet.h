@@ -28,6 +28,7 @@ void sheet_close(struct sheet *); /* accepts NULL */
 bool sheet_next(struct sheet *, struct sheet_row *out); /* false at the end */
 /* Begins again, and from now on reads at most the first @n_column columns. */
 void sheet_rewind(struct sheet *, int n_column);
+bool sheet_has_hidden_rows(const struct sheet *);
 /* Returns how far reading has come, from 0 to 1. */
 double sheet_progress(const struct sheet *);
 

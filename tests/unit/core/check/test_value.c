@@ -100,6 +100,9 @@ static void numbers_keep_their_digits(void **state)
 static void float_noise_is_rounded_off(void **state)
 {
 	assert_exact(MONEY("USD"), "59.970000000000006|59.969999999999999", "59.97");
+	assert_exact(MONEY("EUR"), "-68,3920000000001|-68,3919999999998", "-68.392");
+	assert_exact(MONEY("USD"), "2.84217E-14|-1.42109E-14", "0");
+	assert_exact(MONEY("USD"), "5.000001", "5.000001");
 	assert_exact(MONEY("USD"), "99.99999999999999", "100");
 	assert_exact(MONEY("USD"), "123456789012.34999", "123456789012.35");
 	assert_exact(MONEY("USD", .is_minor_units = true), "4899.999999999999|4900.0", "49");
