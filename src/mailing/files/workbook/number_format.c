@@ -117,7 +117,8 @@ static bool read_time(struct format_section *s)
 
 		if (token.kind == BRACKET)
 			read_bracket(s, token.text);
-		if (is_placeholder(token) && !(s->has_seconds && is_one_of(token, "0"))) {
+		/* A 0 may be a fraction of a second, and some libraries end a date with @. */
+		if (is_one_of(token, s->has_seconds ? "#?" : "0#?")) {
 			*s = (struct format_section){.code = s->code};
 			return false;
 		}
@@ -250,7 +251,9 @@ const struct number_format *number_format_read(struct arena *a, int id, struct s
 		bool is_for_text;
 		struct format_section section = {.code = take_section(&rest, &is_for_text)};
 
-		if (!read_time(&section))
+		if (read_time(&section))
+			is_for_text = false;
+		else
 			read_number(a, &section);
 		/* Such a format shows the currency of whoever opens the workbook. */
 		if (id <= LAST_BUILT_IN)

@@ -51,6 +51,7 @@ struct sheet {
 	struct buf cells; /* of one row, as they are spooled */
 	int n_column;
 	bool has_hidden_rows;
+	bool has_results;    /* of formulas, other than 0 */
 	struct merge *merge; /* in the order of their first rows */
 	size_t n_merge, merge_cap;
 
@@ -146,6 +147,7 @@ static void close_cell(struct sheet *s)
 	struct str value = is_text ? buf_view(&s->text) : str_trim(buf_view(&s->text));
 	int64_t string_no;
 
+	s->has_results |= s->has_formula && !lacks_result(s, value);
 	if (lacks_result(s, value)) {
 		cell->type = CELL_NO_RESULT;
 	} else if (!value.n) {
@@ -310,6 +312,9 @@ static bool read_cells(struct sheet *s)
 				? book_string(book, (size_t)cell.string_no)
 				: (struct str){s->cells.p + at + sizeof(cell), cell.bytes};
 
+		if (cell.type == CELL_NO_RESULT && text.n && s->has_results)
+			cell.type =
+				CELL_NUMBER; /* this library did calculate, so its 0 is a result */
 		if (cell.column < s->n_column && (text.n || cell.type == CELL_NO_RESULT))
 			s->cell[cell.column] = (struct cell){
 				cell.type, text, book->n_style ? book->style[cell.style] : NULL,

@@ -132,6 +132,7 @@ static void a_date_is_known_by_its_format(void **state)
 		{DATE, "[$-411]ggge\"年\"m\"月\"d\"日\";@", "46370", "2026-12-14"},
 		{DATE, "DD.MM.YYYY", "46369.99999999999", "2026-12-14"},
 		{DATE, "mmm\\-yy", "46370.75", "2026-12-14"},
+		{STRING, "yy/mm/dd@", "46370", "2026-12-14"},
 		{DATE, "@14", "59", "1900-02-28"},
 		{DATE, "@14", "61", "1900-03-01"},
 		{DATE, "General", "46370", "2026-12-14"},
@@ -313,6 +314,8 @@ static void every_type_of_cell_is_read(void **state)
 	book.workbook = STR_OF("<calcPr fullCalcOnLoad='1'/>");
 	assert_string_equal(value_of("<c><f>1+1</f><v>0</v></c>", book), "!no_result");
 	assert_string_equal(value_of("<c><f>1+1</f><v>2</v></c>", book), "2");
+	assert_string_equal(value_of("<c><f>1-1</f><v>0</v></c><c><f>2</f><v>2</v></c>", book),
+			    "0");
 	assert_string_equal(value_of(NUMBER(0), book), "0");
 }
 
