@@ -24,7 +24,7 @@ bool filter_counts_days(const struct predicate *);
 /* Returns a copy of @input in @a whose filter counts from @today, which is as from job_day(). */
 const struct input *filter_on_day(struct arena *a, const struct input *input, struct str today);
 
-enum filter_verdict { FILTER_KEEP, FILTER_DROP, FILTER_INVALID };
+enum filter_verdict { FILTER_KEEP, FILTER_DROP, FILTER_INVALID, FILTER_HIDDEN };
 
 /* What the groups of an export show about the column of each condition. Zero it first. */
 struct filter_survey {
@@ -62,7 +62,8 @@ struct filter_drops {
 struct str filter_drops_json(struct arena *a, const struct input *, struct filter_drops *);
 
 /* Tests one row, or the rows of a group, and sets is_dropped in each. Only a group needs a survey.
- * FILTER_DROP: all rows are dropped. Unless it keeps some, *why has a column as its place. */
+ * FILTER_DROP: all rows are dropped. FILTER_HIDDEN: all are hidden, and none opts out. After
+ * FILTER_DROP and FILTER_INVALID, *why has a column as its place. */
 enum filter_verdict filter_rows(struct arena *scratch, const struct input *,
 				const struct filter_survey *, struct input_row *, int n_row,
 				struct filter_drops *, struct filter_findings *,

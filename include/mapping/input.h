@@ -63,6 +63,9 @@ struct filter_condition {
 };
 
 enum hidden_rows { HIDDEN_ROWS_UNSTATED, HIDDEN_ROWS_READ, HIDDEN_ROWS_SKIP };
+extern const char *const hidden_rows_names[]; /* from HIDDEN_ROWS_READ on; NULL-terminated */
+/* Any other word is HIDDEN_ROWS_UNSTATED. */
+enum hidden_rows hidden_rows_named(struct str word);
 
 /* A workbook's reader puts these in place of a value. A row is invalid if one of them is read. */
 #define CELL_WITHOUT_RESULT "#NO_RESULT!"
@@ -117,6 +120,7 @@ struct input_row {
 	int64_t no;	 /* for errors */
 	bool is_dropped; /* it adds no item, and other values only where no other row has them */
 	bool is_marked;	 /* it is dropped only by conditions that record the sending */
+	bool is_hidden;	 /* in a workbook, and so dropped whatever the filter says */
 };
 
 /*

@@ -46,7 +46,7 @@ static int run(struct context *ctx, const struct arguments *args)
 }
 
 static const struct option options[] = {
-	{"from", "FILE", "a CSV or JSON file like those you will submit"},
+	{"from", "FILE", "an .xlsx, CSV or JSON file like those you will submit"},
 	{"kind", "KIND", "emails (the default) or documents"},
 	{"task", "TEXT", "what each one should say"},
 	{"id", "COLUMNS", "what identifies one, so that it is written once"},
@@ -74,6 +74,8 @@ static const struct option options[] = {
 	{"zone", "ZONE", "the readers' zone, such as Europe/Berlin, or a column"},
 	{"input-zone", "ZONE", "the zone of the file's times, if it is another"},
 	{"encoding", "NAME", "if the file is not Unicode, such as windows-1252"},
+	{"sheet", "NAME", "if a workbook has several"},
+	{"hidden-rows", "ANSWER", "if a workbook has any: read or skip"},
 	{"header", "ANSWER", "yes if a first row that looks like data is the header"},
 	{.name = NULL},
 };

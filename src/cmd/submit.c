@@ -1,5 +1,5 @@
 /*
- * cmd/submit.c - `draftmill submit` sends jobs from CSV or JSON lines to the job topic, and prints
+ * cmd/submit.c - `draftmill submit` sends jobs from the rows of files to the job topic, and prints
  * what became of each row.
  */
 #include "mailing/submit/submit.h"
@@ -383,11 +383,11 @@ static const struct option options[] = {
 const struct command submit_command = {
 	.name = "submit",
 	.usage = "[--profile PROFILE] [OPTION...] FILE...",
-	.summary = "Submit jobs from CSV or JSON lines files",
+	.summary = "Submit jobs from .xlsx, CSV or JSON files",
 	.option = options,
 	.operands_min = 1,
 	.operands_max = INT_MAX,
-	.operands = "expected CSV or JSON lines files, or - for standard input",
+	.operands = "expected .xlsx, CSV or JSON files, or - for standard input",
 	.reports_codes = true,
 	.run = run,
 	.notes = "When FILE is -, read standard input. Submitting is idempotent. Until an output\n"

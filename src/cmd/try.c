@@ -62,9 +62,9 @@ const struct command try_command = {
 	.operands_max = 1,
 	.operands = "expected at most one file",
 	.run = run,
-	.notes = "FILE has CSV, JSON lines or one job as JSON. With no FILE, read one job from\n"
-		 "standard input, or several if --format is given. With --mapping, the input has\n"
-		 "events as they are on the mapped topic.\n"
+	.notes = "FILE is an .xlsx workbook, CSV, JSON lines or one job as JSON. With no FILE,\n"
+		 "read one job from standard input, or several if --format is given. With\n"
+		 "--mapping, the input has events as they are on the mapped topic.\n"
 		 "\n"
 		 "The jobs run concurrently, and the providers bill their calls. --dry-run makes\n"
 		 "no call, needs no API key and writes no file; with --verbose, it prints every\n"

@@ -16,6 +16,13 @@ static bool any_has_from(const struct declaration *declaration, int n)
 	return false;
 }
 
+const char *const hidden_rows_names[] = {"read", "skip", NULL};
+
+enum hidden_rows hidden_rows_named(struct str word)
+{
+	return (enum hidden_rows)(HIDDEN_ROWS_READ + str_among(word, hidden_rows_names));
+}
+
 bool profile_describes_input(const struct profile *profile)
 {
 	return profile->input || any_has_from(profile->variable, profile->n_variable);

@@ -538,6 +538,19 @@ static enum filter_verdict filter_row(struct mapper *m, const struct filter_surv
 				      : FILTER_INVALID;
 }
 
+/* A hidden row can fail only by opting out, but the empty cells below it may stand for its own. */
+static void filter_hidden_row(struct mapper *m, const struct filter_survey *survey,
+			      struct input_row *row, struct context *context)
+{
+	uint32_t failed = m->findings.failed;
+
+	filter_row(m, survey, row, context, NULL, &(struct err){0});
+	for (int k = 0; k < m->input->n_filter; k++)
+		failed |= (uint32_t)context[k].refuses << k;
+	m->findings.failed = failed;
+	row->is_dropped = true;
+}
+
 /* An opt-out concerns the whole email, also if it stands in a row that another condition drops. */
 static enum filter_verdict spread_opt_out(struct mapper *m, const struct context *context,
 					  struct input_row *row, enum filter_verdict verdict,
@@ -548,7 +561,7 @@ static enum filter_verdict spread_opt_out(struct mapper *m, const struct context
 
 		if (context[k].refuses) {
 			for (int i = 0; i < m->n_row; i++) {
-				if (drops && !row[i].is_dropped)
+				if (drops && (!row[i].is_dropped || verdict == FILTER_HIDDEN))
 					drops_of(drops, m->input, c)->n_rows++;
 				row[i].is_dropped = true;
 			}
@@ -580,7 +593,7 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 {
 	struct mapper m = {scratch, input, row, n_row, .reason = DEAD_NONE, .findings = *findings};
 	struct context context[FILTER_CONDITIONS_MAX];
-	enum filter_verdict verdict = FILTER_DROP;
+	enum filter_verdict verdict = FILTER_HIDDEN;
 
 	/* An empty cell looks to the nearest value above it, or else to the first one below. */
 	for (int k = 0; k < input->n_filter; k++) {
@@ -592,8 +605,13 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 	}
 	for (int i = 0; i < n_row; i++) {
 		const uint32_t failed_above = m.findings.failed;
+		const bool is_first = verdict == FILTER_HIDDEN;
 		struct err problem;
 
+		if (row[i].is_hidden) {
+			filter_hidden_row(&m, survey, &row[i], context);
+			continue;
+		}
 		m.findings.failed = 0;
 		const enum filter_verdict own =
 			filter_row(&m, survey, &row[i], context, drops, &problem);
@@ -603,14 +621,14 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 		m.findings.failed |= failed_above;
 		if (verdict == FILTER_INVALID) /* the other rows are read only for an opt-out */
 			continue;
-		verdict = own == FILTER_DROP ? verdict : own;
-		if (own == FILTER_INVALID || (own == FILTER_DROP && i == 0))
+		verdict = own == FILTER_DROP && !is_first ? verdict : own;
+		if (own == FILTER_INVALID || (own == FILTER_DROP && is_first))
 			err_copy(why, ST_INVALID, &problem);
 		if (own == FILTER_INVALID && i > 0)
 			err_at(why, "row %lld: ", (long long)row[i].no);
 	}
 	verdict = spread_opt_out(&m, context, row, verdict, drops, why);
-	m.findings.is_opt_out_unreadable &= verdict != FILTER_KEEP;
+	m.findings.is_opt_out_unreadable &= verdict != FILTER_KEEP && verdict != FILTER_HIDDEN;
 	*findings = m.findings;
 	mapper_release(&m);
 	return verdict;

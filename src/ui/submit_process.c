@@ -60,6 +60,8 @@ static struct str write_call(struct ui_request *req, const struct submit_options
 	json_put_str(&o, "file", str_c(options->file[0]));
 	json_put_str(&o, "profile", str_c(options->profile));
 	json_put_str(&o, "batch", str_c(options->batch));
+	json_put_str(&o, "sheet", str_c(options->answers.sheet));
+	json_put_int(&o, "hidden_rows", options->answers.hidden_rows);
 	json_put_int(&o, "absence", options->absence);
 	json_put_int(&o, "budget_micro_usd", options->budget_micro_usd);
 	for (size_t i = 0; i < ARRAY_LEN(switches); i++)
@@ -169,6 +171,8 @@ static struct submit_options read_options(struct arena *a, const struct json *gi
 					 .n_again_id = (int)json_size(ids)};
 
 	*file = member_str(given, "file").p;
+	options.answers.sheet = member_str(given, "sheet").p;
+	options.answers.hidden_rows = (enum hidden_rows)member_int(given, "hidden_rows");
 	for (size_t i = 0; i < json_size(ids); i++)
 		id[i] = json_str(json_item(ids, i)).p;
 	for (size_t i = 0; i < ARRAY_LEN(switches); i++)

@@ -52,6 +52,7 @@ static struct upload copy_of(struct arena *a, const struct upload *upload)
 	copy.profile = arena_str(a, str_c(upload->profile)).p;
 	copy.batch = arena_str(a, str_c(upload->batch)).p;
 	copy.origin = arena_str(a, str_c(upload->origin)).p;
+	copy.answers.sheet = arena_str(a, str_c(upload->answers.sheet)).p;
 	copy.again_ids = arena_str(a, str_c(upload->again_ids)).p;
 	copy.listed = arena_str(a, upload->listed);
 	copy.counts = arena_str(a, upload->counts);

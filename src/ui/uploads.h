@@ -14,10 +14,11 @@
 struct upload {
 	const char *id;
 	const char *file_name, *profile, *batch;
-	const char *origin;    /* the batch that it corrects, or NULL; see origin_of() */
-	bool is_refused;       /* it has no preview, and waits for another profile or name */
-	bool is_known_batch;   /* the user was told that `batch` exists */
-	bool again;	       /* the options of submit() that the preview has */
+	const char *origin; /* the batch that it corrects, or NULL; see origin_of() */
+	struct sheet_answers answers;
+	bool is_refused;     /* it has no preview, and waits for another profile, name or answer */
+	bool is_known_batch; /* the user was told that `batch` exists */
+	bool again;	     /* the options of submit() that the preview has */
 	const char *again_ids; /* an id in each line, or NULL */
 	enum absence absence;
 	bool needs_allow_empty; /* the preview has that option, because it is refused without */

@@ -17,6 +17,7 @@ enum jobfile_result {
 	JOBFILE_JOB,
 	JOBFILE_BAD_JOB,  /* a row has become a message, but a worker would reject it */
 	JOBFILE_FILTERED, /* the profile's filter drops a row, or all rows of a group */
+	JOBFILE_HIDDEN,	  /* a workbook hides them, and none opts out; their job stays as it is */
 	JOBFILE_INVALID,  /* a row or a group is rejected */
 	JOBFILE_REFUSED,  /* a whole file is rejected */
 	JOBFILE_IO_ERROR, /* a file could not be read to its end */
@@ -27,13 +28,13 @@ enum jobfile_result {
 struct jobfile_line {
 	int file;	 /* an index of the paths */
 	int64_t row_no;	 /* see struct file_row; of a group, its first row; 0: none */
-	int n_rows;	 /* how many rows it stands for */
+	int n_rows;	 /* how many rows it stands for, without those that are skipped as hidden */
 	int n_filtered;	 /* JOBFILE_JOB: how many of those the filter has dropped from its group */
 	struct str text; /* JOBFILE_JOB, JOBFILE_BAD_JOB: the message */
 	struct job_line *job;	 /* of that message, as job_line_read() leaves it */
 	enum dead_reason reason; /* JOBFILE_BAD_JOB */
 	bool bypasses_filter;	 /* JOBFILE_BAD_JOB: it is valid, but its filter cannot test it */
-	/* JOBFILE_FILTERED, JOBFILE_INVALID: a message with the row's `id`, and its `source`,
+	/* JOBFILE_FILTERED to JOBFILE_INVALID: a message with the row's `id`, and its `source`,
 	 * `profile` and `batch` if it has them; absent if the id cannot be read. A CSV row with the
 	 * wrong number of cells can be read in two ways, and then has both. */
 	struct str identity[2];
@@ -43,10 +44,18 @@ struct jobfile_line {
 	struct str unmarked;
 	const struct input *input; /* what it was read with; NULL if it came as a message */
 	struct filter_findings findings;
-	int64_t title_rows; /* JOBFILE_NOTE: how many rows above the header were skipped */
-	int64_t footer_no;  /* JOBFILE_NOTE: see struct layout */
-	const char *error;  /* otherwise: the error in one word */
-	struct err why;	    /* and in a sentence */
+	int64_t title_rows;	     /* JOBFILE_NOTE: how many rows above the header were skipped */
+	int64_t footer_no;	     /* JOBFILE_NOTE: see struct layout */
+	int64_t n_hidden;	     /* JOBFILE_NOTE: how many hidden rows are skipped */
+	const struct layout *layout; /* JOBFILE_NOTE, JOBFILE_REFUSED: of the file; may be NULL */
+	const char *error;	     /* otherwise: the error in one word */
+	struct err why;		     /* and in a sentence */
+};
+
+/* What a person has said about one workbook, where its profile does not decide. */
+struct sheet_answers {
+	const char *sheet; /* may be NULL */
+	enum hidden_rows hidden_rows;
 };
 
 struct jobfile_options {
@@ -61,6 +70,7 @@ struct jobfile_options {
 	bool is_unbound; /* messages are not validated, so a line has no `job` */
 	/* JSON Lines in a pipe are read as they arrive, so no column shows a decimal mark. */
 	bool is_endless;
+	struct sheet_answers answers;
 };
 
 struct jobfile;

@@ -7,7 +7,7 @@
 #define MAILING_SUBMIT_SUBMIT_H
 
 #include "io/context.h"
-#include "mailing/files/rowfile.h"
+#include "mailing/files/jobfile.h"
 
 /* Which pending jobs an input cancels if it has no row for them. */
 enum absence { ABSENCE_KEEPS, ABSENCE_CANCELS_OWN, ABSENCE_CANCELS_ALL };
@@ -17,6 +17,7 @@ struct submit_options {
 	const char *const *file; /* "-" is standard input */
 	int n_file;
 	enum row_format format;
+	struct sheet_answers answers;
 	const char *profile, *batch, *source, *topic;
 	const char *today; /* as job_day() writes it */
 	bool holds, batch_api, allows_empty;

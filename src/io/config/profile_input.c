@@ -11,7 +11,7 @@
 enum { COLUMNS_PER_KEY_MAX = 20 };
 
 static const struct field_type as_column, as_columns, as_draft, as_binding, as_encoding, as_literal,
-	as_condition, as_answer;
+	as_condition, as_answer, as_hidden_rows;
 
 /* clang-format off */
 #define INPUT(member) MEMBER(struct input, member)
@@ -62,6 +62,11 @@ const struct field_row input_rows[] = {
 	{"encoding", &as_encoding,
 	 "Encoding of CSV files that are not Unicode, such as windows-1252 or CP932.",
 	 INPUT(encoding)},
+	{"sheet", &as_text, "Sheet to read in a workbook, if several have the profile's columns.",
+	 INPUT(sheet), .max = COLUMN_BYTES_MAX},
+	{"hidden_rows", &as_hidden_rows,
+	 "What to do with a workbook's hidden rows. Without it, a sheet that has any is rejected.",
+	 INPUT(hidden_rows), .choices = hidden_rows_names},
 	{"literal", &as_literal, "Null markers that are real values, such as country=NA.",
 	 LIST(struct input, literal, n_literal), .max_items = JOB_LITERALS_MAX},
 	{"task", &as_column, "Column with the job's own task.", COLUMN},
@@ -133,6 +138,19 @@ static bool read_encoding(struct field_reader *r, const struct field_row *row,
 {
 	return as_text.read(r, row, node, member) &&
 	       (r->is_stored || decode_supports(node->text.p));
+}
+
+static bool read_hidden_rows(struct field_reader *r, const struct field_row *row,
+			     const struct node *node, void *member)
+{
+	*(enum hidden_rows *)member = hidden_rows_named(node->text);
+	return true;
+}
+
+static struct node *write_hidden_rows(struct arena *a, const struct field_row *row,
+				      const void *member)
+{
+	return as_choice.write(a, row, &(int){*(const int *)member - HIDDEN_ROWS_READ});
 }
 
 static bool read_literal(struct field_reader *r, const struct field_row *row,
@@ -214,5 +232,7 @@ static const struct field_type as_draft = {"column", FIELD_TEXT_KINDS | NODE_MAP
 					   .syntax = "or a map from fields to columns"};
 static const struct field_type as_encoding = {"encoding", FIELD_TEXT_KINDS, read_encoding,
 					      field_write_text, "such as windows-1252 or CP932"};
+static const struct field_type as_hidden_rows = {"string", FIELD_TEXT_KINDS, read_hidden_rows,
+						 write_hidden_rows, NULL};
 static const struct field_type as_literal = {"string", FIELD_TEXT_KINDS, read_literal,
 					     field_write_text, "NAME=VALUE"};

@@ -395,7 +395,8 @@ static void list_names(const struct input *input, enum binding_kind kind, const 
 }
 
 struct str columns_describe(struct arena *a, const struct profile *profile,
-			    const struct layout *header, const struct input *input)
+			    const struct layout *header, const struct input *input,
+			    int64_t n_hidden)
 {
 	struct buf out = BUF(NOTE_BYTES_MAX);
 
@@ -404,6 +405,11 @@ struct str columns_describe(struct arena *a, const struct profile *profile,
 	if (header->has_title) {
 		begin_part(&out, "skipped the title above the header, which is row ");
 		buf_int(&out, header->header_no);
+	}
+	if (n_hidden) {
+		begin_part(&out, "skipped ");
+		buf_printf(&out, "%lld hidden row%s", (long long)n_hidden,
+			   n_hidden == 1 ? "" : "s");
 	}
 	if (!profile || !profile->input)
 		list_names(input, BINDING_MEMBER, "job fields: ", &out);

@@ -23,7 +23,7 @@ enum status columns_of_header(struct arena *a, const struct profile *, const str
 
 /* Returns what the user should know about the file's layout and columns. It may be empty. */
 struct str columns_describe(struct arena *a, const struct profile *, const struct layout *,
-			    const struct input *);
+			    const struct input *, int64_t n_hidden);
 
 /* ST_INVALID: the row shows that a column is not what its name suggests. */
 enum status columns_check_row(const struct profile *, const struct input *, const struct json *row,

@@ -25,6 +25,7 @@ struct spooled_row {
 	int64_t no;
 	int file;
 	bool is_doubtful; /* it has no id, and is reported as a group of its own */
+	bool is_hidden;
 	struct total_signs signs;
 	struct spooled_row *next;
 };
@@ -33,6 +34,7 @@ struct group {
 	uint8_t key[UUID_BYTES]; /* first, as the tree sorts by it */
 	struct spooled_row *first, *last;
 	int n_rows;	       /* that are not doubtful */
+	int n_hidden;	       /* of those */
 	int64_t unreadable_no; /* of a row that seems to have this id, or 0 */
 	bool is_continued;     /* by a row without an id */
 	uint64_t *first_cells; /* see filter_survey_add() */
@@ -139,6 +141,7 @@ static void append(struct groups *g, struct group *group, struct spooled_row row
 	*(group->last ? &group->last->next : &group->first) = added;
 	group->last = added;
 	group->n_rows += !row.is_doubtful;
+	group->n_hidden += !row.is_doubtful && row.is_hidden;
 }
 
 static void survey(struct groups *g, struct group *group, int file, const struct json *object)
@@ -151,10 +154,28 @@ static void survey(struct groups *g, struct group *group, int file, const struct
 	filter_survey_add(&g->survey, g->input, object, is_first, group->first_cells);
 }
 
+/* A hidden row without an id can be no lost item of the group above, but it can be its opt-out. */
+static bool may_matter_above(const struct groups *g, const struct file_row *row,
+			     const struct json *object)
+{
+	if (!row->is_hidden)
+		return true;
+	struct arena *a = arena_new();
+	const enum filter_verdict verdict =
+		filter_rows(a, g->input, NULL, &(struct input_row){object, .is_hidden = true}, 1,
+			    NULL, &(struct filter_findings){0}, &(struct err){0});
+
+	arena_free(a);
+	return verdict != FILTER_HIDDEN;
+}
+
 void groups_add(struct groups *g, int file, const struct file_row *row, const struct json *object)
 {
-	struct spooled_row spooled = {
-		.at = g->spool_bytes, .bytes = row->text.n, .no = row->no, .file = file};
+	struct spooled_row spooled = {.at = g->spool_bytes,
+				      .bytes = row->text.n,
+				      .no = row->no,
+				      .file = file,
+				      .is_hidden = row->is_hidden};
 	struct group *above = file == g->above_file ? g->above : NULL;
 	struct arena *a = arena_new();
 	bool is_item;
@@ -187,7 +208,7 @@ void groups_add(struct groups *g, int file, const struct file_row *row, const st
 	spooled.is_doubtful = true;
 	if (own || !above || !above->n_rows)
 		return;
-	if (spooled.signs.has_value)
+	if (spooled.signs.has_value && may_matter_above(g, row, object))
 		append(g, above, spooled);
 	else
 		g->above = above; /* this row has no item, but the next one may */
@@ -249,7 +270,8 @@ static enum dead_reason load(struct groups *g, const struct spooled_row *row, st
 	free(text);
 	if (!is_read)
 		return ERR_SET(err, DEAD_not_json, "the temporary copy of this row is damaged");
-	part->row[part->n] = (struct input_row){part->object[part->n], .no = row->no};
+	part->row[part->n] = (struct input_row){part->object[part->n], .no = row->no,
+						.is_hidden = row->is_hidden};
 	part->n++;
 	part->bytes += row->bytes;
 	return DEAD_NONE;
@@ -351,7 +373,7 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 			reason = is_surely_total(g, row) ? DEAD_NONE
 							 : check_doubtful(g, a, row, &part, err);
 		else if (part.row[i++].is_dropped)
-			out->n_filtered++;
+			out->n_filtered += !row->is_hidden;
 		else if (is_surely_total(g, row))
 			reason = ERR_CODE(
 				err, DEAD_conflict, "total_row",
@@ -375,6 +397,16 @@ static bool is_same_job(const struct groups *g, struct arena *a, struct str one,
 	return str_eq(input_sort_items(a, g->input, one), input_sort_items(a, g->input, other));
 }
 
+/* Whether the rows of one file, from @first on, are all hidden. */
+static bool is_hidden_part(const struct spooled_row *first)
+{
+	for (const struct spooled_row *row = first; row && row->file == first->file;
+	     row = row->next)
+		if (!row->is_hidden && !row->is_doubtful)
+			return false;
+	return true;
+}
+
 /* Exports may overlap, so the rows of several files are not added up. They must be the same. */
 static enum dead_reason job_of_group(struct groups *g, struct arena *a, const struct group *group,
 				     struct jobfile_line *out)
@@ -385,14 +417,23 @@ static enum dead_reason job_of_group(struct groups *g, struct arena *a, const st
 		return ERR_CODE(&out->why, DEAD_missing_field, "incomplete_group",
 				"row %lld may belong to this job, but cannot be read; correct it",
 				(long long)group->unreadable_no);
-	enum dead_reason reason = job_of_part(g, a, &next, out);
+	enum dead_reason reason;
+	bool is_skipped;
+
+	do {
+		out->file = next->file;
+		out->row_no = next->no;
+		is_skipped = is_hidden_part(next);
+		reason = job_of_part(g, a, &next, out);
+	} while (next && reason == DEAD_NONE && is_skipped && !out->findings.opt_out);
 
 	while (next && reason == DEAD_NONE) {
 		const struct spooled_row *other = next;
 		struct jobfile_line again = {.findings = out->findings};
 
 		if (job_of_part(g, a, &next, &again) != DEAD_NONE ||
-		    !is_same_job(g, a, again.text, out->text))
+		    (!is_same_job(g, a, again.text, out->text) &&
+		     (again.findings.opt_out || !is_hidden_part(other))))
 			reason = ERR_SET(&out->why, DEAD_conflict,
 					 "%s:%lld has the same id with other rows; put all rows of "
 					 "an id into one file",
@@ -454,7 +495,7 @@ enum jobfile_result groups_next(struct groups *g, struct arena *a, struct jobfil
 	g->first = group->next;
 	out->file = group->first->file;
 	out->row_no = group->first->no;
-	out->n_rows = group->n_rows;
+	out->n_rows = group->n_rows - group->n_hidden;
 	out->input = g->input;
 
 	const enum dead_reason reason = job_of_group(g, a, group, out);
@@ -463,6 +504,8 @@ enum jobfile_result groups_next(struct groups *g, struct arena *a, struct jobfil
 		return JOBFILE_JOB;
 	out->n_filtered = 0;
 	identify(g, a, group, out);
+	if (!out->n_rows && !out->findings.opt_out)
+		return JOBFILE_HIDDEN;
 	out->error = reason == DEAD_NONE ? "filtered" : dead_names[reason];
 	return reason == DEAD_NONE ? JOBFILE_FILTERED : JOBFILE_INVALID;
 }

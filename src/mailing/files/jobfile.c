@@ -70,6 +70,10 @@ struct jobfile *jobfile_open(const struct jobfile_options *options)
 		j->profile = profile = &j->dated;
 	}
 	j->options = columns_options(j->arena, profile, options->format);
+	if (options->answers.sheet)
+		j->options.sheet = str_c(options->answers.sheet);
+	if (j->options.hidden_rows == HIDDEN_ROWS_UNSTATED)
+		j->options.hidden_rows = options->answers.hidden_rows;
 	j->formats = arena_array(j->arena, struct format_survey, j->n_path);
 	for (int i = 0; i < j->n_path; i++)
 		j->formats[i] = (struct format_survey){.arena = j->arena, .profile = profile};
@@ -95,6 +99,7 @@ static enum jobfile_result refuse(struct jobfile *j, struct jobfile_line *line)
 {
 	if (j->groups)
 		groups_give_up(j->groups);
+	line->layout = rowfile_layout(j->rows);
 	line->error = "refused";
 	err_at(&line->why, "the whole file is rejected: ");
 	return JOBFILE_REFUSED;
@@ -209,7 +214,10 @@ static enum jobfile_result open_file(struct jobfile *j, struct jobfile_line *lin
 		return JOBFILE_END;
 	if (j->groups)
 		repeats_add_sources(j->arena, layout, &j->grouped);
-	const struct str note = columns_describe(j->line_arena, j->profile, layout, &j->csv);
+	line->layout = layout;
+	line->n_hidden = j->options.hidden_rows == HIDDEN_ROWS_SKIP ? layout->n_hidden : 0;
+	const struct str note =
+		columns_describe(j->line_arena, j->profile, layout, &j->csv, line->n_hidden);
 
 	line->title_rows = layout->has_title ? layout->header_no - 1 : 0;
 	return note.n ? ERR_SET(&line->why, JOBFILE_NOTE, "%s", note.p) : JOBFILE_END;
@@ -226,9 +234,9 @@ static void close_file(struct jobfile *j)
 }
 
 static enum jobfile_result job_of_object(struct jobfile *j, const struct json *object,
-					 struct jobfile_line *line)
+					 bool is_hidden, struct jobfile_line *line)
 {
-	struct input_row row = {object, .no = line->row_no};
+	struct input_row row = {object, .no = line->row_no, .is_hidden = is_hidden};
 	const enum filter_verdict verdict = filter_rows(j->line_arena, line->input, NULL, &row, 1,
 							&j->drops, &line->findings, &line->why);
 	enum dead_reason reason = DEAD_out_of_range;
@@ -243,6 +251,8 @@ static enum jobfile_result job_of_object(struct jobfile *j, const struct json *o
 	if (verdict != FILTER_KEEP)
 		line->text = str_c(NULL);
 	groups_identify(j->line_arena, &row, 1, line);
+	if (verdict == FILTER_HIDDEN)
+		return JOBFILE_HIDDEN;
 	if (row.is_marked &&
 	    columns_check_digits(j->profile, line->input, object, &(struct err){0}) == ST_OK)
 		line->unmarked = line->content;
@@ -277,7 +287,7 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 		groups_add(j->groups, j->file, row, object);
 		result = JOBFILE_END;
 	} else if (line->input) {
-		result = job_of_object(j, object, line);
+		result = job_of_object(j, object, row->is_hidden, line);
 	} else {
 		format_survey_add(&j->formats[j->file], j->line_arena, NULL,
 				  &(struct input_row){object, .no = row->no}, 1);
@@ -328,9 +338,11 @@ static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line
 				       : JOBFILE_END;
 	}
 	line->row_no = row.no;
-	line->n_rows = got == ROW_READ || got == ROW_INVALID;
+	line->n_rows = (got == ROW_READ || got == ROW_INVALID) && !row.is_hidden;
 	if (got == ROW_READ)
 		return job_of_row(j, &row, line);
+	if (got == ROW_INVALID && row.is_hidden)
+		return JOBFILE_HIDDEN;
 	line->error = row.error;
 	line->why = row.why;
 	if (got == ROW_REFUSED)
@@ -394,6 +406,10 @@ enum jobfile_result jobfile_next(struct jobfile *j, struct arena *a, struct jobf
 	const enum jobfile_result result = next_message(j, out);
 
 	j->n_filtered += result == JOBFILE_FILTERED ? out->n_rows : out->n_filtered;
+	if (result == JOBFILE_HIDDEN) {
+		out->error = "hidden";
+		return ERR_SET(&out->why, result, "hidden rows are skipped");
+	}
 	if (result != JOBFILE_JOB || !j->profiles)
 		return result;
 	if (!a)

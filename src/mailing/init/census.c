@@ -74,7 +74,8 @@ struct census census_take(struct arena *a, const struct profiles *profiles, cons
 			census.n_own_task += !str_eq(job->spec.task, profile->task);
 			found[n].addresses = addresses_of_job(a, line.job->profile, job);
 			memcpy(found[n++].key, line.job->key, UUID_BYTES);
-		} else if (got != JOBFILE_FILTERED && got != JOBFILE_NOTE) {
+		} else if (got != JOBFILE_FILTERED && got != JOBFILE_HIDDEN &&
+			   got != JOBFILE_NOTE) {
 			reject(a, &census, &line);
 		}
 	}

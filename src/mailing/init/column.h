@@ -7,6 +7,7 @@
 #define MAILING_INIT_COLUMN_H
 
 #include "mapping/conventions.h"
+#include "mapping/input.h"
 
 enum trait {
 	ANY = 1 << 0, /* every column has it */
@@ -116,6 +117,13 @@ struct table {
 	struct arena *a;
 	const char *path;
 	struct str encoding; /* of files that are not Unicode; may be absent */
+	struct str sheet;    /* that the user has chosen; may be absent */
+	enum hidden_rows hidden_rows;
+	/* Why a workbook is refused: the sheets that may be meant, or else its hidden rows. */
+	struct str *sheets;
+	int n_sheets;
+	int64_t n_hidden;
+	bool is_workbook;
 	struct column *column;
 	int n_column;
 	struct list *list;

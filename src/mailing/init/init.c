@@ -46,6 +46,67 @@ static void ask_encoding(struct dialogue *d)
 	}
 }
 
+/* Returns whether the sheet can be read without another answer. */
+static bool ask_sheet(struct dialogue *d)
+{
+	struct table *table = d->table;
+	struct str names = STR("");
+
+	for (int i = 0; i < table->n_sheets; i++)
+		names = arena_printf(d->a, "%s%s\"%s\"", names.p, i ? ", " : "",
+				     printable(d->a, table->sheets[i]));
+	const struct question question = {
+		"sheet",
+		.text = arena_printf(d->a, "Which sheet has the rows (input.sheet): %s?", names.p)
+				.p};
+
+	for (;;) {
+		table->sheet = ask(d, &question);
+		for (int i = 0; i < table->n_sheets; i++) /* an answer has no outer spaces */
+			if (str_eq(text_trim(table->sheets[i]), table->sheet))
+				table->sheet = table->sheets[i];
+		const bool is_read = survey_columns(d->ctx, table);
+
+		if (!table->n_sheets)
+			return is_read;
+		ask_reject(d, &question, "expected one of %s", names.p);
+	}
+}
+
+/* Nothing is proposed, because people hide rows both to leave them out and to look at others. */
+static void ask_about_workbook(struct dialogue *d, bool is_read)
+{
+	if (d->table->n_sheets)
+		is_read = ask_sheet(d);
+	if (is_read && !last_option(d, "hidden-rows"))
+		return;
+	const struct question question = {
+		"hidden-rows",
+		.text = arena_printf(
+				d->a,
+				"The sheet has %s. Read or skip hidden rows (input.hidden_rows)?",
+				counted(d->a, d->table->n_hidden, "hidden row"))
+				.p};
+
+	d->table->hidden_rows =
+		ask_either(d, &question, "read", "skip") ? HIDDEN_ROWS_SKIP : HIDDEN_ROWS_READ;
+	survey_columns(d->ctx, d->table);
+}
+
+static void read_file(struct dialogue *d)
+{
+	const char *encoding = last_option(d, "encoding");
+
+	d->table->sheet = str_c(last_option(d, "sheet"));
+	d->table->encoding = str_c(encoding && decode_supports(encoding) ? encoding : NULL);
+	const bool is_read = survey_columns(d->ctx, d->table);
+
+	if (d->table->is_workbook)
+		ask_about_workbook(d, is_read);
+	else if (encoding || !is_read)
+		ask_encoding(d);
+}
+
 static void show_file(const struct dialogue *d)
 {
 	const char *separators = d->table->delimiter == ';'    ? ", separated by semicolons"
@@ -458,7 +519,7 @@ static void check_options(struct context *ctx, const struct init_options *option
 	struct stat file;
 
 	if (!from)
-		context_fail(ctx, EXIT_USAGE, "--from: missing; name a CSV or JSON file");
+		context_fail(ctx, EXIT_USAGE, "--from: missing; name an .xlsx, CSV or JSON file");
 	if (strcmp(from, "-") == 0 || (stat(from, &file) == 0 && !S_ISREG(file.st_mode)))
 		context_fail(ctx, EXIT_USAGE, "--from: expected a file, because it is read twice");
 	if (stat(from, &file) == 0 && file.st_size == 0)
@@ -473,8 +534,7 @@ static void check_options(struct context *ctx, const struct init_options *option
 
 static void ask_all(struct dialogue *d, struct project *project)
 {
-	if (last_option(d, "encoding") || !survey_columns(d->ctx, d->table))
-		ask_encoding(d);
+	read_file(d);
 	show_file(d);
 	ask_header(d);
 

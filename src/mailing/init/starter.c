@@ -433,6 +433,11 @@ static void put_input(const struct plan *plan, struct buf *out)
 		put_sources(plan, out);
 	if (plan->table->encoding.p)
 		buf_printf(out, "  encoding: %s\n", scalar(plan->a, plan->table->encoding));
+	if (plan->table->sheet.p)
+		buf_printf(out, "  sheet: %s\n", scalar(plan->a, plan->table->sheet));
+	if (plan->table->hidden_rows != HIDDEN_ROWS_UNSTATED)
+		buf_printf(out, "  hidden_rows: %s\n",
+			   hidden_rows_names[plan->table->hidden_rows - HIDDEN_ROWS_READ]);
 }
 
 static void put_send(const struct plan *plan, struct buf *out)

@@ -35,7 +35,7 @@ struct pass {
 	struct arena *scratch; /* of the current row */
 	int last_column;       /* rows have their members in the same order, so search from here */
 	struct err row_error;  /* of the last invalid row */
-	bool has_wrong_encoding;
+	bool needs_answer;
 };
 
 /* Returns NULL if the column is new, and there is no room for it. */
@@ -158,6 +158,8 @@ static void read_value(struct pass *pass, struct list *list, struct str path,
 static void begin_pass(struct pass *pass)
 {
 	pass->options.encoding = pass->table->encoding.p;
+	pass->options.sheet = pass->table->sheet;
+	pass->options.hidden_rows = pass->table->hidden_rows;
 	pass->options.is_export = true;
 	pass->options.expected = pass->table->row_key;
 	pass->options.n_expected = pass->table->n_row_key;
@@ -174,6 +176,8 @@ static void end_pass(struct pass *pass)
 /* Sets each column's current value. Invalid rows are skipped, because `try` reports them. */
 static bool next_row(struct pass *pass)
 {
+	static const char *const questions[] = {"wrong_encoding", "several_sheets", "no_such_sheet",
+						"hidden_rows", NULL};
 	struct table *table = pass->table;
 	struct file_row row;
 	enum row_result result;
@@ -181,6 +185,8 @@ static bool next_row(struct pass *pass)
 	while ((result = rowfile_next(pass->file, &row)) == ROW_READ || result == ROW_INVALID) {
 		struct json *object;
 
+		if (row.is_hidden)
+			continue;
 		if (result == ROW_INVALID ||
 		    json_read_exact(row.text, &object, &row.why) != JSON_OK) {
 			pass->row_error = row.why;
@@ -195,9 +201,9 @@ static bool next_row(struct pass *pass)
 		json_free(object);
 		return true;
 	}
-	pass->has_wrong_encoding =
-		result == ROW_REFUSED && strcmp(row.why.code, "wrong_encoding") == 0;
-	if (result != ROW_END && !pass->has_wrong_encoding)
+	pass->needs_answer =
+		result == ROW_REFUSED && str_among(str_c(row.why.code), questions) >= 0;
+	if (result != ROW_END && !pass->needs_answer)
 		context_fail(pass->ctx, EXIT_DATA, "%s: %s", table->path,
 			     printable(table->a, str_c(row.why.text)));
 	return false;
@@ -223,6 +229,16 @@ static void find_na_codes(struct table *table)
 	}
 }
 
+static void note_workbook(struct table *table, const struct layout *layout)
+{
+	table->is_workbook = layout->format == FORMAT_WORKBOOK;
+	table->n_hidden = layout->n_hidden;
+	table->n_sheets = layout->sheet.p ? 0 : layout->n_choice;
+	table->sheets = arena_array(table->a, struct str, table->n_sheets);
+	for (int i = 0; i < table->n_sheets; i++)
+		table->sheets[i] = arena_str(table->a, layout->choice[i]);
+}
+
 bool survey_columns(struct context *ctx, struct table *table)
 {
 	struct pass pass = {.ctx = ctx, .table = table, .takes_samples = true};
@@ -241,16 +257,20 @@ bool survey_columns(struct context *ctx, struct table *table)
 	}
 	table->delimiter = layout->delimiter;
 	table->has_title = layout->has_title;
+	note_workbook(table, layout);
 	for (table->n_row = 0; next_row(&pass);)
 		table->n_row++;
 	end_pass(&pass);
 	find_na_codes(table);
-	if (!pass.has_wrong_encoding && (!table->n_row || !table->n_column))
+	if (!pass.needs_answer && !table->n_row && table->n_hidden)
+		context_fail(ctx, EXIT_DATA, "%s: all rows are hidden; show some", table->path);
+	if (!pass.needs_answer && (!table->n_row || !table->n_column))
 		context_fail(ctx, EXIT_DATA, "%s: no row can be read: %s; " SEE_CONVERTING,
 			     table->path,
 			     *pass.row_error.text ? printable(table->a, str_c(pass.row_error.text))
+			     : table->is_workbook ? "expected rows below a header"
 						  : "expected CSV with a header, or JSON Lines");
-	return !pass.has_wrong_encoding;
+	return !pass.needs_answer;
 }
 
 bool survey_list_of_id(struct context *ctx, struct table *table)

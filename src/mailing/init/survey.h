@@ -7,7 +7,8 @@
 #include "column.h"
 #include "io/context.h"
 
-/* Finds the columns and samples them. Returns false if the file is not in table->encoding. */
+/* Finds the columns and samples them. Returns false if the file is not in table->encoding, or is a
+ * workbook that needs an answer about its sheet or its hidden rows. */
 bool survey_columns(struct context *, struct table *);
 /* If the file is one object and the ID columns are in a list, surveys that list's items as the
  * rows. Returns whether it has. */

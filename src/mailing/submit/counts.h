@@ -71,6 +71,7 @@ struct counts {
 	int64_t n_rows;		 /* more than n_read if they are grouped */
 	int64_t n_read;		 /* rows, or groups of rows; a rejected file counts as one */
 	int64_t n_unread;	 /* files that could not be read completely */
+	int64_t n_hidden;	 /* rows of workbooks that were skipped */
 	int64_t n[N_TALLIES];
 	struct str other_profile;     /* as in struct items */
 	struct str changed_column;    /* in most replaced or updated rows; may be absent */

@@ -83,6 +83,17 @@ void invalid_add(struct invalid_rows *all, struct arena *a, const struct jobfile
 	counts_add(all->counts, is_filtered ? TALLY_filtered : TALLY_invalid, listed);
 }
 
+void invalid_note_hidden(struct run *run, struct arena *a, const struct jobfile_line *line,
+			 struct item *id)
+{
+	struct invalid_row row = {.id = id};
+
+	if (!id || id->kind != KIND_hidden || !line->content.p)
+		return;
+	find_person(run, a, line->content, &row, id);
+	id->person = row.subject.p;
+}
+
 static struct str base_name(const struct run *run, int file)
 {
 	const char *path = run_file_name(run, file), *slash = strrchr(path, '/');

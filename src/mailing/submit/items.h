@@ -11,6 +11,7 @@ enum row_kind {
 	KIND_invalid,
 	KIND_absent,
 	KIND_ignored, /* the row does nothing, but its id is not absent */
+	KIND_hidden,  /* the same, but its job is looked up, and any other row with its id wins */
 };
 
 enum row_action {

@@ -26,6 +26,7 @@ struct preview {
 	bool has_seen_columns;
 	struct str error, error_code; /* why the file is rejected */
 	int64_t title_rows, footer_no;
+	struct str workbook; /* see describe_workbook() */
 	struct json_out *missing, *examples, *invalid, *email, *listed;
 	int64_t n_examples, n_invalid, n_emails; /* including those that are left out */
 	struct item last;			 /* of those listed */
@@ -64,12 +65,30 @@ static void find_missing(struct preview *p, const struct input *input)
 	}
 }
 
+/* Returns JSON with all that the upload page needs to ask about the sheet and its hidden rows. */
+static struct str describe_workbook(struct arena *a, const struct layout *layout)
+{
+	struct buf text = BUF(MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "sheet", layout->sheet);
+	json_put_strs(&o, "sheets", layout->choice, layout->n_choice);
+	json_put_int(&o, "n_hidden", layout->n_hidden);
+	json_close(&o, '}');
+	if (text.full)
+		buf_clear(&text);
+	return arena_take(a, &text);
+}
+
 void preview_line(struct preview *p, enum jobfile_result got, const struct jobfile_line *line)
 {
 	p->line = line;
 	p->is_refusal = got == JOBFILE_REFUSED;
 	p->title_rows += line->title_rows;
 	p->footer_no = line->footer_no ? line->footer_no : p->footer_no;
+	if (line->layout && line->layout->format == FORMAT_WORKBOOK)
+		p->workbook = describe_workbook(p->arena, line->layout);
 	if (line->input && !p->has_seen_columns)
 		find_missing(p, line->input);
 	p->has_seen_columns |= line->input != NULL;
@@ -330,6 +349,8 @@ void preview_put(const struct preview *p, struct json_out *o)
 	json_put_bool(o, "profile_holds", p->profile->hold);
 	json_put_int(o, "title_rows", p->title_rows);
 	json_put_int(o, "footer_row", p->footer_no);
+	if (p->workbook.n)
+		json_put_raw(o, "workbook", p->workbook);
 	json_put_str(o, "file_error", p->error);
 	json_put_str(o, "file_error_code", p->error_code);
 	json_put_strs(o, "languages", p->language, p->n_language);

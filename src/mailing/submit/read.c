@@ -2,7 +2,7 @@
  * mailing/submit/read.c - checks each row of the files, makes its item, and fills chunks with them.
  *
  * Of the valid rows with one id, the first with the highest revision counts. A row that is filtered
- * out or invalid counts only if its id has no valid row.
+ * out or invalid counts only if its id has no valid row, and a hidden one only if it has no other.
  */
 #include "read.h"
 
@@ -53,23 +53,29 @@ static void compare_with_output(struct reader *r, struct item *item)
 {
 	const struct str message = r->line->content.p ? r->line->content : r->line->text;
 
-	if (item_follows_changes(item))
+	if (item_follows_changes(item) && item->kind != KIND_hidden)
 		chunk_add_dropped(r->chunk, item,
 				  (struct newer_row){item->profile, .message = message});
+}
+
+/* A made id is the hash of the row's values, so a row that is no job can still name one. */
+static bool needs_made_id(const struct reader *r, enum row_kind kind)
+{
+	return kind == KIND_hidden || (kind == KIND_filtered && r->run->profile->send);
 }
 
 /* Notes that the id of @line needs no output, and returns its item. NULL: it has no id. */
 static struct item *add_unwanted(struct reader *r, const struct job_line *line, enum row_kind kind)
 {
-	/* A made id is the hash of the row's values, so a filtered row can name an email. */
-	const bool names_email = kind == KIND_filtered && r->run->profile->send;
-
 	if (!line->job.id.p || !line->job.source.p ||
-	    (line->is_id_made && !names_email && !r->line->findings.opt_out) ||
+	    (line->is_id_made && !needs_made_id(r, kind) && !r->line->findings.opt_out) ||
 	    settings_reserve(&r->run->ctx->settings, &line->job, NULL))
 		return NULL;
 	struct item item = item_of(r, line, kind);
 	struct item *known = items_find(r->items, item.first_key);
+
+	if (known && known->kind == KIND_hidden && kind != KIND_hidden)
+		known = NULL;
 	struct item *found = known ? known : items_add(r->items, &item);
 
 	if (!known)
@@ -134,8 +140,7 @@ static struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 		struct job_line line = {0};
 		struct err unused;
 
-		if (!identity.p &&
-		    (is_refusal || (i == 0 && kind == KIND_filtered && r->run->profile->send)))
+		if (!identity.p && (is_refusal || (i == 0 && needs_made_id(r, kind))))
 			identity = r->line->content;
 		if (!identity.p)
 			continue;
@@ -147,7 +152,7 @@ static struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 		(void)ignored;
 		if (is_refusal)
 			doubts_add_refusal(r->doubts, r->chunk->arena, r->line, &line.job);
-		if (item && !first)
+		if (item && !first && kind != KIND_hidden)
 			judge_unwanted(r, item);
 		first = first ? first : item;
 	}
@@ -395,7 +400,9 @@ static void take_line(struct reader *r, enum jobfile_result got, const struct jo
 	if (r->counts->preview)
 		preview_line(r->counts->preview, got, line);
 	r->counts->n_rows += line->n_rows;
-	r->counts->n_read += got != JOBFILE_NOTE && got != JOBFILE_IO_ERROR;
+	r->counts->n_read +=
+		got != JOBFILE_NOTE && got != JOBFILE_IO_ERROR && got != JOBFILE_HIDDEN;
+	r->counts->n_hidden += line->n_hidden;
 	r->counts->n_unread += got == JOBFILE_IO_ERROR;
 	r->counts->n[TALLY_filtered_in_groups] += line->n_filtered;
 	if (line->job)
@@ -403,6 +410,9 @@ static void take_line(struct reader *r, enum jobfile_result got, const struct jo
 	else if (got == JOBFILE_FILTERED)
 		invalid_add(r->invalid_rows, r->chunk->arena, line,
 			    add_unwanted_row(r, KIND_filtered), "filtered", &line->why);
+	else if (got == JOBFILE_HIDDEN)
+		invalid_note_hidden(r->run, r->chunk->arena, line,
+				    add_unwanted_row(r, KIND_hidden));
 	else if (got == JOBFILE_NOTE)
 		run_log(r->run, run_file_name(r->run, line->file), line->why.text);
 	else if (got == JOBFILE_IO_ERROR)
@@ -455,6 +465,7 @@ struct reader *read_open(struct items *items, struct counts *counts, struct doub
 	r->files = jobfile_open(&(struct jobfile_options){.path = options->file,
 							  .n_path = options->n_file,
 							  .format = options->format,
+							  .answers = options->answers,
 							  .profile = run->profile,
 							  .profiles = run->ctx->profiles,
 							  .defaults = run->defaults,

@@ -24,7 +24,8 @@ enum {
 };
 
 /* In the order of their enums. */
-static const char *const kind_names[] = {"valid", "filtered", "invalid", "absent", "ignored"};
+static const char *const kind_names[] = {"valid",  "filtered", "invalid",
+					 "absent", "ignored",  "ignored"};
 static const char *const action_names[] = {"none",    "keep",	"skip",	  "later_day",
 					   "cancel",  "stop",	"repeat", "write",
 					   "replace", "resend", "retry",  NULL};
@@ -134,7 +135,7 @@ static void read_plan(struct items *items, const struct pg_rows *plan, int i, st
 		return;
 	if (action < 0)
 		refuse(items, plan, i);
-	item->action = (enum row_action)action;
+	item->action = item->kind == KIND_hidden ? ACTION_none : (enum row_action)action;
 	if (items->are_locked && action == ACTION_retry && !item_is_new_job(&before))
 		item->action = ACTION_keep; /* its job has failed since the row was read */
 	item->job_state = (enum job_state)name_index(pg_text(plan, i, JOB_STATE), state_names);

@@ -119,10 +119,12 @@ static void take_valid_rows(struct submission *s, struct chunk *chunk)
 	chunk_clear(chunk);
 }
 
-/* A filtered or invalid row counts only if its id has no valid row, so it is planned last. */
+/* Such a row counts only if its id has no valid row, so it is planned last. */
 static bool is_unwanted(const struct item *item)
 {
-	return (item->kind == KIND_filtered || item->kind == KIND_invalid) && !item->is_planned;
+	return (item->kind == KIND_filtered || item->kind == KIND_invalid ||
+		item->kind == KIND_hidden) &&
+	       !item->is_planned;
 }
 
 static void read_input(struct submission *s)
@@ -180,6 +182,8 @@ static void put_counts(const struct submission *s, struct json_out *o)
 	json_put_int(o, "read", s->counts->n_read);
 	if (s->counts->n_rows > s->counts->n_read)
 		json_put_int(o, "grouped_rows", s->counts->n_rows);
+	if (s->counts->n_hidden)
+		json_put_int(o, "hidden_rows", s->counts->n_hidden);
 	json_put_int(o, "sent", s->deliveries.n_sent);
 	counts_put(s->counts, o);
 	json_put_int(o, "undelivered", s->deliveries.n_undelivered);

@@ -310,6 +310,8 @@ static void read_input(struct reader *r)
 		if ((is_full && !counts_rest) ||
 		    (got = jobfile_next(file, NULL, &line)) == JOBFILE_END)
 			break;
+		if (got == JOBFILE_HIDDEN)
+			continue;
 		if (got == JOBFILE_FILTERED) {
 			if (r->options->is_verbose)
 				terminal_error(name, line.row_no, line.error, line.why.text);

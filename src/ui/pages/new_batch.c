@@ -4,7 +4,8 @@
  * and must have its profile.
  *
  * A file that can be read is kept even if it is refused, because the profile or the name may be at
- * fault. The form then names it in the field `upload`, and needs no new file.
+ * fault. The form then names it in the field `upload`, and needs no new file. It also asks what a
+ * workbook leaves open, and the upload keeps those answers until it starts.
  */
 #include "new_batch.h"
 
@@ -207,6 +208,7 @@ static void add_own_options(struct ui_request *req, const struct upload *upload,
 
 	options->profile = upload->profile;
 	options->batch = upload->batch;
+	options->answers = upload->answers;
 	options->again = upload->again;
 	options->again_id = again_id;
 	options->absence = upload->absence;
@@ -373,13 +375,29 @@ static const char *check_preview(struct ui_request *req, const struct upload *up
 		return join_sentences(req, tr(req, "The file cannot be read.", NULL),
 				      translate_error(req, member_str(preview, "file_error_code").p,
 						      member_str(preview, "file_error").p));
-	if (n_rows == 0 && !member_int(preview, "absent"))
-		return tr(req, "The file has no rows below its header.", NULL);
-	return NULL;
+	if (n_rows > 0 || member_int(preview, "absent"))
+		return NULL;
+	return json_get(preview, "hidden_rows")
+		       ? tr(req, "All of its rows are hidden, and so are skipped.", NULL)
+		       : tr(req, "The file has no rows below its header.", NULL);
+}
+
+/* Has the form ask for the sheet or about its hidden rows, if that is why the file is refused. */
+static bool ask_about_workbook(struct ui_request *req, const struct json *preview)
+{
+	const struct str code = member_str(preview, "file_error_code");
+	const bool asks_sheet = str_is(code, "several_sheets") || str_is(code, "no_such_sheet");
+
+	if (!asks_sheet && !str_is(code, "hidden_rows"))
+		return false;
+	request_put_json(req, asks_sheet ? "asks_sheet" : "asks_hidden",
+			 json_get(preview, "workbook"));
+	request_put(req, "question", translate_code(req, "errors", code.p));
+	return true;
 }
 
 /* Previews the file with the form's profile and name, and returns whether it is accepted. If not,
- * *error is a sentence, or NULL if the batch takes no files, which the form itself explains. */
+ * *error is a sentence, or NULL if the form itself explains it, or asks a question. */
 static bool preview_file(struct ui_request *req, struct upload *upload, const char **error)
 {
 	const char *profile = request_field(req, "profile");
@@ -399,8 +417,13 @@ static bool preview_file(struct ui_request *req, struct upload *upload, const ch
 	upload->is_known_batch = batch != NULL;
 	upload->batch = typed_name ? name.p : new_batch_free_name(req, name.p);
 	*error = new_batch_preview(req, upload);
-	if (!*error)
-		*error = check_preview(req, upload, request_parse(req, upload->counts));
+	if (*error)
+		return false;
+	const struct json *preview = request_parse(req, upload->counts);
+
+	if (ask_about_workbook(req, preview))
+		return false;
+	*error = check_preview(req, upload, preview);
 	return !*error;
 }
 
@@ -414,6 +437,10 @@ static void receive(struct ui_request *req)
 		new_batch_form(req, HTTP_UNPROCESSABLE, error);
 		return;
 	}
+	if (is_kept) /* or the answers are about another file */
+		upload.answers = (struct sheet_answers){
+			request_field(req, "sheet"),
+			hidden_rows_named(str_c(request_field(req, "hidden_rows")))};
 	upload.is_refused = !preview_file(req, &upload, &error);
 	if (is_kept)
 		uploads_return(req, &upload);

@@ -361,6 +361,9 @@ static void respond(struct ui_request *req, const struct upload *upload, const c
 	request_put(req, "upload", upload->id);
 	json_put_int(&req->data, "n_previews", upload->n_previews);
 	request_put(req, "file_name", upload->file_name);
+	request_put(req, "sheet",
+		    upload->answers.sheet ? upload->answers.sheet
+					  : member_str(json_get(o.preview, "workbook"), "sheet").p);
 	request_put(req, "profile", upload->profile);
 	request_put(req, "name", upload->batch);
 	request_put(req, "origin", upload->origin);

@@ -1,12 +1,10 @@
 """The recipes of config/manual/input.md, and the errors that point to them."""
-import datetime
 import json
 import re
 import shutil
 import zipfile
 
 import pytest
-import xlsxwriter
 import yaml
 from manuals import ROOT, blocks, runs
 
@@ -59,19 +57,6 @@ def write_pdf(path, *pages):
     path.write_text(body + index + trailer)
 
 
-def write_workbook(shell, *amounts, **options):
-    """Each amount is a value and its cell format."""
-    with xlsxwriter.Workbook(shell.folder / "Open invoices.xlsx", options) as book:
-        sheet = book.add_worksheet()
-        columns = "id customer invoice_no amount_cents due_date currency email pay_url"
-        sheet.write_row(0, 0, columns.split())
-        for row, (amount, shown) in enumerate(amounts, 1):
-            sheet.write_row(row, 0, [row, "Jürgen Weiß", "007"])
-            sheet.write(row, 3, amount, book.add_format({"num_format": shown}))
-            sheet.write(row, 4, datetime.date(2026, 3, 4), book.add_format({"num_format": 14}))
-            sheet.write_row(row, 5, ["USD", "j@example.com", "https://pay.example.com/1"])
-
-
 def meeting(n_turns):
     turns = [{"speaker": "Chair", "text": f"Item {n}."} for n in range(n_turns)]
     return json.dumps({"id": "m1", "turns": turns})
@@ -84,21 +69,6 @@ def rows(shell, name):
 def texts(shell):
     jobs = rows(shell, "jobs.jsonl")
     return {job["id"]: job["sources"][0]["text"] for job in jobs}
-
-
-@runs(MANUAL, "xlsx2csv")
-def test_a_workbook_keeps_its_dates_and_amounts(page, shell):
-    write_workbook(shell, (123456, "#,##0"), (1.1 * 3000, "General"), date_1904=True)
-    shown = page.run(shell)
-    for value in "Jürgen Weiß", "007", "$1,234.56", "$33.00", "March 4, 2026", "2 valid jobs":
-        assert value in shown
-
-
-@runs(MANUAL, "xlsx2csv")
-def test_an_amount_that_is_converted_wrongly_is_invalid(page, shell):
-    write_workbook(shell, (4900, "General"), (4900, '0.00 "USD"'))
-    page.run(shell, "xlsx2csv")
-    assert "invoices.csv:3: out_of_range: variables.amount_cents" in page.run(shell, status=65)
 
 
 @runs(MANUAL, "config/recipes/documents-to-jobs")

@@ -93,7 +93,8 @@ def test_an_invalid_row_has_a_code_and_a_column(stack, sato, column, cell, code)
     [
         (b"id\n\xff\n", "wrong_encoding"),
         (b"id\n\0\n", "not_text"),
-        (b"PK\3\4", "workbook"),
+        (b"PK\3\4", "damaged_workbook"),
+        (b"\xd0\xcf\x11\xe0", "workbook"),
         (b"\x1f\x8b\x08", "gzip_damaged"),
     ],
 )
