@@ -12,8 +12,9 @@
  *
  * For the last two, rows that the filter drops count too.
  *
- * An amount without a format has no other one. Its column's decimal mark is surveyed only if a row
- * has an amount such as "€1.789", and then in a pass of its own; see job/value_doubts.h.
+ * An amount or a date without a format has no other one. Its column's decimal mark or order is
+ * surveyed only if a row has a cell such as "€1.789" or "16.11.2026", and then in a pass of its own;
+ * see job/value_doubts.h.
  */
 #ifndef MAPPING_FORMATS_H
 #define MAPPING_FORMATS_H
@@ -30,7 +31,8 @@ struct format_survey {
 		bool is_confirmed;	       /* a cell fits only the profile's format */
 		struct str invalid, ambiguous; /* describe the first such cells; may be absent */
 	} of[N_CONVENTIONS];
-	struct column_mark *marks; /* of the amounts without a format */
+	struct column_mark *marks;		 /* of the amounts and dates without a format */
+	struct texts decimal_marks, date_orders; /* the result of their pass */
 };
 
 /* Whether a further row could change the survey's result. */
@@ -40,14 +42,15 @@ bool format_survey_is_open(struct format_survey *);
 void format_survey_add(struct format_survey *, struct arena *scratch, const struct input *input,
 		       const struct input_row *, int n_row);
 
-/* Whether the profile, which may be NULL, reads an amount without a format. */
+/* Whether the profile, which may be NULL, reads an amount or a date without a format. */
 bool format_survey_needs_marks(const struct profile *);
 
-/* Adds a row in the pass for decimal marks. @input is as above. */
+/* Adds a row in the pass for decimal marks and date orders. @input is as above. */
 void format_survey_add_marks(struct format_survey *, struct arena *scratch,
 			     const struct input *input, const struct json *row);
+void format_survey_end_marks(struct format_survey *);
 
-/* Returns @message with the marks that the pass has found, if it may need them. */
+/* Returns @message with the marks and orders that the pass has found, if it may need them. */
 struct str format_survey_mark(const struct format_survey *, struct arena *a, struct str message);
 
 /* Returns ST_INVALID if the file is in the other format. The error quotes two of its cells. */

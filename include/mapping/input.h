@@ -7,7 +7,7 @@
  *
  * A column is named by its key, by a path such as "company.contacts.0.name", or by a JSON Pointer.
  * A path continues into a string that holds JSON. Unless it is a pointer, a key that differs only
- * in ASCII case matches if none matches exactly.
+ * in ASCII case matches if none matches exactly. In a file, so does the only key that is alike.
  */
 #ifndef MAPPING_INPUT_H
 #define MAPPING_INPUT_H
@@ -102,6 +102,8 @@ const struct binding *input_member(const struct input *, const char *name);
 
 /* Whether @column is the top-level @key of a row, or a part of its value. */
 bool column_is_in(struct str column, struct str key);
+/* Whether the two differ only in ASCII case, and in white space or underscores between words. */
+bool column_is_alike(struct str column, struct str key);
 /* Whether a binding or the filter reads such a column. */
 bool input_reads(const struct input *, struct str key);
 
@@ -121,6 +123,8 @@ struct input_row {
 	bool is_dropped; /* it adds no item, and other values only where no other row has them */
 	bool is_marked;	 /* it is dropped only by conditions that record the sending */
 	bool is_hidden;	 /* in a workbook, and so dropped whatever the filter says */
+	const char *why_dropped;  /* by its own cells; or NULL */
+	struct texts date_orders; /* of its file; see job/value_doubts.h */
 };
 
 /*

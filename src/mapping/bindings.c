@@ -3,8 +3,10 @@
  */
 #include "mapping/input.h"
 
+#include "base/text/text.h"
 #include "core/job/variables.h"
 
+#include <ctype.h>
 #include <strings.h>
 
 static bool any_has_from(const struct declaration *declaration, int n)
@@ -115,6 +117,29 @@ bool column_is_in(struct str column, struct str key)
 {
 	return begins_with_key(column, key, '.') ||
 	       (str_starts(column, "/") && begins_with_key(str_sub(column, 1, column.n), key, '/'));
+}
+
+/* Returns the next character that is no gap between words, or -1. "_id" begins with no gap. */
+static int32_t next_in_name(struct str name, size_t *at)
+{
+	const bool is_inside = *at > 0;
+	int32_t c = text_next(name, at);
+
+	while (is_inside && *at < name.n && (c == '_' || text_is_space(c)))
+		c = text_next(name, at);
+	return isascii(c) ? tolower(c) : c;
+}
+
+bool column_is_alike(struct str column, struct str key)
+{
+	size_t at_column = 0, at_key = 0;
+	int32_t c;
+
+	key = text_trim(key);
+	while ((c = next_in_name(column, &at_column)) == next_in_name(key, &at_key))
+		if (c < 0)
+			return true;
+	return false;
 }
 
 bool input_reads(const struct input *input, struct str key)

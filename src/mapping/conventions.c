@@ -15,9 +15,9 @@ enum { TYPO_SHARE = 10 }; /* up to one in this many cells may be a typo */
 const struct str convention_number_formats[2] = {STR("1,234.56"), STR("1.234,56")};
 
 static const char *const date_patterns[] = {
-	"d/M/yyyy",	"d/M/yy",	"d-M-yyyy", "d.M.yyyy",	   "d.M.yy",
-	"d MMM yyyy",	"d-MMM-yyyy",	"d-MMM-yy", "d MMMM yyyy", "MMM d, yyyy",
-	"MMMM d, yyyy", "yyyy年M月d日", "yyyy-M-d"};
+	"d/M/yyyy",    "d/M/yy",       "d-M-yyyy",     "d-M-yy",   "d.M.yyyy",
+	"d.M.yy",      "d MMM yyyy",   "d-MMM-yyyy",   "d-MMM-yy", "d MMMM yyyy",
+	"MMM d, yyyy", "MMMM d, yyyy", "yyyy年M月d日", "yyyy-M-d"};
 static const char *const clock_patterns[] = {"",	 " H:mm",      " H:mm:ss",   " h:mm a",
 					     ", h:mm a", " h:mm:ss a", ", h:mm:ss a"};
 

@@ -8,6 +8,7 @@
 #include "base/time/timestamp.h"
 #include "base/time/zone.h"
 #include "core/job/content.h"
+#include "core/job/value_doubts.h"
 #include "core/job/variables.h"
 #include "mapper.h"
 #include "mapping/filter_role.h"
@@ -142,8 +143,10 @@ static enum truth test_day(struct mapper *m, const struct filter_condition *c,
 		return ERR_SET(why, TRUTH_UNKNOWN,
 			       "can be compared with `today` only in a file; change input.filter");
 	const struct value_spec *spec = &c->reader->declaration->value;
-	const struct value_context context = context_of(m, spec, row, cell);
+	struct value_context context = context_of(m, spec, row, cell);
 
+	if (row)
+		context.date_order = value_doubts_date_order(row->date_orders, c->reader->name);
 	if (!value_read(m->a, spec, cell.operand.text, &context, &date, why))
 		return TRUTH_UNKNOWN;
 	const struct str day = str_cut(date.exact, strlen("2027-03-04"));
@@ -617,6 +620,8 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 			filter_row(&m, survey, &row[i], context, drops, &problem);
 
 		row[i].is_dropped = own == FILTER_DROP;
+		row[i].why_dropped =
+			row[i].is_dropped ? arena_str(scratch, str_c(problem.text)).p : NULL;
 		row[i].is_marked = filter_is_only_marked(input, &m.findings);
 		m.findings.failed |= failed_above;
 		if (verdict == FILTER_INVALID) /* the other rows are read only for an opt-out */

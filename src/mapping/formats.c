@@ -98,22 +98,29 @@ static void add_cell(const struct place *at, const struct value_spec *spec, stru
 						quote.p, read.value[0].p, read.value[1].p);
 }
 
-/* ---- amounts without a format ---- */
+/* ---- amounts and dates without a format ---- */
 
 struct column_mark {
 	const struct declaration *declaration, *list;
 	char mark; /* a single decimal point outweighs all commas; 0: no cell shows one */
 	bool has_lone_point;
+	bool needs_order;
+	struct date_readings dates; /* what any of its cells shows */
 	struct column_mark *next;
 };
+
+static bool is_date(const struct declaration *d)
+{
+	return d->value.type == VARIABLE_DATE || d->value.type == VARIABLE_DATETIME;
+}
 
 static bool lacks_format(const struct declaration *d)
 {
 	for (int i = 0; i < d->n_member; i++)
 		if (lacks_format(&d->member[i]))
 			return true;
-	return d->value.type == VARIABLE_MONEY && !d->value.format.p && !d->value.formula.p &&
-	       !d->value.is_minor_units;
+	return (d->value.type == VARIABLE_MONEY || is_date(d)) && !d->value.format.p &&
+	       !d->value.formula.p && !d->value.is_minor_units;
 }
 
 bool format_survey_needs_marks(const struct profile *profile)
@@ -124,10 +131,19 @@ bool format_survey_needs_marks(const struct profile *profile)
 	return false;
 }
 
+static void add_date(struct column_mark *column, struct str cell)
+{
+	const struct date_readings read = value_date_readings(cell);
+
+	column->needs_order |= value_may_need_date_order(cell);
+	column->dates.is_day_first |= read.is_day_first;
+	column->dates.is_month_first |= read.is_month_first;
+	column->dates.is_ambiguous |= read.is_ambiguous;
+}
+
 static void add_mark(const struct place *at, const struct declaration *d, struct str cell)
 {
 	struct column_mark *column = at->survey->marks;
-	const char mark = value_decimal_mark(cell);
 
 	while (column && column->declaration != d)
 		column = column->next;
@@ -136,27 +152,56 @@ static void add_mark(const struct place *at, const struct declaration *d, struct
 		*column = (struct column_mark){d, at->list, .next = at->survey->marks};
 		at->survey->marks = column;
 	}
+	if (is_date(d)) {
+		add_date(column, cell);
+		return;
+	}
+	const char mark = value_decimal_mark(cell);
+
 	column->has_lone_point |= !mark && value_may_have_lone_point(cell);
 	if (mark && column->mark != '.')
 		column->mark = mark;
 }
 
+/* Returns NULL if the column shows both orders, or needs one and shows none. 05/05/2027 needs none. */
+static const char *order_of(const struct column_mark *c)
+{
+	if (c->dates.is_day_first != c->dates.is_month_first)
+		return c->dates.is_day_first ? "dmy" : "mdy";
+	return c->needs_order && !c->dates.is_day_first && !c->dates.is_ambiguous ? "dmy" : NULL;
+}
+
+void format_survey_end_marks(struct format_survey *survey)
+{
+	struct str *mark = arena_array(survey->arena, struct str, JOB_VARIABLES_MAX);
+	struct str *order = arena_array(survey->arena, struct str, JOB_VARIABLES_MAX);
+	int n_mark = 0, n_order = 0;
+
+	for (const struct column_mark *c = survey->marks; c && n_mark + n_order < JOB_VARIABLES_MAX;
+	     c = c->next) {
+		const struct str own = c->declaration->name;
+		const struct str name =
+			arena_printf(survey->arena, "%s%s%s", c->list ? c->list->name.p : "",
+				     c->list && own.n ? "." : "", own.p);
+
+		if (c->mark && c->has_lone_point)
+			mark[n_mark++] = arena_printf(survey->arena, "%s=%c", name.p, c->mark);
+		else if (order_of(c))
+			order[n_order++] =
+				arena_printf(survey->arena, "%s=%s", name.p, order_of(c));
+	}
+	survey->decimal_marks = (struct texts){mark, n_mark};
+	survey->date_orders = (struct texts){order, n_order};
+}
+
 struct str format_survey_mark(const struct format_survey *survey, struct arena *a,
 			      struct str message)
 {
-	struct str mark[JOB_VARIABLES_MAX];
-	int n = 0;
-
-	if (!survey->marks || !value_may_have_lone_point(message))
-		return message;
-	for (const struct column_mark *c = survey->marks; c && n < JOB_VARIABLES_MAX; c = c->next) {
-		const struct str name = c->declaration->name;
-
-		if (c->mark && c->has_lone_point)
-			mark[n++] = arena_printf(a, "%s%s%s=%c", c->list ? c->list->name.p : "",
-						 c->list && name.n ? "." : "", name.p, c->mark);
-	}
-	return value_doubts_with_member(a, message, MARKS_MEMBER, (struct texts){mark, n});
+	if (survey->decimal_marks.n && value_may_have_lone_point(message))
+		message = value_doubts_with_member(a, message, MARKS_MEMBER, survey->decimal_marks);
+	if (survey->date_orders.n && value_may_need_date_order(message))
+		message = value_doubts_with_member(a, message, ORDERS_MEMBER, survey->date_orders);
+	return message;
 }
 
 /* ---- rows ---- */

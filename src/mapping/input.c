@@ -34,6 +34,14 @@ void mapper_reject(struct mapper *m, enum dead_reason reason, const struct bindi
 
 /* ---- values ---- */
 
+/* Indentation may mean something in a text of several lines. The content hash ignores both. */
+static struct str trim_one_line(struct str text)
+{
+	const struct str trimmed = text.n ? text_trim(text) : text;
+
+	return trimmed.n && !str_has_any(trimmed, "\r\n") ? trimmed : text;
+}
+
 static bool is_container(const struct json *value)
 {
 	return json_kind(value) == JSON_ARRAY || json_kind(value) == JSON_OBJECT;
@@ -194,6 +202,8 @@ static void put_member(struct mapper *m, const struct binding *b)
 {
 	/* For these, the job's parser decides what a null marker means, and reports it. */
 	static const char *const keeps_markers[] = {"task", "language", "source", "draft", NULL};
+	static const char *const trimmed[] = {"task",	   "language", "profile", "stakes",
+					      "not_after", "revision", NULL};
 	/* An event without its data subject could not be erased. */
 	struct str text = find_text(m, b, m->find_in_event && str_is(b->name, "data_subject"));
 	int64_t number;
@@ -202,6 +212,8 @@ static void put_member(struct mapper *m, const struct binding *b)
 		text = content_text(m->a, find(m, b));
 	if (!text.n)
 		return;
+	if (str_among(b->name, trimmed) >= 0)
+		text = trim_one_line(text);
 	if (str_is(b->name, "revision") && str_to_int(text, 0, INT64_MAX, &number))
 		json_put_int(&m->job, "revision", number);
 	else if (str_is(b->name, "issues"))
@@ -327,6 +339,14 @@ static void put_value(struct json_out *o, const char *key, const struct json *va
 	json_print(value, o->buf);
 }
 
+static void put_trimmed(struct json_out *o, const char *key, const struct json *value)
+{
+	if (json_kind(value) == JSON_STRING && json_str(value).n)
+		json_put_str(o, key, trim_one_line(json_str(value)));
+	else
+		put_value(o, key, value);
+}
+
 /* Writes an item of a list that is in one column. What has the wrong shape is copied, so that
  * job_bind() reports it. */
 static void put_item(struct mapper *m, const struct declaration *list, const struct json *item)
@@ -334,15 +354,15 @@ static void put_item(struct mapper *m, const struct declaration *list, const str
 	const struct declaration *member = list->member;
 
 	if (json_kind(item) != JSON_OBJECT || (!member->name.n && !member->from.p)) {
-		put_value(&m->job, NULL, item);
+		put_trimmed(&m->job, NULL, item);
 	} else if (!member->name.n) {
-		put_value(&m->job, NULL, mapper_value(m, item, member->from));
+		put_trimmed(&m->job, NULL, mapper_value(m, item, member->from));
 	} else {
 		json_open(&m->job, NULL, '{');
 		for (; member < list->member + list->n_member; member++)
-			put_value(&m->job, member->name.p,
-				  mapper_value(m, item,
-					       member->from.p ? member->from : member->name));
+			put_trimmed(&m->job, member->name.p,
+				    mapper_value(m, item,
+						 member->from.p ? member->from : member->name));
 		json_close(&m->job, '}');
 	}
 }
@@ -372,7 +392,7 @@ static void put_variable(struct mapper *m, const struct binding *b)
 		b->declaration && b->declaration->n_member ? mapper_list(m, value) : NULL;
 
 	if (!list) {
-		put_value(&m->job, b->name.p, value);
+		put_trimmed(&m->job, b->name.p, value);
 		return;
 	}
 	json_open(&m->job, b->name.p, '[');
@@ -383,7 +403,7 @@ static void put_variable(struct mapper *m, const struct binding *b)
 
 /* Returns the item that a row adds to the list whose bindings begin at @first, or absent. */
 static struct str item_of_row(struct mapper *m, const struct binding *first, const bool *is_read,
-			      const struct json *row)
+			      const struct json *row, bool trims)
 {
 	struct buf text = BUF(MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &text};
@@ -398,7 +418,8 @@ static struct str item_of_row(struct mapper *m, const struct binding *first, con
 		if (!mapper_content(m, &first[i], if_readable(m, &first[i], value)).p)
 			continue;
 		has_value |= !first[i].declaration->is_implied;
-		put_value(&o, is_object ? first[i].declaration->name.p : NULL, value);
+		(trims ? put_trimmed
+		       : put_value)(&o, is_object ? first[i].declaration->name.p : NULL, value);
 	}
 	if (is_object)
 		json_close(&o, '}');
@@ -419,11 +440,17 @@ static void put_rows_as_list(struct mapper *m, const struct binding *first)
 	for (const struct input_row *row = m->row; row < m->row + m->n_row; row++) {
 		if (row->is_dropped)
 			continue;
-		const struct str item = item_of_row(m, first, is_read, row->object);
+		const struct str item = item_of_row(m, first, is_read, row->object, true);
 
-		if (!item.p || (m->input->unique_items && str_row(item, listed, n)))
+		if (!item.p)
 			continue;
-		listed[n++] = item;
+		/* Comparing trimmed items would shorten the lists of jobs that are stored. */
+		if (m->input->unique_items) {
+			listed[n] = item_of_row(m, first, is_read, row->object, false);
+			if (str_row(listed[n], listed, n))
+				continue;
+			n++;
+		}
 		json_put_raw(&m->job, NULL, item);
 	}
 	json_close(&m->job, ']');

@@ -72,16 +72,35 @@ static struct typed_json child_named(struct arena *a, struct typed_json parent, 
 	return exact;
 }
 
+/* A row may omit a key, and then must not get the value of a similar one that is read as it is. */
+static struct typed_json child_alike(struct mapper *m, struct typed_json parent, struct str name)
+{
+	struct str key, found = {0};
+	const struct json *value;
+	int n = 0;
+
+	if (m->find_in_event || json_kind(parent.value) != JSON_OBJECT)
+		return (struct typed_json){0};
+	for (size_t i = 0; json_member(parent.value, i, &key, &value); i++)
+		if (column_is_alike(name, key) && n++ == 0)
+			found = key;
+	if (n != 1 || (m->input && input_reads(m->input, found)))
+		return (struct typed_json){0};
+	return connect_child(parent, found.p);
+}
+
 /* Follows the first key of *path, and removes it. A key may contain periods, as "Invoice No." does,
  * so the longest one wins. */
-static struct typed_json step_by_path(struct arena *a, struct typed_json at, struct str *path)
+static struct typed_json step_by_path(struct mapper *m, struct typed_json at, struct str *path)
 {
 	struct typed_json child = {0};
 
 	for (size_t n = path->n; n > 0 && !child.value; n--) {
 		if (n < path->n && (path->p[n] != '.' || n + 1 == path->n))
 			continue;
-		child = child_named(a, at, str_sub(*path, 0, n));
+		child = child_named(m->a, at, str_sub(*path, 0, n));
+		if (!child.value)
+			child = child_alike(m, at, str_sub(*path, 0, n));
 		if (child.value)
 			*path = str_sub(*path, n + 1, path->n);
 	}
@@ -118,7 +137,7 @@ struct typed_json path_follow(struct mapper *m, struct typed_json at, struct str
 			return m->find_in_event ? decode(m, at, why) : at;
 		if (is_string) /* a JSON column arrives as text */
 			at = (struct typed_json){mapper_parse(m, json_str(at.value)), NULL};
-		at = is_pointer ? step_by_pointer(m->a, at, &path) : step_by_path(m->a, at, &path);
+		at = is_pointer ? step_by_pointer(m->a, at, &path) : step_by_path(m, at, &path);
 	}
 	return at;
 }

@@ -16,6 +16,7 @@
 #include "core/check/check.h"
 #include "core/check/occurrences.h"
 #include "core/job/message.h"
+#include "core/job/value_doubts.h"
 #include "core/job/values.h"
 #include "core/job/variables.h"
 #include "io/db/query.h"
@@ -46,18 +47,20 @@ static struct str json_of(struct arena *a, const struct json *value)
 }
 
 /* Gives a member of the job a new @value, or removes it. Returns false if that is not valid. */
-static bool set_member(struct comparison *c, const char *key, struct str value)
+static bool set_member(struct comparison *c, struct str payload, const char *key, struct str value)
 {
-	const struct str message = message_with_members(c->a, c->after->payload,
-							(const char *const[]){key, NULL}, &value);
+	const struct str message =
+		message_with_members(c->a, payload, (const char *const[]){key, NULL}, &value);
 	const struct job *job = revision_bind(c->a, c->old.profile, message, c->old.job->today);
 
 	c->after = job ? job : c->after;
 	return job;
 }
 
-static void set_variable(struct comparison *c, const char *name, const struct json *value)
+static void set_variable(struct comparison *c, const struct job *row, const char *name,
+			 const struct json *value)
 {
+	const struct str payload = value_doubts_take_orders(c->a, c->after, row, str_c(name));
 	const struct profile *profile = c->old.profile;
 	const struct declaration *declared =
 		str_row(str_c(name), profile->variable, profile->n_variable);
@@ -66,14 +69,14 @@ static void set_variable(struct comparison *c, const char *name, const struct js
 	struct buf text = BUF(4 * MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
-	if (!str_eq(json, json_of(c->a, json_get(all, name)))) {
+	if (!str_eq(json, json_of(c->a, json_get(all, name))) || payload.p != c->after->payload.p) {
 		c->is_changed = true;
 		json_open(&o, NULL, '{');
 		json_put_members(&o, all, (const char *const[]){name, NULL});
 		if (value)
 			json_put_raw(&o, name, json);
 		json_close(&o, '}');
-		if (!set_member(c, "variables", arena_take(c->a, &text)) && declared)
+		if (!set_member(c, payload, "variables", arena_take(c->a, &text)) && declared)
 			c->unreadable[declared - profile->variable] = value ? json : STR_OF("");
 	}
 	json_free(all);
@@ -93,11 +96,11 @@ static void set_variables(struct comparison *c, const struct profile *profile, s
 	struct str name;
 
 	for (size_t i = 0; json_member(new, i, &name, &value); i++)
-		set_variable(c, arena_str(c->a, name).p, value);
+		set_variable(c, &row, arena_str(c->a, name).p, value);
 	for (size_t i = 0; json_member(old, i, &name, &value); i++)
 		if (!json_get(new, name.p) &&
 		    (!profile->n_variable || str_row(name, profile->variable, profile->n_variable)))
-			set_variable(c, arena_str(c->a, name).p, NULL);
+			set_variable(c, &row, arena_str(c->a, name).p, NULL);
 	json_free(old);
 	json_free(new);
 }
@@ -118,7 +121,7 @@ static bool set_prose(struct comparison *c, struct str message)
 		if (str_eq(value, json_of(c->a, json_get(old.body, *key))))
 			continue;
 		c->is_changed = true;
-		(void)set_member(c, *key, value);
+		(void)set_member(c, c->after->payload, *key, value);
 	}
 	/* The text stays true in its own language. */
 	c->is_changed |=

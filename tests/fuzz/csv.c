@@ -37,6 +37,7 @@ static void rows_come_back(struct fuzz *f)
 	enum { ROWS = 5, FIELDS = 4 };
 	struct str field[ROWS][FIELDS];
 	int n_rows = 1 + fuzz_draw(f, ROWS), n_fields = 1 + fuzz_draw(f, FIELDS);
+	const bool ends_with_cr = fuzz_chance(f, 25);
 	struct buf b = BUF(FUZZ_BYTES_MAX);
 	struct csv_row row;
 	struct err err = {0};
@@ -50,7 +51,7 @@ static void rows_come_back(struct fuzz *f)
 			buf_puts(&b, i ? "," : "");
 			put_field(f, &b, field[r][i], n_fields == 1);
 		}
-		buf_puts(&b, fuzz_chance(f, 50) ? "\n" : "\r\n");
+		buf_puts(&b, ends_with_cr ? "\r" : fuzz_chance(f, 50) ? "\n" : "\r\n");
 	}
 	f->input = fuzz_text_of(f, &b);
 	struct csv *csv = open_text(f->input, &file);

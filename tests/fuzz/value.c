@@ -16,6 +16,8 @@ static const struct str cells[] = {
 	STR("1.2345E+3"),
 	STR("12.5 %"),
 	STR("2027-03-04"),
+	STR("Monday, November 16, 2026, 9:30 PM"),
+	STR("16.11.2026 09:30"),
 	STR("2027-07-05 07:30:00.123+05:30"),
 	STR("1814772600"),
 	STR("2027-10-31T02:30"),
@@ -30,7 +32,8 @@ static void check_value(struct fuzz *f, struct value_spec spec, struct str cell)
 {
 	static const struct str locales[] = {STR("en"), STR("de"), STR("ar-EG"), STR("fa"),
 					     STR("th")};
-	const struct value_context context = {.locale = FUZZ_PICK(f, locales)};
+	const struct value_context context = {.locale = FUZZ_PICK(f, locales),
+					      .date_order = (enum day_order)fuzz_draw(f, 3)};
 	struct variable first = {0}, second = {0};
 	struct err err = {0};
 

@@ -4,18 +4,21 @@
  * We do not use libcsv, because it cannot report the row where an unclosed quote began, cannot
  * continue after a bad row, and does not limit row size. These rules supplement the RFC:
  *
- * - A row ends at CRLF, LF or the end of the file. Empty lines are skipped.
- * - Fields are not trimmed. Inside quotes, CR, LF and the delimiter are data, and "" is one quote.
+ * - A row ends at LF, at CR or both, or at the end of the file. Empty lines are skipped.
+ * - Fields are not trimmed, but spaces around their quotes and a final Ctrl-Z are dropped.
+ * - Inside quotes, CR, LF and the delimiter are data, and "" is one quote.
  * - A single NUL inside quotes is dropped.
  * - A quote inside an unquoted field is kept, and sets has_stray_quote.
  * - Four errors are fatal, because the start of the next row is then unknown: an unclosed quote,
- *   text after a closing quote, a CR without LF outside quotes, and any other NUL.
+ *   text after a closing quote, a lone CR below a row that ends with LF, and any other NUL.
  */
 #ifndef BASE_CSV_H
 #define BASE_CSV_H
 
 #include "base/core/buf.h"
 #include "base/text/decode.h"
+
+#define CTRL_Z "\x1A" /* old DOS and Windows programs end a file with it */
 
 struct csv;
 

@@ -49,6 +49,8 @@ int value_spec_decimals(const struct value_spec *);
  * offending key ("type" if another key is missing), and @err continues "KEY: ". */
 bool value_spec_validate(const struct value_spec *, const char **key, struct err *err) MUST_CHECK;
 
+enum day_order { ORDER_UNKNOWN, ORDER_DAY_FIRST, ORDER_MONTH_FIRST };
+
 /* The parts of a job that a value depends on. */
 struct value_context {
 	struct str locale; /* job_spec.locale */
@@ -57,8 +59,21 @@ struct value_context {
 	struct str currency, zone;
 	/* The value was a JSON number, so a point in it is a decimal point under every format. */
 	bool is_json_number;
-	struct str today; /* as in struct job; without it, no year is far ahead */
+	struct str today;	   /* as in struct job; without it, no year is far ahead */
+	enum day_order date_order; /* of its column; without it, 16.11.2026 needs a format */
 };
+
+/* What a date such as 16.11.2026 shows about its column. All are false for any other text. */
+struct date_readings {
+	bool is_day_first, is_month_first, is_ambiguous;
+};
+struct date_readings value_date_readings(struct str text);
+
+/* A quick test of whether @text, which may be a whole row, contains such a date. */
+bool value_may_need_date_order(struct str text);
+
+/* Whether a date's format has the day between the year and the month, as yyyy-dd-MM has. */
+bool value_format_swaps_iso(struct str format);
 
 /* Parses @raw, which is valid UTF-8, for a valid declaration. Sets every member of @out except its
  * name. The strings are allocated in @a, or point into @raw or the declaration. */

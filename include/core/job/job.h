@@ -71,7 +71,8 @@ struct job {
 	bool is_masked;		   /* the models see a mask where the job repeats a private value */
 	const struct str *literal; /* NAME=VALUE: null markers that are real values */
 	int n_literal;
-	struct texts history_dates, decimal_marks; /* what its file shows; see job/value_doubts.h */
+	/* What its file shows; see job/value_doubts.h. */
+	struct texts history_dates, decimal_marks, date_orders;
 	/* Variables, task or language that were null markers such as NULL; for error messages. */
 	const struct variable *null;
 	int n_null;

@@ -2,12 +2,13 @@
  * core/job/value_doubts.h - what a file shows about the values that may mean something else.
  *
  * A job with a doubtful date goes to review, and one with an ambiguous amount is invalid; see enum
- * value_doubt. Two of these depend on the other rows of a file, which a worker never sees. So the
+ * value_doubt. Some of these depend on the other rows of a file, which a worker never sees. So the
  * message carries the answer, in members that are no part of its content:
  *
  *	history_dates  the computed dates that are past in most rows, and so are no deadlines
  *	decimal_marks  NAME=. or NAME=, for the mark of an amount's column, which comes before that
  *	               of the job's language; see mapping/formats.h
+ *	date_orders    NAME=dmy or NAME=mdy for the order of a date's column, if it has no format
  */
 #ifndef JOB_VALUE_DOUBTS_H
 #define JOB_VALUE_DOUBTS_H
@@ -16,6 +17,7 @@
 
 #define HISTORY_MEMBER "history_dates"
 #define MARKS_MEMBER "decimal_marks"
+#define ORDERS_MEMBER "date_orders"
 
 /* Makes the stakes of a new job high if a doubtful date can reach its reader. job_bind() calls it,
  * and so does standard_choose(), because a model may print more than the standard text. */
@@ -24,6 +26,14 @@ void value_doubts_raise_stakes(struct arena *a, struct job *, const struct profi
 /* Returns @message in @a with one of those members, or as it is if @items is empty. */
 struct str value_doubts_with_member(struct arena *a, struct str message, const char *member,
 				    struct texts items);
+
+/* Returns the order that such a list of @orders gives to a variable. */
+enum day_order value_doubts_date_order(struct texts orders, struct str variable);
+
+/* Returns the payload of @job with the orders that @row has for a variable and its members. That is
+ * the payload itself if they are the same. */
+struct str value_doubts_take_orders(struct arena *a, const struct job *job, const struct job *row,
+				    struct str variable);
 
 /* How often each deadline has passed, by file and profile. It is NULL until a job has one. */
 struct past_dates;

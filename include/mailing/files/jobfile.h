@@ -25,6 +25,12 @@ enum jobfile_result {
 	JOBFILE_END
 };
 
+struct dropped_row {
+	int64_t no;
+	const char *why;
+	struct dropped_row *next;
+};
+
 struct jobfile_line {
 	int file;	 /* an index of the paths */
 	int64_t row_no;	 /* see struct file_row; of a group, its first row; 0: none */
@@ -34,6 +40,8 @@ struct jobfile_line {
 	struct job_line *job;	 /* of that message, as job_line_read() leaves it */
 	enum dead_reason reason; /* JOBFILE_BAD_JOB */
 	bool bypasses_filter;	 /* JOBFILE_BAD_JOB: it is valid, but its filter cannot test it */
+	/* The rows that the filter has dropped from a group that it keeps, in its first file. */
+	struct dropped_row *dropped;
 	/* JOBFILE_FILTERED to JOBFILE_INVALID: a message with the row's `id`, and its `source`,
 	 * `profile` and `batch` if it has them; absent if the id cannot be read. A CSV row with the
 	 * wrong number of cells can be read in two ways, and then has both. */
@@ -68,7 +76,7 @@ struct jobfile_options {
 	/* The filter counts days from here. Absent: defaults.today, or else the current day. */
 	struct str day;
 	bool is_unbound; /* messages are not validated, so a line has no `job` */
-	/* JSON Lines in a pipe are read as they arrive, so no column shows a decimal mark. */
+	/* JSON Lines in a pipe are read as they arrive, so no column shows its format. */
 	bool is_endless;
 	struct sheet_answers answers;
 };

@@ -16,6 +16,7 @@ struct csv {
 	struct err why;
 	struct buf text; /* of the row */
 	bool has_stray_quote;
+	bool has_line_feeds; /* a row has ended with one */
 	bool unwraps_text;
 };
 
@@ -95,19 +96,26 @@ static bool take_if(struct csv *c, char byte)
 	return peek(c) == (unsigned char)byte && take(c) != END;
 }
 
+/* Where rows end with LF, a lone CR is more likely a line break inside a field. */
 static bool take_line_end(struct csv *c)
 {
-	const bool has_return = take_if(c, '\r');
+	int64_t n_returns = 0;
 
+	while (take_if(c, '\r'))
+		n_returns++;
 	if (take_if(c, '\n')) {
+		c->has_line_feeds = true;
 		c->row_no++;
 		return true;
 	}
-	if (has_return)
+	if (n_returns && c->has_line_feeds && peek(c) != END) {
 		give_up(c, ST_INVALID,
-			"unquoted carriage return without a line feed; "
-			"save the file with LF or CRLF line endings");
-	return false;
+			"unquoted carriage return, although the rows above end with a line feed; "
+			"remove it, or quote its field");
+		return false;
+	}
+	c->row_no += n_returns;
+	return n_returns > 0;
 }
 
 /* ---- fields ---- */
@@ -140,19 +148,51 @@ static void unwrap(struct csv *c, size_t start)
 	buf_truncate(&c->text, c->text.n - 3);
 }
 
-static void read_field(struct csv *c)
+/* Reads up to the end of the field. */
+static void read_plain(struct csv *c)
 {
-	const size_t start = c->text.n;
-	const bool is_quoted = take_if(c, '"');
+	while (!is_field_end(c, peek(c))) {
+		const int byte = take(c);
 
-	if (is_quoted)
-		read_quoted(c);
-	while (!is_quoted && !is_field_end(c, peek(c)))
-		buf_putc(&c->text, (char)take(c));
-	if (!is_field_end(c, peek(c)))
+		if (byte != CTRL_Z[0] || peek(c) != END)
+			buf_putc(&c->text, (char)byte);
+	}
+}
+
+/* Reads the field that begins at @start, after its opening quote. Spaces may surround the quotes. */
+static void read_quoted_field(struct csv *c, size_t start)
+{
+	const bool is_indented = c->text.n > start;
+
+	buf_truncate(&c->text, start);
+	read_quoted(c);
+	const bool is_one_line =
+		!str_has_any(str_sub(buf_view(&c->text), start, c->text.n), "\r\n");
+
+	while (take_if(c, ' '))
+		continue;
+	if (take_if(c, CTRL_Z[0]) ? peek(c) == END : is_field_end(c, peek(c)))
+		return;
+	if (!is_indented || !is_one_line)
 		give_up(c, ST_INVALID,
 			"text follows a closing quote; close each quote of this row, and double "
 			"the quotes inside a field");
+	c->has_stray_quote = true; /* it was a plain field that begins with a quotation */
+	read_plain(c);
+}
+
+static void read_field(struct csv *c)
+{
+	const size_t start = c->text.n;
+
+	while (take_if(c, ' '))
+		buf_putc(&c->text, ' ');
+	const bool is_quoted = take_if(c, '"');
+
+	if (is_quoted)
+		read_quoted_field(c, start);
+	else
+		read_plain(c);
 	if (c->unwraps_text)
 		unwrap(c, start);
 	c->has_stray_quote |=

@@ -81,8 +81,11 @@ const struct field_type as_date = {"date", LITERAL_KINDS, read_date, write_scale
 static bool read_bool(struct field_reader *r, const struct field_row *row, const struct node *node,
 		      void *member)
 {
-	*(bool *)member = str_is(node->text, "true");
-	return str_is(node->text, "true") || str_is(node->text, "false") || field_wrong_type(r);
+	static const char *const yes[] = {"true", "True", "TRUE", NULL};
+	static const char *const no[] = {"false", "False", "FALSE", NULL};
+
+	*(bool *)member = str_among(node->text, yes) >= 0;
+	return *(bool *)member || str_among(node->text, no) >= 0 || field_wrong_type(r);
 }
 
 static struct node *write_bool(struct arena *a, const struct field_row *row, const void *member)

@@ -109,6 +109,51 @@ struct str value_doubts_with_member(struct arena *a, struct str message, const c
 	return message_with_members(a, message, (const char *const[]){member, NULL}, &value);
 }
 
+enum day_order value_doubts_date_order(struct texts orders, struct str variable)
+{
+	for (int i = 0; i < orders.n; i++) {
+		struct str order = orders.text[i], name;
+
+		if (str_part(&order, "=", &name) && variable_is_named(variable, name))
+			return str_is(order, "dmy")   ? ORDER_DAY_FIRST
+			       : str_is(order, "mdy") ? ORDER_MONTH_FIRST
+						      : ORDER_UNKNOWN;
+	}
+	return ORDER_UNKNOWN;
+}
+
+static bool is_order_of(struct str order, struct str variable)
+{
+	struct str name;
+
+	return str_part(&order, "=", &name) && variable_is_under(name, variable);
+}
+
+struct str value_doubts_take_orders(struct arena *a, const struct job *job, const struct job *row,
+				    struct str variable)
+{
+	const struct texts old = job->date_orders, new = row->date_orders;
+	struct str *order = arena_array(a, struct str, old.n + new.n);
+	int n = 0, n_added = 0;
+
+	for (int i = 0; i < old.n; i++)
+		if (!is_order_of(old.text[i], variable))
+			order[n++] = old.text[i];
+	for (int i = 0; i < new.n; i++) {
+		if (!is_order_of(new.text[i], variable))
+			continue;
+		order[n++] = new.text[i];
+		n_added += !str_row(new.text[i], old.text, old.n);
+	}
+	if (!n_added && n == old.n)
+		return job->payload;
+	return value_doubts_with_member(
+		a,
+		message_with_members(a, job->payload, (const char *const[]){ORDERS_MEMBER, NULL},
+				     &(struct str){0}),
+		ORDERS_MEMBER, (struct texts){order, n});
+}
+
 static bool is_deadline(const struct job_variable *v)
 {
 	return v->declaration && v->declaration->is_deadline;

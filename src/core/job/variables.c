@@ -12,6 +12,7 @@
 #include "base/text/text.h"
 #include "core/job/content.h"
 #include "core/job/recipes.h"
+#include "core/job/value_doubts.h"
 
 #include <ctype.h>
 
@@ -350,7 +351,9 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 	const struct str name = variable->typed.name, label = variable->typed.label;
 	struct value_context context = {.locale = job->spec.locale,
 					.is_json_number = variable->is_json_number,
-					.today = job->today};
+					.today = job->today,
+					.date_order =
+						value_doubts_date_order(job->date_orders, name)};
 	enum dead_reason reason =
 		find_reference(a, job, variable, spec->currency_from, &context.currency, err);
 

@@ -7,6 +7,7 @@
 #include "array.h"
 
 #include "base/core/memory.h"
+#include "base/format/csv.h"
 #include "base/text/text.h"
 #include "core/job/job.h"
 #include "core/job/recipes.h"
@@ -30,7 +31,7 @@ static int peek(FILE *file)
 {
 	int c;
 
-	while (is_among(c = getc_unlocked(file), SPACES))
+	while (is_among(c = getc_unlocked(file), SPACES CTRL_Z))
 		continue;
 	return ungetc(c, file);
 }
@@ -96,9 +97,11 @@ struct search {
 /* Returns whether @key is expected. */
 static bool fit_add(struct fit *fit, const struct rowfile_options *options, struct str key)
 {
-	fit->has_id |= options->id.p && column_is_in(options->id, key);
+	fit->has_id |= options->id.p &&
+		       (column_is_in(options->id, key) || column_is_alike(options->id, key));
 	for (int i = 0; i < options->n_expected; i++)
-		if (column_is_in(options->expected[i], key)) {
+		if (column_is_in(options->expected[i], key) ||
+		    column_is_alike(options->expected[i], key)) {
 			fit->n_expected++;
 			return true;
 		}

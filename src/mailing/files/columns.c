@@ -287,6 +287,20 @@ static struct cell_use use_of(const struct profile *profile, const struct input 
 	return use;
 }
 
+/* A workbook's dates arrive in ISO 8601, whose day and month such a format would swap. */
+static enum status check_date_format(const struct csv_column *column, struct err *err)
+{
+	const struct value_spec *spec = column->use.spec;
+
+	if (!spec || (spec->type != VARIABLE_DATE && spec->type != VARIABLE_DATETIME) ||
+	    !value_format_swaps_iso(spec->format))
+		return ST_OK;
+	return ERR_IN(
+		err, ST_INVALID, column->name.p,
+		"a workbook's dates cannot be read with the format \"%.*s\"; remove it from the profile",
+		STR_ARG(spec->format));
+}
+
 enum status columns_of_header(struct arena *a, const struct profile *profile,
 			      const struct layout *header, struct input *out, struct err *err)
 {
@@ -295,8 +309,11 @@ enum status columns_of_header(struct arena *a, const struct profile *profile,
 		repeats_name_first(a, header, out);
 		repeats_add_sources(a, header, out);
 	}
-	for (int i = 0; header->format == FORMAT_WORKBOOK && i < header->n_column; i++)
+	for (int i = 0; header->format == FORMAT_WORKBOOK && i < header->n_column; i++) {
 		header->column[i].use = use_of(profile, out, header->column[i].name);
+		if (check_date_format(&header->column[i], err) != ST_OK)
+			return ST_INVALID;
+	}
 	if (!profile || !profile_describes_input(profile))
 		return check_names(profile, header, out, err);
 	for (int i = 0; i < header->n_column; i++)

@@ -271,7 +271,8 @@ static enum dead_reason load(struct groups *g, const struct spooled_row *row, st
 	if (!is_read)
 		return ERR_SET(err, DEAD_not_json, "the temporary copy of this row is damaged");
 	part->row[part->n] = (struct input_row){part->object[part->n], .no = row->no,
-						.is_hidden = row->is_hidden};
+						.is_hidden = row->is_hidden,
+						.date_orders = g->formats[row->file].date_orders};
 	part->n++;
 	part->bytes += row->bytes;
 	return DEAD_NONE;
@@ -336,6 +337,19 @@ static struct str unmarked_job(const struct groups *g, struct arena *a, struct p
 	return message;
 }
 
+static struct dropped_row *list_dropped(struct arena *a, const struct part *part)
+{
+	struct dropped_row *first = NULL;
+
+	for (int i = part->n - 1; i >= 0; i--) {
+		const struct dropped_row row = {part->row[i].no, part->row[i].why_dropped, first};
+
+		if (row.why)
+			first = memcpy(arena_alloc(a, sizeof(row)), &row, sizeof(row));
+	}
+	return first;
+}
+
 /* Makes the job of the rows from *next on that are in the same file, and advances *next. If the
  * filter drops them all, there is neither an error nor a text. */
 static enum dead_reason job_of_part(struct groups *g, struct arena *a,
@@ -365,8 +379,10 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 			verdict = FILTER_INVALID;
 	if (verdict == FILTER_INVALID)
 		reason = DEAD_out_of_range;
-	if (verdict == FILTER_KEEP)
+	if (verdict == FILTER_KEEP) {
 		reason = input_job(a, g->input, part.row, part.n, &out->text, err);
+		out->dropped = list_dropped(a, &part);
+	}
 	row = verdict == FILTER_KEEP ? first : *next;
 	for (int i = 0; row != *next && reason == DEAD_NONE; row = row->next)
 		if (row->is_doubtful)

@@ -34,7 +34,7 @@ struct jobfile {
 	struct input csv;      /* what its rows are read with, if it is CSV */
 	bool is_refused;       /* because of its header */
 	bool has_id, lacks_id; /* some of its rows, if it is JSON */
-	bool may_need_marks;   /* find_decimal_marks() can still run for it */
+	bool may_need_marks;   /* find_marks() can still run for it */
 	int64_t done_bytes;    /* of the files before it */
 	bool is_partial;       /* see jobfile_is_whole() */
 
@@ -167,9 +167,9 @@ static enum status find_filter_columns(struct jobfile *j, struct err *err)
 	return ST_INVALID;
 }
 
-/* Whether "€1.789" is ambiguous also depends on the rows below it. So the first row with such a
- * number has the whole file surveyed, and is then read again. */
-static enum row_result find_decimal_marks(struct jobfile *j, struct file_row *row)
+/* Whether "€1.789" or "03/04/2027" is ambiguous also depends on the rows below it. So the first row
+ * with such a cell has the whole file surveyed, and is then read again. */
+static enum row_result find_marks(struct jobfile *j, struct file_row *row)
 {
 	const int64_t row_no = row->no;
 	enum row_result got;
@@ -187,6 +187,7 @@ static enum row_result find_decimal_marks(struct jobfile *j, struct file_row *ro
 		json_free(object);
 		arena_free(a);
 	}
+	format_survey_end_marks(&j->formats[j->file]);
 	rowfile_rewind(j->rows);
 	do
 		got = rowfile_next(j->rows, row);
@@ -236,7 +237,8 @@ static void close_file(struct jobfile *j)
 static enum jobfile_result job_of_object(struct jobfile *j, const struct json *object,
 					 bool is_hidden, struct jobfile_line *line)
 {
-	struct input_row row = {object, .no = line->row_no, .is_hidden = is_hidden};
+	struct input_row row = {object, .no = line->row_no, .is_hidden = is_hidden,
+				.date_orders = j->formats[j->file].date_orders};
 	const enum filter_verdict verdict = filter_rows(j->line_arena, line->input, NULL, &row, 1,
 							&j->drops, &line->findings, &line->why);
 	enum dead_reason reason = DEAD_out_of_range;
@@ -327,8 +329,9 @@ static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line
 	struct file_row row;
 	enum row_result got = j->is_refused ? ROW_END : rowfile_next(j->rows, &row);
 
-	if (got == ROW_READ && j->may_need_marks && value_may_have_lone_point(row.text))
-		got = find_decimal_marks(j, &row);
+	if (got == ROW_READ && j->may_need_marks &&
+	    (value_may_have_lone_point(row.text) || value_may_need_date_order(row.text)))
+		got = find_marks(j, &row);
 	if (got == ROW_END) {
 		line->footer_no = j->is_refused ? 0 : rowfile_layout(j->rows)->footer_no;
 		close_file(j);
@@ -374,6 +377,9 @@ static enum jobfile_result next_message(struct jobfile *j, struct jobfile_line *
 		if (result == JOBFILE_JOB)
 			out->text = format_survey_mark(&j->formats[out->file], j->line_arena,
 						       out->text);
+		if (out->content.p)
+			out->content = format_survey_mark(&j->formats[out->file], j->line_arena,
+							  out->content);
 		if (out->unmarked.p)
 			out->unmarked = format_survey_mark(&j->formats[out->file], j->line_arena,
 							   out->unmarked);

@@ -7,7 +7,7 @@
 #include "base/text/text.h"
 #include "mapping/input.h"
 
-#include <strings.h>
+#include <ctype.h>
 #include <sys/param.h>
 
 #define DELIMITERS ",;\t|" /* in the order of preference */
@@ -18,6 +18,7 @@ struct shape {
 	int width;	/* up to the last cell that is not empty */
 	int n_filled;	/* cells that are not empty */
 	int n_expected; /* cells with a name that the header probably has */
+	bool has_value; /* a cell looks like a number, a date or an address */
 };
 
 /* The first rows, as one delimiter splits them. */
@@ -34,8 +35,7 @@ struct sample {
 static bool is_expected(const struct rowfile_options *options, struct str cell)
 {
 	for (int i = 0; i < options->n_expected; i++)
-		if (options->expected[i].n == cell.n &&
-		    strncasecmp(options->expected[i].p, cell.p, cell.n) == 0)
+		if (column_is_alike(options->expected[i], cell))
 			return true;
 	return false;
 }
@@ -53,6 +53,8 @@ static struct shape shape_of(const struct csv_row *row, const struct rowfile_opt
 		shape.width = i;
 		shape.n_filled++;
 		shape.n_expected += is_expected(options, cell);
+		shape.has_value |= isdigit((unsigned char)cell.p[0]) || str_has(cell, "@") ||
+				   (text_is_currency_sign(text_at(cell, 0)) && cell.n > 1);
 	}
 	return shape;
 }
@@ -67,10 +69,16 @@ static char declared_delimiter(const struct csv_row *row, char delimiter)
 	return row->text.p[at] ? row->text.p[at] : delimiter;
 }
 
+/* A line break in an unquoted cell splits its row in two, and one of those has too few cells. */
+bool layout_may_be_shortened(int n_cells, int n_column)
+{
+	return n_cells >= n_column || 2 * n_cells > n_column + 1;
+}
+
 /* Whether @row has the columns of @header. A trailing delimiter is allowed. */
 static bool fits(const struct shape *row, const struct shape *header)
 {
-	return row->n_cells >= header->width && row->width <= header->width;
+	return layout_may_be_shortened(row->n_cells, header->width) && row->width <= header->width;
 }
 
 /* The number of filled cells in a full row of the table. It disregards the fullest tenth of the
@@ -90,6 +98,17 @@ static int typical_filled(const struct sample *s)
 	return typical;
 }
 
+/* The row @at is a wide title if a fuller row of names follows soon, and values follow that. */
+static int skip_wide_title(const struct sample *s, int at)
+{
+	enum { TITLE_ROWS_MAX = 5 };
+
+	for (int i = at + 1; i + 1 < s->n_row && i <= at + TITLE_ROWS_MAX; i++)
+		if (s->row[i].n_filled > s->row[at].n_filled)
+			return !s->row[i].has_value && s->row[i + 1].has_value ? i : at;
+	return at;
+}
+
 /*
  * The header is the first row that is about as full as the table, unless another row has more of
  * the expected names. Below that row one such name is not enough, because it could be a value.
@@ -102,6 +121,7 @@ static int find_header(const struct sample *s)
 	while (full + 1 < s->n_row &&
 	       (3 * s->row[full].n_filled < 2 * typical || s->row[full].n_cells < typical))
 		full++;
+	full = skip_wide_title(s, full);
 	int header = full;
 
 	for (int i = 0; i < s->n_row; i++)
@@ -207,8 +227,29 @@ static struct str unique_name(struct arena *a, const struct layout *layout, int 
 	return n_same > 1 ? arena_printf(a, "%s (%d)", heading.p, n_before + 1) : heading;
 }
 
+/* Gives the heading @name to the only column that is like it, unless that is expected as it is. */
+static void adopt_name(struct arena *a, const struct rowfile_options *options, struct str name,
+		       struct layout *layout)
+{
+	struct csv_column *alike = NULL;
+
+	for (struct csv_column *c = layout->column; c < layout->column + layout->n_column; c++) {
+		const bool is_alike = column_is_alike(name, c->heading);
+
+		if (column_is_in(name, c->heading) || (is_alike && alike))
+			return;
+		alike = is_alike ? c : alike;
+	}
+	for (int i = 0; alike && i < options->n_expected; i++)
+		if (column_is_in(options->expected[i], alike->heading))
+			return;
+	if (alike)
+		alike->heading = arena_str(a, name);
+}
+
 enum status layout_name_columns(struct arena *a, const struct csv_row *header,
-				struct layout *layout, struct err *err)
+				const struct rowfile_options *options, struct layout *layout,
+				struct err *err)
 {
 	struct str rest = header->text;
 
@@ -228,6 +269,8 @@ enum status layout_name_columns(struct arena *a, const struct csv_row *header,
 	}
 	if (layout->n_column == 0)
 		return err_set(err, ST_INVALID, "the file is empty; expected a header row");
+	for (int i = 0; i < options->n_expected; i++)
+		adopt_name(a, options, options->expected[i], layout);
 	for (int i = 0; i < layout->n_column; i++) {
 		layout->column[i].name = unique_name(a, layout, i);
 		if (str_row(layout->column[i].name, layout->column, i))

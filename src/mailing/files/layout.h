@@ -20,8 +20,13 @@ bool layout_detect(FILE *, off_t start, const char *encoding, const struct rowfi
 int layout_find_header(const struct csv_row *row, int n, const struct rowfile_options *,
 		       struct layout *);
 
-/* Sets the columns, in @a. ST_INVALID: there is no header, or it is malformed. */
-enum status layout_name_columns(struct arena *a, const struct csv_row *header, struct layout *,
+/* Whether a row with so few cells may only have left out its empty last ones. */
+bool layout_may_be_shortened(int n_cells, int n_column);
+
+/* Sets the columns, in @a. A heading that is merely like an expected name gets that name.
+ * ST_INVALID: there is no header, or it is malformed. */
+enum status layout_name_columns(struct arena *a, const struct csv_row *header,
+				const struct rowfile_options *, struct layout *,
 				struct err *err) MUST_CHECK;
 
 /* Whether @column, as a profile names it, is one of the columns or a part of one. */

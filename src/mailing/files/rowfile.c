@@ -35,7 +35,7 @@ struct rowfile {
 	struct csv *csv;
 	struct sheet_rows *sheet;
 	off_t workbook_bytes;
-	bool unwraps_text;
+	bool unwraps_text, omits_empty_ends;
 	const char *encoding;
 	off_t start;
 	bool ends_well; /* see rowfile_is_whole() */
@@ -189,10 +189,15 @@ static bool is_named_like_text(const char *path)
 	return false;
 }
 
+static struct str trim_line(struct str text)
+{
+	return str_trim(str_sub(text, 0, text.n - str_ends(text, STR_OF(CTRL_Z))));
+}
+
 static struct str without_padding(struct str text)
 {
-	return str_trim(str_starts(text, UTF8_BOM) ? str_sub(text, strlen(UTF8_BOM), text.n)
-						   : text);
+	return trim_line(str_starts(text, UTF8_BOM) ? str_sub(text, strlen(UTF8_BOM), text.n)
+						    : text);
 }
 
 static bool is_indented_object(struct str head)
@@ -308,6 +313,15 @@ static bool is_object(struct str text)
 	return is;
 }
 
+/* A CR may also be white space inside a line, so it ends one only between two objects. */
+static bool ends_line(struct rowfile *f, int c)
+{
+	if (c == '{' && str_ends(buf_view(&f->text), STR_OF("\r")) &&
+	    str_ends(str_trim(buf_view(&f->text)), STR_OF("}")))
+		return ungetc(c, f->file) != EOF;
+	return c == '\n';
+}
+
 static enum row_result next_line(struct rowfile *f, struct file_row *row)
 {
 	const bool is_one = f->layout.format == FORMAT_ONE_OBJECT;
@@ -319,10 +333,10 @@ static enum row_result next_line(struct rowfile *f, struct file_row *row)
 	f->text = spare;
 	do {
 		buf_clear(&f->text);
-		while ((c = getc_unlocked(f->file)) != EOF && (c != '\n' || is_one))
+		while ((c = getc_unlocked(f->file)) != EOF && (is_one || !ends_line(f, c)))
 			buf_putc(&f->text, (char)c);
 		text = ++f->row_no == 1 ? without_padding(buf_view(&f->text))
-					: str_trim(buf_view(&f->text));
+					: trim_line(buf_view(&f->text));
 	} while (c != EOF && text.n == 0 && !f->text.full);
 	if (ferror(f->file)) {
 		f->status = io_error(f);
@@ -332,7 +346,7 @@ static enum row_result next_line(struct rowfile *f, struct file_row *row)
 		return too_large(row);
 	row->text = text;
 	if (!text.n)
-		f->ends_well = is_object(buf_view(&f->line_above));
+		f->ends_well = is_object(trim_line(buf_view(&f->line_above)));
 	return text.n || (is_one && f->row_no == 1) ? ROW_READ : ROW_END;
 }
 
@@ -361,16 +375,45 @@ static enum status read_header(struct rowfile *f, struct csv_row *header)
 	return status;
 }
 
-/* Spreadsheets write rows of bare delimiters, which hold only NULs. */
+/* Spreadsheets write rows of bare delimiters, and editors leave lines of spaces. */
 static bool is_blank(const struct csv_row *cells)
 {
-	return cells->text.n == (size_t)cells->n_field;
+	for (struct str rest = cells->text; rest.n;)
+		if (text_trim(trim_line(csv_field(&rest))).n)
+			return false;
+	return !cells->is_too_long && !cells->has_stray_quote;
+}
+
+/* How the rows of a file end. */
+struct endings {
+	int64_t n_full, n_short;
+	bool has_other; /* an empty last cell, too many cells, or far too few */
+};
+
+static void count_ending(struct endings *seen, const struct csv_row *cells, int n_column)
+{
+	seen->n_full += cells->n_field == n_column;
+	seen->n_short += cells->n_field < n_column;
+	seen->has_other |= cells->text.n < 2 || !cells->text.p[cells->text.n - 2] ||
+			   cells->n_field > n_column ||
+			   !layout_may_be_shortened(cells->n_field, n_column);
+}
+
+/* A short row may lack any of its cells. They are the last ones only if the file leaves those out
+ * as a habit: it never writes an empty last cell, and short rows are common beside full ones. */
+static bool omits_empty_ends(const struct endings *seen)
+{
+	enum { FULL_PER_SHORT_MAX = 3 };
+
+	return !seen->has_other && seen->n_full && seen->n_short > 1 &&
+	       seen->n_full <= FULL_PER_SHORT_MAX * seen->n_short;
 }
 
 static enum status open_csv(struct rowfile *f, const char *path,
 			    const struct rowfile_options *options)
 {
 	struct csv_row cells = {0};
+	struct endings endings = {0};
 
 	f->encoding = decode_detect(f->file, options->encoding);
 	f->ends_well = true;
@@ -383,7 +426,7 @@ static enum status open_csv(struct rowfile *f, const char *path,
 	enum status status = read_header(f, &cells);
 
 	if (status == ST_OK)
-		status = layout_name_columns(f->arena, &cells, &f->layout, &f->why);
+		status = layout_name_columns(f->arena, &cells, options, &f->layout, &f->why);
 	while (status == ST_OK && cells.n_field && (status = next_cells(f, &cells)) == ST_OK) {
 		if (!cells.n_field || is_blank(&cells))
 			continue;
@@ -391,13 +434,16 @@ static enum status open_csv(struct rowfile *f, const char *path,
 			f->layout.footer_no = 0;
 		else if (!f->layout.footer_no)
 			f->layout.footer_no = cells.row_no;
+		if (!f->layout.footer_no)
+			count_ending(&endings, &cells, f->layout.n_column);
 	}
+	f->omits_empty_ends = omits_empty_ends(&endings);
 	return status == ST_OK ? read_header(f, &cells) : status;
 }
 
 /* Writes the cells from the one at @first on, which is negative if some are missing on the left.
- * Returns the surplus cells, in which each empty one is a NUL. */
-static struct str put_cells(const struct layout *layout, struct str cells, int first,
+ * If it @fills, those missing on the right are empty. Returns the surplus cells, in which each empty one is a NUL. */
+static struct str put_cells(const struct layout *layout, struct str cells, int first, bool fills,
 			    struct buf *out)
 {
 	struct json_out o = {.buf = out};
@@ -406,7 +452,7 @@ static struct str put_cells(const struct layout *layout, struct str cells, int f
 		csv_field(&cells);
 	buf_clear(out);
 	json_open(&o, NULL, '{');
-	for (int i = -first; i < layout->n_column && cells.n; i++) {
+	for (int i = -first; i < layout->n_column && (cells.n || fills); i++) {
 		const struct str cell = csv_field(&cells);
 
 		if (!layout->column[i].is_skipped)
@@ -427,13 +473,16 @@ static enum row_result next_row(struct rowfile *f, struct file_row *row)
 		return ROW_END;
 
 	const int n_surplus = cells.n_field - f->layout.n_column;
-	const struct str surplus = put_cells(&f->layout, cells.text, 0, &f->text);
-	const bool is_ragged = n_surplus < 0 || surplus.n != (size_t)n_surplus;
+	/* Without a line end, the file may have been cut off in this row. */
+	const bool fills = f->omits_empty_ends && cells.has_line_end;
+	const struct str surplus = put_cells(&f->layout, cells.text, 0, fills, &f->text);
+	const bool is_ragged =
+		n_surplus < 0 ? !fills : !is_blank(&(struct csv_row){.text = surplus});
 
 	f->ends_well = n_surplus >= 0 || cells.has_line_end;
 	row->text = buf_view(&f->text);
 	if (is_ragged) {
-		put_cells(&f->layout, cells.text, n_surplus, &f->shifted);
+		put_cells(&f->layout, cells.text, n_surplus, false, &f->shifted);
 		row->shifted = buf_view(&f->shifted);
 	}
 	if (cells.has_stray_quote)

@@ -55,7 +55,7 @@ static enum status find_header(struct sheet_rows *t, struct arena *a, struct she
 		sample[n].text = arena_str(a, sample[n].text);
 	}
 	return layout_name_columns(a, &sample[layout_find_header(sample, n, t->options, layout)],
-				   layout, err);
+				   t->options, layout, err);
 }
 
 /* ---- the sheet ---- */

@@ -394,7 +394,7 @@ static void warn_of_dates(struct dialogue *d, struct column *c, bool wants_times
 
 		if (day.p && !str_has(c->cell[i], ":"))
 			timeless = c->cell[i];
-		if (day.p && c->spec.format.p &&
+		if (day.p && !str_only(c->cell[i], "0123456789.,") &&
 		    strtol(day.p, NULL, 10) > this_year + YEARS_AHEAD_MAX &&
 		    str_find(c->cell[i], str_cut(day, strlen("2055")), 0) < 0)
 			distant = c->cell[i];

@@ -85,9 +85,9 @@ static void put_public(struct stripping *s, const char *key, const struct json *
 /* Returns a message with only what goes into a prompt. Even the id may be someone's address. */
 static struct str public_message(struct arena *a, const struct job_line *line)
 {
-	static const char *const keys[] = {"task",	  "language", "variables", "literal",
-					   "constraints", "checks",   "sources",   "draft",
-					   "issues",	  NULL};
+	static const char *const keys[] = {"task",	  "language",	 "variables", "literal",
+					   "constraints", "checks",	 "sources",   "draft",
+					   "issues",	  "date_orders", NULL};
 	const struct declaration variables = {.member = line->profile->variable,
 					      .n_member = line->profile->n_variable};
 	struct buf text = BUF(2 * PAYLOAD_BYTES_MAX);

@@ -312,6 +312,9 @@ static void read_input(struct reader *r)
 			break;
 		if (got == JOBFILE_HIDDEN)
 			continue;
+		for (const struct dropped_row *row = line.dropped; row && r->options->is_verbose;
+		     row = row->next)
+			terminal_error(name, row->no, "filtered", row->why);
 		if (got == JOBFILE_FILTERED) {
 			if (r->options->is_verbose)
 				terminal_error(name, line.row_no, line.error, line.why.text);

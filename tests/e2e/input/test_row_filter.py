@@ -110,6 +110,24 @@ def test_a_row_is_written_once_it_is_due(stack, run, monkeypatch):
     profile.unlink()
 
 
+def test_a_group_is_filtered_and_written_in_the_date_order_of_its_column(stack, run):
+    due = REMINDERS.replace("Balance, at_least: 0.01", "Due, at_most: today")
+    profile = Path(stack.config).with_name("profiles") / "dmy.yaml"
+    profile.write_text(
+        due % "No\n  group_rows: True" + "  dues: {type: list, items: {type: date, from: Due}}\n"
+    )
+    export = "No,Name,Email,Status,Due\n" + "".join(
+        f"dmy-1,Kim,kim@example.com,Open,{date}\n" for date in ("03.04.2020", "16.11.2920")
+    )
+    done = run(export.encode(), "try", "--dry-run", "--verbose", profile="dmy")
+    assert "export:3: filtered: Due: does not meet" in done.stderr
+    run(export.encode(), "submit", profile="dmy")
+    drain(stack)
+    assert "April 3, 2020" in str(stack.sql("SELECT formatted_values FROM draftmill.job"))
+    stack.draftmill("verify")
+    profile.unlink()
+
+
 def test_a_column_of_the_filter_changes_neither_the_content_nor_a_derived_id(stack, run):
     for rest in ("Open,5", "Overdue,7"):
         export = f"Name,Email,Status,Balance\nBo,bo@example.com,{rest}\n".encode()

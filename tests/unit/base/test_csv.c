@@ -59,9 +59,13 @@ static void assert_rows(struct form form, const char *text, size_t n, const char
 
 /* ---- rows and fields ---- */
 
-static void rows_end_with_lf_crlf_or_the_file(void **state)
+static void rows_end_with_any_line_end_or_the_file(void **state)
 {
 	ASSERT_ROWS("a,b\r\nc,d\ne,f", "1|a|b|2|c|d|3|e|f|");
+	ASSERT_ROWS("a,b\r\r\"c\nd\",e\r", "1|a|b|3|c\nd|e|");
+	ASSERT_ROWS("a\r\r\nb\r\r\nc\r", "1|a|2|b|3|c|");
+	ASSERT_ROWS("a\x1A,b\x1A", "1|a\x1A|b|");
+	ASSERT_ROWS("\"a\"\x1A", "1|a|");
 	ASSERT_ROWS("a,\r\n,\n", "1|a||2|||");
 	ASSERT_ROWS("a,", "1|a||");
 }
@@ -80,6 +84,7 @@ static void inside_quotes_everything_is_kept(void **state)
 static void spaces_belong_to_their_field(void **state)
 {
 	ASSERT_ROWS(" a , b\t\n", "1| a | b\t|");
+	ASSERT_ROWS(" \"a\" , \" b,c\"  \n", "1|a| b,c|");
 }
 
 static void the_given_delimiter_is_used(void **state)
@@ -90,8 +95,8 @@ static void the_given_delimiter_is_used(void **state)
 
 static void a_quote_inside_a_plain_field_marks_the_row_and_no_other(void **state)
 {
-	ASSERT_ROWS("A-4,ensemble\". End\nA-5,x\na, \"b\"\n",
-		    "1|A-4|ensemble\". End|stray|2|A-5|x|3|a| \"b\"|stray|");
+	ASSERT_ROWS("A-4,ensemble\". End\nA-5,x\na, \"b\"c\n",
+		    "1|A-4|ensemble\". End|stray|2|A-5|x|3|a|bc|stray|");
 }
 
 static void a_quote_that_never_closes_is_named_by_its_row(void **state)
@@ -105,15 +110,15 @@ static void a_quote_that_never_closes_is_named_by_its_row(void **state)
 static void text_after_a_closing_quote_ends_the_reading(void **state)
 {
 	ASSERT_ROWS("1,\"a\nb\"c\n2,d\n", "!1");
+	ASSERT_ROWS("1, \"a\n2, \"b\"\n", "!1");
 }
 
-static void a_nul_or_a_cr_alone_ends_the_reading(void **state)
+static void a_nul_or_a_stray_cr_ends_the_reading(void **state)
 {
 	ASSERT_ROWS("a\nb\0c\n", "1|a|!2");
 	ASSERT_ROWS("a\n\"b\0\0\"\n", "1|a|!2");
 	ASSERT_ROWS("a\n\"\0b\0\"\n", "1|a|2|b|");
 	ASSERT_ROWS("a\nb\rc\n", "1|a|!2");
-	ASSERT_ROWS("a\r", "!1");
 }
 
 static void a_row_over_the_ceiling_is_marked_and_the_next_is_read(void **state)
@@ -225,7 +230,7 @@ static void a_file_that_cannot_be_read_is_no_empty_file(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(rows_end_with_lf_crlf_or_the_file),
+		cmocka_unit_test(rows_end_with_any_line_end_or_the_file),
 		cmocka_unit_test(empty_lines_are_no_rows),
 		cmocka_unit_test(inside_quotes_everything_is_kept),
 		cmocka_unit_test(spaces_belong_to_their_field),
@@ -233,7 +238,7 @@ int main(void)
 		cmocka_unit_test(a_quote_inside_a_plain_field_marks_the_row_and_no_other),
 		cmocka_unit_test(a_quote_that_never_closes_is_named_by_its_row),
 		cmocka_unit_test(text_after_a_closing_quote_ends_the_reading),
-		cmocka_unit_test(a_nul_or_a_cr_alone_ends_the_reading),
+		cmocka_unit_test(a_nul_or_a_stray_cr_ends_the_reading),
 		cmocka_unit_test(a_row_over_the_ceiling_is_marked_and_the_next_is_read),
 		cmocka_unit_test(long_files_read_as_short_ones),
 		cmocka_unit_test(only_a_leading_byte_order_mark_is_dropped),

@@ -14,6 +14,7 @@
 
 #include <ctype.h>
 #include <stdlib.h>
+#include <strings.h>
 #include <sys/param.h>
 
 /* The range excludes 0001-01-01 and 9999-12-31, which databases use for "no date". */
@@ -24,6 +25,7 @@ struct moment {
 	int64_t wall_s;
 	bool has_time, has_offset;
 	int offset_s;
+	struct str pattern, text; /* if ICU has read it: with what, and which part */
 };
 
 /* ---- ISO 8601, Unix time and serial numbers ---- */
@@ -218,28 +220,33 @@ bool validate_time_format(const struct value_spec *spec, struct err *err)
 	return true;
 }
 
-/* Whether @s begins with yyyy-MM-dd, and @pattern cannot mean anything else by that. A pattern can
- * if its day comes between its year and its month, as in yyyy-dd-MM. */
-static bool is_unambiguous_iso(struct str s, struct str pattern)
+bool value_format_swaps_iso(struct str pattern)
 {
 	const int64_t day_at = find_field(pattern, "d");
 
-	return count_digits(s) == 4 && str_starts(str_sub(s, 4, s.n), "-") &&
-	       !(find_field(pattern, "y") < day_at && day_at < find_field(pattern, "M"));
+	return find_field(pattern, "y") < day_at && day_at < find_field(pattern, "M");
+}
+
+static bool read_pattern(const struct parse *p, struct str pattern, struct str text,
+			 struct moment *out)
+{
+	*out = (struct moment){.has_time = has_field(pattern, "Hh"),
+			       .has_offset = has_field(pattern, "XxZ"),
+			       .pattern = pattern,
+			       .text = text};
+	if (locale_parse_time(p->a, pattern, (int)p->spec->century, text, &out->wall_s,
+			      &out->offset_s))
+		return true;
+	*out = (struct moment){0};
+	return false;
 }
 
 /* Databases export ISO 8601, whatever format the file had that the profile was written for. */
 static bool read_formatted(const struct parse *p, struct moment *out)
 {
-	const struct str pattern = p->spec->format;
-
-	*out = (struct moment){.has_time = has_field(pattern, "Hh"),
-			       .has_offset = has_field(pattern, "XxZ")};
-	if (locale_parse_time(p->a, pattern, (int)p->spec->century, p->text, &out->wall_s,
-			      &out->offset_s))
-		return true;
-	*out = (struct moment){0};
-	return is_unambiguous_iso(p->text, pattern) && read_iso(p->text, out);
+	return read_pattern(p, p->spec->format, p->text, out) ||
+	       (count_digits(p->text) == 4 && str_starts(str_sub(p->text, 4, p->text.n), "-") &&
+		!value_format_swaps_iso(p->spec->format) && read_iso(p->text, out));
 }
 
 static bool has_four_digits(struct str s)
@@ -250,18 +257,129 @@ static bool has_four_digits(struct str s)
 	return false;
 }
 
-/* With the name of its month and a full year, a date has only one interpretation. */
+/* ---- dates as people write them ---- */
+
+/* Returns @s without the time of day at its end, such as ", 9:30 PM", and sets *clock to that. */
+static struct str split_clock(struct str s, struct str *clock)
+{
+	const int64_t colon = str_find(s, STR_OF(":"), 0);
+	size_t n = colon < 0 ? s.n : (size_t)colon;
+
+	while (colon >= 0 && n && isdigit((unsigned char)s.p[n - 1]))
+		n--;
+	*clock = str_sub(s, n, s.n);
+	while (colon >= 0 && n && (s.p[n - 1] == ' ' || s.p[n - 1] == ','))
+		n--;
+	return str_sub(s, 0, n);
+}
+
+/* Adds @clock, which may be empty, to the date in *out. */
+static bool add_clock(struct str clock, struct moment *out)
+{
+	struct civil_time t = civil_of_wall(out->wall_s);
+
+	out->has_time = clock.n > 0;
+	if (out->has_time && !take_time(&clock, &t))
+		return false;
+	const bool is_pm = take(&clock, " PM") || take(&clock, " pm");
+
+	if (is_pm || take(&clock, " AM") || take(&clock, " am")) {
+		if (t.hour < 1 || t.hour > 12)
+			return false;
+		t.hour = t.hour % 12 + (is_pm ? 12 : 0);
+	}
+	out->has_offset = clock.n > 0;
+	return (!out->has_offset || read_offset(clock, &out->offset_s)) &&
+	       civil_to_wall(t, &out->wall_s);
+}
+
+/* ICU ignores a weekday that contradicts the date. */
+static bool begins_with_weekday(struct str date, int64_t wall_s)
+{
+	static const char *const from_1970[7] = {"Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"};
+
+	return strncasecmp(date.p, from_1970[(wall_s / DAY_S % 7 + 7) % 7], strlen("Thu")) == 0;
+}
+
+/* With the name of its month, a date has only one interpretation. "yy" also reads four digits. */
 static bool read_in_words(const struct parse *p, struct moment *out)
 {
-	static const char *const patterns[] = {"d MMM yyyy",  "d MMMM yyyy",  "d-MMM-yyyy",
-					       "MMM d, yyyy", "MMMM d, yyyy", "yyyy年M月d日",
+	static const char *const patterns[] = {"d MMM yy",
+					       "d MMMM yy",
+					       "d-MMM-yy",
+					       "MMM d, yy",
+					       "MMMM d, yy",
+					       "MMM d yy",
+					       "MMMM d yy",
+					       "EEEE, MMMM d, yy",
+					       "EEEE, d MMMM yy",
+					       "EEE, MMM d, yy",
+					       "EEE, d MMM yy",
+					       "yyyy年M月d日",
 					       NULL};
+	const struct str format = p->spec->format;
+	struct str clock;
+	const struct str date = split_clock(p->text, &clock);
 
 	*out = (struct moment){0};
-	for (const char *const *pattern = patterns; *pattern && has_four_digits(p->text); pattern++)
-		if (locale_parse_time(p->a, str_c(*pattern), 0, p->text, &out->wall_s,
-				      &out->offset_s))
+	/* Under yy-MMM-dd, 26-Feb-30 is a typo, and not a day in 2030. */
+	if (!str_has_any(date, "0123456789") || str_only(date, "0123456789./- ") ||
+	    (format.p && find_field(format, "y") < find_field(format, "d") &&
+	     !has_four_digits(date)))
+		return false;
+	for (const char *const *pattern = patterns; *pattern; pattern++)
+		if (read_pattern(p, str_c(*pattern), date, out))
+			return (**pattern != 'E' || begins_with_weekday(date, out->wall_s)) &&
+			       add_clock(clock, out);
+	return false;
+}
+
+/* Consumes 16.11.2026, 16/11/2026 or 16-11-2026, with the first number as the day. */
+static bool take_in_figures(struct str *s, struct civil_time *t)
+{
+	if (!take_number(s, 1, 2, &t->day))
+		return false;
+	const char *separator = take(s, "-") ? "-" : take(s, "/") ? "/" : take(s, ".") ? "." : NULL;
+
+	return separator && take_number(s, 1, 2, &t->month) && take(s, separator) &&
+	       take_number(s, 4, 4, &t->year);
+}
+
+static bool read_in_figures(struct str text, enum day_order order, struct moment *out)
+{
+	struct str clock, date = split_clock(text, &clock);
+	struct civil_time t = {0};
+
+	*out = (struct moment){0};
+	if (!order || !take_in_figures(&date, &t) || date.n)
+		return false;
+	if (order == ORDER_MONTH_FIRST)
+		t = (struct civil_time){.year = t.year, .month = t.day, .day = t.month};
+	return civil_to_wall(t, &out->wall_s) && add_clock(clock, out);
+}
+
+struct date_readings value_date_readings(struct str text)
+{
+	struct moment one, other;
+	const bool fits_day = read_in_figures(text_trim(text), ORDER_DAY_FIRST, &one);
+	const bool fits_month = read_in_figures(text_trim(text), ORDER_MONTH_FIRST, &other);
+
+	return (struct date_readings){fits_day && !fits_month, fits_month && !fits_day,
+				      fits_day && fits_month && one.wall_s != other.wall_s};
+}
+
+bool value_may_need_date_order(struct str text)
+{
+	struct civil_time unused;
+
+	for (size_t at = 0; at < text.n; at++) {
+		if (!isdigit((unsigned char)text.p[at]))
+			continue;
+		struct str rest = str_sub(text, at, text.n);
+
+		if (take_in_figures(&rest, &unused))
 			return true;
+	}
 	return false;
 }
 
@@ -300,17 +418,36 @@ static bool has_distant_two_digit_year(const struct parse *p, const struct momen
 	struct civil_time now;
 	struct moment other;
 
-	if (!p->spec->format.p || p->spec->century || !today.p || !take_date(&today, &now))
+	if (!moment->pattern.p || p->spec->century || !today.p || !take_date(&today, &now))
 		return false;
 	const int has_begun_year = t.month != now.month ? t.month > now.month : t.day > now.day;
 
 	return t.year - now.year + has_begun_year > YEARS_AHEAD_MAX &&
-	       locale_parse_time(p->a, p->spec->format, YEAR_MIN, p->text, &other.wall_s,
+	       locale_parse_time(p->a, moment->pattern, YEAR_MIN, moment->text, &other.wall_s,
 				 &other.offset_s) &&
-	       other.wall_s != moment->wall_s;
+	       civil_of_wall(other.wall_s).year != t.year;
 }
 
 /* ---- any form ---- */
+
+static bool reject_unformatted(const struct parse *p, const char *type_name)
+{
+	struct moment unused;
+
+	if (read_in_figures(p->text, ORDER_DAY_FIRST, &unused) ||
+	    read_in_figures(p->text, ORDER_MONTH_FIRST, &unused))
+		return REJECT_AS(
+			p, "unknown_date_order",
+			"needs the order of day and month, but its column shows neither order, or both; "
+			"export it as yyyy-MM-dd, or set the variable's format, such as dd/MM/yyyy or MM/dd/yyyy");
+	return REJECT_AS(p, p->spec->type == VARIABLE_DATE ? "not_a_date" : "",
+			 "is not a valid %s in ISO 8601 or Unix time; export it as %s, or set "
+			 "the variable's format, such as %s",
+			 type_name,
+			 p->spec->type == VARIABLE_DATE ? "yyyy-MM-dd" : "yyyy-MM-ddTHH:mm:ssZ",
+			 p->spec->type == VARIABLE_DATE ? "dd/MM/yyyy or MM/dd/yyyy"
+							: "\"dd/MM/yyyy HH:mm\"");
+}
 
 static bool read_moment(const struct parse *p, struct moment *out)
 {
@@ -318,19 +455,13 @@ static bool read_moment(const struct parse *p, struct moment *out)
 	const struct str pattern = p->spec->format;
 
 	*out = (struct moment){0};
-	if (pattern.p && !read_formatted(p, out))
+	if (pattern.p && !read_formatted(p, out) && !read_in_words(p, out))
 		return REJECT_AS(p, "wrong_format", "is not a valid %s in the format \"%.*s\"",
 				 type_name, STR_ARG(pattern));
 	if (!pattern.p && !read_unix(p->text, out) && !read_iso(p->text, out) &&
-	    !read_serial(p->text, out) && !read_in_words(p, out))
-		return REJECT_AS(
-			p, p->spec->type == VARIABLE_DATE ? "not_a_date" : "",
-			"is not a valid %s in ISO 8601 or Unix time; export it as %s, or set "
-			"the variable's format, such as %s",
-			type_name,
-			p->spec->type == VARIABLE_DATE ? "yyyy-MM-dd" : "yyyy-MM-ddTHH:mm:ssZ",
-			p->spec->type == VARIABLE_DATE ? "dd/MM/yyyy or MM/dd/yyyy"
-						       : "\"dd/MM/yyyy HH:mm\"");
+	    !read_serial(p->text, out) && !read_in_words(p, out) &&
+	    !read_in_figures(p->text, p->context->date_order, out))
+		return reject_unformatted(p, type_name);
 	const int year = civil_of_wall(out->wall_s).year;
 
 	if (year < YEAR_MIN && pattern.p && !has_four_digits(p->text))

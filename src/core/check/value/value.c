@@ -86,8 +86,6 @@ static const char *invalid_key(const struct value_spec *spec, struct err *err)
 	if (spec->currency.p && !currency_find(spec->currency, &currency))
 		return ERR_SET(err, "currency",
 			       "is not a known currency; use an ISO 4217 code, such as EUR");
-	if (spec->century && !spec->format.p)
-		return ERR_SET(err, "century", "needs a format, such as dd/MM/yy");
 	if (spec->is_history && !spec->formula.p)
 		return ERR_SET(err, "history", "applies only to a date with a formula; remove it");
 	if (spec->zone.p && spec->zone_from.p)

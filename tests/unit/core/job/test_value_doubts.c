@@ -106,6 +106,7 @@ static void a_two_digit_year_is_doubted_beyond_twenty_years(void **state)
 		{SHORT, "14/03/2055", ""},
 		{SHORT, "2055-03-14", ""},
 		{"x: {type: date, format: dd/MM/yy, century: 2000}", "14/03/55", ""},
+		{"x: {type: date, century: 1930}", "14-Mar-55", ""},
 	};
 
 	assert_causes(examples, ARRAY_LEN(examples));
@@ -300,7 +301,7 @@ static void a_stored_job_keeps_the_meaning_that_it_was_accepted_with(void **stat
 
 static void the_new_keys_are_stored_only_where_they_are_set(void **state)
 {
-	static const char *const invalid[] = {"x: {type: date, century: 1900}",
+	static const char *const invalid[] = {"x: {type: date, century: 19}",
 					      "x: {type: number, century: 1900}",
 					      "x: {type: date, history: true}"};
 

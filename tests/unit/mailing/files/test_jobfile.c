@@ -172,7 +172,7 @@ static void columns_become_job_members_or_variables(void **state)
 		    "2|{'id':'1','profile':'p','task':'t','language':'ja','stakes':'high',"
 		    "'not_after':'n','batch':'b','tenant':'te','data_subject':'su',"
 		    "'variables':{'plan':'00042','source':'s','revision':'2'}}\n");
-	ASSERT_READ("stakes,x,y\nNULL,, null\n", "2|{'variables':{'y':' null'}}\n");
+	ASSERT_READ("stakes,x,y\nNULL,, null\n", "2|{'variables':{'y':'null'}}\n");
 }
 
 static void an_ambiguous_header_is_rejected_if_it_matters(void **state)
