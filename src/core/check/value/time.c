@@ -296,9 +296,9 @@ static bool add_clock(struct str clock, struct moment *out)
 /* ICU ignores a weekday that contradicts the date. */
 static bool begins_with_weekday(struct str date, int64_t wall_s)
 {
-	static const char *const from_1970[7] = {"Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"};
+	static const char *const names[] = {"Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"};
 
-	return strncasecmp(date.p, from_1970[(wall_s / DAY_S % 7 + 7) % 7], strlen("Thu")) == 0;
+	return strncasecmp(date.p, names[civil_weekday(wall_s / DAY_S)], strlen("Mon")) == 0;
 }
 
 /* With the name of its month, a date has only one interpretation. "yy" also reads four digits. */

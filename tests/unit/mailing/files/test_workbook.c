@@ -138,6 +138,7 @@ static void a_date_is_known_by_its_format(void **state)
 		{DATE, "General", "46370", "2026-12-14"},
 		{DATE, "h:mm", "0.5", "!not_a_date"},
 		{"{type: date, format: dd/MM/yy}", "m/d/yy", "46085", "2026-03-04"},
+		{"{type: date, format: yyyy-dd-MM}", "m/d/yy", "46085", "!refused"},
 		{DATETIME, "@22", "46370.395833333336", "2026-12-14T09:30:00+00:00"},
 		{DATETIME, "@14", "46370.75", "2026-12-14T18:00:00+00:00"},
 		{DATETIME, "h:mm", "46370.75", "2026-12-14T18:00:00+00:00"},
