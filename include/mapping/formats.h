@@ -13,8 +13,8 @@
  * For the last two, rows that the filter drops count too.
  *
  * An amount or a date without a format has no other one. Its column's decimal mark or order is
- * surveyed only if a row has a cell such as "€1.789" or "16.11.2026", and then in a pass of its own;
- * see job/value_doubts.h.
+ * surveyed only if a row has a cell such as "€1.789" or "16.11.2026", and then in a pass of its
+ * own; see job/value_doubts.h.
  */
 #ifndef MAPPING_FORMATS_H
 #define MAPPING_FORMATS_H

@@ -8,7 +8,6 @@
 #include "base/time/timestamp.h"
 #include "base/time/zone.h"
 #include "core/job/content.h"
-#include "core/job/value_doubts.h"
 #include "core/job/variables.h"
 #include "mapper.h"
 #include "mapping/filter_role.h"
@@ -146,7 +145,7 @@ static enum truth test_day(struct mapper *m, const struct filter_condition *c,
 	struct value_context context = context_of(m, spec, row, cell);
 
 	if (row)
-		context.date_order = value_doubts_date_order(row->date_orders, c->reader->name);
+		context.date_order = variables_date_order(row->date_orders, c->reader->name);
 	if (!value_read(m->a, spec, cell.operand.text, &context, &date, why))
 		return TRUTH_UNKNOWN;
 	const struct str day = str_cut(date.exact, strlen("2027-03-04"));

@@ -163,7 +163,7 @@ static void add_mark(const struct place *at, const struct declaration *d, struct
 		column->mark = mark;
 }
 
-/* Returns NULL if the column shows both orders, or needs one and shows none. 05/05/2027 needs none. */
+/* Returns NULL if the column shows both orders, or none although a cell is ambiguous. */
 static const char *order_of(const struct column_mark *c)
 {
 	if (c->dates.is_day_first != c->dates.is_month_first)

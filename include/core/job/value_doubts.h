@@ -27,9 +27,6 @@ void value_doubts_raise_stakes(struct arena *a, struct job *, const struct profi
 struct str value_doubts_with_member(struct arena *a, struct str message, const char *member,
 				    struct texts items);
 
-/* Returns the order that such a list of @orders gives to a variable. */
-enum day_order value_doubts_date_order(struct texts orders, struct str variable);
-
 /* Returns the payload of @job with the orders that @row has for a variable and its members. That is
  * the payload itself if they are the same. */
 struct str value_doubts_take_orders(struct arena *a, const struct job *job, const struct job *row,

@@ -134,4 +134,7 @@ struct str variables_mask(struct arena *a, const struct job *, struct str text);
 /* Whether that would mask anything. */
 bool variables_occur_in(const struct job *, struct str text);
 
+/* Returns the order that a message's `date_orders` give to a variable. */
+enum day_order variables_date_order(struct texts orders, struct str variable);
+
 #endif

@@ -159,7 +159,7 @@ static void read_plain(struct csv *c)
 	}
 }
 
-/* Reads the field that begins at @start, after its opening quote. Spaces may surround the quotes. */
+/* Reads the field that begins at @start, after its opening quote. Spaces may surround it. */
 static void read_quoted_field(struct csv *c, size_t start)
 {
 	const bool is_indented = c->text.n > start;

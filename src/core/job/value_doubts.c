@@ -109,19 +109,6 @@ struct str value_doubts_with_member(struct arena *a, struct str message, const c
 	return message_with_members(a, message, (const char *const[]){member, NULL}, &value);
 }
 
-enum day_order value_doubts_date_order(struct texts orders, struct str variable)
-{
-	for (int i = 0; i < orders.n; i++) {
-		struct str order = orders.text[i], name;
-
-		if (str_part(&order, "=", &name) && variable_is_named(variable, name))
-			return str_is(order, "dmy")   ? ORDER_DAY_FIRST
-			       : str_is(order, "mdy") ? ORDER_MONTH_FIRST
-						      : ORDER_UNKNOWN;
-	}
-	return ORDER_UNKNOWN;
-}
-
 static bool is_order_of(struct str order, struct str variable)
 {
 	struct str name;

@@ -12,7 +12,6 @@
 #include "base/text/text.h"
 #include "core/job/content.h"
 #include "core/job/recipes.h"
-#include "core/job/value_doubts.h"
 
 #include <ctype.h>
 
@@ -344,6 +343,19 @@ static bool is_point_ambiguous(struct arena *a, const struct job *job, struct st
 	return !str_has(locale_number(a, job->spec.locale, STR_OF("0.5")), ",");
 }
 
+enum day_order variables_date_order(struct texts orders, struct str variable)
+{
+	for (int i = 0; i < orders.n; i++) {
+		struct str order = orders.text[i], name;
+
+		if (str_part(&order, "=", &name) && variable_is_named(variable, name))
+			return str_is(order, "dmy")   ? ORDER_DAY_FIRST
+			       : str_is(order, "mdy") ? ORDER_MONTH_FIRST
+						      : ORDER_UNKNOWN;
+	}
+	return ORDER_UNKNOWN;
+}
+
 static enum dead_reason parse_value(struct arena *a, const struct job *job,
 				    struct job_variable *variable, struct err *err)
 {
@@ -352,8 +364,7 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 	struct value_context context = {.locale = job->spec.locale,
 					.is_json_number = variable->is_json_number,
 					.today = job->today,
-					.date_order =
-						value_doubts_date_order(job->date_orders, name)};
+					.date_order = variables_date_order(job->date_orders, name)};
 	enum dead_reason reason =
 		find_reference(a, job, variable, spec->currency_from, &context.currency, err);
 

@@ -295,10 +295,10 @@ static enum status check_date_format(const struct csv_column *column, struct err
 	if (!spec || (spec->type != VARIABLE_DATE && spec->type != VARIABLE_DATETIME) ||
 	    !value_format_swaps_iso(spec->format))
 		return ST_OK;
-	return ERR_IN(
-		err, ST_INVALID, column->name.p,
-		"a workbook's dates cannot be read with the format \"%.*s\"; remove it from the profile",
-		STR_ARG(spec->format));
+	return ERR_IN(err, ST_INVALID, column->name.p,
+		      "a workbook's dates cannot be read with the format \"%.*s\"; remove it "
+		      "from the profile",
+		      STR_ARG(spec->format));
 }
 
 enum status columns_of_header(struct arena *a, const struct profile *profile,

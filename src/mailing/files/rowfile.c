@@ -442,7 +442,8 @@ static enum status open_csv(struct rowfile *f, const char *path,
 }
 
 /* Writes the cells from the one at @first on, which is negative if some are missing on the left.
- * If it @fills, those missing on the right are empty. Returns the surplus cells, in which each empty one is a NUL. */
+ * If it @fills, those missing on the right are empty. Returns the surplus cells, in which each
+ * empty one is a NUL. */
 static struct str put_cells(const struct layout *layout, struct str cells, int first, bool fills,
 			    struct buf *out)
 {

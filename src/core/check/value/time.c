@@ -438,8 +438,9 @@ static bool reject_unformatted(const struct parse *p, const char *type_name)
 	    read_in_figures(p->text, ORDER_MONTH_FIRST, &unused))
 		return REJECT_AS(
 			p, "unknown_date_order",
-			"needs the order of day and month, but its column shows neither order, or both; "
-			"export it as yyyy-MM-dd, or set the variable's format, such as dd/MM/yyyy or MM/dd/yyyy");
+			"needs the order of day and month, but its column shows neither order, "
+			"or both; export it as yyyy-MM-dd, or set the variable's format, such as "
+			"dd/MM/yyyy or MM/dd/yyyy");
 	return REJECT_AS(p, p->spec->type == VARIABLE_DATE ? "not_a_date" : "",
 			 "is not a valid %s in ISO 8601 or Unix time; export it as %s, or set "
 			 "the variable's format, such as %s",
