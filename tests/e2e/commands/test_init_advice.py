@@ -18,7 +18,7 @@ A,Ada Brook,$90.00,$0.00,$90.00
 B,Lee Chen,$50.00,$50.00,$0.00
 C,Sam Ortiz,$70.00,$20.00,$50.00
 """
-NOISE = "2.8421709430404007e-14"
+HUGE = "2.8e+30"
 
 
 @pytest.fixture(autouse=True)
@@ -108,7 +108,7 @@ def test_the_only_amount_is_recommended():
     assert "{column: Balance, at_least: 0.01}" in output
 
 
-@pytest.mark.parametrize("cells", [("12.50", NOISE, "9.00", "3.10"), ("012.50", "n.a.", "009.00")])
+@pytest.mark.parametrize("cells", [("12.50", HUGE, "9.00", "3.10"), ("012.50", "n.a.", "009.00")])
 def test_a_column_that_is_named_as_money_becomes_money(cells):
     output = init(column("Owed", *cells), "--columns=2-3 --money=3 --currency=USD")
     assert profile()["variables"]["owed"]["type"] == "money"
@@ -126,7 +126,7 @@ def test_a_column_without_amounts_cannot_be_named_as_money():
 @pytest.mark.parametrize(
     "cells, cause",
     [
-        (["12.50", NOISE, "9.00", "3.10"], NOISE),
+        (["12.50", HUGE, "9.00", "3.10"], HUGE),
         (["$12.50", "$9.00", "waived", "$3.10"], "waived"),
         (["2/13/2020", "2/30/2020", *["2/3/2020"] * 4, "2/30/2020"], "2/30/2020"),
         (["2020-02-03", "2020-02-04", "2020-02-30"], "2020-02-30"),

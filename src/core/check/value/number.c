@@ -420,6 +420,14 @@ static bool write_exact(const struct parse *p, const struct number *number, int 
 	return true;
 }
 
+/* A difference that should be zero has several digits, and is at least 1E-17. */
+static bool is_zero_with_noise(const struct number *number)
+{
+	enum { DIGITS_MIN = 5, POINT_MIN = -16, POINT_MAX = -9 };
+
+	return number->n >= DIGITS_MIN && number->point >= POINT_MIN && number->point <= POINT_MAX;
+}
+
 bool parse_number(const struct parse *p)
 {
 	struct number number;
@@ -427,8 +435,11 @@ bool parse_number(const struct parse *p)
 
 	if (!split_cell(p->text, &cell) || has_unit(&cell))
 		return reject_syntax(p);
-	if (!read_number(p, &cell, (struct separators){0}, &number) ||
-	    !write_exact(p, &number, DECIMALS_MAX))
+	if (!read_number(p, &cell, (struct separators){0}, &number))
+		return false;
+	if (decimals_of(&number) > DECIMALS_MAX && is_zero_with_noise(&number))
+		number.n = 0;
+	if (!write_exact(p, &number, DECIMALS_MAX))
 		return false;
 	p->out->value = locale_number(p->a, p->context->locale, p->out->exact);
 	return true;

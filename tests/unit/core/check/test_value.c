@@ -94,7 +94,8 @@ static void numbers_keep_their_digits(void **state)
 	assert_rejected(number,
 			"|-|abc|12 kg|1.2.3|1,24,9.5|12 5|--5|1e|1e1e1|0x1F|5%|(5|NaN|1-2|5.");
 	assert_rejected(number, "1e24|1e999");
-	assert_rejected(number, "1e-16|1e-999");
+	assert_rejected(number, "1e-16|1e-999|1.602176634e-19");
+	assert_exact(number, "2.84217E-14|-2.8421709430404007e-14", "0");
 }
 
 static void float_noise_is_rounded_off(void **state)
