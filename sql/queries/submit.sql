@@ -34,12 +34,18 @@ where job_no = any($1) and payload is not null;
 -- name: submit_compared_jobs
 -- To tell whether an input row has changed, `submit` compares it with earlier revisions of its id.
 -- This returns those revisions, oldest first, for each input row in the JSON array $1. The payload
--- is null for a revision that no worker has stored yet.
-with r as (select * from json_to_recordset($1) as r (n int, first_key uuid, revision bigint))
-select n, k.sha, k.profile, (
-	select convert_from(payload, 'UTF8') from draftmill.job j
-	where j.job_no = (select draftmill.first_round(k.job_no)))
-from r join draftmill.revisions_of(array(select first_key from r)) k using (first_key)
+-- is only returned for a group of rows, once a worker has stored it. The last column is true if the
+-- job was pruned before it got a meaning_sha, or has no typed value.
+with r as (select * from json_to_recordset($1)
+	as r (n int, first_key uuid, revision bigint, is_grouped boolean))
+select n, k.sha, k.profile, convert_from(payload, 'UTF8'), formatted_values,
+	draftmill.has_meaning(first_key, k.revision, k.sha)
+from r join draftmill.revisions_of(array(select first_key from r),
+	skips_history => (select every(revision is null) from r)) k using (first_key)
+left join lateral (
+	select payload, formatted_values from draftmill.job j
+	where is_grouped and j.job_no = (select draftmill.first_round(k.job_no)) offset 0
+) j on true
 where k.sha is not null and (k.state is not null or k.revision = r.revision)
 order by n, k.revision;
 
@@ -68,10 +74,11 @@ where name = $1 and (body::json ->> 'campaign' is distinct from $2
 -- For the warning about writing to someone twice: finds the input rows in the JSON array $1 whose
 -- id already has a job in another campaign or batch. For $2 and $3, see earlier_jobs().
 select distinct items[n], cause, job_batch
-from (select array_agg(id) as ids, array_agg(sha) as shas, array_agg(source) as sources,
-		array_agg(batch) as batches, array_agg(item) as items
-	from json_to_recordset($1) as r (item int, id text, sha bytea, source text, batch text)) r,
-	draftmill.earlier_jobs(ids, shas, sources, batches, $2, $3);
+from (select array_agg(id) as ids, array_agg(sha) as shas, array_agg(meaning_sha) as meanings,
+		array_agg(source) as sources, array_agg(batch) as batches, array_agg(item) as items
+	from json_to_recordset($1)
+		as r (item int, id text, sha bytea, meaning_sha bytea, source text, batch text)) r,
+	draftmill.earlier_jobs(ids, shas, meanings, sources, batches, $2, $3);
 
 -- name: submit_with_output
 -- $1 is an array of first keys, one for each id. Returns the zero-based positions of the ids whose
@@ -101,6 +108,30 @@ select draftmill.count_released_emails($1);
 
 -- name: submit_has_pending
 select draftmill.has_pending_jobs();
+
+-- name: submit_same_meanings
+-- For each new input row without an id in the JSON array $1, finds a job of its source that has the
+-- same meaning, or else the text `plain_sha`. The source of a dropped job is unknown.
+with found as materialized (
+	select item, other.id, other.first_key, other.meaning_sha <> r.meaning_sha as is_plain
+	from json_to_recordset($1) as r (item int, source text, is_once_per_batch boolean,
+			meaning_sha bytea, plain_sha bytea),
+		lateral (
+			select j.id, j.source, first_key, meaning_sha::bytea
+			from draftmill.job_key k left join lateral (
+				select * from draftmill.job where job_no = k.job_no offset 0
+			) j on true
+			where is_content_id and meaning_sha in (r.meaning_sha, r.plain_sha)
+			union all
+			select id, source, first_key, meaning_sha from draftmill.expected_job
+			where id ^@ 'content-' and meaning_sha = r.meaning_sha offset 0
+		) other
+	where coalesce(other.source = r.source, not is_once_per_batch))
+select distinct on (item) item, id, encode(uuid_send(first_key), 'hex'), is_plain
+from found
+join draftmill.revisions_of(array(select distinct first_key from found)) using (first_key)
+where state is not null or id is not null
+order by item, state is null, is_plain, id;
 
 -- name: submit_look_alikes
 -- For each new input row in the JSON array $1, returns a key that it shares with its look-alikes,

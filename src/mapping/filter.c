@@ -80,18 +80,10 @@ struct cell {
 	struct operand operand;
 };
 
-/* @row is NULL for an event. */
-static const struct json *value_at(struct mapper *m, const struct input_row *row, struct str column)
-{
-	if (m->find_in_event)
-		return m->find_in_event(m, &(struct binding){column, .from = column});
-	return path_follow(m, (struct typed_json){row->object, NULL}, column, NULL).value;
-}
-
 static struct cell cell_at(struct mapper *m, const struct filter_condition *c,
 			   const struct input_row *row)
 {
-	const struct json *value = value_at(m, row, c->column);
+	const struct json *value = mapper_value_at(m, row, c->column);
 	const struct binding *b = c->reader ? c->reader : &(struct binding){.name = c->column};
 
 	return (struct cell){
@@ -107,17 +99,6 @@ static uint64_t hash_of_cell(struct cell cell)
 	sha256(cell.operand.text.p ? cell.operand.text : STR_OF(""), sha);
 	memcpy(&hash, sha, sizeof(hash));
 	return hash | 1;
-}
-
-struct str mapper_reference(struct mapper *m, struct str name, const struct input_row *row)
-{
-	const struct binding *b =
-		name.p ? str_row(name, m->input->binding, m->input->n_binding) : NULL;
-	struct str code = {0};
-
-	while (b && !(code = mapper_content(m, b, value_at(m, row, b->from))).p && row != m->row)
-		row--;
-	return code;
 }
 
 static struct value_context context_of(struct mapper *m, const struct value_spec *spec,
@@ -291,7 +272,8 @@ static uint64_t job_values(struct mapper *m, const struct input_row *row)
 	for (int i = 0; i < m->input->n_binding; i++) {
 		const struct binding *b = &m->input->binding[i];
 
-		if (b->kind != BINDING_ITEM && mapper_content(m, b, value_at(m, row, b->from)).p)
+		if (b->kind != BINDING_ITEM &&
+		    mapper_content(m, b, mapper_value_at(m, row, b->from)).p)
 			filled |= UINT64_C(1) << i % BITS;
 	}
 	return filled;
@@ -641,7 +623,7 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 bool filter_finds_column(const struct filter_condition *c, const struct json *object)
 {
 	struct mapper m = {.a = arena_new()};
-	const bool is_found = value_at(&m, &(struct input_row){.object = object}, c->column);
+	const bool is_found = mapper_value_at(&m, &(struct input_row){.object = object}, c->column);
 
 	mapper_release(&m);
 	arena_free(m.a);

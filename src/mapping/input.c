@@ -92,13 +92,61 @@ const struct json *mapper_value(struct mapper *m, const struct json *object, str
 	return path_follow(m, (struct typed_json){object, NULL}, from, NULL).value;
 }
 
+const struct json *mapper_value_at(struct mapper *m, const struct input_row *row, struct str column)
+{
+	if (m->find_in_event)
+		return m->find_in_event(m, &(struct binding){column, .from = column});
+	return path_follow(m, (struct typed_json){row->object, NULL}, column, NULL).value;
+}
+
+struct str mapper_reference(struct mapper *m, struct str name, const struct input_row *row)
+{
+	const struct binding *b =
+		name.p ? str_row(name, m->input->binding, m->input->n_binding) : NULL;
+	struct str code = {0};
+
+	while (b && !(code = mapper_content(m, b, mapper_value_at(m, row, b->from))).p &&
+	       row != m->row)
+		row--;
+	return code;
+}
+
+/* Returns what a row's value for @b means, or absent if that is not certain. */
+static struct str meaning_in(struct mapper *m, const struct binding *b, const struct input_row *row)
+{
+	const struct json *value = mapper_value(m, row->object, b->from);
+
+	if (!b->declaration || b->declaration->n_member || is_container(value))
+		return str_c(NULL);
+	const struct value_spec *spec = &b->declaration->value;
+	const struct value_context context = {STR("en"),
+					      mapper_reference(m, spec->currency_from, row),
+					      mapper_reference(m, spec->zone_from, row),
+					      .is_json_number = json_kind(value) != JSON_STRING};
+	struct variable v = {0};
+	struct err unused;
+
+	if (!value_read(m->a, spec, content_text(m->a, value), &context, &v, &unused) ||
+	    v.doubt == VALUE_LONE_POINT)
+		return str_c(NULL);
+	return v.exact.p ? v.exact : v.value;
+}
+
+static bool means_the_same(struct mapper *m, const struct binding *b, const struct input_row *one,
+			   const struct input_row *other)
+{
+	const struct str meaning = meaning_in(m, b, one);
+
+	return meaning.p && str_eq(meaning, meaning_in(m, b, other));
+}
+
 /* Sets *out to the first value that a row has for @b, among the rows that the filter has dropped or
  * among the others. Returns false if another of them disagrees. */
 static bool find_among(struct mapper *m, const struct binding *b, bool is_dropped,
 		       const struct json **out, struct err *why)
 {
 	struct str first = {0};
-	int64_t first_no = 0;
+	const struct input_row *first_row = m->row;
 
 	for (const struct input_row *row = m->row; row < m->row + m->n_row; row++) {
 		if (row->is_dropped != is_dropped)
@@ -106,12 +154,13 @@ static bool find_among(struct mapper *m, const struct binding *b, bool is_droppe
 		const struct json *value = mapper_value(m, row->object, b->from);
 		const struct str content = m->n_row > 1 ? mapper_content(m, b, value) : str_c(NULL);
 
-		if (first.p && content.p && !str_eq(first, content))
+		if (first.p && content.p && !str_eq(first, content) &&
+		    !means_the_same(m, b, first_row, row))
 			return ERR_CODE(
 				why, false, "rows_disagree",
 				"is \"%.*s\" in row %lld, but \"%.*s\" in row %lld; make "
 				"the rows with this id agree, or %s",
-				STR_ARG(str_cut(first, QUOTED_BYTES_MAX)), (long long)first_no,
+				STR_ARG(str_cut(first, QUOTED_BYTES_MAX)), (long long)first_row->no,
 				STR_ARG(str_cut(content, QUOTED_BYTES_MAX)), (long long)row->no,
 				binding_is_source(b) ? "join them; " SEE_CONVERSATIONS
 						     : "move it into the list");
@@ -119,7 +168,7 @@ static bool find_among(struct mapper *m, const struct binding *b, bool is_droppe
 			continue;
 		*out = value;
 		first = content;
-		first_no = row->no;
+		first_row = row;
 	}
 	return true;
 }

@@ -43,6 +43,13 @@ struct str mapper_content(struct mapper *, const struct binding *, const struct 
 /* Returns what @object has in the column @from, or NULL. */
 const struct json *mapper_value(struct mapper *, const struct json *object, struct str from);
 
+/* The same for a row, or for the event if @row is NULL. */
+const struct json *mapper_value_at(struct mapper *, const struct input_row *row, struct str column);
+
+/* Returns the currency or time zone that the variable @name has in @row, or absent. It may stand
+ * only in a row above. */
+struct str mapper_reference(struct mapper *, struct str name, const struct input_row *row);
+
 /* A CSV cell holds a list as JSON text. Returns NULL if @value is no list. */
 const struct json *mapper_list(struct mapper *, const struct json *value);
 
@@ -58,10 +65,6 @@ struct str mapper_id(struct mapper *);
 struct str mapper_write(struct mapper *);
 
 /* ---- filter.c ---- */
-
-/* Returns the currency or time zone that the variable @name has in @row, or absent. It may stand
- * only in a row above. */
-struct str mapper_reference(struct mapper *, struct str name, const struct input_row *row);
 
 /* Applies the profile's filter to an event. Returns false if it drops the event, and then *err says
  * why. If a value is missing or cannot be compared, it records that error and returns true. */

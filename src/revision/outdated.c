@@ -15,6 +15,7 @@
 #include "base/text/text.h"
 #include "core/check/check.h"
 #include "core/check/occurrences.h"
+#include "core/job/meaning.h"
 #include "core/job/message.h"
 #include "core/job/value_doubts.h"
 #include "core/job/values.h"
@@ -70,13 +71,15 @@ static void set_variable(struct comparison *c, const struct job *row, const char
 	struct json_out o = {.buf = &text};
 
 	if (!str_eq(json, json_of(c->a, json_get(all, name))) || payload.p != c->after->payload.p) {
-		c->is_changed = true;
 		json_open(&o, NULL, '{');
 		json_put_members(&o, all, (const char *const[]){name, NULL});
 		if (value)
 			json_put_raw(&o, name, json);
 		json_close(&o, '}');
-		if (!set_member(c, payload, "variables", arena_take(c->a, &text)) && declared)
+		const bool is_valid = set_member(c, payload, "variables", arena_take(c->a, &text));
+
+		c->is_changed |= !is_valid || !declared; /* or its meaning decides */
+		if (!is_valid && declared)
 			c->unreadable[declared - profile->variable] = value ? json : STR_OF("");
 	}
 	json_free(all);
@@ -364,12 +367,16 @@ static enum staleness compare(struct comparison *c, struct str payload,
 	const struct str own =
 		message_with_members(c->a, payload, (const char *const[]){"id", KEPT_MEMBER, NULL},
 				     (const struct str[]){json_quote(c->a, c->old.job->id), {0}});
+	uint8_t before[SHA_BYTES], after[SHA_BYTES];
 
 	c->before = c->after = revision_bind(c->a, c->old.profile, own, c->old.job->today);
 	c->unreadable = arena_array(c->a, struct str, c->old.profile->n_variable);
 	if (!c->before || !set_prose(c, message))
 		return ROW_UNREADABLE;
 	set_variables(c, profile, message);
+	meaning_of_job(c->a, c->before, before);
+	meaning_of_job(c->a, c->after, after);
+	c->is_changed |= memcmp(before, after, SHA_BYTES) != 0;
 	return !c->is_changed	      ? ROW_SAME
 	       : states_lost_value(c) ? ROW_CONTRADICTS_TEXT
 				      : ROW_CHANGED;

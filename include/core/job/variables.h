@@ -114,6 +114,12 @@ void variables_select(struct arena *a, struct job *, const struct profile *);
 /* Returns the column job.formatted_values of a bound job, in @a; absent if it would be empty. */
 struct str variables_formatted_json(struct arena *a, const struct job *);
 
+/* That column maps a name to these parts: [value, exact, currency or zone]. It omits what parsing
+ * left as it was, because the payload has that. */
+enum { STORED_VALUE, STORED_EXACT, STORED_UNIT };
+
+struct str variables_stored_part(struct arena *a, const struct json *parts, size_t i);
+
 /* Returns the first name of a bound job, its first email address and then all other values of those
  * two types, one per line and in @a. Absent if it has none. */
 struct str variables_contacts(struct arena *a, const struct job *);

@@ -104,6 +104,7 @@ struct table {
 #define KEY_ROW(H, P, I, U, T, A) \
 	H(UUID, key) \
 	P(SHA, sha)         /* content_sha() */ \
+	P(SHA, meaning_sha) /* meaning_sha(); NULL or `sha` if that is unknown */ \
 	H(BIGINT, job_no) \
 	P(TEXT, data_subject) H(BOOLEAN, is_content_id) /* for erase() without the job row */ \
 	H(BIGINT, revision) H(SMALLINT, round) \

@@ -159,7 +159,8 @@ struct row_event {
 	struct str id;
 	uint8_t sha[SHA_BYTES], profile_sha[SHA_BYTES];
 	struct str earlier_shas; /* content_earlier_shas() */
-	bool has_time;		 /* its deadline, if any, has not passed */
+	uint8_t meaning_sha[SHA_BYTES];
+	bool has_time; /* its deadline, if any, has not passed */
 	struct daily_batch daily;
 
 	/* If it is valid or opts out. */

@@ -46,8 +46,9 @@ struct jobfile_line {
 	 * `profile` and `batch` if it has them; absent if the id cannot be read. A CSV row with the
 	 * wrong number of cells can be read in two ways, and then has both. */
 	struct str identity[2];
-	bool is_id_doubtful; /* it has both, and the id is not in the first column */
-	struct str content;  /* of any other such row: as much of its message as can be written */
+	struct str unformatted_id; /* its id in `unformatted` of struct file_row; may be absent */
+	bool is_id_doubtful;	   /* it has both, and the id is not in the first column */
+	struct str content; /* of any other such row: as much of its message as can be written */
 	/* The message if marks of sending are ignored. It is absent unless those drop a row. */
 	struct str unmarked;
 	const struct input *input; /* what it was read with; NULL if it came as a message */

@@ -77,8 +77,8 @@ begin
 		raise exception 'this is not a job of an evaluation, or its baseline job was erased'
 			using hint = 'use `draftmill eval`';
 	end if;
-	insert into job_key (key, first_key, sha, job_no, data_subject)
-		values (key, key, content_sha, j.job_no, j.data_subject);
+	insert into job_key (key, first_key, sha, meaning_sha, job_no, data_subject)
+		values (key, key, content_sha, content_sha, j.job_no, j.data_subject);
 	insert into job select (j).*;
 	insert into queue (job_no, kind) values (j.job_no, 'run');
 end $$;

@@ -66,7 +66,7 @@ end $$;
 create or replace function dropped_row(identity uuid, kind text, stops_email boolean)
 returns input_row language sql immutable
 return row(identity, kind, null, null, false, false, null, true, null, null, null, null,
-	stops_email, null)::input_row;
+	stops_email, null, null)::input_row;
 
 -- Handles a change event that is older than one already seen, and usually returns `ignored`.
 --
@@ -133,6 +133,7 @@ begin
 	-- A dummy value is enough. message_sha serves to find the job of a dead letter, which is
 	-- not needed here, because the worker cancels an invalid job itself.
 	j.message_sha := uuid_send(j.key);
+	j.meaning_sha := e.meaning_sha;
 	select p.revision, p.batch, e.sha, e.source, e.id, e.profile_sha, e.recipients
 		into j.revision, j.batch, j.sha, j.source, j.id, j.profile_sha, j.recipients;
 	perform expect_jobs(number, array[j], person);
@@ -219,7 +220,7 @@ begin
 		inputs := inputs || row(identity, 'valid', e.sha, daily.name, daily.is_held,
 			daily.budget is not null, null, e.has_time, null, e.recipients, null,
 			(select once_per = 'change' from campaigns_of(array[e.profile_sha])),
-			e.stops_email, e.campaign)::input_row;
+			e.stops_email, e.campaign, e.meaning_sha)::input_row;
 	end if;
 	return inputs;
 end $$;
@@ -240,6 +241,7 @@ declare
 	result row_comparison;
 begin
 	input.sha := case e.kind when 'valid' then e.sha end;
+	input.meaning_sha := case e.kind when 'valid' then e.meaning_sha end;
 	select * into output from outputs_to_compare(array[input]);
 	if not found then
 		return null;

@@ -25,18 +25,23 @@ language plpgsql stable security definer set search_path = draftmill, pg_temp as
 #variable_conflict use_column
 begin
 	return query
-	select ordinality, latest.job_no, (latest.sha = r.sha) is true
+	select ordinality, latest.job_no, same.is_same
 	from unnest(rows) with ordinality r
 	cross join lateral (
 		select * from stored_revisions(array[r.first_key], skips_history => true) stored
 		where (select true from release where job_no = stored.job_no)
 		order by revision desc limit 1
 	) latest
+	cross join lateral (
+		select (latest.sha = r.sha
+			or has_meaning(r.first_key, latest.revision, r.meaning_sha)) is true
+		offset 0
+	) same (is_same)
 	where case
 		-- The row names an old revision.
 		when r.revision is not null and exists (
 			select from newest_data(r.first_key, r.revision)) then false
-		when latest.sha = r.sha then exists (
+		when same.is_same then exists (
 				select from newer_revisions(r.first_key, latest.revision) offset 0)
 			or (select row_state <> 'unchanged' from row_comparison
 				where first_key = r.first_key)

@@ -167,12 +167,13 @@ end $$;
 
 -- Stores and queues @jobs, which are new revisions of the jobs @numbers.
 create or replace function store_revisions(numbers bigint[], jobs job[], content_shas bytea[],
-	ranks int[]) returns void
+	ranks int[], meanings bytea[]) returns void
 language plpgsql set search_path = draftmill, pg_temp set enable_hashjoin = off as $$
 begin
-	insert into job_key (key, sha, job_no, data_subject, is_content_id, revision, first_key)
+	insert into job_key (key, sha, job_no, data_subject, is_content_id, revision, first_key,
+		meaning_sha)
 	select delivery_key(j.source, j.id, j.revision), content_shas[ordinality], j.job_no,
-		j.data_subject, is_content_id, j.revision, first_key
+		j.data_subject, is_content_id, j.revision, first_key, meanings[ordinality]
 	from unnest(jobs) with ordinality j, lateral (select is_content_id, first_key from job_key
 		where job_no = numbers[ordinality] offset 0) old;
 	insert into job select * from unnest(jobs);
@@ -189,7 +190,7 @@ end $$;
 -- Raises an error if an old job is no longer pending, or if its release may already be under way.
 -- Callers should therefore lock the old jobs before reading their texts.
 create or replace function rerun_jobs(numbers bigint[], jobs job[], content_shas bytea[],
-	ranks int[], built_for int default null) returns void
+	ranks int[], built_for int default null, meanings bytea[] default null) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_hashjoin = off as $$
 declare
@@ -221,7 +222,7 @@ begin
 		returning job_no, profile, day)
 	insert into withdrawal (job_no, reason, actor, profile, day)
 	select job_no, why, 'draftmill', profile, day from ended;
-	perform store_revisions(numbers, jobs, content_shas, ranks);
+	perform store_revisions(numbers, jobs, content_shas, ranks, meanings);
 end $$;
 
 -- ---- what a rerun replaces ----
@@ -454,7 +455,7 @@ end $$;
 
 -- Like rerun_jobs(), for the released jobs @numbers. Their outputs stay current for now.
 create or replace function rerun_outputs(numbers bigint[], jobs job[], content_shas bytea[],
-	ranks int[], built_for int) returns void
+	ranks int[], built_for int, meanings bytea[]) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	name constant text := (jobs[1]).batch;
@@ -470,7 +471,7 @@ begin
 	then
 		raise object_in_use using message = 'an output is no longer current';
 	end if;
-	perform store_revisions(numbers, jobs, content_shas, ranks);
+	perform store_revisions(numbers, jobs, content_shas, ranks, meanings);
 end $$;
 
 -- Creates the batch for a rerun of the source @of_source, and returns its name. It ends an

@@ -12,7 +12,7 @@
 -- An input_row has these columns:
 --   first_key   The row's id, as in job_key.
 --   kind        `valid`, or the reason to cancel its job, as in the table `cancellation`.
---   sha         The hash of its content, if it is valid.
+--   sha         The hash of its content, if it is valid. For `meaning_sha`, see core/meanings.sql.
 --   batch       The batch for a new job. `is_held` and `has_budget` are true if the caller is about
 --               to give that batch a hold or a budget.
 --   profile     The profile whose jobs the row may replace or cancel, or null for any profile.
@@ -55,7 +55,10 @@ language sql stable as $$
 		select *,
 			case when state <> 'expired' or not (input).has_time
 				then state
-			end as live_state
+			end as live_state,
+			sha = (input).sha
+				or draftmill.has_meaning(first_key, revision, (input).meaning_sha)
+				as is_same
 		from numbered
 		left join known on known.first_key = (input).first_key
 	)
@@ -64,8 +67,8 @@ language sql stable as $$
 		case when bool_or(state = 'erased') over id then 'erased' else live_state end,
 		settled_at, arrival,
 		max(revision) over id,
-		sha = (input).sha,
-		bool_or(revision = (input).revision and sha = (input).sha) over id is true
+		is_same,
+		bool_or(revision = (input).revision and is_same) over id is true
 	from paired
 	window id as (partition by n)
 	order by n, live_state is null, revision desc

@@ -53,13 +53,14 @@ returns void language plpgsql security definer set search_path = draftmill, pg_t
 set plan_cache_mode = force_custom_plan as $$
 begin
 	insert into expected_job (key, first_key, revision, sha, batch, submission_no, message_sha,
-		source, id, profile_sha, submission_day, recipients)
+		source, id, profile_sha, submission_day, recipients, meaning_sha)
 	select distinct on (key, batch) key, first_key, revision, sha, batch, number, message_sha,
 		source, id, profile_sha, coalesce(submission_day, local_day()),
-		address_keys(recipients)
+		address_keys(recipients), meaning_sha
 	from unnest(jobs) j
 	on conflict (key, batch) do update set sha = excluded.sha, submission_no = number,
 		message_sha = excluded.message_sha, dead_letter_no = null,
+		meaning_sha = excluded.meaning_sha,
 		source = excluded.source, id = excluded.id, profile_sha = excluded.profile_sha,
 		submission_day = excluded.submission_day, recipients = excluded.recipients;
 	perform replace_older_revisions(array(
@@ -145,30 +146,40 @@ $$;
 --   batch     A job with the same content in another batch, `job_batch`.
 --   output    An earlier job that already has an output.
 --   declined  An earlier job that a person rejected or withdrew.
-create or replace function earlier_jobs(ids text[], shas bytea[], sources text[], batches text[],
-	other_versions bytea[], is_once_per_batch boolean)
+create or replace function earlier_jobs(ids text[], shas bytea[], meanings bytea[],
+	sources text[], batches text[], other_versions bytea[], is_once_per_batch boolean)
 returns table (n bigint, cause text, job_batch text)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	return query with found as materialized (
-		select r.n, e.*, is_once_per_batch and e.sha = r.sha as is_same,
+		select r.n, e.*,
+			is_once_per_batch and (e.sha = r.sha or e.meaning_sha = r.meaning_sha)
+				as is_same,
 			e.profile_sha = any(other_versions)
 				and (not is_once_per_batch or e.batch = r.batch)
 				as is_of_other_campaign,
 			is_once_per_batch and e.source = left(r.source,
 				-length(corrected_batch(r.batch))) || corrected_batch(e.batch)
 				as is_of_other_batch
-		from unnest(ids, shas, sources, batches)
-			with ordinality as r (id, sha, source, batch, n),
+		from unnest(ids, shas, meanings, sources, batches)
+			with ordinality as r (id, sha, meaning_sha, source, batch, n),
 		lateral (
-			select k.first_key, k.sha::bytea, j.source, j.batch, j.profile_sha, j.job_no
+			select k.first_key, k.sha::bytea, j.source, j.batch, j.profile_sha,
+				j.job_no, k.meaning_sha::bytea
 			from job j, lateral (
 				select * from job_key where job_no = j.job_no offset 0) k
 			where j.id = r.id and j.round = 0 and j.baseline_no is null
 			union all
 			select x.first_key, x.sha, x.source, nullif(x.batch, ''), x.profile_sha,
-				null
-			from expected_job x where x.id = r.id offset 0) e
+				null, x.meaning_sha
+			from expected_job x where x.id = r.id
+			union all -- an id that is made from the content follows its spelling
+			select k.first_key, k.sha, j.source, j.batch, j.profile_sha, j.job_no,
+				k.meaning_sha
+			from job_key k, lateral (
+				select * from job where job_no = k.job_no offset 0) j
+			where r.id ^@ 'content-' and is_content_id and k.meaning_sha = r.meaning_sha
+			offset 0) e
 		where e.source <> r.source),
 	related as materialized (
 		select f.*,

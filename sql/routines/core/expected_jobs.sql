@@ -27,7 +27,8 @@ select key, first_key, revision, sha, batch, submission_no, message_sha, dead_le
 	when lease_until > now() then 'sending'
 	else 'interrupted' end as state, source, id, profile_sha
 from expected_job e join submission s using (submission_no, batch)
-where not exists (select from job_key k where k.key = e.key and (k.sha = e.sha) is not false);
+where not exists (select from job_key k where k.key = e.key
+	and ((k.sha = e.sha) is not false or k.meaning_sha = e.meaning_sha));
 
 -- A job is no longer expected once a worker has stored it.
 create or replace function on_jobs_stored() returns trigger
@@ -36,7 +37,8 @@ set enable_nestloop = off as $$
 begin
 	delete from expected_job where ctid = any(array(
 		select ctid from expected_job e where key = any(array(select key from stored))
-			and (key, sha) in (select key, sha from stored)
+			and ((key, sha) in (select key, sha from stored)
+				or (key, meaning_sha) in (select key, meaning_sha from stored))
 		for update skip locked));
 	return null;
 end $$;

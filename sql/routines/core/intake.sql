@@ -75,7 +75,8 @@ language sql stable as $$
 	from unnest(jobs) job
 	join draftmill.expected_job expected using (key)
 	cross join lateral (
-		select expected.sha = job.sha as content,
+		select expected.sha = job.sha
+				or (expected.meaning_sha = job.meaning_sha) is true as content,
 			expected.batch = coalesce(job.batch, '') as batch
 	) same
 	where expected.key = any(array(select key from unnest(jobs)))

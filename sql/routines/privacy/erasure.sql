@@ -375,7 +375,8 @@ begin
 	update row_doubt set other_key = null, sha = uuid_send(gen_random_uuid())
 	where other_key = any(generated_keys);
 	delete from job_key where job_no = any(numbers) and is_content_id;
-	update job_key set sha = null, data_subject = null where job_no = any(numbers);
+	update job_key set sha = null, meaning_sha = null, data_subject = null
+	where job_no = any(numbers);
 	delete from bystander where job_no = any(numbers);
 end $$;
 

@@ -448,10 +448,6 @@ enum dead_reason variables_parse(struct arena *a, struct job *job, const struct 
 
 /* ---- the second pass for a stored job ---- */
 
-/* The column maps a name to [value, exact, currency or zone]. It omits what parsing left as it
- * was, because the payload has that. */
-enum { STORED_VALUE, STORED_EXACT, STORED_UNIT };
-
 /* The payload lacks a region that came from the profile, so the locale is stored under this key,
  * which no variable has. Jobs from before 0.4.0 thus keep the locale of their values. */
 #define LOCALE_KEY ""
@@ -545,7 +541,7 @@ struct str variables_search_lines(struct arena *a, const struct job *job)
 	return lines.n ? arena_take(a, &lines) : contacts;
 }
 
-static struct str stored_part(struct arena *a, const struct json *parts, size_t i)
+struct str variables_stored_part(struct arena *a, const struct json *parts, size_t i)
 {
 	return json_kind(parts) == JSON_ARRAY && i < json_size(parts)
 		       ? content_text(a, json_item(parts, i))
@@ -558,16 +554,16 @@ static bool restore_value(struct arena *a, struct job_variable *variable, const 
 
 	v->type = variable->declaration->value.type;
 	if (parts)
-		v->value = stored_part(a, parts, STORED_VALUE);
-	v->exact = stored_part(a, parts, STORED_EXACT);
+		v->value = variables_stored_part(a, parts, STORED_VALUE);
+	v->exact = variables_stored_part(a, parts, STORED_EXACT);
 	if (variable_formula(variable).p)
 		variable->original = v->exact;
 	if (!variable->original.p)
 		return variable->declaration->value.is_optional;
 	if (v->type == VARIABLE_MONEY)
-		v->currency = stored_part(a, parts, STORED_UNIT);
+		v->currency = variables_stored_part(a, parts, STORED_UNIT);
 	else
-		v->zone = stored_part(a, parts, STORED_UNIT);
+		v->zone = variables_stored_part(a, parts, STORED_UNIT);
 	return v->value.p &&
 	       (v->exact.p || v->type < VARIABLE_NUMBER || v->type > VARIABLE_DATETIME);
 }
@@ -581,7 +577,8 @@ enum dead_reason variables_restore(struct arena *a, struct job *job, const struc
 	if (reason == DEAD_NONE && formatted.p && json_read(formatted, &stored, err) != JSON_OK)
 		return DEAD_not_json;
 	if (json_get(stored, LOCALE_KEY))
-		job->spec.locale = stored_part(a, json_get(stored, LOCALE_KEY), STORED_VALUE);
+		job->spec.locale =
+			variables_stored_part(a, json_get(stored, LOCALE_KEY), STORED_VALUE);
 	for (int i = 0; profile->n_variable && i < job->n_variable && reason == DEAD_NONE; i++) {
 		const char *name = job->variable[i].typed.name.p;
 

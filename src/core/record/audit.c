@@ -163,7 +163,12 @@ static void check_key(const struct audit *audit)
 			      .round = (int)job->round},
 		key);
 	const struct key_row expected = key_row_of(job, key);
-	const bool has_other_content = (memcmp(stored->sha, expected.sha, SHA_BYTES) != 0 &&
+	const bool has_other_meaning =
+		memcmp(stored->meaning_sha, expected.meaning_sha, SHA_BYTES) != 0 &&
+		memcmp(stored->meaning_sha, stored->sha, SHA_BYTES) != 0 &&
+		memcmp(stored->meaning_sha, (uint8_t[SHA_BYTES]){0}, SHA_BYTES) != 0;
+	const bool has_other_content = has_other_meaning ||
+				       (memcmp(stored->sha, expected.sha, SHA_BYTES) != 0 &&
 					!has_earlier_sha(stored, job)) ||
 				       !str_eq(stored->data_subject, expected.data_subject);
 

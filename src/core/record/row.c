@@ -7,6 +7,7 @@
 #include "core/job/content.h"
 #include "core/job/given.h"
 #include "core/job/kept.h"
+#include "core/job/meaning.h"
 #include "core/job/variables.h"
 
 /* Each macro defines a column with one enum column_use. The column lists are in record/row.h. */
@@ -211,8 +212,10 @@ struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTE
 
 	memcpy(row.key, key, UUID_BYTES);
 	job_key(&(struct job){.source = job->source, .id = job->id}, row.first_key);
-	if (job->payload.p)
+	if (job->payload.p) {
 		content_sha(job->payload, row.sha);
+		meaning_sha(job->payload, job->formatted_values, row.meaning_sha);
+	}
 	return row;
 }
 

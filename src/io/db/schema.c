@@ -58,7 +58,8 @@ enum { ROUTINES_VERSION = 9 };
 	X(migrations, 0045_schema_version) \
 	X(migrations, 0046_refuse_old_commands) \
 	X(migrations, 0047_excerpts) \
-	X(migrations, 0048_earlier_hashes)
+	X(migrations, 0048_earlier_hashes) \
+	X(migrations, 0049_meanings)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -90,6 +91,7 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/core, waits) \
 	X(routines/core, holds) \
 	X(routines/core, states) \
+	X(routines/core, meanings) \
 	X(routines/core, revisions) \
 	X(routines/core, replacements) \
 	X(routines/core, intake) \

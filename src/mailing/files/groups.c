@@ -9,8 +9,11 @@
 
 #include "base/core/array.h"
 #include "base/core/memory.h"
+#include "base/os/clock.h"
 #include "base/os/file.h"
 #include "columns.h"
+#include "core/job/meaning.h"
+#include "core/job/variables.h"
 #include "mailing/files/totals.h"
 
 #include <errno.h>
@@ -33,11 +36,12 @@ struct spooled_row {
 struct group {
 	uint8_t key[UUID_BYTES]; /* first, as the tree sorts by it */
 	struct spooled_row *first, *last;
-	int n_rows;	       /* that are not doubtful */
-	int n_hidden;	       /* of those */
-	int64_t unreadable_no; /* of a row that seems to have this id, or 0 */
-	bool is_continued;     /* by a row without an id */
-	uint64_t *first_cells; /* see filter_survey_add() */
+	int n_rows;		   /* that are not doubtful */
+	int n_hidden;		   /* of those */
+	int64_t unreadable_no;	   /* of a row that seems to have this id, or 0 */
+	bool is_continued;	   /* by a row without an id */
+	uint64_t *first_cells;	   /* see filter_survey_add() */
+	struct str unformatted_id; /* see struct jobfile_line */
 	struct group *next;
 };
 
@@ -169,6 +173,17 @@ static bool may_matter_above(const struct groups *g, const struct file_row *row,
 	return verdict != FILTER_HIDDEN;
 }
 
+struct str groups_unformatted_id(struct arena *a, const struct input *input,
+				 const struct file_row *row)
+{
+	struct json *object = json_or_null(row->unformatted);
+	bool unused;
+	const struct str id = object ? input_row_id(a, input, object, &unused) : str_c(NULL);
+
+	json_free(object);
+	return id;
+}
+
 void groups_add(struct groups *g, int file, const struct file_row *row, const struct json *object)
 {
 	struct spooled_row spooled = {.at = g->spool_bytes,
@@ -182,6 +197,8 @@ void groups_add(struct groups *g, int file, const struct file_row *row, const st
 	const struct str id = input_row_id(a, g->input, object, &is_item);
 	struct group *own = id.p ? group_of(g, id) : NULL;
 
+	if (own && !own->unformatted_id.p)
+		own->unformatted_id = arena_str(g->arena, groups_unformatted_id(a, g->input, row));
 	arena_free(a);
 	if (!g->error && fwrite(row->text.p, row->text.n, 1, g->spool) != 1)
 		g->error = errno;
@@ -405,12 +422,39 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 	return reason;
 }
 
-/* Either message is absent if the filter has dropped its rows. */
-static bool is_same_job(const struct groups *g, struct arena *a, struct str one, struct str other)
+/* Returns meaning_message() with sorted items, or the absent string if the job is not valid. */
+static struct str sorted_meaning(const struct groups *g, struct arena *a,
+				 const struct jobfile_line *line)
 {
-	if (!one.p || !other.p)
-		return one.p == other.p;
-	return str_eq(input_sort_items(a, g->input, one), input_sort_items(a, g->input, other));
+	const struct format_survey *formats = &g->formats[line->file];
+	const struct str name = json_quote(a, formats->profile->name);
+	const struct str message =
+		message_with_members(a, format_survey_mark(formats, a, line->text),
+				     (const char *const[]){"profile", NULL}, &name);
+	struct job job;
+	struct err unused;
+
+	if (job_read(a, &(struct record){.value = message}, &job, &unused) != DEAD_NONE)
+		return str_c(NULL);
+	job.today = job_day(a, clock_unix_ms(), "UTC");
+	if (job_bind(a, &job, formats->profile, &unused) != DEAD_NONE)
+		return str_c(NULL);
+	return input_sort_items(a, g->input,
+				meaning_message(a, line->text, variables_formatted_json(a, &job)));
+}
+
+/* Either text is absent if the filter has dropped its rows. */
+static bool is_same_job(const struct groups *g, struct arena *a, const struct jobfile_line *one,
+			const struct jobfile_line *other)
+{
+	if (!one->text.p || !other->text.p)
+		return one->text.p == other->text.p;
+	if (str_eq(input_sort_items(a, g->input, one->text),
+		   input_sort_items(a, g->input, other->text)))
+		return true;
+	const struct str meaning = sorted_meaning(g, a, one);
+
+	return meaning.p && str_eq(meaning, sorted_meaning(g, a, other));
 }
 
 /* Whether the rows of one file, from @first on, are all hidden. */
@@ -445,10 +489,10 @@ static enum dead_reason job_of_group(struct groups *g, struct arena *a, const st
 
 	while (next && reason == DEAD_NONE) {
 		const struct spooled_row *other = next;
-		struct jobfile_line again = {.findings = out->findings};
+		struct jobfile_line again = {other->file, .findings = out->findings};
 
 		if (job_of_part(g, a, &next, &again) != DEAD_NONE ||
-		    (!is_same_job(g, a, again.text, out->text) &&
+		    (!is_same_job(g, a, &again, out) &&
 		     (again.findings.opt_out || !is_hidden_part(other))))
 			reason = ERR_SET(&out->why, DEAD_conflict,
 					 "%s:%lld has the same id with other rows; put all rows of "
@@ -513,6 +557,7 @@ enum jobfile_result groups_next(struct groups *g, struct arena *a, struct jobfil
 	out->row_no = group->first->no;
 	out->n_rows = group->n_rows - group->n_hidden;
 	out->input = g->input;
+	out->unformatted_id = group->unformatted_id;
 
 	const enum dead_reason reason = job_of_group(g, a, group, out);
 

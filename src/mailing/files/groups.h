@@ -34,4 +34,7 @@ void groups_identify(struct arena *a, const struct input_row *, int n_row, struc
 /* After the last row, returns each group in the order of its first row. The line is in @a. */
 enum jobfile_result groups_next(struct groups *, struct arena *a, struct jobfile_line *out);
 
+/* Returns the id in row->unformatted, in @a, or the absent string. */
+struct str groups_unformatted_id(struct arena *a, const struct input *, const struct file_row *);
+
 #endif

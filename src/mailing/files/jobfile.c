@@ -289,6 +289,7 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 		groups_add(j->groups, j->file, row, object);
 		result = JOBFILE_END;
 	} else if (line->input) {
+		line->unformatted_id = groups_unformatted_id(j->line_arena, line->input, row);
 		result = job_of_object(j, object, row->is_hidden, line);
 	} else {
 		format_survey_add(&j->formats[j->file], j->line_arena, NULL,

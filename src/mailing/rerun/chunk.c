@@ -8,6 +8,7 @@
 #include "chunk.h"
 
 #include "base/os/clock.h"
+#include "core/job/meaning.h"
 #include "io/db/query.h"
 
 /* The columns of rerun_targets that follow those of the job. */
@@ -24,7 +25,11 @@ struct target {
 void rerun_put_revision(struct arena *a, struct json_out *o, int64_t old_no,
 			const struct job_row *row, const uint8_t sha[SHA_BYTES], int rank)
 {
+	uint8_t meaning[SHA_BYTES];
+
+	meaning_sha(row->payload, row->formatted_values, meaning);
 	json_open(o, NULL, '{');
+	json_put_str(o, "meaning_sha", arena_hex(a, meaning, SHA_BYTES));
 	json_put_int(o, "old_no", old_no);
 	json_put_raw(o, "job", str_c(job_row_json(a, row)));
 	json_put_str(o, "sha", arena_hex(a, sha, SHA_BYTES));

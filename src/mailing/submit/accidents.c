@@ -9,6 +9,7 @@
  */
 #include "accidents.h"
 
+#include "base/core/array.h"
 #include "list.h"
 
 /* What is known about the new rows of one profile. */
@@ -87,14 +88,18 @@ static bool may_reveal_accident(const struct item *item)
 static void put_row(struct json_out *o, const struct chunk *chunk, int at, const uint8_t *sha)
 {
 	const struct job *job = &chunk->line[at].job;
+	const struct str ids[] = {job->id, str_c(chunk->item[at]->unformatted_id)};
 
-	json_open(o, NULL, '{');
-	json_put_int(o, "item", at);
-	json_put_str(o, "id", job->id);
-	list_put_sha(o, "sha", sha);
-	json_put_str(o, "source", job->source);
-	json_put_str(o, "batch", job->batch);
-	json_close(o, '}');
+	for (size_t i = 0; i < ARRAY_LEN(ids) && ids[i].p; i++) {
+		json_open(o, NULL, '{');
+		json_put_int(o, "item", at);
+		json_put_str(o, "id", ids[i]);
+		list_put_sha(o, "sha", sha);
+		list_put_sha(o, "meaning_sha", chunk->item[at]->meaning_sha);
+		json_put_str(o, "source", job->source);
+		json_put_str(o, "batch", job->batch);
+		json_close(o, '}');
+	}
 }
 
 /* An earlier batch may have the same grouped rows in another order. So each group among @asked is

@@ -4,6 +4,8 @@
 #include "chunk.h"
 
 #include "core/job/content.h"
+#include "core/job/meaning.h"
+#include "core/job/variables.h"
 
 enum { CHUNK_BYTES = 8 << 20 };
 
@@ -81,4 +83,36 @@ bool chunk_has_same_rows(const struct chunk *chunk, struct str message, struct s
 		return false;
 	chunk_sorted_sha(chunk, payload, of_job);
 	return memcmp(of_message, of_job, SHA_BYTES) == 0;
+}
+
+bool chunk_has_same_meanings(const struct chunk *chunk, int i, struct str message,
+			     struct str payload, struct str formatted)
+{
+	struct arena *a = chunk->arena;
+	uint8_t of_message[SHA_BYTES], of_job[SHA_BYTES];
+
+	if (!payload.p)
+		return false;
+	chunk_sorted_sha(
+		chunk,
+		meaning_message(a, message, variables_formatted_json(a, &chunk->line[i].job)),
+		of_message);
+	chunk_sorted_sha(chunk, meaning_message(a, payload, formatted), of_job);
+	return memcmp(of_message, of_job, SHA_BYTES) == 0;
+}
+
+struct str chunk_plain_message(struct arena *a, const struct job_line *line)
+{
+	return meaning_plain_message(a, line->value, variables_formatted_json(a, &line->job));
+}
+
+bool chunk_reads_plainly(const struct run *run, struct arena *a, const struct job_line *line)
+{
+	struct job_line plain = {0};
+	struct err unused;
+
+	return job_line_read(a, run->ctx->profiles, &run->defaults, chunk_plain_message(a, line),
+			     &plain, &unused) == DEAD_NONE &&
+	       str_eq(variables_formatted_json(a, &plain.job),
+		      variables_formatted_json(a, &line->job));
 }

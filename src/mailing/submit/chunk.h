@@ -38,5 +38,13 @@ void chunk_sorted_sha(const struct chunk *, struct str message, uint8_t out[SHA_
  * which may be absent, a job is recognized only if its items are sorted. */
 bool chunk_has_same_rows(const struct chunk *, struct str message, struct str sha,
 			 struct str payload);
+/* The same by meaning, for the @message of valid row @i. @formatted is as in core/job/meaning.h. */
+bool chunk_has_same_meanings(const struct chunk *, int i, struct str message, struct str payload,
+			     struct str formatted);
+
+/* An earlier release has left only the hash of its text for a pruned job. That may be the hash of
+ * meaning_plain_message(), which counts if the profile reads it like the row itself. */
+struct str chunk_plain_message(struct arena *, const struct job_line *);
+bool chunk_reads_plainly(const struct run *, struct arena *, const struct job_line *);
 
 #endif

@@ -5,6 +5,8 @@
 #include "compare.h"
 
 #include "core/job/content.h"
+#include "core/job/meaning.h"
+#include "core/job/variables.h"
 #include "io/db/profile_store.h"
 #include "list.h"
 
@@ -45,10 +47,15 @@ static bool compare_under_owners(struct run *run, struct chunk *chunk, const str
 	for (int i = 0; i < chunk->n; i++) {
 		if (!chunk->item[i]->is_foreign)
 			continue;
-		uint8_t *sha = arena_alloc(run->arena, SHA_BYTES);
+		const struct job_line *line = &chunk->line[i];
+		const struct str message = under_profile(chunk->arena, line->value, owner[i]);
+		uint8_t *sha = arena_alloc(run->arena, 2 * SHA_BYTES);
 
-		content_sha(under_profile(chunk->arena, chunk->line[i].value, owner[i]), sha);
+		content_sha(message, sha);
+		meaning_sha(message, variables_formatted_json(chunk->arena, &line->job),
+			    sha + SHA_BYTES);
 		chunk->item[i]->compared_sha = sha;
+		chunk->item[i]->compared_meaning = sha + SHA_BYTES;
 		has_any = true;
 	}
 	return has_any;
@@ -56,24 +63,34 @@ static bool compare_under_owners(struct run *run, struct chunk *chunk, const str
 
 /* ---- grouped rows in another order ---- */
 
+static bool had_plain_text(const struct run *run, struct arena *a, const struct job_line *line,
+			   struct str sha)
+{
+	uint8_t plain[SHA_BYTES];
+
+	content_sha(chunk_plain_message(a, line), plain);
+	return memcmp(plain, sha.p, SHA_BYTES) == 0 && chunk_reads_plainly(run, a, line);
+}
+
 /* A group has not changed just because its rows come in another order, so it is compared by the
  * hash of the job that has the same rows. Nor has a row with pages that an earlier release hashed
- * in another way. Returns whether any must be planned again. */
+ * in another way, or one whose job it has pruned in the plain spelling.
+ * Returns whether any must be planned again. */
 static bool compare_in_any_order(struct run *run, struct chunk *chunk)
 {
-	enum { POSITION, SHA, PROFILE, PAYLOAD };
+	enum { POSITION, SHA, PROFILE, PAYLOAD, FORMATTED_VALUES, HAS_ONLY_TEXT };
 	struct json_out *o = list_new(run, '[');
 	bool has_reordered = false;
 
 	for (int i = 0; i < chunk->n; i++) {
 		const struct item *item = chunk->item[i];
 
-		if (!item->is_changed ||
-		    !(item->is_grouped || content_may_have_pages(chunk->line[i].value)))
+		if (!item->is_changed)
 			continue;
 		json_open(o, NULL, '{');
 		json_put_int(o, "n", i);
 		list_put_key(o, "first_key", item_key(item));
+		json_put_bool(o, "is_grouped", item->is_grouped);
 		if (item->has_revision)
 			json_put_int(o, "revision", item->named_revision);
 		json_close(o, '}');
@@ -84,13 +101,20 @@ static bool compare_in_any_order(struct run *run, struct chunk *chunk)
 		const int64_t at = pg_int(jobs, i, POSITION);
 		const struct str sha = pg_bytes(jobs, chunk->arena, i, SHA);
 		const struct str owner = pg_text(jobs, i, PROFILE);
+		const struct str payload = pg_text(jobs, i, PAYLOAD);
 		struct str message = chunk->line[at].value;
 
 		if (owner.p && chunk->item[at]->is_foreign)
 			message = under_profile(chunk->arena, message, owner);
-		if (!content_had_sha(message, (const uint8_t *)sha.p) &&
-		    !(chunk->item[at]->is_grouped &&
-		      chunk_has_same_rows(chunk, message, sha, pg_text(jobs, i, PAYLOAD))))
+		const bool has_same_rows =
+			chunk->item[at]->is_grouped &&
+			(chunk_has_same_rows(chunk, message, sha, payload) ||
+			 chunk_has_same_meanings(chunk, (int)at, message, payload,
+						 pg_text(jobs, i, FORMATTED_VALUES)));
+
+		if (!has_same_rows && !content_had_sha(message, (const uint8_t *)sha.p) &&
+		    !(pg_bool(jobs, i, HAS_ONLY_TEXT) &&
+		      had_plain_text(run, chunk->arena, &chunk->line[at], sha)))
 			continue;
 		chunk->item[at]->compared_sha = (const uint8_t *)arena_str(run->arena, sha).p;
 		has_reordered = true;

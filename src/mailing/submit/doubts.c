@@ -77,8 +77,16 @@ void doubts_add_refusal(struct doubts *d, struct arena *a, const struct jobfile_
 
 void doubts_add_consent(struct doubts *d, const struct item *item, const struct job_line *line)
 {
-	if (item->doubt != DOUBT_NONE && item->campaign && item->recipients)
-		put_opt_out(d->consents, item->profile, &line->job, str_c(item->recipients), 0);
+	struct job row = line->job;
+
+	if (item->doubt == DOUBT_NONE || !item->campaign || !item->recipients)
+		return;
+	put_opt_out(d->consents, item->profile, &row, str_c(item->recipients), 0);
+	if (!item->unformatted_id)
+		return;
+	/* The row may have opted out under its other id. */
+	row.id = str_c(str_is(row.id, item->unformatted_id) ? item->id : item->unformatted_id);
+	put_opt_out(d->consents, item->profile, &row, str_c(item->recipients), 0);
 }
 
 static bool has_refusal(const struct doubts *d, const struct item *item)

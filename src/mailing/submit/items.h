@@ -54,12 +54,13 @@ enum delivery { DELIVERY_NONE, DELIVERY_SPOOLED, DELIVERY_PENDING, DELIVERY_ENDE
 
 /* One id of the input. It omits the payload, so that millions fit in memory. */
 struct item {
-	uint8_t first_key[UUID_BYTES]; /* first, as the tree sorts by it */
-	int64_t named_revision;	       /* by the line, or 0 */
-	uint8_t sha[SHA_BYTES];	       /* of the content */
-	uint64_t typed_hash;	       /* of the same, however its numbers and dates are spelled */
-	const uint8_t *compared_sha;   /* under another profile or row order, or NULL */
-	const char *id;		       /* of a valid row, only if it may be reported */
+	uint8_t first_key[UUID_BYTES];	 /* first, as the tree sorts by it */
+	int64_t named_revision;		 /* by the line, or 0 */
+	uint8_t sha[SHA_BYTES];		 /* of the content */
+	uint8_t meaning_sha[SHA_BYTES];	 /* however its numbers and dates are spelled */
+	const uint8_t *compared_sha;	 /* under another profile or row order, or NULL */
+	const uint8_t *compared_meaning; /* under another profile, or NULL */
+	const char *id;			 /* of a valid row, only if it may be reported */
 	const char *name, *detail; /* for a preview: whom it is about, and its changes or problem */
 	const struct profile *profile;
 	const char *recipients;	 /* addresses_of_job() */
@@ -84,6 +85,10 @@ struct item {
 	/* See look_alikes.c. If the row stands for another id, `id` is that one. */
 	bool is_spelling_checked;
 	const char *own_id; /* NULL unless it does */
+
+	/* See known_ids.c. A valid row that has found its job there keeps its own `id`. */
+	const char *unformatted_id;	     /* as in struct jobfile_line; may be NULL */
+	const struct newer_row *dropped_row; /* to compare with that job; may be NULL */
 
 	/* The id of a campaign may keep the empty source; see sql/routines/core/campaigns.sql. */
 	uint8_t sourceless_key[UUID_BYTES];

@@ -8,10 +8,13 @@
  *	                                        other values: a job of its own, in doubt
  *	It has not                              the row stands for the known id, whose job it
  *	                                        replaces, cancels or finds settled
+ *
+ * The same goes for the ids that known_ids.c finds, but those are certain, so nobody is told.
  */
 #include "look_alikes.h"
 
 #include "base/core/memory.h"
+#include "known_ids.h"
 #include "list.h"
 
 #include <search.h>
@@ -19,8 +22,9 @@
 struct look_alike {
 	struct item *item;
 	struct str source, other_id;
-	struct str message;  /* absent unless the row is valid */
-	struct str unmarked; /* as in struct jobfile_line */
+	struct str message;    /* absent unless the row is valid */
+	struct str unmarked;   /* as in struct jobfile_line */
+	struct known_id known; /* if that has found the other id */
 	struct look_alike *next;
 };
 
@@ -72,8 +76,8 @@ static void put_row(struct json_out *o, int at, const struct item *item, struct 
 	json_close(o, '}');
 }
 
-static void set_aside(struct look_alikes *all, struct item *item, struct str source,
-		      struct str other_id, struct str message, struct str unmarked)
+static struct look_alike *set_aside(struct look_alikes *all, struct item *item, struct str source,
+				    struct str other_id, struct str message, struct str unmarked)
 {
 	struct look_alike *found = arena_alloc(all->run->arena, sizeof(*found));
 
@@ -84,15 +88,17 @@ static void set_aside(struct look_alikes *all, struct item *item, struct str sou
 	*all->end = found;
 	all->end = &found->next;
 	item->action = ACTION_none;
+	item->is_spelling_checked = true;
+	return found;
 }
 
 /* Returns the spelling that an earlier new row of the input has, or absent if this is the first. */
-static struct str earlier_spelling(struct look_alikes *all, struct str hex_key, struct str id)
+static struct str earlier_spelling(struct look_alikes *all, const uint8_t key[UUID_BYTES],
+				   struct str id)
 {
 	struct spelling *own = arena_alloc(all->run->arena, sizeof(*own));
 
-	if (!hex_read(hex_key, own->key, UUID_BYTES))
-		return str_c(NULL);
+	memcpy(own->key, key, UUID_BYTES);
 	struct spelling **first = mem_must(tsearch(own, all->spellings, items_compare_keys));
 
 	if (*first != own)
@@ -101,10 +107,49 @@ static struct str earlier_spelling(struct look_alikes *all, struct str hex_key, 
 	return str_c(NULL);
 }
 
+static void add_known(struct look_alikes *all, const struct chunk *chunk)
+{
+	const struct known_id *found =
+		known_ids_find(all->items, chunk->arena, chunk->item, chunk->line, chunk->n);
+	uint8_t key[UUID_BYTES];
+
+	for (int i = 0; i < chunk->n; i++) {
+		struct item *item = chunk->item[i];
+		const struct job *job = &chunk->line[i].job;
+		struct known_id known = found[i];
+
+		if (!known.is_found && item->is_id_made && known_id_is_possible(item)) {
+			job_key(&(struct job){.source = job->source,
+					      .id = arena_hex(chunk->arena, item->meaning_sha,
+							      SHA_BYTES)},
+				key);
+			known.id = earlier_spelling(all, key, job->id);
+			known.is_found = known.id.p && !str_eq(known.id, job->id);
+		}
+		if (!known.is_found)
+			continue;
+		item->id = arena_str(all->run->arena, job->id).p;
+		set_aside(all, item, job->source, known.id, chunk->line[i].value,
+			  chunk->unmarked[i])
+			->known = known;
+	}
+	for (int i = 0; i < chunk->n_dropped; i++) {
+		if (!known_id_is_possible(chunk->dropped[i]))
+			continue;
+		struct newer_row *row = arena_alloc(all->run->arena, sizeof(*row));
+
+		*row = chunk->dropped_row[i];
+		row->message = arena_str(all->run->arena, row->message);
+		chunk->dropped[i]->dropped_row = row;
+	}
+}
+
 void look_alikes_add(struct look_alikes *all, const struct chunk *chunk)
 {
 	struct json_out *o = list_new(all->run, '[');
+	uint8_t key[UUID_BYTES];
 
+	add_known(all, chunk);
 	for (int i = 0; i < chunk->n; i++)
 		if (may_look_alike(chunk->item[i]) && chunk->item[i]->kind == KIND_valid)
 			put_row(o, i, chunk->item[i], chunk->line[i].job.source,
@@ -116,9 +161,8 @@ void look_alikes_add(struct look_alikes *all, const struct chunk *chunk)
 		const struct job_line *line = &chunk->line[at];
 		struct str other_id = pg_text(found, i, OTHER_ID);
 
-		if (!other_id.p)
-			other_id = earlier_spelling(all, pg_text(found, i, SPELLING_KEY),
-						    line->job.id);
+		if (!other_id.p && hex_read(pg_text(found, i, SPELLING_KEY), key, UUID_BYTES))
+			other_id = earlier_spelling(all, key, line->job.id);
 		if (!other_id.p || str_eq(other_id, line->job.id))
 			continue;
 		chunk->item[at]->id = arena_str(all->run->arena, line->job.id).p;
@@ -128,12 +172,20 @@ void look_alikes_add(struct look_alikes *all, const struct chunk *chunk)
 }
 
 /* A filtered or invalid row must cancel the job of its other spelling too. */
-static void add_unwanted(struct look_alikes *all, struct item *const *item, int n)
+static void add_unwanted(struct look_alikes *all, struct item *const *item, int n, bool has_pending)
 {
 	struct json_out *o = list_new(all->run, '[');
+	struct arena *a = arena_new();
+	const struct known_id *known = known_ids_find(all->items, a, item, NULL, n);
 
 	for (int i = 0; i < n; i++)
-		put_row(o, i, item[i], str_c(item[i]->source), str_c(item[i]->id));
+		if (known[i].is_found)
+			set_aside(all, item[i], str_c(item[i]->source), known[i].id, str_c(NULL),
+				  str_c(NULL))
+				->known = known[i];
+		else if (has_pending && may_look_alike(item[i]))
+			put_row(o, i, item[i], str_c(item[i]->source), str_c(item[i]->id));
+	arena_free(a);
 	const struct pg_rows *found = list_query(all->run, o, SQL(submit_look_alikes));
 
 	for (int i = 0; i < pg_n(found); i++) {
@@ -148,15 +200,16 @@ static void add_unwanted(struct look_alikes *all, struct item *const *item, int 
 void look_alikes_end_input(struct look_alikes *all)
 {
 	struct item *chunk[CHUNK_JOBS];
+	const bool has_pending =
+		pg_bool(context_rows(all->run->ctx, SQL(submit_has_pending)), 0, 0);
 	int n = 0;
 
-	if (!pg_bool(context_rows(all->run->ctx, SQL(submit_has_pending)), 0, 0))
-		return;
 	for (struct item *item = all->items->first; item; item = item->next) {
-		if (item->kind != KIND_valid && may_look_alike(item))
+		if (item->kind != KIND_valid &&
+		    (may_look_alike(item) || known_id_is_possible(item)))
 			chunk[n++] = item;
 		if (n == CHUNK_JOBS || (n && !item->next)) {
-			add_unwanted(all, chunk, n);
+			add_unwanted(all, chunk, n, has_pending);
 			n = 0;
 		}
 	}
@@ -164,13 +217,13 @@ void look_alikes_end_input(struct look_alikes *all)
 
 /* ---- after the input has been read ---- */
 
-/* @message may be absent, and then stays so. */
+/* If @message or @id is absent, the message stays as it is. */
 static struct str with_id(struct arena *a, struct str message, struct str id)
 {
+	if (!message.p || !id.p)
+		return message;
 	const struct str value = json_quote(a, id);
 
-	if (!message.p)
-		return message;
 	return message_with_members(a, message, (const char *const[]){"id", NULL}, &value);
 }
 
@@ -184,7 +237,6 @@ static void read_again(struct run *run, struct chunk *chunk, struct item *item, 
 	    DEAD_NONE)
 		context_fail_with(ctx, EXIT_DATA, &ctx->err);
 	memcpy(item->sha, line.sha, SHA_BYTES);
-	item->is_spelling_checked = true;
 	chunk_add(chunk, item, &line, unmarked);
 }
 
@@ -192,14 +244,27 @@ static void resolve(struct look_alikes *all, struct chunk *chunk, const struct l
 {
 	struct item *item = found->item, alias = *item;
 
-	item_identify(&alias, found->source, found->other_id);
+	if (found->other_id.p) {
+		item_identify(&alias, found->source, found->other_id);
+	} else {
+		memcpy(alias.first_key, found->known.first_key, UUID_BYTES);
+		alias.is_sourceless = false;
+	}
 	const struct item *other = items_find(all->items, alias.first_key);
 
 	if (!other) {
 		item->kind = KIND_ignored;
-		alias.own_id = item->id;
-		alias.id = found->other_id.p;
+		alias.is_planned = false;
+		alias.own_id = found->known.is_found ? NULL : item->id;
+		if (!found->known.is_found || (!found->message.p && found->other_id.p))
+			alias.id = found->other_id.p;
 		item = items_add(all->items, &alias);
+	}
+	if (!other && item->dropped_row) {
+		struct newer_row row = *item->dropped_row;
+
+		row.message = with_id(chunk->arena, row.message, found->other_id);
+		chunk_add_dropped(chunk, item, row);
 	}
 	if (!found->message.p)
 		return;
@@ -207,8 +272,12 @@ static void resolve(struct look_alikes *all, struct chunk *chunk, const struct l
 		read_again(all->run, chunk, item,
 			   with_id(chunk->arena, found->message, found->other_id),
 			   with_id(chunk->arena, found->unmarked, found->other_id));
-	} else if (other->kind == KIND_valid && memcmp(other->sha, item->sha, SHA_BYTES) == 0) {
+	} else if (other->kind == KIND_valid &&
+		   memcmp(other->meaning_sha, item->meaning_sha, SHA_BYTES) == 0) {
 		counts_add(all->counts, TALLY_repeated, item);
+		if (item->is_id_made) /* the two may be meant for two recipients */
+			run_log_row(all->run, item->file, item->row_no, "duplicate",
+				    "another row has the same values");
 		item->kind = KIND_ignored;
 	} else {
 		doubts_add_pair(all->doubts, item, "look_alike", item_key(other));
@@ -216,17 +285,11 @@ static void resolve(struct look_alikes *all, struct chunk *chunk, const struct l
 	}
 }
 
-static bool is_unwanted_alias(const struct item *item)
-{
-	return item->own_id && item->kind != KIND_valid;
-}
-
 bool look_alikes_fill(struct look_alikes *all, struct chunk *chunk)
 {
-	for (; all->first && !(chunk->n && chunk_is_full(chunk)); all->first = all->first->next)
+	for (; all->first && !(chunk->n + chunk->n_dropped && chunk_is_full(chunk));
+	     all->first = all->first->next)
 		if (all->first->item->kind != KIND_ignored)
 			resolve(all, chunk, all->first);
-	if (!chunk->n)
-		rows_plan_list(all->items, all->items->first, is_unwanted_alias, false);
-	return chunk->n > 0;
+	return chunk->n + chunk->n_dropped > 0;
 }

@@ -10,6 +10,7 @@
 #include "base/os/clock.h"
 #include "batch_api.h"
 #include "core/job/content.h"
+#include "core/job/meaning.h"
 #include "core/job/value_doubts.h"
 #include "core/job/variables.h"
 #include "lookup.h"
@@ -39,6 +40,7 @@ static struct item item_of(struct reader *r, const struct job_line *line, enum r
 	struct item item = {.profile = line->profile ? line->profile : r->run->profile,
 			    .source = items_name(r->items, line->job.source),
 			    .is_id_made = line->is_id_made,
+			    .unformatted_id = arena_str(r->run->arena, r->line->unformatted_id).p,
 			    .given_batch = items_name(r->items, line->job.batch),
 			    .row_no = r->line->row_no,
 			    .file = r->line->file,
@@ -144,12 +146,13 @@ static struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 			identity = r->line->content;
 		if (!identity.p)
 			continue;
-		const enum dead_reason ignored =
+		const enum dead_reason reason =
 			job_line_read(r->chunk->arena, r->run->ctx->profiles, &r->run->defaults,
 				      identity, &line, &unused);
 		struct item *item = add_unwanted(r, &line, kind);
 
-		(void)ignored;
+		if (item && line.is_id_made && reason == DEAD_NONE && item->kind != KIND_valid)
+			meaning_of_job(r->chunk->arena, &line.job, item->meaning_sha);
 		if (is_refusal)
 			doubts_add_refusal(r->doubts, r->chunk->arena, r->line, &line.job);
 		if (item && !first && kind != KIND_hidden)
@@ -169,35 +172,12 @@ static void reject(struct reader *r, struct item *id, const char *reason, const 
 		preview_invalid(r->counts->preview, why, same_id_row_no);
 }
 
-/* Rows with 540 and 540.00 ask for the same output. */
-static uint64_t typed_hash(struct arena *a, const struct job_line *line)
-{
-	struct digest *digest = digest_begin("draftmill/typed/1");
-	uint8_t sha[SHA_BYTES];
-	uint64_t hash;
-
-	content_sha(message_with_members(a, line->value, (const char *const[]){"variables", NULL},
-					 &STR_OF("{}")),
-		    sha);
-	digest_bytes(digest, (struct str){(const char *)sha, SHA_BYTES});
-	for (int i = 0; i < line->job.n_variable; i++) {
-		const struct variable *v = &line->job.variable[i].typed;
-
-		digest_bytes(digest, v->name);
-		digest_bytes(digest, v->exact.p ? v->exact : v->value);
-		digest_bytes(digest, v->currency);
-	}
-	digest_end(digest, sha);
-	memcpy(&hash, sha, sizeof(hash));
-	return hash;
-}
-
 /* Counts an item whose identity came earlier in the input, as @first. */
 static void count_repeat(struct reader *r, struct item *first, const struct item *item,
 			 const struct job_line *line)
 {
 	const bool is_same = memcmp(first->sha, item->sha, SHA_BYTES) == 0 ||
-			     first->typed_hash == item->typed_hash;
+			     memcmp(first->meaning_sha, item->meaning_sha, SHA_BYTES) == 0;
 	struct err why;
 
 	(void)ERR_CODE(&why, false, "same_id", "%s:%lld %s", run_file_name(r->run, first->file),
@@ -303,7 +283,7 @@ static void add_valid(struct reader *r, struct job_line *line)
 		item.campaign =
 			items_name(r->items, opt_out_campaign(item.profile, line->job.source));
 	memcpy(item.sha, line->sha, SHA_BYTES);
-	item.typed_hash = typed_hash(r->chunk->arena, line);
+	meaning_of_job(r->chunk->arena, &line->job, item.meaning_sha);
 	item.asks_again = asks_again(r, line->job.id);
 	struct item *known = items_find(r->items, item.first_key);
 

@@ -31,6 +31,7 @@ static void put_job(struct json_out *o, const struct spooled_job *job, struct st
 	list_put_key(o, "first_key", item_key(item));
 	json_put_int(o, "revision", item->revision);
 	list_put_sha(o, "sha", item->sha);
+	list_put_sha(o, "meaning_sha", item->meaning_sha);
 	list_put_sha(o, "message_sha", message_sha);
 	json_put_str(o, "batch", str_c(item->batch ? item->batch : ""));
 	json_put_str(o, "source", job->source);

@@ -70,6 +70,8 @@ void rows_put(const struct run *run, struct json_out *o, const struct item *item
 		json_put_str(o, "profile", item->profile->name);
 	if (item->kind == KIND_valid) {
 		list_put_sha(o, "sha", item->compared_sha ? item->compared_sha : item->sha);
+		list_put_sha(o, "meaning_sha",
+			     item->compared_meaning ? item->compared_meaning : item->meaning_sha);
 		json_put_optional(o, "batch", str_c(item->given_batch));
 		json_put_bool(o, "is_held", item->asks_for_hold || item->profile->hold);
 		json_put_bool(o, "has_budget", run->options->has_budget);

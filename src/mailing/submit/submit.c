@@ -23,6 +23,7 @@
 #include "drops.h"
 #include "earlier_reviews.h"
 #include "forecast.h"
+#include "io/db/meanings.h"
 #include "list.h"
 #include "look_alikes.h"
 #include "read.h"
@@ -67,7 +68,7 @@ static void begin(struct submission *s)
 	if ((run->options->batch_api || run->profile->batch_api) &&
 	    !profile_offers_batch_api(run->profile, &ctx->err))
 		context_fail_with(ctx, EXIT_CONFIG, &ctx->err);
-	context_connect(ctx);
+	context_check(ctx, meanings_complete(context_connect(ctx), &ctx->err));
 
 	s->items = items_new(run);
 	s->counts = counts_new(run);
@@ -94,7 +95,7 @@ static void begin(struct submission *s)
 /* Keeps what the later steps need of a valid row whose action is known. */
 static void take_row(struct submission *s, struct item *item, const struct job_line *line)
 {
-	if (item->is_changed || item->was_declined)
+	if (!item->id && (item->is_changed || item->was_declined))
 		item->id = arena_str(s->run.arena, line->job.id).p;
 	doubts_add_consent(s->doubts, item, line);
 	if (item->action >= ACTION_repeat)
@@ -108,8 +109,10 @@ static void take_row(struct submission *s, struct item *item, const struct job_l
 		preview_kind(s->counts->preview, &s->kinds, item, line);
 }
 
-static void take_valid_rows(struct submission *s, struct chunk *chunk)
+static void take_chunk(struct submission *s, struct reader *reader, struct chunk *chunk)
 {
+	compare_dropped(s->items, s->outputs, chunk);
+	read_void_marks(reader);
 	compare_valid(s->items, s->outputs, chunk);
 	look_alikes_add(s->look_alikes, chunk);
 	accidents_add(s->accidents, chunk);
@@ -133,17 +136,15 @@ static void read_input(struct submission *s)
 	struct reader *reader =
 		read_open(s->items, s->counts, s->doubts, s->invalid_rows, s->notices);
 
-	while (read_chunk(reader, chunk)) {
-		compare_dropped(s->items, s->outputs, chunk);
-		read_void_marks(reader);
-		take_valid_rows(s, chunk);
-	}
+	while (read_chunk(reader, chunk))
+		take_chunk(s, reader, chunk);
 	read_check_again_ids(reader);
 	absent_check_input(s->items, s->counts);
 	rows_plan_list(s->items, s->items->first, is_unwanted, false);
 	look_alikes_end_input(s->look_alikes);
 	while (look_alikes_fill(s->look_alikes, chunk))
-		take_valid_rows(s, chunk);
+		take_chunk(s, reader, chunk);
+	rows_plan_list(s->items, s->items->first, is_unwanted, false);
 	doubts_end_input(s->doubts);
 }
 

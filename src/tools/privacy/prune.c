@@ -6,6 +6,8 @@
  */
 #include "tools/privacy/prune.h"
 
+#include "io/db/meanings.h"
+
 enum { DROP_ATTEMPTS_MAX = 60 }; /* each waits for about 5 s */
 enum { RESULT_BYTES_MAX = 1 << 20 };
 
@@ -106,6 +108,7 @@ int prune(struct context *ctx, const char *month, struct str *result)
 	ctx->activity = ACTIVITY_ERASE;
 	json_open(&p.out, NULL, '{');
 	roll_up(ctx);
+	context_check(ctx, meanings_complete(context_connect(ctx), &ctx->err));
 	prune_jobs(ctx, &p);
 	json_open(&p.out, "dropped", '[');
 	const int exit_status = p.before ? drop_months(ctx, &p) : EXIT_DONE;

@@ -43,6 +43,7 @@
 #include "core/job/content.h"
 #include "core/job/email.h"
 #include "core/job/given.h"
+#include "core/job/meaning.h"
 #include "core/job/variables.h"
 #include "core/loop/standard.h"
 #include "io/config/job_line.h"
@@ -707,6 +708,7 @@ static enum run_state follow_job(const struct run *r)
 	event->kind = STR_OF("valid");
 	event->id = r->job->id;
 	content_sha(r->job->payload, event->sha);
+	meaning_of_job(r->arena, r->job, event->meaning_sha);
 	event->earlier_shas = content_earlier_shas(r->arena, r->job->payload);
 	memcpy(event->profile_sha, r->profile->sha, SHA_BYTES);
 	event->has_time = !r->job->not_after_ms || r->job->not_after_ms > clock_unix_ms();

@@ -673,7 +673,7 @@ def test_once_per_change_follows_a_row_after_its_release(stack, table):
     table.settle()
     release(table)
     table.update(1, amount_cents=20000)
-    table.update(2)
+    table.update(2, amount_cents="10000.0")
     table.settle()
     assert release(table) == [email(1), email(1, 200), email(2)]
 

@@ -113,7 +113,7 @@ class Shop(Emails):
 # The row that the text was written for, what changes in it, and what the output then says.
 CASES = {
     "price": ({}, dict(price="1.99"), WRONG),
-    "same-amount": ({}, dict(price="742.990"), CHANGED),
+    "same-amount": ({}, dict(price="742.990"), FRESH),
     "not-stated": ({}, dict(stock="6"), CHANGED),
     "other-notation": (dict(price="1200", text="Only 1,200 dollars."), dict(price="1300"), WRONG),
     "in-words": (dict(text="Only seven are left."), dict(stock="6"), WRONG),

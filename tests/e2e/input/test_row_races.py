@@ -44,7 +44,7 @@ def test_a_job_that_passes_while_a_correction_is_being_recorded_waits_for_it(sta
         connection.cursor().execute(
             "BEGIN; SELECT FROM draftmill.apply_rows(ARRAY[(draftmill.delivery_key('race', "
             "'locked', 0), 'filtered', NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,"
-            " NULL, NULL)::draftmill.input_row], false, 'ana', true)"
+            " NULL, NULL, NULL)::draftmill.input_row], false, 'ana', true)"
         )
         stack.model.control(latency_ms=-1)
         wait_until(lambda: m.emails() == [("free", "Team")])

@@ -138,7 +138,7 @@ def test_which_corrections_end_an_approval(stack, ana):
         "doubt": (dict(contact="Lee at evil.com"), ENDS),
         "unprinted": (dict(balance="43.50"), ENDS),
         "unused": (dict(contact=None), ENDS),
-        "spelling": (dict(fee="5.00"), ENDS),
+        "spelling": (dict(fee="5.00"), STANDS),
         "lower": (dict(tier="basic"), ENDS),
         "undeclared": (dict(exported_at="today"), STANDS),
     }
@@ -149,9 +149,7 @@ def test_which_corrections_end_an_approval(stack, ana):
     mails.write(*corrected, row("asks") | {"stakes": "high"})
     expected = {id: state for id, (_, state) in cases.items()} | {"asks": ENDS}
     assert states(stack, expected) == expected
-    golden(
-        "\n".join(what_changed(stack, ana, id) for id in ("iban", "removed", "rule", "spelling"))
-    )
+    golden("\n".join(what_changed(stack, ana, id) for id in ("iban", "removed", "rule")))
 
     mails.write(row("iban"))  # The old account does not bring the approval back.
     mails.rerun(template={"body": BODY + "Acme Ltd"})

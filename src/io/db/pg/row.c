@@ -240,7 +240,8 @@ void row_read(const struct table *table, const struct pg_rows *rows, int i, stru
 			const struct str bytes = pg_bytes(rows, a, i, k);
 			const size_t n_bytes = types[column->type].n_bytes;
 
-			memset(field, 0, n_bytes);
+			/* `verify` must not take an extended hash for NULL. */
+			memset(field, column->type == COL_SHA && bytes.n > n_bytes, n_bytes);
 			if (bytes.n == n_bytes)
 				memcpy(field, bytes.p, n_bytes);
 		}

@@ -138,6 +138,7 @@ static void add_key(struct commit *c, const struct write *w)
 				    .placement = w->intake.placement};
 	memcpy(row->key, w->key.key, UUID_BYTES);
 	memcpy(row->sha, w->key.sha, SHA_BYTES);
+	memcpy(row->meaning_sha, w->key.meaning_sha, SHA_BYTES);
 	memcpy(row->first_key, w->key.first_key, UUID_BYTES);
 	memcpy(row->sourceless_key, w->key.first_key, UUID_BYTES);
 	if (row->placement.has_profile_source) {
@@ -386,7 +387,7 @@ void commit_endings_refused(struct commit *c)
 /* Reads which job has the key: this one, or an earlier one. */
 static void read_key(struct commit *c, const struct pg_rows *rows, int i)
 {
-	enum { POSITION, JOB_NO, SHA };
+	enum { POSITION, JOB_NO, SHA, MEANING_SHA };
 	struct write *w = c->intake[pg_int(rows, i, POSITION) - 1];
 	const int64_t first_job_no = pg_int(rows, i, JOB_NO);
 
@@ -401,6 +402,8 @@ static void read_key(struct commit *c, const struct pg_rows *rows, int i)
 	w->stored = STORED_DUPLICATE;
 	/* An erased job has no hash. Reporting a conflict would store the erased data again. */
 	if (sha.n == SHA_BYTES && memcmp(sha.p, w->key.sha, SHA_BYTES) != 0 &&
+	    !str_eq(pg_bytes(rows, c->arena, i, MEANING_SHA),
+		    (struct str){(const char *)w->key.meaning_sha, SHA_BYTES}) &&
 	    !content_had_sha(w->intake.job->payload, (const uint8_t *)sha.p)) {
 		w->stored = STORED_CONFLICT;
 		memcpy(w->why.first_sha, sha.p, SHA_BYTES);

@@ -53,7 +53,8 @@ static const struct table new_key_table = TABLE("job_key",
 	COLUMN(TEXT, struct new_key_row, placement.past_day),
 	COLUMN(BIGINT, struct new_key_row, placement.previous_revision),
 	COLUMN(BOOLEAN, struct new_key_row, placement.knows_rejection),
-	COLUMN(BOOLEAN, struct new_key_row, starts));
+	COLUMN(BOOLEAN, struct new_key_row, starts),
+	COLUMN(SHA, struct new_key_row, meaning_sha));
 static const struct table ending_table = TABLE("outcome",
 	COLUMN(BIGINT, struct ending_row, job_no), COLUMN(BIGINT, struct ending_row, passed_no));
 static const struct table offset_table = TABLE("intake_offset",
@@ -83,7 +84,7 @@ static const struct table row_event_table = TABLE("followed_row",
 	COLUMN(BIGINT, struct row_event, opt_out), COLUMN(BIGINT, struct row_event, output_no),
 	COLUMN(TEXT, struct row_event, row_state),
 	COLUMN(INTEGER, struct row_event, states_old_value),
-	COLUMN(TEXT, struct row_event, earlier_shas));
+	COLUMN(TEXT, struct row_event, earlier_shas), COLUMN(SHA, struct row_event, meaning_sha));
 static const struct table grant_table = TABLE("budget_grant",
 	COLUMN(BIGINT, struct grant_row, worker_id), COLUMN(BIGINT, struct grant_row, grant_no),
 	COLUMN(BIGINT, struct grant_row, commit_no), COLUMN(TEXT, struct grant_row, batch),
@@ -125,21 +126,21 @@ static const char key_sql[] =
 	"        $1::uuid[], $2::bytea[], $3::bigint[], $4::bigint[], $5::uuid[], $6::text[],"
 	"        $7::boolean[], $8::boolean[], $9::bigint[], $12::boolean[], $13::text[],"
 	"        $14::boolean[], $15::uuid[], $16::text[], $17::text[]::date[], $18::bigint[],"
-	"        $19::boolean[], $20::boolean[]) t))),"
+	"        $19::boolean[], $20::boolean[], $21::bytea[]) t))),"
 	" stored as ("
 	"    insert into draftmill.job_key"
-	"        (key, sha, job_no, revision, first_key, data_subject, is_content_id)"
-	"    select * from unnest($1, $2, $3, $4, $5, $10::text[], $11::boolean[])"
+	"        (key, sha, job_no, revision, first_key, data_subject, is_content_id, meaning_sha)"
+	"    select * from unnest($1, $2, $3, $4, $5, $10::text[], $11::boolean[], $21)"
 	"        as t (key, sha, job_no)"
 	"    where job_no not in (select number from placed)"
 	"      and (select count(*) from draftmill.job_key k where k.key = t.key) = 0"
 	"    order by key, job_no on conflict do nothing)"
 	" select number, verdict, home, is_held, kept, predecessor from placed";
 
-static const char key_found_sql[] =
-	"select t.n, k.job_no, k.sha from unnest($1::uuid[]) with ordinality as t (key, n)"
-	" join draftmill.job_key k on k.key = t.key"
-	" where k.key = any($1)";
+static const char key_found_sql[] = "select t.n, k.job_no, k.sha, k.meaning_sha"
+				    " from unnest($1::uuid[]) with ordinality as t (key, n)"
+				    " join draftmill.job_key k on k.key = t.key"
+				    " where k.key = any($1)";
 
 /* An earlier attempt of the commit may have stored the outcomes already. */
 static const char obstacles_sql[] =
@@ -213,7 +214,8 @@ static const char follow_sql[] =
 	"          $7::bigint[], $8::text[], $9::boolean[], $10::text[], $11::text[], $12::text[],"
 	"          $13::bytea[], $14::bytea[], $15::boolean[], $16::text[], $17::bigint[],"
 	"          $18::boolean[], $19::text[], $20::boolean[], $21::bigint[], $22::text[],"
-	"          $23::bigint[], $24::bigint[], $25::text[], $26::integer[], $27::text[]) t))";
+	"          $23::bigint[], $24::bigint[], $25::text[], $26::integer[], $27::text[],"
+	"          $28::bytea[]) t))";
 
 /* A statement is either @sql, or an insert of all columns of its table. */
 struct spec {
@@ -235,7 +237,7 @@ static const struct spec specs[N_STATEMENTS] = {
 
 	[RETIRED] = {.name = "retired", .table = &profile_table, .n_param = 1,
 		.sql = "select draftmill.refuse_retired_profiles($1)"},
-	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 20},
+	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 21},
 	[PROFILE] = {.name = "profile", .table = &profile_table, .sql = profile_sql, .n_param = 3},
 	[PROFILE_FOUND] = {.name = "profile_found", .table = &profile_table,
 		.sql = profile_found_sql, .n_param = 1},
@@ -295,7 +297,7 @@ static const struct spec specs[N_STATEMENTS] = {
 	[GRANT] = {.name = "budget_grant", .table = &grant_table, .sql = grant_sql, .n_param = 10},
 	[DAILY_BATCH] = {.name = "daily_batch", .table = &daily_batch_table,
 		.sql = daily_batch_sql, .n_param = 3},
-	[FOLLOW] = {.name = "follow", .table = &row_event_table, .sql = follow_sql, .n_param = 27},
+	[FOLLOW] = {.name = "follow", .table = &row_event_table, .sql = follow_sql, .n_param = 28},
 };
 /* clang-format on */
 

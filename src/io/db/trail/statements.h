@@ -78,7 +78,7 @@ struct profile_row {
 };
 
 struct new_key_row { /* a key_row, and where its job is */
-	uint8_t key[UUID_BYTES], sha[SHA_BYTES];
+	uint8_t key[UUID_BYTES], sha[SHA_BYTES], meaning_sha[SHA_BYTES];
 	int64_t job_no, revision;
 	uint8_t first_key[UUID_BYTES];
 	struct str batch;

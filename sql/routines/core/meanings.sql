@@ -1,0 +1,43 @@
+-- A row has changed only if both its text and its meaning differ from its job's. The column `sha`
+-- has the hash of the text, and `meaning_sha` that of the typed values. Both outlive `prune`.
+
+-- Whether a stored or submitted revision of the id @identity has this @meaning.
+create or replace function has_meaning(identity uuid, of_revision bigint, meaning bytea)
+returns boolean language sql stable strict set search_path = draftmill, pg_temp as $$
+	select (meaning = coalesce(
+		(select meaning_sha from draftmill.jobs_of_id(identity)
+			where revision = of_revision and round = 0),
+		(select meaning_sha from (
+				select * from draftmill.expected_job where key = identity
+				union all
+				select * from draftmill.expected_job
+				where first_key = identity and revision > 0) expected
+			where revision = of_revision order by submission_no desc limit 1))) is true
+$$;
+
+-- Returns the next few jobs after @after that were stored without a meaning.
+create or replace function jobs_without_meaning(after bigint)
+returns table (job_no bigint, payload text, formatted_values text)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select k.job_no, convert_from(payload, 'UTF8'), formatted_values
+	from (select job_no from job_key
+		where meaning_sha is null and sha is not null and job_no > after
+		order by job_no limit 200) k
+	left join lateral (select * from job where job_no = k.job_no offset 0) j on true
+	order by k.job_no
+$$;
+
+-- A job that was pruned before has a null in @meanings, and gets the hash of its text instead.
+create or replace function store_meanings(numbers bigint[], meanings bytea[]) returns void
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	perform from job_key where job_no = any(numbers) order by job_no for no key update;
+	update job_key set meaning_sha = coalesce(meanings[array_position(numbers, job_no)], sha)
+	where job_no = any(numbers) and meaning_sha is null and sha is not null;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine has_meaning to draftmill_worker, draftmill_operator;
+grant execute on routine jobs_without_meaning, store_meanings
+	to draftmill_worker, draftmill_operator, draftmill_privacy;

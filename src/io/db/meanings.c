@@ -1,0 +1,57 @@
+/*
+ * io/db/meanings.c - hashes stored jobs by their meaning, which a migration in SQL cannot do.
+ */
+#include "io/db/meanings.h"
+
+#include "core/job/meaning.h"
+#include "io/db/query.h"
+
+enum { JOB_NO, PAYLOAD, FORMATTED_VALUES };
+
+static enum status store(struct pg *pg, const struct pg_rows *jobs, struct err *err)
+{
+	struct arena *a = arena_new();
+	struct buf list = BUF(SIZE_MAX / 2);
+	struct json_out o = {.buf = &list};
+	uint8_t sha[SHA_BYTES];
+
+	json_open(&o, NULL, '[');
+	for (int i = 0; i < pg_n(jobs); i++) {
+		json_open(&o, NULL, '{');
+		json_put_int(&o, "job_no", pg_int(jobs, i, JOB_NO));
+		if (pg_text(jobs, i, PAYLOAD).p) {
+			meaning_sha(pg_text(jobs, i, PAYLOAD), pg_text(jobs, i, FORMATTED_VALUES),
+				    sha);
+			json_put_str(&o, "sha", arena_hex(a, sha, SHA_BYTES));
+		}
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	const enum status status = pg_query(
+		pg,
+		"select draftmill.store_meanings(array_agg(job_no), array_agg(decode(sha, 'hex')))"
+		" from json_to_recordset($1) as (job_no bigint, sha text)",
+		QUERY_PARAMS(arena_take(a, &list).p), NULL, err);
+
+	arena_free(a);
+	return status;
+}
+
+enum status meanings_complete(struct pg *pg, struct err *err)
+{
+	struct pg_rows *jobs = NULL;
+	enum status status;
+
+	do {
+		struct pg_rows *done = jobs;
+		const char *after = done ? pg_text(done, pg_n(done) - 1, JOB_NO).p : "-1";
+
+		status = pg_query(pg, "select * from draftmill.jobs_without_meaning($1)", &after, 1,
+				  &jobs, err);
+		pg_rows_free(done);
+		if (pg_n(jobs))
+			status = store(pg, jobs, err);
+	} while (status == ST_OK && pg_n(jobs));
+	pg_rows_free(jobs);
+	return status;
+}
