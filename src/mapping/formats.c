@@ -103,7 +103,7 @@ static void add_cell(const struct place *at, const struct value_spec *spec, stru
 struct column_mark {
 	const struct declaration *declaration, *list;
 	char mark; /* a single decimal point outweighs all commas; 0: no cell shows one */
-	bool has_lone_point;
+	bool has_lone_point, has_lone_comma;
 	bool needs_order;
 	struct date_readings dates; /* what any of its cells shows */
 	struct column_mark *next;
@@ -159,6 +159,7 @@ static void add_mark(const struct place *at, const struct declaration *d, struct
 	const char mark = value_decimal_mark(cell);
 
 	column->has_lone_point |= !mark && value_may_have_lone_point(cell);
+	column->has_lone_comma |= !mark && value_may_have_lone_comma(cell);
 	if (mark && column->mark != '.')
 		column->mark = mark;
 }
@@ -184,7 +185,7 @@ void format_survey_end_marks(struct format_survey *survey)
 			arena_printf(survey->arena, "%s%s%s", c->list ? c->list->name.p : "",
 				     c->list && own.n ? "." : "", own.p);
 
-		if (c->mark && c->has_lone_point)
+		if (c->mark && (c->has_lone_point || (c->has_lone_comma && c->mark == ',')))
 			mark[n_mark++] = arena_printf(survey->arena, "%s=%c", name.p, c->mark);
 		else if (order_of(c))
 			order[n_order++] =
@@ -197,7 +198,8 @@ void format_survey_end_marks(struct format_survey *survey)
 struct str format_survey_mark(const struct format_survey *survey, struct arena *a,
 			      struct str message)
 {
-	if (survey->decimal_marks.n && value_may_have_lone_point(message))
+	if (survey->decimal_marks.n &&
+	    (value_may_have_lone_point(message) || value_may_have_lone_comma(message)))
 		message = value_doubts_with_member(a, message, MARKS_MEMBER, survey->decimal_marks);
 	if (survey->date_orders.n && value_may_need_date_order(message))
 		message = value_doubts_with_member(a, message, ORDERS_MEMBER, survey->date_orders);

@@ -35,6 +35,7 @@ enum value_doubt {
 	VALUE_TWO_DIGIT_YEAR,  /* that lands far ahead */
 	VALUE_PASSED_DEADLINE, /* a formula counts back from a future date into the past */
 	VALUE_LONE_POINT,      /* the one in "€1.789", which was taken to group thousands */
+	VALUE_LONE_COMMA,      /* the same in "$1,789" */
 };
 
 /* One value of a job. A list or an object has one variable for each leaf. */

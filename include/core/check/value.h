@@ -92,8 +92,9 @@ struct str value_read_number(struct arena *a, const struct value_spec *spec, str
 
 /* Returns the decimal mark that an amount shows, '.' or ',', or 0 if it could have either. */
 char value_decimal_mark(struct str amount);
-/* A quick test of any text: false means that no amount in it has VALUE_LONE_POINT. */
+/* Quick tests of any text: false means that no amount in it has that doubt. */
 bool value_may_have_lone_point(struct str text);
+bool value_may_have_lone_comma(struct str text);
 
 /* Whether @word is an ISO 4217 code, or a sign such as "€", "C$" or "kr". */
 bool value_is_currency(struct arena *, struct str word);

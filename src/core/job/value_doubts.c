@@ -77,6 +77,7 @@ static enum stakes_code cause_of(const struct job *job, const struct job_variabl
 		return is_history(job, v) ? STAKES_BY_NOTHING : STAKES_BY_passed_deadline;
 	case VALUE_CERTAIN:
 	case VALUE_LONE_POINT:
+	case VALUE_LONE_COMMA:
 		break;
 	}
 	return STAKES_BY_NOTHING;

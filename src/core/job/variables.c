@@ -329,18 +329,22 @@ static enum dead_reason find_reference(struct arena *a, const struct job *job,
 	return DEAD_NONE;
 }
 
-/* Whether the point in an amount with VALUE_LONE_POINT may as well mark decimals. */
-static bool is_point_ambiguous(struct arena *a, const struct job *job, struct str variable)
+/* Whether the mark in "€1.789" or "$1,789" may as well precede decimals. */
+static bool is_mark_ambiguous(struct arena *a, const struct job *job, struct str variable,
+			      enum value_doubt doubt)
 {
-	if (job->is_test_case) /* it has no output */
+	const bool is_comma = doubt == VALUE_LONE_COMMA;
+
+	if (job->is_test_case ||
+	    (!is_comma && doubt != VALUE_LONE_POINT)) /* a test has no output */
 		return false;
 	for (int i = 0; i < job->decimal_marks.n; i++) {
 		const struct str mark = job->decimal_marks.text[i];
 
 		if (mark.n > 2 && variable_is_named(variable, str_sub(mark, 0, mark.n - 2)))
-			return !str_ends(mark, STR_OF("=,"));
+			return str_ends(mark, STR_OF("=,")) == is_comma;
 	}
-	return !str_has(locale_number(a, job->spec.locale, STR_OF("0.5")), ",");
+	return !is_comma && !str_has(locale_number(a, job->spec.locale, STR_OF("0.5")), ",");
 }
 
 enum day_order variables_date_order(struct texts orders, struct str variable)
@@ -376,7 +380,7 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 		err_in(err, "variables.%s", name.p);
 		return DEAD_out_of_range;
 	}
-	if (variable->typed.doubt == VALUE_LONE_POINT && is_point_ambiguous(a, job, name)) {
+	if (is_mark_ambiguous(a, job, name, variable->typed.doubt)) {
 		err_set(err, ST_INVALID, AMBIGUOUS_NUMBER);
 		err_in(err, "variables.%s", name.p);
 		err_set_code(err, "ambiguous_number");

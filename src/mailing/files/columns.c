@@ -281,6 +281,8 @@ static struct cell_use use_of(const struct profile *profile, const struct input 
 			continue;
 		if (!c->reader && (c->test.at_least.p || c->test.at_most.p))
 			use.spec = &number;
+		else if (use.is_unread) /* `none_of: [1000]` must also drop 1,000 */
+			use.spec = NULL;
 		use.is_unread = false;
 	}
 	use.spec = use.is_id ? &text : use.spec;

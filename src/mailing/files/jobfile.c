@@ -331,7 +331,8 @@ static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line
 	enum row_result got = j->is_refused ? ROW_END : rowfile_next(j->rows, &row);
 
 	if (got == ROW_READ && j->may_need_marks &&
-	    (value_may_have_lone_point(row.text) || value_may_need_date_order(row.text)))
+	    (value_may_have_lone_point(row.text) || value_may_have_lone_comma(row.text) ||
+	     value_may_need_date_order(row.text)))
 		got = find_marks(j, &row);
 	if (got == ROW_END) {
 		line->footer_no = j->is_refused ? 0 : rowfile_layout(j->rows)->footer_no;

@@ -19,6 +19,7 @@ struct shape {
 	int n_filled;	/* cells that are not empty */
 	int n_expected; /* cells with a name that the header probably has */
 	bool has_value; /* a cell looks like a number, a date or an address */
+	bool is_prose;	/* a space follows a delimiter */
 };
 
 /* The first rows, as one delimiter splits them. */
@@ -46,6 +47,7 @@ static struct shape shape_of(const struct csv_row *row, const struct rowfile_opt
 	struct str rest = row->text;
 
 	for (int i = 1; i <= row->n_field && rest.n; i++) {
+		shape.is_prose |= i > 1 && str_starts(rest, " ");
 		const struct str cell = text_trim(csv_field(&rest));
 
 		if (!cell.n)
@@ -98,14 +100,25 @@ static int typical_filled(const struct sample *s)
 	return typical;
 }
 
-/* The row @at is a wide title if a fuller row of names follows soon, and values follow that. */
+/* The row @at is a wide title if a row of names follows soon, and values follow that. Those names
+ * must be more, unless the title is a sentence, or has values and a blank line below it. */
 static int skip_wide_title(const struct sample *s, int at)
 {
 	enum { TITLE_ROWS_MAX = 5 };
 
-	for (int i = at + 1; i + 1 < s->n_row && i <= at + TITLE_ROWS_MAX; i++)
-		if (s->row[i].n_filled > s->row[at].n_filled)
-			return !s->row[i].has_value && s->row[i + 1].has_value ? i : at;
+	const struct shape *title = &s->row[at];
+
+	for (int i = at + 1; i + 1 < s->n_row && i <= at + TITLE_ROWS_MAX; i++) {
+		const struct shape *row = &s->row[i], *next = row + 1;
+		const bool is_header = !row->has_value && next->has_value;
+
+		if (row->n_filled > title->n_filled)
+			return is_header ? i : at;
+		if (is_header && row->n_filled == row->n_cells && row->n_cells == next->n_cells &&
+		    ((title->is_prose && !row->is_prose) ||
+		     (title->has_value && row->row_no > row[-1].row_no + 1)))
+			return i;
+	}
 	return at;
 }
 

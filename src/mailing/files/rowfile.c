@@ -384,11 +384,26 @@ static bool is_blank(const struct csv_row *cells)
 	return !cells->is_too_long && !cells->has_stray_quote;
 }
 
+enum { COMPARED_COLUMNS = 200 };
+
 /* How the rows of a file end. */
 struct endings {
 	int64_t n_full, n_short;
 	bool has_other; /* an empty last cell, too many cells, or far too few */
+	/* For each of the first columns, the kinds of cells in full rows and in short ones. */
+	uint8_t kinds[2][COMPARED_COLUMNS];
 };
+
+static uint8_t kind_of(struct str cell)
+{
+	enum { FIGURE = 1, ADDRESS = 2, WORDS = 4 };
+
+	if (!(cell = str_trim(cell)).n)
+		return 0;
+	if (str_has(cell, "@"))
+		return ADDRESS;
+	return str_only(cell, "0123456789.,:/+-()% $€£¥") ? FIGURE : WORDS;
+}
 
 static void count_ending(struct endings *seen, const struct csv_row *cells, int n_column)
 {
@@ -397,14 +412,23 @@ static void count_ending(struct endings *seen, const struct csv_row *cells, int 
 	seen->has_other |= cells->text.n < 2 || !cells->text.p[cells->text.n - 2] ||
 			   cells->n_field > n_column ||
 			   !layout_may_be_shortened(cells->n_field, n_column);
+	struct str rest = cells->text;
+
+	for (int i = 0; !seen->has_other && rest.n && i < COMPARED_COLUMNS; i++)
+		seen->kinds[cells->n_field < n_column][i] |= kind_of(csv_field(&rest));
 }
 
 /* A short row may lack any of its cells. They are the last ones only if the file leaves those out
- * as a habit: it never writes an empty last cell, and short rows are common beside full ones. */
+ * as a habit: it never writes an empty last cell, short rows are common beside full ones, and both
+ * have the same kinds of values in each column. */
 static bool omits_empty_ends(const struct endings *seen)
 {
 	enum { FULL_PER_SHORT_MAX = 3 };
 
+	for (int i = 0; i < COMPARED_COLUMNS; i++)
+		if (seen->kinds[0][i] && seen->kinds[1][i] &&
+		    seen->kinds[0][i] != seen->kinds[1][i])
+			return false;
 	return !seen->has_other && seen->n_full && seen->n_short > 1 &&
 	       seen->n_full <= FULL_PER_SHORT_MAX * seen->n_short;
 }

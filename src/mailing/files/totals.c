@@ -41,8 +41,9 @@ static bool is_among(struct str word, const char *const *list)
 	return false;
 }
 
-static const char *const total_words[] = {"total",  "totals", "subtotal", "summe",
-					  "gesamt", "合計",   NULL};
+static const char *const total_words[] = {
+	"total",    "totals",	      "subtotal", "summe", "gesamt", "gesamtsumme", "zwischensumme",
+	"ergebnis", "gesamtergebnis", "合計",	  "小計",  "総計",   "集計",	    NULL};
 
 bool is_total_label(struct str cell)
 {
@@ -65,8 +66,8 @@ bool is_footer(struct str cells)
 {
 	static const char *const count_words[] = {"rows", "records", "count", "sum", NULL};
 	static const char *const other_words[] = {
-		"grand",   "number", "of",	"row",	    "record",	 "lines",  "items", "due",
-		"balance", "amount", "entries", "invoices", "customers", "orders", NULL};
+		"grand",   "number", "of",	"row",	    "record",	 "lines",  "items",   "due",
+		"balance", "amount", "entries", "invoices", "customers", "orders", "général", NULL};
 	bool has_label = false;
 
 	while (cells.n) {

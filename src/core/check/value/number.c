@@ -592,9 +592,9 @@ char value_decimal_mark(struct str amount)
 }
 
 /* It passes over the milliseconds of a time, and over "1.234,50". */
-bool value_may_have_lone_point(struct str text)
+static bool may_have_lone_mark(struct str text, struct str mark)
 {
-	for (int64_t found = 0; (found = str_find(text, STR_OF("."), (size_t)found + 1)) > 0;) {
+	for (int64_t found = 0; (found = str_find(text, mark, (size_t)found + 1)) > 0;) {
 		const size_t point = (size_t)found;
 		size_t from = point, to = point + 1;
 
@@ -612,11 +612,25 @@ bool value_may_have_lone_point(struct str text)
 	return false;
 }
 
-/* "1.789,- €" shows its decimal mark, and a currency without cents needs none. */
-static bool has_lone_point(const struct parse *p, const struct cell *cell, struct currency currency)
+bool value_may_have_lone_point(struct str text)
 {
-	return !p->spec->format.p && currency.exponent && currency.exponent < GROUP_DIGITS &&
-	       has_unit(cell) && may_group(cell, '.') && !str_has(p->text, ",");
+	return may_have_lone_mark(text, STR_OF("."));
+}
+
+bool value_may_have_lone_comma(struct str text)
+{
+	return may_have_lone_mark(text, STR_OF(","));
+}
+
+/* "1.789,- €" shows its decimal mark, and a currency without cents needs none. */
+static enum value_doubt doubt_of(const struct parse *p, const struct cell *cell,
+				 struct currency currency)
+{
+	if (p->spec->format.p || !currency.exponent || currency.exponent >= GROUP_DIGITS)
+		return VALUE_CERTAIN;
+	if (has_unit(cell) && may_group(cell, '.') && !str_has(p->text, ","))
+		return VALUE_LONE_POINT;
+	return may_group(cell, ',') ? VALUE_LONE_COMMA : VALUE_CERTAIN;
 }
 
 bool parse_money(const struct parse *p)
@@ -644,8 +658,7 @@ bool parse_money(const struct parse *p)
 		number.point -= currency.exponent;
 	if (!write_exact(p, &number, MONEY_DECIMALS_MAX))
 		return false;
-	if (has_lone_point(p, &cell, currency))
-		p->out->doubt = VALUE_LONE_POINT;
+	p->out->doubt = doubt_of(p, &cell, currency);
 	p->out->currency = arena_str(p->a, currency.code);
 	p->out->value = locale_money(p->a, p->context->locale, p->out->exact, currency.code,
 				     currency.exponent);

@@ -304,19 +304,11 @@ static bool begins_with_weekday(struct str date, int64_t wall_s)
 /* With the name of its month, a date has only one interpretation. "yy" also reads four digits. */
 static bool read_in_words(const struct parse *p, struct moment *out)
 {
-	static const char *const patterns[] = {"d MMM yy",
-					       "d MMMM yy",
-					       "d-MMM-yy",
-					       "MMM d, yy",
-					       "MMMM d, yy",
-					       "MMM d yy",
-					       "MMMM d yy",
-					       "EEEE, MMMM d, yy",
-					       "EEEE, d MMMM yy",
-					       "EEE, MMM d, yy",
-					       "EEE, d MMM yy",
-					       "yyyy年M月d日",
-					       NULL};
+	static const char *const patterns[] = {
+		"d MMM yy",	 "d MMMM yy",	     "d-MMM-yy",	"d/MMM/yy",
+		"MMM d, yy",	 "MMM. d, yy",	     "MMMM d, yy",	"MMM d yy",
+		"MMMM d yy",	 "EEEE, MMMM d, yy", "EEEE, d MMMM yy", "EEE, MMM d, yy",
+		"EEE, d MMM yy", "EEE d MMM yy",     "yyyy年M月d日",	NULL};
 	const struct str format = p->spec->format;
 	struct str clock;
 	const struct str date = split_clock(p->text, &clock);

@@ -132,11 +132,15 @@ static bool read_time(struct format_section *s)
 	return s->has_date || s->has_time;
 }
 
-/* In `"$"0.00 "CAD"`, the code says more than the sign. */
-static struct str currency_in(struct arena *a, struct str words)
+/* In `"$"0.00 "CAD"`, the code says more than the sign. A word that stands alone, such as "Franken",
+ * is the amount's unit, whether or not it is known as a currency. */
+static struct str currency_in(struct arena *a, struct str words, bool may_be_scale)
 {
 	struct str word, sign = {0};
 
+	words = text_trim(words);
+	if (words.n && !str_has(words, " ") && !may_be_scale)
+		return words;
 	while (str_part(&words, " ", &word))
 		if ((!sign.p || str_only(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")) &&
 		    value_is_currency(a, word))
@@ -194,7 +198,7 @@ static void read_number(struct arena *a, struct format_section *s)
 	s->has_percent_sign = str_has(buf_view(&words), "%");
 	for (size_t i = 0; i < words.n; i++)
 		words.p[i] = strchr("+-()/", words.p[i]) ? ' ' : words.p[i];
-	const struct str written = currency_in(a, arena_take(a, &words));
+	const struct str written = currency_in(a, arena_take(a, &words), hides_digits);
 
 	s->currency = s->currency.p ? s->currency : written;
 	if (hides_digits)

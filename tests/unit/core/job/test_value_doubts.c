@@ -192,7 +192,7 @@ static void a_date_that_has_passed_in_most_rows_is_history(void **state)
 	assert_string_equal(cause_among(" 2026-10-01 2026-11-01 2026-12-01 2027-06-01"), PASSED);
 }
 
-/* Returns the amount of the last job that has a "1.789", or the code of its error. */
+/* Returns the amount of the last job that has a "789", or the code of its error. */
 static const char *amount_in(const char *file)
 {
 	const struct str content = str_c(file);
@@ -207,7 +207,7 @@ static const char *amount_in(const char *file)
 
 	for (enum jobfile_result got; (got = jobfile_next(jobs, NULL, &line)) != JOBFILE_END;) {
 		n_rows += line.n_rows;
-		if (got == JOBFILE_JOB && str_has(line.text, "1.789"))
+		if (got == JOBFILE_JOB && str_has(line.text, "789"))
 			found = bind_message(line.text) ? job.variable[0].typed.exact.p : err.code;
 	}
 	assert_true(jobfile_is_whole(jobs));
@@ -230,6 +230,10 @@ static void a_lone_point_is_read_by_its_column_and_then_its_language(void **stat
 		{"1;;1.789 EUR\n", AMBIGUOUS},
 		{"1;de-CH;€1.789\n", AMBIGUOUS},
 		{"1;de;€1.79\n2;de;€1.789\n", AMBIGUOUS},
+		{"1;en;€1,789\n2;en;€12,50\n", AMBIGUOUS},
+		{"1;de;€1,789\n2;de;€950\n", "1789"},
+		{"1;en;€1,789\n2;en;€12,50\n3;en;€1.50\n", "1789"},
+		{"1;en;€1,789.00\n2;en;€12,50\n", "1789"},
 		{"1;de;€2\n2;de;€1.789\n3;de;€2,50\n4;de;1.8\n", AMBIGUOUS},
 	};
 

@@ -61,6 +61,8 @@ static void short_rows_are_read_only_if_they_are_a_habit(void **state)
 	ASSERT_READ(SHORT "1;x;z;Desk;Call\n", "2|" DESK "3|" LAMP "4|" DESK);
 	ASSERT_READ(SHORT "1;x;z;Desk;\n", "2!ragged\n3!ragged\n4|" DESK);
 	ASSERT_READ(SHORT, "2!ragged\n3!ragged\n");
+	ASSERT_READ("id;a;b;item_name;note\n2;x;Lamp;Call\n2;x;Lamp;Call\n1;x;555;Desk;Call\n",
+		    "2!ragged\n3!ragged\n4|" DESK);
 	ASSERT_READ(SHORT "1;x;z;Desk;Call\n3;x;z;Pa", "2|" DESK "3|" LAMP "4|" DESK "5!ragged\n");
 	ASSERT_READ("id;a;b;item_name;note\n2;x;z;La\nmp;Call\n1;x;z;Desk;Call\n",
 		    "2!ragged\n3!ragged\n4|" DESK);
@@ -68,6 +70,12 @@ static void short_rows_are_read_only_if_they_are_a_habit(void **state)
 
 static void the_layout_is_found_without_a_profile(void **state)
 {
+#define X5 "{'variables':{'A':'x','B':'5'}}\n"
+	ASSERT_READ("Open, as of Monday, December 14\nA,B\nx,5\nx,5\n", "3|" X5 "4|" X5);
+	ASSERT_READ("Open, Acme\nA,B\nx,5\nx,5\n", "3|" X5 "4|" X5);
+	ASSERT_READ("Date,2026-12-14\nBy,Kim\n\nA,B\nx,5\nx,5\n", "5|" X5 "6|" X5);
+	ASSERT_READ("A,B\nx,y\nx,5\n", "2|{'variables':{'A':'x','B':'y'}}\n3|" X5);
+	ASSERT_READ("A,B\nx,5\nGesamtergebnis,5\n", "2|" X5);
 	ASSERT_READ("Open,,,\nFrom,1 Dec,to,\nA,B,C,D\nx,y,z,5\nx,y,z,6\n",
 		    "4|{'variables':{'A':'x','B':'y','C':'z','D':'5'}}\n"
 		    "5|{'variables':{'A':'x','B':'y','C':'z','D':'6'}}\n");

@@ -232,6 +232,10 @@ static void a_formats_currency_must_be_the_variables(void **state)
 		{USD, "[$CHF]\\ #,##0.00", "5", "!wrong_currency"},
 		{USD, "\"$\"0.00\" CAD\"", "5", "!wrong_currency"},
 		{EUR, "\\$#,##0.00_);[Red]\\(\\$#,##0.00\\)", "-5", "!wrong_currency"},
+		{USD, "0.00 \"Franken\"", "5", "!wrong_currency"},
+		{"{type: money, currency: JPY}", "0\"万円\"", "5", "!wrong_currency"},
+		{EUR, "0.00 \"Euro\"", "5", "5"},
+		{USD, "#,##0,\"K\"", "5000", "5000"},
 		{EUR, "#,##0.00 €", "1.5", "1.5"},
 		{USD, "[$$-409]#,##0.00;[RED]\\-[$$-409]#,##0.00", "-5", "-5"},
 		{USD, "\"$\"0.00\" per month, all in\"", "5", "5"},
@@ -345,6 +349,19 @@ static void a_formula_without_a_result_matters_only_if_it_is_read(void **state)
 	assert_string_equal(read_sheet(PAID_HEADER ROW(NUMBER(1) NO_RESULT TEXT("yes"))
 					       ROW(NUMBER(1) EMPTY TEXT("no"))),
 			    "2!no_result\n");
+}
+
+static void a_filter_sees_a_number_without_its_separators(void **state)
+{
+	const struct xlsx book = {
+		.sheet = {STR(PAID_HEADER ROW(NUMBER(1) NUMBER(5) "<c s='1'><v>1000</v></c>"))},
+		.styles = xlsx_styles(a, 3, str_c(NULL))};
+
+	use("input: {id: id, filter: [{column: paid, none_of: [1000]}]}, variables: {x: " STRING
+	    "}");
+	assert_string_equal(read_book(book), "2!filtered\n");
+	use("input: {id: id, filter: [{column: paid, at_least: 999}]}, variables: {x: " STRING "}");
+	assert_string_equal(read_book(book), JOB(2, 1, 5));
 }
 
 static void a_merged_cell_covers_the_rows_below_it(void **state)
@@ -485,6 +502,7 @@ int main(void)
 		T(a_code_keeps_the_zeros_and_letters_of_its_format),
 		T(every_type_of_cell_is_read),
 		T(a_formula_without_a_result_matters_only_if_it_is_read),
+		T(a_filter_sees_a_number_without_its_separators),
 		T(a_merged_cell_covers_the_rows_below_it),
 		T(a_merged_amount_in_a_list_makes_the_group_invalid),
 		T(titles_notes_and_totals_are_skipped),
