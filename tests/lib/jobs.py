@@ -300,5 +300,6 @@ def try_totals(output):
 def events(worker, name=None):
     """Returns the lines of a worker's log, optionally only those of the event `name`."""
     *whole, _ = worker.log().split("\n")  # The last line may be only half written.
-    lines = [json.loads(line) for line in whole]
+    # libpq itself prints this if a connection is terminated before it can have a notice receiver.
+    lines = [json.loads(line) for line in whole if not line.startswith("FATAL:  terminating conn")]
     return [line for line in lines if name in (None, line["event"])]
