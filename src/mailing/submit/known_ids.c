@@ -2,10 +2,13 @@
  * mailing/submit/known_ids.c - looks for the two ids that surely belong to the same row:
  *
  *  - An id that is made from the content follows its spelling, so a job may have the same meaning.
- *  - A converter drops a cell's format, so the job of M-0042 may have the id 42.
+ *  - A converter drops a cell's format, so the job of M-0042 may have the id 42. If it takes the
+ *    M for a month, that id is the day 42, 1900-02-10.
  */
 #include "known_ids.h"
 
+#include "base/time/duration.h"
+#include "base/time/zone.h"
 #include "core/job/content.h"
 #include "list.h"
 
@@ -15,19 +18,37 @@ bool known_id_is_possible(const struct item *item)
 	       item->kind != KIND_ignored && !item->is_spelling_checked;
 }
 
-static void find_unformatted(struct items *items, struct arena *a, struct item *const *item, int n,
-			     struct known_id *known)
+/* Returns a stored number as the date that a spreadsheet means by it, or absent. */
+static struct str date_of_serial(struct arena *a, struct str number)
 {
+	enum { DAY_1970 = 25569, DAY_MAX = 2958465 };
+	int64_t day;
+
+	if (!str_to_int(number, 0, DAY_MAX, &day))
+		return str_c(NULL);
+	const struct civil_time t = civil_of_wall((day - DAY_1970) * DAY_S);
+
+	return arena_printf(a, "%04d-%02d-%02d", t.year, t.month, t.day);
+}
+
+static void find_unformatted(struct items *items, struct arena *a, struct item *const *item, int n,
+			     bool is_date, struct known_id *known)
+{
+	struct str *id = arena_array(a, struct str, n);
 	struct item **probe = arena_array(a, struct item *, n);
 	int place[CHUNK_JOBS], n_probe = 0;
 
 	for (int i = 0; i < n; i++) {
-		if (!item[i]->unformatted_id || !known_id_is_possible(item[i]))
+		const struct str number = str_c(item[i]->unformatted_id);
+
+		if (!number.p || known[i].is_found || !known_id_is_possible(item[i]))
+			continue;
+		id[i] = is_date ? date_of_serial(a, number) : number;
+		if (!id[i].p)
 			continue;
 		probe[n_probe] = arena_alloc(a, sizeof(struct item));
 		*probe[n_probe] = (struct item){.profile = item[i]->profile, .kind = KIND_filtered};
-		item_identify(probe[n_probe], str_c(item[i]->source),
-			      str_c(item[i]->unformatted_id));
+		item_identify(probe[n_probe], str_c(item[i]->source), id[i]);
 		place[n_probe++] = i;
 	}
 	rows_plan(items, a, probe, n_probe);
@@ -35,8 +56,7 @@ static void find_unformatted(struct items *items, struct arena *a, struct item *
 	for (int i = 0; i < n_probe; i++)
 		if (probe[i]->revision > 0 &&
 		    (!probe[i]->is_foreign || probe[i]->profile->campaign.p))
-			known[place[i]] = (struct known_id){
-				true, .id = str_c(item[place[i]]->unformatted_id)};
+			known[place[i]] = (struct known_id){true, .id = id[place[i]]};
 }
 
 static void find_meanings(struct run *run, struct arena *a, struct item *const *item,
@@ -83,7 +103,8 @@ const struct known_id *known_ids_find(struct items *items, struct arena *a,
 {
 	struct known_id *known = arena_array(a, struct known_id, n);
 
-	find_unformatted(items, a, item, n, known);
+	find_unformatted(items, a, item, n, false, known);
+	find_unformatted(items, a, item, n, true, known);
 	find_meanings(items->run, a, item, line, n, known);
 	return known;
 }

@@ -139,7 +139,7 @@ def test_a_row_without_an_id_gets_one_email(stack):
 
 def test_the_job_of_a_converted_workbook_keeps_its_id(stack, tmp_path):
     m = Fees(stack, "converted")
-    m.rows(*map(row, "12345"))
+    m.rows(*map(row, "1235"), row("1900-01-03"))  # a converter took M-0004 for a date
     drain(stack)
     rows = row("1", **OTHER), row("2", fee="9"), row("3", status="paid"), row("4"), row("6")
     book = write_workbook(tmp_path / "fees.xlsx", rows)
@@ -148,7 +148,7 @@ def test_the_job_of_a_converted_workbook_keeps_its_id(stack, tmp_path):
     m.change(input=INPUT | {"group_rows": True})
     assert m.files(book, options=["--complete"]) == {}
     queued = {id for id, state in m.emails().items() if state == "queued"}
-    assert queued == {"1", "2", "4", "M-0006"}
+    assert queued == {"1", "2", "1900-01-03", "M-0006"}
 
 
 def test_a_pruned_job_is_known_by_its_meaning_or_its_plain_text(stack):
