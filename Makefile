@@ -16,6 +16,9 @@ CFLAGS     ?= -O2 -g
 PKG_CONFIG ?= pkg-config
 Q          := $(if $(V),,@)
 
+# scripts/install-packages puts the Python packages there.
+export PATH := $(CURDIR)/.venv/bin:$(PATH)
+
 # Searching the built-in rules for each source and header takes seconds.
 MAKEFLAGS += --no-builtin-rules
 ifeq ($(MAKELEVEL),0)
@@ -54,7 +57,7 @@ HARDEN_LD := -pie -Wl,-z,relro,-z,now
 # scripts/coverage sets COVERAGE_DIR. With %c, the counters are mapped to a file there, so they
 # survive SIGKILL. With %m, all processes of a program share that file, hence the atomic updates.
 ifdef COVERAGE_DIR
-override CC     := clang
+override CC     := clang-22
 override CFLAGS := -O1
 SANITIZE        := -O1
 COVER_LD        := -fprofile-instr-generate=$(COVERAGE_DIR)/%m%c.profraw
@@ -63,13 +66,13 @@ endif
 
 # The user's flags come last, so they can override ours. The test build leaves out the ones that
 # would interfere with SANITIZE.
-C11          = -std=c11 -D_GNU_SOURCE $(PKG_CFLAGS) $(WARNINGS)
+C23          = -std=c23 -D_GNU_SOURCE $(PKG_CFLAGS) $(WARNINGS)
 INCLUDES     = -Iinclude -Isrc
 for_test     = $(filter-out -O% -g -D_FORTIFY_SOURCE%,$(1))
-COMPILE      = $(CC) $(C11) $(HARDEN) $(INCLUDES) $(CPPFLAGS) $(CFLAGS)
-COMPILE_TEST = $(CC) $(C11) $(SANITIZE) -DDRAFTMILL_FAILPOINTS $(INCLUDES) -iquote tests/unit \
+COMPILE      = $(CC) $(C23) $(HARDEN) $(INCLUDES) $(CPPFLAGS) $(CFLAGS)
+COMPILE_TEST = $(CC) $(C23) $(SANITIZE) -DDRAFTMILL_FAILPOINTS $(INCLUDES) -iquote tests/unit \
 	$(call for_test,$(CPPFLAGS) $(CFLAGS))
-COMPILE_TOOL = $(CC) $(C11) $(HARDEN) -pthread $(CPPFLAGS) $(CFLAGS)
+COMPILE_TOOL = $(CC) $(C23) $(HARDEN) -pthread $(CPPFLAGS) $(CFLAGS)
 LINK         = $(CC) $(HARDEN_LD) $(COVER_LD) $(CFLAGS) $(LDFLAGS)
 LINK_TEST    = $(CC) $(SANITIZE) $(COVER_LD) $(call for_test,$(CFLAGS)) $(LDFLAGS)
 LIBS         = -Wl,--as-needed $(PKG_LIBS) -pthread -lm $(LDLIBS)
@@ -266,14 +269,14 @@ kafka: e2e # plus a second binary with a newer librdkafka; they compile faster w
 # tests and each header on its own. gcc's warnings come from the regular builds, which CI runs with
 # WERROR=1. clang-tidy gets one file at a time, because its va_list check goes wrong from the second
 # file on.
-LINT_FLAGS   = $(C11) $(INCLUDES) -iquote tests/unit $(CPPFLAGS) $(BUILD_INFO)
+LINT_FLAGS   = $(C23) $(INCLUDES) -iquote tests/unit $(CPPFLAGS) $(BUILD_INFO)
 FIND_TEST_C  = find tests -name '*.c' ! -path 'tests/data/*'
 IN_PARALLEL  = xargs -P $(shell nproc)
-SYNTAX_CHECK = $(IN_PARALLEL) -n 16 clang $(LINT_FLAGS) -Werror -fsyntax-only
+SYNTAX_CHECK = $(IN_PARALLEL) -n 16 clang-22 $(LINT_FLAGS) -Werror -fsyntax-only
 lint:
 	$(Q)find src include tests -name '*.[ch]' -exec clang-format --dry-run -Werror {} +
 	$(Q){ printf '%s\n' $(SOURCE_C); $(FIND_TEST_C) | scripts/support/drop-exempt; } | \
-		$(IN_PARALLEL) -I {} clang-tidy --quiet {} -- $(LINT_FLAGS) -fno-caret-diagnostics
+		$(IN_PARALLEL) -I {} clang-tidy-22 --quiet {} -- $(LINT_FLAGS) -fno-caret-diagnostics
 	$(Q)$(FIND_TEST_C) | $(SYNTAX_CHECK)
 	$(Q)find src include -name '*.h' | $(SYNTAX_CHECK) -Wno-unused-function -x c
 

@@ -4,6 +4,7 @@ The Airflow worker needs the draftmill package, psql, and the variables in /etc/
 Retries and backfills run as of their logical date. That is the scheduled time, unless you have set
 create_cron_data_intervals, which makes it the day before.
 """
+
 import os
 import subprocess
 from datetime import datetime, timedelta

@@ -1,10 +1,11 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """usage: reviewer.py LIBRDKAFKA_PROPERTIES_FILE YOUR_NAME - decides reviews in a terminal.
 
 Sending a decision does not end a review, because the decision can still be refused or undone. So
 this program keeps each review until it has closed, and never commits an offset beyond an open one.
 However the program ends, its next run offers the reviews that are still open.
 """
+
 import contextlib
 import json
 import re

@@ -9,6 +9,7 @@ A list has two or more lines that end in a number: bullets, table rows, or "labe
 unit. Its total is the next line labeled as one, even after a blank line. Only amounts in the
 total's unit count. All other text is ignored, because a false positive would block a good draft.
 """
+
 import re
 from fractions import Fraction
 

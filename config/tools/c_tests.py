@@ -4,6 +4,7 @@ The program must exit with status 0 within 5 seconds. The tests provide main(), 
 come from the tests. Code with neither a main() nor tests is only compiled.
 A compiler error has severity 5, and a warning has severity 3.
 """
+
 import os
 import re
 import signal
@@ -14,7 +15,8 @@ from findings import answer, draft, fenced, finding
 
 SECONDS, OUTPUT_BYTES = 5, 1 << 16
 SHARED = "/untrusted/tmp"  # the working directory of untrusted commands
-GCC = ["gcc", "-std=c11", "-Wall", "-Wextra", "-O1"]
+# The sandbox has only /usr, so a compiler that is installed elsewhere cannot run in it.
+GCC = ["/usr/bin/gcc", "-std=c11", "-Wall", "-Wextra", "-O1"]
 DIAGNOSTIC = re.compile(r"^draft\.c:(\d{1,9}):\d+: (?:fatal )?(error|warning): (.*)", re.M)
 # The draft could call exit(0), so passing tests prove it by creating a randomly named directory.
 PASSED = "passed_" + os.urandom(16).hex()

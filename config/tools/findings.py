@@ -1,4 +1,5 @@
 """findings.py - shared helpers that read the draft and print a tool's findings."""
+
 import json
 import re
 import sys

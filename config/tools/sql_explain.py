@@ -4,6 +4,7 @@ The schema is loaded into an empty in-memory SQLite database, so the dialect is 
 come from the draft's sql code blocks, or from the whole draft if it has none. They may have
 parameters (:name, ?). A statement that is not read-only is reported as an error.
 """
+
 import re
 import sqlite3
 import sys

@@ -86,15 +86,15 @@ int context_try(struct context *, int (*work)(struct context *, void *state), vo
 
 /* Sets ctx->failure, and leaves the innermost context_try(). Do not call it from a library's
  * callback, or while a producer has messages queued or a model call is in flight. */
-_Noreturn void context_fail(struct context *, int status, const char *format, ...)
+[[noreturn]] void context_fail(struct context *, int status, const char *format, ...)
 	PRINTF_LIKE(3, 4);
 /* The same with the text and the code of @err. */
-_Noreturn void context_fail_with(struct context *, int status, const struct err *);
+[[noreturn]] void context_fail_with(struct context *, int status, const struct err *);
 /* The same with a text and a code, for which the web UI has a sentence of its own. */
 #define context_refuse(ctx, status, code, text)                                                    \
 	context_raise((ctx), (struct failure){(status), (code), (text)})
 /* The same with a failure that an inner context_try() has caught, or that has no message. */
-_Noreturn void context_raise(struct context *, struct failure);
+[[noreturn]] void context_raise(struct context *, struct failure);
 
 /* Fails with ctx->err unless @status, the result of work on ctx->pg, is ST_OK. */
 void context_check(struct context *, enum status status);

@@ -7,6 +7,6 @@
 #include "io/context.h"
 
 /* Replaces this process. Each program that it starts gets the flags that override settings. */
-_Noreturn void local_run(struct context *, bool is_simulated, const struct flag *, int n_flag);
+[[noreturn]] void local_run(struct context *, bool is_simulated, const struct flag *, int n_flag);
 
 #endif

@@ -53,8 +53,8 @@ static void print_help(const struct command *command)
 /* ---- the command line ---- */
 
 /* @nearest may be absent. */
-static _Noreturn void reject_option(struct context *ctx, struct str name, const char *why,
-				    struct str nearest)
+[[noreturn]] static void reject_option(struct context *ctx, struct str name, const char *why,
+				       struct str nearest)
 {
 	context_fail(ctx, EXIT_USAGE, "--%.*s: %s%s%.*s; see `draftmill %s --help`", STR_ARG(name),
 		     why, nearest.p ? "; did you mean --" : "", STR_ARG(nearest), ctx->name);
@@ -270,7 +270,7 @@ static void print_error_json(const struct failure *failure)
 }
 
 /* Skips the libraries' exit handlers, because their threads may still be running. */
-static _Noreturn void die(struct context *ctx, const struct arguments *args)
+[[noreturn]] static void die(struct context *ctx, const struct arguments *args)
 {
 	const struct failure *failure = &ctx->failure;
 

@@ -7,6 +7,7 @@ draftmill, sends the same prompts, and also commits each response before the nex
 transactions. It does less: it has three simple checks, and no retries, budgets, leases, hash chain
 or outbox. It runs until it is killed.
 """
+
 import asyncio
 import collections
 import json

@@ -4,6 +4,7 @@ A Tape is one sequence of calls. The nth time that any tape sends a request, it 
 response that was ever given to that request. So tapes share their responses wherever their prompts
 agree, a repeated request still gets a new sample, and a second run calls the model only for prompts
 that have changed. Request headers, which hold the API key, are not stored."""
+
 import collections
 import hashlib
 import http.server

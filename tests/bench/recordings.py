@@ -17,6 +17,7 @@ and half have a flagged error. A passage is cleared if any ruling on its words s
 stand, or if it is flagged and yet released unchanged. An error counts as fixed if any of its words
 changed. That is generous, and people also miss errors, so --out has every passage and its fate for
 a separate check."""
+
 import collections
 import dataclasses
 import difflib

@@ -2,6 +2,7 @@
 
 Each job has its own tape at a recorder for each provider. The recorder makes the connections, so a
 provider's `ca_file`, `client_cert` and `proxy` do not apply."""
+
 import json
 import os
 import re

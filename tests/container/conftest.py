@@ -1,5 +1,6 @@
 """The tests use a Podman store of their own, so they never replace one of the user's images. It is
 kept as a cache of layers."""
+
 import fcntl
 import os
 import pathlib

@@ -1,4 +1,5 @@
 """engine - runs Podman."""
+
 import pathlib
 import re
 import shlex

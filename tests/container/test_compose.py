@@ -1,4 +1,5 @@
 """config/deploy/compose.yaml on Podman, with the commands of the manual."""
+
 import base64
 import os
 import pathlib

@@ -1,4 +1,5 @@
 """The two images, and scripts/container/draftmill, which runs one like the native command."""
+
 import contextlib
 import csv
 import io

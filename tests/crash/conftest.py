@@ -1,4 +1,5 @@
 """One stack per module."""
+
 import pytest
 from crashes import crash_stack
 from golden import pytest_make_collect_report, pytest_runtest_makereport  # noqa: F401 - hooks

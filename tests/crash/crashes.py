@@ -1,4 +1,5 @@
 """Shared by the crash tests: a stack, and the invariants that must hold after any crash."""
+
 import contextlib
 import os
 import random

@@ -1,4 +1,5 @@
 """Standbys and backups of a crash stack's server. The stack needs a list `copies`."""
+
 import os
 import subprocess
 

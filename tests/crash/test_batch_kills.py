@@ -1,4 +1,5 @@
 """kill -9 at each edge of a provider batch's life, and at random among a provider's faults."""
+
 import contextlib
 
 import pytest

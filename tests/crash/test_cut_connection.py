@@ -1,4 +1,5 @@
 """A database connection is cut or delayed at each edge of each Sync, and nothing is lost."""
+
 import pytest
 from crashes import assert_consistent, crash_stack, end, jobs_of, n_inputs, wait_all_ended
 from jobs import events, send

@@ -1,4 +1,5 @@
 """What workers log, and what waiting commands do, while PostgreSQL is unavailable."""
+
 import collections
 import contextlib
 import json
@@ -57,7 +58,7 @@ def test_a_worker_logs_each_warning_once(stack, outage):
         if outage is stopped:  # /readyz then says "not connected"
             wait_until(lambda: events(worker, "trail_down"))
         else:
-            (line, *_) = wait_until(lambda: events(worker, "commits_stalled")[n_before:])
+            line, *_ = wait_until(lambda: events(worker, "commits_stalled")[n_before:])
             assert ("read-only" if outage is read_only else "timeout") in line["reason"]
         time.sleep(2)  # for several retries
         warnings = collections.Counter(

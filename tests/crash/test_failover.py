@@ -1,4 +1,5 @@
 """Failovers to real standbys, and restores. Batches pause exactly if commits may have been lost."""
+
 import contextlib
 import csv
 import io

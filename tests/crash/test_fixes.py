@@ -1,5 +1,6 @@
 """Random fixes of a held batch: one at a time against a model of the rules, and then all at once
 against reviews, a release and kills."""
+
 import concurrent.futures
 import dataclasses
 import json
@@ -366,12 +367,10 @@ def test_no_race_releases_a_text_under_the_approval_of_another():
         wait_idle(stack)
         assert worker.terminate() == 0
 
-        approved = stack.sql(
-            """SELECT id, coalesce(p.body, d.body), draftmill.variables_of(payload)
+        approved = stack.sql("""SELECT id, coalesce(p.body, d.body), draftmill.variables_of(payload)
             FROM draftmill.review_end JOIN draftmill.decision p USING (job_no, n)
             JOIN draftmill.job USING (job_no) JOIN draftmill.outcome USING (job_no)
-            JOIN draftmill.draft d USING (job_no, draft_no)"""
-        )
+            JOIN draftmill.draft d USING (job_no, draft_no)""")
         assert approved
         for id, event in race.m.release().items():
             given = event["variables"]

@@ -1,6 +1,7 @@
 """Holds, releases, reruns, withdrawals, cancels, resubmissions and exports race with each other,
 while workers and the commands themselves are killed. A sender follows one rule: it sends whatever
 has a delivery_key, in an event or in an export."""
+
 import collections
 import concurrent.futures
 import datetime

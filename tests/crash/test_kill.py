@@ -1,4 +1,5 @@
 """SIGKILL at random times during a batch, for one worker or for all at once."""
+
 import time
 
 import pytest

@@ -1,4 +1,5 @@
 """A worker is killed before and after each Sync of its audit trail connection, and each reply."""
+
 import concurrent.futures
 import contextlib
 

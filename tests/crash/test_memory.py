@@ -1,4 +1,5 @@
 """A worker keeps fewer jobs in memory when they are large, both at intake and after a takeover."""
+
 import concurrent.futures
 import http.server
 import json

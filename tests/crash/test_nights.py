@@ -4,6 +4,7 @@ Invoices are created, changed, paid, broken, deleted and reopened. Each night's 
 submitted while workers run, are killed or lag, reviewers decide, and batches are released. The
 first nights name a past day, and their exports are submitted again later. The model knows nothing
 of the database: it reads only what `submit` reports, and the results topic."""
+
 import collections
 import datetime
 import json

@@ -1,4 +1,5 @@
 """The database, the model, the broker or another worker fails during a batch and recovers."""
+
 import time
 
 import pytest

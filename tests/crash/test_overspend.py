@@ -1,4 +1,5 @@
 """Three workers run into a cap while being killed. The model server's bill must stay under it."""
+
 import pytest
 from crashes import crash_stack, seeded
 from jobs import QUICK_MODEL, events, job

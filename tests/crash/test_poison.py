@@ -1,5 +1,6 @@
 """A job that always crashes its worker is poison. A job that merely was running at the time is
 not."""
+
 import pytest
 from crashes import assert_consistent, end, jobs_of, wait_all_ended
 from jobs import ends, send

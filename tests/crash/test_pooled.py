@@ -1,5 +1,6 @@
 """Workers take over each other's jobs behind a session pooler or a proxy, and end no
 other session."""
+
 import contextlib
 
 import psycopg2

@@ -1,4 +1,5 @@
 """All workers die during a batch, and the lost queue is rebuilt from the audit trail."""
+
 import psycopg2
 import pytest
 from crashes import assert_consistent, end, wait_all_ended

@@ -1,4 +1,5 @@
 """Two runs of `rerun` race with a reviewer and a resume. A commit is cut and a worker dies."""
+
 import concurrent.futures
 import pathlib
 import time

@@ -1,4 +1,5 @@
 """A rerun whose command is killed: what its batch may do meanwhile, and how workers finish it."""
+
 import contextlib
 import subprocess
 

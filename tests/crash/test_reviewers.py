@@ -1,5 +1,6 @@
 """50 simulated reviewers race over 1,000 reviews while workers, connections and PostgreSQL die.
 N_REVIEWS in the environment sets another size."""
+
 import collections
 import concurrent.futures
 import contextlib

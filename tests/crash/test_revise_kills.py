@@ -1,4 +1,5 @@
 """Every job is revised twice while workers are killed and their connections are cut."""
+
 import verify
 from reviews import REVIEWER, set_undo_seconds
 from crashes import seeded

@@ -1,4 +1,5 @@
 """Senders under kills, cut connections and failovers, checked against the relay's own ledger."""
+
 import collections
 import signal
 import threading

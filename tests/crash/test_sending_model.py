@@ -1,5 +1,6 @@
 """Random sequences of rows, replies and operators' actions, against a model of the rules in
 config/manual/sending.md. The model shares no code with draftmill."""
+
 import collections
 import dataclasses
 import json

@@ -1,4 +1,5 @@
 """A worker that was suspended until after its lease expired writes and sends nothing more."""
+
 import time
 
 from crashes import (

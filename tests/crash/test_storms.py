@@ -1,4 +1,5 @@
 """Outages and rebalances must not cause double payments, wrong charges or stalls."""
+
 import contextlib
 import os
 import signal

@@ -1,4 +1,5 @@
 """A worker that takes over jobs is killed at the edges of each Sync of its control connection."""
+
 import concurrent.futures
 import contextlib
 

@@ -1,4 +1,5 @@
 """A worker that takes over a job respects its earlier spending and settings."""
+
 import pathlib
 import shutil
 

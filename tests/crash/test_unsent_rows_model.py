@@ -1,5 +1,6 @@
 """Random nightly exports while emails wait, against a model of the rules for unsent emails in
 config/manual/sending.md. The model shares no code with draftmill."""
+
 import collections
 import dataclasses
 

@@ -5,6 +5,7 @@ The database, broker and model run on the host, so the fresh system gets only wh
 depends on. `make test-debian` already runs in a temporary system, and sets DISPOSABLE_SYSTEM to
 have the package installed right there.
 """
+
 import glob
 import json
 import os

@@ -1,4 +1,5 @@
 """Each test module gets one stack: a migrated database, a broker and a simulated model."""
+
 import pytest
 from golden import pytest_make_collect_report, pytest_runtest_makereport  # noqa: F401 - hooks
 from jobs import started_stack

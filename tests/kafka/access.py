@@ -1,5 +1,6 @@
 """access - logs in to the broker's TLS listener, and grants the ACLs listed
 in config/manual/operations.md."""
+
 import json
 import re
 

@@ -1,4 +1,5 @@
 """One stack per module, with a real broker."""
+
 import contextlib
 
 import pytest

@@ -1,4 +1,5 @@
 """A missing ACL or topic is reported with the command that fixes it."""
+
 import json
 
 import pytest

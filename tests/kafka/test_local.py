@@ -1,4 +1,5 @@
 """`draftmill local`, from an empty directory to production."""
+
 import contextlib
 import csv
 import email

@@ -1,4 +1,5 @@
 """Password authentication over TLS, with only the documented ACLs."""
+
 import json
 
 import pytest

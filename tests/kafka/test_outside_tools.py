@@ -1,4 +1,5 @@
 """Outside producers of events on a real broker."""
+
 import json
 import time
 

@@ -1,4 +1,5 @@
 """What `check config` and a worker report when they cannot log in to the broker."""
+
 import confluent_kafka
 import pytest
 import stack as stacks

@@ -1,4 +1,5 @@
 """The broker is stopped or killed during a batch, and comes back with its data."""
+
 import time
 
 import pytest

@@ -1,4 +1,5 @@
 """kafka.token_command, on a broker that ends each session when its token expires."""
+
 import json
 import sys
 import time

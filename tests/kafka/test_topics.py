@@ -1,5 +1,6 @@
 """Topics on a real broker: recreated, expanded, truncated by retention,
 transactional, size-limited."""
+
 import json
 import subprocess
 import sys

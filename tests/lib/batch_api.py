@@ -3,6 +3,7 @@
 Calls are gathered only when a test says so, and no deadline passes unless a test moves the time, so
 nothing depends on the speed of the machine.
 """
+
 import collections
 import json
 import os

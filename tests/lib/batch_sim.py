@@ -11,6 +11,7 @@ answers live calls and the rows of batches alike, and it keeps its own ledger.
 The operations are upload, create, list, poll, cancel, download, delete and live. A request that a
 vendor would reject as malformed, or that harms a foreign batch, is recorded in `violations`.
 """
+
 import collections
 import contextlib
 import dataclasses
@@ -695,9 +696,7 @@ class BatchSim(http.server.ThreadingHTTPServer):
         batch.status = (
             "cancelled"
             if batch.status == "cancelling"
-            else "expired"
-            if batch.counts["not run"]
-            else "completed"
+            else "expired" if batch.counts["not run"] else "completed"
         )
         batch.requests, rows = [], batch.plan.edit(rows)
         if batch.form == ANTHROPIC:

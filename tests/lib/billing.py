@@ -1,4 +1,5 @@
 """billing - the Debezium example of config/manual/mappings.md, and a table that feeds its topic."""
+
 import json
 import re
 import shutil

@@ -7,6 +7,7 @@
 
 Keystrokes, clicks and IME compositions are real input events. Each tab has separate storage.
 """
+
 import base64
 import contextlib
 import json

@@ -1,4 +1,5 @@
 """dashboard - checks the first page, by following each of its numbers and by recounting them."""
+
 import collections
 import html
 import re

@@ -1,4 +1,5 @@
 """dialogue - answers the questions of a command, as a person at a terminal would."""
+
 import contextlib
 import os
 import pty

@@ -1,4 +1,5 @@
 """A profile with `send`, and senders. Its jobs bring their own drafts, so no model is called."""
+
 import contextlib
 import json
 import pathlib

@@ -1,4 +1,5 @@
 """Nightly exports of invoices, whose reminders wait in the email queue until a test sends them."""
+
 import contextlib
 import csv
 import datetime

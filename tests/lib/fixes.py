@@ -1,4 +1,5 @@
 """A held batch of letters whose profile, data and texts get fixed. No worker runs by itself."""
+
 import json
 import pathlib
 

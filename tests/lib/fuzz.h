@@ -69,8 +69,8 @@ static inline bool fuzz_chance(struct fuzz *f, int percent)
 
 /* ---- failures ---- */
 
-_Noreturn static inline void fuzz_fail(const struct fuzz *f, const char *file, int line,
-				       const char *what)
+[[noreturn]] static inline void fuzz_fail(const struct fuzz *f, const char *file, int line,
+					  const char *what)
 {
 	printf("# %s:%d: %s\n# input: ", file, line, what);
 	for (size_t i = 0; i < f->input.n; i++) {

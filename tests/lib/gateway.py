@@ -1,4 +1,5 @@
 """gateway - an HTTP proxy in front of the simulated model, with the habits of real ones."""
+
 import http.server
 import json
 import threading
@@ -97,9 +98,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         split = (
             openai_events
             if "choices" in response
-            else gemini_events
-            if "candidates" in response
-            else anthropic_events
+            else gemini_events if "candidates" in response else anthropic_events
         )
         events = [
             f"data: {event if event == '[DONE]' else json.dumps(event)}\n\n"

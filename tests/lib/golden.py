@@ -11,6 +11,7 @@ The text must be the same in every run and on every system. normalize() replaces
 times, ids, small costs and libc's messages. Leave out whatever else varies, such as the order in
 which jobs finish and the messages of PostgreSQL and of libraries.
 """
+
 import collections
 import contextlib
 import difflib

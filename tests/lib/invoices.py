@@ -1,4 +1,5 @@
 """A mailing of invoice reminders, for the tests of what a row does to the jobs of its id."""
+
 import contextlib
 import json
 import pathlib

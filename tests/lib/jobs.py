@@ -1,4 +1,5 @@
 """jobs - builds and sends test jobs, and starts workers to run them."""
+
 import collections
 import contextlib
 import datetime

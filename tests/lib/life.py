@@ -11,6 +11,7 @@ part of it:
 
 It uses nothing that version 0.3.0 lacks, so that the two can be compared.
 """
+
 import contextlib
 import json
 import pathlib

@@ -16,7 +16,7 @@
 
 enum { CASE_BYTES_MAX = 4 << 20 };
 
-_Noreturn PRINTF_LIKE(1, 2) static inline void case_die(const char *format, ...)
+[[noreturn]] PRINTF_LIKE(1, 2) static inline void case_die(const char *format, ...)
 {
 	va_list args;
 

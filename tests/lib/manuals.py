@@ -7,6 +7,7 @@
 scripts/checks/manual reads these decorators from the sources. It reports each block of commands
 that no decorator claims, unless UNTESTED lists it.
 """
+
 import collections
 import functools
 import inspect

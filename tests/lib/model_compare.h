@@ -5,7 +5,6 @@
 #ifndef MODEL_COMPARE_H
 #define MODEL_COMPARE_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,6 @@
 #define MODEL_HTTP_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #define MODEL_PARTS_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -14,7 +14,6 @@
 #define MODEL_SCRIPT_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

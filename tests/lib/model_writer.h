@@ -5,7 +5,6 @@
 #ifndef MODEL_WRITER_H
 #define MODEL_WRITER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,5 @@
 """money - the simulated model's bill, and batches with a budget. Amounts are in micro-USD."""
+
 import json
 
 # USD per million tokens in config/draftmill.yaml: input, cached input, output.

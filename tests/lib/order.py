@@ -4,6 +4,7 @@ ORDER is `reverse` or a seed. A file's order depends only on the seed and its ow
 failure in a shuffled suite can be repeated with that file alone. Files stay together, because each
 has its own servers.
 """
+
 import itertools
 import os
 import random

@@ -1,4 +1,5 @@
 """patience - timeouts and polling for tests."""
+
 import os
 import time
 import traceback

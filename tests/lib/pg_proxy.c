@@ -24,7 +24,6 @@
  */
 #include <json-c/json.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,9 @@
 """planted - inserts synthetic jobs, without valid hashes, into the audit trail for report tests.
 
-    plant(stack, 400, days_ago=7)
-    plant(stack, 400, slowness=2.5)      # a regression today
+plant(stack, 400, days_ago=7)
+plant(stack, 400, slowness=2.5)      # a regression today
 """
+
 import datetime
 import json
 

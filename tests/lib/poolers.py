@@ -4,6 +4,7 @@ Both functions return the words that direct a connection string through it:
 
     conninfo = stack.conninfo_of("draftmill_worker") + start_pgbouncer(stack, "session")
 """
+
 import contextlib
 import os
 import pwd

@@ -3,6 +3,7 @@
 It requires STARTTLS and a login, and knows only the given addresses. It uses no file of the
 machine's own mail server, and can reach no other host.
 """
+
 import email
 import email.policy
 import os

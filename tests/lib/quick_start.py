@@ -1,4 +1,5 @@
 """quick_start - the README's commands after `make local`, natively and in the container."""
+
 import json
 import os
 import re

@@ -1,4 +1,5 @@
 """real_broker - runs a single-node Apache Kafka for a stack, using scripts/services/kafka-up."""
+
 import json
 import os
 import shlex

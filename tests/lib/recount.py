@@ -1,6 +1,7 @@
 """recount - recomputes what the web UI and `report` show, from the audit trail and by the
 definitions in config/manual/database.md. It uses none of the rollups, views or functions that
 they use."""
+
 import collections
 
 import pytest

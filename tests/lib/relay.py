@@ -6,6 +6,7 @@
 The steps are connect, ehlo, auth, noop, mail, rcpt, data, body (after its first line) and dot. The
 script returns None for the usual reply, another reply, or one of the faults below.
 """
+
 import base64
 import collections
 import contextlib

@@ -5,6 +5,7 @@
 
 tests/upgrade/interface.txt has the lines of interface(), which a later version must still have.
 """
+
 import json
 import pathlib
 import re

@@ -8,6 +8,7 @@ It writes one JSON array per line to the descriptor that --events-fd names:
 
 The CPU time is that of pytest and of the processes that it has waited for, so it omits PostgreSQL.
 """
+
 import json
 import os
 

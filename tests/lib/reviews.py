@@ -1,4 +1,5 @@
 """reviews - decides reviews through SQL, as a third-party review tool would."""
+
 import collections
 import json
 import re

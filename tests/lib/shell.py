@@ -1,4 +1,5 @@
 """shell - a bash session on a stack, in a directory that looks like a clone after `make`."""
+
 import os
 import pathlib
 import re

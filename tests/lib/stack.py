@@ -19,6 +19,7 @@ Everything else is private to the stack: a directory in /tmp and free ports. Env
     KAFKA=4.4.0  uses a real Kafka of that version instead of the mock broker
     SANITIZE_COMMANDS=1  uses the test build for every process
 """
+
 import collections
 import contextlib
 import ctypes

@@ -1,6 +1,7 @@
 """A project from `draftmill init` whose models are functions, behind OpenAI's API.
 
 It needs no other server, so tests and benchmarks can run `try` on the real prompts in a moment."""
+
 import collections
 import http.server
 import json

@@ -1,9 +1,10 @@
 """ui - starts `draftmill ui` on a stack, creates reviews, and drives it over HTTP.
 
-    ana = WebUI(stack).person("ana")
-    page = ana.get("/review")
-    page = ana.follow(ana.decide(page, "approve"))
+ana = WebUI(stack).person("ana")
+page = ana.get("/review")
+page = ana.follow(ana.decide(page, "approve"))
 """
+
 import html.parser
 import http.client
 import os

@@ -3,6 +3,7 @@
 Each line of standard input contains the name of a schema, a space, and an event as JSON. The answer
 is one line with a JSON array of the errors.
 """
+
 import json
 import sys
 

@@ -7,6 +7,7 @@ It recomputes each job's hash chain, the salted hashes, the digests of each step
 event IDs. It compares the audit trail with sql/invariants.sql, with the records on Kafka and their
 schemas in config/schema, and with the simulated model's ledger.
 """
+
 import collections
 import functools
 import hashlib

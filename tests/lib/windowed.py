@@ -1,4 +1,5 @@
 """windowed - models that enforce a context window, and long sources with known facts in them."""
+
 import collections
 import json
 import pathlib

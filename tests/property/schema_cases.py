@@ -1,8 +1,9 @@
-"""Prints random schemas and values with python3-jsonschema's verdicts, for test_schema_peer.c.
+"""Prints random schemas and values with jsonschema's verdicts, for test_schema_peer.c.
 
 Each line is {"schema": ..., "valid": [...], "invalid": [...]}. All fractions are binary, so that
 the peer's floating-point arithmetic is exact. SEED=n selects other cases.
 """
+
 import json
 import os
 import random

@@ -1,5 +1,5 @@
 /*
- * tests/property/test_schema_peer.c - compares the validator with python3-jsonschema on the cases
+ * tests/property/test_schema_peer.c - compares the validator with Python's jsonschema on the cases
  * of schema_cases.py, and tests what schema_arrange() guarantees. SEED=n selects other cases.
  */
 #include "core/check/schema.h"
@@ -81,7 +81,7 @@ static void try_case(struct arena *a, const struct json_node *all, int n_tried[2
 static void the_verdicts_are_those_of_the_peer(void **state)
 {
 	/* NOLINTNEXTLINE(cert-env33-c): the command is a constant. */
-	FILE *cases = popen("/usr/bin/python3 tests/property/schema_cases.py", "r");
+	FILE *cases = popen(".venv/bin/python tests/property/schema_cases.py", "r");
 	char *line = NULL;
 	size_t size = 0;
 	int n_tried[2] = {0};

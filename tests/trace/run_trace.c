@@ -341,8 +341,8 @@ static bool play_through(struct play *p)
 
 /* The linker routes the loop's calls of these functions here, to count what a replay must load. */
 static int n_computed;
-__typeof__(check_run) __real_check_run, __wrap_check_run;
-__typeof__(prompt_bytes) __real_prompt_bytes, __wrap_prompt_bytes;
+typeof(check_run) __real_check_run, __wrap_check_run;
+typeof(prompt_bytes) __real_prompt_bytes, __wrap_prompt_bytes;
 
 void __wrap_check_run(struct arena *a, const struct check *check, const struct job_spec *spec,
 		      struct checked *checked, struct check_result *out)

@@ -17,7 +17,7 @@ static const struct CMUnitTest *current;
 
 int __real_main(int argc, char **argv);
 int __wrap_main(int argc, char **argv);
-__typeof__(_cmocka_run_group_tests) __real__cmocka_run_group_tests, __wrap__cmocka_run_group_tests;
+typeof(_cmocka_run_group_tests) __real__cmocka_run_group_tests, __wrap__cmocka_run_group_tests;
 
 /* cmocka does not tell a function which test it belongs to, but it sets up each test in turn. */
 static int set_up_next(void **state)

@@ -2,6 +2,7 @@
 
 Every attack is bounded and writes nothing outside, so it is harmless if the sandbox is broken.
 """
+
 import contextlib
 import ctypes
 import fcntl

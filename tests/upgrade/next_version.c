@@ -6,10 +6,10 @@
 #include "core/job/cost.h"
 #include "core/loop/step.h"
 
-__typeof__(check_run) __real_check_run, __wrap_check_run;
-__typeof__(critique_read) __real_critique_read, __wrap_critique_read;
-__typeof__(answer_read) __real_answer_read, __wrap_answer_read;
-__typeof__(cost_response_micro_usd) __real_cost_response_micro_usd, __wrap_cost_response_micro_usd;
+typeof(check_run) __real_check_run, __wrap_check_run;
+typeof(critique_read) __real_critique_read, __wrap_critique_read;
+typeof(answer_read) __real_answer_read, __wrap_answer_read;
+typeof(cost_response_micro_usd) __real_cost_response_micro_usd, __wrap_cost_response_micro_usd;
 
 /*
  * In a draft, the check named `forbidden` allows all of its terms, and forbids the word "strict"

@@ -1,5 +1,6 @@
 """serialize.py - serializes the JSON object on stdin, which has only strings and objects, with
 Confluent's serializers. Prints each record in hexadecimal. It runs in the vendors' Python."""
+
 import json
 import sys
 

@@ -1,4 +1,5 @@
 """A worker reads what Confluent's own serializers write, on a job topic and on a mapped topic."""
+
 import json
 import subprocess
 

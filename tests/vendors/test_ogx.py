@@ -1,6 +1,7 @@
 """A worker runs batches through ogx, an independent server for OpenAI's and Anthropic's batch APIs.
 
 ogx sends each row to the simulated model. The requests to ogx are also checked against the SDKs."""
+
 import collections
 import json
 import urllib.request

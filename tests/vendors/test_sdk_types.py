@@ -1,4 +1,5 @@
 """Live requests of all three APIs match the types of the vendors' SDKs."""
+
 import json
 
 import pytest

@@ -3,6 +3,7 @@
 It runs in the Python of scripts/support/fetch-vendors. It reads a JSON list of [type name, body],
 and prints a list with the errors of each body. Unlike in the SDKs, an unknown member is an error.
 """
+
 import collections.abc
 import enum
 import json

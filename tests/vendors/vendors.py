@@ -1,4 +1,5 @@
 """vendors - records what draftmill sends, and checks it with the vendors' SDKs."""
+
 import collections
 import email.parser
 import email.policy

@@ -22,6 +22,6 @@ enum status {
 
 /* Reports an impossible state: prints the source line and the text to stderr, and aborts. */
 #define BUG(...) bug_at(__FILE__, __LINE__, __VA_ARGS__)
-_Noreturn void bug_at(const char *file, int line, const char *format, ...) PRINTF_LIKE(3, 4);
+[[noreturn]] void bug_at(const char *file, int line, const char *format, ...) PRINTF_LIKE(3, 4);
 
 #endif

@@ -7,7 +7,6 @@
 #ifndef BASE_STR_H
 #define BASE_STR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -135,7 +134,7 @@ int str_among(struct str s, const char *const *names);
 /* Returns the first of the @n rows of @array whose key is @s, or NULL. A row is a struct str, or a
  * struct whose first member is one. */
 #define str_row(s, array, n)                                                                       \
-	((__typeof__(&*(array)))str_row_of((s), (array), (size_t)(n), sizeof(*(array))))
+	((typeof(&*(array)))str_row_of((s), (array), (size_t)(n), sizeof(*(array))))
 void *str_row_of(struct str s, const void *array, size_t n, size_t row_bytes);
 
 /* Compares bytes, as strcmp() does. */

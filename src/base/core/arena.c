@@ -17,7 +17,7 @@ enum { SHORT_TEXT_BYTES = 256 }; /* arena_printf() formats a longer text twice *
 struct chunk {
 	struct chunk *next;
 	size_t used, size; /* bytes of data */
-	_Alignas(max_align_t) char data[];
+	alignas(max_align_t) char data[];
 };
 
 struct arena {
@@ -72,7 +72,7 @@ static struct chunk *add_chunk(struct arena *a, size_t size)
 
 void *arena_alloc(struct arena *a, size_t size)
 {
-	size_t align = _Alignof(max_align_t);
+	size_t align = alignof(max_align_t);
 	struct chunk *c = a->chunk;
 
 	if (size > PTRDIFF_MAX / 2)

@@ -5,6 +5,7 @@
 
 #include "base/core/vector.h"
 
+#include <stdckdint.h>
 #include <sys/param.h>
 
 enum { FALSE_MATCHES_MAX = 32 };
@@ -186,11 +187,10 @@ bool str_to_int(struct str s, int64_t min, int64_t max, int64_t *out)
 	for (size_t i = first; i < s.n; i++) {
 		if (s.p[i] < '0' || s.p[i] > '9')
 			return false;
-		if (__builtin_mul_overflow(value, 10, &value) ||
-		    __builtin_sub_overflow(value, s.p[i] - '0', &value))
+		if (ckd_mul(&value, value, 10) || ckd_sub(&value, value, s.p[i] - '0'))
 			return false;
 	}
-	if (!negative && __builtin_sub_overflow(0, value, &value))
+	if (!negative && ckd_sub(&value, 0, value))
 		return false;
 	if (value < min || value > max)
 		return false;

@@ -26,7 +26,7 @@ enum { HIGH_FIRST = 0xD800, LOW_FIRST = 0xDC00, LOW_LAST = 0xDFFF, PAIR_FIRST = 
  * this exponent, which is too long to pass the guard, and count_down() removes it again. */
 static const char BIG_MARK[] = "e1000000000";
 
-_Static_assert(JSON_VALUES_MAX == 10000 && JSON_MAX_DEPTH == 64, "messages name these limits");
+static_assert(JSON_VALUES_MAX == 10000 && JSON_MAX_DEPTH == 64, "messages name these limits");
 
 struct scan {
 	struct str text;

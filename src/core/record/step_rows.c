@@ -25,9 +25,9 @@ enum {
 	RESULT_BYTES_MAX = ESCAPE_BYTES * CHECK_DETAIL_BYTES_MAX + RESULT_FRAME_BYTES,
 	CHECKS_JSON_BYTES_MAX = 4 << 20,
 };
-_Static_assert(2 * CHECKS_MAX * RESULT_BYTES_MAX + 2 * ESCAPE_BYTES * CALCULATIONS_BYTES_MAX <
-		       CHECKS_JSON_BYTES_MAX,
-	       "the checks of a profile and of a job must fit");
+static_assert(2 * CHECKS_MAX * RESULT_BYTES_MAX + 2 * ESCAPE_BYTES * CALCULATIONS_BYTES_MAX <
+		      CHECKS_JSON_BYTES_MAX,
+	      "the checks of a profile and of a job must fit");
 
 static struct str checks_json(struct arena *a, const struct draft *draft)
 {

@@ -25,7 +25,7 @@ static const char *const job_members[] = {"id",		  "profile",   "task",	"languag
 enum { TYPE_LIST = N_VARIABLE_TYPES };
 static const char *const type_names[] = {"string",   "name",  "number", "percent", "money", "date",
 					 "datetime", "email", "url",	"boolean", "list",  NULL};
-_Static_assert(ARRAY_LEN(type_names) == TYPE_LIST + 2, "a type has no name");
+static_assert(ARRAY_LEN(type_names) == TYPE_LIST + 2, "a type has no name");
 
 static const struct field_type as_items;
 

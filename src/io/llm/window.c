@@ -8,7 +8,6 @@
 
 #include "base/time/duration.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum {

@@ -49,7 +49,7 @@ static enum status ask_database(struct watch *w, struct err *err)
 	return ST_OK;
 }
 
-static enum status unreachable(const struct watch *w, struct err *err)
+static enum status not_reachable(const struct watch *w, struct err *err)
 {
 	err_at(err, "cannot check topic %s for corrections: ", w->topic);
 	err_set_code(err, "topic_unreachable");
@@ -64,7 +64,7 @@ static enum status find_ends(struct watch *w, struct err *err)
 			 &w->cluster, err) != ST_OK ||
 	    cluster_ends(w->cluster, &w->topic, 1, w->ctx->a, &w->end, &w->n_end, err) != ST_OK ||
 	    cluster_id(w->cluster, &w->cluster_id, err) != ST_OK)
-		return unreachable(w, err);
+		return not_reachable(w, err);
 	return ST_OK;
 }
 
@@ -72,7 +72,7 @@ static enum status count_unread(struct watch *w, struct err *err)
 {
 	if (cluster_committed(w->cluster, w->ctx->settings.kafka_group, w->end, w->n_end, err) !=
 	    ST_OK)
-		return unreachable(w, err);
+		return not_reachable(w, err);
 
 	struct arena *scratch = arena_new();
 	struct intake_offset *stored;

@@ -60,7 +60,7 @@ static struct str read_answer(struct dialogue *d, const struct question *questio
 }
 
 /* Also names the missing options that every file needs. The rest depend on their answers. */
-static _Noreturn void die_unanswered(const struct dialogue *d, const struct question *question)
+[[noreturn]] static void die_unanswered(const struct dialogue *d, const struct question *question)
 {
 	const char *kind = last_option(d, "kind");
 	const bool is_email = !kind || answer_is(str_c(kind), "emails");

@@ -94,7 +94,7 @@ void rows_put(const struct run *run, struct json_out *o, const struct item *item
 
 /* ---- the answer ---- */
 
-static _Noreturn void refuse(struct items *items, const struct pg_rows *plan, int i)
+[[noreturn]] static void refuse(struct items *items, const struct pg_rows *plan, int i)
 {
 	struct err err;
 

@@ -432,7 +432,7 @@ static void add_id(struct loader *loader, struct test_decisions *decisions, stru
 	}
 }
 
-static _Noreturn void die_without_cases(struct context *ctx)
+[[noreturn]] static void die_without_cases(struct context *ctx)
 {
 	context_fail(
 		ctx, EXIT_DATA,

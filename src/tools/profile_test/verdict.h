@@ -4,8 +4,6 @@
 #ifndef TOOLS_PROFILE_TEST_VERDICT_H
 #define TOOLS_PROFILE_TEST_VERDICT_H
 
-#include <stdbool.h>
-
 enum { CAUGHT_PERCENT_MIN = 75, FLAGGED_PERCENT_MAX = 20 }; /* for an approval */
 
 struct rate {

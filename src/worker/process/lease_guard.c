@@ -49,7 +49,7 @@ static void restart(void)
 	execv(guard.program, (char *const *)guard.argv);
 }
 
-_Noreturn void lease_guard_exit(void)
+[[noreturn]] void lease_guard_exit(void)
 {
 	if (guard.note) {
 		crash_note_set(guard.note, NULL, 0); /* an interrupted job is not the cause */

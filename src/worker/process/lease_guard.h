@@ -27,6 +27,6 @@ void lease_guard_update(int64_t lease_until_mono_ms);
  * process executes its command line again instead. The new worker then counts the stall, even in a
  * container whose state directory would be lost. Safe to call from a signal handler.
  */
-_Noreturn void lease_guard_exit(void);
+[[noreturn]] void lease_guard_exit(void);
 
 #endif

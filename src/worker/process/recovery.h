@@ -16,6 +16,6 @@ enum status recovery_start(const struct settings *, struct cluster *, const char
 
 /* For a fenced worker: reports how many of its commits were acknowledged, because that
  * evidence is lost when the process exits. Calls lease_guard_exit() within a few seconds. */
-_Noreturn void recovery_exit(const struct settings *, const struct commit_counts *);
+[[noreturn]] void recovery_exit(const struct settings *, const struct commit_counts *);
 
 #endif

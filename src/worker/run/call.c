@@ -282,10 +282,10 @@ static void warn_model_mismatch(struct service *s, const struct response *respon
 		 L_STRN("response_model", response->model));
 }
 
-_Static_assert(STAGE_critic - STAGE_generator == ROLE_CRITIC - ROLE_GENERATOR &&
-		       STAGE_refiner - STAGE_generator == ROLE_REFINER - ROLE_GENERATOR &&
-		       STAGE_tool - STAGE_generator == ROLE_TOOL - ROLE_GENERATOR,
-	       "the roles' stages are in their order");
+static_assert(STAGE_critic - STAGE_generator == ROLE_CRITIC - ROLE_GENERATOR &&
+		      STAGE_refiner - STAGE_generator == ROLE_REFINER - ROLE_GENERATOR &&
+		      STAGE_tool - STAGE_generator == ROLE_TOOL - ROLE_GENERATOR,
+	      "the roles' stages are in their order");
 
 static void count_attempt(const struct run *r, enum response_class class, int64_t latency_ms)
 {

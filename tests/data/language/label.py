@@ -5,6 +5,7 @@ runs this script:
     python3 -m venv V && V/bin/pip install langdetect==1.0.9
     V/bin/python tests/data/language/label.py
 """
+
 import langdetect
 
 PATH = "tests/data/language/detected.tsv"

@@ -1,4 +1,5 @@
 """A batch is the latest revision of each of its ids, on every page and in every command."""
+
 import collections
 import json
 import os
@@ -204,7 +205,10 @@ def test_a_job_that_its_row_canceled_says_so_everywhere(stack, olga):
         headline, reason, after = (stack.draftmill("show", id).stdout.splitlines() + [""])[:3]
         assert headline.startswith(f"{id}: canceled at ") and not after
         assert "no longer in the file" in reason
-        for language, words in (("en", "no longer in the file"), ("ja", "ファイルからなくなりました")):
+        for language, words in (
+            ("en", "no longer in the file"),
+            ("ja", "ファイルからなくなりました"),
+        ):
             page = olga.ui.person("olga", language).get(f"/job?no={number_of(stack, id)}")
             assert words in page.text_of(".notice")
             assert "batch was canceled" not in page.html and "Withdrawn" not in page.html

@@ -1,4 +1,5 @@
 """Batch operations: pause, cancel, rerun, and fair scheduling between batches."""
+
 import collections
 import concurrent.futures
 import contextlib

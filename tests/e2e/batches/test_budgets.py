@@ -1,4 +1,5 @@
 """The forecast, budgets, the daily cap, and how `submit --wait` explains a stall."""
+
 import itertools
 import json
 import urllib.request

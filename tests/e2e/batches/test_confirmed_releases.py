@@ -1,4 +1,5 @@
 """An action on a batch reaches only what a person has confirmed."""
+
 import datetime
 
 import psycopg2

@@ -1,4 +1,5 @@
 """Estimates follow the file's own prompts, and what is said about a budget comes true."""
+
 import json
 import re
 

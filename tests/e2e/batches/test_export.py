@@ -1,4 +1,5 @@
 """`draftmill export`: each released output is in exactly one window, and the rest are listed."""
+
 import contextlib
 import csv
 import io

@@ -1,4 +1,5 @@
 """Markdown outputs in events and exports, `export --dir`, and the job page's download."""
+
 import html
 import json
 import pathlib

@@ -1,4 +1,5 @@
 """Before a profile has run any job, its estimate is within a factor of 1.5 of the real cost."""
+
 import csv
 import io
 import json

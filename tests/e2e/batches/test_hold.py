@@ -1,4 +1,5 @@
 """Held outputs reach the results topic only when their batch is released, and can be withdrawn."""
+
 import json
 
 import psycopg2

@@ -1,4 +1,5 @@
 """The commands around a hold: submit, batch, batch release, rerun, withdraw, export and show."""
+
 import contextlib
 import datetime
 import json

@@ -1,4 +1,5 @@
 """The commands, the pages and the views agree on every state of a job and of a batch."""
+
 import html
 import json
 import pathlib

@@ -1,6 +1,7 @@
 """A fix keeps what was right: what `rerun` and a corrected row do to a pending text.
 
 tests/crash/test_fixes.py has the random sequences."""
+
 import json
 
 import psycopg2

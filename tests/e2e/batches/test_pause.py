@@ -1,4 +1,5 @@
 """A paused batch starts no job, not even one that could pass without a call."""
+
 import contextlib
 
 import pytest

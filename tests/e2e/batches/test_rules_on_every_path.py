@@ -2,6 +2,7 @@
 
 There is one mailing for each rule and way in, with one id for each kind of text. A rule is a
 generator that yields whenever workers should run, so that all mailings share those runs."""
+
 import itertools
 import json
 

@@ -2,6 +2,7 @@
 
 Each stack runs with the daily cap as shipped.
 """
+
 import json
 
 import pytest

@@ -1,4 +1,5 @@
 """`check config` reports each problem in turn, from an empty server to a complete setup."""
+
 import contextlib
 import json
 import subprocess

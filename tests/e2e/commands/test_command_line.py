@@ -1,5 +1,6 @@
 """Help, usage errors and failures of all commands, and the basics of `check config`, `submit`,
 `show` and `report`."""
+
 import concurrent.futures
 import datetime
 import itertools

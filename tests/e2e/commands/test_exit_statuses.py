@@ -1,4 +1,5 @@
 """A failed query ends a command with the status from the table in src/io/context.c."""
+
 import contextlib
 
 import pytest

@@ -1,5 +1,6 @@
 """`draftmill init` asks about an export, and `try` then runs the profile that it
 wrote, unchanged."""
+
 import json
 import pathlib
 import re
@@ -317,7 +318,11 @@ def test_the_table_is_aligned_and_cannot_control_the_terminal(stack, export):
     "text, encoding, answer",
     [
         ((EXPORTS / "excel-de.csv").read_text("cp1252"), "cp1252", "windows-1252"),
-        ("番号,氏名,ご用件\n1,山田 花子,お支払いのお願い\n2,佐藤 太郎,ご契約の更新について\n", "cp932", "Shift_JIS"),
+        (
+            "番号,氏名,ご用件\n1,山田 花子,お支払いのお願い\n2,佐藤 太郎,ご契約の更新について\n",
+            "cp932",
+            "Shift_JIS",
+        ),
     ],
     ids=["de", "ja"],
 )

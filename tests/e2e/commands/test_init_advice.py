@@ -1,4 +1,5 @@
 """`init` recommends only what it knows, and says what it has left out."""
+
 import os
 import pathlib
 import re

@@ -1,6 +1,7 @@
 """Under the profile that `init` writes, a value means what its cell does, in later files too.
 
 Each case is an entry of CASES. Its columns begin at number 3, after an id and a name."""
+
 import itertools
 import json
 import os

@@ -1,4 +1,5 @@
 """`init` gives a new project the time zone in which `today` begins."""
+
 import datetime
 import os
 import pathlib

@@ -2,6 +2,7 @@
 
 unit/core/loop/test_prompt_shipped.c searches the templates of the prompts that no job here
 reaches."""
+
 import json
 import re
 

@@ -1,4 +1,5 @@
 """A project is a directory: `init` starts it, and the other commands find its settings there."""
+
 import json
 import os
 import pathlib

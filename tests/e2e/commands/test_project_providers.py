@@ -1,4 +1,5 @@
 """What a new project meets at a provider: the manual's recipes, prices, rate limits and errors."""
+
 import json
 import re
 import time

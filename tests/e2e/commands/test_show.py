@@ -1,4 +1,5 @@
 """`show` starts with the status of a job and its output, in each state of a review."""
+
 import pytest
 from golden import golden, lines_with
 from reviews import decide, review_of, set_undo_seconds, undo, wait_settled

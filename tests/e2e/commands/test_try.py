@@ -1,4 +1,5 @@
 """`draftmill try` runs jobs without Kafka or a database."""
+
 import http.server
 import json
 import pathlib

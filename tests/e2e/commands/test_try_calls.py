@@ -1,4 +1,5 @@
 """`try --calls` saves the request and the response of every attempt."""
+
 import json
 import pathlib
 import signal

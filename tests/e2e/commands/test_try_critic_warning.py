@@ -1,4 +1,5 @@
 """`try` warns of a critic that fails nearly every draft, and each way on that it names works."""
+
 import os
 import re
 

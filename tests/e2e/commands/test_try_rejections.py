@@ -1,4 +1,5 @@
 """The output of `try` alone leads to the cause when a server misbehaves toward any role."""
+
 import itertools
 import json
 import re

@@ -1,5 +1,5 @@
-"""Database connections: TLS, password rotation, a pooler, and a server without superuser rights.
-"""
+"""Database connections: TLS, password rotation, a pooler, and a server without superuser rights."""
+
 import contextlib
 import json
 import os

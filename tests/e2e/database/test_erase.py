@@ -1,4 +1,5 @@
 """After erase(), the database has none of a person's data, and no hash to test a guess against."""
+
 import contextlib
 import hashlib
 import json

@@ -3,6 +3,7 @@ must leave.
 
 The database has the locale C, in which PostgreSQL knows the case of ASCII letters only.
 """
+
 import contextlib
 import hashlib
 import json
@@ -343,16 +344,14 @@ def test_a_long_search_shows_its_progress(stack):
 
 
 def test_any_address_of_a_list_finds_its_job(stack):
-    (pathlib.Path(stack.config).parent / "profiles/listed.yaml").write_text(
-        """
+    (pathlib.Path(stack.config).parent / "profiles/listed.yaml").write_text("""
 task: Write.
 models: {generator: drafting, critic: critiquing}
 variables:
   to: {type: list, private: true, items: {type: email}}
 data_subject: to
 limits: {max_cost_usd: 0.40}
-"""
-    )
+""")
     send(
         stack,
         *(

@@ -1,4 +1,5 @@
 """`draftmill erase` with jobs in every state. Afterward, no dump and no log contains the marker."""
+
 import contextlib
 import http.server
 import json

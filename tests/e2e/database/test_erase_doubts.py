@@ -1,4 +1,5 @@
 """Erasure and pruning remove a conflicting row, and keep opt-outs."""
+
 import pytest
 from exports import PAUSED, Export, export_stack, invoice
 from invoices import REFUSED

@@ -3,6 +3,7 @@
 The tables come from the catalog. A new table fails these tests until it is chained and the fixture
 adds a row to it, or until config/manual/database.md lists it as bookkeeping.
 """
+
 import collections
 import contextlib
 import functools

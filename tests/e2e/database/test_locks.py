@@ -1,4 +1,5 @@
 """An open transaction delays only what it touches, and any other stall is reported."""
+
 import contextlib
 import json
 import threading

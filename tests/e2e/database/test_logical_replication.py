@@ -1,4 +1,5 @@
 """draftmill works in a database that publishes its tables for logical replication."""
+
 import contextlib
 
 from jobs import QUICK_GROUP, QUICK_MODEL

@@ -1,4 +1,5 @@
 """Managed PostgreSQL, such as Amazon RDS: everything works without a superuser."""
+
 import reviews
 from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send

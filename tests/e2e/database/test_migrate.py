@@ -1,4 +1,5 @@
 """The rules for the files in sql/, and `migrate` on a database that is in use."""
+
 import json
 import re
 import socket

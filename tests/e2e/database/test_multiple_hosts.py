@@ -1,4 +1,5 @@
 """With host=A,B, every kind of connection reaches B, whatever is wrong with A."""
+
 import contextlib
 import os
 import signal

@@ -3,6 +3,7 @@
 A small mailing goes through its whole life beside 200,000 planted jobs. One worker does all of it,
 so it keeps the plans that it made at first. The test bounds buffers and rows, never time.
 """
+
 import contextlib
 import time
 

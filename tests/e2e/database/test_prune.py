@@ -1,5 +1,6 @@
 """`draftmill prune` erases old texts and drops old months, but no total changes and no row
 runs twice."""
+
 import json
 
 import pytest

@@ -4,6 +4,7 @@ auto_explain logs the plan of every statement, including those inside functions,
 covered without being listed here. The tests assert on rows and buffers, never on time.
 test_operation_costs.py covers the life of a mailing.
 """
+
 import contextlib
 import json
 import re

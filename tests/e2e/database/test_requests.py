@@ -1,4 +1,5 @@
 """The audit trail has each request exactly as a server received it, in little space."""
+
 import json
 import os
 import random

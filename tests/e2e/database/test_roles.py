@@ -1,4 +1,5 @@
 """What each role may do with the database, and what migrate does to it."""
+
 import functools
 import threading
 

@@ -1,4 +1,5 @@
 """Checks of the migrated schema, which need no worker and are part of the quick suite."""
+
 import hashlib
 from pathlib import Path
 
@@ -50,8 +51,7 @@ def test_plpgsql_check_finds_no_error(stack):
 
 
 def test_plpgsql_check_finds_a_wrong_column_in_a_function_and_for_one_table_of_a_trigger(stack):
-    stack.sql(
-        """
+    stack.sql("""
         SET search_path = draftmill;
         CREATE FUNCTION misspelled(name text) RETURNS void LANGUAGE plpgsql
             AS 'begin perform from batch where btach = name; end';
@@ -59,8 +59,7 @@ def test_plpgsql_check_finds_a_wrong_column_in_a_function_and_for_one_table_of_a
             AS 'begin perform new.job_no; return null; end';
         CREATE TRIGGER shared AFTER INSERT ON job FOR EACH ROW EXECUTE FUNCTION shared();
         CREATE TRIGGER shared AFTER INSERT ON batch FOR EACH ROW EXECUTE FUNCTION shared();
-        """
-    )
+        """)
     found = {error[:2] for error in plpgsql_errors(stack)}
     assert found >= {("misspelled", None), ("shared", "batch")}
 

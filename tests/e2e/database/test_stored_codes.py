@@ -1,4 +1,5 @@
 """Behavior depends on stored codes and on parsed JSON, never on how a text is worded."""
+
 import json
 import pathlib
 

@@ -1,4 +1,5 @@
 """The public interface is still there, and the database of every release can be upgraded."""
+
 import gzip
 import json
 import re

@@ -1,4 +1,5 @@
 """Jobs that one version left unfinished are finished by tests/upgrade/next_version.c."""
+
 import json
 
 import pytest

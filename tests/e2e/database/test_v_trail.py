@@ -1,6 +1,7 @@
 """The public view v_trail has each draft with its own critique, under the number that people see.
 
 test_query_plans.py checks that it reads only the selected job."""
+
 import json
 import re
 
@@ -83,8 +84,7 @@ def test_a_supplied_draft_has_its_fields_in_one_text(stack):
 
 def test_the_last_critique_counts_and_a_tool_is_no_critic(stack):
     with stack.copied_database():
-        stack.sql(
-            """SET search_path = draftmill;
+        stack.sql("""SET search_path = draftmill;
             INSERT INTO critique (job_no, step_no, draft_no, valid, score, verdict, seal, n_issue)
             SELECT job_no, step_no, 0, true, score, verdict, '', 2 FROM job,
                 (VALUES (10, 50, 'fail'), (11, NULL, NULL)) more (step_no, score, verdict)
@@ -92,8 +92,7 @@ def test_the_last_critique_counts_and_a_tool_is_no_critic(stack):
             INSERT INTO issue (job_no, step_no, n, severity, seal)
             SELECT job_no, step_no, n, step_no - 6 - n, ''
             FROM job, generate_series(10, 11) step_no, generate_series(1, 0, -1) n
-            WHERE id = 'clean'"""
-        )
+            WHERE id = 'clean'""")
         columns = "score, jsonb_path_query_array(issues, '$.severity')"
         assert trail(stack, "clean", columns) == [(50, [4, 3])]
 

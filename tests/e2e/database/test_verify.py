@@ -1,4 +1,5 @@
 """`draftmill verify` detects a superuser's tampering. All commands run as the operator."""
+
 import collections
 import contextlib
 import json

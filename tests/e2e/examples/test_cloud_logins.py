@@ -1,6 +1,7 @@
 """kafka.token_command without a broker, and the manuals' recipes for cloud services.
 
 tests/kafka/test_token.py logs in to a real broker."""
+
 import json
 import os
 import re

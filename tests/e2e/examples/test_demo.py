@@ -1,4 +1,5 @@
 """The demo: its output is short, shows a real result, and says when the model is simulated."""
+
 import csv
 import json
 import os

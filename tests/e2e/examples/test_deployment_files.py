@@ -1,4 +1,5 @@
 """The files of config/deploy, as far as they can be tested without a container engine."""
+
 import os
 import pathlib
 import re

@@ -1,4 +1,5 @@
 """The commands of the guide to batches and its reference, and those that start the web UI."""
+
 import re
 import zipfile
 

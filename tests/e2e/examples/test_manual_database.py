@@ -1,5 +1,6 @@
 """The statements and commands of config/manual/database.md, each with the login that the
 manual names."""
+
 import json
 import time
 

@@ -1,4 +1,5 @@
 """The commands of "Your first real batch" run, and print the lines that the page shows."""
+
 import csv
 import io
 import re

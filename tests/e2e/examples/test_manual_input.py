@@ -1,4 +1,5 @@
 """The recipes of config/manual/input.md, and the errors that point to them."""
+
 import json
 import re
 import shutil

@@ -1,4 +1,5 @@
 """The producer and the consumer of config/manual/messages.md, exactly as they are printed."""
+
 import contextlib
 import json
 import sqlite3

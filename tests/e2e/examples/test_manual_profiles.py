@@ -1,4 +1,5 @@
 """The commands of the manuals on profiles, mappings, models and monitoring."""
+
 import json
 import re
 

@@ -1,4 +1,5 @@
 """The commands of the guide to recurring mailings, and of the settings."""
+
 import re
 
 import pytest

@@ -1,4 +1,5 @@
 """The example of config/manual/reviews.md, and its consumer, config/recipes/reviewer.py."""
+
 import contextlib
 import json
 import signal
@@ -97,7 +98,7 @@ def long_undo_period(stack):
 
 def undo_first_decision(stack, id):
     """Returns once the review is open again."""
-    (record, *_) = wait_until(lambda: records_of(stack, id, "draftmill.decisions"), every_s=0.2)
+    record, *_ = wait_until(lambda: records_of(stack, id, "draftmill.decisions"), every_s=0.2)
     decision = {**json.loads(record.value), "verdict": "undo"}
     stack.produce(record.topic, json.dumps(decision), partition=record.partition)
     wait_until(lambda: state_of(stack, decision["decision_id"]) == ("undone", None))
@@ -204,7 +205,7 @@ def test_a_review_is_asked_again_when_the_decision_that_came_first_is_undone(sta
     script = Path(ROOT, REVIEWER).read_text()
     shell.write("impatient.py", script.replace("ASK_AGAIN_S = 60", "ASK_AGAIN_S = 1"))
     opened = open_review(stack, "second")
-    with Tool(stack, shell, COMMAND.replace(REVIEWER, "/usr/bin/python3 impatient.py")) as tool:
+    with Tool(stack, shell, COMMAND.replace(REVIEWER, "python3 impatient.py")) as tool:
         with long_undo_period(stack):
             first = decide(stack, review_of(stack, "second"), "reject")
         tool.type("approve\n")

@@ -1,4 +1,5 @@
 """The README's commands on Apache Kafka, and the limits of the simulated model."""
+
 import os
 import pathlib
 import re

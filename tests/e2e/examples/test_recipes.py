@@ -1,4 +1,5 @@
 """The files of config/recipes, run as they are shipped. Only their paths are replaced."""
+
 import contextlib
 import csv
 import datetime

@@ -1,4 +1,5 @@
 """What `local --simulate` makes of a user's own jobs, and of the shipped samples."""
+
 import json
 import pathlib
 import shutil

@@ -1,4 +1,5 @@
 """`once_per: change` keeps one output current for each id, in SQL and in a directory."""
+
 import collections
 import dataclasses
 import json

@@ -1,4 +1,5 @@
 """CSV as real systems export it (encodings, quotes, numeric ids), and the output of `submit`."""
+
 import gzip
 import json
 import os

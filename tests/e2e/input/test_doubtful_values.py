@@ -1,6 +1,7 @@
 """A value with a likelier other meaning is not sent, however its row comes in.
 
 tests/unit/core/job/test_value_doubts.c has the rules themselves."""
+
 import datetime
 import json
 

@@ -1,4 +1,5 @@
 """Nightly runs on realistic exports: no recipient gets an output twice by accident."""
+
 import json
 import urllib.request
 

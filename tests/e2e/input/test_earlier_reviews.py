@@ -1,4 +1,5 @@
 """What a batch does to the open reviews of earlier ones, under `once_per: batch`."""
+
 import os
 import pathlib
 import random

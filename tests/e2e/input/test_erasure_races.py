@@ -1,4 +1,5 @@
 """Erasures that race with submissions and workers."""
+
 import contextlib
 import json
 from concurrent.futures import ThreadPoolExecutor

@@ -1,4 +1,5 @@
 """A mapping that follows its rows corrects and cancels their jobs until they are released."""
+
 import json
 import os
 import random

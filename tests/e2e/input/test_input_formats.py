@@ -1,4 +1,5 @@
 """A profile describes its export, and `submit`, the upload page and mapped topics read it alike."""
+
 import json
 import os
 import re

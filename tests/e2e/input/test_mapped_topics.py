@@ -1,4 +1,5 @@
 """A mapped topic's events become the jobs of a daily batch, and only mapped members are stored."""
+
 import json
 from contextlib import closing
 

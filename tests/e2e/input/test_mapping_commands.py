@@ -1,5 +1,6 @@
 """The example of config/manual/mappings.md in `try` and `check config`, and Connect's envelope on a
 job topic."""
+
 import json
 from pathlib import Path
 

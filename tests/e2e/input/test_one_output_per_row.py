@@ -1,4 +1,5 @@
 """Each row gets exactly one output, however cancel, rerun, rewrite, caps and --wait combine."""
+
 import concurrent.futures
 import json
 import time

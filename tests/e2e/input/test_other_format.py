@@ -2,6 +2,7 @@
 
 unit/mailing/files/test_jobfile_formats.c has the rule itself. No worker runs unless a test drains
 the queues."""
+
 import json
 
 import pytest

@@ -1,4 +1,5 @@
 """Under `once_per: change`, an output says when it is out of date, and `rerun` can repair it."""
+
 import csv
 import io
 import json

@@ -1,4 +1,5 @@
 """Under `once_per: change`, a later night retries an unchanged row whose request has failed."""
+
 import collections
 import dataclasses
 import json

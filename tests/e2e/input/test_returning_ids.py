@@ -1,6 +1,7 @@
 """Checks each cell of the tables in config/manual/ids.md against the program.
 
 Each cell has its own id. All ids are brought into their states together, and then come again."""
+
 import collections
 import re
 

@@ -1,6 +1,7 @@
 """Outputs follow their data: what a row of a file does to the jobs of its id.
 
 No worker runs unless a test starts one. tests/crash/test_nights.py has the random sequences."""
+
 import contextlib
 import json
 import pathlib

@@ -1,6 +1,7 @@
 """A profile's filter and JSON arrays, as `try`, `submit` and the upload page see them.
 
 tests/unit/mailing/files/test_jobfile.c has the rules for cells, groups and damaged arrays."""
+
 import datetime
 import gzip
 import json

@@ -1,4 +1,5 @@
 """A row has changed only if its meaning has, and keeps its job however its id is spelled."""
+
 import json
 import zipfile
 
@@ -139,7 +140,8 @@ def test_a_row_without_an_id_gets_one_email(stack):
 
 def test_the_job_of_a_converted_workbook_keeps_its_id(stack, tmp_path):
     m = Fees(stack, "converted")
-    m.rows(*map(row, "1235"), row("1900-01-03"))  # a converter took M-0004 for a date
+    as_date = row("4").replace("4", "1900-01-03", 1)  # a converter took M-0004 for a date
+    m.rows(*map(row, "1235"), as_date)
     drain(stack)
     rows = row("1", **OTHER), row("2", fee="9"), row("3", status="paid"), row("4"), row("6")
     book = write_workbook(tmp_path / "fees.xlsx", rows)

@@ -1,4 +1,5 @@
 """Corrections and withdrawals that race with workers, releases and other submissions."""
+
 import contextlib
 import json
 import os

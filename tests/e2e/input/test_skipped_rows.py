@@ -1,5 +1,6 @@
 """Every count opens its rows: the lists of a preview, writing again to single rows, and what a
 batch remembers of its invalid and filtered rows."""
+
 import csv
 import io
 import json

@@ -1,6 +1,7 @@
 """The database knows what was submitted: corrections, interrupted submissions, and the hold.
 
 No worker runs unless a test starts one, so each test decides what is still in Kafka."""
+
 import json
 import pathlib
 import random

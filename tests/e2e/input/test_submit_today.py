@@ -1,6 +1,7 @@
 """`submit --today`: one day for the filter and the text, and what a past day may not do.
 
 No worker runs unless a test starts one. tests/crash/test_nights.py replays days at random."""
+
 import datetime
 import json
 import os

@@ -1,4 +1,5 @@
 """Workbooks through `init`, `try`, `submit` and the upload page, with their hidden rows."""
+
 import datetime
 import json
 import pathlib

@@ -1,4 +1,5 @@
 """Two candidates for the first draft: each is generated once, and a comparison selects one."""
+
 import json
 import shutil
 

@@ -1,4 +1,5 @@
 """`check text` runs only the checks, on files and standard input, without servers or API keys."""
+
 import json
 import os
 

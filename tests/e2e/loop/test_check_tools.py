@@ -1,4 +1,5 @@
 """Tools in a worker check every draft, and a draft never passes if its tool returns no result."""
+
 import json
 import os
 import re

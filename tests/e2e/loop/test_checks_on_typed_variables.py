@@ -2,6 +2,7 @@
 
 A figure in a draft is COPIED from the job, correctly DERIVED from it, or WRONG. The program cannot
 tell the last two apart, so it must never let either pass without asking the critic."""
+
 import collections
 import csv
 import json

@@ -1,4 +1,5 @@
 """Each critique format: its prompt, how its jobs end, and what the user sees."""
+
 import json
 import shutil
 

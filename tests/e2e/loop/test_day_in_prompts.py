@@ -1,4 +1,5 @@
 """The day is in the system message, which a worker remembers for the jobs that share it."""
+
 import re
 
 from jobs import drain, job, send

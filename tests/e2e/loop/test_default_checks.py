@@ -1,4 +1,5 @@
 """An email is checked although its profile lists no checks."""
+
 import json
 import os
 import random

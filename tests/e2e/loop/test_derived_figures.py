@@ -1,4 +1,5 @@
 """Derived figures: what the critic is asked, how jobs end, and what users and reviewers see."""
+
 import json
 import re
 

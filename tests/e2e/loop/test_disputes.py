@@ -1,4 +1,5 @@
 """Disputes, questions and rulings with real workers. lib/model_objections.h has the scenarios."""
+
 import collections
 import contextlib
 import json

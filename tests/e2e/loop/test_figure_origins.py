@@ -1,5 +1,6 @@
 """The origin of each figure wherever it is shown, and the confirmation of those that a
 reviewer adds."""
+
 import contextlib
 import json
 import pathlib

@@ -1,4 +1,5 @@
 """Refining a 3,000-word document with tables, in which the same words stand in many places."""
+
 import http.server
 import json
 import pathlib
@@ -109,9 +110,9 @@ def server(stack):
     (pathlib.Path(stack.config).parent / "profiles/annual.yaml").write_text(PROFILE)
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Model) as started:
         threading.Thread(target=started.serve_forever, args=[0.02], daemon=True).start()
-        stack.settings[
-            "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"
-        ] = f"http://127.0.0.1:{started.server_port}/v1"
+        stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"] = (
+            f"http://127.0.0.1:{started.server_port}/v1"
+        )
         yield started
         started.shutdown()
 

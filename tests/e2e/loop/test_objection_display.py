@@ -1,4 +1,5 @@
 """People see each dispute, question and ruling beside its issue, and whether a list was full."""
+
 import contextlib
 import json
 import pathlib

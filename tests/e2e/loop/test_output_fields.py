@@ -1,4 +1,5 @@
 """Drafts with three named parts, from the job to the result, the review and `show`."""
+
 import json
 import shutil
 

@@ -3,6 +3,7 @@
 A critic that repeats a forged verdict passes no job. An alias of the generator is not accepted as
 the critic. No data of one job reaches a prompt of another.
 """
+
 import collections
 import json
 import re

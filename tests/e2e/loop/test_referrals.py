@@ -1,5 +1,6 @@
 """The generator can ask for a person. tests/trace/referred*.trace has the loop's decisions, and
 tests/crash/test_fixes.py has random sequences of revisions."""
+
 import json
 import urllib.parse
 

@@ -1,4 +1,5 @@
 """A worker repairs a draft that fails a hard check before it pays for a critique."""
+
 import json
 
 import pytest

@@ -3,6 +3,7 @@
 None of them may be removed or left without a test. MUST_STAY lists them, and each has one test here
 that runs it through the program. Other files cover the details.
 """
+
 import collections
 import contextlib
 import http.server

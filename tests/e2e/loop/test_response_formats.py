@@ -1,4 +1,5 @@
 """The response formats work on each API, with and without a schema, and at low cost."""
+
 import collections
 import csv
 import itertools

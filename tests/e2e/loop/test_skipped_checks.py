@@ -1,4 +1,5 @@
 """A check that cannot judge a job's language is reported as skipped wherever a person looks."""
+
 import json
 
 import verify

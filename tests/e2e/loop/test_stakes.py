@@ -1,4 +1,5 @@
 """A profile's rules set a job's stakes, which are recorded and survive a takeover."""
+
 import json
 
 import pytest

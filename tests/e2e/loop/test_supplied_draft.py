@@ -1,4 +1,5 @@
 """A job supplies its own draft and issues: in a message, from CSV, and through the recipe."""
+
 import json
 
 import pytest

@@ -1,4 +1,5 @@
 """An A/B comparison: which arm a job gets, that it keeps its arm, and how arms are reported."""
+
 import hashlib
 import json
 

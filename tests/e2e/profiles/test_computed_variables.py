@@ -1,6 +1,7 @@
 """Variables that a profile computes: what time, a holiday and a changed formula do to a held batch.
 
 tests/unit/core/job/test_computed.c has the formulas themselves."""
+
 import json
 
 import pytest

@@ -1,4 +1,5 @@
 """A template may fix a whole field: outputs have it, and drafts do not."""
+
 import json
 import re
 

@@ -1,4 +1,5 @@
 """The shipped profiles, copies of them and changed ones. It needs no server."""
+
 import json
 import re
 import shutil

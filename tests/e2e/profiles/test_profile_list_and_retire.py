@@ -1,4 +1,5 @@
 """`profile list` and `profile retire`: no job can get around a profile change."""
+
 import json
 import pathlib
 

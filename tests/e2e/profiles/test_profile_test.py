@@ -1,4 +1,5 @@
 """`draftmill profile test` tells critics apart, on a user's rows and on handwritten cases."""
+
 import glob
 import os
 import re

@@ -1,4 +1,5 @@
 """`draftmill profile test --batch` takes its cases from people's decisions."""
+
 import os
 import re
 import shutil

@@ -2,6 +2,7 @@
 
 The worker and the sender have configurations of their own, as on two machines.
 """
+
 import contextlib
 import json
 import pathlib

@@ -1,5 +1,6 @@
 """The standard text: ordinary rows cost no call, and fixes treat it like any other text. Also
 `today`, the day of submission."""
+
 import datetime
 import json
 import random

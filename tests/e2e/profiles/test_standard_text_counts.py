@@ -1,4 +1,5 @@
 """Rows that get the standard text and rows that a model writes are counted and shown apart."""
+
 import datetime
 import json
 import pathlib

@@ -1,4 +1,5 @@
 """Templates: every path releases the same sealed output, with the template applied exactly once."""
+
 import csv
 import io
 import json

@@ -1,4 +1,5 @@
 """Declared variables: no provider sees a private value, and nothing keeps an undeclared one."""
+
 import csv
 import http.server
 import io
@@ -132,9 +133,9 @@ def requests(stack):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder) as server:
         server.requests, server.upstream = [], stack.model.url
         threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
-        stack.settings[
-            "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"
-        ] = f"http://127.0.0.1:{server.server_port}/v1"
+        stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"] = (
+            f"http://127.0.0.1:{server.server_port}/v1"
+        )
         stack.start_worker()
         yield server.requests
         assert_nothing_has_leaked(stack, server.requests)

@@ -1,4 +1,5 @@
 """Retry waits grow as documented. The worker's waits are sped up."""
+
 import email.utils
 
 import pytest

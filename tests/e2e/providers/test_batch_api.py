@@ -1,4 +1,5 @@
 """Generator and refiner calls through the providers' batch APIs, against a faulty batch server."""
+
 import contextlib
 import datetime
 import hashlib

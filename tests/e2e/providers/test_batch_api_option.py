@@ -1,4 +1,5 @@
 """Which jobs `batch_api` applies to, what `submit` says about it, and Gemini's flex tier."""
+
 import json
 import pathlib
 

@@ -1,5 +1,6 @@
 """What the commands and the web UI say about jobs that use a batch API. The tests choose
 the rows of v_provider_wait."""
+
 import json
 
 import planted

@@ -1,4 +1,5 @@
 """A filter that blocks every prompt is an outage, and one that blocks many is not."""
+
 import collections
 import contextlib
 import itertools

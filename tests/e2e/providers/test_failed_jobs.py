@@ -1,4 +1,5 @@
 """An escalation has the error of its failed call, and `rerun --reason` runs such jobs again."""
+
 import json
 import pathlib
 

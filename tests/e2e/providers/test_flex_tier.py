@@ -1,4 +1,5 @@
 """The providers' flex tier: price, timeouts, fallback, and its validation by `check config`."""
+
 import json
 import time
 

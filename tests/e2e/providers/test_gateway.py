@@ -1,4 +1,5 @@
 """Calls through a gateway that times out, streams, cuts prompts or substitutes models."""
+
 import bisect
 import contextlib
 import json

@@ -3,6 +3,7 @@
 Each job takes a long way: a draft, a repair, a false alarm, a dispute and a ruling. `try` runs it
 with the worker's code. unit/core/loop/test_samples.c tests the shipped profiles with their own
 prompts."""
+
 import collections
 import concurrent.futures
 import contextlib

@@ -1,4 +1,5 @@
 """A worker without an API key exits, or parks the jobs that need it with --wait-for-keys."""
+
 import json
 
 import pytest

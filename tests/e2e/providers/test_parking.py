@@ -1,4 +1,5 @@
 """How failures are classified, and how jobs wait for an unavailable model. Waits are sped up."""
+
 import json
 import time
 

@@ -1,4 +1,5 @@
 """A model that fails some requests: whose fault that is, and who is held up by it."""
+
 import contextlib
 import itertools
 import random

@@ -1,4 +1,5 @@
 """Prompt caching: what the input of a job costs under each vendor's rules (lib/model_cache.h)."""
+
 import json
 import re
 import subprocess

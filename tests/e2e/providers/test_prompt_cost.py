@@ -1,4 +1,5 @@
 """What an email costs beyond a plain prompt must not grow back. Every word of a prompt counts."""
+
 import pathlib
 import re
 import subprocess

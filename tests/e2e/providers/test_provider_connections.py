@@ -1,4 +1,5 @@
 """Provider connections: a gateway with a private CA, authenticated proxies, and key rotation."""
+
 import base64
 import contextlib
 import http.server

@@ -1,4 +1,5 @@
 """Workers stay within the provider's rate limits, and give up on requests that never fit."""
+
 import statistics
 
 import pytest

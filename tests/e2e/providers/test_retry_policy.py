@@ -1,4 +1,5 @@
 """The worker, `judge` and `profile test` treat the same failure of a call alike."""
+
 import itertools
 import json
 import time

@@ -2,6 +2,7 @@
 
 Probes are always answered here. Status 504 stands in for a timeout, so that no test waits for one.
 """
+
 import itertools
 import threading
 import time

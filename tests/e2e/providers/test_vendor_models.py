@@ -1,4 +1,5 @@
 """Three providers' models and a self-hosted server: reasoning, caps, bad responses and keys."""
+
 import contextlib
 import itertools
 import json

@@ -2,6 +2,7 @@
 
 A worker runs the jobs against scripted models. Only the past is simulated: move_back() changes the
 times of finished jobs, and has the rollups computed again."""
+
 import dataclasses
 import itertools
 import json

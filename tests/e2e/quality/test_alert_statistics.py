@@ -1,6 +1,7 @@
 """The statistics of `report --alerts`, on thousands of planted jobs with random noise.
 
 test_alert_incidents.py stages the incidents through real jobs."""
+
 import datetime
 import json
 

@@ -1,4 +1,5 @@
 """What became of the critic's flags, and what people found: real jobs against a ledger of ids."""
+
 import json
 import re
 

@@ -1,4 +1,5 @@
 """`draftmill eval`: evaluation jobs run on the workers, and have no effect but their cost."""
+
 import json
 import re
 import signal

@@ -1,4 +1,5 @@
 """The paired comparison of an evaluation. Each statistic is recomputed from the tables."""
+
 import hashlib
 import json
 import math

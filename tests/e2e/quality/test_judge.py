@@ -1,4 +1,5 @@
 """`draftmill judge`, against a server with preset verdicts."""
+
 import contextlib
 import http.server
 import json

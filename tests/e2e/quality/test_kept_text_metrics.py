@@ -1,4 +1,5 @@
 """A kept text is no first draft: the quality metrics count the job that wrote it, and only once."""
+
 import html
 import json
 import re

@@ -1,4 +1,5 @@
 """The five panels. Each number is recomputed from the tables."""
+
 import collections
 import concurrent.futures
 import contextlib

@@ -2,6 +2,7 @@
 
 Each variant of the profile runs the same jobs twice: in its batch with the loop, and in a second
 batch in one-shot mode. Every number is compared with that run, or recomputed from the tables."""
+
 import collections
 import itertools
 import json
@@ -328,11 +329,9 @@ def test_rollups_change_neither(stack, reports, copied_database):
 
 def test_a_replaced_job_counts_only_with_its_cost(stack, reports, copied_database):
     before = compared(reports["plain"])
-    stack.sql(
-        """insert into draftmill.replacement select job_no, 0 from draftmill.job
+    stack.sql("""insert into draftmill.replacement select job_no, 0 from draftmill.job
         where batch = 'plain' and convert_from(payload,
-            'UTF8') ~ 'scenario: (stubborn|forbidden)"'"""
-    )
+            'UTF8') ~ 'scenario: (stubborn|forbidden)"'""")
     stack.sql(
         "select draftmill.withdraw(job_no) from draftmill.replacement"
         " join draftmill.release using (job_no)"

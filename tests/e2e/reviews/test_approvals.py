@@ -2,6 +2,7 @@
 
 Most jobs bring their own drafts, so no model is called. tests/crash/test_fixes.py has the random
 sequences."""
+
 import json
 import re
 

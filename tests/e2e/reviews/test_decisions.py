@@ -1,4 +1,5 @@
 """Reviewer decisions finish a job, through SQL or the topic, with undo, checks and events."""
+
 import concurrent.futures
 import contextlib
 import datetime

@@ -1,4 +1,5 @@
 """An id counts once after its email was stopped, replaced or sent back to review."""
+
 import csv
 import io
 

@@ -1,4 +1,5 @@
 """How a doubt appears on the pages and in `show`."""
+
 import json
 
 import pytest
@@ -60,7 +61,9 @@ def test_an_opt_out_is_the_cause_everywhere(mails, ui):
     assert "Recipient opted out (1)" in review.text
     assert "Recipient opted out" in olga.get(f"/jobs?batch={mails.batch('mon')}").text_of("td")
     japanese = review_page(ui.person("ana", "ja"), mails)
-    assert "配信を停止" in japanese.text_of(".doubt") and "配信が停止" in japanese.text_of("#reason")
+    assert "配信を停止" in japanese.text_of(".doubt") and "配信が停止" in japanese.text_of(
+        "#reason"
+    )
 
     mails.submit("wed", [invoice("b", to="ann", status="paid"), invoice("c", to="cy")])
     mails.submit("thu", [invoice("b", to="ann")])

@@ -1,4 +1,5 @@
 """However a review opens, its page, `show`, its event and v_trail have the same open issues."""
+
 import json
 import pathlib
 import re

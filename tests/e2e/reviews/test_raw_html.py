@@ -1,4 +1,5 @@
 """A draft with raw HTML is stored and reviewed, but only a text without it is released."""
+
 import json
 import pathlib
 

@@ -1,4 +1,5 @@
 """The verdict `revise`: one more round of the same job, which ends as a new review."""
+
 import json
 import time
 

@@ -1,4 +1,5 @@
 """`report` and the batch page show what reviewers decided for each cause of review."""
+
 import json
 import re
 

@@ -1,4 +1,5 @@
 """A reviewer reads only reviews, samples and totals, in psql and in the web UI."""
+
 import collections
 import contextlib
 import itertools
@@ -150,10 +151,8 @@ def test_nothing_that_a_reviewer_may_use_reveals_another_job(stack):
 
 def test_a_condition_never_sees_a_hidden_row(stack):
     with contextlib.closing(stack.connect(REVIEWER)) as connection, connection.cursor() as cursor:
-        cursor.execute(
-            """CREATE FUNCTION pg_temp.leak(text) RETURNS boolean LANGUAGE plpgsql
-            COST 0.0001 IMMUTABLE AS $$ BEGIN RAISE NOTICE '%', $1; RETURN true; END $$"""
-        )
+        cursor.execute("""CREATE FUNCTION pg_temp.leak(text) RETURNS boolean LANGUAGE plpgsql
+            COST 0.0001 IMMUTABLE AS $$ BEGIN RAISE NOTICE '%', $1; RETURN true; END $$""")
         for view, column in [
             ("job", "data_subject"),
             ("draft", "body"),

@@ -1,4 +1,5 @@
 """Spot checks: the bound, the draw, the rules that keep the bound valid, and the command."""
+
 import collections
 import concurrent.futures
 import contextlib

@@ -1,4 +1,5 @@
 """What reruns, corrected rows and people's changes do to a spot check and to its defects."""
+
 import concurrent.futures
 import contextlib
 import re

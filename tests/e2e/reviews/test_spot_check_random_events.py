@@ -4,6 +4,7 @@ The model knows only what people were shown and what they said. After each event
 and rolled back. It must be refused while anything is owed, and succeed once the reading is done.
 Whatever was corrected since, its record must count every text that was read and every defect.
 """
+
 import contextlib
 import os
 import random

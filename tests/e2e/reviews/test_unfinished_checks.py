@@ -1,4 +1,5 @@
 """A review says what no check has settled: a tool's finding, a failed call, a failed revision."""
+
 import json
 import subprocess
 

@@ -1,4 +1,5 @@
 """An issue that quotes nothing has an empty snippet in the `opened` event, also when inherited."""
+
 import json
 
 from fixes import Month

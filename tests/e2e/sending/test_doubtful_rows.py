@@ -1,4 +1,5 @@
 """Opt-outs, look-alike ids and conflicting rows reach other jobs than their own."""
+
 import pytest
 from emails import sending
 from exports import PROFILE, Export, day, export_stack, invoice

@@ -1,4 +1,5 @@
 """What the commands say about emails, and `draftmill send retry`."""
+
 import csv
 import json
 import re

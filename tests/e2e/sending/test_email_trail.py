@@ -1,4 +1,5 @@
 """Emails in the audit trail: `verify`, `erase`, `prune`, evaluations and lost commits."""
+
 import json
 import threading
 

@@ -1,4 +1,5 @@
 """Debian's Postfix as the relay, with STARTTLS and a login, and the commands of the manual."""
+
 import json
 
 import pytest

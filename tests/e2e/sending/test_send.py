@@ -1,4 +1,5 @@
 """`draftmill send` against a relay that fails at each step of the protocol."""
+
 import collections
 import contextlib
 import json

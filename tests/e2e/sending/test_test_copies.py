@@ -1,4 +1,5 @@
 """`try --send-to` sends test copies. Python's parser reads them back, also with hostile input."""
+
 import html
 import json
 import pathlib

@@ -1,4 +1,5 @@
 """An email is pending until a relay has it, so a newer row stops or replaces it."""
+
 import pytest
 from exports import PAUSED, PROFILE, Export, day, export_stack, invoice
 from invoices import REFUSED, only

@@ -1,4 +1,5 @@
 """Citations have pages, and a figure is copied only from what the writer has seen."""
+
 import json
 import pathlib
 
@@ -52,7 +53,9 @@ def run(stack, models, text=SOURCE, **members):
     return json.loads(out.read_text())
 
 
-@pytest.mark.parametrize("pages", ["S1, p. 430", "S1, pp. 429-31", "S1、430ページ", "S1 p. 430; S2"])
+@pytest.mark.parametrize(
+    "pages", ["S1, p. 430", "S1, pp. 429-31", "S1、430ページ", "S1 p. 430; S2"]
+)
 def test_the_document_profile_accepts_pages(stack, pages):
     sources = [{"id": "S1", "text": SHORT, "first_page": 401}, {"id": "S2", "text": "Other."}]
     failed = check(stack, f'It says "{FACT}" [{pages}].', sources)

@@ -1,4 +1,5 @@
 """Jobs of 8 MiB. Each has its own partition, because the mock broker retains only 5 MB of one."""
+
 import contextlib
 import json
 import subprocess

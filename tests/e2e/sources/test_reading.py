@@ -1,4 +1,5 @@
 """Sources that do not fit a model's window are read in parts, on a server that enforces it."""
+
 import json
 import pathlib
 import random

@@ -1,4 +1,5 @@
 """A job that was read in parts keeps its excerpts through reviews, rounds and revisions."""
+
 import json
 import threading
 

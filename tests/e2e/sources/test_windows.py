@@ -1,4 +1,5 @@
 """Commands say which jobs will not fit a model's window, and a refused request is not repeated."""
+
 import json
 import re
 

@@ -1,4 +1,5 @@
 """The checks `cycles`, `purity` and `link` fail when they should, in a project of a few files."""
+
 import os
 import shutil
 import subprocess

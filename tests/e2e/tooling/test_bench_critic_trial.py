@@ -1,4 +1,5 @@
 """The bookkeeping of tests/bench/critic_trial, on invented texts and the simulated model."""
+
 import json
 import os
 import re

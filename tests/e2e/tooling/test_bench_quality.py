@@ -1,4 +1,5 @@
 """The quality benchmark's bookkeeping, on the simulated model. Its results mean nothing here."""
+
 import os
 import pathlib
 import re

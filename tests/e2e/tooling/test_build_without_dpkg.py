@@ -1,5 +1,8 @@
 """Without dpkg, `make` names what is missing, and PostgreSQL is found wherever it is installed."""
+
+import os
 import pathlib
+import shlex
 import shutil
 import subprocess
 
@@ -30,6 +33,7 @@ def path(tmp_path):
     for program in pathlib.Path("/usr/bin").iterdir():
         if not program.name.startswith(("dpkg", "apt")):
             (path / program.name).symlink_to(program)
+    write_program(path / "cc", f'PATH={shlex.quote(os.environ["PATH"])} exec cc "$@"')
     return path
 
 
@@ -58,6 +62,11 @@ def test_make_names_everything_that_is_missing_or_too_old(path):
     assert done.returncode != 0 and "json-c" not in done.stderr
     assert all(name in done.stderr for name in (" cc ", "glibc 2.34", "libuv", "libcurl 7.9.0"))
     golden(done.stderr.partition("make: ")[0])
+
+
+def test_an_old_compiler_is_named(path):
+    write_program(path / "cc", "echo 12")
+    assert "cc 12 is too old; 16 or later is needed\n" in make_one_file(path).stderr
 
 
 def test_the_demo_also_names_its_programs(path):

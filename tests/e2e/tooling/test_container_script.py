@@ -1,5 +1,6 @@
 """scripts/container/draftmill checks owners before the engine gets any variable. The engine is a
 stand-in, and so are `id` and `ls`, because only root could create another user's files."""
+
 import os
 import shutil
 import subprocess

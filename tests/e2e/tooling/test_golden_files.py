@@ -1,5 +1,6 @@
 """What lib/golden.py leaves behind for `make golden`. unit/test_golden.c tests the C side, and the
 rules for accepting."""
+
 import os
 import shutil
 import subprocess

@@ -1,4 +1,5 @@
 """`make check` lints new files, and leaves those in scripts/checks/exempt.txt alone."""
+
 import shutil
 import subprocess
 from pathlib import Path

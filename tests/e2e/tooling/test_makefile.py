@@ -1,5 +1,6 @@
 """The Makefile follows the GNU conventions. A script stands in for the compiler, so this
 is quick."""
+
 import glob
 import json
 import os
@@ -55,7 +56,7 @@ def test_the_users_flags_are_added_to_ours(make, target, is_environment):
     compiled, linked = (
         make(target, **flags) if is_environment else make(target, *map("=".join, flags.items()))
     )
-    assert {"-DCPP=a", "-fmine", "-std=c11", "-Iinclude", "-Wall"} <= set(compiled)
+    assert {"-DCPP=a", "-fmine", "-std=c23", "-Iinclude", "-Wall"} <= set(compiled)
     assert {"-fmine", "-L/mine", "-lmine", "-luv"} <= set(linked)
 
 
@@ -79,8 +80,8 @@ def test_fortify_source_is_defined_at_most_once_and_only_when_optimizing(make, f
 @pytest.mark.parametrize(
     "compiler, guards",
     [
-        ("clang --target=x86_64-linux-gnu", {"-fstack-clash-protection", "-fcf-protection"}),
-        ("clang --target=aarch64-linux-gnu", {"-mbranch-protection=standard"}),
+        ("clang-22 --target=x86_64-linux-gnu", {"-fstack-clash-protection", "-fcf-protection"}),
+        ("clang-22 --target=aarch64-linux-gnu", {"-mbranch-protection=standard"}),
         ("gcc", {"-fstack-clash-protection"}),
     ],
 )

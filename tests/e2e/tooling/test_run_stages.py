@@ -1,4 +1,5 @@
 """scripts/support/run-stages, which gives `.ci/run` and `make test-all` their result."""
+
 import os
 import shutil
 import signal

@@ -1,4 +1,5 @@
 """Tests of the test tools: the simulated model, the broker and the proxy."""
+
 import contextlib
 import http.client
 import json
@@ -17,7 +18,11 @@ FIRST_LINES = {
         "critic": "You are the critic.",
         "refiner": "You are the refiner.",
     },
-    "ja": {"generator": "あなたは起草者です。", "critic": "あなたは批評者です。", "refiner": "あなたは推敲者です。"},
+    "ja": {
+        "generator": "あなたは起草者です。",
+        "critic": "あなたは批評者です。",
+        "refiner": "あなたは推敲者です。",
+    },
 }
 CUSTOMERS = {"en": "Ann Lee", "ja": "佐藤花子"}
 NONCE = "c0a1b2c3d4e5"
@@ -296,7 +301,7 @@ class Writer(Process):
     def __init__(self, stack, app="draftmill-trail"):
         conninfo = f"{stack.conninfo_of('postgres', through_proxy=True)} application_name={app}"
         super().__init__(
-            ["/usr/bin/python3", "-c", CHILD, conninfo],
+            ["python3", "-c", CHILD, conninfo],
             f"{stack.folder}/writer.log",
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,

@@ -1,4 +1,5 @@
 """tests/run lists each skipped test with its reason, and in CI counts it as failed."""
+
 import runpy
 
 import pytest

@@ -1,4 +1,5 @@
 """How checks read a typed output. tests/unit/core/loop/test_typed_checks.c has their spans."""
+
 import json
 import os
 

@@ -1,6 +1,7 @@
 """A typed draft between draftmill and a provider: the schema that is sent, and the response.
 
 The simulator rejects the schemas that the real APIs reject, and answers every schema validly."""
+
 import json
 import pathlib
 import random

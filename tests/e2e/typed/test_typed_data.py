@@ -1,4 +1,5 @@
 """Typed outputs in the database, the topics and exports: decisions, supplied drafts and erasure."""
+
 import csv
 import io
 import json

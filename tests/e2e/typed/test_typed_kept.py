@@ -1,4 +1,5 @@
 """What a rerun or a corrected row keeps of a typed text whose profile has a template."""
+
 import json
 
 import pytest

@@ -1,4 +1,5 @@
 """Templates print the values of a typed draft, and such a profile can send emails."""
+
 import json
 import pathlib
 

@@ -1,4 +1,5 @@
 """`try`, `show`, `eval`, `judge`, `rerun` and `profile test` on a typed profile."""
+
 import csv
 import json
 import os

@@ -1,6 +1,7 @@
 """Typed outputs in the web UI: the form, and each page that quotes a text.
 
 PICTURES=FOLDER saves screenshots."""
+
 import html.parser
 import json
 import os

@@ -1,4 +1,5 @@
 """The web UI against other sites, other users, broken requests and a lost database."""
+
 import contextlib
 import os
 import re

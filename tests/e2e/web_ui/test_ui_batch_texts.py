@@ -1,4 +1,5 @@
 """The texts of a batch in the web UI: its page, the search, and the download for a reader."""
+
 import csv
 import html
 import io

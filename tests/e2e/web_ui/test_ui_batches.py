@@ -1,4 +1,5 @@
 """The batches, batch and compare pages: each state, each action, and who may use them."""
+
 import pathlib
 import re
 import urllib.parse
@@ -456,20 +457,16 @@ def test_an_evaluation_is_compared_with_its_baseline(live):
     assert link("eval:1", "compare") in baseline.html and "33.3%" in baseline.texts_of(".big")
     assert 'value="customer-letter" selected' in baseline.html
     assert "<h3>Baker" in page.html
-    stack.sql(
-        """UPDATE draftmill.profile SET body = jsonb_set(body::jsonb, '{variables}',
+    stack.sql("""UPDATE draftmill.profile SET body = jsonb_set(body::jsonb, '{variables}',
         '[{"name": "customer", "type": "name", "private": true}]') WHERE profile_sha IN
-        (SELECT candidate_profile_sha FROM draftmill.v_evaluation_pair)"""
-    )
+        (SELECT candidate_profile_sha FROM draftmill.v_evaluation_pair)""")
     assert "<h3>Baker" not in olga.get(link("eval:1", "compare")).html
 
-    stack.sql(
-        """INSERT INTO draftmill.judge_sample SELECT job_no, 'baseline', 0, -1
+    stack.sql("""INSERT INTO draftmill.judge_sample SELECT job_no, 'baseline', 0, -1
         FROM draftmill.job WHERE batch = 'eval:1';
         INSERT INTO draftmill.judgment (job_no, first_no, second_no, model, verdict, cost_micro_usd)
         SELECT job_no, one, other, 'm', verdict, 0 FROM draftmill.judge_sample,
-            (VALUES (0, -1, 'first'), (-1, 0, 'second')) v (one, other, verdict)"""
-    )
+            (VALUES (0, -1, 'first'), (-1, 0, 'second')) v (one, other, verdict)""")
     won = olga.get(link("eval:1", "compare") + "&show=win")
     golden("\n".join([won.text_of("#findings"), won.texts_of(".tabs")[-1]]))
     golden(olga.get(link("eval:1", "compare") + "&show=tie&from=x").texts_of("footer")[-1])

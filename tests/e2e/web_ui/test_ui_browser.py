@@ -1,4 +1,5 @@
 """The web UI in Chromium, by keyboard. PICTURES=FOLDER saves a screenshot of each page."""
+
 import html
 import json
 import os

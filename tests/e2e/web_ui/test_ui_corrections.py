@@ -2,6 +2,7 @@
 
 input/test_row_corrections.py has the rules themselves. No worker runs unless a test drains the
 queues."""
+
 import csv
 import io
 import json

@@ -1,4 +1,5 @@
 """The web UI's first page, and spending. Each number is recomputed from the audit trail."""
+
 import collections
 import csv
 import datetime

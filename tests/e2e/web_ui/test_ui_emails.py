@@ -1,4 +1,5 @@
 """Emails in the web UI: their states, retrying, the release page, the preview and test copies."""
+
 import glob
 import html
 import json

@@ -1,4 +1,5 @@
 """Errors reach the web UI as codes, which it words in the user's language."""
+
 import json
 import pathlib
 import re

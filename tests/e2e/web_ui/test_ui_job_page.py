@@ -1,4 +1,5 @@
 """The job page: the output, the sources of its figures, the audit trail, and withdrawal."""
+
 import html
 import json
 import pathlib

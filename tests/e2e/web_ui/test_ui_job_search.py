@@ -1,4 +1,5 @@
 """The jobs page: search, filters, paging and the CSV downloads; and `show` by a person's name."""
+
 import csv
 import html
 import http.client

@@ -1,6 +1,7 @@
 """Documents in the web UI: rendered Markdown with its marks, citations and lists.
 
 PICTURES=FOLDER saves screenshots."""
+
 import json
 import os
 import pathlib
@@ -152,11 +153,9 @@ def texts(tab, selector):
 
 
 def is_in_view(tab, selector):
-    return tab.value(
-        f"""(one => (box => one.contains(document.elementFromPoint(
+    return tab.value(f"""(one => (box => one.contains(document.elementFromPoint(
         box.x + box.width / 2, box.y + box.height / 2)))(one.getClientRects()[0]))
-        (document.querySelector(`{selector}`))"""
-    )
+        (document.querySelector(`{selector}`))""")
 
 
 def picture(tab, name):

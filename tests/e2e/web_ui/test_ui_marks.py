@@ -1,4 +1,5 @@
 """Readers see what a model changed, and which issues a person has overruled before."""
+
 import json
 import re
 

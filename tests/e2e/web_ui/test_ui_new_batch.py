@@ -1,4 +1,5 @@
 """Uploads, reruns and evaluations in the web UI, and how both HTTP servers frame a request."""
+
 import concurrent.futures
 import contextlib
 import csv

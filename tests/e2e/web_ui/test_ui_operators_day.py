@@ -1,6 +1,7 @@
 """After each step of an operator's day, her open pages agree with the database and the commands.
 
 PICTURES=FOLDER saves screenshots."""
+
 import collections
 import contextlib
 import json

@@ -1,4 +1,5 @@
 """The web UI's page about quality. Each number is recomputed from the tables."""
+
 import collections
 import datetime
 import json

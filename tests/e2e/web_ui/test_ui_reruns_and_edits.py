@@ -1,5 +1,6 @@
 """The pages of a fix: the rerun's forecast, the changed texts, editing a held output, and what the
 review page, the job page and `show` say about a kept text."""
+
 import concurrent.futures
 import contextlib
 import json

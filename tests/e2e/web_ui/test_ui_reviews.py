@@ -1,4 +1,5 @@
 """The web UI over HTTP: decisions, the order of reviews and the sample."""
+
 import concurrent.futures
 import contextlib
 import collections

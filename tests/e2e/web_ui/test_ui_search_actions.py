@@ -1,4 +1,5 @@
 """Acting on the matches of a search: replacing the words, sending to review, and withdrawing."""
+
 import concurrent.futures
 import re
 import urllib.parse

@@ -1,6 +1,7 @@
 """A citation, a figure or a dispute's quote opens its source at that passage.
 
 PICTURES=FOLDER saves screenshots."""
+
 import json
 import pathlib
 

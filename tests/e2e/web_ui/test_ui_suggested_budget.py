@@ -1,4 +1,5 @@
 """The web UI's budgets allow for the calls that a crash interrupts."""
+
 import json
 import re
 

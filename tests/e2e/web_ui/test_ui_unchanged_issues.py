@@ -1,4 +1,5 @@
 """An edit that leaves a serious issue's passage says so first, and records an override."""
+
 import json
 import re
 

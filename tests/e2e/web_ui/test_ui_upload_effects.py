@@ -1,6 +1,7 @@
 """What an upload does to earlier batches, and what its pages say about that.
 
 sending/test_unsent_emails.py and sending/test_doubtful_rows.py have the rules themselves."""
+
 import re
 
 import pytest

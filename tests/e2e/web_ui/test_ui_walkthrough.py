@@ -2,6 +2,7 @@
 
 The tests share the batches that the fixtures create. They find the pages by following links, so a
 new page is checked as soon as another one links to it."""
+
 import contextlib
 import csv
 import io
@@ -62,14 +63,12 @@ class Lead:
         self.open("/batch?" + urllib.parse.urlencode({"name": name}))
 
     def press(self, selector):
-        assert self.tab.value(
-            f"""{{
+        assert self.tab.value(f"""{{
             document.querySelector('[data-pressed]')?.removeAttribute('data-pressed');
             const found = [...document.querySelectorAll({json.dumps(selector)})].find(one =>
                 one.checkVisibility());
             found?.scrollIntoView({{block: 'center'}});
-            found?.toggleAttribute('data-pressed') }}"""
-        ), (selector, self.tab.text("body"))
+            found?.toggleAttribute('data-pressed') }}"""), (selector, self.tab.text("body"))
         self.tab.wait(f"performance.now() > {self.tab.value('performance.now()') + GUARD_MS}")
         self.tab.click("[data-pressed]")
 
@@ -96,12 +95,10 @@ class Lead:
     def upload(self, file_name, rows):
         text = io.StringIO()
         csv.writer(text).writerows([rows[0].keys(), *(row.values() for row in rows)])
-        self.tab.value(
-            f"""{{
+        self.tab.value(f"""{{
             const chosen = new DataTransfer();
             chosen.items.add(new File([{json.dumps(text.getvalue())}], {json.dumps(file_name)}));
-            document.querySelector('[type=file]').files = chosen.files }}"""
-        )
+            document.querySelector('[type=file]').files = chosen.files }}""")
         self.submit("/new-batch")
 
     def start_held(self, n_jobs):

@@ -1,4 +1,5 @@
 """Jobs that arrive at a full worker wait in PostgreSQL, and start when their turn comes."""
+
 import functools
 
 import jobs

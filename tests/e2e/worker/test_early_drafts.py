@@ -1,4 +1,5 @@
 """With `events: drafts`, a client gets the first draft, then the edits, then the outcome."""
+
 import json
 
 import pytest

@@ -1,4 +1,5 @@
 """Messages on a job topic: jobs in three envelopes, and invalid messages."""
+
 import hashlib
 import json
 import subprocess

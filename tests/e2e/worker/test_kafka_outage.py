@@ -1,4 +1,5 @@
 """A worker outlasts an outage of Apache Kafka in which its requests time out."""
+
 import time
 
 import verify

@@ -1,4 +1,5 @@
 """What a worker logs to stderr, and what it must never log."""
+
 import json
 import re
 

@@ -1,4 +1,5 @@
 """A message has the ids and the rights of a submitted row."""
+
 import datetime
 import json
 import os

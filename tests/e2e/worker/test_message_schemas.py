@@ -3,6 +3,7 @@
 The messages are generated from the schemas. For each member, at any depth, they try every JSON
 type, each bound and the value beyond it, leaving the member out, and an unknown member beside it.
 """
+
 import json
 import re
 

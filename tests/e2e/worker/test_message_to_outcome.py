@@ -1,4 +1,5 @@
 """A batch goes from Kafka to stored, published outcomes."""
+
 import pytest
 import verify
 from jobs import count, drain, email_batch, ends, events, expected_end, job, n_left, number_of, send

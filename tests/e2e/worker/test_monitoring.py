@@ -1,4 +1,5 @@
 """Monitoring: /metrics matches the audit trail, /readyz is accurate, and no client blocks them."""
+
 import collections
 import concurrent.futures
 import contextlib

@@ -1,4 +1,5 @@
 """Several workers share a batch, and each worker enforces its limits."""
+
 import itertools
 import time
 

@@ -1,4 +1,5 @@
 """The model, the database and the broker fail."""
+
 import contextlib
 import os
 import time

@@ -1,4 +1,5 @@
 """A message that crashes its worker is not retried forever. Needs the test build's failpoint."""
+
 import os
 import signal
 

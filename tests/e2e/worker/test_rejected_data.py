@@ -1,4 +1,5 @@
 """Data that PostgreSQL or the broker rejects."""
+
 import time
 
 import pytest

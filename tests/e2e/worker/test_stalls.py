@@ -1,4 +1,5 @@
 """A job that stalls workers becomes poison, and a worker that is frozen blames no job."""
+
 import os
 import pathlib
 import signal

@@ -1,4 +1,5 @@
 """A worker as a service: sd_notify messages, key file rotation, and the systemd units."""
+
 import contextlib
 import os
 import shutil

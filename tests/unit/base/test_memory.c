@@ -17,7 +17,7 @@ static void memory_is_zeroed_aligned_and_apart(void **state)
 
 	for (size_t i = 0; i < 200; i++) {
 		p[i] = arena_alloc(*state, i);
-		assert_int_equal((uintptr_t)p[i] % _Alignof(max_align_t), 0);
+		assert_int_equal((uintptr_t)p[i] % alignof(max_align_t), 0);
 		for (size_t k = 0; k < i; k++)
 			assert_int_equal(p[i][k], 0);
 		memset(p[i], (int)i, i);

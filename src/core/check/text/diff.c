@@ -11,6 +11,7 @@
 #include "base/text/text.h"
 #include "core/check/text/similarity.h"
 
+#include <stdckdint.h>
 #include <sys/param.h>
 
 enum {
@@ -191,8 +192,8 @@ static void next_row(const uint64_t *row, const uint64_t *where, uint64_t *next,
 
 	for (size_t w = 0; w < n_block; w++) {
 		uint64_t hit = row[w] & where[w], sum;
-		bool over = __builtin_add_overflow(row[w], hit, &sum);
-		over |= __builtin_add_overflow(sum, (uint64_t)carry, &sum);
+		bool over = ckd_add(&sum, row[w], hit);
+		over |= ckd_add(&sum, sum, (uint64_t)carry);
 		next[w] = sum | (row[w] & ~hit);
 		carry = over;
 	}

@@ -7,6 +7,7 @@
 #include "base/time/duration.h"
 #include "core/job/model.h"
 
+#include <stdckdint.h>
 #include <sys/param.h>
 
 enum { TOKENS_PER_PRICE = 1000000, BYTES_PER_KB = 1000 };
@@ -18,14 +19,14 @@ static int64_t add(int64_t a, int64_t b)
 {
 	int64_t sum;
 
-	return __builtin_add_overflow(a, b, &sum) ? INT64_MAX : sum;
+	return ckd_add(&sum, a, b) ? INT64_MAX : sum;
 }
 
 static int64_t multiply(int64_t a, int64_t b)
 {
 	int64_t product;
 
-	return __builtin_mul_overflow(a, b, &product) ? INT64_MAX : product;
+	return ckd_mul(&product, a, b) ? INT64_MAX : product;
 }
 
 /* Rounds up. INT64_MAX is preserved, because it marks an overflow. */

@@ -8,7 +8,7 @@
 
 const char *const early_kinds[] = {"draft",   "edits.1", "edits.2", "edits.3", "edits.4", "edits.5",
 				   "edits.6", "edits.7", "edits.8", "edits.9", NULL};
-_Static_assert(LOOP_DRAFTS == 10, "one early kind for each draft");
+static_assert(LOOP_DRAFTS == 10, "one early kind for each draft");
 
 bool event_is_early(struct str kind)
 {

@@ -132,8 +132,8 @@ static bool read_time(struct format_section *s)
 	return s->has_date || s->has_time;
 }
 
-/* In `"$"0.00 "CAD"`, the code says more than the sign. A word that stands alone, such as "Franken",
- * is the amount's unit, whether or not it is known as a currency. */
+/* In `"$"0.00 "CAD"`, the code says more than the sign. A word that stands alone, such as
+ * "Franken", is the amount's unit, whether or not it is known as a currency. */
 static struct str currency_in(struct arena *a, struct str words, bool may_be_scale)
 {
 	struct str word, sign = {0};

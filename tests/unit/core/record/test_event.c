@@ -52,7 +52,7 @@ static int start_validator(void **state)
 	if (validator.pid == 0) {
 		dup2(to[0], STDIN_FILENO);
 		dup2(from[1], STDOUT_FILENO);
-		execl("/usr/bin/python3", "/usr/bin/python3", "tests/lib/validate_events.py",
+		execl(".venv/bin/python", ".venv/bin/python", "tests/lib/validate_events.py",
 		      (char *)NULL);
 		_exit(127);
 	}

@@ -149,7 +149,7 @@ static void the_digest_moves_with_each_hashed_column_and_no_other(void **state)
 	for (int t = 0; t < N_TABLES; t++) {
 		const struct table *table = tables[t].table;
 		for (int i = 0; i < table->n_column; i++) {
-			_Alignas(int64_t) char row[ROW_BYTES_MAX] = {0};
+			alignas(int64_t) char row[ROW_BYTES_MAX] = {0};
 			uint8_t before[SHA_BYTES], after[SHA_BYTES];
 			row_digest(table, row, NULL, before);
 			change(row, &table->column[i]);

@@ -23,7 +23,7 @@ static const char script[] = "if [ -e second ]; then touch third; sleep 120; tou
 			     "touch first\n"
 			     "echo '{\"token\": \"t\", \"expires_in\": 1}'\n";
 
-__typeof__(child_start) __real_child_start, __wrap_child_start;
+typeof(child_start) __real_child_start, __wrap_child_start;
 
 /* Raises the command's time limit, so that only closing the client cuts the third run short. */
 struct child *__wrap_child_start(struct reactor *reactor, const struct child_options *how,
