@@ -311,7 +311,8 @@ def carry_approval(stack, id, cause):
         """UPDATE draftmill.job SET payload = %(payload)s, kept = %(kept)s, seal = %(seal)s,
             formatted_values = %(formatted_values)s, hash = %(hash)s WHERE job_no = %(job_no)s;
         UPDATE draftmill.job_key
-        SET sha = (SELECT sha FROM draftmill.job_key WHERE job_no = %(twin_no)s)
+        SET (sha, meaning_sha) = (
+            SELECT sha, meaning_sha FROM draftmill.job_key WHERE job_no = %(twin_no)s)
         WHERE job_no = %(job_no)s""",
         job | dict(hash=verify.row_digest("job", job), twin_no=twin["job_no"]),
     )

@@ -87,7 +87,7 @@ static void test_numbers_rise_and_never_repeat(void **state)
 	int n = 0;
 	start(w, 2);
 	assert_int_equal(coordinator_n_numbers(w->worker[0].coordinator), 8192);
-	for (int round = 0; n < MANY; round++) {
+	while (n < MANY) {
 		for (int i = 0; i < 2; i++) {
 			int64_t last = 0, next;
 			while ((next = coordinator_number(w->worker[i].coordinator))) {
