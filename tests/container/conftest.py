@@ -7,7 +7,7 @@ import pathlib
 import subprocess
 
 import pytest
-from engine import BASE, BUILD_S, HOST_NETWORK, podman
+from engine import BASE, BUILD_S, COMPILER, HOST_NETWORK, podman
 from manuals import claimed, commands
 from stack import ROOT
 
@@ -40,9 +40,10 @@ def store():
             (STORE / variable.lower()).write_text(text)
             patch.setenv(f"CONTAINERS_{variable}", str(STORE / variable.lower()))
         podman("image prune --force --filter until=168h")
-        if podman(f"image exists {BASE}", check=False).returncode:
-            if podman(f"pull {BASE}", check=False).returncode:
-                subprocess.run(f"{ROOT}/scripts/support/import-base-image", check=True)
+        for image in BASE, COMPILER:
+            if podman(f"image exists {image}", check=False).returncode:
+                if podman(f"pull {image}", check=False).returncode:
+                    subprocess.run(f"{ROOT}/scripts/support/import-base-image", check=True)
         yield
         podman("rm --all --depend --force --time 0")
 

@@ -8,7 +8,8 @@ import subprocess
 from stack import ROOT
 
 BUILD_S, START_S = 1800, 300  # on a busy machine
-BASE = re.search("ARG BASE=(.*)", pathlib.Path(ROOT, "config/deploy/Containerfile").read_text())[1]
+CONTAINERFILE = pathlib.Path(ROOT, "config/deploy/Containerfile").read_text()
+BASE, COMPILER = (re.search(f"ARG {name}=(.*)", CONTAINERFILE)[1] for name in ("BASE", "COMPILER"))
 HOST_NETWORK = "--runtime runc --network host --ulimit nofile=1024:1024 --ulimit nproc=1024:1024"
 MODEL_PORT = 18000
 # For a container's own network, from which the host's loopback cannot be reached.

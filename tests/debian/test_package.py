@@ -19,10 +19,11 @@ from relay import Relay
 from stack import BUILD, ROOT, Stack
 
 RELEASE = platform.freedesktop_os_release()
+FRESH_SYSTEM = f"{ROOT}/scripts/support/try-other-debian"
 ENTER = (
     []
     if os.environ.get("DISPOSABLE_SYSTEM")
-    else [f"{ROOT}/scripts/support/try-other-debian", "--release", RELEASE["VERSION_CODENAME"]]
+    else [FRESH_SYSTEM, "--release", RELEASE["VERSION_CODENAME"], "--bare"]
 )
 BEFORE_INSTALL = """
 mkdir -p /tmp/clone/build/deb
