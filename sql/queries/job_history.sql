@@ -526,7 +526,7 @@ job as (
 		parent_no::text, baseline_no::text, held,
 		failed_spot_check and returned_for is null as failed_spot_check, returned_for,
 		encode(profile_sha, 'hex') as profile_sha,
-		arm, stakes, stakes_source, standard, today, not_after,
+		arm, stakes, stakes_source, standard, today, not_after, trace_id,
 		topic, partition, "offset", at
 	from draftmill.job
 	left join lateral (

@@ -80,6 +80,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = json.dumps(request, ensure_ascii=False).encode()
         is_probe = b"This is a connection test." in body
         if not is_probe:
+            gateway.traceparents.append(self.headers["traceparent"])
             gateway.log.append(received.decode())
         if status := gateway.refuse(body, is_probe):
             return self.send_error(status) if isinstance(status, int) else self.fail(*status)
@@ -138,7 +139,8 @@ class Gateway(http.server.ThreadingHTTPServer):
 
     Each call but a probe takes `call_s`. The next `n_cut` streams lose their last event.
     `rewrite(request, response)` may change a response, and `refuse(body, is_probe)` may return an
-    error status, or a tuple of status, headers and body. `log` has the body of each call."""
+    error status, or a tuple of status, headers and body. `log` has the body of each call,
+    and `traceparents` that header."""
 
     request_queue_size = 512
 
@@ -159,7 +161,7 @@ class Gateway(http.server.ThreadingHTTPServer):
             n_cut,
             rewrite,
         )
-        self.refuse, self.log = refuse, []
+        self.refuse, self.log, self.traceparents = refuse, [], []
         self.url = f"http://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

@@ -612,7 +612,7 @@ class Stack:
         clean = {
             name: value
             for name, value in os.environ.items()
-            if not name.startswith(("DRAFTMILL_", "OPENAI_", "GEMINI_", "ANTHROPIC_"))
+            if not name.startswith(("DRAFTMILL_", "OPENAI_", "GEMINI_", "ANTHROPIC_", "OTEL_"))
         }
         return {**clean, "DRAFTMILL_CONFIG": self.config, **self.settings, **more}
 

@@ -70,7 +70,7 @@ PLAIN = {
     ),
 }
 ADDED = {  # follow with their names, unless null or false
-    "job": "stakes_cause kept standard today",
+    "job": "stakes_cause kept standard today trace_id span_seed",
     "step": "next_role next_call_no model_set n_disputes n_questions request_sha",
     "critique": "is_list_full is_rulings_only n_rulings n_cleared",
     "outcome": "stakes_cause open_objections withheld excerpts",

@@ -2,9 +2,9 @@
  * base/os/child.h - runs a command without a shell and collects its output, such as a password or
  * the findings of a tool.
  *
- * The child inherits no open files. On timeout, its whole process group is killed. The output may
- * be a secret, so it is wiped after the callback. If the command fails, the last line of its
- * standard error becomes part of the error message.
+ * The child inherits no open files, nor the headers for exporting traces. On timeout, its whole
+ * process group is killed. The output may be a secret, so it is wiped after the callback. If the
+ * command fails, the last line of its standard error becomes part of the error message.
  */
 #ifndef BASE_OS_CHILD_H
 #define BASE_OS_CHILD_H

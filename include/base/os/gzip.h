@@ -1,9 +1,10 @@
 /*
- * base/os/gzip.h - decompresses gzip files (RFC 1952).
+ * base/os/gzip.h - compresses and decompresses gzip data (RFC 1952).
  */
 #ifndef BASE_OS_GZIP_H
 #define BASE_OS_GZIP_H
 
+#include "base/core/buf.h"
 #include "base/core/err.h"
 
 #include <stdint.h>
@@ -15,5 +16,8 @@
  * The caller closes *out, which is positioned at its end. ST_INVALID: the data is damaged or
  * truncated, or expands to over @bytes_max. ST_DOWN: an I/O error. */
 enum status gzip_inflate(FILE *in, int64_t bytes_max, FILE **out, struct err *err) MUST_CHECK;
+
+/* Compresses the content of a buffer, at the fastest level. */
+void gzip_deflate(struct buf *);
 
 #endif

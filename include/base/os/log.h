@@ -16,7 +16,7 @@ enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR };
 
 struct log_field {
 	const char *key;
-	enum { LOG_STRING, LOG_INTEGER, LOG_MICRO_USD } type;
+	enum { LOG_STRING, LOG_OPTIONAL, LOG_INTEGER, LOG_MICRO_USD } type;
 	struct str text;
 	int64_t number;
 };
@@ -37,6 +37,8 @@ struct log_field {
 	{                                                                                          \
 		(k), LOG_INTEGER, {NULL, 0}, (n)                                                   \
 	}
+/* A struct str that is left out if it is absent. */
+#define L_OPTIONAL(k, s) ((struct log_field){(k), LOG_OPTIONAL, (s), 0})
 /* An amount in micro-USD, which is logged in dollars. */
 #define L_USD(k, n)                                                                                \
 	(struct log_field)                                                                         \

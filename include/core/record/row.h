@@ -98,7 +98,8 @@ struct table {
 	U(SHA, hash)        /* the start of the chain */ \
 	A(TEXT, stakes_cause) /* see stakes_cause_json() */ \
 	A(TEXT, kept)       /* see kept_column() */ \
-	A(TEXT, standard) A(TEXT, today) /* as in struct job */
+	A(TEXT, standard) A(TEXT, today) /* as in struct job */ \
+	A(TEXT, trace_id) A(TEXT, span_seed) /* NULL unless it is traced */
 
 /* A job's idempotency key. It is derived from the job's row, and outlives that row's partition. */
 #define KEY_ROW(H, P, I, U, T, A) \
@@ -301,6 +302,10 @@ bool job_load(struct arena *a, const struct job_row *, const struct profile *, s
 /* The reverse: the columns that follow from a bound job, borrowed or in @a. The caller adds where
  * and when the job arrived, and then calls job_row_seal(). */
 struct job_row job_row_of(struct arena *a, const struct job *, const struct profile *);
+
+/* Puts a job into the trace of its traceparent, or else into a new one. That ID and the seed of the
+ * span IDs are hashes of the job's random salt, in @a. A further round keeps both. */
+void job_row_begin_trace(struct arena *a, struct job_row *);
 
 /* Sets the seal and the hash of a row whose other columns are final. */
 void job_row_seal(struct job_row *);

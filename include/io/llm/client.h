@@ -70,10 +70,11 @@ void client_free(struct client *);
 
 /*
  * Starts a request and calls back once, unless client_drop() is called first. The endpoint must
- * pass endpoint_check() and outlive the client. Takes ownership of @body's contents.
+ * pass endpoint_check() and outlive the client. Takes ownership of @body's contents. @header is
+ * one more "Name: value" or NULL, and is borrowed until the transfer ends.
  */
 struct transfer *client_post(struct client *, const struct endpoint *, struct buf *body,
-			     int64_t timeout_ms, client_done *, void *owner);
+			     const char *header, int64_t timeout_ms, client_done *, void *owner);
 
 /* Returns the memory that a transfer and its connection need, besides the two bodies. */
 size_t client_transfer_bytes(const struct endpoint *);

@@ -28,6 +28,7 @@ struct request {
 	struct lane *lane;
 	bool is_admitted;   /* its lane had memory for it */
 	size_t large_bytes; /* the size of its job if that is large (lane.h), otherwise 0 */
+	const char *header; /* one more "Name: value" for its HTTP request, or NULL */
 	const struct profile *profile;
 	struct str blocked_version; /* that profile's, if this worker cannot run it */
 	int64_t not_after_ms;	    /* Unix time; 0: no deadline */

@@ -24,6 +24,7 @@ typedef void reply_fn(void *owner, const struct reply *reply);
 struct exchange {
 	struct service *service;
 	const struct model *model; /* for a tool, see tool_model() */
+	const char *header;	   /* as in struct request */
 	int64_t timeout_ms;
 	reply_fn *replied;
 	void *owner;

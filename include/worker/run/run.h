@@ -9,8 +9,8 @@
  *
  * A job that faces a long wait is parked: it leaves memory and is later resumed like an orphan.
  *
- * The owner is the worker or `draftmill try`. It passes messages and orphans in, and is notified of
- * their progress through `struct run_hooks`. Everything runs on one event loop.
+ * The owner is the worker or `draftmill try`. It passes messages and orphans in, and controls
+ * the jobs through `struct run_hooks`. Observers only watch. Everything runs on one event loop.
  */
 #ifndef WORKER_RUN_RUN_H
 #define WORKER_RUN_RUN_H
@@ -22,7 +22,7 @@
 #include "io/db/trail.h"
 #include "worker/admit/admit.h"
 #include "worker/admit/lane.h"
-#include "worker/watch/metrics.h"
+#include "worker/watch/tracer.h"
 
 struct runs; /* all jobs of the process */
 
@@ -74,16 +74,13 @@ struct run_hooks {
 	/* A live attempt has ended, and its response is not redacted yet. May be NULL. Both are
 	 * borrowed, and @body comes from redact_error_body(). */
 	void (*replied)(void *owner, int64_t job_no, const struct response *, struct str body);
-	/* Replaces the log line about a failed attempt. May be NULL. @body is borrowed, and comes
-	 * from redact_error_body(). */
+	/* A live attempt has failed, so the owner may give up. May be NULL. @body is borrowed, and
+	 * comes from redact_error_body(). */
 	void (*attempt_failed)(void *owner, int64_t job_no, const struct model *,
 			       const struct response *, int http_status, struct str body);
 	/* Replaces the log line about an unavailable model. May be NULL. */
 	void (*model_unavailable)(void *owner, const struct model *, enum response_class,
 				  struct str setting);
-	/* A live attempt begins, and ends. Both may be NULL, and everything is borrowed. */
-	void (*attempt_began)(void *owner, int64_t job_no, const struct call *, struct str request);
-	void (*attempt_ended)(void *owner, int64_t job_no, const struct loop_input *);
 	/* A model fails the batch's requests and serves others, so pause the batch. May be NULL. */
 	void (*batch_fails)(void *owner, struct str batch, enum response_class);
 	/* A probe has cost money, from the budget of @batch unless that is absent. May be NULL. */
@@ -108,6 +105,8 @@ struct runs_config {
 	const struct run_hooks *hooks;
 	void *owner;
 	struct metrics *metrics; /* NULL: nothing is counted */
+	const struct observer *observers;
+	const struct tracer *tracer; /* NULL: tracing is off */
 };
 
 /* Returns ST_INVALID if a model's endpoint or credential is invalid, and ST_DOWN if a credential

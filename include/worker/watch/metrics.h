@@ -106,6 +106,8 @@
 	  "events committed but not yet delivered to Kafka") \
 	X(oldest_unpublished_event_age_seconds, gauge, 1000, (NONE), \
 	  "how long this worker has been trying to deliver the oldest of those events") \
+	X(spans_dropped_total, counter, 1, (NONE), \
+	  "spans dropped because the queue was full or the receiver did not accept them") \
 	X(consumer_lag_records, gauge, 1, (TOPIC), \
 	  "unread records in the assigned partitions; not updated while the worker is full") \
 	X(offsets_lost_total, counter, 1, (TOPIC, PARTITION), \

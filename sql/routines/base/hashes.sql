@@ -62,7 +62,11 @@ select job_no, (
 		|| case when j.standard is not null
 			then array[hash_field(text 'standard'), hash_field(j.standard)] end
 		|| case when j.today is not null
-			then array[hash_field(text 'today'), hash_field(j.today)] end)
+			then array[hash_field(text 'today'), hash_field(j.today)] end
+		|| case when j.trace_id is not null
+			then array[hash_field(text 'trace_id'), hash_field(j.trace_id)] end
+		|| case when j.span_seed is not null
+			then array[hash_field(text 'span_seed'), hash_field(j.span_seed)] end)
 	and t.seal = hash_of('seal', j.salt, hash_field(t.body), hash_field(t.figures))
 	and t.hash = hash_of('output',
 		case when d.n is null then (select hash from step s where s.job_no = j.job_no

@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
@@ -219,6 +220,22 @@ static int input_open(struct str input)
 	return fd;
 }
 
+/* Returns our environment without the login of the trace receiver. The caller frees the array. */
+static char **inherited_environment(void)
+{
+	size_t n = 0;
+
+	while (environ[n])
+		n++;
+	char **kept = mem_must(calloc(n + 1, sizeof(*kept)));
+
+	n = 0;
+	for (char **entry = environ; *entry; entry++)
+		if (fnmatch("OTEL_EXPORTER_OTLP_*HEADERS=*", *entry, 0) != 0)
+			kept[n++] = *entry;
+	return kept;
+}
+
 /* Returns 0 or an errno value. The child does not inherit the signals that we ignore or block. */
 static int spawn(struct child *c, const struct child_options *options, int in, int out, int error)
 {
@@ -242,9 +259,11 @@ static int spawn(struct child *c, const struct child_options *options, int in, i
 						      POSIX_SPAWN_SETSIGMASK);
 	posix_spawnattr_setsigdefault(&attributes, &all);
 	posix_spawnattr_setsigmask(&attributes, &none);
+	char **inherited = inherited_environment();
 	int error_no = posix_spawnp(
 		&c->pid, options->argv[0], &files, &attributes, (char *const *)options->argv,
-		options->environment ? (char *const *)options->environment : environ);
+		options->environment ? (char *const *)options->environment : inherited);
+	free(inherited);
 	if (in_3 >= 0)
 		close(in_3);
 	posix_spawn_file_actions_destroy(&files);

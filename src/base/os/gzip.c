@@ -1,5 +1,5 @@
 /*
- * base/os/gzip.c - decompresses gzip files with zlib. It does not use gzread(), which silently
+ * base/os/gzip.c - reads and writes gzip with zlib. It does not use gzread(), which silently
  * ignores anything that follows the compressed data.
  */
 #include "base/os/gzip.h"
@@ -8,7 +8,7 @@
 #include <string.h>
 #include <zlib.h>
 
-enum { PIECE_BYTES = 64 << 10, GZIP_WINDOW_BITS = 16 + MAX_WBITS };
+enum { PIECE_BYTES = 64 << 10, GZIP_WINDOW_BITS = 16 + MAX_WBITS, MEMORY_LEVEL = 8 };
 
 static enum status io_failed(struct err *err)
 {
@@ -67,4 +67,25 @@ enum status gzip_inflate(FILE *in, int64_t bytes_max, FILE **out, struct err *er
 	else
 		(void)fclose(plain);
 	return status;
+}
+
+void gzip_deflate(struct buf *data)
+{
+	z_stream z = {.next_in = (Bytef *)data->p, .avail_in = (unsigned)data->n};
+
+	if (deflateInit2(&z, Z_BEST_SPEED, Z_DEFLATED, GZIP_WINDOW_BITS, MEMORY_LEVEL,
+			 Z_DEFAULT_STRATEGY) != Z_OK)
+		BUG("cannot initialize zlib");
+	struct buf packed = BUF(deflateBound(&z, data->n));
+
+	buf_reserve(&packed, packed.max);
+	z.next_out = (Bytef *)packed.p;
+	z.avail_out = (unsigned)packed.max;
+	if (deflate(&z, Z_FINISH) != Z_STREAM_END)
+		BUG("zlib has exceeded its own bound");
+	packed.n = z.total_out;
+	packed.p[packed.n] = '\0';
+	deflateEnd(&z);
+	buf_release(data);
+	*data = packed;
 }

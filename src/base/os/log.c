@@ -43,7 +43,7 @@ static bool put_field(struct json_out *o, const struct log_field *field)
 		json_put_usd(o, field->key, field->number);
 	else if (field->type == LOG_INTEGER)
 		json_put_int(o, field->key, field->number);
-	else
+	else if (field->text.p || field->type != LOG_OPTIONAL)
 		json_put_str(o, field->key, str_cut(field->text, VALUE_BYTES));
 	if (!o->buf->full)
 		return true;

@@ -196,6 +196,19 @@ struct job_row job_row_of(struct arena *a, const struct job *job, const struct p
 	return row;
 }
 
+void job_row_begin_trace(struct arena *a, struct job_row *job)
+{
+	enum { ID_BYTES = SHA_BYTES / 2 };
+	struct digest *digest = digest_begin("draftmill/trace/1");
+	uint8_t sha[SHA_BYTES];
+
+	digest_bytes(digest, (struct str){(const char *)job->salt, SALT_BYTES});
+	digest_end(digest, sha);
+	job->trace_id = job->traceparent.p ? str_sub(job->traceparent, strlen("00-"), 2 * ID_BYTES)
+					   : arena_hex(a, sha, ID_BYTES);
+	job->span_seed = arena_hex(a, sha + ID_BYTES, SHA_BYTES - ID_BYTES);
+}
+
 void job_row_seal(struct job_row *job)
 {
 	row_seal(&job_table, job, job->salt, job->seal);

@@ -59,7 +59,8 @@ enum { ROUTINES_VERSION = 9 };
 	X(migrations, 0046_refuse_old_commands) \
 	X(migrations, 0047_excerpts) \
 	X(migrations, 0048_earlier_hashes) \
-	X(migrations, 0049_meanings)
+	X(migrations, 0049_meanings) \
+	X(migrations, 0050_traces)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \

@@ -54,6 +54,7 @@ struct transfer {
 	struct handle handle;
 	/* First node of the header list. Its text is stored in `key` so that we can wipe it. */
 	struct curl_slist key_header;
+	struct curl_slist own_header; /* that only this request has */
 	struct buf request, key, headers, body;
 	struct stream *stream; /* takes the place of `body` if the endpoint streams */
 	struct bulk *bulk;     /* NULL unless it is from client_send() */
@@ -178,10 +179,14 @@ static void handle_return(struct client *client, struct handle *h, bool has_succ
 
 /* ---- starting a transfer ---- */
 
-static void set_headers(struct transfer *t, const struct endpoint *e)
+static void set_headers(struct transfer *t, const struct endpoint *e, const char *own)
 {
 	struct curl_slist *first = t->handle.headers;
 
+	if (own) {
+		t->own_header = (struct curl_slist){.data = (char *)own, .next = first};
+		first = &t->own_header;
+	}
 	if (e->key.p) {
 		const char *slot = strstr(e->key_header, KEY_SLOT);
 		buf_printf(&t->key, "%.*s%.*s%s", (int)(slot - e->key_header), e->key_header,
@@ -192,8 +197,8 @@ static void set_headers(struct transfer *t, const struct endpoint *e)
 	EASY_SET(t->handle.easy, CURLOPT_HTTPHEADER, first);
 }
 
-static struct transfer *transfer_new(struct client *client, struct handle handle, client_done *done,
-				     void *owner)
+static struct transfer *transfer_new(struct client *client, struct handle handle,
+				     const char *header, client_done *done, void *owner)
 {
 	const struct endpoint *e = handle.endpoint;
 	struct transfer *t = mem_new(struct transfer);
@@ -208,7 +213,7 @@ static struct transfer *transfer_new(struct client *client, struct handle handle
 	buf_init(&t->body, RESPONSE_BYTES_MAX);
 	if (e->stream_api)
 		t->stream = stream_new(e->stream_api, RESPONSE_BYTES_MAX);
-	set_headers(t, e);
+	set_headers(t, e, header);
 	EASY_SET(t->handle.easy, CURLOPT_PRIVATE, t);
 	EASY_SET(t->handle.easy, CURLOPT_ERRORBUFFER, t->why);
 	EASY_SET(t->handle.easy, CURLOPT_PREREQDATA, t);
@@ -225,9 +230,9 @@ static struct transfer *attach(struct transfer *t)
 }
 
 struct transfer *client_post(struct client *client, const struct endpoint *e, struct buf *body,
-			     int64_t timeout_ms, client_done *done, void *owner)
+			     const char *header, int64_t timeout_ms, client_done *done, void *owner)
 {
-	struct transfer *t = transfer_new(client, handle_take(client, e), done, owner);
+	struct transfer *t = transfer_new(client, handle_take(client, e), header, done, owner);
 
 	t->request = *body;
 	buf_init(body, body->max);
@@ -240,8 +245,8 @@ struct transfer *client_post(struct client *client, const struct endpoint *e, st
 struct transfer *client_send(struct client *client, const struct endpoint *e,
 			     const struct bulk_request *request, client_done *done, void *owner)
 {
-	struct transfer *t =
-		transfer_new(client, handle_new(client, e, request->content_type), done, owner);
+	struct transfer *t = transfer_new(client, handle_new(client, e, request->content_type),
+					  NULL, done, owner);
 
 	t->bulk = bulk_new(request, t->handle.easy);
 	buf_init(&t->body, BULK_RESPONSE_BYTES_MAX);

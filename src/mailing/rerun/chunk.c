@@ -99,6 +99,8 @@ static void add_revision(struct chunk *c, struct arena *a, const struct job_row 
 	row.attributes = old->attributes;
 	row.traceparent = old->traceparent;
 	row.held = will_be_held(c, line);
+	if (old->trace_id.p)
+		job_row_begin_trace(a, &row);
 	job_row_seal(&row);
 	rerun_put_revision(a, &c->revisions, old->job_no, &row, line->sha,
 			   settings_topic_rank(c->client->settings, old->topic));

@@ -82,6 +82,8 @@ enum status pending_text_store(struct arena *a, struct pg *pg, const struct pend
 	row.worker_id = 0;
 	row.at_ms = clock_unix_ms();
 	arc4random_buf(row.salt, SALT_BYTES);
+	if (row.trace_id.p)
+		job_row_begin_trace(a, &row);
 	job_row_seal(&row);
 	content_sha(row.payload, sha);
 

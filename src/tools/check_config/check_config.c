@@ -9,6 +9,7 @@
 #include "checks.h"
 #include "core/job/cost.h"
 #include "io/db/pg/pg.h"
+#include "io/otlp/exporter.h"
 #include "worker/process/preflight.h"
 #include "worker/process/state_dir.h"
 
@@ -68,10 +69,14 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 		report->probes = check_config_models(ctx->a, settings, profiles,
 						     report->options->is_offline, errors);
 	}
+	const struct otlp_config *tracing = otlp_config_read(ctx->a, errors);
+
 	if (report->options->is_offline) {
 		put_line(report, "connections: not checked (--offline)");
 		return profiles;
 	}
+	if (tracing)
+		exporter_check(tracing, errors);
 	pg_password_command(settings->password_command);
 	kafka_token_command(settings->token_command);
 	report->has_database = preflight_database(settings, errors);

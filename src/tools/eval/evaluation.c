@@ -64,6 +64,8 @@ static enum status add_job(struct starter *s, struct arena *a, const struct pg_r
 	row.source = row.batch = str_c(evaluation->batch);
 	row.data_subject = baseline.data_subject;
 	row.held = false;
+	if (baseline.trace_id.p)
+		job_row_begin_trace(a, &row);
 	job_row_seal(&row);
 	return pg_query(s->pg, SQL(eval_add_job),
 			QUERY_PARAMS(job_row_json(a, &row), arena_hex(a, line.sha, SHA_BYTES).p),

@@ -86,6 +86,7 @@ void show_job(const struct page *p)
 		terminal_printf(p->term, "  Critic        " SELF_CRITIQUED "\n");
 	put_excerpts(p->term, json_get(outcome, "excerpts"));
 	terminal_fill(p->term, outcome, "[  Cost          {cost_usd$}\n]");
+	terminal_fill(p->term, job, "[  Trace         {trace_id}\n]");
 	if (!p->is_full)
 		return;
 	terminal_fill(p->term, outcome,

@@ -101,7 +101,8 @@ static void interrupt(void *owner, int signal_no)
 
 	if (!d->signal_no)
 		d->signal_no = signal_no;
-	stop(d, EXIT_TEMPORARY);
+	if (!d->is_over) /* otherwise only the spans are being flushed */
+		stop(d, EXIT_TEMPORARY);
 }
 
 static void print_job(struct driver *d, struct trial_job *job)
@@ -245,23 +246,25 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	trial->fails_for_brackets |= job->fails_for_brackets;
 }
 
-static void attempt_began(void *owner, int64_t job_no, const struct call *call, struct str request)
+static void attempt_began(void *owner, const struct job_row *row, const struct call *call,
+			  struct str request)
 {
 	struct driver *d = owner;
-	struct trial_job *job = job_of(d, job_no);
+	struct trial_job *job = job_of(d, row->job_no);
 
 	job->call = *call;
 	job->sent_mono_ms = clock_mono_ms();
 	calls_begin(d->trial->calls, job, call, request);
 }
 
-static void attempt_ended(void *owner, int64_t job_no, const struct loop_input *ending)
+static void attempt_ended(void *owner, const struct job_row *row,
+			  const struct observed_attempt *attempt)
 {
 	struct driver *d = owner;
-	struct trial_job *job = job_of(d, job_no);
+	struct trial_job *job = job_of(d, row->job_no);
 
 	job->sent_mono_ms = 0;
-	calls_end(d->trial->calls, job, ending);
+	calls_end(d->trial->calls, job, attempt->ending);
 }
 
 static struct str describe_failure(struct arena *a, const struct call *call,
@@ -418,11 +421,13 @@ static const struct run_hooks hooks = {
 	.bad_message = bad_message,
 	.replied = replied,
 	.stepped = stepped,
-	.attempt_began = attempt_began,
-	.attempt_ended = attempt_ended,
 	.attempt_failed = attempt_failed,
 	.model_unavailable = model_unavailable,
 	.parked = parked,
+};
+static const struct observer_events call_observer = {
+	.attempt_began = attempt_began,
+	.attempt_ended = attempt_ended,
 };
 static const struct trail_events trail_events = {.fenced = fenced, .offset_stored = offset_stored};
 
@@ -465,6 +470,7 @@ static void run_to_end(struct driver *d)
 	reactor_turn(d->reactor, advance, d);
 	reactor_wake(d->reactor);
 	reactor_run(d->reactor);
+	reactor_turn_end(d->reactor, d);
 	d->is_over = true;
 	timer_close(progress_timer);
 	progress_clear(&d->progress);
@@ -488,6 +494,8 @@ int try_run_jobs(struct trial *trial)
 			   .failure =
 				   arena_array(ctx->a, struct call_failure, ctx->settings.n_model),
 			   .last_failure = &no_failure};
+	struct tracer *tracer = tracer_open(d.reactor, NULL);
+	const struct observer observers[] = {{&call_observer, &d}, tracer_observer(tracer), {}};
 	const struct runs_config config = {.reactor = d.reactor,
 					   .settings = &ctx->settings,
 					   .profiles = ctx->profiles,
@@ -495,7 +503,9 @@ int try_run_jobs(struct trial *trial)
 					   .cluster = "",
 					   .is_trial = true,
 					   .hooks = &hooks,
-					   .owner = &d};
+					   .owner = &d,
+					   .observers = observers,
+					   .tracer = tracer};
 
 	trail_start(config.trail, 1);
 	enum status status = runs_new(&config, &d.runs, &ctx->err);
@@ -510,6 +520,7 @@ int try_run_jobs(struct trial *trial)
 	}
 	trail_free(config.trail);
 	runs_free(d.runs);
+	tracer_close(tracer);
 	reactor_free(d.reactor);
 	if (d.signal_no) /* so that the shell sees why the command ended */
 		raise(d.signal_no);

@@ -377,6 +377,7 @@ void permit_send(struct permit *p, struct buf *body, int64_t timeout_ms)
 		metrics_observe(p->gates->metrics, stage_seconds, p->slot_wait_ms, STAGE_slot);
 	p->exchange = (struct exchange){.service = p->service,
 					.model = p->request->call->model,
+					.header = p->request->header,
 					.timeout_ms = timeout_ms,
 					.replied = p->events->replied,
 					.owner = p->owner};

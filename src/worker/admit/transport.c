@@ -30,8 +30,8 @@ static void http_send(struct exchange *x, struct buf *body)
 	struct service *service = x->service;
 
 	x->key_no = credential_apply(service->credential, &service->endpoint);
-	x->in_flight = client_post(service->all->client, &service->endpoint, body, x->timeout_ms,
-				   http_ended, x);
+	x->in_flight = client_post(service->all->client, &service->endpoint, body, x->header,
+				   x->timeout_ms, http_ended, x);
 }
 
 static void http_cancel(struct exchange *x)

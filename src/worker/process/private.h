@@ -42,6 +42,8 @@ struct worker {
 	struct offsets *offsets;
 	struct crash_note *crash_note;
 	struct metrics *metrics;
+	struct tracer *tracer;
+	struct observer observers[4]; /* metrics, logs, traces and the end of the list */
 	struct monitor *monitor;
 	struct memory_users memory_users;
 	struct background background;

@@ -102,9 +102,6 @@ static void ended(void *owner, const struct step_rows *last, bool may_be_outage)
 	w->n_ended++;
 	if (!may_be_outage) /* or the batch would pause itself, and outlast the outage */
 		coordinator_note_end(w->coordinator, o->job_no);
-	log_info("job_ended", L_INT("job_no", o->job_no), L_STRN("outcome", o->outcome),
-		 L_STRN("stop_reason", o->stop_reason), L_INT("n_calls", o->n_calls),
-		 L_USD("cost_usd", o->cost_micro_usd));
 }
 
 static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,
@@ -205,8 +202,7 @@ static void on_orphan_job(void *owner, struct orphan_job *o)
 		return;
 	}
 	if (!o->was_parked)
-		log_info("job_taken_over", L_INT("job_no", o->job->job_no),
-			 L_INT("n_step", o->n_step));
+		log_info("job_taken_over", L_JOB(o->job), L_INT("n_step", o->n_step));
 	runs_orphan(w->runs, o);
 }
 
@@ -399,7 +395,9 @@ static enum status open_runs(struct worker *w, struct err *err)
 					      .waits_for_keys = w->waits_for_keys,
 					      .hooks = &hooks,
 					      .owner = w,
-					      .metrics = w->metrics},
+					      .metrics = w->metrics,
+					      .observers = w->observers,
+					      .tracer = w->tracer},
 			&w->runs, err);
 }
 
@@ -419,7 +417,7 @@ static void open_reviews(struct worker *w)
 							  .dead_letters = w->dead_letters,
 							  .publisher = w->publisher,
 							  .crash_note = w->crash_note,
-							  .metrics = w->metrics,
+							  .observers = w->observers,
 							  .settled = consume_settled,
 							  .owner = w});
 }
@@ -427,6 +425,10 @@ static void open_reviews(struct worker *w)
 enum status connect_parts(struct worker *w, struct err *err)
 {
 	w->metrics = metrics_new(w->settings);
+	w->tracer = tracer_open(w->reactor, w->metrics);
+	w->observers[0] = (struct observer){&metrics_observer, w->metrics};
+	w->observers[1] = (struct observer){&log_observer, NULL};
+	w->observers[2] = tracer_observer(w->tracer);
 	w->trail = trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
 	w->spend = spend_new(w->reactor, w->trail, w->metrics);
 	w->offsets = offsets_new(consume_offset_advanced, w);

@@ -134,6 +134,7 @@ static enum status open_all(struct worker *w, struct err *err)
 static void close_all(struct worker *w)
 {
 	shutdown_close_work(w);
+	tracer_close(w->tracer);
 	consumer_free(w->consumer);
 	coordinator_free(w->coordinator);
 	offsets_free(w->offsets);
@@ -157,6 +158,8 @@ static void run_until_shutdown(struct worker *w)
 	log_info("worker_starting", L_STR("version", DRAFTMILL_VERSION),
 		 L_STR("cluster", w->cluster));
 	reactor_run(w->reactor);
+	tracer_close(w->tracer); /* last, so that no job waits for it */
+	w->tracer = NULL;
 	lease_guard_stop();
 	log_progress(w, "worker_ended");
 	/* librdkafka's cleanup would wait a minute, and a chunk may wait for the database. */

@@ -106,8 +106,8 @@ static void render(void *owner, struct arena *a, struct review *review)
 	crash_note_set(reviews->config.crash_note, NULL, 0);
 	if (review->ending.output)
 		return;
-	log_warn("decision_refused", L_INT("job_no", review->job.job_no),
-		 L_STRN("reason", refusal.reason), L_STRN("detail", refusal.detail));
+	log_warn("decision_refused", L_JOB(&review->job), L_STRN("reason", refusal.reason),
+		 L_STRN("detail", refusal.detail));
 	review->refusal = refusal;
 }
 
@@ -150,11 +150,7 @@ static void on_settled(void *owner, const struct review *settled, int n, bool ma
 
 		if (!review->n_event)
 			continue;
-		log_info("review_ended", L_INT("job_no", review->job.job_no),
-			 L_STRN("reason", reason));
-		for (int i = 0; i < N_REVIEW_ENDS; i++)
-			metrics_add(reviews->config.metrics, reviews_ended_total,
-				    str_is(reason, review_end_names[i]), i);
+		observe(reviews->config.observers, review_ended, review, reason);
 		for (int i = 0; i < review->n_event; i++)
 			publish(reviews, &review->event[i]);
 	}

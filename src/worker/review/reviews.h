@@ -20,7 +20,7 @@ struct reviews_config {
 	struct dead_letters *dead_letters;
 	struct publisher *publisher;
 	struct crash_note *crash_note;
-	struct metrics *metrics;
+	const struct observer *observers;
 	void (*settled)(void *owner, const struct record *, enum settled); /* as in run_hooks */
 	void *owner;
 };

@@ -28,7 +28,6 @@
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
-#include "core/job/kept.h"
 #include "io/llm/redact.h"
 
 #include <stdlib.h>
@@ -76,13 +75,16 @@ static void set_attempt(struct run *r, struct attempt_row row)
 static enum stop_reason attempt_stored(struct run *r, const struct run_event *event)
 {
 	if (event->stored == STORED_REJECTED) {
-		log_error("attempt_rejected", L_INT("job_no", r->job_no),
+		log_error("attempt_rejected", L_JOB(&r->row),
 			  L_STR("sqlstate", event->detail->sqlstate),
 			  L_STR("message", event->detail->text));
 		return STOP_poison;
 	}
 	fold_add(&r->chain.attempts, &attempt_table, &r->call.attempt);
 	run_request_stored(r);
+	run_report_absence(r);
+	if (r->state == RUN_STORING_FAILURE)
+		observe(r->runs->config.observers, failure_stored, &r->row, &r->call.attempt);
 	return admit_stop_reason(&r->request);
 }
 
@@ -170,9 +172,10 @@ enum run_state call_send(struct run *r, const struct run_event *event)
 		set_attempt(r, attempt_of(ATTEMPT_WITHDRAWN));
 		return RUN_WITHDRAWING;
 	}
-	if (config->hooks->attempt_began)
-		config->hooks->attempt_began(config->owner, r->job_no, r->request.call,
-					     buf_view(&r->body));
+	observe(config->observers, attempt_began, &r->row, r->request.call, buf_view(&r->body));
+	r->request.header = tracer_header(config->tracer, r->arena, &r->row, r->request.call->no);
+	if (!r->first_sent_ms)
+		r->first_sent_ms = clock_unix_ms();
 	r->call.sent_mono_ms = clock_mono_ms();
 	r->call.active_before_ms = r->active_ms;
 	permit_send(&r->permit, &r->body, timeout_ms(r));
@@ -184,24 +187,16 @@ enum run_state call_send(struct run *r, const struct run_event *event)
 /* A provider's error message is truncated to this length. */
 enum { FAILURE_DETAIL_BYTES = 300 };
 
-/* What a provider or a tool says may quote the job, so only a transport error is logged. */
 static void report_failure(const struct run *r, const struct response *response, int status)
 {
 	const struct runs_config *config = &r->runs->config;
 	const struct call *call = r->request.call;
-	const bool is_harmless = status == 0 && call->role != ROLE_TOOL;
 
 	if (config->hooks->attempt_failed && !r->call.has_new_key)
 		config->hooks->attempt_failed(
 			config->owner, r->job_no, call->model, response, status,
 			redact_error_body(r->arena, r->permit.service->credential,
 					  &r->call.last.http));
-	else if (!llm_api_flex_is_full(call->model, response->class))
-		log_warn("call_failed", L_INT("job_no", r->job_no), L_INT("call_no", call->no),
-			 L_STRN("model", call->model->id),
-			 L_STR("class", response_class_names[response->class]),
-			 L_INT("http_status", status),
-			 L_STRN("detail", is_harmless ? response->detail : str_c(NULL)));
 }
 
 /* A request that is larger than the account's tokens per minute may get nothing but rate limits. */
@@ -282,28 +277,12 @@ static void warn_model_mismatch(struct service *s, const struct response *respon
 		 L_STRN("response_model", response->model));
 }
 
-static_assert(STAGE_critic - STAGE_generator == ROLE_CRITIC - ROLE_GENERATOR &&
-		      STAGE_refiner - STAGE_generator == ROLE_REFINER - ROLE_GENERATOR &&
-		      STAGE_tool - STAGE_generator == ROLE_TOOL - ROLE_GENERATOR,
-	      "the roles' stages are in their order");
-
-static void count_attempt(const struct run *r, enum response_class class, int64_t latency_ms)
-{
-	struct metrics *m = r->runs->config.metrics;
-	const struct call *call = r->request.call;
-
-	metrics_add(m, calls_total, 1, metrics_model(m, call->model), call->role, class);
-	if (!r->job->is_evaluation && !kept_has_text(r->job) && !r->request.is_batched)
-		metrics_observe(m, stage_seconds, latency_ms, STAGE_generator + (int)call->role);
-}
-
 /* Records how the attempt ended, and returns whether it answers the call. */
 static bool note_reply(struct run *r, const struct reply *reply, const struct response *response)
 {
 	struct run_call *c = &r->call;
 	const bool is_answer = response_is_answer(response->class);
 
-	count_attempt(r, response->class, reply->latency_ms);
 	c->n_maybe_billed += !is_answer && response_maybe_billed(response->class);
 	c->last = (struct loop_input){.type = is_answer ? INPUT_responded : INPUT_call_failed,
 				      .at_ms = clock_unix_ms(),
@@ -323,6 +302,12 @@ static bool note_reply(struct run *r, const struct reply *reply, const struct re
 		c->last.http.headers = arena_str(r->arena, reply->http.headers);
 		c->last.http.body = buf_view(&r->response);
 	}
+	const struct observed_attempt attempt = {.job = r->job,
+						 .call = r->request.call,
+						 .ending = &c->last,
+						 .is_batched = r->request.is_batched};
+
+	observe(r->runs->config.observers, attempt_ended, &r->row, &attempt);
 	return is_answer;
 }
 
@@ -348,7 +333,6 @@ static struct response read_live(struct run *r, struct reply *reply)
 
 enum run_state call_replied(struct run *r, const struct run_event *event)
 {
-	const struct runs_config *config = &r->runs->config;
 	struct reply reply = *event->reply;
 
 	r->active_ms = run_active_ms(r);
@@ -358,11 +342,7 @@ enum run_state call_replied(struct run *r, const struct run_event *event)
 	run_end_processing(r);
 	permit_close(&r->permit, &response);
 
-	const bool is_answer = note_reply(r, &reply, &response);
-
-	if (config->hooks->attempt_ended)
-		config->hooks->attempt_ended(config->owner, r->job_no, &r->call.last);
-	if (!is_answer)
+	if (!note_reply(r, &reply, &response))
 		return failed(r, &reply);
 	if (r->request.call->role != ROLE_TOOL) {
 		warn_model_mismatch(r->permit.service, &response);

@@ -256,6 +256,7 @@ static void fill_job_row(struct run *r)
 	r->row.offset = m->offset;
 	r->row.worker_id = trail_worker_id(c->trail);
 	r->row.at_ms = r->input.at_ms;
+	tracer_sample(c->tracer, r->arena, &r->row);
 	job_row_seal(&r->row);
 }
 

@@ -163,8 +163,7 @@ enum run_state run_park(struct run *r, struct park_key key)
 				      .until_ms = clock_unix_ms() + delay_ms,
 				      .not_after_ms = r->job->not_after_ms ? r->job->not_after_ms
 									   : ROW_NULL};
-	log_debug("job_parked", L_INT("job_no", r->job_no),
-		  L_STR("reason", park_reason_names[key.reason]));
+	log_debug("job_parked", L_JOB(&r->row), L_STR("reason", park_reason_names[key.reason]));
 	return RUN_PARKING;
 }
 

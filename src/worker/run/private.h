@@ -138,7 +138,7 @@ struct run {
 	struct placement placement;	   /* an adopted job has only its previous_revision */
 	struct str source;		   /* of a new job, once that is chosen */
 	bool has_first_step;		   /* to store with its row */
-	struct job_row row;		   /* until it is stored */
+	struct job_row row;		   /* of an adopted job, only what observers read */
 	struct orphan_job *orphan;	   /* owned, while its stored steps are replayed */
 	int n_replayed;
 
@@ -165,6 +165,12 @@ struct run {
 	struct permit permit;
 	struct parking parking; /* being stored */
 	bool has_batch_call;	/* in the database; the next step deletes it */
+
+	/* These are only for the observers. */
+	struct call call_before;      /* that was open before the last step; zeroed if none was */
+	int64_t first_sent_ms;	      /* Unix time of the open call's first attempt; 0: none yet */
+	struct observed_wait wait;    /* in memory; without a reason if the job is not waiting */
+	struct observed_wait absence; /* before its adoption; without a reason once reported */
 };
 
 /* ---- run.c ---- */
@@ -181,6 +187,9 @@ void run_end_processing(const struct run *);
 void run_load_locale(const struct run *);
 int64_t run_active_ms(const struct run *);  /* with the attempt in flight */
 int64_t run_backoff_ms(const struct run *); /* the time until its next attempt is due */
+/* Tells the observers how long an adopted job was in no worker's memory. Call it after a commit,
+ * because until then the job may be parked again without a row, and its wait goes on. */
+void run_report_absence(struct run *);
 
 /* ---- parking.c ---- */
 /* Evicts the job from memory, until what the key's reason waits for has happened. */

@@ -22,6 +22,8 @@
 #include "core/job/stakes.h"
 #include "io/config/model.h"
 
+#include <sys/param.h>
+
 /* ---- without the loop ---- */
 
 /* Fills the job from its row, without parsing its message. That is enough for its final events. */
@@ -263,7 +265,7 @@ static enum run_state diverged(struct run *r, const struct err *err)
 {
 	const enum stop_reason stop = admit_stop_reason(&r->request);
 
-	log_error("job_diverged", L_INT("job_no", r->job_no), L_STR("reason", err->text));
+	log_error("job_diverged", L_JOB(&r->row), L_STR("reason", err->text));
 	r->loop = NULL;
 	r->last_error = (struct call_error){0};
 	return end_outside(r, stop == STOP_NONE ? STOP_diverged : stop);
@@ -410,11 +412,44 @@ enum run_state resume_replay(struct run *r, const struct run_event *event)
 	return o->n_step ? continue_call(r) : start(r);
 }
 
+static const char *absence_reason(const struct orphan_job *o)
+{
+	if (o->batch_call)
+		return "batch_api";
+	if (o->was_in_lane || o->n_step == 0)
+		return "queue";
+	return o->was_parked ? "parked" : "takeover";
+}
+
+/* Restores what the observers need to know about the job's time on other workers. */
+static void restore_observed(struct run *r, const struct orphan_job *o)
+{
+	const struct job_row *job = o->job;
+	const struct step_row *last = o->n_step ? &o->step[o->n_step - 1] : NULL;
+	int64_t stored_ms = last ? last->at_ms : job->at_ms;
+
+	r->row = (struct job_row){.job_no = job->job_no,
+				  .parent_no = job->parent_no,
+				  .round = job->round,
+				  .profile = r->profile->name,
+				  .at_ms = job->at_ms,
+				  .traceparent = r->job->traceparent,
+				  .trace_id = arena_str(r->arena, job->trace_id),
+				  .span_seed = arena_str(r->arena, job->span_seed)};
+	for (int i = 0; i < o->n_attempt; i++)
+		stored_ms = MAX(stored_ms, o->attempt[i].at_ms);
+	r->absence = (struct observed_wait){absence_reason(o), stored_ms, clock_unix_ms()};
+	for (int i = 0; last && i < o->n_request && !r->first_sent_ms; i++)
+		if (o->request[i].call_no == last->next_call_no)
+			r->first_sent_ms = o->request[i].at_ms;
+}
+
 enum run_state resume_begin(struct run *r, struct orphan_job *o)
 {
 	r->orphan = o;
 	run_set_number(r, o->job->job_no);
 	job_of_row(r, o->job);
+	restore_observed(r, o);
 	r->job->payload = o->job->payload; /* for its size; the row is freed before the job */
 	run_join_lane(r, o->job->topic, NULL);
 	r->job->payload = str_c(NULL);

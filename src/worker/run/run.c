@@ -79,3 +79,10 @@ int64_t run_backoff_ms(const struct run *r)
 
 	return MAX(left_ms, 0);
 }
+
+void run_report_absence(struct run *r)
+{
+	if (r->absence.reason)
+		observe(r->runs->config.observers, waited, &r->row, &r->absence);
+	r->absence.reason = NULL;
+}

@@ -273,6 +273,23 @@ static void count_bytes(struct run *r)
 	r->bytes = bytes;
 }
 
+/* Tells the observers of a wait that can be long, once the job moves on. */
+static void report_wait(struct run *r, enum run_state next)
+{
+	static const char *const reasons[N_RUN_STATES] = {
+		[RUN_ADMITTING] = "admission",
+		[RUN_DIAGNOSING] = "probe",
+		[RUN_BACKING_OFF] = "backoff",
+	};
+
+	if (reasons[next] == r->wait.reason)
+		return;
+	r->wait.end_ms = clock_unix_ms();
+	if (r->wait.reason)
+		observe(r->runs->config.observers, waited, &r->row, &r->wait);
+	r->wait = (struct observed_wait){.reason = reasons[next], .begin_ms = r->wait.end_ms};
+}
+
 static void end_wait(struct run *r)
 {
 	if (states[r->state].waits_for == FOR_TURN)
@@ -318,7 +335,8 @@ void run_move(struct run *r, enum run_state state)
 		BUG("job %lld cannot move from %s to %s", (long long)r->job_no,
 		    state_names[r->state], state_names[state]);
 	log_debug("job_moved", L_INT("job_no", r->job_no), L_STR("from", state_names[r->state]),
-		  L_STR("to", state_names[state]));
+		  L_STR("to", state_names[state]), L_OPTIONAL("trace_id", r->row.trace_id));
+	report_wait(r, state);
 	end_wait(r);
 	if (!states[state].has_permit)
 		permit_close(&r->permit, NULL);

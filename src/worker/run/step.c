@@ -60,6 +60,8 @@ void step_run_loop(struct run *r, const char *failpoint_name)
 {
 	const int open_no = loop_open(r->loop) ? loop_open(r->loop)->no : -1;
 
+	if (open_no >= 0)
+		r->call_before = *loop_open(r->loop);
 	run_begin_processing(r);
 	failpoint(failpoint_name, r->job->id);
 	r->input.prompt = &r->prompt;

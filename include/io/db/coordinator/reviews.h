@@ -18,6 +18,7 @@ struct review {
 	struct review_ending ending;
 	struct str profile_json;
 	struct str excerpts; /* the column outcome.excerpts */
+	int64_t opened_ms;   /* Unix time */
 	int64_t n_crash;
 	int64_t round_no; /* the next round's job number; ROW_NULL unless `revise` */
 

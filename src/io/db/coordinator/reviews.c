@@ -22,9 +22,10 @@ static const char job_sql[] =
 	"select @, (select head from draftmill.outcome where job_no = $1),"
 	" (select reason from draftmill.review_end where job_no = $1),"
 	" (select count(*) from draftmill.crash where target = $1::text),"
-	" (select excerpts from draftmill.outcome where job_no = $1)"
+	" (select excerpts from draftmill.outcome where job_no = $1),"
+	" (select (extract(epoch from at) * 1000)::bigint from draftmill.outcome where job_no = $1)"
 	" from draftmill.job where job_no = $1";
-enum { OUTCOME_HEAD, CLOSED_REASON, N_CRASH, EXCERPTS };
+enum { OUTCOME_HEAD, CLOSED_REASON, N_CRASH, EXCERPTS, OPENED };
 
 /* The decision that is pending, or that was pending when the review closed. */
 #define OF_FINAL_DRAFT \
@@ -64,6 +65,7 @@ static struct review *read_review(struct coordinator *f, const struct op *op, in
 	const struct str stored_head = pg_bytes(job, a, 0, after_job + OUTCOME_HEAD);
 
 	row_read(&job_table, job, 0, a, &r->job);
+	r->opened_ms = pg_int(job, 0, after_job + OPENED);
 	r->n_crash = pg_int(job, 0, after_job + N_CRASH);
 	r->excerpts = arena_str(a, pg_text(job, 0, after_job + EXCERPTS));
 	r->ending = (struct review_ending){

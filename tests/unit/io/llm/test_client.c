@@ -95,7 +95,7 @@ static struct transfer *post(struct fixture *w, int64_t timeout_ms)
 
 	buf_puts(&body, "{\"question\":1}");
 	w->posting = true;
-	struct transfer *t = client_post(w->models, &w->endpoint, &body, timeout_ms, done, w);
+	struct transfer *t = client_post(w->models, &w->endpoint, &body, NULL, timeout_ms, done, w);
 	w->posting = false;
 	assert_null(body.p);
 	return t;
@@ -202,7 +202,7 @@ static void a_large_request_goes_out_whole_and_without_expect(void **state)
 	for (int i = 0; i < 1200 * 1024; i++)
 		buf_putc(&body, 'x');
 	START(w, act);
-	client_post(w->models, &w->endpoint, &body, PATIENCE_MS, done, w);
+	client_post(w->models, &w->endpoint, &body, NULL, PATIENCE_MS, done, w);
 	reactor_run(w->reactor);
 	assert_int_equal(w->sent, SENT_WHOLE);
 	assert_null(strstr(w->server.request, "Expect"));

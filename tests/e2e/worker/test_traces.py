@@ -1,0 +1,263 @@
+"""Each job is one OpenTelemetry trace without personal data, and no receiver can hold it up."""
+
+import json
+import pathlib
+import re
+import threading
+import time
+import urllib.request
+
+import pytest
+import reviews
+import verify
+from gateway import Gateway
+from jobs import drain, events, job, number_of, send, wait_ended
+from receiver import Answer, Receiver, parse
+from stack import ROOT, free_port, own_config, replace_in, wait_until
+from ui import WebUI
+
+TRACE, PARENT = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
+NAME, SECRET = "zebulonia", "canary-secret-7d1"
+HEADERS = {"OTEL_EXPORTER_OTLP_HEADERS": f"Authorization=Basic%20{SECRET}==, x-team = mail"}
+
+
+@pytest.fixture
+def receiver():
+    with Receiver() as receiver:
+        yield receiver
+
+
+def named(spans, name):
+    return [span for span in spans if span.name.startswith(name)]
+
+
+def assert_is_tree(spans, parent=""):
+    ids = [span.id for span in spans]
+    assert len(set(ids)) == len(ids)
+    assert [span.parent for span in spans if span.parent not in ids] == [parent]
+    assert all(span.begin <= span.end for span in spans)
+
+
+def try_job(stack, env, one=job("tried")):
+    return stack.draftmill("try", "-", input=json.dumps(one), env=env)
+
+
+def test_a_trace_tells_the_story_of_a_job_and_nothing_of_its_customer(stack, receiver):
+    def name_the_customer(request, response):
+        response.update(model=f"{request['model']}-{NAME}", id=NAME)
+
+    personal = job(
+        f"story-{NAME}",
+        "forbidden",
+        {"customer": NAME},
+        task=f"Write to {NAME}.",
+        batch=NAME,
+        tenant=NAME,
+        data_subject=NAME,
+        tags=[NAME],
+        checks=[{"name": NAME, "type": "forbidden", "terms": ["guarantee", "guaranteed"]}],
+    )
+    send(stack, personal, headers={"traceparent": f"00-{TRACE}-{PARENT}-01"})
+    send(stack, job("unsampled"), headers={"traceparent": f"00-{'1' * 32}-{PARENT}-00"})
+    refusals = [(429, {}, json.dumps({"error": {"message": NAME}}))]
+    with Gateway(
+        stack.model.url,
+        rewrite=name_the_customer,
+        refuse=lambda body, is_probe: NAME.encode() in body and refusals and refusals.pop(),
+    ) as gateway:
+        env = {
+            **receiver.env,
+            **HEADERS,
+            "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": gateway.url + "/v1",
+        }
+        (worker,) = drain(stack, env=env)
+
+    spans = receiver.spans()
+    assert {span.trace for span in spans} == {TRACE}
+    assert_is_tree(spans, PARENT)
+    (root,), calls, (failure,) = (named(spans, name) for name in ("job", "chat", "failed"))
+    number = number_of(stack, personal["id"])
+    assert [
+        tuple(call.attributes[key] for key in ("draftmill.role", "gen_ai.usage.input_tokens"))
+        + (call.name, call.attributes["draftmill.cost_usd"], call.kind, call.parent)
+        for call in calls
+    ] == stack.sql(
+        "SELECT role, input_tokens, 'chat ' || requested_model, cost_micro_usd / 1e6::float,"
+        " 'CLIENT', %s FROM draftmill.step WHERE job_no = %s AND call_no >= 0 ORDER BY step_no",
+        [root.id, number],
+    )
+    assert {span.attributes["draftmill.job.number"] for span in spans} == {str(number)}
+    first, last = calls[0].attributes, calls[-1].attributes
+    assert sorted(first["draftmill.failed_checks"]) == ["forbidden", "job:forbidden"]
+    assert (first["draftmill.draft.number"], last["draftmill.draft.number"]) == (0, 1)
+    assert (last["draftmill.verdict"], last["gen_ai.provider.name"]) == ("pass", "openai")
+    assert root.attributes["draftmill.score"] == last["draftmill.score"]
+    assert root.attributes["draftmill.stop_reason"] == "no_issues"
+    assert (failure.parent, failure.is_error) == (calls[0].id, True)
+    assert failure.attributes["error.type"] == "rate_limited"
+
+    sent = {f"00-{TRACE}-{call.id}-01" for call in calls}
+    assert set(gateway.traceparents) == sent | {None}  # None is of the unsampled job
+    assert [one.get("trace_id") for one in events(worker, "job_ended")].count(TRACE) == 1
+    assert TRACE in stack.draftmill("show", personal["id"]).stdout
+    with WebUI(stack, operators=["olga"]) as ui:
+        assert TRACE in ui.person("olga").get(f"/job?no={number}").text_of("dl")
+    stack.draftmill("verify")
+    assert stack.sql("SELECT bool_and(is_intact) FROM draftmill.v_output_integrity") == [(True,)]
+
+    manual = pathlib.Path(ROOT, "config/manual/traces.md").read_text()
+    assert {key for span in spans for key in span.attributes} <= set(re.findall(r"`(\S+)`", manual))
+    assert SECRET not in worker.log()
+    for request in receiver.requests:
+        assert NAME not in request.body.decode().lower()
+        assert request.path == "/v1/traces"
+        assert request.headers["Authorization"] == f"Basic {SECRET}=="
+        assert request.headers["x-team"] == "mail"
+
+
+def test_a_crash_a_review_and_a_further_round_stay_in_one_trace(own_stack, receiver):
+    stack, was_killed = own_stack, threading.Event()
+
+    def hold_the_critique(body, is_probe):
+        return len(gateway.log) == 2 and was_killed.wait() and 503
+
+    reviews.set_undo_seconds(stack, 0)
+    with Gateway(stack.model.url, refuse=hold_the_critique) as gateway:
+        env = {**receiver.env, "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": gateway.url + "/v1"}
+        killed = stack.start_worker(env=env)
+        send(stack, job("moved", stakes="high"))
+        wait_until(lambda: len(gateway.log) == 2 and receiver.spans("chat"))
+        killed.kill()
+        was_killed.set()
+        time.sleep(1)  # a shorter wait has no span
+        stack.bury(killed)
+        worker = stack.start_worker(env=env)
+        for verdict, more in ("revise", {"note": f"Greet {NAME}."}), ("reject", {}):
+            review = wait_until(lambda: reviews.review_of(stack, "moved"))
+            reviews.decide(stack, review, verdict, reviewer=NAME, **more)
+            reviews.wait_settled(stack)
+        assert worker.terminate() == 0
+
+    spans = receiver.spans()
+    assert {(span.trace,) for span in spans} == set(stack.sql("SELECT trace_id FROM draftmill.job"))
+    assert_is_tree(spans)
+    verify.everything(stack, lost=True)
+    first, second = named(spans, "job")
+    assert (second.parent, second.attributes["draftmill.job.round"]) == (first.id, 1)
+    draft, critique, takeover = [
+        span
+        for name in ("chat", "wait takeover")
+        for span in named(spans, name)
+        if span.parent == first.id
+    ]
+    assert draft.attributes["draftmill.worker.id"] != critique.attributes["draftmill.worker.id"]
+    assert critique.begin <= takeover.end - 1 and takeover.end <= critique.end
+    assert gateway.traceparents[1:3] == [f"00-{first.trace}-{critique.id}-01"] * 2
+    assert [
+        (span.parent, span.attributes["draftmill.verdict"]) for span in named(spans, "review")
+    ] == [
+        (first.id, "revise"),
+        (second.id, "reject"),
+    ]
+    for event in "job_taken_over", "review_ended":
+        assert {line["trace_id"] for line in events(worker, event)} == {first.trace}
+    assert not any(NAME.encode() in request.body for request in receiver.requests)
+
+
+def test_a_rerun_begins_a_trace_of_its_own(own_stack, receiver):
+    send(own_stack, job("again", "refused", batch="again"))
+    drain(own_stack, env=receiver.env)
+    own_stack.draftmill("rerun", "--batch", "again", "--from-scratch")
+    drain(own_stack, env=receiver.env)
+    first, second = receiver.spans("job")
+    assert first.trace != second.trace
+    assert_is_tree([span for span in receiver.spans() if span.trace == second.trace])
+
+
+def test_try_follows_the_standard_variables_and_reuses_no_id(stack, receiver):
+    env = {
+        "OTEL_EXPORTER_OTLP_ENDPOINT": "unused",
+        "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT": receiver.env["OTEL_EXPORTER_OTLP_ENDPOINT"] + "/own",
+        "OTEL_EXPORTER_OTLP_PROTOCOL": "http/protobuf",
+        "OTEL_EXPORTER_OTLP_COMPRESSION": "gzip",
+        "OTEL_SERVICE_NAME": "letters",
+        "OTEL_RESOURCE_ATTRIBUTES": "service.name=unused,team=mail%2C%20north",
+        "OTEL_BSP_SCHEDULE_DELAY": "600000",
+    }
+    for _ in range(2):
+        try_job(stack, env)
+    assert len({span.id for span in receiver.spans()}) == len(receiver.spans()) == 6
+    assert len({span.trace for span in receiver.spans()}) == len(receiver.requests) == 2
+    request = receiver.requests[0]
+    resource, _ = parse(request.body)
+    assert (resource["service.name"], resource["team"]) == ("letters", "mail, north")
+    assert (request.path, request.headers["Content-Encoding"]) == ("/own", "gzip")
+    assert request.headers["Content-Type"] == "application/json"
+
+
+def test_only_a_temporary_failure_is_retried(stack):
+    env = {"OTEL_BSP_SCHEDULE_DELAY": "600000"}
+    with Receiver(Answer(429, {"Retry-After": "1"}), Answer(200)) as receiver:
+        try_job(stack, {**env, **receiver.env})
+    refused, accepted = receiver.requests
+    assert refused.body == accepted.body and accepted.at_s - refused.at_s >= 0.99
+
+    partial = json.dumps({"partialSuccess": {"rejectedSpans": "1", "errorMessage": SECRET}})
+    for answer in Answer(500, body=SECRET), Answer(200, body=partial), None:
+        with Receiver(answer) as receiver:
+            done = try_job(stack, {**env, **receiver.env, "OTEL_EXPORTER_OTLP_TIMEOUT": "300"})
+        assert len(receiver.requests) <= 1 and (receiver.requests or not answer)
+        assert "spans_dropped" in done.stderr and SECRET not in done.stderr
+
+
+def test_a_silent_receiver_costs_only_spans(stack):
+    ids = [f"silent-{n}" for n in range(5)]
+    with Receiver(None) as receiver:
+        env = {
+            **receiver.env,
+            "OTEL_BSP_MAX_QUEUE_SIZE": "4",
+            "OTEL_EXPORTER_OTLP_TIMEOUT": "3600000",
+            "DRAFTMILL_METRICS_LISTEN": "127.0.0.1:0",
+        }
+        worker = stack.start_worker(env=env)
+        send(stack, *map(job, ids))
+        wait_ended(stack, *ids)
+        port = events(worker, "metrics_listening")[0]["port"]
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as page:
+            n_dropped = re.search(rb"^draftmill_spans_dropped_total (\d+)", page.read(), re.M)[1]
+        assert int(n_dropped) >= 3 * len(ids) - 4
+        assert worker.terminate() == 0
+    assert len(receiver.requests) == 1
+
+
+@pytest.mark.parametrize(
+    "status, env, advice",
+    [
+        (415, {}, "Collector"),
+        (401, {}, "OTEL_EXPORTER_OTLP_HEADERS"),
+        (200, {"OTEL_EXPORTER_OTLP_PROTOCOL": "grpc"}, "OTEL_EXPORTER_OTLP_PROTOCOL"),
+        (None, {}, "OTEL_EXPORTER_OTLP_ENDPOINT"),
+    ],
+)
+def test_the_log_and_check_config_say_what_to_change(stack, status, env, advice):
+    with Receiver(Answer(status, body=SECRET)) as receiver:
+        env = {**receiver.env, **HEADERS, **env}
+        if not status:
+            env["OTEL_EXPORTER_OTLP_ENDPOINT"] = f"http://me:{SECRET}@127.0.0.1:{free_port()}"
+        log = try_job(stack, env).stderr
+        report = stack.draftmill("check", "config", "--json", env=env, check=False).stdout
+    assert advice in log and any(advice in line for line in json.loads(report)["problems"])
+    assert SECRET not in log + report
+
+
+def test_a_tool_has_a_span_and_no_child_gets_the_headers(stack, receiver, tmp_path):
+    config = own_config(tmp_path)
+    with open(tmp_path / "config/profiles/customer-letter.yaml", "a") as profile:
+        print("tools: [{name: lint, command: [/usr/bin/echo, '[]']}]", file=profile)
+    (tmp_path / "key").write_text(f"env >{tmp_path}/env; echo test-key")
+    replace_in(config, "env:OPENAI_API_KEY", f"[sh, {tmp_path}/key]")
+    try_job(stack, {**receiver.env, **HEADERS, "DRAFTMILL_CONFIG": config})
+    (tool,) = receiver.spans("execute_tool lint")
+    assert (tool.parent, tool.attributes["draftmill.issues"]) == (receiver.spans("job")[0].id, 0)
+    inherited = (tmp_path / "env").read_text()
+    assert "OTEL_EXPORTER_OTLP_ENDPOINT" in inherited and SECRET not in inherited
