@@ -14,6 +14,7 @@ from stack import ROOT
 
 # Logs its arguments, and creates the output file.
 FAKE_CC = """#!/bin/sh
+[ "$1" != -dumpversion ] || exec echo 16
 printf '%s\\n' "$*" >>"$0.log"
 while [ "$1" != -o ]; do shift; done
 : >"$2"
