@@ -93,8 +93,10 @@ static void find_meanings(struct run *run, struct arena *a, struct item *const *
 		if (line && pg_bool(found, i, IS_PLAIN) && !chunk_reads_plainly(run, a, &line[at]))
 			continue;
 		known[at].id = arena_str(a, id);
+		/* A row whose job was canceled finds its own id, and is simply new. */
 		known[at].is_found =
-			hex_read(pg_text(found, i, FIRST_KEY), known[at].first_key, UUID_BYTES);
+			hex_read(pg_text(found, i, FIRST_KEY), known[at].first_key, UUID_BYTES) &&
+			memcmp(known[at].first_key, item_key(item[at]), UUID_BYTES) != 0;
 	}
 }
 

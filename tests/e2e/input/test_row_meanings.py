@@ -136,6 +136,7 @@ def test_a_row_without_an_id_gets_one_email(stack):
     assert m.rows(*rows) == dict(new=1, canceled=1)
     drain(stack)
     assert sorted(m.emails().values()) == ["canceled", "queued", "queued"]
+    assert m.rows(row("b")) == dict(new=1)  # It is open again, in its first spelling.
 
 
 def test_the_job_of_a_converted_workbook_keeps_its_id(stack, tmp_path):
