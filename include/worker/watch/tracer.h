@@ -21,7 +21,7 @@ struct observer tracer_observer(struct tracer *tracer);
  * stored with the row, so all workers share it. */
 void tracer_sample(const struct tracer *tracer, struct arena *a, struct job_row *);
 
-/* Returns the header line for a call's requests in @a, or NULL unless the job is being traced. */
+/* Returns the header line for a call's requests in @a, or NULL if @tracer is. */
 const char *tracer_header(const struct tracer *, struct arena *a, const struct job_row *,
 			  int call_no);
 

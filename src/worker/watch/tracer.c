@@ -20,6 +20,8 @@
 #include "io/otlp/exporter.h"
 #include "span.h"
 
+#include <stdlib.h>
+
 enum { SPAN_BYTES_MAX = 64 << 10, LONG_WAIT_MIN_MS = 1000 };
 
 struct tracer {
@@ -167,6 +169,23 @@ static void trace_call(struct tracer *t, const struct job_row *job, const struct
 				     : step->class);
 }
 
+/* An attempt that was in flight when its worker stopped has no row. The next step charges it. */
+static void trace_lost_attempt(struct tracer *t, const struct job_row *job,
+			       const struct observed_step *s)
+{
+	const struct step_row *step = &s->rows->step;
+
+	span_begin_json(
+		&t->out, job,
+		&(struct span_head){.id = span_id_of(job, job->job_no, "lost", step->step_no),
+				    .parent = call_span(job, s->out->call->no),
+				    .name = "failed attempt",
+				    .begin_ms = s->first_sent_ms ? s->first_sent_ms : step->at_ms,
+				    .end_ms = step->at_ms});
+	span_put_usd(&t->out, ATTRIBUTE_cost, step->cost_micro_usd);
+	end_span(t, STR_OF("interrupted"));
+}
+
 static void trace_draft(struct tracer *t, const struct job_row *job, const struct observed_step *s)
 {
 	span_begin_json(
@@ -235,6 +254,8 @@ static void stepped(void *owner, const struct job_row *job, const struct observe
 		return;
 	if (s->ended_call)
 		trace_call(owner, job, s);
+	else if (s->input->type == INPUT_resumed && s->input->n_lost && s->out->call)
+		trace_lost_attempt(owner, job, s);
 	else if (s->out->draft)
 		trace_draft(owner, job, s);
 	if (s->rows->outcome)
@@ -315,11 +336,29 @@ void tracer_sample(const struct tracer *t, struct arena *a, struct job_row *job)
 		job->trace_id = job->span_seed = str_c(NULL);
 }
 
+/* Tells a gateway that the job is not sampled, so that it records no fragment of a trace. */
+static const char *unsampled_header(struct arena *a, const struct job_row *job)
+{
+	enum { TRACE_ID_BYTES = 16, IDS_DIGITS = 2 * (TRACE_ID_BYTES + SPAN_ID_BYTES) + 1 };
+	uint8_t random[TRACE_ID_BYTES];
+
+	if (job->traceparent.p)
+		return arena_printf(a, "traceparent: 00-%.*s-00",
+				    STR_ARG(str_sub(job->traceparent, strlen("00-"), IDS_DIGITS)))
+			.p;
+	arc4random_buf(random, sizeof(random));
+	return arena_printf(a, "traceparent: 00-%s-%s-00", arena_hex(a, random, TRACE_ID_BYTES).p,
+			    arena_hex(a, random, SPAN_ID_BYTES).p)
+		.p;
+}
+
 const char *tracer_header(const struct tracer *t, struct arena *a, const struct job_row *job,
 			  int call_no)
 {
-	if (!t || !job->trace_id.p)
+	if (!t)
 		return NULL;
+	if (!job->trace_id.p)
+		return unsampled_header(a, job);
 	const struct span_id call = call_span(job, call_no);
 
 	return arena_printf(a, "traceparent: 00-%.*s-%s-01", STR_ARG(job->trace_id), call.hex).p;

@@ -97,7 +97,7 @@ def test_a_trace_tells_the_story_of_a_job_and_nothing_of_its_customer(stack, rec
     assert failure.attributes["error.type"] == "rate_limited"
 
     sent = {f"00-{TRACE}-{call.id}-01" for call in calls}
-    assert set(gateway.traceparents) == sent | {None}  # None is of the unsampled job
+    assert set(gateway.traceparents) == sent | {f"00-{'1' * 32}-{PARENT}-00"}
     assert [one.get("trace_id") for one in events(worker, "job_ended")].count(TRACE) == 1
     assert TRACE in stack.draftmill("show", personal["id"]).stdout
     with WebUI(stack, operators=["olga"]) as ui:
@@ -151,6 +151,10 @@ def test_a_crash_a_review_and_a_further_round_stay_in_one_trace(own_stack, recei
         if span.parent == first.id
     ]
     assert draft.attributes["draftmill.worker.id"] != critique.attributes["draftmill.worker.id"]
+    (lost,) = named(spans, "failed attempt")
+    assert (lost.parent, lost.attributes["error.type"]) == (critique.id, "interrupted")
+    costs = [span.attributes["draftmill.cost_usd"] for span in (draft, lost, critique)]
+    assert sum(costs) == pytest.approx(first.attributes["draftmill.cost_usd"])
     assert critique.begin <= takeover.end - 1 and takeover.end <= critique.end
     assert gateway.traceparents[1:3] == [f"00-{first.trace}-{critique.id}-01"] * 2
     assert [
