@@ -15,7 +15,9 @@ RESULTS = "draftmill.results"
 
 
 def stored(shell):
-    with contextlib.closing(sqlite3.connect(shell.folder / "catalog.db", PATIENCE_S)) as database:
+    with contextlib.closing(
+        sqlite3.connect(shell.folder / "catalog.db", timeout=PATIENCE_S)
+    ) as database:
         if not database.execute("select * from sqlite_master").fetchall():
             return {}
         return {id: rest for id, *rest in database.execute("select * from document")}
