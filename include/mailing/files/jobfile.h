@@ -80,6 +80,7 @@ struct jobfile_options {
 	/* JSON Lines in a pipe are read as they arrive, so no column shows its format. */
 	bool is_endless;
 	struct sheet_answers answers;
+	struct first_pass *first_pass; /* see rowfile.h; may be NULL */
 };
 
 struct jobfile;

@@ -12,6 +12,7 @@
 #ifndef MAILING_FILES_ROWFILE_H
 #define MAILING_FILES_ROWFILE_H
 
+#include "base/core/digest.h"
 #include "base/core/err.h"
 #include "base/core/str.h"
 #include "mapping/input.h"
@@ -25,6 +26,14 @@ enum row_format {
 	FORMAT_WORKBOOK,   /* never requested, but always detected */
 };
 
+/* What the first pass over a CSV file has found. A caller that opens a regular file repeatedly can
+ * keep it, and is spared that pass while the file is unchanged and is split in the same way. */
+struct first_pass {
+	uint8_t key[SHA_BYTES]; /* all zero at first */
+	int64_t footer_no;
+	bool omits_empty_ends;
+};
+
 struct rowfile_options {
 	enum row_format format;
 	const char *encoding;	    /* of a CSV file that is not Unicode; may be NULL */
@@ -36,6 +45,7 @@ struct rowfile_options {
 	 * around a JSON array is removed. */
 	bool is_export;
 	bool is_reread; /* rowfile_rewind() will be called, so a pipe is copied first */
+	struct first_pass *first_pass; /* is used and updated; may be NULL */
 
 	/* For workbooks. */
 	int n_required;	  /* the first of `expected`, which tell the right sheet from others */

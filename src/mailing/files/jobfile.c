@@ -70,6 +70,7 @@ struct jobfile *jobfile_open(const struct jobfile_options *options)
 		j->profile = profile = &j->dated;
 	}
 	j->options = columns_options(j->arena, profile, options->format);
+	j->options.first_pass = options->first_pass;
 	if (options->answers.sheet)
 		j->options.sheet = str_c(options->answers.sheet);
 	if (j->options.hidden_rows == HIDDEN_ROWS_UNSTATED)

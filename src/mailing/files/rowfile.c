@@ -20,6 +20,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <strings.h>
+#include <sys/stat.h>
 
 enum { PIECE_BYTES = 64 << 10, MAGIC_BYTES_MAX = 8 };
 
@@ -450,12 +451,72 @@ static bool omits_empty_ends(const struct endings *seen)
 	       seen->n_full <= FULL_PER_SHORT_MAX * seen->n_short;
 }
 
+/* Reads the rows below the header, and finds the footer and how the rows end. */
+static enum status pass_over_rows(struct rowfile *f, struct first_pass *found)
+{
+	struct endings endings = {0};
+	struct csv_row cells;
+	enum status status;
+
+	while ((status = next_cells(f, &cells)) == ST_OK && cells.n_field) {
+		if (is_blank(&cells)) {
+			csv_ignore_row(f->csv);
+			continue;
+		}
+		if (cells.is_too_long || !is_footer(cells.text))
+			found->footer_no = 0;
+		else if (!found->footer_no)
+			found->footer_no = cells.row_no;
+		if (!found->footer_no)
+			count_ending(&endings, &cells, f->layout.n_column);
+	}
+	found->omits_empty_ends = omits_empty_ends(&endings);
+	return status;
+}
+
+/* Hashes all that pass_over_rows() depends on. */
+static void name_pass(const struct rowfile *f, const struct stat *file, uint8_t key[SHA_BYTES])
+{
+	struct digest *digest = digest_begin("first pass");
+
+	digest_int(digest, (int64_t)file->st_dev);
+	digest_int(digest, (int64_t)file->st_ino);
+	digest_int(digest, file->st_size);
+	digest_int(digest, file->st_ctim.tv_sec);
+	digest_int(digest, file->st_ctim.tv_nsec);
+	digest_bytes(digest, str_c(f->encoding));
+	digest_int(digest, f->layout.delimiter);
+	digest_int(digest, f->layout.header_no);
+	digest_int(digest, f->unwraps_text);
+	digest_end(digest, key);
+}
+
+/* Takes the findings from @kept if they still hold, and otherwise renews it. It may be NULL. */
+static enum status make_first_pass(struct rowfile *f, struct first_pass *kept)
+{
+	struct first_pass found = {0};
+	enum status status = ST_OK;
+	struct stat file;
+
+	if (fstat(fileno(f->given), &file) != 0)
+		return io_error(f);
+	name_pass(f, &file, found.key);
+	if (kept && memcmp(kept->key, found.key, SHA_BYTES) == 0)
+		found = *kept;
+	else
+		status = pass_over_rows(f, &found);
+	if (kept && status == ST_OK)
+		*kept = found;
+	f->layout.footer_no = found.footer_no;
+	f->omits_empty_ends = found.omits_empty_ends;
+	return status;
+}
+
 /* Finds the layout, and reads all rows once, in f->encoding. */
 static enum status survey_csv(struct rowfile *f, const char *path,
 			      const struct rowfile_options *options)
 {
 	struct csv_row cells = {0};
-	struct endings endings = {0};
 
 	f->layout = (struct layout){.format = FORMAT_CSV};
 	f->why = (struct err){0};
@@ -470,20 +531,7 @@ static enum status survey_csv(struct rowfile *f, const char *path,
 
 	if (status == ST_OK)
 		status = layout_name_columns(f->arena, &cells, options, &f->layout, &f->why);
-	while (status == ST_OK && cells.n_field && (status = next_cells(f, &cells)) == ST_OK) {
-		if (!cells.n_field || is_blank(&cells)) {
-			csv_ignore_row(f->csv);
-			continue;
-		}
-		if (cells.is_too_long || !is_footer(cells.text))
-			f->layout.footer_no = 0;
-		else if (!f->layout.footer_no)
-			f->layout.footer_no = cells.row_no;
-		if (!f->layout.footer_no)
-			count_ending(&endings, &cells, f->layout.n_column);
-	}
-	f->omits_empty_ends = omits_empty_ends(&endings);
-	return status;
+	return status == ST_OK ? make_first_pass(f, options->first_pass) : status;
 }
 
 /* Unicode is tried first, because the test for another encoding would read an endless row. */

@@ -13,7 +13,10 @@ const struct value_spec any_time = {VARIABLE_DATETIME, .zone = STR("UTC"),
 
 bool has_digit(struct str text)
 {
-	return str_has_any(text, "0123456789");
+	for (size_t i = 0; i < text.n; i++)
+		if (text.p[i] >= '0' && text.p[i] <= '9')
+			return true;
+	return false;
 }
 
 struct str cell_value(struct arena *a, struct value_spec spec, struct str text, bool is_json_number)
@@ -143,6 +146,9 @@ static int count_with_typos(const struct column *column, struct value_spec spec)
 int count_either(const struct column *column, struct value_spec spec)
 {
 	const int n_first = count_valid(column, spec, column->format[0]);
+
+	if (n_first == column->n_cell)
+		return n_first;
 	const int n_second = column->format[1].p ? count_valid(column, spec, column->format[1]) : 0;
 	const int n_with_typos = count_with_typos(column, spec);
 

@@ -46,7 +46,7 @@ static void count_jobs(struct arena *a, struct census *census, struct found_job 
 }
 
 struct census census_take(struct arena *a, const struct profiles *profiles, const char *path,
-			  int64_t n_max)
+			  struct first_pass *first_pass, int64_t n_max)
 {
 	const struct profile *profile = profiles_at(profiles, 0);
 	struct jobfile *file =
@@ -54,7 +54,8 @@ struct census census_take(struct arena *a, const struct profiles *profiles, cons
 						       .n_path = 1,
 						       .profile = profile,
 						       .profiles = profiles,
-						       .defaults.profile = profile->name});
+						       .defaults.profile = profile->name,
+						       .first_pass = first_pass});
 	struct found_job *found = mem_must(calloc((size_t)n_max, sizeof(*found)));
 	struct census census = {0};
 	struct jobfile_line line;

@@ -6,6 +6,7 @@
 
 #include "core/check/job_spec.h"
 #include "io/config/profiles.h"
+#include "mailing/files/rowfile.h"
 
 enum { CENSUS_REASONS_MAX = 3 };
 
@@ -25,6 +26,6 @@ struct census {
 /* Reads @path with the only profile in @profiles, and stops after @n_max valid jobs. The result is
  * in @a, but `first` also borrows from @profiles. A file that cannot be read is a reason. */
 struct census census_take(struct arena *a, const struct profiles *, const char *path,
-			  int64_t n_max);
+			  struct first_pass *, int64_t n_max);
 
 #endif

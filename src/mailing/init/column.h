@@ -6,6 +6,7 @@
 #ifndef MAILING_INIT_COLUMN_H
 #define MAILING_INIT_COLUMN_H
 
+#include "mailing/files/rowfile.h"
 #include "mapping/conventions.h"
 #include "mapping/input.h"
 
@@ -110,6 +111,7 @@ struct column {
 	/* for survey.c */
 	struct str current; /* its first value in the current row, or absent */
 	int64_t next_sampled, n_marked, n_na;
+	bool has_null_markers;
 	uint64_t shapes, lengths; /* a bit for each kind of cell in the sample */
 };
 
@@ -120,6 +122,7 @@ struct table {
 	struct str encoding; /* of files that are not Unicode; may be absent */
 	struct str sheet;    /* that the user has chosen; may be absent */
 	enum hidden_rows hidden_rows;
+	struct first_pass first_pass;
 	/* Why a workbook is refused: the sheets that may be meant, or else its hidden rows. */
 	struct str *sheets;
 	int n_sheets;

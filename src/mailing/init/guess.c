@@ -175,7 +175,10 @@ static void propose_numeric(struct arena *a, struct column *column)
 {
 	memcpy(column->format, convention_number_formats, sizeof(convention_number_formats));
 	const int n_number = count_either(column, (struct value_spec){.type = VARIABLE_NUMBER});
-	const int n_percent = count_either(column, (struct value_spec){.type = VARIABLE_PERCENT});
+	const bool may_be_percent = n_number < column->n_cell || is_called_percent(column);
+	const int n_percent =
+		may_be_percent ? count_either(column, (struct value_spec){.type = VARIABLE_PERCENT})
+			       : 0;
 
 	if (n_percent > n_number || (n_percent == column->n_cell && is_called_percent(column))) {
 		column->spec.type = VARIABLE_PERCENT;
@@ -347,6 +350,13 @@ struct column column_guessed(struct arena *a, const struct column *column)
 	else
 		propose_type(a, &copy);
 	return copy;
+}
+
+/* The first test spares most columns the trials with each format. */
+bool column_holds_names(struct arena *a, const struct column *column)
+{
+	return (column->traits & RETYPED || names_a_person(a, column)) &&
+	       column_guessed(a, column).spec.type == VARIABLE_NAME;
 }
 
 static bool is_decimal(struct str text)

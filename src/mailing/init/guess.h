@@ -8,6 +8,8 @@
 
 /* Returns a copy of any column, with the type and the traits that its cells suggest. */
 struct column column_guessed(struct arena *, const struct column *);
+/* Whether that guess is the type `name`. */
+bool column_holds_names(struct arena *, const struct column *);
 /* Returns a copy without the type, and without the traits that follow from it. */
 struct column without_type(struct column);
 /* Gives @type to such a copy. Returns false if the cells do not have that type. */

@@ -474,7 +474,7 @@ static void ask_language(struct dialogue *d)
 {
 	const struct question question = {
 		"language", .text = "In which language? Name one, such as en-US, or a column.",
-		only_column(d, is_surely_language)};
+		last_option(d, "language") ? NULL : only_column(d, is_surely_language)};
 	const struct question fallback = {"default-language",
 					  .text = "And in rows that have no language?"};
 

@@ -30,7 +30,7 @@ void letter_find_name(struct plan *plan)
 
 	columns_clear(plan->table, ADDRESSEE);
 	for_columns(c, plan->table, plan->is_email ? VISIBLE : 0) {
-		if (is_member(c) || column_guessed(plan->a, c).spec.type != VARIABLE_NAME)
+		if (is_member(c) || !column_holds_names(plan->a, c))
 			continue;
 		c->traits |= ADDRESSEE;
 		if (!best || c->n_in_address > best->n_in_address)

@@ -71,7 +71,8 @@ struct census preview_count(struct project *project)
 {
 	struct table *table = project->plan->table;
 	struct profiles *profiles = project_load(project);
-	const struct census census = census_take(table->a, profiles, table->path, table->n_row);
+	const struct census census =
+		census_take(table->a, profiles, table->path, &table->first_pass, table->n_row);
 
 	if (!table->delimiter)
 		mark_read_columns(table, profiles_at(profiles, 0), census.has_messages);
@@ -101,7 +102,8 @@ void preview_job(struct project *project)
 {
 	struct table *table = project->plan->table;
 	struct profiles *profiles = project_load(project);
-	const struct census census = census_take(table->a, profiles, table->path, 1);
+	const struct census census =
+		census_take(table->a, profiles, table->path, &table->first_pass, 1);
 	int width = 0;
 
 	if (census.n_job)

@@ -17,7 +17,6 @@
 #include "mailing/files/totals.h"
 #include "show.h"
 
-#include <ctype.h>
 #include <strings.h>
 
 enum { COLUMNS_MAX = 1000, CELLS_MAX = 1500, CELL_BYTES_MAX = 500, GROUPS_BYTES_MAX = 256 << 20 };
@@ -33,9 +32,10 @@ struct pass {
 	bool takes_samples;
 	struct rowfile_options options;
 	struct rowfile *file;
-	struct arena *scratch; /* of the current row */
-	int last_column;       /* rows have their members in the same order, so search from here */
-	struct err row_error;  /* of the last invalid row */
+	struct arena *scratch;	   /* of the current row */
+	struct column **column_of; /* each cell of a row; NULL if the table lacks it */
+	int last_column;      /* rows have their members in the same order, so search from here */
+	struct err row_error; /* of the last invalid row */
 	bool needs_answer;
 };
 
@@ -87,8 +87,10 @@ static uint64_t shape_of(struct str text)
 
 	for (size_t i = 0; i < text.n; i++) {
 		const unsigned char c = (unsigned char)text.p[i];
+		const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+		const bool is_digit = c >= '0' && c <= '9';
 
-		seen |= c >= 0x80 ? 1 : isalpha(c) ? 2 : isdigit(c) ? 4 : UINT64_C(8) << c % PRIME;
+		seen |= c >= 0x80 ? 1 : is_letter ? 2 : is_digit ? 4 : UINT64_C(8) << c % PRIME;
 	}
 	return UINT64_C(1) << seen % PRIME;
 }
@@ -121,6 +123,17 @@ static bool is_unused_opt_out(const struct pass *pass, struct str path)
 	       is_about_consent(pass->scratch, path);
 }
 
+/* The search for null markers is slow, so it is not repeated in a column that has none. */
+static bool is_null(const struct pass *pass, struct column *column, struct str text)
+{
+	if (!text.n)
+		return true;
+	if (!(pass->takes_samples || column->has_null_markers) || !content_is_null(text))
+		return false;
+	column->has_null_markers = true;
+	return true;
+}
+
 /* A NUL must follow @text or its trailing spaces, and it must last until the next row. */
 static void read_scalar(struct pass *pass, struct column *column, struct str text, bool is_number)
 {
@@ -128,7 +141,7 @@ static void read_scalar(struct pass *pass, struct column *column, struct str tex
 	const bool is_na = str_is(text, "NA");
 
 	column->n_na += is_na && pass->takes_samples;
-	if (content_is_null(text) && !(is_na && column->traits & HAS_NA_CODE))
+	if (is_null(pass, column, text) && !(is_na && column->traits & HAS_NA_CODE))
 		return;
 	column->current = column->current.p ? column->current : text;
 	column->has_json_numbers |= is_number;
@@ -143,12 +156,9 @@ static void read_cells(struct pass *pass, struct str cells)
 
 	for (int i = 0; i < layout->n_column && cells.n; i++) {
 		const struct str cell = csv_field(&cells);
-		struct column *column = layout->column[i].is_skipped
-						? NULL
-						: find_column(pass, NULL, layout->column[i].name);
 
-		if (column)
-			read_scalar(pass, column, cell, false);
+		if (pass->column_of[i])
+			read_scalar(pass, pass->column_of[i], cell, false);
 	}
 }
 
@@ -185,10 +195,16 @@ static void begin_pass(struct pass *pass)
 	pass->options.sheet = pass->table->sheet;
 	pass->options.hidden_rows = pass->table->hidden_rows;
 	pass->options.is_export = true;
+	pass->options.first_pass = &pass->table->first_pass;
 	pass->options.expected = pass->table->row_key;
 	pass->options.n_expected = pass->table->n_row_key;
 	pass->options.id = pass->table->n_row_key ? pass->table->row_key[0] : str_c(NULL);
 	pass->file = rowfile_open(pass->table->path, &pass->options);
+	const struct layout *layout = rowfile_layout(pass->file);
+
+	pass->column_of = arena_array(pass->table->a, struct column *, layout->n_column);
+	for (int i = 0; i < layout->n_column; i++)
+		pass->column_of[i] = find_column(pass, NULL, layout->column[i].name);
 }
 
 static void end_pass(struct pass *pass)
@@ -275,12 +291,9 @@ bool survey_columns(struct context *ctx, struct table *table)
 	begin_pass(&pass);
 	const struct layout *layout = rowfile_layout(pass.file);
 
-	for (int i = 0; i < layout->n_column; i++) {
-		struct column *column = find_column(&pass, NULL, layout->column[i].name);
-
-		if (column)
-			column->heading = arena_str(table->a, layout->column[i].heading);
-	}
+	for (int i = 0; i < layout->n_column; i++)
+		if (pass.column_of[i])
+			pass.column_of[i]->heading = arena_str(table->a, layout->column[i].heading);
 	table->delimiter = layout->delimiter;
 	table->has_title = layout->has_title;
 	note_workbook(table, layout);
@@ -391,9 +404,11 @@ static enum sign sign_of(struct str number)
 {
 	if (!str_has_any(number, "123456789"))
 		return ZERO;
+	if (!str_has(number, "-"))
+		return str_has(number, "(") || str_has(number, "−") ? NEGATIVE : POSITIVE;
 	if (str_has(number, "e-") || str_has(number, "E-")) /* as in 2.8e-14 */
 		return str_starts(number, "-") ? NEGATIVE : POSITIVE;
-	return str_has_any(number, "-(") || str_has(number, "−") ? NEGATIVE : POSITIVE;
+	return NEGATIVE;
 }
 
 /* A filter ignores case, so the values do, too. */
@@ -403,7 +418,7 @@ static void count_value(struct table *table, struct column *c, bool is_first_of_
 	int i = 0;
 
 	count(&c->filled, is_first_of_id);
-	if (str_has_any(text, "0123456789"))
+	if (has_digit(text))
 		count(&c->sign[sign_of(text)], is_first_of_id);
 	if (c->n_distinct > VALUES_MAX)
 		return;
