@@ -1,7 +1,7 @@
 /*
  * tests/unit/core/job/test_email.c - the email of an output: its headers, its two parts and its
- * layout. test_profiles.c tests the errors in the key `send`, and e2e/sending/test_test_copies.py
- * parses messages.
+ * layout. test_profiles_email.c tests the errors in the key `send`, and
+ * e2e/sending/test_test_copies.py parses messages.
  */
 #include "../../../lib/loop_case.h"
 #include "golden.h"

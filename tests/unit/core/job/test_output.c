@@ -1,7 +1,7 @@
 /*
  * tests/unit/core/job/test_output.c - rendering a profile's templates, and the jobs, drafts and
- * responses that are rejected because of them. test_profiles.c tests the errors in a template
- * itself.
+ * responses that are rejected because of them. test_profiles_email.c tests the errors in a
+ * template itself.
  */
 #include "../../../lib/loop_case.h"
 #include "common.h"
