@@ -3,6 +3,7 @@
 --   PGOPTIONS=-csearch_path=draftmill psql -f sql/invariants.sql
 -- `verify` adds a range of job_no, which the planner does not push through joins. So each part
 -- begins with its most selective table, and `offset 0` keeps lookups from scanning all jobs.
+-- For the revisions of an id, it runs the query once for each job_no instead.
 
 -- The profile versions that match their hash. Only these are parsed, once each.
 with intact as materialized (

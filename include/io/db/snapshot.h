@@ -38,6 +38,7 @@ struct job_range {
 	bool is_limited;     /* if false, it has all numbers */
 	int64_t low, high;   /* inclusive */
 	const char *numbers; /* a bigint[] literal; NULL: all from low to high */
+	bool is_scattered;   /* any number of other jobs may lie between the @numbers */
 	bool has_null;	     /* a limited range without @numbers also has the rows of no job */
 };
 

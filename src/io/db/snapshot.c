@@ -99,7 +99,9 @@ static enum status open_range(struct cursor *c, struct pg *pg, const char *name,
 			   (long long)range->high);
 	if (range->has_null)
 		buf_printf(sql, " or %s is null", number);
-	if (range->numbers)
+	if (range->is_scattered)
+		buf_printf(sql, " and %s = any($1::bigint[])", number);
+	else if (range->numbers)
 		buf_printf(sql, " and %s in (select unnest($1::bigint[]))", number);
 	buf_printf(sql, " order by %s, %s", number, order);
 	const enum status status =
@@ -125,9 +127,15 @@ enum status cursor_open_violations(struct cursor *c, struct pg *pg, const struct
 {
 	struct buf sql = BUF(SQL_BYTES_MAX);
 
-	buf_printf(&sql,
-		   "select job_no, (select min(id) from job j where j.job_no = b.job_no), step_no,"
-		   " \"table\", concat(violation, ' (', invariant, ')') from (%s) b",
-		   invariants_sql);
+	buf_puts(&sql, "select job_no, (select min(id) from job j where j.job_no = b.job_no),"
+		       " step_no, \"table\", concat(violation, ' (', invariant, ')') from ");
+	/* Scattered jobs share one plan, which runs for each of them and reads no other job. */
+	if (range->is_scattered)
+		buf_printf(&sql,
+			   "(select v.* from unnest($1::bigint[]) chosen, lateral ("
+			   "select * from (%s) v where job_no = chosen offset 0) v) b",
+			   invariants_sql);
+	else
+		buf_printf(&sql, "(%s) b", invariants_sql);
 	return open_range(c, pg, "invariants", &sql, "job_no", "step_no", range, err);
 }

@@ -7,7 +7,7 @@ import pytest
 from histories import Histories, wait_idle
 from invoices import Mailing
 from jobs import count, job, send, started_stack
-from stack import own_config
+from stack import own_config, wait_until
 
 # What the rules say about the next revision of each id, and about each of its jobs.
 DECISIONS = """
@@ -161,6 +161,35 @@ def test_a_revision_costs_no_more_after_many_others(stack):
     for revision, status in (0, 0), (159, 1):
         stack.sql(alter, [revision])
         assert stack.draftmill("show", "held", "--json", check=False).returncode == status
+
+
+def test_verifying_an_id_is_one_pass_over_its_own_jobs(stack):
+    for n in range(4):
+        send(stack, job("hot", revision=n), *(job(f"{n}-{k}") for k in range(20)), partition=0)
+    stack.draftmill("worker", "--drain")
+    lose = """DELETE FROM draftmill.outbox_sent WHERE kind = 'outcome' AND job_no IN (
+        SELECT job_no FROM draftmill.job WHERE revision = 2 OR id = '1-1') RETURNING job_no"""
+    assert len(stack.sql(lose)) == 2
+
+    def wait_for_statistics():
+        others = """SELECT FROM pg_stat_activity
+            WHERE datname = current_database() AND application_name LIKE 'draftmill%%'"""
+        wait_until(lambda: not stack.sql(others))
+
+    wait_for_statistics()
+    stack.sql("SELECT pg_stat_reset()")
+    conninfo = f"{stack.conninfo} options='-c track_functions=pl -c enable_seqscan=off'"
+    done = stack.draftmill("verify", "hot", "--json", "--database.conninfo", conninfo, check=False)
+    result = json.loads(done.stdout)
+    assert result["n_jobs"] == 4 and {error["id"] for error in result["errors"]} == {"hot"}
+    assert any("(I7)" in error["what"] for error in result["errors"])
+
+    wait_for_statistics()
+    calls = "SELECT calls FROM pg_stat_user_functions WHERE funcname = 'expected_links'"
+    assert wait_until(lambda: stack.sql(calls)) == [(1,)]
+    read = """SELECT sum(seq_tup_read + idx_tup_fetch) FROM pg_stat_user_tables
+        WHERE relname LIKE 'step\\_%%'"""
+    assert 0 < stack.sql(read)[0][0] < 4 * 100
 
 
 def test_look_alikes_are_not_sought_in_other_batches(stack):

@@ -68,6 +68,7 @@ static enum status find_scope(struct verify *v, struct err *err)
 	v->range.low = pg_int(rows, 0, 0);
 	v->range.high = pg_int(rows, 0, 1);
 	v->range.numbers = arena_str(v->arena, pg_text(rows, 0, 2)).p;
+	v->range.is_scattered = s->job && v->range.low < v->range.high;
 	pg_rows_free(rows);
 	return ST_OK;
 }
@@ -319,8 +320,7 @@ static enum status check_chunk(struct verify *v, bool is_only, struct err *err)
 	return status == ST_OK ? check_invariants(v, err) : status;
 }
 
-/* The chunks leave no gaps, so the last one also has the jobs that were stored meanwhile. But a
- * whole batch may lie between the revisions of one id, so each of those is a chunk by itself. */
+/* The chunks leave no gaps, so the last one also has the jobs that were stored meanwhile. */
 static enum status check_chunks(struct verify *v, const struct pg_rows *chunks, struct err *err)
 {
 	enum { HIGH, NUMBERS, N_JOBS };
@@ -339,14 +339,13 @@ static enum status check_chunks(struct verify *v, const struct pg_rows *chunks, 
 					      .low = i ? v->chunk.high + 1 : v->range.low,
 					      .high = v->is_last_chunk ? v->range.high
 								       : pg_int(chunks, i, HIGH),
-					      .numbers = pg_text(chunks, i, NUMBERS).p};
-		if (v->scope->job)
-			v->chunk.low = v->chunk.high;
+					      .numbers = pg_text(chunks, i, NUMBERS).p,
+					      .is_scattered = v->range.is_scattered};
 		status = snapshot_end(v->pg, err);
 		if (status == ST_OK)
 			status = begin_snapshot(v, err);
 		if (status == ST_OK)
-			status = check_chunk(v, v->scope->job != NULL, err);
+			status = check_chunk(v, false, err);
 		n_done += pg_int(chunks, i, N_JOBS);
 		if (status == ST_OK && v->scope->progress)
 			v->scope->progress(v->scope->owner, n_done, n_jobs);
@@ -396,7 +395,7 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 		status = pg_query(pg, SQL(verify_chunks),
 				  QUERY_PARAMS(arena_int(v.arena, v.range.low).p,
 					       arena_int(v.arena, v.range.high).p, v.range.numbers,
-					       scope->job ? "1" : CHUNK_JOBS),
+					       CHUNK_JOBS),
 				  &chunks, err);
 	if (status == ST_OK && scope->cluster)
 		status = results_read(&v, err);
