@@ -192,6 +192,11 @@ static void put_counts(const struct json *counts, bool is_forecast, struct termi
 	terminal_fill(term, counts,
 		      is_forecast ? "[Unsent emails that would be stopped: {stopped_emails,}\n]"
 				  : "[Unsent emails that are stopped: {stopped_emails,}\n]");
+	terminal_fill(term, counts,
+		      is_forecast ? "[Partly or possibly sent emails that would not be retried: "
+				    "{stopped_retries,}\n]"
+				  : "[Partly or possibly sent emails that are no longer retried: "
+				    "{stopped_retries,}\n]");
 	put_batches(json_get(counts, "batches"), term);
 	put_doubts(counts, term);
 	terminal_fill(term, counts, "[Not canceled: {spared,#pending output} of a later day\n]");

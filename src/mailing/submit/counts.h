@@ -30,11 +30,12 @@
 	X(up_to_date)	      /* it is skipped under `once_per: change`, as intended */            \
 	X(filtered_in_groups) /* rows whose group still became a job */                            \
 	X(released_email_failed)                                                                   \
-	X(stopped_emails) /* unsent ones, whose rows count as replacing or canceled */             \
-	X(waiting)	  /* a job or an email whose row is missing; see doubts_add_missing() */   \
-	X(opted_out)	  /* a new job whose recipient has opted out in another row */             \
-	X(conflicting)	  /* another row may be the right version */                               \
-	X(look_alike)	  /* it stands for an id that is spelled differently */                    \
+	X(stopped_emails)  /* unsent ones, whose rows count as replacing or canceled */            \
+	X(stopped_retries) /* emails that a relay has or may have, so they are not replaced */     \
+	X(waiting)	   /* a job or an email whose row is missing; see doubts_add_missing() */  \
+	X(opted_out)	   /* a new job whose recipient has opted out in another row */            \
+	X(conflicting)	   /* another row may be the right version */                              \
+	X(look_alike)	   /* it stands for an id that is spelled differently */                   \
 	X(released_changed)                                                                        \
 	X(filtered_released)                                                                       \
 	X(invalid_released)                                                                        \

@@ -135,6 +135,21 @@ static bool stops_email(const struct item *item)
 	       (item->email_state == EMAIL_queued || item->email_state == EMAIL_failed);
 }
 
+/* A deferred recipient then gets neither this email nor a corrected one, so the id is named. */
+static void report_stopped_retries(struct counts *counts, const struct item *item)
+{
+	struct err why;
+
+	counts_add(counts, TALLY_stopped_retries, item);
+	if (counts->n[TALLY_stopped_retries] > CHANGED_NAMED_MAX)
+		return;
+	(void)err_set(&why, ST_INVALID,
+		      "the email of %s may have reached only some of its recipients; "
+		      "`draftmill show` says who lacks it",
+		      item->id ? item->id : "a row");
+	run_log(counts->run, "no further attempt", why.text);
+}
+
 /* Counts what a row that is not valid, or is absent, does to its job. */
 static void count_unwanted(struct counts *counts, const struct item *item)
 {
@@ -178,6 +193,8 @@ void tally_items(struct items *items, struct counts *counts)
 			report_not_again(counts, item);
 		if (stops_email(item))
 			counts_add(counts, TALLY_stopped_emails, item);
+		if (item->action == ACTION_stop && item->email_state == EMAIL_in_flight)
+			report_stopped_retries(counts, item);
 		if (item->action == ACTION_replace)
 			counts_add_effect(counts, item, EFFECT_REPLACED);
 	}

@@ -1,5 +1,7 @@
 """Opt-outs, look-alike ids and conflicting rows reach other jobs than their own."""
 
+import re
+
 import pytest
 from emails import sending
 from exports import PROFILE, Export, day, export_stack, invoice
@@ -61,13 +63,17 @@ def test_partly_sent_emails_count_as_delivered(mails, relay):
     with sending(mails.stack, relay):
         wait_until(lambda: set(mails.emails("reason").values()) == {"partly_sent"})
     opt_out = invoice("other", to="left-2", opted_out="yes")
-    mails.submit("tue", [row("changed", amount="7"), row("paid", status="paid"), opt_out])
+    tonight = [row("changed", amount="7"), row("paid", status="paid"), row("same"), opt_out]
+    assert mails.submit("tue", tonight, "--dry-run")["stopped_retries"] == 2
+    done = mails.say("tue", tonight)
+    assert "emails that are no longer retried: 2\n" in done.stdout
+    assert re.findall(r"the email of (\w+) may have reached", done.stderr) == ["changed", "paid"]
     relay.script = lambda step, session: None
     once = sorted((to, 540) for to in [*ids, "same-2"])
     assert mails.send(relay) == once and not mails.reviews()
     reasons = dict(changed="changed", left="opted_out", paid="filtered", same=None)
     assert mails.emails("e.state, reason") == {id: ("sent", why) for id, why in reasons.items()}
-    mails.submit("wed", [row("changed", amount="7"), row("paid")])
+    assert "stopped_retries" not in mails.submit("wed", [row("changed", amount="7"), row("paid")])
     assert mails.send(relay) == once
 
 
