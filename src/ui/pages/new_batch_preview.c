@@ -34,11 +34,14 @@ static void redirect_to_result(struct ui_request *req, const struct upload *uplo
 /* For upload_effects.html. */
 static void put_has_effects(struct ui_request *req, const struct json *counts)
 {
-	json_put_bool(&req->data, "has_effects",
-		      member_int(counts, "stopped_emails") || member_int(counts, "waiting") ||
-			      member_int(counts, "opted_out") ||
-			      member_int(counts, "conflicting") ||
-			      member_int(counts, "look_alike"));
+	static const char *const effects[] = {
+		"stopped_emails", "stopped_retries", "waiting", "opted_out",
+		"conflicting",	  "look_alike",	     NULL};
+	bool has_effects = false;
+
+	for (const char *const *key = effects; *key; key++)
+		has_effects |= member_int(counts, *key) != 0;
+	json_put_bool(&req->data, "has_effects", has_effects);
 }
 
 void new_batch_put_result(struct ui_request *req, const char *batch)
@@ -141,7 +144,8 @@ static bool exceeds(double now, double shown)
 
 static bool does_more(const struct outlook *now, const struct outlook *shown, bool again)
 {
-	static const char *const effects[] = {"canceled", "stopped_emails", "waiting", NULL};
+	static const char *const effects[] = {"canceled", "stopped_emails", "stopped_retries",
+					      "waiting", NULL};
 
 	for (const char *const *key = effects; *key; key++)
 		if (exceeds(number_of(now->preview, *key), number_of(shown->preview, *key)))

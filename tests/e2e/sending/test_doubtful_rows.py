@@ -4,7 +4,7 @@ import re
 
 import pytest
 from emails import sending
-from exports import PROFILE, Export, day, export_stack, invoice
+from exports import PROFILE, Export, as_csv, day, export_stack, invoice
 from golden import golden
 from invoices import REFUSED, mailing_stack, only
 from jobs import drain
@@ -65,6 +65,10 @@ def test_partly_sent_emails_count_as_delivered(mails, relay):
     opt_out = invoice("other", to="left-2", opted_out="yes")
     tonight = [row("changed", amount="7"), row("paid", status="paid"), row("same"), opt_out]
     assert mails.submit("tue", tonight, "--dry-run")["stopped_retries"] == 2
+    with WebUI(mails.stack, operators=["olga"]) as ui:
+        olga = ui.person("olga")
+        upload = olga.upload(as_csv(tonight), profile=mails.name, name=mails.batch("tue"))
+        golden(olga.follow(upload).text_of("#effects"))
     done = mails.say("tue", tonight)
     assert "emails that are no longer retried: 2\n" in done.stdout
     assert re.findall(r"the email of (\w+) may have reached", done.stderr) == ["changed", "paid"]
