@@ -54,11 +54,8 @@ order by n, k.revision;
 -- id but a different `source`. Returns that job's content hash and payload.
 select item, k.sha, convert_from(j.payload, 'UTF8')
 from json_to_recordset($1) as r (item int, id text, source text),
-	lateral (select * from (
-			select job_no, payload from draftmill.job
-			where id = r.id and source <> r.source and profile = $2
-				and round = 0 and baseline_no is null offset 0) earlier
-		order by job_no desc limit 1) j,
+	draftmill.previous_job(r.id, array[r.source], of_profile => $2) as number,
+	lateral (select job_no, payload from draftmill.job where job_no = number offset 0) j,
 	lateral (select sha from draftmill.job_key where job_no = j.job_no offset 0) k
 where k.sha is not null;
 

@@ -128,87 +128,9 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	on conflict (first_key) do update set submission_day = day where old.submission_day < day
 $$;
 
--- For each of these ids, returns the state of its current job. `has_output` is true if the
--- recipient has received an output from any revision, or is about to. An email that failed or was
--- canceled does not count.
-create or replace function outputs_of(identities uuid[])
-returns table (first_key uuid, state text, has_output boolean)
-language sql stable security definer set search_path = draftmill, pg_temp as $$
-	select first_key, (array_agg(state order by revision desc))[1], bool_or(coalesce(
-		(select e.state not in ('failed', 'canceled') from v_email_state e
-			where e.job_no = k.job_no), state in ('pending', 'released')))
-	from revisions_of(identities, skips_history => true) k where state is not null group by 1
-$$;
-
--- Lets `submit` warn about writing to someone twice. Ids are deduplicated only within a campaign or
--- batch, so this looks for earlier jobs of @ids elsewhere. `cause` says what was found for @ids[n]:
---   campaign  A job from when this profile had a different campaign.
---   batch     A job with the same content in another batch, `job_batch`.
---   output    An earlier job that already has an output.
---   declined  An earlier job that a person rejected or withdrew.
-create or replace function earlier_jobs(ids text[], shas bytea[], meanings bytea[],
-	sources text[], batches text[], other_versions bytea[], is_once_per_batch boolean)
-returns table (n bigint, cause text, job_batch text)
-language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
-begin
-	return query with found as materialized (
-		select r.n, e.*,
-			is_once_per_batch and (e.sha = r.sha or e.meaning_sha = r.meaning_sha)
-				as is_same,
-			e.profile_sha = any(other_versions)
-				and (not is_once_per_batch or e.batch = r.batch)
-				as is_of_other_campaign,
-			is_once_per_batch and e.source = left(r.source,
-				-length(corrected_batch(r.batch))) || corrected_batch(e.batch)
-				as is_of_other_batch
-		from unnest(ids, shas, meanings, sources, batches)
-			with ordinality as r (id, sha, meaning_sha, source, batch, n),
-		lateral (
-			select k.first_key, k.sha::bytea, j.source, j.batch, j.profile_sha,
-				j.job_no, k.meaning_sha::bytea
-			from job j, lateral (
-				select * from job_key where job_no = j.job_no offset 0) k
-			where j.id = r.id and j.round = 0 and j.baseline_no is null
-				and j.source <> r.source -- spares the lookups of its own revisions
-			union all
-			select x.first_key, x.sha, x.source, nullif(x.batch, ''), x.profile_sha,
-				null, x.meaning_sha
-			from expected_job x where x.id = r.id
-			union all -- an id that is made from the content follows its spelling
-			select k.first_key, k.sha, j.source, j.batch, j.profile_sha, j.job_no,
-				k.meaning_sha
-			from job_key k, lateral (
-				select * from job where job_no = k.job_no offset 0) j
-			where r.id ^@ 'content-' and is_content_id and k.meaning_sha = r.meaning_sha
-			offset 0) e
-		where e.source <> r.source),
-	related as materialized (
-		select f.*,
-			row_number() over (partition by f.n order by job_no desc) = 1 as is_newest
-		from found f where is_of_other_campaign or is_of_other_batch or is_same),
-	-- Try each id's newest job first. It usually has an output, which saves reading the rest.
-	newest as materialized (select * from outputs_of(array(
-		select distinct first_key from related where is_newest or is_of_other_campaign))),
-	served as materialized (select f.n from related f
-		where (first_key in (select first_key from newest where has_output)) is true),
-	older as materialized (select * from outputs_of(array(select distinct first_key
-		from related f where not is_newest and f.n not in (table served))))
-	select f.n, 'campaign', null from related f
-	where is_of_other_campaign and (first_key in (select first_key from newest)) is true
-	union
-	select f.n, 'batch', f.batch from related f
-	where is_same and f.batch not in (select b.batch from batch b where state = 'canceled')
-	union
-	select f.n, 'output', null from related f where f.n in (table served)
-		or first_key in (select first_key from older where has_output)
-	union
-	select f.n, 'declined', null from related f where is_newest and (first_key in (
-		select first_key from newest where state in ('rejected', 'withdrawn'))) is true;
-end $$;
-
 -- ---- privileges ----
 
 grant execute on routine begin_submission, expect_jobs, update_submission, abandon_submissions
 	to draftmill_worker, draftmill_operator;
-grant execute on routine record_submit_again, record_unchanged_rows, earlier_jobs, outputs_of
+grant execute on routine record_submit_again, record_unchanged_rows
 	to draftmill_worker, draftmill_operator;

@@ -46,11 +46,11 @@ begin
 end $$;
 
 -- Looks up jobs whose `source` is the empty string, which was the default up to draftmill 0.4.0.
--- @identities are their `first_key` values.
+-- @identities are their `first_key` values. @skips_history leaves the first and newest revisions.
 --   campaign_key  The `first_key` that the job would have with its campaign as the source.
 --   sha           The job's content hash, or null if the job was erased.
 -- If `prune` has deleted the job, `campaign_key`, `profile` and `batch` are null.
-create or replace function sourceless_jobs(identities uuid[])
+create or replace function sourceless_jobs(identities uuid[], skips_history boolean)
 returns table (sourceless_key uuid, revision bigint, sha bytea, campaign_key uuid, profile text,
 	batch text)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -59,7 +59,13 @@ begin
 	return query with stored as materialized (
 		select identity, k.revision, k.sha::bytea, j.*
 		from unnest(identities) as identity
-		cross join lateral (select * from jobs_of_id(identity) where round = 0 offset 0) k
+		cross join lateral (
+			select * from job_key where key = identity and round = 0
+			union all
+			(select * from job_key
+				where first_key = identity and revision > 0 and round = 0
+				order by revision desc limit case when skips_history then 1 end)
+			offset 0) k
 		left join lateral (select id, profile, profile_sha, batch from job
 			where job_no = k.job_no offset 0) j on true),
 	campaigns as materialized (
@@ -69,23 +75,14 @@ begin
 	from stored left join campaigns using (profile_sha);
 end $$;
 
--- Returns the job_no of each new job whose id is already stored with an empty `source`, the default
--- up to draftmill 0.4.0. Such a job must use the empty source too, or it would count as a new id.
-create or replace function keeping_empty_source(jobs new_job[]) returns setof bigint
-language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
-declare
-	identities constant uuid[] := array(select distinct sourceless_key from unnest(jobs)
-		where sourceless_key <> first_key);
-begin
-	if identities = '{}' then
-		return;
-	end if;
-	return query select distinct j.job_no
-	from unnest(jobs) j join sourceless_jobs(identities) earlier using (sourceless_key)
-	where j.sourceless_key <> j.first_key and case
+-- Pairs new @jobs with the sourceless_jobs() of their ids, and tells whether the two are one id.
+create or replace function sourceless_matches(jobs new_job[], identities uuid[],
+	skips_history boolean)
+returns table (job_no bigint, sourceless_key uuid, is_match boolean) language sql stable as $$
+	select j.job_no, sourceless_key, case
 		-- The id exists under both the empty source and the campaign's source. Use the
 		-- empty one only if the new job's Kafka message did not specify a source.
-		when exists (select from known_revisions(j.first_key) offset 0) then
+		when exists (select from draftmill.known_revisions(j.first_key) offset 0) then
 			j.default_source is not null and earlier.campaign_key = j.first_key
 		when earlier.campaign_key = j.first_key then true
 		-- The earlier job was erased and then pruned, so its campaign is unknown. Assume
@@ -100,7 +97,37 @@ begin
 			and earlier.batch is distinct from j.batch then false
 		-- In all other cases, treat the two jobs as the same id if they have the same
 		-- profile, or if the earlier job was pruned and its profile is unknown.
-		else coalesce(earlier.profile = j.profile, true) end;
+		else coalesce(earlier.profile = j.profile, true) end
+	from unnest(jobs) j
+	join draftmill.sourceless_jobs(identities, skips_history) earlier using (sourceless_key)
+	where j.sourceless_key <> j.first_key
+$$;
+
+-- Returns the job_no of each new job whose id is already stored with an empty `source`, the default
+-- up to draftmill 0.4.0. Such a job must use the empty source too, or it would count as a new id.
+create or replace function keeping_empty_source(jobs new_job[]) returns setof bigint
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	identities constant uuid[] := array(select distinct sourceless_key from unnest(jobs)
+		where sourceless_key <> first_key);
+	matched bigint[];
+	undecided uuid[];
+begin
+	if identities = '{}' then
+		return;
+	end if;
+	-- One match is enough, and the newest revision is usually one.
+	select array_agg(job_no) filter (where is_match),
+		array_agg(distinct sourceless_key) filter (where is_match is not true)
+	into matched, undecided
+	from (select job_no, sourceless_key, bool_or(is_match) as is_match
+		from sourceless_matches(jobs, identities, skips_history => true) group by 1, 2) ids;
+	if undecided is not null then
+		matched := matched || array(select job_no
+			from sourceless_matches(jobs, undecided, skips_history => false)
+			where is_match);
+	end if;
+	return query select distinct unnest(matched);
 end $$;
 
 -- ---- privileges ----

@@ -63,7 +63,8 @@ enum { ROUTINES_VERSION = 9 };
 	X(migrations, 0050_traces) \
 	X(migrations, 0051_intake_record) \
 	X(migrations, 0052_deferred_recipients) \
-	X(migrations, 0053_latest_revisions)
+	X(migrations, 0053_latest_revisions) \
+	X(migrations, 0054_earlier_batches)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -117,6 +118,7 @@ enum { ROUTINES_VERSION = 9 };
 	X(routines/batches, look_alikes) \
 	X(routines/batches, skipped_rows) \
 	X(routines/batches, submissions) \
+	X(routines/batches, earlier_jobs) \
 	X(routines/batches, earlier_reviews) \
 	X(routines/batches, daily_batches) \
 	X(routines/batches, outdated_outputs) \

@@ -87,6 +87,71 @@ def test_earlier_jobs_are_not_sought_among_an_ids_own_revisions(stack):
     assert plans[0]["Plan"]["Shared Hit Blocks"] < 500 / 2
 
 
+# Copies the released job 7 into the hourly batches 1 to N, each with its own content.
+HOURLY_BATCHES = """SET session_replication_role = replica;
+    INSERT INTO job SELECT copy.* FROM job, generate_series(1, %(n)s) n, json_populate_record(
+        job, json_build_object('job_no', job_no + n, 'source', 'hot/' || n, 'batch', n)) copy;
+    INSERT INTO job_key (key, first_key, job_no, sha, meaning_sha)
+    SELECT key, key, job_no, sha256(batch::bytea), sha256(source::bytea)
+    FROM job, delivery_key(source, id, 0) key WHERE source ^@ 'hot/';
+    INSERT INTO release SELECT copy.* FROM release, generate_series(1, %(n)s) n,
+        json_populate_record(release, json_build_object('job_no', job_no + n)) copy;"""
+EARLIER_JOBS = """SELECT cause, job_batch FROM earlier_jobs('{7}', ARRAY[sha256(%(text)s)],
+    ARRAY[sha256(%(meaning)s)], '{hot/new}', '{new}', '{other version}', true) ORDER BY 1, 2;"""
+
+
+def test_a_row_costs_no_more_after_many_batches(stack):
+    send(stack, job("7"))
+    stack.start_worker()
+    wait_idle(stack)
+
+    def after(n, query, text="new", meaning="new"):
+        return tried(stack, HOURLY_BATCHES + query, {"n": n, "text": text, "meaning": meaning})
+
+    def cost(n, change, query):
+        ((plans,),) = after(n, change + 2 * f"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {query}", "3")
+        return plans[0]["Plan"]["Shared Hit Blocks"]
+
+    def cancel(batches):
+        return f"""DELETE FROM release WHERE job_no IN (SELECT job_no FROM job WHERE {batches});
+            INSERT INTO batch (batch, state) SELECT batch, 'canceled' FROM job WHERE {batches};"""
+
+    previous = "SELECT previous_job('7', '{hot/new}', (SELECT profile FROM job LIMIT 1));"
+    cancel_last = cancel("batch = %(n)s::text")
+    for change, query in ("", EARLIER_JOBS), (cancel_last, EARLIER_JOBS), ("", previous):
+        assert cost(300, change, query) < 1.5 * cost(10, change, query) + 10
+
+    # The oldest batch still counts: its content, and its output.
+    output = ("output", None)
+    assert after(50, EARLIER_JOBS) == [output]
+    assert after(50, EARLIER_JOBS, text="1") == [("batch", "1"), output]
+    assert after(50, EARLIER_JOBS, meaning="hot/1") == [("batch", "1"), output]
+    assert after(50, cancel("source ^@ 'hot/' AND batch <> '1'") + EARLIER_JOBS) == [output]
+    assert after(50, cancel("source ^@ 'hot/'") + EARLIER_JOBS) == []
+    same = "UPDATE job_key SET sha = sha256('new') WHERE job_no > (SELECT min(job_no) FROM job);"
+    assert len(after(50, same + EARLIER_JOBS)) == 50 + 1
+    other_ids = "UPDATE job SET id = batch WHERE batch <> '50';"
+    assert after(50, same + other_ids + EARLIER_JOBS) == [("batch", "50"), ("batch", "7"), output]
+
+
+def test_an_id_without_a_source_costs_no_more_after_many_revisions(stack):
+    plant = """INSERT INTO job_key (key, first_key, job_no, revision, sha)
+        SELECT delivery_key('', '7', n), delivery_key('', '7', 0), n, n, n::text::bytea
+        FROM generate_series(0, %(n)s) n;"""
+    query = """SELECT keeping_empty_source(ARRAY[json_populate_record(NULL::new_job,
+        json_build_object('job_no', 1, 'first_key', delivery_key('hot', '7', 0),
+            'sourceless_key', delivery_key('', '7', 0), 'sha', %(sha)s::text))]);"""
+
+    def cost(n):
+        explain = f"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {query}"
+        ((plans,),) = tried(stack, plant + 2 * explain, {"n": n, "sha": n})
+        return plans[0]["Plan"]["Shared Hit Blocks"]
+
+    assert cost(2000) < cost(10) + 15
+    for sha, matches in (10, [(1,)]), (5, [(1,)]), (11, []):
+        assert tried(stack, plant + query, {"n": 10, "sha": sha}) == matches
+
+
 def test_random_histories_get_the_same_decisions_without_their_archive(stack):
     histories = Histories(stack, seed=1, n_ids=6)
     stack.start_worker()
