@@ -81,8 +81,8 @@ create or replace function jobs_of_versions(of_id text, versions bytea[], name t
 	where batch = name and profile_sha = any(versions)
 $$;
 
--- Returns the jobs outside its own source that earlier_jobs() considers for one row. @prefix is what
--- the sources of its campaign's batches begin with, or null without `once_per: batch`.
+-- Returns the jobs outside its own source that earlier_jobs() considers for one row. @prefix is
+-- what the sources of its campaign's batches begin with, or null without `once_per: batch`.
 create or replace function jobs_elsewhere(of_id text, of_sha bytea, meaning bytea, own_source text,
 	name text, prefix text, other_versions bytea[], is_once_per_batch boolean)
 returns table (first_key uuid, sha bytea, source text, batch text, profile_sha bytea, job_no bigint,
