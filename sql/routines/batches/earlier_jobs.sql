@@ -19,7 +19,8 @@ $$;
 -- The range on `id` and the switch leave only one plan: reading the index job_id backward.
 create or replace function previous_job(of_id text, skipped text[], of_profile text default null,
 	prefix text default null, before_no bigint default 9223372036854775807) returns bigint
-language plpgsql stable set search_path = draftmill, pg_temp set enable_sort = off as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set enable_sort = off as $$
 begin
 	return (
 		select job_no from job
