@@ -1,6 +1,6 @@
 # Proofreads text written by people or other systems. Jobs supply the text as `draft` and the
 # supporting data as variables or sources, and may request changes in `issues`.
-# Text without errors is returned unchanged. See config/manual/proofreading.md.
+# Text without errors is returned unchanged. See config/manual/messages.md.
 
 mode: critic_refiner
 

@@ -1,4 +1,4 @@
-# The nightly batch on Kubernetes 1.27 or later. See ../manual/backfill-reference.md.
+# The nightly batch on Kubernetes 1.27 or later. See ../manual/backfills.md.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,5 +1,5 @@
 -- Prints the dead letters with one reason as JSON lines for `draftmill submit`.
--- See config/manual/backfill-reference.md.
+-- See config/manual/backfills.md.
 -- Selects the latest one for each ID, and skips IDs that have since been accepted as jobs.
 -- `submit` refuses those of a mapped topic; for them, see "Dead letters" in mappings.md.
 \set ON_ERROR_STOP on

@@ -26,5 +26,5 @@ const struct command local_command = {
 		"Ctrl-C. Meanwhile, the other commands use its servers in this directory.\n"
 		"Everything is kept in .draftmill/, so unfinished batches continue the next time.\n"
 		"If the project sets smtp.url, a sender runs too, except with --simulate. See\n"
-		"config/manual/local.md for details.",
+		"config/manual/first-batch.md for details.",
 };

@@ -196,7 +196,7 @@ def relay():
 
 
 @runs(
-    "config/manual/tutorial.md",
+    "config/manual/mailings.md",
     "Tutorial",
     "Describe the emails",
     "Try it",
@@ -241,7 +241,7 @@ def test_the_tutorial(page, stack):
         ),
         "draftmill init",
     )
-    printed = blocks("config/manual/tutorial.md", "Describe the emails")[0].text.partition("\n")[2]
+    printed = blocks("config/manual/mailings.md", "Describe the emails")[0].text.partition("\n")[2]
     assert status == 0 and re.sub(" +\n", "\n", screen).startswith(printed), screen
     page.run(project.shell, "cat >>")
     assert page.run(project.shell, "draftmill try", check=False).stdout.count("Acme Billing") == 6
@@ -295,7 +295,7 @@ def test_the_tutorial(page, stack):
 
 
 @runs(
-    "config/manual/local.md",
+    "config/manual/first-batch.md",
     "Running a project on your machine",
     "Use the other commands",
     "Move to production",

@@ -1,6 +1,6 @@
 """manuals - extracts the code blocks of the manuals, so that tests run what people will paste.
 
-    @runs("config/manual/batch-reference.md", "Withdraw an output")
+    @runs("config/manual/batches.md", "Withdraw an output")
     def test_withdraw(page, shell):
         page.run(shell, replace={"reminder-4105": "email-1"})
 
@@ -17,7 +17,7 @@ import subprocess
 import textwrap
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-UNTESTED = "config/manual/untested.md"
+UNTESTED = "tests/README.md"
 # What a reader would type when `init` asks about the invoices.csv of payment-reminder.
 INIT_ANSWERS = {
     "init reminders": (
@@ -52,9 +52,9 @@ NOT_COMMANDS = re.compile(
 def untested():
     """Returns a (manual, beginning of a block) for each command in the tables of UNTESTED."""
     page = ROOT / UNTESTED
-    rows = re.findall(r"^\| \[.*?\]\(([^#)]+).*?\) \| ((?:`.*?`(?:, )?)+)", page.read_text(), re.M)
+    rows = re.findall(r"^\| \[.*?\]\(([^#)]*).*?\) \| ((?:`.*?`(?:, )?)+)", page.read_text(), re.M)
     return [
-        (str((page.parent / link).resolve().relative_to(ROOT)), beginning)
+        (str((page.parent / (link or page.name)).resolve().relative_to(ROOT)), beginning)
         for link, cell in rows
         for beginning in re.findall(r"`(.*?)`", cell)
     ]

@@ -96,7 +96,7 @@ static const struct reminder *find_reminder(const char *system, const char *user
 {
 	const struct reminder *r = reminders;
 
-	/* The profile in recurring.md has this task, but no invoice number. */
+	/* The profile in mailings.md has this task, but no invoice number. */
 	if (!strstr(user, "\ninvoice_no: ") && !strstr(user, "invoice. Be firm but friendly"))
 		return NULL;
 	while (!strstr(system, r->language) && !strstr(user, r->language))

@@ -4,7 +4,7 @@
  *
  * A role's template (config/prompts/LANGUAGE/ROLE.txt) has two parts, separated by the line
  * "--- user ---". Each message is its part, followed by a built-in template that no profile can
- * change. config/manual/prompts.md lists the files and the placeholders.
+ * change. config/manual/loop.md lists the files and the placeholders.
  *
  * The system message is the same for all jobs of a profile, language and day, so providers can
  * cache it. The critic's has a second variant, for drafts with derived figures. It must never have

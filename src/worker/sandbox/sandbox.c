@@ -99,7 +99,7 @@ enum status sandbox_self_test(const struct settings *s, const struct tool *tool,
 	else
 		err_at(err,
 		       "tool %.*s cannot run without its sandbox; install bubblewrap and allow "
-		       "unprivileged user namespaces (config/manual/tools.md, \"The sandbox\"): ",
+		       "unprivileged user namespaces (config/manual/checks.md, \"The sandbox\"): ",
 		       STR_ARG(tool->name));
 	if (geteuid() == 0 && strstr(err->text, "ermission denied")) {
 		struct arena *a = arena_new();

@@ -4,7 +4,7 @@
  * The tool never runs as root. It has no network, no /proc and none of our environment. It reads
  * /usr and /tools and writes /tmp. It is limited to 8 processes of 256 MiB each, which die with the
  * worker. The `untrusted` command isolates a draft's code from the tool. See
- * config/manual/tools.md.
+ * config/manual/checks.md.
  */
 #ifndef WORKER_SANDBOX_SANDBOX_H
 #define WORKER_SANDBOX_SANDBOX_H

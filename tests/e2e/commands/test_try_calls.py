@@ -18,7 +18,7 @@ def lines_of(path):
 
 
 @pytest.mark.parametrize("api", ["openai", "anthropic", "gemini"])
-@runs("config/manual/prompts.md", "draftmill try --first")
+@runs("config/manual/loop.md", "draftmill try --first")
 def test_the_manual_prints_the_prompts_that_were_sent(page, only_model, tmp_path, api):
     def shell(command):
         env = only_model.environment(DRAFTMILL_MODELS_DRAFTING_API=api)

@@ -11,7 +11,7 @@ from patience import avoid_midnight
 from reviews import pass_spot_check, wait_settled
 from stack import replace_in, wait_until
 
-MANUAL = "config/manual/batch-reference.md"
+MANUAL = "config/manual/batches.md"
 TASK = "Confirm the change of plan."
 
 

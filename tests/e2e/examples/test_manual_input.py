@@ -210,7 +210,7 @@ def try_file(shell, name, text, status, **keys):
 
 
 def test_the_reference_shows_a_list_for_a_postgresql_array(shell):
-    example = yaml.safe_load(blocks("config/manual/profile-reference.md", "Variables")[0].text)
+    example = yaml.safe_load(blocks("config/manual/profiles.md", "Variables")[0].text)
     variables = {"features": example["variables"]["features"]}
     text = 'id,features\n1,"[""balcony"",""lift""]"\n2,[]\n'
     assert "balcony" in try_file(shell, "flats.csv", text, 0, variables=variables)

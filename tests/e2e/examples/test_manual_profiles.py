@@ -75,7 +75,7 @@ def test_write_a_profile_by_hand_and_with_init(page, shell):
     assert try_totals(output)[0] == N_ROWS
 
 
-@runs("config/manual/profile-reference.md", "Profile versions")
+@runs("config/manual/profiles.md", "Profile versions")
 def test_retire_a_version(page, stack, shell):
     stack.start_worker()
     shell(

@@ -11,7 +11,7 @@ from reviews import wait_settled
 from shell import Shell
 from stack import wait_until
 
-GUIDE = "config/manual/recurring.md"
+GUIDE = "config/manual/mailings.md"
 
 
 @pytest.fixture

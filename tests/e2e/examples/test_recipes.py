@@ -22,7 +22,7 @@ from stack import DRAFTMILL, PATIENCE_S, ROOT, own_config, replace_in, wait_unti
 RECIPES = pathlib.Path(ROOT, "config/recipes")
 PATH = f"{os.path.dirname(DRAFTMILL)}:{RECIPES}:{os.environ['PATH']}"
 GUIDE = "config/manual/backfills.md"
-MANUAL = "config/manual/backfill-reference.md"
+MANUAL = "config/manual/backfills.md"
 INSTALLED = {"/usr/share/draftmill/config/recipes": RECIPES}
 CAMPAIGN = "\ncampaign: renewals\nmode:"
 NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"

@@ -315,7 +315,7 @@ def test_a_rerun_repairs_only_the_outputs_that_fail_a_new_check(stack):
     golden(said(preview).split("Cost:")[0])
 
 
-@runs("config/manual/backfill-reference.md", "Apply a new check")
+@runs("config/manual/backfills.md", "Apply a new check")
 def test_the_commands_of_the_manual(page, stack):
     shop = Shop(stack, "manual")
     shop.night(dict(M=dict(text=PROMISE)))

@@ -71,7 +71,7 @@ class Reminders(Emails):
         )
 
 
-@runs("config/manual/backfill-reference.md", "Run past days")
+@runs("config/manual/backfills.md", "Run past days")
 def test_a_past_day_has_its_rows_and_its_texts_and_is_held(page, stack, tmp_path):
     m = Reminders(stack, "reminders", LAST_WEEK)
     export = tmp_path / "invoices.csv"

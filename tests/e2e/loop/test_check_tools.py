@@ -313,7 +313,7 @@ def test_no_setting_turns_the_sandbox_off(stack):
 
 
 @needs_bubblewrap
-@runs("config/manual/tools.md", "Run code from a draft")
+@runs("config/manual/checks.md", "Run code from a draft")
 def test_the_manuals_tool_runs_a_draft(page, stack, tmp_path):
     script, config = [], own_config(tmp_path)
     page.run(script.append)

@@ -53,7 +53,7 @@ def test_a_draft_is_content_and_is_stored_once(own_stack):
     verify.everything(stack)
 
 
-@runs("config/manual/proofreading.md", "Proofread existing text")
+@runs("config/manual/messages.md", "Proofread existing text")
 def test_the_recipe_works_as_documented(page, stack):
     worker = stack.start_worker()
     told = {

@@ -12,7 +12,7 @@ from relay import Relay
 from shell import Shell
 from stack import wait_until
 
-GUIDE = "config/manual/typed-outputs.md"
+GUIDE = "config/manual/outputs.md"
 STRING = {"type": "string"}
 SCHEMA = {
     "type": "object",

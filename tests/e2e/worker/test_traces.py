@@ -105,7 +105,7 @@ def test_a_trace_tells_the_story_of_a_job_and_nothing_of_its_customer(stack, rec
     stack.draftmill("verify")
     assert stack.sql("SELECT bool_and(is_intact) FROM draftmill.v_output_integrity") == [(True,)]
 
-    manual = pathlib.Path(ROOT, "config/manual/traces.md").read_text()
+    manual = pathlib.Path(ROOT, "config/manual/monitoring.md").read_text()
     assert {key for span in spans for key in span.attributes} <= set(re.findall(r"`(\S+)`", manual))
     assert SECRET not in worker.log()
     for request in receiver.requests:

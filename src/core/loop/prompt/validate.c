@@ -47,7 +47,7 @@ static enum status check_part(struct str whole, struct str part, bool per_job, s
 		if (!variable)
 			return err_set(err, ST_INVALID,
 				       "line %d: unknown variable %.*s; remove it, or "
-				       "use one that config/manual/prompts.md lists",
+				       "use one that config/manual/loop.md lists",
 				       line, STR_ARG(quoted));
 		if (variable->per_job != per_job)
 			return err_set(err, ST_INVALID,
