@@ -1,5 +1,5 @@
-# The mailing of tests/bench/prompt_cost. An AI coding assistant wrote these responses by hand, and
-# no model's API was called. Each has five formulas, so this is a task with a lot of arithmetic.
+# The mailing of tests/bench/prompt_cost. These responses are model-written, and no vendor's API
+# was called. Each has five formulas, so this is a task with a lot of arithmetic.
 
 task: >-
   Remind the customer of the overdue invoice. State the balance, the days overdue, the late fee on

@@ -1,6 +1,6 @@
 /*
  * tests/unit/worker/test_metrics.c - the Prometheus exposition format. The expected values, labels
- * and buckets were worked out by hand.
+ * and buckets were worked out without the code.
  */
 #include "worker/watch/metrics.h"
 

@@ -1,6 +1,6 @@
 /*
  * tests/unit/core/loop/test_samples.c - runs the sample jobs of every shipped profile through the
- * loop, with the handwritten responses in tests/data/samples/PROFILE.yaml. Each item of such a file
+ * loop, with the scripted responses in tests/data/samples/PROFILE.yaml. Each item of such a file
  * has:
  *
  *	id, outcome, stop_reason   a job of the profile's jobs.jsonl, and how it must end
