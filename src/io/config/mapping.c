@@ -98,7 +98,7 @@ const struct field_row mapping_rows[] = {
 	 MAPPING(follow), .fallback = "false"},
 	{"since", &as_time,
 	 "Events with an earlier Kafka timestamp are skipped. If unset, the topic's whole history "
-	 "becomes jobs.",
+	 "becomes jobs, so a profile with `send` needs this or `hold`.",
 	 MAPPING(since_ms)},
 	{"budget_usd", &as_decimal, "Budget of each day's batch.",
 	 MAPPING(budget_micro_usd), .scale = ONE_USD, RANGE(1, 1000000000 * ONE_USD),
@@ -262,6 +262,12 @@ static void check_profile(const struct mapping *mapping, const struct profile *p
 	if (profile->once_per == ONCE_PER_BATCH)
 		diagnostics_add(errors, mapping->location,
 				"kafka.mappings.%s.profile: %s " ONCE_PER_BATCH_ERROR,
+				mapping->name.p, profile->name.p);
+	if (profile->send && !mapping->since_ms && !mapping->hold)
+		diagnostics_add(errors, mapping->location,
+				"kafka.mappings.%s: %s sends emails, and would send one for each "
+				"old event of the topic; set `since` to the time of the first "
+				"event that should get one, or set `hold: true`",
 				mapping->name.p, profile->name.p);
 	arena_free(a);
 }

@@ -193,8 +193,9 @@ def newest(stack, column):
 @pytest.fixture(scope="module")
 def stack():
     avoid_midnight()
+    since = "2020-01-01T00:00:00Z"
     mappings = {
-        f"mapping-{n}": {"topic": name, "profile": name, "follow": True}
+        f"mapping-{n}": {"topic": name, "profile": name, "follow": True, "since": since}
         for n, name in enumerate(MAPPED)
     }
     with Stack(topics=TOPICS | dict.fromkeys(MAPPED, 1)) as started:

@@ -39,7 +39,8 @@ CAUSES = {
 @pytest.fixture(scope="module")
 def stack():
     avoid_midnight()
-    mappings = {TOPIC: {"topic": TOPIC, "profile": TOPIC, "follow": True}}
+    since = "2020-01-01T00:00:00Z"
+    mappings = {TOPIC: {"topic": TOPIC, "profile": TOPIC, "follow": True, "since": since}}
     with Stack(topics=TOPICS | {TOPIC: 1}) as started:
         started.config = own_config(started.folder)
         kafka = yaml.dump({"kafka": {"mappings": mappings}})

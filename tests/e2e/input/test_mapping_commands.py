@@ -113,6 +113,25 @@ def test_a_mapping_needs_a_suitable_profile(stack, config):
     golden("\n".join(note for note in check(stack, config)["notes"] if "follow" in note))
 
 
+def test_a_mapping_cannot_send_its_topics_history_by_default(stack, config):
+    profile = Path(config).parent / "profiles/overdue-reminder.yaml"
+
+    def problems():
+        return [one for one in check(stack, config)["problems"] if "kafka.mappings" in one]
+
+    replace_in(config, " since:", " #since:")
+    replace_in(config, " hold:", " #hold:")
+    assert not problems()
+    replace_in(profile, "\ntask:", "\nsend: {from: billing@acme.example, to: '{{email}}'}\ntask:")
+    golden("\n".join(problems()))
+    refused = stack.draftmill("worker", "--config", config, check=False)
+    assert refused.returncode == 78 and "`since`" in refused.stderr
+    for key in "since", "hold":
+        replace_in(config, f" #{key}:", f" {key}:")
+        assert not problems()
+        replace_in(config, f" {key}:", f" #{key}:")
+
+
 def test_a_mapping_cannot_compare_with_today(stack, config):
     profile = Path(config).parent / "profiles/overdue-reminder.yaml"
     replace_in(profile, "status, one_of: [overdue]", "due_date, at_most: today")
