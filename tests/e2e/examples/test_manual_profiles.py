@@ -1,4 +1,4 @@
-"""The commands of the manuals on profiles, mappings, models and monitoring."""
+"""The commands of the manuals on profiles, long sources, mappings, models and monitoring."""
 
 import json
 import re
@@ -67,7 +67,14 @@ def n_judged(stack, kind):
     )[0][0]
 
 
-@runs("config/manual/profiles.md")
+@runs(
+    "config/manual/profiles.md",
+    "Say what to write",
+    "Describe your data",
+    "Add rules",
+    "Try it",
+    "Start from your own file",
+)
 def test_write_a_profile_by_hand_and_with_init(page, shell):
     page.follow(shell, "stakes_rules")
     page.follow(shell, "try", status=1)
@@ -88,6 +95,13 @@ def test_retire_a_version(page, stack, shell):
         version["retired_at"]
         for version in json.loads(shell("draftmill profile list --json customer-email"))
     )
+
+
+@runs("config/manual/outputs.md", "Long sources", "Read sources in parts")
+def test_a_file_becomes_a_cited_report(page, stack, shell):
+    stack.start_worker()
+    assert "[S1, p. " in page.follow(shell)
+    assert "[S1, p. 4]" in shell.read("reports/LGPL-2.1.html")
 
 
 @runs(MANUAL, "Evaluate a change", "Measure quality with a judge")

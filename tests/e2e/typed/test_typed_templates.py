@@ -1,7 +1,6 @@
 """Templates print the values of a typed draft, and such a profile can send emails."""
 
 import json
-import pathlib
 
 import pytest
 import yaml
@@ -206,15 +205,16 @@ def test_a_subject_and_a_body_get_the_default_checks(attempt):
     assert "not empty" in attempt(None, job() | {"draft": good | {"subject": ""}}, **keys)
 
 
-@runs(GUIDE, "Try the example")
+@runs(GUIDE, "Typed outputs")
 def test_the_guide(page, own_stack):
     with Shell(own_stack) as shell:
         own_stack.start_worker()
         page.follow(shell)
+        shell("cp config/examples/listing.{yaml,schema.json} config/profiles")
+        tried = shell("draftmill try --profile listing config/examples/listing.csv")
+        assert "3 of 3 passed" in tried
 
-        profile = yaml.safe_load(
-            pathlib.Path(shell.folder, "config/profiles/listing.yaml").read_text()
-        )
+        profile = yaml.safe_load(shell.read("config/profiles/catalog.yaml"))
         for block in blocks(GUIDE):
             profile |= yaml.safe_load(block.text) if block.language == "yaml" else {}
         profile["output_schema"]["properties"]["rating"] = {"type": "integer"}
