@@ -53,6 +53,12 @@ def test_a_draft_is_content_and_is_stored_once(own_stack):
     verify.everything(stack)
 
 
+@runs("config/manual/loop.md", "The loop")
+def test_the_example_of_the_loop_shows_a_refinement(page, stack):
+    shown = page.run(lambda command: stack.draftmill(*command.split()[1:]).stdout)
+    assert try_totals(shown) == [3, 3, 0, 0] and "=> call refiner" in shown
+
+
 @runs("config/manual/messages.md", "Proofread existing text")
 def test_the_recipe_works_as_documented(page, stack):
     worker = stack.start_worker()
