@@ -1,4 +1,4 @@
-"""The producer and the consumer of config/manual/messages.md, exactly as they are printed."""
+"""The producer and the consumer of config/manual/messages.md, which are in config/recipes."""
 
 import contextlib
 import json
@@ -39,16 +39,13 @@ def repeat_outputs(stack):
 
 @runs("config/manual/messages.md", "A producer to copy", "A consumer to copy")
 def test_the_table_has_only_current_outputs(page, stack, shell):
-    for name in "producer", "consumer":
-        found = {block.language: block.text for block in blocks(MANUAL, f"A {name} to copy")}
-        shell.write(f"{name}.py", found["python"])
     shell.write("config/profiles/product.yaml", blocks(MANUAL, "A producer to copy")[0].text)
     shell.write("kcat.conf", f"bootstrap.servers={stack.brokers}\n")
     here = {".draftmill/": "", "python3": sys.executable}
     page.run(shell, "producer.py", here)
     send(stack, job("of-another-source"))
     drain(stack)
-    shell(f"sed 's/, 1,/, 2,/' producer.py | {sys.executable} - kcat.conf")
+    shell(f"sed 's/, 1,/, 2,/' config/recipes/producer.py | {sys.executable} - kcat.conf")
     drain(stack)
 
     query = "SELECT job_no FROM draftmill.v_output WHERE id = %s AND revision = %s"

@@ -1,0 +1,61 @@
+#!/usr/bin/env python3
+"""usage: consumer.py LIBRDKAFKA_PROPERTIES_FILE - keeps each product's newest output in catalog.db.
+
+An event that is late or repeated changes nothing, because only a higher revision replaces a text.
+A withdrawal clears the text but keeps its revision, so neither that output nor an older one can
+come back. See config/manual/messages.md.
+"""
+
+import contextlib
+import json
+import re
+import sqlite3
+import sys
+from typing import Any
+
+from confluent_kafka import Consumer, KafkaException
+
+CREATE = "create table if not exists document (id text primary key, revision integer, text text)"
+STORE = """
+    insert into document values (?, ?, ?)
+    on conflict (id) do update set revision = excluded.revision, text = excluded.text
+    where excluded.revision > document.revision
+       or (excluded.revision = document.revision and excluded.text is null)"""
+OPTIONS = {"group.id": "catalog", "auto.offset.reset": "earliest", "enable.auto.commit": False}
+
+
+def store(database: sqlite3.Connection, event: dict[str, Any]) -> None:
+    job = event["job"]
+    if job["source"] != "catalog":
+        return
+    if event["kind"] == "withdrawn":
+        database.execute(STORE, (job["id"], job["revision"], None))
+    elif "delivery_key" in event:
+        database.execute(STORE, (job["id"], job["revision"], event["text"]))
+    elif event.get("content_omitted"):
+        print(f"Too large for Kafka: see `draftmill show {event['job_no']}`", file=sys.stderr)
+
+
+def main(properties_path: str) -> None:
+    database = sqlite3.connect("catalog.db")
+    database.execute(CREATE)
+    with open(properties_path) as file:
+        properties = dict(re.findall(r"^([\w.]+)=(.*)", file.read(), re.M))
+    with contextlib.closing(Consumer(properties | OPTIONS)) as consumer:
+        consumer.subscribe(["draftmill.results"])
+        while True:
+            record = consumer.poll(1)
+            if record is None:
+                continue
+            if record.error():
+                raise KafkaException(record.error())
+            store(database, json.loads(record.value() or b""))
+            database.commit()  # Commit the write before the offset, so that a crash loses nothing.
+            consumer.commit(message=record, asynchronous=False)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    with contextlib.suppress(KeyboardInterrupt):
+        main(sys.argv[1])
