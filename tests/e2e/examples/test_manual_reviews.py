@@ -5,6 +5,7 @@ import json
 import signal
 import subprocess
 import time
+import uuid
 from pathlib import Path
 
 import pytest
@@ -119,8 +120,8 @@ def reviewed(stack, id):
     return event
 
 
-@runs("config/manual/reviews.md")
-def test_reviews_are_decided_by_hand_and_with_the_consumer(page, stack, shell):
+@runs("config/manual/reviews.md", "Review through Kafka", "Rules for consumers")
+def test_reviews_are_decided_with_kcat_and_with_the_consumer(page, stack, shell):
     def is_refused():
         return any(b"oak bed" in (one.value or b"") for one in stack.consume("draftmill.jobs.dlq"))
 
@@ -129,9 +130,25 @@ def test_reviews_are_decided_by_hand_and_with_the_consumer(page, stack, shell):
     page.follow(shell, "draftmill.decisions")
     wait_until(lambda: not review_of(stack, "S-1"))
     wait_settled(stack)
-    page.follow(shell, "draftmill.decisions")
+    page.follow(shell, "draftmill.results")
+
+    shell(
+        "draftmill submit --profile products --batch furniture --wait --format csv -",
+        input="sku,name,material,price\nS-2,Bed,oak,1800\n",
+    )
+    wait_settled(stack)
+    opened = json.loads(records_of(stack, "S-2")[0].value)
+    mistyped = {
+        **{member: opened[member] for member in ("job_no", "draft_sha256")},
+        "decision_id": str(uuid.uuid4()),
+        "reviewer": "Ana",
+        "verdict": "edit",
+        "text": "An oak bed for $180.",
+    }
+    stack.produce("draftmill.decisions", json.dumps(mistyped))
     wait_until(is_refused, every_s=0.2)
-    page.follow(shell, "draftmill.jobs.dlq")
+    headers = shell("kcat -qF .draftmill/kcat.conf -C -t draftmill.jobs.dlq -e -f %h")
+    assert "reason=unconfirmed_figures,detail=The edit has a figure" in headers
 
     shown = page.run(lambda line: answer(stack, shell, "S-2", "approve\n", line))
     event = reviewed(stack, "S-2")
