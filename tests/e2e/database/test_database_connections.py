@@ -4,14 +4,14 @@ import contextlib
 import json
 import os
 import subprocess
+from pathlib import Path
 
 import psycopg2
 import pytest
 from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, send, wait_ended
-from manuals import runs
 from poolers import start_pgbouncer
-from stack import Stack, wait_until
+from stack import ROOT, Stack, wait_until
 
 CONFIG = ["--config", "config/draftmill.yaml"]
 SECRETS = ["first-Secret-1", "second-Secret-2"]
@@ -366,13 +366,12 @@ def test_a_password_on_the_command_line_or_in_the_file_is_refused(stack, conninf
 # ---- no superuser
 
 
-@runs("config/manual/database.md", "create role draftmill_owner")
-def test_an_unprivileged_user_can_migrate_once_the_roles_exist(page):
-    """A DBA runs the SQL of the manual. Then a plain user runs `migrate`, or its script."""
+def test_an_unprivileged_user_can_migrate_once_the_roles_exist():
+    """A DBA runs the recipe. Then a plain user runs `migrate`, or its script."""
     with started_stack() as stack:
         for statement in ("ROLE deployer LOGIN", "DATABASE draftmill", "DATABASE printed"):
             stack.sql(f"CREATE {statement}")
-        page.run(stack.sql)
+        stack.sql(Path(ROOT, "config/recipes/create-roles.sql").read_text())
         stack.sql("GRANT CREATE ON DATABASE printed TO deployer")
         stack.conninfo += " dbname=draftmill"
         stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_worker")

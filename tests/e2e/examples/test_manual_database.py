@@ -69,7 +69,7 @@ def test_deciding(page, stack, shell):
     stack.sql("SELECT draftmill.undo(%s)", [decisions[1][0]], role=REVIEWER)
 
 
-@runs(MANUAL, "Database")
+@runs(MANUAL, "The audit trail and the database")
 def test_querying_a_batch(page, shell, may):
     assert sorted(page.run(shell.sql, "v_job_status", role="draftmill_reader")) == [
         ["m-1", "released"],

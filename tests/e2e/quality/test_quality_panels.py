@@ -10,12 +10,11 @@ import pathlib
 
 import pytest
 import verify
-from manuals import runs
 from ui import WebUI
 from jobs import drain, job, send, started_stack
 from patience import avoid_midnight
 from planted import end_reviews, judge, plant, sum_all, today
-from stack import Stack, own_config, wait_until
+from stack import ROOT, Stack, own_config, wait_until
 
 PANELS = ["outcomes", "checks", "wins", "latency", "cost"]
 
@@ -117,16 +116,13 @@ def test_the_views_agree_with_the_tables(three_weeks, batch, profile):
             assert exact <= row["p95_ms"] <= 1.02 * exact and row["p95_ms"] in values
 
 
-@runs("config/manual/database.md", "Metrics")
-def test_the_queries_for_grafana_run(page, three_weeks):
+def test_the_queries_for_grafana_run(three_weeks):
     between = f"week BETWEEN '{mondays()[1]}T00:00:00Z' AND '{today()}T23:00:00Z'"  # as in Grafana
-    for panel in PANELS:
-        found = page.run(
-            three_weeks.sql,
-            f"v_panel_{panel}",
-            {"$__timeFilter(week)": between},
-            role="draftmill_reader",
-        )
+    _, *queries = pathlib.Path(ROOT, "config/recipes/grafana-panels.sql").read_text().split("\n\n")
+    for panel, query in zip(PANELS, queries, strict=True):
+        assert f"v_panel_{panel}" in query
+        query = query.replace("$__timeFilter(week)", between)
+        found = three_weeks.sql(query, role="draftmill_reader")
         assert {row[0].date() for row in found} == set(mondays()[1:])
         assert all(row[-1] > 0 for row in found)
 
