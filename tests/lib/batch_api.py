@@ -7,14 +7,14 @@ nothing depends on the speed of the machine.
 import collections
 import json
 import os
+import pathlib
 import shutil
 
 import money
 import verify
 from batch_sim import ANTHROPIC, AZURE, KEY, OPENAI, as_served, fingerprint
 from jobs import job, n_left, unfinished
-from manuals import blocks
-from stack import BACKING_OFF, replace_in, wait_until
+from stack import BACKING_OFF, ROOT, replace_in, wait_until
 
 PROFILES = {OPENAI: "customer-letter", AZURE: "azure-letter", ANTHROPIC: "anthropic-letter"}
 POSTPONE_GATHERING = """
@@ -37,7 +37,7 @@ def swap_first_two(rows):
 
 class Rig:
     """Points a stack that has its own configuration at `sim`, with a profile for each form. Azure's
-    settings are the recipe of the manual."""
+    settings are the shipped recipe."""
 
     def __init__(self, stack, sim):
         self.stack, self.sim = stack, sim
@@ -50,8 +50,9 @@ class Rig:
         replace_in(
             f"{profiles}/{PROFILES[AZURE]}.yaml", "critic: critiquing", "critic: critiquing-azure"
         )
-        (recipe,) = blocks("config/manual/models.md", "Azure OpenAI")
-        providers, models = recipe.text.replace("https://ours.openai.azure.com", sim.url).split(
+        recipe = pathlib.Path(ROOT, "config/recipes/azure-openai.yaml").read_text()
+        recipe = recipe[recipe.index("providers:\n") :]
+        providers, models = recipe.replace("https://ours.openai.azure.com", sim.url).split(
             "\nmodels:\n"
         )
         for name in ("drafting", "critiquing"):

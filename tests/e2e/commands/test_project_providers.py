@@ -1,6 +1,7 @@
 """What a new project meets at a provider: the manual's recipes, prices, rate limits and errors."""
 
 import json
+import pathlib
 import re
 import time
 
@@ -9,7 +10,7 @@ from gateway import Gateway
 from golden import golden
 from jobs import QUICK_MODEL, drain, ends, job, send, try_totals
 from manuals import blocks
-from stack import PATIENCE_S, replace_in
+from stack import PATIENCE_S, ROOT, replace_in
 from test_project import ANSWERS, empty, project  # noqa: F401 - fixtures
 
 TRY = "try --profile reminders --first 2 invoices.csv"
@@ -42,16 +43,22 @@ def refusing(stack, status, body, headers=None):
     return Gateway(stack.model.url, refuse=lambda *_: (status, headers or {}, body))
 
 
+def settings_of(name):
+    if name == "local":
+        return blocks("config/manual/models.md", "Use a local model")[0].text
+    return re.sub(r"(?m)^#.*\n", "", pathlib.Path(ROOT, f"config/recipes/{name}.yaml").read_text())
+
+
 @pytest.mark.parametrize(
-    "heading", ["Use a local model", "Azure OpenAI", "Amazon Bedrock", "Vertex AI", "OpenRouter"]
+    "name", ["local", "azure-openai", "amazon-bedrock", "vertex-ai", "openrouter"]
 )
-def test_a_recipe_works_before_and_after_init(stack, keyless, project, heading):
-    (recipe,) = blocks("config/manual/models.md", heading)
+def test_a_recipe_works_before_and_after_init(stack, keyless, project, name):
+    recipe = settings_of(name)
     key, requests = project.env.pop("OPENAI_API_KEY"), []
-    project.env.update({name: key for name in re.findall(r"env:(\w+)", recipe.text)})
-    model = stack.model if "key:" in recipe.text and "auth_header" not in recipe.text else keyless
+    project.env.update({variable: key for variable in re.findall(r"env:(\w+)", recipe)})
+    model = stack.model if "key:" in recipe and "auth_header" not in recipe else keyless
     with Gateway(model.url, refuse=lambda body, _: requests.append(body)) as gateway:
-        text = re.sub(r"https?://[^/]+", gateway.url, recipe.text)
+        text = re.sub(r"https?://[^/]+", gateway.url, recipe)
         (project.path / "draftmill.yaml").write_text(re.sub(r"\[gcloud.*", f"[echo, {key}]", text))
         project(f"init later {ANSWERS}")
         project("check config")
