@@ -4,14 +4,15 @@ tests/kafka/test_token.py logs in to a real broker."""
 
 import json
 import os
+import pathlib
 import re
 import shutil
+import socket
 import subprocess
 import sys
 
 import pytest
 from golden import golden
-from manuals import blocks
 from stack import DRAFTMILL, ROOT
 
 KEYS = {"OPENAI_API_KEY": "test-key"}
@@ -27,6 +28,14 @@ def run(folder, settings, *words, **env):
     )
 
 
+def create_topics(folder, kafka, **env):
+    """The broker is a port that accepts no connection."""
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        kafka = {"brokers": f"127.0.0.1:{closed.getsockname()[1]}", **kafka}
+        return run(folder, json.dumps({"kafka": kafka}), "topics", "--create", **env)
+
+
 @pytest.mark.parametrize(
     "script",
     [
@@ -38,12 +47,7 @@ def run(folder, settings, *words, **env):
     ],
 )
 def test_a_bad_token_command_is_reported_without_its_output(tmp_path, script):
-    done = run(
-        tmp_path,
-        json.dumps({"kafka": {"token_command": ["sh", "-c", script]}}),
-        "topics",
-        "--create",
-    )
+    done = create_topics(tmp_path, {"token_command": ["sh", "-c", script]})
     assert done.returncode != 0
     assert "secret" not in done.stdout + done.stderr
     golden(done.stderr)
@@ -51,34 +55,23 @@ def test_a_bad_token_command_is_reported_without_its_output(tmp_path, script):
 
 def test_the_msk_script_prints_a_usable_token_and_other_mechanisms_are_refused(tmp_path):
     """The signer is a stand-in. Options are checked only after a token has been accepted."""
-    (tmp_path / "msk.py").write_text(
-        blocks("config/manual/operations.md", "Amazon MSK with IAM")[0].text
-    )
     (tmp_path / "aws_msk_iam_sasl_signer.py").write_text(
         "class MSKAuthTokenProvider:\n    generate_auth_token = lambda region: ('aHR0cHM6Ly9r',"
         " 4102444800000)\n"
     )
     kafka = {
-        "token_command": [sys.executable, f"{tmp_path}/msk.py"],
+        "token_command": [sys.executable, f"{ROOT}/config/recipes/msk-token.py", "eu-west-1"],
         "options": {"security.protocol": "ssl"},
     }
-    golden(run(tmp_path, json.dumps({"kafka": kafka}), "topics", "--create").stderr)
+    golden(create_topics(tmp_path, kafka, PYTHONPATH=str(tmp_path)).stderr)
 
 
-@pytest.mark.parametrize("heading", ["Amazon MSK with IAM", "Confluent Cloud"])
-def test_a_recipe_passes_check_config(tmp_path, heading):
+@pytest.mark.parametrize("service", ["Amazon MSK with IAM", "Confluent Cloud"])
+def test_a_recipe_passes_check_config(tmp_path, service):
     shutil.copytree(f"{ROOT}/config", tmp_path, dirs_exist_ok=True)
     shipped = (tmp_path / "draftmill.yaml").read_text()
-    recipes = [
-        block.text
-        for block in blocks("config/manual/operations.md", heading)
-        if block.text.startswith("kafka:")
-    ]
-    assert recipes
-    for recipe in recipes:
-        settings = re.sub(r"^  brokers: .*\n", "", shipped, flags=re.M)
-        for key, body in re.findall(r"^(\w+):\n((?: .*\n)+)", recipe, re.M):
-            assert f"\n{key}:\n" in settings
-            settings = settings.replace(f"\n{key}:\n", f"\n{key}:\n{body}")
-        done = run(tmp_path, settings, "check", "config", "--offline")
-        assert done.returncode == 0, done.stdout + done.stderr
+    shipped = re.sub(r"(?m)^kafka:.*\n(?:[ #].*\n|\n)*", "", shipped)
+    manual = pathlib.Path(ROOT, "config/manual/operations.md").read_text()
+    (recipe,) = re.findall(rf"^\| {service}[^|]*\| `(.*?)`", manual, re.M)
+    done = run(tmp_path, f"{shipped}\nkafka:\n  {recipe}\n", "check", "config", "--offline")
+    assert done.returncode == 0, done.stdout + done.stderr
