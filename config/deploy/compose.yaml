@@ -89,6 +89,8 @@ services:
       OPENAI_API_KEY:
       ANTHROPIC_API_KEY:
       GEMINI_API_KEY:
+      OTEL_EXPORTER_OTLP_ENDPOINT:
+      OTEL_EXPORTER_OTLP_HEADERS:
     volumes: [*settings, *profiles]
     mem_limit: 1536m
     stop_grace_period: 70s # worker.drain_timeout_ms, and up to 30 s to leave
