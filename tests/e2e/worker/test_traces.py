@@ -12,7 +12,9 @@ import reviews
 import verify
 from gateway import Gateway
 from jobs import drain, events, job, number_of, send, wait_ended
+from manuals import runs
 from receiver import Answer, Receiver, parse
+from shell import Shell
 from stack import ROOT, free_port, own_config, replace_in, wait_until
 from ui import WebUI
 
@@ -113,6 +115,20 @@ def test_a_trace_tells_the_story_of_a_job_and_nothing_of_its_customer(stack, rec
         assert request.path == "/v1/traces"
         assert request.headers["Authorization"] == f"Basic {SECRET}=="
         assert request.headers["x-team"] == "mail"
+
+
+@runs("config/manual/monitoring.md", "Traces")
+def test_the_manual_follows_a_traceparent_from_the_producer_to_the_result(
+    page, own_stack, receiver
+):
+    with Shell(own_stack) as shell:
+        shell(f"mkdir .draftmill; echo bootstrap.servers={own_stack.brokers} >.draftmill/kcat.conf")
+        page.run(shell, "traceparent=")
+        drain(own_stack, env=receiver.env)
+        printed = page.run(shell, replace={"sleep 2; ": ""})
+        (root,) = receiver.spans("job")
+        assert re.fullmatch(f"traced-1 .*traceparent=00-{root.trace}-{root.parent}-01\n", printed)
+        assert root.trace.startswith("4bf92f35") and root.trace in shell("draftmill show traced-1")
 
 
 def test_a_crash_a_review_and_a_further_round_stay_in_one_trace(own_stack, receiver):
