@@ -106,6 +106,8 @@ extern const struct field_type as_job_no;
 
 /* Returns @s if it is a valid W3C Trace Context traceparent (version 00), otherwise absent. */
 struct str traceparent_read(struct str s);
+/* Returns the record's first header with such a value, or NULL. */
+const struct header *record_traceparent(const struct record *);
 
 /* Returns a copy of @message in @a with new values for the NULL-terminated @keys. An absent value
  * removes its member. A message that cannot be parsed is returned unchanged. */

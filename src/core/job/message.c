@@ -167,15 +167,24 @@ static enum dead_reason write_attributes(struct envelope *envelope)
 	return DEAD_NONE;
 }
 
+const struct header *record_traceparent(const struct record *record)
+{
+	for (int i = 0; i < record->n_header; i++)
+		if (str_is(record->header[i].key, "traceparent") &&
+		    traceparent_read(record->header[i].value).p)
+			return &record->header[i];
+	return NULL;
+}
+
 static enum dead_reason read_envelope(struct arena *a, const struct record *record,
 				      struct message *m, struct err *err)
 {
 	struct envelope envelope = {.a = a, .message = m, .err = err};
+	const struct header *traceparent = record_traceparent(record);
 	enum dead_reason reason;
 
-	for (int i = 0; i < record->n_header && !m->traceparent.p; i++)
-		if (str_is(record->header[i].key, "traceparent"))
-			m->traceparent = traceparent_read(record->header[i].value);
+	if (traceparent)
+		m->traceparent = traceparent->value;
 	m->body = m->doc;
 	reason = json_get(m->doc, "specversion") ? read_structured(&envelope, m->doc)
 						 : read_headers(&envelope, record);

@@ -67,12 +67,15 @@ static enum run_state follow_job(const struct run *r);
 
 enum run_state intake_begin(struct run *r, const struct record *m, int n_crash)
 {
+	const struct header *traceparent = m->mapping ? record_traceparent(m) : NULL;
 	const struct record position = {.topic = m->topic,
 					.partition = m->partition,
 					.offset = m->offset,
+					.header = traceparent,
+					.n_header = traceparent != NULL,
 					.mapping = m->mapping};
 
-	/* A mapped event's key, headers and other members are not copied, so none is stored. */
+	/* A mapped event's key, value and other headers are not copied, so none is stored. */
 	r->mapping = m->mapping;
 	r->message = record_copy(r->arena, r->mapping ? &position : m);
 	if (r->mapping && r->mapping->follow && m->key.n)

@@ -304,6 +304,17 @@ def test_a_hold_that_is_not_the_mapping_s_also_goes_on_after_its_release(stack, 
     assert jobs(stack, "manual") == {"1": (f"{name}.2", "held")}
 
 
+def test_an_event_s_trace_continues_but_no_other_header_is_kept(stack):
+    parent = f"00-{'4b' * 16}-{'07' * 8}-01"
+    headers = [("traceparent", MARKER), ("traceparent", parent), ("tracestate", MARKER)]
+    stack.produce("crm.plain", event(1), headers=headers)
+    stack.produce("crm.plain", event(2), headers=headers[:1])
+    drain(stack)
+    stored = stack.sql("SELECT id, traceparent FROM draftmill.job ORDER BY id")
+    assert stored == [("1", parent), ("2", None)]
+    assert str([result.headers for result in stack.consume("draftmill.results")]).count(parent) == 1
+
+
 def test_an_event_whose_batch_is_released_before_its_job_is_stored_is_held(stack, today):
     name = f"raced-{today}"
     stack.sql(
