@@ -44,6 +44,7 @@ struct llm_api {
 	int schema_unions_max;	   /* in the schema of a request; 0: no limit */
 	int64_t temperature_max_milli;
 	bool has_flex;
+	bool has_store;		  /* at base_url, `store: false` turns off the vendor's logging */
 	int64_t us_price_percent; /* of the list price, for US-only inference; 0: not offered */
 	const struct batch_format *batch;   /* NULL: its batch API is not supported */
 	bool thinking_excludes_temperature; /* unless `thinking` is "none" */

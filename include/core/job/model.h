@@ -54,6 +54,7 @@ struct model {
 
 	/* The rest is not stored in a profile's version. 0 or absent means none. */
 	bool stream;	       /* responses are requested as server-sent events */
+	bool may_be_logged;    /* by its vendor, so `store` defaults to false */
 	bool batch_api;	       /* offered at half price, by a batch API or else a flex tier */
 	struct str batch_id;   /* replaces `id` in a provider batch */
 	struct str family;     /* models of one family do not judge each other */

@@ -79,7 +79,8 @@ static void write_key(struct buf *key, const struct model *model, const struct p
 				   model->temperature_milli,
 				   model->max_output_tokens,
 				   model->tier,
-				   model->stream};
+				   model->stream,
+				   model->may_be_logged};
 
 	buf_put(key, options, sizeof(options));
 	memo_put_field(key, str_c(model->api->name));

@@ -92,7 +92,8 @@ const struct field_row model_rows[] = {
 	 "If unset, the model's default applies.",
 	 MODEL(thinking)},
 	{"extra_body", &as_extra_body,
-	 "Members added to each request. Budgets assume that they do not change the price.",
+	 "Members added to each request. Budgets assume that they do not change the price. At "
+	 "OpenAI's and Google's own endpoints, `store` defaults to false.",
 	 MODEL(extra_body), .max = 65536},
 	{"family", &as_line,
 	 "Model family, such as gpt, gemini or claude. The judge must belong to a different family "

@@ -207,6 +207,7 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	if (errors->n > n_before)
 		return false;
 	complete_topics(out);
+	settings_complete_models(out);
 	settings_check_rules(&r, root, out);
 	settings_complete_smtp(&r, root, &out->smtp);
 	return errors->n == n_before;

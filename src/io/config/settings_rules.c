@@ -41,6 +41,27 @@ void settings_check_models(struct field_reader *r, const struct node *root,
 		check_model(r, s, &s->model[i], node_item(node_get(root, STR_OF("models")), i));
 }
 
+/* A vendor's account may log requests by default, where no erasure reaches them. Other servers may
+ * reject `store`. */
+static bool may_be_logged(const struct settings *s, const struct model *model)
+{
+	const struct provider *provider = settings_provider(s, model->provider);
+
+	return model->api->has_store && provider &&
+	       (!provider->base_url || str_starts(str_c(provider->base_url), model->api->base_url));
+}
+
+void settings_complete_models(struct settings *s)
+{
+	struct model *model = arena_array(s->arena, struct model, s->n_model);
+
+	for (int i = 0; i < s->n_model; i++) {
+		model[i] = s->model[i];
+		model[i].may_be_logged = may_be_logged(s, &model[i]);
+	}
+	s->model = model;
+}
+
 /* The default model may be undefined, because only `draftmill judge` needs it. */
 static void check_judge(struct field_reader *r, const struct settings *s, const struct node *root)
 {

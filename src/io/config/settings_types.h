@@ -52,6 +52,8 @@ struct str settings_variable(struct arena *, struct str key);
 
 /* Accepts settings in which other keys were invalid. */
 void settings_check_models(struct field_reader *, const struct node *root, const struct settings *);
+/* Sets the members of each model that follow from its provider. */
+void settings_complete_models(struct settings *);
 /* Checks the judge, the topics and the mappings of settings that are otherwise valid. */
 void settings_check_rules(struct field_reader *, const struct node *root, const struct settings *);
 /* Also fills in the relay's default port and `tls`. */

@@ -65,6 +65,7 @@ enum run_state batch_call_send(struct run *r)
 	struct model *model = arena_array(r->arena, struct model, N_ROLES);
 
 	*model = model_for_batch(call->model, r->permit.service->model->batch_id);
+	model->may_be_logged = r->permit.service->model->may_be_logged;
 	run_prepare_request(r, model);
 
 	const enum run_state state = batch_call_wait(r);

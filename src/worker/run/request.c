@@ -36,7 +36,9 @@ void run_prepare_live_request(struct run *r)
 	}
 	struct model model = *call->model;
 
-	model.stream = r->permit.service->model->stream; /* a profile's version does not store it */
+	/* A profile's version does not store these. */
+	model.stream = r->permit.service->model->stream;
+	model.may_be_logged = r->permit.service->model->may_be_logged;
 	run_prepare_request(r, &model);
 }
 

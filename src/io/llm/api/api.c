@@ -138,8 +138,19 @@ bool llm_api_flex_is_full(const struct model *model, enum response_class class)
 	       (class == RESPONSE_rate_limited || class == RESPONSE_overloaded);
 }
 
+static bool sets_store(const struct model *model)
+{
+	struct json *extra = json_or_null(model->extra_body);
+	const bool has_member = json_get(extra, "store") != NULL;
+
+	json_free(extra);
+	return has_member;
+}
+
 void llm_api_end_request(struct json_out *o, const struct model *model)
 {
+	if (model->may_be_logged && !sets_store(model))
+		json_put_bool(o, "store", false);
 	if (model->extra_body.p)
 		json_put_raw(o, NULL, str_sub(model->extra_body, 1, model->extra_body.n - 2));
 	json_close(o, '}');

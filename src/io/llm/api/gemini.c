@@ -241,6 +241,7 @@ const struct llm_api llm_api_gemini = {
 			1 << SCHEMA_MODE_OPENAPI | 1 << SCHEMA_MODE_NONE,
 	.temperature_max_milli = 2000,
 	.has_flex = true,
+	.has_store = true,
 	.request = write_request,
 	.response = read_response,
 	.stream = {.method = ":generateContent",

@@ -261,6 +261,7 @@ const struct llm_api llm_api_openai = {
 		1 << SCHEMA_MODE_JSON_SCHEMA | 1 << SCHEMA_MODE_JSON_OBJECT | 1 << SCHEMA_MODE_NONE,
 	.temperature_max_milli = 2000,
 	.has_flex = true,
+	.has_store = true,
 	.batch = &batch_format_openai,
 	.request = write_request,
 	.response = read_response,

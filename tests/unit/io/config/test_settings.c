@@ -2,6 +2,8 @@
  * tests/unit/io/config/test_settings.c - reading settings from flags, the environment and the file,
  * and the messages for their errors.
  */
+#include "core/job/llm_api.h"
+#include "core/loop/prompt.h"
 #include "golden.h"
 #include "settings_fixture.h"
 
@@ -362,6 +364,47 @@ static void a_row_asks_for_no_more_than_its_model_takes(void **state)
 
 /* ---- extra_body ---- */
 
+/* Returns the JSON of `store` in a request of the only model, or "" if it has none. */
+static const char *store_in_request(void)
+{
+	struct prompt prompt = {BUF(100), BUF(100), WANT_DRAFT, BUF(100)};
+	struct buf body = BUF(4000);
+	struct json *root;
+
+	settings.model[0].api->request(&settings.model[0], &prompt, 64, &body);
+	assert_int_equal(json_read(buf_view(&body), &root, NULL), JSON_OK);
+	const struct json *store = json_get(root, "store");
+	const char *text = !store ? "" : json_bool(store) ? "true" : "false";
+
+	json_free(root);
+	buf_release(&body);
+	return text;
+}
+
+static void only_a_vendor_s_own_endpoint_is_asked_not_to_store(void **state)
+{
+	static const struct {
+		const char *url, *keys, *store;
+	} cases[] = {
+		{NULL, "", "false"},
+		{NULL, "    api: gemini\n", "false"},
+		{NULL, "    api: anthropic\n", ""},
+		{NULL, "    extra_body: {metadata: {store: Berlin}}\n", "false"},
+		{NULL, "    extra_body: {store: false}\n", "false"},
+		{NULL, "    extra_body: {store: true}\n", "true"},
+		{"https://api.openai.com/v1/", "", "false"},
+		{"https://acme.openai.azure.com/openai/v1", "", ""},
+		{"https://aiplatform.googleapis.com/v1", "    api: gemini\n", ""},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		if (cases[i].url)
+			setenv("OPENAI_BASE_URL", cases[i].url, 1);
+		assert_int_equal(read_model_keys(cases[i].keys), 0);
+		assert_string_equal(store_in_request(), cases[i].store);
+	}
+}
+
 static void assert_extra_body(const char *yaml, const char *json)
 {
 	assert_int_equal(read_model_keys(arena_printf(a, "    extra_body: %s\n", yaml).p), 0);
@@ -592,6 +635,7 @@ int main(void)
 		TEST(a_model_has_a_known_provider_an_id_and_a_price),
 		TEST(a_row_asks_for_no_more_than_its_model_takes),
 		TEST(extra_body_keeps_the_types_of_yaml),
+		TEST(only_a_vendor_s_own_endpoint_is_asked_not_to_store),
 		TEST(an_invalid_extra_body_is_refused),
 		TEST(a_variable_replaces_extra_body_with_json),
 		TEST(prices_are_exact_and_hold_from_their_day),
