@@ -20,7 +20,7 @@ import pytest
 from engine import BASE, BUILD_S, HOST_NETWORK, MODEL, MODEL_PORT, START_S, podman
 from jobs import QUICK_MODEL, try_totals
 from manuals import runs
-from quick_start import run_your_own_job, take_a_job_all_the_way
+from quick_start import approve_an_escalation, run_the_readmes_job
 from stack import ROOT, Process, Stack, wait_until
 from ui import Person
 
@@ -153,7 +153,7 @@ def test_the_first_use_builds_the_image_and_runs_the_demo(project):
         assert len(list(csv.DictReader(file))) == int(re.search(r"Results +(\d+)", output)[1]) > 50
 
 
-@runs("README.md", "# 2.", "cat > config/profiles")
+@runs("README.md", "cat > config/profiles", "kcat", "psql")
 def test_the_quick_start_works_in_the_container(page, project):
     del project.env["OPENAI_API_KEY"], project.env["OPENAI_BASE_URL"]
     for folder in "config", "scripts/container":  # which make it a clone
@@ -168,8 +168,8 @@ def test_the_quick_start_works_in_the_container(page, project):
         return project.start(f"{shell} -c {shlex.quote(command)}", until="")
 
     local = project.start(start)
-    take_a_job_all_the_way(page, run)
-    run_your_own_job(page, run, start_consumer)
+    run_the_readmes_job(page, run, start_consumer)
+    approve_an_escalation(run)
     assert interrupt(local) == 0
 
 

@@ -52,7 +52,7 @@ static const struct {
 
 enum sample { NO_SAMPLE, LETTER, REMINDER, REPORT, DESCRIPTION };
 
-/* The tasks in config/ and in the README for which there is a canned text. */
+/* The tasks in config/ and in the manual for which there is a canned text. */
 static const struct {
 	enum sample sample;
 	const char *task;

@@ -12,7 +12,7 @@ import psycopg2
 import pytest
 from jobs import QUICK_MODEL
 from manuals import blocks, runs
-from quick_start import run_your_own_job, take_a_job_all_the_way
+from quick_start import approve_an_escalation, run_the_readmes_job
 from relay import Relay
 from stack import BUILD, PATIENCE_S, ROOT, Process, Stack, wait_until
 
@@ -79,15 +79,18 @@ def clone():
         shutil.rmtree(os.path.realpath(clone.path / ".draftmill/postgres"), ignore_errors=True)
 
 
-@runs("README.md", "make local", "# 2.", "Your own job")
-def test_five_commands_take_a_job_all_the_way(page, clone):
+@runs("README.md", "Quick start")
+def test_the_quick_start_takes_a_job_all_the_way(page, clone):
     local = page.run(clone.start, "make local")
     assert "SIMULATED" in local.log()
-    take_a_job_all_the_way(page, clone.run)
+    wait_until(lambda: "32 at a time" in local.log(), what=local.log)
+    run_the_readmes_job(page, clone.run, clone.start_consumer)
+    assert "Simulated title: Desk lamp" in clone.run("build/draftmill show lamp-1")
+    approve_an_escalation(clone.run)
     assert clone.run(f"{PSQL} 'table draftmill.undo_window'") == "0\n"
-    run_your_own_job(page, clone.run, clone.start_consumer)
 
     # The simulator fills any fields.
+    clone.run("cd config/profiles; sed '/^output_schema/d; /^  /d' shop.yaml >description.yaml")
     profile = clone.run("cat config/profiles/description.yaml")
     for fields in "headline, body", "subject, teaser", "title, summary, details":
         clone.run(f"sed -i '/^fields/d; 1a fields: [{fields}]' config/profiles/description.yaml")
@@ -133,8 +136,11 @@ def test_five_commands_take_a_job_all_the_way(page, clone):
     with_key = {"OPENAI_API_KEY=...": f"OPENAI_API_KEY=sk-test OPENAI_BASE_URL={vendor.url}/v1"}
     assert "1 of 1 passed" in page.run(clone.run, "try", with_key)
     server = clone.stack.start_model(key="none", **QUICK_MODEL)
-    printed = page.run(clone.run, "try", {"http://localhost:11434": server.url})
-    assert "1 of 1 passed" in printed and "qwen3:8b" in printed and "simulated" not in printed
+    printed = clone.run(
+        f"OPENAI_API_KEY=none OPENAI_BASE_URL={server.url}/v1 build/draftmill try job.json"
+        " --models.drafting.id own-writer --models.critiquing.id own-critic"
+    )
+    assert "1 of 1 passed" in printed and "own-critic" in printed and "simulated" not in printed
     assert vendor.stats()["requests"] == server.stats()["requests"] == 2
 
 

@@ -6,12 +6,16 @@ import shutil
 
 import pytest
 from jobs import QUICK_MODEL
-from manuals import blocks
 from stack import ROOT, Stack
 
 LABEL = "This is a simulated text."
 CONFIG = pathlib.Path(ROOT, "config")
-README_PROFILE = blocks("README.md", "Your own job")[0].text.split("'END'\n")[1].split("END\n")[0]
+PROFILE = """\
+task: Describe the product for our online shop.
+models: {generator: drafting, critic: critiquing}
+checks: [{type: grounding}]
+limits: {max_refinements: 2, max_cost_usd: 0.30}
+"""
 LAMP = {"product": "Desk lamp", "material": "oak", "price": "$49"}
 INVOICE = json.loads((CONFIG / "profiles/payment-reminder/jobs.jsonl").read_text().splitlines()[0])
 EDITED_SAMPLE = "Pay us $39.00. If you already have, please disregard this email."
@@ -59,7 +63,7 @@ class Project:
 def project():
     with Stack() as stack:
         project = Project(stack)
-        project.write("profiles/description.yaml", README_PROFILE)
+        project.write("profiles/description.yaml", PROFILE)
         yield project
 
 
@@ -105,7 +109,7 @@ def test_that_list_passes_the_checks_that_init_writes(project, kind, answer):
 
 @pytest.mark.parametrize("critique", ["json", "plain_issues", "text"])
 def test_a_planted_figure_is_escalated(project, critique):
-    project.write(f"profiles/{critique}.yaml", f"{README_PROFILE}critique: {critique}\n")
+    project.write(f"profiles/{critique}.yaml", f"{PROFILE}critique: {critique}\n")
     (written,) = project.try_jobs(critique, {"variables": LAMP})
     right = "An oak lamp for $49."
     wrong = [
