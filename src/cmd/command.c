@@ -39,13 +39,18 @@ static void print_options(const struct option *option)
 	}
 }
 
-static void print_help(const struct command *command)
+void command_print_help(const struct command *command, bool has_common_options)
 {
-	printf("usage: draftmill %s%s%s\n\n%s.\n\noptions:\n", command->name,
-	       *command->usage ? " " : "", command->usage, command->summary);
+	printf("usage: draftmill %s%s%s\n\n%s.\n", command->name, *command->usage ? " " : "",
+	       command->usage, command->summary);
+	if (has_common_options || command->option)
+		puts("\noptions:");
 	print_options(command->option);
-	print_options(command_common_options);
-	printf("  %-21s %s\n", "--KEY VALUE", "override a setting (see `draftmill help settings`)");
+	if (has_common_options) {
+		print_options(command_common_options);
+		printf("  %-21s %s\n", "--KEY VALUE",
+		       "override a setting (see `draftmill help settings`)");
+	}
 	if (command->notes)
 		printf("\n%s\n", command->notes);
 }
@@ -285,7 +290,7 @@ static void print_error_json(const struct failure *failure)
 int command_run(const struct command *command, int argc, char **argv)
 {
 	if (asks_for_help(command, argv)) {
-		print_help(command);
+		command_print_help(command, true);
 		return EXIT_DONE;
 	}
 	struct arguments args = {.command = command, .word = argv, .n_word = argc};

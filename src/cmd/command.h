@@ -55,6 +55,9 @@ extern const struct option command_common_options[];
  * and ends with NULL. Returns the exit status. */
 int command_run(const struct command *, int argc, char **argv);
 
+/* Prints a command's usage, summary, options and notes. */
+void command_print_help(const struct command *, bool has_common_options);
+
 /* Flushes stdout. Returns @exit_status, or EXIT_IO after printing that the output is incomplete. */
 int command_flush(int exit_status);
 

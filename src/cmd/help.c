@@ -131,6 +131,18 @@ static void put_markdown_row(void *arena, const char *key, const struct field_ro
 		puts(row->required ? "required |" : "|");
 }
 
+static void put_commands(bool is_markdown)
+{
+	const struct command *command;
+
+	for (int i = 0; (command = command_at(i)); i++) {
+		if (is_markdown)
+			printf("### draftmill %s\n\n```text\n", command->name);
+		command_print_help(command, false);
+		puts(is_markdown ? "```\n" : "");
+	}
+}
+
 /* ---- the sample file ---- */
 
 /* Provider and model keys appear only as comments, because the user chooses their names. */
@@ -150,12 +162,13 @@ static void put_yaml_row(void *arena, const char *key, const struct field_row *r
 			putchar('\n');
 		put_wrapped(arena_printf(arena, "%s# ", indent).p, explain(arena, row),
 			    YAML_COLUMNS);
-		/* `draftmill local` refuses a file that names a server. */
-		const bool names_server =
-			!strcmp(key, "kafka.brokers") || !strcmp(key, "database.conninfo");
+		/* `draftmill local` refuses a file that names a server, and runs fewer jobs. */
+		const bool differs_locally = !strcmp(key, "kafka.brokers") ||
+					     !strcmp(key, "database.conninfo") ||
+					     !strcmp(key, "worker.max_in_flight");
 
 		if (row->fallback)
-			printf("%s%s%s: %s\n", indent, names_server ? "#" : "", row->key,
+			printf("%s%s%s: %s\n", indent, differs_locally ? "#" : "", row->key,
 			       row->fallback);
 		else
 			printf("%s#%s:\n", indent, row->key);
@@ -374,13 +387,15 @@ static int help(struct context *ctx, const struct arguments *args)
 		put_bash(ctx->a);
 	else if (yaml)
 		put_yaml(ctx->a);
+	else if (!strcmp(args->operand[0], "commands"))
+		put_commands(command_value(args, "markdown"));
 	else
 		return put_table(ctx, args);
 	return EXIT_DONE;
 }
 
 static const struct option options[] = {
-	{"markdown", NULL, "print the TOPIC as a Markdown table"},
+	{"markdown", NULL, "print the TOPIC as Markdown"},
 	{"yaml", NULL, "print a settings file with all defaults"},
 	{"man", NULL, "print the man page (pipe it to `man -l -`)"},
 	{"bash", NULL, "print the bash completion script"},
@@ -391,11 +406,11 @@ const struct command help_command = {
 	.name = "help",
 	.usage = "COMMAND | TOPIC | --yaml | --man | --bash",
 	.summary = "Show help for a command, or a configuration reference",
-	.notes = "TOPIC is settings, profile, checks or critic-test.",
+	.notes = "TOPIC is commands, settings, profile, checks or critic-test.",
 	.option = options,
 	.operands_max = 1,
 	.operands = "expected a command, --yaml, --man, --bash, or a topic: "
-		    "settings, profile, checks, critic-test",
+		    "commands, settings, profile, checks, critic-test",
 	.has_own_settings = true,
 	.run = help,
 };

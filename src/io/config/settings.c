@@ -63,7 +63,8 @@ static const struct field_row database_rows[] = {
 
 static const struct field_row worker_rows[] = {
 	{"max_in_flight", &as_integer,
-	 "Maximum number of jobs in memory. Small batches may exceed it by one eighth.",
+	 "Maximum number of jobs in memory. Small batches may exceed it by one eighth. "
+	 "Under `draftmill local`, the default is 32.",
 	 SETTING(max_in_flight), .fallback = "2000", RANGE(1, 20000), .unit = "jobs"},
 	{"lease_timeout_ms", &as_integer,
 	 "A worker that misses its heartbeats for this long is considered dead.",
