@@ -114,6 +114,23 @@ def test_help_explains_a_command(alone, command):
     )
 
 
+def test_the_reference_of_commands_has_the_help_of_each(alone):
+    reference = alone.draftmill("help", "commands").stdout
+    assert all(f"usage: draftmill {one}" in reference for one in COMMANDS)
+    lines = alone.draftmill("submit", "--help").stdout.splitlines()
+    missing = [line.split()[0] for line in lines if line not in reference]
+    assert missing == ["--config", "--help", "--KEY"]
+
+
+def test_sample_settings_are_valid_and_leave_local_its_own_defaults(alone, config):
+    shipped = (config / "draftmill.yaml").read_text()
+    printed = alone.draftmill("help", "--yaml").stdout + shipped[shipped.index("\nproviders:") :]
+    for text in shipped, printed:
+        assert not re.search(r"^ *(brokers|conninfo|max_in_flight):", text, re.M)
+        (config / "draftmill.yaml").write_text(text)
+        alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"))
+
+
 def test_version_names_the_libraries(alone):
     told = alone.draftmill("--version").stdout
     assert told.startswith("draftmill ")
@@ -324,9 +341,9 @@ def test_a_retirement_date_causes_a_warning_and_then_an_error(alone, config):
     [
         (
             "draftmill.yaml",
-            "lease_timeout_ms: 10000",
-            "lease_timeout_ms: 10000\n  lease_timeout_ms: 1",
-            ["lease_timeout_ms"],
+            "daily_cap_usd: 100",
+            "daily_cap_usd: 100\n  daily_cap_usd: 1",
+            ["daily_cap_usd"],
         ),
         ("draftmill.yaml", "    prices:\n", "    prizes:\n", ["prizes", "prices"]),
         ("draftmill.yaml", "provider: openai", "provider: opnai", ["opnai"]),
@@ -418,8 +435,8 @@ def test_a_critic_that_is_also_the_refiner_is_noted(alone, config):
 
 
 def test_all_errors_are_reported_together(alone, config):
-    spoil(config, "draftmill.yaml", "group: draftmill", "gruop: draftmill")
-    spoil(config, "draftmill.yaml", "max_in_flight: 2000", "max_in_flight: many")
+    spoil(config, "draftmill.yaml", "#brokers: localhost:9092", "gruop: draftmill")
+    spoil(config, "draftmill.yaml", "\nspend:", "\nworker: {max_in_flight: many}\nspend:")
     done = alone.draftmill(
         "check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False
     )
