@@ -22,7 +22,15 @@ def follow_advice_on_a_weak_critic(shell):
     path.write_text(original)
 
 
-@runs("config/manual/first-batch.md")
+@runs(
+    "config/manual/first-batch.md",
+    "Create a project",
+    "1. Check the connection",
+    "2. Try ten rows",
+    "3. Read their prompts",
+    "4. Test the critic",
+    "5. Set a budget and run the batch",
+)
 def test_from_a_key_to_a_released_batch(page, stack):
     stack.start_model(**QUICK_MODEL, shares="clean=1")
     with Shell(stack) as shell:
@@ -32,6 +40,7 @@ def test_from_a_key_to_a_released_batch(page, stack):
         page.run(lambda _: stack.start_worker(), "draftmill local")
         shell.log_in("draftmill_worker")
         page.follow(shell, "check config")
+        assert "Cost: probably $0.2" in shell("draftmill try --dry-run invoices.csv")  # the table's
         follow_advice_on_a_weak_critic(shell)
         shell.log_in("draftmill_operator")
         page.follow(shell, "spot-check")
