@@ -28,7 +28,7 @@ import windowed
 from confluent_kafka import KafkaException, Producer
 from confluent_kafka.admin import AdminClient, ConfigResource, ConfigSource
 from jobs import QUICK_MODEL
-from manuals import blocks, runs
+from manuals import runs
 from real_broker import dotted
 from relay import Relay
 from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, Process, Stack, free_port, wait_until
@@ -197,16 +197,15 @@ def relay():
 
 @runs(
     "config/manual/mailings.md",
-    "Tutorial",
+    "From a workbook to a mailbox",
     "Describe the emails",
-    "Try it",
+    "Start a mailbox",
+    "Let a model answer the replies",
     "Run the batch",
-    "Review and release",
-    "Write documents",
-    "Send the emails",
 )
-def test_the_tutorial(page, stack):
-    project, script = Project(stack, "tutorial", is_empty=True), []
+def test_a_mailing_without_an_api_key(page, stack):
+    project, script = Project(stack, "mailing", is_empty=True), []
+    key = project.env.pop("OPENAI_API_KEY")
     project.path.rmdir()
     page.run(script.append, "cd ~")
     subprocess.run(
@@ -215,96 +214,73 @@ def test_the_tutorial(page, stack):
         check=True,
         env={**project.env, "HOME": stack.folder},
     )
-
-    answers = [
-        "",
-        "Remind the customer of the overdue invoice. Be firm but friendly, and state the deadline.",
-        "1",
-        "",
-        "",
-        "1 2 4-7 10",
-        "",
-        "1 7",
-        "en-US",
-        "USD",
-        "9",
-        "Open",
-        "",
-        "Kind regards,",
-        "Acme Billing",
-        "",
-        "Acme Billing <billing@example.com>",
-    ]
     status, screen = page.run(
         lambda command: dialogue.converse(
-            command.split(), answers, env=project.env, cwd=project.path
+            ["bash", "-c", command], [""], env=project.env, cwd=project.path
         ),
         "draftmill init",
     )
-    printed = blocks("config/manual/mailings.md", "Describe the emails")[0].text.partition("\n")[2]
-    assert status == 0 and re.sub(" +\n", "\n", screen).startswith(printed), screen
-    page.run(project.shell, "cat >>")
-    assert page.run(project.shell, "draftmill try", check=False).stdout.count("Acme Billing") == 6
-    assert "Defects caught" in page.run(project.shell, "profile test", check=False).stdout
-    page.run(project.start, "draftmill local")
-    page.run(project.shell, "submit", check=False)
+    assert status == 0 and "Are the types right?" in screen, screen
+    (warning,) = re.findall("warning: .*", page.run(project.shell, "--dry-run").stderr)
+    assert "customer_reply in 2 rows" in warning
 
-    person = project.person()
-    review = person.get("/review")
-    review = person.follow(review) if review.status == 303 else review
-    assert "INV-9" in review.text and person.decide(review, "approve").status == 303
-    page.run(project.shell, "batch release")
-
-    page.run(project.shell, "draftmill export")
-    assert len(list(project.path.glob("reviews/review-*.html"))) == 6
-    wait_until(lambda: project.sql("SELECT count(*) FROM draftmill.email") == "6")
-    assert project.local.terminate() == 0
-
-    def mailbox():
-        return [
+    def mailbox(is_copy):
+        messages = (
             email.message_from_bytes(path.read_bytes(), policy=email.policy.default)
             for path in project.path.glob("mailbox/new/*")
-        ]
+        )
+        return "".join(
+            one.get_body(["plain"]).get_content()
+            for one in messages
+            if (one["X-RcptTo"] == "me@example.com") == is_copy
+        )
 
+    # One shell starts and stops the relay, so it waits for the commands in between.
     script, port = [], free_port()
     page.run(script.append, "draftmill.yaml", {"8025": port})
     script.append(f"until (: </dev/tcp/127.0.0.1/{port}) 2>/dev/null; do sleep 0.2; done")
-    page.run(script.append, "cat mailbox")
-    script.append("echo Waiting; until [ -e sent ]; do sleep 0.2; done")
-    page.run(script.append)
-    command = ["bash", "-ec", "trap 'kill $!' ERR\n" + "\n".join(script)]
+    script.append("echo Waiting; until [ -e sent ]; do sleep 0.2; done; source sent")
+    command = ["bash", "-ec", "trap 'kill $! 2>/dev/null || :' EXIT\n" + "\n".join(script)]
     terminal = stack._own(
         Process(command, f"{stack.folder}/terminal.log", project.env, project.path)
     )
     wait_until(lambda: "Waiting" in terminal.log() or not terminal.alive)
-    (copy,) = mailbox()
-    assert copy["X-RcptTo"] == "me@example.com" and "Acme Billing" in terminal.log()
 
-    project.start()
+    with_key = ["cp -r . ../with-key; cd ../with-key"]
+    page.run(with_key.append, "--send-to")
+    tried = project.shell("\n".join(with_key), check=False, OPENAI_API_KEY=key)
+    assert re.search("6 of 6 passed .* 1 to be reviewed", tried.stdout), tried.stdout
+    copies = mailbox(is_copy=True)
+    assert copies.count("Kind regards,\nAcme Billing") == 6 and copies.count("still unpaid") == 2
+    assert len(re.findall(r"Please pay it by \w+ \d+, \d{4}\.", copies)) == 6
+
+    page.run(project.start, "draftmill local")
+    page.run(project.shell, "submit")
+    person = project.person()
+    review = person.get("/review")
+    review = person.follow(review) if review.status == 303 else review
+    assert "INV-9" in review.text and person.decide(review, "approve").status == 303
+    assert not mailbox(is_copy=False)
+    page.run(project.shell, "batch release")
     wait_until(lambda: project.sql("SELECT sent FROM draftmill.count_emails('december')") == "6")
-    emails = [one for one in mailbox() if one["X-RcptTo"] != "me@example.com"]
-    texts = "".join(one.get_body(["plain"]).get_content() for one in emails)
-    assert texts.count("Kind regards,\nAcme Billing") == 6
-    assert len(re.findall(r"Please pay it by \w+ \d+, \d{4}\.", texts)) == 6
-    assert (
-        len(re.findall(r"was due on [^.]*\d\. Please pay it by", texts)) == 4
-    )  # the standard text
-    assert "$1,318.90" in texts and "Key account" not in texts
-    (project.path / "sent").touch()
+    texts = mailbox(is_copy=False)
+    assert texts.count("Kind regards,\nAcme Billing") == 6 and "Key account" not in texts
+    assert "$1,318.90 was due on November 23, 2026" in texts and "- Descaler: $9.90" in texts
+
+    script = []
+    page.run(script.append)
+    (project.path / "last").write_text("\n".join(script))
+    (project.path / "last").rename(project.path / "sent")
     assert terminal.wait() == 0 and "250 OK" in terminal.log()
 
 
-@runs(
-    "config/manual/first-batch.md",
-    "Running a project on your machine",
-    "Use the other commands",
-    "Move to production",
-)
+@runs("config/manual/first-batch.md", "Move to production")
 def test_from_a_file_to_production(page, stack, project, relay):
     project.add_send()
     project.name_relay(relay)
-    page.run(project.start, "draftmill local")
-    page.run(project.shell, "draftmill verify")
+    project.start()
+    project.shell("draftmill submit --batch may --wait invoices.csv")
+    project.shell("draftmill export --batch may > may.csv; draftmill verify")
     assert len(project.outputs("may")) == 20 and "may" in project.person().get("/batches").html
     project.shell("draftmill check config")
     assert project.shell("git init -q; git status --porcelain").stdout.split()[1::2] == [

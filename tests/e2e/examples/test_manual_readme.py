@@ -3,6 +3,7 @@
 import re
 
 import pytest
+import xlsxwriter
 from emails import sending
 from jobs import ends, job, send, wait_ended
 from manuals import blocks, runs
@@ -12,6 +13,43 @@ from shell import Shell
 from stack import wait_until
 
 GUIDE = "config/manual/mailings.md"
+EXPORT = """\
+Invoice Number,Customer,Email,Balance,Due Date,Status,Opted Out,Note
+INV-7,Dana Miller,dana@example.com,42.50,2026-11-16,Open,no,
+INV-8,Lee Chen,lee@example.com,80.00,2026-11-20,Open,no,Asks to pay in two parts
+INV-9,Ana Ruiz,ana@example.org,0.00,2026-11-23,Paid,no,
+INV-10,Sam Baker,sam@example.org,45.00,2026-11-27,Open,yes,
+"""
+# The guide has the campaign and the input.
+PROFILE = """\
+task: Remind the customer of the overdue invoice. Be firm but friendly.
+language: en-US
+models: {generator: drafting, critic: critiquing}
+variables:
+  invoice:  {type: string, from: Invoice Number}
+  customer: {type: name, from: Customer}
+  balance:  {type: money, from: Balance, currency: USD}
+  due_date: {type: date, from: Due Date}
+  note:     {type: string, from: Note, optional: true}
+  email:    {type: email, from: Email, private: true}
+data_subject: email
+fields: [subject, body]
+standard_text:
+  when: [{variable: note, empty: true}]
+  draft:
+    subject: Invoice {{invoice}} is overdue
+    body: |
+      Dear {{customer}},
+
+      Invoice {{invoice}} for {{balance}} was due on {{due_date}}. Please pay it this week.
+template:
+  body: "{{body}}\\n\\nAcme Billing"
+checks:
+  - {type: grounding}
+limits: {max_cost_usd: 0.30}
+hold: true
+send: {from: Acme Billing <billing@example.com>, to: "{{email}}"}
+"""
 
 
 @pytest.fixture
@@ -26,23 +64,30 @@ def shell(stack):
         yield shell
 
 
+def write_workbook(path, text):
+    with xlsxwriter.Workbook(path) as book:
+        sheet = book.add_worksheet()
+        for no, line in enumerate(text.splitlines()):
+            sheet.write_row(no, 0, line.split(","))
+
+
 @runs(GUIDE, "From a terminal or cron")
 def test_a_month_of_the_guide(page, stack, shell):
-    export, profile = (block.text for block in blocks(GUIDE, "Set it up once"))
+    profile = PROFILE + blocks(GUIDE, "Set it up once")[0].text
     (forbidden,) = (block.text for block in blocks(GUIDE, "A bad phrase"))
     shell.write("config/profiles/reminders.yaml", profile)
     gone = "INV-11,Tom Ito,tom@example.net,19.00,2026-12-01,Open,no,\n"
-    shell.write("invoices.csv", export + gone)
-    shell.write("corrected.csv", export.replace("42.50", "24.50"))
+    write_workbook(shell.folder / "invoices.xlsx", EXPORT + gone)
+    write_workbook(shell.folder / "corrected.xlsx", EXPORT.replace("42.50", "24.50"))
     stack.start_worker()
 
     def n_calls():
         return len(stack.sql("SELECT FROM draftmill.v_call"))
 
-    assert "3 new, 2 filtered out" in page.run(shell, "invoices.csv")
+    assert "3 new, 2 filtered out" in page.run(shell, "invoices.xlsx")
     assert ends(stack)["INV-7"][1] == "standard_text" != ends(stack)["INV-8"][1]
     first_calls = n_calls()
-    assert re.search("1 replaces .* 1 no longer in", page.run(shell, "corrected.csv"), re.S)
+    assert re.search("1 replaces .* 1 no longer in", page.run(shell, "corrected.xlsx"), re.S)
 
     profile = profile.replace("checks:\n", f"checks:\n  {forbidden}")
     shell.write("config/profiles/reminders.yaml", profile.replace('Billing"\n', 'Accounts"\n'))
@@ -60,10 +105,10 @@ def test_a_month_of_the_guide(page, stack, shell):
     assert texts.keys() == {"dana@example.com", "lee@example.com"}
     assert all("Acme Accounts" in text for text in texts.values())
     assert "$24.50" in texts["dana@example.com"]
-    assert "2 sent" in page.run(shell, "draftmill batch")
-    assert "$24.50" in page.run(shell)
+    assert "2 sent" in page.run(shell)
+    assert "$24.50" in shell("draftmill show INV-7")
 
-    june = shell("draftmill submit --profile reminders --batch june corrected.csv")
+    june = shell("draftmill submit --profile reminders --batch june corrected.xlsx")
     assert "4 rows: 2 already released, 2 filtered out" in june
 
 
