@@ -1,4 +1,4 @@
-"""The commands of the guide to batches and its reference, and those that start the web UI."""
+"""The commands of the guide to batches, and those that start the web UI."""
 
 import re
 import zipfile
@@ -52,15 +52,19 @@ def n_revisions(stack, id):
     return len(stack.sql("SELECT FROM draftmill.job WHERE id = %s", [id]))
 
 
-@runs("config/manual/batches.md")
+@runs(MANUAL, "PATH=", "Estimate the cost", "Submit the file", "Hold, inspect and release")
 def test_a_typical_batch(page, stack, shell):
     as_if_simulated = {"--dry-run": "--dry-run --models.drafting.batch_api=false"}
-    page.follow(shell, "show", as_if_simulated)
+    page.follow(shell, "--wait", as_if_simulated)
+    assert re.search(r"on hold +72 +72 +12.5% .* \$20.00 +may", page.run(shell, "draftmill batch"))
+    assert re.search(r"Needs review +9\n", page.run(shell, "report"))
+    shown = page.run(shell, "show")
+    assert "reminder-4105: on hold" in shown and "Draft 2, refined from draft 1" in shown
     assert shell("draftmill export --batch may --json 2>/dev/null") == ""
     page.follow(shell)
     outcomes = {id: outcome for id, (outcome, _) in ends(stack, "reminder-").items()}
     assert len(outcomes) == 72 and outcomes["reminder-4105"] == "passed"
-    assert exported(shell.read("may.csv")) == {
+    assert exported(shell("draftmill export --batch may")) == {
         id for id, outcome in outcomes.items() if outcome == "passed"
     }
 
@@ -106,7 +110,7 @@ def test_withdraw(page, shell):
     assert exported(shell("draftmill export --batch mar")) == {"mar-2"}
 
 
-@runs(MANUAL, "Export options")
+@runs(MANUAL, "Export outputs")
 def test_export_leaves_out_the_withdrawn_output(page, shell):
     submit(shell, "sep", "sep-1", "sep-2", "review-5")
     submit(shell, "oct", "oct-1")
@@ -115,9 +119,9 @@ def test_export_leaves_out_the_withdrawn_output(page, shell):
     shell("draftmill withdraw sep-1")
     page.run(shell, "> may.csv", {"may": "sep"})
     assert exported(shell.read("sep.csv")) == {"sep-2"}
+    assert exported(page.run(shell, "--missing", {"may": "sep"})) == {"sep-1", "review-5"}
     assert exported(page.run(shell, "yesterday")) == set()
     assert exported(page.run(shell, "--since-last")) == released - {"sep-1"}
-    assert exported(page.run(shell, replace={"may": "sep"})) == {"sep-1", "review-5"}
 
 
 @runs(MANUAL, "Export files")
