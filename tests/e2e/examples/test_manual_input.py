@@ -10,6 +10,7 @@ import yaml
 from manuals import ROOT, blocks, runs
 
 MANUAL = "config/manual/input.md"
+RECIPES = ROOT / "config/recipes"
 SCAN = "q 90 0 0 90 0 0 cm BI /W 1 /H 1 /CS /G /BPC 8 /F /AHx ID 80> EI Q"  # only an image
 JAPANESE = "a" + "あ" * 3000  # a line that is longer than jq's buffer
 ANSWERS = "--task Summarize. --columns none --language en-US"
@@ -143,27 +144,30 @@ def test_a_word_file_keeps_what_is_outside_its_body(page, shell, contracts):
     ]
 
 
-@runs(MANUAL, "jq -cn --rawfile text CHANGELOG.md")
-def test_each_release_becomes_a_row(page, shell, project):
+def test_each_release_becomes_a_row(shell, project):
     releases = "## 1.1\n### Fixed\n- A crash\n### [1.0.1]\n- A typo\n# v1.0\n- First"
-    shell.write("CHANGELOG.md", f"# Changelog\n{releases}")
-    assert "3 documents" in page.run(shell, replace={"--kind": f"{ANSWERS} --kind"})
+    shell.write("NEWS.md", f"# Changelog\n{releases}")
+    convert, init = re.findall(r"^# {5}(.*)", (RECIPES / "changelog-to-rows").read_text(), re.M)
+    shell(f"{RECIPES}/{convert}")
+    assert "3 documents" in shell(f"{init} {ANSWERS}")
     assert rows(shell, "releases.jsonl")[0] == {"id": "1.1", "notes": "1.1\n### Fixed\n- A crash"}
 
 
 @runs(MANUAL, "Transcripts and comments")
 def test_turns_become_one_source(page, shell, project):
     shell.write("meetings.jsonl", meeting(131))
-    page.run(shell, "draftmill init", replace={"--kind": f"{ANSWERS} --kind"})
+    page.run(shell, replace={"config/recipes": RECIPES, "--kind": f"{ANSWERS} --kind"})
     shown = shell("draftmill try --profile minutes --dry-run transcripts.jsonl")
     assert re.findall(r"Chair: Item (\d+)", shown) == [str(n) for n in range(131)]
 
     shell.write("turns.csv", 'Ticket,Speaker,Text\n7,Lee,"Yes, do."\n8,Bo,Hi.\n7,Ann,Done.\n')
-    page.run(shell)
+    shell(f"{RECIPES}/turns-to-transcripts turns.csv > transcripts.jsonl")
     assert rows(shell, "transcripts.jsonl") == [
         {"id": "7", "transcript": "Lee: Yes, do.\nAnn: Done."},
         {"id": "8", "transcript": "Bo: Hi."},
     ]
+    shell.write("other.csv", "Ticket,Author,Text\n7,Lee,Yes.\n")
+    assert "a column is missing" in shell(f"{RECIPES}/turns-to-transcripts other.csv", 5)
 
 
 @runs(MANUAL, "Other JSON")
