@@ -1,5 +1,6 @@
 """The nightly run as a DAG for Airflow 3.3.
 
+Copy this file into your DAGs folder.
 The Airflow worker needs the draftmill package, psql, and the variables in /etc/draftmill/operator.
 Retries and backfills run as of their logical date. That is the scheduled time, unless you have set
 create_cron_data_intervals, which makes it the day before.

@@ -1,4 +1,11 @@
 # The nightly batch on Kubernetes 1.27 or later. See ../manual/backfills.md.
+# Build the image (../manual/containers.md), set its name below, and run:
+#
+#     kubectl create secret generic draftmill-operator --from-env-file /etc/draftmill/operator
+#     kubectl create configmap draftmill-profiles --from-file /etc/draftmill/profiles
+#     kubectl create configmap draftmill-renewals --from-file /etc/draftmill/renewals.sql \
+#         --from-file /etc/draftmill/draftmill.yaml
+#     kubectl apply -f cronjob.yaml
 apiVersion: batch/v1
 kind: CronJob
 metadata:

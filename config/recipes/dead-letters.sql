@@ -1,7 +1,14 @@
 -- Prints the dead letters with one reason as JSON lines for `draftmill submit`.
--- See config/manual/backfills.md.
 -- Selects the latest one for each ID, and skips IDs that have since been accepted as jobs.
 -- `submit` refuses those of a mapped topic; for them, see "Dead letters" in mappings.md.
+-- This example corrects a profile name, and is safe to repeat:
+--
+--     psql "$DRAFTMILL_DATABASE_CONNINFO" -XqAt -v reason=unknown_profile -v since=yesterday \
+--         -f /usr/share/draftmill/config/recipes/dead-letters.sql |
+--         jq -c 'select(.profile == "renewal") | .profile = "customer-email"' |
+--         draftmill submit --profile customer-email --batch retry --wait -
+--
+-- Before version 1.7, jq changes 12.50 to 12.5.
 \set ON_ERROR_STOP on
 \encoding UTF8
 select distinct on (source, id)

@@ -13,7 +13,7 @@ import zoneinfo
 
 import pytest
 import yaml
-from jobs import ends, job, send, wait_ended
+from jobs import job, send, wait_ended
 from manuals import runs
 from reviews import set_undo_seconds, wait_settled
 from shell import Shell
@@ -22,7 +22,6 @@ from stack import DRAFTMILL, PATIENCE_S, ROOT, own_config, replace_in, wait_unti
 RECIPES = pathlib.Path(ROOT, "config/recipes")
 PATH = f"{os.path.dirname(DRAFTMILL)}:{RECIPES}:{os.environ['PATH']}"
 GUIDE = "config/manual/backfills.md"
-MANUAL = "config/manual/backfills.md"
 INSTALLED = {"/usr/share/draftmill/config/recipes": RECIPES}
 CAMPAIGN = "\ncampaign: renewals\nmode:"
 NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"
@@ -55,6 +54,11 @@ def recipe(name):
         str(RECIPES),
         (RECIPES / name).read_text(),
     )
+
+
+def example_in(name):
+    """Returns the commands that are indented in a recipe's header comment."""
+    return "\n".join(re.findall(r"^(?:#|--) {5}(.*)", recipe(name), re.M))
 
 
 def run(stack, command, **more):
@@ -102,12 +106,11 @@ def test_a_night_without_rows_is_done(stack):
     GUIDE,
     "Before you begin",
     "The first night",
-    "The second night",
-    "The third night",
+    "The next nights",
     "Get the current outputs",
     "Submit on a schedule",
 )
-def test_three_nights_keep_a_table_current(page, own_stack):
+def test_nightly_runs_keep_a_table_current(page, own_stack):
     manual = pathlib.Path(ROOT, GUIDE).read_text()
     assert pathlib.Path(ROOT, "config/examples/listing.yaml").read_text() in manual
 
@@ -122,9 +125,17 @@ def test_three_nights_keep_a_table_current(page, own_stack):
         shell("unset DRAFTMILL_DATABASE_CONNINFO")
         set_undo_seconds(own_stack, 0)
         own_stack.start_worker()
-        page.follow(run_and_settle, "withdraw")
-        page.follow(shell, "write-back")
+        page.follow(run_and_settle, "--dir listings")
         assert "wool" in shell.read("listings/B-2.json")
+
+        for material in "linen", "wool":
+            own_stack.sql("UPDATE product SET material = %s WHERE sku = 'B-2'", [material])
+            night = f"nightly listing $example/products.sql --batch {material} --complete"
+            assert "4 rows: 1 changed, 3 already released" in run_and_settle(night)
+            assert "4 rows: 4 already released" in shell(night)
+            assert "Listings updated: 1" in shell("write-back")
+        shell("draftmill withdraw B-2")
+        assert "Listings updated: 1" in shell("write-back")
 
         own_stack.sql("INSERT INTO product VALUES ('E-5', 'Stool', 'pine', 40)")
         page.run(shell, "PATH=", INSTALLED | {"/usr/local/bin": "$PWD/build"})
@@ -133,20 +144,10 @@ def test_three_nights_keep_a_table_current(page, own_stack):
     assert own_stack.sql("SELECT sku FROM product WHERE title IS NULL") == [("B-2",)]
     stool = "SELECT cardinality(bullets), category, listed_price FROM product WHERE sku = 'E-5'"
     assert own_stack.sql(stool) == [(3, "Lighting", 40)]
-    assert len(own_stack.model.ledger()) == 2 * (3 + 3 + 1 + 1)
+    assert len(own_stack.model.ledger()) == 2 * (3 + 2 + 2 + 1)
 
 
-@runs(MANUAL, "Scheduler recipes")
-def test_by_hand(page, stack, tmp_path):
-    commands = []
-    page.run(
-        commands.append,
-        replace={
-            **INSTALLED,
-            "/etc/draftmill/operator": "/dev/null",
-            "/etc/draftmill/renewals.sql": RECIPES / "renewals.sql",
-        },
-    )
+def test_by_hand(stack, tmp_path):
     config = own_config(tmp_path)
     replace_in(pathlib.Path(config).parent / "profiles/customer-email.yaml", "\nmode:", CAMPAIGN)
     stack.sql(
@@ -154,7 +155,7 @@ def test_by_hand(page, stack, tmp_path):
     )
     stack.sql("INSERT INTO mine.subscription (name) VALUES ('Baker'), ('Sato')")
     own = {"DRAFTMILL_CONFIG": config, "PGOPTIONS": "-csearch_path=mine"}
-    command = " && ".join(commands) + " --complete --hold --batch by-hand"
+    command = f"{NIGHTLY} --budget 50 --complete --hold --batch by-hand"
     assert run(stack, command, **own) == 0
 
     def n_held():
@@ -248,8 +249,7 @@ def test_the_exit_status_says_whether_to_run_again(stack):
     assert run(stack, f"{NIGHTLY} --batch poor --budget 5") == 0
 
 
-@runs(MANUAL, "Resubmit dead letters")
-def test_dead_letters_are_sent_again_once(page, stack):
+def test_dead_letters_are_sent_again_once(stack):
     binary = job("dead-2", profile="renewal")
     del binary["id"]
     send(stack, job("dead-1", profile="renewal"))
@@ -264,10 +264,8 @@ def test_dead_letters_are_sent_again_once(page, stack):
         ],
     )
     wait_until(lambda: len(stack.sql("SELECT FROM draftmill.dead_letter")) == 2)
-    page.run(
-        lambda command: succeed(stack, f"set -o pipefail; {command} && {command}"),
-        replace=INSTALLED,
-    )
+    command = example_in("dead-letters.sql")
+    succeed(stack, f"set -o pipefail; {command} && {command}")
     assert stack.sql(
         "SELECT source, id FROM draftmill.v_output WHERE batch = 'retry' "
         "AND text IS NOT NULL ORDER BY id"
@@ -300,14 +298,13 @@ def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path
     assert sorted(sent) == sorted(id for id, in ready)
 
 
-@runs(MANUAL, "Export outputs incrementally")
-def test_an_export_can_skip_the_earlier_outputs(page, stack, tmp_path):
-    page.run(lambda command: succeed(stack, command), "--since now", {"mailer": "latecomer"})
+def test_an_export_can_skip_the_earlier_outputs(stack, tmp_path):
+    commands = example_in("export-outputs").replace("mailer", "latecomer")
+    skip, export = commands.replace("~", str(tmp_path)).split("\n", 1)
+    succeed(stack, skip)
     send(stack, job("later"))
     wait_ended(stack, "later")
-    page.run(
-        lambda command: succeed(stack, command), replace={"mailer": "latecomer", "~": tmp_path}
-    )
+    succeed(stack, export)
     (path,) = tmp_path.glob("outputs/outputs-*.csv")
     with open(path, encoding="utf-8-sig", newline="") as file:
         assert [row["id"] for row in csv.DictReader(file)] == ["later"]
