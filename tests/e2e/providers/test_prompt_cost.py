@@ -9,7 +9,6 @@ import yaml
 from stack import DRAFTMILL, ROOT
 
 RESULTS = pathlib.Path(ROOT, "config/manual/results.md")
-MODELS = pathlib.Path(ROOT, "config/manual/models.md")
 OVERHEAD_OF_0_2_0 = 2013 / 1357  # in plain prompts, by the same benchmark
 OVERHEAD_MAX = 0.69 * OVERHEAD_OF_0_2_0
 
@@ -51,4 +50,4 @@ def test_a_shipped_critic_reasons_where_that_adds_less_than_a_fifth(suffix):
     extra = usd_per_1000(critic, 0, 500)
     assert (critic["thinking"] == "low") == (extra < email / 5)
     row = f"| `{critic['id']}` | ${email:.2f} | ${extra:.2f}, or {extra / email:.0%} |"
-    assert f"{row} `{critic['thinking']}` |" in MODELS.read_text()
+    assert f"{row} `{critic['thinking']}` |" in RESULTS.read_text()
