@@ -672,8 +672,10 @@ static void run_citations(struct arena *scratch, const void *args, const struct 
 			     s.ids.list.n + s.quotations.list.n == 0;
 	result_fail_quoting(scratch, out, MSG_unknown_source, &s.ids);
 	result_fail_quoting(scratch, out, MSG_unknown_quotation, &s.quotations);
-	if (out->status != CHECK_FAILED && s.has_unchecked_quotation)
-		result_skip(out, MSG_too_many_quotations);
+	if (s.has_unchecked_quotation) {
+		result_fail(out, (struct check_message){.id = MSG_too_many_quotations});
+		out->only_presumed = false;
+	}
 }
 
 /* Reads a text without checking it, and returns the sources that it cites. */

@@ -120,7 +120,9 @@ static void quotations_that_are_not_looked_up_do_not_pass(void **state)
 	const struct check_result r =
 		result_of("\"type\": \"citations\"", repeated(quoted, 1000 * strlen(quoted)).p);
 
-	assert_int_equal(r.status, CHECK_SKIPPED);
+	assert_int_equal(r.status, CHECK_FAILED);
+	assert_true(check_is_hard(&r));
+	assert_false(r.only_presumed);
 	assert_int_equal(r.message[0].id, MSG_too_many_quotations);
 }
 
