@@ -474,6 +474,47 @@ begin
 		and not exists (select from draftmill.withdrawal where job_no = number);
 end $$;
 
+-- Returns @entry with only the jobs that count now. A canceled or replaced job can be subtracted
+-- only after it and its review have ended. Until then, it goes back into the queue, if @requeues.
+create or replace function countable_part(entry rollup_queue, requeues boolean)
+returns rollup_queue language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	unfinished bigint[];
+begin
+	if entry.ended in ('outcome', 'review_end', 'spend', 'flags') then
+		return entry;
+	end if;
+	unfinished := array(select number from unnest(entry.jobs) number
+		where (select true from queue where job_no = number and kind = 'run')
+			or (select true from open_review where job_no = number));
+	insert into rollup_queue
+		select unfinished, entry.ended, entry.reason where requeues and unfinished <> '{}';
+	-- A job can be released just as a new revision replaces it. Its output has gone out, so do
+	-- not subtract that job from the totals.
+	entry.jobs := array(select number from unnest(entry.jobs) number
+		where not output_is_released(number)
+		except select unnest(unfinished));
+	return entry;
+end $$;
+
+-- Adds @entries to the stored rollups, except to those of the days before @since. Each job is added
+-- twice: to the rows of its batch, and to those of all jobs (batch '').
+create or replace function add_to_rollups(entries rollup_queue[], since date) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	insert into daily_rollup as old
+	select scope, measure, kind, item, day, profile, profile_sha, arm, bin,
+		sum(n), sum(total), sum(squares), max(largest)
+	from queued_rollups(entries, null, null, null),
+		unnest(array['', nullif(batch, '')]) as scope
+	where day >= since and (scope = '' or (scope is not null and measure <> 'day_time'))
+	group by 1, 2, 3, 4, 5, 6, 7, 8, 9 order by 1, 2, 3, 4, 5, 6, 7, 8, 9
+	on conflict on constraint daily_rollup_pkey do update
+	set n = old.n + excluded.n, total = old.total + excluded.total,
+		squares = old.squares + excluded.squares,
+		largest = greatest(old.largest, excluded.largest);
+end $$;
+
 -- Moves about @max_rows jobs from rollup_queue into the rollups, and returns how many it moved.
 -- Concurrent calls are safe, because each takes different jobs and all lock the rollups in the
 -- same order.
@@ -482,45 +523,19 @@ language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	entries cursor for select * from rollup_queue for update skip locked;
 	taken rollup_queue[] := '{}';
+	part rollup_queue;
 	n_taken int := 0;
-	unfinished bigint[];
 begin
 	perform limit_idle_time();
 	lock table daily_rollup in row exclusive mode; -- waits for reset_rollups()
 	for entry in entries loop
 		delete from rollup_queue where current of entries;
-		-- A canceled or replaced job can be subtracted only after it and its review have
-		-- ended. Until then, it goes back into the queue.
-		if entry.ended not in ('outcome', 'review_end', 'spend', 'flags') then
-			unfinished := array(select number from unnest(entry.jobs) number
-				where (select true from queue
-						where job_no = number and kind = 'run')
-					or (select true from open_review where job_no = number));
-			insert into rollup_queue
-				select unfinished, entry.ended, entry.reason
-				where unfinished <> '{}';
-			-- A job can be released just as a new revision replaces it. Its output has
-			-- gone out, so do not subtract that job from the totals.
-			entry.jobs := array(select number from unnest(entry.jobs) number
-				where not output_is_released(number)
-				except select unnest(unfinished));
-		end if;
-		taken := taken || (entry.jobs, entry.ended, entry.reason)::rollup_queue;
-		n_taken := n_taken + cardinality(entry.jobs);
+		part := countable_part((entry.jobs, entry.ended, entry.reason), requeues => true);
+		taken := taken || part;
+		n_taken := n_taken + cardinality(part.jobs);
 		exit when n_taken >= max_rows;
 	end loop;
-
-	-- Each job is added twice: to the rows of its batch, and to those of all jobs (batch '').
-	insert into daily_rollup as old
-	select scope, measure, kind, item, day, profile, profile_sha, arm, bin,
-		sum(n), sum(total), sum(squares), max(largest)
-	from queued_rollups(taken, null, null, null), unnest(array['', nullif(batch, '')]) as scope
-	where scope = '' or (scope is not null and measure <> 'day_time')
-	group by 1, 2, 3, 4, 5, 6, 7, 8, 9 order by 1, 2, 3, 4, 5, 6, 7, 8, 9
-	on conflict on constraint daily_rollup_pkey do update
-	set n = old.n + excluded.n, total = old.total + excluded.total,
-		squares = old.squares + excluded.squares,
-		largest = greatest(old.largest, excluded.largest);
+	perform add_to_rollups(taken, '-infinity');
 	return n_taken;
 end $$;
 
@@ -541,14 +556,11 @@ begin
 	end loop;
 end $$;
 
--- Deletes the rollups and requeues the whole audit trail. Only the owner may call it. Workers can
--- keep running, because a single statement, with a single snapshot, empties and refills the queue.
-create or replace function reset_rollups()
-returns void language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
-	lock table daily_rollup in exclusive mode;
-	delete from daily_rollup;
-	with emptied as (delete from rollup_queue)
-	insert into rollup_queue
+-- ---- recounting ----
+
+-- The entries of rollup_queue that count the whole audit trail.
+create or replace function audit_trail_entries() returns setof rollup_queue
+language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	(select array_agg(job_no), ended, reason
 	from (select *, row_number() over (order by job_no) / 100 as chunk
 		from (select job_no, 'outcome' as ended, null as reason from outcome
@@ -559,8 +571,92 @@ returns void language sql set search_path = draftmill, pg_temp set enable_seqsca
 		) numbered
 	group by chunk, ended, reason order by chunk)
 	union all
-	select * from cancellation_entries(array(select c from v_cancellation c));
+	select * from cancellation_entries(array(select c from v_cancellation c))
 $$;
+
+-- add_to_rollups() for any number of entries. See countable_part() for @requeues.
+create or replace function add_all_to_rollups(entries rollup_queue[], since date, requeues boolean)
+returns void language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	for i in 1..cardinality(entries) by 100 loop
+		perform add_to_rollups(array(select countable_part(entry, requeues)
+			from unnest(entries[i:i + 99]) entry), since);
+	end loop;
+end $$;
+
+-- Whether roll_up_actions() has saved a rollup. It counts dropped jobs alone, whatever its day is.
+create or replace function is_saved_action(measure text, kind text) returns boolean
+language sql immutable as $$
+	select measure in ('withdrawal', 'score')
+		or measure = 'flags' and kind in ('read', 'defective')
+$$;
+
+-- Whether a rollup covers one of @days. Some measures are stored by week; see job_rollups().
+create or replace function covers_any_day(measure text, day date, days date[]) returns boolean
+language sql immutable as $$
+	select day = any(days) or measure in ('time', 'wall_time')
+		and array[day + 1, day + 2, day + 3, day + 4, day + 5, day + 6] && days
+$$;
+
+-- The days, from @since on, for which @stored has more jobs, reviews or calls than daily_rollup.
+create or replace function undercounted_days(stored daily_rollup[], since date) returns setof date
+language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on as $$
+	select day
+	from (select batch, measure, day, n from unnest(stored)
+		union all
+		select batch, measure, day, -n from daily_rollup where day >= since) counted
+	where batch = '' and measure in ('age', 'review', 'spend')
+	group by day, measure having sum(n) > 0
+$$;
+
+-- Recounts the days whose jobs all still exist, and leaves the others as they are. Those are the
+-- days before @first_day, and any up to @last_drop on which a job from before had a call, ended or
+-- was reviewed. Only the recount can show the latter, so it cannot be left to the workers.
+create or replace function recount_whole_days(first_day date, last_drop date) returns void
+language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
+declare
+	since constant date := week_of(first_day);
+	queued rollup_queue[];
+	trail rollup_queue[];
+	stored daily_rollup[];
+	days date[];
+begin
+	with emptied as (delete from rollup_queue q returning q)
+	select array(table emptied), array(select e from audit_trail_entries() e)
+	into queued, trail;
+	perform add_all_to_rollups(queued, '-infinity', requeues => false);
+
+	with deleted as (
+		delete from daily_rollup r
+		where day >= since and not is_saved_action(measure, kind)
+		returning r)
+	select array(select r from deleted where (r).day <= last_drop) into stored;
+	perform add_all_to_rollups(trail, since, requeues => true);
+
+	days := array(select since + n from generate_series(0, first_day - since - 1) n
+		union select undercounted_days(stored, since));
+	delete from daily_rollup
+	where covers_any_day(measure, day, days) and not is_saved_action(measure, kind);
+	insert into daily_rollup
+	select * from unnest(stored) where covers_any_day(measure, day, days);
+end $$;
+
+-- Recounts the rollups from the audit trail. Only the owner may call it. Workers can keep running,
+-- because a single statement, with a single snapshot, empties the queue and reads the audit trail.
+create or replace function reset_rollups() returns void
+language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
+begin
+	lock table daily_rollup in exclusive mode;
+	if exists (select from dropped_month) then
+		perform recount_whole_days((max(month) + interval '1 month')::date,
+			(max(at) at time zone 'UTC')::date)
+		from dropped_month;
+		return;
+	end if;
+	delete from daily_rollup;
+	with emptied as (delete from rollup_queue)
+	insert into rollup_queue select * from audit_trail_entries();
+end $$;
 
 -- ---- privileges ----
 

@@ -201,6 +201,8 @@ def drop_the_month_while_a_reader_delays_it(stack, records):
         dropping.end()
     assert stack.sql("SELECT FROM pg_class WHERE relname LIKE '%2026\\_01'") == []
     assert totals(stack) == before
+    stack.sql("SELECT draftmill.reset_rollups()")
+    assert totals(stack) == before
     golden(lines_with(stack.draftmill("verify", "--results").stdout, "draftmill_privacy"))
     stack.draftmill("verify", "--month", MONTH)
     is_later = "SELECT draftmill.has_later_job(draftmill.delivery_key('', 'withdrawn', 0), %s)"
@@ -234,3 +236,68 @@ def test_a_bystander_keeps_its_state_when_its_month_is_dropped(own_stack):
     drain(stack)
     assert unpruned(stack) == ["held"]
     stack.draftmill("verify", "--results")
+
+
+def move_job(stack, id, called_at, ended_at):
+    stack.sql(
+        "SET LOCAL session_replication_role = replica; SET LOCAL search_path = draftmill;"
+        " UPDATE step SET at = %s WHERE job_no = (SELECT job_no FROM job WHERE id = %s);"
+        " UPDATE outcome SET at = %s WHERE job_no = (SELECT job_no FROM job WHERE id = %s)",
+        [called_at + "Z", id, ended_at + "Z", id],
+    )
+
+
+def recounted(stack, time_zone="UTC"):
+    stack.sql(f"SET LOCAL timezone = '{time_zone}'; SELECT draftmill.reset_rollups()")
+    return rollups(stack)
+
+
+def rollups(stack):
+    stack.sql("CALL draftmill.drain_rollup_queue()")
+    return stack.sql(
+        "SELECT measure, batch, kind, item, day, bin, n, total FROM draftmill.daily_rollup"
+        " WHERE n <> 0 ORDER BY 1, 2, 3, 4, 5, 6"
+    )
+
+
+def test_a_recount_keeps_dropped_jobs_and_counts_no_job_twice(own_stack):
+    stack = own_stack
+    old = {
+        "inside": ("2026-01-31 23:30", "2026-01-31 23:30"),
+        "crossing": ("2026-01-31 23:50", "2026-02-03 00:10"),
+        "paused": ("2026-02-04 12:00", "2026-02-05 12:00"),
+    }
+    new = {
+        "same-week": ("2026-02-01 00:30", "2026-02-01 00:30"),
+        "same-day": ("2026-02-03 12:00", "2026-02-03 12:00"),
+        "later": ("2026-02-10 12:00", "2026-02-10 12:00"),
+    }
+    backdate(stack)
+    send(stack, *(job(id, batch="b") for id in old))
+    drain(stack)
+    stack.sql(NUMBERS.format("date_trunc('second', now())"))
+    send(stack, *(job(id, batch="b") for id in new))
+    drain(stack)
+    stack.draftmill("withdraw", "inside")
+    drain(stack)
+    with stack.copied_database():
+        for id, times in (old | new).items():
+            move_job(stack, id, *times)
+        # One job is still queued during the first recount, and ended on a day that is kept.
+        ((late,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'same-day'")
+        stack.sql("SELECT draftmill.reset_rollups()")
+        stack.sql("UPDATE draftmill.rollup_queue SET jobs = array_remove(jobs, %s)", [late])
+        rollups(stack)
+        prune(stack, "--drop-before", NEXT_MONTH)
+        stack.sql("INSERT INTO draftmill.rollup_queue VALUES (%s, 'outcome')", [[late]])
+        before = recounted(stack)
+        assert sum(row[6] for row in before if row[:2] == ("end", "")) == len(old | new)
+        assert {"spend", "time", "withdrawal"} <= {row[0] for row in before}
+
+        for time_zone in ("Pacific/Kiritimati", "Pacific/Pago_Pago"):
+            stack.sql(
+                "DELETE FROM draftmill.daily_rollup"
+                " WHERE day IN ('2026-02-01', '2026-02-09', '2026-02-10')"
+            )
+            assert rollups(stack) != before
+            assert recounted(stack, time_zone) == before
