@@ -21,11 +21,12 @@ struct misfit {
 /* Returns the first role whose call would exceed its model's `context_tokens`. */
 struct misfit window_misfit(const struct history *, enum token_estimate);
 
-/* What will probably become of a job's sources, by the usual estimate. */
+/* What the loop will first do with a job's sources. The sizes are by the usual estimate. */
 struct reading_forecast {
 	struct misfit misfit; /* with the whole sources */
 	int64_t n_parts;      /* of the first pass; 0 if the job is not read in parts */
 	int64_t room;	      /* then, the most bytes of excerpts */
+	bool may_be_read;     /* even without parts, if a server refuses the whole sources */
 };
 struct reading_forecast reading_forecast(const struct job *, const struct profile *);
 

@@ -17,7 +17,7 @@ struct fit {
 			int64_t row_no;
 			struct reading_forecast forecast;
 		} first[FIT_LISTED_MAX];
-	} too_long, read_in_parts;
+	} too_long, read_in_parts, sent_whole;
 };
 
 /* @group is what estimate_add() has returned for the job. */
@@ -25,7 +25,7 @@ void fit_add(struct fit *, const struct size_group *group, const struct job_line
 
 /* Writes whole lines for people, or nothing if all jobs fit. */
 void fit_describe(const struct fit *, struct buf *out);
-/* Adds the members `too_long` and `read_in_parts`, if there are such jobs. */
+/* Adds the members `too_long`, `read_in_parts` and `sent_whole`, if there are such jobs. */
 void fit_put(const struct fit *, struct json_out *);
 
 #endif

@@ -16,7 +16,9 @@ void fit_add(struct fit *fit, const struct size_group *group, const struct job_l
 	const struct reading_forecast forecast =
 		line->value.n <= SHORT_JOB_BYTES ? group->size.reading
 						 : reading_forecast(&line->job, line->profile);
-	struct long_jobs *jobs = forecast.n_parts ? &fit->read_in_parts : &fit->too_long;
+	struct long_jobs *jobs = forecast.n_parts	? &fit->read_in_parts
+				 : forecast.may_be_read ? &fit->sent_whole
+							: &fit->too_long;
 
 	if (!forecast.n_parts && !forecast.misfit.model)
 		return;
@@ -63,6 +65,13 @@ void fit_describe(const struct fit *fit, struct buf *out)
 			   "(long_sources: excerpt)\n",
 			   (long long)fit->read_in_parts.n, plural(fit->read_in_parts.n));
 	describe_jobs(&fit->read_in_parts, out);
+	if (fit->sent_whole.n)
+		buf_printf(
+			out,
+			"note: %lld job%s may not fit, but will be sent whole, and read in parts "
+			"only if a server refuses that\n",
+			(long long)fit->sent_whole.n, plural(fit->sent_whole.n));
+	describe_jobs(&fit->sent_whole, out);
 }
 
 static void put_jobs(const struct long_jobs *jobs, const char *key, struct json_out *o)
@@ -96,4 +105,5 @@ void fit_put(const struct fit *fit, struct json_out *o)
 {
 	put_jobs(&fit->too_long, "too_long", o);
 	put_jobs(&fit->read_in_parts, "read_in_parts", o);
+	put_jobs(&fit->sent_whole, "sent_whole", o);
 }

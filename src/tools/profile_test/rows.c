@@ -132,9 +132,13 @@ static bool read_row(struct arena *a, const struct profiles *profiles,
 		return ERR_SET(err, false, "it is for the profile %s", row->line.profile->name.p);
 	if (standard_is_used(&row->line.job))
 		return ERR_SET(err, false, "it gets the standard text, which no critic reads");
-	if (reading_forecast(&row->line.job, profile).n_parts)
+
+	const struct reading_forecast forecast = reading_forecast(&row->line.job, profile);
+
+	if (forecast.n_parts || (forecast.misfit.model && forecast.may_be_read))
 		return ERR_SET(err, false,
-			       "it would be read in parts, and a test case needs whole sources");
+			       "it %s be read in parts, and a test case needs whole sources",
+			       forecast.n_parts ? "would" : "might");
 	return test_strip_job(a, profiles, &row->line, &row->text, err);
 }
 

@@ -95,6 +95,19 @@ def test_each_command_names_the_jobs_and_refuses_none(stack, roomy, tmp_path):
     assert "Start 2 jobs" in page.text
 
 
+def test_a_dry_run_tells_whether_sources_are_sent_whole(stack, small):
+    rows = lines(report("close", 15))
+    env = small.env | {"DRAFTMILL_MODELS_CRITIQUING_CONTEXT_TOKENS": "1000000"}
+    for window, is_read in (("7000", True), ("12000", False)):
+        env["DRAFTMILL_MODELS_DRAFTING_CONTEXT_TOKENS"] = window
+        small.reset()
+        planned = stack.draftmill("try", "--dry-run", "-", input=rows, env=env).stdout
+        stack.draftmill("try", "-", input=rows, env=env, check=False)
+        assert ("will then be read in parts" in planned) == is_read
+        assert ("will be sent whole" in planned) != is_read
+        assert bool(small.stats()["roles"].get("reader")) == is_read
+
+
 def test_the_estimate_counts_the_reading_once(stack, small):
     rows, env = lines(report("priced", 400)), WINDOWS | small.env
     planned = stack.draftmill("try", "--dry-run", "-", input=rows, env=env).stdout

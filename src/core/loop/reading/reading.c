@@ -95,9 +95,10 @@ struct reading_forecast reading_forecast(const struct job *job, const struct pro
 		return (struct reading_forecast){0};
 
 	const struct history history = {.arena = arena_new(), .job = job, .profile = profile};
-	struct reading_forecast forecast = {.misfit = window_misfit(&history, TOKENS_USUAL)};
+	struct reading_forecast forecast = {.misfit = window_misfit(&history, TOKENS_USUAL),
+					    .may_be_read = may_be_read(&history)};
 
-	if (may_be_read(&history) && (forecast.misfit.model || reading_is_needed(&history))) {
+	if (reading_is_needed(&history)) {
 		const int64_t chunk = chunk_bytes_max(&history);
 		const int64_t part = room_of(&history, ROLE_READER, chunk);
 
