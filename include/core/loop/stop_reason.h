@@ -115,8 +115,8 @@
 	  "the response was truncated at its output token limit, or the server cut the prompt", \
 	  "返答が長さの上限で途切れたか、サーバーがプロンプトを切り詰めました") \
 	X(model_refusal, escalated, \
-	  "the model refused or, in a job from 0.4.0 or earlier, gave no usable response", \
-	  "モデルが拒否しました (0.4.0 以前のジョブでは、使える返答がなかった場合を含みます)") \
+	  "the model refused", \
+	  "モデルが拒否しました") \
 	X(content_filter, escalated, \
 	  "the provider's content filter blocked the prompt or the response", \
 	  "プロバイダーのコンテンツフィルターが、プロンプトまたは返答を遮断しました") \
