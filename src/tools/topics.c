@@ -28,10 +28,13 @@ static struct topic create_if_missing(struct context *ctx, struct cluster *clust
 	check_broker(ctx, cluster_topic(cluster, need->name, &topic, &ctx->err));
 	if (topic.state == TOPIC_EXISTS)
 		printf("%s already exists.\n", need->name);
-	if (topic.state != TOPIC_MISSING || need->is_mapped)
+	/* A mapped topic is another system's, but `draftmill local` has a broker of its own. */
+	if (topic.state != TOPIC_MISSING ||
+	    (need->is_mapped && ctx->settings.servers != SERVERS_LOCAL))
 		return topic;
 
-	topic = need->recommended;
+	topic = need->is_mapped ? (struct topic){.n_partitions = 1, .retention_ms = -1}
+				: need->recommended;
 	ctx->consequence = arena_printf(ctx->a, "topic %s cannot be created", need->name).p;
 	check_broker(ctx, cluster_create(cluster, need->name, &topic, &ctx->err));
 	ctx->consequence = NULL;

@@ -10,6 +10,7 @@ import urllib.request
 
 import psycopg2
 import pytest
+from billing import TOPIC, use_example
 from jobs import QUICK_MODEL
 from manuals import blocks, runs
 from quick_start import approve_an_escalation, run_the_readmes_job
@@ -81,7 +82,9 @@ def clone():
 
 @runs("README.md", "Quick start")
 def test_the_quick_start_takes_a_job_all_the_way(page, clone):
+    use_example(f"{clone.path}/config/draftmill.yaml")  # Its topic does not exist yet.
     local = page.run(clone.start, "make local")
+    assert TOPIC in clone.run("kcat -F .draftmill/kcat.conf -L")
     assert "SIMULATED" in local.log()
     wait_until(lambda: "32 at a time" in local.log(), what=local.log)
     run_the_readmes_job(page, clone.run, clone.start_consumer)
