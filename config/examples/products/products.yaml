@@ -1,7 +1,7 @@
 task: Describe the product for our online shop, in two or three sentences.
 models: {generator: drafting, critic: critiquing}
 
-campaign: products    # the namespace of the IDs
+campaign: furniture   # the namespace of the IDs
 once_per: change      # an ID gets a new output whenever its row changes
 input: {id: sku}
 

@@ -18,15 +18,14 @@ def lines_of(path):
 
 
 @pytest.mark.parametrize("api", ["openai", "anthropic", "gemini"])
-@runs("config/manual/loop.md", "draftmill try --first")
+@runs("config/manual/first-batch.md", "3. Read their prompts")
 def test_the_manual_prints_the_prompts_that_were_sent(page, only_model, tmp_path, api):
     def shell(command):
         env = only_model.environment(DRAFTMILL_MODELS_DRAFTING_API=api)
         return subprocess.check_output(command, shell=True, env=env, text=True)
 
-    path = job_file(tmp_path, job("read"))
-    paths = {"draftmill": DRAFTMILL, "invoices.csv": path, "calls.jsonl": tmp_path / "calls"}
-    printed = page.run(shell, replace=paths)
+    shell(f"{DRAFTMILL} try --calls {tmp_path}/calls {job_file(tmp_path, job('read'))}")
+    printed = page.run(shell, replace={"calls.jsonl": tmp_path / "calls"})
     for sent in lines_of(f"{only_model.folder}/prompts.jsonl")[-2:]:
         assert set(f"{sent['system']}\n{sent['user']}".splitlines()) <= set(printed.splitlines())
 

@@ -95,9 +95,9 @@ def test_rerun_and_resume(page, stack, shell):
 @runs(MANUAL, "Spot checks")
 def test_spot_checks(page, stack, shell):
     submit(shell, "aug", "aug-1", "aug-2", "review-4")
-    page.run(shell, "spot-check", {"may": "aug"})
-    pass_spot_check(stack, "aug")
     page.run(shell, replace={"may": "aug"})
+    pass_spot_check(stack, "aug")
+    shell("draftmill batch spot-check aug --target 2")
     assert stack.sql(
         "SELECT DISTINCT state, n_checked FROM draftmill.v_spot_check WHERE batch = 'aug'"
     ) == [("met", 2)]

@@ -55,13 +55,20 @@ Case = collections.namedtuple("Case", "id once_per state way expected")
 Job = collections.namedtuple("Job", "state reason is_replaced is_retry")
 
 
-def read_table(once_per):
-    """Yields the state, the way and the result for each cell, and for the other messages."""
+def read_rows(once_per):
     section = (ROOT / "config/manual/ids.md").read_text().split(f"\n## Once per {once_per}\n")[1]
     lines = re.findall(r"^\| (.*) \|$", section.split("\n#")[0].replace("**", ""), re.M)
     (_, *columns), *rows = (line.split(" | ") for line in lines)
-    assert columns == list(WAYS) and [row[0] for row in rows] == list(STATES)
-    for state, *cells in rows:
+    assert columns == list(WAYS)
+    return {state: cells for state, *cells in rows}
+
+
+def read_table(once_per):
+    """Yields the state, the way and the result for each cell, and for the other messages."""
+    columns = list(WAYS)
+    rows = read_rows("campaign") | read_rows(once_per)  # The second table has only what differs.
+    assert list(rows) == list(STATES)
+    for state, cells in rows.items():
         for column, cell in zip(columns, cells, strict=True):
             yield from ((state, way, cell) for way in WAYS[column])
         keeps_approval = state in ("On hold, approved", "On hold, edited")
