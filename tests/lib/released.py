@@ -36,20 +36,27 @@ JOBS = {
     "canceled": ("failed", None, ("failed", "canceled")),
     "expired": ("closed", None, ("closed", "expired")),
     "replaced": ("held", None, ("released", "no_issues")),  # by a second revision
+    "typed": ("released", None, ("released", "no_issues")),
+    "long": ("released", None, ("released", "no_issues")),  # its source was read in parts
+    "partly-sent": ("released", None, ("released", "standard_text")),
     # waiting for a person, or for a worker to act on what a person did
     "held": ("held", None, ("released", "no_issues")),
     "releasing": ("held", None, ("released", "no_issues")),
     "in-review": ("needs_review", None, ("released", "approve")),
     "decided": ("needs_review", None, ("released", "approve")),
+    "typed-in-review": ("needs_review", None, ("released", "edit")),
+    "in-doubt": ("needs_review", None, ("needs_review", "opted_out")),
     # with a worker that was killed
     "unpublished": ("released", "outcome", ("released", "oneshot")),
     "generating": ("running", "run", ("released", "no_issues")),
     "critiquing": ("running", "run", ("released", "no_issues")),
     "refining": ("running", "run", ("released", "no_issues")),
     "ruling": ("running", "run", ("released", "no_issues")),
+    "reading": ("running", "run", ("released", "no_issues")),  # the last part of that source
     "sent-back": ("running", "run", ("needs_review", "changes_requested")),
     # parked
     "paused": ("running", "pause", ("released", "no_issues")),
+    "traced": ("running", "pause", ("released", "no_issues")),
     "over-budget": ("running", "budget", ("released", "no_issues")),
     "over-cap": ("running", "day", ("released", "no_issues")),
     "no-room": ("running", "turn", ("released", "no_issues")),
@@ -63,7 +70,21 @@ JOBS = {
 }
 # Earlier releases lack these jobs.
 ADDED_IN = {"no-key": "0.2.0", "disputed": "0.5.0", "changed": "0.5.0", "ruling": "0.5.0"}
+ADDED_IN |= dict.fromkeys(
+    ("typed", "typed-in-review", "long", "reading", "traced", "partly-sent", "in-doubt"), "0.7.0"
+)
 BEFORE_0_3_0 = {"erased": ("released", None, ("released", "no_issues"))}
+
+# What some of those jobs contain.
+LISTING = {
+    "title": "Lamp",
+    "bullets": ["Steel", "Tall", "Bright"],
+    "category": "Lighting",
+    "price": 149,
+}
+FACTS = {1: "The warden of Alder is Moss", 30: "The warden of Cedar is Wren"}  # by page
+TRACE, PARENT_SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
+REACHED, DEFERRED = "reached@example.com", "deferred@example.com"
 
 
 def predates(release, version):
@@ -96,9 +117,12 @@ def add_other_provider(stack, config):
     )
 
 
-def use_simulators(stack, sim):
+def use_simulators(stack, sim, receiver):
     """Most jobs use OpenAI's models, so that a fault of another provider affects few."""
     stack.settings.update(
+        receiver.env,
+        OTEL_TRACES_SAMPLER="parentbased_always_off",
+        DRAFTMILL_MODELS_CRITIQUING_CONTEXT_TOKENS="12000",  # too few for the long source
         DRAFTMILL_PROVIDERS_ANTHROPIC_BASE_URL=f"{sim.url}/v1",
         ANTHROPIC_API_KEY=KEY,
         DRAFTMILL_PROVIDERS_GEMINI_BASE_URL=f"{stack.model.url}/v1beta",
@@ -161,7 +185,7 @@ SIGNATURES = """
         FROM pg_type t JOIN pg_attribute ON attrelid = typrelid
         WHERE t.oid = prorettype AND attnum > 0 AND NOT attisdropped) part (n, line)
     WHERE nspname IN ('draftmill', 'draftmill_reviewer') AND proname = ANY(%s)
-    ORDER BY nspname, proname, n"""
+    ORDER BY nspname, proname, n, line"""
 
 
 def sql_interface(stack):

@@ -10,9 +10,11 @@ import pytest
 import released
 import verify
 from batch_sim import BatchSim
-from emails import schema_version
+from emails import schema_version, sending
 from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, n_left
+from receiver import Receiver
+from relay import Relay
 from reviews import decide, review_of, set_undo_seconds
 from stack import ROOT, Stack, own_config, wait_until
 
@@ -27,6 +29,7 @@ HASHES = (
     "SELECT job_no, step_no, hash::text FROM draftmill.step "
     "UNION SELECT job_no, -1, head::text FROM draftmill.outcome"
 )
+EDITED_LISTING = released.LISTING | {"title": "Floor lamp"}
 # The simulator has never heard of the recorded provider batch, so it is given up and sent again.
 END_ALL_WAITS = """
     UPDATE draftmill.queue SET parked_until = now() WHERE job_no IN (SELECT job_no
@@ -126,13 +129,18 @@ def test_its_database_is_migrated_and_its_jobs_finish(release, new):
         assert_found_by_name_and_reason(stack)
         assert_all_spending_is_shown(stack)
 
-        with BatchSim(stack.model.url) as sim:
+        with BatchSim(stack.model.url) as sim, Receiver() as receiver:
             stack.config = own_config(stack.folder)
             released.add_other_provider(stack, stack.config)
             stack.settings.update(QUICK_GROUP, TEST_SPEEDUP="20", OTHER_API_KEY="test-key")
-            released.use_simulators(stack, sim)
+            released.use_simulators(stack, sim, receiver)
             finish(stack, jobs)
             assert_nothing_is_written_twice(stack)
+            if not released.predates(release, "0.7.0"):
+                assert_typed_outputs_are_whole(stack)
+                assert_no_part_is_read_twice(stack)
+                assert_the_trace_continues(receiver)
+                assert_no_recipient_gets_a_second_email(stack)
         assert_all_spending_is_shown(stack)
 
         assert set(stack.sql(HASHES)) > hashes
@@ -157,7 +165,7 @@ def test_its_database_is_migrated_and_its_jobs_finish(release, new):
         }
 
 
-@pytest.mark.parametrize("version", ["0.2.0", "0.4.0"])
+@pytest.mark.parametrize("version", ["0.2.0", "0.4.0", "0.7.0"])
 def test_its_project_recognizes_its_rows(version, own_stack, tmp_path):
     """The project has what `init` wrote, and the messages that `submit` made of its export. Those
     lack `profile_version`, because this database has not stored that version."""
@@ -195,6 +203,39 @@ def assert_nothing_is_written_twice(stack):
     assert counts["duplicates"] == len(ids - {"canceled", "review-closed", "expired"})
 
 
+def assert_typed_outputs_are_whole(stack):
+    found = stack.sql("SELECT id, fields FROM draftmill.v_output WHERE id LIKE 'typed%%'")
+    assert dict(found) == {"typed": released.LISTING, "typed-in-review": EDITED_LISTING}
+
+
+def assert_no_part_is_read_twice(stack):
+    """The interrupted job ends like the one that the release finished."""
+    finished, continued = stack.sql(
+        "SELECT text, excerpts, (SELECT count(*) FROM draftmill.step s"
+        " WHERE s.job_no = j.job_no AND role = 'reader' AND http_status = 200)"
+        " FROM draftmill.v_job j JOIN draftmill.v_output USING (job_no)"
+        " WHERE j.id IN ('long', 'reading')"
+    )
+    assert finished == continued
+    text, excerpts, n_parts = continued
+    assert excerpts and n_parts > 1
+    assert all(f"{fact}” [S1, p. {page}]" in text for page, fact in released.FACTS.items())
+
+
+def assert_the_trace_continues(receiver):
+    (root,) = wait_until(lambda: receiver.spans("job"))
+    assert (root.trace, root.parent) == (released.TRACE, released.PARENT_SPAN)
+    assert {call.parent for call in receiver.spans("chat")} == {root.id}
+
+
+def assert_no_recipient_gets_a_second_email(stack):
+    """The restore has made the partly sent email unknown, so a person must have it sent again."""
+    stack.draftmill("send", "retry", "--unknown", "partly-sent")
+    with Relay() as relay, sending(stack, relay):
+        wait_until(lambda: count(stack, "v_email WHERE state = 'sent'"))
+    assert relay.counts() == {released.DEFERRED: 1}
+
+
 def assert_found_by_name_and_reason(stack):
     named = stack.sql("SELECT job_no FROM draftmill.job WHERE contacts LIKE 'Baker%%' ORDER BY 1")
     assert named and stack.sql("SELECT draftmill.jobs_named('bAKER') ORDER BY 1") == named
@@ -223,6 +264,9 @@ def finish(stack, jobs):
         stack.sql("SELECT draftmill.release_batch(%s, 'Maya')", [name])
     set_undo_seconds(stack, 0)
     decide(stack, review_of(stack, "in-review"), "approve", reviewer="Ana")
+    if "typed-in-review" in jobs:
+        review = review_of(stack, "typed-in-review")
+        decide(stack, review, "edit", reviewer="Ana", fields=EDITED_LISTING)
 
     def differences():
         stack.sql(END_ALL_WAITS)
