@@ -39,6 +39,7 @@ grep -qx 'ExecStart=/usr/bin/draftmill worker' /usr/lib/systemd/system/draftmill
 grep -qx 'ExecStart=/usr/bin/draftmill send' /usr/lib/systemd/system/draftmill-send.service
 grep -q langdetect /usr/share/doc/draftmill/copyright
 zgrep -q '^## Compatibility' /usr/share/doc/draftmill/changelog.gz
+test -e /usr/share/draftmill/config/manual/../../CHANGELOG.md
 test -e /usr/share/zoneinfo/Europe/Berlin
 test "$(stat -c %a /etc/draftmill/environment)" = 600
 test "$(stat -c %a /etc/draftmill/sender)" = 600
