@@ -56,7 +56,13 @@ static bool read_condition(struct field_reader *r, const struct field_row *row,
 static bool read_time(struct field_reader *r, const struct field_row *row, const struct node *node,
 		      void *member)
 {
-	return timestamp_read(node->text, member);
+	int64_t *since_ms = member;
+
+	if (!timestamp_read(node->text, since_ms))
+		return false;
+	if (*since_ms == 0) /* which would mean that it is unset */
+		*since_ms = 1;
+	return true;
 }
 
 static const struct field_type as_variable = {"JSON Pointer", NODE_WORD, .read = read_variable};
@@ -69,7 +75,7 @@ static const struct field_type as_time = {"timestamp", NODE_WORD, .read = read_t
 #define MAPPING(member) MEMBER(struct mapping, member)
 
 const struct field_row mapping_rows[] = {
-	{"topic", &as_string, "Full name of the topic, which is never created or altered.",
+	{"topic", &as_string, "Full name of the topic, which workers never create or alter.",
 	 MAPPING(topic), .required = true},
 	{"profile", &as_name, "Profile of every job.",
 	 MAPPING(profile), .required = true},
@@ -98,7 +104,7 @@ const struct field_row mapping_rows[] = {
 	 MAPPING(follow), .fallback = "false"},
 	{"since", &as_time,
 	 "Events with an earlier Kafka timestamp are skipped. If unset, the topic's whole history "
-	 "becomes jobs, so a profile with `send` needs this or `hold`.",
+	 "becomes jobs. If the profile has `send`, the mapping needs this or its own `hold`.",
 	 MAPPING(since_ms)},
 	{"budget_usd", &as_decimal, "Budget of each day's batch.",
 	 MAPPING(budget_micro_usd), .scale = ONE_USD, RANGE(1, 1000000000 * ONE_USD),

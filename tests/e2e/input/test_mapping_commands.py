@@ -119,7 +119,7 @@ def test_a_mapping_cannot_send_its_topics_history_by_default(stack, config):
     def problems():
         return [one for one in check(stack, config)["problems"] if "kafka.mappings" in one]
 
-    replace_in(config, " since:", " #since:")
+    replace_in(config, " since: 2026-12-01", " #since: 1970-01-01")
     replace_in(config, " hold:", " #hold:")
     assert not problems()
     replace_in(profile, "\ntask:", "\nsend: {from: billing@acme.example, to: '{{email}}'}\ntask:")
