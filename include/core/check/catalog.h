@@ -21,7 +21,7 @@
 	X(uneven_table) X(long_table_row)                                                          \
 	X(host_not_allowed) X(link_with_user) X(script_link) X(untrusted_link)                     \
 	X(unsupported_figure) X(no_such_day) X(wrong_weekday) X(too_many_figures)                  \
-	X(wrong_result) X(no_formula) X(mixed_currencies) X(may_exempt)                            \
+	X(wrong_result) X(no_formula) X(mixed_currencies) X(differs_from_variable) X(may_exempt)   \
 	X(unknown_source) X(unknown_quotation) X(unknown_page) X(misplaced_quotation)              \
 	X(too_many_quotations)                                                                     \
 	X(visible_markdown) X(visible_html) X(subject_line_break) X(encoded_subject)               \
@@ -33,7 +33,7 @@
 	X(unmatched_pattern) X(wrong_number) X(extreme_number) X(ambiguous_value)                  \
 	/* why a check is skipped */                                                               \
 	X(japanese_only) X(english_and_japanese_only) X(too_short_to_judge)                        \
-	X(unknown_language) X(unknown_script)                                                      \
+	X(unknown_language) X(unknown_script) X(nothing_to_compare) X(no_citation)                 \
 	/* why a draft can never be released; see job/output.h */                                  \
 	X(bad_subject) X(mask_in_draft) X(template_placeholder) X(raw_html)                        \
 	X(complex_markdown) X(uncontained_markdown) X(surplus_cell) X(reordered_text)              \

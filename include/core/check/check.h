@@ -44,6 +44,7 @@ struct check {
 	struct str field; /* the field or the path to check; absent for the whole draft */
 	bool is_from_job; /* and not from a profile */
 	bool is_default;  /* its profile does not list it; see check_applies() */
+	bool is_narrow;	  /* it fails only what the job contradicts, or what is unmistakable */
 	int n_value;	  /* the items in all of its lists */
 
 	/* BCP 47 tags, see check_applies(). At most one of the two lists is set. */
@@ -131,6 +132,9 @@ struct rule_context {
 	bool for_critic; /* who needs only the rules that explain why a draft is as it is */
 	bool for_repair; /* whose instructions set their own targets */
 	bool in_full;	 /* not for a prompt, so nothing is left out or added */
+
+	struct evidence *evidence; /* of the job; a narrow check has no rule without it */
+	bool is_narrow;		   /* check_rule() sets it from the check */
 };
 
 struct check_type {
@@ -182,6 +186,9 @@ struct check_type {
 
 	bool needs_data; /* the default for its results */
 
+	bool can_be_narrow;
+	bool needs_sources; /* a narrow check does not apply to a job without any */
+
 	bool reads_data; /* besides the prose of a typed draft, its numbers and formatted strings */
 
 	enum view_kind view; /* what run() gets of a text with Markdown */
@@ -214,8 +221,9 @@ static inline struct str check_variable(const struct check *check, int i)
 	return check->type->variable ? check->type->variable(check->args, i) : str_c(NULL);
 }
 
-/* Whether the check is meant for the job's language. A default check also gives way to a check of
- * the job that has its name. Callers neither run nor report a check that does not apply. */
+/* Whether the check is meant for the job and its language. A default check also gives way to a check
+ * of the job that has its name or, if it is narrow, its type. Callers neither run nor report a check
+ * that does not apply. */
 bool check_applies(const struct check *, const struct job_spec *);
 
 /* Whether the check applies to the job and, with DERIVED_TO_CRITIC, verifies formulas. */
@@ -249,6 +257,11 @@ bool check_loses_value(const struct job_spec *, struct checked *before, struct c
 /* Whether the text has the value @old, or may have it, but certainly does not have @new. */
 bool check_has_only_old(const struct job_spec *, struct checked *, const struct variable *old,
 			const struct variable *new);
+
+/* Returns the source of a LINK_PHONE's number, or an absent string. A text must have at least this
+ * @trust, or else be nothing but a number. */
+struct str check_phone_source(struct checked *, const struct job_spec *, const struct link *,
+			      enum trust trust);
 
 /* Whether a failure of this result prevents the draft from passing. */
 bool check_is_hard(const struct check_result *);

@@ -46,6 +46,7 @@ struct evidence {
 	const struct vocabulary *vocabulary; /* NULL until evidence_vocabulary() */
 	struct known_figures *figures;	     /* these two belong to figure/known.h */
 	struct known_spellings *spellings;
+	struct known_amounts *amounts; /* belongs to figure/narrow.c */
 };
 
 /* Collects the job's variables, task, sources, constraints and the values of its checks. Of these,
@@ -83,6 +84,14 @@ struct str evidence_name_source(struct evidence *, const struct link *);
 
 /* Whether a link in a trusted text has exactly this folded host, apart from "www.". */
 bool evidence_has_host(struct evidence *, struct str host);
+
+/* The instructions are the task, the constraints and the rest of the profile. Returns whether they
+ * have a link to this folded host, apart from "www.". */
+bool evidence_instructs_host(struct evidence *, struct str host);
+
+/* Returns the source of a link in the instructions that @link continues, or an absent string. So
+ * "example.com" and "https://example.com/p/{sku}" both lead to "https://example.com/p/42". */
+struct str evidence_base_source(struct evidence *, const struct link *link);
 
 /* Whether a link in @text is more likely a missing space after a sentence, as in "compra.Es un".
  * It is not if a variable has that host, because a customer may have planted it. */

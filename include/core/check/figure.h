@@ -79,6 +79,7 @@ struct figures {
 struct json_number {
 	struct span span;
 	struct str key; /* its own or its list's, which may name its unit, as in price_cents */
+	bool is_at_top; /* it is a member of the outermost object */
 };
 
 struct json_numbers {

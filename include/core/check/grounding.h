@@ -6,7 +6,19 @@
 
 #include "core/check/check.h"
 
-bool grounding_is_lenient(const struct check *); /* false for a check of another type */
+/* These return false for a check of another type. A narrow check is lenient too. */
+bool grounding_is_lenient(const struct check *);
+bool grounding_is_narrow(const struct check *);
+
+/* Where a job has an amount of money: in a variable or a source, or only in its task or constraints.
+ * A narrow check judges the amounts of a draft only if it has one. */
+enum amount_place { AMOUNT_NOWHERE, AMOUNT_IN_INSTRUCTIONS, AMOUNT_IN_DATA };
+enum amount_place grounding_find_amount(struct evidence *);
+
+/* Makes each lenient `grounding` check of an email leave to a person any link that is only part of
+ * a longer variable (job/stakes.h). The second function tells whether a check does so. */
+void checks_review_quoted_links(const struct check *, int n);
+bool grounding_reviews_quoted_links(const struct check *);
 
 /* These return `allow` and `except_fields`. A check of another type has none. */
 struct texts grounding_allowed_terms(const struct check *);

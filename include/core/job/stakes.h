@@ -28,7 +28,8 @@ enum { STAKES_RULES_MAX = 20 };
 	X(rule) X(overlong_value) X(not_a_number) /* a rule matches, or cannot compare */ \
 	X(domain) X(long_number) X(markup) X(misleading_line) /* doubts about a variable */ \
 	X(placeholder_date) X(two_digit_year) X(passed_deadline) /* and about a date */ \
-	X(copied_domain) /* a draft may repeat a domain that only a variable has */
+	X(copied_domain) /* a draft may repeat a domain that only a variable has */ \
+	X(quoted_link) /* a draft has a link that is only part of a longer variable */
 /* clang-format on */
 
 #define X(code) STAKES_BY_##code,
@@ -83,14 +84,15 @@ void stakes_raise_for(struct arena *a, struct job *, struct doubt);
 void stakes_stored(struct arena *, struct job *, struct str name, struct str source);
 
 /* Returns the rule by which a field of @draft raises the stakes above the job's, or NULL. Of
- * several, it is the first with the highest stakes. `copied_domain` is a built-in rule. */
+ * several, it is the first with the highest stakes. `copied_domain` and `quoted_link` are built-in
+ * rules. */
 const struct stakes_rule *stakes_raised_by(const struct job *, const struct profile *,
 					   const struct answer *draft);
 
-/* Returns the first few terms of @draft that match `copied_domain`, in @a. They are personal data,
- * so no cause has them. */
-struct texts stakes_copied_domains(struct arena *a, const struct job *, const struct profile *,
-				   const struct answer *draft);
+/* Returns the first few terms of @draft that match the built-in rule with this code, in @a. They are
+ * personal data, so no cause has them. Any other code has none. */
+struct texts stakes_doubtful_links(struct arena *a, const struct job *, const struct profile *,
+				   const struct answer *draft, enum stakes_code);
 
 /* Returns the job's stakes, as raised by the fields of @draft. */
 enum stakes stakes_of_draft(const struct job *, const struct profile *, const struct answer *draft);

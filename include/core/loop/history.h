@@ -95,6 +95,11 @@ struct check_result *history_new_results(const struct history *, int *n);
 
 /* Whether the generator and the refiner are asked for the formulas of what they calculate. */
 bool history_needs_formulas(const struct history *);
+/* Whether that is so for every figure, and not only for amounts of money. */
+bool history_needs_all_formulas(const struct history *);
+
+/* Returns the cached evidence, or else builds it in @a. */
+struct evidence *history_evidence(const struct history *, struct arena *a);
 
 /* Runs all checks of the profile and the job on a draft that has its text and fields, finds all
  * spans of their failures, and gathers its figures. */

@@ -34,6 +34,38 @@ bool check_is_program(const struct checked *checked, size_t at)
 	return checked->own_view && view_is_program(checked->own_view, (int64_t)at);
 }
 
+/* Returns the end of the code that the backticks at @at open, or else the end of those backticks. */
+static size_t backticks_end(struct str text, size_t at)
+{
+	size_t from = at;
+
+	while (byte_at(text, from) == '`')
+		from++;
+
+	const struct str fence = str_sub(text, at, from - at);
+	const char *line_end = memchr(text.p + from, '\n', text.n - from);
+	const bool is_block = fence.n >= strlen("```");
+	const size_t limit = is_block || !line_end ? text.n : (size_t)(line_end - text.p);
+	const int64_t close = str_find(str_sub(text, 0, limit), fence, from);
+
+	return close >= 0 ? (size_t)close + fence.n : is_block ? text.n : from;
+}
+
+const bool *check_find_code(struct arena *a, const struct checked *checked)
+{
+	const struct str text = checked->text;
+	bool *is_code = arena_array(a, bool, text.n + 1);
+
+	for (size_t at = 0; at < text.n;) {
+		const size_t end = text.p[at] == '`' ? backticks_end(text, at) : at + 1;
+
+		memset(is_code + at,
+		       text.p[at] == '`' || check_is_code(checked, str_sub(text, at, 1)), end - at);
+		at = end;
+	}
+	return is_code;
+}
+
 struct span check_subject(const struct checked *checked, const struct check *check)
 {
 	return str_is(check->field, "subject") ? span_of(checked->text, checked->text)
@@ -232,11 +264,13 @@ static void put_rule(const struct check *check, const struct rule_context *conte
 		     enum language language, struct buf *out)
 {
 	struct arena *scratch = arena_new();
+	struct rule_context own = *context;
 	struct check_message rule = {.id = context->for_critic ? MSG_NONE
 							       : check->type->plain_rule};
 
+	own.is_narrow = check->is_narrow;
 	if (check->type->rule)
-		rule = check->type->rule(scratch, check->args, context);
+		rule = check->type->rule(scratch, check->args, &own);
 	if (rule.id != MSG_NONE)
 		catalog_put(language, rule, "", out);
 	arena_free(scratch);
@@ -340,7 +374,8 @@ static void run_on_view(struct arena *a, const struct job_spec *spec, struct che
 	const struct check *check = out->check;
 
 	check->type->run(a, check->args, spec, &v->checked, out);
-	if (check->type->judges_links && (out->status != CHECK_FAILED || out->unsure))
+	if (check->type->judges_links && !check->is_narrow &&
+	    (out->status != CHECK_FAILED || out->unsure))
 		reject_unreadable_targets(a, &v->view, out);
 
 	const struct check_result found = *out;
@@ -386,9 +421,19 @@ static bool covers(const struct str *range, int n, struct str tag)
 	return false;
 }
 
+static bool gives_way(const struct check *check, const struct job_spec *spec)
+{
+	for (const struct check *own = spec->check; own < spec->check + spec->n_check; own++)
+		if (str_eq(own->name, check->name) ||
+		    (check->is_narrow && own->type == check->type))
+			return true;
+	return false;
+}
+
 bool check_applies(const struct check *check, const struct job_spec *spec)
 {
-	if (check->is_default && str_row(check->name, spec->check, spec->n_check))
+	if ((check->is_default && gives_way(check, spec)) ||
+	    (check->is_narrow && check->type->needs_sources && spec->n_source == 0))
 		return false;
 	if (check->n_language > 0)
 		return covers(check->language, check->n_language, spec->locale);

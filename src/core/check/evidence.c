@@ -13,6 +13,7 @@
 enum { TEXT_BYTES_MIN = 64 }; /* even the search of an empty text takes time */
 /* Longer texts are charged no more, so that their size never leaves a check undecided. */
 enum { SEARCH_BYTES_MAX = 512 << 10 };
+enum { BASE_BYTES_MAX = 300 }; /* of a link that another continues */
 
 struct known_link {
 	struct str key; /* of a link, or of its bare host */
@@ -21,6 +22,9 @@ struct known_link {
 	size_t order;
 	struct str name_source; /* of a variable that has this key as a bare domain; or absent */
 	source_set sources;	/* that have this key */
+	bool is_instructed;	/* the instructions have this key */
+	struct str
+		base_source; /* of the instructions, if they have it as a link or its fixed start */
 };
 
 void evidence_add(struct evidence *e, struct str text, struct str source, enum trust trust)
@@ -113,14 +117,28 @@ const struct vocabulary *evidence_vocabulary(struct evidence *e)
 
 /* ---- links ---- */
 
-static void put_link(struct buf *all, struct str key, const struct evidence_text *text,
-		     bool vouched, struct str name_source)
+static bool is_instruction(const struct evidence_text *text)
 {
-	const struct known_link known = {
-		key,	text,	     vouched,
-		all->n, name_source, text->source_no ? (source_set)1 << (text->source_no - 1) : 0};
+	return text->trust == TRUSTED && !text->variable && !str_starts(text->source, "sources.");
+}
 
+static void put_link(struct buf *all, const struct evidence_text *text, struct known_link known)
+{
+	known.text = text;
+	known.order = all->n;
+	known.sources = text->source_no ? (source_set)1 << (text->source_no - 1) : 0;
+	known.is_instructed = is_instruction(text);
 	buf_put(all, &known, sizeof(known));
+}
+
+/* Returns "example.com/p" for "example.com/p/{sku}", and any other key as it is. */
+static struct str fixed_start(struct str key)
+{
+	struct str start;
+
+	str_part(&key, "{", &start);
+	start.n -= str_ends(start, STR_OF("/"));
+	return start;
 }
 
 static void put_links(struct arena *a, struct buf *all, const struct evidence_text *text)
@@ -131,10 +149,18 @@ static void put_links(struct arena *a, struct buf *all, const struct evidence_te
 	for (struct link link; link_next(&finder, &link);) {
 		if (link.kind == LINK_SCRIPT)
 			continue;
-		put_link(all, link.key, text, trusted || link.kind == LINK_EMAIL,
-			 text->variable && link_is_bare_domain(&link) ? text->source : str_c(NULL));
+		struct known_link known = {link.key, .vouched = trusted || link.kind == LINK_EMAIL};
+
+		if (text->variable && link_is_bare_domain(&link))
+			known.name_source = text->source;
+		put_link(all, text, known);
 		if (link.kind == LINK_URL || (link.kind == LINK_EMAIL && trusted))
-			put_link(all, link_site(link.host), text, trusted, str_c(NULL));
+			put_link(all, text,
+				 (struct known_link){link_site(link.host), .vouched = trusted});
+		if (link.kind == LINK_URL && is_instruction(text))
+			put_link(all, text,
+				 (struct known_link){fixed_start(link.key),
+						     .base_source = text->source});
 	}
 }
 
@@ -167,6 +193,9 @@ static void index_links(struct evidence *e)
 		if (i == 0 || !str_eq(sorted[i].key, sorted[i - 1].key))
 			distinct[e->n_link++] = sorted[i];
 		distinct[e->n_link - 1].sources |= sorted[i].sources;
+		distinct[e->n_link - 1].is_instructed |= sorted[i].is_instructed;
+		if (sorted[i].base_source.p)
+			distinct[e->n_link - 1].base_source = sorted[i].base_source;
 		/* What the job vouches for needs no review, but a `name` gets one anyway. */
 		if (sorted[i].name_source.p && (!distinct[e->n_link - 1].vouched ||
 						sorted[i].text->variable->type == VARIABLE_NAME))
@@ -216,6 +245,35 @@ bool evidence_has_host(struct evidence *e, struct str host)
 	const struct known_link *known = find_link(e, link_site(host));
 
 	return known && known->vouched;
+}
+
+bool evidence_instructs_host(struct evidence *e, struct str host)
+{
+	const struct known_link *known = find_link(e, link_site(host));
+
+	return known && known->is_instructed;
+}
+
+static struct str base_source(struct evidence *e, struct str key)
+{
+	const struct known_link *known = find_link(e, key);
+
+	return known ? known->base_source : str_c(NULL);
+}
+
+struct str evidence_base_source(struct evidence *e, const struct link *link)
+{
+	const struct str key = link->key;
+	struct str source = {0}, domain = link->host;
+
+	if (link->kind != LINK_URL || domain.n > BASE_BYTES_MAX)
+		return source;
+	for (struct str label; !source.p && str_part(&domain, ".", &label) && domain.p;)
+		source = base_source(e, domain);
+	for (size_t n = 1; !source.p && n < MIN(key.n, BASE_BYTES_MAX); n++)
+		if (strchr("/?#", key.p[n]) || key.p[n - 1] == '=')
+			source = base_source(e, str_sub(key, 0, n));
+	return source;
 }
 
 bool evidence_may_be_prose(struct evidence *e, struct str text, const struct link *link)

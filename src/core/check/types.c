@@ -97,6 +97,10 @@ const struct field_row check_rows[] = {
 	 LIST(struct check, language, n_language), .min_items = 1},
 	{"except_languages", &as_language, "Applies the check only to jobs in other languages.",
 	 LIST(struct check, except_language, n_except_language), .min_items = 1},
+	{"narrow", &as_flag,
+	 "Whether `grounding`, `no_placeholders` or `citations` fails only what the job's data "
+	 "contradicts or what is unmistakable, like the default checks outside emails.",
+	 MEMBER(struct check, is_narrow), .fallback = "false"},
 	{"default", &as_flag, MEMBER(struct check, is_default), .form = FIELD_STORED},
 	{0},
 };
@@ -151,6 +155,9 @@ static bool read_check(struct field_reader *r, const struct field_row *row, cons
 	if (!check->hard && !check->overridable)
 		field_reject(r, spec, "overridable",
 			     "only a hard check can forbid overrides; remove this key or `hard`");
+	if (check->is_narrow && !type->can_be_narrow)
+		field_reject(r, spec, "narrow",
+			     "a check of this type cannot be narrow; remove this key");
 	if (!check->name.p)
 		check->name = default_name(r, spec, check);
 	for (const struct node *key = spec->child; key; key = key->next)

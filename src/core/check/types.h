@@ -39,6 +39,10 @@ bool check_is_code(const struct checked *, struct str passage);
 /* Whether byte @at is in a fenced Markdown block that names a programming language. */
 bool check_is_program(const struct checked *, size_t at);
 
+/* Returns for each byte of the text whether it is code, in @a. Models put backticks around code in
+ * plain text too, so those count in any format. */
+const bool *check_find_code(struct arena *a, const struct checked *);
+
 /* Whether VIEW_ALL of a Markdown source has these characters. Returns false if
  * limit_allows_search() refuses. */
 bool check_is_displayed(struct checked *source, const struct job_spec *, struct str passage);
@@ -56,13 +60,6 @@ bool check_is_given(struct checked *, const struct job_spec *, struct str passag
 
 /* Returns true, for a predicate of check_type that does not depend on the arguments. */
 bool check_always(const void *args);
-
-/* ---- link/phone.c ---- */
-
-/* Returns the source of a LINK_PHONE's number, or an absent string. A text must have at least this
- * @trust, or else be nothing but a number. */
-struct str check_phone_source(struct checked *, const struct job_spec *, const struct link *,
-			      enum trust trust);
 
 /* ---- limit.c ---- */
 

@@ -66,7 +66,8 @@ static struct selection join(const struct draft_values *v, const struct json_nod
 		piece[i] = (struct selection_piece){span.at, node->span};
 		if (node->kind == JSON_INT || node->kind == JSON_DOUBLE)
 			number[e.figures.numbers.n++] = (struct json_number){
-				span, node->key.p || !node->parent ? node->key : node->parent->key};
+				span, node->key.p || !node->parent ? node->key : node->parent->key,
+				.is_at_top = node->parent == v->root};
 		if (v->is_markdown[node - v->root])
 			markdown[e.markdown.n++] = span;
 		if (str_is(node->path, "subject"))

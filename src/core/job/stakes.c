@@ -3,15 +3,15 @@
  */
 #include "core/job/stakes.h"
 
+#include "base/core/array.h"
 #include "bind.h"
 #include "condition.h"
-#include "core/check/grounding.h"
 #include "core/job/email.h"
 #include "core/job/output.h"
 #include "core/job/selection.h"
 #include "core/job/variables.h"
 
-enum { CAUSE_BYTES_MAX = 1 << 16, DOMAINS_MAX = 10 };
+enum { CAUSE_BYTES_MAX = 1 << 16 };
 
 /* ---- causes ---- */
 
@@ -49,6 +49,8 @@ struct str stakes_cause_text(struct arena *a, struct stakes_cause cause)
 		return arena_printf(a, "a deadline that has passed in %.*s", STR_ARG(cause.name));
 	case STAKES_BY_copied_domain:
 		return STR_OF("a domain name from a variable");
+	case STAKES_BY_quoted_link:
+		return STR_OF("a link from inside a variable");
 	}
 	return str_c(NULL);
 }
@@ -202,73 +204,10 @@ static bool matches_field(struct arena *a, const struct profile *profile,
 	       condition_test_text(&rule->test, displayed(a, profile, draft, field));
 }
 
-static bool judges_links(const struct check *check, int n)
-{
-	for (int i = 0; i < n; i++)
-		if (check[i].type->judges_links && !grounding_is_lenient(&check[i]))
-			return true;
-	return false;
-}
-
-static void trust_allowed_terms(struct evidence *evidence, const struct check *check, int n)
-{
-	for (int i = 0; i < n; i++) {
-		const struct texts terms = grounding_allowed_terms(&check[i]);
-
-		for (int k = 0; k < terms.n && check_applies(&check[i], evidence->spec); k++)
-			evidence_add(evidence, terms.text[k], STR_OF("profile"), TRUSTED);
-	}
-}
-
-static bool offers_domain(struct arena *a, const struct job_spec *spec)
-{
-	for (int i = 0; i < spec->n_variable; i++) {
-		struct link_finder finder = {.arena = a, .text = spec->variable[i].value};
-
-		for (struct link link; link_next(&finder, &link);)
-			if (link_is_bare_domain(&link))
-				return true;
-	}
-	return false;
-}
-
-/* Adds the domains of @text that the checks accept only because a variable has them. */
-static void add_unvouched_domains(struct evidence *evidence, struct str text,
-				  struct str domain[DOMAINS_MAX], int *n)
-{
-	struct link_finder finder = {.arena = evidence->arena, .text = text};
-
-	for (struct link link; *n < DOMAINS_MAX && link_next(&finder, &link);) {
-		const struct str written = span_text(text, link.span);
-
-		if (evidence_name_source(evidence, &link).p && !str_row(written, domain, *n))
-			domain[(*n)++] = written;
-	}
-}
-
-struct texts stakes_copied_domains(struct arena *a, const struct job *job,
-				   const struct profile *profile, const struct answer *draft)
-{
-	const bool has_check = judges_links(profile->check, profile->n_check) ||
-			       judges_links(job->spec.check, job->spec.n_check);
-
-	if (!has_check || !offers_domain(a, &job->spec))
-		return (struct texts){0};
-
-	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, NULL);
-	struct evidence *evidence = job_evidence(a, job, profile);
-	struct str *domain = arena_array(a, struct str, DOMAINS_MAX);
-	int n = 0;
-
-	trust_allowed_terms(evidence, profile->check, profile->n_check);
-	trust_allowed_terms(evidence, job->spec.check, job->spec.n_check);
-	add_unvouched_domains(evidence, draft->text, domain, &n);
-	add_unvouched_domains(evidence, view_of(a, draft->text, parts, VIEW_ALL).text, domain, &n);
-	return (struct texts){domain, n};
-}
-
-static const struct stakes_rule copied_domain = {.stakes = STAKES_HIGH,
-						 .cause.code = STAKES_BY_copied_domain};
+static const struct stakes_rule link_rules[] = {
+	{.stakes = STAKES_HIGH, .cause.code = STAKES_BY_quoted_link},
+	{.stakes = STAKES_HIGH, .cause.code = STAKES_BY_copied_domain},
+};
 
 const struct stakes_rule *stakes_raised_by(const struct job *job, const struct profile *profile,
 					   const struct answer *draft)
@@ -283,9 +222,10 @@ const struct stakes_rule *stakes_raised_by(const struct job *job, const struct p
 		    matches_field(scratch, profile, draft, rule))
 			highest = rule;
 	}
-	if ((highest ? highest->stakes : job->stakes) < STAKES_HIGH &&
-	    stakes_copied_domains(scratch, job, profile, draft).n > 0)
-		highest = &copied_domain;
+	for (size_t i = 0; i < ARRAY_LEN(link_rules); i++)
+		if ((highest ? highest->stakes : job->stakes) < STAKES_HIGH &&
+		    stakes_doubtful_links(scratch, job, profile, draft, link_rules[i].cause.code).n)
+			highest = &link_rules[i];
 	arena_free(scratch);
 	return highest;
 }
@@ -323,8 +263,9 @@ const struct stakes_cause *stakes_high_causes(struct arena *a, const struct job 
 		if (match.code && rule->stakes == STAKES_HIGH)
 			add_cause(&all, match);
 	}
-	if (stakes_copied_domains(a, job, profile, draft).n > 0)
-		add_cause(&all, copied_domain.cause);
+	for (size_t i = 0; i < ARRAY_LEN(link_rules); i++)
+		if (stakes_doubtful_links(a, job, profile, draft, link_rules[i].cause.code).n)
+			add_cause(&all, link_rules[i].cause);
 	stakes_doubt_names(job, &doubt);
 	/* A job that fails these is never released, so its other doubts do not matter. */
 	if (output_validate_job(profile, job, &doubt, &unused) == DEAD_NONE)

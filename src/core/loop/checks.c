@@ -6,6 +6,7 @@
  */
 #include "core/loop/failed_checks.h"
 
+#include "core/check/grounding.h"
 #include "core/job/draft_checks.h"
 #include "core/job/given.h"
 #include "core/job/kept.h"
@@ -37,17 +38,48 @@ struct check_result *history_new_results(const struct history *history, int *n)
 	return result;
 }
 
-bool history_needs_formulas(const struct history *history)
+struct evidence *history_evidence(const struct history *history, struct arena *a)
+{
+	return history->evidence ? history->evidence
+				 : job_evidence(a, history->job, history->profile);
+}
+
+static bool any_takes_formulas(const struct check *check, int n, const struct job_spec *spec,
+			       bool is_narrow)
+{
+	for (int i = 0; i < n; i++)
+		if (check[i].is_narrow == is_narrow && check_takes_formulas(&check[i], spec))
+			return true;
+	return false;
+}
+
+static bool has_formula_check(const struct history *history, bool is_narrow)
 {
 	const struct profile *profile = history->profile;
 	const struct job_spec *spec = &history->job->spec;
-	bool has_check = false;
 
-	for (int i = 0; i < profile->n_check; i++)
-		has_check |= check_takes_formulas(&profile->check[i], spec);
-	for (int i = 0; i < spec->n_check; i++)
-		has_check |= check_takes_formulas(&spec->check[i], spec);
-	return has_check && profile_derived_policy(profile) == DERIVED_TO_CRITIC;
+	return profile_derived_policy(profile) == DERIVED_TO_CRITIC &&
+	       (any_takes_formulas(profile->check, profile->n_check, spec, is_narrow) ||
+		any_takes_formulas(spec->check, spec->n_check, spec, is_narrow));
+}
+
+bool history_needs_all_formulas(const struct history *history)
+{
+	return has_formula_check(history, false);
+}
+
+bool history_needs_formulas(const struct history *history)
+{
+	if (history_needs_all_formulas(history))
+		return true;
+
+	struct arena *scratch = arena_new();
+	const bool needs =
+		has_formula_check(history, true) &&
+		grounding_find_amount(history_evidence(history, scratch)) != AMOUNT_NOWHERE;
+
+	arena_free(scratch);
+	return needs;
 }
 
 /* A person has accepted this failure if the check has not changed since they overrode it or, if it
@@ -124,8 +156,7 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	struct checked whole = {.scratch = scratch};
 	const struct answer answer = answer_of_draft(draft);
 
-	whole.evidence =
-		history->evidence ? history->evidence : job_evidence(scratch, job, profile);
+	whole.evidence = history_evidence(history, scratch);
 	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
 	whole.calculations = draft->calculations;
 	whole.calculations.use = arena_array(scratch, enum result_use, draft->calculations.n);

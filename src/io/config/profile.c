@@ -249,9 +249,8 @@ const struct field_row profile_rows[] = {
 	 "shows the models which voice to keep.",
 	 PROFILE(standard), .rows = standard_rows},
 	{"checks", &as_check, 
-	 "Deterministic checks run on every draft. A profile with `send`, or with both `subject` "
-	 "and `body`, also gets those of `grounding`, `no_placeholders` and `subject_line` that "
-	 "it does not list.",
+	 "Deterministic checks run on every draft. A profile also gets those of `grounding`, "
+	 "`no_placeholders`, `citations` and, for an email, `subject_line` that it does not list.",
 	 PROFILE_LIST(check), .rows = check_rows, .max_items = CHECKS_MAX, .is_unique = true},
 	{"disabled_checks", &as_text, "Default checks that the profile does without.",
 	 LIST(struct profile_keys, disabled_checks.text, disabled_checks.n),

@@ -1,17 +1,20 @@
 /*
- * io/config/profile_defaults.c - gives a profile that writes emails the checks that it does not
- * list.
+ * io/config/profile_defaults.c - gives a profile the default checks that it does not list.
+ *
+ * Outside emails, and for citations, they are narrow, because nothing is known about the text.
  *
  * They are added when the file is read, and so become part of the stored version. A stored version
  * therefore runs the checks that it had, whatever today's defaults are.
  */
 #include "io/config/profile_keys.h"
 
+#include "core/check/grounding.h"
 #include "core/check/placeholders.h"
 #include "core/job/output.h"
 #include "core/job/standard.h"
 
-const char *const default_check_names[] = {"grounding", "no_placeholders", "subject_line", NULL};
+const char *const default_check_names[] = {"grounding", "no_placeholders", "subject_line",
+					   "citations", NULL};
 
 static bool is_listed(const struct profile *p, const char *type)
 {
@@ -89,12 +92,16 @@ static struct node *default_check(struct arena *a, const struct profile *p, cons
 	const struct str name =
 		is_taken ? arena_printf(a, "default-%.*s", STR_ARG(str_c(type))) : str_c(type);
 	struct node *check = node_new(a, NODE_MAP, str_c(NULL));
-	struct node *allow = strcmp(type, "no_placeholders") == 0 ? merge_fields(a, p) : NULL;
+	const bool is_narrow = !profile_writes_emails(p) || strcmp(type, "citations") == 0;
+	struct node *allow =
+		!is_narrow && strcmp(type, "no_placeholders") == 0 ? merge_fields(a, p) : NULL;
 
 	node_append(check, STR_OF("name"), node_new(a, NODE_STRING, name));
 	node_append(check, STR_OF("type"), node_new(a, NODE_STRING, str_c(type)));
 	node_append(check, STR_OF("default"), node_new(a, NODE_LITERAL, STR_OF("true")));
-	if (strcmp(type, "grounding") == 0)
+	if (is_narrow)
+		node_append(check, STR_OF("narrow"), node_new(a, NODE_LITERAL, STR_OF("true")));
+	else if (strcmp(type, "grounding") == 0)
 		node_append(check, STR_OF("lenient"), node_new(a, NODE_LITERAL, STR_OF("true")));
 	if (allow && allow->child)
 		node_append(check, STR_OF("allow"), allow);
@@ -109,7 +116,8 @@ void profile_add_default_checks(struct field_reader *r, const struct node *root,
 	struct profile *p = &keys->profile;
 
 	for (const char *const *type = default_check_names; *type; type++) {
-		if (!profile_writes_emails(p) || is_listed(p, *type) ||
+		if ((strcmp(*type, "subject_line") == 0 && !profile_writes_emails(p)) ||
+		    is_listed(p, *type) ||
 		    str_row(str_c(*type), keys->disabled_checks.text, keys->disabled_checks.n))
 			continue;
 		struct check *all = arena_array(r->a, struct check, p->n_check + 1);
@@ -124,9 +132,11 @@ void profile_add_default_checks(struct field_reader *r, const struct node *root,
 	}
 	if (p->has_formulas)
 		checks_prefer_copying(p->check, p->n_check);
+	if (profile_writes_emails(p))
+		checks_review_quoted_links(p->check, p->n_check);
 	if (p->n_check > CHECKS_MAX)
 		field_reject(r, root, "checks",
-			     "with the default checks of an email, there are more than %d; "
+			     "with the default checks, there are more than %d; "
 			     "combine some",
 			     CHECKS_MAX);
 }

@@ -179,21 +179,20 @@ static void put_stakes(const struct page *p, const struct outcome_row *o)
 	const struct history *h = p->history;
 	const struct answer draft = answer_of_draft(&h->draft[o->draft_no]);
 	const struct stakes_rule *rule = stakes_raised_by(h->job, h->profile, &draft);
+	const struct texts terms = stakes_doubtful_links(
+		h->arena, h->job, h->profile, &draft, rule ? rule->cause.code : STAKES_BY_NOTHING);
 
 	put_label(p, STR_OF("Stakes"));
 	terminal_say(p->term, "set by {}", rule ? o->stakes_rule : h->job->stakes_source);
-	if (rule && rule->cause.code == STAKES_BY_copied_domain) {
-		const struct texts terms =
-			stakes_copied_domains(h->arena, h->job, h->profile, &draft);
-
-		for (int i = 0; i < terms.n; i++)
-			terminal_say(p->term, "{} \"{}\"", str_c(i ? "," : ":"), terms.text[i]);
-		terminal_printf(p->term, "\n");
-		put_note(p, "Hint",
-			 STR_OF("list harmless terms under `allow` in the grounding check"));
-	} else {
-		terminal_printf(p->term, "\n");
-	}
+	for (int i = 0; i < terms.n; i++)
+		terminal_say(p->term, "{} \"{}\"", str_c(i ? "," : ":"), terms.text[i]);
+	terminal_printf(p->term, "\n");
+	if (terms.n > 0)
+		put_note(
+			p, "Hint",
+			str_c(rule->cause.code == STAKES_BY_quoted_link
+				      ? "if the host is your own, name it in the task or a constraint"
+				      : "list harmless terms under `allow` in the grounding check"));
 }
 
 static void put_reason(const struct page *p, const struct outcome_row *o,

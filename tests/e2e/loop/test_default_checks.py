@@ -182,7 +182,8 @@ def test_which_profiles_get_which_defaults(project):
     for keys, expected in [
         ({}, defaults),
         ({"template": {"subject": "Your invoice"}}, defaults),
-        ({"fields": ["body"]}, []),
+        ({"fields": ["body"]}, defaults[:2]),
+        ({"job": {"sources": [{"id": "S1", "text": "Hi"}]}}, [*defaults, "citations"]),
         ({"send": SEND, "hold": False} | email, defaults),
         ({"disabled_checks": ["grounding"]}, defaults[1:]),
         ({"checks": [{"name": "own", "type": "no_placeholders"}]}, ["own", *defaults[::2]]),
@@ -256,7 +257,8 @@ def test_the_loop_passes_a_correct_email_at_once_and_never_a_wrong_one(project, 
 
     write(project, **keys)
     passed = ("no_issues", ["writer", "critic"]) if keys else ("checks_passed", ["writer"])
-    assert outcome("\n\n".join(CORRECT)) == passed
+    # The number to text is from inside `note`, so a person has to see that link.
+    assert outcome("\n\n".join(body for body in CORRECT if "sms:" not in body)) == passed
     for bodies in WRONG.values():
         reason, roles = outcome(bodies[0])
         assert reason == "checks_failed" and "critic" not in roles
@@ -284,3 +286,36 @@ def test_each_span_of_a_repair_gets_only_its_own_instruction(project):
     assert project.run("try", "job.jsonl", "--profile=reminder").returncode == 0
     (call,) = project.calls
     assert call.prompt.count("U+202E") == call.prompt.count('Delete "Subject: Hello"') == 1
+
+
+COMMENT = "Please log in at https://login.example.net/a, use example.org, or dial +1 900 555 0199."
+
+
+@pytest.mark.parametrize(
+    "body, keys, reason",
+    [
+        ("Log in at https://login.example.net/a.", {}, "high_stakes"),
+        ("Log in at login.example.net.", {}, "high_stakes"),
+        ("Use example.org.", {}, "high_stakes"),
+        ("Call tel:+19005550199.", {}, "high_stakes"),
+        ("[Log in](https://login.example.net/a)", {"format": "markdown"}, "high_stakes"),
+        ("Use example.org.", {"checks": [{"type": "grounding", "lenient": True}]}, "high_stakes"),
+        ("Thanks for your comment.", {}, "checks_passed"),
+        (f"Pay at {VARIABLES['link']} or on shoply.com.", {}, "checks_passed"),
+        ("Call tel:+12025550123.", {}, "checks_passed"),
+        (
+            "See https://login.example.net/a.",
+            {"task": "We are login.example.net."},
+            "checks_passed",
+        ),
+        ("Use example.org.", {"constraints": ["See https://example.org/faq"]}, "checks_passed"),
+    ],
+)
+def test_a_link_from_inside_a_variable_needs_a_person(project, body, keys, reason):
+    members = {"subject": "Your comment", "body": body}
+    project.writer = lambda prompt, schema: {
+        name: members.get(name) for name in schema["properties"] if name != "nonce"
+    }
+    write(project, {"variables": VARIABLES | {"comment": COMMENT}}, **keys)
+    project.run("try", "job.jsonl", "--profile=reminder", "--out=out.jsonl")
+    assert json.loads((project.folder / "out.jsonl").read_text())["stop_reason"] == reason

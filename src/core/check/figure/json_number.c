@@ -32,6 +32,13 @@ static struct interpretation scaled(struct arena *a, enum interpretation_kind ki
 	return (struct interpretation){kind, .value = rational_to_decimal(a, result, PLACES_MAX)};
 }
 
+struct str units_of_cents(struct arena *a, struct str cents)
+{
+	return str_only(cents, "-0123456789") && cents.n > 0
+		       ? scaled(a, INTERPRETATION_MONEY, cents, '/').value
+		       : cents;
+}
+
 bool name_has_word(struct str name, const char *words)
 {
 	for (struct str word; str_part(&name, "_", &word);)
@@ -60,6 +67,7 @@ bool scan_json_number(const struct scanner *s, size_t at, struct scanned *f)
 		name_has_word(key, MONEY_WORDS " " PERCENT_WORDS " cents total fee discount");
 	const int64_t point = str_find(precise, STR_OF("."), 0);
 
+	f->number = number;
 	f->span = f->with_weekday = number->span;
 	f->at = at - (size_t)(s->origin[at] - number->span.at);
 	f->end = f->at + written.n;

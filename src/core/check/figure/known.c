@@ -14,8 +14,10 @@
 
 #include "base/core/array.h"
 #include "base/text/text.h"
+#include "core/check/types.h"
 
 #include <ctype.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -23,6 +25,7 @@ enum { DISTINCT_MAX = 300000 /* more than any model's window has */, SAME_KEY_MA
 enum { ENTRIES_MAX = DISTINCT_MAX + 100000 };
 enum { SERIES_DIGITS_MIN = 3, LEAP_YEAR = 2000 };
 enum { EVERYDAY_NUMBER_MAX = 12 }; /* any prose has these in words, so they need their unit */
+enum { ROUNDING_SHARE = 10 };	   /* rounding changes an amount by at most a tenth */
 enum { DURATION_YEAR = DURATION_DAY << 3 };
 
 enum key_kind {
@@ -539,6 +542,26 @@ bool known_has_bare(struct evidence *e, const struct interpretation *amount)
 		if (known.interpretation->kind == INTERPRETATION_NUMBER &&
 		    !(known.interpretation->durations & ~NO_DURATION))
 			return true;
+	return false;
+}
+
+bool known_may_be_rounded(struct checked *checked, const struct interpretation *amount)
+{
+	const struct known_figures *index = index_of(checked->evidence);
+	const double rounded = strtod(amount->value.p, NULL), step = pow(10, amount->exponent);
+
+	if (!amount->scale || !limit_allows_search(checked, index->n * sizeof(struct entry)))
+		return false;
+	for (const struct entry *e = index->entry; e < index->entry + index->n; e++) {
+		if (e->key.kind != KEY_AMOUNT || e->interpretation.kind != INTERPRETATION_MONEY ||
+		    !currencies_overlap(amount->currencies, e->interpretation.currencies))
+			continue;
+
+		const double error = fabs(strtod(e->key.text.p, NULL) - rounded);
+
+		if (error < step && error <= rounded / ROUNDING_SHARE)
+			return true;
+	}
 	return false;
 }
 

@@ -136,9 +136,7 @@ static bool is_named_otherwise(struct arena *a, const struct variable *v,
 			  "fee charge rate per discount tax value paid spend revenue 30 60 90") ||
 	    str_ends(name, STR_OF("total")))
 		return false;
-	return name_has_word(name,
-			     "count qty quantity num number no id zip age year seats users items "
-			     "units licenses points days weeks months years anzahl menge tage");
+	return name_has_word(name, COUNT_WORDS);
 }
 
 /* The 42 of "INV-42" or of a link is no amount, and a small number in a sentence is rarely one. */

@@ -27,6 +27,7 @@ struct scanned {
 	int weekdays;		 /* written beside a date, as in struct word; or 0 */
 	bool weekday_is_certain; /* it is not another word, and belongs to this date */
 	struct span with_weekday;
+	const struct json_number *number; /* NULL unless it is a number of a typed draft */
 };
 
 struct scanner {

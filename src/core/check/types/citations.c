@@ -374,6 +374,17 @@ static bool next_part(struct str *rest, const char *separators, struct str *part
 	return true;
 }
 
+/* A narrow check has asked for no citations. So it takes an unknown @id for none if its bracket is
+ * copied from the job, or has other numbers than a short one: "[0, 1]", "[2024]". */
+static bool has_other_use(struct search *s, struct str id, bool is_number)
+{
+	if (s->is_silent || !s->out->check->is_narrow)
+		return false;
+	return (is_number &&
+		(id.n > strlen("99") || str_has_any(span_text(s->text, s->bracket), ",;"))) ||
+	       check_is_in_data(s->checked, s->spec, span_text(s->text, s->bracket));
+}
+
 /* Checks the ids in a list such as "S1, S2" or "see S1-S3; p. 4", and returns whether it has any.
  * A number is an id only if it is a whole item of a bracket that @stands_alone, unlike a[1]. */
 static bool check_ids(struct search *s, struct str list, bool stands_alone)
@@ -389,6 +400,8 @@ static bool check_ids(struct search *s, struct str list, bool stands_alone)
 			const bool is_number = str_only(id, "0123456789");
 
 			if (!is_in_series(s, id) || (is_number && !(is_whole && stands_alone)))
+				continue;
+			if (!exists(s, id) && has_other_use(s, id, is_number))
 				continue;
 			has_id = true;
 			if (!exists(s, id))
@@ -676,6 +689,8 @@ static void run_citations(struct arena *scratch, const void *args, const struct 
 		result_fail(out, (struct check_message){.id = MSG_too_many_quotations});
 		out->only_presumed = false;
 	}
+	if (out->check->is_narrow && out->status == CHECK_PASSED && all.n == 0 && !s.args->code)
+		result_skip(out, MSG_no_citation);
 }
 
 /* Reads a text without checking it, and returns the sources that it cites. */
@@ -735,6 +750,8 @@ static struct check_message rule_citations(struct arena *a, const void *args,
 {
 	const struct citations_args *citations = args;
 
+	if (context->is_narrow && !context->in_full)
+		return NO_RULE;
 	/* A critic that did not know these forms would object to them. */
 	return CHECK_MESSAGE(a, MSG_rule_citations, {"code", .number = citations->code},
 			     {"for_critic", .number = context->for_critic},
@@ -760,4 +777,6 @@ const struct check_type check_type_citations = {
 	.view = VIEW_CODE,
 	.rule = rule_citations,
 	.needs_data = true,
+	.can_be_narrow = true,
+	.needs_sources = true,
 };

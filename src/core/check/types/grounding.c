@@ -13,13 +13,14 @@
  * the check allows that. One that the job has in words needs no formula, but is still derived.
  *
  * A lenient check trusts every variable. Where a derived figure would fail, it fails only those
- * that figure/lenient.c picks.
+ * that figure/lenient.c picks. A narrow check is lenient too, and ignores all but the figures that
+ * figure/narrow.c picks. If it allows only copies, it ignores only links.
  */
 #include "core/check/grounding.h"
 
 #include "core/check/citations.h"
 #include "core/check/figure/computed.h"
-#include "core/check/figure/known.h"
+#include "core/check/figure/narrow.h"
 #include "core/check/types.h"
 
 #include "base/locale/locale.h"
@@ -27,7 +28,7 @@
 #include <stdlib.h>
 
 enum { ABBREVIATION_BYTES_MAX = 3, ALLOW_MAX = 200, COPY_BYTES_MIN = 3, COPY_BYTES_MAX = 500 };
-enum { DATE_MESSAGES_MAX = CHECK_MESSAGES_MAX - 5 }; /* leaves room for the other five */
+enum { DATE_MESSAGES_MAX = CHECK_MESSAGES_MAX - 6 }; /* leaves room for the other six */
 /* The audit trail gets this many occurrences of copied figures, and as many of derived ones. */
 enum { RECORDED_MAX = 8000 };
 enum { COLUMNS_MAX = 32, ROW_BYTES_MAX = 1000, CITED_BYTES = 500 /* after a figure */ };
@@ -36,7 +37,7 @@ enum derived_rule { RULE_CRITIC, RULE_NEVER };
 static const char *const derived_rules[] = {"critic", "never", NULL};
 
 struct grounding {
-	bool proposals, is_lenient;
+	bool proposals, is_lenient, reviews_quoted_links;
 	struct texts allow, except_fields;
 	enum derived_rule derived;
 	bool sets_derived; /* or allows proposals, which need formulas */
@@ -55,7 +56,8 @@ struct candidate {
 	bool weekday_is_certain;
 	bool is_date; /* and certainly not something else */
 	bool is_tolerated;
-	struct str opposite; /* from known_opposite() */
+	struct str opposite;		 /* from known_opposite() */
+	const struct variable *namesake; /* that it differs from; see struct narrowed */
 };
 
 struct search {
@@ -66,13 +68,16 @@ struct search {
 	struct check_result *out;
 	struct scanner scanner;
 	struct citations citations;
-	struct copy *copy; /* for each byte of the plain text; made on demand */
+	bool is_lenient;
+	bool is_selective;   /* it judges only the figures that narrow_figure() picks */
+	const bool *is_code; /* for each byte of the text; NULL unless the check is narrow */
+	struct copy *copy;   /* for each byte of the plain text; made on demand */
 	/* Of the last cell that the critic is asked about. */
 	struct interpretation column_unit[COLUMNS_MAX];
 
 	struct buf figures;	 /* struct figure */
 	int n_copied, n_derived; /* occurrences, including those that are not recorded */
-	struct quotes unsupported;
+	struct quotes unsupported, differing;
 	struct str unsupported_host; /* of the first such link that a variable has */
 
 	/* Only if there are formulas to verify. */
@@ -197,6 +202,17 @@ static void reject(struct search *s, struct span span)
 	result_add_span(s->scratch, s->out, span);
 }
 
+static void quote_differing(struct search *s, struct span span, const struct variable *v)
+{
+	struct quotes *quotes = &s->differing;
+
+	if (quotes_add_passage(quotes, span_text(s->checked->text, span)))
+		quotes->kind[quotes->list.n - 1] =
+			arena_printf(s->scratch, "%.*s = %.*s", STR_ARG(variable_label(v)),
+				     STR_ARG(str_cut(v->value, PASSAGE_BYTES_MAX)))
+				.p;
+}
+
 static bool allows_only_copies(const struct search *s)
 {
 	const enum derived_policy policy = s->checked->derived;
@@ -206,16 +222,23 @@ static bool allows_only_copies(const struct search *s)
 }
 
 /* A derived figure that @is_tolerated does not fail. It goes to the critic, unless there is none or
- * a person has approved the text. */
-static void record(struct search *s, struct figure figure, bool is_tolerated)
+ * a person has approved the text. @namesake is the variable that it differs from, or NULL. */
+static void record(struct search *s, struct figure figure, bool is_tolerated,
+		   const struct variable *namesake)
 {
 	if (!figure.source.p && is_tolerated &&
 	    (s->checked->derived == DERIVED_FAILS || s->checked->is_approved))
 		return;
 	if ((figure.source.p ? ++s->n_copied : ++s->n_derived) <= RECORDED_MAX)
 		buf_put(&s->figures, &figure, sizeof(figure));
-	if (!figure.source.p && !is_tolerated && allows_only_copies(s))
+	if (figure.source.p || is_tolerated || !allows_only_copies(s))
+		return;
+	if (namesake) {
+		quote_differing(s, figure.span, namesake);
+		result_add_span(s->scratch, s->out, figure.span);
+	} else {
 		reject(s, figure.span);
+	}
 }
 
 /* Returns the cited one of the @sources that have a copied figure, or else the text that it was
@@ -242,10 +265,12 @@ static struct str link_source(struct search *s, const struct link *link)
 		return STR_OF("profile");
 	if (link->kind == LINK_PHONE)
 		return check_phone_source(s->checked, s->evidence->spec, link,
-					  s->args->is_lenient ? UNTRUSTED : TRUSTED);
-	const struct str source = evidence_link_source(s->evidence, link);
+					  s->is_lenient ? UNTRUSTED : TRUSTED);
+	struct str source = evidence_link_source(s->evidence, link);
 
-	if (!source.p && s->args->is_lenient)
+	if (!source.p && s->out->check->is_narrow)
+		source = evidence_base_source(s->evidence, link);
+	if (!source.p && s->is_lenient)
 		return evidence_any_link_source(s->evidence, link);
 	if (!source.p)
 		return evidence_name_source(s->evidence, link);
@@ -261,19 +286,28 @@ static bool may_be_abbreviation(const struct link *link)
 	       dot <= ABBREVIATION_BYTES_MAX && link->host.n == (size_t)dot + strlen(".nr");
 }
 
-/* Also hides the links from the scanner. */
-static void ground_links(struct search *s)
+static bool ignores_link(const struct search *s, const struct link *link)
+{
+	return s->out->check->is_narrow &&
+	       (s->is_code[link->span.at] || !narrow_is_link(s->checked->text, link));
+}
+
+/* Hides the links from the scanner, and grounds them if they @are_judged. */
+static void ground_links(struct search *s, bool are_judged)
 {
 	struct link_finder finder = {s->scratch, s->checked->text, .with_phones = true};
 
 	for (struct link link; link_next(&finder, &link);) {
+		scanner_hide(&s->scanner, link.span);
+		if (!are_judged || ignores_link(s, &link))
+			continue;
+
 		const struct str source = link_source(s, &link);
 
-		scanner_hide(&s->scanner, link.span);
 		if (source.p || may_be_abbreviation(&link) ||
 		    evidence_may_be_prose(s->evidence, s->checked->text, &link)) {
 			record(s, (struct figure){link.span, link.key, .source = source},
-			       s->args->is_lenient);
+			       s->is_lenient, NULL);
 			continue;
 		}
 		reject(s, link.span);
@@ -306,7 +340,11 @@ static bool is_tolerated(struct search *s, const struct scanned *f)
 {
 	if (json_may_be_given(s->scratch, s->checked, &s->scanner, f))
 		return true;
-	if (!s->args->is_lenient)
+	if (s->is_selective && f->number)
+		return false;
+	if (s->is_selective && narrow_may_be_given(s->scratch, s->checked, f))
+		return true;
+	if (!s->args->is_lenient && !s->is_selective)
 		return false;
 	return !lenient_matters(s->evidence->spec, &s->scanner, f) ||
 	       (allows_only_copies(s) && !f->interpretation[0].is_json &&
@@ -326,6 +364,19 @@ static source_set cited_for(const struct search *s, struct span figure)
 	return cited ? cited | citations_of_claim(&s->citations, figure) : ALL_SOURCES;
 }
 
+/* Keeps a figure that was just recorded for verify_formulas(), unless it was left out. */
+static void note_claim(struct search *s, const struct scanned *f, struct candidate candidate,
+		       bool is_given)
+{
+	if (!s->has_formulas || s->figures.n / sizeof(struct figure) <= candidate.index)
+		return;
+
+	const struct claim claim = claim_of(&s->scanner, f, is_given);
+
+	buf_put(&s->claims, &claim, sizeof(claim));
+	buf_put(&s->candidates, &candidate, sizeof(candidate));
+}
+
 static void ground_figure(struct search *s, const struct scanned *f)
 {
 	struct str source = known_source(s->scratch, s->evidence, f, 0);
@@ -338,7 +389,7 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		source = copy_source(s, f);
 	if (!source.p)
 		source = cell_source(s, f);
-	if (!source.p && s->args->is_lenient)
+	if (!source.p && s->is_lenient)
 		source = lenient_source(s->scratch, s->evidence, f);
 	if (!source.p && is_invented(s, f)) {
 		reject(s, f->span);
@@ -358,13 +409,13 @@ static void ground_figure(struct search *s, const struct scanned *f)
 
 	struct figure figure = {f->span, scanned_value(&s->scanner, f), .source = source,
 				.is_loose = source.p && !is_given};
-	const struct candidate candidate = {s->figures.n / sizeof(struct figure),
-					    f->weekdays,
-					    f->weekday_is_certain,
-					    scanned_is_date(f),
-					    !source.p && is_tolerated(s, f),
-					    is_given ? str_c(NULL)
-						     : known_opposite(s->scratch, s->evidence, f)};
+	const struct candidate candidate = {
+		s->figures.n / sizeof(struct figure),
+		f->weekdays,
+		f->weekday_is_certain,
+		scanned_is_date(f),
+		!source.p && is_tolerated(s, f),
+		.opposite = is_given ? str_c(NULL) : known_opposite(s->scratch, s->evidence, f)};
 
 	/* The critic must see a weekday that the calendar does not confirm. */
 	if (!source.p && is_dated &&
@@ -374,12 +425,37 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		figure.value = arena_printf(s->scratch, "%s/%d", figure.value.p,
 					    __builtin_ctz((unsigned)f->weekdays) + 1);
 	}
-	record(s, figure, candidate.is_tolerated);
-	if (s->has_formulas && s->figures.n / sizeof(struct figure) > candidate.index) {
-		const struct claim claim = claim_of(&s->scanner, f, is_given);
+	record(s, figure, candidate.is_tolerated, NULL);
+	note_claim(s, f, candidate, is_given);
+}
 
-		buf_put(&s->claims, &claim, sizeof(claim));
-		buf_put(&s->candidates, &candidate, sizeof(candidate));
+/* No other figure of the job supports a number that is named like a variable. */
+static void ground_member(struct search *s, const struct scanned *f, struct narrowed member)
+{
+	const struct candidate candidate = {s->figures.n / sizeof(struct figure),
+					    .namesake = member.namesake};
+	struct figure figure = {f->span, .value = scanned_value(&s->scanner, f)};
+
+	if (member.is_equal)
+		figure.source =
+			arena_printf(s->scratch, "variables.%.*s", STR_ARG(member.namesake->name));
+	else if (is_confirmed(s, f->span))
+		figure.source = STR_OF(CONFIRMED_SOURCE);
+	record(s, figure, false, member.namesake);
+	note_claim(s, f, candidate, figure.source.p != NULL);
+}
+
+static void ground_figures(struct search *s)
+{
+	for (struct scanned f; scan_next(&s->scanner, &f);) {
+		const struct narrowed narrowed =
+			s->is_selective ? narrow_figure(s->evidence, &s->scanner, &f)
+					: (struct narrowed){.matters = true};
+
+		if (narrowed.namesake)
+			ground_member(s, &f, narrowed);
+		else if (narrowed.matters && !(s->is_selective && s->is_code[f.span.at]))
+			ground_figure(s, &f);
 	}
 }
 
@@ -393,13 +469,14 @@ static void ground_spelled(struct search *s)
 		spelled_amounts_lacking(s->scratch, s->evidence, &s->scanner);
 
 	for (const struct figure *f = lacking.figure; f < lacking.figure + lacking.n; f++) {
-		bool is_allowed = is_confirmed(s, f->span);
+		bool is_allowed = is_confirmed(s, f->span) ||
+				  (s->is_selective && !narrow_is_spelled_money(&s->scanner, f));
 
 		for (int i = 0; i < s->args->allow.n; i++)
 			is_allowed |= str_find(s->args->allow.text[i],
 					       span_text(s->checked->text, f->span), 0) >= 0;
 		if (!is_allowed)
-			record(s, *f, s->checked->derived != DERIVED_FAILS);
+			record(s, *f, s->checked->derived != DERIVED_FAILS, NULL);
 	}
 }
 
@@ -448,7 +525,9 @@ static bool amount_needs_formula(struct search *s, const struct claim *claim,
 	const struct interpretation *r = &claim->amount;
 
 	if (r->is_json) /* any number of a record is a value that somebody will act on */
-		return !c->is_tolerated && !str_is(r->value, "0");
+		return c->namesake || (!c->is_tolerated && !str_is(r->value, "0"));
+	if (s->is_selective && c->is_tolerated)
+		return false;
 	return (r->kind == INTERPRETATION_MONEY ||
 		(r->kind == INTERPRETATION_PERCENT && !str_is(r->value, "100"))) &&
 	       !str_is(r->value, "0") && !has_bare(s, r->value) && !has_bare(s, claim->mantissa);
@@ -482,7 +561,8 @@ static void quote_unproven(struct search *s, const struct claim *claim, const st
 		     fault == FAULT_OPERAND ? e->unknown : str_c(NULL));
 }
 
-static void fail_figure(struct search *s, const struct claim *claim, const struct figure *figure)
+static void fail_figure(struct search *s, const struct claim *claim, const struct candidate *c,
+			const struct figure *figure)
 {
 	const bool is_wrong = claim->proof == PROOF_CONTRADICTED;
 
@@ -493,7 +573,9 @@ static void fail_figure(struct search *s, const struct claim *claim, const struc
 			     arena_printf(s->scratch, "%.*s = %.*s",
 					  STR_ARG(claim->evaluation->shown),
 					  STR_ARG(claim_result(s->scratch, claim))));
-	if (!is_wrong || claim->refused)
+	if (!is_wrong && c->namesake)
+		quote_differing(s, figure->span, c->namesake);
+	else if (!is_wrong || claim->refused)
 		quote_unproven(s, claim, figure, is_wrong ? claim->refused : claim->evaluation);
 	/* A repair that gives a valid formula has made progress, even if it contradicts the
 	 * figure. */
@@ -535,8 +617,8 @@ static void judge(struct search *s, const struct claim *claim, const struct cand
 		accept_computed(s, claim, c, figure);
 	else if (!is_wrong && c->opposite.p)
 		figure->exact = c->opposite;
-	else if (is_wrong || (claim->needs_formula && !is_in_words(s, claim, c)))
-		fail_figure(s, claim, figure);
+	else if (is_wrong || (claim->needs_formula && (c->namesake || !is_in_words(s, claim, c))))
+		fail_figure(s, claim, c, figure);
 }
 
 static void verify_formulas(struct search *s, struct figure *figure)
@@ -607,6 +689,14 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 			  struct checked *checked, struct check_result *out)
 {
 	struct evidence *evidence = check_evidence(checked, spec);
+	const bool is_narrow = out->check->is_narrow;
+	const bool is_selective = is_narrow && takes_formulas(args);
+	const bool judges_links = !is_narrow || narrow_judges_links(scratch, evidence);
+
+	if (is_selective && !judges_links) {
+		result_skip(out, MSG_nothing_to_compare);
+		return;
+	}
 	struct search s = {
 		.scratch = scratch,
 		.args = args,
@@ -615,6 +705,9 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 		.out = out,
 		.scanner = scanner_of(scratch, evidence_vocabulary(evidence), checked->text),
 		.citations = citations_list(scratch, checked->text, spec),
+		.is_lenient = grounding_is_lenient(out->check),
+		.is_selective = is_selective,
+		.is_code = is_narrow ? check_find_code(scratch, checked) : NULL,
 		.figures = BUF(INT32_MAX), /* RECORDED_MAX is the real limit */
 		.has_formulas = checked->calculations.are_required && takes_formulas(args),
 		.claims = BUF(INT32_MAX),
@@ -622,11 +715,12 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 	};
 
 	s.scanner.numbers = checked->numbers;
-	ground_links(&s);
+	ground_links(&s, judges_links);
 	scanner_hide_citations(&s.scanner, spec);
-	for (struct scanned f; scan_next(&s.scanner, &f);)
-		ground_figure(&s, &f);
-	ground_spelled(&s);
+	if (!is_selective || narrow_judges_amounts(evidence, s.scanner)) {
+		ground_figures(&s);
+		ground_spelled(&s);
+	}
 
 	const size_t n = s.figures.n / sizeof(struct figure);
 	struct figure *figure = (void *)arena_take(scratch, &s.figures).p;
@@ -640,6 +734,11 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 		result_fail(out, CHECK_MESSAGE(scratch, MSG_unsupported_figure,
 					       {"found", .list = &s.unsupported.list},
 					       {"n", .number = s.unsupported.list.n}));
+	if (s.differing.list.n > 0)
+		result_fail(out, CHECK_MESSAGE(scratch, MSG_differs_from_variable,
+					       {"found", .list = &s.differing.list,
+						.kinds = s.differing.kind},
+					       {"may_derive", .number = s.has_formulas}));
 	if (s.unsupported_host.p)
 		result_explain_link(scratch, out, evidence, s.unsupported_host);
 	if (out->status != CHECK_FAILED && checked->derived != DERIVED_RECORDED)
@@ -653,10 +752,14 @@ static struct check_message rule_grounding(struct arena *a, const void *args,
 	const struct grounding *grounding = args;
 	const bool may_derive = grounding->derived == RULE_CRITIC &&
 				(context->in_full || context->derived != DERIVED_FAILS);
+	const bool is_selective = context->is_narrow && takes_formulas(args);
+	const bool has_amount = is_selective && context->evidence &&
+				grounding_find_amount(context->evidence) == AMOUNT_IN_DATA;
 
-	if (context->for_critic)
+	if (context->for_critic || (is_selective && !has_amount && !context->in_full))
 		return NO_RULE;
 	return CHECK_MESSAGE(a, MSG_rule_grounding, {"may_derive", .number = may_derive},
+			     {"only_amounts", .number = is_selective},
 			     {"may_propose", .number = may_derive && grounding->proposals},
 			     {"exempt", .list = &grounding->except_fields});
 }
@@ -696,6 +799,8 @@ static const struct field_row grounding_rows[] = {
 	 "only amounts, percentages, dates, links and codes then need support. The default check "
 	 "of an email is lenient.",
 	 MEMBER(struct grounding, is_lenient), .fallback = "false"},
+	{"reviews_quoted_links", &as_flag, MEMBER(struct grounding, reviews_quoted_links),
+	 .form = FIELD_STORED},
 	{0},
 };
 
@@ -716,6 +821,7 @@ const struct check_type check_type_grounding = {
 	.takes_proposals = takes_proposals,
 	.needs_data = true,
 	.reads_data = true,
+	.can_be_narrow = true,
 };
 
 void checks_prefer_copying(const struct check *check, int n)
@@ -728,10 +834,33 @@ void checks_prefer_copying(const struct check *check, int n)
 	}
 }
 
+void checks_review_quoted_links(const struct check *check, int n)
+{
+	for (int i = 0; i < n; i++) {
+		struct grounding *args = (void *)check[i].args;
+
+		if (grounding_is_lenient(&check[i]))
+			args->reviews_quoted_links = true;
+	}
+}
+
+bool grounding_reviews_quoted_links(const struct check *check)
+{
+	const struct grounding *args = check->args;
+
+	return check->type == &check_type_grounding && args->reviews_quoted_links;
+}
+
 bool grounding_is_lenient(const struct check *check)
 {
-	return check->type == &check_type_grounding &&
-	       ((const struct grounding *)check->args)->is_lenient;
+	const struct grounding *args = check->args;
+
+	return check->type == &check_type_grounding && (args->is_lenient || check->is_narrow);
+}
+
+bool grounding_is_narrow(const struct check *check)
+{
+	return check->type == &check_type_grounding && check->is_narrow;
 }
 
 struct texts grounding_allowed_terms(const struct check *check)

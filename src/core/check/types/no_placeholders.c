@@ -11,6 +11,9 @@
  * only presumed as well. A presumed placeholder passes in code, and if a person has supplied the
  * same characters with the job or the profile. If the job's data has only the words inside, as for
  * "Click [Save]", it fails, but the repair is told that it may keep those words.
+ *
+ * A narrow check fails only the certain placeholders that have no use in any kind of text, and only
+ * if they are outside code and neither the job nor the profile has them.
  */
 #include "brackets.h"
 #include "terms.h"
@@ -226,6 +229,16 @@ static const struct word {
 	{"Nnu", PROSE_NULL "(?= ?(?:" HONORIFIC "|,\\n\\n))", KIND_NULL},
 };
 
+/* ---- for a narrow check ---- */
+
+/* Outside emails, much of the above has a use: ${HOME}, /users/{id}, [[Wiki link]], [Enter HAMLET],
+ * NaN, *||v||* or a Roman XXX. This pattern is tried where a certain placeholder begins. */
+#define UNMISTAKABLE                                                                                 \
+	"(?<=^Dear |^Hi |^H[ae]llo |\\nDear |\\nHi |\\nH[ae]llo )|[〇○◯△●Ｘ]++ ?" HONORIFIC          \
+	"|\\[(?![\\[%]|object |Enter \\p{Upper}(?![^\\]]*(?i:here|name|date)\\]))|[［【〔〈＜]" \
+	"|\\{\\{ ?[\\p{L}_][\\w .|-]*\\}\\}|\\*\\|[\\w:]+\\|\\*|<Your \\p{Upper}"                    \
+	"|TBD|(?i:lorem ipsum dolor)|X{3}[-)]|(?<=[$-])X"
+
 /* ---- the search ---- */
 
 enum {
@@ -239,7 +252,7 @@ struct placeholders {
 	struct {
 		const struct regex *before, *inside, *after;
 	} rule[N_RULES];
-	const struct regex *word[N_WORDS];
+	const struct regex *word[N_WORDS], *unmistakable;
 	const struct bracket_patterns *brackets;
 	/* Indexed by code point modulo FILTER_SIZE, so most characters skip the tables. */
 	bool may_begin[FILTER_SIZE];
@@ -252,7 +265,8 @@ struct search {
 	struct checked *checked;
 	struct str text;
 	struct bracket_reader *brackets;
-	struct quotes given; /* presumed placeholders that were found in the job or the profile */
+	struct quotes given; /* placeholders that were found in the job or the profile */
+	const bool *is_code; /* for each byte of the text; NULL unless the check is narrow */
 
 	struct check_result *out;
 	struct quotes reported;
@@ -288,6 +302,7 @@ static void prepare_no_placeholders(struct field_reader *r, const struct node *s
 		for (size_t at = 0; (c = text_next(str_c(words[i].first), &at)) >= 0;)
 			placeholders->may_begin[c % FILTER_SIZE] = true;
 	}
+	placeholders->unmistakable = compile(r->a, UNMISTAKABLE);
 	placeholders->brackets = bracket_patterns_new(r->a);
 }
 
@@ -374,9 +389,19 @@ static bool is_given(struct search *s, struct str found)
 	return true;
 }
 
+static bool is_unmistakable(const struct search *s, struct placeholder found)
+{
+	const size_t at = (size_t)span_of(s->text, found.text).at;
+
+	return found.kind != KIND_PRESUMED && !s->is_code[at] &&
+	       matches(s->placeholders->unmistakable, s->text, at);
+}
+
 /* Whether the rules apply to what was found. If they do not, they may apply to a part of it. */
 static bool is_in_scope(struct search *s, struct placeholder found)
 {
+	if (s->out->check->is_narrow)
+		return is_unmistakable(s, found) && !is_given(s, found.text);
 	if (found.kind == KIND_PRESUMED)
 		return !check_is_code(s->checked, str_sub(found.text, 0, 1)) &&
 		       !is_given(s, found.text);
@@ -455,6 +480,7 @@ static void search_emphasis(struct search *s)
 
 		if (found.text.n > 0 && !str_has(found.text, " ") &&
 		    !check_is_displayed(s->checked, s->spec, found.text) &&
+		    !(s->out->check->is_narrow && !is_in_scope(s, found)) &&
 		    !is_allowed(s, found.text))
 			report(s, found);
 	}
@@ -608,6 +634,8 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 
 	s.brackets = bracket_reader_new(scratch, placeholders->brackets, spec, checked,
 					check_subject(checked, out->check));
+	if (out->check->is_narrow)
+		s.is_code = check_find_code(scratch, checked);
 	if (checked->markdown.n > 0 && !checked->own_view) {
 		search_definitions(&s);
 		if (out->n_span == 0)
@@ -617,6 +645,15 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 	}
 	add_messages(&s);
 	out->only_presumed = out->status == CHECK_FAILED && s.certain.list.n == 0;
+}
+
+/* A narrow check allows the job's own placeholders, which a translation has to keep. */
+static struct check_message rule_no_placeholders(struct arena *a, const void *args,
+						 const struct rule_context *context)
+{
+	if (context->for_critic || (context->is_narrow && !context->in_full))
+		return NO_RULE;
+	return (struct check_message){.id = MSG_rule_no_placeholders};
 }
 
 static const struct field_row no_placeholders_rows[] = {
@@ -639,7 +676,8 @@ const struct check_type check_type_no_placeholders = {
 	DEFAULTS(struct placeholders, .allow = {0}),
 	.prepare = prepare_no_placeholders,
 	.run = run_no_placeholders,
-	.plain_rule = MSG_rule_no_placeholders,
+	.rule = rule_no_placeholders,
+	.can_be_narrow = true,
 	.prohibits = "a placeholder",
 	.only_forbids = check_always,
 	.reads_data = true,

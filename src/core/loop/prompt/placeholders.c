@@ -8,6 +8,7 @@
 #include "rendering.h"
 
 #include "base/locale/locale.h"
+#include "core/check/grounding.h"
 
 /* ---- plain values, which come from the profile ---- */
 
@@ -78,11 +79,12 @@ static void add_rule(struct rules *rules, struct str field, struct str text)
 static void add_check_rule(const struct rendering *r, struct rules *rules,
 			   const struct check *check)
 {
-	const struct rule_context context = {.spec = &r->job->spec,
-					     .derived = profile_derived_policy(r->profile),
-					     .for_critic = r->call->role == ROLE_CRITIC,
-					     .for_repair = r->call->is_repair &&
-							   r->call->role == ROLE_REFINER};
+	const struct rule_context context = {
+		.spec = &r->job->spec,
+		.derived = profile_derived_policy(r->profile),
+		.for_critic = r->call->role == ROLE_CRITIC,
+		.for_repair = r->call->is_repair && r->call->role == ROLE_REFINER,
+		.evidence = grounding_is_narrow(check) ? history_evidence(r->history, r->a) : NULL};
 	struct buf text = BUF(PROMPT_BYTES_MAX);
 
 	if (r->out->full)

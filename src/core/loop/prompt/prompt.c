@@ -364,6 +364,7 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	struct template_data *data = format_data(r.a, p, call, r.with_figures);
 
 	template_add_bool(data, "may_propose", allows_proposals(&r));
+	template_add_bool(data, "only_amounts", !history_needs_all_formulas(history));
 	add_objection_format(&r, data);
 	out->want = call->want;
 	write_shared_parts(&r, system, data, out);

@@ -1,0 +1,296 @@
+"""Outside emails, the default checks fail what the job contradicts, and leave other texts alone."""
+
+import json
+import os
+import random
+
+import pytest
+from stack import DRAFTMILL
+from stand_in import Project
+
+PROFILE = {
+    "task": "Write it.",
+    "mode": "repair",
+    "models": {"generator": "drafting"},
+    "limits": {"max_cost_usd": 1},
+}
+WITH_CRITIC = {
+    "mode": "critic_refiner",
+    "models": {"generator": "drafting", "critic": "critiquing"},
+}
+LAMP = {"variables": {"product": "Desk lamp", "price": 49, "list_price": 59, "seats": 3}}
+TICKET = "Hello {{name}}, see https://help.example.org/a/7 about the $1,200 fee. [Your Name]"
+REPORT = "Sales were $181,674,817 [12]. The board said that margins will not recover this year."
+SOURCES = {"sources": [{"id": "S1", "text": REPORT}]}
+
+# Each row has a job, the texts that pass, the check that fails the others, and those others.
+CASES = {
+    "no data": (
+        {},
+        [
+            "In 1987, she paid $4.50 for the ticket, and on 31 June she kept 20% of it.",
+            "Read items[i] for each i in the interval [a, b], or in [0, 1].",
+            "See https://owasp.org/Top10/ or write to security@example.org.",
+            "[Enter HAMLET, alone]\n\nThe norm is *||v||*. Super Bowl XXX. See [[Wiki link]].",
+            "Set ${HOME} and %PATH%, call GET /users/{id} with <API_KEY>, and expect NaN.",
+            "Lorem Ipsum is filler text. Remove each TODO.",
+            "Write `{{name}}` or:\n\n```\n[Your Name]\n```",
+            "See [the guide](./install.md).",
+        ],
+        "no_placeholders",
+        [
+            "Regards,\n[Your Name]",
+            "Hello {{name}}",
+            "Dear {first_name},",
+            "Dear NaN,",
+            "Hello *|FNAME|* and welcome.",
+            "It costs $XXX.",
+            "The date is TBD.",
+            "Ask [REDACTED].",
+            "[Enter Date Here]",
+            "〇〇様",
+            "A lone ` and [Company Name].",
+        ],
+    ),
+    "an amount": (
+        LAMP,
+        [
+            "The lamp costs $49, down from 59 dollars.",
+            "Since 1999 it has had 4.75 stars, on 2027-03-04 it weighed 11 pounds, and 20% is steel.",
+            "Model X200 runs PHP 8. Edit setup.py and README.md, or open http://localhost:3000.",
+            "Run `echo $1` or `curl https://api.example.com`.",
+        ],
+        "grounding",
+        [
+            "The lamp costs $39.",
+            "It costs $3.",
+            "It costs thirty-nine dollars.",
+            "Buy it at https://shop.example.com/lamp.",
+            "Buy it on lamps.com.",
+            "Write to sales@example.com.",
+            "Call tel:+19005550199.",
+        ],
+    ),
+    "a column of a file": (
+        {"variables": {"Invoice": "INV-4105", "Balance": "42.5"}},
+        ["Please pay $42.50 within 14 days."],
+        "grounding",
+        ["Please pay $45.20.", "Please pay $4105."],
+    ),
+    "numbers that are no amounts": (
+        {"variables": {"cost_center": 4711, "rating": 4.75, "file": "app.py", "by": "a@b.org"}},
+        ["A fix costs about $500. See https://owasp.org/Top10/."],
+        "grounding",
+        [],
+    ),
+    "a link": (
+        {"variables": {"page": "https://shop.example.com/p/7"}},
+        ["Others pay $20 for it, but see https://shop.example.com/p/7 or shop.example.com."],
+        "grounding",
+        ["See https://shop.example.com/p/8.", "See https://example.net/."],
+    ),
+    "a link in the task": (
+        {"task": "Link to https://shop.example.com/p/{sku}, or to a page of docs.example.org."},
+        ["See https://shop.example.com/p/42 and https://docs.example.org/lamps."],
+        "grounding",
+        ["See https://shop.example.com/q/42.", "See https://docs.example.org.example.net/."],
+    ),
+    "an amount in the task": (
+        {"task": "Advise a student with a budget of $500."},
+        ["With $500, buy a used one for $350.", "Buy a used one."],
+        "grounding",
+        ["With $5,000, buy a new one."],
+    ),
+    "a translation": (
+        {"variables": {"ticket": TICKET}},
+        ["Hallo {{name}}, siehe https://help.example.org/a/7 zu den 1.200 $. [Your Name]"],
+        "no_placeholders",
+        ["Hallo {{Vorname}}"],
+    ),
+    "a summary": (
+        SOURCES,
+        ["Sales were over $181 million.", "Sales were $182 million, or $0.18 billion."],
+        "grounding",
+        ["Sales were $118 million.", "Sales were $183 million.", "Sales were €182 million."],
+    ),
+    "citations": (
+        SOURCES,
+        ["Margins are low.", 'It said that "margins will not recover this year" [S1].'],
+        "citations",
+        ["Margins are low [S2].", 'It said that "margins will soon recover" [S1].'],
+    ),
+    "numbered sources": (
+        {"sources": [{"id": "1", "text": REPORT}]},
+        ["Margins lie in [0, 1] for [2024] [1].", "Sales rose [12]."],
+        "citations",
+        ["Margins are low [2]."],
+    ),
+    "a supplied draft": (
+        {"variables": {"order": "1042"}, "draft": "Pay $450 at https://example.org/pay."},
+        ["Pay $450 at https://example.org/pay."],
+        "grounding",
+        [],
+    ),
+    "the job's own check": (
+        LAMP | {"checks": [{"type": "grounding", "allow": ["$5.90"]}]},
+        ["Shipping is $5.90."],
+        "job-grounding",
+        ["Shipping is $6."],
+    ),
+}
+
+NUMBER = {"type": "number"}
+SCHEMA = {
+    "type": "object",
+    "properties": {
+        "price": {"type": ["number", "string"]},
+        **dict.fromkeys(["priceCents", "rating", "confidence", "weight_kg", "seats"], NUMBER),
+        "rivals": {"type": "array", "items": {"type": "object", "properties": {"price": NUMBER}}},
+    },
+}
+
+
+@pytest.fixture
+def project(tmp_path):
+    with Project(os.path.abspath(DRAFTMILL), tmp_path, None) as made:
+        rows = "id,name,email\n1,Dana,dana@example.com\n"
+        made.init(rows, "--task=Write.", "--id=id", "--to=email", "--columns=name")
+        yield made
+
+
+def write(project, job, **keys):
+    project.profile.write_text(json.dumps(PROFILE | keys))
+    (project.folder / "job.jsonl").write_text(json.dumps({"id": "one"} | job) + "\n")
+
+
+def results(project, drafts):
+    for no, draft in enumerate(drafts):
+        (project.folder / str(no)).write_text(
+            draft if isinstance(draft, str) else json.dumps(draft)
+        )
+    files = map(str, range(len(drafts)))
+    done = project.run("check", "text", "--profile=reminder", "--job=job.jsonl", "--json", *files)
+    assert done.stdout.count("\n") == len(drafts), done.stderr
+    return [json.loads(line)["checks"] for line in done.stdout.split("\n")[:-1]]
+
+
+def failures(project, drafts):
+    found = results(project, drafts)
+    return [[one["name"] for one in checks if one["status"] == "failed"] for checks in found]
+
+
+def outcome(project, **members):
+    """Runs the job with a writer who always answers the same, and never repairs anything."""
+
+    def writer(prompt, schema):
+        answer = {"calculations": [], "edits": []} | members
+        return {name: answer.get(name) for name in schema["properties"] if name != "nonce"}
+
+    project.writer = writer
+    out = project.folder / "out.jsonl"
+    out.unlink(missing_ok=True)
+    done = project.run("try", "job.jsonl", "--profile=reminder", f"--out={out}")
+    assert out.exists(), done.stderr
+    return json.loads(out.read_text())["stop_reason"]
+
+
+@pytest.mark.parametrize("format", ["text", "markdown"])
+@pytest.mark.parametrize("case", CASES)
+def test_only_what_is_wrong_fails(project, case, format):
+    job, correct, check, wrong = CASES[case]
+    write(project, job, format=format)
+    table = {text: [] for text in correct} | {text: [check] for text in wrong}
+    assert dict(zip(table, failures(project, list(table)))) == table
+
+
+def test_a_check_that_has_nothing_to_judge_is_skipped(project):
+    write(project, {"sources": [{"id": "S1", "text": "Margins are low."}]})
+    statuses = {one["name"]: one["status"] for one in results(project, ["It costs $5."])[0]}
+    assert statuses == {"grounding": "skipped", "no_placeholders": "passed", "citations": "skipped"}
+
+
+def test_each_default_can_be_disabled(project):
+    text = "[Your Name] earned $7 [S2]."
+    defaults = ["grounding", "no_placeholders", "citations"]
+    for name in defaults:
+        write(project, SOURCES, disabled_checks=[name])
+        assert failures(project, [text]) == [[other for other in defaults if other != name]]
+
+
+def test_a_listed_host_and_a_quoted_placeholder_pass(project):
+    checks = [{"type": "urls", "hosts": ["example.org"]}]
+    write(project, LAMP, checks=checks, constraints=["Greet *|FNAME|*."])
+    assert failures(project, ["Hello *|FNAME|*, see https://shop.example.org/lamp."]) == [[]]
+
+
+def test_only_three_types_can_be_narrow(project):
+    write(project, LAMP, checks=[{"type": "grounding", "narrow": True, "allow": ["$5.90"]}])
+    assert failures(project, ["3 tips for $5.90", "3 tips for $6"]) == [[], ["grounding"]]
+    write(project, LAMP, checks=[{"type": "plain_text", "narrow": True}])
+    done = project.run("check", "text", "--profile=reminder", "0")
+    assert done.returncode and "narrow" in done.stderr
+
+
+def test_a_number_must_equal_the_variable_of_its_name(project):
+    correct = [
+        {"price": 49.0, "rating": 4.5, "confidence": 0.85, "weight_kg": 2.27, "seats": 300},
+        {"price": "49.00", "priceCents": 4900},
+        {"price": "unknown", "rivals": [{"price": 59}]},
+    ]
+    wrong = [{"price": value} for value in (39, 59, 3, 0, -49, 49.5, "39.00")]
+    wrong += [{"priceCents": 5900}, {"rivals": [{"price": 45}]}]
+    write(project, LAMP, output_schema=SCHEMA)
+    assert failures(project, correct + wrong) == [[]] * len(correct) + [["grounding"]] * len(wrong)
+
+
+def test_a_member_passes_only_with_the_value_of_its_variable(project):
+    rng = random.Random(8)
+    amounts = [cents / 100 for cents in rng.sample(range(1, 90_000_000), 30)]
+    forms = ["${:,.2f}", "{:.2f}", "USD {:,.2f}", "{:,.2f} €", "from ${:,.2f} a month"]
+    names = [f"price_{first}{second}" for first in "klmpq" for second in "rstuvw"]
+    variables = {name: rng.choice(forms).format(value) for name, value in zip(names, amounts)}
+    schema = {"type": "object", "properties": dict.fromkeys(names, NUMBER)}
+    write(project, {"variables": variables}, output_schema=schema)
+    swapped = [{name: value} for name, value in zip(names, amounts[1:])]
+    found = failures(project, [dict(zip(names, amounts)), *swapped])
+    assert found == [[]] + [["grounding"]] * len(swapped)
+
+
+def test_a_formula_supports_an_amount_and_a_member(project):
+    write(project, LAMP, **WITH_CRITIC)
+    assert outcome(project, text="Three cost $147.") == "checks_failed"
+    formulas = ["$147 = price * seats"]
+    assert outcome(project, text="Three cost $147.", calculations=formulas) == "no_issues"
+
+    schema = {"type": "object", "required": ["price"], "properties": {"price": NUMBER}}
+    write(project, LAMP, output_schema=schema, **WITH_CRITIC)
+    assert outcome(project, output={"price": 59}) == "checks_failed"
+    assert "price = 49" in project.calls[1].prompt
+    formulas = ["147 = price * seats"]
+    assert outcome(project, output={"price": 147}, calculations=formulas) == "no_issues"
+
+
+def test_the_prompts_speak_only_of_amounts_and_only_if_the_job_has_one(project):
+    def prompts(job, **keys):
+        write(project, job, **WITH_CRITIC, **keys)
+        assert outcome(project, text="It opened on 4 May 1999, with 30 seats.") == "no_issues"
+        return [call.prompt.replace(call.prompt.split()[-1], "") for call in project.calls]
+
+    job = {"sources": [{"id": "S1", "text": "It opened in the spring."}]}
+    none = ["grounding", "no_placeholders", "citations"]
+    assert prompts(job) == prompts(job, disabled_checks=none)
+    writer, critic = prompts(LAMP)
+    assert "amount of money" in writer and "date" not in writer
+    assert critic == prompts(LAMP, disabled_checks=none)[1]
+
+
+def test_with_computed_variables_any_other_figure_fails(project):
+    declared = {
+        "price": {"type": "money", "currency": "USD"},
+        "note": {"type": "string"},
+        "total": {"type": "money", "currency": "USD", "formula": "price * 2"},
+    }
+    job = {"variables": {"price": 49, "note": "See https://example.org/a"}}
+    write(project, job, variables=declared, **WITH_CRITIC)
+    drafts = ["Pay $98.00 at https://example.org/a", "Pay $89.00.", "Pay in 14 days.", "By May 4."]
+    assert failures(project, drafts) == [[]] + [["grounding"]] * 3
