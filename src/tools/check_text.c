@@ -401,14 +401,14 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 	return passed;
 }
 
-/* Prints an error and returns false for Markdown that fails whichever checks are listed. */
-static bool check_markdown(struct context *ctx, const struct checklist *list, const char *name,
-			   const struct answer *answer)
+/* Prints an error and returns false for a text that fails whichever checks are listed. */
+static bool check_display(struct context *ctx, const struct checklist *list, const char *name,
+			  const struct answer *answer)
 {
 	if (!list->profile)
 		return true;
 	const struct draft_defect defect =
-		output_find_markdown_defect(list->profile, &list->job, answer);
+		output_find_display_defect(list->profile, &list->job, answer);
 
 	if (defect.field.p)
 		context_error(ctx, arena_printf(ctx->a, "%s: %s", name,
@@ -429,7 +429,7 @@ static int check_file(struct context *ctx, const struct checklist *list, const c
 	if (read_text(name, &text, &err) == ST_OK &&
 	    read_fields(a, list->profile, buf_view(&text), &answer, &err) == ST_OK) {
 		struct check_result *result = arena_array(a, struct check_result, list->n_check);
-		const bool is_releasable = check_markdown(ctx, list, name, &answer);
+		const bool is_releasable = check_display(ctx, list, name, &answer);
 		const bool passed = run_checks(a, list, &answer, result) && is_releasable;
 
 		if (list->as_json)

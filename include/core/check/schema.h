@@ -3,7 +3,8 @@
  *
  * A subset of draft 2020-12 is supported. Every other keyword is refused, so no constraint is ever
  * ignored. Unlike in the standard, an object with `properties` has no other members unless
- * `additionalProperties` allows them.
+ * `additionalProperties` allows them, and a value that is a number or a string has the rules of
+ * `is_decimal`.
  */
 #ifndef CHECK_SCHEMA_H
 #define CHECK_SCHEMA_H
@@ -62,6 +63,9 @@ struct schema {
 	bool is_one_of;
 	struct str discriminator;  /* the member whose choices tell the branches apart */
 	const struct schema *tags; /* a union of that member's schemas; NULL without one */
+	/* It allows numbers, strings and perhaps null, as Pydantic's Decimal does. A string that is
+	 * a plain number must then be valid as that number, and "$5" and "1,200" are invalid. */
+	bool is_decimal;
 
 	/* Numbers, as they are written. */
 	struct str minimum, maximum, exclusive_minimum, exclusive_maximum, multiple_of;
@@ -108,8 +112,8 @@ struct str schema_arrange(struct arena *a, const struct schema *, const struct j
 enum value_role {
 	VALUE_PROSE,	 /* a string that is edited word by word */
 	VALUE_FORMATTED, /* a string with a `format`, such as a date or a URL */
-	VALUE_NUMBER,
-	VALUE_CHOICE, /* a value of an `enum` or a `const`, a boolean or null */
+	VALUE_NUMBER,	 /* also a string with a JSON number, if its schema `is_decimal` */
+	VALUE_CHOICE,	 /* a value of an `enum` or a `const`, a boolean or null */
 	VALUE_CONTAINER,
 };
 

@@ -103,14 +103,14 @@ struct draft_defect {
 };
 
 /* Finds a placeholder of the job's templates in @draft, the mask of a private value, a subject
- * that is not one plain line, or a defect of its Markdown. The message is allocated in @a. */
+ * that is not one plain line, or a defect of its display. The message is allocated in @a. */
 struct draft_defect output_find_defect(struct arena *a, const struct profile *, const struct job *,
 				       const struct answer *draft);
 
 /* Finds Markdown that cannot be checked, or that changes how a template or another field is
- * displayed. */
-struct draft_defect output_find_markdown_defect(const struct profile *, const struct job *,
-						const struct answer *draft);
+ * displayed, and a typed string with a control character or a direction override. */
+struct draft_defect output_find_display_defect(const struct profile *, const struct job *,
+					       const struct answer *draft);
 
 /* A broken schema and raw HTML are not defects, because they can be repaired. They fail these *n
  * checks, which run after the listed ones. The checks are allocated in @a. */

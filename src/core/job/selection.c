@@ -3,6 +3,7 @@
  */
 #include "core/job/selection.h"
 
+#include "base/text/text.h"
 #include "core/check/grounding.h"
 #include "core/job/output.h"
 
@@ -43,8 +44,19 @@ struct selection selection_of_field(const struct draft_values *v, const struct f
 
 /* ---- typed drafts ---- */
 
+/* Whether a string begins with a minus sign, perhaps in emphasis, and not with a list. */
+static bool begins_with_minus(const struct json_node *node)
+{
+	const struct str text = str_sub(node->text, strspn(node->text.p, "*_`"), node->text.n);
+
+	return node->kind == JSON_STRING && text_is_among(text_at(text, 0), "-‐‑‒−－") &&
+	       !str_starts(text, "- ") && !str_has(text, "\n-");
+}
+
+/* Each value begins a line, where a hyphen would be read as a bullet. If the text is @for_figures,
+ * a minus sign therefore gets a space before it. */
 static struct selection join(const struct draft_values *v, const struct json_node *const *value,
-			     int n)
+			     int n, bool for_figures)
 {
 	struct selection_piece *piece = arena_array(v->arena, struct selection_piece, n);
 	struct json_number *number = arena_array(v->arena, struct json_number, n);
@@ -59,12 +71,14 @@ static struct selection join(const struct draft_values *v, const struct json_nod
 		const struct json_node *node = value[i];
 
 		buf_puts(&text, i ? "\n\n" : "");
+		buf_puts(&text, for_figures && begins_with_minus(node) ? " " : "");
 
 		const struct span span = {(int64_t)text.n, (int64_t)node->text.n};
 
 		buf_str(&text, node->text);
 		piece[i] = (struct selection_piece){span.at, node->span};
-		if (node->kind == JSON_INT || node->kind == JSON_DOUBLE)
+		if (node->kind == JSON_INT || node->kind == JSON_DOUBLE ||
+		    v->described[node - v->root].role == VALUE_NUMBER)
 			number[e.figures.numbers.n++] = (struct json_number){
 				span, node->key.p || !node->parent ? node->key : node->parent->key,
 				.is_at_top = node->parent == v->root};
@@ -131,7 +145,7 @@ struct selection selection_of_matches(const struct draft_values *v, const struct
 				    check->type->reads_data) &&
 			    !(is_exempt && is_exempt[node - v->root]))
 				value[n++] = node;
-	return join(v, value, n);
+	return join(v, value, n, check->type->reads_data);
 }
 
 struct selection selection_of_figures(struct arena *a, const struct profile *profile,
@@ -152,7 +166,7 @@ struct selection selection_of_figures(struct arena *a, const struct profile *pro
 	for (int i = 0; i < v.root->size; i++)
 		if (!is_exempt[i] && is_read(&v, &v.root[i], NULL, true))
 			value[n++] = &v.root[i];
-	return join(&v, value, n);
+	return join(&v, value, n, true);
 }
 
 struct figures selection_source_figures(struct arena *a, const struct selection *e,

@@ -11,6 +11,7 @@
 #include "core/job/given.h"
 #include "core/job/kept.h"
 #include "core/job/output.h"
+#include "core/job/selection.h"
 #include "core/loop/history.h"
 #include "edited_figures.h"
 
@@ -166,10 +167,9 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	/* In a later round, the job's draft is the one that a model wrote in the round before. */
 	if (draft->calculations.are_required && job->n_draft_part > 0 && job->round == 0) {
 		const struct answer given = given_draft(scratch, job, profile);
-		const struct markdown_parts parts =
-			output_markdown_parts(scratch, profile, &given, NULL);
+		const struct selection e = selection_of_figures(scratch, profile, job, &given);
 
-		whole.supplied = view_of(scratch, given.text, parts, VIEW_ALL).text;
+		whole.supplied = view_of(scratch, e.figures.text, e.markdown, VIEW_ALL).text;
 	}
 	draft_checks_run(history->arena, profile, &job->spec, &answer, &whole, result,
 			 draft->n_result);

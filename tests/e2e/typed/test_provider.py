@@ -357,6 +357,14 @@ def test_the_simulator_repairs_only_the_wrong_values(project, wrong):
     assert all(value[name] == right[name] for name in right.keys() - wrong.keys())
 
 
+def test_an_amount_in_the_place_of_a_decimal_is_repaired_into_a_number(project):
+    decimal = {"anyOf": [{"type": "number"}, {"type": "string"}]}
+    script = ['sim_output: {"net": "$77.90", "tax": "unknown"}', 'sim_edits: {"$77.90": "77.90"}']
+    result = project.run(record(net=decimal, tax=decimal), job={"constraints": script})
+    assert result["text"] == '{"net":77.90,"tax":"unknown"}', project.printed
+    assert result["outcome"] == "passed" and len(project.requests) == 3
+
+
 def test_a_test_can_script_issues_and_edits(project):
     script = [
         'sim_output: {"nonce": "The best lamp", "n": 2}',

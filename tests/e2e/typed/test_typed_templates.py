@@ -203,6 +203,8 @@ def test_a_subject_and_a_body_get_the_default_checks(attempt):
     assert attempt(None, job() | {"draft": good}, **keys) == good
     assert "grounding" in attempt(None, job() | {"draft": good | {"body": "It costs $7."}}, **keys)
     assert "not empty" in attempt(None, job() | {"draft": good | {"subject": ""}}, **keys)
+    framed = {"body": "Hello,\n\n{{body}}\n\nAcme"}
+    assert "not empty" in attempt(framed, job() | {"draft": good | {"body": ""}}, **keys)
 
 
 @runs(GUIDE, "Typed outputs")

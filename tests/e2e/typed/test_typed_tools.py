@@ -31,7 +31,7 @@ LAMP = {
     "bullets": ["Warm light for long evenings", "A steady base"],
     "category": "Lighting",
     "offer": {"price": 49.9},
-    "specs": {"fin\u202eish": "matte"},
+    "specs": {"fin\u2067ish\u2069": "matte"},
 }
 MONEY = {"type": "money", "currency": "USD"}
 PROFILE = {
@@ -155,7 +155,7 @@ def test_try_prints_values_and_their_changes(project):
     assert 'Fixed    category: "Kitchen" (Use the right one.)' in screen
     assert 'Changed  category: "Kitchen" → "Lighting"' in screen
     assert "| bullets[1]: A steady base\n" in screen and "| offer.price: 49.9\n" in screen
-    assert "{}" not in screen and "[]" not in screen and "\u202e" not in screen
+    assert "{}" not in screen and "[]" not in screen and "\u2067" not in screen
 
     assert project.run("try", "rows.jsonl", "--out=out.csv").returncode == 0
     row = next(csv.DictReader((project.folder / "out.csv").open()))
@@ -209,7 +209,7 @@ def test_show_and_profile_test_follow_an_edit(stack, project):
         "[-desk-]{+table+}",
     ):
         assert line in screen, screen
-    assert "bullets[1] " not in screen and "{}" not in screen and "\u202e" not in screen
+    assert "bullets[1] " not in screen and "{}" not in screen and "\u2067" not in screen
     record = json.loads(shop.run("show", "--json", "e1").stdout)
     assert record["drafts"][1]["fields"] == json.loads(record["drafts"][1]["text"]) == LAMP
     assert record["withheld_output"]["fields"]["bullets"] == edit["bullets"]

@@ -162,12 +162,14 @@ static struct str label_before(const struct scanner *s, size_t at)
 }
 
 /* A hyphen is not a sign in a word, in a range, or at the start of a line, where it is a bullet. */
-static bool has_minus(const struct scanner *s, size_t at)
+static bool has_minus(const struct scanner *s, const struct scanned *f)
 {
+	const size_t at = f->at;
+
 	if (at <= s->floor || peek(s, at - 1) != '-')
 		return false;
-	if (at == 1)
-		return s->is_foreign; /* a variable's value */
+	if (at == 1) /* a variable's value, or a figure by itself */
+		return s->is_foreign || f->end == s->plain.n;
 
 	const int32_t before = text_ending_at(s->plain, at - 1);
 	const bool follows_figure = s->floor > 0 && skip_back(s, at - 1, " ") == s->floor;
@@ -276,7 +278,7 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 	f->end = number.end;
 	read_signs(s, f, &r);
 
-	const bool minus_first = has_minus(s, f->at);
+	const bool minus_first = has_minus(s, f);
 
 	if (minus_first || (f->at < at && peek(s, at - 1) == '-')) {
 		f->at -= minus_first;
@@ -294,6 +296,12 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 		r.label = label_before(s, f->at);
 	}
 	scanned_add(f, r);
+
+	/* In the job's data, a hyphen that begins a line or a quoted value may be a sign. */
+	if (s->is_foreign && peek(s, f->at - 1) == '-' && among_at(s, f->at - 2, "\n\"'[=>")) {
+		r.value = negated(s->arena, number.value);
+		scanned_add(f, r);
+	}
 
 	/* A draft follows its locale, except that amounts rarely have three decimals. */
 	r.value = number.other;

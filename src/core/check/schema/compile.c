@@ -443,6 +443,21 @@ static void read_annotations(const struct layer *layer, struct schema *s)
 		s->default_value = layer->keyword[KEY_default];
 }
 
+/* Whether the schema allows more values of this @type than a list of choices. */
+static bool is_open_to(const struct schema *s, enum schema_type type)
+{
+	for (int i = 0; i < s->n_branch; i++)
+		if (is_open_to(s->branch[i], type))
+			return true;
+	return !s->n_branch && !s->n_choice && s->types & type;
+}
+
+static bool is_decimal(const struct schema *s)
+{
+	return !(s->types & (SCHEMA_BOOLEAN | SCHEMA_ARRAY | SCHEMA_OBJECT)) &&
+	       is_open_to(s, SCHEMA_NUMBER) && is_open_to(s, SCHEMA_STRING);
+}
+
 static struct schema *compile(struct compiler *c, const struct place *place)
 {
 	struct schema *s = arena_array(c->a, struct schema, 1);
@@ -457,14 +472,14 @@ static struct schema *compile(struct compiler *c, const struct place *place)
 		return s;
 	for (int i = place->layers.n - 1; i >= place->first_own; i--)
 		read_annotations(layer[i], s);
-	for (; rest.first_union < rest.layers.n; rest.first_union++) {
-		if (layer[rest.first_union]->keyword[KEY_anyOf] ||
-		    layer[rest.first_union]->keyword[KEY_oneOf]) {
-			compile_union(c, &rest, s);
-			return s;
-		}
-	}
-	compile_constraints(c, place, s);
+	while (rest.first_union < rest.layers.n && !layer[rest.first_union]->keyword[KEY_anyOf] &&
+	       !layer[rest.first_union]->keyword[KEY_oneOf])
+		rest.first_union++;
+	if (rest.first_union < rest.layers.n)
+		compile_union(c, &rest, s);
+	else
+		compile_constraints(c, place, s);
+	s->is_decimal = is_decimal(s);
 	return s;
 }
 

@@ -27,6 +27,19 @@ static bool is_listed_key(const struct schema *object, struct str key)
 	return false;
 }
 
+/* Whether a string in the place of a Decimal is written just as a JSON number would be. */
+static bool holds_number(const struct value_schema *entry, const struct json_node *node)
+{
+	if (entry->role != VALUE_PROSE || !entry->declared || !entry->declared->is_decimal)
+		return false;
+	struct arena *scratch = arena_new();
+	const struct str number = decimal_text_number(scratch, node->text);
+	const bool is_json = number.p && str_eq(number, node->text);
+
+	arena_free(scratch);
+	return is_json;
+}
+
 /* The caller has set out->declared. The entries of the node's descendants follow @out. */
 static void describe(const struct validation *v, const struct json_node *node,
 		     struct value_schema *out)
@@ -35,6 +48,8 @@ static void describe(const struct validation *v, const struct json_node *node,
 
 	out->fitting = s;
 	out->role = role_of(s, node);
+	if (holds_number(out, node))
+		out->role = VALUE_NUMBER;
 	JSON_FOR_CHILDREN(child, node) {
 		struct value_schema *entry = out + (child - node);
 		const struct schema_member *member = NULL;

@@ -196,17 +196,19 @@ static void validate_array(struct validation *v, const struct schema *s,
 			       .id = MSG_too_few_values, node, s, node->n_child, s->min_items});
 }
 
-static bool validate_key(struct validation *v, const struct schema *s,
-			 const struct json_node *member)
+/* Validates a value that is in no tree, and reports its breaches at @place. That is the key of
+ * @place if @kind is JSON_STRING, and otherwise the number in its string. */
+static bool validate_part(struct validation *v, const struct schema *s,
+			  const struct json_node *place, enum json_kind kind, struct str text)
 {
-	const struct json_node key = {.kind = JSON_STRING, .text = member->key, .size = 1};
+	const struct json_node part = {.kind = kind, .text = text, .size = 1};
 	const int64_t distance = v->distance;
 	int i = v->n_breach;
 
-	schema_validate(v, s, &key);
+	schema_validate(v, s, &part);
 	for (; i < v->n_breach; i++) {
-		v->breach[i].node = member;
-		v->breach[i].is_key = true;
+		v->breach[i].node = place;
+		v->breach[i].is_key = kind == JSON_STRING;
 	}
 	return v->distance == distance;
 }
@@ -227,7 +229,7 @@ static void validate_object(struct validation *v, const struct schema *s,
 			own = tags->schema;
 		if (!own)
 			report(v, WRONG, (struct breach){.id = MSG_undeclared_member, child, s});
-		else if (s->key && !validate_key(v, s->key, child))
+		else if (s->key && !validate_part(v, s->key, child, JSON_STRING, child->key))
 			continue;
 		else if (n++ >= s->max_members) /* the order must not change the distance */
 			report(v, WRONG + try_branch(v, own, child, false).distance,
@@ -373,9 +375,38 @@ static void validate_as(struct validation *v, const struct schema *s, const stru
 		validate_object(v, s, node, tags);
 }
 
+/* A pattern can ask for amounts. Pydantic's pattern for a Decimal only lets some of them slip. */
+static bool may_ask_for_amounts(const struct schema *s)
+{
+	return s->format.p || (s->pattern && !str_starts(s->pattern_text, "^(?!^[-+.]*$)"));
+}
+
+/* Returns false if a string breaks the rules of schema.is_decimal. */
+static bool validate_decimal(struct validation *v, const struct schema *s,
+			     const struct json_node *node)
+{
+	static const struct schema any_number = {.types = SCHEMA_NUMBER};
+	const struct schema *fitting = schema_fitting(v, s, node);
+
+	if (fitting->n_choice)
+		return true;
+	struct arena *scratch = arena_new();
+	const struct str number = decimal_text_number(scratch, node->text);
+	const bool is_formatted = !number.p && !may_ask_for_amounts(fitting) &&
+				  decimal_text_is_formatted(scratch, node->text);
+	const bool is_valid =
+		number.p ? validate_part(v, s, node, JSON_DOUBLE, number) : !is_formatted;
+
+	if (is_formatted)
+		report(v, WRONG, (struct breach){.id = MSG_wrong_value, node, &any_number});
+	arena_free(scratch);
+	return is_valid;
+}
+
 void schema_validate(struct validation *v, const struct schema *s, const struct json_node *value)
 {
-	validate_as(v, s, value, s, NULL);
+	if (!s->is_decimal || value->kind != JSON_STRING || validate_decimal(v, s, value))
+		validate_as(v, s, value, s, NULL);
 }
 
 bool schema_accepts(const struct schema *s, const struct json_node *value)

@@ -65,6 +65,14 @@ bool value_equals(const struct json_node *, const struct json_node *);
 bool value_is_among(const struct json_node *, const struct json_node *const *list, int n);
 uint64_t value_hash(const struct json_node *);
 
+/* ---- decimal.c ---- */
+
+/* If @text is a plain number, such as "77.90" or "+.5", returns it as a JSON number in @a. */
+struct str decimal_text_number(struct arena *a, struct str text);
+
+/* Whether @text is wholly an amount of money, or a number that is not plain, such as "1,200". */
+bool decimal_text_is_formatted(struct arena *scratch, struct str text);
+
 /* ---- format.c ---- */
 
 struct string_format {

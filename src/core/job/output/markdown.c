@@ -2,7 +2,8 @@
  * core/job/output/markdown.c - keeps a draft's Markdown inside its field.
  *
  * Checks parse each field alone, whereas a reader gets it inside a template, and perhaps in one
- * document with the other fields. A draft has a defect unless that makes no difference.
+ * document with the other fields. A draft has a defect unless that makes no difference. The rule
+ * on direction overrides also holds for the strings of a typed draft that are no Markdown.
  */
 #include "base/format/markdown.h"
 
@@ -93,6 +94,32 @@ static bool reorders_text(struct markdown_pieces all)
 	return false;
 }
 
+static bool has_controls(struct str text)
+{
+	const struct markdown_piece piece[] = {{.kind = MARKDOWN_TEXT, .text = text},
+					       {.kind = MARKDOWN_END}};
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
+		if (text_is_control(c) && !text_is_space(c))
+			return true;
+	return reorders_text((struct markdown_pieces){piece, 2});
+}
+
+/* The choices and keys that the schema declares are the profile's own text, and may have some. */
+static bool values_have_controls(const struct profile *profile, const struct json_node *root)
+{
+	struct arena *scratch = arena_new();
+	const struct value_schema *described = schema_describe(scratch, profile->schema, root);
+	bool is_found = false;
+
+	for (int i = 0; i < root->size && !is_found; i++)
+		is_found = (!described[i].has_declared_key && has_controls(root[i].key)) ||
+			   (described[i].role != VALUE_CHOICE && has_controls(root[i].text));
+	arena_free(scratch);
+	return is_found;
+}
+
 /* Appends the field's output to *earlier, which has that of the fields before it. */
 static enum message_id defect_of(struct arena *a, struct frame frame, struct str text,
 				 struct str *earlier)
@@ -139,14 +166,17 @@ static struct draft_defect defect_of_values(const struct profile *profile, const
 	return (struct draft_defect){id == MSG_NONE ? str_c(NULL) : STR_OF("text"), {.id = id}};
 }
 
-struct draft_defect output_find_markdown_defect(const struct profile *profile,
-						const struct job *job, const struct answer *draft)
+struct draft_defect output_find_display_defect(const struct profile *profile, const struct job *job,
+					       const struct answer *draft)
 {
+	const struct json_node *root = fields_root(draft->field, draft->n_field);
 	struct draft_defect defect = {0};
 
+	if (root && profile->schema && values_have_controls(profile, root))
+		return (struct draft_defect){STR_OF("text"), {.id = MSG_reordered_text}};
 	if (profile->format != OUTPUT_MARKDOWN)
 		return defect;
-	if (fields_root(draft->field, draft->n_field))
+	if (root)
 		return defect_of_values(profile, job, draft);
 	struct arena *a = arena_new();
 	struct str earlier = STR("");

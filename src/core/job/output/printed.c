@@ -102,7 +102,7 @@ static bool has_line_break(struct str text)
 	return first_line(text).n < text.n;
 }
 
-static bool is_blank(struct str line)
+bool is_blank(struct str line)
 {
 	int32_t c;
 

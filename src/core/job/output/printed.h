@@ -8,6 +8,7 @@
 #include "render.h"
 
 bool is_line_break(int32_t c);
+bool is_blank(struct str text); /* it has only white space and invisible characters */
 /* Whether a field with this name becomes an email header with addresses, such as `cc`. */
 bool is_address_header(struct arena *scratch, struct str field);
 

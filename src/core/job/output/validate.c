@@ -223,6 +223,14 @@ static bool is_markdown_contained(struct arena *a, const struct profile *profile
 	return true;
 }
 
+/* Whether an email's subject or body shows nothing, or nothing but its template. */
+static bool is_missing(const struct answer *draft, const struct answer *output, struct str name)
+{
+	const struct json_node *own = json_node_get(draft->field->node, name);
+
+	return is_blank(own && own->kind == JSON_STRING ? own->text : answer_part(output, name));
+}
+
 static enum message_id misfit_of(struct arena *a, const struct profile *profile,
 				 const struct job *job, const struct answer *draft)
 {
@@ -237,8 +245,8 @@ static enum message_id misfit_of(struct arena *a, const struct profile *profile,
 	if ((profile->send || output_template(profile, job, SUBJECT).p) && is_bad_subject(subject))
 		return MSG_bad_subject;
 	if (reason == DEAD_missing_field ||
-	    (profile->send &&
-	     !(text_trim(subject).n && text_trim(answer_part(&output, STR_OF("body"))).n)))
+	    (profile_writes_emails(profile) &&
+	     (is_missing(draft, &output, SUBJECT) || is_missing(draft, &output, STR_OF("body")))))
 		return MSG_value_needed;
 	if (reason != DEAD_NONE)
 		return MSG_value_joins_template;
@@ -255,7 +263,7 @@ static enum message_id find_misfit(const struct profile *profile, const struct j
 {
 	const struct json_node *root = fields_root(draft->field, draft->n_field);
 
-	if (!profile->schema || !(profile->n_template || profile->send) || !root ||
+	if (!profile->schema || !(profile->n_template || profile_writes_emails(profile)) || !root ||
 	    !schema_accepts(profile->schema, root))
 		return MSG_NONE;
 	struct arena *scratch = arena_new();
@@ -276,7 +284,7 @@ bool output_may_release(const struct profile *profile, const struct job *job,
 		return ERR_SET(err, false, "the output does not match the profile's schema");
 
 	/* An earlier version may have stored a draft with a defect. */
-	enum message_id refusal = output_find_markdown_defect(profile, job, draft).message.id;
+	enum message_id refusal = output_find_display_defect(profile, job, draft).message.id;
 
 	if (refusal == MSG_NONE)
 		refusal = find_misfit(profile, job, draft);
@@ -396,5 +404,5 @@ struct draft_defect output_find_defect(struct arena *a, const struct profile *pr
 	}
 	if (!defect.field.p && (defect.message.id = find_misfit(profile, job, draft)) != MSG_NONE)
 		defect.field = STR_OF("text");
-	return defect.field.p ? defect : output_find_markdown_defect(profile, job, draft);
+	return defect.field.p ? defect : output_find_display_defect(profile, job, draft);
 }

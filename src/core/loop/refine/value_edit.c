@@ -171,6 +171,8 @@ struct str value_edit_json(struct arena *a, const struct refinement *refinement,
 		return edit.n ? addition(a, node, own->fitting, edit) : NO_CHANGE;
 
 	const struct str words = own->role == VALUE_PROSE ? without_quotes(a, node, edit) : edit;
+	const bool prefers_string = own->role == VALUE_PROSE && node->text.n &&
+				    !(own->declared && own->declared->is_decimal);
 
 	if (str_is(edit, "null") && own->declared && allows_kind(own->declared, JSON_NULL))
 		json = edit;
@@ -179,7 +181,6 @@ struct str value_edit_json(struct arena *a, const struct refinement *refinement,
 	else if (!str_eq(words, edit))
 		json = json_quote(a, words);
 	else
-		json = value_of(a, own->declared, edit, own->role == VALUE_PROSE && node->text.n)
-			       ->json;
+		json = value_of(a, own->declared, edit, prefers_string)->json;
 	return json.n && str_eq(json, node->json) ? NO_CHANGE : json;
 }

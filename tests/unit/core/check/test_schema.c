@@ -9,6 +9,8 @@
 #include "core/check/schema.h"
 #include "golden.h"
 
+#include <stdlib.h>
+
 static struct json_tree tree_of(const char *json)
 {
 	struct json_tree tree;
@@ -207,6 +209,79 @@ static void values_are_judged_exactly(void **state)
 	}
 }
 
+#define PYDANTIC_PATTERN "'pattern':'^(?!^[-+.]*$)[+-]?0*"
+#define BOUNDED "{'minimum':0.0,'maximum':2000.0,'multipleOf':0.01,'type':'number'}"
+
+static void assert_verdict(const char *schema, const char *values, bool is_valid)
+{
+	const struct json_node *all = tree_of(values).root;
+
+	JSON_FOR_CHILDREN(value, all)
+		if (schema_accepts(schema_of(schema), value) != is_valid)
+			fail_msg("%s: %.*s", schema, STR_ARG(value->json));
+}
+
+static void words_stay_valid_beside_a_number(void **state)
+{
+	assert_verdict("{'anyOf':[{'type':'number','minimum':1},{'type':'string'}]}",
+		       "['unknown','','-','.','e5','n/a','1 cup','Top 10','2 pounds','5 kg','15%',"
+		       "'about $5','$5 a month','10-20','1.2.3','2027-03-04','12:30','1/2','$']",
+		       true);
+	assert_verdict("{'anyOf':[{'type':'number','minimum':1},{'enum':['1,000','0']},"
+		       "{'type':'string'}]}",
+		       "['1,000','0']", true);
+	assert_verdict("{'type':['number','string'],'enum':['$5',5]}", "['$5']", true);
+	assert_verdict("{'anyOf':[{'type':'number'},{'pattern':'^[$]','type':'string'}]}", "['$5']",
+		       true);
+	assert_verdict("{'type':['integer','string'],'minimum':1}", "['1,200','0']", true);
+	assert_verdict("{'type':'string'}", "['$77.90']", true);
+	assert_verdict("{'minimum':1}", "['$77.90','0']", true);
+}
+
+static void a_string_in_the_place_of_a_decimal_is_a_plain_number_within_its_bounds(void **state)
+{
+	static const char *const schemas[] = {
+		"{'anyOf':[" BOUNDED ",{'type':'string'}]}",
+		"{'anyOf':[" BOUNDED ",{'type':'string'},{'type':'null'}],'default':null}",
+		"{'anyOf':[{'anyOf':[{'type':'string'}," BOUNDED "]},{'type':'null'}]}",
+		"{'type':['number','string'],'minimum':0,'maximum':2000,'multipleOf':0.01}",
+		/* Pydantic 2.12 has a pattern. With `max_digits`, that matches any string. */
+		"{'anyOf':[" BOUNDED ",{" PYDANTIC_PATTERN
+		"\\\\d*\\\\.?\\\\d*$','type':'string'}]}",
+		"{'anyOf':[" BOUNDED ",{" PYDANTIC_PATTERN
+		"(?:\\\\d{0,4}|(?=[\\\\d.]{1,7}0*$)\\\\d{0,4}\\\\.\\\\d{0,2}0*$)','type':'string'},"
+		"{'type':'null'}]}",
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(schemas); i++) {
+		assert_verdict(schemas[i], "[77.9,'77.90','0','2000','+5','.5','5.','007','1.200']",
+			       true);
+		assert_verdict(
+			schemas[i],
+			"['$77.90','77.90 USD','EUR 77.90','77,90 €','€1.200','-$12.30',"
+			"'($12.30)','1,200','1,200.50','1.200,50','1 200','77,90','¥1,200',"
+			"'１２００円','77.90 dollars','49 kr','R$ 5,00','12 zł','CHF 1’200.50','£5','₹1,18,500','+$5','$-5','US$5','5$','1.200.000','1,200,000','1 200 000','$1.2M',' $5 ','−5',"
+			"'-0.01','2000.01','0.001','1e9',' -5 ','-.5','1e99999']",
+			false);
+	}
+}
+
+static void a_plain_string_is_valid_exactly_if_its_number_is(void **state)
+{
+	const struct schema *schema = schema_of("{'anyOf':[" BOUNDED ",{'type':'string'}]}");
+	unsigned seed = 1;
+
+	for (int i = 0; i < 500; i++) {
+		const int whole = rand_r(&seed) % 5000 - 1000, fraction = rand_r(&seed) % 200;
+		const char *number = arena_printf(arena, "%d.%d", whole, fraction).p;
+
+		assert_int_equal(
+			schema_accepts(schema, tree_of(number).root),
+			schema_accepts(schema,
+				       tree_of(arena_printf(arena, "'%s'", number).p).root));
+	}
+}
+
 #define LISTING                                                                                    \
 	"{'type':'object','required':['title','price'],'properties':{'title':{'maxLength':5},"     \
 	"'price':{'type':'number','maximum':9},'note':{'type':['string','null']},"                 \
@@ -255,6 +330,7 @@ static void the_wording_is_as_in_the_golden_file(void **state)
 		{PETS, "{'bark':1}"},
 		{"{'anyOf':[{'enum':['a','b']},{'type':'null'}]}", "'c'"},
 		{"{'oneOf':[{},{}]}", "1"},
+		{"{'items':{'anyOf':[" BOUNDED ",{'type':'string'}]}}", "['$77.90','-5']"},
 	};
 	struct buf out = BUF(1 << 20);
 
@@ -318,6 +394,9 @@ int main(void)
 		T(what_is_not_supported_is_refused_with_its_place),
 		T(size_and_time_are_bounded),
 		T(values_are_judged_exactly),
+		T(words_stay_valid_beside_a_number),
+		T(a_string_in_the_place_of_a_decimal_is_a_plain_number_within_its_bounds),
+		T(a_plain_string_is_valid_exactly_if_its_number_is),
 		T(arranging_orders_members_and_drops_only_stand_ins),
 		T(values_have_roles_and_public_paths),
 		T(the_wording_is_as_in_the_golden_file),

@@ -15,6 +15,9 @@
 	" 'bullets': {'type': 'array', 'items': {'type': 'string'}},"                              \
 	" 'tags': {'type': 'array', 'items': {'enum': ['sale', 'hazard']}},"                       \
 	" 'price': {'type': ['number', 'null']}, 'rating': {'type': 'integer'},"                   \
+	" 'net': {'anyOf': [{'type': 'number'}, {'type': 'string'}]},"                             \
+	" 'lateFee': {'type': 'string'}, 'deposit': {'type': 'number'},"                           \
+	" 'deposit_days': {'type': 'number'}, 'mark': {'enum': ['\\u001f']},"                      \
 	" 'safe': {'type': 'boolean'},"                                                            \
 	" 'specs': {'type': 'array', 'items': {'type': 'object', 'properties':"                    \
 	"  {'name': {'type': 'string'}, 'note': {'type': 'string'}}}},"                            \
@@ -187,6 +190,122 @@ static void an_invented_number_fails_although_there_is_a_critic(void **state)
 	}
 }
 
+static void a_string_keeps_its_minus_sign(void **state)
+{
+	static const struct {
+		const char *task, *draft, *flagged;
+	} cases[] = {
+		{"It is -$12.30.", "{'title': '-$12.30'}", "passed"},
+		{"It is -$12.30.", "{'title': 'Due', 'bullets': ['a', '−$12.30 left']}", "passed"},
+		{"It is -$12.30.", "{'title': '$12.30'}", "title=$12.30"},
+		{"It is $12.30.", "{'title': '-$12.30'}", "title=-$12.30"},
+		{"It is $12.30.", "{'bullets': ['$12.30', '-$12.30']}", "bullets[1]=-$12.30"},
+		{"It is 12.30 €.", "{'title': '−12.30 €'}", "title=−12.30 €"},
+		{"It is 15%.", "{'title': '-15%'}", "title=-15%"},
+		{"It is 120.", "{'net': '-120'}", "net=-120"},
+		/* bullets */
+		{"It is $12.30.", "{'title': '- $12.30'}", "passed"},
+		{"It is $12.30 or $5.", "{'title': '-$12.30 now\\n\\n-$5 later'}", "passed"},
+		/* the job's own sign begins a line or a quoted value */
+		{"Balance:\\n-$12.30", "{'title': '-$12.30'}", "passed"},
+		{"balance=-$12.30", "{'title': '-$12.30'}", "passed"},
+	};
+
+	for (size_t i = 0; i < 2 * COUNT(cases); i++) {
+		start(arena_printf(
+			      arena,
+			      "'format': '%s',"
+			      " 'checks': [{'name': 'g', 'type': 'grounding', 'derived': 'never'}]",
+			      i % 2 ? "markdown" : "text")
+			      .p,
+		      arena_printf(arena, "{'task': '%s'}", cases[i / 2].task).p);
+		const struct draft draft = checked(cases[i / 2].draft);
+
+		assert_string_equal(flagged(&draft), cases[i / 2].flagged);
+	}
+	assert_int_equal(checked("{'title': '**-$5.10**'}").figures.figure->span.n,
+			 strlen("-$5.10"));
+	start("'checks': [{'name': 'r', 'type': 'regex', 'field': 'title', 'pattern': '^-'}]",
+	      "{}");
+	assert_int_equal(checked("{'title': '-$12.30'}").n_failed, 0);
+}
+
+static void a_negative_string_may_be_computed_or_supplied(void **state)
+{
+	static const struct calculation item = {STR("-$12.30"), STR("$20.00 - $32.30")};
+	static const char *const jobs[] = {"{'task': '$20.00 less $32.30'}",
+					   "{'task': 'Fix.', 'draft': {'title': '-$12.30'}}"};
+
+	for (int is_supplied = 0; is_supplied < 2; is_supplied++) {
+		start("'checks': [{'name': 'g', 'type': 'grounding'}]", jobs[is_supplied]);
+		const struct answer answer = answer_of("{'title': '-$12.30'}");
+		struct draft draft = draft_of_answer(&answer);
+
+		draft.calculations = (struct calculations){true, &item, .n = !is_supplied};
+		history_check_draft(&history, &draft);
+		assert_string_equal(flagged(&draft), "passed");
+	}
+}
+
+static void a_decimal_in_a_string_is_read_as_json_in_any_language(void **state)
+{
+	start("'format': 'markdown',"
+	      " 'checks': [{'name': 'g', 'type': 'grounding', 'derived': 'never'}]",
+	      "{'language': 'de', 'task': 'Es kostet 1.299,00 € oder 77,90 €.'}");
+	assert_int_equal(checked("{'net': '77.90'}").n_failed, 0);
+	assert_int_equal(checked("{'net': '1299'}").n_failed, 0);
+	assert_int_equal(checked("{'net': 'unknown'}").n_failed, 0);
+	assert_int_equal(checked("{'net': '1.299'}").n_failed, 1);
+}
+
+static bool is_releasable(const char *json)
+{
+	const struct answer answer = answer_of(json);
+	const bool has_defect = output_find_defect(arena, &profile, &job, &answer).field.p;
+	struct err err;
+
+	assert_int_equal(output_may_release(&profile, &job, &answer, &err), !has_defect);
+	return !has_defect;
+}
+
+static void no_string_or_key_controls_the_display(void **state)
+{
+	start("'checks': []", "{}");
+	assert_true(is_releasable("{'title': 'a\\tb\\r\\nc\\f', 'mark': '\\u001f'}"));
+	assert_true(is_releasable("{'title': '\\u2067שלום\\u2069\\u200f 👩\\u200d💻'}"));
+	assert_false(is_releasable("{'title': 'a\\u001b[2J'}"));
+	assert_false(is_releasable("{'bullets': ['a', 'b\\u009b1A']}"));
+	assert_false(is_releasable("{'specs': [{'name': 'a\\b'}]}"));
+	assert_false(is_releasable("{'title': '\\u202e054$\\u202c'}"));
+	assert_false(is_releasable("{'bullets': ['\\u2067a', 'b\\u2069']}"));
+	assert_false(is_releasable("{'meta': {'a\\u202e': 'b'}}"));
+}
+
+static void start_email(const char *required, const char *keys)
+{
+	const struct str schema =
+		arena_printf(arena,
+			     "{'type': 'object', 'required': [%s], 'properties':"
+			     " {'subject': {'type': 'string'}, 'body': {'type': 'string'}}}",
+			     required);
+
+	start_job(arena_printf(arena, "{\"output_schema\": %s, %s}",
+			       json_quote(arena, double_quoted(schema.p)).p, double_quoted(keys).p)
+			  .p,
+		  "{}");
+}
+
+static void an_email_has_a_subject_and_a_body(void **state)
+{
+	start_email("'body'", "'checks': []"); /* a record that is no email */
+	assert_true(is_releasable("{'body': ''}"));
+	start_email("'subject', 'body'", "'checks': []");
+	assert_true(is_releasable("{'subject': 'Hi', 'body': 'Thanks.'}"));
+	assert_false(is_releasable("{'subject': 'Hi', 'body': ''}"));
+	assert_false(is_releasable("{'subject': 'Hi', 'body': ' \\n\\u200b'}"));
+	assert_false(is_releasable("{'subject': '', 'body': 'Thanks.'}"));
+}
+
 static void a_reviewer_confirms_a_new_price_but_no_judgment(void **state)
 {
 	static const struct {
@@ -197,6 +316,8 @@ static void a_reviewer_confirms_a_new_price_but_no_judgment(void **state)
 		{"{'title': 'Neu', 'price': 1.299, 'rating': 4}", "1.299"},
 		{"{'price': 39, 'rating': 4}", "39"},
 		{"{'title': 'Nur 39,90 €', 'price': 49.9}", "39,90 €"},
+		{"{'title': 'Gebühr', 'bullets': ['25'], 'price': 49.9}", ""},
+		{"{'title': '-49,90 €', 'price': 49.9}", "-49,90 €"},
 	};
 
 	start("'format': 'markdown',"
@@ -291,6 +412,11 @@ int main(void)
 		cmocka_unit_test(only_people_are_told_how_to_exempt),
 		cmocka_unit_test(a_number_is_proven_by_its_formula_in_any_language),
 		cmocka_unit_test(an_invented_number_fails_although_there_is_a_critic),
+		cmocka_unit_test(a_string_keeps_its_minus_sign),
+		cmocka_unit_test(a_negative_string_may_be_computed_or_supplied),
+		cmocka_unit_test(a_decimal_in_a_string_is_read_as_json_in_any_language),
+		cmocka_unit_test(no_string_or_key_controls_the_display),
+		cmocka_unit_test(an_email_has_a_subject_and_a_body),
 		cmocka_unit_test(a_reviewer_confirms_a_new_price_but_no_judgment),
 		cmocka_unit_test(a_rewrite_loses_a_number_by_its_value),
 		cmocka_unit_test(stakes_rules_test_each_value),
