@@ -107,6 +107,8 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 			add_submitted_draft(e, job, profile);
 	for (int i = 0; job->spec.excerpts && i < job->submitted_draft.n; i++)
 		figures_keep_copied(e, submitted_part(a, job, profile, i));
+	if (job->spec.excerpts && job->kept && job->kept->edit_no && kept_has_text(job))
+		figures_keep_copied(e, kept_text(a, job->kept, profile).text);
 	e->wording = wording_of(a, job, profile);
 	return e;
 }

@@ -6,6 +6,7 @@
 #include "edited_figures.h"
 
 #include "core/check/evidence.h"
+#include "core/check/money_words.h"
 #include "core/job/selection.h"
 
 #include <stdlib.h>
@@ -39,6 +40,7 @@ struct shown {
 	struct selection selection;
 	struct view view;
 	struct figure_text text;
+	const struct json_node *root; /* NULL unless the text is typed */
 };
 
 static struct shown shown_of(const struct history *history, const struct draft *draft)
@@ -48,7 +50,25 @@ static struct shown shown_of(const struct history *history, const struct draft *
 	const struct selection e = selection_of_figures(a, history->profile, history->job, &answer);
 	const struct view view = view_of(a, e.figures.text, e.markdown, VIEW_ALL);
 
-	return (struct shown){e, view, {view.text, view_numbers(a, &view, e.figures.numbers)}};
+	return (struct shown){
+		e, view, {view.text, view_numbers(a, &view, e.figures.numbers)}, draft_root(draft)};
+}
+
+/* In a typed text, the word for money may be the name of a member that has only the number. */
+static struct figures with_named_amounts(struct arena *a, const struct json_node *root,
+					 struct figures all)
+{
+	struct figure *figure = arena_array(a, struct figure, all.n);
+
+	for (int i = 0; i < all.n; i++) {
+		const struct json_node *node = json_node_at(root, all.figure[i].span.at);
+
+		figure[i] = all.figure[i];
+		if (figure[i].span.n == node->span.n && node->parent)
+			figure[i].is_doubtful |=
+				name_is_for_money(a, node->key.p ? node->key : node->parent->key);
+	}
+	return (struct figures){figure, all.n};
 }
 
 static struct figures uncopied_in(const struct history *history, struct shown shown,
@@ -56,9 +76,10 @@ static struct figures uncopied_in(const struct history *history, struct shown sh
 {
 	struct arena *a = history->arena;
 	const struct figures found = figures_uncopied(a, history->evidence, shown.text, before);
+	const struct figures placed = selection_source_figures(
+		a, &shown.selection, view_source_figures(a, &shown.view, found));
 
-	return selection_source_figures(a, &shown.selection,
-					view_source_figures(a, &shown.view, found));
+	return shown.root ? with_named_amounts(a, shown.root, placed) : placed;
 }
 
 static struct earlier_values values_of(const struct history *history, const struct draft *draft,
@@ -136,7 +157,8 @@ struct draft_figures edited_figures(const struct history *history, const struct 
 
 		struct draft_figure *last = &figure[n - 1];
 
-		if (last->is_loose) /* no critic will read it */
+		if (last->is_loose ||
+		    (f->is_loose && !last->has_failed)) /* no critic will read it */
 			*last = (struct draft_figure){.span = last->span, .value = last->value};
 		last->needs_confirmation = !last->source.p && !last->formula.p && !last->has_failed;
 	}
@@ -163,18 +185,12 @@ struct evidence *edit_evidence(const struct history *history, const struct draft
 		values_of(history, draft, uncopied_in(history, shown_of(history, draft), none));
 	const struct figures found = uncopied_in(history, shown_of(history, edit), none);
 	struct evidence *evidence = job_evidence(a, history->job, history->profile);
-	struct job whole = *history->job;
+	struct buf added = BUF(SIZE_MAX / 2);
 
-	whole.spec.excerpts = NULL;
-
-	struct evidence *all = job_evidence(a, &whole, history->profile);
-
-	for (const struct figure *f = found.figure; f < found.figure + found.n; f++) {
-		const struct str text = span_text(edit->text, f->span);
-
-		if (!find(before, f->value) && figure_is_copied(a, all, text))
-			evidence_add(evidence, text, STR_OF(CONFIRMED_SOURCE), TRUSTED);
-	}
+	for (const struct figure *f = found.figure; f < found.figure + found.n; f++)
+		if (!find(before, f->value))
+			buf_printf(&added, "%.*s\n", STR_ARG(span_text(edit->text, f->span)));
+	figures_keep_copied(evidence, arena_take(a, &added));
 	return evidence;
 }
 

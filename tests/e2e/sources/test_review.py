@@ -137,7 +137,7 @@ def test_only_a_person_may_take_a_figure_from_the_unread_part(stack, models, ui)
     assert edit("The bridge costs $6,118.") == "unconfirmed_figures"
     assert edit(UNREAD[50]) is None
     query = "SELECT text, origin FROM draftmill.v_figure WHERE job_no = %s AND draft_no IS NULL"
-    assert stack.sql(query, [review.job_no]) == [("$8,952", "confirmed")]
+    assert stack.sql(query, [review.job_no]) == [("$8,952", "copied")]
 
 
 def test_a_round_is_not_read_again(stack, models):

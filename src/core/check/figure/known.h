@@ -125,6 +125,10 @@ const struct spelled *words_find_amounts(struct arena *, const struct vocabulary
  * and that the job lacks in any form. */
 struct figures spelled_amounts_lacking(struct arena *, struct evidence *, const struct scanner *);
 
+/* In bare_amount.c. Whether a figure is a number without a unit, with at most two words between it
+ * and a word for money in the same sentence. @language is the text's code, such as "de". */
+bool is_bare_amount(const struct scanner *, const struct scanned *, struct str language);
+
 /* For known.c, in spelling.c. Whether the letters and digits of @value occur in a text of the job,
  * whatever separates them there. With @are_whole, they must not be part of a longer token. */
 bool known_has_spelling(struct evidence *, struct str value, bool are_whole);

@@ -3,8 +3,8 @@
  * person who has typed them may have got wrong.
  *
  * Amounts, percentages and dates are always doubtful. So is a number that is written like an
- * amount, and one that takes the place of a figure which the text had before. Everyday numbers, as
- * in "within 14 days", are not.
+ * amount or stands near a word for money, a phone number, and one that takes the place of a figure
+ * which the text had before. Everyday numbers, as in "within 14 days", are not.
  */
 #include "known.h"
 
@@ -78,6 +78,15 @@ static bool looks_like_amount(const struct scanner *s, const struct scanned *f)
 	    (r->scale > 0 && f->end - first.end <= strlen(" K")))
 		return false;
 	return r->exponent <= -2 || first.n < count_whole_digits(r);
+}
+
+static bool may_be_phone_number(const struct scanned *f)
+{
+	for (int i = 0; i < f->n_interpretation; i++)
+		if (f->interpretation[i].kind == INTERPRETATION_DIGITS &&
+		    f->interpretation[i].value.n >= PHONE_TAIL)
+			return true;
+	return false;
 }
 
 /* Returns the end of the digits and separators that follow @at without a space, within reason. */
@@ -162,29 +171,50 @@ static struct str neighbor(const struct scanner *s, size_t from, bool is_after)
 	return str_trim(is_after ? plain_between(s, from, at) : plain_between(s, at, from));
 }
 
+static bool has_as_money(struct evidence *evidence, const struct interpretation *r)
+{
+	struct known_figure known;
+
+	for (size_t i = 0; known_figure(evidence, r, i, &known); i++)
+		if (known.interpretation->kind == INTERPRETATION_MONEY)
+			return true;
+	return false;
+}
+
 static struct placed place(const struct scanner *s, struct evidence *evidence, struct scanned f)
 {
 	const struct interpretation *r = &f.interpretation[0];
 	const bool is_malformed = read_malformed(*s, &f);
 	const struct str value = is_malformed ? arena_str(s->arena, plain_between(s, f.at, f.end))
 					      : scanned_value(s, &f);
-	const bool is_doubtful = is_malformed || r->kind == INTERPRETATION_MONEY ||
+	const bool is_price = is_bare_amount(s, &f, job_spec_language_code(evidence->spec));
+	bool is_copied = known_source(s->arena, evidence, &f, 0).p;
+	/* The job's "30 days" do not support a "fee of 30", whereas its "$30" does. */
+	const bool is_loose =
+		is_price && is_copied && interpretation_is_small(r) && !known_has_bare(evidence, r);
+
+	if (is_price)
+		is_copied = (is_copied && !is_loose) || has_as_money(evidence, r);
+
+	const bool is_doubtful = is_malformed || is_price || may_be_phone_number(&f) ||
+				 r->kind == INTERPRETATION_MONEY ||
 				 r->kind == INTERPRETATION_PERCENT ||
 				 r->kind == INTERPRETATION_DATE ||
 				 (r->is_json ? r->has_unit || !interpretation_is_small(r)
 					     : looks_like_amount(s, &f));
 
-	return (struct placed){
-		.key = r->kind <= INTERPRETATION_MONEY ? r->value : value,
-		.figure = {f.span, value, .is_doubtful = is_doubtful, .is_malformed = is_malformed},
-		.kind = r->kind,
-		.n_digit = count_whole_digits(r),
-		.is_duration = r->durations != 0,
-		.is_copied = !is_malformed && known_source(s->arena, evidence, &f, 0).p,
-		.is_given = known_source(s->arena, evidence, &f, ALL_SOURCES).p != NULL,
-		.unit = r->unit,
-		.before = neighbor(s, f.at, false),
-		.after = neighbor(s, f.end, true)};
+	return (struct placed){.key = r->kind <= INTERPRETATION_MONEY ? r->value : value,
+			       .figure = {f.span, value, .is_loose = is_loose,
+					  .is_doubtful = is_doubtful, .is_malformed = is_malformed},
+			       .kind = r->kind,
+			       .n_digit = count_whole_digits(r),
+			       .is_duration = r->durations != 0,
+			       .is_copied = !is_malformed && is_copied,
+			       .is_given =
+				       known_source(s->arena, evidence, &f, ALL_SOURCES).p != NULL,
+			       .unit = r->unit,
+			       .before = neighbor(s, f.at, false),
+			       .after = neighbor(s, f.end, true)};
 }
 
 /* Reads @words such as "four hundred fifty dollars" in digits. */
@@ -392,9 +422,20 @@ void figures_keep_copied(struct evidence *e, struct str draft)
 	struct evidence *all = evidence_new(a, &whole);
 
 	scanner_hide_citations(&scanner, &whole);
-	for (struct scanned f; scan_next(&scanner, &f);)
+	for (struct scanned f; scan_next(&scanner, &f);) {
 		evidence_add_copied(e, span_text(draft, f.span),
 				    arena_str(e->arena, known_source(a, all, &f, 0)));
+		if (peek(&scanner, f.at - 1) != '-')
+			continue;
+		/* A hyphen that begins a typed value is a sign, and not a bullet. */
+		const struct str negative =
+			span_text(draft, original_span(&scanner, f.at - 1, f.end));
+
+		f.interpretation[0].value =
+			arena_printf(a, "-%.*s", STR_ARG(f.interpretation[0].value));
+		f.n_interpretation = 1;
+		evidence_add_copied(e, negative, arena_str(e->arena, known_source(a, all, &f, 0)));
+	}
 	arena_free(a);
 }
 

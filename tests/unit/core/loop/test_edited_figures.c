@@ -5,8 +5,12 @@
 #include "common.h"
 #include "history_fixture.h"
 
+#include "core/job/excerpts.h"
+#include "core/job/kept.h"
 #include "core/job/output.h"
 #include "core/loop/failed_checks.h"
+
+#include <stdlib.h>
 
 #define EN "Please pay $540.00 by Friday. We sold 356,000 units in 12 stores. Thanks."
 #define DE "Bitte zahlen Sie 540,00 € bis Freitag. Wir haben 356.000 Stück in 12 Läden verkauft."
@@ -104,6 +108,20 @@ static const struct {
 	{"de", DE, "12", "13", "13"},
 	{"ja", JA, "356,000", "365000", "365000"},
 	{"ja", JA, "12", "２１", "２１"},
+	/* near a word for money */
+	{"en", EN, "Thanks.", "A late fee of 25 applies.", "25"},
+	{"en", EN, "Thanks.", "Pay 250 now.", "250"},
+	{"en", EN, "Thanks.", "The refund will be **40**. Pay approx. 2.5 monthly.", "40|2.5"},
+	{"en", EN, "Thanks.", "Another 75 is due. Deposit: 300", "75|300"},
+	{"en", EN, "Thanks.", "It costs 20 to 35 a month.", "20|35"},
+	{"en", TERMS, "We open", "A fee of 30 applies. We open", "30"},
+	{"de", DE, "verkauft.", "verkauft. Eine Mahngebühr von 25 kommt hinzu.", "25"},
+	{"de", DE, "verkauft.", "verkauft. Überweisen Sie 250 sofort, plus 5 Gebühr.", "250|5"},
+	{"ja", JA, "です。", "です。延滞料金は２５００です。", "２５００"},
+	{"ja", JA, "です。", "です。別途800をお支払いください。", "800"},
+	/* phone numbers */
+	{"en", EN, "Thanks.", "Call 555-0100, or 5550123456.", "555-0100|5550123456"},
+	{"en", EN, "Thanks.", "Call 415.555.0134 or 415 555 0199.", "415.555.0134|415 555 0199"},
 	/* in words */
 	{"en", EN, "$540.00", "four hundred fifty dollars", "four hundred fifty dollars"},
 	{"en", EN, "Thanks.", "Save twenty-five percent, or 7.50.", "twenty-five percent|7.50"},
@@ -121,6 +139,18 @@ static const struct {
 	{"en", EN, "Thanks.", "Call 9 to 5, or at 9.30 am, or 9.30 to 5.30 pm.", ""},
 	{"en", EN, "Please pay $540.00 by Friday", "We work from 9 to 5", ""},
 	{"en", EN, "Thanks.", "See 3 tips in room 204, in 4K, for 1.5 hours.", ""},
+	{"en", EN, "Thanks.", "Pay within 14 days, or pay in 10 business days.", ""},
+	{"en", EN, "Thanks.", "Pay within 10-14 days. We refund within 1 week.", ""},
+	{"en", EN, "Thanks.", "Pay in 3 equal installments. The price covers 5 kg.", ""},
+	{"en", EN, "Thanks.", "Pay by 5 pm. A 7-day refund is due on the 15th.", ""},
+	{"en", EN, "Thanks.", "Thanks for your payment. Room 4 is ready.", ""},
+	{"en", EN, "Thanks.", "Pay 540 now.", ""},
+	{"en", "We ask $25.00.", "We ask", "The fee of 25 is", ""},
+	{"en", "A fee of 25 applies.", "applies", "applies now", ""},
+	{"en", "Call (415) 555-0134.", "(415) 555-0134", "415.555.0134", ""},
+	{"de", DE, "verkauft.", "verkauft. Zahlen Sie in 3 Raten, der Preis für 2 Plätze gilt.",
+	 ""},
+	{"ja", JA, "です。", "です。お支払いは3回、送料は2つで、返金は5営業日です。", ""},
 	{"en", EN, "$540.00", "$540", ""},
 	{"en", EN, "$540.00", "540.00", ""},
 	{"en", EN, "$540.00", "USD 540.00, in 2 parts,", ""},
@@ -164,6 +194,59 @@ static void a_code_is_guarded_without_grounding(void **state)
 {
 	start(profiles[0], "en", TERMS);
 	assert_string_equal(asked(TERMS, replaced(TERMS, "2041", "2014")).p, "INV-2014");
+}
+
+static void a_phone_number_is_guarded_without_grounding(void **state)
+{
+	static const char *const phones[] = {"+1 415 555 0134", "(415) 555-0134", "030/1234567",
+					     "03-1234-5678", "1-800-555-0199"};
+
+	start(profiles[0], "en", EN);
+	for (size_t i = 0; i < COUNT(phones); i++)
+		assert_string_equal(asked(EN, replaced(EN, "Thanks", phones[i])).p, phones[i]);
+}
+
+static void any_new_number_is_asked_for_as_a_fee_but_not_as_a_period(void **state)
+{
+	unsigned seed = 1;
+
+	start(profiles[0], "en", "Thanks.");
+	for (int i = 0; i < 100; i++) {
+		const struct str number = arena_printf(arena, "%d", 1 + rand_r(&seed) % 999);
+
+		assert_string_equal(
+			asked("Thanks.", arena_printf(arena, "A fee of %s applies.", number.p)).p,
+			number.p);
+		assert_int_equal(
+			asked("Thanks.", arena_printf(arena, "Pay within %s days.", number.p)).n,
+			0);
+	}
+}
+
+static void a_figure_beyond_the_excerpts_is_copied_from_its_source(void **state)
+{
+	start(profiles[1], "en", "Read. The loss is -$8,952.");
+	assert_true(excerpts_apply(arena, &job.spec,
+				   (struct excerpts){.span = &(struct span){0, 5}, .n = 1}));
+
+	const struct answer draft = answer_of(STR_OF("Read."));
+	const struct answer edit = answer_of(STR_OF("We made -$8,952."));
+	const struct draft_figures all =
+		failed_checks_of_edit(arena, &profile, &job, &draft, &edit).figures;
+
+	assert_int_equal(all.n, 1);
+	assert_string_equal(figure_origin(&all, 0, NULL), "copied");
+	assert_true(str_is(all.figure->source, "sources.s"));
+
+	/* It still is in a later revision, unless only a model has written it. */
+	for (int edit_no = 0; edit_no < 2; edit_no++) {
+		job.kept = &(struct kept){
+			.plan = PLAN_check, .edit_no = edit_no, .parts = {&edit.text, 1}};
+		assert_int_equal(
+			failed_checks_of(arena, &profile, &job, &edit).figures.figure->source.n > 0,
+			edit_no);
+	}
+	job.kept = NULL;
 }
 
 static void what_the_model_made_up_may_stay_or_change(void **state)
@@ -225,6 +308,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_edit_asks_for_its_doubtful_figures),
 		cmocka_unit_test(a_code_is_guarded_without_grounding),
+		cmocka_unit_test(a_phone_number_is_guarded_without_grounding),
+		cmocka_unit_test(any_new_number_is_asked_for_as_a_fee_but_not_as_a_period),
+		cmocka_unit_test(a_figure_beyond_the_excerpts_is_copied_from_its_source),
 		cmocka_unit_test(what_the_model_made_up_may_stay_or_change),
 		cmocka_unit_test(a_number_that_failed_in_the_draft_is_asked_for),
 		cmocka_unit_test(without_a_draft_a_large_number_is_asked_for),

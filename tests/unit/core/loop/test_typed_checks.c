@@ -316,7 +316,11 @@ static void a_reviewer_confirms_a_new_price_but_no_judgment(void **state)
 		{"{'title': 'Neu', 'price': 1.299, 'rating': 4}", "1.299"},
 		{"{'price': 39, 'rating': 4}", "39"},
 		{"{'title': 'Nur 39,90 €', 'price': 49.9}", "39,90 €"},
+		{"{'title': 'Die Gebühr beträgt 25.', 'price': 49.9}", "25"},
+		{"{'bullets': ['Hotline: 555 0100'], 'price': 49.9}", "555 0100"},
 		{"{'title': 'Gebühr', 'bullets': ['25'], 'price': 49.9}", ""},
+		{"{'price': 49.9, 'lateFee': '25'}", "25"},
+		{"{'price': 49.9, 'deposit': 25, 'deposit_days': 14}", "25"},
 		{"{'title': '-49,90 €', 'price': 49.9}", "-49,90 €"},
 	};
 
