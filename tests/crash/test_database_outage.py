@@ -8,6 +8,7 @@ import time
 import pytest
 from crashes import crash_stack, end, ready, wait_all_ended
 from jobs import events, job, send
+from patience import Stalled, with_limits
 from stack import DRAFTMILL, HELD_MS, Process, wait_until
 
 SUBMIT = ["submit", "--profile=customer-letter", "--batch=may"]
@@ -85,13 +86,19 @@ def start_waiting(stack, tmp_path):
 
 
 def test_a_wait_goes_on_soon_after_a_stall(stack, tmp_path):
-    proxy, stall_s = stack.start_proxy("draftmill-submit"), 5
+    proxy = stack.start_proxy("draftmill-submit")
     start_waiting(stack, tmp_path)
-    proxy.arm("hold", "after_sync", ms=1000 * stall_s)
-    proxy.wait_fired()
-    began, n_queries = time.monotonic(), proxy.count()
-    wait_until(lambda: proxy.count() > n_queries)
-    assert time.monotonic() - began < 4 * stall_s
+
+    def attempt(stall_s):
+        proxy.arm("hold", "after_sync", ms=1000 * stall_s)
+        proxy.wait_fired()
+        began, n_queries = time.monotonic(), proxy.count()
+        wait_until(lambda: proxy.count() > n_queries)
+        # A rest in proportion to the stalled query would make this ratio 5.
+        if (ratio := (time.monotonic() - began) / stall_s) >= 4:
+            raise Stalled(f"the next query came after {ratio:.1f} times the stall")
+
+    with_limits(attempt, 5, 30)
 
 
 def test_a_wait_says_that_the_database_is_read_only(stack, tmp_path):

@@ -27,7 +27,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { SEED_DEFAULT = 20261130, ROUND_LIMIT_S = 30, FUZZ_BYTES_MAX = 1 << 20 };
+/* ROUND_LIMIT_S only ends a round that hangs, so it outlasts any stall of a busy machine. */
+enum { SEED_DEFAULT = 20261130, ROUND_LIMIT_S = 180, FUZZ_BYTES_MAX = 1 << 20 };
 
 struct fuzz {
 	uint64_t random;

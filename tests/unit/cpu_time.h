@@ -1,19 +1,19 @@
 /*
- * tests/unit/cpu_time.h - for a test program whose work comes near its limit on CPU time.
- *
- * On Debian 13, AddressSanitizer moves stack frames to the heap by default, which can double the
- * time. This selects Debian 12's default, so that a limit means the same on both.
+ * tests/unit/cpu_time.h - compares the CPU time of two pieces of work. A limit in seconds would
+ * depend on the machine, but a ratio does not.
  */
 #ifndef TESTS_CPU_TIME_H
 #define TESTS_CPU_TIME_H
 
-#include <time.h>
+#include <stddef.h>
 
-const char *__asan_default_options(void);
+/* Does some work on an input of about @size bytes, which it makes from @pattern. */
+typedef void sized_work(const void *pattern, size_t size);
 
-const char *__asan_default_options(void)
-{
-	return "detect_stack_use_after_return=0";
-}
+/* Returns the CPU seconds that one run of @work takes. */
+double cpu_time_of(sized_work *work, const void *pattern, size_t size);
+
+/* Fails the test, and names @what, if the time of @work grows much faster than its input. */
+void assert_linear_time(const char *what, sized_work *work, const void *pattern, size_t size);
 
 #endif

@@ -1,13 +1,13 @@
 /* tests/unit/base/test_text.c - Unicode text: UTF-8, graphemes, words, folding and whitespace. */
 #include "base/text/text.h"
 #include "common.h"
+#include "cpu_time.h"
 
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include <cmocka.h>
 #include <unicode/ubrk.h>
@@ -271,6 +271,22 @@ static void a_text_is_walked_backwards_too(void **state)
 	assert_int_equal(at, 0);
 }
 
+/* The two @marks alternate, except that all acute accents come first, which sorts slowest. */
+static void fold_marks(const void *marks, size_t n_marks)
+{
+	const char *const *pair = marks;
+	const bool is_grouped = strcmp(pair[0], "\xCC\x81") == 0;
+	struct arena *a = arena_new();
+	struct buf heap = BUF(1 << 20);
+
+	for (size_t k = 0; k < n_marks; k++)
+		buf_puts(&heap, pair[is_grouped ? 2 * k / n_marks : k % 2]);
+	assert_true(text_fold(a, buf_view(&heap)).n >= heap.n / 2);
+	assert_int_equal(text_graphemes(buf_view(&heap)), 1);
+	buf_release(&heap);
+	arena_free(a);
+}
+
 /*
  * Sorting one long run of combining marks would take minutes. Characters that decompose into such
  * marks count too: U+0F73, and U+FF9E in its compatibility form.
@@ -285,16 +301,8 @@ static void a_long_run_of_combining_marks_is_not_slow(void **state)
 		 "\xCC\xA3"}, /* a character that folding drops does not end the run */
 	};
 
-	for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
-		struct buf heap = BUF(1 << 20);
-		for (int k = 0; k < 200000; k++)
-			buf_puts(&heap, marks[i][i == 0 ? k / 100000 : k % 2]);
-		clock_t begin = clock();
-		assert_true(text_fold(*state, buf_view(&heap)).n >= heap.n / 2);
-		assert_int_equal(text_graphemes(buf_view(&heap)), 1);
-		assert_true(clock() - begin < 5 * CLOCKS_PER_SEC); /* CPU time */
-		buf_release(&heap);
-	}
+	for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
+		assert_linear_time(marks[i][0], fold_marks, marks[i], 200000);
 }
 
 static void invisible_characters_do_not_keep_a_mark_from_its_letter(void **state)

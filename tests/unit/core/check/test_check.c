@@ -3,8 +3,7 @@
  * required and forbidden terms, patterns and JSON.
  */
 #include "check_fixture.h"
-
-#include <time.h>
+#include "cpu_time.h"
 
 /* ---- reading ---- */
 
@@ -127,22 +126,19 @@ static void a_number_is_not_met_by_a_longer_one(void **state)
 	assert_check_passes(MUST "\"values\": [\"30\"]", "300 yen, no: 30円");
 }
 
+static void search_among_digits(const void *digit, size_t bytes)
+{
+	const struct str spec =
+		arena_printf(arena, "\"type\": \"must_include\", \"values\": [\"%s\"]",
+			     repeated(digit, 2 * bytes / 5).p);
+
+	assert_int_equal(result_of(spec.p, repeated(digit, bytes).p).status, CHECK_FAILED);
+}
+
 /* The term matches at every position, but never as a whole word. This must not be slow. */
 static void a_term_of_one_letter_takes_no_longer(void **state)
 {
-	struct buf spec = BUF(1 << 20), text = BUF(1 << 20);
-
-	buf_puts(&spec, "\"type\": \"must_include\", \"values\": [\"");
-	for (int i = 0; i < 100000; i++)
-		buf_putc(&spec, '1');
-	buf_puts(&spec, "\"]");
-	for (int i = 0; i < 250000; i++)
-		buf_putc(&text, '1');
-	clock_t begin = clock();
-	assert_int_equal(result_of(spec.p, text.p).status, CHECK_FAILED);
-	assert_true(clock() - begin < 5 * CLOCKS_PER_SEC); /* CPU time */
-	buf_release(&spec);
-	buf_release(&text);
+	assert_linear_time("must_include", search_among_digits, "1", 250000);
 }
 
 /* A rejected match may overlap the right one. */

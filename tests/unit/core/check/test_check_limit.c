@@ -6,11 +6,10 @@
 #include "core/job/message.h"
 
 #include "check_fixture.h"
-
-#include <time.h>
+#include "cpu_time.h"
 
 /* Quadratic time would take minutes, even without sanitizers. */
-enum { HOSTILE_BYTES = 256 << 10, CPU_S_MAX = 5 };
+enum { HOSTILE_BYTES = 256 << 10 };
 
 static void the_largest_draft_passes(void **state)
 {
@@ -48,6 +47,13 @@ static void a_flaw_at_the_end_of_a_long_text_has_its_span(void **state)
 			   MSG_forbidden_term, "FREE");
 }
 
+static void check_repeated(const void *type_and_unit, size_t bytes)
+{
+	const char *const *one = type_and_unit;
+
+	result_of(arena_printf(arena, "\"type\": \"%s\"", one[0]).p, repeated(one[1], bytes).p);
+}
+
 static void hostile_texts_take_linear_time(void **state)
 {
 	static const char *const cases[][2] = {
@@ -77,14 +83,9 @@ static void hostile_texts_take_linear_time(void **state)
 		{"no_placeholders", "[a]: /\n"},
 	};
 
-	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-		const clock_t begin = clock();
-
-		result_of(arena_printf(arena, "\"type\": \"%s\"", cases[i][0]).p,
-			  repeated(cases[i][1], HOSTILE_BYTES).p);
-		if (clock() - begin > CPU_S_MAX * CLOCKS_PER_SEC)
-			fail_msg("%s is slow on %s", cases[i][0], cases[i][1]);
-	}
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+		assert_linear_time(arena_printf(arena, "%s on %s", cases[i][0], cases[i][1]).p,
+				   check_repeated, cases[i], HOSTILE_BYTES / 2);
 }
 
 static void a_table_that_would_take_quadratic_time_fails(void **state)

@@ -569,20 +569,23 @@ static struct str repeated(const char *head, const char *part, size_t n_bytes)
 	return arena_take(arena, &all);
 }
 
+/* The formulas have @bytes in all. Their length grows with that, and their number does not. */
+static void check_hostile_formulas(const void *part, size_t bytes)
+{
+	const size_t each = bytes * CALCULATION_BYTES_MAX / CALCULATIONS_BYTES_MAX;
+	const char *item = arena_printf(arena, "%s;", repeated("$7=list-", part, each).p).p;
+
+	assert_int_equal(check(NULL, "$7", repeated("", item, bytes)).n_failed, 1);
+}
+
 static void hostile_formulas_fail_quickly(void **state)
 {
 	static const char *const parts[] = {"(", "-",	  "*list",  "/list",
 					    "9", "+sent", "-1-1/1", "+next Friday("};
-	const clock_t start = clock();
 
-	for (size_t i = 0; i < COUNT(parts); i++) {
-		const struct str one = repeated("$7=list-", parts[i], CALCULATION_BYTES_MAX);
-		const char *item = arena_printf(arena, "%s;", one.p).p;
-
-		assert_int_equal(
-			check(NULL, "$7", repeated("", item, CALCULATIONS_BYTES_MAX)).n_failed, 1);
-	}
-	assert_true(clock() - start < 5 * CLOCKS_PER_SEC);
+	for (size_t i = 0; i < COUNT(parts); i++)
+		assert_linear_time(parts[i], check_hostile_formulas, parts[i],
+				   CALCULATIONS_BYTES_MAX);
 }
 
 /* The job gives January 15 without a year, so that date is no certain copy. */

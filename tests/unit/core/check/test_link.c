@@ -1,7 +1,15 @@
 /* tests/unit/core/check/test_link.c - the link finder, and the links that a job vouches for. */
 #include "check_fixture.h"
+#include "cpu_time.h"
 
-#include <time.h>
+static void find_links(const void *unit, size_t bytes)
+{
+	struct link_finder finder = {.arena = arena, .text = repeated(unit, bytes)};
+	struct link link;
+
+	while (link_next(&finder, &link))
+		continue;
+}
 
 static void hostile_texts_take_linear_time(void **state)
 {
@@ -11,20 +19,8 @@ static void hostile_texts_take_linear_time(void **state)
 		"a:/",	  "(//", "a.co/",   "a.co/(",	 "a.\u200B\u200B",
 		"\u200B", "語-", "A.com.B", "http://a。"};
 
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
-		struct buf text = BUF(1 << 20);
-		struct link link;
-
-		while (text.n < 300000) /* quadratic time would take minutes */
-			buf_puts(&text, units[i]);
-
-		struct link_finder finder = {.arena = arena, .text = arena_take(arena, &text)};
-		const clock_t begin = clock();
-
-		while (link_next(&finder, &link))
-			continue;
-		assert_true(clock() - begin < 5 * CLOCKS_PER_SEC); /* CPU time */
-	}
+	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+		assert_linear_time(units[i], find_links, units[i], 150000);
 }
 
 /* ---- what a job vouches for ---- */

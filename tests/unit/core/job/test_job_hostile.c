@@ -1,8 +1,8 @@
 /*
  * tests/unit/core/job/test_job_hostile.c - no job can stall a worker, whatever its checks contain.
  *
- * Each job here is close to the limits of a message (1 MiB and 10,000 values). The tests measure
- * CPU time, so they also pass on a busy machine.
+ * Each job here is close to the limits of a message (1 MiB and 10,000 values). Its CPU time is
+ * compared with that of an ordinary job, which has one check and a draft of the same size.
  */
 #include "core/job/job.h"
 
@@ -10,14 +10,11 @@
 
 #include "cpu_time.h"
 
-/* The default lease timeout. The test build is several times slower than a worker. */
-enum { CPU_MS_MAX = 10000 };
-enum { DRAFT_BYTES = 256 << 10, VALUES = JSON_VALUES_MAX - 600 };
+#include <time.h>
 
-static int64_t cpu_ms(void)
-{
-	return (int64_t)clock() * 1000 / CLOCKS_PER_SEC;
-}
+/* The costliest job, with the most `grounding` checks, takes about 60 times as long. */
+enum { TIMES_ORDINARY_MAX = 250 };
+enum { DRAFT_BYTES = 256 << 10, VALUES = JSON_VALUES_MAX - 600 };
 
 static const char *repeat(const char *unit, size_t n)
 {
@@ -39,7 +36,7 @@ static const char *numbered(const char *before, const char *after, int n)
 }
 
 /* Parses a job and, if it is valid, runs its checks on @draft and writes their rules. */
-static enum dead_reason process(struct str members, const char *draft, struct err *err)
+static enum dead_reason run_job(struct str members, const char *draft, struct err *err)
 {
 	const struct record record = {
 		.value = arena_printf(arena, "{\"id\":\"a\",\"profile\":\"p\",%s}", members.p)};
@@ -47,7 +44,6 @@ static enum dead_reason process(struct str members, const char *draft, struct er
 	struct buf rules = BUF(MESSAGE_BYTES_MAX);
 	struct check_result result;
 	struct job job;
-	const int64_t start = cpu_ms();
 	enum dead_reason reason = job_read(arena, &record, &job, err);
 
 	if (reason == DEAD_NONE)
@@ -59,9 +55,32 @@ static enum dead_reason process(struct str members, const char *draft, struct er
 		check_describe(&job.spec.check[i], &job.spec, &rules);
 	}
 	buf_release(&rules);
-	const int64_t ms = cpu_ms() - start;
-	if (ms > CPU_MS_MAX)
-		fail_msg("%lld ms for %.100s", (long long)ms, members.p);
+	return reason;
+}
+
+static void run_ordinary_job(const void *sentence, size_t bytes)
+{
+	const struct str members = STR("\"checks\":[{\"type\":\"urls\"}]");
+	struct err err;
+
+	assert_int_equal(run_job(members, repeated(sentence, bytes).p, &err), DEAD_NONE);
+}
+
+/* Like run_job(), but the test fails if the job is far costlier than an ordinary one. */
+static enum dead_reason process(struct str members, const char *draft, struct err *err)
+{
+	static double ordinary_seconds;
+
+	if (ordinary_seconds == 0)
+		ordinary_seconds =
+			cpu_time_of(run_ordinary_job, "See a.com on 1 May. ", DRAFT_BYTES);
+
+	const clock_t begin = clock();
+	const enum dead_reason reason = run_job(members, draft, err);
+	const double ratio = (double)(clock() - begin) / CLOCKS_PER_SEC / ordinary_seconds;
+
+	if (ratio > TIMES_ORDINARY_MAX)
+		fail_msg("%.0f times as long as an ordinary job: %.100s", ratio, members.p);
 	return reason;
 }
 
