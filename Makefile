@@ -138,9 +138,9 @@ test-external: smoke
 	+scripts/support/run-stages test-vendors test-package test-container test-model \
 		--meanwhile test-kafka
 
-test-e2e: ## run the remaining end-to-end tests, and the crash tests
+test-e2e: ## run the remaining end-to-end tests, the crash tests and the costliest unit tests
 	scripts/install-packages
-	+tests/run e2e crash
+	+tests/run costly e2e crash
 
 test-weekly: ## run the few end-to-end tests that CI leaves out, such as further seeds
 	scripts/install-packages
