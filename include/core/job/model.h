@@ -9,7 +9,7 @@
 #include "base/core/str.h"
 
 enum { TEMPERATURE_UNSET = -1 };
-enum tier { TIER_STANDARD, TIER_FLEX };
+enum tier { TIER_STANDARD, TIER_FLEX, TIER_ACCOUNT };
 
 /* How a request asks for structured output. */
 enum schema_mode {
@@ -53,13 +53,14 @@ struct model {
 	int64_t us_price_percent;   /* of `price`, for US-only inference; 0: that of the API */
 
 	/* The rest is not stored in a profile's version. 0 or absent means none. */
-	bool stream;	       /* responses are requested as server-sent events */
-	bool may_be_logged;    /* by its vendor, so `store` defaults to false */
-	bool batch_api;	       /* offered at half price, by a batch API or else a flex tier */
-	struct str batch_id;   /* replaces `id` in a provider batch */
-	struct str family;     /* models of one family do not judge each other */
-	struct str fallback;   /* the name of a model of the standard tier */
-	int64_t retirement_ms; /* Unix time at which the provider retires the model */
+	bool stream;		  /* responses are requested as server-sent events */
+	bool may_be_logged;	  /* by its vendor, so `store` defaults to false */
+	bool names_standard_tier; /* in its requests, because the account may default to another */
+	bool batch_api;		  /* offered at half price, by a batch API or else a flex tier */
+	struct str batch_id;	  /* replaces `id` in a provider batch */
+	struct str family;	  /* models of one family do not judge each other */
+	struct str fallback;	  /* the name of a model that is not of the flex tier */
+	int64_t retirement_ms;	  /* Unix time at which the provider retires the model */
 	int64_t requests_per_minute, tokens_per_minute; /* of all workers together */
 	int64_t concurrency;				/* of one worker */
 };

@@ -80,7 +80,8 @@ static void write_key(struct buf *key, const struct model *model, const struct p
 				   model->max_output_tokens,
 				   model->tier,
 				   model->stream,
-				   model->may_be_logged};
+				   model->may_be_logged,
+				   model->names_standard_tier};
 
 	buf_put(key, options, sizeof(options));
 	memo_put_field(key, str_c(model->api->name));

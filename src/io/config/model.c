@@ -99,7 +99,9 @@ const struct field_row model_rows[] = {
 	 "Model family, such as gpt, gemini or claude. The judge must belong to a different family "
 	 "than the model that wrote the output.",
 	 MODEL(family), .form = FIELD_GIVEN},
-	{"tier", &as_choice, "Service tier. `flex` is slower and cheaper.",
+	{"tier", &as_choice,
+	 "Service tier. `standard` is requested only at the vendors' own endpoints. `flex` is "
+	 "slower and cheaper. `account` requests no tier, so your account's default applies.",
 	 MODEL(tier), .fallback = "standard", .choices = tier_names},
 	{"flex_price_percent", &as_integer,
 	 "Price of a flex response as a percentage of the list price.",

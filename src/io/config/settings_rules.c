@@ -18,8 +18,8 @@ static void check_model(struct field_reader *r, const struct settings *s, const 
 	if (model->fallback.p && model->tier != TIER_FLEX)
 		field_reject(r, node, "fallback",
 			     "only a model with `tier: flex` falls back; leave it out");
-	else if (model->fallback.p && (!fallback || fallback->tier != TIER_STANDARD))
-		field_reject(r, node, "fallback", "expected a model whose tier is standard");
+	else if (model->fallback.p && (!fallback || fallback->tier == TIER_FLEX))
+		field_reject(r, node, "fallback", "expected a model whose tier is not flex");
 
 	if (model->batch_id.p && !model->batch_api)
 		field_reject(r, node, "batch_id", "has no effect without `batch_api: true`");
@@ -41,33 +41,48 @@ void settings_check_models(struct field_reader *r, const struct node *root,
 		check_model(r, s, &s->model[i], node_item(node_get(root, STR_OF("models")), i));
 }
 
-/* A vendor's account may log requests by default, where no erasure reaches them. Other servers may
- * reject `store`. */
-static bool may_be_logged(const struct settings *s, const struct model *model)
+/* A vendor's own endpoint may have a region before its host, as in eu.api.openai.com. */
+static bool is_vendors_endpoint(const struct settings *s, const struct model *model)
 {
 	const struct provider *provider = settings_provider(s, model->provider);
+	const char *own = model->api->base_url, *scheme = "https://";
 
-	return model->api->has_store && provider &&
-	       (!provider->base_url || str_starts(str_c(provider->base_url), model->api->base_url));
+	if (!provider)
+		return false;
+	if (!provider->base_url || str_starts(str_c(provider->base_url), own))
+		return true;
+	if (!str_starts(str_c(provider->base_url), scheme))
+		return false;
+
+	const char *host = provider->base_url + strlen(scheme);
+	const char *after_region = host + strspn(host, "abcdefghijklmnopqrstuvwxyz");
+
+	return *after_region == '.' && str_starts(str_c(after_region + 1), own + strlen(scheme));
 }
 
+/* A vendor's account may log requests by default, where no erasure reaches them, and may default to
+ * a costlier service tier. Other servers may reject the members that prevent both. */
 void settings_complete_models(struct settings *s)
 {
 	struct model *model = arena_array(s->arena, struct model, s->n_model);
 
 	for (int i = 0; i < s->n_model; i++) {
+		const bool is_at_vendor = is_vendors_endpoint(s, &s->model[i]);
+
 		model[i] = s->model[i];
-		model[i].may_be_logged = may_be_logged(s, &model[i]);
+		model[i].may_be_logged = is_at_vendor && model[i].api->has_store;
+		model[i].names_standard_tier = is_at_vendor && model[i].tier != TIER_ACCOUNT;
 	}
 	s->model = model;
 }
 
-/* The default model may be undefined, because only `draftmill judge` needs it. */
+/* The shipped settings of 0.6 and earlier name drafting-anthropic, and a user's copy of them may
+ * lack that model. Only `draftmill judge` needs it, so the other commands accept such a file. */
 static void check_judge(struct field_reader *r, const struct settings *s, const struct node *root)
 {
 	struct suggest meant = {.wanted = s->judge_model};
 
-	if (!s->judge_model.n || str_is(s->judge_model, DEFAULT_JUDGE_MODEL) ||
+	if (!s->judge_model.n || str_is(s->judge_model, "drafting-anthropic") ||
 	    settings_model(s, s->judge_model))
 		return;
 	for (int i = 0; i < s->n_model; i++)

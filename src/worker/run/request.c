@@ -39,6 +39,7 @@ void run_prepare_live_request(struct run *r)
 	/* A profile's version does not store these. */
 	model.stream = r->permit.service->model->stream;
 	model.may_be_logged = r->permit.service->model->may_be_logged;
+	model.names_standard_tier = r->permit.service->model->names_standard_tier;
 	run_prepare_request(r, &model);
 }
 

@@ -12,7 +12,7 @@
 enum { VERSION_DIGITS_MIN = 3 };
 enum { FLEX_TIMEOUT_MS = 20 * 60 * 1000, THINKING_TOKENS_MAX = 1000000000 };
 
-const char *const tier_names[] = {"standard", "flex", NULL};
+const char *const tier_names[] = {"standard", "flex", "account", NULL};
 const char *const schema_mode_names[] = {"json_schema", "json_object", "openapi", "none", NULL};
 const char *const max_tokens_names[] = {"max_completion_tokens", "max_tokens", NULL};
 
@@ -39,6 +39,7 @@ struct model model_for_batch(const struct model *model, struct str batch_id)
 	batched.id = batch_id.n ? batch_id : model->id;
 	batched.stream = false;
 	batched.tier = TIER_STANDARD;
+	batched.names_standard_tier = false; /* a batch is a tier of its own */
 	return batched;
 }
 

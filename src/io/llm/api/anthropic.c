@@ -90,6 +90,8 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	llm_api_put_temperature(&o, model);
 	put_thinking(&o, model, is_effort);
 	put_output_config(&o, model, is_effort, prompt);
+	if (model->names_standard_tier)
+		json_put_str(&o, "service_tier", STR_OF("standard_only"));
 	if (model->stream)
 		json_put_bool(&o, "stream", true);
 	end_request(&o, model);

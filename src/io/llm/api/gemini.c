@@ -90,6 +90,8 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_close(&o, ']');
 	if (model->tier == TIER_FLEX)
 		json_put_str(&o, "serviceTier", STR_OF("flex"));
+	else if (model->names_standard_tier)
+		json_put_str(&o, "serviceTier", STR_OF("standard"));
 	json_open(&o, "generationConfig", '{');
 	json_put_int(&o, "maxOutputTokens", max_output_tokens);
 	llm_api_put_temperature(&o, model);

@@ -86,6 +86,8 @@ static void write_request(const struct model *model, const struct prompt *prompt
 		json_put_str(&o, "reasoning_effort", model->thinking);
 	if (model->tier == TIER_FLEX)
 		json_put_str(&o, "service_tier", STR_OF("flex"));
+	else if (model->names_standard_tier)
+		json_put_str(&o, "service_tier", STR_OF("default"));
 	put_response_format(&o, llm_api_schema_mode(model, prompt), prompt);
 	if (model->stream) {
 		json_put_bool(&o, "stream", true);

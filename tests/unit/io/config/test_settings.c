@@ -365,19 +365,25 @@ static void a_row_asks_for_no_more_than_its_model_takes(void **state)
 /* ---- extra_body ---- */
 
 /* Returns the JSON of `store` in a request of the only model, or "" if it has none. */
-static const char *store_in_request(void)
+static struct json *request_of(const struct model *model)
 {
 	struct prompt prompt = {BUF(100), BUF(100), WANT_DRAFT, BUF(100)};
 	struct buf body = BUF(4000);
 	struct json *root;
 
-	settings.model[0].api->request(&settings.model[0], &prompt, 64, &body);
+	model->api->request(model, &prompt, 64, &body);
 	assert_int_equal(json_read(buf_view(&body), &root, NULL), JSON_OK);
+	buf_release(&body);
+	return root;
+}
+
+static const char *store_in_request(void)
+{
+	struct json *root = request_of(&settings.model[0]);
 	const struct json *store = json_get(root, "store");
 	const char *text = !store ? "" : json_bool(store) ? "true" : "false";
 
 	json_free(root);
-	buf_release(&body);
 	return text;
 }
 
@@ -402,6 +408,52 @@ static void only_a_vendor_s_own_endpoint_is_asked_not_to_store(void **state)
 			setenv("OPENAI_BASE_URL", cases[i].url, 1);
 		assert_int_equal(read_model_keys(cases[i].keys), 0);
 		assert_string_equal(store_in_request(), cases[i].store);
+	}
+}
+
+static const char *tier_in_request(const struct model *model)
+{
+	struct json *root = request_of(model);
+	const bool is_gemini = strcmp(model->api->name, "gemini") == 0;
+	const struct json *tier = json_get(root, is_gemini ? "serviceTier" : "service_tier");
+	const char *text = tier ? arena_str(a, json_str(tier)).p : "";
+
+	json_free(root);
+	return text;
+}
+
+static void only_a_vendor_s_own_endpoint_is_asked_for_the_standard_tier(void **state)
+{
+	static const struct {
+		const char *url, *keys, *tier;
+	} cases[] = {
+		{NULL, "", "default"},
+		{NULL, "    api: gemini\n", "standard"},
+		{NULL, "    api: anthropic\n", "standard_only"},
+		{NULL, "    tier: account\n", ""},
+		{NULL, "    api: gemini\n    tier: account\n", ""},
+		{NULL, "    api: anthropic\n    tier: account\n", ""},
+		{NULL, "    api: gemini\n    tier: flex\n", "flex"},
+		{"https://api.openai.com/v1/", "", "default"},
+		{"https://eu.api.openai.com/v1", "", "default"},
+		{"https://api.openai.com.example/v1", "", ""},
+		{"https://acme.openai.azure.com/openai/v1", "", ""},
+		{"http://localhost:11434/v1", "", ""},
+		{"https://gateway/to.api.openai.com/v1", "", ""},
+		{"https://generativelanguage.googleapis.com/v1beta/openai", "", ""},
+		{"https://aiplatform.googleapis.com/v1", "    api: gemini\n", ""},
+		{"https://gateway.example/v1", "    api: anthropic\n", ""},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		if (cases[i].url)
+			setenv("OPENAI_BASE_URL", cases[i].url, 1);
+		assert_int_equal(read_model_keys(cases[i].keys), 0);
+		assert_string_equal(tier_in_request(&settings.model[0]), cases[i].tier);
+
+		const struct model batched = model_for_batch(&settings.model[0], str_c(NULL));
+
+		assert_string_equal(tier_in_request(&batched), "");
 	}
 }
 
@@ -636,6 +688,7 @@ int main(void)
 		TEST(a_row_asks_for_no_more_than_its_model_takes),
 		TEST(extra_body_keeps_the_types_of_yaml),
 		TEST(only_a_vendor_s_own_endpoint_is_asked_not_to_store),
+		TEST(only_a_vendor_s_own_endpoint_is_asked_for_the_standard_tier),
 		TEST(an_invalid_extra_body_is_refused),
 		TEST(a_variable_replaces_extra_body_with_json),
 		TEST(prices_are_exact_and_hold_from_their_day),
