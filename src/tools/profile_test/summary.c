@@ -120,8 +120,8 @@ static const struct headline headlines[] = {
 		 "The critic misses most swapped values, which pass the checks. First read the "
 		 "missed swaps, because a text can still be correct after one, as when it offers "
 		 "two dates. If they are wrong, compare another model with --critic."},
-	[TEST_FLAGS_TOO_MANY] = {EXIT_DONE, "The critic flags too many drafts. " FLAGS_ADVICE},
-	[TEST_CATCHES_TOO_FEW] = {EXIT_DONE, "The critic misses too many defects. " MISSES_ADVICE},
+	[TEST_FLAGS_TOO_MANY] = {EXIT_NO, "The critic flags too many drafts. " FLAGS_ADVICE},
+	[TEST_CATCHES_TOO_FEW] = {EXIT_NO, "The critic misses too many defects. " MISSES_ADVICE},
 	[TEST_UNDECIDED] = {EXIT_DONE,
 			    "This sample cannot tell whether the critic is good enough."},
 	[TEST_APPROVED] = {EXIT_DONE, "The critic catches most defects and passes most drafts."},

@@ -24,7 +24,7 @@ struct critic_rates {
 };
 
 enum test_verdict {
-	TEST_FLAGS_MOST, /* these four fail the test */
+	TEST_FLAGS_MOST, /* these six fail the test */
 	TEST_MISSES_MOST,
 	TEST_MISSES_CATEGORIES,
 	TEST_MISSES_SWAPS,

@@ -208,6 +208,29 @@ def test_a_capable_critic_is_approved_and_reviews_have_their_price(project):
     golden(lines_with(screen, "The critic"))
 
 
+@pytest.mark.parametrize(
+    "n_flagged, n_missed, said, status",
+    [(4, 0, "flags too many", 1), (0, 4, "misses too many", 1), (2, 2, "cannot tell", 0)],
+)
+def test_a_rate_that_is_clearly_beyond_its_bar_fails(project, n_flagged, n_missed, said, status):
+    """Of eight rows, the critic flags the first drafts, and misses the defects of the last."""
+    names = [*NAMES, "Hal", "Ivy"]
+    rows = (f"{name},10,12,USD,Wrote in,{name}@example.com,1,\n" for name in names)
+    (project.folder / "rows.csv").write_text(ROWS.splitlines(True)[0] + "".join(rows))
+
+    def snippet(draft):
+        row = names.index(re.search(r"Dear (\w+)", draft)[1])
+        if SWAPPED in draft:
+            return SWAPPED
+        if defect := first_of(*DEFECTS.values())(draft):
+            return defect if row < len(names) - n_missed else None
+        return "Your price rises" if row < n_flagged else None
+
+    project.critic = raising(snippet)
+    done = on_rows(project)
+    assert said in done.stdout and done.returncode == status, done.stdout + done.stderr
+
+
 def test_a_critic_that_misses_only_the_swaps_fails(project):
     project.critic = raising(first_of(*DEFECTS.values()))
     done = on_rows(project)
