@@ -1,16 +1,21 @@
 -- The queries of `draftmill judge`. The rules are in sql/routines/reports/judge.sql.
 
 -- fragment: with_sample
--- The judge model's calls for the sample $1:
---   wanted   All calls that are needed. Each pair of drafts is judged twice, as A-B and as B-A.
---   asked    The calls that have been made so far.
---   missing  The needed calls that have no usable verdict yet.
+-- The judge model's calls for the sample $1. $2 and $3 are the hashes of today's prompts for a pair
+-- and for a single draft, and $4 is the model that the user has named, or null for any.
+--   wanted    All calls that are needed. Each pair of drafts is judged twice, as A-B and as B-A.
+--   asked     The calls that have been made so far with those prompts and that model.
+--   answered  Those of them whose verdict stands.
+--   missing   The needed calls that have no usable verdict yet.
 with sample as (select * from unnest($1::draftmill.judge_sample[])),
 wanted (job_no, first_no, second_no) as (
 	select job_no, later_no, earlier_no from sample
 	union select job_no, earlier_no, later_no from sample),
-asked as (select * from draftmill.judgment join wanted using (job_no, first_no, second_no)),
-missing as (table wanted except select job_no, first_no, second_no from asked where counts)
+asked as (select * from draftmill.judgment join wanted using (job_no, first_no, second_no)
+	where prompt_sha = case when first_no <> second_no then $2::bytea else $3::bytea end
+		and model = coalesce($4::text, model)),
+answered as (select asked.* from asked join draftmill.v_verdict using (judgment_no)),
+missing as (table wanted except select job_no, first_no, second_no from answered)
 
 -- name: judge_draw
 -- Picks the drafts of batch $1 that `draftmill judge` will rate. $2 is the sample size for each
@@ -39,6 +44,26 @@ join draftmill.draft using (job_no, step_no)
 where requested_model is not null and job_no in (select job_no from missing
 	union select baseline_no from draftmill.job join missing using (job_no));
 
+-- name: judge_providers
+-- The providers that have seen the data of every job that is still to be judged. An evaluation's
+-- job has the data of its baseline. A step used the profile's models, unless the job switched.
+:with_sample
+, jobs as (select job_no, baseline_no from draftmill.job
+	where job_no in (select job_no from missing)),
+sides as (select jobs.job_no as judged_no, j.job_no, j.profile_sha
+	from jobs join draftmill.job j on j.job_no in (jobs.job_no, jobs.baseline_no)),
+profiles as materialized (select profile_sha, body::json -> 'models' as models
+	from draftmill.profile where profile_sha in (select profile_sha from sides)),
+calls as (select judged_no, coalesce(
+		(select c.models from draftmill.v_model_change c
+			where c.job_no = s.job_no and c.step_no < s.step_no
+			order by c.step_no desc limit 1),
+		p.models) -> s.role::text ->> 'provider' as provider
+	from sides join profiles p using (profile_sha) join draftmill.step s using (job_no)
+	where s.requested_model is not null)
+select provider from calls where provider is not null
+group by provider having count(distinct judged_no) = (select count(*) from jobs);
+
 -- name: judge_drafts
 -- Loads the drafts for the judge to compare: drafts $2 and $3 of job $1, with the job's input and
 -- profile. In an evaluation, the draft number -1 stands for the final draft of the baseline job.
@@ -59,7 +84,7 @@ select * from found where (select count(*) from found) = (select count(*) from s
 order by place;
 
 -- name: judge_begin
-select draftmill.begin_judgment($1, $2, $3, $4, $5, $6);
+select draftmill.begin_judgment($1, $2, $3, $4, $5, $6, $7);
 
 -- name: judge_confirm
 select draftmill.confirm_judgment($1, $2);
@@ -68,8 +93,8 @@ select draftmill.confirm_judgment($1, $2);
 select draftmill.end_judgment($1, $2, $3);
 
 -- name: judge_summary
--- The results of `draftmill judge` for the sample $1 of batch $3, as JSON, including how much
--- refinement helped and what it cost. $2 is true if the judge ran out of budget.
+-- The results of `draftmill judge` for the sample $1 of batch $6, as JSON, including how much
+-- refinement helped and what it cost. $5 is true if the judge ran out of budget.
 :with_sample
 , judged as (select v.*, (select sum(cost_micro_usd) from draftmill.step s
 		where s.job_no = v.job_no and s.step_no > case v.kind when 'loop'
@@ -77,7 +102,10 @@ select draftmill.end_judgment($1, $2, $3);
 			else (select max(step_no) from draftmill.critique c
 				where c.job_no = v.job_no and c.draft_no = v.earlier_no)
 			end) as cost
-	from draftmill.v_judged v join sample using (job_no, kind)),
+	from draftmill.v_judged v join sample using (job_no, kind)
+	where not exists (select from missing m where m.job_no = v.job_no
+		and (m.first_no, m.second_no)
+			in ((v.later_no, v.earlier_no), (v.earlier_no, v.later_no)))),
 counted as (select kind, count(*) as n, sum(cost) as cost_micro_usd,
 	count(*) filter (where result = 'win') as n_win,
 	count(*) filter (where result = 'tie') as n_tie,
@@ -96,15 +124,15 @@ pairs as (select kind, n, n_win, n_tie, n_loss, w.*,
 passed as (select n, n_flawed, flawed, round(1000.0 * n_flawed / n) as rate, i.*,
 	10 * n_flawed >= n as warns
 	from counted, draftmill.wilson_interval(n_flawed, n) i where kind = 'passed')
-select json_build_object('is_out_of_money', $2::boolean,
-	'is_batch_known', $3::text is null
-		or exists (select from draftmill.job where batch = $3),
-	'model', (select string_agg(distinct model, ', ') from asked where counts),
+select json_build_object('is_out_of_money', $5::boolean,
+	'is_batch_known', $6::text is null
+		or exists (select from draftmill.job where batch = $6),
+	'model', (select string_agg(distinct model, ', ') from answered),
 	'loop', (select to_json(pairs) from pairs where kind = 'loop'),
 	'last_round', (select to_json(pairs) from pairs where kind = 'last_round'),
 	'baseline', (select to_json(x) from (
-		select $3 as batch, pairs.n, n_win, n_tie, n_loss, rate, low, high, (
-			select result from draftmill.compare_evaluation($3)
+		select $6 as batch, pairs.n, n_win, n_tie, n_loss, rate, low, high, (
+			select result from draftmill.compare_evaluation($6)
 			where metric = 'judge_win_rate')
 		from pairs where kind = 'baseline') x),
 	'passed', (select to_json(passed) from passed),

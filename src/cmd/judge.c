@@ -51,8 +51,10 @@ const struct command judge_command = {
 	.summary = "Measure whether the loop helps, using an independent model",
 	.option = options,
 	.run = run,
-	.notes = "The setting judge.model selects the model. --passed without --sample skips the\n"
-		 "comparisons. Verdicts are stored, so a second run requests only the missing\n"
-		 "ones, and the budget covers both runs. If BATCH is an evaluation, the judge\n"
+	.notes = "The setting judge.model selects the model. Without it, the judge is the first\n"
+		 "model of another family at a provider that all the jobs used. --passed without\n"
+		 "--sample skips the comparisons. Verdicts are stored, so a second run requests\n"
+		 "only the missing ones, and the budget covers both runs. After the prompt or\n"
+		 "judge.model changes, it starts over. If BATCH is an evaluation, the judge\n"
 		 "compares each job's final draft with its baseline's, by default for all pairs.",
 };

@@ -54,14 +54,16 @@ $$;
 -- cap). Returns the new judgment_no, or null if the cap would be exceeded. The caller must commit,
 -- and then call confirm_judgment(), before sending the request.
 create or replace function begin_judgment(job bigint, first_draft int, second_draft int,
-	model_id text, worst_micro_usd bigint, daily_cap_micro_usd bigint, out number bigint)
+	model_id text, worst_micro_usd bigint, daily_cap_micro_usd bigint, prompt bytea,
+	out number bigint)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	began constant timestamptz := clock_timestamp();
 begin
 	if charge_day(worst_micro_usd, local_day(began), nullif(daily_cap_micro_usd, 0)) then
-		insert into judgment (job_no, first_no, second_no, model, cost_micro_usd, at)
-		values (job, first_draft, second_draft, model_id, worst_micro_usd, began)
+		insert into judgment (job_no, first_no, second_no, model, prompt_sha,
+			cost_micro_usd, at)
+		values (job, first_draft, second_draft, model_id, prompt, worst_micro_usd, began)
 		returning judgment_no into number;
 	end if;
 end $$;
@@ -94,8 +96,18 @@ begin
 	return false;
 end $$;
 
+-- The newest verdict on each question. A question is asked again after the judge's prompt or model
+-- has changed.
+create or replace view v_verdict as
+select judgment_no, job_no, first_no, second_no, prompt_sha, verdict, at from judgment one
+where counts and not exists (select from judgment later
+	where (later.job_no, later.first_no, later.second_no)
+			= (one.job_no, one.first_no, one.second_no)
+		and later.counts and later.judgment_no > one.judgment_no);
+
 -- The judge's result for each sampled pair of drafts or passed output. A pair is shown to the judge
--- in both orders, and the later draft wins or loses only if the two verdicts agree.
+-- in both orders, and the later draft wins or loses only if the two verdicts agree. The pair has no
+-- result while they answer different prompts.
 create or replace view v_judged as
 select s.job_no, j.id, j.batch, j.profile, j.at, s.kind, s.earlier_no, s.later_no,
 	case when s.kind = 'passed' then one.verdict
@@ -104,9 +116,9 @@ select s.job_no, j.id, j.batch, j.profile, j.at, s.kind, s.earlier_no, s.later_n
 		else 'tie' end as result, one.at as judged_at
 from judge_sample s
 join job j using (job_no)
-join judgment one on one.counts
-	and (one.job_no, one.first_no, one.second_no) = (s.job_no, s.later_no, s.earlier_no)
-join judgment other on other.counts
+join v_verdict one
+	on (one.job_no, one.first_no, one.second_no) = (s.job_no, s.later_no, s.earlier_no)
+join v_verdict other on other.prompt_sha is not distinct from one.prompt_sha
 	and (other.job_no, other.first_no, other.second_no) = (s.job_no, s.earlier_no, s.later_no);
 
 -- Sums up the judge's results for pairs of drafts. The later drafts are `better` or `worse` if the
@@ -128,4 +140,4 @@ $$;
 grant execute on routine judge_answer to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine draw_judge_sample, begin_judgment, confirm_judgment, end_judgment
 	to draftmill_worker, draftmill_operator;
-grant select on v_judged to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_verdict, v_judged to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -148,8 +148,10 @@ static const struct field_row log_rows[] = {
 };
 
 static const struct field_row judge_rows[] = {
-	{"model", &as_line, "Model used by `draftmill judge`. Must be defined in `models`.",
-	 SETTING(judge_model), .fallback = DEFAULT_JUDGE_MODEL},
+	{"model", &as_line,
+	 "Model used by `draftmill judge`. Must be defined in `models`. If unset, it is the first "
+	 "model of another family at a provider that all the judged jobs used.",
+	 SETTING(judge_model)},
 	{0},
 };
 

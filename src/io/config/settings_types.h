@@ -7,7 +7,6 @@
 #include "io/config/settings.h"
 
 #define KAFKA_OPTIONS "kafka.options."
-#define DEFAULT_JUDGE_MODEL "drafting-anthropic"
 
 /* ---- settings_types.c ---- */
 

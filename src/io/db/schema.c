@@ -7,7 +7,7 @@
 #include "base/core/embed.h"
 
 /* Raise this with the first change to sql/routines after a release. See sql/released.txt. */
-enum { ROUTINES_VERSION = 9 };
+enum { ROUTINES_VERSION = 10 };
 
 /* clang-format off */
 #define MIGRATIONS(X) \
@@ -64,7 +64,8 @@ enum { ROUTINES_VERSION = 9 };
 	X(migrations, 0051_intake_record) \
 	X(migrations, 0052_deferred_recipients) \
 	X(migrations, 0053_latest_revisions) \
-	X(migrations, 0054_earlier_batches)
+	X(migrations, 0054_earlier_batches) \
+	X(migrations, 0055_judge_prompts)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \

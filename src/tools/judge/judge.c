@@ -5,14 +5,17 @@
  * recorded at its worst-case cost before it is sent, so a crash cannot exceed the budget and a
  * second run resumes where the first stopped. The rules are in sql/routines/reports/judge.sql.
  *
- * The judge must not be from the generator's model family, and only one judge can run at a time.
+ * A stored verdict is reused only if it answers today's prompt, and if it is from the model that
+ * judge.model names, where that is set. Only one judge can run at a time.
  */
 #include "tools/judge/judge.h"
 
+#include "base/core/digest.h"
 #include "core/job/anchor.h"
 #include "core/record/row.h"
 #include "io/config/profile_file.h"
 #include "tools/grader.h"
+#include "tools/judge/choice.h"
 #include "tools/judge/drafts.h"
 
 struct judge {
@@ -21,67 +24,28 @@ struct judge {
 	struct profiles *profiles;
 	const struct settings *settings;
 	const struct model *model;
+	const char *named_id; /* of the model that judge.model names, or NULL */
 	struct judge_prompts prompts;
-	const char *sample;	       /* judge_sample rows, as an array literal */
-	const struct pg_rows *missing; /* the result of judge_missing */
+	const char *compare_sha, *strict_sha; /* of those prompts, as bytea literals */
+	const char *sample;		      /* judge_sample rows, as an array literal */
+	const struct pg_rows *missing;	      /* the result of judge_missing */
 };
+
+/* The parameters of the fragment with_sample. */
+#define SAMPLE_PARAMS(j) (j)->sample, (j)->compare_sha, (j)->strict_sha, (j)->named_id
 
 /* The columns of judge_missing. */
 enum { MISSING_JOB_NO, MISSING_FIRST_NO, MISSING_SECOND_NO, MISSING_SPENT };
 
 /* ---- choosing the judge ---- */
 
-static void find_model(struct context *ctx, struct judge *judge)
+static void choose_model(struct context *ctx, struct judge *judge)
 {
-	judge->model = settings_model(judge->settings, judge->settings->judge_model);
-	if (!judge->model)
-		context_fail(
-			ctx, EXIT_CONFIG,
-			"judge.model: \"%.*s\" is not defined in `models`; choose a model from a "
-			"different family than the generator",
-			STR_ARG(judge->settings->judge_model));
-	if (!judge->model->family.n)
-		context_fail(ctx, EXIT_CONFIG,
-			     "models.%.*s.family: required for the judge; add it, as in "
-			     "`family: claude`",
-			     STR_ARG(judge->model->name));
-}
+	const struct judged_jobs jobs = {
+		.writers = context_rows(ctx, SQL(judge_generators), SAMPLE_PARAMS(judge)),
+		.providers = context_rows(ctx, SQL(judge_providers), SAMPLE_PARAMS(judge))};
 
-/* Models favor text from their own family, so an unknown family is rejected too. */
-static void check_generator(struct context *ctx, const struct judge *judge, struct str id)
-{
-	const struct model writer = {.id = id};
-	bool is_known = false;
-
-	for (int i = 0; i < judge->settings->n_model; i++) {
-		const struct model *row = &judge->settings->model[i];
-
-		if (!model_same(row, &writer) || !row->family.n)
-			continue;
-		is_known = true;
-		if (row->family.n == judge->model->family.n &&
-		    strncasecmp(row->family.p, judge->model->family.p, row->family.n) == 0)
-			context_fail(
-				ctx, EXIT_CONFIG,
-				"the judge %.*s and the generator %.*s both belong to the family "
-				"\"%.*s\"; choose a model from another family with "
-				"--judge.model NAME",
-				STR_ARG(judge->model->id), STR_ARG(id), STR_ARG(row->family));
-	}
-	if (!is_known)
-		context_fail(
-			ctx, EXIT_CONFIG,
-			"%.*s wrote some of these drafts, but its family is unknown; add it to "
-			"`models` with this id and a `family`",
-			STR_ARG(id));
-}
-
-static void check_generators(struct context *ctx, const struct judge *judge)
-{
-	const struct pg_rows *rows = context_rows(ctx, SQL(judge_generators), judge->sample);
-
-	for (int i = 0; i < pg_n(rows); i++)
-		check_generator(ctx, judge, pg_text(rows, i, 0));
+	judge->model = judge_choose(ctx, judge->model, jobs);
 }
 
 /* The judge's provider is often one that no profile uses, so the error says why it is needed. */
@@ -90,7 +54,7 @@ static void explain_provider_error(const struct judge *judge, struct err *err)
 	const struct err cause = *err;
 
 	err_set(err, ST_INVALID,
-		"%s. This is the provider of judge.model (%.*s). To use another model, pass "
+		"%s. This is the provider of the judge (%.*s). To use another model, pass "
 		"--judge.model NAME; its family must differ from that of the models that wrote the "
 		"drafts",
 		cause.text, STR_ARG(judge->model->name));
@@ -126,9 +90,10 @@ static enum status begin(void *owner, struct question *q, bool *fits, struct err
 			       pg_text(judge->missing, q->no, MISSING_SECOND_NO).p,
 			       arena_str(a, judge->model->id).p,
 			       arena_int(a, q->worst_micro_usd).p,
-			       daily_cap};
+			       daily_cap,
+			       q->history.n_draft > 1 ? judge->compare_sha : judge->strict_sha};
 	struct pg_rows *rows;
-	enum status status = pg_query(judge->pg, SQL(judge_begin), param, 6, &rows, err);
+	enum status status = pg_query(judge->pg, SQL(judge_begin), param, 7, &rows, err);
 	if (status != ST_OK)
 		return status;
 	q->ticket = pg_int(rows, 0, 0);
@@ -174,6 +139,16 @@ static void die_of_error(void *ctx, const struct err *error)
 	context_fail(ctx, EXIT_CONFIG, "%s", error->text);
 }
 
+static const char *hash_templates(struct arena *a, const struct str template[N_LANGUAGES])
+{
+	uint8_t each[N_LANGUAGES][SHA_BYTES], all[SHA_BYTES];
+
+	for (enum language l = 0; l < N_LANGUAGES; l++)
+		sha256(template[l], each[l]);
+	sha256((struct str){(const char *)each, sizeof(each)}, all);
+	return arena_printf(a, "\\x%s", arena_hex(a, all, SHA_BYTES).p).p;
+}
+
 static void read_templates(struct context *ctx, struct judge *judge)
 {
 	struct diagnostics errors = {.report = die_of_error, .owner = ctx};
@@ -184,6 +159,8 @@ static void read_templates(struct context *ctx, struct judge *judge)
 		judge->prompts.strict[l] =
 			template_read(ctx->a, judge->settings, l, "critic-strict", &errors);
 	}
+	judge->compare_sha = hash_templates(ctx->a, judge->prompts.compare);
+	judge->strict_sha = hash_templates(ctx->a, judge->prompts.strict);
 }
 
 /* Draws the sample and takes the single-judge advisory lock, which is held until disconnect. */
@@ -200,7 +177,7 @@ static void draw_sample(struct context *ctx, struct judge *judge)
 	if (!judge->sample)
 		context_fail(ctx, EXIT_TEMPORARY,
 			     "another judge is running; wait for it to finish");
-	judge->missing = context_rows(ctx, SQL(judge_missing), judge->sample);
+	judge->missing = context_rows(ctx, SQL(judge_missing), SAMPLE_PARAMS(judge));
 }
 
 static enum status request_verdicts(struct judge *judge, struct json **summary, struct err *err)
@@ -220,9 +197,9 @@ static enum status request_verdicts(struct judge *judge, struct json **summary, 
 	}
 	if (grader.is_misconfigured)
 		explain_provider_error(judge, err);
-	const char *param[] = {judge->sample, grader.is_out_of_money ? "true" : "false",
+	const char *param[] = {SAMPLE_PARAMS(judge), grader.is_out_of_money ? "true" : "false",
 			       judge->options->batch};
-	const enum status summed = query_json(judge->pg, SQL(judge_summary), param, 3, summary,
+	const enum status summed = query_json(judge->pg, SQL(judge_summary), param, 6, summary,
 					      status == ST_OK ? err : &later);
 	return status == ST_OK ? summed : status;
 }
@@ -248,10 +225,12 @@ struct judge_result judge_run(struct context *ctx, const struct judge_options *o
 	judge.profiles = ctx->profiles;
 	judge.pg = context_connect(ctx);
 	ctx->activity = ACTIVITY_JUDGE;
-	find_model(ctx, &judge);
+	judge.model = judge_named_model(ctx);
+	judge.named_id = judge.model ? arena_str(ctx->a, judge.model->id).p : NULL;
 	read_templates(ctx, &judge);
 	draw_sample(ctx, &judge);
-	check_generators(ctx, &judge);
+	if (pg_n(judge.missing) > 0)
+		choose_model(ctx, &judge);
 
 	const enum status status = request_verdicts(&judge, &summary, &err);
 	const bool is_known = member_bool(context_keep(ctx, summary), "is_batch_known");

@@ -81,7 +81,7 @@ def actions(stack):
     as_operator("SELECT release_batch('may', 'Ana')")
     drain(stack)
     ((number,),) = as_operator(
-        "SELECT begin_judgment(job_no, 0, 0, 'judge', 9, 0) FROM draw_judge_sample('passed',"
+        "SELECT begin_judgment(job_no, 0, 0, 'judge', 9, 0, '') FROM draw_judge_sample('passed',"
         " 'may', 1)"
     )
     stack.draftmill("verify")  # with a call in flight

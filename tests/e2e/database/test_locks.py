@@ -130,7 +130,7 @@ def test_an_open_decision_delays_only_the_rerun_of_its_batch(stack):
 
 
 def test_an_open_judgment_blocks_neither_workers_nor_another_judge(stack):
-    begin = "SELECT draftmill.begin_judgment(1, 0, 1, 'model', 1000, 0)"
+    begin = "SELECT draftmill.begin_judgment(1, 0, 1, 'model', 1000, 0, '')"
     ((number,),) = stack.sql(begin, role=OPERATOR)
     with left_open(
         stack,
@@ -143,7 +143,7 @@ def test_an_open_judgment_blocks_neither_workers_nor_another_judge(stack):
 
 
 def test_judgments_that_do_not_see_each_other_cannot_exceed_the_cap(stack):
-    begin = "SELECT draftmill.begin_judgment(1, 0, 1, 'model', 600000000, 0)"
+    begin = "SELECT draftmill.begin_judgment(1, 0, 1, 'model', 600000000, 0, '')"
     confirm = "SELECT draftmill.confirm_judgment(%s, 0)"
     ((before,),) = stack.sql("SELECT spent_usd FROM draftmill.v_spend_today")
     with left_open(stack, OPERATOR, begin) as slow:
@@ -290,7 +290,7 @@ def test_people_have_an_idle_timeout(stack):
         "change_batch('idle')",
         "add_score(1, gen_random_uuid(), 'Ana', 1, '')",
         "process_rollup_queue()",
-        "begin_judgment(1, 0, 1, 'model', 1, 0)",
+        "begin_judgment(1, 0, 1, 'model', 1, 0, '')",
     ):
         assert stack.sql(f"BEGIN; SELECT draftmill.{call}; SHOW {TIMEOUT}", role="ana") == [
             ("1min",)

@@ -20,6 +20,7 @@ def stack(own_stack):
     for vendor in ("ANTHROPIC", "GEMINI"):
         own_stack.settings[f"DRAFTMILL_PROVIDERS_{vendor}_BASE_URL"] = f"{own_stack.model.url}/v1"
         own_stack.settings[f"{vendor}_API_KEY"] = "test-key"
+    own_stack.settings["DRAFTMILL_JUDGE_MODEL"] = "drafting-anthropic"
     return own_stack
 
 

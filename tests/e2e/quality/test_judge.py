@@ -175,6 +175,113 @@ def test_both_orders_are_judged_once_and_without_scores(stack, unjudged, server)
     )
 
 
+@contextlib.contextmanager
+def changed_prompt(stack, name):
+    path = f"{stack.folder}/config/prompts/en/{name}.txt"
+    replace_in(path, "--- user ---", "Mind the commas.\n--- user ---")
+    try:
+        yield
+    finally:
+        replace_in(path, "Mind the commas.\n", "")
+
+
+def stored_results(stack):
+    return stack.sql("SELECT result FROM draftmill.v_judged WHERE kind = 'loop'")
+
+
+def test_a_changed_prompt_is_asked_again(stack, unjudged, server):
+    first = judge(stack, "wins", "--json")
+    server.opinion = lambda user: {"better": "first"}
+    with changed_prompt(stack, "critic-strict"):
+        assert judge(stack, "wins", "--json") == first and len(server.asked) == 2 * N
+    with changed_prompt(stack, "compare"):
+        unpaid = judge(stack, "wins", "--json", "--budget", "0.000001", status=3)
+        assert (unpaid["loop"], unpaid["n_missing"], unpaid["cost_usd"]) == (None, 2 * N, 0)
+        assert stored_results(stack) == [("win",)] * N
+        for _ in range(2):
+            second = judge(stack, "wins", "--json")
+            assert results(second["loop"]) == (0, N, 0) and len(server.asked) == 4 * N
+    assert second["cost_usd"] == first["cost_usd"]
+    assert stored_results(stack) == [("tie",)] * N
+    assert results(judge(stack, "wins", "--json")["loop"]) == (0, N, 0)
+    assert len(server.asked) == 6 * N  # the first prompt's verdicts were replaced
+    stack.draftmill("verify")
+
+
+def test_a_changed_strict_prompt_is_asked_again(stack, unjudged, server):
+    server.opinion = lambda user: critique()
+    judge(stack, "wins", "--passed", "2")
+    server.opinion = lambda user: critique("Baker")
+    with changed_prompt(stack, "compare"):
+        judge(stack, "wins", "--passed", "2")
+    with changed_prompt(stack, "critic-strict"):
+        assert judge(stack, "wins", "--passed", "2", "--json", status=1)["passed"]["n"] == 2
+    assert len(server.asked) == 4
+
+
+def test_another_named_judge_is_asked_again(stack, unjudged, server):
+    judge(stack, "wins", "--sample", "1")
+    other = judge(stack, "wins", "--sample", "1", "--json", "--models.critiquing.id", "second")
+    assert other["model"] == "second" and len(server.asked) == 4
+
+
+def test_verdicts_of_an_unknown_prompt_stand_until_they_are_replaced(stack, unjudged, server):
+    judge(stack, "wins")
+    stack.sql("UPDATE draftmill.judgment SET prompt_sha = NULL")
+    assert stored_results(stack) == [("win",)] * N
+    server.opinion = lambda user: {"better": "first"}
+    judge(stack, "wins")
+    assert stored_results(stack) == [("tie",)] * N
+
+
+@pytest.fixture
+def unnamed(stack, server):
+    """No judge is named, and every provider has a key and leads to the judge's server."""
+    del stack.settings["DRAFTMILL_JUDGE_MODEL"]
+    url = stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"]
+    for vendor in ("ANTHROPIC", "GEMINI"):
+        stack.settings[f"DRAFTMILL_PROVIDERS_{vendor}_BASE_URL"] = url
+        stack.settings[f"{vendor}_API_KEY"] = "test-key"
+
+
+def test_an_unnamed_judge_is_never_at_a_new_provider(stack, unjudged, server, unnamed):
+    golden(judge(stack, "wins", "--models.critiquing.family=gpt", status=78))
+    related = [
+        f"--models.{role}{vendor}.family=gpt"
+        for role in ("drafting", "critiquing")
+        for vendor in ("", "-gemini", "-anthropic")
+    ]
+    golden(judge(stack, "wins", *related, status=78))
+    assert not server.asked
+
+
+def test_an_unnamed_judge_is_at_the_provider_of_the_jobs(stack, unjudged, server, unnamed):
+    summary = judge(stack, "wins", "--json")
+    assert summary["model"] == "gpt-6-luna" and results(summary["loop"]) == (N, 0, 0)
+    # Stored verdicts need no judge.
+    assert judge(stack, "wins", "--json", "--models.critiquing.family=gpt") == summary
+
+
+def test_an_unnamed_judge_is_at_a_provider_that_every_job_has_used(own_stack):
+    """The second worker calls the same critic at another provider, whatever the profile says."""
+    stack = own_stack
+    send(stack, job("here", "tone", batch="here"))
+    drain(stack)
+    ((version,),) = stack.sql("SELECT encode(profile_sha, 'hex') FROM draftmill.profile")
+    send(stack, job("there", "tone", batch="there") | {"profile_version": version})
+    moved = "--models.critiquing.provider=gemini"
+    env = {"GEMINI_API_KEY": "test-key"}
+    drain(stack, moved, f"--providers.gemini.base_url={stack.model.url}/v1", env=env)
+    with judging(stack) as server:
+        del stack.settings["DRAFTMILL_JUDGE_MODEL"]
+        url = stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"]
+        stack.settings.update(env, DRAFTMILL_PROVIDERS_GEMINI_BASE_URL=url)
+        judge(stack, "here", moved, status=78)
+        assert stack.draftmill("judge", moved, check=False).returncode == 78
+        assert not server.asked
+        assert results(judge(stack, "there", moved, "--json")["loop"]) == (1, 0, 0)
+
+
 def test_position_bias_is_a_tie(stack, unjudged, server):
     server.opinion = lambda user: {"better": "first"}
     assert results(judge(stack, "place", "--json")["loop"]) == (0, N, 0)
