@@ -304,7 +304,8 @@ from release x where not exists (select from output t where t.job_no = x.job_no)
 
 -- I9: an error never counts as a pass. A job may pass after a failed call only if the call was for
 -- a candidate draft or their comparison, or retried a refinement that was partly accepted. A
--- prompt that was too long is no error either, if the job went on with excerpts.
+-- prompt that was too long is no error either, if the job went on with excerpts, or if it was
+-- the padded one that follows a suspect count of tokens.
 union all
 select 'I9', job_no, null, 'outcome', 'the output was released after an invalid critique'
 from outcome o where outcome in ('passed', 'direct')
@@ -316,10 +317,13 @@ from step s join outcome using (job_no)
 where outcome in ('passed', 'direct') and input = 'call_failed' and not exists (select from step c
 	where c.job_no = s.job_no and c.step_no >= s.step_no and c.chosen_draft_no is not null)
 	and (class = 'too_large' and next_role is not null and excerpts is not null) is not true
+	and not exists (select from step p where p.job_no = s.job_no and p.call_no = s.call_no - 1
+		and s.class = 'too_large' and p.rejected = 'prompt_suspect' offset 0)
 	and not exists (select from step r where r.job_no = s.job_no
 		and r.call_no = (select max(p.call_no) from step p
 			where p.job_no = s.job_no and p.call_no < s.call_no
-				and (p.class in ('truncated', 'unfinished')) is not true)
+				and (p.class in ('truncated', 'unfinished')
+					or p.rejected = 'prompt_suspect') is not true)
 		and s.role = 'refiner' and r.rejected is not null
 		and (r.n_disputes > 0 or exists (select from draft d
 			where (d.job_no, d.step_no) = (s.job_no, s.step_no) offset 0)) offset 0)

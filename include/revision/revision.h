@@ -18,6 +18,7 @@ struct current_text {
 	struct job job;		       /* its first round */
 	struct answer text;	       /* absent if it has none */
 	bool is_standard;	       /* no model has had a part in the text */
+	bool is_cut;		       /* it seems to break off, and nobody has approved it */
 	struct str issues;	       /* only at intake: issues_to_inherit() in SQL */
 	bool is_retry;		       /* only at intake: see is_retry() in SQL */
 	bool predates_withdrawal;      /* of an earlier output: see with_withdrawal() in SQL */

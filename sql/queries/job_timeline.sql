@@ -103,7 +103,8 @@ call_entries (kind, x) as (
 	select 'call', jsonb_build_object('step_no', step_no, 'role', role, 'call_no', call_no,
 		'is_open', step_no is null, 'has_ended', exists (select from ending),
 		'class', case when rejected is null then nullif(class, 'complete') end,
-		'shares_call', rejected = 'unactionable',
+		'shares_call', rejected = 'unactionable'
+			or (rejected = 'cut_string' and step_no in (select step_no from drafts)),
 		'rejection', rejection, 'rejected_reason', rejected_reason,
 		'rejected', split_part(rejected, ':', 1), 'check', split_part(rejected, ':', 2),
 		'at', case when step_no is null then opened_at end)

@@ -187,6 +187,7 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 	struct json *row = json_or_null(json);
 	const struct json *requests = json_get(row, "requests");
 	struct current_text out = {.is_standard = member_bool(row, "is_standard"),
+				   .is_cut = member_bool(row, "is_cut"),
 				   .is_retry = member_bool(row, "is_retry"),
 				   .predates_withdrawal = member_bool(row, "predates_withdrawal"),
 				   .issues = arena_str(a, member_str(row, "issues")),

@@ -40,6 +40,12 @@ static bool has_no_text(const struct change *c)
 	return !c->current->text.text.p;
 }
 
+/* Only a response shows where it breaks off, so the loop might release the text if it were kept. */
+static bool text_breaks_off(const struct change *c)
+{
+	return c->current->is_cut;
+}
+
 static bool has_same_standard_text(const struct change *c)
 {
 	const struct answer *old = c->before.job->standard_text, *new = c->later.job->standard_text;
@@ -273,6 +279,7 @@ static const struct rule {
 	/* If                   the plan is at least, and the text loses */
 	{is_from_scratch,       PLAN_write,           NOTHING},
 	{has_no_text,           PLAN_write,           NOTHING},
+	{text_breaks_off,       PLAN_write,           NOTHING},
 	{standard_text_changed, PLAN_write,           NOTHING},
 	{model_text_outdated,   PLAN_write,           NOTHING},
 	{excerpts_outdated,     PLAN_write,           NOTHING},

@@ -379,6 +379,7 @@ static inline void make_response(struct game *g, const struct call *c, struct lo
 		.text = response_of(g, c), .finish_reason = STR("stop"), .model = c->model->id};
 
 	response.usage.in = draw(g, 1500);
+	response.usage.in += response.usage.in == 1024; /* which would be suspect */
 	response.usage.out = draw(g, chance(g, 10) ? 2 * (int)c->max_output_tokens : 600);
 	if (chance(g, 5))
 		response.usage.in = -1;

@@ -378,10 +378,18 @@ static void reason(const struct sim_request *q, struct sim_response *a)
 	}
 }
 
+/* A multiple of 1,024 would look like a cut prompt, and cost a job a call that no test expects. */
+static long prompt_tokens(const struct sim_request *q)
+{
+	const long n = count_tokens(q->system) + count_tokens(q->user) + 8;
+
+	return n % 1024 ? n : n + 1;
+}
+
 static json_object *completion(long number, const char *model, const struct sim_request *q,
 			       const struct sim_response *a, struct cache_use cache)
 {
-	long prompt = count_tokens(q->system) + count_tokens(q->user) + 8,
+	long prompt = prompt_tokens(q),
 	     response = count_tokens(a->text) + (options.is_inline ? 0 : reasoning_tokens(q, a));
 	json_object *root = json_object_new_object(), *choices = json_object_new_array();
 	json_object *choice = json_object_new_object(), *message, *usage, *details;

@@ -69,7 +69,7 @@ class Handler(stand_in.Handler):
         models, members = self.server.models, schema["properties"]
         user = stand_in.text_of(request["messages"][-1]["content"])
         role = "reader" if "passages" in members else "critic" if "score" in members else "writer"
-        n_in, window = len(prompt.encode()) // 4, models.windows[request["model"]]
+        n_in, window = stand_in.count_tokens(len(prompt.encode())), models.windows[request["model"]]
         is_refused = n_in + request["max_completion_tokens"] > window
         if models.cuts_prompts:
             n_in, is_refused = min(n_in, window), False

@@ -80,6 +80,7 @@ struct response {
 	bool is_oversized;	     /* it is `unfinished`, because it exceeds the size limit */
 	bool has_only_reasoning;  /* the text is empty, and the server sent reasoning beside it */
 	bool is_for_another_call; /* so the worker has discarded its text */
+	bool is_from_vendor;	  /* whose server refuses a long prompt instead of cutting it */
 };
 
 /* An HTTP response as received. */

@@ -23,7 +23,8 @@ struct history; /* loop/history.h */
 
 /* Parses a draft into the history's arena, without a closing or a greeting that the output would
  * have twice. Returns false and sets *why if a part is missing, blank or ambiguous. A typed draft
- * may break its schema, because a repair of the wrong value costs less than another draft. */
+ * may break its schema, because a repair of the wrong value costs less than another draft.
+ * If the code is CUT_STRING, *out is set all the same. */
 bool answer_read(const struct history *, const struct call *, struct str response,
 		 struct answer *out, struct rejection *why);
 

@@ -34,6 +34,10 @@ struct history {
 
 	struct reading *reading;	 /* NULL unless its sources are read in parts */
 	int64_t learned_room[N_CALLERS]; /* see window_learn(); 0: no call was too long */
+	struct input_counts {		 /* of each role's model; see prompt_learn_count() */
+		int64_t highest;	 /* that its server has reported */
+		int64_t window;		 /* to which it has cut a prompt, or 0 */
+	} counts[N_CALLERS];
 
 	struct draft draft[LOOP_DRAFTS];
 	int n_draft;

@@ -15,7 +15,8 @@
  * Each call is repeated at most once, so a job makes at most 4 LLM calls per iteration and 2 per
  * repair, plus 6 if it has two candidates. A refinement that loses its dispute may take 4 more.
  * The job's first mishap adds one call. Each tool runs once per draft, and a reader once for
- * each part of long sources, in up to three passes.
+ * each part of long sources, in up to three passes. A string that breaks off may add one call, and
+ * so may a suspect count of input tokens, or two if the prompt nearly fills its window.
  *
  * A malformed response is an ordinary input, not an error. A bug aborts the process.
  */

@@ -19,6 +19,7 @@ struct edit {
 /* All pointers are into the history's arena, and NULL if the input has no such part. */
 struct parsed_response {
 	bool was_prompt_truncated; /* by the server; see prompt_was_truncated() */
+	bool is_prompt_suspect;	   /* see prompt_is_suspect() */
 	/* A repeat may well succeed; see repeat_mishap(). Steps up to 0.5.0 lack this. */
 	bool is_mishap;
 	int64_t reasoning_tokens; /* see cap_reasoning_tokens() */

@@ -57,6 +57,13 @@ int64_t prompt_bytes(const struct history *, const struct call *, struct prompt 
  * tokenizer. Needs call->prompt_bytes, and the history as it was when the call was sent. */
 bool prompt_was_truncated(const struct history *, const struct call *, const struct response *);
 
+/* Whether the count could be the server's context window, and nothing has ruled that out. The call
+ * must then be sent again with `suspect_tokens`, which pads its prompt. */
+bool prompt_is_suspect(const struct history *, const struct call *, const struct response *);
+
+/* Notes a count of input tokens, so that the job's later calls to this model need fewer tests. */
+void prompt_learn_count(struct history *, const struct call *, int64_t n_read);
+
 /* Whether @fenced, including its fence lines, appears in the user message outside the draft. */
 bool prompt_has_input(const struct history *, const struct call *, struct str fenced);
 

@@ -14,6 +14,9 @@
 /* The code of a parser's error that a server would have prevented by enforcing the schema. */
 #define BREAKS_SCHEMA "breaks_schema"
 
+/* The code of a draft with a string that breaks off; see response/cut_string.h. */
+#define CUT_STRING "cut_string"
+
 struct rejection {
 	struct str code; /* see the table in rejection.c; absent if the response was accepted */
 	struct str reason;

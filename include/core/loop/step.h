@@ -143,6 +143,7 @@ enum defect {
 	DEFECT_SHORTENED,
 	DEFECT_NO_CLOSER,
 	DEFECT_FORMULA, /* a repair changed only formulas, and they prove nothing new */
+	DEFECT_CUT,	/* comes with DEFECT_FORMAT; see response/cut_string.h */
 	N_DEFECTS
 };
 
@@ -196,6 +197,10 @@ struct call {
 	struct nonce nonce;
 	bool is_repeat;
 	struct defects defects; /* of the response that is repeated, or of a discarded repair */
+
+	/* Whether the server has cut the prompt; see prompt/truncation.c. */
+	int64_t suspect_tokens; /* the count that this call tests with a padded prompt, or 0 */
+	bool is_whole;		/* a padded call has shown that this prompt fits */
 
 	/* Output cap; see loop/cap.h. */
 	int64_t max_output_tokens;

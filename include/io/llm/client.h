@@ -38,6 +38,7 @@ struct endpoint {
 	const char *proxy;	   /* NULL: the environment's, for https. Not used for loopback */
 	struct str proxy_login;	   /* USER:PASSWORD, not escaped; absent: none. Never log it */
 	int64_t connect_timeout_ms;
+	bool is_vendors;		  /* the API's own server, and no gateway or local one */
 	const struct llm_api *stream_api; /* folds a streamed response; NULL: no streaming */
 };
 

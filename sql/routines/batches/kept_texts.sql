@@ -308,12 +308,19 @@ language sql stable as $$
 	) objections (was_interrupted, ended_with_objection)
 $$;
 
+-- Whether the response with this draft was rejected because one of its strings breaks off.
+create or replace function breaks_off(written draft) returns boolean language sql stable
+set search_path = draftmill, pg_temp
+return (select rejected = 'cut_string' from step
+	where job_no = (written).job_no and step_no = (written).step_no);
+
 -- Returns what the next revision can reuse from each of these jobs: the text, the critic's verdict
 -- and any approval. Erased jobs are left out. The result is JSON for current_text_read() in C. Its
 -- keys are named after the columns of v_kept, with these additions:
 --   body, fields, checks, figures  the text, as in table `draft`; null if there is none
 --   review_reason                  why the text needs a review, unless it passed or was approved
 --   is_standard                    the text is the profile's standard text, unchanged by any model
+--   is_cut                         the text seems to break off, and nobody has approved it
 --   note                           the note of the person who sent the text to review
 --   requests                       the changes that reviewers requested in each round
 --   referral                       why the generator asked for a review; null once approved
@@ -334,9 +341,9 @@ begin
 	select number, json_strip_nulls(json_build_object(
 		'from_no', number::text,
 		'has_ended', body is not null,
-		'body', body,
-		'fields', fields,
+		'body', body, 'fields', fields,
 		'is_standard', standard = 'used' and (final_draft).from_draft_no is null,
+		'is_cut', had_review and not is_approved and breaks_off(final_draft),
 		'checks', (final_draft).checks,
 		'figures', figures,
 		'verdict_no', case

@@ -333,6 +333,7 @@ void history_use_models(struct history *history, const struct model model[N_ROLE
 		if (model[role].name.p)
 			current->model[role] = model[role];
 	history->profile = current;
+	memset(history->counts, 0, sizeof(history->counts)); /* they were those of other servers */
 }
 
 bool history_use_excerpts(struct history *history, struct excerpts excerpts)

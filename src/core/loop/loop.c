@@ -75,7 +75,9 @@ static void on_draft(struct loop *loop, const struct call *call)
 		return;
 	}
 	loop->out->draft = history_add_draft(&loop->history, loop->parsed.draft);
-	if (loop->history.profile->candidates > 1)
+	if (loop->parsed.defects.kinds) /* it has broken off twice, so a person decides */
+		loop_finish(loop, STOP_response_invalid, loop->out->draft->no);
+	else if (loop->history.profile->candidates > 1)
 		next_candidate(loop, call, STOP_NONE);
 	else
 		assess_draft(loop, loop->out->draft);
@@ -270,7 +272,7 @@ static void on_refinement(struct loop *loop, const struct call *call)
 	struct history *history = &loop->history;
 	const struct refinement_result *result = loop->parsed.refinement;
 	const struct defects defects = loop->parsed.defects;
-	const bool is_only_format = defects.kinds == DEFECT(DEFECT_FORMAT).kinds;
+	const bool is_unreadable = defects.kinds & DEFECT(DEFECT_FORMAT).kinds;
 
 	objections_add(history, result->objection, result->n_objection);
 	if (!defects.kinds) {
@@ -281,7 +283,7 @@ static void on_refinement(struct loop *loop, const struct call *call)
 	/* The refiner first gets a chance to keep the checks within the flagged spans. If its
 	 * second response breaks one too, a repair can still save the edits. */
 	history->refinement->may_break_checks = may_repair(history);
-	repeat_call(loop, call, defects, is_only_format ? STOP_response_invalid : STOP_no_progress);
+	repeat_call(loop, call, defects, is_unreadable ? STOP_response_invalid : STOP_no_progress);
 }
 
 /* Whether the critic has read the whole draft, and its anchored issues are all that it found. */
@@ -523,7 +525,9 @@ static void on_too_long(struct loop *loop, const struct call *call, enum stop_re
  *   - A response has a defect, such as the wrong format. repeat_call() tries once more, and
  *     explains the defect in the prompt.
  *   - A response is cut off or unfinished. repeat_mishap() tries once more too.
+ *   - A string of a draft breaks off at a quotation mark. on_cut_string() asks again once.
  *   - A prompt is too long. on_too_long() sends less of the sources, if the profile allows it.
+ *   - A prompt may have been cut. on_doubtful_prompt() finds out with a longer one.
  *   - The repeat fails too. skip_or_give_up() continues only if the call was optional.
  *   - The worker dies. Another replays the stored steps, and on_resumed() resends the open call.
  */
@@ -619,6 +623,50 @@ static void on_truncated(struct loop *loop, const struct call *call)
 		skip_or_give_up(loop, call, STOP_truncated);
 }
 
+/* Like a mishap, this gets its repeat even after another defect, and counts as no refinement. */
+static void on_cut_string(struct loop *loop, const struct call *call)
+{
+	struct call first = *call;
+	struct defects defects = call->defects;
+
+	loop->out->refinement = NULL;
+	first.is_repeat = false;
+	defects.kinds |= loop->parsed.defects.kinds;
+	defects.detail[DEFECT_FORMAT] = loop->parsed.defects.detail[DEFECT_FORMAT];
+	repeat_call(loop, &first, defects, STOP_response_invalid);
+}
+
+/*
+ * The server has refused or cut the prompt, or its count is suspect. A suspect call is sent again
+ * with padding, and unless that ends up here too, its response is used like any other. If it does,
+ * the same count proves that the prompt was cut. Anything else shows that only the padding did not
+ * fit, so the call is sent once more without it.
+ */
+static void on_doubtful_prompt(struct loop *loop, const struct call *call, enum stop_reason reason)
+{
+	const int64_t n_read = loop->input->response.usage.in, suspect = loop->open.suspect_tokens;
+	struct call again = *call;
+
+	if (suspect && n_read != suspect) {
+		again.is_whole = true;
+	} else if (loop->parsed.is_prompt_suspect) {
+		again.suspect_tokens = n_read;
+	} else {
+		on_too_long(loop, call, reason);
+		return;
+	}
+	reason = loop_try_call(loop, again);
+	if (reason != STOP_NONE)
+		skip_or_give_up(loop, call, reason);
+}
+
+static struct call without_test(struct call call)
+{
+	call.suspect_tokens = 0;
+	call.is_whole = false;
+	return call;
+}
+
 /* The worker gave up, because a limit prevents another attempt or the request keeps failing. It
  * gives up on a rate-limited request only if the model serves smaller ones. */
 static enum stop_reason failure_reason(const struct loop *loop)
@@ -644,7 +692,7 @@ static void on_call_failed(struct loop *loop, const struct call *call)
 		loop->out->critique =
 			history_add_tool_result(&loop->history, loop->parsed.critique);
 	if (loop->input->response.class == RESPONSE_too_large)
-		on_too_long(loop, call, reason);
+		on_doubtful_prompt(loop, call, reason);
 	else
 		skip_or_give_up(loop, call, reason);
 }
@@ -659,6 +707,8 @@ static void on_resumed(struct loop *loop)
 	loop->n_earlier_failures = loop->input->n_maybe_billed;
 	if (call.role != ROLE_TOOL)
 		call.model = profile_model(history->profile, call.role);
+	if (loop->input->models) /* the suspect count may have come from another server */
+		call = without_test(call);
 
 	enum stop_reason reason = loop_open_call(loop, call);
 
@@ -685,7 +735,8 @@ static void on_stopped(struct loop *loop)
 static void on_call_ended(struct loop *loop)
 {
 	const struct loop_input *input = loop->input;
-	const struct call call = loop->open; /* copied, because the next call overwrites it */
+	/* Copied, because the next call overwrites it. A repeat's prompt needs its own test. */
+	const struct call call = without_test(loop->open);
 
 	loop->out->role = call.role;
 	loop->out->model = call.model;
@@ -697,9 +748,10 @@ static void on_call_ended(struct loop *loop)
 	charge_response(&loop->history, input, &call);
 	cap_learn(&loop->history, &call, loop->parsed.reasoning_tokens);
 	history_note_model(&loop->history, &call, &input->response);
+	prompt_learn_count(&loop->history, &loop->open, input->response.usage.in);
 
-	if (loop->parsed.was_prompt_truncated)
-		on_too_long(loop, &call, STOP_truncated);
+	if (loop->parsed.was_prompt_truncated || loop->parsed.is_prompt_suspect)
+		on_doubtful_prompt(loop, &call, STOP_truncated);
 	else if (input->response.class == RESPONSE_truncated)
 		on_truncated(loop, &call);
 	else if (input->response.class == RESPONSE_refused)
@@ -712,6 +764,8 @@ static void on_call_ended(struct loop *loop)
 		skip_or_give_up(loop, &call, STOP_response_invalid);
 	else if (loop->parsed.referral.p)
 		on_referral(loop);
+	else if (loop->parsed.defects.kinds & ~call.defects.kinds & DEFECT(DEFECT_CUT).kinds)
+		on_cut_string(loop, &call);
 	else if (call.role == ROLE_READER)
 		on_passages(loop, &call);
 	else if (call.is_repair)

@@ -155,6 +155,7 @@ static const struct field_row draft_rows[] = {
 #define ROW struct journal
 static const struct field_row journal_rows[] = {
 	FLAG("prompt_truncated", step.parsed.was_prompt_truncated),
+	FLAG("prompt_suspect", step.parsed.is_prompt_suspect),
 	FLAG("mishap", step.parsed.is_mishap),
 	COUNT("reasoning", step.parsed.reasoning_tokens, COST_MAX),
 	TEXT("defect", defect),

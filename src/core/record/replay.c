@@ -117,6 +117,8 @@ static struct defects restore_defects(const struct replay *r)
 		defects = DEFECT(DEFECT_SHORTENED);
 	else if (str_is(rejected, "no_closer"))
 		defects = DEFECT(DEFECT_NO_CLOSER);
+	else if (str_is(rejected, CUT_STRING))
+		defects.kinds |= DEFECT(DEFECT_CUT).kinds;
 	if (r->journal->is_incomplete)
 		defects.kinds |= DEFECT(DEFECT_UNCHANGED).kinds;
 	defects.detail[DEFECT_CHECK] = defects.detail[DEFECT_FORMULA] = r->journal->defect;
@@ -232,7 +234,7 @@ static bool restore_parsed_response(const struct replay *r, const struct loop_in
 	if (input->type == INPUT_started)
 		return (out->draft != NULL) == given_has_draft(r->history->job);
 	if (input->type != INPUT_responded || input->response.class != RESPONSE_complete ||
-	    out->was_prompt_truncated)
+	    out->was_prompt_truncated || out->is_prompt_suspect)
 		return true;
 	if (r->open->role == ROLE_GENERATOR || r->open->role == ROLE_REFINER) {
 		const bool has_disputes = r->open->want == WANT_EDITS && !r->open->is_repair &&

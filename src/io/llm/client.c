@@ -410,6 +410,7 @@ struct response client_read_response(struct arena *a, const struct call *call,
 	call->model->api->response(http, clock_unix_ms(), a, &response);
 	cost_check_usage(a, call->prompt_bytes, call->max_output_tokens, &response);
 	check_size(a, call, http, &response);
+	response.is_from_vendor = endpoint->is_vendors;
 	if (response.detail.p && credential &&
 	    (credential_is_quoted(credential, response.detail) ||
 	     credential_is_quoted(credential, http->body)))

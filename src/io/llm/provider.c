@@ -131,6 +131,8 @@ enum status provider_endpoint(const struct provider *provider, struct arena *a,
 		.client_cert = provider->client_cert,
 		.proxy = provider->proxy,
 		.connect_timeout_ms = CONNECT_TIMEOUT_MS,
+		.is_vendors = !provider->base_url ||
+			      str_starts(str_c(provider->base_url), model->api->base_url),
 	};
 	return ST_OK;
 }

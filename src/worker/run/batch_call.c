@@ -84,10 +84,11 @@ enum run_state batch_call_send(struct run *r)
 static struct response read_reply(struct run *r, const struct reply *reply)
 {
 	const struct service *service = service_of(r->runs->gates.services, r->request.call->model);
+	const struct endpoint batch = {.url = "batch",
+				       .is_vendors = service && service->endpoint.is_vendors};
 
 	return client_read_response(r->arena, r->request.call, service ? service->credential : NULL,
-				    &(struct endpoint){.url = "batch"}, reply->sent, &reply->http,
-				    reply->why);
+				    &batch, reply->sent, &reply->http, reply->why);
 }
 
 struct response batch_call_read(struct run *r, const struct batch_call *stored, struct reply *reply)

@@ -64,11 +64,12 @@ class Model(http.server.BaseHTTPRequestHandler):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         prompt = request["messages"][-1]["content"]
         answer = {"nonce": prompt.split()[-1], **self.server.script.pop(0)(prompt)}
+        n_read = len(json.dumps(request)) // 4 | 1  # a multiple of 1,024 would be suspect
         body = json.dumps(
             {
                 "model": request["model"],
                 "choices": [{"message": {"content": json.dumps(answer)}, "finish_reason": "stop"}],
-                "usage": {"prompt_tokens": len(json.dumps(request)) // 4, "completion_tokens": 100},
+                "usage": {"prompt_tokens": n_read, "completion_tokens": 100},
             }
         )
         self.send_response(200)

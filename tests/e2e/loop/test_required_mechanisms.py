@@ -82,7 +82,7 @@ class Model(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         system, user = map(text_of, request["messages"])
-        self.server.prompt_tokens = len(system + user) // 3
+        self.server.prompt_tokens = len(system + user) // 3 | 1  # never a multiple of 1,024
         answer = "Ready."  # to a probe, which has no fenced text
         if fence := re.search(r"<<<(\w+)", user):
             call = Call(request["model"], system, user, fence[1], request)

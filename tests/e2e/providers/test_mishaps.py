@@ -128,7 +128,7 @@ class Handler(stand_in.Handler):
             "model": request["model"],
             "choices": [{"message": {"content": text}, "finish_reason": "stop"}],
             "usage": {
-                "prompt_tokens": len(prompt) // 4,
+                "prompt_tokens": stand_in.count_tokens(len(prompt)),
                 "completion_tokens": len(text) // 4 + reasoning_tokens,
             },
         }

@@ -127,6 +127,21 @@ def test_a_prompt_that_a_server_cuts_to_its_window_is_read_in_parts(stack, model
     assert "The sources are excerpts" in models.answered("critic")[0].user
 
 
+@pytest.mark.parametrize("claimed", [None, "32000"])
+def test_a_prompt_that_is_cut_to_an_unknown_window_is_read_in_parts(stack, models, claimed):
+    """The server reads 4,096 of about 6,500 tokens, which is too many to be implausible."""
+    models.reset(4096, 4096)
+    models.cuts_prompts = True
+    for name in ("LARGE", "CHEAP") if claimed else ():
+        stack.settings[f"DRAFTMILL_MODELS_{name}_CONTEXT_TOKENS"] = claimed
+    result = run(stack, models, long_job(long_text(12, {12: FACTS[1]})), knows_windows=False)
+
+    assert (result["stop_reason"], result["text"]) == ("no_issues", FACTS[1])
+    assert [request.role for request in models.requests[:3]] == ["writer", "writer", "reader"]
+    assert sum("pad pad" in request.user for request in models.requests) == 2  # one for each model
+    assert "The sources are excerpts" in models.answered("critic")[-1].user
+
+
 def test_only_sources_with_excerpts_take_room(stack, models):
     models.reset(4096, 4096)
     sources = [

@@ -17,7 +17,7 @@
 	X(format_calculations, "format-calculations") X(format_referral, "format-referral") \
 	X(format_critique, "format-critique") X(format_comparison, "format-comparison") \
 	X(format_objections, "format-objections") X(passages, "passages") \
-	X(seeder, "seeder") X(format_defect, "format-defect") \
+	X(padding, "padding") X(seeder, "seeder") X(format_defect, "format-defect") \
 	X(reader, "reader") X(reader_system, "reader-system") X(reader_user, "reader-user")
 
 #define SHARED_FILES(X) \

@@ -183,6 +183,7 @@ static void add_defects(const struct rendering *r, struct template_data *data)
 		[DEFECT_SHORTENED] = "shortened",
 		[DEFECT_NO_CLOSER] = "no_closer",
 		[DEFECT_FORMULA] = "formula",
+		[DEFECT_CUT] = "cut",
 	};
 	struct template_data *defects = template_add_object(data, "defects");
 
@@ -247,10 +248,24 @@ static void add_part(const struct rendering *r, struct template_data *data)
 	template_add_bool(data, "is_again", part.pass > 0);
 }
 
+/* It comes first, so that the task and the nonce stay where models follow them best. */
+static void write_padding(const struct rendering *r)
+{
+	enum { PADDING_LINES = 60 }; /* of 20 words, which is over 1,024 tokens in any tokenizer */
+	struct template_data *data = template_data_new(r->a);
+	struct template_data *lines = template_add_list(data, "lines");
+
+	for (int i = 0; i < PADDING_LINES; i++)
+		template_add_int(lines, NULL, i);
+	builtin_render(r->job->spec.language, "padding", data, r->out);
+}
+
 static void write_user_message(struct rendering *r, struct str template, struct template_data *data)
 {
 	const struct call *call = r->call;
 
+	if (call->suspect_tokens)
+		write_padding(r);
 	render_role_template(r, template);
 	if (!str_ends(buf_view(r->out), STR_OF("\n")))
 		buf_putc(r->out, '\n');

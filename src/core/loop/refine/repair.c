@@ -39,7 +39,7 @@ static bool was_about_formula(const struct history *history)
  * would mislead if it is about edits. */
 static struct defects defects_for_fresh_draft(const struct refinement *discarded)
 {
-	if (discarded->defects.kinds != DEFECT(DEFECT_FORMAT).kinds)
+	if (!(discarded->defects.kinds & DEFECT(DEFECT_FORMAT).kinds))
 		return (struct defects){0};
 	return discarded->whole ? discarded->defects : DEFECT(DEFECT_FORMAT);
 }

@@ -10,6 +10,7 @@
 #include "base/text/text.h"
 #include "core/job/given.h"
 #include "core/loop/prompt.h"
+#include "core/loop/response/cut_string.h"
 #include "core/loop/response/reasoning.h"
 #include "core/loop/response/typed_answer.h"
 #include "core/loop/unwrap.h"
@@ -527,6 +528,32 @@ static bool read_typed(struct parser r, const struct json *object, struct str bo
 	return typed_answer_read(r.history, r.call, value, json, out, &err) || reject(&r, &err);
 }
 
+/* Returns false if a string breaks off. Delimiters need no escapes, so they cannot cut a text. */
+static bool has_whole_strings(const struct parser *r, const struct json *object,
+			      const struct answer *answer)
+{
+	const struct json_node *root = fields_root(answer->field, answer->n_field);
+	struct str cut = NO_TEXT;
+	int n;
+	const struct str *part = profile_parts(r->history->profile, &n);
+
+	for (int i = 0; root && !cut.p && i < root->size; i++)
+		if (root[i].kind == JSON_STRING && string_is_cut(r->history, r->call, root[i].text))
+			cut = i > 0 ? root[i].path : STR_OF(FORMAT_OUTPUT);
+	for (int i = 0; !root && !cut.p && i < n; i++)
+		if (string_is_cut(r->history, r->call,
+				  string_or_empty(json_get(object, part[i].p))))
+			cut = part[i];
+	if (cut.p)
+		*r->why = (struct rejection){
+			.code = STR(CUT_STRING),
+			.reason = arena_printf(
+				r->a,
+				"%.*s breaks off after a space, as at an unescaped quotation mark",
+				STR_ARG(cut))};
+	return !cut.p;
+}
+
 bool answer_read(const struct history *history, const struct call *call, struct str response,
 		 struct answer *out, struct rejection *why)
 {
@@ -556,8 +583,11 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 		out->confidence_permille = uses_delimiters
 						   ? delimited_confidence(r, body)
 						   : permille(json_get(object, "confidence"));
+
+	const bool is_whole = has_whole_strings(&r, object, out);
+
 	json_free(object);
-	return true;
+	return is_whole;
 }
 
 /* ---- a request for a person ---- */

@@ -95,6 +95,15 @@ static struct rejection incomplete(struct arena *a, const struct response *respo
 
 /* ---- the parsers ---- */
 
+/* A text that has broken off twice may be whole after all, so a reviewer gets it, unless the job
+ * can go on with another candidate. */
+static bool is_for_review(const struct history *history, const struct call *call,
+			  const struct answer *cut)
+{
+	return call->defects.kinds & DEFECT(DEFECT_CUT).kinds &&
+	       history->profile->candidates == 1 && !history_find_defects(history, cut).kinds;
+}
+
 static void read_draft(const struct history *history, const struct call *call,
 		       const struct response *response, struct parsed_response *out)
 {
@@ -104,6 +113,8 @@ static void read_draft(const struct history *history, const struct call *call,
 	if (!answer_read(history, call, response->text, &answer, &why)) {
 		out->defects = FORMAT_DEFECT(why.reason);
 		reject_text(history->arena, response, why.code, why.breaks_schema, out);
+		if (str_is(why.code, CUT_STRING) && is_for_review(history, call, &answer))
+			out->draft = first_draft(history, &answer, ORIGIN_generated);
 		return;
 	}
 	out->defects = history_find_defects(history, &answer);
@@ -198,12 +209,16 @@ static void read_response(const struct history *history, const struct call *call
 {
 	out->reasoning_tokens = cap_reasoning_tokens(history, call, response);
 	out->was_prompt_truncated = prompt_was_truncated(history, call, response);
+	out->is_prompt_suspect =
+		!out->was_prompt_truncated && prompt_is_suspect(history, call, response);
 	out->is_mishap = (response->class == RESPONSE_unfinished && !response->is_oversized) ||
 			 (response->class == RESPONSE_truncated &&
 			  (call->capped_by != CAPPED_BY_MODEL ||
 			   out->reasoning_tokens > call->max_output_tokens / 2));
 	if (out->was_prompt_truncated)
 		out->rejection = rejection_of_code(history->arena, STR_OF("prompt_truncated"));
+	else if (out->is_prompt_suspect)
+		out->rejection = rejection_of_code(history->arena, STR_OF("prompt_suspect"));
 	else if (response->class != RESPONSE_complete)
 		out->rejection = incomplete(history->arena, response);
 	if (out->rejection.code.p)
@@ -220,6 +235,8 @@ static void read_response(const struct history *history, const struct call *call
 		read_comparison(history, call, response, out);
 	else
 		read_critique(history, call, response, out);
+	if (str_is(out->rejection.code, CUT_STRING))
+		out->defects.kinds |= DEFECT(DEFECT_CUT).kinds;
 }
 
 struct parsed_response parsed_response_of(struct history *history, const struct call *open,

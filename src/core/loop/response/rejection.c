@@ -20,6 +20,9 @@ static const struct general_reason {
 	{STR("unactionable"), "the critique does not pass the draft, but lists no serious issue "
 			      "with an exact quote"},
 	{STR("prompt_truncated"), "the server cut the prompt"},
+	{STR("prompt_suspect"), "the count of input tokens is a multiple of 1,024, so the server "
+				"may have cut the prompt"},
+	{STR(CUT_STRING), "a string breaks off, as at an unescaped quotation mark"},
 	/* These are also response classes. */
 	{STR("truncated"), "the response was cut off at the length limit"},
 	{STR("refused"), "the model refused"},

@@ -4,7 +4,8 @@
  */
 #include "history_fixture.h"
 
-#include "core/loop/prompt.h"
+#include "core/job/cost.h"
+#include "core/loop/loop.h"
 
 enum { N_REPEATS = 2000 };
 
@@ -76,6 +77,90 @@ static void a_missing_or_tiny_count_proves_nothing(void **state)
 	assert_false(is_truncated("Trains ran late. ", 1));
 }
 
+static void only_a_local_server_that_answers_is_suspect(void **state)
+{
+	start_job("{}", "{'task':'Write.'}");
+	const struct call call = call_of(ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_JSON_SCHEMA);
+	const struct response trusted[] = {
+		{.usage.in = 4096, .is_from_vendor = true},
+		{.usage.in = 4096, .class = RESPONSE_blocked},
+		{.usage.in = 4095},
+		{.usage.in = 0},
+	};
+
+	assert_true(prompt_is_suspect(&history, &call, &(struct response){.usage.in = 4096}));
+	for (size_t i = 0; i < COUNT(trusted); i++)
+		assert_false(prompt_is_suspect(&history, &call, &trusted[i]));
+}
+
+static void the_padding_has_over_1024_words_and_tokens(void **state)
+{
+	static const char *const jobs[] = {"{'task':'Write.'}", "{'task':'x','language':'ja'}"};
+
+	for (size_t i = 0; i < COUNT(jobs); i++) {
+		start_job("{}", jobs[i]);
+		struct call call = call_of(ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_JSON_SCHEMA);
+		const struct str plain = messages_of(call).user;
+
+		call.suspect_tokens = 4096;
+		const struct str padded = messages_of(call).user;
+		const struct str padding = str_sub(padded, 0, padded.n - plain.n);
+
+		assert_true(str_ends(padded, plain));
+		assert_in_range(str_count(padding, ' '), 1025, 2000);
+		assert_in_range(cost_usual_tokens(padding), 1025, 2000);
+	}
+}
+
+/* Runs a one-shot job whose prompt has @n_tokens, on a server that cuts or refuses what exceeds its
+ * @window. Returns the job's history if its draft is released, and NULL otherwise. */
+static const struct history *run_on_server(int64_t n_tokens, int64_t window, bool cuts)
+{
+	enum { PADDING_TOKENS = 1210 };
+	start_job("{'mode':'oneshot'}", "{'task':'Write.'}");
+	struct loop *loop = loop_new(arena, &job, &profile);
+	struct loop_input input = {.type = INPUT_started, .call_no = -1};
+	struct loop_output out;
+
+	while (loop_step(loop, &input, &out) == ST_OK && out.call) {
+		const int64_t n = n_tokens + (out.call->suspect_tokens ? PADDING_TOKENS : 0);
+		const struct str text =
+			arena_printf(arena, "{\"nonce\":\"%s\",\"text\":\"%s\"}",
+				     out.call->nonce.text, n > window ? "Cut." : "Whole.");
+
+		input = (struct loop_input){
+			.type = INPUT_responded,
+			.call_no = out.call->no,
+			.response = {.text = text,
+				     .usage = {.in = n > window ? window : n, .out = 5}}};
+		if (n > window && !cuts) {
+			input.type = INPUT_call_failed;
+			input.response =
+				(struct response){.class = RESPONSE_too_large, .usage.in = -1};
+		}
+	}
+	assert_true(out.finished);
+	return out.finish.reason == STOP_oneshot ? loop_history(loop) : NULL;
+}
+
+static void exactly_the_prompts_that_fit_are_released(void **state)
+{
+	for (int64_t window = 2048; window <= 5120; window += 1024) {
+		for (int64_t n = 256; n < 7000; n += 256) {
+			for (int cuts = 0; cuts < 2 && n != window; cuts++) {
+				const struct history *released = run_on_server(n, window, cuts);
+				const int n_calls = n % 1024 ? 1 : n + 1024 < window ? 2 : 3;
+
+				assert_int_equal(released != NULL, n < window);
+				if (!released)
+					continue;
+				assert_string_equal(released->draft[0].text.p, "Whole.");
+				assert_int_equal(released->n_calls, n_calls);
+			}
+		}
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -83,6 +168,9 @@ int main(void)
 		cmocka_unit_test(the_most_efficient_count_is_no_alarm),
 		cmocka_unit_test(extra_body_is_reserved_for_but_need_not_be_read),
 		cmocka_unit_test(a_missing_or_tiny_count_proves_nothing),
+		cmocka_unit_test(only_a_local_server_that_answers_is_suspect),
+		cmocka_unit_test(the_padding_has_over_1024_words_and_tokens),
+		cmocka_unit_test(exactly_the_prompts_that_fit_are_released),
 	};
 
 	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);

@@ -5,6 +5,8 @@
 #include "golden.h"
 #include "settings_fixture.h"
 
+#include "core/loop/step.h"
+
 #include <stdio.h>
 
 static enum status endpoint(const char *text, struct endpoint *out, struct err *err)
@@ -25,6 +27,28 @@ static void an_endpoint_has_url_and_header(void **state)
 	assert_null(e.key.p);
 	assert_null(e.header[0]);
 	assert_null(e.ca_file);
+}
+
+static bool responds_as_vendor(const char *provider)
+{
+	const struct http_response http = {.status = 200, .body = STR("{}"), .whole = true};
+	char text[600];
+	struct endpoint e;
+	struct err err;
+
+	snprintf(text, sizeof(text), "providers:\n  openai: %s\n%s", provider,
+		 strstr(a_model, "models:"));
+	assert_int_equal(endpoint(text, &e, &err), ST_OK);
+	return client_read_response(a, &(struct call){.model = settings.model}, NULL, &e,
+				    SENT_WHOLE, &http, NULL)
+		.is_from_vendor;
+}
+
+static void only_the_apis_own_address_is_the_vendors(void **state)
+{
+	assert_true(responds_as_vendor("{key: 'env:KEY'}"));
+	assert_true(responds_as_vendor("{base_url: 'https://api.openai.com/v1'}"));
+	assert_false(responds_as_vendor("{base_url: 'https://gateway.example/v1'}"));
 }
 
 static void an_api_has_its_own_address_and_headers(void **state)
@@ -153,6 +177,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(an_endpoint_has_url_and_header),
+		TEST(only_the_apis_own_address_is_the_vendors),
 		TEST(an_api_has_its_own_address_and_headers),
 		TEST(gemini_streams_from_another_path),
 		TEST(a_gateways_header_takes_the_place_of_the_apis),
