@@ -434,6 +434,8 @@ decisions as (
 		decision.login, decision.at, decision.due_at, state, reason, detail,
 		(select at from draftmill.revocation
 			where job_no = $1::bigint and n = decision.n) as revoked_at,
+		(select findings::json from draftmill.revocation
+			where job_no = $1::bigint and n = decision.n) as findings,
 		note, override::json, fields::json,
 		(select body from draftmill.edited_text(decision)) as text
 	from draftmill.v_decision

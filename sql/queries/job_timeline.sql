@@ -208,7 +208,8 @@ action_entries (kind, x) as (
 	from decisions
 	union all
 	select case state when 'undone' then 'undo' else 'refusal' end, jsonb_build_object(
-		'at', revoked_at, 'reason', reason, 'detail', detail, 'login', null)
+		'at', revoked_at, 'reason', reason, 'detail', detail, 'login', null,
+		'edit_findings', findings)
 	from decisions where revoked_at is not null
 	union all
 	select 'refusal', to_jsonb(refusals) from refusals

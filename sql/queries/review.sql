@@ -92,8 +92,25 @@ select json_build_object('open', json_agg(shown order by rank) filter (where not
 			and (is_list_full or n_cut > 0) offset 0) c))
 from issues;
 
--- name: review_flagging_tools
-select to_json(tools) from flagging_tools($1) tools where tools is not null;
+-- name: review_rejected_edit
+-- The last edit of job $1 that the profile's tools have rejected, with their `findings`.
+-- `is_serious` is false if the tools have only failed to run.
+select json_build_object('text', body, 'findings', edit_findings,
+	'is_serious', edit_findings::jsonb @? '$[*].severity')
+from v_review, decision
+where v_review.job_no = $1 and decision.job_no = $1
+	and n = (select max(n) from revocation where job_no = $1 and seal is not null);
+
+-- name: review_returned_edit
+-- An open review, other than job $2's, to which the tools have returned an edit by reviewer $1.
+-- That happens soon after the decision, so only their last decisions are searched.
+select to_json(job_no::text)
+from (select job_no, n from decision where reviewer = $1 order by at desc limit 20) d
+where job_no is distinct from $2::bigint
+	and (select n = d.n and seal is not null from revocation r where r.job_no = d.job_no
+		order by n desc limit 1)
+	and (select true from v_review r where r.job_no = d.job_no)
+limit 1;
 
 -- name: review_last_error
 select error from last_error($1) error where error is not null;
@@ -146,15 +163,17 @@ select to_json(t) from (
 	from own, withdrawal w
 	where job_no = parent_no and failed_spot_check and reason = 'defect') t;
 
--- name: review_revoked_for_doubt
--- Returns a row if a doubt has revoked the last decision on job $1, and that was by reviewer $2. If
--- it was an edit, the row has its `text`, and its `fields` if the profile has any.
--- `reason` is null once that doubt has ended.
-select json_build_object('text', body, 'fields', split_fields(body, fields), 'reason',
+-- name: review_revoked
+-- Returns a row if the last decision on job $1 was revoked, either by a doubt after reviewer $2 had
+-- made it, or by the tools. If it was an edit, the row has its `text`, and its `fields` if the
+-- profile has any. `reason` is the doubt's, until that ends. Only the tools set `editor`.
+select json_build_object('text', body, 'fields', split_fields(body, fields),
+	'editor', case when seal is not null then with_login(reviewer, login) end, 'reason',
 	(select reason from describe_doubts($1) open where open.reason = revocation.reason limit 1))
-from (select * from decision where job_no = $1 order by n desc limit 1) last
+from (select job_no, n, reviewer, login, body, fields from decision
+	where job_no = $1 order by n desc limit 1) last
 join revocation using (job_no, n)
-where reviewer = $2 and is_doubt(reason);
+where reviewer = $2 and is_doubt(reason) or seal is not null;
 
 -- name: review_decide
 -- Records a decision from the review page. To ignore a double click, it does nothing and returns no

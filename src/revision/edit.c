@@ -40,7 +40,7 @@ static bool needs_no_reader(struct arena *a, const struct current_text *before,
 	const struct revision own = {before->profile, &before->job, before->text};
 	const struct texts override = before->standing.approval.override;
 
-	if (own.profile->n_tool > 0 && str_row(STR_OF(SERIOUS_ISSUES), override.text, override.n))
+	if (own.profile->n_tool > 0 && tools_are_overridden(override))
 		return false;
 	return stakes_of_draft(own.job, own.profile, edit) != STAKES_HIGH &&
 	       !(before->standing.approval.job_no &&

@@ -106,7 +106,7 @@ static bool has_override(struct ui_request *req, const struct proposal *p)
 
 static bool overrides_findings(struct ui_request *req, const struct proposal *p)
 {
-	return !p->flagging_tools || has_token(req, "findings", SERIOUS_ISSUES);
+	return p->is_rejected && has_token(req, "findings", SERIOUS_ISSUES);
 }
 
 static bool has_confirmation(struct ui_request *req, const struct proposal *p)
@@ -143,12 +143,7 @@ struct proposal proposal_of_edit(struct ui_request *req, const struct job_view *
 	if (!edit.fatal_error)
 		edit.fatal_error = proposal_override_refusal(req, edit.checks);
 	find_added(req, &edit);
-	if (view->profile->n_tool > 0) {
-		const struct json *tools =
-			request_query(req, SQL(review_flagging_tools), view->job_no);
-
-		edit.flagging_tools = tools ? json_str(tools).p : NULL;
-	}
+	edit.has_tools = view->profile->n_tool > 0;
 	return edit;
 }
 
@@ -226,8 +221,9 @@ void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
 		request_put(req, "override",
 			    proposal_override_token(req, edit->checks, edit->text.text));
 	json_put_bool(&req->data, "is_overridden", has_override(req, edit));
-	json_put_bool(&req->data, "has_tools", view->profile->n_tool > 0);
-	request_put(req, "flagging_tools", edit->flagging_tools);
+	json_put_bool(&req->data, "has_tools", edit->has_tools);
+	request_put_json(req, "edit_findings", json_get(edit->rejected, "findings"));
+	json_put_bool(&req->data, "is_rejected", edit->is_rejected);
 	json_put_bool(&req->data, "overrides_findings", overrides_findings(req, edit));
 	if (!edit->fatal_error && edit->n_added > 0)
 		put_question(req, edit);
@@ -253,7 +249,8 @@ const char *proposal_refusal(struct ui_request *req, const struct proposal *p)
 
 	if (refusal || p->fatal_error || !has_override(req, p))
 		return refusal ? refusal : translate_name(req, "refusals", "failed_check");
-	if (!overrides_findings(req, p))
+	/* A tool that has only failed to run may work by now. */
+	if (p->is_rejected && member_bool(p->rejected, "is_serious") && !overrides_findings(req, p))
 		return translate_name(req, "refusals", "failed_check");
 	if (!has_token(req, "unchanged", unchanged_token(req, p)))
 		return translate_name(req, "refusals", "unchanged_issue");
@@ -267,8 +264,10 @@ struct str proposal_override_json(struct ui_request *req, const struct proposal 
 	struct json_out out = {.buf = &json};
 
 	json_open(&out, NULL, '[');
-	if (p->has_serious_issue || p->unchanged.n > 0 || p->flagging_tools)
+	if (p->has_serious_issue || p->unchanged.n > 0 || overrides_findings(req, p))
 		json_put_str(&out, NULL, STR_OF(SERIOUS_ISSUES));
+	if (p->unchanged.n > 0 && p->has_tools && !overrides_findings(req, p))
+		json_put_str(&out, NULL, STR_OF(EXCEPT_TOOLS));
 	for (int i = 0; i < p->checks.n; i++)
 		if (p->checks.failed[i].hard)
 			json_put_str(&out, NULL, p->checks.failed[i].check->name);

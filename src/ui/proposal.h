@@ -19,8 +19,12 @@ struct proposal {
 	const struct json *issues;	/* the open ones of a review's draft, or NULL */
 	bool has_serious_issue;		/* of a draft that is approved without an edit */
 	struct issue_numbers unchanged; /* the serious issues that a review's edit leaves */
-	const char *flagging_tools;	/* with an open finding in an edit's draft, or NULL */
-	const char *fatal_error;	/* an error that cannot be overridden, or NULL */
+	const struct json *rejected;	/* the review's last edit that tools rejected, or NULL */
+	/* The tools have rejected this very text. In another, they could find what nobody has seen,
+	 * so it gets no override. */
+	bool is_rejected;
+	bool has_tools;		 /* it is an edit, and the profile has some */
+	const char *fatal_error; /* an error that cannot be overridden, or NULL */
 };
 
 /* Checks an edit of view->draft. @value has the text of each field, and is trimmed in place.

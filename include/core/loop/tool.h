@@ -19,6 +19,7 @@
 #define LOOP_TOOL_H
 
 #include "core/job/profile.h"
+#include "core/job/response.h"
 #include "core/loop/critique.h"
 
 enum {
@@ -28,6 +29,11 @@ enum {
 
 /* At the start of an argument, expands to the tools/ directory next to the settings file. */
 #define TOOLS_DIR "{tools}"
+
+/* In an override, this stands for the serious issues that the critic or a tool has found. */
+#define SERIOUS_ISSUES "serious-issues"
+/* Beside that, this says that the person has not accepted what the tools may find. */
+#define EXCEPT_TOOLS "except:tools"
 
 struct tool {
 	struct str name;	   /* 1 to 40 of a-z 0-9 - _ */
@@ -53,5 +59,11 @@ struct model tool_model(struct arena *a, struct str name, int64_t timeout_ms);
  * category "tool:NAME" or "tool:NAME/CATEGORY". Always fills *out; check out->valid. */
 void tool_read_findings(struct arena *a, const struct tool *, struct str answer, struct str draft,
 			struct critique *out);
+/* The same for a whole run. If it failed, the critique is invalid, with the error as `reasons`. */
+void tool_read_response(struct arena *a, const struct tool *, const struct response *,
+			struct str draft, struct critique *out);
+
+/* Whether a person's @override lets a text pass whatever the tools say about it. */
+bool tools_are_overridden(struct texts override);
 
 #endif

@@ -9,6 +9,7 @@
 #define RECORD_DECISION_H
 
 #include "core/job/fields.h"
+#include "core/loop/tool.h"
 #include "core/record/output.h"
 
 #define DECISIONS_TOPIC "decisions" /* after the topic prefix */
@@ -18,8 +19,6 @@
 /* In a decision's `override`, it says that the reviewer has confirmed the figures of the edit that
  * need it (loop/figures.h). No check can have this name. */
 #define CONFIRMED_FIGURES "confirmed:figures"
-/* There, this stands for the serious issues that the critic or a tool has found in the draft. */
-#define SERIOUS_ISSUES "serious-issues"
 
 /* The values of review_end.reason; NULL at the end. */
 enum { N_REVIEW_ENDS = 9 };
@@ -57,6 +56,7 @@ struct decision_refusal {
 	struct str reason, detail;
 	struct str
 		places; /* "body, line 3, column 12; ...", which decision_output() adds to detail */
+	struct str findings; /* the column revocation.findings; it may quote the edit */
 };
 
 /* Returns the names in the column decision.override, in @a. */
@@ -75,6 +75,11 @@ bool decision_check_edit(struct arena *a, const struct profile *, const struct j
 const struct output *decision_output(struct arena *a, const struct profile *, const struct job *,
 				     const struct review_ending *,
 				     struct decision_refusal *refusal);
+
+/* Returns the refusal of an edit in @a, given the @result of each of the profile's tools. It has no
+ * reason unless a tool has failed or has a serious finding. */
+struct decision_refusal decision_refusal_of_tools(struct arena *a, const struct profile *,
+						  const struct critique *result);
 
 enum { REVIEW_EVENTS_MAX = 2 };
 

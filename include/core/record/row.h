@@ -239,7 +239,8 @@ struct table {
 	P(TEXT, note) H(TEXT, override) H(SHA, seal) U(SHA, hash)
 
 #define REVOCATION_ROW(H, P, I, U, T, A) \
-	H(BIGINT, job_no) H(INTEGER, n) H(TEXT, reason) H(TEXT, detail) T(at) U(SHA, hash)
+	H(BIGINT, job_no) H(INTEGER, n) H(TEXT, reason) H(TEXT, detail) T(at) \
+	P(TEXT, findings) A(SHA, seal) /* only if tools have rejected an edit */ U(SHA, hash)
 
 #define REVIEW_END_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(TEXT, reason) H(INTEGER, n) T(at) U(SHA, hash)

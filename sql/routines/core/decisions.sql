@@ -1,8 +1,9 @@
 -- Records and applies reviewers' decisions. See core/reviews.sql for review states and locking.
 --
 -- decide() validates a decision and stores it as pending. During the undo period, undo() can revoke
--- it. A worker then runs the checks, and calls settle_decision() or refuse_decision(). An invalid
--- decision raises no SQL error: the reason is stored in `refusal` and returned to the caller.
+-- it. A worker then runs the checks and tools on an edit, and calls settle_decision() or
+-- refuse_decision(). An invalid decision raises no SQL error: the reason is stored in `refusal` and
+-- returned to the caller.
 
 create or replace function decision_by_id(id uuid) returns v_decision
 language plpgsql as $$
@@ -152,7 +153,7 @@ begin
 			'The review has no draft to approve. Write one with the verdict edit.']
 	when octet_length(d.body) > 2000000 or length(d.note) > 10000 then
 		array['invalid', 'A text may have 2,000,000 bytes, and a note 10,000 characters.']
-	when d.override !~ '^\[("([a-z0-9_-]{1,40}|confirmed:figures)",?)+\]$'
+	when d.override !~ '^\[("([a-z0-9_-]{1,40}|confirmed:figures|except:tools)",?)+\]$'
 		or length(d.override) > 10000 then
 		array['invalid', '`override` must be a list of names of checks.']
 	when forbidden is not null then array['override_forbidden',
@@ -177,15 +178,17 @@ begin
 	end;
 end $$;
 
--- Returns {reason, message} if decision @d would release a text over a tool's open finding without
--- an override, and otherwise null.
+-- Returns {reason, message} if decision @d would approve a draft over a tool's open finding without
+-- an override, and otherwise null. An edit may have fixed the finding, so a worker checks that.
 create or replace function validate_findings(d decision) returns text[] language plpgsql as $$
 begin
-	if d.verdict not in ('approve', 'edit') or d.override::jsonb ? 'serious-issues' then
+	if d.verdict <> 'approve'
+		or d.override::jsonb ? 'serious-issues' and not d.override::jsonb ? 'except:tools'
+	then
 		return null;
 	end if;
-	return (select array['failed_check', format('These tools have an open finding: %s. Tools '
-			'do not run on a decision, so add `serious-issues` to `override`.', tools)]
+	return (select array['failed_check', format('These tools have an open finding: %s. Edit '
+			'the draft, or add `serious-issues` to `override`.', tools)]
 		from draftmill.flagging_tools(d.job_no) as tools where tools is not null);
 end $$;
 
@@ -372,11 +375,12 @@ begin
 end $$;
 
 -- Revokes a pending decision that the worker cannot accept. @reason is one of:
---   failed_check         The text fails hard checks. @detail has their names.
+--   failed_check         The text fails hard checks, or tools with @findings. @detail names them.
 --   invalid              The decision is invalid. @detail is the error message.
 --   unconfirmed_figures  The edit has figures that the job's data lacks. @detail says where.
 --   unchecked            The worker could not run the checks or render the text.
-create or replace function refuse_decision(number bigint, decision_n int, reason text, detail text)
+create or replace function refuse_decision(number bigint, decision_n int, reason text, detail text,
+	findings text default null)
 returns v_decision language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	d decision;
@@ -385,14 +389,18 @@ begin
 	d := current_decision(number);
 	if d.n = decision_n and not exists (select from review_end where job_no = number) then
 		perform add_revocation(d, reason, case reason
-			when 'failed_check' then failed_checks_message(detail)
+			when 'failed_check' then case when findings is null
+				then failed_checks_message(detail)
+				else 'These tools have not passed the edit: ' || detail
+					|| '. Correct it, or add `serious-issues` to `override`.'
+				end
 			when 'invalid' then detail
 			when 'unconfirmed_figures' then
 				'The edit has a figure that the job''s data does not support'
 				|| coalesce(detail, '') || '. Correct it, or '
 				'add `confirmed:figures` to `override`.'
 			else 'The worker could not check or render the draft. Its log says why.'
-			end);
+			end, findings);
 	end if;
 	return decision_by_id(d.decision_id);
 end $$;

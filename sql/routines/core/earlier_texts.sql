@@ -279,13 +279,11 @@ begin
 end $$;
 
 -- Names the tools that have a serious finding in the final text of job @number, or returns null.
--- No tool runs on a person's edit, so only an override can end a finding.
 create or replace function flagging_tools(number bigint) returns text
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	if (select body::json -> 'tools' -> 0 from job join profile using (profile_sha)
 			where job_no = number) is null
-		or (select (decided).verdict = 'edit' from final_text(number))
 	then
 		return null;
 	end if;
@@ -555,6 +553,5 @@ end $$;
 grant execute on routine nearest_text, compared_job, last_edit, sent_by_login, standing_critiques
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine history_of, may_have_issues, inherited_issues to draftmill_worker;
-grant execute on routine flagging_tools to draftmill_operator, draftmill_reviewer;
 grant execute on routine standing_issues, loop_changes, earlier_overrulings
 	to draftmill_worker, draftmill_operator, draftmill_reader;

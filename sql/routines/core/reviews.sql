@@ -2,7 +2,7 @@
 --
 --   open --decide()--> pending --a worker, after the undo period--> ended, with its events
 --    | ^                  |
---    | +------------------+  undo(), or the worker finds a failed check
+--    | +------------------+  undo(), or a check or a tool rejects the edit
 --    +--> ended without a decision: see review_blocker()
 --
 -- Only the functions here and in core/decisions.sql write to the review tables. Each one locks
@@ -137,14 +137,20 @@ begin
 end $$;
 
 -- Revokes the pending decision @d. The caller must hold the job's lock.
-create or replace function add_revocation(d decision, reason text, detail text) returns void
-language plpgsql as $$
+create or replace function add_revocation(d decision, reason text, detail text,
+	findings text default null)
+returns void language plpgsql as $$
 declare
 	at constant timestamptz(3) := clock_timestamp();
+	seal constant bytea := (select hash_of('seal', salt, hash_field(findings)) from job
+		where job_no = d.job_no and findings is not null);
 begin
 	insert into revocation values (d.job_no, d.n, reason, detail, at,
-		hash_of('revocation', d.hash, hash_field(d.job_no), hash_field(d.n),
-			hash_field(reason), hash_field(detail), hash_field(at)));
+		hash_of('revocation', variadic array[d.hash, hash_field(d.job_no), hash_field(d.n),
+				hash_field(reason), hash_field(detail), hash_field(at)]
+			|| case when seal is not null
+				then array[hash_field(text 'seal'), seal] end),
+		findings, seal);
 end $$;
 
 -- Ends a review with decision @n, or without one if @n is null. The caller must hold the job's
@@ -237,6 +243,7 @@ select decision_id, job_no, 'refused', reason, detail, null, null, null, login, 
 from refusal;
 
 -- One row for each open review. The subqueries run only for the columns that a query selects.
+-- `edit_findings` are those of the last edit that the profile's tools have rejected.
 create or replace view v_review as
 select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 	c.batch, c.language, c.not_after, c.changes_requested_by, c.opened_at, c.draft_no,
@@ -248,7 +255,9 @@ select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 	encode(sha256(convert_to(coalesce((select d.body::text from draft d
 		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)), ''), 'UTF8')), 'hex')
 		as draft_sha256,
-	c.profile, (select referral from v_referral r where r.job_no = c.job_no) as referral
+	c.profile, (select referral from v_referral r where r.job_no = c.job_no) as referral,
+	(select findings::json from revocation r where r.job_no = c.job_no and seal is not null
+		order by n desc limit 1) as edit_findings
 from open_review c
 where c.state = 'open' and (c.not_after is null or c.not_after > now())
 	and (c.batch is null or c.batch not in (select batch from batch where state = 'canceled'));
@@ -283,12 +292,15 @@ end $$;
 
 -- Locks and returns up to @max_rows reviews for a worker to check, and ends those whose job can no
 -- longer be released. `is_due` is true if a review is ready to be finalized. The caller must then
--- finalize it and create its Kafka events in the same transaction.
-create or replace function claim_reviews(max_rows int) returns table (number bigint, is_due boolean)
+-- finalize it and create its Kafka events in the same transaction, or else start the tools on its
+-- edit. @busy has the jobs whose tools the caller is already running.
+create or replace function claim_reviews(max_rows int, busy bigint[] default '{}')
+returns table (number bigint, is_due boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	-- Fetch all due reviews, because any number of them may be locked and skipped.
 	for number in select * from due_reviews(null) loop
+		continue when number = any(busy);
 		-- Wait until the job's earlier events are published, so that `closed` comes last.
 		continue when exists (select from queue where job_no = number);
 		perform from job where job_no = number for update skip locked;

@@ -15,6 +15,8 @@ struct loop {
 	struct call last;    /* the latest call that was opened, or denied by a limit */
 	struct call waiting; /* the call that waits until long sources have been read */
 	bool has_called_model;
+	/* Where a kept text goes after its checks. The last two need no model. */
+	enum { KEPT_TO_LOOP, KEPT_TO_RELEASE, KEPT_TO_REVIEW } kept_goes;
 	int n_earlier_failures; /* n_maybe_billed of the open call when it was last resumed */
 	int extra_call_no;	/* the repeat after the job's first mishap, or 0 */
 

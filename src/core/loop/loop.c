@@ -51,6 +51,7 @@ static void refine(struct loop *, const struct draft *);
 static void end_refinement(struct loop *);
 static void add_refined_draft(struct loop *);
 static void start_with_supplied_draft(struct loop *);
+static void end_with_kept_text(struct loop *, const struct draft *);
 static bool is_sound_standard_text(const struct history *, const struct draft *);
 static bool passes_gate(const struct loop *, const struct draft *);
 static void next_candidate(struct loop *, const struct call *, enum stop_reason);
@@ -179,10 +180,12 @@ static void on_repair(struct loop *loop)
 static void on_findings(struct loop *loop, const struct call *call)
 {
 	loop->out->critique = history_add_tool_result(&loop->history, loop->parsed.critique);
-	if (loop->out->critique->valid)
+	if (!loop->out->critique->valid)
+		loop_give_up(loop, STOP_request_failed);
+	else if (loop->kept_goes == KEPT_TO_LOOP)
 		assess_draft(loop, &loop->history.draft[call->draft_no]);
 	else
-		loop_give_up(loop, STOP_request_failed);
+		end_with_kept_text(loop, &loop->history.draft[call->draft_no]);
 }
 
 static void criticize(struct loop *loop, int draft_no)
@@ -351,6 +354,30 @@ static bool has_private_value(const struct loop *loop, const struct draft *draft
 			       answer_words(loop->history.arena, loop->history.profile, &answer));
 }
 
+/* A person's edit first goes through the tools, unless it has passed the loop since or someone has
+ * overridden them. A finding returns it to a person, so that no model rewrites it. */
+static void end_with_kept_text(struct loop *loop, const struct draft *draft)
+{
+	const struct history *history = &loop->history;
+	const struct profile *profile = history->profile;
+	const struct kept *kept = history->job->kept;
+	const bool needs_tools = kept->edit_no && !kept->verdict_no &&
+				 !tools_are_overridden(kept->approval.override);
+	int n_done;
+
+	history_tool_results(history, draft->no, &n_done);
+	if (needs_tools && n_done < profile->n_tool)
+		loop_call(loop, (struct call){.role = ROLE_TOOL,
+					      .model = &profile->tool[n_done].model,
+					      .draft_no = draft->no});
+	else if (loop->kept_goes == KEPT_TO_REVIEW)
+		loop_return_to_review(loop, draft->no);
+	else if (history_findings(history, draft->no, profile->severity_threshold, NULL) > 0)
+		loop_finish(loop, STOP_checks_failed, draft->no);
+	else
+		loop_accept(loop, STOP_kept, draft);
+}
+
 static void start_with_kept_text(struct loop *loop, const struct draft *draft)
 {
 	const struct history *history = &loop->history;
@@ -360,12 +387,15 @@ static void start_with_kept_text(struct loop *loop, const struct draft *draft)
 	history_actionable(history, draft->no, &n_issue);
 	if (job->kept->plan == PLAN_check && draft->n_hard_failed == 0 && n_issue == 0 &&
 	    history_is_accounted(history, draft))
-		loop_accept(loop, STOP_kept, draft);
+		loop->kept_goes = KEPT_TO_RELEASE;
 	else if (job->kept->plan == PLAN_review || has_private_value(loop, draft) ||
 		 history_needs_person(history, draft))
-		loop_return_to_review(loop, draft->no);
-	else
+		loop->kept_goes = KEPT_TO_REVIEW;
+
+	if (loop->kept_goes == KEPT_TO_LOOP)
 		assess_draft(loop, draft);
+	else
+		end_with_kept_text(loop, draft);
 }
 
 static void start_with_supplied_draft(struct loop *loop)

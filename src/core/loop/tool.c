@@ -125,3 +125,22 @@ void tool_read_findings(struct arena *a, const struct tool *tool, struct str ans
 					 .score = -1};
 	json_free(in);
 }
+
+void tool_read_response(struct arena *a, const struct tool *tool, const struct response *response,
+			struct str draft, struct critique *out)
+{
+	if (response->class == RESPONSE_complete)
+		tool_read_findings(a, tool, response->text, draft, out);
+	else
+		*out = (struct critique){
+			.invalid_reason = STR_OF("the command failed or could not be started"),
+			.reasons = text_to_utf8(a, response->text),
+			.tool = tool->name,
+			.score = -1};
+}
+
+bool tools_are_overridden(struct texts override)
+{
+	return str_row(STR_OF(SERIOUS_ISSUES), override.text, override.n) &&
+	       !str_row(STR_OF(EXCEPT_TOOLS), override.text, override.n);
+}

@@ -262,6 +262,10 @@ static void check_review(struct audit *audit, const uint8_t *previous)
 		    rows->revocation[n_revoked].n == decision->n) {
 			const struct revocation_row *revocation = &rows->revocation[n_revoked++];
 
+			if (revocation->findings.p ||
+			    memcmp(revocation->seal, (uint8_t[SHA_BYTES]){}, SHA_BYTES) != 0)
+				check_seal(audit, ROW_NULL, &revocation_table, revocation,
+					   revocation->seal);
 			check_hash(audit, ROW_NULL, &revocation_table, revocation, previous,
 				   revocation->hash);
 			previous = revocation->hash;

@@ -190,7 +190,7 @@ static struct decision_refusal blocking_checks(struct arena *a, const struct sch
 					       const struct answer *edit, struct failed_checks all,
 					       struct texts override)
 {
-	struct decision_refusal out = {STR("failed_check"), STR(""), STR("")};
+	struct decision_refusal out = {STR("failed_check"), STR(""), .places = STR("")};
 
 	for (const struct failed_check *failed = all.failed; failed < all.failed + all.n;
 	     failed++) {
@@ -213,7 +213,8 @@ static bool fits_schema(struct arena *a, const struct schema *schema, const stru
 	const struct schema_violations all = schema && root ? schema_violations_of(a, schema, root)
 							    : (struct schema_violations){0};
 
-	*refusal = (struct decision_refusal){STR("failed_check"), schema_check.name, STR("")};
+	*refusal = (struct decision_refusal){STR("failed_check"), schema_check.name,
+					     .places = STR("")};
 	for (int i = 0; i < all.n && refusal->places.n < PLACES_BYTES_MAX; i++)
 		refusal->places =
 			arena_printf(a, "%s%s%s", refusal->places.p, i ? "; " : "",
@@ -309,4 +310,55 @@ const struct output *decision_output(struct arena *a, const struct profile *prof
 	if (refusal->places.n)
 		refusal->detail = arena_printf(a, "%s (%s)", refusal->detail.p, refusal->places.p);
 	return NULL;
+}
+
+/* ---- tools ---- */
+
+/* Adds a tool's failure or its serious findings to an open array. Returns whether it has any. */
+static bool put_findings(struct json_out *o, const struct critique *result, int64_t threshold)
+{
+	const size_t n_before = o->buf->n;
+
+	if (!result->valid) {
+		json_open(o, NULL, '{');
+		json_put_str(o, "tool", result->tool);
+		json_put_str(o, "error",
+			     result->reasons.n ? result->reasons : result->invalid_reason);
+		json_close(o, '}');
+	}
+	for (int i = 0; i < result->n_issue; i++) {
+		const struct issue *issue = &result->issue[i];
+
+		if (issue->severity < threshold)
+			continue;
+		json_open(o, NULL, '{');
+		json_put_str(o, "tool", result->tool);
+		json_put_int(o, "severity", issue->severity);
+		if (issue->snippet.n)
+			json_put_str(o, "snippet", issue->snippet);
+		json_put_str(o, "message", issue->suggestion);
+		json_close(o, '}');
+	}
+	return o->buf->n > n_before;
+}
+
+struct decision_refusal decision_refusal_of_tools(struct arena *a, const struct profile *profile,
+						  const struct critique *result)
+{
+	struct buf json = BUF(SIZE_MAX / 2);
+	struct json_out o = {.buf = &json};
+	struct str names = STR("");
+
+	json_open(&o, NULL, '[');
+	for (int i = 0; i < profile->n_tool; i++)
+		if (put_findings(&o, &result[i], profile->severity_threshold))
+			names = arena_printf(a, "%s%s%.*s%s", names.p, names.n ? ", " : "",
+					     STR_ARG(result[i].tool),
+					     result[i].valid ? "" : " (failed)");
+	json_close(&o, ']');
+
+	const struct decision_refusal refusal = {STR("failed_check"), names,
+						 .findings = arena_take(a, &json)};
+
+	return names.n ? refusal : (struct decision_refusal){};
 }

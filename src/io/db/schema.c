@@ -65,7 +65,8 @@ enum { ROUTINES_VERSION = 10 };
 	X(migrations, 0052_deferred_recipients) \
 	X(migrations, 0053_latest_revisions) \
 	X(migrations, 0054_earlier_batches) \
-	X(migrations, 0055_judge_prompts)
+	X(migrations, 0055_judge_prompts) \
+	X(migrations, 0056_edit_findings)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \

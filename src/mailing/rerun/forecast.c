@@ -46,8 +46,16 @@ struct loop_output forecast_first_step(struct arena *a, const struct job_line *l
 		.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
 	struct loop_output first = {.call = NULL};
 
-	if (kept_has_text(&line->job) &&
-	    loop_step(loop_new(a, &line->job, line->profile), &start, &first) != ST_OK)
+	if (!kept_has_text(&line->job))
+		return first;
+
+	/* Tools run on a person's edit even if no model reads it. Assume that they find nothing. */
+	struct profile *profile = arena_alloc(a, sizeof(*profile));
+
+	*profile = *line->profile;
+	if (line->job.kept->edit_no)
+		profile->n_tool = 0;
+	if (loop_step(loop_new(a, &line->job, profile), &start, &first) != ST_OK)
 		BUG("a new loop refuses to start");
 	return first;
 }

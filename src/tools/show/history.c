@@ -285,6 +285,8 @@ static const char *override_line(struct str name)
 		return "    Confirmed the figures that are not in the job\n";
 	if (str_is(name, SERIOUS_ISSUES))
 		return "    Overrode an open serious issue\n";
+	if (str_is(name, EXCEPT_TOOLS))
+		return "    Did not override the tools\n";
 	return "    Overrode the failed check \"{}\"\n";
 }
 
@@ -302,6 +304,7 @@ static const struct json *recorded_decision(const struct page *p, const struct j
 static void put_decision(const struct page *p, const struct json *decision)
 {
 	const struct json *override = json_get(decision, "override");
+	const struct json *findings = json_get(decision, "findings");
 
 	terminal_fill(p->term, decision, "  *Review* by {reviewer} ({login}): {verdict}");
 	if (str_is(member_str(decision, "state"), "pending"))
@@ -309,6 +312,9 @@ static void put_decision(const struct page *p, const struct json *decision)
 	else if (!str_is(member_str(decision, "state"), "final"))
 		terminal_fill(p->term, decision, " ({state})");
 	terminal_fill(p->term, decision, "\n[    {detail}\n][    Note: {note}\n]");
+	for (size_t i = 0; i < json_size(findings); i++)
+		terminal_fill(p->term, json_item(findings, i),
+			      "    Tool {tool}:[ \"{snippet}\"][ {message}][ {error}]\n");
 	for (size_t i = 0; i < json_size(override); i++)
 		terminal_fill(p->term, json_item(override, i),
 			      override_line(json_str(json_item(override, i))));

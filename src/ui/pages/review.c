@@ -89,6 +89,20 @@ static bool put_last(struct ui_request *req)
 	return true;
 }
 
+/* The tools run after the reviewer has moved on, so every page tells of an edit that came back. */
+static void put_returned(struct ui_request *req, const char *shown_no)
+{
+	const struct json *found =
+		request_query(req, SQL(review_returned_edit), req->reviewer, shown_no);
+
+	if (!found)
+		return;
+	json_open(&req->data, "returned", '{');
+	request_put(req, "caption", job_view_caption(req, json_str(found).p));
+	request_put(req, "link", queue_link_to(req, json_str(found).p));
+	json_close(&req->data, '}');
+}
+
 /* Adds the output with its remarks, and the ways in which it can be approved. */
 static void put_output(struct ui_request *req, const struct job_view *view,
 		       const struct answer *known, const struct answer *typed)
@@ -186,7 +200,10 @@ static void put_open(struct ui_request *req, const struct job_view *view, bool i
 	json_put_bool(&req->data, "may_revise",
 		      member_int(view->row, "n_revisions") < REVISIONS_MAX);
 	request_put(req, "position", queue_position(req, view->job_no));
-	request_put(req, "here", queue_link_to(req, view->job_no));
+	/* Without this field, closing the editor would only open a rejected edit again. */
+	request_put(req, "here",
+		    request_link(req, queue_link_to(req, view->job_no), "is_closed",
+				 is_editing && view->profile->n_tool > 0 ? "yes" : NULL));
 }
 
 void review_show(struct ui_request *req, int status, const struct job_view *view,
@@ -227,6 +244,7 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 				 request_query(req, SQL(review_later_batches), view->job_no));
 	}
 	put_last(req);
+	put_returned(req, view->job_no);
 
 	const struct json *request =
 		view->job.round > 0 ? request_query(req, SQL(review_change_request), view->job_no)
@@ -247,6 +265,7 @@ static void show_empty_queue(struct ui_request *req)
 {
 	const bool has_last = put_last(req);
 
+	put_returned(req, NULL);
 	json_put_bool(&req->data, "has_actions", has_last);
 	json_put_bool(&req->data, "has_filters", queue_put_filter(req));
 	request_put_json(req, "n_decided",

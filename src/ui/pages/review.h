@@ -22,8 +22,8 @@ const struct json *review_open_issues(struct ui_request *, const struct job_view
 
 /* ---- review_decide.c ---- */
 
-/* Responds with the page of a review. If a doubt has revoked the reviewer's approval during the
- * undo period, the page says so, and the editor has their edit again. */
+/* Responds with the page of a review. If a doubt has revoked the reviewer's approval, or the tools
+ * have rejected anyone's edit, the page says so, and the editor has the edit again. */
 void review_open(struct ui_request *, const struct job_view *);
 
 /* Responds with the editor, which has the draft without the sentences around @span. */

@@ -33,19 +33,35 @@ static struct proposal with_issues(struct ui_request *req, const struct job_view
 	edit.issues = review_open_issues(req, view);
 	if (!edit.fatal_error)
 		edit.unchanged = job_view_unchanged_issues(req, view, edit.issues, &edit.text);
+	if (edit.has_tools)
+		edit.rejected = request_query(req, SQL(review_rejected_edit), view->job_no);
+	if (edit.rejected) {
+		/* An edit that came through SQL or Kafka may be spaced or ordered differently. */
+		const struct str body = str_trim(member_str(edit.rejected, "text"));
+		const struct answer rejected =
+			view->profile->schema ? answer_of_json(req->a, view->profile->schema, body)
+					      : (struct answer){.text = body};
+
+		edit.is_rejected = str_eq(answer_body(&rejected), answer_body(&edit.text));
+	}
 	return edit;
 }
 
 void review_open(struct ui_request *req, const struct job_view *view)
 {
-	const struct json *revoked = view->profile && member_bool(view->row, "is_open")
-					     ? request_query(req, SQL(review_revoked_for_doubt),
-							     view->job_no, req->reviewer)
-					     : NULL;
-	const char *why = translate_code(req, "refusals", member_str(revoked, "reason").p);
+	const struct json *revoked =
+		view->profile && member_bool(view->row, "is_open")
+			? request_query(req, SQL(review_revoked), view->job_no, req->reviewer)
+			: NULL;
+	const char *editor = member_str(revoked, "editor").p;
+	const char *why =
+		editor ? tr(req,
+			    "The edit by {who} was not approved, because a tool did not pass it.",
+			    "who", editor, NULL)
+		       : translate_code(req, "refusals", member_str(revoked, "reason").p);
 	struct str value[FIELDS_MAX] = {member_str(revoked, "text")};
 
-	if (!value[0].p) {
+	if (!value[0].p || request_field(req, "is_closed")) {
 		review_show(req, HTTP_OK, view, NULL, why);
 		return;
 	}

@@ -418,6 +418,7 @@ static void open_reviews(struct worker *w)
 							       .owner = w});
 	w->reviews = reviews_new(&(struct reviews_config){.settings = w->settings,
 							  .profiles = w->profiles,
+							  .services = runs_services(w->runs),
 							  .coordinator = w->coordinator,
 							  .dead_letters = w->dead_letters,
 							  .publisher = w->publisher,

@@ -8,8 +8,8 @@
  * Failure modes:
  *
  *  - A message is invalid, or the database rejects the decision. It becomes a dead letter.
- *  - An edit fails a check, or the output cannot be rendered because the job or its profile version
- *    is unreadable. The decision is revoked, and the review stays open.
+ *  - A check or a tool rejects an edit, or the output cannot be rendered because the job or its
+ *    profile version is unreadable. The decision is revoked, and the review stays open.
  *  - A statement fails, the connection breaks, or the worker dies. The whole transaction is
  *    retried.
  */
@@ -20,6 +20,7 @@
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
 #include "core/job/excerpts.h"
+#include "edit_tools.h"
 #include "io/db/coordinator/outputs.h"
 #include "io/db/coordinator/reviews.h"
 #include "round.h"
@@ -40,12 +41,14 @@ struct waiting {
 	struct record record;
 	struct str json, job_no;
 	int64_t due_mono_ms; /* never before that of an earlier message about the same job */
+	int64_t awaited_no;  /* as in struct decision_result */
 };
 
 enum transaction { STORE_MESSAGE, SETTLE_REVIEWS, SETTLE_OUTPUTS, N_TRANSACTIONS };
 
 struct reviews {
 	struct reviews_config config;
+	struct edit_tools *tools;
 	STAILQ_HEAD(, waiting) waiting;
 	int n_waiting;
 	size_t waiting_bytes;
@@ -64,10 +67,10 @@ static void publish(struct reviews *reviews, const struct outbox_row *event)
 
 /* ---- outputs ---- */
 
-/* Returns NULL and sets *refusal if the decision must not take effect. */
+/* Returns NULL and sets either *refusal or review->awaits_tools unless the decision may take effect
+ * now. */
 static const struct output *make_output(struct reviews *reviews, struct arena *a,
-					const struct review *review,
-					struct decision_refusal *refusal)
+					struct review *review, struct decision_refusal *refusal)
 {
 	/* An approval runs no checks, so it is still possible after edits have caused crashes. */
 	const int crashes_max = review->decision.body.p ? CRASHES_MAX : 2 * CRASHES_MAX;
@@ -92,7 +95,15 @@ static const struct output *make_output(struct reviews *reviews, struct arena *a
 		return NULL;
 	}
 	excerpts_restore(a, &job.spec, review->excerpts);
-	return decision_output(a, profile, &job, &review->ending, refusal);
+
+	const struct output *output = decision_output(a, profile, &job, &review->ending, refusal);
+
+	if (!output || !review->decision.body.p || profile->n_tool == 0 ||
+	    tools_are_overridden(decision_override_names(a, review->decision.override)))
+		return output;
+	review->awaits_tools =
+		!edit_tools_ask(reviews->tools, a, profile, &review->decision, refusal);
+	return review->awaits_tools || refusal->reason.p ? NULL : output;
 }
 
 /* Sets the output of a pending approval or edit, or else its refusal. */
@@ -104,7 +115,7 @@ static void render(void *owner, struct arena *a, struct review *review)
 	crash_note_set(reviews->config.crash_note, NULL, review->job.job_no);
 	review->ending.output = make_output(reviews, a, review, &refusal);
 	crash_note_set(reviews->config.crash_note, NULL, 0);
-	if (review->ending.output)
+	if (review->ending.output || review->awaits_tools)
 		return;
 	log_warn("decision_refused", L_JOB(&review->job), L_STRN("reason", refusal.reason),
 		 L_STRN("detail", refusal.detail));
@@ -113,6 +124,19 @@ static void render(void *owner, struct arena *a, struct review *review)
 
 /* ---- reviews that are due ---- */
 
+static struct str busy_jobs(void *owner, struct arena *a)
+{
+	return edit_tools_busy_jobs(((struct reviews *)owner)->tools, a);
+}
+
+static void on_tools_finished(void *owner)
+{
+	struct reviews *reviews = owner;
+
+	reviews->has_due_reviews = true;
+	start_next(reviews);
+}
+
 static void settle(void *owner, struct arena *a, struct review *review)
 {
 	struct reviews *reviews = owner;
@@ -120,7 +144,7 @@ static void settle(void *owner, struct arena *a, struct review *review)
 
 	if (is_decided && verdict_has_output(review->decision.verdict))
 		render(reviews, a, review);
-	if (review->refusal.reason.p)
+	if (review->refusal.reason.p || review->awaits_tools)
 		return;
 	if (is_decided && str_is(review->decision.verdict, "revise")) {
 		const struct sent_back back = {.job = &review->job,
@@ -211,11 +235,15 @@ static void drop_message(struct reviews *reviews)
 /* Moves the longest-due message to the front. Returns false if none is due. */
 static bool pick_message(struct reviews *reviews)
 {
-	struct waiting *next = STAILQ_FIRST(&reviews->waiting);
+	struct waiting *next = NULL;
 
-	for (struct waiting *w = next; w; w = STAILQ_NEXT(w, link))
-		if (w->due_mono_ms < next->due_mono_ms)
+	for (struct waiting *w = STAILQ_FIRST(&reviews->waiting); w; w = STAILQ_NEXT(w, link)) {
+		/* This edit is already stored, so a later message may pass it, and undo it. */
+		if (w->awaited_no && edit_tools_are_busy_with(reviews->tools, w->awaited_no))
+			continue;
+		if (!next || w->due_mono_ms < next->due_mono_ms)
 			next = w;
+	}
 	if (!next || next->due_mono_ms > clock_mono_ms())
 		return false;
 	STAILQ_REMOVE(&reviews->waiting, next, waiting, link);
@@ -234,9 +262,8 @@ static void postpone_messages(struct reviews *reviews)
 			w->due_mono_ms = due_mono_ms;
 }
 
-static void on_message_stored(void *owner, const struct decision_result *result)
+static void settle_message(struct reviews *reviews, const struct decision_result *result)
 {
-	struct reviews *reviews = owner;
 	struct record m = STAILQ_FIRST(&reviews->waiting)->record;
 
 	if (result->redacted_value.p)
@@ -252,6 +279,17 @@ static void on_message_stored(void *owner, const struct decision_result *result)
 	else
 		reviews->config.settled(reviews->config.owner, &m, SETTLED_DECISION);
 	drop_message(reviews);
+}
+
+/* The message of an edit waits for the tools, so that its dead letter can have their findings. */
+static void on_message_stored(void *owner, const struct decision_result *result)
+{
+	struct reviews *reviews = owner;
+
+	if (result->awaited_no)
+		STAILQ_FIRST(&reviews->waiting)->awaited_no = result->awaited_no;
+	else
+		settle_message(reviews, result);
 	reviews->is_running = false;
 	start_next(reviews);
 }
@@ -297,6 +335,8 @@ static bool start(struct reviews *reviews, enum transaction which)
 	const bool may_publish = publisher_count(reviews->config.publisher) < UNPUBLISHED_MAX &&
 				 publisher_bytes(reviews->config.publisher) < UNPUBLISHED_BYTES_MAX;
 
+	if (which != SETTLE_OUTPUTS && edit_tools_are_full(reviews->tools))
+		return false;
 	if (which == STORE_MESSAGE && pick_message(reviews)) {
 		coordinator_store_decision(coordinator, STAILQ_FIRST(&reviews->waiting)->json);
 	} else if (which == SETTLE_REVIEWS && reviews->has_due_reviews && may_publish) {
@@ -336,12 +376,14 @@ struct reviews *reviews_new(const struct reviews_config *c)
 {
 	static const struct review_events events = {.check_edit = render,
 						    .settle = settle,
+						    .busy_jobs = busy_jobs,
 						    .stored = on_message_stored,
 						    .settled = on_settled,
 						    .failed = on_failed};
 	struct reviews *reviews = mem_new(struct reviews);
 
 	reviews->config = *c;
+	reviews->tools = edit_tools_new(c->services, c->profiles, on_tools_finished, reviews);
 	STAILQ_INIT(&reviews->waiting);
 	coordinator_watch_reviews(c->coordinator, &events, reviews);
 	return reviews;
@@ -349,6 +391,7 @@ struct reviews *reviews_new(const struct reviews_config *c)
 
 void reviews_tick(struct reviews *reviews)
 {
+	edit_tools_sweep(reviews->tools);
 	reviews->has_due_reviews = reviews->has_due_outputs = true;
 	start_next(reviews);
 }
@@ -381,5 +424,6 @@ void reviews_free(struct reviews *reviews)
 	coordinator_abandon_reviews(reviews->config.coordinator);
 	while (reviews->n_waiting)
 		drop_message(reviews);
+	edit_tools_free(reviews->tools);
 	free(reviews);
 }

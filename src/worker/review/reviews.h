@@ -6,6 +6,7 @@
 #ifndef WORKER_REVIEW_REVIEWS_H
 #define WORKER_REVIEW_REVIEWS_H
 
+#include "worker/admit/service.h"
 #include "worker/message/dead_letter.h"
 #include "worker/message/publish.h"
 #include "worker/process/crash_note.h"
@@ -16,6 +17,7 @@ struct reviews;
 struct reviews_config {
 	const struct settings *settings;
 	struct profiles *profiles;
+	struct services *services; /* for the tools */
 	struct coordinator *coordinator;
 	struct dead_letters *dead_letters;
 	struct publisher *publisher;
@@ -36,8 +38,9 @@ void reviews_stop(struct reviews *);
 /* Whether a transaction is open. */
 bool reviews_busy(const struct reviews *);
 
-/* Copies a record of the decisions topic. The record is settled once the decision or its dead
- * letter is stored. Decisions about one job are stored in the order of these calls. */
+/* Copies a record of the decisions topic. The record is settled once the decision is stored and
+ * checked, or its dead letter is stored. Decisions about one job are stored in the order of these
+ * calls. */
 void reviews_message(struct reviews *, const struct record *);
 /* Return the number of waiting records and the memory they use. */
 int reviews_n_waiting(const struct reviews *);

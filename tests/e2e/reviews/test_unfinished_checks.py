@@ -84,42 +84,38 @@ def open_review(browser, ui, review):
 
 
 @needs_bubblewrap
-@pytest.mark.parametrize("verdict, edit", [("approve", {}), ("edit", {"text": "It is right."})])
-def test_a_finding_needs_an_override_in_sql_and_in_kafka(stack, verdict, edit):
-    review = escalate(stack, f"finding-{verdict}", "tooled", draft=DRAFT)
-    refused = reviews.decide(stack, review, verdict, **edit)
+def test_a_finding_needs_an_override_in_sql_and_in_kafka(stack):
+    review = escalate(stack, "finding", "tooled", draft=DRAFT)
+    refused = reviews.decide(stack, review, "approve", override=["serious-issues", "except:tools"])
     assert refused.reason == "failed_check" and "sums" in refused.detail
     for override, state in ([], "refused"), (["serious-issues"], "final"):
-        message = reviews.message(review, verdict, override=override, **edit)
+        message = reviews.message(review, "approve", override=override)
         stack.produce("draftmill.decisions", json.dumps(message))
         wait_until(lambda: state in (reviews.state_of(stack, message["decision_id"]) or ()))
     assert decisions(stack, review.job_no, columns="override") == OVERRIDDEN
-    assert "Overrode an open serious issue" in stack.draftmill("show", f"finding-{verdict}").stdout
+    assert "Overrode an open serious issue" in stack.draftmill("show", "finding").stdout
 
 
 @needs_bubblewrap
 def test_a_minor_finding_needs_no_override_but_is_no_pass(stack, ui):
     review, ana = escalate(stack, "minor", "tooled", draft="It is odd."), ui.person("ana")
     verdict = ana.post("/check", ana.get(f"/review/{review.job_no}"), **{"field.text": "Odd."})
-    assert "Tools do not check an edit." in verdict.text and "All checks" not in verdict.text
+    assert "The tools run after you save." in verdict.text and "All checks" not in verdict.text
     assert reviews.decide(stack, review, "approve").state == "pending"
 
 
 @needs_bubblewrap
-def test_the_editor_asks_for_the_override_even_if_the_passage_is_gone(stack, ui, browser):
+def test_the_editor_needs_no_override_once_the_passage_is_gone(stack, ui, browser):
     review = escalate(stack, "editor", "tooled", draft=DRAFT)
     tab = open_review(browser, ui, review)
     assert tab.text(".issues .category") == "Tool “sums”"
     assert "Tool “sums”" in ui.person("olga").get(f"/job?no={review.job_no}").texts_of("h3")
     tab.press("1")
-    tab.wait_text("#checks", "Open finding of a tool: sums")
+    tab.wait_text("#checks", "The tools run after you save.")
     assert "wrong" not in tab.value("document.querySelector('#field-text').value")
-    assert "passed" not in tab.text("#checks")
     tab.submit("Ctrl+Enter")
-    assert not decisions(stack, review.job_no)
-    tab.click("[name=findings]")
-    tab.submit("Ctrl+Enter")
-    assert decisions(stack, review.job_no, columns="override") == OVERRIDDEN
+    reviews.wait_settled(stack)
+    assert decisions(stack, review.job_no, columns="override") == [(None,)]
 
 
 @needs_bubblewrap
@@ -132,10 +128,9 @@ def test_a_held_output_keeps_its_finding(stack, ui, tmp_path):
         reviews.decide(stack, review, "approve", override=["serious-issues"])
     reviews.wait_settled(stack)
 
-    olga, edit = ui.person("olga"), {"verdict": "edit", "field.text": "It is right."}
-    refused = olga.post("/job/edit", olga.get(f"/job?no={review.job_no}"), **edit)
-    assert refused.status == 422 and "sums" in refused.text_of("#findings")
-    assert olga.post("/job/edit", refused, findings="serious-issues", **edit).status == 303
+    olga, edit = ui.person("olga"), {"verdict": "edit", "field.text": "It is still wrong."}
+    assert olga.post("/job/edit", olga.get(f"/job?no={review.job_no}"), **edit).status == 303
+    assert wait_until(lambda: reviews.review_of(stack, "h1")).text == "It is still wrong."
 
     page = olga.get("/matches?batch=held&text=nice&action=replace&replacement=good")
     while "data-continue" in page.html:

@@ -24,6 +24,7 @@ struct review {
 
 	/* The owner sets the rest, and ending.output. */
 	struct decision_refusal refusal; /* with a reason, it revokes the decision */
+	bool awaits_tools;		 /* the edit stays pending until they have finished */
 	const struct round *round;	 /* NULL: none follows */
 	struct outbox_row event[REVIEW_EVENTS_MAX];
 	int n_event;
@@ -32,6 +33,9 @@ struct review {
 struct decision_result {
 	struct str reason, detail; /* why the decision was rejected; absent if it was not */
 	struct str redacted_value; /* replaces the message's value if its job is erased */
+	/* The job's number if its edit is stored but awaits the tools, or else 0. Storing the
+	 * message again has no effect, but tells whether they have rejected it. */
+	int64_t awaited_no;
 };
 
 struct review_events {
@@ -39,6 +43,8 @@ struct review_events {
 	 * that was just stored. The second fills in how a due review ends. */
 	void (*check_edit)(void *owner, struct arena *a, struct review *);
 	void (*settle)(void *owner, struct arena *a, struct review *);
+	/* Returns the jobs whose reviews must not be claimed now, as an SQL array. */
+	struct str (*busy_jobs)(void *owner, struct arena *a);
 
 	void (*stored)(void *owner, const struct decision_result *);
 	void (*settled)(void *owner, const struct review *, int n, bool may_be_more);

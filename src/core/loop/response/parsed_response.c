@@ -157,22 +157,13 @@ static void read_critique(const struct history *history, const struct call *call
 	out->critique = critique;
 }
 
-/* A failed run becomes an invalid critique, with the tool's output as its reasons. */
 static void read_findings(const struct history *history, const struct call *call,
 			  const struct response *response, struct parsed_response *out)
 {
-	const struct tool *tool = tool_of(call->model);
 	struct critique *findings = arena_alloc(history->arena, sizeof(*findings));
 
-	if (response->class == RESPONSE_complete)
-		tool_read_findings(history->arena, tool, response->text,
-				   history->draft[call->draft_no].text, findings);
-	else
-		*findings = (struct critique){
-			.invalid_reason = STR_OF("the command failed or could not be started"),
-			.reasons = text_to_utf8(history->arena, response->text),
-			.tool = tool->name,
-			.score = -1};
+	tool_read_response(history->arena, tool_of(call->model), response,
+			   history->draft[call->draft_no].text, findings);
 	if (response->class == RESPONSE_complete && !findings->valid)
 		out->rejection = unparsable(response, findings->invalid_reason, false);
 	findings->draft_no = call->draft_no;

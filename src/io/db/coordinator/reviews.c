@@ -91,13 +91,15 @@ static struct review *read_review(struct coordinator *f, const struct op *op, in
 	return r;
 }
 
-/* Revokes the decision, which reopens the review. */
+/* Revokes the decision, which reopens the review. The result is for a dead letter, which unlike the
+ * revocation's `detail` can be erased, and so may have the findings. */
 static void refuse(struct op *op, const struct review *r)
 {
 	OP_SEND(op, "refuse",
-		"select reason, detail from draftmill.refuse_decision($1, $2::int, $3, $4)",
+		"select reason, concat_ws(' ', detail, $5::text)"
+		" from draftmill.refuse_decision($1, $2::int, $3, $4, $5)",
 		OP_INT(r->job.job_no), OP_INT(r->decision.n), pg_param_text(r->refusal.reason),
-		pg_param_text(r->refusal.detail));
+		pg_param_text(r->refusal.detail), pg_param_text(r->refusal.findings));
 }
 
 static void log_failure(const struct coordinator *f, const struct op *op)
@@ -142,7 +144,7 @@ static void on_reviews_loaded(struct coordinator *f, struct op *op)
 		w->events->settle(w->owner, op->arena, r);
 		if (r->refusal.reason.p)
 			refuse(op, r);
-		else
+		else if (!r->awaits_tools)
 			store_ending(f, op, r);
 	}
 	op_commit(op, on_settled);
@@ -184,8 +186,9 @@ static void on_claim_rolled_back(struct coordinator *f, struct op *op)
 	w->events->failed(w->owner);
 }
 
-/* $1: this worker; $2: the limit. */
-static const char claim_sql[] = "select number, is_due from draftmill.claim_reviews($2::int)";
+/* $1: this worker; $2: the limit; $3: the jobs to leave out. */
+static const char claim_sql[] =
+	"select number, is_due from draftmill.claim_reviews($2::int, $3::text::bigint[])";
 
 static const struct op_kind claim = {
 	.name = "claim_reviews",
@@ -200,11 +203,14 @@ static void on_polled(struct coordinator *f, struct op *op)
 	struct review_work *w = &f->review_work;
 
 	w->n_locked = 0;
-	if (pg_n(op->rows[0]))
-		runner_add(op->runner,
-			   op_new(&claim, f->worker_id, w->n_single_claims ? 1 : CLAIM_MAX));
-	else
+	if (!pg_n(op->rows[0])) {
 		w->events->settled(w->owner, NULL, 0, false);
+		return;
+	}
+	struct op *next = op_new(&claim, f->worker_id, w->n_single_claims ? 1 : CLAIM_MAX);
+
+	op_text(next, w->events->busy_jobs(w->owner, op->arena));
+	runner_add(op->runner, next);
 }
 
 /* Unlike a claim, it writes nothing. */
@@ -225,9 +231,11 @@ void coordinator_settle_reviews(struct coordinator *f)
 /* clang-format off */
 /* The dead letter of an erased job keeps only the ids, so that no personal data is stored again. */
 static const char decide_sql[] =
-	"select reason, detail, job_no, state = 'pending' and verdict = 'edit',"
+	"select reason, concat_ws(' ', detail, (select findings from draftmill.revocation r"
+	"   where (r.job_no, r.n) = (d.job_no, d.n))),"
+	" job_no, state = 'pending' and verdict = 'edit',"
 	" json_build_object('decision_id', decision_id, 'job_no', job_no::text)"
-	" from draftmill.decide_message($2::jsonb)";
+	" from draftmill.decide_message($2::jsonb) d";
 static const char is_erased_sql[] =
 	"select from draftmill.erasure where job_no = ($2::json ->> 'job_no')::bigint";
 enum { REASON, DETAIL, JOB_NO, NEEDS_CHECK, IDS };
@@ -258,6 +266,7 @@ static void on_edit_loaded(struct coordinator *f, struct op *op)
 	struct review *r = read_review(f, op, 0);
 
 	w->events->check_edit(w->owner, op->arena, r);
+	w->result.awaited_no = r->awaits_tools ? r->job.job_no : 0;
 	if (r->refusal.reason.p)
 		refuse(op, r);
 	op_commit(op, r->refusal.reason.p ? on_edit_refused : on_stored);
