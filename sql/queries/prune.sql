@@ -11,6 +11,9 @@ select last_no, n_examined, n_jobs, n_dead_letters from draftmill.prune_jobs($1,
 -- name: prune_skipped_rows
 select draftmill.prune_skipped_rows($1, $2);
 
+-- name: prune_erased_subjects
+select draftmill.prune_erased_subjects();
+
 -- name: prune_roll_up
 -- A job must be counted in the rollups before it can be pruned, so this processes a chunk of
 -- rollup_queue. Returns true if more may be left to process.

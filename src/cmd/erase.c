@@ -75,18 +75,19 @@ static void put_result(const struct json *result, struct terminal *term)
 			"  in your input files and database backups, and on disk until VACUUM\n"
 			"\nThe source, id, batch, tenant and check names of each job are kept.\n"
 			"[The generated id of {n_content_ids#job} was erased too, so such a row "
-			"runs again\nif it is submitted again or reread from Kafka.\n]");
+			"runs again\nif it is submitted again.\n]");
 	} else if (!member_int(result, "n_test_copies") && !member_int(result, "n_skipped_rows")) {
-		terminal_printf(term, "Nothing to erase: no job or dead letter matches, or it was "
-				      "erased before.\n");
+		terminal_printf(term, "No stored job or dead letter matches, or it was erased "
+				      "before.\n");
 	}
+	if (json_bool(json_get(result, "covers_kafka")))
+		terminal_printf(term, "Workers will drop any job of this person that is still in "
+				      "Kafka.\n");
 	terminal_fill(term, result,
 		      "[Erased {n_skipped_rows#invalid or filtered row}.\n]"
 		      "[Erased the address of {n_test_copies#test email}.\n]"
 		      "[Not searched: {n_jobs_without_subject#job} without a data subject; see "
 		      "--job.\n]"
-		      "[Not searched: {n_unread#submitted job} that workers have not read yet.\n"
-		      "Repeat this command once they have caught up.\n]"
 		      "[*Not published yet: {n_unannounced#withdrawal}.* Run a worker before you "
 		      "run a consumer.\n]");
 	terminal_fill_each(term, json_get(result, "not_erased"),
@@ -153,8 +154,8 @@ const struct command erase_command = {
 		 "ids are barred from further jobs. It also erases every dead letter that lacks\n"
 		 "the data subject of its profile. It needs the login draftmill_privacy.\n"
 		 "\n"
-		 "It runs without a worker, but covers only what workers have read from Kafka, so\n"
-		 "repeat it if they were behind. It exits with 0 once that data is gone, also if\n"
-		 "nothing matches, with 1 if the address remains somewhere, and with 75 if it\n"
-		 "timed out. Erasing cannot be undone.",
+		 "It runs without a worker. Workers drop the person's jobs that are still in\n"
+		 "Kafka, and accept those that are sent later. It exits with 0 once the stored\n"
+		 "data is gone, also if nothing matches, with 1 if the address remains somewhere,\n"
+		 "and with 75 if it timed out. Erasing cannot be undone.",
 };

@@ -47,6 +47,7 @@ enum refusal {
 	REFUSED_escapes_budget,
 	REFUSED_later_day,
 	REFUSED_invalid_source,
+	REFUSED_erased_subject,
 };
 
 /* The actions of follow_event() in SQL. */
@@ -121,6 +122,7 @@ struct placement {
 	struct str default_source; /* campaign, batch or invalid; absent: it needed no default */
 	struct str past_day;	   /* that its message names; absent: none, or today */
 	int64_t previous_revision; /* of its id; -1: none */
+	int64_t sent_ms;	   /* the timestamp of its record */
 };
 
 struct intake {
@@ -226,9 +228,15 @@ void trail_grant(struct trail *, struct grant_row *); /* borrowed until either r
 /* Triggers a commit even if no write is queued. */
 void trail_commit_soon(struct trail *);
 
-/* Stores a message that is not a valid job, with its event. */
-void trail_dead_letter(struct trail *, const struct dead_letter_row *, const struct outbox_row *,
-		       stored_fn *, void *owner);
+struct dead_letter {
+	struct dead_letter_row row;
+	struct outbox_row event;
+	int64_t sent_ms;     /* the timestamp of its record */
+	bool may_be_anyones; /* it may be about a person, but has no data subject */
+};
+/* Stores a message that is not a valid job, with its event. The result is STORED_REFUSED if an
+ * erasure covers its content. */
+void trail_dead_letter(struct trail *, const struct dead_letter *, stored_fn *, void *owner);
 
 /* Records that an event was published, and dequeues it. The row is copied. The write is deferred to
  * the next commit, and triggers one itself only after 100 ms. */

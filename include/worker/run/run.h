@@ -49,6 +49,7 @@ struct bad_message {
 	/* As far as it was read; its payload replaces the value. May be NULL. */
 	const struct job *job;
 	const struct stored_detail *first; /* the job that it conflicts with, or NULL */
+	bool may_be_anyones;		   /* as in struct dead_letter */
 };
 
 struct run_hooks {

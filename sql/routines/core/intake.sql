@@ -23,6 +23,7 @@
 -- These verdicts refuse the job:
 --   invalid_source  Its id is new, and its `default_source` is invalid.
 --   erased          Its id was erased, or is about to be.
+--   erased_subject  It names a person who was erased after it was sent; see erased_subjects.sql.
 --   reserved        This revision was submitted with different content.
 --   later_day       Its data is out of date: the id already has a job for a later date.
 --   any other       See id_refusal() and batch_refusal() in revisions.sql.
@@ -117,7 +118,8 @@ create or replace function intake_facts(jobs new_job[])
 returns table (n bigint, is_sourceless boolean, is_locked boolean, is_canceled boolean,
 	is_superseded boolean, batch_is_held boolean, batch_is_paused boolean,
 	previous_in_commit bigint, follows_unstored boolean, placement text, is_submitted boolean,
-	is_reserved boolean, has_submitted_content boolean, submitted_version bytea)
+	is_reserved boolean, has_submitted_content boolean, submitted_version bytea,
+	has_erased_subject boolean)
 language plpgsql set search_path = draftmill, pg_temp set enable_nestloop = off as $$
 #variable_conflict use_column
 declare
@@ -138,6 +140,7 @@ declare
 	following constant bigint[] := array(
 		select following_unstored_revisions(jobs)
 		where exists (select from unnest(jobs) where revision > 0));
+	erasure_ms constant numeric := last_erasure_ms();
 begin
 	return query
 	with arriving as materialized (
@@ -149,6 +152,9 @@ begin
 				as is_superseded,
 			(batch = any(on_hold)) is true as batch_is_held,
 			(batch = any(paused)) is true as batch_is_paused,
+			case when sent_ms < erasure_ms
+				then names_erased_person(data_subject, address_words, sent_ms)
+			end as has_erased_subject,
 			max(revision) over earlier as previous_in_commit
 		from unnest(jobs) with ordinality
 		window earlier as (
@@ -160,10 +166,12 @@ begin
 		previous_in_commit, job_no = any(following),
 		row(first_key, batch, held, needs_hold, profile, is_of_campaign, past_day,
 			has_ended, is_superseded or is_canceled)::text,
-		is_submitted is true, is_reserved, has_submitted_content, submitted_version
+		is_submitted is true, is_reserved, has_submitted_content, submitted_version,
+		has_erased_subject
 	from arriving
 	left join submissions_of(jobs) using (job_no)
 	where revision > 0
+		or has_erased_subject
 		or is_sourceless
 		or default_source = 'invalid'
 		or is_locked
@@ -189,22 +197,25 @@ end $$;
 
 -- ---- the rules ----
 
--- Returns the verdict `erased` or `later` if an erasure keeps the id @identity from getting another
--- job. Otherwise it returns null, and any erasure will wait for the new job and include it.
--- Revisions after @new_revision are still on their way, and erase_jobs() may have to wait for them.
-create or replace function refuse_erased_id(identity uuid, new_revision bigint) returns text
+-- Returns the verdict `erased`, `erased_subject` or `later` if an erasure keeps @job from being
+-- stored. Otherwise it returns null, and any erasure of its id will wait for it and include it.
+-- Its later revisions are still on their way, and erase_jobs() may have to wait for them.
+create or replace function refuse_erased_job(job new_job, has_erased_subject boolean) returns text
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
-	if delay_erasure(array[identity], may_wait => false) <> '{}' then
+	if delay_erasure(array[job.first_key], may_wait => false) <> '{}' then
 		return 'later';
 	end if;
 	if exists (
-		select from relevant_jobs(identity) stored
+		select from relevant_jobs(job.first_key) stored
 		where round = 0 and (sha is null
 			or (select true from v_barring_request where job_no = stored.job_no)))
 	then
-		perform stop_expecting(array[identity], new_revision);
+		perform stop_expecting(array[job.first_key], job.revision);
 		return 'erased';
+	elsif has_erased_subject then
+		perform drop_expected_jobs(array[job.key]);
+		return 'erased_subject';
 	end if;
 	return null;
 end $$;
@@ -318,8 +329,8 @@ begin
 			when exists (select from job_key where key = job.key) then 'duplicate'
 			when facts.is_locked then 'later'
 			when facts.is_reserved then 'reserved'
-			when job.revision > 0 or facts.is_superseded
-				then refuse_erased_id(job.first_key, job.revision)
+			when job.revision > 0 or facts.is_superseded or facts.has_erased_subject
+				then refuse_erased_job(job, facts.has_erased_subject)
 		end;
 		continue when verdict = 'duplicate';
 

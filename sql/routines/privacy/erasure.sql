@@ -15,12 +15,15 @@
 -- event for each released output, which is listed in erased_output until then.
 --
 -- A new revision cannot slip past an erasure, because `submit`, mapped topics and intake all call
--- delay_erasure(). If its message is already on its way, refuse_erased_id() drops it. A
+-- delay_erasure(). If its message is already on its way, refuse_erased_job() drops it. A
 -- generated id leaves no trace to recognize it by, so its erasure stays in phase 1 until then.
 --
 -- That is for the person's own ids, which are barred for good. A bystander is a job of someone else
 -- that names the person, for example as a customer's manager. It is scrubbed in the same way, but
 -- keeps its hashes, and its id may get further revisions. See plan_erasure() and bystander_state().
+--
+-- The person's other records that are still in Kafka are dropped at intake, because of
+-- remember_erasure(); see core/erased_subjects.sql.
 
 -- Builds a regex that finds @word in a Kafka message that may not be valid JSON. Match the regex
 -- against encode(message, 'escape'). It accepts each character as UTF-8 or as a JSON \u escape.
@@ -654,8 +657,18 @@ set enable_seqscan = on as $$
 	group by column_name order by column_name
 $$;
 
+-- Makes workers drop the records about the person @data_subject that were sent until now.
+create or replace function remember_erasure(data_subject text) returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	insert into erased_subject
+	select pruned_subject(trim(data_subject)), date_trunc('milliseconds', clock_timestamp())
+	where trim(data_subject) <> ''
+	on conflict (subject_sha) do update set at = excluded.at
+$$;
+
 -- Erases a person's data, for users who call SQL directly. Returns how many jobs and dead letters
--- were erased. Unlike request_erasure(), it fails if a worker owns one of the jobs.
+-- were erased. Unlike request_erasure(), it fails if a worker owns one of the jobs, and it misses a
+-- job that a worker stores before the caller commits.
 create or replace function erase(data_subject text) returns bigint language plpgsql strict as $$
 declare
 	plan constant record := draftmill.plan_erasure(data_subject, null);
@@ -668,6 +681,7 @@ begin
 	kept := (select string_agg(column_name, ', ')
 		from draftmill.columns_with_address(trim(data_subject)));
 	perform draftmill.erase_test_copies(trim(data_subject));
+	perform draftmill.remember_erasure(data_subject);
 	if kept is not null then
 		raise warning 'the address remains in columns that cannot be erased: %', kept;
 	end if;
@@ -725,22 +739,18 @@ language sql stable set search_path = draftmill, pg_temp as $$
 	left join erasure_request using (job_no)
 $$;
 
--- Counts the ids with a submitted job that may still be in Kafka, where an erasure cannot find it.
--- Workers store a job even if it was canceled, abandoned or replaced, so those count once sent.
-create or replace function count_unread_ids() returns bigint
-language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on as $$
-	select count(distinct first_key)
-	from v_expected_job expected
-	where state in ('sending', 'unread', 'interrupted') or (
-		dead_letter_no is null
-		-- The job of a mapped event is expected only after a worker has read that event.
-		and message_sha <> uuid_send(key)
-		-- A job that Kafka has lost is never read, so stop counting it after the retention
-		-- that `draftmill topics --create` sets.
-		and (select lease_until > now() or sent_at > now() - interval '14 days'
-			from submission
-			where submission_no = expected.submission_no and batch = expected.batch))
-$$;
+-- Waits for the commits that workers have in flight. They may have looked at erased_subject before
+-- remember_erasure() committed, so a search must not begin until it can see their jobs. Each commit
+-- first writes to worker_commits in fence(), and a conflicting insert waits without taking a lock.
+create or replace function await_worker_commits() returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	insert into worker_commits select worker_id, 0 from worker where ended_at is null
+	on conflict do nothing;
+	raise sqlstate 'DM000'; -- rolls back
+exception when sqlstate 'DM000' then
+	return;
+end $$;
 
 -- Counts the ids of the jobs @numbers that have no job that counts, so that a row would get one.
 create or replace function count_canceled_ids(numbers bigint[]) returns bigint
@@ -755,6 +765,7 @@ $$;
 -- For `draftmill erase`: erases the data of the person @data_subject, or the job or dead letter
 -- @number. Returns a JSON summary, which includes counts of the affected emails by state. Returns
 -- null if a job is locked or a worker still owns it. The caller must then commit and call again.
+-- For a person, the caller must first commit remember_erasure().
 create or replace function request_erasure(data_subject text, number bigint default null)
 returns jsonb language plpgsql security definer set search_path = draftmill, pg_temp
 set lock_timeout = '1s' set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
@@ -766,6 +777,7 @@ declare
 begin
 	perform require_read_committed(), limit_idle_time();
 	begin
+		perform await_worker_commits() where data_subject is not null;
 		plan := plan_erasure(data_subject, number);
 		numbers := plan.own || plan.bystanders;
 		numbers := numbers || array(select dead_letters_of(numbers));
@@ -778,7 +790,7 @@ begin
 		where dead_letter_no = any(numbers) and not is_erased(salt)
 		order by job_no on conflict do nothing;
 		perform add_trait(numbers, 'erased');
-	exception when lock_not_available then -- another erasure is requesting the same jobs
+	exception when lock_not_available then -- a slow commit, or another erasure of the same jobs
 		return null;
 	end;
 	fresh := array(select unnest(numbers)
@@ -797,9 +809,8 @@ begin
 	exception when raise_exception or lock_not_available or deadlock_detected then
 		return null;
 	end;
-	summary := summary || jsonb_build_object('n_unread', count_unread_ids(),
-		'n_bystanders_canceled', count_canceled_ids(array(
-			select unnest(fresh) intersect select unnest(plan.bystanders))));
+	summary := summary || jsonb_build_object('n_bystanders_canceled', count_canceled_ids(array(
+		select unnest(fresh) intersect select unnest(plan.bystanders))));
 	return summary || jsonb_build_object('emails', (
 		select coalesce(jsonb_object_agg(fate, n), '{}') from (
 			select email_fate(job_no), count(*) from email
@@ -852,5 +863,5 @@ end $$;
 grant execute on routine is_erased_id to draftmill_worker;
 grant execute on routine skipped_rows_of to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine request_erasure, count_jobs_without_subject, columns_with_address,
-	unannounced_withdrawals to draftmill_privacy;
+	unannounced_withdrawals, remember_erasure to draftmill_privacy;
 grant select on erasure_request to draftmill_operator; -- `profile test` leaves these jobs out

@@ -147,6 +147,13 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	select count(*) from pruned
 $$;
 
+-- Forgets the people who were erased over 30 days ago. By then, Kafka has deleted their records,
+-- unless a topic keeps them for longer than usual.
+create or replace function prune_erased_subjects() returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	delete from erased_subject where at < now() - interval '30 days'
+$$;
+
 -- ---- dropping months ----
 
 -- The months that have partitions.
@@ -289,7 +296,7 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine count_expired, prune_jobs, drop_month, prune_skipped_rows
-	to draftmill_privacy;
+grant execute on routine count_expired, prune_jobs, drop_month, prune_skipped_rows,
+	prune_erased_subjects to draftmill_privacy;
 grant select on v_month to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_in_use to draftmill_reader;

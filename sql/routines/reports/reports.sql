@@ -218,7 +218,7 @@ begin
 	canceled as (
 		select reason, sum(n) as n, withdrawal_message(reason) as detail
 		from other_jobs
-		where reason in ('filtered', 'invalid', 'absent', 'deleted')
+		where reason in ('filtered', 'invalid', 'absent', 'deleted', 'erased')
 		group by reason
 		having sum(n) > 0
 	)

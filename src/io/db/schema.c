@@ -66,7 +66,8 @@ enum { ROUTINES_VERSION = 10 };
 	X(migrations, 0053_latest_revisions) \
 	X(migrations, 0054_earlier_batches) \
 	X(migrations, 0055_judge_prompts) \
-	X(migrations, 0056_edit_findings)
+	X(migrations, 0056_edit_findings) \
+	X(migrations, 0057_erased_subjects)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -101,6 +102,7 @@ enum { ROUTINES_VERSION = 10 };
 	X(routines/core, meanings) \
 	X(routines/core, revisions) \
 	X(routines/core, replacements) \
+	X(routines/core, erased_subjects) \
 	X(routines/core, intake) \
 	X(routines/core, epochs) \
 	X(routines/core, provider_batches) \

@@ -69,6 +69,8 @@ const struct json *erase(struct context *ctx, const char *key, const char *job, 
 	*listener = (struct pg_progress){show_progress, &ctx->progress};
 	ctx->activity = ACTIVITY_ERASE;
 	pg_on_progress(context_connect(ctx), listener);
+	if (key)
+		context_execute(ctx, SQL(erase_remember), key);
 	const char *erased = request(ctx, key, job, timeout_ms);
 
 	*is_announced = await_withdrawals(ctx, timeout_ms);

@@ -110,6 +110,7 @@ int prune(struct context *ctx, const char *month, struct str *result)
 	roll_up(ctx);
 	context_check(ctx, meanings_complete(context_connect(ctx), &ctx->progress, &ctx->err));
 	prune_jobs(ctx, &p);
+	context_execute(ctx, SQL(prune_erased_subjects));
 	json_open(&p.out, "dropped", '[');
 	const int exit_status = p.before ? drop_months(ctx, &p) : EXIT_DONE;
 	json_close(&p.out, ']');

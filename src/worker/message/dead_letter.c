@@ -21,8 +21,7 @@ struct letter {
 	struct dead_letters *all;
 	struct arena *arena;
 	const struct record *message;
-	struct dead_letter_row row;
-	struct outbox_row event;
+	struct dead_letter rows;
 };
 
 static void letter_free(struct letter *letter)
@@ -56,14 +55,14 @@ static struct str headers_json(struct arena *a, const struct record *m)
 	return m->n_header ? json : str_c(NULL);
 }
 
-static void fill_row(struct letter *letter, const struct bad_message *bad)
+static void fill_row(struct letter *letter, const struct bad_message *bad, int64_t number)
 {
 	const struct dead_letters_config *c = &letter->all->config;
 	const struct record *m = letter->message;
 	struct arena *a = letter->arena;
-	struct dead_letter_row *row = &letter->row;
+	struct dead_letter_row *row = &letter->rows.row;
 
-	*row = (struct dead_letter_row){.dead_letter_no = c->number(c->owner),
+	*row = (struct dead_letter_row){.dead_letter_no = number,
 					.cluster = str_c(c->cluster),
 					.topic = m->topic,
 					.partition = m->partition,
@@ -96,8 +95,8 @@ static void fill_row(struct letter *letter, const struct bad_message *bad)
 
 static void fill_event(struct letter *letter)
 {
-	const struct dead_letter_row *row = &letter->row;
-	struct outbox_row *event = &letter->event;
+	const struct dead_letter_row *row = &letter->rows.row;
+	struct outbox_row *event = &letter->rows.event;
 
 	*event = (struct outbox_row){
 		.job_no = row->dead_letter_no,
@@ -110,14 +109,33 @@ static void fill_event(struct letter *letter)
 	row_digest(&outbox_table, event, row->hash, event->hash);
 }
 
+static void add_letter(struct dead_letters *all, const struct bad_message *bad, int64_t number);
+
+/* Replaces a letter whose content an erasure covers with one that has only its position. */
+static void add_without_content(const struct letter *refused)
+{
+	static const char detail[] = "it may be about a person who was erased after it was sent";
+	const struct record *m = refused->message;
+	const struct record position = {.topic = m->topic,
+					.partition = m->partition,
+					.offset = m->offset,
+					.mapping = m->mapping};
+	const struct bad_message bad = {&position, .reason = STR("erased"),
+					.detail = str_c(detail)};
+
+	add_letter(refused->all, &bad, refused->rows.row.dead_letter_no);
+}
+
 static void on_stored(void *owner, enum stored how, const struct stored_detail *why)
 {
 	struct letter *letter = owner;
 	const struct dead_letters_config *c = &letter->all->config;
 
 	if (how == STORED)
-		c->stored(c->owner, &letter->event, &letter->row);
-	if (how == STORED_REJECTED)
+		c->stored(c->owner, &letter->rows.event, &letter->rows.row);
+	if (how == STORED_REFUSED)
+		add_without_content(letter);
+	else if (how == STORED_REJECTED)
 		log_error("dead_letter_rejected", L_STR("sqlstate", why->sqlstate),
 			  L_STR("message", why->text));
 	else
@@ -125,7 +143,7 @@ static void on_stored(void *owner, enum stored how, const struct stored_detail *
 	letter_free(letter);
 }
 
-void dead_letters_add(struct dead_letters *all, const struct bad_message *bad)
+static void add_letter(struct dead_letters *all, const struct bad_message *bad, int64_t number)
 {
 	struct arena *a = arena_new();
 	struct letter *letter = arena_alloc(a, sizeof(*letter));
@@ -135,11 +153,18 @@ void dead_letters_add(struct dead_letters *all, const struct bad_message *bad)
 		m.value = bad->job->payload;
 	*letter = (struct letter){.all = all, .arena = a, .message = record_copy(a, &m)};
 	LIST_INSERT_HEAD(&all->storing, letter, link);
-	fill_row(letter, bad);
+	fill_row(letter, bad, number);
 	fill_event(letter);
+	letter->rows.sent_ms = m.timestamp_ms;
+	letter->rows.may_be_anyones = bad->may_be_anyones;
 	log_warn("dead_letter", L_STRN("reason", bad->reason), L_STRN("topic", m.topic),
 		 L_INT("partition", m.partition), L_INT("offset", m.offset));
-	trail_dead_letter(all->config.trail, &letter->row, &letter->event, on_stored, letter);
+	trail_dead_letter(all->config.trail, &letter->rows, on_stored, letter);
+}
+
+void dead_letters_add(struct dead_letters *all, const struct bad_message *bad)
+{
+	add_letter(all, bad, all->config.number(all->config.owner));
 }
 
 struct dead_letters *dead_letters_new(const struct dead_letters_config *config)

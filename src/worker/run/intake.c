@@ -26,6 +26,8 @@
  *  - The job's batch is paused. The job is stored without a step, and parked. If only the database
  *    knows of the pause yet, the message is read again first.
  *  - The worker is full. The job is parked, and usually has no step either; see starts_later().
+ *  - The job names a person who was erased after it was sent. The owner stores a dead letter
+ *    without content; see sql/routines/core/erased_subjects.sql.
  *  - The same job is already stored, or its id was erased. The message is dropped.
  *  - The message is invalid, uses a retired profile version, reuses an identity with different
  *    content, asks for more than `submit` allows, is rejected by PostgreSQL, or has crashed
@@ -71,6 +73,7 @@ enum run_state intake_begin(struct run *r, const struct record *m, int n_crash)
 	const struct record position = {.topic = m->topic,
 					.partition = m->partition,
 					.offset = m->offset,
+					.timestamp_ms = m->timestamp_ms,
 					.header = traceparent,
 					.n_header = traceparent != NULL,
 					.mapping = m->mapping};
@@ -294,6 +297,7 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 		run_set_number(r, c->hooks->number(c->owner));
 		r->placement.previous_revision = r->job->revision - 1; /* place_jobs() checks it */
 	}
+	r->placement.sent_ms = r->message->timestamp_ms;
 	fill_job_row(r);
 	run_join_lane(r, r->message->topic, &capacity);
 	r->chain = chain_from(r->row.hash);
@@ -362,6 +366,30 @@ enum run_state intake_stored(struct run *r, const struct run_event *event)
 
 /* ---- messages that are not jobs ---- */
 
+/* Returns the profile that a message names, even if it was rejected before binding, or NULL. */
+static const struct profile *named_profile(const struct run *r)
+{
+	const struct profiles *profiles = r->runs->config.profiles;
+	const struct job *job = r->job;
+	const struct profile *profile =
+		job->profile_version ? profiles_version(profiles, job->profile_version) : NULL;
+	struct err unused;
+
+	if (!profile && job->profile_name.p)
+		profile = profiles_named(profiles, job->profile_name, &unused);
+	return profile;
+}
+
+/* Whether an invalid message may be about a person, although no data subject could be read. */
+static bool may_be_anyones(const struct run *r)
+{
+	const struct profile *profile = r->job ? named_profile(r) : NULL;
+
+	if (r->job && r->job->data_subject.p)
+		return false;
+	return !profile || profile->data_subject.p || str_has(r->job->payload, "data_subject");
+}
+
 static enum run_state reject(const struct run *r, enum dead_reason reason, struct str detail,
 			     const struct stored_detail *first)
 {
@@ -371,7 +399,8 @@ static enum run_state reject(const struct run *r, enum dead_reason reason, struc
 							      .reason = str_c(dead_names[reason]),
 							      .detail = detail,
 							      .job = r->job,
-							      .first = first});
+							      .first = first,
+							      .may_be_anyones = may_be_anyones(r)});
 	return RUN_GONE;
 }
 
@@ -408,14 +437,8 @@ static enum run_state reject_for_database(struct run *r, const struct stored_det
  * the undeclared variables and gets its source and data subject, as a job would. */
 static void select_variables(struct run *r)
 {
-	const struct profiles *profiles = r->runs->config.profiles;
-	const struct job *job = r->job;
-	const struct profile *profile =
-		job->profile_version ? profiles_version(profiles, job->profile_version) : NULL;
-	struct err unused;
+	const struct profile *profile = named_profile(r);
 
-	if (!profile && job->profile_name.p)
-		profile = profiles_named(profiles, job->profile_name, &unused);
 	if (!profile)
 		return;
 	choose_source(r, profile);
@@ -495,6 +518,7 @@ static enum run_state refuse(struct run *r, const struct stored_detail *why)
 		[REFUSED_later_day] =
 			"submission_day: this id has a job of a later day, which an earlier day "
 			"cannot replace; omit this field, or use another id",
+		[REFUSED_erased_subject] = "it names a person who was erased after it was sent",
 	};
 	struct err err;
 

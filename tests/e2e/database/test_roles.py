@@ -147,6 +147,13 @@ def test_the_reviewer_role_can_only_call_the_decision_function(stack):
         refused(stack, "draftmill_reviewer", f"DELETE FROM draftmill.{table}")
 
 
+def test_only_the_privacy_role_changes_who_counts_as_erased(stack):
+    for role in ("worker", "operator", "reader", "reviewer"):
+        refused(stack, f"draftmill_{role}", "SELECT draftmill.remember_erasure('p')")
+        refused(stack, f"draftmill_{role}", "SELECT draftmill.prune_erased_subjects()")
+        refused(stack, f"draftmill_{role}", "TABLE draftmill.erased_subject")
+
+
 def test_the_sender_can_read_no_job(stack):
     readable = stack.sql(
         "SELECT relname FROM pg_class WHERE relnamespace::regnamespace::text LIKE 'draftmill%'"

@@ -1,12 +1,10 @@
 """Erasures that race with submissions and workers."""
 
 import contextlib
-import json
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from fixes import Month
-from golden import golden
 from invoices import HEADER, Mailing, calls_in_flight, mailing_stack, row, settle
 from jobs import count, drain, events, send
 from stack import Process, program_for, wait_until
@@ -70,50 +68,9 @@ def test_a_changed_row_that_is_still_in_kafka_is_dropped(stack, state, batch):
     m = written(stack, f"unread-{state}", state)
     m.submit(batch, [row(m.name, "Basic")], "--hold")
     m.submit(batch, changed_rows(m), "--hold")
-    assert json.loads(erase(m, "--json").stdout)["n_unread"] == 1  # the other row
+    erase(m)
     assert_released_without_the_row(m, batch)
     assert "erased" in m.run("show", m.name).stdout.lower()
-
-
-def test_an_erasure_warns_of_every_sent_row_until_workers_have_read_it(stack):
-    m = written(stack, "warned", "held")
-
-    def n_unread():
-        return json.loads(erase(m, "--json").stdout)["n_unread"]
-
-    for name in "filtered", "absent", "withdrawn", "canceled", "abandoned":
-        m.submit(name, [row(name)], "--hold")
-    m.submit("filtered", [row("filtered", status="Paid")])
-    m.run("withdraw", "withdrawn")
-    m.run("batch", "cancel", m.batch("canceled"))
-    m.run("batch", "release", m.batch("abandoned"), "--as-is")
-    m.submit("absent", [row("abandoned")], "--complete")
-    assert n_unread() == 5
-    golden(erase(m).stdout)
-    drain(stack)
-    assert n_unread() == 0
-
-    # These abandoned rows stay expected, but no worker will read them.
-    plant = """WITH s AS (
-            INSERT INTO draftmill.submission
-                (submission_no, batch, n_jobs, actor, sent_at, abandoned_at)
-            VALUES (nextval('draftmill.submission_no'), 'planted', 1, 'test', {}, now())
-            RETURNING submission_no, batch, gen_random_uuid() AS key)
-        INSERT INTO draftmill.expected_job
-            (submission_no, batch, key, first_key, revision, sha, message_sha, dead_letter_no)
-        SELECT *, key, 0, '', {}, {} FROM s"""
-    cases = {
-        "never sent": ("NULL", "''", "NULL"),
-        "a dead letter": ("now()", "''", "1"),
-        "a mapped event": ("now()", "uuid_send(key)", "NULL"),
-        "lost long ago": ("now() - interval '15 days'", "''", "NULL"),
-    }
-    with contextlib.closing(stack.connect()) as connection:
-        cursor = connection.cursor()
-        for case, values in cases.items():
-            cursor.execute(f"BEGIN; {plant.format(*values)}; SELECT draftmill.count_unread_ids()")
-            assert cursor.fetchone() == (0,), case
-            cursor.execute("ROLLBACK")
 
 
 def test_a_batch_whose_only_row_was_erased_needs_no_worker_to_be_released(stack):

@@ -121,6 +121,35 @@ static void add_events(struct commit *c, const struct outbox_row *event, int n,
 	}
 }
 
+/* Returns the words of a message that may contain an email address, also as ann%40example.com or
+ * ann\u0040example.com. Only these are sent to the database, which looks for erased people. */
+static struct str address_words(struct arena *a, struct str message)
+{
+	struct buf words = BUF(message.n + 1);
+	size_t begin = 0;
+	bool has_at = false;
+
+	for (size_t i = 0; i <= message.n; i++) {
+		const char c = i < message.n ? message.p[i] : ' ';
+
+		if (c == ' ' || c == '"') {
+			if (has_at) {
+				buf_str(&words, str_sub(message, begin, i - begin));
+				buf_putc(&words, ' ');
+			}
+			begin = i + 1;
+			has_at = false;
+		} else if (c == '@') {
+			has_at = true;
+		} else if (c == '%' || c == '\\') {
+			const struct str rest = str_sub(message, i, message.n);
+
+			has_at |= str_starts(rest, "%40") || str_starts(rest, "\\u0040");
+		}
+	}
+	return words.n ? arena_take(a, &words) : str_c(NULL);
+}
+
 static void add_key(struct commit *c, const struct write *w)
 {
 	struct new_key_row *row = arena_array(c->arena, struct new_key_row, 1);
@@ -136,6 +165,7 @@ static void add_key(struct commit *c, const struct write *w)
 				    .is_content_id = w->key.is_content_id,
 				    .profile = w->intake.job->profile,
 				    .placement = w->intake.placement};
+	row->address_words = address_words(c->arena, w->intake.job->payload);
 	memcpy(row->key, w->key.key, UUID_BYTES);
 	memcpy(row->sha, w->key.sha, SHA_BYTES);
 	memcpy(row->meaning_sha, w->key.meaning_sha, SHA_BYTES);
@@ -225,11 +255,12 @@ static void add_step(struct commit *c, const struct step_rows *rows)
 
 static void add_dead_letter(struct commit *c, struct write *w)
 {
-	w->stored = STORED_DUPLICATE; /* until DEAD_LETTER_FOUND says otherwise */
-	statements_add(c->sql, DEAD_LETTER, w->dead_letter);
-	statements_add(c->sql, DEAD_LETTER_FOUND, w->dead_letter);
+	w->stored = STORED_DUPLICATE; /* until DEAD_LETTER_REFUSED or _FOUND says otherwise */
+	statements_add(c->sql, DEAD_LETTER_REFUSED, w->dead_letter);
+	statements_add(c->sql, DEAD_LETTER, &w->dead_letter->row);
+	statements_add(c->sql, DEAD_LETTER_FOUND, &w->dead_letter->row);
 	c->dead_letter[c->n_dead_letter++] = w;
-	add_events(c, w->event, 1, DEAD_LETTER_OUTBOX, DEAD_LETTER_QUEUE);
+	add_events(c, &w->dead_letter->event, 1, DEAD_LETTER_OUTBOX, DEAD_LETTER_QUEUE);
 }
 
 static void add_row_event(struct commit *c, struct write *w)
@@ -322,9 +353,9 @@ void commit_send(struct commit *c, struct pg *pg, int64_t n_commits)
 static void read_placement(struct commit *c, const struct pg_rows *rows, int i)
 {
 	enum { JOB_NO, VERDICT, HOME, IS_HELD, KEPT, PREDECESSOR };
-	static const char *const refusals[] = {"reserved",	 "erased",	   "other_profile",
-					       "batch_canceled", "escapes_hold",   "escapes_budget",
-					       "later_day",	 "invalid_source", NULL};
+	static const char *const refusals[] = {
+		"reserved",	  "erased",    "other_profile",	 "batch_canceled", "escapes_hold",
+		"escapes_budget", "later_day", "invalid_source", "erased_subject", NULL};
 	const struct str verdict = pg_text(rows, i, VERDICT);
 	const int refusal = str_among(verdict, refusals);
 	struct write **found = c->intake;
@@ -485,6 +516,8 @@ void commit_read_result(struct commit *c, const struct pg_rows *rows)
 			read_key(c, rows, i);
 		else if (which == PROFILE_FOUND)
 			read_profile(c, rows, i);
+		else if (which == DEAD_LETTER_REFUSED && pg_text(rows, i, 0).p)
+			c->dead_letter[pg_int(rows, i, 0) - 1]->stored = STORED_REFUSED;
 		else if (which == DEAD_LETTER_FOUND)
 			c->dead_letter[pg_int(rows, i, 0) - 1]->stored = STORED;
 		else if (which == GRANT)

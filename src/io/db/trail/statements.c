@@ -54,7 +54,15 @@ static const struct table new_key_table = TABLE("job_key",
 	COLUMN(BIGINT, struct new_key_row, placement.previous_revision),
 	COLUMN(BOOLEAN, struct new_key_row, placement.knows_rejection),
 	COLUMN(BOOLEAN, struct new_key_row, starts),
-	COLUMN(SHA, struct new_key_row, meaning_sha));
+	COLUMN(SHA, struct new_key_row, meaning_sha),
+	COLUMN(BYTES, struct new_key_row, address_words),
+	COLUMN(BIGINT, struct new_key_row, placement.sent_ms));
+static const struct table letter_table = TABLE("dead_letter",
+	COLUMN(BIGINT, struct dead_letter, row.dead_letter_no),
+	COLUMN(TEXT, struct dead_letter, row.data_subject),
+	COLUMN(BYTES, struct dead_letter, row.value),
+	COLUMN(BIGINT, struct dead_letter, sent_ms),
+	COLUMN(BOOLEAN, struct dead_letter, may_be_anyones));
 static const struct table ending_table = TABLE("outcome",
 	COLUMN(BIGINT, struct ending_row, job_no), COLUMN(BIGINT, struct ending_row, passed_no));
 #define BOOKMARK(type, column, member) \
@@ -105,6 +113,16 @@ static const char has_dead_letter[] =
 	"job_no in (select l.dead_letter_no from draftmill.dead_letter l"
 	"           where l.dead_letter_no = any($1))";
 
+/* Finds the dead letters whose content an erasure covers. It also leaves their numbers in a setting
+ * of the transaction, so that the insert skips exactly these. */
+static const char dead_letter_refused_sql[] =
+	"with refused as materialized ("
+	"    select n, number from unnest($1::bigint[], $2::text[], $3::bytea[], $4::bigint[],"
+	"        $5::boolean[]) with ordinality as t (number, subject, value, sent, anyones, n)"
+	"    where draftmill.refuse_dead_letter(subject, value, sent, anyones))"
+	" select n from set_config('draftmill.refused', array(select number from refused)::text,"
+	"     true) left join refused on true";
+
 /* A replay must not store erased data again, whether that was a dead letter, which has no hash
  * anymore, or a job whose message has become invalid. */
 static const char is_new_dead_letter[] =
@@ -112,7 +130,8 @@ static const char is_new_dead_letter[] =
 	" where (l.cluster, l.topic, l.partition, l.\"offset\")"
 	"     = (t.cluster, t.topic, t.partition, t.\"offset\")"
 	"   and (l.value_sha = t.value_sha or l.value_sha is null)) = 0"
-	" and draftmill.is_erased_id(t.source, t.id) is not true";
+	" and draftmill.is_erased_id(t.source, t.id) is not true"
+	" and t.dead_letter_no <> all(current_setting('draftmill.refused')::bigint[])";
 
 static const char or_nothing[] = "on conflict do nothing";
 
@@ -135,7 +154,8 @@ static const char key_sql[] =
 	"        $1::uuid[], $2::bytea[], $3::bigint[], $4::bigint[], $5::uuid[], $6::text[],"
 	"        $7::boolean[], $8::boolean[], $9::bigint[], $12::boolean[], $13::text[],"
 	"        $14::boolean[], $15::uuid[], $16::text[], $17::text[]::date[], $18::bigint[],"
-	"        $19::boolean[], $20::boolean[], $21::bytea[]) t))),"
+	"        $19::boolean[], $20::boolean[], $21::bytea[], $10::text[], $22::bytea[],"
+	"        $23::bigint[]) t))),"
 	" stored as ("
 	"    insert into draftmill.job_key"
 	"        (key, sha, job_no, revision, first_key, data_subject, is_content_id, meaning_sha)"
@@ -246,7 +266,7 @@ static const struct spec specs[N_STATEMENTS] = {
 
 	[RETIRED] = {.name = "retired", .table = &profile_table, .n_param = 1,
 		.sql = "select draftmill.refuse_retired_profiles($1)"},
-	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 21},
+	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 23},
 	[PROFILE] = {.name = "profile", .table = &profile_table, .sql = profile_sql, .n_param = 3},
 	[PROFILE_FOUND] = {.name = "profile_found", .table = &profile_table,
 		.sql = profile_found_sql, .n_param = 1},
@@ -254,6 +274,8 @@ static const struct spec specs[N_STATEMENTS] = {
 		.conflict = or_nothing},
 	[TEMPLATE] = {.name = "template", .table = &template_table, .order = "sha",
 		.conflict = or_nothing},
+	[DEAD_LETTER_REFUSED] = {.name = "dead_letter_refused", .table = &letter_table,
+		.sql = dead_letter_refused_sql, .n_param = 5},
 	[DEAD_LETTER] = {.name = "dead_letter", .table = &dead_letter_table,
 		.where = is_new_dead_letter,
 		.order = "cluster, topic, partition, \"offset\", value_sha",

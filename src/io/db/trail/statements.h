@@ -25,6 +25,7 @@ enum statement {
 	PROFILE_FOUND, /* profile_row; it returns the hash, body and time of those that exist */
 	MODEL_SET,     /* shared_row */
 	TEMPLATE,      /* shared_row */
+	DEAD_LETTER_REFUSED, /* dead_letter; returns the positions of the refused ones */
 	DEAD_LETTER,
 	DEAD_LETTER_FOUND, /* dead_letter_row; returns the positions of the stored ones */
 
@@ -84,7 +85,7 @@ struct new_key_row { /* a key_row, and where its job is */
 	struct str batch;
 	bool held, is_stopped;
 	int64_t kept_from; /* 0: none */
-	struct str data_subject;
+	struct str data_subject, address_words;
 	bool is_content_id, is_of_campaign;
 	struct str profile;
 	uint8_t sourceless_key[UUID_BYTES];

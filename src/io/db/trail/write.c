@@ -87,14 +87,15 @@ void trail_park(struct trail *t, const struct parking *parking, stored_fn *fn, v
 	trail_queue(t, &w, fn, owner);
 }
 
-void trail_dead_letter(struct trail *t, const struct dead_letter_row *row,
-		       const struct outbox_row *event, stored_fn *fn, void *owner)
+void trail_dead_letter(struct trail *t, const struct dead_letter *letter, stored_fn *fn,
+		       void *owner)
 {
+	const struct dead_letter_row *row = &letter->row;
 	const struct write w = {.kind = WRITE_DEAD_LETTER,
 				.job_no = row->dead_letter_no,
-				.bytes = row->key.n + row->value.n + row->headers.n + event->key.n,
-				.dead_letter = row,
-				.event = event};
+				.bytes = row->key.n + row->value.n + row->headers.n +
+					 letter->event.key.n,
+				.dead_letter = letter};
 
 	trail_queue(t, &w, fn, owner);
 }

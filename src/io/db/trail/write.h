@@ -38,10 +38,7 @@ struct write {
 			const struct request_rows *request;
 		};
 		struct park_row parking;
-		struct {
-			const struct dead_letter_row *dead_letter;
-			const struct outbox_row *event;
-		};
+		const struct dead_letter *dead_letter;
 		const uint8_t *profile_sha;
 		struct daily_batch daily;
 		const struct row_event *row_event;

@@ -222,24 +222,23 @@ static void test_the_database_keeps_the_higher_intake_offset(void **state)
 static void test_the_same_record_makes_one_dead_letter(void **state)
 {
 	struct fixture w;
-	struct dead_letter_row dead_letter[3];
-	struct outbox_row event[3];
+	struct dead_letter letter[3] = {};
 	open_fixture(&w, database_conninfo_worker());
 	for (int i = 0; i < 3; i++) {
-		dead_letter[i] = (struct dead_letter_row){.dead_letter_no = w.base + i,
-							  .cluster = STR_OF("c"),
-							  .topic = STR_OF("jobs"),
-							  .offset = w.base,
-							  .reason = STR_OF("not_json"),
-							  .value = STR_OF("{\0"),
-							  .revision = ROW_NULL,
-							  .first_job_no = ROW_NULL,
-							  .worker_id = w.worker_id,
-							  .at_ms = 1796000000000};
-		event[i] = outbox_row_of(w.base + i, "dead_letter");
+		letter[i].row = (struct dead_letter_row){.dead_letter_no = w.base + i,
+							 .cluster = STR_OF("c"),
+							 .topic = STR_OF("jobs"),
+							 .offset = w.base,
+							 .reason = STR_OF("not_json"),
+							 .value = STR_OF("{\0"),
+							 .revision = ROW_NULL,
+							 .first_job_no = ROW_NULL,
+							 .worker_id = w.worker_id,
+							 .at_ms = 1796000000000};
+		letter[i].event = outbox_row_of(w.base + i, "dead_letter");
 	}
-	trail_dead_letter(w.trail, &dead_letter[0], &event[0], stored, &slot[0]);
-	trail_dead_letter(w.trail, &dead_letter[1], &event[1], stored, &slot[1]);
+	trail_dead_letter(w.trail, &letter[0], stored, &slot[0]);
+	trail_dead_letter(w.trail, &letter[1], stored, &slot[1]);
 	run(&w, 2);
 	/* Skipping a duplicate does not wait for a transaction that is erasing the original. */
 	struct pg *eraser;
@@ -247,7 +246,7 @@ static void test_the_same_record_makes_one_dead_letter(void **state)
 	assert_int_equal(
 		pg_script(eraser, "begin; update draftmill.dead_letter set value_sha = null", NULL),
 		ST_OK);
-	trail_dead_letter(w.trail, &dead_letter[2], &event[2], stored, &slot[2]);
+	trail_dead_letter(w.trail, &letter[2], stored, &slot[2]);
 	run(&w, 3);
 	pg_free(eraser);
 	assert_int_equal(w.stored[0] + w.stored[1], STORED + STORED_DUPLICATE);
@@ -265,24 +264,23 @@ static void test_large_keys_do_not_make_a_large_batch(void **state)
 {
 	enum { N_DEAD_LETTERS = 20, KEY_BYTES = 1 << 20 };
 	struct fixture w;
-	struct dead_letter_row dead_letter[N_DEAD_LETTERS];
-	struct outbox_row event[N_DEAD_LETTERS];
+	struct dead_letter letter[N_DEAD_LETTERS] = {};
 	char *key = calloc(1, KEY_BYTES);
 	open_fixture(&w, database_conninfo_worker());
 	for (int i = 0; i < N_DEAD_LETTERS; i++) {
-		dead_letter[i] = (struct dead_letter_row){.dead_letter_no = w.base + i,
-							  .cluster = STR_OF("c"),
-							  .topic = STR_OF("large"),
-							  .offset = w.base + i,
-							  .reason = STR_OF("null"),
-							  .key = {key, KEY_BYTES},
-							  .revision = ROW_NULL,
-							  .first_job_no = ROW_NULL,
-							  .worker_id = w.worker_id,
-							  .at_ms = 1796000000000};
-		event[i] = outbox_row_of(w.base + i, "dead_letter");
-		event[i].key = dead_letter[i].key;
-		trail_dead_letter(w.trail, &dead_letter[i], &event[i], stored, &slot[i]);
+		letter[i].row = (struct dead_letter_row){.dead_letter_no = w.base + i,
+							 .cluster = STR_OF("c"),
+							 .topic = STR_OF("large"),
+							 .offset = w.base + i,
+							 .reason = STR_OF("null"),
+							 .key = {key, KEY_BYTES},
+							 .revision = ROW_NULL,
+							 .first_job_no = ROW_NULL,
+							 .worker_id = w.worker_id,
+							 .at_ms = 1796000000000};
+		letter[i].event = outbox_row_of(w.base + i, "dead_letter");
+		letter[i].event.key = letter[i].row.key;
+		trail_dead_letter(w.trail, &letter[i], stored, &slot[i]);
 	}
 	run(&w, N_DEAD_LETTERS);
 	assert_int_equal(database_int("select count(distinct xmin::text) from draftmill.dead_letter"
