@@ -151,7 +151,10 @@ static struct departures find_in_values(struct arena *a, const struct job_view *
 
 	for (int i = 0; known && i < root->size; i++) {
 		const struct json_node *old = values_counterpart(&root[i], known);
-		struct comparison c = {.before = old ? old->text : STR_OF(""),
+		/* A value that has only changed its type, as from 12 to "12", is new as a whole. */
+		const bool is_new =
+			!old || (old->kind != root[i].kind && str_eq(old->text, root[i].text));
+		struct comparison c = {.before = is_new ? STR_OF("") : old->text,
 				       .after = root[i].text,
 				       .at = root[i].span.at,
 				       .figures = figures};

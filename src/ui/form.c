@@ -4,6 +4,7 @@
  */
 #include "form.h"
 
+#include "base/json/readable.h"
 #include "controls.h"
 
 enum { LINE_CHARACTERS_MAX = 120 };
@@ -25,9 +26,9 @@ static void put_button(const struct form *f, const char *verb, int argument,
 	json_close(&f->req->data, '}');
 }
 
-static struct str shown_choice(const struct json_node *choice)
+static struct str shown_choice(const struct form *f, const struct json_node *choice)
 {
-	return choice->text.n ? choice->text : choice->json;
+	return choice->text.n ? json_readable_scalar(f->req->a, choice) : choice->json;
 }
 
 static struct str name_of_shape(const struct form *f, struct shape shape)
@@ -42,10 +43,10 @@ static struct str name_of_shape(const struct form *f, struct shape shape)
 							   : "number";
 
 	if (schema->n_choice == 1)
-		return shown_choice(schema->choice[0]);
+		return shown_choice(f, schema->choice[0]);
 	for (int i = 0; shape.types == SCHEMA_OBJECT && i < schema->n_member; i++)
 		if (schema->member[i].schema->n_choice == 1)
-			return shown_choice(schema->member[i].schema->choice[0]);
+			return shown_choice(f, schema->member[i].schema->choice[0]);
 	if (shape.types == SCHEMA_OBJECT && schema->n_member)
 		return schema->title.n
 			       ? schema->title
@@ -99,7 +100,7 @@ static void put_options(const struct form *f, const struct json_node *node,
 			continue;
 		for (int k = 0; k < shape->schema->n_choice; k++)
 			is_listed |= put_option(f, node, shape->schema->choice[k]->json,
-						shown_choice(shape->schema->choice[k]));
+						shown_choice(f, shape->schema->choice[k]));
 		if (!shape->schema->n_choice)
 			is_listed |= put_option(f, node, STR_OF("null"), name_of_shape(f, *shape));
 	}

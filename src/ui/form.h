@@ -20,4 +20,7 @@ void form_put(struct ui_request *, const struct profile *, const struct answer *
 /* Returns the JSON of the request's form. Sets *error if that is not quite what was entered. */
 struct str form_read(struct ui_request *, const struct profile *, const char **error);
 
+/* Appends each value of the request's form after its label, for a page that has no form for it. */
+void form_list_values(struct ui_request *, struct buf *out);
+
 #endif

@@ -4,7 +4,9 @@
  */
 #include "form.h"
 
+#include "base/json/readable.h"
 #include "controls.h"
+#include "job_view.h"
 
 struct reader {
 	struct value_tree tree;
@@ -180,6 +182,31 @@ struct str form_read(struct ui_request *req, const struct profile *profile, cons
 	else if (!json_tree_read(req->a, read, &unused, &err))
 		*error = translate_error(req, NULL, err.text);
 	return read;
+}
+
+void form_list_values(struct ui_request *req, struct buf *out)
+{
+	/* If the job cannot be read, as when the database is down, keys stand in for the labels. */
+	static const struct profile unknown;
+	struct job_view view;
+	const struct profile *profile =
+		job_view_load(req, request_number(req, "job_no", INT64_MAX), &view) ? view.profile
+										    : &unknown;
+	const char *ignored;
+	const struct answer text = answer_of_json(req->a, NULL, form_read(req, profile, &ignored));
+	const struct value_tree tree = values_describe(req, profile, values_root(&text));
+
+	for (const struct json_node *node = tree.root; node < tree.root + tree.root->size; node++) {
+		if (node->n_child)
+			continue;
+
+		const char *placeholder = values_placeholder(req, node);
+		const struct str place = values_place(&tree, node);
+		const struct str value =
+			placeholder ? str_c(placeholder) : json_readable_scalar(req->a, node);
+
+		buf_printf(out, "%s%.*s: %.*s", out->n ? "\n" : "", STR_ARG(place), STR_ARG(value));
+	}
 }
 
 struct answer form_blank(struct ui_request *req, const struct profile *profile)

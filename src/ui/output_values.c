@@ -3,6 +3,7 @@
  */
 #include "layout.h"
 
+#include "base/json/readable.h"
 #include "core/job/output.h"
 #include "form.h"
 
@@ -93,7 +94,8 @@ static void put_value(struct layout *l, struct notes notes, const struct json_no
 {
 	struct json_out *out = &l->req->data;
 	const int i = (int)(node - l->tree.root);
-	const bool is_markdown = l->view->profile->format == OUTPUT_MARKDOWN &&
+	const bool is_quoted = json_needs_quotes(l->req->a, node);
+	const bool is_markdown = l->view->profile->format == OUTPUT_MARKDOWN && !is_quoted &&
 				 l->tree.described[i].role == VALUE_PROSE;
 
 	runs_begin_part(l, i);
@@ -104,10 +106,8 @@ static void put_value(struct layout *l, struct notes notes, const struct json_no
 	json_put_bool(out, "is_item", node->parent && !node->key.p);
 	json_put_bool(out, "is_group", node->n_child > 0);
 	values_put_notes(l->req, notes, node, 1);
-	if (!node->n_child && (!node->text.n || node->kind == JSON_NULL))
-		request_put(l->req, "placeholder",
-			    node->kind == JSON_NULL ? tr(l->req, "No value", NULL)
-						    : tr(l->req, "Empty", NULL));
+	request_put(l->req, "placeholder", values_placeholder(l->req, node));
+	json_put_bool(out, "is_quoted", is_quoted);
 	if (!node->text.n || node->kind == JSON_NULL)
 		put_pins_only(l);
 	else if (!is_markdown || !runs_put_markdown(l, (struct frame){.before.n = 0}))

@@ -9,6 +9,7 @@
 #include "base/time/timestamp.h"
 #include "core/job/content.h"
 #include "files.h"
+#include "form.h"
 #include "format.h"
 #include "io/context.h"
 #include "pages.h"
@@ -215,12 +216,16 @@ static bool is_post(const struct ui_request *req)
 
 void request_put_typed(struct ui_request *req)
 {
+	const bool has_values = is_post(req) && request_field(req, "json");
 	struct buf written = BUF(PAGE_BYTES_MAX);
 
+	if (has_values)
+		form_list_values(req, &written);
 	for (int i = 0; is_post(req) && i < req->exchange->n_field; i++) {
 		const struct http_pair *field = &req->exchange->field[i];
 
-		if (str_starts(str_c(field->name), "field.") || strcmp(field->name, "note") == 0)
+		if ((!has_values && str_starts(str_c(field->name), "field.")) ||
+		    strcmp(field->name, "note") == 0)
 			buf_printf(&written, "%s%s", written.n ? "\n\n" : "", field->value);
 	}
 	json_put_str(&req->data, "kept_text", buf_view(&written));

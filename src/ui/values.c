@@ -78,6 +78,13 @@ struct str values_place(const struct value_tree *tree, const struct json_node *n
 			    STR_ARG(own));
 }
 
+const char *values_placeholder(struct ui_request *req, const struct json_node *node)
+{
+	if (node->kind == JSON_NULL)
+		return tr(req, "No value", NULL);
+	return node->n_child || node->text.n ? NULL : tr(req, "Empty", NULL);
+}
+
 /* ---- other versions ---- */
 
 static const struct json_node *equal_item(const struct json_node *list,

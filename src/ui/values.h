@@ -30,6 +30,8 @@ struct str values_member_label(const struct value_tree *, const struct json_node
 /* Returns the label of a value within its parent, or with those of its ancestors. */
 struct str values_label(const struct value_tree *, const struct json_node *);
 struct str values_place(const struct value_tree *, const struct json_node *);
+/* Returns the words that stand for a null or an empty value, and NULL for any other. */
+const char *values_placeholder(struct ui_request *, const struct json_node *);
 
 /* Returns the value under @root that stands for @node of another version, or NULL if none does. */
 const struct json_node *values_counterpart(const struct json_node *node,

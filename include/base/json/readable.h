@@ -5,6 +5,7 @@
  *	bullets[0]: A value with several lines
  *	  continues with an indent.
  *	size.width: 12.50
+ *	size.code: "12"
  *	tags: (none)
  *
  * All results are in @a. Keys and values are not escaped for a terminal or for HTML.
@@ -14,6 +15,12 @@
 
 #include "base/json/tree.h"
 
+/* Whether @node is a string that could be taken for another value, such as "null", "12" or "[]".
+ * It is then shown in quotation marks, but its text is not escaped, so that spans still fit. */
+bool json_needs_quotes(struct arena *a, const struct json_node *node);
+/* Returns the text of @node, in quotation marks if it needs them. */
+struct str json_readable_scalar(struct arena *a, const struct json_node *node);
+
 /* Returns @node and its descendants as above, without a final line break. */
 struct str json_readable(struct arena *a, const struct json_node *node);
 /* The same for a whole tree. Turns each @mark in the flat text into a span of the result, which is
@@ -22,7 +29,8 @@ struct str json_readable_marked(struct arena *a, const struct json_node *root, s
 				int n_mark);
 
 /* Returns @words in quotes, after the path of the value at byte @at of the flat text. A container's
- * part is no text, so it gives only the path. There is no path if @root is NULL or @at negative. */
+ * part is no text, so it gives only the path, and a number, a boolean or null gets no quotes.
+ * There is no path if @root is NULL or @at negative. */
 struct str json_readable_quote(struct arena *a, const struct json_node *root, int64_t at,
 			       struct str words);
 

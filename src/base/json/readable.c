@@ -3,21 +3,45 @@
  */
 #include "base/json/readable.h"
 
+static const char NO_ITEMS[] = "(none)", NO_TEXT[] = "(empty)";
+
+/* A string's own quotation marks do not count, or "null" with them would look like null in ours. */
+bool json_needs_quotes(struct arena *a, const struct json_node *node)
+{
+	struct str inner = node->text;
+	struct json_tree other;
+
+	if (node->kind != JSON_STRING || !inner.n)
+		return false;
+	while (inner.n > 1 && inner.p[0] == '"' && inner.p[inner.n - 1] == '"')
+		inner = str_sub(inner, 1, inner.n - 2);
+	inner = str_trim(inner);
+	return !inner.n || str_is(inner, NO_ITEMS) || str_is(inner, NO_TEXT) ||
+	       json_tree_read(a, inner, &other, &(struct err){0});
+}
+
+struct str json_readable_scalar(struct arena *a, const struct json_node *node)
+{
+	return json_needs_quotes(a, node) ? arena_printf(a, "\"%.*s\"", STR_ARG(node->text))
+					  : node->text;
+}
+
 /* Sets @start[i], unless that is NULL, to where the text of each node begins. */
 static struct str list(struct arena *a, const struct json_node *top, int64_t *start)
 {
 	struct buf out = BUF(SIZE_MAX / 2);
 
 	for (const struct json_node *node = top; node < top + top->size; node++) {
-		const char *empty = json_node_is_container(node) ? "(none)" : "(empty)";
-		struct str rest = node->text.n ? node->text : str_c(empty), line;
+		const char *empty = json_node_is_container(node) ? NO_ITEMS : NO_TEXT;
+		const struct str scalar = json_readable_scalar(a, node);
+		struct str rest = scalar.n ? scalar : str_c(empty), line;
 
 		if (node > top && !node[-1].n_child)
 			buf_puts(&out, "\n");
 		if (node->parent && !node->n_child)
 			buf_printf(&out, "%s: ", node->path.p);
 		if (start)
-			start[node - top] = (int64_t)out.n;
+			start[node - top] = (int64_t)out.n + (scalar.n > node->text.n);
 		while (!node->n_child && str_part(&rest, "\n", &line))
 			buf_printf(&out, "%.*s%s", STR_ARG(line), rest.p ? "\n  " : "");
 	}
@@ -61,6 +85,8 @@ struct str json_readable_quote(struct arena *a, const struct json_node *root, in
 
 	if (node && (!node->text.n || !words.n))
 		return str_c(name_of(node));
+	if (node && node->kind != JSON_STRING)
+		return arena_printf(a, "%s: %.*s", name_of(node), STR_ARG(node->json));
 	if (node && node->parent)
 		return arena_printf(a, "%s: \"%.*s\"", node->path.p, STR_ARG(words));
 	return words.n ? arena_printf(a, "\"%.*s\"", STR_ARG(words)) : words;

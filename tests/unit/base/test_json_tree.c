@@ -2,6 +2,8 @@
  * tests/unit/base/test_json_tree.c - the nodes, the flat text and the paths of a JSON value.
  */
 #include "base/json/tree.h"
+
+#include "base/json/readable.h"
 #include "common.h"
 
 static struct json_tree tree_of(struct arena *a, const char *json)
@@ -89,6 +91,60 @@ static void brackets_select_each_child(void **state)
 		assert_false(json_path_read(*state, str_c(wrong[i]), &path));
 }
 
+static void a_string_is_quoted_only_if_it_spells_another_value(void **state)
+{
+	const struct json_node *root =
+		tree_of(*state, "[null,'null',true,'true',12,'12','','(empty)',[],'[]',' ',"
+				"'\\'null\\'','\\'Hi\\'','12 lamps','007','2027-02-01','[a]']")
+			.root;
+
+	assert_str(json_readable(*state, root),
+		   "[0]: null\n[1]: \"null\"\n[2]: true\n[3]: \"true\"\n[4]: 12\n[5]: \"12\"\n"
+		   "[6]: (empty)\n[7]: \"(empty)\"\n[8]: (none)\n[9]: \"[]\"\n[10]: \" \"\n"
+		   "[11]: \"\"null\"\"\n[12]: \"Hi\"\n[13]: 12 lamps\n[14]: 007\n"
+		   "[15]: 2027-02-01\n[16]: [a]");
+	assert_str(json_readable_quote(*state, root, root[1].span.at, root[1].text), "[0]: null");
+	assert_str(json_readable_quote(*state, root, root[2].span.at, root[2].text),
+		   "[1]: \"null\"");
+}
+
+static void a_mark_stays_inside_the_quotation_marks(void **state)
+{
+	const struct json_node *root = tree_of(*state, "{'a':'12','b':12,'c':'x'}").root;
+	struct span mark[] = {root[1].span, root[2].span, root[3].span};
+	const struct str text = json_readable_marked(*state, root, mark, 3);
+
+	for (int i = 0; i < 3; i++)
+		assert_str(span_text(text, mark[i]), root[i + 1].text.p);
+}
+
+/* Tries every string of up to four of these pieces, beside the values that they can spell. */
+static void no_two_scalars_look_alike(void **state)
+{
+	static const char *const piece[] = {"", "\\'", "null", "1", " "};
+	enum { N_PIECES = 5, N_STRINGS = 5 * 5 * 5 * 5 };
+	struct buf json = BUF(1 << 20);
+
+	buf_puts(&json, "[null,1,11");
+	for (int i = 0; i < N_STRINGS; i++) {
+		buf_puts(&json, ",'");
+		for (int rest = i; rest; rest /= N_PIECES)
+			buf_puts(&json, piece[rest % N_PIECES]);
+		buf_puts(&json, "'");
+	}
+	buf_puts(&json, "]");
+
+	const struct json_node *root = tree_of(*state, arena_take(*state, &json).p).root;
+	struct str *shown = arena_array(*state, struct str, root->size);
+
+	for (int i = 1; i < root->size; i++) {
+		shown[i] = json_readable_scalar(*state, &root[i]);
+		for (int k = 1; k < i; k++)
+			assert_int_equal(str_eq(shown[i], shown[k]),
+					 str_eq(root[i].json, root[k].json));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -97,6 +153,9 @@ int main(void)
 		ARENA_TEST(depth_and_keys_are_limited),
 		ARENA_TEST(the_path_of_a_node_selects_only_that_node),
 		ARENA_TEST(brackets_select_each_child),
+		ARENA_TEST(a_string_is_quoted_only_if_it_spells_another_value),
+		ARENA_TEST(a_mark_stays_inside_the_quotation_marks),
+		ARENA_TEST(no_two_scalars_look_alike),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,6 +4,8 @@
  */
 #include "rendering.h"
 
+#include "base/json/readable.h"
+
 #include <sys/param.h>
 
 static bool has_line_break(struct str text)
@@ -34,8 +36,11 @@ struct str prompt_with_path(struct arena *a, const struct draft *draft, int64_t 
 {
 	if (!draft_root(draft))
 		return text;
-	return arena_printf(a, "%s: %.*s", prompt_path(json_node_at(draft_root(draft), at)).p,
-			    STR_ARG(text));
+
+	const struct json_node *node = json_node_at(draft_root(draft), at);
+	const struct str shown = str_eq(text, node->text) ? json_readable_scalar(a, node) : text;
+
+	return arena_printf(a, "%s: %.*s", prompt_path(node).p, STR_ARG(shown));
 }
 
 struct shown_draft {
@@ -116,8 +121,10 @@ static void add_values(const struct shown_draft *v, const struct json_node *node
 {
 	if (!json_node_is_container(node)) {
 		struct template_data *line = add_line(v, node);
+		const struct str marks = prompt_marks_around(v->a, node->text);
 
-		template_add_str(line, "marks", prompt_marks_around(v->a, node->text));
+		template_add_str(line, "marks", marks);
+		template_add_bool(line, "is_quoted", !marks.p && json_needs_quotes(v->a, node));
 		add_pieces(v, line, (int)(node - draft_root(v->draft)));
 		return;
 	}
