@@ -157,7 +157,10 @@ status as (
 			decision.due_at, outcome.at, erasure.at) as at,
 		coalesce(decision.reviewer, approval.reviewer) as reviewer,
 		coalesce(decision.login, approval.login) as login,
-		coalesce(decision.verdict, approval.verdict) as verdict,
+		-- A kept approval is an `edit` in v_approval even if someone else made the edit.
+		coalesce(decision.verdict, case when approval.approval_no <> (
+				select edit_no from draftmill.v_kept where job_no = $1::bigint)
+			then 'approve' else approval.verdict end) as verdict,
 		release.ready_at as released_at,
 		releaser.actor as released_by,
 		releaser.login as released_by_login,
@@ -424,6 +427,7 @@ ending as (
 		self_critiqued, draft_no, score, n_iterations, n_calls,
 		input_tokens, cached_tokens, output_tokens,
 		trim_scale(cost_micro_usd / 1e6) as cost_usd,
+		trim_scale((cost_micro_usd + draftmill.kept_cost(job_no)) / 1e6) as total_cost_usd,
 		active_ms, at,
 		encode(head, 'hex') as chain_head
 	from draftmill.outcome

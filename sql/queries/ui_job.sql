@@ -22,11 +22,10 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	'reason', coalesce(r #>> '{status,withdrawal_reason}',
 		(select blocker from v_held_output where job_no = $1),
 		(select reason from review_end where job_no = $1 and n is null)),
-	'approved_by', case when r #>> '{status,verdict}' in ('approve', 'edit')
-		and r #>> '{status,state}' <> 'pending'
-		then with_login(r #>> '{status,reviewer}', r #>> '{status,login}') end,
+	'approved_by', approver, 'edited_by', editor, 'is_approved_edit', editor = approver,
 	'seconds', (r #>> '{outcome,active_ms}')::bigint / 1e3,
-	'cost_usd', (select sum(cost_micro_usd) / 1e6 from step where job_no = $1),
+	'cost_usd', own_cost / 1e6,
+	'total_cost_usd', (coalesce(own_cost, 0) + nullif(kept_cost($1), 0)) / 1e6,
 	-- Give every source a `title` key. If the key were missing, the HTML template would show
 	-- the title of the page in its place.
 	'sources', (select json_agg('{"title": null}' || s)
@@ -45,6 +44,19 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	'unfinished_variables', case when r -> 'outcome' = 'null' and not is_unchecked
 		then r #> '{input,variables}' end)
 from record, job j, v_job_label l,
+	(select sum(cost_micro_usd) from step where job_no = $1) steps (own_cost),
+	lateral (select case when r #>> '{status,verdict}' in ('approve', 'edit')
+			and r #>> '{status,state}' <> 'pending'
+		then with_login(r #>> '{status,reviewer}', r #>> '{status,login}') end
+	) approval (approver),
+	-- Who last edited the text, in one of its rounds or else in a revision that it comes from.
+	lateral (select coalesce(
+		(select who from rounds_of(array[$1]) round_no, lateral (
+			select round, with_login(reviewer, login) as who
+			from job join review_end using (job_no) join decision using (job_no, n)
+			where job_no = round_no and reason = 'edit' offset 0) edits
+		where edits.round <= j.round order by edits.round desc limit 1),
+		with_login(r #>> '{kept,edit,by}', r #>> '{kept,edit,login}'))) edit (editor),
 	-- Whether the job reuses an earlier revision's text, and has yet to finish checking it.
 	coalesce(r #>> '{status,state}' in ('running', 'parked') and j.round = 0
 		and r #>> '{kept,plan}' <> 'write', false) as is_unchecked

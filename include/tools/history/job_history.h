@@ -16,6 +16,7 @@
  * `overrulings` are the earlier approvals despite some of those issues; see earlier_overrulings().
  * `doubts` are the open ones of a job that can still be stopped, and `job.returned_for` is the
  * reason of the doubt that began its round.
+ * `outcome.total_cost_usd` includes the job's earlier rounds, and the revisions whose text it kept.
  * `refusals` are the decisions that were never stored, whereas a stored one can have `revoked_at`.
  * `scores` are those of samples and spot checks, and a null `score` retracts an earlier one.
  * `batch_release` is null unless the output was released with its batch.

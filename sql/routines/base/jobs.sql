@@ -398,14 +398,16 @@ begin
 	return earlier_no;
 end $$;
 
--- The cost, in micro-USD, of the earlier jobs from which job @number has kept its text.
+-- The cost, in micro-USD, of the earlier jobs that job @number builds on: its earlier rounds, and
+-- the revisions from which it has kept its text.
 create or replace function kept_cost(number bigint) returns bigint language plpgsql stable as $$
 declare
 	cost bigint := 0;
 begin
 	loop
-		number := (select (kept::json ->> 'from_no')::bigint from draftmill.job
-			where job_no = number and draftmill.has_kept_text(kept, round));
+		number := (select case when draftmill.has_kept_text(kept, round)
+				then (kept::json ->> 'from_no')::bigint else parent_no end
+			from draftmill.job where job_no = number);
 		exit when number is null;
 		cost := cost + coalesce(
 			(select cost_micro_usd from draftmill.outcome where job_no = number), 0);
@@ -427,6 +429,7 @@ grant execute on routine job_no_at, job_time, first_round, last_round, has_kept_
 grant execute on routine judged_job_of, kept_cost
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine jobs_of_id to draftmill_worker, draftmill_operator;
+grant execute on routine rounds_of to draftmill_operator;
 grant execute on routine job_json to draftmill_worker, draftmill_operator, draftmill_reviewer;
 grant execute on routine is_typed, split_fields, cancellation_reason, is_canceled_or_superseded,
 	has_passed to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

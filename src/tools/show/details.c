@@ -53,6 +53,14 @@ static const char *round_template(const struct json *job)
 	return "[  Round         {round}, after changes were requested on job {parent_no}\n]";
 }
 
+static const char *cost_template(const struct json *outcome)
+{
+	if (member_double(outcome, "total_cost_usd") > member_double(outcome, "cost_usd"))
+		return "  Cost          {total_cost_usd$} with earlier rounds and revisions, "
+		       "{cost_usd$} without\n";
+	return "[  Cost          {cost_usd$}\n]";
+}
+
 static void put_excerpts(struct terminal *term, const struct json *excerpts)
 {
 	terminal_fill(term, excerpts,
@@ -85,7 +93,7 @@ void show_job(const struct page *p)
 	if (json_get(outcome, "self_critiqued") && json_bool(json_get(outcome, "self_critiqued")))
 		terminal_printf(p->term, "  Critic        " SELF_CRITIQUED "\n");
 	put_excerpts(p->term, json_get(outcome, "excerpts"));
-	terminal_fill(p->term, outcome, "[  Cost          {cost_usd$}\n]");
+	terminal_fill(p->term, outcome, cost_template(outcome));
 	terminal_fill(p->term, job, "[  Trace         {trace_id}\n]");
 	if (!p->is_full)
 		return;

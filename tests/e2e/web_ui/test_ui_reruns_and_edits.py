@@ -209,6 +209,7 @@ def test_an_edit_is_saved_once_and_released_under_its_editors_name(stack, olga):
     page = job_page(olga, m, "d1")
     golden(page.text_of("#origins", "h3"))
     assert page.texts_of("ins") == ["Olga will call you."]
+    assert "Edited and approved by olga." in page.text and "Approved by" not in page.text
     assert job_links(olga.get("/changes?batch=d")) == [m.numbers()["d1"]]
     event = m.release()["d1"]
     assert event["text"].startswith(text) and event["reviewer"] == "olga"
@@ -373,6 +374,22 @@ def test_a_job_says_where_its_text_verdict_and_approval_came_from(stack, olga):
     review = olga.get(f"/review/{m.numbers()['jreturned']}")
     assert review.text_of("#sent-by").endswith("by Ben")
     assert review.text_of("#sent-note") == "Be warmer."
+
+
+def test_a_kept_edit_is_not_credited_to_its_later_approver(stack, olga):
+    m = month(stack, "two-people", letter("two", review=True))
+    m.edit("two")
+    olga.post("/matches/apply", olga.get("/matches?batch=two-people&text=call+you&action=review"))
+    m.work()
+    decide(stack, "two", "approve", reviewer="Ben")
+    m.work()
+    m.set_footer("Acme Two")
+    m.rerun()
+    m.work()
+    assert n_revisions(stack, "two") == 3
+    assert "Edited by Ana. Approved by Ben." in job_page(olga, m, "two").text
+    status = json.loads(m.run("show", "--json", "two").stdout)["status"]
+    assert (status["reviewer"], status["verdict"]) == ("Ben", "approve")
 
 
 def test_a_batch_needs_no_reading_only_if_people_have_approved_every_output(stack, olga):
