@@ -216,9 +216,9 @@ def test_a_full_reading_passes_once_its_defects_are_fixed(stack):
         page = draw()
         assert status(stack, "r", "n_outputs, n_standard, is_full_reading") == (5, 2, True)
         for _ in range(2):
-            assert page.links["e"] == "#defect"
+            assert page.links["e"].startswith("#defect")
             read("defect" if "2 jobs get this" in page.text else "fine")
-        assert page.links["e"] == "#edit"
+        assert page.links["e"].startswith("#edit")
         edited, text = id_of(page), m.texts()[id_of(page)]
         assert olga.post("/read/edit", page, verdict="edit", **{"field.text": text}).status == 422
         read("edit", "/read/edit", **{"field.text": text + "\n\nAna will call you."})

@@ -183,7 +183,7 @@ class Story:
         if self.page and self.page.job_no:
             id, form = self.shown
             is_example = "Standard text" in self.page.text_of("#position")
-            may_edit = self.page.links["e"] == "#edit"
+            may_edit = self.page.links["e"].startswith("#edit")
             verdicts = ["fine"] * 8 + ["defect"] + ["edit", "edit", "withdraw"] * may_edit
             verdict = verdict or self.rng.choice(verdicts)
             print("   ", verdict, id)

@@ -432,7 +432,7 @@ def press(tab, label):
 def test_the_form_works_without_the_script(stack, sit):
     number = review(stack, "order", ORDER)
     tab = sit(number, script=False)
-    tab.click("[href='#edit']")
+    tab.click("[aria-controls=edit]")
     with tab.loading(0):
         press(tab, "Remove Lines #1")
     with tab.loading(0):
@@ -468,6 +468,45 @@ def test_the_script_checks_at_once_and_keeps_the_edit(stack, sit):
     }
     tab.submit("u")
     tab.wait("editor.elements['field.price'].value === '50'")
+
+
+def test_the_loser_of_a_race_keeps_each_value_with_its_label(stack, ana, sit):
+    number = review(stack, "order", ORDER)
+    tab = sit(number)
+    tab.press("e")
+    tab.value(
+        """editor.elements['field.priority'].value = '"low"';
+        editor.elements['field.gift'].checked = false;
+        editor.elements['field.lines[1].name'].select()"""
+    )
+    tab.type("Bulb")
+    assert ana.decide(ana.get(f"/review/{number}"), "reject").status == 303
+    wanted = {"Priority: low", "Gift: false", "Lines #2 › Product: Bulb", "Due: No value"}
+
+    tab.submit("Ctrl+Enter")
+    assert wanted <= set(tab.text("#kept").splitlines())
+    tab.reload()  # now the text comes from the browser's storage
+    tab.wait_text("#unsaved", "Bulb")
+    assert wanted <= set(tab.text("#unsaved").splitlines())
+
+
+def test_a_form_whose_job_cannot_be_read_keeps_its_values_with_their_keys(stack, ana):
+    page = ana.get(f"/review/{review(stack, 'listing', LAMP)}")
+    kept = send(ana, page, job_no="0", **{"field.in_stock": None}).text_of("#kept")
+    assert "title: Brass desk lamp" in kept and "in_stock: false" in kept
+
+
+def test_a_string_does_not_look_like_the_value_that_it_spells(stack, ui, ana):
+    extra = [None, "null", True, "true", 12, "12", "", "12 lamps"]
+    number = review(stack, "order", {**ORDER, "extra": extra})
+    shown = ["No value", '"null" String', "true", '"true" String', "12", '"12" String', "Empty"]
+    for page in (ana.get(f"/review/{number}"), ui.person("olga").get(f"/job?no={number}")):
+        assert [page.texts_of(f"[data-part=extra[{i}]]")[0] for i in range(8)] == [
+            *shown,
+            "12 lamps",
+        ]
+    told = stack.draftmill("show", str(number)).stdout
+    assert "extra[0]: null\n" in told and 'extra[1]: "null"\n' in told
 
 
 def test_axe_finds_nothing(stack, sit):

@@ -126,7 +126,7 @@ def test_accidents_approve_nothing(stack, sit):
     tab.press("A")  # Caps Lock
     tab.press("Shift+A", autoRepeat=True)
     tab.press("Shift+A", timestamp=tab.value("performance.timeOrigin + loadedAt + 200") / 1000)
-    tab.click("[href='#approve']", count=2)
+    tab.click("[aria-controls=approve]", count=2)
     assert tab.value("location.hash") == ""
     tab.press("e")
     tab.press("Shift+Tab")
@@ -220,7 +220,7 @@ def test_an_input_method_keeps_its_keys(stack, sit):
     tab.compose("ぜったい")
     tab.press("Escape")
     tab.press("Ctrl+Enter")
-    assert tab.value("location.hash") == "#edit" and tab.value("sentAt < 0")
+    assert is_visible(tab, "#edit") and tab.value("sentAt < 0")
     tab.commit("絶対")
     tab.wait_text("#checks", "絶対")
     tab.press("Escape")
@@ -244,9 +244,9 @@ def test_every_action_works_without_script(stack, ui, sit):
     for selector in ("[value=approve]", "[name=undo]", "[data-key=s]", "[value=approve]"):
         use(selector)
     for verdict in ("reject", "revise", "edit"):
-        tab.tab_to(f"[href='#{verdict}']")
+        tab.tab_to(f"[aria-controls={verdict}]")
         tab.press("Enter")
-        tab.wait(f"document.querySelector(':target')?.id == '{verdict}'")
+        wait_for(tab, f"#{verdict}")
         tab.tab_to(f"#{verdict} textarea")
         tab.type("Hello. ")
         if verdict == "edit":
@@ -286,6 +286,80 @@ def test_a_score_with_a_note_by_keys(stack, sit):
     assert stack.sql("SELECT score, note FROM draftmill.v_score WHERE reviewer = 'sam'") == [
         (2, "1 slip")
     ]
+
+
+def open_panels(tab):
+    return tab.value(
+        "[...document.querySelectorAll('.panel')]"
+        ".filter(one => one.checkVisibility()).map(one => one.id)"
+    )
+
+
+def shown_job(tab):
+    """Returns the number of the job that the page's forms are about."""
+    return int(tab.value("document.querySelector('[name=job_no]').value"))
+
+
+def open_panel(tab, key, panel):
+    tab.click(f".actions [data-key='{key}']")
+    wait_for(tab, f"#{panel}")
+
+
+def go_back(tab):
+    with tab.loading():
+        tab.value("history.back()")
+
+
+PANELS = {  # the page, the key that opens the panel, and what each of its jobs is like
+    "wrong": ("/sample?", "2", {}),
+    "harmful": ("/sample?", "1", {}),
+    "reject": ("/review?", "r", email()),
+    "revise": ("/review?", "c", email()),
+    "approve": ("/review?", "A", email(FAILING_BODY)),
+    "edit": ("/review?", "e", email()),
+    "defect": ("/read?", "e", {"hold": True}),
+}
+
+
+@pytest.mark.parametrize(
+    "panel, script", [*((panel, True) for panel in PANELS), ("wrong", False), ("reject", False)]
+)
+def test_back_opens_no_panel_for_the_next_output(stack, sit, panel, script):
+    path, key, members = PANELS[panel]
+    batch = f"back-{panel}-{script}"
+    run_jobs(stack, batch, members, members)
+    if panel == "defect":
+        stack.sql("SELECT draftmill.start_spot_check(%s)", [batch])
+    tab = sit(f"{path}batch={batch}", batch, script=script)
+    first = shown_job(tab)
+    open_panel(tab, key, panel)
+    if panel == "revise":
+        tab.value("document.querySelector('#revise textarea').value = 'Shorter.'")
+    tab.tab_to("[data-key='Ctrl+Enter']")
+    tab.submit("Enter")
+    go_back(tab)
+    assert shown_job(tab) != first and open_panels(tab) == []
+
+    open_panel(tab, key, panel)
+    if panel != "edit":  # which shows the output itself
+        ((id,),) = stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", [shown_job(tab)])
+        assert id in tab.text(f"#{panel}")
+
+
+def test_a_reload_or_a_link_opens_the_editor_again_but_no_confirmation(stack, ui, sit):
+    (number,) = run_jobs(stack, "reloaded", email())
+    tab = sit(f"/review/{number}")
+    tab.press("e")
+    tab.reload()
+    assert open_panels(tab) == ["edit"]
+    tab.press("Escape")
+    tab.press("r")
+    assert open_panels(tab) == ["reject"]
+    link = tab.value("location.href")
+    tab.reload()
+    assert open_panels(tab) == []
+    for path in (link.removeprefix(ui.url), f"/review/{number}#reject"):
+        assert open_panels(sit(path)) == []
 
 
 def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack, sit):
@@ -388,7 +462,7 @@ def test_reading_withdraws_only_after_a_question(stack, sit):
     assert not is_visible(tab, "[value=withdraw]")
     tab.tab_to("#withdraw summary")
     tab.press("Enter")
-    assert stack.sql(withdrawn) == [(0,)]
+    assert stack.sql(withdrawn) == [(0,)] and "asks-" in tab.text("#withdraw")
     tab.press("Tab")
     tab.submit("Enter")
     assert stack.sql(withdrawn) == [(1,)]
@@ -453,7 +527,7 @@ def test_an_applied_edit_is_not_unsaved_although_the_server_trimmed_it(stack, ui
     tab.submit("Ctrl+Enter")
     wait_until(lambda: stack.sql("SELECT FROM draftmill.output WHERE job_no = %s", [number]))
     tab.open(f"{ui.url}/job?no={number}")
-    assert is_visible(tab, "[href='#edit']") and not is_visible(tab, ".begun")
+    assert is_visible(tab, "[aria-controls=edit]") and not is_visible(tab, ".begun")
     assert tab.value(TYPED) == f"{BODY}\nThank you."
 
     # The server keeps an ideographic space, so it is a change.

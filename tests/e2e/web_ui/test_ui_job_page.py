@@ -10,7 +10,7 @@ from golden import golden, lines_with, without_numbers
 from jobs import QUICK_GROUP, QUICK_MODEL, job, send
 from reviews import decide, review_of, set_undo_seconds, undo, wait_settled
 from stack import Stack, own_config, wait_until
-from ui import FAILING_BODY, WebUI, email, run_jobs
+from ui import BODY, FAILING_BODY, WebUI, email, run_jobs
 
 HOSTILE = '"><img src=x onerror=alert(1)>'
 
@@ -254,9 +254,59 @@ def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
     assert f'href="/job?no={old}"' in page_of(olga, new).html
 
 
+def test_the_cost_of_a_job_that_was_sent_back_includes_every_round(stack, olga):
+    no, id = run(stack, "sent-back", stakes="high")
+    assert not page_of(olga, no).texts_of("#total-cost")
+    for note in ("Be warmer.", "Be brief."):
+        decide(stack, review_of(stack, id), "revise", note=note)
+        no = wait_until(lambda: (new := review_of(stack, id)) and new.job_no != no and new.job_no)
+    query = "SELECT cost_usd::float FROM draftmill.v_job WHERE id = %s"
+    costs = [cost for (cost,) in stack.sql(query, [id])]
+    assert len(costs) == 3 and min(costs) > 0
+
+    def dollars(text):
+        return pytest.approx(float(re.search(r"\$([\d.]+)", text)[1]), abs=min(costs) / 2)
+
+    assert sum(costs) == dollars(page_of(olga, no).text_of("#total-cost"))
+    assert sum(costs) == dollars(olga.get("/jobs?batch=sent-back").text_of("tbody"))
+    assert sum(costs) == dollars(lines_with(stack.draftmill("show", id).stdout, "Cost"))
+    record = json.loads(stack.draftmill("show", id, "--json").stdout)
+    assert record["outcome"]["total_cost_usd"] == pytest.approx(sum(costs))
+
+
+def test_an_edited_output_names_its_editor_and_its_approver(stack, olga):
+    def credits(no):
+        return re.search(r"batch credits\. (.*) The task was", page_of(olga, no).text)[1]
+
+    def settle(id, verdict, reviewer, **more):
+        review = wait_until(lambda: review_of(stack, id))
+        decide(stack, review, verdict, reviewer=reviewer, **more)
+        wait_settled(stack)
+        return review.job_no
+
+    plain, edited = (run(stack, "credits", **email(hold=True))[1] for _ in range(2))
+    assert credits(settle(plain, "approve", "Ana")) == "Approved by Ana."
+    no = settle(edited, "edit", "Bo", fields={"subject": "Your new plan", "body": BODY})
+    assert credits(no) == "Edited and approved by Bo."
+
+    # A defect sends the edit to a second round, in which someone else approves it.
+    run(stack, "credits", hold=True)
+    stack.sql("SELECT draftmill.start_spot_check('credits')")
+    stack.sql(
+        "INSERT INTO draftmill.sample (job_no, draw_no)"
+        " SELECT %s, draw_no FROM draftmill.spot_check WHERE batch = 'credits'",
+        [no],
+    )
+    stack.sql("SELECT draftmill.add_score(%s, gen_random_uuid(), 'Di', 2, NULL)", [no])
+    no = settle(edited, "approve", "Cy", override=["serious-issues"])
+    assert credits(no) == "Edited by Bo. Approved by Cy."
+
+
 def test_a_held_output_is_not_shown_as_released_until_it_is(stack, olga):
     kept, taken = run_jobs(stack, "held", {"hold": True}, {"hold": True})
     page = agreed_page(stack, olga, taken)
+    assert re.fullmatch(r"Baker · held-\w+ · Your Team plan", page.texts_of(".named")[0])
+    page.omit(".named")
     golden(story(page) + "\n" + page.text_of("[action=/withdraw]"))
     assert withdraw(olga, taken, " ").status == 400
     page = olga.follow(withdraw(olga, taken, HOSTILE))
@@ -275,6 +325,7 @@ def test_a_held_output_is_not_shown_as_released_until_it_is(stack, olga):
     wait_state(stack, kept, "released")
     page = agreed_page(stack, olga, kept)
     assert "Batch released by Maya" in stack.draftmill("show", str(kept)).stdout
+    page.omit(".named")
     golden(story(page) + "\n" + page.text_of("[action=/withdraw]"))
     page = olga.follow(withdraw(olga, kept))
     golden(story(page))

@@ -157,7 +157,7 @@ def test_a_serious_issue_needs_an_override_too(stack, ana):
     page = ana.get(f"/review/{clean}")
     assert page.consent is None and "A" not in page.links and 'data-key="a"' in page.html
     page = ana.get(f"/review/{serious}")
-    assert page.links["A"] == "#approve" and 'data-key="a"' not in page.html
+    assert page.links["A"].startswith("#approve") and 'data-key="a"' not in page.html
     assert ana.decide(page, "approve").status == 422
     assert ana.decide(page, "approve", override=page.consent).status == 303
     assert decisions(stack, serious, columns="override") == [('["serious-issues"]',)]
@@ -360,8 +360,9 @@ def test_a_defect_withdraws_the_output_and_cannot_be_undone(own_ui):
     stack, bo, cy = own_ui.stack, own_ui.person("bo"), own_ui.person("cy", "ja")
     run_jobs(stack, "sample", {}, {}, {})
     page = bo.get("/sample")
-    golden(page.text_of(".actions"))
-    golden(cy.get("/sample").text_of(".actions"))
+    for shown in (page, cy.get("/sample")):
+        shown.omit(".named")
+        golden(shown.text_of(".actions"))
     assert cy.get("/sample").job_no == page.job_no
     after = bo.follow(bo.post("/score", page, score=2, note="Wrong amount"))
     assert 'name="undo"' not in after.html
@@ -389,6 +390,7 @@ def test_a_spot_check_is_found_scored_and_finished(stack, ana):
     assert 'href="/spot-check"' in ana.get("/review").html
     assert 'href="/read?batch=spot"' in ana.get("/spot-check").html
     first = ana.get("/read?batch=spot")
+    first.omit(".named")
     golden(first.text_of("#progress", ".actions"))
     assert "s" not in first.links and "/batch?" not in first.html
     page = ana.follow(ana.post("/read", first, verdict="fine"))

@@ -146,7 +146,7 @@ def test_the_keys_keep_the_claim_and_its_issue_in_view(visit, is_phone, language
         assert marked(tab) == passage
         assert all(is_in_view(tab, one) for one in (MARKED, "#flag-1", "#issue-1 > p[lang]"))
     picture(tab, f"keys-{language}")
-    assert is_in_view(tab, "[href='#edit']")
+    assert is_in_view(tab, "[aria-controls=edit]")
     audit(tab)
     tab.type("oo")
     assert marked(tab) == TURN
