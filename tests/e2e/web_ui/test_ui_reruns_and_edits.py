@@ -379,6 +379,7 @@ def test_a_job_says_where_its_text_verdict_and_approval_came_from(stack, olga):
 def test_a_kept_edit_is_not_credited_to_its_later_approver(stack, olga):
     m = month(stack, "two-people", letter("two", review=True))
     m.edit("two")
+    m.work()
     olga.post("/matches/apply", olga.get("/matches?batch=two-people&text=call+you&action=review"))
     m.work()
     decide(stack, "two", "approve", reviewer="Ben")
