@@ -47,4 +47,7 @@ enum status provider_check(const struct provider *, struct err *err) MUST_CHECK;
 enum status provider_endpoint(const struct provider *, struct arena *a, const struct model *,
 			      struct endpoint *out, struct err *err) MUST_CHECK;
 
+/* Whether the provider is the API's own endpoint, perhaps of a region, as in eu.api.openai.com. */
+bool provider_is_vendor(const struct provider *, const struct llm_api *);
+
 #endif

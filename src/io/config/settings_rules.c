@@ -41,25 +41,6 @@ void settings_check_models(struct field_reader *r, const struct node *root,
 		check_model(r, s, &s->model[i], node_item(node_get(root, STR_OF("models")), i));
 }
 
-/* A vendor's own endpoint may have a region before its host, as in eu.api.openai.com. */
-static bool is_vendors_endpoint(const struct settings *s, const struct model *model)
-{
-	const struct provider *provider = settings_provider(s, model->provider);
-	const char *own = model->api->base_url, *scheme = "https://";
-
-	if (!provider)
-		return false;
-	if (!provider->base_url || str_starts(str_c(provider->base_url), own))
-		return true;
-	if (!str_starts(str_c(provider->base_url), scheme))
-		return false;
-
-	const char *host = provider->base_url + strlen(scheme);
-	const char *after_region = host + strspn(host, "abcdefghijklmnopqrstuvwxyz");
-
-	return *after_region == '.' && str_starts(str_c(after_region + 1), own + strlen(scheme));
-}
-
 /* A vendor's account may log requests by default, where no erasure reaches them, and may default to
  * a costlier service tier. Other servers may reject the members that prevent both. */
 void settings_complete_models(struct settings *s)
@@ -67,7 +48,8 @@ void settings_complete_models(struct settings *s)
 	struct model *model = arena_array(s->arena, struct model, s->n_model);
 
 	for (int i = 0; i < s->n_model; i++) {
-		const bool is_at_vendor = is_vendors_endpoint(s, &s->model[i]);
+		const struct provider *provider = settings_provider(s, s->model[i].provider);
+		const bool is_at_vendor = provider && provider_is_vendor(provider, s->model[i].api);
 
 		model[i] = s->model[i];
 		model[i].may_be_logged = is_at_vendor && model[i].api->has_store;

@@ -102,6 +102,22 @@ static const char *url_of(struct arena *a, const struct provider *provider,
 		.p;
 }
 
+bool provider_is_vendor(const struct provider *provider, const struct llm_api *api)
+{
+	const char *scheme = "https://";
+
+	if (!provider->base_url || str_starts(str_c(provider->base_url), api->base_url))
+		return true;
+	if (!str_starts(str_c(provider->base_url), scheme))
+		return false;
+
+	const char *host = provider->base_url + strlen(scheme);
+	const char *after_region = host + strspn(host, "abcdefghijklmnopqrstuvwxyz");
+
+	return *after_region == '.' &&
+	       str_starts(str_c(after_region + 1), api->base_url + strlen(scheme));
+}
+
 enum status provider_endpoint(const struct provider *provider, struct arena *a,
 			      const struct model *model, struct endpoint *out, struct err *err)
 {
@@ -131,8 +147,7 @@ enum status provider_endpoint(const struct provider *provider, struct arena *a,
 		.client_cert = provider->client_cert,
 		.proxy = provider->proxy,
 		.connect_timeout_ms = CONNECT_TIMEOUT_MS,
-		.is_vendors = !provider->base_url ||
-			      str_starts(str_c(provider->base_url), model->api->base_url),
+		.is_vendors = provider_is_vendor(provider, model->api),
 	};
 	return ST_OK;
 }
