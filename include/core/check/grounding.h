@@ -15,6 +15,9 @@ bool grounding_is_narrow(const struct check *);
 enum amount_place { AMOUNT_NOWHERE, AMOUNT_IN_INSTRUCTIONS, AMOUNT_IN_DATA };
 enum amount_place grounding_find_amount(struct evidence *);
 
+/* Whether @text states one of the job's amounts. @a is for temporary strings. */
+bool grounding_repeats_amount(struct arena *a, struct evidence *, struct str text);
+
 /* Makes each lenient `grounding` check of an email leave to a person any link that is only part of
  * a longer variable (job/stakes.h). The second function tells whether a check does so. */
 void checks_review_quoted_links(const struct check *, int n);

@@ -40,16 +40,35 @@ static bool has_figures(const struct job *job)
 	return has;
 }
 
+/* Under a narrow check, a submitted draft may have amounts beside those of the job. If it has none of
+ * those, one of its own probably contradicts them, which matters if no critic would notice. */
+static bool keeps_amounts(struct arena *a, const struct job *job, const struct profile *profile,
+			  const struct check *check)
+{
+	bool keeps = profile_derived_policy(profile) == DERIVED_TO_CRITIC;
+
+	if (!check->is_narrow || !check_takes_formulas(check, &job->spec))
+		return false;
+	for (int i = 0; i < job->submitted_draft.n && !keeps; i++)
+		keeps = grounding_repeats_amount(a, evidence_new(a, &job->spec),
+						 submitted_part(a, job, profile, i));
+	return keeps;
+}
+
 /* A lenient check must not repair away what a person has submitted for proofreading. So that draft
  * supports its links, and its figures too unless the job has some to compare them with. */
 static void add_submitted_draft(struct evidence *e, const struct job *job,
-				const struct profile *profile)
+				const struct profile *profile, const struct check *check)
 {
+	const bool keeps_figures =
+		job->submitted_draft.n > 0 &&
+		(!has_figures(job) || keeps_amounts(e->arena, job, profile, check));
+
 	for (int i = 0; i < job->submitted_draft.n; i++) {
 		const struct str text = submitted_part(e->arena, job, profile, i);
 		struct link_finder finder = {e->arena, text, .with_phones = true};
 
-		if (!has_figures(job))
+		if (keeps_figures)
 			evidence_add(e, text, STR_OF("draft"), UNTRUSTED);
 		for (struct link link; link_next(&finder, &link);)
 			evidence_add(e, span_text(text, link.span), STR_OF("draft"), UNTRUSTED);
@@ -103,8 +122,9 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 	computed_add_evidence(e, job, profile);
 	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
 	for (int i = 0; i < profile->n_check; i++)
-		if (grounding_is_lenient(&profile->check[i]))
-			add_submitted_draft(e, job, profile);
+		if (grounding_is_lenient(&profile->check[i]) &&
+		    (!profile->check[i].is_narrow || check_applies(&profile->check[i], &job->spec)))
+			add_submitted_draft(e, job, profile, &profile->check[i]);
 	for (int i = 0; job->spec.excerpts && i < job->submitted_draft.n; i++)
 		figures_keep_copied(e, submitted_part(a, job, profile, i));
 	if (job->spec.excerpts && job->kept && job->kept->edit_no && kept_has_text(job))

@@ -131,6 +131,18 @@ CASES = {
         "grounding",
         [],
     ),
+    "a supplied draft beside an amount": (
+        LAMP | {"draft": "It costs $49, and shipping is $12."},
+        ["It costs $49, and shipping is $12."],
+        "grounding",
+        ["It costs $49, and shipping is $21."],
+    ),
+    "a supplied draft with the wrong amount": (
+        LAMP | {"draft": "It costs $94."},
+        ["It costs $49."],
+        "grounding",
+        ["It costs $94."],
+    ),
     "the job's own check": (
         LAMP | {"checks": [{"type": "grounding", "allow": ["$5.90"]}]},
         ["Shipping is $5.90."],

@@ -141,14 +141,22 @@ enum amount_place grounding_find_amount(struct evidence *e)
 	return amounts_of(e)->place;
 }
 
-bool narrow_judges_amounts(struct evidence *e, struct scanner s)
+bool grounding_repeats_amount(struct arena *a, struct evidence *e, struct str text)
+{
+	struct scanner s = scanner_of(a, evidence_vocabulary(e), text);
+
+	for (struct scanned f; scan_next(&s, &f);)
+		if (is_money(&s, &f) && (known_source(a, e, &f, 0).p || lenient_source(a, e, &f).p))
+			return true;
+	return false;
+}
+
+bool narrow_judges_amounts(struct arena *a, struct evidence *e, struct str text)
 {
 	const enum amount_place place = grounding_find_amount(e);
 
-	for (struct scanned f; place == AMOUNT_IN_INSTRUCTIONS && scan_next(&s, &f);)
-		if (is_money(&s, &f) && known_source(s.arena, e, &f, 0).p)
-			return false;
-	return place != AMOUNT_NOWHERE;
+	return place == AMOUNT_IN_DATA ||
+	       (place == AMOUNT_IN_INSTRUCTIONS && !grounding_repeats_amount(a, e, text));
 }
 
 /* ---- the numbers of a typed draft ---- */

@@ -13,8 +13,8 @@ struct narrowed {
 	bool is_equal;
 };
 
-/* Whether the check judges any amounts of the text that a copy of this scanner would read. */
-bool narrow_judges_amounts(struct evidence *, struct scanner);
+/* Whether the check judges any amounts of @text. */
+bool narrow_judges_amounts(struct arena *a, struct evidence *, struct str text);
 
 /* If so, tells whether the check judges a figure that the scanner has just read, and against what. */
 struct narrowed narrow_figure(struct evidence *, const struct scanner *, const struct scanned *);

@@ -717,7 +717,7 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 	s.scanner.numbers = checked->numbers;
 	ground_links(&s, judges_links);
 	scanner_hide_citations(&s.scanner, spec);
-	if (!is_selective || narrow_judges_amounts(evidence, s.scanner)) {
+	if (!is_selective || narrow_judges_amounts(scratch, evidence, checked->text)) {
 		ground_figures(&s);
 		ground_spelled(&s);
 	}

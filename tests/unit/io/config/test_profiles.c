@@ -85,7 +85,10 @@ static void what_is_left_out_has_its_default(void **state)
 	assert_int_equal(p->severity_threshold, 3);
 	assert_int_equal(p->stakes, STAKES_NORMAL);
 	assert_false(p->gate);
-	assert_int_equal(p->n_check + p->n_tool + p->n_stakes_rule, 0);
+	assert_int_equal(p->n_tool + p->n_stakes_rule, 0);
+	assert_int_equal(p->n_check, 3);
+	for (int i = 0; i < p->n_check; i++)
+		assert_true(p->check[i].is_default && p->check[i].is_narrow);
 	profiles_free(profiles);
 }
 
@@ -103,7 +106,7 @@ static void scalars_have_the_type_of_their_key(void **state)
 	assert_int_equal(p->gate_permille, 900);
 	assert_true(str_is(p->constraint[0].translation->text, "42"));
 	assert_true(str_is(p->constraint[1].translation->text, "true"));
-	assert_int_equal(p->n_check, 2);
+	assert_true(p->check[2].is_default);
 	assert_false(p->check[0].hard);
 	assert_true(p->check[1].hard);
 	profiles_free(profiles);
