@@ -240,7 +240,7 @@ struct table {
 
 #define REVOCATION_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(INTEGER, n) H(TEXT, reason) H(TEXT, detail) T(at) \
-	P(TEXT, findings) A(SHA, seal) /* only if tools have rejected an edit */ U(SHA, hash)
+	P(TEXT, findings) A(BYTES, seal) /* only if tools have rejected an edit */ U(SHA, hash)
 
 #define REVIEW_END_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(TEXT, reason) H(INTEGER, n) T(at) U(SHA, hash)

@@ -262,10 +262,11 @@ static void check_review(struct audit *audit, const uint8_t *previous)
 		    rows->revocation[n_revoked].n == decision->n) {
 			const struct revocation_row *revocation = &rows->revocation[n_revoked++];
 
-			if (revocation->findings.p ||
-			    memcmp(revocation->seal, (uint8_t[SHA_BYTES]){}, SHA_BYTES) != 0)
+			if (revocation->seal.n == SHA_BYTES)
 				check_seal(audit, ROW_NULL, &revocation_table, revocation,
-					   revocation->seal);
+					   (const uint8_t *)revocation->seal.p);
+			else if (revocation->findings.p)
+				report(audit, ROW_NULL, &revocation_table, CHANGED);
 			check_hash(audit, ROW_NULL, &revocation_table, revocation, previous,
 				   revocation->hash);
 			previous = revocation->hash;
