@@ -474,11 +474,9 @@ def test_the_loser_of_a_race_keeps_each_value_with_its_label(stack, ana, sit):
     number = review(stack, "order", ORDER)
     tab = sit(number)
     tab.press("e")
-    tab.value(
-        """editor.elements['field.priority'].value = '"low"';
+    tab.value("""editor.elements['field.priority'].value = '"low"';
         editor.elements['field.gift'].checked = false;
-        editor.elements['field.lines[1].name'].select()"""
-    )
+        editor.elements['field.lines[1].name'].select()""")
     tab.type("Bulb")
     assert ana.decide(ana.get(f"/review/{number}"), "reject").status == 303
     wanted = {"Priority: low", "Gift: false", "Lines #2 › Product: Bulb", "Due: No value"}
