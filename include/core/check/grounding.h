@@ -15,6 +15,9 @@ bool grounding_is_narrow(const struct check *);
 enum amount_place { AMOUNT_NOWHERE, AMOUNT_IN_INSTRUCTIONS, AMOUNT_IN_DATA };
 enum amount_place grounding_find_amount(struct evidence *);
 
+/* Adds the amounts of @text to the evidence, but none of its other figures. */
+void grounding_add_amounts(struct evidence *, struct str text, struct str source);
+
 /* Whether @text states one of the job's amounts. @a is for temporary strings. */
 bool grounding_repeats_amount(struct arena *a, struct evidence *, struct str text);
 

@@ -68,7 +68,9 @@ static void add_submitted_draft(struct evidence *e, const struct job *job,
 		const struct str text = submitted_part(e->arena, job, profile, i);
 		struct link_finder finder = {e->arena, text, .with_phones = true};
 
-		if (keeps_figures)
+		if (keeps_figures && check->is_narrow)
+			grounding_add_amounts(e, text, STR_OF("draft"));
+		else if (keeps_figures)
 			evidence_add(e, text, STR_OF("draft"), UNTRUSTED);
 		for (struct link link; link_next(&finder, &link);)
 			evidence_add(e, span_text(text, link.span), STR_OF("draft"), UNTRUSTED);

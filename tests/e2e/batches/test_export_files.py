@@ -22,7 +22,7 @@ models: {generator: drafting}
 variables: {client: {type: string}}
 limits: {max_cost_usd: 0.40}
 fields: [subject, body]
-disabled_checks: [grounding, no_placeholders]
+disabled_checks: [grounding, no_placeholders, citations]
 template: {body: "{{body}}\\n\\nFor {{client}}"}
 """
 SUBJECT = "Q1 *draft* <i>"

@@ -44,6 +44,7 @@ PROFILE = {
     "stakes_rules": [{"variable": "tier", "one_of": ["gold"], "stakes": "high"}],
     "limits": {"max_cost_usd": 0.4},
     "undo_seconds": 0,
+    "disabled_checks": ["grounding"],  # The drafts are to be released as they are.
 }
 LAMP = dict(name="Desk lamp", price="742.99", stock="7", text="A desk lamp for $742.99.")
 GOLD = dict(tier="gold")  # It needs a review.

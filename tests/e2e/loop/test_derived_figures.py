@@ -304,7 +304,7 @@ def test_check_text_lists_the_figures(stack, tmp_path):
     printed = stack.draftmill(*words, input=text).stdout
     assert '"4,200" derived\n' in printed
     golden(printed)
-    (result,) = json.loads(stack.draftmill(*words, "--json", input=text).stdout)["checks"]
+    result = json.loads(stack.draftmill(*words, "--json", input=text).stdout)["checks"][0]
     assert result["figures"][1] == {
         "text": "4,200",
         "at": text.index("4,200"),

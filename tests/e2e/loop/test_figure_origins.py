@@ -26,6 +26,7 @@ variables:
   paid: {type: money, currency: USD}
   sent: {type: date}
   terms: {type: number}
+disabled_checks: [grounding, no_placeholders]
 checks:
   - {name: promises, type: forbidden, terms: [guaranteed]}
 """

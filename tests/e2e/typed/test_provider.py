@@ -72,7 +72,7 @@ class Project:
             "output_schema": "record.schema.json",
             "models": {"generator": model.replace("_", "-"), "critic": "critic"},
             "max_output_tokens": {"generator": 8000},
-            "checks": [],
+            "disabled_checks": ["grounding"],  # the simulator invents the values
             "limits": {"max_cost_usd": 1},
             **keys,
         }

@@ -151,6 +151,15 @@ bool grounding_repeats_amount(struct arena *a, struct evidence *e, struct str te
 	return false;
 }
 
+void grounding_add_amounts(struct evidence *e, struct str text, struct str source)
+{
+	struct scanner s = scanner_of(e->arena, evidence_vocabulary(e), text);
+
+	for (struct scanned f; scan_next(&s, &f);)
+		if (is_money(&s, &f))
+			evidence_add(e, span_text(text, f.span), source, UNTRUSTED);
+}
+
 bool narrow_judges_amounts(struct arena *a, struct evidence *e, struct str text)
 {
 	const enum amount_place place = grounding_find_amount(e);
