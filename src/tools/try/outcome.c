@@ -187,7 +187,7 @@ static void put_stakes(const struct page *p, const struct outcome_row *o)
 	for (int i = 0; i < terms.n; i++)
 		terminal_say(p->term, "{} \"{}\"", str_c(i ? "," : ":"), terms.text[i]);
 	terminal_printf(p->term, "\n");
-	if (terms.n > 0)
+	if (rule && terms.n > 0)
 		put_note(
 			p, "Hint",
 			str_c(rule->cause.code == STAKES_BY_quoted_link

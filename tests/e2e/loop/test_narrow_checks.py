@@ -73,9 +73,13 @@ CASES = {
     ),
     "a column of a file": (
         {"variables": {"Invoice": "INV-4105", "Balance": "42.5"}},
-        ["Please pay $42.50 within 14 days."],
+        [
+            "Please pay $42.50 within 14 days.",
+            "Please pay 42.50 by Monday at 10.30.",
+            "It is rated 4.75, runs Python 3.12, is 12.75 inch wide and weighs 11.02 lb.",
+        ],
         "grounding",
-        ["Please pay $45.20.", "Please pay $4105."],
+        ["Please pay $45.20.", "Please pay $4105.", "Please pay 4.75 now.", "45.20 is still open."],
     ),
     "numbers that are no amounts": (
         {"variables": {"cost_center": 4711, "rating": 4.75, "file": "app.py", "by": "a@b.org"}},
@@ -271,6 +275,7 @@ def test_a_member_passes_only_with_the_value_of_its_variable(project):
 def test_a_formula_supports_an_amount_and_a_member(project):
     write(project, LAMP, **WITH_CRITIC)
     assert outcome(project, text="Three cost $147.") == "checks_failed"
+    assert outcome(project, text="Three are 174.00.") == "checks_failed"
     formulas = ["$147 = price * seats"]
     assert outcome(project, text="Three cost $147.", calculations=formulas) == "no_issues"
 

@@ -17,7 +17,10 @@
 #include "base/text/text.h"
 #include "core/check/grounding.h"
 
+#include <math.h>
 #include <stdlib.h>
+
+enum { PLAIN_AMOUNT_MIN = 10 };
 
 /* A variable that has an amount of money. */
 struct amount_variable {
@@ -75,6 +78,22 @@ static bool is_money(const struct scanner *s, const struct scanned *f)
 {
 	return f->interpretation[0].kind == INTERPRETATION_MONEY &&
 	       !may_be_no_money(s, plain_between(s, f->at, f->end));
+}
+
+/* If the job's amounts have no currency, a model writes none either, as in "a fee of 4.50" or "it is
+ * 546.00". A rating, a version or a length can have two decimals too, but is small or has a unit. */
+static bool is_plain_amount(struct evidence *e, const struct scanner *s, const struct scanned *f)
+{
+	const struct interpretation *r = &f->interpretation[0];
+	const size_t next = skip_over(s, f->end, BLANKS);
+	const struct str word = plain_between(s, next, letters_end(s, next));
+
+	if (r->kind != INTERPRETATION_NUMBER || r->exponent != -2 || r->scale)
+		return false;
+	return is_bare_amount(s, f, job_spec_language_code(e->spec)) ||
+	       (fabs(strtod(r->value.p, NULL)) >= PLAIN_AMOUNT_MIN &&
+		(among_at(s, f->end, ".,;\n") || f->end == s->plain.n ||
+		 name_has_word(word, "is was by on for")));
 }
 
 bool narrow_is_spelled_money(const struct scanner *s, const struct figure *f)
@@ -146,7 +165,8 @@ bool grounding_repeats_amount(struct arena *a, struct evidence *e, struct str te
 	struct scanner s = scanner_of(a, evidence_vocabulary(e), text);
 
 	for (struct scanned f; scan_next(&s, &f);)
-		if (is_money(&s, &f) && (known_source(a, e, &f, 0).p || lenient_source(a, e, &f).p))
+		if ((is_money(&s, &f) || is_plain_amount(e, &s, &f)) &&
+		    (known_source(a, e, &f, 0).p || lenient_source(a, e, &f).p))
 			return true;
 	return false;
 }
@@ -156,7 +176,7 @@ void grounding_add_amounts(struct evidence *e, struct str text, struct str sourc
 	struct scanner s = scanner_of(e->arena, evidence_vocabulary(e), text);
 
 	for (struct scanned f; scan_next(&s, &f);)
-		if (is_money(&s, &f))
+		if (is_money(&s, &f) || is_plain_amount(e, &s, &f))
 			evidence_add(e, span_text(text, f.span), source, UNTRUSTED);
 }
 
@@ -225,7 +245,7 @@ struct narrowed narrow_figure(struct evidence *e, const struct scanner *s, const
 {
 	if (f->number)
 		return compare_member(s->arena, e, f);
-	return (struct narrowed){.matters = is_money(s, f)};
+	return (struct narrowed){.matters = is_money(s, f) || is_plain_amount(e, s, f)};
 }
 
 bool narrow_may_be_given(struct arena *a, struct checked *checked, const struct scanned *f)

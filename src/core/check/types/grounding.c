@@ -526,8 +526,8 @@ static bool amount_needs_formula(struct search *s, const struct claim *claim,
 
 	if (r->is_json) /* any number of a record is a value that somebody will act on */
 		return c->namesake || (!c->is_tolerated && !str_is(r->value, "0"));
-	if (s->is_selective && c->is_tolerated)
-		return false;
+	if (s->is_selective && (c->is_tolerated || r->kind == INTERPRETATION_NUMBER))
+		return !c->is_tolerated;
 	return (r->kind == INTERPRETATION_MONEY ||
 		(r->kind == INTERPRETATION_PERCENT && !str_is(r->value, "100"))) &&
 	       !str_is(r->value, "0") && !has_bare(s, r->value) && !has_bare(s, claim->mantissa);
