@@ -154,7 +154,8 @@ const char *stakes_state_cause(struct ui_request *req, const struct job_view *vi
 		doubt = tr(req, "A value contains a domain, which may become a link.", NULL);
 		break;
 	case STAKES_BY_quoted_link:
-		doubt = tr(req, "A link comes from inside a text that a customer may have written.",
+		doubt = tr(req,
+			   "A link comes from inside a value that a customer may have written.",
 			   NULL);
 		break;
 	case STAKES_BY_long_number:

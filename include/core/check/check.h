@@ -221,9 +221,9 @@ static inline struct str check_variable(const struct check *check, int i)
 	return check->type->variable ? check->type->variable(check->args, i) : str_c(NULL);
 }
 
-/* Whether the check is meant for the job and its language. A default check also gives way to a check
- * of the job that has its name or, if it is narrow, its type. Callers neither run nor report a check
- * that does not apply. */
+/* Whether the check is meant for the job and its language. A default check also gives way to a
+ * check of the job that has its name or, if it is narrow, its type. Callers neither run nor report
+ * a check that does not apply. */
 bool check_applies(const struct check *, const struct job_spec *);
 
 /* Whether the check applies to the job and, with DERIVED_TO_CRITIC, verifies formulas. */

@@ -10,8 +10,8 @@
 bool grounding_is_lenient(const struct check *);
 bool grounding_is_narrow(const struct check *);
 
-/* Where a job has an amount of money: in a variable or a source, or only in its task or constraints.
- * A narrow check judges the amounts of a draft only if it has one. */
+/* Where a job has an amount of money: in a variable or a source, or only in its task or
+ * constraints. A narrow check judges the amounts of a draft only if it has one. */
 enum amount_place { AMOUNT_NOWHERE, AMOUNT_IN_INSTRUCTIONS, AMOUNT_IN_DATA };
 enum amount_place grounding_find_amount(struct evidence *);
 

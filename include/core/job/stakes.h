@@ -89,8 +89,8 @@ void stakes_stored(struct arena *, struct job *, struct str name, struct str sou
 const struct stakes_rule *stakes_raised_by(const struct job *, const struct profile *,
 					   const struct answer *draft);
 
-/* Returns the first few terms of @draft that match the built-in rule with this code, in @a. They are
- * personal data, so no cause has them. Any other code has none. */
+/* Returns the first few terms of @draft that match the built-in rule with this code, in @a. They
+ * are personal data, so no cause has them. Any other code has none. */
 struct texts stakes_doubtful_links(struct arena *a, const struct job *, const struct profile *,
 				   const struct answer *draft, enum stakes_code);
 

@@ -34,7 +34,8 @@ bool check_is_program(const struct checked *checked, size_t at)
 	return checked->own_view && view_is_program(checked->own_view, (int64_t)at);
 }
 
-/* Returns the end of the code that the backticks at @at open, or else the end of those backticks. */
+/* Returns the end of the code that the backticks at @at open, or else the end of those
+ * backticks. */
 static size_t backticks_end(struct str text, size_t at)
 {
 	size_t from = at;

@@ -46,7 +46,8 @@ static void trust_allowed_terms(struct evidence *evidence, const struct check *c
 	}
 }
 
-/* A link may have characters at which the finder ends it, so only whitespace makes a value longer. */
+/* A link may have characters at which the finder ends it, so only whitespace makes a value
+ * longer. */
 static bool is_wholly_link(struct arena *a, struct str value)
 {
 	struct link_finder finder = {a, text_trim(value), .with_phones = true};

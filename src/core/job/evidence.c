@@ -40,8 +40,8 @@ static bool has_figures(const struct job *job)
 	return has;
 }
 
-/* Under a narrow check, a submitted draft may have amounts beside those of the job. If it has none of
- * those, one of its own probably contradicts them, which matters if no critic would notice. */
+/* Under a narrow check, a submitted draft may have amounts beside those of the job. If it has none
+ * of those, one of its own probably contradicts them, which matters if no critic would notice. */
 static bool keeps_amounts(struct arena *a, const struct job *job, const struct profile *profile,
 			  const struct check *check)
 {

@@ -187,12 +187,11 @@ static void put_stakes(const struct page *p, const struct outcome_row *o)
 	for (int i = 0; i < terms.n; i++)
 		terminal_say(p->term, "{} \"{}\"", str_c(i ? "," : ":"), terms.text[i]);
 	terminal_printf(p->term, "\n");
-	if (rule && terms.n > 0)
-		put_note(
-			p, "Hint",
-			str_c(rule->cause.code == STAKES_BY_quoted_link
-				      ? "if the host is your own, name it in the task or a constraint"
-				      : "list harmless terms under `allow` in the grounding check"));
+	if (rule && rule->cause.code == STAKES_BY_quoted_link)
+		put_note(p, "Hint", STR_OF("if the host is your own, name it in a constraint"));
+	else if (terms.n > 0)
+		put_note(p, "Hint",
+			 STR_OF("list harmless terms under `allow` in the grounding check"));
 }
 
 static void put_reason(const struct page *p, const struct outcome_row *o,

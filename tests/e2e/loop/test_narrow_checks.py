@@ -56,7 +56,7 @@ CASES = {
         LAMP,
         [
             "The lamp costs $49, down from 59 dollars.",
-            "Since 1999 it has had 4.75 stars, on 2027-03-04 it weighed 11 pounds, and 20% is steel.",
+            "It has had 4.75 stars since 1999, weighed 11 pounds on 2027-03-04, and is 20% steel.",
             "Model X200 runs PHP 8. Edit setup.py and README.md, or open http://localhost:3000.",
             "Run `echo $1` or `curl https://api.example.com`.",
         ],
@@ -278,6 +278,8 @@ def test_a_formula_supports_an_amount_and_a_member(project):
     assert outcome(project, text="Three are 174.00.") == "checks_failed"
     formulas = ["$147 = price * seats"]
     assert outcome(project, text="Three cost $147.", calculations=formulas) == "no_issues"
+    assert outcome(project, text="Three are 147.", calculations=["147 = price * 3"]) == "no_issues"
+    assert "does not state" not in project.calls[1].prompt
 
     schema = {"type": "object", "required": ["price"], "properties": {"price": NUMBER}}
     write(project, LAMP, output_schema=schema, **WITH_CRITIC)

@@ -440,11 +440,10 @@ static void reuse_proofs(struct calculator *c, struct claim *claim, int n)
 }
 
 void claims_prove(struct arena *a, struct checked *checked, struct claim *claim, int n,
-		  bool takes_proposals)
+		  bool takes_proposals, enum result_use *use)
 {
 	const int n_work = checked->calculations.n;
 	struct work *work = arena_array(a, struct work, n_work);
-	enum result_use *use = checked->calculations.use;
 	struct calculator calculator = {.a = a, .checked = checked};
 	bool has_unproven_date = false;
 

@@ -42,9 +42,10 @@ struct claim {
 struct claim claim_of(const struct scanner *, const struct scanned *, bool is_copied);
 
 /* Evaluates checked->calculations for its @n claims, which are in reading order, and reports the
- * use of each. Unless @takes_proposals, "proposed" is an invalid formula. Allocates in @a. */
+ * @use of each, unless that is NULL. Unless @takes_proposals, "proposed" is an invalid formula.
+ * Allocates in @a. */
 void claims_prove(struct arena *a, struct checked *checked, struct claim *, int n,
-		  bool takes_proposals);
+		  bool takes_proposals, enum result_use *use);
 
 /* Returns the result of a claim's valid formula as a plain decimal, or as YYYY-MM-DD. */
 struct str claim_result(struct arena *a, const struct claim *);

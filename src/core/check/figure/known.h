@@ -46,7 +46,8 @@ bool known_figure(struct evidence *, const struct interpretation *wanted, size_t
 bool known_has_bare(struct evidence *, const struct interpretation *amount);
 
 /* Whether an amount with a multiplier, such as "$1.5 million", is one of the job's after rounding
- * up or down. It reads all of the job's figures, so it returns false if there were too many calls. */
+ * up or down. It reads all of the job's figures, so it returns false if there were too many
+ * calls. */
 bool known_may_be_rounded(struct checked *, const struct interpretation *amount);
 
 const struct periods *known_periods(struct evidence *);
@@ -88,9 +89,9 @@ bool lenient_may_be_given(struct arena *a, struct evidence *, const struct scann
 bool name_has_word(struct str name, const char *words);
 #define PERCENT_WORDS "percent percentage pct prozent"
 #define MONEY_WORDS "amount price balance cost usd eur gbp betrag preis"
-#define COUNT_WORDS                                                                                 \
-	"count qty quantity num number no id zip age year seats users items units licenses points " \
-	"days weeks months years anzahl menge tage"
+#define COUNT_WORDS                                                                                \
+	"count qty quantity num number no id zip age year seats users items units licenses "       \
+	"points days weeks months years anzahl menge tage"
 
 /* Returns "49.9" for "4990", in @a. Anything but an integer is returned as it is. */
 struct str units_of_cents(struct arena *a, struct str cents);

@@ -9,8 +9,8 @@
  * Only the job's variables, task, sources and constraints count for that. The rest of the profile
  * is the same for every job, and a submitted draft is what is being checked.
  *
- * An amount in the task or a constraint is often a budget, or the start of a calculation. If the job
- * has no others, a draft that repeats one may add its own.
+ * An amount in the task or a constraint is often a budget, or the start of a calculation. If the
+ * job has no others, a draft that repeats one may add its own.
  */
 #include "narrow.h"
 
@@ -56,7 +56,8 @@ static struct str key_of(struct arena *a, struct str name)
 	return key;
 }
 
-/* Whether a name says that a plain number is money, as `open_balance` does, unlike `cost_center`. */
+/* Whether a name says that a plain number is money, as `open_balance` does, unlike
+ * `cost_center`. */
 static bool names_money(struct str key)
 {
 	if (name_has_word(key, PERCENT_WORDS " " COUNT_WORDS " center code tier level rank score"))
@@ -80,8 +81,9 @@ static bool is_money(const struct scanner *s, const struct scanned *f)
 	       !may_be_no_money(s, plain_between(s, f->at, f->end));
 }
 
-/* If the job's amounts have no currency, a model writes none either, as in "a fee of 4.50" or "it is
- * 546.00". A rating, a version or a length can have two decimals too, but is small or has a unit. */
+/* If the job's amounts have no currency, a model writes none either, as in "a fee of 4.50" or "it
+ * is 546.00". A rating, a version or a length can have two decimals too, but is small or has a
+ * unit. */
 static bool is_plain_amount(struct evidence *e, const struct scanner *s, const struct scanned *f)
 {
 	const struct interpretation *r = &f->interpretation[0];

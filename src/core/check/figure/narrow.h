@@ -16,7 +16,8 @@ struct narrowed {
 /* Whether the check judges any amounts of @text. */
 bool narrow_judges_amounts(struct arena *a, struct evidence *, struct str text);
 
-/* If so, tells whether the check judges a figure that the scanner has just read, and against what. */
+/* If so, tells whether the check judges a figure that the scanner has just read, and against
+ * what. */
 struct narrowed narrow_figure(struct evidence *, const struct scanner *, const struct scanned *);
 
 /* Likewise, for a figure from spelled_amounts_lacking(). */
@@ -26,7 +27,8 @@ bool narrow_is_spelled_money(const struct scanner *, const struct figure *);
  * locale's rules, as "1.200 $" must be in a translation whose job names no language. */
 bool narrow_may_be_given(struct arena *a, struct checked *, const struct scanned *);
 
-/* Whether a link in @text is unmistakably one, unlike "setup.py", "ASP.NET" or "http://localhost". */
+/* Whether a link in @text is unmistakably one, unlike "setup.py", "ASP.NET" or
+ * "http://localhost". */
 bool narrow_is_link(struct str text, const struct link *);
 
 /* Whether the job has an amount or a link, so that the links of its drafts need support. */

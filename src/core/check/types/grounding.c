@@ -632,7 +632,9 @@ static void verify_formulas(struct search *s, struct figure *figure)
 	for (int i = 0; i < n; i++)
 		claim[i].needs_formula =
 			needs_formula(s, &claim[i], &candidate[i], &figure[candidate[i].index]);
-	claims_prove(s->scratch, s->checked, claim, n, may_propose);
+	/* A selective check skips most figures, so it cannot tell that a result is unstated. */
+	claims_prove(s->scratch, s->checked, claim, n, may_propose,
+		     s->is_selective ? NULL : s->checked->calculations.use);
 	for (int i = 0; i < n; i++)
 		judge(s, &claim[i], &candidate[i], &figure[candidate[i].index]);
 	if (s->distance > 0)

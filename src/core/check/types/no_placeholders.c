@@ -232,12 +232,14 @@ static const struct word {
 /* ---- for a narrow check ---- */
 
 /* Outside emails, much of the above has a use: ${HOME}, /users/{id}, [[Wiki link]], [Enter HAMLET],
- * NaN, *||v||* or a Roman XXX. This pattern is tried where a certain placeholder begins. */
-#define UNMISTAKABLE                                                                                 \
-	"(?<=^Dear |^Hi |^H[ae]llo |\\nDear |\\nHi |\\nH[ae]llo )|[〇○◯△●Ｘ]++ ?" HONORIFIC          \
-	"|\\[(?![\\[%]|object |Enter \\p{Upper}(?![^\\]]*(?i:here|name|date)\\]))|[［【〔〈＜]" \
-	"|\\{\\{ ?[\\p{L}_][\\w .|-]*\\}\\}|\\*\\|[\\w:]+\\|\\*|<Your \\p{Upper}"                    \
-	"|TBD|(?i:lorem ipsum dolor)|X{3}[-)]|(?<=[$-])X"
+ * NaN, *||v||* or a Roman XXX. UNMISTAKABLE is tried where a certain placeholder begins. */
+#define UNMISTAKABLE IN_GREETING "|" IN_BRACKETS "|" MERGE_FIELD "|" FILLER_TEXT
+#define IN_GREETING                                                                                \
+	"(?<=^Dear |^Hi |^H[ae]llo |\\nDear |\\nHi |\\nH[ae]llo )|[〇○◯△●Ｘ]++ ?" HONORIFIC
+#define STAGE_DIRECTION "Enter \\p{Upper}(?![^\\]]*(?i:here|name|date)\\])"
+#define IN_BRACKETS "\\[(?![\\[%]|object |" STAGE_DIRECTION ")|[［【〔〈＜]|<Your \\p{Upper}"
+#define MERGE_FIELD "\\{\\{ ?[\\p{L}_][\\w .|-]*\\}\\}|\\*\\|[\\w:]+\\|\\*"
+#define FILLER_TEXT "TBD|(?i:lorem ipsum dolor)|X{3}[-)]|(?<=[$-])X"
 
 /* ---- the search ---- */
 
