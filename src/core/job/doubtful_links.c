@@ -46,15 +46,19 @@ static void trust_allowed_terms(struct evidence *evidence, const struct check *c
 	}
 }
 
-/* A link may have characters at which the finder ends it, so only whitespace makes a value
- * longer. */
+/* A link may have signs at which the finder ends it. So a value is longer only if it goes on with a
+ * space, or in a script that needs none. */
 static bool is_wholly_link(struct arena *a, struct str value)
 {
 	struct link_finder finder = {a, text_trim(value), .with_phones = true};
 	struct link link;
 
-	return link_next(&finder, &link) && link.span.at <= str_starts(finder.text, "<") &&
-	       !str_has_any(finder.text, " \t\r\n") && !str_has(finder.text, "　");
+	if (!link_next(&finder, &link) || link.span.at > str_starts(finder.text, "<"))
+		return false;
+	for (size_t at = (size_t)span_end(link.span); at < finder.text.n; at++)
+		if (finder.text.p[at] <= ' ' || finder.text.p[at] > '~')
+			return false;
+	return true;
 }
 
 static void trust_whole_links(struct evidence *evidence)

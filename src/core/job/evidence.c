@@ -5,6 +5,7 @@
 
 #include "base/format/markdown.h"
 #include "core/check/grounding.h"
+#include "core/check/schema.h"
 #include "core/job/kept.h"
 #include "core/job/output.h"
 #include "core/job/standard.h"
@@ -77,6 +78,33 @@ static void add_submitted_draft(struct evidence *e, const struct job *job,
 	}
 }
 
+static void add_descriptions(struct evidence *e, const struct schema *s)
+{
+	if (!s)
+		return;
+	if (s->description.n > 0)
+		evidence_add(e, s->description, STR_OF("profile"), TRUSTED);
+	for (int i = 0; i < s->n_member; i++)
+		add_descriptions(e, s->member[i].schema);
+	for (int i = 0; i < s->n_branch; i++)
+		add_descriptions(e, s->branch[i]);
+	add_descriptions(e, s->item);
+}
+
+/* A narrow check accepts the amounts and links of all that the profile tells the generator. */
+static void add_instructions(struct evidence *e, const struct job *job,
+			     const struct profile *profile)
+{
+	for (const struct check *c = profile->check; c < profile->check + profile->n_check; c++) {
+		if (!c->is_narrow || !check_takes_formulas(c, &job->spec))
+			continue;
+		evidence_add(e, profile->prompt[job->spec.language][ROLE_GENERATOR],
+			     STR_OF("profile"), TRUSTED);
+		add_descriptions(e, profile->schema);
+		return;
+	}
+}
+
 /* Only the user's words are trusted. A value may complete a URL, but cannot choose its host. */
 static void add_standard_text(struct evidence *e, const struct job *job,
 			      const struct profile *profile)
@@ -120,6 +148,7 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 			     STR_OF("profile"), TRUSTED);
 		e->last->needs_words = true;
 	}
+	add_instructions(e, job, profile);
 	add_standard_text(e, job, profile);
 	computed_add_evidence(e, job, profile);
 	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);

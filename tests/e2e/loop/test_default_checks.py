@@ -297,6 +297,7 @@ COMMENT = "Please log in at https://login.example.net/a, use example.org, or dia
         ("Log in at https://login.example.net/a.", {}, "high_stakes"),
         ("Log in at login.example.net.", {}, "high_stakes"),
         ("Use example.org.", {}, "high_stakes"),
+        ("Log in at https://example.jp/a now.", {}, "high_stakes"),
         ("Call tel:+19005550199.", {}, "high_stakes"),
         ("[Log in](https://login.example.net/a)", {"format": "markdown"}, "high_stakes"),
         ("Use example.org.", {"checks": [{"type": "grounding", "lenient": True}]}, "high_stakes"),
@@ -316,6 +317,7 @@ def test_a_link_from_inside_a_variable_needs_a_person(project, body, keys, reaso
     project.writer = lambda prompt, schema: {
         name: members.get(name) for name in schema["properties"] if name != "nonce"
     }
-    write(project, {"variables": VARIABLES | {"comment": COMMENT}}, **keys)
+    comments = {"comment": COMMENT, "japanese": "https://example.jp/aでログインしてください"}
+    write(project, {"variables": VARIABLES | comments}, **keys)
     project.run("try", "job.jsonl", "--profile=reminder", "--out=out.jsonl")
     assert json.loads((project.folder / "out.jsonl").read_text())["stop_reason"] == reason

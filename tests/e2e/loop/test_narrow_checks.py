@@ -36,6 +36,7 @@ CASES = {
             "Lorem Ipsum is filler text. Remove each TODO.",
             "Write `{{name}}` or:\n\n```\n[Your Name]\n```",
             "See [the guide](./install.md).",
+            "[Customer] Is XXXX-XXXX-1234 my card?\n\n[Agent] Yes.",
         ],
         "no_placeholders",
         [
@@ -49,6 +50,8 @@ CASES = {
             "Ask [REDACTED].",
             "[Enter Date Here]",
             "〇〇様",
+            "Cordialement, [Votre nom]",
+            "Thanks to [Customer] for waiting.",
             "A lone ` and [Company Name].",
         ],
     ),
@@ -59,6 +62,7 @@ CASES = {
             "It has had 4.75 stars since 1999, weighed 11 pounds on 2027-03-04, and is 20% steel.",
             "Model X200 runs PHP 8. Edit setup.py and README.md, or open http://localhost:3000.",
             "Run `echo $1` or `curl https://api.example.com`.",
+            "SELECT * FROM lamp WHERE id = $1 AND size IN ($2, $3); awk '{print $4}'",
         ],
         "grounding",
         [
@@ -81,6 +85,30 @@ CASES = {
         "grounding",
         ["Please pay $45.20.", "Please pay $4105.", "Please pay 4.75 now.", "45.20 is still open."],
     ),
+    "an amount in cents": (
+        {"variables": {"price_cents": 4990}},
+        ["It costs $49.90."],
+        "grounding",
+        ["It costs $4,990."],
+    ),
+    "an English billion in a German job": (
+        {"language": "de", "variables": {"news": "Sales were €1.2 billion, and costs $3bn."}},
+        ["Der Umsatz lag bei 1,2 Milliarden €, die Kosten bei 3 Mrd. $."],
+        "grounding",
+        ["Der Umsatz lag bei 1,2 Billionen €."],
+    ),
+    "a German billion": (
+        {"language": "de", "variables": {"news": "Es sind 1 Billion € oder 1,2 Billion $."}},
+        ["Es sind 1 Billion € oder 1,2 Billionen $."],
+        "grounding",
+        ["Es sind 1 Milliarde €.", "Es sind 1,2 Milliarden $."],
+    ),
+    "a table in millions": (
+        {"sources": [{"id": "S1", "text": "(in millions)\nRevenue $ 4,512"}]},
+        ["Revenue was $4,512 million."],
+        "grounding",
+        ["Revenue was $4,521 million."],
+    ),
     "numbers that are no amounts": (
         {"variables": {"cost_center": 4711, "rating": 4.75, "file": "app.py", "by": "a@b.org"}},
         ["A fix costs about $500. See https://owasp.org/Top10/."],
@@ -88,8 +116,11 @@ CASES = {
         [],
     ),
     "a link": (
-        {"variables": {"page": "https://shop.example.com/p/7"}},
-        ["Others pay $20 for it, but see https://shop.example.com/p/7 or shop.example.com."],
+        {"variables": {"page": "https://shop.example.com/p/7", "ad": "https://a.org/?x=1&y=2"}},
+        [
+            "Others pay $20 for it, but see https://shop.example.com/p/7 or shop.example.com.",
+            "Link to https://a.org/?x=1&amp;y=2 there.",
+        ],
         "grounding",
         ["See https://shop.example.com/p/8.", "See https://example.net/."],
     ),
@@ -257,6 +288,38 @@ def test_a_number_must_equal_the_variable_of_its_name(project):
     wrong += [{"priceCents": 5900}, {"rivals": [{"price": 45}]}]
     write(project, LAMP, output_schema=SCHEMA)
     assert failures(project, correct + wrong) == [[]] * len(correct) + [["grounding"]] * len(wrong)
+
+
+@pytest.mark.parametrize("name", ["Order Total", "total_due", "unitprice", "amt", "Gesamtbetrag"])
+def test_the_name_of_a_column_makes_its_number_an_amount(project, name):
+    write(project, {"variables": {name: "42.50"}})
+    assert failures(project, ["It is $42.50.", "It is $45.20."]) == [[], ["grounding"]]
+
+
+def test_a_description_is_an_instruction_and_a_review_is_no_amount(project):
+    offer = "Free shipping over $75, see https://shop.example.com/ship"
+    members = {"review": NUMBER, "note": {"type": "string", "description": f"End with: {offer}"}}
+    job = {"variables": {"review": "Paid $30, love it"}}
+    write(project, job, output_schema={"type": "object", "properties": members})
+    drafts = [{"review": 5, "note": offer}, {"note": offer.replace("75", "57")}]
+    assert failures(project, drafts) == [[], ["grounding"]]
+
+
+def test_a_member_is_compared_beside_a_computed_variable_and_in_an_email(project):
+    job = {"variables": {"price": 49, "seats": 200}}
+    declared = {
+        "price": {"type": "money", "currency": "USD"},
+        "seats": {"type": "number"},
+        "due": {"type": "date", "formula": "today + 5 days"},
+    }
+    write(project, job, output_schema=SCHEMA, variables=declared)
+    assert failures(project, [{"price": 49}, {"price": 200}]) == [[], ["grounding"]]
+
+    members = {"subject": {"type": "string"}, "body": {"type": "string"}, "price": NUMBER}
+    schema = {"type": "object", "properties": members, "required": [*members]}
+    write(project, job, output_schema=schema)
+    drafts = [{"subject": "Lamp", "body": "Hello", "price": price} for price in (49, 200)]
+    assert failures(project, drafts) == [[], ["grounding"]]
 
 
 def test_a_member_passes_only_with_the_value_of_its_variable(project):

@@ -32,11 +32,9 @@ static struct interpretation scaled(struct arena *a, enum interpretation_kind ki
 	return (struct interpretation){kind, .value = rational_to_decimal(a, result, PLACES_MAX)};
 }
 
-struct str units_of_cents(struct arena *a, struct str cents)
+struct str cents_of(struct arena *a, struct str amount)
 {
-	return str_only(cents, "-0123456789") && cents.n > 0
-		       ? scaled(a, INTERPRETATION_MONEY, cents, '/').value
-		       : cents;
+	return scaled(a, INTERPRETATION_NUMBER, amount, '*').value;
 }
 
 bool name_has_word(struct str name, const char *words)

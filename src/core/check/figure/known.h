@@ -93,8 +93,8 @@ bool name_has_word(struct str name, const char *words);
 	"count qty quantity num number no id zip age year seats users items units licenses "       \
 	"points days weeks months years anzahl menge tage"
 
-/* Returns "49.9" for "4990", in @a. Anything but an integer is returned as it is. */
-struct str units_of_cents(struct arena *a, struct str cents);
+/* Returns "4990" for the decimal "49.9", in @a. */
+struct str cents_of(struct arena *a, struct str amount);
 
 /* In json_given.c. Whether the job may have a typed draft's number, date or time in a form that
  * JSON or a `format` does not allow. That never makes a copy. */

@@ -146,6 +146,24 @@ static bool is_only_part(const struct variable *v, const struct interpretation *
 	       (!str_has(v->value, " ") || r->value.n < GROUP_DIGITS);
 }
 
+static bool is_in_cents(struct arena *a, const struct variable *v)
+{
+	return !v->exact.p && name_has_word(text_snake_case(a, v->name), "cents");
+}
+
+/* Returns the variable that has an amount in cents, as `price_cents` does, or NULL. */
+static const struct variable *find_in_cents(struct arena *a, struct evidence *e,
+					    const struct interpretation *amount)
+{
+	const struct interpretation cents = {.value = cents_of(a, amount->value)};
+	struct known_figure known;
+
+	for (size_t i = 0; known_figure(e, &cents, i, &known); i++)
+		if (known.variable && is_in_cents(a, known.variable))
+			return known.variable;
+	return NULL;
+}
+
 struct str lenient_source(struct arena *a, struct evidence *e, const struct scanned *f)
 {
 	const struct interpretation *r = &f->interpretation[0];
@@ -157,10 +175,13 @@ struct str lenient_source(struct arena *a, struct evidence *e, const struct scan
 	for (size_t i = 0; known_figure(e, r, i, &known); i++)
 		if (known.variable && known.interpretation->kind == INTERPRETATION_NUMBER &&
 		    !(known.interpretation->durations & ~NO_DURATION) &&
-		    !is_only_count(e->spec, known.variable, r) &&
+		    !is_only_count(e->spec, known.variable, r) && !is_in_cents(a, known.variable) &&
 		    !is_only_part(known.variable, r) && !is_named_otherwise(a, known.variable, r))
 			return arena_printf(a, "variables.%.*s", STR_ARG(known.variable->name));
-	return str_c(NULL);
+
+	const struct variable *v = r->kind == INTERPRETATION_MONEY ? find_in_cents(a, e, r) : NULL;
+
+	return v ? arena_printf(a, "variables.%.*s", STR_ARG(v->name)) : str_c(NULL);
 }
 
 bool lenient_may_be_given(struct arena *a, struct evidence *e, const struct scanned *f)

@@ -16,13 +16,14 @@
 
 #include "base/text/text.h"
 #include "core/check/grounding.h"
+#include "core/check/money_words.h"
 
 #include <math.h>
 #include <stdlib.h>
 
 enum { PLAIN_AMOUNT_MIN = 10 };
 
-/* A variable that has an amount of money. */
+/* A variable that is an amount of money. */
 struct amount_variable {
 	struct str key; /* the last part of its name; first, for str_order() */
 	const struct variable *variable;
@@ -56,16 +57,14 @@ static struct str key_of(struct arena *a, struct str name)
 	return key;
 }
 
-/* Whether a name says that a plain number is money, as `open_balance` does, unlike
- * `cost_center`. */
-static bool names_money(struct str key)
+/* Whether a name says that a number is money, as `open_balance` does, unlike `cost_center`. */
+static bool names_money(struct arena *a, struct str key)
 {
 	if (name_has_word(key, PERCENT_WORDS " " COUNT_WORDS " center code tier level rank score"))
 		return false;
-	return str_is(key, "total") ||
-	       name_has_word(key, MONEY_WORDS " fee fees subtotal owed paid refund payment deposit "
-					      "salary rent revenue budget msrp summe saldo prix "
-					      "montant precio importe prezzo 金額 価格 料金 単価");
+	return name_is_for_money(a, key) || str_has(key, "price") ||
+	       name_has_word(key, MONEY_WORDS " amt fee outstanding salary revenue budget msrp "
+					      "prix montant precio importe prezzo 単価");
 }
 
 /* The names and codes of some currencies are also ordinary words, as in "5 pounds" or "PHP 8". */
@@ -75,9 +74,16 @@ static bool may_be_no_money(const struct scanner *s, struct str written)
 	       str_starts(written, "php ") || str_starts(written, "top ");
 }
 
+/* Whether a figure is the $1 of a query or a script, as in "id = $1" or "{print $2}". */
+static bool is_parameter(const struct scanner *s, const struct scanned *f)
+{
+	return peek(s, f->at) == '$' && f->end == f->at + strlen("$1") &&
+	       (among_at(s, skip_back(s, f->at, " ") - 1, "=<>(") || among_at(s, f->end, ")}"));
+}
+
 static bool is_money(const struct scanner *s, const struct scanned *f)
 {
-	return f->interpretation[0].kind == INTERPRETATION_MONEY &&
+	return f->interpretation[0].kind == INTERPRETATION_MONEY && !is_parameter(s, f) &&
 	       !may_be_no_money(s, plain_between(s, f->at, f->end));
 }
 
@@ -111,23 +117,33 @@ static struct scanner scanner_of_data(struct arena *a, struct evidence *e, struc
 	return s;
 }
 
-static bool has_amount(struct arena *a, struct evidence *e, struct str text, bool may_be_plain)
+static bool has_amount(struct arena *a, struct evidence *e, struct str text)
 {
 	struct scanner s = scanner_of_data(a, e, text);
 
 	for (struct scanned f; scan_next(&s, &f);)
-		if (is_money(&s, &f) ||
-		    (may_be_plain && f.interpretation[0].kind == INTERPRETATION_NUMBER &&
-		     f.span.n == (int64_t)str_trim(text).n))
+		if (is_money(&s, &f))
 			return true;
 	return false;
 }
 
+/* A `review` that mentions a price is no amount, whereas a `price` of "from $49" is one. */
 static bool is_amount_variable(struct arena *a, struct evidence *e, const struct variable *v)
 {
-	if (v->type == VARIABLE_STRING || v->type == VARIABLE_NUMBER)
-		return has_amount(a, e, v->value, names_money(key_of(a, v->name)));
-	return v->type == VARIABLE_MONEY;
+	if (v->type != VARIABLE_STRING && v->type != VARIABLE_NUMBER)
+		return v->type == VARIABLE_MONEY;
+
+	struct scanner s = scanner_of_data(a, e, v->value);
+	struct scanned f;
+
+	if (!scan_next(&s, &f))
+		return false;
+
+	const bool is_whole = f.span.n == (int64_t)str_trim(v->value).n;
+
+	if (!names_money(a, key_of(a, v->name)))
+		return is_whole && is_money(&s, &f);
+	return is_money(&s, &f) || (is_whole && f.interpretation[0].kind == INTERPRETATION_NUMBER);
 }
 
 static const struct known_amounts *amounts_of(struct evidence *e)
@@ -149,8 +165,9 @@ static const struct known_amounts *amounts_of(struct evidence *e)
 	enum amount_place place = n > 0 ? AMOUNT_IN_DATA : AMOUNT_NOWHERE;
 
 	for (const struct evidence_text *t = e->first; t && place != AMOUNT_IN_DATA; t = t->next)
-		if (!t->variable && is_of_job(t) && has_amount(scratch, e, t->seen, false))
-			place = t->source_no ? AMOUNT_IN_DATA : AMOUNT_IN_INSTRUCTIONS;
+		if (is_of_job(t) && has_amount(scratch, e, t->seen))
+			place = t->variable || t->source_no ? AMOUNT_IN_DATA
+							    : AMOUNT_IN_INSTRUCTIONS;
 	arena_free(scratch);
 	e->amounts = arena_alloc(e->arena, sizeof(*e->amounts));
 	*e->amounts = (struct known_amounts){all, n, place};
@@ -206,14 +223,16 @@ static bool has_value(struct arena *a, struct evidence *e, const struct variable
 	if (v->exact.p)
 		return may_equal(number, v->exact);
 
+	/* The second interpretation of a JSON number is its amount, unless it is out of range. */
+	if (name_has_word(text_snake_case(a, v->name), "cents") && number->n_interpretation > 1 &&
+	    str_eq(cents_of(a, number->interpretation[1].value), v->value))
+		return true;
+
 	struct scanner s = scanner_of_data(a, e, v->value);
-	const bool is_in_cents = name_has_word(text_snake_case(a, v->name), "cents");
 
 	for (struct scanned f; scan_next(&s, &f);)
 		for (int i = 0; i < f.n_interpretation; i++)
-			if (may_equal(number, f.interpretation[i].value) ||
-			    (is_in_cents &&
-			     may_equal(number, units_of_cents(a, f.interpretation[i].value))))
+			if (may_equal(number, f.interpretation[i].value))
 				return true;
 	return false;
 }
@@ -252,8 +271,14 @@ struct narrowed narrow_figure(struct evidence *e, const struct scanner *s, const
 
 bool narrow_may_be_given(struct arena *a, struct checked *checked, const struct scanned *f)
 {
+	const struct interpretation *r = &f->interpretation[0];
+	const struct interpretation in_table = {.value = interpretation_mantissa(a, r)};
+	struct known_figure known;
 	struct scanned other = *f;
 
+	if (r->scale && in_table.value.n >= strlen("100") &&
+	    known_figure(checked->evidence, &in_table, 0, &known) && !known.variable)
+		return true;
 	for (int i = 0; i < other.n_interpretation; i++)
 		other.interpretation[i].is_guess = other.interpretation[i].is_partial;
 	return known_source(a, checked->evidence, &other, 0).p ||

@@ -23,8 +23,9 @@ struct narrowed narrow_figure(struct evidence *, const struct scanner *, const s
 /* Likewise, for a figure from spelled_amounts_lacking(). */
 bool narrow_is_spelled_money(const struct scanner *, const struct figure *);
 
-/* Whether an amount is one of the job's in round millions or the like, or if it is read by another
- * locale's rules, as "1.200 $" must be in a translation whose job names no language. */
+/* Whether an amount is one of the job's in round millions or the like, in a table that has its
+ * "millions" in the heading, or if it is read by another locale's rules, as "1.200 $" must be in a
+ * translation whose job names no language. */
 bool narrow_may_be_given(struct arena *a, struct checked *, const struct scanned *);
 
 /* Whether a link in @text is unmistakably one, unlike "setup.py", "ASP.NET" or

@@ -112,6 +112,17 @@ static bool accept(const struct scanner *s, enum word_kind kind, struct word_mat
 	       !(needs_capitals && count_capitals(s, m->at, m->end) < w->n_capital);
 }
 
+/* An English billion is a thousandth of a German or French one. In the job's data, which may be in
+ * English, such a word is the locale's only after a decimal comma, or in "1 Billion". */
+static bool is_english_multiplier(const struct scanner *s, struct word_match m)
+{
+	const size_t end = skip_back(s, m.at, BLANKS), start = skip_back(s, end, "0123456789");
+	const bool is_german_one = str_is(plain_between(s, start, end), "1") &&
+				   peek(s, start - 1) != '.' && count_capitals(s, m.at, m.end);
+
+	return s->is_foreign && m.word->n_letter > 1 && peek(s, start - 1) != ',' && !is_german_one;
+}
+
 /* Weekdays and numerals are not looked up in English, where they would be taken for other words. */
 static struct word_match word_at(const struct scanner *s, enum word_kind kind, size_t at)
 {
@@ -120,7 +131,10 @@ static struct word_match word_at(const struct scanner *s, enum word_kind kind, s
 
 	for (const struct vocabulary *v = s->vocabulary; v; v = is_local ? NULL : v->english) {
 		for (int n = locale_words_at(v, kind, s->plain, at, match); n-- > 0;)
-			if (accept(s, kind, &match[n]) && match[n].end > best.end)
+			if (accept(s, kind, &match[n]) &&
+			    (match[n].end > best.end ||
+			     (match[n].end == best.end && kind == WORD_MULTIPLIER &&
+			      v != s->vocabulary && is_english_multiplier(s, match[n]))))
 				best = match[n];
 	}
 	if (!best.word && kind == WORD_MONTH && affix_end(s, at, 'd') > at)

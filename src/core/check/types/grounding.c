@@ -12,8 +12,9 @@
  * derived amount, percentage, date or JSON number fails unless it is computed, or proposed where
  * the check allows that. One that the job has in words needs no formula, but is still derived.
  *
- * A lenient check trusts every variable. Where a derived figure would fail, it fails only those
- * that figure/lenient.c picks. A narrow check is lenient too, and ignores all but the figures that
+ * A lenient check trusts every variable, but compares a typed draft's number with the amount of its
+ * name, if there is one. Where a derived figure would fail, it fails only those that
+ * figure/lenient.c picks. A narrow check is lenient too, and ignores all but the figures that
  * figure/narrow.c picks. If it allows only copies, it ignores only links.
  */
 #include "core/check/grounding.h"
@@ -257,6 +258,17 @@ static struct str attribute(struct search *s, struct span figure, struct str fou
 	return arena_printf(s->scratch, "sources.%.*s", STR_ARG(s->evidence->spec->sources[i].id));
 }
 
+/* A narrow check may be reading HTML, which writes a link's "&" as "&amp;". */
+static struct str html_link_source(struct search *s, struct link link)
+{
+	struct buf key = BUF(INT32_MAX);
+
+	for (struct str part; str_part(&link.key, "&amp;", &part);)
+		buf_printf(&key, "%.*s%s", STR_ARG(part), link.key.p ? "&" : "");
+	link.key = arena_take(s->scratch, &key);
+	return evidence_any_link_source(s->evidence, &link);
+}
+
 static struct str link_source(struct search *s, const struct link *link)
 {
 	const struct str written = span_text(s->checked->text, link->span);
@@ -270,6 +282,8 @@ static struct str link_source(struct search *s, const struct link *link)
 
 	if (!source.p && s->out->check->is_narrow)
 		source = evidence_base_source(s->evidence, link);
+	if (!source.p && s->out->check->is_narrow && str_has(link->key, "&amp;"))
+		source = html_link_source(s, *link);
 	if (!source.p && s->is_lenient)
 		return evidence_any_link_source(s->evidence, link);
 	if (!source.p)
@@ -449,12 +463,13 @@ static void ground_figures(struct search *s)
 {
 	for (struct scanned f; scan_next(&s->scanner, &f);) {
 		const struct narrowed narrowed =
-			s->is_selective ? narrow_figure(s->evidence, &s->scanner, &f)
-					: (struct narrowed){.matters = true};
+			s->is_selective || (s->is_lenient && f.number)
+				? narrow_figure(s->evidence, &s->scanner, &f)
+				: (struct narrowed){};
 
 		if (narrowed.namesake)
 			ground_member(s, &f, narrowed);
-		else if (narrowed.matters && !(s->is_selective && s->is_code[f.span.at]))
+		else if (!s->is_selective || (narrowed.matters && !s->is_code[f.span.at]))
 			ground_figure(s, &f);
 	}
 }

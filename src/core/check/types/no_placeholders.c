@@ -237,9 +237,14 @@ static const struct word {
 #define IN_GREETING                                                                                \
 	"(?<=^Dear |^Hi |^H[ae]llo |\\nDear |\\nHi |\\nH[ae]llo )|[〇○◯△●Ｘ]++ ?" HONORIFIC
 #define STAGE_DIRECTION "Enter \\p{Upper}(?![^\\]]*(?i:here|name|date)\\])"
-#define IN_BRACKETS "\\[(?![\\[%]|object |" STAGE_DIRECTION ")|[［【〔〈＜]|<Your \\p{Upper}"
+#define SPEAKER "(?<![^\\n]\\[)(?:Customer|Client)\\] "
+#define IN_BRACKETS                                                                                \
+	"\\[(?![\\[%]|object |" STAGE_DIRECTION "|" SPEAKER ")|[［【〔〈＜]|<Your \\p{Upper}"
 #define MERGE_FIELD "\\{\\{ ?[\\p{L}_][\\w .|-]*\\}\\}|\\*\\|[\\w:]+\\|\\*"
-#define FILLER_TEXT "TBD|(?i:lorem ipsum dolor)|X{3}[-)]|(?<=[$-])X"
+#define FILLER_TEXT "TBD|(?i:lorem ipsum dolor)|(?<=\\$)X"
+/* The rules know only English and Japanese form fields, so these count although they are
+ * presumed. */
+#define FOREIGN_FIELD "\\[(?i:votre|tu|su|ihre?|deine?|seu|uw|nom du|nombre del?|nome d[eo]l?) "
 
 /* ---- the search ---- */
 
@@ -254,7 +259,7 @@ struct placeholders {
 	struct {
 		const struct regex *before, *inside, *after;
 	} rule[N_RULES];
-	const struct regex *word[N_WORDS], *unmistakable;
+	const struct regex *word[N_WORDS], *unmistakable, *foreign_field;
 	const struct bracket_patterns *brackets;
 	/* Indexed by code point modulo FILTER_SIZE, so most characters skip the tables. */
 	bool may_begin[FILTER_SIZE];
@@ -305,6 +310,7 @@ static void prepare_no_placeholders(struct field_reader *r, const struct node *s
 			placeholders->may_begin[c % FILTER_SIZE] = true;
 	}
 	placeholders->unmistakable = compile(r->a, UNMISTAKABLE);
+	placeholders->foreign_field = compile(r->a, FOREIGN_FIELD);
 	placeholders->brackets = bracket_patterns_new(r->a);
 }
 
@@ -394,9 +400,10 @@ static bool is_given(struct search *s, struct str found)
 static bool is_unmistakable(const struct search *s, struct placeholder found)
 {
 	const size_t at = (size_t)span_of(s->text, found.text).at;
+	const struct regex *pattern = found.kind == KIND_PRESUMED ? s->placeholders->foreign_field
+								  : s->placeholders->unmistakable;
 
-	return found.kind != KIND_PRESUMED && !s->is_code[at] &&
-	       matches(s->placeholders->unmistakable, s->text, at);
+	return !s->is_code[at] && matches(pattern, s->text, at);
 }
 
 /* Whether the rules apply to what was found. If they do not, they may apply to a part of it. */
