@@ -280,7 +280,7 @@ static void load_shared_words(struct loader *l)
 		{"k", WORD_MULTIPLIER, 3},	{"lakh", WORD_MULTIPLIER, 5},
 		{"crore", WORD_MULTIPLIER, 7},	{"点", WORD_HOUR, 0},
 		{"點", WORD_HOUR, 0},		{"号", WORD_DATE_LITERAL, 'd'},
-		{"號", WORD_DATE_LITERAL, 'd'},
+		{"號", WORD_DATE_LITERAL, 'd'}, {"bn", WORD_MULTIPLIER, 9},
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(missing); i++)

@@ -103,6 +103,12 @@ CASES = {
         "grounding",
         ["Es sind 1 Milliarde €.", "Es sind 1,2 Milliarden $."],
     ),
+    "short multipliers": (
+        {"variables": {"news": "It cost £1.2m, and $3 billion."}},
+        ["It cost £1.2 million, and $3bn. It is 5m long."],
+        "grounding",
+        ["It cost £1.20.", "It cost $3m."],
+    ),
     "a table in millions": (
         {"sources": [{"id": "S1", "text": "(in millions)\nRevenue $ 4,512"}]},
         ["Revenue was $4,512 million."],

@@ -92,16 +92,26 @@ static double times_ten_to(double value, int exponent)
 	return value;
 }
 
+/* A small "m" is a unit, except in an amount such as "£1.2m". */
+static struct word_match multiplier_after(const struct scanner *s, size_t end, bool has_currency)
+{
+	static const struct word million = {FORM_ABBREVIATED, .n_letter = 1, .value = 6};
+
+	if (has_currency && peek(s, end) == 'm' && letters_end(s, end) == end + 1)
+		return (struct word_match){&million, end, end + 1};
+	return word_after(s, WORD_MULTIPLIER, end);
+}
+
 /* Applies the multipliers after a number: "1.5 million", "1万2千", "3천만". Each multiplies what
  * came before it and is smaller. A double is exact enough, because the result is rounded. */
-static struct number multiplied(const struct scanner *s, struct number number)
+static struct number multiplied(const struct scanner *s, struct number number, bool has_currency)
 {
 	double part[PARTS_MAX] = {strtod(number.value.p, NULL)}, sum = 0;
 	size_t end = number.end;
 	int n = 1, exponent = number.exponent;
 
 	for (struct word_match m;
-	     n < PARTS_MAX && (m = word_after(s, WORD_MULTIPLIER, end)).word;) {
+	     n < PARTS_MAX && (m = multiplier_after(s, end, has_currency)).word;) {
 		const bool is_cjk = !locale_is_spaced_letter(text_at(s->plain, m.at));
 		const double unit = times_ten_to(1, m.word->value);
 		const struct digits next = digits_at(s, m.end + (peek(s, m.end) == ' '));
@@ -270,7 +280,7 @@ static struct str negated(struct arena *a, struct str value)
 void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 {
 	const struct number bare = number_at(s, at);
-	struct number number = multiplied(s, bare);
+	struct number number = multiplied(s, bare, currency_before(s, at).word != NULL);
 	struct interpretation r = {.kind = INTERPRETATION_NUMBER,
 				   .scale = number.exponent - bare.exponent};
 

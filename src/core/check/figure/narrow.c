@@ -77,8 +77,10 @@ static bool may_be_no_money(const struct scanner *s, struct str written)
 /* Whether a figure is the $1 of a query or a script, as in "id = $1" or "{print $2}". */
 static bool is_parameter(const struct scanner *s, const struct scanned *f)
 {
+	const size_t before = f->at - 1 - (peek(s, f->at - 1) == ' ');
+
 	return peek(s, f->at) == '$' && f->end == f->at + strlen("$1") &&
-	       (among_at(s, skip_back(s, f->at, " ") - 1, "=<>(") || among_at(s, f->end, ")}"));
+	       (among_at(s, before, "=<>(") || among_at(s, f->end, ")}"));
 }
 
 static bool is_money(const struct scanner *s, const struct scanned *f)
