@@ -45,7 +45,7 @@ def stack(tmp_path_factory):
     folder = tmp_path_factory.mktemp("unfinished")
     config = own_config(folder)
     (folder / "config/profiles/plain.yaml").write_text(PLAIN)
-    (folder / "config/profiles/one-check.yaml").write_text(PLAIN + "checks: [{type: plain_text}]")
+    (folder / "config/profiles/one-check.yaml").write_text(PLAIN + "disabled_checks: [grounding]")
     if HAS_SANDBOX:
         (folder / "config/profiles/tooled.yaml").write_text(TOOLED)
         (folder / "config/tools/sums.py").write_text(TOOL)
