@@ -22,6 +22,7 @@ INVALID = {*REASONS.values(), "out_of_range"}
 
 # The rules of the worker that job.schema.json does not express, as patterns of their errors.
 STRICTER_FOR_JOBS = {
+    "only some types of check can be narrow": r"checks\[0\]\.narrow: a check of this type",
     "id and source are limited in bytes, not characters": r"(id|source): is too long",
     "an integer id is written without a decimal point": r"id: has a decimal point",
     "the language must exist": (
