@@ -40,6 +40,7 @@ struct evidence {
 	/* Further texts that people wrote, such as a submitted draft. They support no figure, link
 	 * or quotation, and only check_is_given() reads them. */
 	struct texts wording;
+	bool has_private_amount; /* which supports nothing, but which a draft can contradict */
 
 	const struct known_link *link; /* sorted by key; NULL until the first lookup */
 	size_t n_link;

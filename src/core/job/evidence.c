@@ -130,6 +130,15 @@ static void add_standard_text(struct evidence *e, const struct job *job,
 			evidence_add(e, span_text(finder.text, link.span), source, TRUSTED);
 }
 
+static bool has_private_amount(const struct job *job)
+{
+	for (int i = 0; i < job->n_variable; i++)
+		if (variable_is_private(&job->variable[i]) &&
+		    job->variable[i].typed.type == VARIABLE_MONEY)
+			return true;
+	return false;
+}
+
 struct evidence *job_evidence(struct arena *a, const struct job *job, const struct profile *profile)
 {
 	struct evidence *e = evidence_new(a, &job->spec);
@@ -149,6 +158,7 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 		e->last->needs_words = true;
 	}
 	add_instructions(e, job, profile);
+	e->has_private_amount = has_private_amount(job);
 	add_standard_text(e, job, profile);
 	computed_add_evidence(e, job, profile);
 	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);

@@ -302,6 +302,13 @@ def test_the_name_of_a_column_makes_its_number_an_amount(project, name):
     assert failures(project, ["It is $42.50.", "It is $45.20."]) == [[], ["grounding"]]
 
 
+def test_a_private_amount_counts_but_supports_nothing(project):
+    drafts = ["It is ready.", "It costs $49.", "See https://example.org/a."]
+    price = {"type": "money", "currency": "USD", "private": True}
+    write(project, {"variables": {"price": 49}}, variables={"price": price})
+    assert failures(project, drafts) == [[], ["grounding"], ["grounding"]]
+
+
 def test_a_description_is_an_instruction_and_a_review_is_no_amount(project):
     offer = "Free shipping over $75, see https://shop.example.com/ship"
     members = {"review": NUMBER, "note": {"type": "string", "description": f"End with: {offer}"}}

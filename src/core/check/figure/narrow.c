@@ -164,7 +164,7 @@ static const struct known_amounts *amounts_of(struct evidence *e)
 			all[n++] = (struct amount_variable){key_of(e->arena, v->name), v};
 	qsort(all, n, sizeof(*all), str_order);
 
-	enum amount_place place = n > 0 ? AMOUNT_IN_DATA : AMOUNT_NOWHERE;
+	enum amount_place place = n > 0 || e->has_private_amount ? AMOUNT_IN_DATA : AMOUNT_NOWHERE;
 
 	for (const struct evidence_text *t = e->first; t && place != AMOUNT_IN_DATA; t = t->next)
 		if (is_of_job(t) && has_amount(scratch, e, t->seen))
