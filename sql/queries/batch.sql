@@ -1,4 +1,4 @@
--- The queries of src/mailing/batch that list, change and release batches.
+-- The queries of src/batch/control that list, change and release batches.
 
 -- fragment: sender_problem
 -- Why queued emails are not being sent, or null.

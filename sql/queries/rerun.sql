@@ -1,4 +1,4 @@
--- The queries of src/mailing/rerun.
+-- The queries of src/batch/rerun.
 
 -- name: rerun_batch_state
 -- Whether batch $1 has jobs, whether it is paused, and the state of its hold.

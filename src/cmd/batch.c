@@ -5,9 +5,9 @@
 #include "cmd/command.h"
 
 #include "base/number/decimal.h"
+#include "batch/control/control.h"
+#include "batch/control/provider_wait.h"
 #include "core/loop/stop_reason.h"
-#include "mailing/batch/control.h"
-#include "mailing/batch/provider_wait.h"
 
 /* Nothing of a canceled batch can be released, so its hold no longer matters. */
 static bool is_on_hold(const struct json *batch)

@@ -3,8 +3,8 @@
  */
 #include "cmd/command.h"
 
-#include "mailing/batch/addresses.h"
-#include "mailing/batch/release.h"
+#include "batch/control/addresses.h"
+#include "batch/control/release.h"
 
 #include <stdio.h>
 #include <unistd.h>

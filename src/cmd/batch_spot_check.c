@@ -5,7 +5,7 @@
 #include "cmd/command.h"
 
 #include "base/number/decimal.h"
-#include "mailing/batch/control.h"
+#include "batch/control/control.h"
 
 enum { TARGET_PERMILLE_MAX = 500 };
 

@@ -1,7 +1,7 @@
 /*
  * cmd/init.c - `draftmill init` asks about the columns of an export, and writes a starter profile.
  */
-#include "mailing/init/init.h"
+#include "batch/init/init.h"
 #include "command.h"
 
 static const char *first_value(const struct arguments *args, const char *option)

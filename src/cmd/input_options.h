@@ -5,8 +5,8 @@
 #ifndef CMD_INPUT_OPTIONS_H
 #define CMD_INPUT_OPTIONS_H
 
+#include "batch/files/rowfile.h"
 #include "command.h"
-#include "mailing/files/rowfile.h"
 
 /* clang-format off */
 #define INPUT_OPTIONS \

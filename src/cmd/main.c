@@ -15,7 +15,7 @@
 #include "io/db/pg/pg.h"
 #include "io/kafka/consumer.h"
 #include "io/llm/client.h"
-#include "mailing/send/message.h"
+#include "send/message.h"
 #include "ui/ui.h"
 
 #include <fcntl.h>

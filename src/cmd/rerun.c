@@ -6,7 +6,7 @@
 #include "cmd/command.h"
 
 #include "base/number/decimal.h"
-#include "mailing/rerun/rerun.h"
+#include "batch/rerun/rerun.h"
 
 static void put_forecast(const struct json *counts, struct terminal *term)
 {

@@ -1,10 +1,10 @@
 /*
- * cmd/send.c - `draftmill send` starts a sender. The implementation is in src/mailing/send.
+ * cmd/send.c - `draftmill send` starts a sender. The implementation is in src/send.
  */
 #include "cmd/command.h"
 
 #include "io/llm/credential.h"
-#include "mailing/send/sender.h"
+#include "send/sender.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -3,7 +3,7 @@
  */
 #include "cmd/command.h"
 
-#include "mailing/batch/retry.h"
+#include "batch/control/retry.h"
 
 static void put_command(const struct json *result, const char *option, struct terminal *term)
 {

@@ -2,14 +2,14 @@
  * cmd/submit.c - `draftmill submit` sends jobs from the rows of files to the job topic, and prints
  * what became of each row.
  */
-#include "mailing/submit/submit.h"
+#include "batch/submit/submit.h"
 
 #include "base/core/array.h"
 #include "base/number/decimal.h"
 #include "base/time/duration.h"
+#include "batch/control/addresses.h"
+#include "batch/control/kinds.h"
 #include "input_options.h"
-#include "mailing/batch/addresses.h"
-#include "mailing/batch/kinds.h"
 
 #include <limits.h>
 #include <stdio.h>

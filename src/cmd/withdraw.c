@@ -3,7 +3,7 @@
  */
 #include "cmd/command.h"
 
-#include "mailing/batch/withdraw.h"
+#include "batch/control/withdraw.h"
 
 /* @email is a result of email_fate() in SQL, or absent if draftmill does not send this output. */
 static const char *describe_release(struct str email)

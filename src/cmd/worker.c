@@ -3,7 +3,7 @@
  */
 #include "cmd/command.h"
 
-#include "mailing/rerun/background.h"
+#include "batch/rerun/background.h"
 #include "worker/worker.h"
 
 static int run(struct context *ctx, const struct arguments *args)

@@ -15,7 +15,7 @@ const char *download_name(struct arena *, const char *name, const char *ending);
 void download_csv(struct ui_request *, const char *name, const char *batch, const char *columns_sql,
 		  const char *rows_sql, const char *param);
 /* The same with the held texts that match a @filter of the jobs page; see
- * mailing/batch/reading_copy.h. */
+ * batch/control/reading_copy.h. */
 void download_to_read(struct ui_request *, const char *name, const char *batch, const char *filter);
 
 /* Logs that the user gets a file. @batch is NULL if it may have any, and @job_no unless it has a

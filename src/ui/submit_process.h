@@ -7,7 +7,7 @@
 #ifndef UI_SUBMIT_PROCESS_H
 #define UI_SUBMIT_PROCESS_H
 
-#include "mailing/submit/submit.h"
+#include "batch/submit/submit.h"
 #include "request.h"
 
 /* Submits one file with the operator's login, on behalf of the request's user. The path in @options

@@ -8,7 +8,7 @@
 #ifndef UI_UPLOADS_H
 #define UI_UPLOADS_H
 
-#include "mailing/submit/submit.h"
+#include "batch/submit/submit.h"
 #include "request.h"
 
 struct upload {

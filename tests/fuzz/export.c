@@ -5,7 +5,7 @@
 #include "../lib/fuzz.h"
 
 #include "../unit/profile_fixture.h"
-#include "mailing/files/jobfile.h"
+#include "batch/files/jobfile.h"
 
 static const struct profile *profile;
 

@@ -4,7 +4,7 @@
 #include "../lib/fuzz.h"
 
 #include "base/json/json.h"
-#include "mailing/send/smtp.h"
+#include "send/smtp.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

@@ -6,9 +6,9 @@
 
 #include "../lib/xlsx.h"
 #include "base/json/json.h"
+#include "batch/files/rowfile.h"
+#include "batch/files/workbook/cell.h"
 #include "core/check/value.h"
-#include "mailing/files/rowfile.h"
-#include "mailing/files/workbook/cell.h"
 
 #include <sys/mman.h>
 

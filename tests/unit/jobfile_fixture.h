@@ -2,9 +2,9 @@
 #ifndef TESTS_JOBFILE_FIXTURE_H
 #define TESTS_JOBFILE_FIXTURE_H
 
+#include "batch/files/jobfile.h"
 #include "common.h"
 #include "golden.h"
-#include "mailing/files/jobfile.h"
 #include "profile_fixture.h"
 
 #include <stdlib.h>

@@ -4,8 +4,8 @@
 #ifndef TOOLS_TRY_TRY_H
 #define TOOLS_TRY_TRY_H
 
+#include "batch/files/rowfile.h"
 #include "io/context.h"
-#include "mailing/files/rowfile.h"
 
 struct try_options {
 	const char *path; /* of the input; "-" is standard input */

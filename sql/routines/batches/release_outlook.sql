@@ -6,7 +6,7 @@
 
 -- Counts the emails of @jobs and their distinct recipient addresses, ignoring case. It also lists
 -- up to ten addresses that would get more than one email from @jobs and @other_jobs combined.
--- include/mailing/batch/addresses.h describes the JSON result.
+-- include/batch/control/addresses.h describes the JSON result.
 create or replace function count_addresses(jobs bigint[], other_jobs bigint[]) returns json
 language sql stable as $$
 	with emails as materialized (

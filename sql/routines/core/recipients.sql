@@ -2,7 +2,7 @@
 
 -- Returns the recipient addresses of @jobs. Erased jobs have none. The address is usually in
 -- job.contacts, so few payloads need to be parsed. The result must agree with
--- addresses_of_job() in src/mailing/batch/addresses.c.
+-- addresses_of_job() in src/batch/control/addresses.c.
 create or replace function recipients_of(jobs bigint[])
 returns table (job_no bigint, address text)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$

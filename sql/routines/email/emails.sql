@@ -270,7 +270,7 @@ begin
 	left join lateral (select n, reason, reply_code from email_event v where v.job_no = c.job_no
 		order by n desc limit 1) previous on true
 	-- When an email becomes `unknown`, a person needs its Message-ID to search the SMTP
-	-- server's log. Rebuild the ID as src/mailing/send/message.c does (for ASCII domains only).
+	-- server's log. Rebuild the ID as src/send/message.c does (for ASCII domains only).
 	left join lateral (select case when c.state = 'unknown' and attempt_no is null
 			then (select '<' || delivery_key(source, id, revision) || lower(substring(
 					send::json ->> 'from', '(@[-.0-9A-Za-z]+)>?\s*$')) || '>'

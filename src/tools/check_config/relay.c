@@ -4,7 +4,7 @@
 #include "checks.h"
 
 #include "io/llm/credential.h"
-#include "mailing/send/smtp.h"
+#include "send/smtp.h"
 
 enum { PASSWORD_BYTES_MAX = 16 << 10 };
 

@@ -7,7 +7,7 @@
 #include "tools/eval/eval.h"
 
 #include "base/number/decimal.h"
-#include "mailing/batch/wait.h"
+#include "batch/control/wait.h"
 #include "tools/eval/comparison.h"
 
 #include <stdio.h>

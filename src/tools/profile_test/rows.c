@@ -6,11 +6,11 @@
  */
 #include "rows.h"
 
+#include "batch/files/jobfile.h"
 #include "core/job/content.h"
 #include "core/job/standard.h"
 #include "core/job/variables.h"
 #include "core/loop/window.h"
-#include "mailing/files/jobfile.h"
 
 #include <sys/param.h>
 

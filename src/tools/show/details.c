@@ -3,7 +3,7 @@
  */
 #include "page.h"
 
-#include "mailing/batch/kinds.h"
+#include "batch/control/kinds.h"
 
 #include "core/job/excerpts.h"
 #include "core/record/event.h"

@@ -4,9 +4,9 @@
 #include "page.h"
 
 #include "base/core/array.h"
+#include "batch/control/provider_wait.h"
 #include "core/job/stakes.h"
 #include "io/db/parking.h"
-#include "mailing/batch/provider_wait.h"
 
 #define BY(what) "[ by {" #what "_by} ({" #what "_by_login})]"
 #define CHOICE "{reviewer} ({login}) chose \"{verdict}\"."

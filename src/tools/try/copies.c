@@ -5,8 +5,8 @@
 
 #include "core/job/email.h"
 #include "core/job/output.h"
-#include "mailing/send/smtp.h"
-#include "mailing/send/test_copy.h"
+#include "send/smtp.h"
+#include "send/test_copy.h"
 
 enum { COPIES_MAX = 10 };
 

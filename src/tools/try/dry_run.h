@@ -5,7 +5,7 @@
 #define TOOLS_TRY_DRY_RUN_H
 
 #include "base/core/memo.h"
-#include "mailing/batch/kinds.h"
+#include "batch/control/kinds.h"
 
 struct dry_run {
 	int64_t n_first;      /* this many jobs are printed */

@@ -7,9 +7,9 @@
  */
 #include "input.h"
 
+#include "batch/files/jobfile.h"
 #include "core/job/standard.h"
 #include "core/job/value_doubts.h"
-#include "mailing/files/jobfile.h"
 
 #include <sys/stat.h>
 

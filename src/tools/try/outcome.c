@@ -11,13 +11,13 @@
 
 #include "base/json/readable.h"
 #include "base/number/decimal.h"
+#include "batch/control/kinds.h"
 #include "core/job/email.h"
 #include "core/job/excerpts.h"
 #include "core/job/stakes.h"
 #include "core/job/values.h"
 #include "core/loop/disputed.h"
 #include "core/loop/refinement.h"
-#include "mailing/batch/kinds.h"
 
 #include <ctype.h>
 #include <sys/param.h>

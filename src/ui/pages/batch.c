@@ -9,9 +9,9 @@
 
 #include "base/number/decimal.h"
 #include "base/os/log.h"
+#include "batch/control/control.h"
+#include "batch/control/release.h"
 #include "email.h"
-#include "mailing/batch/control.h"
-#include "mailing/batch/release.h"
 #include "new_batch.h"
 #include "tools/report/outcomes.h"
 #include "ui/job_view.h"

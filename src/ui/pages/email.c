@@ -10,7 +10,7 @@
 #include "base/text/text.h"
 #include "core/job/email.h"
 #include "core/job/output.h"
-#include "mailing/send/test_copy.h"
+#include "send/test_copy.h"
 #include "ui/pages.h"
 
 /* ---- the preview ---- */

@@ -1,13 +1,13 @@
 /*
  * ui/pages/job_edit.c - handles the editor of a held output, with the rules of ui/proposal.h.
  *
- * An edit becomes the job's next revision (mailing/rerun/revise.h). The text of a held job never
+ * An edit becomes the job's next revision (batch/rerun/revise.h). The text of a held job never
  * changes, so a form is up to date exactly as long as its job is held.
  */
 #include "job.h"
 
+#include "batch/rerun/revise.h"
 #include "io/config/settings.h"
-#include "mailing/rerun/revise.h"
 #include "ui/proposal.h"
 
 /* Like job_view_load(), but the held text is the draft that an edit is checked against. Returns

@@ -16,8 +16,8 @@
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
 #include "base/text/text.h"
+#include "batch/rerun/revise.h"
 #include "jobs.h"
-#include "mailing/rerun/revise.h"
 #include "ui/passages.h"
 #include "ui/profile_files.h"
 

@@ -8,7 +8,7 @@
 #include "ui/pages.h"
 
 #include "base/number/decimal.h"
-#include "mailing/rerun/rerun.h"
+#include "batch/rerun/rerun.h"
 #include "tools/eval/evaluation.h"
 #include "ui/profile_files.h"
 

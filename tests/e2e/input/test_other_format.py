@@ -1,6 +1,6 @@
 """A file with the other order of day and month, or the other decimal mark, is refused as a whole.
 
-unit/mailing/files/test_jobfile_formats.c has the rule itself. No worker runs unless a test drains
+unit/batch/files/test_jobfile_formats.c has the rule itself. No worker runs unless a test drains
 the queues."""
 
 import json

@@ -1,6 +1,6 @@
 """A profile's filter and JSON arrays, as `try`, `submit` and the upload page see them.
 
-tests/unit/mailing/files/test_jobfile.c has the rules for cells, groups and damaged arrays."""
+tests/unit/batch/files/test_jobfile.c has the rules for cells, groups and damaged arrays."""
 
 import datetime
 import gzip

@@ -26,7 +26,7 @@ def tree(tmp_path):
     define(tmp_path / "src/base/format/csv.c", "csv", calls="decode")
     define(tmp_path / "src/core/loop/loop.c", "loop_step")
     define(tmp_path / "src/worker/worker.c", "worker_run", calls="loop_step")
-    define(tmp_path / "src/mailing/rerun/rerun.c", "rerun", calls="loop_step")
+    define(tmp_path / "src/batch/rerun/rerun.c", "rerun", calls="loop_step")
     return tmp_path
 
 

@@ -8,7 +8,7 @@
 #include "history_fixture.h"
 
 #include "core/job/variables.h"
-#include "mailing/send/message.h"
+#include "send/message.h"
 
 #include <pthread.h>
 

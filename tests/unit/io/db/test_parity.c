@@ -7,11 +7,11 @@
 #include "profile_fixture.h"
 
 #include "base/text/text.h"
+#include "batch/control/addresses.h"
 #include "core/job/content.h"
 #include "core/record/event.h"
 #include "io/config/job_line.h"
 #include "io/db/pg/pg.h"
-#include "mailing/batch/addresses.h"
 #include "mapping/opt_out.h"
 #include "ui/format.h"
 #include "ui/request.h"

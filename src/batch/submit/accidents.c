@@ -1,0 +1,237 @@
+/*
+ * batch/submit/accidents.c - refuses two inputs whose rows are new to their campaign, but
+ * probably write to people a second time by mistake. --again allows both.
+ *
+ *  - The profile has changed its campaign, and gets ids that it has written before.
+ *  - Under `once_per: batch`, most rows equal those of an earlier batch: it is last month's file.
+ *
+ * It also marks the rows whose recipients have an output already, so that tally.c can count them.
+ */
+#include "accidents.h"
+
+#include "base/core/array.h"
+#include "list.h"
+
+/* What is known about the new rows of one profile. */
+struct of_profile {
+	struct str profile;
+	const char *other_versions; /* an array for earlier_jobs(), or NULL if there are none */
+	int64_t n_valid;
+	struct earlier {
+		struct str cause, batch;
+		int64_t n_rows;
+		struct earlier *next;
+	} * earlier;
+	struct of_profile *next;
+};
+
+struct accidents {
+	struct run *run;
+	struct items *items;
+	struct of_profile *profiles;
+};
+
+struct accidents *accidents_new(struct items *items)
+{
+	struct accidents *all = arena_alloc(items->run->arena, sizeof(*all));
+
+	*all = (struct accidents){.run = items->run, .items = items};
+	return all;
+}
+
+static const char *once_per_batch(const struct profile *profile)
+{
+	return profile->once_per == ONCE_PER_BATCH ? "true" : "false";
+}
+
+static struct of_profile *of_profile(struct accidents *all, const struct profile *profile)
+{
+	struct of_profile *found = all->profiles;
+
+	while (found && !str_eq(found->profile, profile->name))
+		found = found->next;
+	if (found)
+		return found;
+	const struct pg_rows *rows =
+		context_rows(all->run->ctx, SQL(submit_other_versions), profile->name.p,
+			     profile->campaign.p, once_per_batch(profile));
+
+	found = arena_alloc(all->run->arena, sizeof(*found));
+	*found = (struct of_profile){profile->name, pg_text(rows, 0, 0).p, .next = all->profiles};
+	return all->profiles = found;
+}
+
+static void count_earlier(struct accidents *all, struct of_profile *of, struct str cause,
+			  struct str batch)
+{
+	struct earlier *e = of->earlier;
+
+	while (e && !(str_eq(e->cause, cause) && str_eq(e->batch, batch)))
+		e = e->next;
+	if (!e) {
+		e = arena_alloc(all->run->arena, sizeof(*e));
+		*e = (struct earlier){arena_str(all->run->arena, cause),
+				      arena_str(all->run->arena, batch), 0, of->earlier};
+		of->earlier = e;
+	}
+	e->n_rows++;
+}
+
+/* A changed row of a released job is skipped, but it too shows that the file is last month's. */
+static bool may_reveal_accident(const struct item *item)
+{
+	return (item->action == ACTION_write && item->revision == item->named_revision) ||
+	       (item->profile->once_per == ONCE_PER_BATCH && item->job_state == JOB_released &&
+		item->is_changed);
+}
+
+static void put_row(struct json_out *o, const struct chunk *chunk, int at, const uint8_t *sha)
+{
+	const struct job *job = &chunk->line[at].job;
+	const struct str ids[] = {job->id, str_c(chunk->item[at]->unformatted_id)};
+
+	for (size_t i = 0; i < ARRAY_LEN(ids) && ids[i].p; i++) {
+		json_open(o, NULL, '{');
+		json_put_int(o, "item", at);
+		json_put_str(o, "id", ids[i]);
+		list_put_sha(o, "sha", sha);
+		list_put_sha(o, "meaning_sha", chunk->item[at]->meaning_sha);
+		json_put_str(o, "source", job->source);
+		json_put_str(o, "batch", job->batch);
+		json_close(o, '}');
+	}
+}
+
+/* An earlier batch may have the same grouped rows in another order. So each group among @asked is
+ * listed again as releases before 0.5.0 sorted it, and as its previous job has it. */
+static void put_other_orders(struct run *run, struct json_out *o, const struct chunk *chunk,
+			     const struct profile *profile, const int *asked, int n)
+{
+	enum { POSITION, SHA, PAYLOAD };
+	struct json_out *groups = list_new(run, '[');
+	uint8_t sorted[SHA_BYTES];
+
+	for (int i = 0; i < n; i++) {
+		if (!chunk->item[asked[i]]->is_grouped)
+			continue;
+		chunk_sorted_sha(chunk, chunk->line[asked[i]].value, sorted);
+		put_row(o, chunk, asked[i], sorted);
+		put_row(groups, chunk, asked[i], sorted);
+	}
+	const struct pg_rows *jobs =
+		list_query(run, groups, SQL(submit_previous_jobs), profile->name.p);
+
+	for (int i = 0; i < pg_n(jobs); i++) {
+		const int at = (int)pg_int(jobs, i, POSITION);
+		const struct str sha = pg_bytes(jobs, chunk->arena, i, SHA);
+
+		if (chunk_has_same_rows(chunk, chunk->line[at].value, sha,
+					pg_text(jobs, i, PAYLOAD)))
+			put_row(o, chunk, at, (const uint8_t *)sha.p);
+	}
+}
+
+/* Looks at the rows of the chunk that have this profile, from @first on. */
+static void add_rows(struct accidents *all, const struct chunk *chunk, int first)
+{
+	enum { POSITION, CAUSE, BATCH };
+	const struct profile *profile = chunk->line[first].profile;
+	struct of_profile *of = of_profile(all, profile);
+	const bool is_possible = of->other_versions || profile->once_per == ONCE_PER_BATCH;
+	struct json_out *o = list_new(all->run, '[');
+	int asked[CHUNK_JOBS];
+	int n_new = 0;
+
+	for (int i = first; i < chunk->n; i++) {
+		struct item *item = chunk->item[i];
+
+		if (item->profile != profile)
+			continue;
+		of->n_valid++;
+		if (!is_possible || (item->action != ACTION_write && !item->needs_again &&
+				     !may_reveal_accident(item)))
+			continue;
+		asked[n_new++] = i;
+		put_row(o, chunk, i, item->sha);
+	}
+	if (profile->once_per == ONCE_PER_BATCH)
+		put_other_orders(all->run, o, chunk, profile, asked, n_new);
+	const struct pg_rows *rows = list_query(all->run, o, SQL(submit_earlier_jobs),
+						of->other_versions, once_per_batch(profile));
+
+	for (int i = 0; i < pg_n(rows); i++) {
+		struct item *item = chunk->item[pg_int(rows, i, POSITION)];
+		const struct str cause = pg_text(rows, i, CAUSE);
+
+		if (str_is(cause, "output"))
+			item->has_other_output = true;
+		else if (str_is(cause, "declined"))
+			item->was_declined = item->job_state == JOB_none;
+		else if (may_reveal_accident(item))
+			count_earlier(all, of, cause, pg_text(rows, i, BATCH));
+	}
+}
+
+/* A job that was rejected, say, may itself have been a second one. */
+static void find_earlier_revisions(struct accidents *all, const struct chunk *chunk)
+{
+	struct json_out *keys = list_new(all->run, '{');
+	struct item *asked[CHUNK_JOBS];
+	int n = 0;
+
+	for (int i = 0; i < chunk->n; i++) {
+		struct item *item = chunk->item[i];
+
+		if (item->job_state <= JOB_pending || item_has_output(item) ||
+		    (item->action != ACTION_write && !item->needs_again))
+			continue;
+		list_put_key(keys, NULL, item_key(item));
+		asked[n++] = item;
+	}
+	const struct pg_rows *rows = list_query(all->run, keys, SQL(submit_with_output));
+
+	for (int i = 0; i < pg_n(rows); i++)
+		asked[pg_int(rows, i, 0)]->had_output = true;
+}
+
+void accidents_add(struct accidents *all, const struct chunk *chunk)
+{
+	find_earlier_revisions(all, chunk);
+	for (int i = 0; i < chunk->n; i++)
+		if (chunk_begins_profile(chunk, i))
+			add_rows(all, chunk, i);
+}
+
+static void describe(struct accident *out, const struct of_profile *of, const struct earlier *e)
+{
+	*out = (struct accident){.n_rows = e->n_rows, .batch = e->batch};
+	if (e->batch.p)
+		(void)ERR_CODE(
+			&out->why, false, "same_as_earlier_batch",
+			"%lld of the %lld rows are the same as in batch %s, so this may be an "
+			"old file; to correct that batch, use --batch %.*s" CORRECTIONS_SUFFIX "; "
+			"if the file is current, add --again to write all of its rows",
+			(long long)e->n_rows, (long long)of->n_valid, e->batch.p,
+			STR_ARG(job_line_corrected_batch(e->batch)));
+	else
+		(void)ERR_CODE(&out->why, false, "campaign_changed",
+			       "the profile %s has already written %lld of these ids, before its "
+			       "`campaign` or `once_per` was changed; undo that change, or add "
+			       "--again to write them again",
+			       of->profile.p, (long long)e->n_rows);
+}
+
+void accidents_check(const struct accidents *all, struct accident *worst)
+{
+	for (const struct of_profile *of = all->profiles; of; of = of->next)
+		for (const struct earlier *e = of->earlier; e; e = e->next)
+			if ((!e->batch.p || 2 * e->n_rows > of->n_valid) &&
+			    e->n_rows > worst->n_rows)
+				describe(worst, of, e);
+	for (struct item *item = all->items->first; item && worst->n_rows; item = item->next)
+		item->repeats_mailing = item->has_other_output;
+	if (all->run->options->again)
+		*worst = (struct accident){0};
+	if (worst->n_rows && !all->run->options->has_preview)
+		context_fail_with(all->run->ctx, EXIT_DATA, &worst->why);
+}

@@ -1,0 +1,135 @@
+/*
+ * batch/submit/drops.c - keeps a faulty export from canceling many jobs or emails at once.
+ *
+ * If nearly all of a batch's released rows are dropped, either their event was canceled, or the
+ * export omits what has been released. Nothing in the input tells which, so those emails wait for a
+ * person.
+ *
+ * An export that has failed often leaves only its header, and a spreadsheet may spoil a column in
+ * every row, so such an input is refused. But the rows may also be gone for good, so their jobs
+ * wait until that is known.
+ */
+#include "drops.h"
+
+#include "absent.h"
+#include "base/core/memory.h"
+#include "list.h"
+
+#include <search.h>
+
+/* Emails that wait, or were confirmed, are not canceled just because a few rows return. */
+enum { DROPPED_PERCENT_MIN = 90, STILL_DROPPED_PERCENT_MIN = 50 };
+enum { CANCELED_MAX = 5 }; /* by an input without a valid or filtered row */
+
+/* ---- dropped rows ---- */
+
+/* What the input does to the released rows of one batch. */
+struct drop {
+	const char *batch; /* first, for items_compare_batches(); NULL: the jobs without one */
+	int64_t n_dropped, n_kept;
+	bool stops_queued_email, was_mass, is_judged, is_mass;
+};
+
+static struct drop *drop_of(struct run *run, void **tree, const struct item *item)
+{
+	struct drop **found = tfind(&item->job_batch, tree, items_compare_batches);
+
+	if (found)
+		return *found;
+	struct drop *added = arena_alloc(run->arena, sizeof(*added));
+
+	*added = (struct drop){.batch = item->job_batch};
+	return *(struct drop **)mem_must(tsearch(added, tree, items_compare_batches));
+}
+
+static bool is_stopped_by_drop(const struct item *item)
+{
+	return item->action == ACTION_stop && item->is_deselected;
+}
+
+/* A sent email whose row is absent is no item, so only the database can count those. */
+static bool is_mass(struct run *run, struct drop *drop)
+{
+	if (drop->is_judged || !drop->stops_queued_email)
+		return drop->is_mass;
+	const int percent_min = drop->was_mass ? STILL_DROPPED_PERCENT_MIN : DROPPED_PERCENT_MIN;
+	int64_t n_released = drop->n_dropped + drop->n_kept, n_dropped = drop->n_dropped;
+
+	if (drop->batch) {
+		n_released =
+			pg_int(context_rows(run->ctx, SQL(submit_released), drop->batch), 0, 0);
+		n_dropped = absent_covers(run, drop->batch) ? n_released - drop->n_kept : n_dropped;
+	}
+	drop->is_judged = true;
+	drop->is_mass = n_dropped > 1 && 100 * n_dropped >= percent_min * n_released;
+	return drop->is_mass;
+}
+
+static void suspend_mass_drops(struct items *items, struct doubts *doubts)
+{
+	struct run *run = items->run;
+	void **tree = run_tree(run);
+
+	for (const struct item *item = items->first; item; item = item->next) {
+		if (item->job_state != JOB_released || item->kind == KIND_ignored)
+			continue;
+		struct drop *drop = drop_of(run, tree, item);
+
+		drop->n_dropped += item->is_deselected;
+		drop->n_kept += !item->is_deselected;
+		drop->was_mass |= is_stopped_by_drop(item) && item->doubt >= DOUBT_MISSING;
+		drop->stops_queued_email |=
+			is_stopped_by_drop(item) && item->email_state != EMAIL_failed;
+	}
+	for (struct item *item = items->first; item; item = item->next)
+		if (is_stopped_by_drop(item) && is_mass(run, drop_of(run, tree, item)))
+			doubts_add_missing(doubts, item);
+}
+
+/* ---- no usable rows ---- */
+
+/* Unlike a row's job, a message's job does not come back with the next file. */
+static bool cancels_message(struct items *items)
+{
+	struct json_out *numbers = list_new(items->run, '{');
+
+	for (const struct item *item = items->first; item; item = item->next)
+		if (item_cancels(item) && item->job_no != ROW_NULL)
+			json_put_int(numbers, NULL, item->job_no);
+	return pg_n(list_query(items->run, numbers, SQL(submit_message_job))) > 0;
+}
+
+static bool refuses_empty_input(struct items *items, struct doubts *doubts,
+				struct accident *accident)
+{
+	int64_t n_canceled = 0, n_missing = 0;
+
+	for (const struct item *item = items->first; item; item = item->next) {
+		n_canceled += item_cancels(item);
+		n_missing += item->is_missing;
+	}
+	if (!n_canceled || (n_canceled + n_missing <= CANCELED_MAX && !cancels_message(items)))
+		return false;
+	*accident = (struct accident){.n_rows = n_canceled + n_missing};
+	(void)ERR_CODE(&accident->why, false, "no_usable_rows",
+		       "the input has no valid or filtered row, but would cancel %lld job%s; %s "
+		       "until you submit a file that has them, confirm them with `draftmill batch "
+		       "resume`, or cancel them with --allow-empty",
+		       (long long)accident->n_rows, plural(accident->n_rows),
+		       items->run->options->is_dry_run ? "they would not be released"
+						       : "they are not released");
+	for (struct item *item = items->first; item; item = item->next)
+		if (item_cancels(item))
+			doubts_add_missing(doubts, item);
+	return true;
+}
+
+bool drops_check(struct items *items, struct counts *counts, struct doubts *doubts)
+{
+	const bool is_empty = counts->n_read == counts->n[TALLY_invalid];
+
+	if (is_empty && items->run->options->allows_empty)
+		return true;
+	suspend_mass_drops(items, doubts);
+	return !is_empty || !refuses_empty_input(items, doubts, &counts->accident);
+}

@@ -1,0 +1,295 @@
+/*
+ * batch/submit/look_alikes.c - handles new ids that are only another spelling of a known one,
+ * such as 42 for 00042. sql/routines/batches/look_alikes.sql finds them.
+ *
+ * Such a row is set aside until the input has been read, because the other spelling may still come.
+ *
+ *	The input also has the other spelling   the same values: a repeated row
+ *	                                        other values: a job of its own, in doubt
+ *	It has not                              the row stands for the known id, whose job it
+ *	                                        replaces, cancels or finds settled
+ *
+ * The same goes for the ids that known_ids.c finds, but those are certain, so nobody is told.
+ */
+#include "look_alikes.h"
+
+#include "base/core/memory.h"
+#include "known_ids.h"
+#include "list.h"
+
+#include <search.h>
+
+struct look_alike {
+	struct item *item;
+	struct str source, other_id;
+	struct str message;    /* absent unless the row is valid */
+	struct str unmarked;   /* as in struct jobfile_line */
+	struct known_id known; /* if that has found the other id */
+	struct look_alike *next;
+};
+
+/* The first new id of the input with this likeness and this person. */
+struct spelling {
+	uint8_t key[UUID_BYTES]; /* first, for items_compare_keys() */
+	struct str id;
+};
+
+struct look_alikes {
+	struct run *run;
+	struct items *items;
+	struct counts *counts;
+	struct doubts *doubts;
+	struct look_alike *first, **end; /* those that are not resolved yet */
+	void **spellings;		 /* a tree */
+};
+
+/* The columns of submit_look_alikes. */
+enum { POSITION, SPELLING_KEY, OTHER_ID };
+
+struct look_alikes *look_alikes_new(struct items *items, struct counts *counts,
+				    struct doubts *doubts)
+{
+	struct run *run = items->run;
+	struct look_alikes *all = arena_alloc(run->arena, sizeof(*all));
+
+	*all = (struct look_alikes){
+		run, items, counts, doubts, .end = &all->first, .spellings = run_tree(run)};
+	return all;
+}
+
+static bool may_look_alike(const struct item *item)
+{
+	return item->person && item->job_state == JOB_none && !item->is_id_made &&
+	       !item->is_spelling_checked && !item->asks_again &&
+	       (item->kind == KIND_valid ? item->action == ACTION_write
+					 : item->kind != KIND_ignored && item->id);
+}
+
+static void put_row(struct json_out *o, int at, const struct item *item, struct str source,
+		    struct str id)
+{
+	json_open(o, NULL, '{');
+	json_put_int(o, "item", at);
+	json_put_str(o, "source", item->is_sourceless ? STR_OF("") : source);
+	json_put_str(o, "id", id);
+	json_put_str(o, "person", str_c(item->person));
+	json_close(o, '}');
+}
+
+static struct look_alike *set_aside(struct look_alikes *all, struct item *item, struct str source,
+				    struct str other_id, struct str message, struct str unmarked)
+{
+	struct look_alike *found = arena_alloc(all->run->arena, sizeof(*found));
+
+	*found = (struct look_alike){item, arena_str(all->run->arena, source),
+				     arena_str(all->run->arena, other_id),
+				     .message = arena_str(all->run->arena, message),
+				     .unmarked = arena_str(all->run->arena, unmarked)};
+	*all->end = found;
+	all->end = &found->next;
+	item->action = ACTION_none;
+	item->is_spelling_checked = true;
+	return found;
+}
+
+/* Returns the spelling that an earlier new row of the input has, or absent if this is the first. */
+static struct str earlier_spelling(struct look_alikes *all, const uint8_t key[UUID_BYTES],
+				   struct str id)
+{
+	struct spelling *own = arena_alloc(all->run->arena, sizeof(*own));
+
+	memcpy(own->key, key, UUID_BYTES);
+	struct spelling **first = mem_must(tsearch(own, all->spellings, items_compare_keys));
+
+	if (*first != own)
+		return (*first)->id;
+	own->id = arena_str(all->run->arena, id);
+	return str_c(NULL);
+}
+
+static void add_known(struct look_alikes *all, const struct chunk *chunk)
+{
+	const struct known_id *found =
+		known_ids_find(all->items, chunk->arena, chunk->item, chunk->line, chunk->n);
+	uint8_t key[UUID_BYTES];
+
+	for (int i = 0; i < chunk->n; i++) {
+		struct item *item = chunk->item[i];
+		const struct job *job = &chunk->line[i].job;
+		struct known_id known = found[i];
+
+		if (!known.is_found && item->is_id_made && known_id_is_possible(item)) {
+			job_key(&(struct job){.source = job->source,
+					      .id = arena_hex(chunk->arena, item->meaning_sha,
+							      SHA_BYTES)},
+				key);
+			known.id = earlier_spelling(all, key, job->id);
+			known.is_found = known.id.p && !str_eq(known.id, job->id);
+		}
+		if (!known.is_found)
+			continue;
+		item->id = arena_str(all->run->arena, job->id).p;
+		set_aside(all, item, job->source, known.id, chunk->line[i].value,
+			  chunk->unmarked[i])
+			->known = known;
+	}
+	for (int i = 0; i < chunk->n_dropped; i++) {
+		if (!known_id_is_possible(chunk->dropped[i]))
+			continue;
+		struct newer_row *row = arena_alloc(all->run->arena, sizeof(*row));
+
+		*row = chunk->dropped_row[i];
+		row->message = arena_str(all->run->arena, row->message);
+		chunk->dropped[i]->dropped_row = row;
+	}
+}
+
+void look_alikes_add(struct look_alikes *all, const struct chunk *chunk)
+{
+	struct json_out *o = list_new(all->run, '[');
+	uint8_t key[UUID_BYTES];
+
+	add_known(all, chunk);
+	for (int i = 0; i < chunk->n; i++)
+		if (may_look_alike(chunk->item[i]) && chunk->item[i]->kind == KIND_valid)
+			put_row(o, i, chunk->item[i], chunk->line[i].job.source,
+				chunk->line[i].job.id);
+	const struct pg_rows *found = list_query(all->run, o, SQL(submit_look_alikes));
+
+	for (int i = 0; i < pg_n(found); i++) {
+		const int64_t at = pg_int(found, i, POSITION);
+		const struct job_line *line = &chunk->line[at];
+		struct str other_id = pg_text(found, i, OTHER_ID);
+
+		if (!other_id.p && hex_read(pg_text(found, i, SPELLING_KEY), key, UUID_BYTES))
+			other_id = earlier_spelling(all, key, line->job.id);
+		if (!other_id.p || str_eq(other_id, line->job.id))
+			continue;
+		chunk->item[at]->id = arena_str(all->run->arena, line->job.id).p;
+		set_aside(all, chunk->item[at], line->job.source, other_id, line->value,
+			  chunk->unmarked[at]);
+	}
+}
+
+/* A filtered or invalid row must cancel the job of its other spelling too. */
+static void add_unwanted(struct look_alikes *all, struct item *const *item, int n, bool has_pending)
+{
+	struct json_out *o = list_new(all->run, '[');
+	struct arena *a = arena_new();
+	const struct known_id *known = known_ids_find(all->items, a, item, NULL, n);
+
+	for (int i = 0; i < n; i++)
+		if (known[i].is_found)
+			set_aside(all, item[i], str_c(item[i]->source), known[i].id, str_c(NULL),
+				  str_c(NULL))
+				->known = known[i];
+		else if (has_pending && may_look_alike(item[i]))
+			put_row(o, i, item[i], str_c(item[i]->source), str_c(item[i]->id));
+	arena_free(a);
+	const struct pg_rows *found = list_query(all->run, o, SQL(submit_look_alikes));
+
+	for (int i = 0; i < pg_n(found); i++) {
+		struct item *own = item[pg_int(found, i, POSITION)];
+
+		if (pg_text(found, i, OTHER_ID).p)
+			set_aside(all, own, str_c(own->source), pg_text(found, i, OTHER_ID),
+				  str_c(NULL), str_c(NULL));
+	}
+}
+
+void look_alikes_end_input(struct look_alikes *all)
+{
+	struct item *chunk[CHUNK_JOBS];
+	const bool has_pending =
+		pg_bool(context_rows(all->run->ctx, SQL(submit_has_pending)), 0, 0);
+	int n = 0;
+
+	for (struct item *item = all->items->first; item; item = item->next) {
+		if (item->kind != KIND_valid &&
+		    (may_look_alike(item) || known_id_is_possible(item)))
+			chunk[n++] = item;
+		if (n == CHUNK_JOBS || (n && !item->next)) {
+			add_unwanted(all, chunk, n, has_pending);
+			n = 0;
+		}
+	}
+}
+
+/* ---- after the input has been read ---- */
+
+/* If @message or @id is absent, the message stays as it is. */
+static struct str with_id(struct arena *a, struct str message, struct str id)
+{
+	if (!message.p || !id.p)
+		return message;
+	const struct str value = json_quote(a, id);
+
+	return message_with_members(a, message, (const char *const[]){"id", NULL}, &value);
+}
+
+static void read_again(struct run *run, struct chunk *chunk, struct item *item, struct str message,
+		       struct str unmarked)
+{
+	struct context *ctx = run->ctx;
+	struct job_line line = {0};
+
+	if (job_line_read(chunk->arena, ctx->profiles, &run->defaults, message, &line, &ctx->err) !=
+	    DEAD_NONE)
+		context_fail_with(ctx, EXIT_DATA, &ctx->err);
+	memcpy(item->sha, line.sha, SHA_BYTES);
+	chunk_add(chunk, item, &line, unmarked);
+}
+
+static void resolve(struct look_alikes *all, struct chunk *chunk, const struct look_alike *found)
+{
+	struct item *item = found->item, alias = *item;
+
+	if (found->other_id.p) {
+		item_identify(&alias, found->source, found->other_id);
+	} else {
+		memcpy(alias.first_key, found->known.first_key, UUID_BYTES);
+		alias.is_sourceless = false;
+	}
+	const struct item *other = items_find(all->items, alias.first_key);
+
+	if (!other) {
+		item->kind = KIND_ignored;
+		alias.is_planned = false;
+		alias.own_id = found->known.is_found ? NULL : item->id;
+		if (!found->known.is_found || (!found->message.p && found->other_id.p))
+			alias.id = found->other_id.p;
+		item = items_add(all->items, &alias);
+	}
+	if (!other && item->dropped_row) {
+		struct newer_row row = *item->dropped_row;
+
+		row.message = with_id(chunk->arena, row.message, found->other_id);
+		chunk_add_dropped(chunk, item, row);
+	}
+	if (!found->message.p)
+		return;
+	if (!other) {
+		read_again(all->run, chunk, item,
+			   with_id(chunk->arena, found->message, found->other_id),
+			   with_id(chunk->arena, found->unmarked, found->other_id));
+	} else if (other->kind == KIND_valid &&
+		   memcmp(other->meaning_sha, item->meaning_sha, SHA_BYTES) == 0) {
+		counts_add(all->counts, TALLY_repeated, item);
+		if (item->is_id_made) /* the two may be meant for two recipients */
+			run_log_row(all->run, item->file, item->row_no, "duplicate",
+				    "another row has the same values");
+		item->kind = KIND_ignored;
+	} else {
+		doubts_add_pair(all->doubts, item, "look_alike", item_key(other));
+		read_again(all->run, chunk, item, found->message, found->unmarked);
+	}
+}
+
+bool look_alikes_fill(struct look_alikes *all, struct chunk *chunk)
+{
+	for (; all->first && !(chunk->n + chunk->n_dropped && chunk_is_full(chunk));
+	     all->first = all->first->next)
+		if (all->first->item->kind != KIND_ignored)
+			resolve(all, chunk, all->first);
+	return chunk->n + chunk->n_dropped > 0;
+}

@@ -1,0 +1,494 @@
+/*
+ * batch/submit/read.c - checks each row of the files, makes its item, and fills chunks with them.
+ *
+ * Of the valid rows with one id, the first with the highest revision counts. A row that is filtered
+ * out or invalid counts only if its id has no valid row, and a hidden one only if it has no other.
+ */
+#include "read.h"
+
+#include "base/core/array.h"
+#include "base/os/clock.h"
+#include "batch_api.h"
+#include "core/job/content.h"
+#include "core/job/meaning.h"
+#include "core/job/value_doubts.h"
+#include "core/job/variables.h"
+#include "lookup.h"
+#include "mapping/opt_out.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+struct reader {
+	struct run *run;
+	struct items *items;
+	struct counts *counts;
+	struct doubts *doubts;
+	struct invalid_rows *invalid_rows;
+	struct notices *notices;
+	struct jobfile *files; /* NULL after their end */
+	int64_t all_bytes;
+	bool *is_again_id_found;
+	struct chunk *chunk;		 /* the current one */
+	const struct jobfile_line *line; /* likewise */
+};
+
+/* ---- one line ---- */
+
+static struct item item_of(struct reader *r, const struct job_line *line, enum row_kind kind)
+{
+	struct item item = {.profile = line->profile ? line->profile : r->run->profile,
+			    .source = items_name(r->items, line->job.source),
+			    .is_id_made = line->is_id_made,
+			    .unformatted_id = arena_str(r->run->arena, r->line->unformatted_id).p,
+			    .given_batch = items_name(r->items, line->job.batch),
+			    .row_no = r->line->row_no,
+			    .file = r->line->file,
+			    .kind = kind};
+
+	item_identify(&item, line->job.source, line->job.id);
+	return item;
+}
+
+/* The values of a row that is not valid may still contradict the output of its id. */
+static void compare_with_output(struct reader *r, struct item *item)
+{
+	const struct str message = r->line->content.p ? r->line->content : r->line->text;
+
+	if (item_follows_changes(item) && item->kind != KIND_hidden)
+		chunk_add_dropped(r->chunk, item,
+				  (struct newer_row){item->profile, .message = message});
+}
+
+/* A made id is the hash of the row's values, so a row that is no job can still name one. */
+static bool needs_made_id(const struct reader *r, enum row_kind kind)
+{
+	return kind == KIND_hidden || (kind == KIND_filtered && r->run->profile->send);
+}
+
+/* Notes that the id of @line needs no output, and returns its item. NULL: it has no id. */
+static struct item *add_unwanted(struct reader *r, const struct job_line *line, enum row_kind kind)
+{
+	if (!line->job.id.p || !line->job.source.p ||
+	    (line->is_id_made && !needs_made_id(r, kind) && !r->line->findings.opt_out) ||
+	    settings_reserve(&r->run->ctx->settings, &line->job, NULL))
+		return NULL;
+	struct item item = item_of(r, line, kind);
+	struct item *known = items_find(r->items, item.first_key);
+
+	if (known && known->kind == KIND_hidden && kind != KIND_hidden)
+		known = NULL;
+	struct item *found = known ? known : items_add(r->items, &item);
+
+	if (!known)
+		compare_with_output(r, found);
+	found->has_filtered_row |= kind == KIND_filtered;
+	if (!r->line->is_id_doubtful) /* or it may be the value of another column */
+		found->id = arena_str(r->run->arena, line->job.id).p;
+	return found;
+}
+
+/* Whether a condition has dropped the row that is neither an opt-out nor a mark of sending. */
+static bool is_deselected(const struct input *input, const struct filter_findings *findings)
+{
+	bool is_dropped = false;
+
+	for (int i = 0; i < input->n_filter; i++) {
+		if (!(findings->failed & 1U << i))
+			continue;
+		if (input->filter[i].role == FILTER_OPTS_OUT)
+			return false;
+		is_dropped |= input->filter[i].role == FILTER_SELECTS;
+	}
+	return is_dropped && !findings->is_opt_out_unreadable;
+}
+
+/* Notes what a row that is not valid means for an unsent email of its @item. */
+static void judge_unwanted(struct reader *r, struct item *item)
+{
+	struct chunk *chunk = r->chunk;
+	const struct jobfile_line *line = r->line;
+	const bool is_first = item->row_no == line->row_no && item->file == line->file;
+
+	if (item->kind == KIND_valid || !item->profile->send)
+		return;
+	item->is_grouped = line->n_rows > 1;
+	if (is_first && line->unmarked.p) {
+		chunk_add_dropped(chunk, item,
+				  (struct newer_row){item->profile, line->unmarked, r->run->day,
+						     .is_unmarked = true});
+	} else if (unsent_is_forbidden(chunk->arena, chunk->input, &line->findings)) {
+		item->is_deselected = (is_first || item->is_deselected) &&
+				      is_deselected(chunk->input, &line->findings);
+		item->stops_email = true;
+		item->is_planned = false;
+	} else if (is_first && line->findings.failed && line->content.p) {
+		chunk_add_dropped(chunk, item,
+				  (struct newer_row){item->profile, line->content, r->run->day,
+						     chunk->input,
+						     .failed = line->findings.failed});
+	}
+}
+
+/* Like add_unwanted(), for a row that has not become a message. */
+static struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
+{
+	const bool opts_out = r->line->findings.opt_out && r->line->content.p;
+	struct item *first = NULL;
+
+	for (size_t i = 0; i < ARRAY_LEN(r->line->identity); i++) {
+		const bool is_refusal = opts_out && i == 0;
+		struct str identity = r->line->identity[i];
+		struct job_line line = {0};
+		struct err unused;
+
+		if (!identity.p && (is_refusal || (i == 0 && needs_made_id(r, kind))))
+			identity = r->line->content;
+		if (!identity.p)
+			continue;
+		const enum dead_reason reason =
+			job_line_read(r->chunk->arena, r->run->ctx->profiles, &r->run->defaults,
+				      identity, &line, &unused);
+		struct item *item = add_unwanted(r, &line, kind);
+
+		if (item && line.is_id_made && reason == DEAD_NONE && item->kind != KIND_valid)
+			meaning_of_job(r->chunk->arena, &line.job, item->meaning_sha);
+		if (is_refusal)
+			doubts_add_refusal(r->doubts, r->chunk->arena, r->line, &line.job);
+		if (item && !first && kind != KIND_hidden)
+			judge_unwanted(r, item);
+		first = first ? first : item;
+	}
+	return first;
+}
+
+/* @same_id_row_no is as for preview_invalid(). */
+static void reject(struct reader *r, struct item *id, const char *reason, const struct err *why,
+		   int64_t same_id_row_no)
+{
+	invalid_add(r->invalid_rows, r->chunk->arena, r->line, id, reason, why);
+	run_log_row(r->run, r->line->file, r->line->row_no, reason, why->text);
+	if (r->counts->preview)
+		preview_invalid(r->counts->preview, why, same_id_row_no);
+}
+
+/* Counts an item whose identity came earlier in the input, as @first. */
+static void count_repeat(struct reader *r, struct item *first, const struct item *item,
+			 const struct job_line *line)
+{
+	const bool is_same = memcmp(first->sha, item->sha, SHA_BYTES) == 0 ||
+			     memcmp(first->meaning_sha, item->meaning_sha, SHA_BYTES) == 0;
+	struct err why;
+
+	(void)ERR_CODE(&why, false, "same_id", "%s:%lld %s", run_file_name(r->run, first->file),
+		       (long long)first->row_no,
+		       is_same ? "is the same" : "has the same id but different content");
+	if (!is_same) {
+		doubts_add_same_id(r->doubts, first, item, line);
+		reject(r, add_unwanted(r, line, KIND_invalid), dead_names[DEAD_conflict], &why,
+		       first->row_no);
+		return;
+	}
+	counts_add(r->counts, TALLY_repeated, item);
+	/* Identical rows without an id may be meant for two recipients, so warn. */
+	if (line->is_id_made)
+		run_log_row(r->run, item->file, item->row_no, "duplicate", why.text);
+}
+
+/* Applies --hold and the hold of late emails, and requires a batch for any hold. Afterward,
+ * job.is_held means that one of those or the line asked for it, which is stricter than a profile's
+ * hold; see submit_hold. */
+static enum dead_reason check_hold(const struct reader *r, struct job_line *line, struct err *err)
+{
+	const bool is_late_email = r->run->is_late && line->profile->send;
+
+	line->job.is_held |= r->run->options->holds || is_late_email;
+
+	struct job settled = line->job;
+
+	if (job_settle_hold(&settled, line->profile, err) == DEAD_NONE)
+		return DEAD_NONE;
+	return ERR_IN(err, DEAD_missing_field, "batch", "missing; %s needs one, so %s",
+		      r->run->options->holds ? "--hold"
+		      : is_late_email	     ? "the hold for a day before yesterday"
+		      : line->job.is_held    ? "`hold`"
+					     : "the profile's `hold`",
+		      r->run->defaults.batch.p ? "add it to the event's data" : "add --batch NAME");
+}
+
+/* Rejects a job whose text would have another day than the filter. */
+static enum dead_reason check_day(const struct reader *r, const struct job_line *line,
+				  struct err *err)
+{
+	if (line->named_day.p && !str_eq(line->named_day, r->run->day))
+		return ERR_IN(err, DEAD_conflict, "submission_day",
+			      "is another day; submit this line with --today %s",
+			      line->named_day.p);
+	if (r->run->defaults.today.p && !line->job.today_variable)
+		return ERR_IN(err, DEAD_conflict, "variables." TODAY_VARIABLE,
+			      "would override --today; remove or rename this variable");
+	return DEAD_NONE;
+}
+
+/* Rejects a valid job that does not fit the command's options. */
+static enum dead_reason check_options(struct reader *r, struct job_line *line, struct err *err)
+{
+	if (settings_reserve(&r->run->ctx->settings, &line->job, err))
+		return DEAD_out_of_range;
+	enum dead_reason reason = check_day(r, line, err);
+
+	if (reason == DEAD_NONE)
+		reason = check_hold(r, line, err);
+	/* --batch overrides the batch of every job except a CloudEvent. */
+	if (reason == DEAD_NONE &&
+	    (r->run->options->has_budget || r->run->options->waits || r->run->options->again ||
+	     r->run->options->n_again_id) &&
+	    !str_eq(line->job.batch, r->run->defaults.batch))
+		reason = ERR_SET(err, DEAD_conflict,
+				 "%s would not cover this event; set its batch to match --batch",
+				 r->run->options->has_budget ? "--budget"
+				 : r->run->options->waits    ? "--wait"
+							     : "--again");
+	return reason;
+}
+
+/* Whether --again-id names this id. Notes the options that do. */
+static bool asks_again(struct reader *r, struct str id)
+{
+	bool is_named = false;
+
+	for (int i = 0; i < r->run->options->n_again_id; i++)
+		if (str_is(id, r->run->options->again_id[i]))
+			is_named = r->is_again_id_found[i] = true;
+	return is_named;
+}
+
+static void add_valid(struct reader *r, struct job_line *line)
+{
+	if (r->run->options->batch_api)
+		batch_api_apply(r->chunk->arena, line);
+	struct item item = item_of(r, line, KIND_valid);
+
+	item.named_revision = line->job.revision;
+	item.has_revision = line->has_revision;
+	item.has_time = !line->job.not_after_ms || line->job.not_after_ms > clock_unix_ms();
+	item.asks_for_hold = line->job.is_held;
+	item.is_grouped = r->line->n_rows > 1;
+	item.recipients = addresses_of_job(r->run->arena, item.profile, &line->job);
+	item.person = item.recipients ? item.recipients
+				      : arena_str(r->run->arena, line->job.data_subject).p;
+	item.stops_email = item.profile->send != NULL;
+	/* An earlier day's data cannot end an opt-out. */
+	if (opt_out_is_tested(item.profile) && !r->run->is_past)
+		item.campaign =
+			items_name(r->items, opt_out_campaign(item.profile, line->job.source));
+	memcpy(item.sha, line->sha, SHA_BYTES);
+	meaning_of_job(r->chunk->arena, &line->job, item.meaning_sha);
+	item.asks_again = asks_again(r, line->job.id);
+	struct item *known = items_find(r->items, item.first_key);
+
+	item.has_filtered_row = known && known->has_filtered_row;
+	if (item.asks_again || item.has_filtered_row || r->counts->preview)
+		item.id = arena_str(r->run->arena, line->job.id).p;
+	if (r->counts->preview)
+		item.name =
+			lookup_variable(r->run->arena, item.profile, &line->job, VARIABLE_NAME).p;
+	notices_add_valid(r->notices, &item, &line->job);
+	r->items->n_without_id += line->is_id_made;
+	if (known && known->kind == KIND_valid) {
+		if (known->named_revision == item.named_revision) {
+			count_repeat(r, known, &item, line);
+			return;
+		}
+		counts_add(r->counts, TALLY_repeated, &item); /* whichever has the lower revision */
+		if (known->named_revision > item.named_revision)
+			return;
+	}
+	if (r->counts->preview)
+		preview_valid(r->counts->preview, line);
+	value_doubts_count_past(r->run->arena, &r->items->past_dates, item.file, &line->job,
+				line->profile);
+	chunk_add(r->chunk, items_add(r->items, &item), line, r->line->unmarked);
+}
+
+static void process_job(struct reader *r)
+{
+	struct job_line *line = r->line->job;
+	struct err err = r->line->why;
+	enum dead_reason reason = r->line->reason;
+	/* A forgotten option must not cancel the jobs of rows that have nothing wrong with them. */
+	const enum row_kind if_rejected =
+		reason == DEAD_NONE || r->line->bypasses_filter ? KIND_ignored : KIND_invalid;
+
+	notices_add_ignored(r->notices, &line->job);
+	if (reason == DEAD_NONE)
+		reason = check_options(r, line, &err);
+	if (reason == DEAD_NONE)
+		add_valid(r, line);
+	else
+		reject(r, add_unwanted(r, line, if_rejected), dead_names[reason], &err, 0);
+}
+
+/* ---- marks of sending ---- */
+
+/* The mark on a row is about an email that never left, if that is outdated now or was stopped. */
+static bool has_void_mark(const struct item *item)
+{
+	return item->kind == KIND_filtered &&
+	       (item->email_state == EMAIL_stopped ||
+		(item->action == ACTION_stop && item->email_state != EMAIL_in_flight));
+}
+
+/* Lets a row that was counted as filtered take its job after all, unless it is invalid. */
+static void ignore_mark(struct reader *r, struct item *filtered, struct str message)
+{
+	const struct jobfile_line row = {.file = filtered->file,
+					 .row_no = filtered->row_no,
+					 .n_rows = 1 + filtered->is_grouped,
+					 .text = message,
+					 .input = r->chunk->input};
+	struct job_line line = {0};
+	struct err unused;
+
+	r->line = &row;
+	if (job_line_read(r->chunk->arena, r->run->ctx->profiles, &r->run->defaults, message, &line,
+			  &unused) == DEAD_NONE &&
+	    (!line.profile->input || !line.profile->input->n_filter ||
+	     str_eq(line.profile->name, r->run->profile->name)) &&
+	    check_options(r, &line, &unused) == DEAD_NONE) {
+		r->counts->n[TALLY_filtered]--;
+		filtered->has_filtered_row = false;
+		add_valid(r, &line);
+	}
+	r->line = NULL;
+}
+
+void read_void_marks(struct reader *r)
+{
+	struct chunk *chunk = r->chunk;
+
+	for (int i = 0; i < chunk->n_dropped; i++)
+		if (chunk->dropped_row[i].is_unmarked && has_void_mark(chunk->dropped[i]))
+			ignore_mark(r, chunk->dropped[i], chunk->dropped_row[i].message);
+}
+
+/* ---- the files ---- */
+
+static void take_line(struct reader *r, enum jobfile_result got, const struct jobfile_line *line)
+{
+	r->line = line;
+	if (r->counts->preview)
+		preview_line(r->counts->preview, got, line);
+	r->counts->n_rows += line->n_rows;
+	r->counts->n_read +=
+		got != JOBFILE_NOTE && got != JOBFILE_IO_ERROR && got != JOBFILE_HIDDEN;
+	r->counts->n_hidden += line->n_hidden;
+	r->counts->n_unread += got == JOBFILE_IO_ERROR;
+	r->counts->n[TALLY_filtered_in_groups] += line->n_filtered;
+	if (line->job)
+		process_job(r);
+	else if (got == JOBFILE_FILTERED)
+		invalid_add(r->invalid_rows, r->chunk->arena, line,
+			    add_unwanted_row(r, KIND_filtered), "filtered", &line->why);
+	else if (got == JOBFILE_HIDDEN)
+		invalid_note_hidden(r->run, r->chunk->arena, line,
+				    add_unwanted_row(r, KIND_hidden));
+	else if (got == JOBFILE_NOTE)
+		run_log(r->run, run_file_name(r->run, line->file), line->why.text);
+	else if (got == JOBFILE_IO_ERROR)
+		run_log_row(r->run, line->file, line->row_no, "cannot read the rest of the file",
+			    line->why.text);
+	else
+		reject(r, add_unwanted_row(r, KIND_invalid), line->error, &line->why, 0);
+}
+
+/* Returns 0 if any size is unknown, as for a pipe. */
+static int64_t size_of_all(const struct submit_options *options)
+{
+	int64_t all_bytes = 0;
+	struct stat st;
+
+	for (int i = 0; i < options->n_file; i++) {
+		bool is_stdin = strcmp(options->file[i], "-") == 0;
+		if ((is_stdin ? fstat(STDIN_FILENO, &st) : stat(options->file[i], &st)) != 0 ||
+		    !S_ISREG(st.st_mode))
+			return 0;
+		all_bytes += st.st_size;
+	}
+	return all_bytes;
+}
+
+static void close_files(void *reader)
+{
+	struct reader *r = reader;
+
+	if (r->files)
+		jobfile_close(r->files);
+	r->files = NULL;
+}
+
+struct reader *read_open(struct items *items, struct counts *counts, struct doubts *doubts,
+			 struct invalid_rows *invalid_rows, struct notices *notices)
+{
+	struct run *run = items->run;
+	const struct submit_options *options = run->options;
+	struct reader *r = arena_alloc(run->arena, sizeof(*r));
+
+	*r = (struct reader){run,
+			     items,
+			     counts,
+			     doubts,
+			     invalid_rows,
+			     notices,
+			     .all_bytes = size_of_all(options)};
+	r->is_again_id_found = arena_array(run->arena, bool, options->n_again_id);
+	r->files = jobfile_open(&(struct jobfile_options){.path = options->file,
+							  .n_path = options->n_file,
+							  .format = options->format,
+							  .answers = options->answers,
+							  .profile = run->profile,
+							  .profiles = run->ctx->profiles,
+							  .defaults = run->defaults,
+							  .day = run->day});
+	run_own(run, r, close_files);
+	return r;
+}
+
+bool read_chunk(struct reader *r, struct chunk *chunk)
+{
+	struct context *ctx = r->run->ctx;
+	struct jobfile_line line;
+	enum jobfile_result got;
+
+	if (!r->files)
+		return false;
+	r->chunk = chunk;
+	while ((got = jobfile_next(r->files, chunk->arena, &line)) != JOBFILE_END) {
+		take_line(r, got, &line);
+		r->line = NULL;
+		progress_show(&ctx->progress, jobfile_bytes(r->files), r->all_bytes, "%lld read",
+			      (long long)r->counts->n_read);
+		if (chunk_is_full(chunk))
+			return true;
+	}
+	if (jobfile_check_formats(r->files, &ctx->err) != ST_OK)
+		context_fail_with(ctx, EXIT_DATA, &ctx->err);
+	r->items->is_whole = jobfile_is_whole(r->files);
+	r->counts->filtered_by = jobfile_filtered_by(r->files, r->run->arena);
+	close_files(r);
+	return true;
+}
+
+void read_check_again_ids(const struct reader *r)
+{
+	struct context *ctx = r->run->ctx;
+
+	for (int i = 0; i < r->run->options->n_again_id; i++) {
+		if (r->is_again_id_found[i])
+			continue;
+		(void)ERR_CODE(&ctx->err, false, "unknown_again_id",
+			       "cannot write \"%s\" again: no valid row has this id",
+			       r->run->options->again_id[i]);
+		context_fail_with(ctx, EXIT_DATA, &ctx->err);
+	}
+}
