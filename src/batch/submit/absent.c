@@ -59,7 +59,7 @@ static bool names_sources(const struct items *items)
 	if (has_source(run) || run->profile->once_per == ONCE_PER_BATCH)
 		return false;
 	for (const struct item *item = items->first; item; item = item->next)
-		if (str_c(item->source).n)
+		if (str_c(item->row.source).n)
 			return true;
 	return false;
 }
@@ -93,14 +93,14 @@ void absent_check_input(const struct items *items, const struct counts *counts)
 static bool corrects_batch(const struct items *items)
 {
 	for (const struct item *item = items->first; item; item = item->next)
-		if (item->is_in_given_batch && item->job_state == JOB_pending)
+		if (item_is_in_given_batch(item) && item->plan.job_state == JOB_pending)
 			return true;
 	return false;
 }
 
 static bool is_absent(const struct item *item)
 {
-	return item->kind == KIND_absent;
+	return item->row.kind == KIND_absent;
 }
 
 bool absent_covers(const struct run *run, const char *batch)
@@ -119,15 +119,16 @@ static void name_ids(struct run *run, struct counts *counts, struct item *first)
 		if (!item_cancels(item))
 			continue;
 		if (n++ < ABSENT_NAMED_MAX)
-			buf_printf(names, "%s%s", n > 1 ? ", " : "", item->id);
-		const char *no = arena_int(run->arena, item->job_no).p;
+			buf_printf(names, "%s%s", n > 1 ? ", " : "", item->row.id);
+		const char *no = arena_int(run->arena, item->plan.job_no).p;
 
 		if (run->options->has_preview && n <= PREVIEW_LISTED_MAX)
-			item->name = pg_text(context_rows(run->ctx, SQL(submit_name), no), 0, 0).p;
-		if (absent_covers(run, item->job_batch))
+			item->row.name =
+				pg_text(context_rows(run->ctx, SQL(submit_name), no), 0, 0).p;
+		if (absent_covers(run, item->plan.job_batch))
 			continue;
 		counts_add(counts, TALLY_absent, item);
-		counts->n[TALLY_absent_elsewhere] += !run_is_own_batch(run, item->job_batch);
+		counts->n[TALLY_absent_elsewhere] += !run_is_own_batch(run, item->plan.job_batch);
 		counts_add_effect(counts, item, EFFECT_ABSENT);
 	}
 	if (n > ABSENT_NAMED_MAX)
@@ -145,9 +146,9 @@ static void add_recipients(struct run *run, struct counts *counts, const struct 
 	struct json_out *numbers = list_new(run, '{');
 
 	for (const struct item *item = first; item; item = item->next)
-		if (item_cancels(item) && item->job_no != ROW_NULL &&
-		    !absent_covers(run, item->job_batch))
-			json_put_int(numbers, NULL, item->job_no);
+		if (item_cancels(item) && item->plan.job_no != ROW_NULL &&
+		    !absent_covers(run, item->plan.job_batch))
+			json_put_int(numbers, NULL, item->plan.job_no);
 	const struct pg_rows *found =
 		context_rows(run->ctx, SQL(submit_recipients), list_end(numbers));
 
@@ -171,14 +172,13 @@ static struct item *find_absent(struct items *items, const char *batch)
 	struct item *first = NULL, **end = &first;
 
 	for (int i = 0; i < pg_n(ids); i++) {
-		struct item item = {.kind = KIND_absent,
-				    .profile = profile,
-				    .id = pg_text(ids, i, 0).p,
-				    .stops_email = true,
-				    .is_deselected = true};
+		struct item item = {.row.kind = KIND_absent,
+				    .row.profile = profile,
+				    .row.id = pg_text(ids, i, 0).p,
+				    .row.email_effect = DESELECTS_EMAIL};
 
 		item_identify(&item, source, pg_text(ids, i, 0));
-		if (items_find(items, item.first_key))
+		if (items_find(items, item.row.first_key))
 			continue;
 		*end = arena_alloc(run->arena, sizeof(item));
 		**end = item;
@@ -195,11 +195,11 @@ static struct item *in_corrected_batches(struct items *items, struct item *absen
 	void **corrected = run_tree(run); /* the batches, as a tree */
 
 	for (struct item *item = items->first; item; item = item->next)
-		if (item->job_batch &&
-		    (item->job_state == JOB_pending || item_has_unsent_email(item)))
-			mem_must(tsearch(&item->job_batch, corrected, items_compare_batches));
+		if (item->plan.job_batch &&
+		    (item->plan.job_state == JOB_pending || item_has_unsent_email(item)))
+			mem_must(tsearch(&item->plan.job_batch, corrected, items_compare_batches));
 	for (struct item **at = &absent; *at;) {
-		const char **batch = &(*at)->job_batch;
+		const char **batch = &(*at)->plan.job_batch;
 
 		if (run_is_own_batch(run, *batch) ||
 		    (*batch && tfind(batch, corrected, items_compare_batches)))
@@ -231,7 +231,7 @@ void absent_add(struct items *items, struct counts *counts)
 	if (run->options->is_dry_run)
 		add_recipients(run, counts, first);
 	for (struct item *item = first; item; item = item->next)
-		if (absent_covers(run, item->job_batch))
+		if (absent_covers(run, item->plan.job_batch))
 			items_add(items, item);
 }
 
@@ -239,13 +239,13 @@ void absent_add(struct items *items, struct counts *counts)
 
 static bool repeats_pending_row(const struct item *item)
 {
-	return item->is_id_made && item->kind == KIND_valid && !item->is_changed &&
-	       (item->job_state == JOB_pending || item_has_unsent_email(item));
+	return item->row.is_id_made && item->row.kind == KIND_valid && !item->plan.is_changed &&
+	       (item->plan.job_state == JOB_pending || item_has_unsent_email(item));
 }
 
 static bool is_new_row(const struct item *item)
 {
-	return item->is_id_made && item->action == ACTION_write && item->person;
+	return item->row.is_id_made && item->plan.action == ACTION_write && item->row.person;
 }
 
 /* Returns the items that @wants as a JSON array for submit_same_people. */
@@ -258,9 +258,9 @@ static const char *list_people(struct items *items, struct item *first,
 		if (!wants(item))
 			continue;
 		json_open(o, NULL, '{');
-		list_put_key(o, "key", item->first_key);
+		list_put_key(o, "key", item->row.first_key);
 		list_put_key(o, "first_key", item_key(item));
-		json_put_optional(o, "person", str_c(item->person));
+		json_put_optional(o, "person", str_c(item->row.person));
 		json_close(o, '}');
 	}
 	return list_end(o);
@@ -279,11 +279,11 @@ static void find_other_versions(struct items *items, struct doubts *doubts, cons
 		uint8_t key[UUID_BYTES];
 
 		if (!hex_read(pg_text(pairs, i, NEW_KEY), key, UUID_BYTES) ||
-		    !hex_read(pg_text(pairs, i, OLD_KEY), old.first_key, UUID_BYTES))
+		    !hex_read(pg_text(pairs, i, OLD_KEY), old.row.first_key, UUID_BYTES))
 			continue;
 		struct item *new = items_find(items, key);
 
-		doubts_add_pair(doubts, new, "other_version", old.first_key);
+		doubts_add_pair(doubts, new, "other_version", old.row.first_key);
 		doubts_add_pair(doubts, &old, "other_version", item_key(new));
 	}
 }
@@ -299,7 +299,7 @@ void absent_find_other_versions(struct items *items, struct doubts *doubts)
 	for (struct item *item = items->first; item && strcmp(new_rows, "[]") != 0;
 	     item = item->next)
 		if (repeats_pending_row(item) &&
-		    *(void **)mem_must(tsearch(&item->job_batch, examined,
-					       items_compare_batches)) == &item->job_batch)
-			find_other_versions(items, doubts, item->job_batch, new_rows);
+		    *(void **)mem_must(tsearch(&item->plan.job_batch, examined,
+					       items_compare_batches)) == &item->plan.job_batch)
+			find_other_versions(items, doubts, item->plan.job_batch, new_rows);
 }

@@ -80,22 +80,23 @@ static void count_earlier(struct accidents *all, struct of_profile *of, struct s
 /* A changed row of a released job is skipped, but it too shows that the file is last month's. */
 static bool may_reveal_accident(const struct item *item)
 {
-	return (item->action == ACTION_write && item->revision == item->named_revision) ||
-	       (item->profile->once_per == ONCE_PER_BATCH && item->job_state == JOB_released &&
-		item->is_changed);
+	return (item->plan.action == ACTION_write &&
+		item->plan.revision == item->row.named_revision) ||
+	       (item->row.profile->once_per == ONCE_PER_BATCH &&
+		item->plan.job_state == JOB_released && item->plan.is_changed);
 }
 
 static void put_row(struct json_out *o, const struct chunk *chunk, int at, const uint8_t *sha)
 {
 	const struct job *job = &chunk->line[at].job;
-	const struct str ids[] = {job->id, str_c(chunk->item[at]->unformatted_id)};
+	const struct str ids[] = {job->id, str_c(chunk->item[at]->row.unformatted_id)};
 
 	for (size_t i = 0; i < ARRAY_LEN(ids) && ids[i].p; i++) {
 		json_open(o, NULL, '{');
 		json_put_int(o, "item", at);
 		json_put_str(o, "id", ids[i]);
 		list_put_sha(o, "sha", sha);
-		list_put_sha(o, "meaning_sha", chunk->item[at]->meaning_sha);
+		list_put_sha(o, "meaning_sha", chunk->item[at]->row.meaning_sha);
 		json_put_str(o, "source", job->source);
 		json_put_str(o, "batch", job->batch);
 		json_close(o, '}');
@@ -112,7 +113,7 @@ static void put_other_orders(struct run *run, struct json_out *o, const struct c
 	uint8_t sorted[SHA_BYTES];
 
 	for (int i = 0; i < n; i++) {
-		if (!chunk->item[asked[i]]->is_grouped)
+		if (!chunk->item[asked[i]]->row.is_grouped)
 			continue;
 		chunk_sorted_sha(chunk, chunk->line[asked[i]].value, sorted);
 		put_row(o, chunk, asked[i], sorted);
@@ -145,14 +146,14 @@ static void add_rows(struct accidents *all, const struct chunk *chunk, int first
 	for (int i = first; i < chunk->n; i++) {
 		struct item *item = chunk->item[i];
 
-		if (item->profile != profile)
+		if (item->row.profile != profile)
 			continue;
 		of->n_valid++;
-		if (!is_possible || (item->action != ACTION_write && !item->needs_again &&
+		if (!is_possible || (item->plan.action != ACTION_write && !item->plan.needs_again &&
 				     !may_reveal_accident(item)))
 			continue;
 		asked[n_new++] = i;
-		put_row(o, chunk, i, item->sha);
+		put_row(o, chunk, i, item->row.sha);
 	}
 	if (profile->once_per == ONCE_PER_BATCH)
 		put_other_orders(all->run, o, chunk, profile, asked, n_new);
@@ -164,9 +165,9 @@ static void add_rows(struct accidents *all, const struct chunk *chunk, int first
 		const struct str cause = pg_text(rows, i, CAUSE);
 
 		if (str_is(cause, "output"))
-			item->has_other_output = true;
+			item->plan.other_output = OTHER_OUTPUT_EXPECTED;
 		else if (str_is(cause, "declined"))
-			item->was_declined = item->job_state == JOB_none;
+			item->plan.was_declined = item->plan.job_state == JOB_none;
 		else if (may_reveal_accident(item))
 			count_earlier(all, of, cause, pg_text(rows, i, BATCH));
 	}
@@ -182,8 +183,8 @@ static void find_earlier_revisions(struct accidents *all, const struct chunk *ch
 	for (int i = 0; i < chunk->n; i++) {
 		struct item *item = chunk->item[i];
 
-		if (item->job_state <= JOB_pending || item_has_output(item) ||
-		    (item->action != ACTION_write && !item->needs_again))
+		if (item->plan.job_state <= JOB_pending || item_has_output(item) ||
+		    (item->plan.action != ACTION_write && !item->plan.needs_again))
 			continue;
 		list_put_key(keys, NULL, item_key(item));
 		asked[n++] = item;
@@ -191,7 +192,7 @@ static void find_earlier_revisions(struct accidents *all, const struct chunk *ch
 	const struct pg_rows *rows = list_query(all->run, keys, SQL(submit_with_output));
 
 	for (int i = 0; i < pg_n(rows); i++)
-		asked[pg_int(rows, i, 0)]->had_output = true;
+		asked[pg_int(rows, i, 0)]->plan.had_output = true;
 }
 
 void accidents_add(struct accidents *all, const struct chunk *chunk)
@@ -229,7 +230,8 @@ void accidents_check(const struct accidents *all, struct accident *worst)
 			    e->n_rows > worst->n_rows)
 				describe(worst, of, e);
 	for (struct item *item = all->items->first; item && worst->n_rows; item = item->next)
-		item->repeats_mailing = item->has_other_output;
+		if (item->plan.other_output != OTHER_OUTPUT_NONE)
+			item->plan.other_output = OTHER_OUTPUT_REPEATED;
 	if (all->run->options->again)
 		*worst = (struct accident){0};
 	if (worst->n_rows && !all->run->options->has_preview)

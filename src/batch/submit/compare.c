@@ -45,7 +45,7 @@ static bool compare_under_owners(struct run *run, struct chunk *chunk, const str
 	bool has_any = false;
 
 	for (int i = 0; i < chunk->n; i++) {
-		if (!chunk->item[i]->is_foreign)
+		if (!chunk->item[i]->plan.is_foreign)
 			continue;
 		const struct job_line *line = &chunk->line[i];
 		const struct str message = under_profile(chunk->arena, line->value, owner[i]);
@@ -54,8 +54,8 @@ static bool compare_under_owners(struct run *run, struct chunk *chunk, const str
 		content_sha(message, sha);
 		meaning_sha(message, variables_formatted_json(chunk->arena, &line->job),
 			    sha + SHA_BYTES);
-		chunk->item[i]->compared_sha = sha;
-		chunk->item[i]->compared_meaning = sha + SHA_BYTES;
+		chunk->item[i]->plan.compared_sha = sha;
+		chunk->item[i]->plan.compared_meaning = sha + SHA_BYTES;
 		has_any = true;
 	}
 	return has_any;
@@ -85,14 +85,14 @@ static bool compare_in_any_order(struct run *run, struct chunk *chunk)
 	for (int i = 0; i < chunk->n; i++) {
 		const struct item *item = chunk->item[i];
 
-		if (!item->is_changed)
+		if (!item->plan.is_changed)
 			continue;
 		json_open(o, NULL, '{');
 		json_put_int(o, "n", i);
 		list_put_key(o, "first_key", item_key(item));
-		json_put_bool(o, "is_grouped", item->is_grouped);
-		if (item->has_revision)
-			json_put_int(o, "revision", item->named_revision);
+		json_put_bool(o, "is_grouped", item->row.is_grouped);
+		if (item->row.has_revision)
+			json_put_int(o, "revision", item->row.named_revision);
 		json_close(o, '}');
 	}
 	const struct pg_rows *jobs = list_query(run, o, SQL(submit_compared_jobs));
@@ -104,10 +104,10 @@ static bool compare_in_any_order(struct run *run, struct chunk *chunk)
 		const struct str payload = pg_text(jobs, i, PAYLOAD);
 		struct str message = chunk->line[at].value;
 
-		if (owner.p && chunk->item[at]->is_foreign)
+		if (owner.p && chunk->item[at]->plan.is_foreign)
 			message = under_profile(chunk->arena, message, owner);
 		const bool has_same_rows =
-			chunk->item[at]->is_grouped &&
+			chunk->item[at]->row.is_grouped &&
 			(chunk_has_same_rows(chunk, message, sha, payload) ||
 			 chunk_has_same_meanings(chunk, (int)at, message, payload,
 						 pg_text(jobs, i, FORMATTED_VALUES)));
@@ -116,7 +116,7 @@ static bool compare_in_any_order(struct run *run, struct chunk *chunk)
 		    !(pg_bool(jobs, i, HAS_ONLY_TEXT) &&
 		      had_plain_text(run, chunk->arena, &chunk->line[at], sha)))
 			continue;
-		chunk->item[at]->compared_sha = (const uint8_t *)arena_str(run->arena, sha).p;
+		chunk->item[at]->plan.compared_sha = (const uint8_t *)arena_str(run->arena, sha).p;
 		has_reordered = true;
 	}
 	return has_reordered;
@@ -130,13 +130,13 @@ static void sort_repeated_messages(struct chunk *chunk)
 		struct item *item = chunk->item[i];
 		struct job_line *line = &chunk->line[i];
 		const bool is_sent_again =
-			item->action == ACTION_repeat || item->action == ACTION_resend;
+			item->plan.action == ACTION_repeat || item->plan.action == ACTION_resend;
 
-		if (!is_sent_again || !item->is_grouped || !item->compared_sha ||
-		    item->is_foreign || item->is_changed)
+		if (!is_sent_again || !item->row.is_grouped || !item->plan.compared_sha ||
+		    item->plan.is_foreign || item->plan.is_changed)
 			continue;
 		line->value = input_sort_items(chunk->arena, chunk->input, line->value);
-		content_sha(line->value, item->sha);
+		content_sha(line->value, item->row.sha);
 	}
 }
 
@@ -145,12 +145,13 @@ static void sort_repeated_messages(struct chunk *chunk)
 static bool needs_comparison(const struct item *item)
 {
 	return item_has_unsent_email(item) &&
-	       (item->kind == KIND_valid ? item->is_changed
-					 : item->kind == KIND_filtered && !item->stops_email);
+	       (item->row.kind == KIND_valid ? item->plan.is_changed
+					     : item->row.kind == KIND_filtered &&
+						       item->row.email_effect == LEAVES_EMAIL);
 }
 
-/* Sets `stops_email` of the planned items that have an unsent email and may have changed, and plans
- * them again. revision/unsent.h has the rule. */
+/* Sets `email_effect` of the planned items that have an unsent email and may have changed, and
+ * plans them again. revision/unsent.h has the rule. */
 static void compare_emails(struct items *items, struct arena *a, struct item *const *item,
 			   const struct newer_row *row, int n)
 {
@@ -162,7 +163,7 @@ static void compare_emails(struct items *items, struct arena *a, struct item *co
 	for (int i = 0; i < n; i++) {
 		if (!needs_comparison(item[i]))
 			continue;
-		json_put_int(numbers, NULL, item[i]->job_no);
+		json_put_int(numbers, NULL, item[i]->plan.job_no);
 		compared[n_compared] = item[i];
 		place[n_compared++] = i;
 	}
@@ -170,8 +171,10 @@ static void compare_emails(struct items *items, struct arena *a, struct item *co
 						arena_hex(a, run->profile->sha, SHA_BYTES).p);
 
 	for (int i = 0; i < n_compared; i++)
-		compared[i]->stops_email =
-			unsent_is_outdated(run->ctx->profiles, pg_text(jobs, i, 0), &row[place[i]]);
+		compared[i]->row.email_effect =
+			unsent_is_outdated(run->ctx->profiles, pg_text(jobs, i, 0), &row[place[i]])
+				? STOPS_EMAIL
+				: LEAVES_EMAIL;
 	rows_plan(items, a, compared, n_compared);
 }
 
@@ -200,7 +203,7 @@ void compare_valid(struct items *items, struct outputs *outputs, struct chunk *c
 	if (compare_under_owners(run, chunk, rows_plan(items, chunk->arena, chunk->item, chunk->n)))
 		rows_plan(items, chunk->arena, chunk->item, chunk->n);
 	for (int i = 0; i < chunk->n; i++)
-		if (chunk->item[i]->is_sourceless)
+		if (chunk->item[i]->plan.id_source == SOURCE_EMPTY)
 			chunk->line[i].job.source = STR_OF("");
 	if (compare_in_any_order(run, chunk)) {
 		rows_plan(items, chunk->arena, chunk->item, chunk->n);

@@ -45,14 +45,15 @@ void counts_add_effect(struct counts *counts, const struct item *item, enum effe
 {
 	struct batch_effect **at = &counts->batches;
 
-	if (!item->job_batch)
+	if (!item->plan.job_batch)
 		return;
-	while (*at && (*at)->batch != item->job_batch) /* each name has one copy */
+	while (*at && (*at)->batch != item->plan.job_batch) /* each name has one copy */
 		at = &(*at)->next;
 	if (!*at) {
 		*at = arena_alloc(counts->run->arena, sizeof(**at));
 		**at = (struct batch_effect){
-			item->job_batch, .is_own = run_is_own_batch(counts->run, item->job_batch)};
+			item->plan.job_batch,
+			.is_own = run_is_own_batch(counts->run, item->plan.job_batch)};
 	}
 	(*at)->n[effect]++;
 }

@@ -52,7 +52,7 @@
 	X(needs_again_released) /* needs_again, and its recipient has an output */                 \
 	X(second)	      /* it gives its recipient a second output, or would with --again */  \
 	X(not_again)	      /* --again-id names it, but it gets no job */                        \
-	X(declined_last_time) /* it is new, but see item.was_declined */
+	X(declined_last_time) /* it is new, but see item_plan.was_declined */
 #define X(name) TALLY_##name,
 enum tally { TALLIES(X) N_TALLIES };
 #undef X

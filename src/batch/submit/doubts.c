@@ -79,14 +79,15 @@ void doubts_add_consent(struct doubts *d, const struct item *item, const struct 
 {
 	struct job row = line->job;
 
-	if (item->doubt == DOUBT_NONE || !item->campaign || !item->recipients)
+	if (item->plan.doubt == DOUBT_NONE || !item->row.campaign || !item->row.recipients)
 		return;
-	put_opt_out(d->consents, item->profile, &row, str_c(item->recipients), 0);
-	if (!item->unformatted_id)
+	put_opt_out(d->consents, item->row.profile, &row, str_c(item->row.recipients), 0);
+	if (!item->row.unformatted_id)
 		return;
 	/* The row may have opted out under its other id. */
-	row.id = str_c(str_is(row.id, item->unformatted_id) ? item->id : item->unformatted_id);
-	put_opt_out(d->consents, item->profile, &row, str_c(item->recipients), 0);
+	row.id = str_c(str_is(row.id, item->row.unformatted_id) ? item->row.id
+								: item->row.unformatted_id);
+	put_opt_out(d->consents, item->row.profile, &row, str_c(item->row.recipients), 0);
 }
 
 static bool has_refusal(const struct doubts *d, const struct item *item)
@@ -94,7 +95,8 @@ static bool has_refusal(const struct doubts *d, const struct item *item)
 	struct arena *a = arena_new();
 	bool is_found = false;
 
-	for (struct str rest = str_c(item->recipients), address; str_part(&rest, "\n", &address);) {
+	for (struct str rest = str_c(item->row.recipients), address;
+	     str_part(&rest, "\n", &address);) {
 		const struct str folded = text_fold(a, address);
 
 		is_found |= tfind(&folded, d->refusing, str_order) != NULL;
@@ -131,7 +133,7 @@ void doubts_add_pair(struct doubts *d, struct item *item, const char *cause,
 
 	list_put_key(o, "other_key", other_key);
 	json_close(o, '}');
-	item->is_conflicting = true;
+	item->plan.new_doubt = RAISES_CONFLICT;
 }
 
 void doubts_add_same_id(struct doubts *d, struct item *first, const struct item *other,
@@ -143,10 +145,10 @@ void doubts_add_same_id(struct doubts *d, struct item *first, const struct item 
 	*same = (struct same_id){.first = first,
 				 .message = arena_str(d->run->arena, line->value),
 				 .person = person.p ? arena_str(d->run->arena, person)
-						    : str_c(other->recipients),
+						    : str_c(other->row.recipients),
 				 .next = d->same_ids};
-	memcpy(same->shas, first->sha, SHA_BYTES);
-	memcpy(same->shas + SHA_BYTES, other->sha, SHA_BYTES);
+	memcpy(same->shas, first->row.sha, SHA_BYTES);
+	memcpy(same->shas + SHA_BYTES, other->row.sha, SHA_BYTES);
 	d->same_ids = same;
 }
 
@@ -156,8 +158,8 @@ static void add_same_ids(struct doubts *d)
 	for (const struct same_id *same = d->same_ids; same; same = same->next) {
 		struct item *first = same->first;
 
-		if (first->kind != KIND_valid || first->action == ACTION_later_day ||
-		    (first->action == ACTION_skip && !item_has_unsent_email(first)))
+		if (first->row.kind != KIND_valid || first->plan.action == ACTION_later_day ||
+		    (first->plan.action == ACTION_skip && !item_has_unsent_email(first)))
 			continue;
 		struct json_out *o = open_doubt(
 			d, first, "same_id", (struct str){(const char *)same->shas, 2 * SHA_BYTES});
@@ -165,7 +167,7 @@ static void add_same_ids(struct doubts *d)
 		json_put_str(o, "other_row", same->message);
 		json_put_optional(o, "other_person", same->person);
 		json_close(o, '}');
-		first->is_conflicting = true;
+		first->plan.new_doubt = RAISES_CONFLICT;
 	}
 }
 
@@ -173,17 +175,17 @@ void doubts_end_input(struct doubts *d)
 {
 	add_same_ids(d);
 	for (struct item *item = d->items->first; item && *d->refusing; item = item->next)
-		item->has_refusal = item->kind == KIND_valid && has_refusal(d, item);
+		item->plan.has_refusal = item->row.kind == KIND_valid && has_refusal(d, item);
 }
 
 void doubts_add_missing(struct doubts *d, struct item *item)
 {
 	struct json_out *o = open_doubt(d, item, "row_missing", STR_OF(""));
 
-	json_put_optional(o, "batch", str_c(item->job_batch));
+	json_put_optional(o, "batch", str_c(item->plan.job_batch));
 	json_close(o, '}');
-	item->is_missing = true;
-	item->action = ACTION_none;
+	item->plan.new_doubt = RAISES_MISSING;
+	item->plan.action = ACTION_none;
 }
 
 /* ---- recording them ---- */
@@ -191,8 +193,10 @@ void doubts_add_missing(struct doubts *d, struct item *item)
 /* Whether the input now says what is to become of the item's job. */
 static bool answers_doubt(const struct item *item)
 {
-	return item->doubt != DOUBT_NONE && !item->is_missing && item->action != ACTION_later_day &&
-	       (item->kind == KIND_valid || item->kind == KIND_filtered || item_cancels(item));
+	return item->plan.doubt != DOUBT_NONE && item->plan.new_doubt != RAISES_MISSING &&
+	       item->plan.action != ACTION_later_day &&
+	       (item->row.kind == KIND_valid || item->row.kind == KIND_filtered ||
+		item_cancels(item));
 }
 
 static const char *list_keys(struct doubts *d, bool (*wants)(const struct item *))
@@ -208,14 +212,14 @@ static const char *list_keys(struct doubts *d, bool (*wants)(const struct item *
 bool doubts_have_effect(const struct doubts *d)
 {
 	for (const struct item *item = d->items->first; item; item = item->next)
-		if (item->is_conflicting || item->is_missing || answers_doubt(item))
+		if (item->plan.new_doubt != RAISES_NONE || answers_doubt(item))
 			return true;
 	return *d->refusing != NULL;
 }
 
 static bool ends_job(const struct item *item)
 {
-	return item_cancels(item) || item->action == ACTION_replace;
+	return item_cancels(item) || item->plan.action == ACTION_replace;
 }
 
 /* A conflict that a person has approved sends nothing to review again. */
@@ -226,10 +230,11 @@ static void forget_approved(struct doubts *d, const char *doubts)
 	char key[2 * UUID_BYTES + 1];
 
 	for (struct item *item = d->items->first; item && approved.p; item = item->next) {
-		if (!item->is_conflicting)
+		if (item->plan.new_doubt != RAISES_CONFLICT)
 			continue;
 		hex_text(item_key(item), UUID_BYTES, key);
-		item->is_conflicting = !str_has(approved, key);
+		if (str_has(approved, key))
+			item->plan.new_doubt = RAISES_NONE;
 	}
 }
 

@@ -32,19 +32,19 @@ struct drop {
 
 static struct drop *drop_of(struct run *run, void **tree, const struct item *item)
 {
-	struct drop **found = tfind(&item->job_batch, tree, items_compare_batches);
+	struct drop **found = tfind(&item->plan.job_batch, tree, items_compare_batches);
 
 	if (found)
 		return *found;
 	struct drop *added = arena_alloc(run->arena, sizeof(*added));
 
-	*added = (struct drop){.batch = item->job_batch};
+	*added = (struct drop){.batch = item->plan.job_batch};
 	return *(struct drop **)mem_must(tsearch(added, tree, items_compare_batches));
 }
 
 static bool is_stopped_by_drop(const struct item *item)
 {
-	return item->action == ACTION_stop && item->is_deselected;
+	return item->plan.action == ACTION_stop && item->row.email_effect == DESELECTS_EMAIL;
 }
 
 /* A sent email whose row is absent is no item, so only the database can count those. */
@@ -71,15 +71,15 @@ static void suspend_mass_drops(struct items *items, struct doubts *doubts)
 	void **tree = run_tree(run);
 
 	for (const struct item *item = items->first; item; item = item->next) {
-		if (item->job_state != JOB_released || item->kind == KIND_ignored)
+		if (item->plan.job_state != JOB_released || item->row.kind == KIND_ignored)
 			continue;
 		struct drop *drop = drop_of(run, tree, item);
 
-		drop->n_dropped += item->is_deselected;
-		drop->n_kept += !item->is_deselected;
-		drop->was_mass |= is_stopped_by_drop(item) && item->doubt >= DOUBT_MISSING;
+		drop->n_dropped += item->row.email_effect == DESELECTS_EMAIL;
+		drop->n_kept += item->row.email_effect != DESELECTS_EMAIL;
+		drop->was_mass |= is_stopped_by_drop(item) && item->plan.doubt >= DOUBT_MISSING;
 		drop->stops_queued_email |=
-			is_stopped_by_drop(item) && item->email_state != EMAIL_failed;
+			is_stopped_by_drop(item) && item->plan.email_state != EMAIL_failed;
 	}
 	for (struct item *item = items->first; item; item = item->next)
 		if (is_stopped_by_drop(item) && is_mass(run, drop_of(run, tree, item)))
@@ -94,8 +94,8 @@ static bool cancels_message(struct items *items)
 	struct json_out *numbers = list_new(items->run, '{');
 
 	for (const struct item *item = items->first; item; item = item->next)
-		if (item_cancels(item) && item->job_no != ROW_NULL)
-			json_put_int(numbers, NULL, item->job_no);
+		if (item_cancels(item) && item->plan.job_no != ROW_NULL)
+			json_put_int(numbers, NULL, item->plan.job_no);
 	return pg_n(list_query(items->run, numbers, SQL(submit_message_job))) > 0;
 }
 
@@ -106,7 +106,7 @@ static bool refuses_empty_input(struct items *items, struct doubts *doubts,
 
 	for (const struct item *item = items->first; item; item = item->next) {
 		n_canceled += item_cancels(item);
-		n_missing += item->is_missing;
+		n_missing += item->plan.new_doubt == RAISES_MISSING;
 	}
 	if (!n_canceled || (n_canceled + n_missing <= CANCELED_MAX && !cancels_message(items)))
 		return false;

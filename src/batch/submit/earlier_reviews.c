@@ -27,10 +27,10 @@ static struct item *add_review(struct finder *f, const struct pg_rows *found, in
 {
 	struct item *review = arena_alloc(f->items->run->arena, sizeof(*review));
 
-	*review = (struct item){.kind = KIND_ignored,
-				.profile = f->items->run->profile,
-				.id = pg_text(found, i, ID).p,
-				.detail = pg_text(found, i, BATCH).p};
+	*review = (struct item){.row.kind = KIND_ignored,
+				.row.profile = f->items->run->profile,
+				.row.id = pg_text(found, i, ID).p,
+				.row.detail = pg_text(found, i, BATCH).p};
 	item_identify(review, pg_text(found, i, SOURCE), pg_text(found, i, ID));
 	struct item **node = mem_must(tsearch(review, f->reviews, items_compare_keys));
 
@@ -45,15 +45,16 @@ static void match_row(const struct items *items, struct str source, struct item 
 {
 	uint8_t key[UUID_BYTES];
 
-	job_key(&(struct job){.source = source, .id = str_c(review->id)}, key);
+	job_key(&(struct job){.source = source, .id = str_c(review->row.id)}, key);
 	const struct item *row = items_find(items, key);
 
 	if (!row)
 		return;
-	review->row_no = row->row_no;
-	review->name = row->name;
-	if (row->kind == KIND_filtered && row->profile->send && row->action != ACTION_later_day)
-		review->kind = KIND_filtered;
+	review->row.row_no = row->row.row_no;
+	review->row.name = row->row.name;
+	if (row->row.kind == KIND_filtered && row->row.profile->send &&
+	    row->plan.action != ACTION_later_day)
+		review->row.kind = KIND_filtered;
 }
 
 static int compare_names(const void *a, const void *b)
@@ -86,7 +87,7 @@ static void examine_batch(struct finder *f, const char *batch)
 
 static bool is_filtered(const struct item *item)
 {
-	return item->kind == KIND_filtered;
+	return item->row.kind == KIND_filtered;
 }
 
 void earlier_reviews_plan(struct items *items)
@@ -100,7 +101,7 @@ void earlier_reviews_plan(struct items *items)
 	if (items->is_whole) /* it may have no rows, because everybody has paid */
 		examine_batch(&f, run->defaults.batch.p);
 	for (const struct item *item = items->first; item; item = item->next)
-		if (item->profile == run->profile)
-			examine_batch(&f, item->given_batch);
+		if (item->row.profile == run->profile)
+			examine_batch(&f, item->row.given_batch);
 	rows_plan_list(items, items->earlier_reviews, is_filtered, items->are_locked);
 }

@@ -67,11 +67,11 @@ static void find_targets(struct targets *all, const struct items *items)
 			   false);
 	for (const struct item *item = items->first; item; item = item->next) {
 		const bool is_new = item_is_new_job(item);
-		const bool needs_hold =
-			item->asks_for_hold || item->profile->hold || item->takes_over_hold;
+		const bool needs_hold = item->row.asks_for_hold || item->row.profile->hold ||
+					item->plan.takes_over_hold;
 
-		if (item->batch && item->action >= ACTION_repeat)
-			add_target(all, item->batch,
+		if (item->plan.batch && item->plan.action >= ACTION_repeat)
+			add_target(all, item->plan.batch,
 				   is_new && needs_hold ? REQUEST_REQUIRED : REQUEST_NONE, is_new);
 	}
 }
@@ -115,9 +115,9 @@ struct holds hold_batches(struct items *items)
 		}
 	}
 	for (struct item *item = items->first; item; item = item->next) {
-		const struct target *target = find_target(&all, str_c(item->batch));
+		const struct target *target = find_target(&all, str_c(item->plan.batch));
 
-		item->is_held = target && target->is_held;
+		item->progress.is_held = target && target->is_held;
 	}
 	return holds;
 }

@@ -41,7 +41,7 @@ struct invalid_rows *invalid_new(struct items *items, struct counts *counts)
 static void find_person(struct run *run, struct arena *a, struct str message,
 			struct invalid_row *row, struct item *listed)
 {
-	const struct profile *profile = row->id ? row->id->profile : run->profile;
+	const struct profile *profile = row->id ? row->id->row.profile : run->profile;
 	struct job job;
 	const enum dead_reason unused = job_read(a, &(struct record){.value = message}, &job, NULL);
 
@@ -51,7 +51,7 @@ static void find_person(struct run *run, struct arena *a, struct str message,
 			       ? arena_str(run->arena, job.data_subject)
 			       : lookup_variable(run->arena, profile, &job, VARIABLE_EMAIL);
 	if (run->options->has_preview)
-		listed->name = lookup_variable(run->arena, profile, &job, VARIABLE_NAME).p;
+		listed->row.name = lookup_variable(run->arena, profile, &job, VARIABLE_NAME).p;
 }
 
 void invalid_add(struct invalid_rows *all, struct arena *a, const struct jobfile_line *line,
@@ -59,9 +59,9 @@ void invalid_add(struct invalid_rows *all, struct arena *a, const struct jobfile
 {
 	struct run *run = all->items->run;
 	struct invalid_row *row = arena_alloc(run->arena, sizeof(*row));
-	struct item own = {.row_no = line->row_no, .id = id ? id->id : NULL};
+	struct item own = {.row.row_no = line->row_no, .row.id = id ? id->row.id : NULL};
 	struct item *listed =
-		id && id->row_no == line->row_no && id->kind != KIND_valid ? id : &own;
+		id && id->row.row_no == line->row_no && id->row.kind != KIND_valid ? id : &own;
 	const bool is_filtered = strcmp(reason, "filtered") == 0;
 	bool is_variable;
 	const struct str place = lookup_place(why, &is_variable);
@@ -77,9 +77,10 @@ void invalid_add(struct invalid_rows *all, struct arena *a, const struct jobfile
 	all->last = row;
 	if (line->content.p || line->text.p)
 		find_person(run, a, line->content.p ? line->content : line->text, row, listed);
-	if (id && id->kind != KIND_valid)
-		id->person = row->subject.p;
-	listed->detail = is_filtered ? row->column.p : arena_str(run->arena, str_c(why->text)).p;
+	if (id && id->row.kind != KIND_valid)
+		id->row.person = row->subject.p;
+	listed->row.detail =
+		is_filtered ? row->column.p : arena_str(run->arena, str_c(why->text)).p;
 	counts_add(all->counts, is_filtered ? TALLY_filtered : TALLY_invalid, listed);
 }
 
@@ -88,10 +89,10 @@ void invalid_note_hidden(struct run *run, struct arena *a, const struct jobfile_
 {
 	struct invalid_row row = {.id = id};
 
-	if (!id || id->kind != KIND_hidden || !line->content.p)
+	if (!id || id->row.kind != KIND_hidden || !line->content.p)
 		return;
 	find_person(run, a, line->content, &row, id);
-	id->person = row.subject.p;
+	id->row.person = row.subject.p;
 }
 
 static struct str base_name(const struct run *run, int file)
@@ -103,9 +104,9 @@ static struct str base_name(const struct run *run, int file)
 
 static void put_row(struct json_out *o, const struct items *items, const struct invalid_row *row)
 {
-	const struct item *id = row->id ? items_find(items, row->id->first_key) : NULL;
+	const struct item *id = row->id ? items_find(items, row->id->row.first_key) : NULL;
 
-	if (id && id->kind == KIND_valid && strcmp(row->reason, "filtered") == 0)
+	if (id && id->row.kind == KIND_valid && strcmp(row->reason, "filtered") == 0)
 		return; /* another row speaks for the id */
 	json_open(o, NULL, '{');
 	json_put_str(o, "file", base_name(items->run, row->file));
@@ -113,10 +114,10 @@ static void put_row(struct json_out *o, const struct items *items, const struct 
 	json_put_str(o, "reason", str_c(row->reason));
 	json_put_optional(o, "code", row->code);
 	json_put_optional(o, "column_name", row->column);
-	json_put_optional(o, "id", str_c(id ? row->id->id : NULL));
+	json_put_optional(o, "id", str_c(id ? row->id->row.id : NULL));
 	if (id)
 		list_put_key(o, "first_key", item_key(id));
-	if (!id || id->job_state != JOB_erased)
+	if (!id || id->plan.job_state != JOB_erased)
 		json_put_optional(o, "subject_sha", row->subject);
 	json_close(o, '}');
 }
@@ -145,7 +146,7 @@ void invalid_store(const struct invalid_rows *all)
 		for (int n = 0; row && n < STORED_AT_ONCE; n++, row = row->next)
 			put_row(rows, all->items, row);
 		for (int n = 0; item && n < STORED_AT_ONCE; n++, item = item->next)
-			if (item->kind != KIND_absent)
+			if (item->row.kind != KIND_absent)
 				list_put_key(corrected, NULL, item_key(item));
 		context_execute(run->ctx, SQL(submit_store_invalid), batch, list_end(rows),
 				list_end(corrected), files);

@@ -28,11 +28,10 @@ int items_compare_batches(const void *a, const void *b)
 
 void item_identify(struct item *item, struct str source, struct str id)
 {
-	job_key(&(struct job){.source = source, .id = id}, item->first_key);
-	item->is_sourceless = false;
-	item->is_source_known = !job_line_owns_ids(item->profile);
-	if (!item->is_source_known)
-		job_key(&(struct job){.source = STR(""), .id = id}, item->sourceless_key);
+	job_key(&(struct job){.source = source, .id = id}, item->row.first_key);
+	item->plan.id_source = job_line_owns_ids(item->row.profile) ? SOURCE_UNCHECKED : SOURCE_OWN;
+	if (item->plan.id_source == SOURCE_UNCHECKED)
+		job_key(&(struct job){.source = STR(""), .id = id}, item->row.sourceless_key);
 }
 
 struct item *items_add(struct items *items, const struct item *item)
@@ -46,8 +45,8 @@ struct item *items_add(struct items *items, const struct item *item)
 	struct item **node = mem_must(tsearch(added, items->by_key, items_compare_keys));
 
 	if (*node != added) {
-		(*node)->kind = KIND_ignored;
-		(*node)->action = ACTION_none;
+		(*node)->row.kind = KIND_ignored;
+		(*node)->plan.action = ACTION_none;
 		*node = added;
 	}
 	return added;
@@ -83,7 +82,7 @@ bool items_need_batch(const struct items *items)
 		return run->defaults.batch.p &&
 		       (items->is_whole || items->first || run->options->has_budget);
 	for (const struct item *item = items->first; item; item = item->next)
-		if (item_is_new_job(item) && str_eq(str_c(item->batch), run->defaults.batch))
+		if (item_is_new_job(item) && str_eq(str_c(item->plan.batch), run->defaults.batch))
 			return true;
 	return false;
 }

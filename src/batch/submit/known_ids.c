@@ -14,8 +14,9 @@
 
 bool known_id_is_possible(const struct item *item)
 {
-	return (item->is_id_made || item->unformatted_id) && item->job_state == JOB_none &&
-	       item->kind != KIND_ignored && !item->is_spelling_checked;
+	return (item->row.is_id_made || item->row.unformatted_id) &&
+	       item->plan.job_state == JOB_none && item->row.kind != KIND_ignored &&
+	       !item->plan.is_spelling_checked;
 }
 
 /* Returns a stored number as the date that a spreadsheet means by it, or absent. */
@@ -39,7 +40,7 @@ static void find_unformatted(struct items *items, struct arena *a, struct item *
 	int place[CHUNK_JOBS], n_probe = 0;
 
 	for (int i = 0; i < n; i++) {
-		const struct str number = str_c(item[i]->unformatted_id);
+		const struct str number = str_c(item[i]->row.unformatted_id);
 
 		if (!number.p || known[i].is_found || !known_id_is_possible(item[i]))
 			continue;
@@ -47,15 +48,16 @@ static void find_unformatted(struct items *items, struct arena *a, struct item *
 		if (!id[i].p)
 			continue;
 		probe[n_probe] = arena_alloc(a, sizeof(struct item));
-		*probe[n_probe] = (struct item){.profile = item[i]->profile, .kind = KIND_filtered};
-		item_identify(probe[n_probe], str_c(item[i]->source), id[i]);
+		*probe[n_probe] = (struct item){.row.profile = item[i]->row.profile,
+						.row.kind = KIND_filtered};
+		item_identify(probe[n_probe], str_c(item[i]->row.source), id[i]);
 		place[n_probe++] = i;
 	}
 	rows_plan(items, a, probe, n_probe);
 	/* Without a campaign, another profile's job has nothing to do with the row. */
 	for (int i = 0; i < n_probe; i++)
-		if (probe[i]->revision > 0 &&
-		    (!probe[i]->is_foreign || probe[i]->profile->campaign.p))
+		if (probe[i]->plan.revision > 0 &&
+		    (!probe[i]->plan.is_foreign || probe[i]->row.profile->campaign.p))
 			known[place[i]] = (struct known_id){true, .id = id[place[i]]};
 }
 
@@ -67,13 +69,14 @@ static void find_meanings(struct run *run, struct arena *a, struct item *const *
 	uint8_t plain[SHA_BYTES];
 
 	for (int i = 0; i < n; i++) {
-		if (!item[i]->is_id_made || !known_id_is_possible(item[i]))
+		if (!item[i]->row.is_id_made || !known_id_is_possible(item[i]))
 			continue;
 		json_open(o, NULL, '{');
 		json_put_int(o, "item", i);
-		json_put_str(o, "source", str_c(item[i]->source));
-		json_put_bool(o, "is_once_per_batch", item[i]->profile->once_per == ONCE_PER_BATCH);
-		list_put_sha(o, "meaning_sha", item[i]->meaning_sha);
+		json_put_str(o, "source", str_c(item[i]->row.source));
+		json_put_bool(o, "is_once_per_batch",
+			      item[i]->row.profile->once_per == ONCE_PER_BATCH);
+		list_put_sha(o, "meaning_sha", item[i]->row.meaning_sha);
 		if (line) {
 			content_sha(chunk_plain_message(a, &line[i]), plain);
 			list_put_sha(o, "plain_sha", plain);
@@ -88,7 +91,7 @@ static void find_meanings(struct run *run, struct arena *a, struct item *const *
 
 		/* Without its id, a job cannot get another revision. */
 		if (!id.p &&
-		    (run->options->again || item[at]->asks_again || item[at]->has_revision))
+		    (run->options->again || item[at]->row.asks_again || item[at]->row.has_revision))
 			continue;
 		if (line && pg_bool(found, i, IS_PLAIN) && !chunk_reads_plainly(run, a, &line[at]))
 			continue;

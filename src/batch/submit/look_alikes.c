@@ -59,10 +59,10 @@ struct look_alikes *look_alikes_new(struct items *items, struct counts *counts,
 
 static bool may_look_alike(const struct item *item)
 {
-	return item->person && item->job_state == JOB_none && !item->is_id_made &&
-	       !item->is_spelling_checked && !item->asks_again &&
-	       (item->kind == KIND_valid ? item->action == ACTION_write
-					 : item->kind != KIND_ignored && item->id);
+	return item->row.person && item->plan.job_state == JOB_none && !item->row.is_id_made &&
+	       !item->plan.is_spelling_checked && !item->row.asks_again &&
+	       (item->row.kind == KIND_valid ? item->plan.action == ACTION_write
+					     : item->row.kind != KIND_ignored && item->row.id);
 }
 
 static void put_row(struct json_out *o, int at, const struct item *item, struct str source,
@@ -70,9 +70,9 @@ static void put_row(struct json_out *o, int at, const struct item *item, struct 
 {
 	json_open(o, NULL, '{');
 	json_put_int(o, "item", at);
-	json_put_str(o, "source", item->is_sourceless ? STR_OF("") : source);
+	json_put_str(o, "source", item->plan.id_source == SOURCE_EMPTY ? STR_OF("") : source);
 	json_put_str(o, "id", id);
-	json_put_str(o, "person", str_c(item->person));
+	json_put_str(o, "person", str_c(item->row.person));
 	json_close(o, '}');
 }
 
@@ -87,8 +87,8 @@ static struct look_alike *set_aside(struct look_alikes *all, struct item *item, 
 				     .unmarked = arena_str(all->run->arena, unmarked)};
 	*all->end = found;
 	all->end = &found->next;
-	item->action = ACTION_none;
-	item->is_spelling_checked = true;
+	item->plan.action = ACTION_none;
+	item->plan.is_spelling_checked = true;
 	return found;
 }
 
@@ -118,9 +118,9 @@ static void add_known(struct look_alikes *all, const struct chunk *chunk)
 		const struct job *job = &chunk->line[i].job;
 		struct known_id known = found[i];
 
-		if (!known.is_found && item->is_id_made && known_id_is_possible(item)) {
+		if (!known.is_found && item->row.is_id_made && known_id_is_possible(item)) {
 			job_key(&(struct job){.source = job->source,
-					      .id = arena_hex(chunk->arena, item->meaning_sha,
+					      .id = arena_hex(chunk->arena, item->row.meaning_sha,
 							      SHA_BYTES)},
 				key);
 			known.id = earlier_spelling(all, key, job->id);
@@ -128,7 +128,7 @@ static void add_known(struct look_alikes *all, const struct chunk *chunk)
 		}
 		if (!known.is_found)
 			continue;
-		item->id = arena_str(all->run->arena, job->id).p;
+		item->row.id = arena_str(all->run->arena, job->id).p;
 		set_aside(all, item, job->source, known.id, chunk->line[i].value,
 			  chunk->unmarked[i])
 			->known = known;
@@ -140,7 +140,7 @@ static void add_known(struct look_alikes *all, const struct chunk *chunk)
 
 		*row = chunk->dropped_row[i];
 		row->message = arena_str(all->run->arena, row->message);
-		chunk->dropped[i]->dropped_row = row;
+		chunk->dropped[i]->row.dropped_row = row;
 	}
 }
 
@@ -151,7 +151,7 @@ void look_alikes_add(struct look_alikes *all, const struct chunk *chunk)
 
 	add_known(all, chunk);
 	for (int i = 0; i < chunk->n; i++)
-		if (may_look_alike(chunk->item[i]) && chunk->item[i]->kind == KIND_valid)
+		if (may_look_alike(chunk->item[i]) && chunk->item[i]->row.kind == KIND_valid)
 			put_row(o, i, chunk->item[i], chunk->line[i].job.source,
 				chunk->line[i].job.id);
 	const struct pg_rows *found = list_query(all->run, o, SQL(submit_look_alikes));
@@ -165,7 +165,7 @@ void look_alikes_add(struct look_alikes *all, const struct chunk *chunk)
 			other_id = earlier_spelling(all, key, line->job.id);
 		if (!other_id.p || str_eq(other_id, line->job.id))
 			continue;
-		chunk->item[at]->id = arena_str(all->run->arena, line->job.id).p;
+		chunk->item[at]->row.id = arena_str(all->run->arena, line->job.id).p;
 		set_aside(all, chunk->item[at], line->job.source, other_id, line->value,
 			  chunk->unmarked[at]);
 	}
@@ -180,11 +180,11 @@ static void add_unwanted(struct look_alikes *all, struct item *const *item, int 
 
 	for (int i = 0; i < n; i++)
 		if (known[i].is_found)
-			set_aside(all, item[i], str_c(item[i]->source), known[i].id, str_c(NULL),
-				  str_c(NULL))
+			set_aside(all, item[i], str_c(item[i]->row.source), known[i].id,
+				  str_c(NULL), str_c(NULL))
 				->known = known[i];
 		else if (has_pending && may_look_alike(item[i]))
-			put_row(o, i, item[i], str_c(item[i]->source), str_c(item[i]->id));
+			put_row(o, i, item[i], str_c(item[i]->row.source), str_c(item[i]->row.id));
 	arena_free(a);
 	const struct pg_rows *found = list_query(all->run, o, SQL(submit_look_alikes));
 
@@ -192,7 +192,7 @@ static void add_unwanted(struct look_alikes *all, struct item *const *item, int 
 		struct item *own = item[pg_int(found, i, POSITION)];
 
 		if (pg_text(found, i, OTHER_ID).p)
-			set_aside(all, own, str_c(own->source), pg_text(found, i, OTHER_ID),
+			set_aside(all, own, str_c(own->row.source), pg_text(found, i, OTHER_ID),
 				  str_c(NULL), str_c(NULL));
 	}
 }
@@ -205,7 +205,7 @@ void look_alikes_end_input(struct look_alikes *all)
 	int n = 0;
 
 	for (struct item *item = all->items->first; item; item = item->next) {
-		if (item->kind != KIND_valid &&
+		if (item->row.kind != KIND_valid &&
 		    (may_look_alike(item) || known_id_is_possible(item)))
 			chunk[n++] = item;
 		if (n == CHUNK_JOBS || (n && !item->next)) {
@@ -236,7 +236,7 @@ static void read_again(struct run *run, struct chunk *chunk, struct item *item, 
 	if (job_line_read(chunk->arena, ctx->profiles, &run->defaults, message, &line, &ctx->err) !=
 	    DEAD_NONE)
 		context_fail_with(ctx, EXIT_DATA, &ctx->err);
-	memcpy(item->sha, line.sha, SHA_BYTES);
+	memcpy(item->row.sha, line.sha, SHA_BYTES);
 	chunk_add(chunk, item, &line, unmarked);
 }
 
@@ -247,21 +247,21 @@ static void resolve(struct look_alikes *all, struct chunk *chunk, const struct l
 	if (found->other_id.p) {
 		item_identify(&alias, found->source, found->other_id);
 	} else {
-		memcpy(alias.first_key, found->known.first_key, UUID_BYTES);
-		alias.is_sourceless = false;
+		memcpy(alias.row.first_key, found->known.first_key, UUID_BYTES);
+		alias.plan.id_source = SOURCE_OWN;
 	}
-	const struct item *other = items_find(all->items, alias.first_key);
+	const struct item *other = items_find(all->items, alias.row.first_key);
 
 	if (!other) {
-		item->kind = KIND_ignored;
-		alias.is_planned = false;
-		alias.own_id = found->known.is_found ? NULL : item->id;
+		item->row.kind = KIND_ignored;
+		alias.plan.is_known = false;
+		alias.plan.own_id = found->known.is_found ? NULL : item->row.id;
 		if (!found->known.is_found || (!found->message.p && found->other_id.p))
-			alias.id = found->other_id.p;
+			alias.row.id = found->other_id.p;
 		item = items_add(all->items, &alias);
 	}
-	if (!other && item->dropped_row) {
-		struct newer_row row = *item->dropped_row;
+	if (!other && item->row.dropped_row) {
+		struct newer_row row = *item->row.dropped_row;
 
 		row.message = with_id(chunk->arena, row.message, found->other_id);
 		chunk_add_dropped(chunk, item, row);
@@ -272,13 +272,13 @@ static void resolve(struct look_alikes *all, struct chunk *chunk, const struct l
 		read_again(all->run, chunk, item,
 			   with_id(chunk->arena, found->message, found->other_id),
 			   with_id(chunk->arena, found->unmarked, found->other_id));
-	} else if (other->kind == KIND_valid &&
-		   memcmp(other->meaning_sha, item->meaning_sha, SHA_BYTES) == 0) {
+	} else if (other->row.kind == KIND_valid &&
+		   memcmp(other->row.meaning_sha, item->row.meaning_sha, SHA_BYTES) == 0) {
 		counts_add(all->counts, TALLY_repeated, item);
-		if (item->is_id_made) /* the two may be meant for two recipients */
-			run_log_row(all->run, item->file, item->row_no, "duplicate",
+		if (item->row.is_id_made) /* the two may be meant for two recipients */
+			run_log_row(all->run, item->row.file, item->row.row_no, "duplicate",
 				    "another row has the same values");
-		item->kind = KIND_ignored;
+		item->row.kind = KIND_ignored;
 	} else {
 		doubts_add_pair(all->doubts, item, "look_alike", item_key(other));
 		read_again(all->run, chunk, item, found->message, found->unmarked);
@@ -289,7 +289,7 @@ bool look_alikes_fill(struct look_alikes *all, struct chunk *chunk)
 {
 	for (; all->first && !(chunk->n + chunk->n_dropped && chunk_is_full(chunk));
 	     all->first = all->first->next)
-		if (all->first->item->kind != KIND_ignored)
+		if (all->first->item->row.kind != KIND_ignored)
 			resolve(all, chunk, all->first);
 	return chunk->n + chunk->n_dropped > 0;
 }

@@ -68,7 +68,7 @@ void notices_add_valid(struct notices *notices, const struct item *item, const s
 	(void)err_set(&why, ST_INVALID, "%.*s is \"%.*s\" and is treated as empty%s",
 		      STR_ARG(job->null->name), STR_ARG(job->null->value),
 		      job->n_null > 1 ? ", like others in this row" : "");
-	run_log_row(notices->run, item->file, item->row_no, "no value", why.text);
+	run_log_row(notices->run, item->row.file, item->row.row_no, "no value", why.text);
 }
 
 static void put_skipped(struct buf *out, const struct check *check, int n,
@@ -127,7 +127,7 @@ void notices_add_new(struct notices *notices, const struct job_line *line)
 
 static bool change_is_paid_for(const struct item *item)
 {
-	return item->action == ACTION_replace || item_is_update(item);
+	return item->plan.action == ACTION_replace || item_is_update(item);
 }
 
 static struct str normal_json(struct arena *a, const struct json *value)
@@ -176,10 +176,10 @@ static void compare(struct notices *notices, const struct chunk *chunk, struct i
 	if (change_is_paid_for(item) &&
 	    !(item_has_unsent_email(item) && b && unsent_counts_days(a, b->declaration)))
 		count_change(notices, column);
-	item->detail = arena_printf(notices->run->arena, "%s%.*s: %.*s → %.*s\n",
-				    item->detail ? item->detail : "", STR_ARG(column),
-				    STR_ARG(shown(was)), STR_ARG(shown(is)))
-			       .p;
+	item->row.detail = arena_printf(notices->run->arena, "%s%.*s: %.*s → %.*s\n",
+					item->row.detail ? item->row.detail : "", STR_ARG(column),
+					STR_ARG(shown(was)), STR_ARG(shown(is)))
+				   .p;
 }
 
 static void compare_messages(struct notices *notices, const struct chunk *chunk, struct item *item,
@@ -219,11 +219,11 @@ void notices_add_changes(struct notices *notices, const struct chunk *chunk)
 	for (int i = 0; i < chunk->n; i++) {
 		const struct item *item = chunk->item[i];
 		const bool is_wanted = notices->run->options->has_preview
-					       ? item->is_changed
+					       ? item->plan.is_changed
 					       : change_is_paid_for(item);
-		const bool is_compared = is_wanted && item->job_no != ROW_NULL;
+		const bool is_compared = is_wanted && item->plan.job_no != ROW_NULL;
 
-		json_put_int(numbers, NULL, is_compared ? item->job_no : 0);
+		json_put_int(numbers, NULL, is_compared ? item->plan.job_no : 0);
 		has_any |= is_compared;
 	}
 	const struct pg_rows *rows =
@@ -283,7 +283,8 @@ static void warn_of_paused_batches(struct run *run, const struct items *items)
 		if (!tfind(&batch, items->names, str_order))
 			continue; /* no row has a job there */
 		for (const struct item *item = items->first; item; item = item->next)
-			n += item->action == ACTION_keep && str_eq(str_c(item->job_batch), batch);
+			n += item->plan.action == ACTION_keep &&
+			     str_eq(str_c(item->plan.job_batch), batch);
 		log_count(
 			run,
 			arena_printf(run->arena, "rows pending in the paused batch %s", batch.p).p,
@@ -296,7 +297,7 @@ static void warn_of_kept_jobs(struct run *run, const struct items *items)
 	int64_t n = 0;
 
 	for (const struct item *item = items->first; item; item = item->next)
-		n += item->action == ACTION_keep && !item->is_foreign;
+		n += item->plan.action == ACTION_keep && !item->plan.is_foreign;
 	log_count(run, "pending jobs that --again leaves alone", n,
 		  "to apply a changed profile to them, use `draftmill rerun --batch NAME`");
 }
@@ -308,10 +309,10 @@ static void warn_of_filtered_ids(struct run *run, const struct items *items)
 	int64_t n = 0;
 
 	for (const struct item *item = items->first; item; item = item->next)
-		if (item->kind == KIND_valid && item->has_filtered_row && !item->has_refusal &&
-		    n++ < IDS_NAMED_MAX)
+		if (item->row.kind == KIND_valid && item->row.has_filtered_row &&
+		    !item->plan.has_refusal && n++ < IDS_NAMED_MAX)
 			ids = arena_printf(run->arena, "%s%s %s", ids.p, n > 1 ? "," : "",
-					   item->id);
+					   item->row.id);
 	log_count(
 		run, "ids with both a filtered row and a kept one", n,
 		arena_printf(run->arena, "%s%s", ids.p, n > IDS_NAMED_MAX ? " and others" : "").p);

@@ -33,9 +33,9 @@ struct outputs *outputs_new(struct run *run)
 /* Without a campaign, another profile's output has nothing to do with the row. */
 static bool may_have_output(const struct item *item)
 {
-	return item_follows_changes(item) && item->kind != KIND_ignored &&
-	       (item->revision > 0 || item->job_state != JOB_none) &&
-	       (!item->is_foreign || item->profile->campaign.p);
+	return item_follows_changes(item) && item->row.kind != KIND_ignored &&
+	       (item->plan.revision > 0 || item->plan.job_state != JOB_none) &&
+	       (!item->plan.is_foreign || item->row.profile->campaign.p);
 }
 
 void outputs_compare(struct outputs *outputs, struct item *const *item, const struct newer_row *row,
@@ -65,7 +65,7 @@ void outputs_compare(struct outputs *outputs, struct item *const *item, const st
 						    outputs->comparisons};
 		if (stored.p)
 			added->staleness = outdated_compare(run->ctx->profiles, stored,
-							    item[at]->profile, row[at].message);
+							    item[at]->row.profile, row[at].message);
 		outputs->comparisons = added;
 	}
 }
@@ -76,7 +76,7 @@ static void put_result(struct json_out *o, const struct output_comparison *c)
 	list_put_key(o, "first_key", item_key(c->item));
 	json_put_int(o, "job_no", c->job_no);
 	json_put_str(o, "row_state",
-		     str_c(outdated_row_state(c->item->kind == KIND_invalid, c->staleness)));
+		     str_c(outdated_row_state(c->item->row.kind == KIND_invalid, c->staleness)));
 	if (c->staleness != ROW_UNREADABLE)
 		json_put_bool(o, "states_old_value", c->staleness == ROW_CONTRADICTS_TEXT);
 	json_close(o, '}');
@@ -88,7 +88,7 @@ void outputs_record(const struct outputs *outputs)
 		struct json_out *results = list_new(outputs->run, '[');
 
 		for (int n = 0; c && n < RESULTS_AT_ONCE; n++, c = c->next)
-			if (c->item->kind != KIND_ignored) /* a later row speaks for its id */
+			if (c->item->row.kind != KIND_ignored) /* a later row speaks for its id */
 				put_result(results, c);
 		list_query(outputs->run, results, SQL(submit_comparisons), outputs->run->day.p);
 	}

@@ -231,7 +231,7 @@ void preview_kind(struct preview *p, const struct kinds *kinds, const struct ite
 
 	preview_list(p, is_standard ? "standard" : "model",
 		     is_standard ? kinds->n_standard : kinds->n_model, item);
-	if (!is_standard || item->action != ACTION_write || p->n_emails++)
+	if (!is_standard || item->plan.action != ACTION_write || p->n_emails++)
 		return;
 	const struct answer output =
 		output_render(p->arena, line->profile, &line->job, line->job.standard_text);
@@ -259,25 +259,26 @@ void preview_list(struct preview *p, const char *count, int64_t n, const struct 
 
 	p->last = *item;
 	if (p->csv) {
-		buf_printf(p->csv, "\r\n%s,%.0lld", count, (long long)item->row_no);
-		csv_put_cell(p->csv, str_c(item->id), false);
-		csv_put_cell(p->csv, str_c(item->name), false);
-		csv_put_cell(p->csv, str_c(item->detail), false);
+		buf_printf(p->csv, "\r\n%s,%.0lld", count, (long long)item->row.row_no);
+		csv_put_cell(p->csv, str_c(item->row.id), false);
+		csv_put_cell(p->csv, str_c(item->row.name), false);
+		csv_put_cell(p->csv, str_c(item->row.detail), false);
 	}
 	if (n > PREVIEW_LISTED_MAX)
 		return;
 	json_open(o, NULL, '{');
 	json_put_str(o, "count", str_c(count));
-	json_put_int(o, "row", item->row_no);
-	json_put_str(o, "id", str_c(item->id));
-	json_put_str(o, "name", str_c(item->name));
-	json_put_str(o, "detail", str_c(item->detail));
-	json_put_optional(o, "own_id", str_c(item->own_id));
-	json_put_optional(o, "job_batch", str_c(item->job_batch));
-	json_put_bool(o, "is_filtered", item->kind == KIND_filtered || strstr(count, "filtered"));
+	json_put_int(o, "row", item->row.row_no);
+	json_put_str(o, "id", str_c(item->row.id));
+	json_put_str(o, "name", str_c(item->row.name));
+	json_put_str(o, "detail", str_c(item->row.detail));
+	json_put_optional(o, "own_id", str_c(item->plan.own_id));
+	json_put_optional(o, "job_batch", str_c(item->plan.job_batch));
+	json_put_bool(o, "is_filtered",
+		      item->row.kind == KIND_filtered || strstr(count, "filtered"));
 	json_put_bool(o, "needs_again",
-		      item->needs_again || item->needs_again_id ||
-			      (item->own_id && item->action == ACTION_skip));
+		      item->plan.needs_again || item_needs_again_id(item) ||
+			      (item->plan.own_id && item->plan.action == ACTION_skip));
 	json_put_bool(o, "ends_list", n == PREVIEW_LISTED_MAX);
 	json_close(o, '}');
 }
@@ -329,8 +330,8 @@ void preview_invalid(struct preview *p, const struct err *why, int64_t same_id_r
 		return;
 	json_open(o, NULL, '{');
 	json_put_int(o, "row", p->line->row_no);
-	json_put_str(o, "id", str_c(p->last.id));
-	json_put_str(o, "name", str_c(p->last.name));
+	json_put_str(o, "id", str_c(p->last.row.id));
+	json_put_str(o, "name", str_c(p->last.row.name));
 	if (same_id_row_no) {
 		json_put_str(o, "column", id ? id->from : STR_OF("id"));
 		json_put_int(o, "same_id_row", same_id_row_no);

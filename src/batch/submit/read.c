@@ -37,14 +37,15 @@ struct reader {
 
 static struct item item_of(struct reader *r, const struct job_line *line, enum row_kind kind)
 {
-	struct item item = {.profile = line->profile ? line->profile : r->run->profile,
-			    .source = items_name(r->items, line->job.source),
-			    .is_id_made = line->is_id_made,
-			    .unformatted_id = arena_str(r->run->arena, r->line->unformatted_id).p,
-			    .given_batch = items_name(r->items, line->job.batch),
-			    .row_no = r->line->row_no,
-			    .file = r->line->file,
-			    .kind = kind};
+	struct item item = {.row.profile = line->profile ? line->profile : r->run->profile,
+			    .row.source = items_name(r->items, line->job.source),
+			    .row.is_id_made = line->is_id_made,
+			    .row.unformatted_id =
+				    arena_str(r->run->arena, r->line->unformatted_id).p,
+			    .row.given_batch = items_name(r->items, line->job.batch),
+			    .row.row_no = r->line->row_no,
+			    .row.file = r->line->file,
+			    .row.kind = kind};
 
 	item_identify(&item, line->job.source, line->job.id);
 	return item;
@@ -55,9 +56,9 @@ static void compare_with_output(struct reader *r, struct item *item)
 {
 	const struct str message = r->line->content.p ? r->line->content : r->line->text;
 
-	if (item_follows_changes(item) && item->kind != KIND_hidden)
+	if (item_follows_changes(item) && item->row.kind != KIND_hidden)
 		chunk_add_dropped(r->chunk, item,
-				  (struct newer_row){item->profile, .message = message});
+				  (struct newer_row){item->row.profile, .message = message});
 }
 
 /* A made id is the hash of the row's values, so a row that is no job can still name one. */
@@ -74,17 +75,17 @@ static struct item *add_unwanted(struct reader *r, const struct job_line *line, 
 	    settings_reserve(&r->run->ctx->settings, &line->job, NULL))
 		return NULL;
 	struct item item = item_of(r, line, kind);
-	struct item *known = items_find(r->items, item.first_key);
+	struct item *known = items_find(r->items, item.row.first_key);
 
-	if (known && known->kind == KIND_hidden && kind != KIND_hidden)
+	if (known && known->row.kind == KIND_hidden && kind != KIND_hidden)
 		known = NULL;
 	struct item *found = known ? known : items_add(r->items, &item);
 
 	if (!known)
 		compare_with_output(r, found);
-	found->has_filtered_row |= kind == KIND_filtered;
+	found->row.has_filtered_row |= kind == KIND_filtered;
 	if (!r->line->is_id_doubtful) /* or it may be the value of another column */
-		found->id = arena_str(r->run->arena, line->job.id).p;
+		found->row.id = arena_str(r->run->arena, line->job.id).p;
 	return found;
 }
 
@@ -108,23 +109,25 @@ static void judge_unwanted(struct reader *r, struct item *item)
 {
 	struct chunk *chunk = r->chunk;
 	const struct jobfile_line *line = r->line;
-	const bool is_first = item->row_no == line->row_no && item->file == line->file;
+	const bool is_first = item->row.row_no == line->row_no && item->row.file == line->file;
 
-	if (item->kind == KIND_valid || !item->profile->send)
+	if (item->row.kind == KIND_valid || !item->row.profile->send)
 		return;
-	item->is_grouped = line->n_rows > 1;
+	item->row.is_grouped = line->n_rows > 1;
 	if (is_first && line->unmarked.p) {
 		chunk_add_dropped(chunk, item,
-				  (struct newer_row){item->profile, line->unmarked, r->run->day,
+				  (struct newer_row){item->row.profile, line->unmarked, r->run->day,
 						     .is_unmarked = true});
 	} else if (unsent_is_forbidden(chunk->arena, chunk->input, &line->findings)) {
-		item->is_deselected = (is_first || item->is_deselected) &&
-				      is_deselected(chunk->input, &line->findings);
-		item->stops_email = true;
-		item->is_planned = false;
+		const bool only_deselects =
+			(is_first || item->row.email_effect == DESELECTS_EMAIL) &&
+			is_deselected(chunk->input, &line->findings);
+
+		item->row.email_effect = only_deselects ? DESELECTS_EMAIL : STOPS_EMAIL;
+		item->plan.is_known = false;
 	} else if (is_first && line->findings.failed && line->content.p) {
 		chunk_add_dropped(chunk, item,
-				  (struct newer_row){item->profile, line->content, r->run->day,
+				  (struct newer_row){item->row.profile, line->content, r->run->day,
 						     chunk->input,
 						     .failed = line->findings.failed});
 	}
@@ -151,8 +154,8 @@ static struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 				      identity, &line, &unused);
 		struct item *item = add_unwanted(r, &line, kind);
 
-		if (item && line.is_id_made && reason == DEAD_NONE && item->kind != KIND_valid)
-			meaning_of_job(r->chunk->arena, &line.job, item->meaning_sha);
+		if (item && line.is_id_made && reason == DEAD_NONE && item->row.kind != KIND_valid)
+			meaning_of_job(r->chunk->arena, &line.job, item->row.meaning_sha);
 		if (is_refusal)
 			doubts_add_refusal(r->doubts, r->chunk->arena, r->line, &line.job);
 		if (item && !first && kind != KIND_hidden)
@@ -176,23 +179,23 @@ static void reject(struct reader *r, struct item *id, const char *reason, const 
 static void count_repeat(struct reader *r, struct item *first, const struct item *item,
 			 const struct job_line *line)
 {
-	const bool is_same = memcmp(first->sha, item->sha, SHA_BYTES) == 0 ||
-			     memcmp(first->meaning_sha, item->meaning_sha, SHA_BYTES) == 0;
+	const bool is_same = memcmp(first->row.sha, item->row.sha, SHA_BYTES) == 0 ||
+			     memcmp(first->row.meaning_sha, item->row.meaning_sha, SHA_BYTES) == 0;
 	struct err why;
 
-	(void)ERR_CODE(&why, false, "same_id", "%s:%lld %s", run_file_name(r->run, first->file),
-		       (long long)first->row_no,
+	(void)ERR_CODE(&why, false, "same_id", "%s:%lld %s", run_file_name(r->run, first->row.file),
+		       (long long)first->row.row_no,
 		       is_same ? "is the same" : "has the same id but different content");
 	if (!is_same) {
 		doubts_add_same_id(r->doubts, first, item, line);
 		reject(r, add_unwanted(r, line, KIND_invalid), dead_names[DEAD_conflict], &why,
-		       first->row_no);
+		       first->row.row_no);
 		return;
 	}
 	counts_add(r->counts, TALLY_repeated, item);
 	/* Identical rows without an id may be meant for two recipients, so warn. */
 	if (line->is_id_made)
-		run_log_row(r->run, item->file, item->row_no, "duplicate", why.text);
+		run_log_row(r->run, item->row.file, item->row.row_no, "duplicate", why.text);
 }
 
 /* Applies --hold and the hold of late emails, and requires a batch for any hold. Afterward,
@@ -269,44 +272,45 @@ static void add_valid(struct reader *r, struct job_line *line)
 		batch_api_apply(r->chunk->arena, line);
 	struct item item = item_of(r, line, KIND_valid);
 
-	item.named_revision = line->job.revision;
-	item.has_revision = line->has_revision;
-	item.has_time = !line->job.not_after_ms || line->job.not_after_ms > clock_unix_ms();
-	item.asks_for_hold = line->job.is_held;
-	item.is_grouped = r->line->n_rows > 1;
-	item.recipients = addresses_of_job(r->run->arena, item.profile, &line->job);
-	item.person = item.recipients ? item.recipients
-				      : arena_str(r->run->arena, line->job.data_subject).p;
-	item.stops_email = item.profile->send != NULL;
+	item.row.named_revision = line->job.revision;
+	item.row.has_revision = line->has_revision;
+	item.row.has_time = !line->job.not_after_ms || line->job.not_after_ms > clock_unix_ms();
+	item.row.asks_for_hold = line->job.is_held;
+	item.row.is_grouped = r->line->n_rows > 1;
+	item.row.recipients = addresses_of_job(r->run->arena, item.row.profile, &line->job);
+	item.row.person = item.row.recipients ? item.row.recipients
+					      : arena_str(r->run->arena, line->job.data_subject).p;
+	item.row.email_effect = item.row.profile->send ? STOPS_EMAIL : LEAVES_EMAIL;
 	/* An earlier day's data cannot end an opt-out. */
-	if (opt_out_is_tested(item.profile) && !r->run->is_past)
-		item.campaign =
-			items_name(r->items, opt_out_campaign(item.profile, line->job.source));
-	memcpy(item.sha, line->sha, SHA_BYTES);
-	meaning_of_job(r->chunk->arena, &line->job, item.meaning_sha);
-	item.asks_again = asks_again(r, line->job.id);
-	struct item *known = items_find(r->items, item.first_key);
+	if (opt_out_is_tested(item.row.profile) && !r->run->is_past)
+		item.row.campaign =
+			items_name(r->items, opt_out_campaign(item.row.profile, line->job.source));
+	memcpy(item.row.sha, line->sha, SHA_BYTES);
+	meaning_of_job(r->chunk->arena, &line->job, item.row.meaning_sha);
+	item.row.asks_again = asks_again(r, line->job.id);
+	struct item *known = items_find(r->items, item.row.first_key);
 
-	item.has_filtered_row = known && known->has_filtered_row;
-	if (item.asks_again || item.has_filtered_row || r->counts->preview)
-		item.id = arena_str(r->run->arena, line->job.id).p;
+	item.row.has_filtered_row = known && known->row.has_filtered_row;
+	if (item.row.asks_again || item.row.has_filtered_row || r->counts->preview)
+		item.row.id = arena_str(r->run->arena, line->job.id).p;
 	if (r->counts->preview)
-		item.name =
-			lookup_variable(r->run->arena, item.profile, &line->job, VARIABLE_NAME).p;
+		item.row.name =
+			lookup_variable(r->run->arena, item.row.profile, &line->job, VARIABLE_NAME)
+				.p;
 	notices_add_valid(r->notices, &item, &line->job);
 	r->items->n_without_id += line->is_id_made;
-	if (known && known->kind == KIND_valid) {
-		if (known->named_revision == item.named_revision) {
+	if (known && known->row.kind == KIND_valid) {
+		if (known->row.named_revision == item.row.named_revision) {
 			count_repeat(r, known, &item, line);
 			return;
 		}
 		counts_add(r->counts, TALLY_repeated, &item); /* whichever has the lower revision */
-		if (known->named_revision > item.named_revision)
+		if (known->row.named_revision > item.row.named_revision)
 			return;
 	}
 	if (r->counts->preview)
 		preview_valid(r->counts->preview, line);
-	value_doubts_count_past(r->run->arena, &r->items->past_dates, item.file, &line->job,
+	value_doubts_count_past(r->run->arena, &r->items->past_dates, item.row.file, &line->job,
 				line->profile);
 	chunk_add(r->chunk, items_add(r->items, &item), line, r->line->unmarked);
 }
@@ -334,17 +338,17 @@ static void process_job(struct reader *r)
 /* The mark on a row is about an email that never left, if that is outdated now or was stopped. */
 static bool has_void_mark(const struct item *item)
 {
-	return item->kind == KIND_filtered &&
-	       (item->email_state == EMAIL_stopped ||
-		(item->action == ACTION_stop && item->email_state != EMAIL_in_flight));
+	return item->row.kind == KIND_filtered &&
+	       (item->plan.email_state == EMAIL_stopped ||
+		(item->plan.action == ACTION_stop && item->plan.email_state != EMAIL_in_flight));
 }
 
 /* Lets a row that was counted as filtered take its job after all, unless it is invalid. */
 static void ignore_mark(struct reader *r, struct item *filtered, struct str message)
 {
-	const struct jobfile_line row = {.file = filtered->file,
-					 .row_no = filtered->row_no,
-					 .n_rows = 1 + filtered->is_grouped,
+	const struct jobfile_line row = {.file = filtered->row.file,
+					 .row_no = filtered->row.row_no,
+					 .n_rows = 1 + filtered->row.is_grouped,
 					 .text = message,
 					 .input = r->chunk->input};
 	struct job_line line = {0};
@@ -357,7 +361,7 @@ static void ignore_mark(struct reader *r, struct item *filtered, struct str mess
 	     str_eq(line.profile->name, r->run->profile->name)) &&
 	    check_options(r, &line, &unused) == DEAD_NONE) {
 		r->counts->n[TALLY_filtered]--;
-		filtered->has_filtered_row = false;
+		filtered->row.has_filtered_row = false;
 		add_valid(r, &line);
 	}
 	r->line = NULL;

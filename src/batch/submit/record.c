@@ -24,20 +24,22 @@ static void put_job(struct json_out *o, const struct spooled_job *job, struct st
 	uint8_t key[UUID_BYTES], message_sha[SHA_BYTES];
 
 	sha256(job->message, message_sha);
-	job_key(&(struct job){.source = job->source, .id = job->id, .revision = item->revision},
+	job_key(&(struct job){.source = job->source,
+			      .id = job->id,
+			      .revision = item->plan.revision},
 		key);
 	json_open(o, NULL, '{');
 	list_put_key(o, "key", key);
 	list_put_key(o, "first_key", item_key(item));
-	json_put_int(o, "revision", item->revision);
-	list_put_sha(o, "sha", item->sha);
-	list_put_sha(o, "meaning_sha", item->meaning_sha);
+	json_put_int(o, "revision", item->plan.revision);
+	list_put_sha(o, "sha", item->row.sha);
+	list_put_sha(o, "meaning_sha", item->row.meaning_sha);
 	list_put_sha(o, "message_sha", message_sha);
-	json_put_str(o, "batch", str_c(item->batch ? item->batch : ""));
+	json_put_str(o, "batch", str_c(item->plan.batch ? item->plan.batch : ""));
 	json_put_str(o, "source", job->source);
 	json_put_str(o, "id", job->id);
-	list_put_sha(o, "profile_sha", item->profile->sha);
-	json_put_optional(o, "recipients", str_c(item->person));
+	list_put_sha(o, "profile_sha", item->row.profile->sha);
+	json_put_optional(o, "recipients", str_c(item->row.person));
 	json_put_str(o, "submission_day", day);
 	json_close(o, '}');
 }
@@ -127,12 +129,14 @@ static const char *list_locks(const struct items *items)
 
 	put_lock(o, NULL, listed);
 	for (const struct item *item = items->first; item; item = item->next) {
-		const char *batch = item_is_new_job(item) ? item->given_batch : item->batch;
+		const char *batch =
+			item_is_new_job(item) ? item->row.given_batch : item->plan.batch;
 
-		if ((acts(item) || item->is_missing || item->doubt != DOUBT_NONE) &&
-		    (item->revision > 0 || item->job_state != JOB_none))
+		if ((acts(item) || item->plan.new_doubt == RAISES_MISSING ||
+		     item->plan.doubt != DOUBT_NONE) &&
+		    (item->plan.revision > 0 || item->plan.job_state != JOB_none))
 			put_lock(o, item_key(item), NULL);
-		if (item->action >= ACTION_repeat && batch != listed) {
+		if (item->plan.action >= ACTION_repeat && batch != listed) {
 			put_lock(o, NULL, batch);
 			listed = batch;
 		}
@@ -155,9 +159,9 @@ static void record_submit_again(struct recorder *r)
 
 static bool confirms_its_job(const struct item *item)
 {
-	return item->kind == KIND_valid && item_follows_changes(item) && !item->has_revision &&
-	       !item->is_changed && !item_is_new_job(item) && item->job_state != JOB_none &&
-	       item->job_state != JOB_erased;
+	return item->row.kind == KIND_valid && item_follows_changes(item) &&
+	       !item->row.has_revision && !item->plan.is_changed && !item_is_new_job(item) &&
+	       item->plan.job_state != JOB_none && item->plan.job_state != JOB_erased;
 }
 
 void record_unchanged_rows(const struct items *items)

@@ -26,9 +26,9 @@ enum {
 /* In the order of their enums. */
 static const char *const kind_names[] = {"valid",  "filtered", "invalid",
 					 "absent", "ignored",  "ignored"};
-static const char *const action_names[] = {"none",    "keep",	"skip",	  "later_day",
-					   "cancel",  "stop",	"repeat", "write",
-					   "replace", "resend", "retry",  NULL};
+static const char *const action_names[] = {"none",  "keep",    "skip",	    "later_day", "cancel",
+					   "stop",  "rename",  "duplicate", "conflict",	 "repeat",
+					   "write", "replace", "resend",    "retry",	 NULL};
 static const char *const state_names[] = {"",	    "pending", "released", "rejected", "withdrawn",
 					  "failed", "expired", "erased",   NULL};
 
@@ -44,51 +44,53 @@ static void find_sources(struct run *run, struct item *const *item, int n)
 	struct json_out *o = list_new(run, '[');
 
 	for (int i = 0; i < n; i++) {
-		if (item[i]->is_source_known)
+		if (item[i]->plan.id_source != SOURCE_UNCHECKED)
 			continue;
-		item[i]->is_source_known = true;
+		item[i]->plan.id_source = SOURCE_OWN;
 		json_open(o, NULL, '{');
 		json_put_int(o, "job_no", i);
-		list_put_key(o, "first_key", item[i]->first_key);
-		list_put_key(o, "sourceless_key", item[i]->sourceless_key);
-		if (item[i]->profile->once_per != ONCE_PER_BATCH) /* or equal rows are new */
-			list_put_sha(o, "sha", item[i]->sha);
+		list_put_key(o, "first_key", item[i]->row.first_key);
+		list_put_key(o, "sourceless_key", item[i]->row.sourceless_key);
+		if (item[i]->row.profile->once_per != ONCE_PER_BATCH) /* or equal rows are new */
+			list_put_sha(o, "sha", item[i]->row.sha);
 		json_close(o, '}');
 	}
 	const struct pg_rows *found = list_query(run, o, SQL(submit_sourceless));
 
 	for (int i = 0; i < pg_n(found); i++)
-		item[pg_int(found, i, 0)]->is_sourceless = true;
+		item[pg_int(found, i, 0)]->plan.id_source = SOURCE_EMPTY;
 }
 
 void rows_put(const struct run *run, struct json_out *o, const struct item *item)
 {
 	json_open(o, NULL, '{');
 	list_put_key(o, "first_key", item_key(item));
-	json_put_str(o, "kind", str_c(kind_names[item->kind]));
-	if (!item->profile->campaign.p)
-		json_put_str(o, "profile", item->profile->name);
-	if (item->kind == KIND_valid) {
-		list_put_sha(o, "sha", item->compared_sha ? item->compared_sha : item->sha);
+	json_put_str(o, "kind", str_c(kind_names[item->row.kind]));
+	if (!item->row.profile->campaign.p)
+		json_put_str(o, "profile", item->row.profile->name);
+	if (item->row.kind == KIND_valid) {
+		list_put_sha(o, "sha",
+			     item->plan.compared_sha ? item->plan.compared_sha : item->row.sha);
 		list_put_sha(o, "meaning_sha",
-			     item->compared_meaning ? item->compared_meaning : item->meaning_sha);
-		json_put_optional(o, "batch", str_c(item->given_batch));
-		json_put_bool(o, "is_held", item->asks_for_hold || item->profile->hold);
+			     item->plan.compared_meaning ? item->plan.compared_meaning
+							 : item->row.meaning_sha);
+		json_put_optional(o, "batch", str_c(item->row.given_batch));
+		json_put_bool(o, "is_held", item->row.asks_for_hold || item->row.profile->hold);
 		json_put_bool(o, "has_budget", run->options->has_budget);
-		json_put_bool(o, "has_time", item->has_time);
-		if (item->asks_again)
+		json_put_bool(o, "has_time", item->row.has_time);
+		if (item->row.asks_again)
 			json_put_bool(o, "asks_again", true);
 		if (item_follows_changes(item))
 			json_put_bool(o, "follows_changes", true);
-		if (item->campaign) {
-			json_put_str(o, "campaign", str_c(item->campaign));
-			json_put_optional(o, "recipients", str_c(item->recipients));
+		if (item->row.campaign) {
+			json_put_str(o, "campaign", str_c(item->row.campaign));
+			json_put_optional(o, "recipients", str_c(item->row.recipients));
 		}
 	}
-	if (item->stops_email)
+	if (item->row.email_effect != LEAVES_EMAIL)
 		json_put_bool(o, "stops_email", true);
-	if (item->has_revision)
-		json_put_int(o, "revision", item->named_revision);
+	if (item->row.has_revision)
+		json_put_int(o, "revision", item->row.named_revision);
 	json_close(o, '}');
 }
 
@@ -115,10 +117,10 @@ void rows_put(const struct run *run, struct json_out *o, const struct item *item
 static bool is_overtaken(const struct items *items, const struct item *before,
 			 const struct item *now)
 {
-	return now->delivery == DELIVERY_NONE ||
+	return now->progress.delivery == DELIVERY_NONE ||
 	       (items->has_rival &&
-		(now->revision != before->revision ||
-		 (now->job_state == JOB_none && before->job_state != JOB_none)));
+		(now->plan.revision != before->plan.revision ||
+		 (now->plan.job_state == JOB_none && before->plan.job_state != JOB_none)));
 }
 
 /* Null is the first of @names. */
@@ -133,41 +135,42 @@ static void read_plan(struct items *items, const struct pg_rows *plan, int i, st
 	const struct str owner = pg_text(plan, i, JOB_PROFILE);
 	const struct item before = *item;
 
-	if (item->kind == KIND_ignored || item->is_missing)
+	if (item->row.kind == KIND_ignored || item->plan.new_doubt == RAISES_MISSING)
 		return;
 	if (action < 0)
 		refuse(items, plan, i);
-	item->action = item->kind == KIND_hidden ? ACTION_none : (enum row_action)action;
+	item->plan.action = item->row.kind == KIND_hidden ? ACTION_none : (enum row_action)action;
 	if (items->are_locked && action == ACTION_retry && !item_is_new_job(&before))
-		item->action = ACTION_keep; /* its job has failed since the row was read */
-	item->job_state = (enum job_state)name_index(pg_text(plan, i, JOB_STATE), state_names);
-	item->is_changed = pg_bool(plan, i, IS_CHANGED);
-	item->needs_again = pg_bool(plan, i, NEEDS_AGAIN);
-	item->is_planned = true;
-	item->email_state =
+		item->plan.action = ACTION_keep; /* its job has failed since the row was read */
+	item->plan.job_state = (enum job_state)name_index(pg_text(plan, i, JOB_STATE), state_names);
+	item->plan.is_changed = pg_bool(plan, i, IS_CHANGED);
+	item->plan.needs_again = pg_bool(plan, i, NEEDS_AGAIN);
+	item->plan.is_known = true;
+	item->plan.email_state =
 		(enum email_state)name_index(pg_text(plan, i, EMAIL_STATE), email_names);
-	item->doubt = (enum row_doubt)name_index(pg_text(plan, i, DOUBT), doubt_names);
-	item->takes_over_hold = item->email_state != EMAIL_none && pg_bool(plan, i, IS_HELD);
-	item->is_foreign = owner.p && !str_eq(owner, item->profile->name);
-	if (item->is_foreign && item->action == ACTION_repeat) /* this message is not that job's */
-		item->action = ACTION_keep;
-	item->is_in_given_batch =
-		item->given_batch && str_is(pg_text(plan, i, JOB_BATCH), item->given_batch);
-	item->job_no = pg_int(plan, i, JOB_NO);
-	item->job_batch = items_name(items, pg_text(plan, i, JOB_BATCH));
-	item->revision = pg_int(plan, i, REVISION);
-	item->batch = items_name(items, pg_text(plan, i, BATCH));
-	if (item->is_foreign && item->kind == KIND_valid && !item_is_new_job(item) &&
+	item->plan.doubt = (enum row_doubt)name_index(pg_text(plan, i, DOUBT), doubt_names);
+	item->plan.takes_over_hold =
+		item->plan.email_state != EMAIL_none && pg_bool(plan, i, IS_HELD);
+	item->plan.is_foreign = owner.p && !str_eq(owner, item->row.profile->name);
+	if (item->plan.is_foreign &&
+	    item->plan.action == ACTION_repeat) /* this message is not that job's */
+		item->plan.action = ACTION_keep;
+	item->plan.job_no = pg_int(plan, i, JOB_NO);
+	item->plan.job_batch = items_name(items, pg_text(plan, i, JOB_BATCH));
+	item->plan.revision = pg_int(plan, i, REVISION);
+	item->plan.batch = items_name(items, pg_text(plan, i, BATCH));
+	if (item->plan.is_foreign && item->row.kind == KIND_valid && !item_is_new_job(item) &&
 	    !items->other_profile.p)
 		items->other_profile = arena_str(items->run->arena, owner);
 	if (items->are_locked && item_is_new_job(item) && is_overtaken(items, &before, item))
 		context_fail(items->run->ctx, EXIT_TEMPORARY,
 			     "another command has submitted some of these rows meanwhile; run this "
 			     "command again if its input is the newer one");
-	if (item_is_new_job(item) && item->revision > JOB_REVISION_MAX)
+	if (item_is_new_job(item) && item->plan.revision > JOB_REVISION_MAX)
 		context_fail(items->run->ctx, EXIT_DATA,
 			     "%s:%lld: this id has the highest possible revision; use another id",
-			     run_file_name(items->run, item->file), (long long)item->row_no);
+			     run_file_name(items->run, item->row.file),
+			     (long long)item->row.row_no);
 }
 
 static const struct pg_rows *ask(struct items *items, struct item *const *item, int n, bool applies)

@@ -43,11 +43,11 @@ static void mark_undelivered(struct sender *sender, struct item *item, const cha
 {
 	struct err err;
 
-	item->delivery = DELIVERY_ENDED;
+	item->progress.delivery = DELIVERY_ENDED;
 	(void)err_set(&err, ST_DOWN, "%s%s%s", why, *fix ? "; " : "", fix);
 	if (sender->counts.n_undelivered++ == 0)
 		sender->counts.first_error = err;
-	run_log_row(sender->run, item->file, item->row_no, "not submitted", err.text);
+	run_log_row(sender->run, item->row.file, item->row.row_no, "not submitted", err.text);
 }
 
 static void on_delivery(void *owner, void *cookie, enum status status, const char *why,
@@ -63,7 +63,7 @@ static void on_delivery(void *owner, void *cookie, enum status status, const cha
 		mark_undelivered(sender, item, why, *fix ? fix : "submit it again");
 		return;
 	}
-	item->delivery = DELIVERY_ENDED;
+	item->progress.delivery = DELIVERY_ENDED;
 	sender->counts.n_sent += item_is_new_job(item);
 }
 
@@ -101,7 +101,7 @@ static void send_message(struct sender *sender, const struct spooled_job *job)
 
 	failpoint("send", job->id);
 	record_sending(sender->recorder);
-	item->delivery = DELIVERY_PENDING;
+	item->progress.delivery = DELIVERY_PENDING;
 	while (status == ST_AGAIN && !sender->has_given_up) {
 		status = producer_send(sender->producer, str_c(topic_of(sender->run)), job->id,
 				       job->message, NULL, 0, item, &err);
@@ -117,9 +117,10 @@ static void await_reports(struct sender *sender)
 	while (producer_queued(sender->producer) && !sender->has_given_up)
 		wait_for_broker(sender);
 	for (struct item *item = sender->recorder->items->first; item; item = item->next) {
-		if (item->delivery == DELIVERY_PENDING)
+		if (item->progress.delivery == DELIVERY_PENDING)
 			mark_undelivered(sender, item, SILENCE_ERROR, SILENCE_FIX);
-		else if (item->delivery == DELIVERY_SPOOLED && item->action >= ACTION_repeat)
+		else if (item->progress.delivery == DELIVERY_SPOOLED &&
+			 item->plan.action >= ACTION_repeat)
 			mark_undelivered(sender, item, "cannot read the temporary file in /tmp",
 					 "submit it again");
 	}

@@ -45,7 +45,7 @@ void spool_add(struct spool *spool, struct item *item, const struct job_line *li
 {
 	const struct spool_header head = {item, line->job.source.n, line->job.id.n, line->value.n};
 
-	item->delivery = DELIVERY_SPOOLED;
+	item->progress.delivery = DELIVERY_SPOOLED;
 	if (spool->items->run->options->is_dry_run)
 		return;
 	fwrite(&head, sizeof(head), 1, spool->file);
@@ -71,20 +71,21 @@ static struct str placed(const struct items *items, struct arena *a, const struc
 	struct str value[MEMBERS_MAX];
 	int n = 0;
 
-	if (item->revision != item->named_revision) {
+	if (item->plan.revision != item->row.named_revision) {
 		key[n] = "revision";
-		value[n++] = arena_int(a, item->revision);
+		value[n++] = arena_int(a, item->plan.revision);
 	}
-	if (item->batch != item->given_batch) {
+	if (item->plan.batch != item->row.given_batch) {
 		key[n] = "batch";
-		value[n++] = item->batch ? json_quote(a, str_c(item->batch)) : str_c(NULL);
+		value[n++] =
+			item->plan.batch ? json_quote(a, str_c(item->plan.batch)) : str_c(NULL);
 	}
-	if (item->is_held) {
+	if (item->progress.is_held) {
 		key[n] = "hold";
 		value[n++] = STR_OF("true");
 	}
-	message =
-		value_doubts_mark_history(a, items->past_dates, item->file, item->profile, message);
+	message = value_doubts_mark_history(a, items->past_dates, item->row.file, item->row.profile,
+					    message);
 	return n ? message_with_members(a, message, key, value) : message;
 }
 
@@ -104,7 +105,8 @@ bool spool_next(struct spool *spool, struct spooled_job *out)
 		char *bytes = arena_alloc(a, n_bytes);
 		const struct str message = {bytes + head.n_source + head.n_id, head.n_value};
 
-		if (fread(bytes, n_bytes, 1, spool->file) != 1 || head.item->action < ACTION_repeat)
+		if (fread(bytes, n_bytes, 1, spool->file) != 1 ||
+		    head.item->plan.action < ACTION_repeat)
 			continue;
 		*out = (struct spooled_job){head.item,
 					    {bytes, head.n_source},

@@ -95,16 +95,16 @@ static void begin(struct submission *s)
 /* Keeps what the later steps need of a valid row whose action is known. */
 static void take_row(struct submission *s, struct item *item, const struct job_line *line)
 {
-	if (!item->id && (item->is_changed || item->was_declined))
-		item->id = arena_str(s->run.arena, line->job.id).p;
+	if (!item->row.id && (item->plan.is_changed || item->plan.was_declined))
+		item->row.id = arena_str(s->run.arena, line->job.id).p;
 	doubts_add_consent(s->doubts, item, line);
-	if (item->action >= ACTION_repeat)
+	if (item->plan.action >= ACTION_repeat)
 		spool_add(s->spool, item, line);
 	if (!item_is_new_job(item))
 		return;
 	notices_add_new(s->notices, line);
-	forecast_add_job(s->forecast, line, item->row_no);
-	kinds_add(&s->kinds, line, item->row_no);
+	forecast_add_job(s->forecast, line, item->row.row_no);
+	kinds_add(&s->kinds, line, item->row.row_no);
 	if (s->counts->preview && s->kinds.has_standard)
 		preview_kind(s->counts->preview, &s->kinds, item, line);
 }
@@ -125,9 +125,9 @@ static void take_chunk(struct submission *s, struct reader *reader, struct chunk
 /* Such a row counts only if its id has no valid row, so it is planned last. */
 static bool is_unwanted(const struct item *item)
 {
-	return (item->kind == KIND_filtered || item->kind == KIND_invalid ||
-		item->kind == KIND_hidden) &&
-	       !item->is_planned;
+	return (item->row.kind == KIND_filtered || item->row.kind == KIND_invalid ||
+		item->row.kind == KIND_hidden) &&
+	       !item->plan.is_known;
 }
 
 static void read_input(struct submission *s)
