@@ -137,7 +137,7 @@ with r as materialized (
 	select row_number() over () as n, *
 	from json_to_recordset($1) as r (item int, source text, id text, person text))
 select item, left(encode(sha256(convert_to(concat_ws(E'\n',
-		source, draftmill.id_likeness(id), lower(person)), 'UTF8')), 'hex'), 32),
+		source, draftmill.look_alike_form(id), lower(person)), 'UTF8')), 'hex'), 32),
 	other_id
 from r left join draftmill.look_alikes(array(select source from r), array(select id from r),
 	array(select person from r)) using (n)

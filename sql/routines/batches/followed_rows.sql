@@ -45,10 +45,15 @@ create or replace function new_followed_row(e row_event) returns followed_row
 language plpgsql as $$
 declare
 	old_key constant uuid := delivery_key(e.source, e.old_id, 0);
-	r followed_row := row(e.row_key, id_has_job(old_key), null, e.partition, e."offset", false,
-		e.timestamp_ms, null, null);
+	r followed_row;
 	origin record;
 begin
+	r.row_key := e.row_key;
+	r.has_started := id_has_job(old_key);
+	r.partition := e.partition;
+	r."offset" := e."offset";
+	r.timestamp_ms := e.timestamp_ms;
+	r.is_applied := false;
 	if r.has_started and not exists (select from followed_row where first_key = old_key) then
 		r.first_key := old_key;
 		origin := first_event_of_id(old_key, e.topic);
@@ -64,9 +69,39 @@ end $$;
 
 -- The input row with which an event cancels the job of the id @identity, for the reason @kind.
 create or replace function dropped_row(identity uuid, kind text, stops_email boolean)
-returns input_row language sql immutable
-return row(identity, kind, null, null, false, false, null, true, null, null, null, null,
-	stops_email, null, null)::input_row;
+returns input_row language plpgsql immutable as $$
+declare
+	input input_row;
+begin
+	input.first_key := identity;
+	input.kind := kind;
+	input.stops_email := stops_email;
+	input.has_time := true;
+	return input;
+end $$;
+
+-- The input row with which the valid event @e asks for a job of the id @identity.
+create or replace function valid_row(e row_event, identity uuid) returns input_row
+language plpgsql as $$
+declare
+	daily constant record := daily_batch(e.mapping, e.day_budget, e.holds);
+	input input_row;
+begin
+	input.first_key := identity;
+	input.kind := 'valid';
+	input.sha := e.sha;
+	input.meaning_sha := e.meaning_sha;
+	input.batch := daily.name;
+	input.is_held := daily.is_held;
+	input.has_budget := daily.budget is not null;
+	input.has_time := e.has_time;
+	input.recipients := e.recipients;
+	input.campaign := e.campaign;
+	input.stops_email := e.stops_email;
+	input.follows_changes := (
+		select once_per = 'change' from campaigns_of(array[e.profile_sha]));
+	return input;
+end $$;
 
 -- Handles a change event that is older than one already seen, and usually returns `ignored`.
 --
@@ -101,9 +136,9 @@ begin
 	then
 		return false;
 	end if;
-	perform cancel_jobs(array[row(p.job_no,
+	perform cancel_jobs(array[cancellation_of(p,
 		(select key from newest_expected(identity) where p.job_no is null),
-		p.job_batch, 'withdrawn', person, null, null, null, null)::cancellation]);
+		reason => 'withdrawn', actor => person, day => null)]);
 	return true;
 end $$;
 
@@ -138,6 +173,8 @@ begin
 	perform update_submission(number, 'sent');
 	update row_comparison set revision = p.revision -- this event has just been compared
 	where first_key = j.first_key and e.output_no is not null;
+	-- The new job's values are no longer those of the look-alikes that shared the old one.
+	update followed_row set twin_key = null where twin_key = j.first_key;
 	insert into followed_batch values (p.batch, e.topic) on conflict do nothing;
 	return true;
 end $$;
@@ -152,83 +189,115 @@ begin
 			and (select email_state <> 'canceled' from unsent_email(stored.job_no)));
 end $$;
 
--- Applies the rules of look_alikes.sql to a valid event of source row @r whose id has no job yet.
--- If another row of the table has the look-alike, the new job goes to review. Otherwise this
--- returns the look-alike's key in `replaced` if it is pending, or sets `is_settled`.
-create or replace function follow_look_alike(e row_event, r followed_row, out replaced uuid,
-	out is_settled boolean)
-language plpgsql as $$
+-- Whether another source row than @r has the job of the id @identity, as its own or as its twin's.
+create or replace function has_other_row(identity uuid, r followed_row) returns boolean
+language plpgsql stable as $$
+begin
+	return exists (select from followed_row where first_key = identity and row_key <> r.row_key)
+		or exists (
+			select from followed_row where twin_key = identity and row_key <> r.row_key);
+end $$;
+
+-- Sends the job of the id @identity to review, because of the row whose id is @other_key.
+create or replace function doubt_followed_row(identity uuid, cause text, other_key uuid)
+returns void language plpgsql as $$
 declare
-	identity constant uuid := delivery_key(e.source, e.id, 0);
-	other record;
 	doubt row_doubt;
 begin
-	select * into other from look_alikes(array[e.source], array[e.id], array[e.recipients]);
-	if not found or exists (
-		select from revisions_of(array[identity], true) where state is not null)
+	doubt.first_key := identity;
+	doubt.cause := cause;
+	doubt.other_key := other_key;
+	doubt.sha := uuid_send(coalesce(other_key, identity));
+	perform record_row_doubts(array[doubt], '{}', may_wait => false);
+end $$;
+
+-- If the id of the valid event @e is new but has a look-alike, returns that in `twin_key`, and in
+-- `action` what plan_rows() makes of it. After a `rename`, that is the action for the twin's job.
+create or replace function follow_look_alike(e row_event, r followed_row, out twin_key uuid,
+	out action text) language plpgsql as $$
+declare
+	input input_row;
+	twin record;
+begin
+	select * into twin from look_alikes(array[e.source], array[e.id], array[e.recipients]);
+	if not found then
+		return;
+	end if;
+	input := valid_row(e, delivery_key(e.source, e.id, 0));
+	if exists (select from revisions_of(array[input.first_key], true) where state is not null)
 	then
 		return;
-	elsif exists (select from followed_row
-		where first_key = other.other_key and row_key <> r.row_key)
-	then
-		select identity, 'look_alike', uuid_send(other.other_key), other.other_key
-		into doubt.first_key, doubt.cause, doubt.sha, doubt.other_key;
-		perform record_row_doubts(array[doubt], '{}', may_wait => false);
-	elsif exists (
-		select from plan_rows(array[dropped_row(other.other_key, 'deleted', true)], false)
-		where action = 'cancel' or email_state in ('queued', 'failed'))
-	then
-		replaced := other.other_key;
-	else
-		is_settled := true;
+	end if;
+	twin_key := twin.other_key;
+	input.twin_is_present := has_other_row(twin_key, r);
+	input.equals_twin := has_meaning(twin_key, twin.revision, e.meaning_sha);
+	action := (select p.action from plan_rows(array[input], false) p);
+	if action = 'rename' then
+		action := (select p.action from plan_rows(array[valid_row(e, twin_key)], false) p);
 	end if;
 end $$;
 
 -- Returns the input rows for @e, the newest change event of source row @r. If the event is to have
--- a job, its row comes last.
+-- a job, its row comes last. If a look-alike's job stands for the row instead, that is `twin_key`.
 --
 -- A job's id can move to another source row, for example when a primary key changes, and the two
 -- rows' events can arrive in any order. So the row with the newest valid event for an id owns that
--- id, and only the owner can cancel the job.
-create or replace function rows_of_event(e row_event, r followed_row) returns input_row[]
-language plpgsql as $$
+-- id, and only the owner can cancel the job. Look-alikes share a job until the last of them goes.
+--
+-- A worker stores an event under the event's own id. So where a file's row would replace the job of
+-- its twin, an event cancels that job and gets a new one.
+create or replace function rows_of_event(e row_event, r followed_row, out inputs input_row[],
+	out twin_key uuid) language plpgsql as $$
 declare
 	identity uuid := case e.kind when 'valid' then delivery_key(e.source, e.id, 0) end;
-	inputs input_row[] := '{}';
-	look_alike record;
-	daily record;
+	former constant uuid := coalesce(r.first_key, r.twin_key);
+	twin record;
 begin
+	inputs := '{}';
 	if exists (select from followed_row where first_key = identity and row_key <> r.row_key
 		and timestamp_ms > e.timestamp_ms)
 	then
 		identity := null;
 	elsif identity is distinct from r.first_key and num_nulls(identity, e.recipients) = 0 then
-		look_alike := follow_look_alike(e, r);
-		identity := case when look_alike.is_settled is not true then identity end;
-		if look_alike.replaced <> coalesce(r.first_key, identity) then
-			inputs := inputs || dropped_row(look_alike.replaced, 'deleted', true);
+		twin := follow_look_alike(e, r);
+		if twin.action = 'conflict' then
+			perform doubt_followed_row(identity, 'look_alike', twin.twin_key);
+		elsif twin.action in ('duplicate', 'keep', 'skip', 'repeat', 'resend') then
+			twin_key := twin.twin_key;
+		elsif twin.twin_key <> coalesce(former, identity) then
+			inputs := inputs || dropped_row(twin.twin_key, 'deleted', true);
+		end if;
+		if twin_key is not null or twin.action = 'stop' then
+			identity := null;
 		end if;
 	end if;
-	if r.first_key is not null and r.first_key is distinct from identity then
+
+	if former is null or former in (identity, twin_key) then
+		null;
+	elsif not has_other_row(former, r) then
 		inputs := inputs || case e.kind
-			when 'valid' then dropped_row(r.first_key, 'deleted', true)
-			else dropped_row(r.first_key, e.kind, e.stops_email) end;
+			when 'valid' then dropped_row(former, 'deleted', true)
+			else dropped_row(former, e.kind, e.stops_email) end;
+	elsif e.kind = 'filtered' then
+		perform doubt_followed_row(former, 'filtered_row', null);
 	end if;
 	if identity is not null then
-		daily := daily_batch(e.mapping, e.day_budget, e.holds);
-		inputs := inputs || row(identity, 'valid', e.sha, daily.name, daily.is_held,
-			daily.budget is not null, null, e.has_time, null, e.recipients, null,
-			(select once_per = 'change' from campaigns_of(array[e.profile_sha])),
-			e.stops_email, e.campaign, e.meaning_sha)::input_row;
+		inputs := inputs || valid_row(e, identity);
 	end if;
-	return inputs;
 end $$;
 
 -- The opt-out or the consent of an event, for record_opt_outs().
-create or replace function opt_out_of_event(e row_event) returns opt_out language sql stable
-return row(e.recipients, e.campaign,
-	coalesce(delivery_key('', coalesce(e.id, e.old_id), 0), e.row_key),
-	e.opt_out, null, null)::opt_out;
+create or replace function opt_out_of_event(e row_event) returns opt_out
+language plpgsql stable as $$
+declare
+	result opt_out;
+begin
+	result.address := e.recipients;
+	result.campaign := e.campaign;
+	result.id_key := coalesce(delivery_key('', coalesce(e.id, e.old_id), 0), e.row_key);
+	result.cell := e.opt_out;
+	return result;
+end $$;
 
 -- Records how @e compares with the released output of the id @identity. If the worker has yet to
 -- compare the two, it returns that output's job instead.
@@ -250,7 +319,10 @@ begin
 	elsif output.job_no <> e.output_no then
 		return output.job_no;
 	end if;
-	result := row(identity, output.job_no, e.row_state, e.states_old_value, null, null);
+	result.first_key := identity;
+	result.job_no := output.job_no;
+	result.row_state := e.row_state;
+	result.states_old_value := e.states_old_value;
 	perform record_comparisons(array[result], local_day());
 	return null;
 end $$;
@@ -299,7 +371,7 @@ begin
 	end if;
 
 	result.action := 'unchanged';
-	inputs := rows_of_event(e, r);
+	select * into inputs, r.twin_key from rows_of_event(e, r);
 	for p in select * from apply_rows(inputs, false, 'mapping ' || e.mapping, false)
 		where inputs <> '{}'
 	loop
@@ -385,6 +457,7 @@ begin
 		perform record_opt_outs(array[opt_out_of_event(e)], '{}');
 	end if;
 	update followed_row set has_started = r.has_started, first_key = r.first_key,
+		twin_key = r.twin_key,
 		partition = e.partition, "offset" = e."offset", is_applied = r.is_applied,
 		timestamp_ms = greatest(timestamp_ms, e.timestamp_ms), lsn = coalesce(e.lsn, lsn),
 		changed_ms = case when e.lsn is null then changed_ms else e.changed_ms end

@@ -1,22 +1,5 @@
--- An email is pending until a relay has it. These are the rules of plan_rows() for an input row
--- whose job is released, but whose email is unsent; see rows.sql and unsent_email().
-
--- Handles an input row that would do nothing, because its job is released. If no relay has the
--- email, and the row makes it wrong, it returns another @action:
---   replace  As for a pending job.
---   stop     Stop the email.
-create or replace function unsent_row_action(action text, input input_row, email_state text,
-	job_profile text, is_changed boolean)
-returns text language sql immutable
-return case
-	when action not in ('skip', 'none') or (input).stops_email is not true then action
-	when email_state is null or email_state in ('canceled', 'stopped') then action
-	when (input).profile <> job_profile then action
-	when (input).kind <> 'valid' then 'stop'
-	when not is_changed or (input).revision is not null then action
-	when email_state = 'in_flight' then 'stop'
-	else 'replace'
-end;
+-- An email is pending until a relay has it, so a newer row can stop or replace it, as row_rules.sql
+-- decides. These functions find a stopped email, and choose the batch for its replacement.
 
 -- Returns the job of the id's last email, if a row or a doubt has stopped that before any relay got
 -- it. The user's system may have marked the row at the release, but nobody has received anything.

@@ -72,10 +72,11 @@ static bool had_plain_text(const struct run *run, struct arena *a, const struct 
 	return memcmp(plain, sha.p, SHA_BYTES) == 0 && chunk_reads_plainly(run, a, line);
 }
 
-/* A group has not changed just because its rows come in another order, so it is compared by the
- * hash of the job that has the same rows. Nor has a row with pages that an earlier release hashed
- * in another way, or one whose job it has pruned in the plain spelling.
- * Returns whether any must be planned again. */
+/* Finds the rows whose hash differs from their job's although their values do not:
+ *  - A group has the same rows in another order.
+ *  - A source has page breaks, which an earlier release left out of the hash.
+ *  - An earlier release pruned the job, and kept only the hash of `84.5` where the row has `84.50`.
+ * Such a row is compared by the job's hash instead. Returns whether any must be planned again. */
 static bool compare_in_any_order(struct run *run, struct chunk *chunk)
 {
 	enum { POSITION, SHA, PROFILE, PAYLOAD, FORMATTED_VALUES, HAS_ONLY_TEXT };

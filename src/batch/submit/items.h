@@ -25,6 +25,9 @@ enum email_effect {
 	DESELECTS_EMAIL,
 };
 
+/* What the input has for the known ID of which a row's own is another spelling. */
+enum twin { TWIN_NONE, TWIN_ABSENT, TWIN_EQUAL, TWIN_DIFFERENT };
+
 /* What the input says about one ID. */
 struct item_row {
 	uint8_t first_key[UUID_BYTES];	    /* It comes first, because the tree sorts by it. */
@@ -35,6 +38,7 @@ struct item_row {
 	int file;			    /* This is an index of submit_options.file. */
 	enum row_kind kind;
 	enum email_effect email_effect;
+	enum twin twin;
 	const struct profile *profile;
 	const char *source, *given_batch; /* Both are from items_name(). */
 	int64_t named_revision;		  /* It is 0 unless the row has_revision. */
@@ -136,6 +140,7 @@ struct item_plan {
 	enum id_source id_source;
 	const uint8_t *compared_sha, *compared_meaning; /* See compare.c. NULL: its own hashes. */
 	bool is_spelling_checked;			/* look_alikes.c has set it aside once. */
+	struct item *rival; /* This row has another spelling of the ID, and other values. */
 	const char *own_id; /* If the row was renamed to a known ID, this is its own spelling. */
 
 	/* What other rows and the ID's earlier jobs mean for it. */

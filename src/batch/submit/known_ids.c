@@ -1,9 +1,11 @@
 /*
- * batch/submit/known_ids.c - looks for the two ids that surely belong to the same row:
+ * batch/submit/known_ids.c - finds the known ID that certainly belongs to a row with a new one.
  *
- *  - An id that is made from the content follows its spelling, so a job may have the same meaning.
- *  - A converter drops a cell's format, so the job of M-0042 may have the id 42. If it takes the
- *    M for a month, that id is the day 42, 1900-02-10.
+ *  - Without an ID column, the ID is a hash of the row's text, so `84.5` and `84.50` give two IDs
+ *    for one row. The hash of the row's meaning finds the other.
+ *  - A workbook displays the number 42 as M-0042, but a converter to CSV may have dropped that
+ *    format, so the row's job may have the ID 42. If the converter took the M for a month, that ID
+ *    is day 42 of the spreadsheet's calendar, 1900-02-10.
  */
 #include "known_ids.h"
 

@@ -1,15 +1,13 @@
 /*
- * batch/submit/look_alikes.c - handles new ids that are only another spelling of a known one,
- * such as 42 for 00042. sql/routines/batches/look_alikes.sql finds them.
+ * batch/submit/look_alikes.c - finds the twin of a new ID, which is a known ID that is only spelled
+ * differently, such as 00042 for 42.
  *
- * Such a row is set aside until the input has been read, because the other spelling may still come.
+ * A row with a twin is set aside until the input has been read, because the twin's own row may
+ * still come. This file then tells the database whether it came, and with which values.
+ * plan_rows() in sql/routines/batches/row_rules.sql decides what follows from that.
  *
- *	The input also has the other spelling   the same values: a repeated row
- *	                                        other values: a job of its own, in doubt
- *	It has not                              the row stands for the known id, whose job it
- *	                                        replaces, cancels or finds settled
- *
- * The same goes for the ids that known_ids.c finds, but those are certain, so nobody is told.
+ * Twins come from sql/routines/batches/look_alikes.sql, from the input's earlier rows, and from
+ * known_ids.c. The last kind is certain, so the user is not told about it.
  */
 #include "look_alikes.h"
 
@@ -22,7 +20,7 @@
 struct look_alike {
 	struct item *item;
 	struct str source, other_id;
-	struct str message;    /* absent unless the row is valid */
+	struct str message;    /* It is absent unless the row is valid. */
 	struct str unmarked;   /* as in struct jobfile_line */
 	struct known_id known; /* if that has found the other id */
 	struct look_alike *next;
@@ -240,9 +238,10 @@ static void read_again(struct run *run, struct chunk *chunk, struct item *item, 
 	chunk_add(chunk, item, &line, unmarked);
 }
 
-static void resolve(struct look_alikes *all, struct chunk *chunk, const struct look_alike *found)
+/* Returns the row as it would be with its twin's ID. */
+static struct item renamed(const struct look_alike *found)
 {
-	struct item *item = found->item, alias = *item;
+	struct item alias = *found->item;
 
 	if (found->other_id.p) {
 		item_identify(&alias, found->source, found->other_id);
@@ -250,46 +249,102 @@ static void resolve(struct look_alikes *all, struct chunk *chunk, const struct l
 		memcpy(alias.row.first_key, found->known.first_key, UUID_BYTES);
 		alias.plan.id_source = SOURCE_OWN;
 	}
-	const struct item *other = items_find(all->items, alias.row.first_key);
+	alias.row.twin = TWIN_NONE;
+	alias.plan.is_known = false;
+	alias.plan.action = ACTION_none;
+	alias.plan.own_id = found->known.is_found ? NULL : found->item->row.id;
+	if (!found->known.is_found || (!found->message.p && found->other_id.p))
+		alias.row.id = found->other_id.p;
+	return alias;
+}
 
-	if (!other) {
-		item->row.kind = KIND_ignored;
-		alias.plan.is_known = false;
-		alias.plan.own_id = found->known.is_found ? NULL : item->row.id;
-		if (!found->known.is_found || (!found->message.p && found->other_id.p))
-			alias.row.id = found->other_id.p;
-		item = items_add(all->items, &alias);
-	}
-	if (!other && item->row.dropped_row) {
+static enum twin compare_with_twin(const struct item *item, const struct item *twin)
+{
+	if (!twin)
+		return TWIN_ABSENT;
+	const bool is_equal = item->row.kind == KIND_valid && twin->row.kind == KIND_valid &&
+			      memcmp(twin->row.meaning_sha, item->row.meaning_sha, SHA_BYTES) == 0;
+
+	return is_equal ? TWIN_EQUAL : TWIN_DIFFERENT;
+}
+
+/* Replaces the row's item by one with its twin's ID, and puts that into the chunk. */
+static void rename_row(struct look_alikes *all, struct chunk *chunk, const struct look_alike *found)
+{
+	const struct item alias = renamed(found);
+
+	found->item->row.kind = KIND_ignored;
+	struct item *item = items_add(all->items, &alias);
+
+	if (item->row.dropped_row) {
 		struct newer_row row = *item->row.dropped_row;
 
 		row.message = with_id(chunk->arena, row.message, found->other_id);
 		chunk_add_dropped(chunk, item, row);
 	}
-	if (!found->message.p)
-		return;
-	if (!other) {
+	if (found->message.p)
 		read_again(all->run, chunk, item,
 			   with_id(chunk->arena, found->message, found->other_id),
 			   with_id(chunk->arena, found->unmarked, found->other_id));
-	} else if (other->row.kind == KIND_valid &&
-		   memcmp(other->row.meaning_sha, item->row.meaning_sha, SHA_BYTES) == 0) {
+}
+
+static void carry_out(struct look_alikes *all, struct chunk *chunk, const struct look_alike *found)
+{
+	struct item *item = found->item;
+	const enum row_action action = item->plan.action;
+
+	item->row.twin = TWIN_NONE;
+	item->plan.action = ACTION_none;
+	if (action == ACTION_rename) {
+		rename_row(all, chunk, found);
+	} else if (action == ACTION_duplicate) {
 		counts_add(all->counts, TALLY_repeated, item);
-		if (item->row.is_id_made) /* the two may be meant for two recipients */
+		if (item->row.is_id_made) /* The two rows may be meant for two recipients. */
 			run_log_row(all->run, item->row.file, item->row.row_no, "duplicate",
 				    "another row has the same values");
 		item->row.kind = KIND_ignored;
-	} else {
-		doubts_add_pair(all->doubts, item, "look_alike", item_key(other));
+	} else if (action == ACTION_conflict) {
+		item->plan.rival = items_find(all->items, renamed(found).row.first_key);
+		if (item->row.kind != KIND_valid) /* doubts.c compares it with the kept row. */
+			return;
+		doubts_add_pair(all->doubts, item, "look_alike", item_key(item->plan.rival));
 		read_again(all->run, chunk, item, found->message, found->unmarked);
 	}
 }
 
+/* Puts the next rows that were set aside into @found, and returns their number. They fill at most
+ * half a chunk, because each may join it twice. A row whose twin an earlier one also names waits
+ * for the next call, because the earlier row may take the twin's ID. */
+static int take_rows(struct look_alikes *all, struct look_alike **found)
+{
+	uint8_t twin_key[CHUNK_JOBS][UUID_BYTES];
+	int n = 0;
+
+	for (; all->first && n < CHUNK_JOBS / 2; all->first = all->first->next) {
+		struct item *item = all->first->item;
+
+		if (item->row.kind == KIND_ignored)
+			continue;
+		memcpy(twin_key[n], renamed(all->first).row.first_key, UUID_BYTES);
+		for (int i = 0; i < n; i++)
+			if (memcmp(twin_key[i], twin_key[n], UUID_BYTES) == 0)
+				return n;
+		item->row.twin = compare_with_twin(item, items_find(all->items, twin_key[n]));
+		found[n++] = all->first;
+	}
+	return n;
+}
+
 bool look_alikes_fill(struct look_alikes *all, struct chunk *chunk)
 {
-	for (; all->first && !(chunk->n + chunk->n_dropped && chunk_is_full(chunk));
-	     all->first = all->first->next)
-		if (all->first->item->row.kind != KIND_ignored)
-			resolve(all, chunk, all->first);
-	return chunk->n + chunk->n_dropped > 0;
+	struct look_alike *found[CHUNK_JOBS];
+	struct item *item[CHUNK_JOBS];
+	const int n = take_rows(all, found);
+
+	for (int i = 0; i < n; i++)
+		item[i] = found[i]->item;
+	rows_plan(all->items, chunk->arena, item, n);
+	for (int i = 0; i < n; i++)
+		carry_out(all, chunk, found[i]);
+	return n > 0;
 }

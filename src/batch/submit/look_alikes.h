@@ -11,8 +11,8 @@ struct look_alikes *look_alikes_new(struct items *, struct counts *, struct doub
 void look_alikes_add(struct look_alikes *, const struct chunk *);
 /* Call this at the end of the input. It does the same for the rows that are not valid. */
 void look_alikes_end_input(struct look_alikes *);
-/* Then this puts the next of those rows into the empty chunk, with the ids that they stand for.
- * Returns false if none is left. */
+/* After that, call this until it returns false. It has the database decide about the next of those
+ * rows, and puts the ones that must be planned again into the empty chunk. */
 bool look_alikes_fill(struct look_alikes *, struct chunk *);
 
 #endif

@@ -1,6 +1,6 @@
 /*
  * batch/submit/rows.c - asks the database what the items do. The answers come from
- * plan_rows() and apply_rows() in sql/routines/batches/rows.sql.
+ * plan_rows() in sql/routines/batches/row_rules.sql.
  */
 #include "rows.h"
 
@@ -89,6 +89,10 @@ void rows_put(const struct run *run, struct json_out *o, const struct item *item
 	}
 	if (item->row.email_effect != LEAVES_EMAIL)
 		json_put_bool(o, "stops_email", true);
+	if (item->row.twin != TWIN_NONE) {
+		json_put_bool(o, "twin_is_present", item->row.twin != TWIN_ABSENT);
+		json_put_bool(o, "equals_twin", item->row.twin == TWIN_EQUAL);
+	}
 	if (item->row.has_revision)
 		json_put_int(o, "revision", item->row.named_revision);
 	json_close(o, '}');
@@ -139,7 +143,9 @@ static void read_plan(struct items *items, const struct pg_rows *plan, int i, st
 		return;
 	if (action < 0)
 		refuse(items, plan, i);
-	item->plan.action = item->row.kind == KIND_hidden ? ACTION_none : (enum row_action)action;
+	item->plan.action = item->row.kind == KIND_hidden && action != ACTION_rename
+				    ? ACTION_none
+				    : (enum row_action)action;
 	if (items->are_locked && action == ACTION_retry && !item_is_new_job(&before))
 		item->plan.action = ACTION_keep; /* its job has failed since the row was read */
 	item->plan.job_state = (enum job_state)name_index(pg_text(plan, i, JOB_STATE), state_names);

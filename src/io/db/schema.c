@@ -67,7 +67,8 @@ enum { ROUTINES_VERSION = 10 };
 	X(migrations, 0054_earlier_batches) \
 	X(migrations, 0055_judge_prompts) \
 	X(migrations, 0056_edit_findings) \
-	X(migrations, 0057_erased_subjects)
+	X(migrations, 0057_erased_subjects) \
+	X(migrations, 0058_row_facts)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -118,8 +119,10 @@ enum { ROUTINES_VERSION = 10 };
 	X(routines/batches, kept_texts) \
 	X(routines/batches, retries) \
 	X(routines/batches, unsent_emails) \
-	X(routines/batches, rows) \
 	X(routines/batches, look_alikes) \
+	X(routines/batches, row_facts) \
+	X(routines/batches, row_rules) \
+	X(routines/batches, rows) \
 	X(routines/batches, skipped_rows) \
 	X(routines/batches, submissions) \
 	X(routines/batches, earlier_jobs) \

@@ -43,9 +43,9 @@ def test_a_job_that_passes_while_a_correction_is_being_recorded_waits_for_it(sta
     m.submit("1", [row("locked"), row("free")])
     with calls_in_flight(stack, 2), stack.connect(OPERATOR) as connection:
         connection.cursor().execute(
-            "BEGIN; SELECT FROM draftmill.apply_rows(ARRAY[(draftmill.delivery_key('race', "
-            "'locked', 0), 'filtered', NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,"
-            " NULL, NULL, NULL)::draftmill.input_row], false, 'ana', true)"
+            "BEGIN; SELECT FROM draftmill.apply_rows(ARRAY[json_populate_record("
+            "NULL::draftmill.input_row, json_build_object('kind', 'filtered', 'first_key',"
+            " draftmill.delivery_key('race', 'locked', 0)))], false, 'ana', true)"
         )
         stack.model.control(latency_ms=-1)
         wait_until(lambda: m.emails() == [("free", "Team")])

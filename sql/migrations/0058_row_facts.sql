@@ -1,0 +1,31 @@
+-- The facts from which plan_rows() decides; routines/batches/row_facts.sql describes them.
+alter type input_row add attribute twin_is_present boolean, add attribute equals_twin boolean;
+
+create type row_fact as (
+	n                 int,
+	input             input_row,
+	job_no            bigint,
+	job_revision      bigint,
+	job_batch         text,
+	job_profile       text,
+	job_state         text,
+	arrival           text,
+	newest_revision   bigint,
+	is_same           boolean,
+	is_changed        boolean,
+	batch_is_canceled boolean,
+	batch_is_held     boolean,
+	job_is_held       boolean,
+	leaves_budget     boolean,
+	predates_again    boolean,
+	email_state       text,
+	doubt             text
+);
+
+-- The first key of the look-alike whose job stands for this row, which then has no job of its own.
+alter table followed_row add column twin_key uuid;
+create index followed_row_twin on followed_row (twin_key) where twin_key is not null;
+
+drop function if exists row_facts, may_write_again, needs_update, row_action, unsent_row_action,
+	unstored_row_action, old_row_action, with_facts, follow_look_alike, rows_of_event,
+	look_alikes, shared_look_alikes;
