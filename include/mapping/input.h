@@ -44,8 +44,11 @@ enum filter_role {
 /* What the filter has found in a row, or in any row of a group. Zero it first. The last two are
  * never set for a job that it keeps. */
 struct filter_findings {
-	uint32_t failed;	    /* a bit for each condition that is not met */
-	uint64_t opt_out;	    /* a hash of the cells that refuse the email; 0: none does */
+	uint32_t failed;  /* a bit for each condition that is not met */
+	uint64_t opt_out; /* a hash of the cells that refuse the email; 0: none does */
+	/* An opt-out's cell is blank or #N/A. That passes the filter, but a broken lookup looks the
+	 * same, so it does not end an opt-out that is on record. */
+	bool is_consent_blank;
 	bool is_opt_out_unreadable; /* the row is invalid, unless another condition drops it */
 };
 

@@ -14,7 +14,7 @@
 bool unsent_counts_days(struct arena *scratch, const struct declaration *);
 
 /* Whether a row that the filter has dropped, or found invalid, stops its email whatever values it
- * has. If not, unsent_is_outdated() decides for a dropped row. @input has its variables. */
+ * has. If not, unsent_compare() decides for a dropped row. @input has its variables. */
 bool unsent_is_forbidden(struct arena *scratch, const struct input *input,
 			 const struct filter_findings *);
 
@@ -26,10 +26,20 @@ struct newer_row {
 	uint32_t failed;
 	/* The message ignores marks of sending, so a group may have rows of earlier emails too. */
 	bool is_unmarked;
+	/* It is invalid, which stops the email only if a value is below its `min`. */
+	bool is_invalid;
 };
 
-/* Whether the row changes the recipient of the @stored job's email, or a value that it prints.
- * @stored is the result of text_to_load() in SQL. */
-bool unsent_is_outdated(struct profiles *, struct str stored, const struct newer_row *);
+enum unsent_verdict {
+	UNSENT_STILL_RIGHT,
+	/* The row changes the recipient or a printed value, or now has high stakes. */
+	UNSENT_OUTDATED,
+	/* The email is the standard text, and the row no longer meets its `when`. If that happens
+	 * to nearly all rows at once, it may only be a mark of sending. */
+	UNSENT_NOT_STANDARD,
+};
+
+/* Compares the row with the email of the @stored job, which is the result of text_to_load(). */
+enum unsent_verdict unsent_compare(struct profiles *, struct str stored, const struct newer_row *);
 
 #endif

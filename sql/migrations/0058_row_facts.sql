@@ -19,7 +19,9 @@ create type row_fact as (
 	leaves_budget     boolean,
 	predates_again    boolean,
 	email_state       text,
-	doubt             text
+	doubt             text,
+	is_other_person   boolean,
+	is_refused        boolean
 );
 
 -- The first key of the look-alike whose job stands for this row, which then has no job of its own.
@@ -28,4 +30,21 @@ create index followed_row_twin on followed_row (twin_key) where twin_key is not 
 
 drop function if exists row_facts, may_write_again, needs_update, row_action, unsent_row_action,
 	unstored_row_action, old_row_action, with_facts, follow_look_alike, rows_of_event,
-	look_alikes, shared_look_alikes;
+	look_alikes, shared_look_alikes, earlier_jobs;
+
+-- Bookkeeping: the inputs of each campaign that sends emails. See routines/batches/inputs.sql.
+create table submitted_input (
+	campaign text,
+	sha      bytea,           -- of its rows, in their order
+	input_no bigint not null, -- the submission_no with which it last became the newest
+	primary key (campaign, sha)
+);
+
+-- Bookkeeping: the last input that has changed what an id's row says.
+create table row_change (
+	campaign_key uuid primary key, -- the id's first key; under `once_per: batch`, its campaign's
+	filtered_by  bigint not null,  -- a bit for each condition that dropped the row; 0: none did
+	input_no     bigint not null
+);
+
+grant select on submitted_input, row_change to draftmill_reader;

@@ -70,12 +70,17 @@ where name = $1 and (body::json ->> 'campaign' is distinct from $2
 -- name: submit_earlier_jobs
 -- For the warning about writing to someone twice: finds the input rows in the JSON array $1 whose
 -- id already has a job in another campaign or batch. For $2 and $3, see earlier_jobs().
-select distinct items[n], cause, job_batch
+-- The last column says whether such a job has the profile version $4.
+select items[n], cause, job_batch, bool_or(version = decode($4, 'hex')) is true
 from (select array_agg(id) as ids, array_agg(sha) as shas, array_agg(meaning_sha) as meanings,
 		array_agg(source) as sources, array_agg(batch) as batches, array_agg(item) as items
 	from json_to_recordset($1)
 		as r (item int, id text, sha bytea, meaning_sha bytea, source text, batch text)) r,
-	draftmill.earlier_jobs(ids, shas, meanings, sources, batches, $2, $3);
+	draftmill.earlier_jobs(ids, shas, meanings, sources, batches, $2, $3)
+group by 1, 2, 3;
+
+-- name: submit_batch_size
+select draftmill.count_revisions($1);
 
 -- name: submit_with_output
 -- $1 is an array of first keys, one for each id. Returns the zero-based positions of the ids whose
@@ -102,6 +107,9 @@ select draftmill.record_comparisons(
 
 -- name: submit_released
 select draftmill.count_released_emails($1);
+
+-- name: submit_marked_batches
+select * from draftmill.marked_batches($1, $2);
 
 -- name: submit_has_pending
 select draftmill.has_pending_jobs();
@@ -152,6 +160,14 @@ cross join string_to_table(draftmill.address_keys(new.person), E'\n') as address
 join draftmill.people_of(array(
 	select first_key from json_to_recordset($2) as absent (first_key uuid))) old
 	on old.person = address;
+
+-- name: submit_emailed_before
+-- Returns the zero-based positions of the rows in the JSON array $1 that emailed_before() finds.
+select n - 1, encode(uuid_send(other_key), 'hex')
+from (select array_agg(source) as sources, array_agg(profile) as profiles,
+		array_agg(recipients) as recipients
+	from json_to_recordset($1) as r (source text, profile text, recipients text)) r,
+	draftmill.emailed_before(sources, profiles, recipients);
 
 -- name: submit_message_job
 -- Returns a row if one of the jobs $1 was not submitted from a file, which pins a profile version.
@@ -208,6 +224,19 @@ select draftmill.store_invalid_rows($1,
 	array(select r from json_populate_recordset(null::draftmill.invalid_row, $2) r),
 	array(select json_array_elements_text($3)::uuid),
 	case when $4::json is not null then array(select json_array_elements_text($4)) end);
+
+-- name: submit_older_input
+select draftmill.older_input_no($1, decode($2, 'hex'));
+
+-- name: submit_changed_since
+select draftmill.count_changed_since($1, $2);
+
+-- name: submit_input
+select draftmill.record_input($1, decode($2, 'hex'), $3);
+
+-- name: submit_row_changes
+select draftmill.record_row_changes(
+	array(select r from json_populate_recordset(null::draftmill.row_change, $1) r), $2);
 
 -- name: submit_again
 select draftmill.record_submit_again($1, $2);

@@ -96,14 +96,18 @@ static void put_doubts(const struct json *counts, struct terminal *term)
 {
 	const struct json *batches = json_get(counts, "batches");
 
+	terminal_fill(term, counts,
+		      "[For review, because another row for the address has opted out: "
+		      "{opted_out,#row}\n]"
+		      "[For review, because the input has another version: {conflicting,#row}\n]"
+		      "[Taken for a known id that is spelled differently: {look_alike,#row}\n]");
 	terminal_fill(
 		term, counts,
-		"[For review, because another row for the address has opted out: "
-		"{opted_out,#row}\n]"
-		"[For review, because the input has another version: {conflicting,#row}\n]"
-		"[Taken for a known id that is spelled differently: {look_alike,#row}\n]"
-		"[Waiting for a person: {waiting,#unsent email}. The input drops or lacks "
-		"nearly all released rows, which may only mean that the export omits them.\n]");
+		member_int(counts, "unreadable")
+			? "Waiting for a person: {unreadable,#pending job}, because most rows have a cell that "
+			  "cannot be read. Submit a corrected file, or cancel them with --allow-empty.\n"
+			: "[Waiting for a person: {waiting,#unsent email}. The input drops or lacks "
+			  "nearly all released rows, which may only mean that the export omits them.\n]");
 	for (size_t i = 0; i < json_size(batches); i++)
 		if (member_int(json_item(batches, i), "waiting"))
 			terminal_fill(term, json_item(batches, i),
@@ -325,6 +329,7 @@ static struct submit_options read_options(struct context *ctx, const struct argu
 		.holds = command_value(args, "hold"),
 		.batch_api = command_value(args, "batch-api"),
 		.allows_empty = command_value(args, "allow-empty"),
+		.restores = command_value(args, "restore"),
 		.absence = command_value(args, "complete")	   ? ABSENCE_CANCELS_ALL
 			   : command_value(args, "complete-batch") ? ABSENCE_CANCELS_OWN
 								   : ABSENCE_KEEPS,
@@ -374,7 +379,8 @@ static const struct option options[] = {
 	{"timeout", "SECONDS", "stop waiting after this time, with exit status 75"},
 	{"complete", NULL, "cancel the pending jobs whose rows are not in the input"},
 	{"complete-batch", NULL, "the same, but only for the jobs of this batch"},
-	{"allow-empty", NULL, "let an input without usable rows cancel many jobs"},
+	{"allow-empty", NULL, "let an empty or mostly invalid input cancel many jobs"},
+	{"restore", NULL, "let a repeated input undo what a later one has changed"},
 	{"again", NULL, "also write rows that got an output in another batch"},
 	{"again-id", "ID", "the same for only this row; may be repeated"},
 	{"source", "SOURCE", "namespace of the ids, for a profile without a campaign"},

@@ -73,6 +73,41 @@ const struct input *filter_on_day(struct arena *a, const struct input *input, st
 	return copy;
 }
 
+static bool bounds_date(const struct predicate *p)
+{
+	return predicate_has_bounds(p) && !value_is_exact(p->at_least.p ? p->at_least : p->at_most);
+}
+
+uint32_t filter_without_date_bounds(const struct input *input, uint32_t failed)
+{
+	for (int i = 0; input && i < input->n_filter; i++)
+		if (bounds_date(&input->filter[i].test))
+			failed &= ~(UINT32_C(1) << i);
+	return failed;
+}
+
+struct str filter_last_day(const struct input *input, const struct job *job)
+{
+	struct str last = STR("");
+	int days;
+
+	for (const struct filter_condition *c = input->filter; c < input->filter + input->n_filter;
+	     c++) {
+		if (!c->reader || !filter_bound_is_day(c->test.at_least, &days) || days < 0)
+			continue;
+		for (int i = 0; i < job->n_variable; i++) {
+			const struct job_variable *v = &job->variable[i];
+			const struct str day = str_cut(v->typed.exact, strlen("2027-03-04"));
+
+			if (v->declaration && c->reader->declaration &&
+			    str_eq(v->declaration->name, c->reader->declaration->name) && day.p &&
+			    str_cmp(day, last) > 0)
+				last = day;
+		}
+	}
+	return last;
+}
+
 /* ---- one cell ---- */
 
 struct cell {
@@ -196,7 +231,7 @@ static enum truth test_predicate(struct mapper *m, const struct filter_condition
 			       "is a list or an object, which the filter cannot compare; name a "
 			       "single value in input.filter");
 	} else if (predicate_has_bounds(&c->test)) {
-		if (!value_is_exact(c->test.at_least.p ? c->test.at_least : c->test.at_most))
+		if (bounds_date(&c->test))
 			return test_day(m, c, row, cell, why);
 		cell.operand.number = number_in(m, c, row, cell, why);
 	} else if (!predicate_lists(m->a, &c->test, cell.operand.text) &&
@@ -459,6 +494,9 @@ static void add_finding(struct mapper *m, int i, struct cell cell, enum truth tr
 	if (c->role != FILTER_OPTS_OUT)
 		return;
 	found->is_opt_out_unreadable |= truth == TRUTH_UNKNOWN;
+	found->is_consent_blank |=
+		cell.operand.is_empty ||
+		(cell.operand.text.p && str_is(text_trim(cell.operand.text), "#N/A"));
 	context->is_broken |= is_broken_opt_out(c, cell);
 	if (truth != TRUTH_FALSE || !refuses(m, c, cell, context))
 		return;

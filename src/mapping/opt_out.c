@@ -50,20 +50,20 @@ static void visit(void *owner, struct str name, struct str text)
 		add_addresses(search, text);
 }
 
-struct str opt_out_addresses(struct arena *a, const struct profile *profile, struct str message)
+struct str opt_out_recipients(struct arena *a, const struct profile *profile, struct str message,
+			      struct job *job)
 {
 	struct search search = {a, .lines = BUF(MESSAGE_BYTES_MAX)};
 	struct str to = profile->send ? profile->send->to : str_c(NULL);
 	struct placeholder placeholder;
-	struct job job;
-	const enum dead_reason unused = job_read(a, &(struct record){.value = message}, &job, NULL);
+	const enum dead_reason unused = job_read(a, &(struct record){.value = message}, job, NULL);
 
 	(void)unused;
-	variables_select(a, &job, profile);
+	variables_select(a, job, profile);
 	if (!profile->send) {
-		add_addresses(&search, job.data_subject);
+		add_addresses(&search, job->data_subject);
 	} else if (placeholder_next(&to, &placeholder)) {
-		struct json *variables = json_or_null(job.originals);
+		struct json *variables = json_or_null(job->originals);
 
 		search.variable = placeholder.name;
 		content_leaves(a, variables, visit, &search);
@@ -72,4 +72,11 @@ struct str opt_out_addresses(struct arena *a, const struct profile *profile, str
 	const struct str lines = arena_take(a, &search.lines);
 
 	return lines.n ? lines : str_c(NULL);
+}
+
+struct str opt_out_addresses(struct arena *a, const struct profile *profile, struct str message)
+{
+	struct job unused;
+
+	return opt_out_recipients(a, profile, message, &unused);
 }

@@ -15,6 +15,7 @@
 #include "core/check/check.h"
 #include "core/check/occurrences.h"
 #include "core/job/email.h"
+#include "core/job/stakes.h"
 #include "core/job/standard.h"
 #include "core/job/values.h"
 #include "core/job/variables.h"
@@ -309,41 +310,131 @@ static int64_t days_between(struct str first, struct str last)
 		       : 0;
 }
 
-static bool compare(struct comparison *c, const struct newer_row *row)
+/* The email expires with the date that it announces, so another date needs another email. */
+static bool has_other_expiry(const struct comparison *c)
 {
-	const struct str old_day = c->old.job->today, name = json_quote(c->a, row->profile->name);
+	const struct input *input = c->profile->input;
+
+	if (!input || !c->old.job->not_after_ms)
+		return false;
+	const struct input bound = input_with_variables(c->a, input, c->profile);
+
+	return str_cmp(filter_last_day(&bound, c->old.job), filter_last_day(&bound, c->then)) != 0;
+}
+
+/* Returns the newer row, but with the email's values wherever only the passing days have changed
+ * them, so that no rule takes effect just because a count of days has gone up. */
+static struct job without_aging(const struct comparison *c)
+{
+	struct job job = *c->then;
+
+	job.variable = arena_array(c->a, struct job_variable, job.n_variable);
+	for (int i = 0; i < job.n_variable; i++) {
+		const struct job_variable *new = &c->then->variable[i];
+		const struct job_variable *old = variable_of(c->old.job, new->typed.name);
+
+		job.variable[i] = *new;
+		if (old != &no_variable && !has_changed(c, new->typed.name))
+			job.variable[i].typed = old->typed;
+	}
+	return job;
+}
+
+static bool has_stakes_by_rule(const struct comparison *c, struct job job)
+{
+	stakes_settle(c->a, &job, c->profile);
+	return job.stakes == STAKES_HIGH;
+}
+
+/* Besides a rule, a doubtful value can raise the stakes, but the passing days cannot cause that. */
+static bool has_new_high_stakes(const struct comparison *c, const struct job *unaged)
+{
+	return c->old.job->stakes < STAKES_HIGH && c->then->stakes == STAKES_HIGH &&
+	       (has_stakes_by_rule(c, *unaged) || !has_stakes_by_rule(c, *c->then));
+}
+
+/* Whether the @message is invalid on the email's own day because a value is below its `min`, and
+ * that value is not a count of days which has merely run down. */
+static bool is_below_min(const struct comparison *c, struct str message)
+{
+	const struct str prefix = STR("variables.");
+	struct err why = {0};
+	struct job job;
+
+	if (job_read(c->a, &(struct record){.value = message}, &job, &why) != DEAD_NONE)
+		return false;
+	job.today = c->old.job->today;
+	if (job_bind(c->a, &job, c->profile, &why) == DEAD_NONE ||
+	    strcmp(why.code, "below_min") != 0)
+		return false;
+	const struct str name = str_sub(err_place(&why), prefix.n, sizeof(why.text));
+	const struct job_variable *old = variable_of(c->old.job, name);
+	struct job_variable new = *variable_of(&job, name);
+
+	new.declaration = old->declaration;
+	new.typed.exact = str_trim(new.original);
+	return !has_moved_with_days(c, old, &new);
+}
+
+/* Binds the row on the email's day and on its own. Returns false if it is invalid on either. */
+static bool bind_row(struct comparison *c, const struct newer_row *row, struct str message)
+{
+	c->then = revision_bind(c->a, c->profile, message, c->old.job->today);
+	if (!c->then) {
+		c->profile = row->profile;
+		c->then = revision_bind(c->a, c->profile, message, c->old.job->today);
+	}
+	c->now = revision_bind(c->a, c->profile, message, row->today);
+	return c->then && c->now;
+}
+
+/* A valid row that cannot be compared has changed too much. A dropped one may be invalid. */
+static enum unsent_verdict verdict_if_unknown(const struct newer_row *row)
+{
+	return row->failed || row->is_unmarked || row->is_invalid ? UNSENT_STILL_RIGHT
+								  : UNSENT_OUTDATED;
+}
+
+static enum unsent_verdict compare(struct comparison *c, const struct newer_row *row)
+{
+	const struct str name = json_quote(c->a, row->profile->name);
 	/* The message of a dropped row has not got its defaults. */
 	const struct str message = message_with_members(
 		c->a, row->message, (const char *const[]){"profile", NULL}, &name);
 
 	c->profile = c->old.profile;
-	c->then = revision_bind(c->a, c->profile, message, old_day);
-	if (!c->then) {
+	c->days = days_between(c->old.job->today, row->today);
+	c->text = text_fold(c->a, answer_words(c->a, c->old.profile, &c->old.text));
+	if (row->is_invalid || !bind_row(c, row, message)) {
 		c->profile = row->profile;
-		c->then = revision_bind(c->a, c->profile, message, old_day);
+		return is_below_min(c, message) ? UNSENT_OUTDATED : verdict_if_unknown(row);
 	}
-	c->now = revision_bind(c->a, c->profile, message, row->today);
-	if (!c->then || !c->now) /* a dropped row may be invalid, which stops nothing */
-		return !row->failed && !row->is_unmarked;
 	c->has_other_items = row->is_unmarked && c->profile->input && c->profile->input->group_rows;
-	c->days = days_between(old_day, row->today);
 	c->draft = arena_alloc(c->a, sizeof(*c->draft));
 	*c->draft = (struct checked){.scratch = c->a, .text = c->old.text.text};
-	c->text = text_fold(c->a, answer_words(c->a, c->old.profile, &c->old.text));
 	c->figures = figures_of(c, c->old.text.text);
-	return has_other_reader(c) || prints_changed_variable(c) || prints_changed_prose(c) ||
-	       has_left_bounds(c, row);
+	const struct job unaged = without_aging(c);
+
+	if (has_other_reader(c) || prints_changed_variable(c) || prints_changed_prose(c) ||
+	    has_left_bounds(c, row) || has_other_expiry(c) ||
+	    (!c->has_other_items && has_new_high_stakes(c, &unaged)))
+		return UNSENT_OUTDATED;
+	return standard_is_used(c->old.job) && !c->has_other_items &&
+			       standard_unmet_condition(&unaged, c->profile)
+		       ? UNSENT_NOT_STANDARD
+		       : UNSENT_STILL_RIGHT;
 }
 
-bool unsent_is_outdated(struct profiles *profiles, struct str stored, const struct newer_row *row)
+enum unsent_verdict unsent_compare(struct profiles *profiles, struct str stored,
+				   const struct newer_row *row)
 {
 	struct json *json = json_or_null(stored);
 	struct comparison c = {.a = arena_new()};
 
 	c.old = revision_read(c.a, profiles, json);
-	const bool is_outdated = c.old.job ? compare(&c, row) : !row->failed && !row->is_unmarked;
+	const enum unsent_verdict verdict = c.old.job ? compare(&c, row) : verdict_if_unknown(row);
 
 	arena_free(c.a);
 	json_free(json);
-	return is_outdated;
+	return verdict;
 }

@@ -36,7 +36,7 @@ static const struct {
 	SWITCH(holds),	       SWITCH(batch_api),	  SWITCH(allows_empty),
 	SWITCH(counts_absent), SWITCH(omits_empty_batch), SWITCH(again),
 	SWITCH(has_budget),    SWITCH(is_dry_run),	  SWITCH(has_preview),
-	SWITCH(lists_rows),
+	SWITCH(lists_rows),    SWITCH(restores),
 };
 
 /* ---- the server ---- */

@@ -19,6 +19,7 @@ struct upload {
 	bool is_refused;     /* it has no preview, and waits for another profile, name or answer */
 	bool is_known_batch; /* the user was told that `batch` exists */
 	bool again;	     /* the options of submit() that the preview has */
+	bool restores;
 	const char *again_ids; /* an id in each line, or NULL */
 	enum absence absence;
 	bool needs_allow_empty; /* the preview has that option, because it is refused without */

@@ -29,6 +29,7 @@ class Email:
     row: dict
     state: str = "queued"
     is_confirmed: bool = False
+    is_refused: bool = False
     is_owed: bool = False  # A row has stopped it, so a mark of sending does not count.
 
     @property
@@ -73,7 +74,9 @@ class Model:
                 if event not in ("invalid", "absent"):
                     old.is_confirmed = False
             is_owed = event == "reminded" and self.emails[id] and self.emails[id][-1].is_owed
-            if (is_valid or is_owed) and id not in self.current():
+            last = self.emails[id] and self.emails[id][-1]
+            is_refused = last and last.is_refused and last.row["email"] == row["email"]
+            if (is_valid or is_owed) and not is_refused and id not in self.current():
                 self.emails[id].append(Email(batch, row))
         return [current[id] for id in waiting if not current[id].is_confirmed]
 
@@ -89,6 +92,7 @@ class Model:
         for id, one in self.current().items():
             if one.state == "queued":
                 _, _, one.state, arrives = BEHAVIORS[behaviors[id]]
+                one.is_refused = one.state == "failed"
                 self.arrived += collections.Counter({one.row["email"]: arrives})
 
 
@@ -97,7 +101,7 @@ def next_events(dice, rows):
     for id in rows:
         if dice.random() < 0.2:
             change = dice.choice([{"amount": "45"}, {"email": f"{id}-1@example.com"}, {}])
-            rows[id] = invoice(id, to=f"{id}-0") | change
+            rows[id] = invoice(id, to=f"{id}-0", opted_out="no") | change
     if dice.random() < 0.25:
         return {id: dice.choice(["paid", "absent"]) for id in rows} | {"n0": "same"}
     weights = [weight for _, weight in EVENTS.values()]
@@ -117,7 +121,7 @@ def answer(mails, model, dice, waiting):
 
 def test_rows_follow_the_model():
     dice, model = seeded(), Model()
-    rows = {f"n{i}": invoice(f"n{i}", to=f"n{i}-0") for i in range(N_IDS)}
+    rows = {f"n{i}": invoice(f"n{i}", to=f"n{i}-0", opted_out="no") for i in range(N_IDS)}
 
     def compare():
         expected = {id: [one.state for one in own] for id, own in model.emails.items() if own}

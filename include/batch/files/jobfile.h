@@ -108,6 +108,10 @@ enum status jobfile_check_formats(const struct jobfile *, struct err *err) MUST_
 /* After JOBFILE_END: why rows were filtered out. See filter_drops_json(). */
 struct str jobfile_filtered_by(struct jobfile *, struct arena *a);
 
+/* Call this once, after JOBFILE_END. If the profile sends emails, it writes a hash of all rows in
+ * their order, including the columns that are not read. */
+void jobfile_sha(struct jobfile *, uint8_t out[SHA_BYTES]);
+
 /* Returns how many bytes of the files have been read. */
 int64_t jobfile_bytes(const struct jobfile *);
 

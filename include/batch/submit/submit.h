@@ -20,7 +20,7 @@ struct submit_options {
 	struct sheet_answers answers;
 	const char *profile, *batch, *source, *topic;
 	const char *today; /* as job_day() writes it */
-	bool holds, batch_api, allows_empty;
+	bool holds, batch_api, allows_empty, restores;
 	bool counts_absent;	/* in all batches, even if it cancels none */
 	bool omits_empty_batch; /* the batch is not created unless it gets a job */
 	enum absence absence;

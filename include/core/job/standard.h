@@ -47,6 +47,10 @@ struct standard_text {
  * or why the job cannot get the text whatever the checks say. The profile must have one. */
 struct str standard_fill(struct arena *a, struct job *, const struct profile *);
 
+/* Returns the first condition in `when` that a bound job does not meet, or NULL. */
+const struct standard_condition *standard_unmet_condition(const struct job *,
+							  const struct profile *);
+
 /* Returns the unfilled text of @field that standard_fill() takes. If there is none in the job's
  * language, it is in another. */
 struct str standard_template(const struct profile *, const struct job *, struct str field);

@@ -171,7 +171,7 @@ struct row_event {
 	/* If it is valid or opts out. */
 	struct str recipients; /* email_recipients() */
 	struct str campaign;   /* opt_out_campaign() */
-	int64_t opt_out;       /* as in struct filter_findings */
+	int64_t opt_out;       /* opt_out_cell(), or else a CONSENT_ value */
 
 	bool stops_email; /* as in input_row */
 	/* The job whose email that is about. 0: none yet. ROW_NULL: it holds for any. */

@@ -118,13 +118,15 @@ $$;
 
 -- Looks for earlier jobs of @ids under other sources. `cause` says what was found for @ids[n]:
 --   campaign  A job from when this profile had a different campaign.
---   batch     A job with the same content in another batch, `job_batch`.
+--   batch     A job with the same content in another batch, `job_batch`. `version` is the hash of
+--             its profile.
+--   held      The id's newest job is pending in `job_batch`, which is on hold.
 --   output    An earlier job that already has an output.
 --   declined  An earlier job that a person rejected or withdrew.
 -- A bitmap scan would read all index entries of a hash, despite the limit in jobs_with_content().
 create or replace function earlier_jobs(ids text[], shas bytea[], meanings bytea[],
 	sources text[], batches text[], other_versions bytea[], is_once_per_batch boolean)
-returns table (n bigint, cause text, job_batch text)
+returns table (n bigint, cause text, job_batch text, version bytea)
 language plpgsql stable security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off as $$
 begin
@@ -156,23 +158,65 @@ begin
 		from related f where not is_newest and f.n not in (table served)))),
 	unserved as materialized (select distinct f.n, id, own_source, prefix from related f
 		where is_of_other_batch and f.n not in (table served))
-	select f.n, 'campaign', null from related f
+	select f.n, 'campaign', null, null::bytea from related f
 	where is_of_other_campaign and (first_key in (select first_key from newest)) is true
 	union
-	select f.n, 'batch', f.batch from related f
+	select f.n, 'batch', f.batch, f.profile_sha from related f
 	where is_same and f.batch not in (select b.batch from batch b where state = 'canceled')
 	union
-	select f.n, 'output', null from related f where f.n in (table served)
+	select f.n, 'output', null, null from related f where f.n in (table served)
 		or first_key in (select first_key from older where has_output)
 	union
-	select f.n, 'output', null from unserved f
+	select f.n, 'output', null, null from unserved f
 	where has_output_in_other_batch(id, own_source, prefix)
 	union
-	select f.n, 'declined', null from related f where is_newest and (first_key in (
+	select f.n, 'held', f.batch, null from related f
+	where is_newest and is_of_other_batch
+		and (first_key in (select first_key from newest where state = 'pending')) is true
+		and (select hold from batch b where b.batch = f.batch) = 'held'
+	union
+	select f.n, 'declined', null, null from related f where is_newest and (first_key in (
 		select first_key from newest where state in ('rejected', 'withdrawn'))) is true;
+end $$;
+
+-- For rows without an id, finds the newest email that another such row has queued or sent to one of
+-- their @recipients, in the same source and with the same profile. `n` is the position of the row.
+create or replace function emailed_before(sources text[], profiles text[], recipients text[])
+returns table (n bigint, other_key uuid)
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan as $$
+#variable_conflict use_column
+begin
+	return query
+	with asked as materialized (
+		select n, source, profile, line, address_key(line) as address_key
+		from unnest(sources, profiles, recipients)
+			with ordinality as row (source, profile, lines, n)
+		cross join string_to_table(lines, E'\n') as line
+	),
+	emailed as materialized (
+		select job_no, source, profile, first_key
+		from jobs_naming_addresses(array(select line from asked)) as number
+		cross join lateral (
+			select job_no, source, profile from job
+			where job_no = number and source = any(sources) offset 0
+		) stored
+		cross join lateral (
+			select first_key from job_key
+			where job_no = first_round(number) and is_content_id offset 0
+		) made
+		where (select state not in ('canceled', 'failed') from email where job_no = number)
+	)
+	select distinct on (n) n, first_key
+	from recipients_of(array(select job_no from emailed)) recipient
+	join emailed using (job_no)
+	join asked using (source, profile)
+	where address_key = address_key(recipient.address)
+	order by n, job_no desc;
 end $$;
 
 -- ---- privileges ----
 
-grant execute on routine earlier_jobs, outputs_of to draftmill_worker, draftmill_operator;
+grant execute on routine earlier_jobs, outputs_of, emailed_before
+	to draftmill_worker, draftmill_operator;
 grant execute on routine previous_job to draftmill_worker, draftmill_operator;

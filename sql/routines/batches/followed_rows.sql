@@ -453,7 +453,7 @@ begin
 		r := applied.r;
 		result := applied.result;
 	end if;
-	if e.opt_out <> 0 and result.action <> 'later' then
+	if e.opt_out > 0 and result.action <> 'later' then
 		perform record_opt_outs(array[opt_out_of_event(e)], '{}');
 	end if;
 	update followed_row set has_started = r.has_started, first_key = r.first_key,

@@ -10,7 +10,7 @@
 --   profile     The profile whose jobs the row may replace or cancel, or null for any profile.
 --   has_time    The row has no deadline, or one in the future.
 --   revision    Null, unless the row is a job message that names its revision.
---   recipients  The addresses of its email, if it has one.
+--   recipients  The addresses of its email, one per line, or else its data subject.
 --   asks_again  A person asks for a new output for this row, as with `submit --again`.
 --   follows_changes  Its profile has `once_per: change`.
 --   stops_email  An unsent email of its id is now wrong, as src/revision/unsent.c decides. For a
@@ -71,13 +71,25 @@ language sql stable as $$
 		(select min(case when is_confirmed then 'confirmed'
 			when cause = 'row_missing' then 'missing' else 'open' end)
 		from draftmill.row_doubt
-		where first_key = (input).first_key and cause in ('same_id', 'row_missing')),
+		where first_key = (input).first_key and draftmill.ends_with_next_row(cause)),
 		(select 'open' from string_to_table((input).recipients, E'\n') as line
 		where (input).campaign is not null and exists (
 			select from draftmill.opt_out
 			where address = draftmill.address_key(line) and campaign = (input).campaign
 			offset 0)
 		limit 1))
+$$;
+
+-- Of the ids @identities, returns those whose newest job is known to be for someone other than
+-- @people, which are as in input_row.recipients. Nothing is known of a job that was pruned.
+create or replace function ids_of_other_people(identities uuid[], people text[])
+returns setof uuid language sql stable set search_path = draftmill, pg_temp
+set enable_nestloop = off as $$
+	select first_key
+	from unnest(identities, people) as asked (first_key, lines)
+	join people_of(identities) using (first_key)
+	group by first_key
+	having not bool_or(person = any(string_to_array(address_keys(lines), E'\n')))
 $$;
 
 -- Returns the facts about each input row. Most are explained at jobs_of_rows(). The others are:
@@ -89,6 +101,10 @@ $$;
 --   email_state        See unsent_email(). For a filtered row, it is `stopped` if the recipient is
 --                      still owed last_stopped_email().
 --   doubt              See doubt_of_row().
+--   is_other_person    See ids_of_other_people().
+--   is_refused         The id's email could not go to the row's addresses; see
+--                      has_refused_address(). Its job then stays `released`, even once a row has
+--                      stopped that email, and the `email_state` of such a one is `refused`.
 create or replace function row_facts(rows input_row[])
 returns setof row_fact
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -101,6 +117,15 @@ begin
 	with matched as materialized (
 		select * from jobs_of_rows(rows)
 	),
+	other_people as materialized (
+		select ids_of_other_people(array_agg((input).first_key), array_agg((input).recipients))
+			as first_key
+		from matched m
+		where (input).profile <> job_profile and (input).recipients is not null
+			and job_state <> 'erased'
+			and (select true from erasure where job_no = m.job_no) is null
+		having count(*) > 0
+	),
 	names (name) as (
 		select (input).batch from matched
 		union
@@ -112,9 +137,10 @@ begin
 		left join lateral (select * from batch where batch = name offset 0) b on true
 		where name is not null
 	)
-	select n, input, job_no, job_revision, job_batch,
-		job_profile, job_state, arrival, newest_revision, is_same,
-		(job_state <> 'erased' and not is_same and not is_replay) is true
+	select n, input, job_no, job_revision, job_batch, job_profile,
+		case when is_refused then 'released' else job_state end,
+		arrival, newest_revision, is_same,
+		((job_state <> 'erased' or is_refused) and not is_same and not is_replay) is true
 			as is_changed,
 		requested.state = 'canceled' as batch_is_canceled,
 		(requested.hold = 'held') is true as batch_is_held,
@@ -124,17 +150,29 @@ begin
 			and requested.budget is null
 			and not (input).has_budget as leaves_budget,
 		(settled_at < requested.again_at) is not false as predates_again,
-		case
+		case when is_refused and email_state = 'canceled' then 'refused' else email_state end,
+		case when has_doubts then (select doubt from doubt_of_row(input)) end,
+		(input).first_key in (select first_key from other_people) as is_other_person,
+		is_refused
+	from matched
+	cross join lateral (
+		select case
 			when (input).kind = 'filtered' and job_revision is not null
 				and coalesce(job_state, 'pending') = 'pending'
-				and previous.state is distinct from 'canceled'
+				and (select state from batches where name = job_batch)
+					is distinct from 'canceled'
 				and last_stopped_email((input).first_key) is not null
 				then 'stopped'
 			when coalesce(job_state, 'released') = 'released'
 				then (select email_state from unsent_email(matched.job_no))
-		end as email_state,
-		case when has_doubts then (select doubt from doubt_of_row(input)) end
-	from matched
+		end as email_state
+		offset 0
+	) email
+	cross join lateral (
+		select case when email_state in ('failed', 'canceled')
+			then has_refused_address(job_no, (input).recipients) end is true as is_refused
+		offset 0
+	) relay
 	left join batches requested on requested.name = (input).batch
 	left join batches previous on previous.name = job_batch
 	order by n;

@@ -17,6 +17,7 @@
 --   duplicate  Create no job, because the twin's row stands for this one too.
 --   conflict   The row may or may not be its twin. The caller records that doubt, and asks again
 --              without the twin.
+--   foreign    The row is invalid, because its id is in use for someone else.
 --   later_day  Do nothing, because the id already has data of a later day.
 --   repeat     Send the job's Kafka message once more, although it is probably just unread.
 --   resend     Send the same revision again, because its message was lost or invalid.
@@ -44,6 +45,7 @@ return (f).input.stops_email
 create or replace function may_write_again(f row_fact) returns boolean language sql immutable
 return case
 	when (f).job_state is null or (f).job_state in ('pending', 'expired', 'erased') then false
+	when (f).email_state = 'refused' and (f).input.asks_again then true
 	-- Running `submit --again` twice must not produce two new outputs, so skip jobs that were
 	-- settled after the command was first run.
 	when (f).job_batch is distinct from (f).input.batch then (f).predates_again
@@ -78,6 +80,10 @@ return case
 	-- Rival spellings. One file has 00042 for $540, and 42 for $45 or as paid.
 	when (f).input.twin_is_present and (f).input.kind in ('valid', 'filtered') then 'conflict'
 
+	-- Shared id. Without campaigns, Ann's refund 1 comes after Bob's invoice 1.
+	when (f).is_other_person and not names_higher_revision(f)
+		and not (again or (f).input.asks_again is true) then 'foreign'
+
 	-- Barred id. The customer was erased, or another profile is still writing this id.
 	when id_refusal((f).job_state, (f).job_profile, (f).input.profile) is not null
 		then case when is_valid(f) then 'skip' else 'none' end
@@ -103,6 +109,9 @@ return case
 
 	-- Updated row. A product's price changes under `once_per: change`.
 	when needs_update(f) then 'write'
+
+	-- Refused address. The relay has no such mailbox, and the balance changes every night.
+	when outdates_email(f) and (f).is_refused and (f).input.asks_again is not true then 'stop'
 
 	-- Email in flight. The amount changes while a relay may be receiving the reminder.
 	when outdates_email(f) and (f).email_state = 'in_flight' then 'stop'

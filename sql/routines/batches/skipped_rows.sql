@@ -6,6 +6,7 @@ language sql immutable as $$
 	select format('%s, row %s: ', r.file, r.row_no) || case
 		when r.reason = 'filtered' then concat_ws(' by ', 'filtered out', r.column_name)
 		when r.code = 'same_id' then 'an earlier row has the same id'
+		when r.code = 'other_profile' then 'another profile has its id, for someone else'
 		when r.code = 'no_value' then coalesce(r.column_name, 'a cell') || ' has no value'
 		when r.code = 'rows_disagree'
 			then 'the rows of its id disagree on ' || r.column_name

@@ -24,7 +24,7 @@ create or replace function takes_place_of_email(action text, email_state text, j
 returns boolean language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	return case action
-		when 'write' then email_state = 'canceled'
+		when 'write' then email_state in ('canceled', 'refused')
 			and (select state from batch where batch = job_batch)
 				is distinct from 'canceled'
 		else action = 'replace' end;
@@ -88,3 +88,38 @@ begin
 	where batch = previous and budget is not null
 		and (select budget from batch where batch = name) is null;
 end $$;
+
+-- Returns the batches in which the user's system has probably just noted the release: at least 90 %
+-- of their standard texts, and more than one, are among the jobs @flipped, whose rows no longer meet
+-- `when`. The jobs @unknown are not counted at all.
+create or replace function marked_batches(flipped bigint[], unknown bigint[]) returns setof text
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan as $$
+begin
+	return query
+	select batch from email e
+	where batch = any(array(
+			select distinct batch from email where job_no = any(flipped) and batch <> ''))
+		and state <> 'canceled' and job_no <> all(unknown)
+		and (select standard from job where job_no = e.job_no) = 'used'
+	group by batch
+	having count(*) filter (where job_no = any(flipped)) >= greatest(2, 0.9 * count(*));
+end $$;
+
+-- Whether the relay has refused for good the address of job @number's email, and @recipients are
+-- still the same. A row may have stopped that email since.
+create or replace function has_refused_address(number bigint, recipients text) returns boolean
+language plpgsql stable strict set search_path = draftmill, pg_temp as $$
+begin
+	if (select reason = 'refused' and refused is not null from email_event
+		where job_no = number and state <> 'canceled' order by n desc limit 1) is not true
+	then
+		return false;
+	end if;
+	return array(select address_key(line) from string_to_table(recipients, E'\n') as line)
+		<@ array(select address_key(address) from recipients_of(array[number]));
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine marked_batches to draftmill_worker, draftmill_operator;

@@ -38,9 +38,10 @@ begin
 end $$;
 
 -- Records that the rows @refusals have opted out, and sends the other outputs for their addresses
--- to review. A row among @consents ends its own earlier opt-out. It also ends one that a person has
--- overruled, because the row that had it may never be exported again. In both arguments, `address`
--- has the row's addresses themselves, one per line. Returns how many outputs it has taken back.
+-- to review. A row among @consents ends its own earlier opt-out, unless its `cell` is -1, which
+-- stands for a blank. Any consent ends an opt-out that a person has overruled, because the row that
+-- had it may never be exported again. In both arguments, `address` has the row's addresses
+-- themselves, one per line. Returns how many outputs it has taken back.
 create or replace function record_opt_outs(refusals opt_out[], consents opt_out[]) returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
@@ -53,13 +54,13 @@ begin
 		from unnest(refusals), string_to_table(address, E'\n') as line
 	),
 	consenting as (
-		select address_key(line) as address, campaign, id_key
+		select address_key(line) as address, campaign, id_key, cell < 0 as is_blank
 		from unnest(consents), string_to_table(address, E'\n') as line
 	),
 	ended as (
 		delete from opt_out old using consenting new
 		where (old.address, old.campaign) = (new.address, new.campaign)
-			and (old.id_key = new.id_key or is_overruled)
+			and ((old.id_key = new.id_key and not is_blank) or is_overruled)
 			and (new.address, new.campaign) not in (
 				select address, campaign from refused)
 	),
@@ -178,8 +179,13 @@ begin
 	return null;
 end $$;
 
+-- Whether a doubt with this row_doubt.cause lasts only until an input has a single row for its id.
+-- The others compare the id with another one, and last until a person decides.
+create or replace function ends_with_next_row(cause text) returns boolean language sql immutable
+return cause in ('same_id', 'filtered_row', 'row_missing');
+
 -- Records @doubts, and sends their outputs to review, or pauses their batches. For the ids in
--- @answered, the input now has one row, so their earlier `same_id` and `row_missing` doubts end.
+-- @answered, the input now has one row, so their earlier doubts about that row end.
 create or replace function record_row_doubts(doubts row_doubt[], answered uuid[], may_wait boolean)
 returns void language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
@@ -188,7 +194,7 @@ declare
 begin
 	with ended as (
 		delete from row_doubt
-		where first_key = any(answered) and cause in ('same_id', 'row_missing')
+		where first_key = any(answered) and ends_with_next_row(cause)
 			and (first_key, sha) not in (select first_key, sha from unnest(doubts))
 		returning batch
 	)

@@ -91,24 +91,28 @@ create or replace function contact_words(names text) returns text[] language sql
 $$;
 
 -- Returns the stored jobs that may go to one of @addresses. recipients_of() knows for sure.
--- It leaves out those whose email was sent, because nothing can stop them any more.
+create or replace function jobs_naming_addresses(addresses text[]) returns setof bigint
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return query
+	select job_no from unnest(addresses) as address
+	cross join lateral (
+		select job_no from job
+		where contacts is not null
+			and contact_words(contacts) @> (contact_words(address) collate "C")
+		offset 0
+	) named
+	union
+	select job_no from job_key where data_subject = any(addresses);
+end $$;
+
+-- The same without the jobs whose email was sent, because nothing can stop them any more.
 create or replace function jobs_near_addresses(addresses text[]) returns setof bigint
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	return query
-	with near as materialized (
-		select job_no from unnest(addresses) as address
-		cross join lateral (
-			select job_no from job
-			where contacts is not null
-				and contact_words(contacts) @> (contact_words(address) collate "C")
-			offset 0
-		) named
-		union
-		select job_no from job_key where data_subject = any(addresses)
-	)
-	select job_no from near
-	where (select state from email where job_no = near.job_no) is distinct from 'sent';
+	select number from jobs_naming_addresses(addresses) as number
+	where (select state from email where job_no = number) is distinct from 'sent';
 end $$;
 
 -- ---- privileges ----

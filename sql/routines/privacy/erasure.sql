@@ -380,6 +380,7 @@ begin
 		select first_key from job_key where job_no = any(numbers)));
 	-- The key of a generated id is a hash of its row too.
 	delete from row_doubt where first_key = any(generated_keys);
+	delete from row_change where campaign_key = any(generated_keys);
 	update row_doubt set other_key = null, sha = uuid_send(gen_random_uuid())
 	where other_key = any(generated_keys);
 	delete from job_key where job_no = any(numbers) and is_content_id;

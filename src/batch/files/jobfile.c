@@ -26,6 +26,7 @@ struct jobfile {
 	struct groups *groups; /* NULL unless the profile groups its rows */
 	struct filter_drops drops;
 	int64_t n_filtered;
+	struct digest *digest;	       /* see jobfile_sha(); NULL unless the profile sends emails */
 	struct format_survey *formats; /* one for each file */
 	struct profile dated; /* what `profile` points to if it has an input; see filter_on_day() */
 
@@ -62,6 +63,8 @@ struct jobfile *jobfile_open(const struct jobfile_options *options)
 			      .profiles = options->is_unbound ? NULL : options->profiles,
 			      .defaults = options->defaults,
 			      .is_endless = options->is_endless,
+			      .digest = profile && profile->send ? digest_begin("draftmill/input/1")
+								 : NULL,
 			      .arena = arena_new(),
 			      .line_arena = arena_new()};
 	if (profile && profile->input) {
@@ -87,6 +90,7 @@ struct jobfile *jobfile_open(const struct jobfile_options *options)
 
 void jobfile_close(struct jobfile *j)
 {
+	jobfile_sha(j, (uint8_t[SHA_BYTES]){0}); /* That frees the digest. */
 	rowfile_close(j->rows);
 	groups_free(j->groups);
 	arena_free(j->line_arena);
@@ -343,6 +347,8 @@ static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line
 						 (long long)line->footer_no)
 				       : JOBFILE_END;
 	}
+	if (j->digest && (got == ROW_READ || got == ROW_INVALID))
+		digest_bytes(j->digest, row.cells.p ? row.cells : row.text);
 	line->row_no = row.no;
 	line->n_rows = (got == ROW_READ || got == ROW_INVALID) && !row.is_hidden;
 	if (got == ROW_READ)
@@ -459,6 +465,13 @@ struct str jobfile_filtered_by(struct jobfile *j, struct arena *a)
 {
 	return j->profile && j->profile->input ? filter_drops_json(a, j->profile->input, &j->drops)
 					       : str_c(NULL);
+}
+
+void jobfile_sha(struct jobfile *j, uint8_t out[SHA_BYTES])
+{
+	if (j->digest)
+		digest_end(j->digest, out);
+	j->digest = NULL;
 }
 
 int64_t jobfile_bytes(const struct jobfile *j)

@@ -1,15 +1,19 @@
 /*
- * batch/submit/accidents.c - refuses two inputs whose rows are new to their campaign, but
- * probably write to people a second time by mistake. --again allows both.
+ * batch/submit/accidents.c - finds the inputs whose rows are new to their source, but probably
+ * write to people a second time by mistake.
  *
- *  - The profile has changed its campaign, and gets ids that it has written before.
- *  - Under `once_per: batch`, most rows equal those of an earlier batch: it is last month's file.
+ *  - The profile has changed its campaign, and gets IDs that it has written before.
+ *  - Under `once_per: batch`, a few rows come whose IDs are all held in another batch.
+ *  - Under `once_per: batch`, most rows equal those of an earlier batch. A list of subscribers may
+ *    well be the same every month, so a row without an amount or a date counts only if the profile
+ *    has not changed either.
  *
  * It also marks the rows whose recipients have an output already, so that tally.c can count them.
  */
 #include "accidents.h"
 
 #include "base/core/array.h"
+#include "core/job/variables.h"
 #include "list.h"
 
 /* What is known about the new rows of one profile. */
@@ -29,6 +33,8 @@ struct accidents {
 	struct run *run;
 	struct items *items;
 	struct of_profile *profiles;
+	/* Each has the case with the most rows, or none. */
+	struct accident changed_campaign, misplaced_correction, old_file;
 };
 
 struct accidents *accidents_new(struct items *items)
@@ -132,10 +138,25 @@ static void put_other_orders(struct run *run, struct json_out *o, const struct c
 	}
 }
 
+static bool has_amount_or_date(const struct job *job)
+{
+	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable;
+	     v++) {
+		const enum variable_type type = v->typed.type;
+		const bool is_of_row = v->declaration && !v->declaration->value.formula.p &&
+				       !str_eq(v->original, v->declaration->value.default_value);
+
+		if (is_of_row && v->typed.value.n &&
+		    (type == VARIABLE_MONEY || type == VARIABLE_DATE || type == VARIABLE_DATETIME))
+			return true;
+	}
+	return false;
+}
+
 /* Looks at the rows of the chunk that have this profile, from @first on. */
 static void add_rows(struct accidents *all, const struct chunk *chunk, int first)
 {
-	enum { POSITION, CAUSE, BATCH };
+	enum { POSITION, CAUSE, BATCH, HAS_SAME_VERSION };
 	const struct profile *profile = chunk->line[first].profile;
 	struct of_profile *of = of_profile(all, profile);
 	const bool is_possible = of->other_versions || profile->once_per == ONCE_PER_BATCH;
@@ -158,17 +179,22 @@ static void add_rows(struct accidents *all, const struct chunk *chunk, int first
 	if (profile->once_per == ONCE_PER_BATCH)
 		put_other_orders(all->run, o, chunk, profile, asked, n_new);
 	const struct pg_rows *rows = list_query(all->run, o, SQL(submit_earlier_jobs),
-						of->other_versions, once_per_batch(profile));
+						of->other_versions, once_per_batch(profile),
+						arena_hex(chunk->arena, profile->sha, SHA_BYTES).p);
 
 	for (int i = 0; i < pg_n(rows); i++) {
-		struct item *item = chunk->item[pg_int(rows, i, POSITION)];
+		const int64_t at = pg_int(rows, i, POSITION);
+		struct item *item = chunk->item[at];
 		const struct str cause = pg_text(rows, i, CAUSE);
+		const bool is_plausible = str_is(cause, "batch") &&
+					  !pg_bool(rows, i, HAS_SAME_VERSION) &&
+					  !has_amount_or_date(&chunk->line[at].job);
 
 		if (str_is(cause, "output"))
 			item->plan.other_output = OTHER_OUTPUT_EXPECTED;
 		else if (str_is(cause, "declined"))
 			item->plan.was_declined = item->plan.job_state == JOB_none;
-		else if (may_reveal_accident(item))
+		else if (may_reveal_accident(item) && !is_plausible)
 			count_earlier(all, of, cause, pg_text(rows, i, BATCH));
 	}
 }
@@ -203,37 +229,85 @@ void accidents_add(struct accidents *all, const struct chunk *chunk)
 			add_rows(all, chunk, i);
 }
 
-static void describe(struct accident *out, const struct of_profile *of, const struct earlier *e)
+/* ---- the whole input ---- */
+
+static void note_changed_campaign(struct accident *out, const struct of_profile *of,
+				  const struct earlier *e)
 {
-	*out = (struct accident){.n_rows = e->n_rows, .batch = e->batch};
-	if (e->batch.p)
-		(void)ERR_CODE(
-			&out->why, false, "same_as_earlier_batch",
-			"%lld of the %lld rows are the same as in batch %s, so this may be an "
-			"old file; to correct that batch, use --batch %.*s" CORRECTIONS_SUFFIX "; "
-			"if the file is current, add --again to write all of its rows",
-			(long long)e->n_rows, (long long)of->n_valid, e->batch.p,
-			STR_ARG(job_line_corrected_batch(e->batch)));
-	else
-		(void)ERR_CODE(&out->why, false, "campaign_changed",
-			       "the profile %s has already written %lld of these ids, before its "
-			       "`campaign` or `once_per` was changed; undo that change, or add "
-			       "--again to write them again",
-			       of->profile.p, (long long)e->n_rows);
+	if (e->n_rows <= out->n_rows)
+		return;
+	*out = (struct accident){.n_rows = e->n_rows};
+	(void)ERR_CODE(&out->why, false, "campaign_changed",
+		       "the profile %s has already written %lld of these ids, before its "
+		       "`campaign` or `once_per` was changed; undo that change, or add "
+		       "--again to write them again",
+		       of->profile.p, (long long)e->n_rows);
 }
 
-void accidents_check(const struct accidents *all, struct accident *worst)
+/* A file with half of the held batch's rows or more is taken for the next month's. */
+static void note_misplaced_correction(struct accidents *all, const struct of_profile *of,
+				      const struct earlier *e, int64_t n_read)
+{
+	struct accident *out = &all->misplaced_correction;
+
+	if (e->n_rows < of->n_valid ||
+	    2 * n_read >=
+		    pg_int(context_rows(all->run->ctx, SQL(submit_batch_size), e->batch.p), 0, 0))
+		return;
+	*out = (struct accident){.n_rows = e->n_rows, .batch = e->batch};
+	(void)ERR_CODE(&out->why, false, "held_in_other_batch",
+		       "every id of the input has a pending output in batch %s, which is on hold, "
+		       "so each would get two; to correct that batch, use --batch "
+		       "%.*s" CORRECTIONS_SUFFIX "; to write them a second one, add --again",
+		       e->batch.p, STR_ARG(job_line_corrected_batch(e->batch)));
+}
+
+static void note_old_file(struct accident *out, const struct of_profile *of,
+			  const struct earlier *e)
+{
+	if (2 * e->n_rows <= of->n_valid || e->n_rows <= out->n_rows)
+		return;
+	*out = (struct accident){.n_rows = e->n_rows, .batch = e->batch};
+	(void)ERR_CODE(&out->why, false, "same_as_earlier_batch",
+		       "%lld of the %lld rows are the same as in batch %s, so this may be an "
+		       "old file; if the file is current, add --again to write all of its rows; "
+		       "to correct that batch instead, use --batch %.*s" CORRECTIONS_SUFFIX,
+		       (long long)e->n_rows, (long long)of->n_valid, e->batch.p,
+		       STR_ARG(job_line_corrected_batch(e->batch)));
+}
+
+void accidents_end_input(struct accidents *all, const struct counts *counts)
 {
 	for (const struct of_profile *of = all->profiles; of; of = of->next)
 		for (const struct earlier *e = of->earlier; e; e = e->next)
-			if ((!e->batch.p || 2 * e->n_rows > of->n_valid) &&
-			    e->n_rows > worst->n_rows)
-				describe(worst, of, e);
-	for (struct item *item = all->items->first; item && worst->n_rows; item = item->next)
+			if (str_is(e->cause, "campaign"))
+				note_changed_campaign(&all->changed_campaign, of, e);
+			else if (str_is(e->cause, "held"))
+				note_misplaced_correction(all, of, e, counts->n_read);
+			else
+				note_old_file(&all->old_file, of, e);
+	if (!all->changed_campaign.n_rows && !all->misplaced_correction.n_rows &&
+	    !all->old_file.n_rows)
+		return;
+	for (struct item *item = all->items->first; item; item = item->next)
 		if (item->plan.other_output != OTHER_OUTPUT_NONE)
 			item->plan.other_output = OTHER_OUTPUT_REPEATED;
-	if (all->run->options->again)
-		*worst = (struct accident){0};
-	if (worst->n_rows && !all->run->options->has_preview)
-		context_fail_with(all->run->ctx, EXIT_DATA, &worst->why);
+}
+
+bool accidents_changed_campaign(const struct whole_input *in, struct accident *out)
+{
+	*out = in->accidents->changed_campaign;
+	return out->n_rows > 0;
+}
+
+bool accidents_misplaced_correction(const struct whole_input *in, struct accident *out)
+{
+	*out = in->accidents->misplaced_correction;
+	return out->n_rows > 0;
+}
+
+bool accidents_old_file(const struct whole_input *in, struct accident *out)
+{
+	*out = in->accidents->old_file;
+	return out->n_rows > 0;
 }

@@ -35,6 +35,19 @@ void chunk_add(struct chunk *chunk, struct item *item, const struct job_line *li
 	chunk->unmarked[chunk->n++] = arena_str(chunk->arena, unmarked);
 }
 
+void chunk_read_again(struct run *run, struct chunk *chunk, struct item *item, struct str message,
+		      struct str unmarked)
+{
+	struct context *ctx = run->ctx;
+	struct job_line line = {0};
+
+	if (job_line_read(chunk->arena, ctx->profiles, &run->defaults, message, &line, &ctx->err) !=
+	    DEAD_NONE)
+		context_fail_with(ctx, EXIT_DATA, &ctx->err);
+	memcpy(item->row.sha, line.sha, SHA_BYTES);
+	chunk_add(chunk, item, &line, unmarked);
+}
+
 void chunk_add_dropped(struct chunk *chunk, struct item *item, struct newer_row row)
 {
 	row.message = arena_str(chunk->arena, row.message);

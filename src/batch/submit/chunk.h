@@ -26,6 +26,9 @@ struct chunk {
 
 struct chunk *chunk_new(struct run *);
 void chunk_add(struct chunk *, struct item *, const struct job_line *, struct str unmarked);
+/* Adds a valid row that was set aside, from its message. */
+void chunk_read_again(struct run *, struct chunk *, struct item *, struct str message,
+		      struct str unmarked);
 void chunk_add_dropped(struct chunk *, struct item *, struct newer_row);
 bool chunk_is_full(const struct chunk *);
 void chunk_clear(struct chunk *);

@@ -145,10 +145,19 @@ static void sort_repeated_messages(struct chunk *chunk)
 
 static bool needs_comparison(const struct item *item)
 {
-	return item_has_unsent_email(item) &&
-	       (item->row.kind == KIND_valid ? item->plan.is_changed
-					     : item->row.kind == KIND_filtered &&
-						       item->row.email_effect == LEAVES_EMAIL);
+	if (!item_has_unsent_email(item))
+		return false;
+	if (item->row.kind == KIND_valid)
+		return item->plan.is_changed && item->row.email_effect == STOPS_EMAIL;
+	return item->row.kind <= KIND_invalid && item->row.email_effect == LEAVES_EMAIL;
+}
+
+static enum email_effect effect_of(const struct item *item, enum unsent_verdict verdict)
+{
+	if (verdict == UNSENT_STILL_RIGHT)
+		return LEAVES_EMAIL;
+	return verdict == UNSENT_NOT_STANDARD && item->row.kind == KIND_valid ? QUESTIONS_EMAIL
+									      : OUTDATES_EMAIL;
 }
 
 /* Sets `email_effect` of the planned items that have an unsent email and may have changed, and
@@ -173,9 +182,8 @@ static void compare_emails(struct items *items, struct arena *a, struct item *co
 
 	for (int i = 0; i < n_compared; i++)
 		compared[i]->row.email_effect =
-			unsent_is_outdated(run->ctx->profiles, pg_text(jobs, i, 0), &row[place[i]])
-				? STOPS_EMAIL
-				: LEAVES_EMAIL;
+			effect_of(compared[i], unsent_compare(run->ctx->profiles,
+							      pg_text(jobs, i, 0), &row[place[i]]));
 	rows_plan(items, a, compared, n_compared);
 }
 

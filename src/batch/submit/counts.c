@@ -88,6 +88,7 @@ void counts_put(const struct counts *counts, struct json_out *o)
 	json_put_optional(o, "other_profile", counts->other_profile);
 	json_put_optional(o, "changed_column", counts->changed_column);
 	json_put_optional(o, "replacement_batch", counts->replacement_batch);
+	json_put_optional(o, "first_unreadable", counts->first_unreadable);
 	put_batches(counts, o);
 	if (counts->filtered_by.p)
 		json_put_raw(o, "filtered_by", counts->filtered_by);

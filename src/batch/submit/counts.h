@@ -33,6 +33,7 @@
 	X(stopped_emails)  /* unsent ones, whose rows count as replacing or canceled */            \
 	X(stopped_retries) /* emails that a relay has or may have, so they are not replaced */     \
 	X(waiting)	   /* a job or an email whose row is missing; see doubts_add_missing() */  \
+	X(unreadable)	   /* such a job whose row is there, but has an unreadable cell */         \
 	X(opted_out)	   /* a new job whose recipient has opted out in another row */            \
 	X(conflicting)	   /* another row may be the right version */                              \
 	X(look_alike)	   /* it stands for an id that is spelled differently */                   \
@@ -57,7 +58,7 @@
 enum tally { TALLIES(X) N_TALLIES };
 #undef X
 
-/* A likely accident; see accidents.c and drops.c. */
+/* A likely accident; see guards.c. */
 struct accident {
 	struct err why; /* its code is empty if there is none */
 	int64_t n_rows;
@@ -77,6 +78,7 @@ struct counts {
 	struct str other_profile;     /* as in struct items */
 	struct str changed_column;    /* in most replaced or updated rows; may be absent */
 	struct str replacement_batch; /* in which some stay, if not the submitted one */
+	struct str first_unreadable;  /* what is wrong with the first row of `unreadable` */
 	struct str filtered_by;	      /* see jobfile_filtered_by() */
 	struct str declined_id[DECLINED_NAMED_MAX]; /* the first of declined_last_time */
 	struct accident accident;		    /* only a preview goes on after one */

@@ -8,6 +8,7 @@
 #include "base/text/text.h"
 #include "list.h"
 #include "mapping/opt_out.h"
+#include "rows.h"
 
 #include <search.h>
 
@@ -19,11 +20,20 @@ struct same_id {
 	struct same_id *next;
 };
 
+/* A filtered row, which contradicts any kept row with the same ID and recipient. */
+struct filtered_row {
+	struct item *item;
+	const char *recipients;
+	int64_t revision;
+	struct filtered_row *next;
+};
+
 struct doubts {
 	struct run *run;
 	struct items *items;
 	struct json_out *refusals, *consents, *rows;
 	struct same_id *same_ids;
+	struct filtered_row *filtered_rows;
 	void **refusing; /* the folded addresses of the refusals, as a tree */
 };
 
@@ -77,17 +87,18 @@ void doubts_add_refusal(struct doubts *d, struct arena *a, const struct jobfile_
 
 void doubts_add_consent(struct doubts *d, const struct item *item, const struct job_line *line)
 {
+	const int64_t cell = item->row.is_consent_blank ? CONSENT_BLANK : CONSENT_STATED;
 	struct job row = line->job;
 
 	if (item->plan.doubt == DOUBT_NONE || !item->row.campaign || !item->row.recipients)
 		return;
-	put_opt_out(d->consents, item->row.profile, &row, str_c(item->row.recipients), 0);
+	put_opt_out(d->consents, item->row.profile, &row, str_c(item->row.recipients), cell);
 	if (!item->row.unformatted_id)
 		return;
 	/* The row may have opted out under its other id. */
 	row.id = str_c(str_is(row.id, item->row.unformatted_id) ? item->row.id
 								: item->row.unformatted_id);
-	put_opt_out(d->consents, item->row.profile, &row, str_c(item->row.recipients), 0);
+	put_opt_out(d->consents, item->row.profile, &row, str_c(item->row.recipients), cell);
 }
 
 static bool has_refusal(const struct doubts *d, const struct item *item)
@@ -152,14 +163,19 @@ void doubts_add_same_id(struct doubts *d, struct item *first, const struct item 
 	d->same_ids = same;
 }
 
+static bool has_job_to_stop(const struct item *item)
+{
+	return item->row.kind == KIND_valid && item->plan.action != ACTION_later_day &&
+	       (item->plan.action != ACTION_skip || item_has_unsent_email(item));
+}
+
 /* Only now is it known which first rows have a job that can still be stopped. */
 static void add_same_ids(struct doubts *d)
 {
 	for (const struct same_id *same = d->same_ids; same; same = same->next) {
 		struct item *first = same->first;
 
-		if (first->row.kind != KIND_valid || first->plan.action == ACTION_later_day ||
-		    (first->plan.action == ACTION_skip && !item_has_unsent_email(first)))
+		if (!has_job_to_stop(first))
 			continue;
 		struct json_out *o = open_doubt(
 			d, first, "same_id", (struct str){(const char *)same->shas, 2 * SHA_BYTES});
@@ -171,9 +187,101 @@ static void add_same_ids(struct doubts *d)
 	}
 }
 
+/* The rows of a group are meant to differ, and an opt-out raises a doubt of its own. */
+void doubts_add_filtered(struct doubts *d, struct arena *a, struct item *item,
+			 const struct jobfile_line *line)
+{
+	struct job job;
+
+	if (!line->content.p || line->input->group_rows || line->findings.opt_out ||
+	    item->row.is_id_made)
+		return;
+	const struct str recipients = opt_out_recipients(a, item->row.profile, line->content, &job);
+
+	if (!recipients.p)
+		return;
+	struct filtered_row *row = arena_alloc(d->run->arena, sizeof(*row));
+
+	*row = (struct filtered_row){item, arena_str(d->run->arena, recipients).p, job.revision,
+				     d->filtered_rows};
+	d->filtered_rows = row;
+	if (item->row.kind == KIND_filtered) /* Its look-alikes are found by their recipients. */
+		item->row.person = row->recipients;
+}
+
+static bool shares_address(const char *some, const char *others)
+{
+	struct arena *a = arena_new();
+	const struct str lines = text_fold(a, arena_printf(a, "\n%s\n", others));
+	bool is_shared = false;
+
+	for (struct str rest = str_c(some), address; str_part(&rest, "\n", &address);)
+		is_shared |= str_has(lines,
+				     text_fold(a, arena_printf(a, "\n%.*s\n", STR_ARG(address))).p);
+	arena_free(a);
+	return is_shared;
+}
+
+static void add_filtered_rows(struct doubts *d)
+{
+	for (const struct filtered_row *row = d->filtered_rows; row; row = row->next) {
+		struct item *kept = row->item->plan.rival
+					    ? row->item->plan.rival
+					    : items_find(d->items, row->item->row.first_key);
+
+		if (!has_job_to_stop(kept) || kept->row.named_revision > row->revision ||
+		    (kept->row.row_no == row->item->row.row_no && kept != row->item &&
+		     kept->row.file == row->item->row.file) || /* Its own mark was void. */
+		    !shares_address(kept->row.recipients, row->recipients))
+			continue;
+		json_close(open_doubt(d, kept, "filtered_row",
+				      (struct str){(const char *)kept->row.meaning_sha, SHA_BYTES}),
+			   '}');
+		kept->plan.new_doubt = RAISES_CONFLICT;
+	}
+}
+
+static bool is_new_email_without_id(const struct item *item)
+{
+	return item->row.is_id_made && item->plan.action == ACTION_write && item->row.recipients &&
+	       item->row.profile->send && item->plan.new_doubt == RAISES_NONE &&
+	       !item->row.asks_again;
+}
+
+void doubts_find_emailed_addresses(struct doubts *d)
+{
+	enum { POSITION, OTHER_KEY };
+	struct item *asked[ROWS_AT_ONCE];
+	uint8_t key[UUID_BYTES];
+
+	if (!d->items->n_without_id || d->run->options->again)
+		return;
+	for (struct item *item = d->items->first; item;) {
+		struct json_out *o = list_new(d->run, '[');
+
+		for (int n = 0; item && n < ROWS_AT_ONCE; item = item->next) {
+			if (!is_new_email_without_id(item))
+				continue;
+			asked[n++] = item;
+			json_open(o, NULL, '{');
+			json_put_str(o, "source", str_c(item->row.source));
+			json_put_str(o, "profile", item->row.profile->name);
+			json_put_str(o, "recipients", str_c(item->row.recipients));
+			json_close(o, '}');
+		}
+		const struct pg_rows *found = list_query(d->run, o, SQL(submit_emailed_before));
+
+		for (int i = 0; i < pg_n(found); i++)
+			if (hex_read(pg_text(found, i, OTHER_KEY), key, UUID_BYTES))
+				doubts_add_pair(d, asked[pg_int(found, i, POSITION)],
+						"emailed_before", key);
+	}
+}
+
 void doubts_end_input(struct doubts *d)
 {
 	add_same_ids(d);
+	add_filtered_rows(d);
 	for (struct item *item = d->items->first; item && *d->refusing; item = item->next)
 		item->plan.has_refusal = item->row.kind == KIND_valid && has_refusal(d, item);
 }

@@ -15,12 +15,18 @@ void doubts_add_consent(struct doubts *, const struct item *, const struct job_l
 /* Call this for each @other row with the id of @first. */
 void doubts_add_same_id(struct doubts *, struct item *first, const struct item *other,
 			const struct job_line *);
+/* Call this for each row that the filter has dropped for more than a bound on a date. */
+void doubts_add_filtered(struct doubts *, struct arena *a, struct item *,
+			 const struct jobfile_line *);
+/* Without IDs, a changed row cannot be told from a new one. So this puts each new row in doubt
+ * whose address an earlier input has emailed. Call it once all rows are planned. */
+void doubts_find_emailed_addresses(struct doubts *);
 /* @cause is as in row_doubt. */
 void doubts_add_pair(struct doubts *, struct item *, const char *cause,
 		     const uint8_t other_key[UUID_BYTES]);
 /* Keeps the item from canceling its job or email, which waits for a person instead. */
 void doubts_add_missing(struct doubts *, struct item *);
-/* Sets `has_refusal` and `is_conflicting` of the items, once all rows are planned. */
+/* Sets `has_refusal` and `new_doubt` of the items, once all rows are planned. */
 void doubts_end_input(struct doubts *);
 
 /* Whether doubts_record() has anything to store or to end. */

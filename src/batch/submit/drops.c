@@ -7,7 +7,8 @@
  *
  * An export that has failed often leaves only its header, and a spreadsheet may spoil a column in
  * every row, so such an input is refused. But the rows may also be gone for good, so their jobs
- * wait until that is known.
+ * wait until that is known. If some rows are still usable, those act, and only the jobs of the
+ * spoiled ones wait.
  */
 #include "drops.h"
 
@@ -19,7 +20,7 @@
 
 /* Emails that wait, or were confirmed, are not canceled just because a few rows return. */
 enum { DROPPED_PERCENT_MIN = 90, STILL_DROPPED_PERCENT_MIN = 50 };
-enum { CANCELED_MAX = 5 }; /* by an input without a valid or filtered row */
+enum { CANCELED_MAX = 5 }; /* Even an empty or spoiled input may cancel this many jobs. */
 
 /* ---- dropped rows ---- */
 
@@ -65,13 +66,15 @@ static bool is_mass(struct run *run, struct drop *drop)
 	return drop->is_mass;
 }
 
-static void suspend_mass_drops(struct items *items, struct doubts *doubts)
+bool drops_suspend_mass_drops(const struct whole_input *in, struct accident *)
 {
+	struct items *items = in->items;
 	struct run *run = items->run;
 	void **tree = run_tree(run);
 
 	for (const struct item *item = items->first; item; item = item->next) {
-		if (item->plan.job_state != JOB_released || item->row.kind == KIND_ignored)
+		if (item->plan.job_state != JOB_released || item->row.kind == KIND_ignored ||
+		    item->plan.email_state == EMAIL_refused)
 			continue;
 		struct drop *drop = drop_of(run, tree, item);
 
@@ -83,7 +86,8 @@ static void suspend_mass_drops(struct items *items, struct doubts *doubts)
 	}
 	for (struct item *item = items->first; item; item = item->next)
 		if (is_stopped_by_drop(item) && is_mass(run, drop_of(run, tree, item)))
-			doubts_add_missing(doubts, item);
+			doubts_add_missing(in->doubts, item);
+	return false;
 }
 
 /* ---- no usable rows ---- */
@@ -99,11 +103,13 @@ static bool cancels_message(struct items *items)
 	return pg_n(list_query(items->run, numbers, SQL(submit_message_job))) > 0;
 }
 
-static bool refuses_empty_input(struct items *items, struct doubts *doubts,
-				struct accident *accident)
+bool drops_no_usable_rows(const struct whole_input *in, struct accident *accident)
 {
+	struct items *items = in->items;
 	int64_t n_canceled = 0, n_missing = 0;
 
+	if (!drops_lacks_usable_rows(in->counts))
+		return false;
 	for (const struct item *item = items->first; item; item = item->next) {
 		n_canceled += item_cancels(item);
 		n_missing += item->plan.new_doubt == RAISES_MISSING;
@@ -120,16 +126,34 @@ static bool refuses_empty_input(struct items *items, struct doubts *doubts,
 						       : "they are not released");
 	for (struct item *item = items->first; item; item = item->next)
 		if (item_cancels(item))
-			doubts_add_missing(doubts, item);
+			doubts_add_missing(in->doubts, item);
 	return true;
 }
 
-bool drops_check(struct items *items, struct counts *counts, struct doubts *doubts)
-{
-	const bool is_empty = counts->n_read == counts->n[TALLY_invalid];
+/* ---- unreadable cells ---- */
 
-	if (is_empty && items->run->options->allows_empty)
-		return true;
-	suspend_mass_drops(items, doubts);
-	return !is_empty || !refuses_empty_input(items, doubts, &counts->accident);
+static bool cancels_for_unreadable_cell(const struct item *item)
+{
+	return item->row.kind == KIND_invalid && !item->row.is_below_min && item_cancels(item);
+}
+
+bool drops_suspend_unreadable_rows(const struct whole_input *in, struct accident *)
+{
+	int64_t n_pending = 0, n_unreadable = 0;
+
+	for (const struct item *item = in->items->first; item; item = item->next) {
+		n_unreadable += cancels_for_unreadable_cell(item);
+		n_pending += item->row.kind <= KIND_invalid &&
+			     (item->plan.job_state == JOB_pending || item_cancels(item));
+	}
+	if (n_unreadable <= CANCELED_MAX || 2 * n_unreadable <= n_pending)
+		return false;
+	for (struct item *item = in->items->first; item; item = item->next) {
+		if (!cancels_for_unreadable_cell(item))
+			continue;
+		doubts_add_missing(in->doubts, item);
+		if (!in->counts->n[TALLY_unreadable]++)
+			in->counts->first_unreadable = str_c(item->row.detail);
+	}
+	return false;
 }

@@ -2,11 +2,18 @@
 #ifndef BATCH_SUBMIT_DROPS_H
 #define BATCH_SUBMIT_DROPS_H
 
-#include "counts.h"
-#include "doubts.h"
+#include "guards.h"
 
-/* Passes the items of such an input to doubts_add_missing(), so that their jobs wait. Returns false
- * if the input is also refused, and counts->accident then says why. */
-bool drops_check(struct items *, struct counts *, struct doubts *);
+/* Whether the input has no valid or filtered row. */
+static inline bool drops_lacks_usable_rows(const struct counts *counts)
+{
+	return counts->n_read == counts->n[TALLY_invalid];
+}
+
+/* These are guards; see guards.c. They pass items to doubts_add_missing(), so that their jobs wait
+ * instead of being canceled. */
+bool drops_suspend_mass_drops(const struct whole_input *, struct accident *);
+bool drops_no_usable_rows(const struct whole_input *, struct accident *);
+bool drops_suspend_unreadable_rows(const struct whole_input *, struct accident *);
 
 #endif

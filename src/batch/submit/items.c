@@ -4,6 +4,7 @@
 #include "items.h"
 
 #include "base/core/memory.h"
+#include "mapping/opt_out.h"
 
 #include <search.h>
 
@@ -29,6 +30,13 @@ int items_compare_batches(const void *a, const void *b)
 void item_identify(struct item *item, struct str source, struct str id)
 {
 	job_key(&(struct job){.source = source, .id = id}, item->row.first_key);
+	if (item->row.profile->send && item->row.profile->once_per == ONCE_PER_BATCH &&
+	    !item->row.is_id_made)
+		job_key(&(struct job){.source = opt_out_campaign(item->row.profile, source),
+				      .id = id},
+			item->row.campaign_key);
+	else
+		memcpy(item->row.campaign_key, item->row.first_key, UUID_BYTES);
 	item->plan.id_source = job_line_owns_ids(item->row.profile) ? SOURCE_UNCHECKED : SOURCE_OWN;
 	if (item->plan.id_source == SOURCE_UNCHECKED)
 		job_key(&(struct job){.source = STR(""), .id = id}, item->row.sourceless_key);

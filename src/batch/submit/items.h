@@ -19,7 +19,9 @@ enum row_kind {
 /* What a row says about an email of its ID that no relay has yet. */
 enum email_effect {
 	LEAVES_EMAIL,
-	STOPS_EMAIL, /* A valid row does so only if it has changed. */
+	QUESTIONS_EMAIL, /* It leaves the email alone until standard_flips.c has decided. */
+	STOPS_EMAIL,	 /* For a valid row, this is only assumed until compare.c has looked. */
+	OUTDATES_EMAIL,	 /* The row has been compared with the email, and makes it wrong. */
 	/* The row stops the email only by being absent, or by failing a condition that selects
 	 * rows. That may be a fault of the export, so drops.c looks at how many rows do it. */
 	DESELECTS_EMAIL,
@@ -32,10 +34,11 @@ enum twin { TWIN_NONE, TWIN_ABSENT, TWIN_EQUAL, TWIN_DIFFERENT };
 struct item_row {
 	uint8_t first_key[UUID_BYTES];	    /* It comes first, because the tree sorts by it. */
 	uint8_t sourceless_key[UUID_BYTES]; /* See enum id_source. */
-	uint8_t sha[SHA_BYTES];		    /* This hashes the content as it is written. */
-	uint8_t meaning_sha[SHA_BYTES];	    /* This one is the same for 84.5 and 84.50. */
-	int64_t row_no;			    /* See struct jobfile_line. */
-	int file;			    /* This is an index of submit_options.file. */
+	uint8_t campaign_key[UUID_BYTES]; /* It is the same in every batch; see input_history.c. */
+	uint8_t sha[SHA_BYTES];		  /* This hashes the content as it is written. */
+	uint8_t meaning_sha[SHA_BYTES];	  /* This one is the same for 84.5 and 84.50. */
+	int64_t row_no;			  /* See struct jobfile_line. */
+	int file;			  /* This is an index of submit_options.file. */
 	enum row_kind kind;
 	enum email_effect email_effect;
 	enum twin twin;
@@ -53,8 +56,13 @@ struct item_row {
 	/* A filtered row keeps its values if it may have to be compared with another ID's job. */
 	const struct newer_row *dropped_row;
 
+	/* These bits are the conditions that have dropped the row, apart from bounds on dates. */
+	uint32_t filtered_by;
+
 	bool has_revision, has_time, asks_for_hold, asks_again; /* See input_row. */
 	bool has_filtered_row; /* This row or another one with its ID was filtered out. */
+	bool is_below_min; /* It is invalid although it is readable, as a balance of 0.00 may be. */
+	bool is_consent_blank; /* See struct filter_findings. */
 	bool is_grouped;       /* It stands for several rows, whose order is no change. */
 	bool is_id_made;       /* The row has no ID, so a hash of its content serves as one. */
 };
@@ -69,7 +77,8 @@ enum row_action {
 	ACTION_later_day,
 	ACTION_cancel,
 	ACTION_stop,
-	ACTION_rename, /* These three occur only in look_alikes.c, which plans the row again. */
+	ACTION_foreign, /* read.c then counts the row as invalid. */
+	ACTION_rename,	/* These three occur only in look_alikes.c, which plans the row again. */
 	ACTION_duplicate,
 	ACTION_conflict,
 	ACTION_repeat, /* The message is sent again in case Kafka has lost it, but not recorded. */
@@ -95,6 +104,7 @@ enum email_state {
 	EMAIL_none,
 	EMAIL_canceled,
 	EMAIL_stopped,
+	EMAIL_refused,
 	EMAIL_queued,
 	EMAIL_failed,
 	EMAIL_in_flight,
@@ -222,7 +232,7 @@ static inline bool item_has_output(const struct item *item)
 {
 	return item->plan.had_output ||
 	       (item->plan.job_state == JOB_released && item->plan.email_state != EMAIL_failed &&
-		item->plan.action != ACTION_replace);
+		item->plan.email_state != EMAIL_refused && item->plan.action != ACTION_replace);
 }
 
 struct items {
@@ -232,6 +242,7 @@ struct items {
 	struct item *earlier_reviews;  /* a list of its own; see earlier_reviews.c */
 	struct past_dates *past_dates; /* of the valid rows; see job/value_doubts.h */
 	int64_t n_without_id;	       /* valid rows */
+	uint8_t sha[SHA_BYTES];	       /* see jobfile_sha() */
 	bool is_whole;		       /* see jobfile_is_whole() */
 	struct str other_profile;      /* it has the jobs of some skipped rows; may be absent */
 	bool are_locked;	       /* the transaction that records them has begun */

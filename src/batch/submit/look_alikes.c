@@ -169,6 +169,17 @@ void look_alikes_add(struct look_alikes *all, const struct chunk *chunk)
 	}
 }
 
+/* Returns the spelling that a new, valid row of the input has, or the absent string. */
+static struct str new_spelling(const struct look_alikes *all, struct str hex_key)
+{
+	uint8_t key[UUID_BYTES];
+	struct spelling *const *found = hex_read(hex_key, key, UUID_BYTES)
+						? tfind(key, all->spellings, items_compare_keys)
+						: NULL;
+
+	return found ? (*found)->id : str_c(NULL);
+}
+
 /* A filtered or invalid row must cancel the job of its other spelling too. */
 static void add_unwanted(struct look_alikes *all, struct item *const *item, int n, bool has_pending)
 {
@@ -188,10 +199,13 @@ static void add_unwanted(struct look_alikes *all, struct item *const *item, int 
 
 	for (int i = 0; i < pg_n(found); i++) {
 		struct item *own = item[pg_int(found, i, POSITION)];
+		const struct str stored = pg_text(found, i, OTHER_ID);
+		const struct str other_id =
+			stored.p ? stored : new_spelling(all, pg_text(found, i, SPELLING_KEY));
 
-		if (pg_text(found, i, OTHER_ID).p)
-			set_aside(all, own, str_c(own->row.source), pg_text(found, i, OTHER_ID),
-				  str_c(NULL), str_c(NULL));
+		if (other_id.p)
+			set_aside(all, own, str_c(own->row.source), other_id, str_c(NULL),
+				  str_c(NULL));
 	}
 }
 
@@ -199,6 +213,7 @@ void look_alikes_end_input(struct look_alikes *all)
 {
 	struct item *chunk[CHUNK_JOBS];
 	const bool has_pending =
+		*all->spellings ||
 		pg_bool(context_rows(all->run->ctx, SQL(submit_has_pending)), 0, 0);
 	int n = 0;
 
@@ -223,19 +238,6 @@ static struct str with_id(struct arena *a, struct str message, struct str id)
 	const struct str value = json_quote(a, id);
 
 	return message_with_members(a, message, (const char *const[]){"id", NULL}, &value);
-}
-
-static void read_again(struct run *run, struct chunk *chunk, struct item *item, struct str message,
-		       struct str unmarked)
-{
-	struct context *ctx = run->ctx;
-	struct job_line line = {0};
-
-	if (job_line_read(chunk->arena, ctx->profiles, &run->defaults, message, &line, &ctx->err) !=
-	    DEAD_NONE)
-		context_fail_with(ctx, EXIT_DATA, &ctx->err);
-	memcpy(item->row.sha, line.sha, SHA_BYTES);
-	chunk_add(chunk, item, &line, unmarked);
 }
 
 /* Returns the row as it would be with its twin's ID. */
@@ -283,9 +285,9 @@ static void rename_row(struct look_alikes *all, struct chunk *chunk, const struc
 		chunk_add_dropped(chunk, item, row);
 	}
 	if (found->message.p)
-		read_again(all->run, chunk, item,
-			   with_id(chunk->arena, found->message, found->other_id),
-			   with_id(chunk->arena, found->unmarked, found->other_id));
+		chunk_read_again(all->run, chunk, item,
+				 with_id(chunk->arena, found->message, found->other_id),
+				 with_id(chunk->arena, found->unmarked, found->other_id));
 }
 
 static void carry_out(struct look_alikes *all, struct chunk *chunk, const struct look_alike *found)
@@ -308,7 +310,7 @@ static void carry_out(struct look_alikes *all, struct chunk *chunk, const struct
 		if (item->row.kind != KIND_valid) /* doubts.c compares it with the kept row. */
 			return;
 		doubts_add_pair(all->doubts, item, "look_alike", item_key(item->plan.rival));
-		read_again(all->run, chunk, item, found->message, found->unmarked);
+		chunk_read_again(all->run, chunk, item, found->message, found->unmarked);
 	}
 }
 

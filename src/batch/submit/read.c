@@ -8,16 +8,23 @@
 
 #include "base/core/array.h"
 #include "base/os/clock.h"
+#include "base/time/duration.h"
+#include "base/time/timestamp.h"
+#include "base/time/zone.h"
 #include "batch_api.h"
 #include "core/job/content.h"
 #include "core/job/meaning.h"
 #include "core/job/value_doubts.h"
 #include "core/job/variables.h"
 #include "lookup.h"
+#include "mapping/filter.h"
 #include "mapping/opt_out.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
+
+/* A date that is further ahead, such as 9999-12-31, stands for "never". */
+enum { EXPIRY_DAYS_MAX = 3650 };
 
 struct reader {
 	struct run *run;
@@ -39,6 +46,7 @@ static struct item item_of(struct reader *r, const struct job_line *line, enum r
 {
 	struct item item = {.row.profile = line->profile ? line->profile : r->run->profile,
 			    .row.source = items_name(r->items, line->job.source),
+			    .row.is_consent_blank = r->line->findings.is_consent_blank,
 			    .row.is_id_made = line->is_id_made,
 			    .row.unformatted_id =
 				    arena_str(r->run->arena, r->line->unformatted_id).p,
@@ -165,10 +173,32 @@ static struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 	return first;
 }
 
+static void add_filtered(struct reader *r)
+{
+	const struct jobfile_line *line = r->line;
+	const uint32_t filtered_by = filter_without_date_bounds(line->input, line->findings.failed);
+	struct item *item = add_unwanted_row(r, KIND_filtered);
+
+	invalid_add(r->invalid_rows, r->chunk->arena, line, item, "filtered", &line->why);
+	if (item && item->row.kind == KIND_filtered)
+		item->row.filtered_by |= filtered_by;
+	if (item && filtered_by)
+		doubts_add_filtered(r->doubts, r->chunk->arena, item, line);
+}
+
 /* @same_id_row_no is as for preview_invalid(). */
 static void reject(struct reader *r, struct item *id, const char *reason, const struct err *why,
 		   int64_t same_id_row_no)
 {
+	const struct str message = r->line->content.p ? r->line->content : r->line->text;
+
+	if (id && id->row.kind == KIND_invalid && strcmp(why->code, "below_min") == 0) {
+		id->row.is_below_min = true;
+		if (id->row.profile->send && message.p && id->row.row_no == r->line->row_no)
+			chunk_add_dropped(r->chunk, id,
+					  (struct newer_row){id->row.profile, message, r->run->day,
+							     .is_invalid = true});
+	}
 	invalid_add(r->invalid_rows, r->chunk->arena, r->line, id, reason, why);
 	run_log_row(r->run, r->line->file, r->line->row_no, reason, why->text);
 	if (r->counts->preview)
@@ -266,8 +296,36 @@ static bool asks_again(struct reader *r, struct str id)
 	return is_named;
 }
 
+/* An email about an appointment that passed `at_least: today` expires when that day ends. */
+static void set_expiry(const struct reader *r, struct job_line *line)
+{
+	const struct run *run = r->run;
+	struct buf text = BUF(SIZE_MAX / 2);
+	int64_t wall_s;
+
+	if (!r->line->input || !line->profile->send || line->job.not_after_ms ||
+	    run->options->today ||
+	    !timestamp_read_day(filter_last_day(r->chunk->input, &line->job), &wall_s))
+		return;
+	/* The offset at the end of the day is looked up by way of a first guess at that moment. */
+	const struct zone *zone = zone_find(str_c(run->ctx->settings.time_zone));
+	const int64_t last_wall_s = wall_s + DAY_S - 1;
+	const int64_t guess_s = last_wall_s - zone_offset(zone, last_wall_s);
+	const int64_t last_s = last_wall_s - zone_offset(zone, guess_s);
+
+	if (last_s > clock_unix_ms() / 1000 + EXPIRY_DAYS_MAX * (int64_t)DAY_S)
+		return;
+	line->job.not_after_ms = 1000 * last_s;
+	timestamp_write(&text, line->job.not_after_ms);
+	const struct str value = json_quote(r->chunk->arena, arena_take(r->chunk->arena, &text));
+
+	line->value = message_with_members(r->chunk->arena, line->value,
+					   (const char *const[]){"not_after", NULL}, &value);
+}
+
 static void add_valid(struct reader *r, struct job_line *line)
 {
+	set_expiry(r, line);
 	if (r->run->options->batch_api)
 		batch_api_apply(r->chunk->arena, line);
 	struct item item = item_of(r, line, KIND_valid);
@@ -350,6 +408,8 @@ static void ignore_mark(struct reader *r, struct item *filtered, struct str mess
 					 .row_no = filtered->row.row_no,
 					 .n_rows = 1 + filtered->row.is_grouped,
 					 .text = message,
+					 .findings.is_consent_blank =
+						 filtered->row.is_consent_blank,
 					 .input = r->chunk->input};
 	struct job_line line = {0};
 	struct err unused;
@@ -376,6 +436,36 @@ void read_void_marks(struct reader *r)
 			ignore_mark(r, chunk->dropped[i], chunk->dropped_row[i].message);
 }
 
+/* ---- IDs of other profiles ---- */
+
+void read_reject_foreign_ids(struct reader *r)
+{
+	const struct chunk *chunk = r->chunk;
+	struct err why;
+
+	(void)ERR_CODE(&why, false, "other_profile",
+		       "another profile has used this id for someone else; give each profile a "
+		       "`campaign` of its own, or submit with --source NAME");
+	for (int i = 0; i < chunk->n; i++) {
+		struct item *item = chunk->item[i];
+
+		if (item->plan.action != ACTION_foreign)
+			continue;
+		const struct jobfile_line row = {.file = item->row.file,
+						 .row_no = item->row.row_no,
+						 .text = chunk->line[i].value};
+
+		item->row.kind = KIND_ignored;
+		item->row.id = arena_str(r->run->arena, chunk->line[i].job.id).p;
+		item->plan.action = ACTION_none;
+		r->line = &row;
+		if (r->counts->preview)
+			preview_line(r->counts->preview, JOBFILE_BAD_JOB, &row);
+		reject(r, item, dead_names[DEAD_conflict], &why, 0);
+		r->line = NULL;
+	}
+}
+
 /* ---- the files ---- */
 
 static void take_line(struct reader *r, enum jobfile_result got, const struct jobfile_line *line)
@@ -392,8 +482,7 @@ static void take_line(struct reader *r, enum jobfile_result got, const struct jo
 	if (line->job)
 		process_job(r);
 	else if (got == JOBFILE_FILTERED)
-		invalid_add(r->invalid_rows, r->chunk->arena, line,
-			    add_unwanted_row(r, KIND_filtered), "filtered", &line->why);
+		add_filtered(r);
 	else if (got == JOBFILE_HIDDEN)
 		invalid_note_hidden(r->run, r->chunk->arena, line,
 				    add_unwanted_row(r, KIND_hidden));
@@ -479,6 +568,7 @@ bool read_chunk(struct reader *r, struct chunk *chunk)
 		context_fail_with(ctx, EXIT_DATA, &ctx->err);
 	r->items->is_whole = jobfile_is_whole(r->files);
 	r->counts->filtered_by = jobfile_filtered_by(r->files, r->run->arena);
+	jobfile_sha(r->files, r->items->sha);
 	close_files(r);
 	return true;
 }

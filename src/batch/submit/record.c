@@ -11,6 +11,7 @@
 #include "absent.h"
 #include "base/os/clock.h"
 #include "earlier_reviews.h"
+#include "input_history.h"
 #include "io/db/migrate.h"
 #include "list.h"
 #include "rows.h"
@@ -223,6 +224,7 @@ void record_submission(struct recorder *r)
 	store_batch(r);
 	expect_jobs(r);
 	outputs_record(r->outputs);
+	history_record(r->history, r->number);
 	r->counts->n[TALLY_opted_out] += doubts_record(r->doubts);
 	r->recorded_mono_ms = clock_mono_ms();
 	context_script(ctx, SQL(commit));

@@ -15,6 +15,7 @@ struct recorder {
 	struct spool *spool;
 	struct doubts *doubts;
 	struct outputs *outputs;
+	const struct input_history *history;
 	struct invalid_rows *invalid_rows;
 	bool sets_budget;
 

@@ -26,14 +26,14 @@ enum {
 /* In the order of their enums. */
 static const char *const kind_names[] = {"valid",  "filtered", "invalid",
 					 "absent", "ignored",  "ignored"};
-static const char *const action_names[] = {"none",  "keep",    "skip",	    "later_day", "cancel",
-					   "stop",  "rename",  "duplicate", "conflict",	 "repeat",
-					   "write", "replace", "resend",    "retry",	 NULL};
+static const char *const action_names[] = {
+	"none",	     "keep",	 "skip",   "later_day", "cancel",  "stop",   "foreign", "rename",
+	"duplicate", "conflict", "repeat", "write",	"replace", "resend", "retry",	NULL};
 static const char *const state_names[] = {"",	    "pending", "released", "rejected", "withdrawn",
 					  "failed", "expired", "erased",   NULL};
 
-static const char *const email_names[] = {"",	    "canceled",	 "stopped", "queued",
-					  "failed", "in_flight", NULL};
+static const char *const email_names[] = {"",	    "canceled", "stopped",   "refused",
+					  "queued", "failed",	"in_flight", NULL};
 static const char *const doubt_names[] = {"", "open", "missing", "confirmed", NULL};
 
 /* ---- the question ---- */
@@ -82,12 +82,10 @@ void rows_put(const struct run *run, struct json_out *o, const struct item *item
 			json_put_bool(o, "asks_again", true);
 		if (item_follows_changes(item))
 			json_put_bool(o, "follows_changes", true);
-		if (item->row.campaign) {
-			json_put_str(o, "campaign", str_c(item->row.campaign));
-			json_put_optional(o, "recipients", str_c(item->row.recipients));
-		}
+		json_put_optional(o, "campaign", str_c(item->row.campaign));
+		json_put_optional(o, "recipients", str_c(item->row.person));
 	}
-	if (item->row.email_effect != LEAVES_EMAIL)
+	if (item->row.email_effect >= STOPS_EMAIL)
 		json_put_bool(o, "stops_email", true);
 	if (item->row.twin != TWIN_NONE) {
 		json_put_bool(o, "twin_is_present", item->row.twin != TWIN_ABSENT);
@@ -166,7 +164,7 @@ static void read_plan(struct items *items, const struct pg_rows *plan, int i, st
 	item->plan.revision = pg_int(plan, i, REVISION);
 	item->plan.batch = items_name(items, pg_text(plan, i, BATCH));
 	if (item->plan.is_foreign && item->row.kind == KIND_valid && !item_is_new_job(item) &&
-	    !items->other_profile.p)
+	    action != ACTION_foreign && !items->other_profile.p)
 		items->other_profile = arena_str(items->run->arena, owner);
 	if (items->are_locked && item_is_new_job(item) && is_overtaken(items, &before, item))
 		context_fail(items->run->ctx, EXIT_TEMPORARY,

@@ -4,8 +4,8 @@
  * 1. read_input(): each row becomes an item, which is its id without its payload. In chunks, the
  *    database says what the rows would do: write a job, replace or cancel one, or nothing. The
  *    message of each new job goes to a temporary file, and into the forecast.
- * 2. judge_input(): some things show only in the whole input, such as last month's file, a budget
- *    that is too small, or the pending jobs that have no row. A dry run then only counts.
+ * 2. judge_input(): some things show only in the whole input, such as a budget that is too small,
+ *    the pending jobs that have no row, or the mistakes in guards.c. A dry run then only counts.
  * 3. record.c commits the cancellations, the holds and the expected jobs in one transaction.
  * 4. send.c sends the messages to Kafka, and await.c may wait for the workers.
  *
@@ -20,14 +20,15 @@
 #include "accidents.h"
 #include "await.h"
 #include "compare.h"
-#include "drops.h"
 #include "earlier_reviews.h"
 #include "forecast.h"
+#include "input_history.h"
 #include "io/db/meanings.h"
 #include "list.h"
 #include "look_alikes.h"
 #include "read.h"
 #include "send.h"
+#include "standard_flips.h"
 #include "tally.h"
 
 #include <errno.h>
@@ -43,7 +44,9 @@ struct submission {
 	struct notices *notices;
 	struct outputs *outputs;
 	struct look_alikes *look_alikes;
+	struct standard_flips *flips;
 	struct accidents *accidents;
+	struct input_history history;
 	struct kinds kinds; /* of the rows that become jobs */
 	struct forecast *forecast;
 	struct spool *spool;
@@ -77,7 +80,9 @@ static void begin(struct submission *s)
 	s->notices = notices_new(s->items);
 	s->outputs = outputs_new(run);
 	s->look_alikes = look_alikes_new(s->items, s->counts, s->doubts);
+	s->flips = flips_new(s->items);
 	s->accidents = accidents_new(s->items);
+	s->history = (struct input_history){.items = s->items};
 	s->kinds = (struct kinds){.arena = run->arena};
 	s->forecast = forecast_new(run);
 	s->spool = spool_new(s->items);
@@ -86,6 +91,7 @@ static void begin(struct submission *s)
 					.spool = s->spool,
 					.doubts = s->doubts,
 					.outputs = s->outputs,
+					.history = &s->history,
 					.invalid_rows = s->invalid_rows};
 	record_begin(&s->recorder);
 }
@@ -114,7 +120,9 @@ static void take_chunk(struct submission *s, struct reader *reader, struct chunk
 	compare_dropped(s->items, s->outputs, chunk);
 	read_void_marks(reader);
 	compare_valid(s->items, s->outputs, chunk);
+	read_reject_foreign_ids(reader);
 	look_alikes_add(s->look_alikes, chunk);
+	flips_add(s->flips, chunk);
 	accidents_add(s->accidents, chunk);
 	notices_add_changes(s->notices, chunk);
 	for (int i = 0; i < chunk->n; i++)
@@ -145,16 +153,31 @@ static void read_input(struct submission *s)
 	while (look_alikes_fill(s->look_alikes, chunk))
 		take_chunk(s, reader, chunk);
 	rows_plan_list(s->items, s->items->first, is_unwanted, false);
+	while (flips_fill(s->flips, chunk))
+		take_chunk(s, reader, chunk);
 	doubts_end_input(s->doubts);
 }
 
 /* ---- 2. the whole input ---- */
 
+static void apply_guards(struct submission *s, enum guard_stage stage)
+{
+	const struct whole_input input = {s->items, s->counts, s->doubts, s->accidents,
+					  &s->history};
+	const enum guard_verdict verdict = guards_check(&input, stage);
+
+	if (verdict == GUARD_REFUSES_WITH_DOUBTS && !s->run.options->is_dry_run)
+		record_only_doubts(&s->recorder);
+	if (verdict != GUARD_ACCEPTS && !s->run.options->has_preview)
+		context_fail_with(s->run.ctx, EXIT_DATA, &s->counts->accident.why);
+}
+
 static void judge_input(struct submission *s)
 {
 	const struct submit_options *options = s->run.options;
 
-	accidents_check(s->accidents, &s->counts->accident);
+	accidents_end_input(s->accidents, s->counts);
+	apply_guards(s, AFTER_READING);
 	kinds_warn(&s->kinds, s->run.ctx);
 	notices_report(s->notices);
 	s->counts->changed_column = notices_changed_column(s->notices);
@@ -166,13 +189,9 @@ static void judge_input(struct submission *s)
 		record_unchanged_rows(s->items);
 	}
 	absent_find_other_versions(s->items, s->doubts);
+	doubts_find_emailed_addresses(s->doubts);
 	absent_add(s->items, s->counts);
-	if (!drops_check(s->items, s->counts, s->doubts)) {
-		if (!options->is_dry_run)
-			record_only_doubts(&s->recorder);
-		if (!options->has_preview)
-			context_fail_with(s->run.ctx, EXIT_DATA, &s->counts->accident.why);
-	}
+	apply_guards(s, AFTER_ABSENT_ROWS);
 	earlier_reviews_plan(s->items);
 }
 

@@ -56,20 +56,22 @@ static void report_look_alike(struct counts *counts, const struct item *item)
 static void count_skipped(struct counts *counts, const struct item *item)
 {
 	int64_t *n = counts->n;
+	const bool has_failed =
+		item->plan.email_state == EMAIL_failed || item->plan.email_state == EMAIL_refused;
 	struct err why;
 
 	counts_add(counts, skipped[item->plan.job_state].tally, item);
 	n[TALLY_needs_again] += item->plan.needs_again;
 	n[TALLY_needs_again_released] += item->plan.needs_again && is_second(item);
-	n[TALLY_released_email_failed] += item->plan.email_state == EMAIL_failed;
+	n[TALLY_released_email_failed] += has_failed;
 	n[TALLY_up_to_date] += item_follows_changes(item) && !item->plan.is_changed;
 	if (item->plan.own_id)
 		report_look_alike(counts, item);
-	if (!item->plan.is_changed || item->plan.own_id)
+	if (!item->plan.is_changed || item->plan.own_id || has_failed)
 		return;
 	n[TALLY_outdated] += item->plan.job_state == JOB_released && could_follow_changes(item);
 	if (item_has_unsent_email(item) &&
-	    item->row.email_effect == LEAVES_EMAIL) /* it prints no changed value */
+	    item->row.email_effect < STOPS_EMAIL) /* it prints no changed value */
 		return;
 	if (item->plan.job_state == JOB_released)
 		counts_add(counts, TALLY_released_changed, item);

@@ -106,18 +106,26 @@ static bool has_own_instructions(const struct job *job, const struct profile *pr
 	       (profile->task.p && !str_eq(str_trim(job->spec.task), str_trim(profile->task)));
 }
 
+const struct standard_condition *standard_unmet_condition(const struct job *job,
+							  const struct profile *profile)
+{
+	const struct standard_text *standard = profile->standard;
+
+	for (int i = 0; standard && i < standard->n_when; i++)
+		if (!condition_test(job, standard->when[i].variable, &standard->when[i].test).all)
+			return &standard->when[i];
+	return NULL;
+}
+
 /* Returns the absent string if the rule chooses the job. */
 static struct str find_exception(struct arena *a, const struct job *job,
 				 const struct profile *profile)
 {
 	const struct standard_text *standard = profile->standard;
+	const struct standard_condition *unmet = standard_unmet_condition(job, profile);
 
-	for (int i = 0; i < standard->n_when; i++) {
-		const struct standard_condition *c = &standard->when[i];
-
-		if (!condition_test(job, c->variable, &c->test).all)
-			return arena_printf(a, "condition:%.*s", STR_ARG(c->variable));
-	}
+	if (unmet)
+		return arena_printf(a, "condition:%.*s", STR_ARG(unmet->variable));
 	if (has_own_instructions(job, profile))
 		return STR_OF("instructions");
 	for (int i = 0; i < standard->n_draft; i++)

@@ -125,6 +125,7 @@ enum { ROUTINES_VERSION = 10 };
 	X(routines/batches, rows) \
 	X(routines/batches, skipped_rows) \
 	X(routines/batches, submissions) \
+	X(routines/batches, inputs) \
 	X(routines/batches, earlier_jobs) \
 	X(routines/batches, earlier_reviews) \
 	X(routines/batches, daily_batches) \

@@ -210,6 +210,7 @@ static void add_own_options(struct ui_request *req, const struct upload *upload,
 	options->batch = upload->batch;
 	options->answers = upload->answers;
 	options->again = upload->again;
+	options->restores = upload->restores;
 	options->again_id = again_id;
 	options->absence = upload->absence;
 	options->counts_absent = true;
@@ -408,7 +409,7 @@ static bool preview_file(struct ui_request *req, struct upload *upload, const ch
 	const bool is_closed = typed_name && new_batch_refusal(req, name.p, batch);
 
 	upload->profile = profile ? profile : "";
-	upload->again = false;
+	upload->again = upload->restores = false;
 	upload->absence = ABSENCE_KEEPS;
 	upload->origin = typed_name && !is_closed ? origin_of(req, name.p) : NULL;
 	*error = check_form(req, upload, name);

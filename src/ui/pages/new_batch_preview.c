@@ -99,6 +99,7 @@ struct outlook {
 	const struct json *batch;    /* the one that it goes to, or NULL if that is new */
 	const char *refusal;	     /* why its batch cannot take it, or NULL */
 	const struct json *accident; /* which only --again gets past, or NULL */
+	const struct json *older;    /* The file would undo a later one, unless it is restored. */
 	int64_t n_second, n_retried; /* rows that --again gives a second output, and its others */
 	bool has_up_to_date;	     /* under `once_per: change`, where no output is a second one */
 	int64_t n_absent;	     /* pending outputs that have no row in the file */
@@ -106,6 +107,15 @@ struct outlook {
 	bool asks_absent;	     /* whether to keep or cancel the rest */
 	bool can_start;
 };
+
+/* Returns the preview's accident if it is a repeat of an older file, or if it is not. */
+static const struct json *accident_of(const struct json *preview, bool is_older_input)
+{
+	const struct json *accident = json_get(preview, "accident");
+
+	return str_is(member_str(accident, "code"), "older_input") == is_older_input ? accident
+										     : NULL;
+}
 
 static struct outlook outlook_of(struct ui_request *req, const struct upload *upload)
 {
@@ -116,7 +126,8 @@ static struct outlook outlook_of(struct ui_request *req, const struct upload *up
 			    .plain = plain,
 			    .batch = upload->is_known_batch ? batch : NULL,
 			    .refusal = new_batch_refusal(req, upload->batch, batch),
-			    .accident = json_get(plain, "accident"),
+			    .accident = accident_of(plain, false),
+			    .older = accident_of(preview, true),
 			    .has_up_to_date = member_int(plain, "up_to_date") > 0,
 			    .n_second = member_int(plain, "second"),
 			    .n_retried = member_int(plain, "needs_again") -
@@ -133,7 +144,7 @@ static struct outlook outlook_of(struct ui_request *req, const struct upload *up
 	o.n_absent = member_int(plain, "absent");
 	o.n_elsewhere = upload->origin ? member_int(plain, "absent_elsewhere") : 0;
 	o.asks_absent = o.n_absent > o.n_elsewhere && member_bool(preview, "can_complete");
-	o.can_start = has_effect && !o.refusal && (upload->again || !o.accident);
+	o.can_start = has_effect && !o.refusal && !o.older && (upload->again || !o.accident);
 	return o;
 }
 
@@ -374,6 +385,8 @@ static void respond(struct ui_request *req, const struct upload *upload, const c
 	request_put(req, "refusal", o.refusal);
 	request_put_json(req, "corrected", o.batch);
 	request_put_json(req, "likely_accident", o.accident);
+	request_put_json(req, "older_input", o.older);
+	json_put_bool(&req->data, "restores", upload->restores);
 	request_put_json(req, "preview", o.preview);
 	json_put_bool(&req->data, "can_start", o.can_start);
 	json_put_bool(&req->data, "is_empty", is_empty);
@@ -407,6 +420,7 @@ static void preview_again(struct ui_request *req, const struct upload *upload)
 	struct upload chosen = *upload;
 
 	chosen.again = request_field(req, "again");
+	chosen.restores = request_field(req, "restore");
 	chosen.again_ids = chosen_ids(req);
 	chosen.absence = chosen_absence(req, upload);
 	if (request_field(req, "as_new")) {
@@ -563,6 +577,7 @@ static bool has_seen(struct ui_request *req, const struct upload *upload)
 	return str_to_int(str_c(request_field(req, "shown")), 0, INT32_MAX, &n_previews) &&
 	       n_previews == upload->n_previews &&
 	       upload->again == (request_field(req, "again") != NULL) &&
+	       upload->restores == (request_field(req, "restore") != NULL) &&
 	       str_eq(str_c(upload->again_ids), str_c(chosen_ids(req))) &&
 	       upload->absence == chosen_absence(req, upload);
 }

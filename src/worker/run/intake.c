@@ -423,6 +423,11 @@ static enum run_state intake_reject(struct run *r, enum dead_reason reason, stru
 	f->event.id = str_c(NULL);
 	f->event.stops_email = f->findings.is_opt_out_unreadable;
 	f->event.compared_no = ROW_NULL;
+	if (reason == DEAD_out_of_range && r->profile && r->profile->send &&
+	    !f->event.stops_email) {
+		f->row = (struct newer_row){r->profile, r->message->value, .is_invalid = true};
+		f->event.compared_no = 0;
+	}
 	return RUN_FOLLOWING;
 }
 
@@ -744,6 +749,7 @@ static enum run_state follow_job(const struct run *r)
 	event->recipients = email_recipients(r->arena, r->profile, r->job);
 	if (opt_out_is_tested(r->profile))
 		event->campaign = opt_out_campaign(r->profile, event->source);
+	event->opt_out = r->following->findings.is_consent_blank ? CONSENT_BLANK : CONSENT_STATED;
 	event->compared_no = 0;
 	r->following->row = (struct newer_row){r->profile, .message = r->job->payload};
 	return RUN_FOLLOWING;
@@ -764,7 +770,8 @@ static enum run_state compare_email(struct run *r, const struct stored_detail *e
 
 	f->row.today = job_day(r->arena, clock_unix_ms(), c->settings->time_zone);
 	run_begin_processing(r);
-	f->event.stops_email = unsent_is_outdated(c->profiles, emailed->compared_job, &f->row);
+	f->event.stops_email =
+		unsent_compare(c->profiles, emailed->compared_job, &f->row) != UNSENT_STILL_RIGHT;
 	run_end_processing(r);
 	f->event.compared_no = emailed->compared_no;
 	return f->event.stops_email && f->row.is_unmarked ? ignore_mark(r) : RUN_FOLLOWING;
@@ -812,13 +819,13 @@ enum run_state intake_followed(struct run *r, const struct run_event *event)
 
 	if (how == FOLLOWED_COMPARE_OUTPUT && !is_rejected)
 		return compare_output(r, event->detail);
+	if (how == FOLLOWED_COMPARE && !is_rejected)
+		return compare_email(r, event->detail);
 	if (f->reason != DEAD_NONE &&
 	    (is_rejected || how != FOLLOWED_IGNORED || f->start != START_NO))
 		return reject(r, f->reason, f->detail, NULL);
 	if (is_rejected)
 		return reject_for_database(r, event->detail);
-	if (how == FOLLOWED_COMPARE)
-		return compare_email(r, event->detail);
 	if (how == FOLLOWED_STOPPED)
 		return follow_stopped_email(r);
 	if (how == FOLLOWED_IGNORED)

@@ -116,7 +116,7 @@ struct following {
 	enum dead_reason reason; /* these two say why it is invalid */
 	struct str detail;
 	struct filter_findings findings;
-	struct newer_row row; /* for unsent_is_outdated() and outdated_compare() */
+	struct newer_row row; /* for unsent_compare() and outdated_compare() */
 };
 
 struct run {

@@ -155,7 +155,7 @@ def test_what_an_opt_out_leaves_alone(stack, mails, relay):
     Export(stack, "newsletter").submit("mon", [invoice("n", to="ann", opted_out="yes")])
     rows = [invoice("paid", to="ann", status="paid"), invoice("open", to="ann")]
     mails.submit("mon", rows + [invoice("b1", to="bob", opted_out="yes")])
-    mails.submit("tue", [invoice("b1", to="bob", opted_out="#N/A"), invoice("b2", to="bob")])
+    mails.submit("tue", [invoice("b1", to="bob", opted_out="no"), invoice("b2", to="bob")])
     assert mails.send(relay) == [("ann", 540), ("bob", 540), ("bob", 540)]
 
 

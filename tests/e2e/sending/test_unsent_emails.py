@@ -44,7 +44,7 @@ def test_newer_rows_stop_and_replace(mails, relay):
     sent = [("cheaper", 45), ("elsewhere", 540), ("same", 540)]
     assert mails.send(relay) == sent
 
-    mails.submit("wed", map(invoice, ids))
+    mails.submit("wed", [invoice(id, opted_out="no") for id in ids])
     returned = [(id, 540) for id in "paid out broken gone".split()]
     assert mails.send(relay) == sorted(sent + returned)
 
@@ -146,7 +146,8 @@ def test_filtered_rows_without_ids(mails, relay):
     mails.submit("mon", map(invoice, ["ann", "bob", "cy"]))
     tonight = [invoice("ann", reminded="yes"), invoice("ann", amount="15"), invoice("bob")]
     mails.submit("tue", tonight + [invoice("cy", status="paid")])
-    assert mails.send(relay) == [("ann", 15), ("ann", 540), ("bob", 540)]
+    assert list(mails.reviews().values()) == ["conflicting_rows"]
+    assert mails.send(relay) == [("ann", 540), ("bob", 540)]
 
 
 def test_a_bound_on_today_needs_a_change(mails, relay):

@@ -38,9 +38,9 @@ static bool is_outdated(struct str body, struct str before, struct str after)
 	json_put_str(&out, "today", row.today);
 	json_put_str(&out, "body", body);
 	json_close(&out, '}');
-	return unsent_is_outdated(
-		NULL, arena_take(a, &stored),
-		&(struct newer_row){profile, message_of(after), .today = STR(NEXT_DAY)});
+	return UNSENT_STILL_RIGHT != unsent_compare(NULL, arena_take(a, &stored),
+						    &(struct newer_row){profile, message_of(after),
+									.today = STR(NEXT_DAY)});
 }
 
 /* ---- examples ---- */
