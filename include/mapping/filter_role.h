@@ -19,7 +19,7 @@ enum heading filter_heading(struct arena *scratch, struct str column);
  * words such as "granted" and "unsubscribed". */
 enum yes_no filter_answer(struct arena *scratch, struct str text, enum yes_no refusal);
 
-/* Sets the role, `drops` and `is_strict` of a condition whose predicate is complete. */
+/* Sets the members from `role` to `days` of a condition whose predicate is complete. */
 void filter_derive_role(struct arena *scratch, struct filter_condition *);
 
 #endif

@@ -41,18 +41,22 @@ enum filter_role {
 	FILTER_MARKS_SENT, /* the user's system has recorded that its email was released */
 };
 
-/* What the filter has found in a row, or in any row of a group. Zero it first. The last two are
- * never set for a job that it keeps. */
+/* What the filter has found in a row, or in any row of a group. Zero it first. For a job that it
+ * keeps, `opt_out` and `is_opt_out_unreadable` are never set. */
 struct filter_findings {
-	uint32_t failed;  /* a bit for each condition that is not met */
-	uint64_t opt_out; /* a hash of the cells that refuse the email; 0: none does */
+	uint32_t failed;	    /* a bit for each condition that is not met */
+	uint32_t aged;		    /* those of them whose bound a count of days has run past */
+	uint64_t opt_out;	    /* a hash of the cells that refuse the email; 0: none does */
+	bool is_opt_out_unreadable; /* the row is invalid, unless another condition drops it */
+
 	/* An opt-out's cell is blank or #N/A. That passes the filter, but a broken lookup looks the
 	 * same, so it does not end an opt-out that is on record. */
 	bool is_consent_blank;
-	bool is_opt_out_unreadable; /* the row is invalid, unless another condition drops it */
 };
 
 enum yes_no { ANSWER_NONE, ANSWER_NO, ANSWER_YES };
+/* "Days Overdue" rises as time passes, and "Days Left" falls. */
+enum day_count { DAYS_NONE, DAYS_RISING, DAYS_FALLING };
 
 /* See mapping/filter.h. */
 struct filter_condition {
@@ -60,8 +64,10 @@ struct filter_condition {
 	struct predicate test;
 	enum yes_no opt_out, marks_sent; /* the profile's keys */
 	enum filter_role role;
-	enum yes_no drops; /* in any spelling, if the predicate is `none_of` */
-	bool is_strict;	   /* an opt-out of yes or no words, which drops unclear cells too */
+	enum yes_no drops;   /* in any spelling, if the predicate is `none_of` */
+	bool is_strict;	     /* an opt-out of yes or no words, which drops unclear cells too */
+	bool keeps_yes;	     /* in any spelling, because `one_of` lists it */
+	enum day_count days; /* according to the heading */
 	const struct binding *reader; /* of that column, or NULL; input_with_variables() sets it */
 };
 

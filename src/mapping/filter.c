@@ -216,6 +216,13 @@ static bool respell(struct mapper *m, const struct filter_condition *c, const st
 	return true;
 }
 
+/* Next to "ja", "si" is the code of another language. */
+static bool spells_yes(struct mapper *m, const struct filter_condition *c, struct str text)
+{
+	return filter_answer(m->a, text, ANSWER_NONE) == ANSWER_YES &&
+	       !(str_is(text, "si") && predicate_lists(m->a, &c->test, STR_OF("ja")));
+}
+
 static enum truth test_predicate(struct mapper *m, const struct filter_condition *c,
 				 const struct input_row *row, struct cell cell, struct err *why)
 {
@@ -234,6 +241,8 @@ static enum truth test_predicate(struct mapper *m, const struct filter_condition
 		if (bounds_date(&c->test))
 			return test_day(m, c, row, cell, why);
 		cell.operand.number = number_in(m, c, row, cell, why);
+	} else if (c->keeps_yes && spells_yes(m, c, cell.operand.text)) {
+		return TRUTH_TRUE;
 	} else if (!predicate_lists(m->a, &c->test, cell.operand.text) &&
 		   !respell(m, c, row, &cell, why)) {
 		return TRUTH_UNKNOWN;
@@ -256,9 +265,7 @@ static bool is_implied(struct mapper *m, const struct filter_condition *c, struc
 		return !clearly_allows(m, c, text);
 	if (c->role == FILTER_OPTS_OUT)
 		return filter_answer(m->a, text, c->drops) == c->drops;
-	/* Next to "ja", "si" is the code of another language. */
-	return filter_answer(m->a, text, ANSWER_NONE) == c->drops &&
-	       !(str_is(text, "si") && predicate_lists(m->a, &c->test, STR_OF("ja")));
+	return spells_yes(m, c, text);
 }
 
 /* Sets *why if the result is TRUTH_UNKNOWN. */
@@ -473,7 +480,7 @@ struct str filter_drops_json(struct arena *a, const struct input *input, struct 
 
 /* ---- rows ---- */
 
-/* A cell may fail an opt-out without refusing, as TRUE does under `one_of: [yes]`. A blank refuses
+/* A cell may fail an opt-out without refusing, as FALSE does under `one_of: [no]`. A blank refuses
  * only where consent is needed, and no other row of its group has an answer. */
 static bool refuses(struct mapper *m, const struct filter_condition *c, struct cell cell,
 		    const struct context *context)
@@ -481,6 +488,21 @@ static bool refuses(struct mapper *m, const struct filter_condition *c, struct c
 	if (cell.operand.is_empty)
 		return c->drops != ANSWER_YES && !context->has_other;
 	return !cell.operand.text.p || !clearly_allows(m, c, cell.operand.text);
+}
+
+/* Whether the cell is a count of days beyond the bound toward which time moves it. "Days Overdue"
+ * passes `at_most` by itself, but falls below `at_least` only if the invoice has changed. */
+static bool has_aged(struct mapper *m, const struct filter_condition *c,
+		     const struct input_row *row, struct cell cell)
+{
+	struct filter_condition ahead = *c;
+
+	if (c->days == DAYS_RISING)
+		ahead.test.at_least = str_c(NULL);
+	else
+		ahead.test.at_most = str_c(NULL);
+	return c->days && predicate_has_bounds(&ahead.test) &&
+	       test_predicate(m, &ahead, row, cell, NULL) == TRUTH_FALSE;
 }
 
 static void add_finding(struct mapper *m, int i, struct cell cell, enum truth truth,
@@ -540,6 +562,8 @@ static enum filter_verdict filter_row(struct mapper *m, const struct filter_surv
 		}
 		context[i].above = truth;
 		add_finding(m, i, cell, truth, &context[i]);
+		if (truth == TRUTH_FALSE && has_aged(m, c, row, cell))
+			m->findings.aged |= UINT32_C(1) << i;
 		if (truth >= worst)
 			continue;
 		worst = truth;

@@ -1,5 +1,5 @@
 /*
- * mapping/filter_role.c - recognizes opt-outs, and the columns that record that an email was sent.
+ * mapping/filter_role.c - recognizes opt-outs, marks that an email was sent, and counts of days.
  *
  * A heading alone decides nothing. `Unsubscribed: yes` may be dropped, as for a newsletter, or
  * kept, as for a confirmation, and only the first is an opt-out.
@@ -14,13 +14,14 @@
 /* ---- headings ---- */
 
 /* The first row that has a part of the heading decides. In a part, _ is the edge of a word, and ^
- * the start of the heading. */
+ * and $ are the start and the end of the heading. */
 static const struct {
 	enum heading meaning;
 	const char *parts;
 } headings[] = {
 	/* Something else was sent than the email. */
-	{HEADING_OTHER, "_payment_sent_ _sent_to_collection _sent_to_legal_ _inkasso_"},
+	{HEADING_OTHER, "_payment_sent_ _inkasso_ _an_agentur_ _an_anwalt_ _à_l_agence_ "
+			"_a_agencia_ _a_la_agencia_"},
 	/* This comes early because of "Consent Form Sent". */
 	{HEADING_SENT, "_sent_ _gesendet_ _versendet_ _versandt_ _verschickt_ _envoyé _envoye_ "
 		       "_envoyee_ _enviad 送信済 配信済 送付済"},
@@ -57,6 +58,13 @@ static const char withdrawals[] =
 	"_ohne_ widerruf _verweigert_ _sans_ _non_ _retir _retrait_ _révoqu _sin_ _denegad "
 	"撤回 拒否 不同意 未同意 同意なし 同意しない";
 
+/* "Sent to Customer" records the email, whereas "Sent to Agency" hands the case to someone else. */
+static const char addressees[] =
+	"_to_$ _customer _client _recipient _contact _debtor _payer _buyer _member _subscriber "
+	"_user _patient _tenant _resident _owner _guest _donor _student _parent _employee "
+	"_applicant _candidate _attendee _participant _supplier _vendor _address _email _e_mail "
+	"_draftmill_";
+
 static bool has_part(struct str words, const char *parts)
 {
 	for (struct str rest = str_c(parts), part; str_part(&rest, " ", &part);)
@@ -65,11 +73,20 @@ static bool has_part(struct str words, const char *parts)
 	return false;
 }
 
-enum heading filter_heading(struct arena *scratch, struct str column)
+static struct str words_of(struct arena *scratch, struct str column)
 {
 	const struct str folded = text_fold(scratch, text_snake_case(scratch, column));
-	const struct str words = arena_printf(scratch, "^_%.*s_", STR_ARG(folded));
 
+	return arena_printf(scratch, "^_%.*s_$", STR_ARG(folded));
+}
+
+enum heading filter_heading(struct arena *scratch, struct str column)
+{
+	const struct str words = words_of(scratch, column);
+	const int64_t sent_to = str_find(words, STR_OF("_sent_to_"), 0);
+
+	if (sent_to >= 0 && !has_part(str_sub(words, (size_t)sent_to, words.n), addressees))
+		return HEADING_OTHER;
 	for (size_t i = 0; i < ARRAY_LEN(headings); i++) {
 		const enum heading meaning = headings[i].meaning;
 
@@ -82,6 +99,20 @@ enum heading filter_heading(struct arena *scratch, struct str column)
 		return meaning;
 	}
 	return HEADING_OTHER;
+}
+
+/* A heading with a number, such as "Logins in 30 Days", counts something else. */
+static enum day_count day_count_of(struct str words)
+{
+	static const char days[] = "_days ^_overdue_$ _dpd_ _tage_ verzugstage_ _jours_ _días_ "
+				   "_dias_ 日数";
+	static const char countdowns[] =
+		"_until_ _till_ _left_ _remaining_ _before_ _days_to_ _due_in_ _expires_in_ _bis_ "
+		"_verbleib _restant _avant_ _hasta_ _para_ 残 まで";
+
+	if (!has_part(words, days) || str_has_any(words, "0123456789"))
+		return DAYS_NONE;
+	return has_part(words, countdowns) ? DAYS_FALLING : DAYS_RISING;
 }
 
 /* ---- answers ---- */
@@ -173,11 +204,11 @@ static bool lists_only_answers(struct arena *scratch, const struct predicate *p)
 }
 
 /* "Y" may be a fare class, and "NO" a country, so only these stand for their other spellings. */
-static bool excludes_yes(const struct predicate *p)
+static bool lists_yes(const struct predicate *p)
 {
 	static const char *const yes[] = {"yes", "ja", "oui", "sí", "はい", NULL};
 
-	for (int i = 0; i < p->n_none_of; i++)
+	for (int i = 0; i < p->n_value; i++)
 		if (str_among(p->value[i], yes) >= 0)
 			return true;
 	return false;
@@ -194,6 +225,8 @@ void filter_derive_role(struct arena *scratch, struct filter_condition *c)
 	const bool seems_sent = heading == HEADING_SENT && (dropped == meant || c->test.at_most.p);
 	const bool seems_opt_out = meant && heading != HEADING_SENT && dropped == meant;
 
+	c->keeps_yes = c->test.n_one_of && lists_yes(&c->test);
+	c->days = day_count_of(words_of(scratch, c->column));
 	if (c->opt_out ? c->opt_out == ANSWER_YES : seems_opt_out && c->marks_sent != ANSWER_YES) {
 		c->role = FILTER_OPTS_OUT;
 		c->drops = dropped;
@@ -202,5 +235,5 @@ void filter_derive_role(struct arena *scratch, struct filter_condition *c)
 	}
 	if (c->marks_sent ? c->marks_sent == ANSWER_YES : seems_sent)
 		c->role = FILTER_MARKS_SENT;
-	c->drops = excludes_yes(&c->test) ? ANSWER_YES : ANSWER_NONE;
+	c->drops = c->test.n_none_of && lists_yes(&c->test) ? ANSWER_YES : ANSWER_NONE;
 }

@@ -58,9 +58,12 @@ bool unsent_counts_days(struct arena *a, const struct declaration *declared)
 	return false;
 }
 
-/* Whether an unchanged row can come to fail the condition, just because time passes. */
-static bool depends_on_day(struct arena *a, const struct filter_condition *c)
+/* Whether an unchanged row can come to fail the condition, just because time passes. If only
+ * the filter reads the column, its earlier value is not stored, so @has_aged decides. */
+static bool depends_on_day(struct arena *a, const struct filter_condition *c, bool has_aged)
 {
+	if (!c->reader && has_aged)
+		return true;
 	return filter_counts_days(&c->test) || (predicate_has_bounds(&c->test) && c->reader &&
 						unsent_counts_days(a, c->reader->declaration));
 }
@@ -72,7 +75,7 @@ bool unsent_is_forbidden(struct arena *scratch, const struct input *input,
 		const struct filter_condition *c = &input->filter[i];
 
 		if ((findings->failed & 1U << i) && c->role != FILTER_MARKS_SENT &&
-		    !depends_on_day(scratch, c))
+		    !depends_on_day(scratch, c, findings->aged & 1U << i))
 			return true;
 	}
 	return findings->opt_out || findings->is_opt_out_unreadable;

@@ -37,10 +37,13 @@ static void assert_role(const char *columns, const char *rest, enum filter_role 
 	"Werbeeinwilligung|Consentement|Consentimiento|配信同意"
 #define MARKS                                                                                      \
 	"Reminded|reminder_sent|sentAt|Notified|Last Reminder|Consent Form Sent|Gemahnt|"          \
+	"Sent To|Sent to Customer|reminderSentToTheClient|Email sent to tenant on|"                \
 	"Erinnerung gesendet|Relancé|Envoyée le|Notificado|Recordatorio enviado|送信済み|通知済"
 #define OTHERS                                                                                     \
 	"Paid|Absent|Present|Sentiment|Adopted Out|Prioridad baja|unsubscribe_url|Consent Link|"   \
-	"Skip Reminder|Mahnsperre|Payment Sent|Sent to Collections"
+	"Skip Reminder|Mahnsperre|Payment Sent|Sent to Collections|Sent to Agency|"                \
+	"Date Sent to Debt Collector|sent_to_lawyer|Customer Sent to Court|An Anwalt gesendet|"    \
+	"Payment Sent to Customer"
 
 static void an_opt_out_drops_the_answer_that_refuses(void **state)
 {
@@ -134,7 +137,7 @@ static void a_cell_must_clearly_allow_the_email(void **state)
 		{"Opted Out", "none_of: [yes, email]", "TRUE|email|phone|no|#REF!", "ookkI"},
 		{"Opted Out", "one_of: [no]", "no|FALSE||#N/A|Y|#REF!", "kfffoI"},
 		{"Unsubscribed At", "empty: true", "|#N/A|2026-03-01|no|#REF!", "kkofI"},
-		{"Consent", "one_of: [yes]", "yes|TRUE|no|maybe||#REF!", "kfoooI"},
+		{"Consent", "one_of: [yes]", "yes|TRUE|no|maybe||#REF!", "kkoooI"},
 		{"Consent", "none_of: [no]", "yes|1|granted||FALSE|maybe", "kkkkoo"},
 		{"Consent Date", "empty: false", "2026-03-01||#VALUE!", "koI"},
 		{"Blocked", "none_of: [Y], opt_out: true", "N|since May|", "kok"},
@@ -144,6 +147,11 @@ static void a_cell_must_clearly_allow_the_email(void **state)
 		{"Opted Out", "none_of: [yes], opt_out: false", "TRUE|maybe|#REF!", "fkk"},
 		{"Unsubscribed", "one_of: [yes]", "yes|no||#REF!", "kfff"},
 		{"Consent Form Signed", "one_of: [no]", "no|yes|", "kff"},
+		{"Active", "one_of: [yes]", "Yes|TRUE|Y|1|ja|no|FALSE|0|maybe|", "kkkkkfffff"},
+		{"Active", "one_of: [Yes, trial]", "y|trial|n", "kkf"},
+		{"Country", "one_of: [NO]", "NO|N|false", "kff"},
+		{"Fare", "one_of: [Y]", "Y|J|T|1", "kfff"},
+		{"Language", "one_of: [ja, en]", "ja|si|no|en", "kffk"},
 		{"Country", "none_of: [NO]", "NO|N|false|0|SE", "fkkkk"},
 		{"Fare", "none_of: [Y]", "Y|J|T|1", "fkkk"},
 		{"Language", "none_of: [ja]", "ja|si|en", "fkk"},
@@ -194,7 +202,7 @@ static void an_opt_out_in_any_row_stops_its_group(void **state)
 					    "1,Open,yes\n1,Open,\n"
 					    "2,Open,TRUE\n2,Open,\n"
 					    "3,Open,\n3,Open,\n")),
-			    "kfo");
+			    "kko");
 }
 
 int main(void)

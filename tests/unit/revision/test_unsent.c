@@ -5,6 +5,7 @@
 #include "base/core/array.h"
 #include "core/record/row.h"
 #include "jobfile_fixture.h"
+#include "mapping/filter.h"
 #include "revision/unsent.h"
 
 #define DAY "2027-01-04"
@@ -234,9 +235,45 @@ static void changes_are_judged_in_23_languages(void **state)
 	assert_true(2 * number.wrong <= number.n);
 }
 
+/* Whether a row with @cell in a @column that only the filter reads stops its queued email. */
+static bool is_stopped(const char *column, const char *cell)
+{
+	struct json *object = json_or_null(arena_printf(a, "{\"%s\":\"%s\"}", column, cell));
+	struct filter_findings findings = {0};
+
+	use(arena_printf(a, "input: {id: [], filter: [{column: %s, at_least: 1, at_most: 30}]}",
+			 column)
+		    .p);
+	const struct input input = input_with_variables(a, profile->input, profile);
+
+	assert_int_equal(filter_rows(a, &input, NULL, &(struct input_row){.object = object}, 1,
+				     NULL, &findings, &(struct err){0}),
+			 FILTER_DROP);
+	json_free(object);
+	return unsent_is_forbidden(a, &input, &findings);
+}
+
+static void a_count_of_days_is_recognized_by_its_heading(void **state)
+{
+	static const char *const rising[] = {"Days Overdue", "daysInArrears", "Age in Days",
+					     "DPD",	     "Verzugstage",   "Jours de retard",
+					     "延滞日数"};
+	static const char *const falling[] = {"Days Left", "days_until_due", "Days to Renewal"};
+	static const char *const others[] = {"Overdue Amount", "Percentage", "Logins in 30 Days",
+					     "Orders per Day", "Holidays"};
+
+	for (size_t i = 0; i < ARRAY_LEN(rising); i++)
+		assert_true(!is_stopped(rising[i], "31") && is_stopped(rising[i], "0"));
+	for (size_t i = 0; i < ARRAY_LEN(falling); i++)
+		assert_true(is_stopped(falling[i], "365") && !is_stopped(falling[i], "0"));
+	for (size_t i = 0; i < ARRAY_LEN(others); i++)
+		assert_true(is_stopped(others[i], "31") && is_stopped(others[i], "0"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		T(a_count_of_days_is_recognized_by_its_heading),
 		T(a_printed_value_counts_in_any_wording),
 		T(what_the_reader_would_not_see_does_not_count),
 		T(changes_are_judged_in_23_languages),
