@@ -161,10 +161,14 @@ static void ask_task(struct dialogue *d)
 	d->plan->task = ask(d, &(struct question){"task", .text = text.p});
 }
 
+/* Nothing is proposed, not even a column of unique addresses. As the id, an address would keep a
+ * customer from getting a second invoice, and `erase` could not remove it. */
 static void ask_id(struct dialogue *d)
 {
-	struct question question = {"id", .text = "Which column identifies an email, so that "
-						  "nobody gets it twice?"};
+	struct question question = {
+		"id",
+		.text = "An id tells a changed row from a new one, so that nobody gets an email "
+			"twice. Which column has one, such as an invoice number?"};
 
 	if (!d->plan->is_email)
 		question.text = "Which column identifies a document, so that it is written once?";

@@ -36,6 +36,11 @@ static void print_warnings(const struct plan *plan, struct terminal *term)
 			      "If a variable has the recipient's name, give it `type: name`, "
 			      "and add to checks:\n"
 			      "  - {name: recipient, type: must_include, variables: [VARIABLE]}\n");
+	if (plan->send_from.p && !column_with(plan->table, ID))
+		terminal_printf(term,
+				"Warning: without an id, a row that changes looks like a new one.\n"
+				"If you will submit this list again, set input.id to "
+				"a column with a number or a code.\n");
 	for_columns(c, plan->table, ID)
 		if (column_has_any(c, holds_addresses) || c->spec.type == VARIABLE_NAME)
 			terminal_printf(term,

@@ -219,9 +219,10 @@ def test_a_new_project_has_an_example_of_a_relay(stack, export, tmp_path):
     options = "--task=Hi --id=none --to=2 --columns=1 --language=en --send-from=a@acme.example"
 
     def run(*words):
-        subprocess.run([DRAFTMILL, *words], cwd=tmp_path, env=env, input="", check=True)
+        return subprocess.check_output([DRAFTMILL, *words], cwd=tmp_path, env=env, input=b"")
 
-    run("init", "hello", "--from", path, *options.split())
+    assert b"input.id" in run("init", "hello", "--from", path, *options.split())
+    assert yaml.safe_load((tmp_path / "profiles/hello.yaml").read_text())["input"]["id"] == []
     settings = tmp_path / "draftmill.yaml"
     settings.write_text(re.sub(r"(?m)^# (?=smtp:|  )", "", settings.read_text()))
     assert set(yaml.safe_load(settings.read_text())["smtp"]) == {"url", "user", "password"}
