@@ -55,6 +55,7 @@ struct jobfile_line {
 	struct filter_findings findings;
 	int64_t title_rows;	     /* JOBFILE_NOTE: how many rows above the header were skipped */
 	int64_t footer_no;	     /* JOBFILE_NOTE: see struct layout */
+	struct str summary_rows;     /* the same */
 	int64_t n_hidden;	     /* JOBFILE_NOTE: how many hidden rows are skipped */
 	const struct layout *layout; /* JOBFILE_NOTE, JOBFILE_REFUSED: of the file; may be NULL */
 	const char *error;	     /* otherwise: the error in one word */

@@ -4,7 +4,7 @@
  * In JSON Lines, every line that is not blank is a row, and in a JSON array every item. A row of a
  * CSV file or a workbook becomes an object with a string for each cell, under its column's name.
  * The format, the gzip compression, a Unicode encoding, the delimiter and the header's position are
- * detected.
+ * detected, and a table's rows of totals and averages are skipped.
  *
  * Everything but JSON Lines is read twice. The first pass finds errors that affect the whole file,
  * such as a wrong encoding or an unclosed quote; such a file has no rows.
@@ -61,9 +61,11 @@ struct cell_use {
 };
 
 struct csv_column {
-	struct str name;     /* unique: the heading, or else "Total (1)", "Total (2)", "Column 3" */
-	struct str heading;  /* as the header has it, but trimmed; may be empty */
-	bool is_skipped;     /* the caller may set it, so that rows omit this column */
+	struct str name;    /* unique: the heading, or else "Total (1)", "Total (2)", "Column 3" */
+	struct str heading; /* as the header has it, but trimmed; may be empty */
+	struct str group;   /* the heading or title in the row above the header; may be empty */
+	bool needs_group;   /* only that tells it from another column, as in a header of two rows */
+	bool is_skipped;    /* the caller may set it, so that rows omit this column */
 	struct cell_use use; /* the same */
 };
 
@@ -74,6 +76,10 @@ struct layout {
 	int64_t header_no; /* the header's row */
 	bool has_title;	   /* rows above the header were skipped */
 	int64_t footer_no; /* the first of the totals at the end, which are skipped; 0: none */
+	/* The other totals and averages that were skipped so far, and the first of them: "5, 9". */
+	int64_t n_summary;
+	struct str summary_rows;
+	bool has_split_header; /* some columns have their heading only in the row above */
 	struct csv_column *column;
 	int n_column;
 
@@ -105,9 +111,10 @@ struct file_row {
 	struct str shifted;
 	/* For a workbook's row whose id is a formatted number: the row with the stored number. */
 	struct str unformatted;
-	bool is_hidden;	   /* and the options say to skip such rows */
-	const char *error; /* unless it is ROW_READ: the error in one word */
-	struct err why;	   /* and in a sentence */
+	bool is_hidden;	      /* and the options say to skip such rows */
+	bool follows_summary; /* the row above it was skipped as a total or an average */
+	const char *error;    /* unless it is ROW_READ: the error in one word */
+	struct err why;	      /* and in a sentence */
 };
 
 struct rowfile;

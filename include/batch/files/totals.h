@@ -38,6 +38,24 @@ void totals_begin_group(struct totals *);
  * sum of the file. */
 struct total_signs totals_add(struct totals *, const struct json *cells, bool has_id);
 
+/* A number whose decimal mark is not known: "1,234.50" has the digits 123450 and the unit 0.01. */
+struct cell_figure {
+	bool is_found;
+	double digits;
+	char mark;   /* the last point or comma, or NUL */
+	double unit; /* of the last digit, if that is the decimal mark */
+};
+
+struct cell_label {
+	enum { LABEL_NONE, LABEL_SUM, LABEL_AVERAGE } kind;
+	bool is_plain;	  /* like "Grand Total", and unlike "North Total" or "Total Wine" */
+	bool may_be_name; /* it ends with another word, as "Total Wine" does */
+};
+
+struct cell_figure cell_figure(struct str cell);
+/* Looks for a word such as "Total" or "Average" anywhere in a short cell. */
+struct cell_label cell_label(struct str cell);
+
 /* Whether the cell begins with a word such as "Total". */
 bool is_total_label(struct str cell);
 /* Whether the @cells of a CSV row begin with a label such as "Total rows", and have nothing else

@@ -256,6 +256,11 @@ void groups_add_unreadable(struct groups *g, int file, const struct file_row *ro
 	g->above_file = first ? file : g->above_file;
 }
 
+void groups_interrupt(struct groups *g)
+{
+	g->above = g->above ? group_of(g, str_c(NULL)) : NULL;
+}
+
 void groups_give_up(struct groups *g)
 {
 	g->is_incomplete = true;

@@ -27,6 +27,8 @@ void groups_add_unreadable(struct groups *, int file, const struct file_row *);
 
 /* Rejects all groups, because rows of unknown ids are missing. */
 void groups_give_up(struct groups *);
+/* A total was skipped, so the next row, which may be a footnote, continues no group. */
+void groups_interrupt(struct groups *);
 
 /* Sets the `identity` and the `content` of a line that is no job from its rows, in @a. */
 void groups_identify(struct arena *a, const struct input_row *, int n_row, struct jobfile_line *);

@@ -326,6 +326,25 @@ static void identify_unreadable(struct jobfile *j, const struct file_row *row,
 		!str_eq(input_member(&j->csv, "id")->from, rowfile_layout(j->rows)->column[0].name);
 }
 
+static enum jobfile_result note_totals(struct jobfile *j, struct jobfile_line *line)
+{
+	const struct layout *layout = rowfile_layout(j->rows);
+	struct buf note = BUF(sizeof(line->why.text));
+
+	line->footer_no = layout->footer_no;
+	if (layout->n_summary) {
+		line->summary_rows = arena_str(j->line_arena, layout->summary_rows);
+		buf_printf(&note, "skipped the totals or averages in row%s %s",
+			   layout->n_summary > 1 ? "s" : "", line->summary_rows.p);
+	}
+	if (layout->footer_no)
+		buf_printf(&note, "%sskipped the total at the end, from row %lld on",
+			   note.n ? "; " : "", (long long)layout->footer_no);
+	const struct str text = arena_take(j->line_arena, &note);
+
+	return text.n ? ERR_SET(&line->why, JOBFILE_NOTE, "%s", text.p) : JOBFILE_END;
+}
+
 static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line)
 {
 	if (j->sources_note.p && !j->has_noted_sources) {
@@ -340,15 +359,15 @@ static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line
 	     value_may_need_date_order(row.text)))
 		got = find_marks(j, &row);
 	if (got == ROW_END) {
-		line->footer_no = j->is_refused ? 0 : rowfile_layout(j->rows)->footer_no;
+		const enum jobfile_result note = j->is_refused ? JOBFILE_END : note_totals(j, line);
+
 		close_file(j);
-		return line->footer_no ? ERR_SET(&line->why, JOBFILE_NOTE,
-						 "skipped the total at the end, from row %lld on",
-						 (long long)line->footer_no)
-				       : JOBFILE_END;
+		return note;
 	}
 	if (j->digest && (got == ROW_READ || got == ROW_INVALID))
 		digest_bytes(j->digest, row.cells.p ? row.cells : row.text);
+	if (row.follows_summary && j->groups)
+		groups_interrupt(j->groups);
 	line->row_no = row.no;
 	line->n_rows = (got == ROW_READ || got == ROW_INVALID) && !row.is_hidden;
 	if (got == ROW_READ)

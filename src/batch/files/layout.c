@@ -8,6 +8,7 @@
 #include "mapping/input.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <sys/param.h>
 
 #define DELIMITERS ",;\t|" /* in the order of preference */
@@ -15,11 +16,12 @@
 struct shape {
 	int64_t row_no;
 	int n_cells;
-	int width;	/* up to the last cell that is not empty */
-	int n_filled;	/* cells that are not empty */
-	int n_expected; /* cells with a name that the header probably has */
-	bool has_value; /* a cell looks like a number, a date or an address */
-	bool is_prose;	/* a space follows a delimiter */
+	int width;		   /* up to the last cell that is not empty */
+	int n_filled;		   /* cells that are not empty */
+	int n_expected;		   /* cells with a name that the header probably has */
+	uint64_t filled, expected; /* a bit for each such cell among the first 64 */
+	bool has_value;		   /* a cell looks like a number, a date or an address */
+	bool is_prose;		   /* a space follows a delimiter */
 };
 
 /* The first rows, as one delimiter splits them. */
@@ -42,6 +44,18 @@ static bool is_expected(const struct rowfile_options *options, struct str cell)
 	return false;
 }
 
+/* Whether the profile reads the column @no, counted from 1, as one without a heading. */
+static bool is_expected_unnamed(const struct rowfile_options *options, int no)
+{
+	char name[sizeof("Column -2147483648")];
+
+	(void)snprintf(name, sizeof(name), "Column %d", no);
+	for (int i = 0; i < options->n_expected; i++)
+		if (column_is_in(options->expected[i], str_c(name)))
+			return true;
+	return false;
+}
+
 static struct shape shape_of(const struct csv_row *row, const struct rowfile_options *options)
 {
 	struct shape shape = {.row_no = row->row_no, .n_cells = row->n_field};
@@ -50,10 +64,14 @@ static struct shape shape_of(const struct csv_row *row, const struct rowfile_opt
 	for (int i = 1; i <= row->n_field && rest.n; i++) {
 		shape.is_prose |= i > 1 && str_starts(rest, " ");
 		const struct str cell = text_trim(csv_field(&rest));
+		const uint64_t bit = i <= UINT64_WIDTH ? UINT64_C(1) << (i - 1) : 0;
 
+		if (bit && (cell.n ? is_expected(options, cell) : is_expected_unnamed(options, i)))
+			shape.expected |= bit;
 		if (!cell.n)
 			continue;
 		shape.width = i;
+		shape.filled |= bit;
 		shape.n_filled++;
 		shape.n_expected += is_expected(options, cell);
 		shape.has_value |= isdigit((unsigned char)cell.p[0]) || str_has(cell, "@") ||
@@ -123,6 +141,20 @@ static int skip_wide_title(const struct sample *s, int at)
 	return at;
 }
 
+/* Whether the rows @at and @at + 1 are one header, in which each fills the other's gaps. Merged
+ * cells become this in CSV: "Name,Regular,,Overtime," above ",Week 1,Week 2,Week 1,Week 2". */
+static bool is_split_header(const struct sample *s, int at)
+{
+	if (at < 0 || at + 2 >= s->n_row)
+		return false;
+	const struct shape *upper = &s->row[at], *lower = upper + 1, *first = upper + 2;
+
+	return lower->row_no == upper->row_no + 1 && upper->n_filled > 2 &&
+	       (upper->filled & ~lower->filled) &&
+	       __builtin_popcountll(lower->filled & ~upper->filled) > 1 && !lower->has_value &&
+	       first->has_value && first->n_cells >= lower->width;
+}
+
 /*
  * The header is the first row that is about as full as the table, unless another row has more of
  * the expected names. Below that row one such name is not enough, because it could be a value.
@@ -141,7 +173,9 @@ static int find_header(const struct sample *s)
 	for (int i = 0; i < s->n_row; i++)
 		if (s->row[i].n_expected > MAX(s->row[header].n_expected, i > full))
 			header = i;
-	return header;
+	/* The lower row names the columns, unless the profile knows one by its upper heading. */
+	return header + (is_split_header(s, header) &&
+			 !(s->row[header].expected & s->row[header + 1].filled));
 }
 
 static void read_sample(FILE *file, off_t start, const char *encoding,
@@ -211,7 +245,8 @@ bool layout_detect(FILE *file, off_t start, const char *encoding,
 	}
 	layout->delimiter = best.delimiter;
 	layout->header_no = best.row[best.header].row_no;
-	layout->has_title = best.header > 0;
+	layout->has_split_header = is_split_header(&best, best.header - 1);
+	layout->has_title = best.header > layout->has_split_header;
 	return best.row[best.header].n_expected || 2 * best.n_fitting > best.n_row;
 }
 
@@ -225,7 +260,8 @@ int layout_find_header(const struct csv_row *row, int n, const struct rowfile_op
 	const int header = find_header(&sample);
 
 	layout->header_no = sample.row[header].row_no;
-	layout->has_title = header > 0;
+	layout->has_split_header = is_split_header(&sample, header - 1);
+	layout->has_title = header > layout->has_split_header;
 	return header;
 }
 
@@ -266,7 +302,41 @@ static void adopt_name(struct arena *a, const struct rowfile_options *options, s
 		alike->heading = arena_str(a, name);
 }
 
-enum status layout_name_columns(struct arena *a, const struct csv_row *header,
+/* Reads the row above the header, in which a heading also covers the empty cells to its right. In
+ * a split header, a column without a heading of its own takes the one directly above it. */
+static void read_upper_row(struct arena *a, struct str upper, int n,
+			   const struct rowfile_options *options, struct layout *layout)
+{
+	struct str group = STR("");
+
+	for (int i = 0; i < n; i++) {
+		struct csv_column *c = &layout->column[i];
+		const struct str cell = text_trim(csv_field(&upper));
+		bool is_taken = false;
+
+		c->group = group = cell.n ? arena_str(a, cell) : group;
+		if (!layout->has_split_header || !cell.n || c->heading.n)
+			continue;
+		for (int k = 0; k < n; k++)
+			is_taken |= str_eq(layout->column[k].heading, cell);
+		if (!is_taken && !is_expected_unnamed(options, i + 1)) {
+			c->heading = group;
+			layout->n_column = MAX(layout->n_column, i + 1);
+		}
+	}
+}
+
+/* A title also stands above the header, but it does not tell equal headings apart. */
+static bool is_told_apart(const struct layout *layout, const struct csv_column *column)
+{
+	for (const struct csv_column *c = layout->column; c < layout->column + layout->n_column;
+	     c++)
+		if (str_eq(c->heading, column->heading) && !str_eq(c->group, column->group))
+			return column->heading.n && column->group.n;
+	return false;
+}
+
+enum status layout_name_columns(struct arena *a, const struct csv_row *header, struct str upper,
 				const struct rowfile_options *options, struct layout *layout,
 				struct err *err)
 {
@@ -288,10 +358,12 @@ enum status layout_name_columns(struct arena *a, const struct csv_row *header,
 	}
 	if (layout->n_column == 0)
 		return err_set(err, ST_INVALID, "the file is empty; expected a header row");
+	read_upper_row(a, upper, header->n_field, options, layout);
 	for (int i = 0; i < options->n_expected; i++)
 		adopt_name(a, options, options->expected[i], layout);
 	for (int i = 0; i < layout->n_column; i++) {
 		layout->column[i].name = unique_name(a, layout, i);
+		layout->column[i].needs_group = is_told_apart(layout, &layout->column[i]);
 		if (str_row(layout->column[i].name, layout->column, i))
 			return err_set(err, ST_INVALID, "the header names \"%s\" twice; rename one",
 				       layout->column[i].name.p);

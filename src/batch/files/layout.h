@@ -24,8 +24,9 @@ int layout_find_header(const struct csv_row *row, int n, const struct rowfile_op
 bool layout_may_be_shortened(int n_cells, int n_column);
 
 /* Sets the columns, in @a. A heading that is merely like an expected name gets that name.
+ * @upper has the cells of the row directly above the header, and may be empty.
  * ST_INVALID: there is no header, or it is malformed. */
-enum status layout_name_columns(struct arena *a, const struct csv_row *header,
+enum status layout_name_columns(struct arena *a, const struct csv_row *header, struct str upper,
 				const struct rowfile_options *, struct layout *,
 				struct err *err) MUST_CHECK;
 

@@ -22,7 +22,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-enum { PIECE_BYTES = 64 << 10, MAGIC_BYTES_MAX = 8 };
+enum { PIECE_BYTES = 64 << 10, MAGIC_BYTES_MAX = 8, NAMED_SUMMARIES_MAX = 20 };
 
 struct rowfile {
 	struct arena *arena;
@@ -33,6 +33,8 @@ struct rowfile {
 	struct layout layout;
 	struct csv *csv;
 	struct sheet_rows *sheet;
+	struct summaries *summaries;
+	struct str above_header; /* the cells of that row of a CSV file */
 	off_t workbook_bytes;
 	bool unwraps_text, omits_empty_ends;
 	const char *encoding;
@@ -387,9 +389,11 @@ static enum status read_header(struct rowfile *f, struct csv_row *header)
 	f->csv = csv_new(f->file, f->encoding, f->layout.delimiter, JOB_BYTES_MAX);
 	if (f->unwraps_text)
 		csv_unwrap_text(f->csv);
+	f->above_header = STR_OF("");
 	while (status == ST_OK && (status = next_cells(f, header)) == ST_OK && header->n_field &&
 	       header->row_no < f->layout.header_no)
-		continue;
+		if (header->row_no + 1 == f->layout.header_no && !header->is_too_long)
+			f->above_header = arena_str(f->arena, header->text);
 	return status;
 }
 
@@ -530,7 +534,8 @@ static enum status survey_csv(struct rowfile *f, const char *path,
 	enum status status = read_header(f, &cells);
 
 	if (status == ST_OK)
-		status = layout_name_columns(f->arena, &cells, options, &f->layout, &f->why);
+		status = layout_name_columns(f->arena, &cells, f->above_header, options, &f->layout,
+					     &f->why);
 	return status == ST_OK ? make_first_pass(f, options->first_pass) : status;
 }
 
@@ -627,6 +632,35 @@ static enum row_result next_of_sheet(struct rowfile *f, struct file_row *row)
 	return row->text.p ? ROW_READ : too_large(row);
 }
 
+/* Returns whether the row is a total or an average, and then lists it in the layout. */
+static bool skips_summary(struct rowfile *f, const struct file_row *row)
+{
+	struct layout *layout = &f->layout;
+
+	if (f->sheet ? !sheet_rows_is_summary(f->sheet, f->summaries)
+		     : !summaries_add(f->summaries, row->cells, false))
+		return false;
+	if (++layout->n_summary == 1)
+		layout->summary_rows = arena_int(f->arena, row->no);
+	else if (layout->n_summary <= NAMED_SUMMARIES_MAX)
+		layout->summary_rows = arena_printf(f->arena, "%s, %lld", layout->summary_rows.p,
+						    (long long)row->no);
+	else if (layout->n_summary == NAMED_SUMMARIES_MAX + 1)
+		layout->summary_rows = arena_printf(f->arena, "%s, …", layout->summary_rows.p);
+	return true;
+}
+
+static enum row_result next_of_table(struct rowfile *f, struct file_row *row)
+{
+	for (;; *row = (struct file_row){.follows_summary = true}) {
+		const enum row_result result = f->sheet ? next_of_sheet(f, row) : next_row(f, row);
+
+		row->no = f->row_no;
+		if (result != ROW_READ || f->status != ST_OK || !skips_summary(f, row))
+			return result;
+	}
+}
+
 static enum status open_file(struct rowfile *f, const char *path,
 			     const struct rowfile_options *options)
 {
@@ -668,6 +702,7 @@ struct rowfile *rowfile_open(const char *path, const struct rowfile_options *opt
 	f->layout.format = options->format;
 	f->unwraps_text = options->is_export;
 	f->compression = 1;
+	f->summaries = summaries_new();
 	buf_init(&f->text, 2 * JOB_BYTES_MAX);
 	buf_init(&f->shifted, 2 * JOB_BYTES_MAX);
 	buf_init(&f->line_above, 2 * JOB_BYTES_MAX);
@@ -681,6 +716,7 @@ void rowfile_close(struct rowfile *f)
 {
 	if (!f)
 		return;
+	free(f->summaries);
 	csv_free(f->csv);
 	sheet_rows_close(f->sheet);
 	copy_close(f->inflated);
@@ -701,10 +737,8 @@ enum row_result rowfile_next(struct rowfile *f, struct file_row *out)
 	*out = (struct file_row){0};
 	if (f->status == ST_OK && f->layout.format == FORMAT_JSON_ARRAY)
 		result = next_item(f, out);
-	else if (f->status == ST_OK && f->sheet)
-		result = next_of_sheet(f, out);
 	else if (f->status == ST_OK)
-		result = f->csv ? next_row(f, out) : next_line(f, out);
+		result = f->sheet || f->csv ? next_of_table(f, out) : next_line(f, out);
 	out->no = f->row_no;
 	if (f->status == ST_OK || f->is_finished)
 		return result;
@@ -721,7 +755,10 @@ void rowfile_rewind(struct rowfile *f)
 	f->is_finished = false;
 	if (f->status != ST_OK)
 		return;
-	f->row_no = 0;
+	f->row_no = f->layout.n_summary = 0;
+	f->layout.summary_rows = str_c(NULL);
+	free(f->summaries);
+	f->summaries = summaries_new();
 	f->has_endless_line = false;
 	buf_clear(&f->text);
 	if (f->csv)

@@ -22,6 +22,7 @@ struct sheet_rows {
 	struct layout *layout;
 	struct book *book;
 	struct sheet *sheet;
+	struct sheet_row row; /* that was returned last */
 	struct buf cell, text, unformatted;
 };
 
@@ -54,7 +55,10 @@ static enum status find_header(struct sheet_rows *t, struct arena *a, struct she
 		sample[n] = as_shown(t, &row);
 		sample[n].text = arena_str(a, sample[n].text);
 	}
-	return layout_name_columns(a, &sample[layout_find_header(sample, n, t->options, layout)],
+	const int at = layout_find_header(sample, n, t->options, layout);
+	const bool has_upper = at && sample[at - 1].row_no + 1 == sample[at].row_no;
+
+	return layout_name_columns(a, &sample[at], has_upper ? sample[at - 1].text : STR_OF(""),
 				   t->options, layout, err);
 }
 
@@ -300,12 +304,25 @@ bool sheet_rows_next(struct sheet_rows *t, struct file_row *out)
 
 	if (!next_below_header(t, &row))
 		return false;
+	t->row = row;
 	out->no = row.no;
 	out->is_hidden = row.is_hidden && t->options->hidden_rows == HIDDEN_ROWS_SKIP;
 	out->text = put_row(t, &row, false, &t->text);
 	if (has_formatted_id(t, &row))
 		out->unformatted = put_row(t, &row, true, &t->unformatted);
 	return true;
+}
+
+/* The stored values are added up, because formatting every cell of every row would be slow. */
+bool sheet_rows_is_summary(struct sheet_rows *t, struct summaries *summaries)
+{
+	buf_clear(&t->cell);
+	for (const struct cell *c = t->row.cell; c < t->row.cell + t->row.n_cell; c++) {
+		buf_str(&t->cell,
+			c->type == CELL_NO_RESULT ? STR_OF(CELL_WITHOUT_RESULT) : c->text);
+		buf_putc(&t->cell, '\0');
+	}
+	return !t->cell.full && summaries_add(summaries, buf_view(&t->cell), t->row.is_hidden);
 }
 
 void sheet_rows_rewind(struct sheet_rows *t)

@@ -6,6 +6,7 @@
 
 #include "base/core/arena.h"
 #include "batch/files/rowfile.h"
+#include "summaries.h"
 
 #include <stdio.h>
 
@@ -20,6 +21,8 @@ enum status sheet_rows_status(const struct sheet_rows *);
 
 /* Returns false at the end. The row's text is absent if it is too large. */
 bool sheet_rows_next(struct sheet_rows *, struct file_row *row);
+/* Passes the row that was returned last to summaries_add(). */
+bool sheet_rows_is_summary(struct sheet_rows *, struct summaries *);
 void sheet_rows_rewind(struct sheet_rows *);
 /* Returns how far reading has come, from 0 to 1. */
 double sheet_rows_progress(const struct sheet_rows *);

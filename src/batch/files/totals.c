@@ -15,8 +15,9 @@
 #include <ctype.h>
 #include <math.h>
 #include <strings.h>
+#include <sys/param.h>
 
-enum { GROUP_DIGITS = 3, CURRENCY_LETTERS = 3 };
+enum { GROUP_SIZE = 1000, LABEL_BYTES_MAX = 100, CURRENCY_LETTERS = 3 };
 
 /* The one figure of a row that is compared with the sums. */
 struct amount {
@@ -55,6 +56,32 @@ bool is_total_label(struct str cell)
 	return is_among(cell, total_words) || is_among(cell, (const char *const[]){"grand", NULL});
 }
 
+struct cell_label cell_label(struct str cell)
+{
+	static const char *const sums[] = {"sum",   "sub-total",    "sous-total",
+					   "somme", "teilergebnis", NULL};
+	static const char *const averages[] = {"average",      "averages",   "avg",	"mean",
+					       "durchschnitt", "mittelwert", "moyenne", "promedio",
+					       "平均",	       NULL};
+	struct cell_label label = {.is_plain = true};
+
+	for (size_t at = 0, n; cell.n <= LABEL_BYTES_MAX && at < cell.n; at += n + 1) {
+		n = MIN(strcspn(cell.p + at, " :.()"), cell.n - at);
+		const struct str word = {cell.p + at, n};
+
+		if (!n || is_among(word, (const char *const[]){"grand", "overall", NULL}))
+			continue;
+		const bool is_average = is_among(word, averages);
+
+		label.may_be_name =
+			!is_average && !is_among(word, total_words) && !is_among(word, sums);
+		label.is_plain &= !label.may_be_name;
+		if (!label.may_be_name && label.kind != LABEL_AVERAGE)
+			label.kind = is_average ? LABEL_AVERAGE : LABEL_SUM;
+	}
+	return label.kind ? label : (struct cell_label){0};
+}
+
 /* A number or a currency, but not a date such as 2027-03-04. */
 static bool is_figure(struct str word)
 {
@@ -88,32 +115,41 @@ bool is_footer(struct str cells)
 	return has_label;
 }
 
-/* Returns the figure in a cell, or 0. A column of any type can reveal a total, so the format is
- * guessed: the last separator is decimal unless three digits follow it. */
-static double figure_in(struct str cell)
+struct cell_figure cell_figure(struct str cell)
 {
-	double digits = 0, scale = 1;
-	int n_letter = 0, n_decimal = -1;
+	struct cell_figure figure = {.unit = 1};
+	int n_letter = 0;
 
 	for (size_t i = 0; i < cell.n; i++) {
 		const unsigned char c = (unsigned char)cell.p[i];
 
 		if (isdigit(c)) {
-			digits = digits * 10 + (c - '0');
-			n_decimal += n_decimal >= 0;
+			figure.is_found = true;
+			figure.digits = figure.digits * 10 + (c - '0');
+			figure.unit /= figure.mark ? 10 : 1;
 		} else if ((c == '.' || c == ',') && text_is_digit(text_at(cell, i + 1))) {
-			n_decimal = 0;
+			figure.mark = (char)c;
+			figure.unit = 1;
 		} else if (c == '/' || (c == '-' && i > 0 && i + 1 < cell.n &&
 					isalnum((unsigned char)cell.p[i - 1]))) {
-			return 0; /* a date or a code */
+			return (struct cell_figure){0}; /* a date or a code */
+		} else if (isalpha(c) && ++n_letter > CURRENCY_LETTERS) {
+			return (struct cell_figure){0};
 		}
-		n_letter += isalpha(c) != 0;
 	}
-	for (int i = 0; n_decimal != GROUP_DIGITS && i < n_decimal; i++)
-		scale *= 10;
-	if (n_letter > CURRENCY_LETTERS)
-		return 0;
-	return (str_has_any(cell, "-(") || str_has(cell, "−") ? -digits : digits) / scale;
+	if (figure.is_found && (str_has_any(cell, "-(") || str_has(cell, "−")))
+		figure.digits = -figure.digits;
+	return figure;
+}
+
+/* Returns the figure in a cell, or 0. A column of any type can reveal a total, so the format is
+ * guessed: the last separator is decimal unless three digits follow it. */
+static double figure_in(struct str cell)
+{
+	const struct cell_figure figure = cell_figure(cell);
+
+	return lround(1 / MAX(figure.unit, 1e-9)) == GROUP_SIZE ? figure.digits
+								: figure.digits * figure.unit;
 }
 
 /* A spreadsheet adds before it rounds, so its total may be a cent or two off. */

@@ -136,6 +136,7 @@ struct table {
 	int n_row_key;
 	char delimiter; /* 0 in JSON */
 	bool has_title;
+	const char *summary_rows;   /* see struct layout; NULL if there are none */
 	bool has_continuation_rows; /* the user has said that a row without an id is an item */
 	int64_t n_row;
 	int64_t n_job_row; /* the rows that have an id, or continue a row that has one */

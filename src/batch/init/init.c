@@ -116,6 +116,9 @@ static void show_file(const struct dialogue *d)
 
 	printf("Read %s%s.%s\n", counted(d->a, d->table->n_row, "row"), separators,
 	       d->table->has_title ? " Skipped the title above the header." : "");
+	if (d->table->summary_rows)
+		printf("Rows that were skipped as totals or averages: %s.\n",
+		       d->table->summary_rows);
 	if (!d->is_interactive)
 		return;
 	putchar('\n');

@@ -281,6 +281,15 @@ static void note_workbook(struct table *table, const struct layout *layout)
 		table->sheets[i] = arena_str(table->a, layout->choice[i]);
 }
 
+/* "Week 1" under "Overtime" becomes the variable overtime_week_1. */
+static void note_heading(struct arena *a, struct column *column, const struct csv_column *read)
+{
+	column->heading = arena_str(a, read->heading);
+	if (read->needs_group)
+		column->words = text_snake_case(
+			a, arena_printf(a, "%s %s", read->group.p, read->heading.p));
+}
+
 bool survey_columns(struct context *ctx, struct table *table)
 {
 	struct pass pass = {.ctx = ctx, .table = table, .takes_samples = true};
@@ -293,12 +302,13 @@ bool survey_columns(struct context *ctx, struct table *table)
 
 	for (int i = 0; i < layout->n_column; i++)
 		if (pass.column_of[i])
-			pass.column_of[i]->heading = arena_str(table->a, layout->column[i].heading);
+			note_heading(table->a, pass.column_of[i], &layout->column[i]);
 	table->delimiter = layout->delimiter;
 	table->has_title = layout->has_title;
 	note_workbook(table, layout);
 	for (table->n_row = 0; next_row(&pass);)
 		table->n_row++;
+	table->summary_rows = layout->n_summary ? printable(table->a, layout->summary_rows) : NULL;
 	end_pass(&pass);
 	find_na_codes(table);
 	if (!pass.needs_answer && !table->n_row && table->n_hidden)

@@ -26,6 +26,7 @@ struct preview {
 	bool has_seen_columns;
 	struct str error, error_code; /* why the file is rejected */
 	int64_t title_rows, footer_no;
+	struct str summary_rows;
 	struct str workbook; /* see describe_workbook() */
 	struct json_out *missing, *examples, *invalid, *email, *listed;
 	int64_t n_examples, n_invalid, n_emails; /* including those that are left out */
@@ -87,6 +88,8 @@ void preview_line(struct preview *p, enum jobfile_result got, const struct jobfi
 	p->is_refusal = got == JOBFILE_REFUSED;
 	p->title_rows += line->title_rows;
 	p->footer_no = line->footer_no ? line->footer_no : p->footer_no;
+	if (line->summary_rows.p)
+		p->summary_rows = arena_str(p->arena, line->summary_rows);
 	if (line->layout && line->layout->format == FORMAT_WORKBOOK)
 		p->workbook = describe_workbook(p->arena, line->layout);
 	if (line->input && !p->has_seen_columns)
@@ -350,6 +353,7 @@ void preview_put(const struct preview *p, struct json_out *o)
 	json_put_bool(o, "profile_holds", p->profile->hold);
 	json_put_int(o, "title_rows", p->title_rows);
 	json_put_int(o, "footer_row", p->footer_no);
+	json_put_optional(o, "summary_rows", p->summary_rows);
 	if (p->workbook.n)
 		json_put_raw(o, "workbook", p->workbook);
 	json_put_str(o, "file_error", p->error);

@@ -116,6 +116,34 @@ def test_a_merged_cell_covers_its_rows(stack, path):
     assert "Cy Lund" in shown and "1 valid job, 2 rows filtered out" in shown
 
 
+def test_a_report_reads_the_same_as_a_workbook_and_as_csv(stack, path):
+    rows = [
+        ["Name", "Email", "Regular", "", "Overtime", ""],
+        ["", "", "Week 1", "Week 2", "Week 1", "Week 2"],
+        ["Total Wine", "wine@example.com", 40, 37.5, 2, 0],
+        ["Average Joe's Gym", "joe@example.com", 35, 20, 1, 4],
+        ["North Total", "", 75, 57.5, 3, 4],
+        ["Average", "", 37.5, 28.75, 1.5, 2],
+    ]
+    with xlsxwriter.Workbook(path) as book:
+        sheet = book.add_worksheet()
+        for cells in "A1:A2", "B1:B2", "C1:D1", "E1:F1":
+            sheet.merge_range(cells, "")
+        for no, row in enumerate(rows):
+            sheet.write_row(no, 0, row)
+    saved = path.with_suffix(".csv")
+    saved.write_text("".join(",".join(map(str, row)) + "\n" for row in rows))
+    answers = "--task=Hi --id=Name --to=Email --columns=1,3,5 --language=en --money=none --keep=all"
+    done = stack.draftmill("init", "hours", "--from", str(path), *answers.split(), input="")
+    assert "5, 6" in done.stdout
+    variables = profile_of(stack, "hours")["variables"]
+    assert variables["regular_week_1"]["from"] == "Week 1 (1)"
+    assert variables["overtime_week_1"]["from"] == "Week 1 (2)"
+    for file in path, saved:
+        shown = dry_run(stack, "hours", file)
+        assert "2 valid jobs." in shown and "rows 5, 6" in shown
+
+
 def test_init_asks_for_the_sheet_and_about_hidden_rows(stack, path):
     with xlsxwriter.Workbook(path) as book:
         add_invoices(book, "2025")

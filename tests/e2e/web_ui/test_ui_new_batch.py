@@ -92,9 +92,10 @@ def test_the_preview_explains_repeated_rows_and_null_markers(olga):
 
 
 def test_the_preview_explains_what_a_spreadsheet_has_done(olga):
-    page = preview(olga, rows("summed", 1) + row("long", amount="4.5E+11") + "Total rows: 2\n")
-    assert row_counts(page) == dict(new=1, invalid=1)
-    golden(page.texts_of("footer")[0] + "\n" + page.texts_of("tr")[-1])
+    north = rows("summed", 2) + "North Total,,,,,249800,,,,\n"
+    page = preview(olga, north + row("long", amount="4.5E+11") + "Total rows: 3\n")
+    assert row_counts(page) == dict(new=2, invalid=1)
+    golden("\n".join(page.texts_of("footer")[:2]) + "\n" + page.texts_of("tr")[-1])
 
 
 def test_rows_are_numbered_as_in_a_spreadsheet(olga):

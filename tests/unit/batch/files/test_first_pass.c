@@ -60,7 +60,7 @@ static void a_changed_file_is_checked_again(void **state)
 
 	assert_int_equal(count_rows(fd, &options), 2);
 	append(fd, "3,40\n");
-	assert_int_equal(count_rows(fd, &options), 4);
+	assert_int_equal(count_rows(fd, &options), 3);
 	append(fd, "4,\"never closed\n");
 	for (int i = 0; i < 2; i++)
 		assert_int_equal(count_rows(fd, &options), -1);

@@ -1,4 +1,5 @@
 /* tests/unit/batch/files/test_jobfile.c - from the bytes of an export to job messages. */
+#include "base/core/array.h"
 #include "jobfile_fixture.h"
 
 #define BOM "\xEF\xBB\xBF"
@@ -398,7 +399,7 @@ static void a_job_neither_gains_a_total_nor_loses_an_item(void **state)
 #define BO "4|{'id':'Bo','variables':{'open':['5.00'],'nos':['R-3']}}\n"
 	use("input: {id: Who, group_rows: true}, " OPEN);
 	ASSERT_READ(ROWS ",Total,35.00\n", ANN BO);
-	ASSERT_READ(ROWS ",Total open,35.00\n", ANN BO "5!missing_field\n");
+	ASSERT_READ(ROWS ",Total open,35.00\n", ANN BO);
 	ASSERT_READ(ROWS ",Yhteensä,\"35,00 €\"\n", ANN BO "5!missing_field\n");
 	ASSERT_READ(ROWS "Bo,Total,5.00\n", ANN "4!conflict\n");
 	ASSERT_READ(ROWS "Bo,Total due,5.00\n", ANN "4!conflict\n");
@@ -406,15 +407,15 @@ static void a_job_neither_gains_a_total_nor_loses_an_item(void **state)
 	ASSERT_READ(ROWS "Grand Hotel,R-4,5.00\nGrand Hotel,R-5,5.00\n",
 		    ANN BO "5|{'id':'Grand Hotel','variables':{'open':['5.00','5.00'],"
 			   "'nos':['R-4','R-5']}}\n");
-	ASSERT_READ(ROWS "Total,All,35.00\n", ANN BO "5!conflict\n");
+	ASSERT_READ(ROWS "Total,All,35.00\n", ANN BO);
 	ASSERT_READ(ROWS ",R-4,7.00\n", ANN "4!missing_field\n5!missing_field\n");
 	ASSERT_READ("Who,Invoice,Open,Note\nAnn,R-1,10.00,\nAnn,R-2,20.00,\n,,,Page 1\n",
 		    ANN "4!missing_field\n");
 
 	use("input: {id: Who, group_rows: true, continuation_rows: true}, " OPEN);
 	ASSERT_READ(ROWS ",R-4,7.00\n,Total open,42.00\n",
-		    ANN "4|{'id':'Bo','variables':{'open':['5.00','7.00'],'nos':['R-3','R-4']}}\n"
-			"6!missing_field\n");
+		    ANN "4|{'id':'Bo','variables':{'open':['5.00','7.00'],'nos':['R-3','R-4']}}\n");
+	ASSERT_READ(ROWS ",Total,35.00\n,Prices exclude VAT,\n", ANN BO "6!missing_field\n");
 	ASSERT_READ(ROWS ",Subtotal Bo,5.00\n", ANN BO "5!missing_field\n");
 	ASSERT_READ(ROWS ",Yhteensä,35.00\n", ANN "4!missing_field\n5!missing_field\n");
 	ASSERT_READ(ROWS ",2026,35.00\n", ANN "4!missing_field\n5!missing_field\n");
@@ -437,6 +438,77 @@ static void totals_at_the_end_of_a_file_are_skipped(void **state)
 	ASSERT_READ(HEAD ",Total,2027-03-04\n", FIRST "3!missing_field\n");
 	ASSERT_READ(HEAD "2,Total,5.00\n", FIRST "3|{'id':'2','variables':{'name':'Total'}}\n");
 	ASSERT_READ(HEAD "Total rows: 1\n,Bo,\n", FIRST "3!ragged\n4!missing_field\n");
+}
+
+/* Returns the numbers of the rows below a header that are not skipped. */
+static const char *unskipped(const char *rows)
+{
+	const struct str text = arena_printf(a, "Name;Email;Due;Note\n%s", rows);
+	struct str numbers = STR("");
+
+	for (struct str rest = str_trim(str_c(read_files(&text, 1))), line;
+	     str_part(&rest, "\n", &line);)
+		numbers = arena_printf(a, "%s%s%ld", numbers.p, numbers.n ? " " : "",
+				       strtol(line.p, NULL, 10));
+	return numbers.p;
+}
+
+#define NORTH "Ann;ann@example.com;10.00;\nBo;bo@example.com;20.25;\n"
+#define SOUTH "Cy;;1,000.00;\nDi;;5.50;\n"
+
+static void totals_and_averages_are_skipped_anywhere(void **state)
+{
+	use("input: {id: Name}, variables: {due: {type: string, from: Due}}");
+	assert_string_equal(unskipped(NORTH "Total;;30.25;\nAs of May;;;\n"), "2 3 5");
+	assert_string_equal(unskipped(NORTH "Total:;-;$30.25;2 customers\nAverage;;15.125;\n"),
+			    "2 3");
+	assert_string_equal(unskipped(NORTH "Avg. balance;n/a;15.13;\n"), "2 3");
+	assert_string_equal(unskipped(NORTH "Average;;15;\n"), "2 3");
+	assert_string_equal(unskipped("A;;1;North\nB;;2;North\n;;3;North Total\n"), "2 3");
+	assert_string_equal(unskipped(NORTH "North Total;;30.25;\nNorth Average;;15.13;\n" SOUTH
+					    "Total for South;;1,005.50;\nEd;;7;\nWest Total;;7;\n"
+					    "Grand Total;;1,042.75;\nAverage;;208.55;\n"),
+			    "2 3 6 7 9");
+	assert_string_equal(unskipped("Ed;;7;\nWest Total;;7;\n" NORTH "North Total;;30.25;\n"),
+			    "2 3 4 5");
+	assert_string_equal(unskipped("A;;1.000,50;\nB;;-0,5;\nNord Ergebnis;;1.000;\n"), "2 3");
+	assert_string_equal(unskipped("A;;49;\nB;;49;\nAverage;;49;\n"), "2 3");
+}
+
+static void a_customer_may_be_named_like_a_total(void **state)
+{
+	static const char *const files[] = {
+		NORTH "Total Wine;wine@example.com;30.25;\n",
+		NORTH "Total;oil@example.com;30.25;\n",
+		NORTH "Total Wine;;31.00;\n",
+		NORTH "Total Wine;;30.25;INV-3\n",
+		NORTH "Total Wine;;15.13;\n",
+		NORTH "Average Joe's Gym;;30.25;\n",
+		NORTH "Totally Tea;;30.25;\n",
+		"A;;49;\nB;;49;\nAverage Joe's Gym;;49;\n",
+		"A;;0;\nB;;0;\nTotal Wine;;0;\n",
+		"A;;10;1\nB;;20;2\nTotal Wine;;50;3\n", /* only its number is a sum */
+		"1;;10;Ann\n2;;20;Bo\n3;;30;Total Wine\n",
+		"A;;3;\nB;;6;\nAverage Joe's Gym;;4;\n",
+		"A;Good;4;\nB;Poor;2;\nC;Average;3;\n",
+	};
+
+	use("input: {id: Name}, variables: {due: {type: string, from: Due}}");
+	for (size_t i = 0; i < ARRAY_LEN(files); i++)
+		assert_string_equal(unskipped(files[i]), "2 3 4");
+	assert_string_equal(unskipped(NORTH "Total;;30.25;\nA;;49;\nTotal Wine;;49;\n"), "2 3 5 6");
+}
+
+static void a_header_may_be_split_over_two_rows(void **state)
+{
+#define HOURS "Name,Regular,,Overtime,,Pay\n,Week 1,Week 2,Week 1,Week 2,\nAnn,40,38,2,0,900\n"
+	use("input: {id: Name}, variables: {x: {type: string, from: Week 1 (2)}}");
+	ASSERT_READ(HOURS, "3|{'id':'Ann','variables':{'x':'2'}}\n");
+	/* A profile may also know a column by its number, or by its upper heading. */
+	use("input: {id: Column 1}, variables: {x: {type: string, from: Pay}}");
+	ASSERT_READ(HOURS, "3|{'id':'Ann','variables':{'x':'900'}}\n");
+	use("input: {id: Name}, variables: {x: {type: string, from: Overtime}}");
+	ASSERT_READ(HOURS, "2!missing_field\n3|{'id':'Ann','variables':{'x':'2'}}\n");
 }
 
 static void a_number_that_excel_has_rounded_rejects_its_row(void **state)
@@ -715,6 +787,9 @@ int main(void)
 		T(a_row_without_an_id_continues_the_row_above),
 		T(a_job_neither_gains_a_total_nor_loses_an_item),
 		T(totals_at_the_end_of_a_file_are_skipped),
+		T(totals_and_averages_are_skipped_anywhere),
+		T(a_customer_may_be_named_like_a_total),
+		T(a_header_may_be_split_over_two_rows),
 		T(a_number_that_excel_has_rounded_rejects_its_row),
 		T(no_group_is_submitted_in_part),
 		T(overlapping_files_do_not_add_up),

@@ -406,6 +406,16 @@ static void titles_notes_and_totals_are_skipped(void **state)
 		JOB(5, 1, 5) JOB(9, 2, 6));
 }
 
+static void a_total_may_omit_hidden_rows_or_lack_its_result(void **state)
+{
+	use("input: {id: id, hidden_rows: read}, variables: {x: " STRING "}");
+	assert_string_equal(
+		read_sheet(ID_AND_X ROW(NUMBER(1) NUMBER(5)) HIDDEN(NUMBER(2) NUMBER(6))
+				   ROW(NUMBER(3) NUMBER(7)) ROW(TEXT("North Total") NUMBER(12))
+					   ROW(TEXT("Average") NO_RESULT) ROW(NUMBER(4) NUMBER(8))),
+		JOB(2, 1, 5) JOB(3, 2, 6) JOB(4, 3, 7) JOB(7, 4, 8));
+}
+
 static void hidden_rows_are_listed(void **state)
 {
 	use_x(STRING);
@@ -506,6 +516,7 @@ int main(void)
 		T(a_merged_cell_covers_the_rows_below_it),
 		T(a_merged_amount_in_a_list_makes_the_group_invalid),
 		T(titles_notes_and_totals_are_skipped),
+		T(a_total_may_omit_hidden_rows_or_lack_its_result),
 		T(hidden_rows_are_listed),
 		T(the_sheet_with_the_profiles_columns_is_read),
 		T(other_files_are_refused_with_their_cause),
