@@ -25,9 +25,9 @@ select * from draftmill.apply_rows(
 	, $2, $4, may_wait => true, past_day => $3, retries => true);
 
 -- name: submit_messages
--- The JSON payload of each job in the array $1, with the job's zero-based position in that array.
--- Erased jobs are left out.
-select n - 1, convert_from(payload, 'UTF8')
+-- The JSON payload and the formatted values of each job in the array $1, with the job's zero-based
+-- position in that array. Erased jobs are left out.
+select n - 1, convert_from(payload, 'UTF8'), formatted_values
 from unnest($1::bigint[]) with ordinality as wanted (job_no, n) join draftmill.job using (job_no)
 where job_no = any($1) and payload is not null;
 

@@ -4,6 +4,7 @@
  */
 #include "notices.h"
 
+#include "core/job/meaning.h"
 #include "core/job/variables.h"
 #include "list.h"
 #include "lookup.h"
@@ -182,17 +183,45 @@ static void compare(struct notices *notices, const struct chunk *chunk, struct i
 				   .p;
 }
 
-static void compare_messages(struct notices *notices, const struct chunk *chunk, struct item *item,
-			     struct str old_text, struct str new_text)
+/* Reads a message with one spelling for each typed value, and one order for grouped rows. */
+static struct message read_meaning(const struct chunk *chunk, struct str text, struct str formatted)
+{
+	struct arena *a = chunk->arena;
+	const struct record record = {
+		.value = input_sort_items(a, chunk->input, meaning_message(a, text, formatted))};
+	struct message meaning = {0};
+
+	(void)!message_read(a, &record, &meaning, NULL);
+	return meaning;
+}
+
+static bool have_same_variable(struct arena *a, const struct message *one,
+			       const struct message *other, struct str name)
+{
+	const char *key = arena_str(a, name).p;
+	const struct str value = normal_json(a, json_get(json_get(one->body, "variables"), key));
+
+	return value.n &&
+	       str_eq(value, normal_json(a, json_get(json_get(other->body, "variables"), key)));
+}
+
+/* A variable that is only spelled differently, as `879.73` is from `879.73 $`, has not changed. */
+static void compare_messages(struct notices *notices, const struct chunk *chunk, int64_t at,
+			     struct str old_text, struct str old_formatted)
 {
 	static const char *const members[] = {"task", "language", "sources", "draft", NULL};
 	struct arena *a = chunk->arena;
+	struct item *item = chunk->item[at];
+	const struct job_line *line = &chunk->line[at];
+	const struct str new_formatted = variables_formatted_json(a, &line->job);
+	const struct message was = read_meaning(chunk, old_text, old_formatted);
+	const struct message is = read_meaning(chunk, line->value, new_formatted);
 	struct message old = {0}, new = {0};
 	const struct json *value;
 	struct str name;
 
 	if (message_read(a, &(struct record){.value = old_text}, &old, NULL) == DEAD_NONE &&
-	    message_read(a, &(struct record){.value = new_text}, &new, NULL) == DEAD_NONE) {
+	    message_read(a, &(struct record){.value = line->value}, &new, NULL) == DEAD_NONE) {
 		const struct json *before = json_get(old.body, "variables"),
 				  *after = json_get(new.body, "variables");
 
@@ -200,13 +229,16 @@ static void compare_messages(struct notices *notices, const struct chunk *chunk,
 		for (const char *const *key = members; *key; key++)
 			compare(notices, chunk, item, str_c(*key), false, old.body, new.body);
 		for (size_t i = 0; after && json_member(after, i, &name, &value); i++)
-			compare(notices, chunk, item, name, true, before, after);
+			if (!have_same_variable(a, &was, &is, name))
+				compare(notices, chunk, item, name, true, before, after);
 		for (size_t i = 0; before && json_member(before, i, &name, &value); i++)
 			if (!json_get(after, arena_str(a, name).p))
 				compare(notices, chunk, item, name, true, before, after);
 	}
 	json_free(old.doc);
 	json_free(new.doc);
+	json_free(was.doc);
+	json_free(is.doc);
 }
 
 void notices_add_changes(struct notices *notices, const struct chunk *chunk)
@@ -231,8 +263,8 @@ void notices_add_changes(struct notices *notices, const struct chunk *chunk)
 
 	buf_release(numbers->buf);
 	for (int i = 0; i < pg_n(rows); i++)
-		compare_messages(notices, chunk, chunk->item[pg_int(rows, i, 0)],
-				 pg_text(rows, i, 1), chunk->line[pg_int(rows, i, 0)].value);
+		compare_messages(notices, chunk, pg_int(rows, i, 0), pg_text(rows, i, 1),
+				 pg_text(rows, i, 2));
 }
 
 struct str notices_changed_column(const struct notices *notices)
