@@ -252,6 +252,12 @@ set local plan_cache_mode = force_custom_plan;
 -- The names of the variables of job `j`, as the keys of a JSON object.
 (select json_object_agg(key, null)::text from json_object_keys(variables_of(j.payload)) key)
 
+-- fragment: stopped_for
+-- Why the email of the released job `l` was stopped before it was sent, or null if it was not. Such
+-- an output must not be used, so it is downloaded with the jobs that have none.
+(select coalesce(e.reason, 'canceled') from v_email_state e
+	where e.job_no = l.job_no and e.state = 'canceled' and l.status = 'released')
+
 -- name: export_download_columns
 -- A download's header must name every column, but outputs differ in their fields, their variables
 -- and whether they are emailed. This returns one example of each kind, to build the header from,
@@ -282,7 +288,9 @@ select (select
 from (select job_no, status from matching_jobs($1) join release using (job_no)
 		order by ready_at, job_no offset 0) l,
 	lateral (select salt, job_no from job where job_no = l.job_no offset 0) j
-where l.status = 'released' and not is_erased(j.salt) and output_is_intact(l.job_no);
+where l.status = 'released' and not is_erased(j.salt) and output_is_intact(l.job_no) and
+	:stopped_for
+	is null;
 
 -- fragment: matching_invalid_rows
 -- The input rows that were skipped as invalid or filtered out, and that match the search filter $1.
@@ -302,7 +310,11 @@ order by batch, state, row_no
 from (select min(job_no) as job_no,
 		:variable_names
 		as names
-	from matching_jobs($1) l join job j using (job_no) where l.status <> 'released' group by 2
+	from matching_jobs($1) l join job j using (job_no)
+	where l.status <> 'released' or
+		:stopped_for
+		is not null
+	group by 2
 	union all
 	select null, '{}') shapes
 order by job_no)
@@ -314,15 +326,21 @@ select *, null from (
 -- name: export_download_missing
 -- The jobs that match filter $1 but have no output to export, followed by the invalid and filtered
 -- input rows. A job is omitted if a later revision was released.
-(select json_build_object('id', j.id, 'state', status,
+(select json_build_object('id', j.id,
+	'state', case when stopped_for is null then status else 'email_stopped' end,
 	'reason', case when is_erased(j.salt) then 'erased'
-		when status = 'released' then 'altered' else coalesce(canceled_for, l.reason) end,
-	'variables', case when status <> 'released' then variables_of(j.payload) end,
+		when status = 'released' then coalesce(stopped_for, 'altered')
+		else coalesce(canceled_for, l.reason) end,
+	'variables', case when status <> 'released' or stopped_for is not null
+		then variables_of(j.payload) end,
 	'source', source, 'revision', revision, 'batch', j.batch)
-from matching_jobs($1) l join job j using (job_no)
+from matching_jobs($1) l join job j using (job_no), lateral (select
+	:stopped_for
+	offset 0) e (stopped_for)
 where not exists (select from job n join release using (job_no)
 		where (n.source, n.id) = (j.source, j.id) and n.revision > j.revision)
-	and not (l.status = 'released' and not is_erased(j.salt) and output_is_intact(l.job_no))
+	and not (l.status = 'released' and stopped_for is null and not is_erased(j.salt)
+		and output_is_intact(l.job_no))
 order by job_no)
 union all (
 	:matching_invalid_rows
