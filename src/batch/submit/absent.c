@@ -210,6 +210,24 @@ static struct item *in_corrected_batches(struct items *items, struct item *absen
 	return absent;
 }
 
+/* Moves the items of the submitted batch to the front, because only the first few are named. */
+static struct item *own_batch_first(const struct run *run, struct item *absent)
+{
+	struct item *own = NULL, **end = &own;
+
+	for (struct item **at = &absent; *at;) {
+		if (run_is_own_batch(run, (*at)->job_batch)) {
+			*end = *at;
+			end = &(*at)->next;
+			*at = *end;
+		} else {
+			at = &(*at)->next;
+		}
+	}
+	*end = absent;
+	return own;
+}
+
 void absent_add(struct items *items, struct counts *counts)
 {
 	struct run *run = items->run;
@@ -227,6 +245,7 @@ void absent_add(struct items *items, struct counts *counts)
 
 	if (!has_source(run))
 		first = in_corrected_batches(items, first);
+	first = own_batch_first(run, first);
 	name_ids(run, counts, first);
 	if (run->options->is_dry_run)
 		add_recipients(run, counts, first);

@@ -142,7 +142,7 @@ static struct outlook outlook_of(struct ui_request *req, const struct upload *up
 		o.refusal = tr(req, "A batch named “{name}” was created after this preview.",
 			       "name", upload->batch, NULL);
 	o.n_absent = member_int(plain, "absent");
-	o.n_elsewhere = upload->origin ? member_int(plain, "absent_elsewhere") : 0;
+	o.n_elsewhere = upload->origin ? member_int(plain, "absent_elsewhere") : o.n_absent;
 	o.asks_absent = o.n_absent > o.n_elsewhere && member_bool(preview, "can_complete");
 	o.can_start = has_effect && !o.refusal && !o.older && (upload->again || !o.accident);
 	return o;
@@ -174,11 +174,11 @@ static bool has_chosen(struct ui_request *req, const char *answer)
 	return str_is(str_c(request_field(req, "absent")), answer);
 }
 
-/* A correction reaches other batches only through an answer of its own. */
-static enum absence chosen_absence(struct ui_request *req, const struct upload *upload)
+/* Other batches lose their outputs only through the answer that names them. */
+static enum absence chosen_absence(struct ui_request *req)
 {
 	if (has_chosen(req, "cancel"))
-		return upload->origin ? ABSENCE_CANCELS_OWN : ABSENCE_CANCELS_ALL;
+		return ABSENCE_CANCELS_OWN;
 	return has_chosen(req, "cancel_all") ? ABSENCE_CANCELS_ALL : ABSENCE_KEEPS;
 }
 
@@ -313,19 +313,38 @@ static void put_cost(struct ui_request *req, const struct outlook *o, const char
 	json_put_bool(&req->data, "uses_batch_api", request_field(req, "batch_api"));
 }
 
-/* Only the outputs of other batches are kept without asking. */
+/* Adds the rows that a preview has @listed as absent, from position @first to before @end. */
+static void put_absent_rows(struct ui_request *req, const char *key, const struct json *listed,
+			    int64_t first, int64_t end)
+{
+	json_open(&req->data, key, '[');
+	for (int64_t i = 0, n = 0; i < (int64_t)json_size(listed) && n < end; i++) {
+		const struct json *row = json_item(listed, (size_t)i);
+
+		if (str_is(member_str(row, "count"), "absent") && n++ >= first)
+			request_put_json(req, NULL, row);
+	}
+	json_close(&req->data, ']');
+}
+
+/* Only the outputs of other batches are kept without asking. A preview lists those last. */
 static void put_absent(struct ui_request *req, const struct upload *upload, const struct outlook *o)
 {
+	const struct json *listed = json_get(o->plain, "listed");
+	const int64_t n_own = o->n_absent - o->n_elsewhere;
 	const char *answer = has_chosen(req, "keep") || !o->asks_absent ? "keep" : NULL;
 
 	if (upload->absence != ABSENCE_KEEPS)
 		answer = upload->absence == ABSENCE_CANCELS_ALL && o->n_elsewhere ? "cancel_all"
 										  : "cancel";
 	json_put_int(&req->data, "n_absent", o->n_absent);
-	json_put_int(&req->data, "n_own", o->n_absent - o->n_elsewhere);
+	json_put_int(&req->data, "n_own", n_own);
 	json_put_int(&req->data, "n_elsewhere", o->n_elsewhere);
 	request_put(req, "answer", answer);
-	request_put_json(req, "absent_rows", json_get(o->plain, "listed"));
+	json_put_bool(&req->data, "is_folded",
+		      !n_own && upload->absence == ABSENCE_KEEPS && o->can_start);
+	put_absent_rows(req, "own_rows", listed, 0, n_own);
+	put_absent_rows(req, "other_rows", listed, n_own, o->n_absent);
 	request_put_json(req, "absent_batches", json_get(o->plain, "batches"));
 }
 
@@ -422,7 +441,7 @@ static void preview_again(struct ui_request *req, const struct upload *upload)
 	chosen.again = request_field(req, "again");
 	chosen.restores = request_field(req, "restore");
 	chosen.again_ids = chosen_ids(req);
-	chosen.absence = chosen_absence(req, upload);
+	chosen.absence = chosen_absence(req);
 	if (request_field(req, "as_new")) {
 		chosen.batch = new_batch_free_name(req, upload->batch);
 		chosen.origin = NULL;
@@ -579,7 +598,7 @@ static bool has_seen(struct ui_request *req, const struct upload *upload)
 	       upload->again == (request_field(req, "again") != NULL) &&
 	       upload->restores == (request_field(req, "restore") != NULL) &&
 	       str_eq(str_c(upload->again_ids), str_c(chosen_ids(req))) &&
-	       upload->absence == chosen_absence(req, upload);
+	       upload->absence == chosen_absence(req);
 }
 
 static void start(struct ui_request *req)

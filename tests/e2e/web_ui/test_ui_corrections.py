@@ -19,6 +19,7 @@ from ui import WebUI, row_counts, suggested_budget
 
 NO_CHANGE = 200  # the status of a start that shows the preview instead
 UNANSWERED = dict(keep=False, cancel=False)
+OTHERS_KEPT = dict(keep=True, cancel_all=False)
 
 
 @pytest.fixture(scope="module")
@@ -91,12 +92,12 @@ def test_the_preview_and_the_result_account_for_every_row_and_job(stack, ui, olg
     of_rows |= dict(repeated=1, filtered=2, invalid=1)
     expected = dict(of_rows, canceled_filtered=1, canceled_invalid=1)
     assert row_counts(page) == expected and sum(of_rows.values()) == len(rows)
-    assert boxes(page) == dict(again=False, hold=True) and answers(page) == UNANSWERED
+    assert boxes(page) == dict(again=False, hold=True) and answers(page) == OTHERS_KEPT
     golden(page.text_of("h2", "li", "h3", ".choice", "button"))
     japanese = ui.person("olga", "ja").get(f"/new-batch/preview?upload={page.form['upload']}")
     golden(japanese.text_of("li", "h3", ".options"))
 
-    result = olga.follow(start(olga, page, budget="5", absent="keep"))
+    result = olga.follow(start(olga, page, budget="5"))
     assert row_counts(result) == expected
     assert f'href="/batch?name={m.batch("2")}"' in result.html, "where the replacement is"
     m.release("2")
@@ -272,10 +273,10 @@ def test_a_complete_file_cancels_although_no_job_runs(stack, olga, rows):
     m = Mailing(stack, f"complete-{len(rows)}", hold=True)
     m.submit("1", [row("a"), row("b")])
     page = preview(olga, m, "2", rows)
-    assert answers(page) == UNANSWERED and not can_start(page)
-    page = update(olga, page, absent="cancel")
+    assert answers(page) == OTHERS_KEPT and not can_start(page)
+    page = update(olga, page, absent="cancel_all")
     golden(page.text_of("#rows", "#start"))
-    result = olga.follow(start(olga, page, absent="cancel"))
+    result = olga.follow(start(olga, page, absent="cancel_all"))
     assert row_counts(result)["canceled_absent"] == 2 - len(rows)
     m.release("1")
     assert len(m.emails()) == len(rows)

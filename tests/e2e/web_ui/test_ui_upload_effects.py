@@ -2,6 +2,7 @@
 
 sending/test_unsent_emails.py and sending/test_doubtful_rows.py have the rules themselves."""
 
+import csv
 import re
 
 import pytest
@@ -83,6 +84,56 @@ def test_a_whole_correction_keeps_other_batches_without_asking(stack, olga):
     assert row_counts(start(olga, m, page)) == dict(replacing=1)
     m.release("south")
     assert queued(m) == "s"
+
+
+def test_a_new_batch_keeps_other_batches_and_a_correction_lists_its_own_first(stack, olga):
+    m = Export(stack, "many", hold=True)
+    m.submit("north", [invoice(f"n{i}") for i in range(51)])  # more than a page lists
+    m.submit("south", map(invoice, ["s1", "s2"]))
+    page = preview(olga, m, "south", [invoice("s1", amount="45")])
+    assert page.text_of("#absent").index("many-south: 1") < page.text_of("#absent").index("north")
+    assert page.text_of("#own-absent").split()[3:] == ["s2", "Dana", "Miller", "many-south"]
+    assert not page.texts_of("#other-batches")
+
+    page = preview(olga, m, "west", [invoice("w")])
+    golden(page.text_of("#other-batches").split(" n0 ")[0] + "\n" + page.text_of(".choice"))
+    assert "canceled_absent" not in row_counts(update(olga, page, absent="cancel"))
+    page = update(olga, page)
+    assert row_counts(start(olga, m, page, budget="5")) == dict(new=1)
+
+
+def test_a_value_in_another_spelling_is_not_named_as_the_change(stack, olga):
+    m = Export(stack, "spelling", hold=True)
+    m.submit("may", [invoice(id, amount="879.73 $") for id in "abcd"])
+    rows = [
+        invoice("a", amount="879.73", owner="south"),
+        invoice("b", amount="$879.73", due="15 January 2020", owner="south"),
+        invoice("c", amount="879.73", days_overdue="10.0", owner="North"),
+        invoice("d", amount="879.37"),
+    ]
+    said = preview(olga, m, "may", rows).text_of("#rows")
+    assert re.findall(r'(\w+): "[^"]*" →', said) == ["owner"] * 3 + ["amount"]
+    assert "“owner”" in said and '"879.73 $" → "879.37"' in said
+    assert m.submit("may", rows, "--dry-run")["changed_column"] == "owner"
+
+
+def test_a_stopped_email_is_downloaded_with_the_rows_that_have_no_output(stack, olga):
+    m = Export(stack, "download")
+    m.submit("may", map(invoice, ["changed", "paid", "same", "withdrawn"]))
+    m.run("withdraw", "withdrawn")
+    m.submit("may", [invoice("changed", amount="45"), invoice("paid", status="paid")])
+
+    def download(name, *columns, query=""):
+        text = olga.get(f"/{name}.csv?batch={m.batch('may')}{query}").html.lstrip("\ufeff")
+        rows = csv.DictReader(text.splitlines(keepends=True))
+        return sorted(" ".join(row[column] for column in columns) for row in rows)
+
+    assert download("jobs", "id", "email_state") == ["changed queued", "same queued"]
+    assert download("jobs-missing", "id", "state") == ["paid email_stopped", "withdrawn withdrawn"]
+    stopped = download("jobs-missing", "id", "reason", "customer", query="&status=released")
+    assert stopped == ["paid filtered Dana Miller"]
+    m.run("batch", "cancel", m.batch("may"))
+    assert not download("jobs", "id") and len(download("jobs-missing", "id")) == 4
 
 
 def test_a_correction_after_the_release_creates_no_empty_batch(stack, olga):
