@@ -5,6 +5,13 @@
 select exists (select from draftmill.job where batch = $1), state = 'paused', draftmill.hold_of($1)
 from (select) one left join draftmill.batch on batch = $1;
 
+-- name: rerun_budget
+-- The budget of batch $1, and what the batch needs without a rerun, in micro-USD. That is what it
+-- has spent, or the amount that would finish it if its budget has paused it.
+select budget, (1e6 * coalesce(draftmill.budget_to_finish($1),
+	(select spent_usd from draftmill.v_spend where batch = $1), 0))::bigint
+from draftmill.batch where batch = $1 and budget is not null;
+
 -- name: rerun_source_of_batch
 -- The source of batch $1 as JSON, if its profile has `once_per: change`.
 select to_json(source) from (select source, profile from draftmill.job

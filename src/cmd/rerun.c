@@ -33,6 +33,10 @@ static void put_forecast(const struct json *counts, struct terminal *term)
 				"The sample may miss approved outputs whose fixed text changes.\n");
 	if (member_double(counts, "estimated_cost_usd") > 0)
 		terminal_fill(term, counts, "Cost: about {estimated_cost_usd$}\n");
+	terminal_fill(term, counts,
+		      "[*The budget of {budget_usd$} will probably not cover that,* so the batch "
+		      "would pause.\nA call first reserves up to {reserve_usd$}. A budget of "
+		      "{enough_usd$} is enough.\n]");
 }
 
 static void put_skipped_batches(const struct json *batches, struct terminal *term)

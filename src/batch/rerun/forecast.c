@@ -11,6 +11,8 @@
 #include "core/job/standard.h"
 #include "core/loop/loop.h"
 
+#include <sys/param.h>
+
 #define X(name) #name,
 const char *const rerun_count_names[] = {RERUN_COUNTS(X) NULL};
 #undef X
@@ -20,11 +22,18 @@ struct forecast forecast_begin(struct str usual_calls, int64_t count[N_RERUN_COU
 	return (struct forecast){.count = count, .past = estimate_read_past(usual_calls)};
 }
 
+static void add_cost(struct forecast *f, const struct job_size *size, int64_t micro_usd)
+{
+	f->count[COUNT_cost_micro_usd] += micro_usd;
+	f->count[COUNT_reserve_micro_usd] =
+		MAX(f->count[COUNT_reserve_micro_usd], size->fix_reserve);
+}
+
 static void add_job(struct forecast *f, const struct job_line *line)
 {
 	const struct job_size size = estimate_size(&line->job, line->profile);
 
-	f->count[COUNT_cost_micro_usd] += estimate_cost(&size, &f->past, line->job.batch_api);
+	add_cost(f, &size, estimate_cost(&size, &f->past, line->job.batch_api));
 }
 
 /* The calls for a kept text are like those that the batch made for its own drafts. */
@@ -36,8 +45,7 @@ static void add_call(struct forecast *f, const struct job_line *line, enum role 
 	const struct estimate_past past = {.supplied = f->past.written.n_jobs ? f->past.written
 									      : f->past.supplied};
 
-	f->count[COUNT_cost_micro_usd] +=
-		estimate_call_cost(&size, &past, role, line->job.batch_api);
+	add_cost(f, &size, estimate_call_cost(&size, &past, role, line->job.batch_api));
 }
 
 struct loop_output forecast_first_step(struct arena *a, const struct job_line *line)

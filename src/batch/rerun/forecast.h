@@ -25,7 +25,8 @@
 	X(to_review)            /* outputs that need a person's decision afterward */ \
 	X(to_review_if_changed) /* approved outputs that need one if the critic objects */ \
 	X(approved_changed)     /* outputs that keep their approval with other fixed text */ \
-	X(cost_micro_usd)       /* of the calls that the texts will probably need */
+	X(cost_micro_usd)       /* of the calls that the texts will probably need */ \
+	X(reserve_micro_usd)    /* the largest worst case of such a call, and not a sum */
 /* clang-format on */
 #define X(name) COUNT_##name,
 enum rerun_count { RERUN_COUNTS(X) N_RERUN_COUNTS };

@@ -8,6 +8,7 @@
 #include "batch/rerun/rerun.h"
 
 #include "advance.h"
+#include "base/number/decimal.h"
 #include "batch/control/wait.h"
 #include "core/loop/stop_reason.h"
 #include "io/db/migrate.h"
@@ -19,6 +20,9 @@
 enum { JSON_BYTES_MAX = 64 << 20, POLL_MS = 500 };
 #define SAMPLE_JOBS_MAX "1000"
 
+/* A budget that is to be enough has this much room, as in budget_to_finish() in SQL. */
+static const double BUDGET_MARGIN = 1.5;
+
 /* The columns of rerun_batch_state. */
 enum { HAS_JOBS, IS_PAUSED, HOLD };
 
@@ -26,7 +30,9 @@ struct rerun {
 	struct rerun_options options; /* the rerun of a source gets a batch when it is recorded */
 	struct rerun_client client;
 	struct rerun_status status;
-	struct buf text; /* the JSON that is being written */
+	int64_t budget_micro_usd; /* ROW_NULL: there is none */
+	int64_t taken_micro_usd;  /* by the batch's own jobs; see rerun_budget */
+	struct buf text;	  /* the JSON that is being written */
 	const struct json *result;
 };
 
@@ -108,7 +114,7 @@ static void extrapolate(int64_t *count, double factor)
 {
 	int64_t sum = 0, scaled_sum = 0;
 
-	for (int i = 0; i < N_RERUN_COUNTS; i++) {
+	for (int i = 0; i <= COUNT_cost_micro_usd; i++) {
 		if (i == COUNT_unchanged || i >= COUNT_edits_kept)
 			sum = scaled_sum = 0;
 		sum += count[i];
@@ -146,6 +152,36 @@ static void forecast(struct context *ctx, struct rerun *r)
 		context_check(ctx, chunk_plan(&chunk, pg_text(parts, i, NUMBERS).p, &ctx->err));
 	if (out->n_examined < out->n_jobs)
 		extrapolate(out->count, (double)out->n_jobs / (double)out->n_examined);
+}
+
+/* This must precede the rerun, whose own calls would otherwise count twice. */
+static void read_budget(struct context *ctx, struct rerun *r)
+{
+	const struct pg_rows *rows = context_rows(ctx, SQL(rerun_budget), r->options.batch);
+
+	if (pg_n(rows)) {
+		r->budget_micro_usd = pg_int(rows, 0, 0);
+		r->taken_micro_usd = pg_int(rows, 0, 1);
+	} else if (!str_to_int(str_c(r->options.budget_micro_usd), 0, INT64_MAX,
+			       &r->budget_micro_usd)) {
+		r->budget_micro_usd = ROW_NULL;
+	}
+}
+
+/* A call starts only if its worst case fits, so the budget must also cover one reserve. */
+static void put_short_budget(const struct rerun *r, struct json_out *o)
+{
+	const int64_t *count = r->status.count;
+	const int64_t needed = count[COUNT_cost_micro_usd] + count[COUNT_reserve_micro_usd];
+
+	if (r->budget_micro_usd == ROW_NULL || !needed ||
+	    r->taken_micro_usd + needed <= r->budget_micro_usd)
+		return;
+	json_put_usd(o, "budget_usd", r->budget_micro_usd);
+	json_put_usd(o, "reserve_usd", count[COUNT_reserve_micro_usd]);
+	json_put_usd(
+		o, "enough_usd",
+		usd_ceil_to_cent(r->taken_micro_usd + llround(BUDGET_MARGIN * (double)needed)));
 }
 
 /* Says how many edits --from-scratch discards, and lets a person at a terminal decline. */
@@ -316,6 +352,7 @@ static struct str result_json(struct context *ctx, struct rerun *r)
 		    (i != COUNT_released && i != COUNT_passed && i != COUNT_outdated))
 			json_put_int(&o, rerun_count_names[i], status->count[i]);
 	json_put_usd(&o, "estimated_cost_usd", status->count[COUNT_cost_micro_usd]);
+	put_short_budget(r, &o);
 	json_close(&o, '}');
 	return arena_take(ctx->a, &r->text);
 }
@@ -332,6 +369,7 @@ static int run(struct context *ctx, void *state)
 	if (o->batch && !o->is_dry_run)
 		await_intake(ctx, o->batch);
 	require_jobs(ctx, o);
+	read_budget(ctx, r);
 	r->client = (struct rerun_client){ctx->pg, &ctx->settings, o->rejected, o->waits};
 	if (o->is_dry_run) {
 		forecast(ctx, r);

@@ -291,6 +291,8 @@ def test_a_rerun_repairs_only_the_outputs_that_fail_a_new_check(stack):
     shop.change(checks=NO_PROMISES)
     preview = shop.run("rerun", "--source", shop.name, "--dry-run")
     counts = dict(passed=2, released=3, repaired=3, to_review=2, outdated=2)
+    tight = shop.run("rerun", "--source", shop.name, "--dry-run", "--budget=0.0001", "--json")
+    assert json.loads(tight.stdout)["enough_usd"] < 5
     assert shop.rerun("--dry-run") == counts == shop.rerun("--budget", "5")
     shop.settle()
     assert len(stack.model.ledger()) == n_calls + 3

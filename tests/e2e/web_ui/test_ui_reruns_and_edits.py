@@ -120,6 +120,32 @@ def test_a_rerun_says_what_will_happen_and_then_what_has_changed(stack, ui, olga
         assert set(found) == {now[id] for id in ids}
 
 
+def test_a_forecast_says_if_the_budget_will_not_cover_the_rerun(stack, olga):
+    m = month(stack, "short", letter("short1", phrase=True), letter("short2", phrase=True))
+    ((spent,),) = stack.sql("SELECT spent_usd::float8 FROM draftmill.v_spend WHERE batch = 'short'")
+    m.add_check(FORBID)
+    unlimited = m.rerun("--dry-run")
+    assert "enough_usd" not in unlimited and not olga.get("/rerun?name=short").texts_of("#budget")
+
+    # This would pay for the calls, but each of them first reserves its worst case.
+    m.run("batch", "budget", "short", f"{spent + 1.1 * unlimited['estimated_cost_usd']:.6f}")
+    said = m.run("rerun", "--batch", "short", "--dry-run").stdout
+    shown = olga.get("/rerun?name=short").text_of("#budget")
+    golden(re.sub(r"\$?\d+\.\d+", "N", said[said.index("Cost") :] + shown))
+    assert "enough_usd" in m.rerun("--dry-run", "--from-scratch")
+    m.change(checks=m.profile["checks"][:-1])
+    m.set_footer("Acme GmbH")
+    assert m.rerun("--dry-run") == dict(dry_run=True, held=2, unchanged=2), "it is free"
+
+    m.add_check(FORBID)
+    m.run("batch", "budget", "short", str(m.rerun()["enough_usd"]))
+    m.work()
+    assert set(m.states().values()) == {"held"}
+    m.add_constraint("Be brief.")
+    m.run("batch", "budget", "short", "5")
+    assert "enough_usd" not in m.rerun("--dry-run")
+
+
 def test_starting_from_scratch_says_first_how_many_edits_it_discards(stack, olga):
     m = month(stack, "b", letter("b1", review=True), letter("b2", review=True))
     m.edit("b1")
