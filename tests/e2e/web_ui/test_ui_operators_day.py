@@ -21,6 +21,12 @@ from stack import HELD_MS, Stack
 from ui import WebUI, proxy_headers
 
 OUTCOMES = "[...document.querySelectorAll('a.num.push')].map(a => [a.search, Number(a.innerText)])"
+TOO_WIDE = """
+document.querySelectorAll('details:not(.popover)').forEach(one => one.open = true);
+[...document.querySelectorAll('html, main *:not(select, option, input, .sr-only)')]
+    .filter(one => one.innerText?.includes('export_export'))
+    .filter(one => one.scrollWidth > one.clientWidth + 1)
+    .map(one => one.cloneNode().outerHTML)"""
 GOLD = {"stakes_rules": [{"variable": "owner", "one_of": ["gold"], "stakes": "high"}]}
 
 
@@ -223,3 +229,31 @@ def test_a_page_in_use_stays_current_and_keeps_what_was_opened_or_typed(
         f"document.querySelector('#uploaded details').open = {budget}.closest('details').open = 1"
     )
     assert tab.text("main") == shown
+
+
+def test_a_long_batch_name_wraps_on_a_phone(stack: Stack, ui: WebUI, tab: Tab) -> None:
+    m, olga = Export(stack, "long", hold=True, **GOLD), ui.person("olga")
+    north, south = (f"{region}_overdue_invoices_{'export_' * 8}2027" for region in "ns")
+    first = [invoice("a"), invoice("b"), invoice("c", owner="gold"), invoice("d", due="?")]
+    m.submit(north, first, status=65)
+    m.submit(south, [invoice("s")])
+    name, rows = m.batch(north), as_csv([invoice("a", amount="45")])
+    ((no,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE batch = %s AND id = 'c'", [name])
+
+    def preview(batch: str) -> str:
+        page = olga.follow(olga.upload(rows, f"{batch}.csv", profile=m.name, name=batch))
+        return f"/new-batch/preview?upload={page.form['upload']}"
+
+    paths = [preview(name), preview(f"{name}_new"), f"/review/{no}", f"/job?no={no}"]
+    paths += [f"/{page}?name={name}" for page in ("batch", "batch/release", "new-batch", "rerun")]
+    paths += [f"/{page}?batch={name}" for page in ("jobs", "read", "spending", "quality")]
+    paths += ["/batches", "/dashboard", "/spending", f"/jobs?batch={name}&status=invalid"]
+    too_wide = {}
+    for n, path in enumerate(paths):
+        tab.open(ui.url + path, guard_ms=0)
+        assert tab.value("performance.getEntriesByType('navigation')[0].responseStatus") == 200
+        save_pictures(tab, f"long-{n}")
+        tab.resize(390, 844)
+        if found := tab.value(TOO_WIDE):
+            too_wide[path] = found
+    assert not too_wide, json.dumps(too_wide, indent=1)
