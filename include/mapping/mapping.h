@@ -45,6 +45,7 @@ struct mapping {
 	int64_t since_ms;	  /* Unix time; 0: every event is recent enough */
 	int64_t budget_micro_usd; /* of each day's batch; 0: none */
 	bool hold, follow;
+	bool is_follow_unset; /* then mapping_may_follow() decides */
 	const char *location; /* of `profile` in the settings, for errors; may be NULL */
 };
 
@@ -62,7 +63,7 @@ enum mapping_verdict {
 	MAPPING_JOB,
 	MAPPING_SKIP, /* a tombstone, a deleted row, an old event, or one that fails the filter */
 	MAPPING_INVALID, /* a dead letter */
-	/* Only if the mapping follows its rows; otherwise these are MAPPING_SKIP. */
+	/* Only if the event's row is followed; otherwise these are MAPPING_SKIP. */
 	MAPPING_FILTERED, /* by the profile */
 	MAPPING_DELETED,
 };
@@ -81,10 +82,13 @@ struct mapping_result {
 	enum dead_reason reason;	 /* DEAD_NONE unless the verdict is MAPPING_INVALID */
 	struct filter_findings findings; /* of the profile's filter */
 
-	/* The rest is for a mapping that follows its rows. */
+	bool is_followed;   /* the event's row is followed; only then is the rest set */
 	struct str dropped; /* MAPPING_FILTERED: as much of the message as can be written */
 	enum mapping_start start;
 	struct str why_no_start; /* for START_NO */
+	/* Set if the profile sends, and the row fails the mapping's conditions on its state. It is a
+	 * hash of the failing values, or "marked" if they only record that the email was sent. */
+	struct str mismatch;
 	struct str old_id; /* in Debezium's `before`, or else in the row itself; may be absent */
 	/* The place of the change in PostgreSQL's log, and the Unix time of its commit. Both are 0
 	 * unless Debezium has streamed the event from there. */
@@ -96,6 +100,10 @@ struct mapping_result {
 enum mapping_verdict mapping_apply(struct arena *a, const struct mapping *,
 				   const struct mapping_input *, struct mapping_result *out,
 				   struct err *err) MUST_CHECK;
+
+/* Whether the mapping follows any rows. Unless `follow` is set, it follows only keyed events in
+ * Debezium's envelope, and only if @profile, which may be NULL, sends emails about their rows. */
+bool mapping_may_follow(const struct mapping *, const struct profile *profile);
 
 /* Hashes a record's @key with the mapping's source. Framing, Connect's envelope and the spacing of
  * JSON make no difference. */

@@ -10,6 +10,7 @@
 #include "core/job/content.h"
 #include "core/job/variables.h"
 #include "mapper.h"
+#include "mapping/filter_role.h"
 
 enum { RECORD_BYTES_MAX = 3 * JOB_BYTES_MAX }; /* it may hold a row twice, and a schema */
 
@@ -209,6 +210,15 @@ static bool is_row_gone(const struct event *e)
 	       str_among(op, operations) >= 0;
 }
 
+static bool meets(struct arena *a, const struct json *value, const struct condition *c)
+{
+	const struct str text = content_text(a, value);
+
+	if (!c->value.p)
+		return value && json_kind(value) == JSON_NULL;
+	return text.p && str_eq(text, c->value);
+}
+
 /* A condition that cannot be decided makes the event invalid, unless another one fails. */
 static bool is_wanted(struct event *e)
 {
@@ -222,10 +232,7 @@ static bool is_wanted(struct event *e)
 			continue;
 		if (!found.value)
 			return ERR_SET(m->err, false, "filter: the event has no %s", c->pointer.p);
-		const struct str text = content_text(m->a, found.value);
-
-		if (c->value.p ? !text.p || !str_eq(text, c->value)
-			       : json_kind(found.value) != JSON_NULL)
+		if (!meets(m->a, found.value, c))
 			return ERR_SET(m->err, false, "filter: %s is not %s", c->pointer.p,
 				       c->value.p ? arena_printf(m->a, "\"%s\"", c->value.p).p
 						  : "null");
@@ -254,7 +261,7 @@ static enum mapping_verdict write_job(struct event *e, struct mapping_result *ou
 	const bool is_kept = mapper_filter(m);
 
 	out->findings = m->findings;
-	if (!is_kept && !e->mapping->follow)
+	if (!is_kept && !out->is_followed)
 		return MAPPING_SKIP;
 	if (!is_kept) {
 		m->err = NULL; /* it says why the row is dropped */
@@ -275,7 +282,122 @@ static enum mapping_verdict map_once(struct event *e, struct mapping_result *out
 	return is_wanted(e) ? write_job(e, out) : MAPPING_SKIP;
 }
 
+/* ---- which rows are followed ---- */
+
+/* Whether @pointer names a part of the change, such as its operation, and not of the changed row. */
+static bool describes_change(struct str pointer)
+{
+	return str_is(pointer, "/op") || str_is(pointer, "/before") ||
+	       str_starts(pointer, "/before/") || str_starts(pointer, "/source/") ||
+	       str_starts(pointer, "/__");
+}
+
+/* An id with anything else, such as a position in the log, identifies one change of a row. */
+static bool identifies_row(struct str pointer)
+{
+	static const char *const tables[] = {"/source/db", "/source/schema", "/source/table", NULL};
+
+	return str_starts(pointer, "/after/") || str_among(pointer, tables) >= 0;
+}
+
+bool mapping_may_follow(const struct mapping *mapping, const struct profile *profile)
+{
+	if (!mapping->is_follow_unset)
+		return mapping->follow;
+	for (int i = 0; i < mapping->n_filter; i++)
+		if (!str_starts(mapping->filter[i].pointer, "/after/") &&
+		    !str_starts(mapping->filter[i].pointer, "/source/"))
+			return false;
+	for (int i = 0; i < mapping->n_id; i++)
+		if (!identifies_row(mapping->id[i]))
+			return false;
+	/* The next update would replace "from 10 to 20" with "from 20 to 20". */
+	for (int i = 0; i < mapping->n_variable; i++)
+		if (str_starts(mapping->variable[i].pointer, "/before/"))
+			return false;
+	/* The rows of an outbox are messages, which remain true when they are marked or deleted. */
+	return profile && profile->send && !strcasestr(mapping->topic, "outbox");
+}
+
+static bool names_kind_of_event(const char *column)
+{
+	return strcasestr(column, "type") || strcasestr(column, "kind") ||
+	       strcasestr(column, "event") || strcasestr(column, "template");
+}
+
+/* Whether a filter says which rows still need an email. An outbox table of any name deletes rows
+ * that do need one, and is filtered only by opt-outs or by kind, as in `/after/type: welcome`. */
+static bool filters_by_state(const struct event *e)
+{
+	const struct condition *own = e->mapping->filter;
+	const struct input *input = e->mapper.input;
+
+	for (int i = 0; i < e->mapping->n_filter; i++)
+		if (!describes_change(own[i].pointer) && !names_kind_of_event(own[i].pointer.p))
+			return true;
+	for (int i = 0; i < input->n_filter; i++)
+		if (input->filter[i].role != FILTER_OPTS_OUT &&
+		    !names_kind_of_event(input->filter[i].column.p))
+			return true;
+	return false;
+}
+
+static bool is_followed(const struct event *e, const struct mapping_input *in)
+{
+	const struct json *change = e->payload.value;
+	const bool is_tombstone = e->mapper.reason == DEAD_null;
+
+	if (!e->mapping->is_follow_unset)
+		return e->mapping->follow;
+	if (in->lacks_key || !mapping_may_follow(e->mapping, e->profile))
+		return false;
+	if (!is_tombstone && !(json_get(change, "op") && json_get(change, "after")))
+		return false;
+	return json_kind(json_get(change, "after")) != JSON_NULL || filters_by_state(e);
+}
+
 /* ---- following rows ---- */
+
+/* Whether a row that fails the condition on @pointer only says that its email was sent. */
+static bool is_mark_of_sending(const struct mapper *m, struct str pointer)
+{
+	const struct str column = str_c(strrchr(pointer.p, '/') + 1);
+
+	for (int i = 0; i < m->input->n_filter; i++) {
+		const struct filter_condition *c = &m->input->filter[i];
+
+		if ((m->findings.failed & 1U << i) &&
+		    (str_eq(c->column, column) || str_eq(c->column, pointer)))
+			return c->role == FILTER_MARKS_SENT;
+	}
+	return filter_heading(m->a, column) == HEADING_SENT;
+}
+
+/* Returns the `mismatch` of struct mapping_result. */
+static struct str find_mismatch(struct event *e)
+{
+	struct mapper *m = &e->mapper;
+	struct digest *d = digest_begin("draftmill/mismatch/1");
+	int n_failed = 0, n_marks = 0;
+	uint8_t sha[SHA_BYTES];
+
+	for (int i = 0; i < e->mapping->n_filter; i++) {
+		const struct condition *c = &e->mapping->filter[i];
+		const struct json *value =
+			path_follow(m, e->payload, c->pointer, &(struct err){0}).value;
+
+		if (describes_change(c->pointer) || meets(m->a, value, c))
+			continue;
+		n_failed++;
+		n_marks += is_mark_of_sending(m, c->pointer);
+		digest_bytes(d, c->pointer);
+		digest_bytes(d, content_text(m->a, value));
+	}
+	digest_end(d, sha);
+	if (n_failed > n_marks)
+		return arena_hex(m->a, sha, SHA_BYTES);
+	return str_c(n_marks ? "marked" : NULL);
+}
 
 /* Returns the id in `before` or in the row, without recording an error. */
 static struct str find_id(const struct event *e, bool reads_before)
@@ -320,7 +442,11 @@ static enum mapping_verdict map_change(struct event *e, struct mapping_result *o
 	} else if (m->reason == DEAD_NONE) {
 		out->start = START_YES;
 	}
-	return write_job(e, out);
+	const enum mapping_verdict verdict = write_job(e, out);
+
+	if (out->start == START_NO && e->profile && e->profile->send)
+		out->mismatch = find_mismatch(e);
+	return verdict;
 }
 
 void mapping_row_key(const struct mapping *mapping, struct str key, uint8_t out[UUID_BYTES])
@@ -377,15 +503,16 @@ enum mapping_verdict mapping_apply(struct arena *a, const struct mapping *mappin
 
 	m->reason = connect_unwrap(in->value, RECORD_BYTES_MAX, &record, err);
 	e.payload = record.payload;
+	out->is_followed = is_followed(&e, in);
 	if (m->reason == DEAD_duplicate_key)
 		m->reason = ERR_SET(err, m->reason, "an object of the event has a key twice");
 	else if (m->reason == DEAD_null)
-		verdict = mapping->follow ? MAPPING_DELETED : MAPPING_SKIP;
+		verdict = out->is_followed ? MAPPING_DELETED : MAPPING_SKIP;
 	else if (m->reason == DEAD_NONE && json_kind(e.payload.value) != JSON_OBJECT)
 		m->reason = ERR_SET(err, DEAD_wrong_type, "the event is %s, must be an object",
 				    json_kind_names[json_kind(e.payload.value)]);
 	else if (m->reason == DEAD_NONE)
-		verdict = mapping->follow ? map_change(&e, out) : map_once(&e, out);
+		verdict = out->is_followed ? map_change(&e, out) : map_once(&e, out);
 	mapper_release(m);
 	json_free(record.doc);
 	if (verdict == MAPPING_SKIP)

@@ -170,7 +170,7 @@ static bool row_is_in_review(const struct change *c)
 		return false;
 	/* The database sends the new revision to review too, if the doubt still holds. */
 	if (reason == STOP_opted_out || reason == STOP_conflicting_rows ||
-	    reason == STOP_row_missing)
+	    reason == STOP_row_missing || reason == STOP_filter_mismatch)
 		return false;
 	return c->kept->cause == KEPT_BY_row && reason != STOP_NONE &&
 	       !stop_reason_is_external(reason);
@@ -212,6 +212,7 @@ static bool loop_gave_up(const struct change *c)
 	case STOP_opted_out:
 	case STOP_conflicting_rows:
 	case STOP_row_missing:
+	case STOP_filter_mismatch:
 	case STOP_sent_to_review:
 	case STOP_needs_approval:
 	case STOP_high_stakes:

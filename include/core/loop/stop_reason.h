@@ -63,6 +63,9 @@
 	X(row_missing, escalated, \
 	  "a newer file lacks or drops this row, but also nearly all the others", \
 	  "新しいファイルでは、この行を含むほぼすべての行が欠けているか除外されています") \
+	X(filter_mismatch, escalated, \
+	  "this row no longer matches the filter of its mapping", \
+	  "この行はマッピングのフィルターに一致しなくなりました") \
 	X(sent_to_review, escalated, \
 	  "a person sent it to review, or edited, rejected or withdrew an earlier revision", \
 	  "担当者がレビューに回したか、以前の版を編集、却下または取り下げました") \

@@ -159,6 +159,7 @@ struct row_event {
 	int64_t lsn, changed_ms; /* as in struct mapping_result */
 	struct str kind;	 /* valid, filtered, invalid or deleted */
 	bool starts;		 /* it passes the mapping's filter */
+	struct str mismatch;	 /* as in struct mapping_result */
 	struct str source, old_id;
 	/* Of its job, if it is valid. */
 	struct str id;

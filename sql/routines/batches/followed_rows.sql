@@ -407,6 +407,46 @@ begin
 	r.is_applied := e.kind = 'valid';
 end $$;
 
+-- Applies @e, the newest event of source row @r, although the row's state no longer matches the
+-- mapping's filter. The row gets no new email. The profile's filter may cancel a pending one, and
+-- otherwise that is corrected and goes to review, because only a person knows if it still applies:
+-- "your order has shipped" is true after the delivery, but "please pay" is wrong after the payment.
+create or replace function apply_mismatch(e row_event, inout r followed_row, out result row_plan)
+language plpgsql as $$
+declare
+	identity constant uuid := delivery_key(e.source, e.id, 0);
+	is_marked constant boolean := e.mismatch = 'marked';
+	pending row_plan;
+	applied record;
+	doubt row_doubt;
+begin
+	select * into pending from plan_rows(array[dropped_row(r.first_key, 'deleted', true)], false)
+	where r.first_key is not null and action in ('cancel', 'stop');
+	result.action := 'ignored';
+	doubt.cause := 'filter_mismatch';
+	doubt.sha := convert_to(e.mismatch, 'UTF8');
+
+	if e.kind = 'filtered' or (pending.action is not null and identity = r.first_key)
+		or (is_marked and last_stopped_email(identity) is not null)
+	then
+		applied := apply_event(e, r);
+		r := applied.r;
+		result := applied.result;
+	else
+		-- The event is invalid or has another id, so it cannot correct the email. An approval
+		-- then holds only until the data changes again.
+		doubt.sha := doubt.sha || e.sha;
+	end if;
+
+	-- A mark of sending is expected after the release, so it does not stop a queued email.
+	if (pending.action = 'cancel' or pending.action = 'stop' and not is_marked)
+		and result.action in ('store', 'unchanged', 'ignored') and r.first_key is not null
+	then
+		doubt.first_key := r.first_key;
+		perform record_row_doubts(array[doubt], '{}', may_wait => false);
+	end if;
+end $$;
+
 -- Processes one change event of a source row. The result has one of these actions:
 --   store      The worker must store the event's job with this `revision`, `batch` and `is_held`.
 --   canceled   The event has canceled a job, and needs no new one.
@@ -448,8 +488,13 @@ begin
 
 	r.has_started := r.has_started or id_has_job(delivery_key(e.source, e.id, 0));
 	r.is_applied := false;
-	if r.has_started then
+	if r.has_started and e.mismatch is not null then
+		applied := apply_mismatch(e, r);
+	elsif r.has_started then
+		perform end_mismatch(delivery_key(e.source, e.id, 0));
 		applied := apply_event(e, r);
+	end if;
+	if r.has_started then
 		r := applied.r;
 		result := applied.result;
 	end if;

@@ -217,6 +217,17 @@ begin
 		where batch is null), is_leaving => true);
 end $$;
 
+-- Ends the doubts of a followed row that matches its mapping's filter again. Their approvals end
+-- too, so that they do not cover the row's next email.
+create or replace function end_mismatch(identity uuid) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	with ended as (
+		delete from row_doubt where first_key = identity and cause = 'filter_mismatch'
+		returning sha256(uuid_send(first_key) || sha) as key)
+	delete from shown_doubt where key = any(array(table ended));
+end $$;
+
 -- ---- privileges ----
 
 grant execute on routine record_opt_outs, count_opted_out, approved_doubts, record_row_doubts

@@ -4,6 +4,7 @@
 --   opted_out         Another row of its recipient has opted out of the campaign.
 --   conflicting_rows  Another row may be the right version of its own.
 --   row_missing       A file lacked or dropped its row, but also nearly all the others.
+--   filter_mismatch   Its followed row no longer matches the filter of its mapping.
 --
 -- A doubt is recorded for an address or an id, so it also applies to jobs that come later. Every
 -- way out asks doubts_of(): a job that passes, an approval, a release and the sender. A doubtful
@@ -11,7 +12,7 @@
 -- An approval covers the doubts that its reviewer was told of, and they do not return.
 
 create or replace function is_doubt(reason text) returns boolean language sql immutable
-return reason in ('opted_out', 'conflicting_rows', 'row_missing');
+return reason in ('opted_out', 'conflicting_rows', 'row_missing', 'filter_mismatch');
 
 -- Whether an output that was withdrawn for @reason goes back to review.
 create or replace function returns_to_review(reason text, is_released boolean) returns boolean
@@ -69,7 +70,7 @@ begin
 		select job_no, 'opted_out' as reason, key from opt_outs_of(jobs)
 		union all
 		select number,
-			case cause when 'row_missing' then cause else 'conflicting_rows' end,
+			case when is_doubt(cause) then cause else 'conflicting_rows' end,
 			sha256(uuid_send(first_key) || sha)
 		from unnest(jobs) as number
 		cross join lateral (
@@ -130,6 +131,7 @@ return case reason
 	when 'opted_out' then 'another row for its recipient has opted out'
 	when 'conflicting_rows' then 'the input has another version of its row'
 	when 'row_missing' then 'a newer file lacks or drops its row, and nearly all others'
+	when 'filter_mismatch' then 'its row no longer matches the mapping''s filter'
 end;
 
 -- Why an approval that was given without knowing of a doubt is refused.

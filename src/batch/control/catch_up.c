@@ -31,11 +31,26 @@ struct watch {
 };
 
 /* The settings also know the batches from before their mapping followed its rows. */
+static const char *topic_in_settings(const struct settings *settings, const char *batch)
+{
+	const struct mapping *mapping = settings_batch_mapping(settings, str_c(batch));
+
+	if (!mapping)
+		return NULL;
+	struct profiles *profiles = profiles_open(settings, "", &(struct diagnostics){.n = 0});
+	const struct profile *profile =
+		profiles ? profiles_named(profiles, mapping->profile, &(struct err){0}) : NULL;
+	const bool may_follow = mapping_may_follow(mapping, profile);
+
+	profiles_free(profiles);
+	return may_follow ? mapping->topic : NULL;
+}
+
 static enum status ask_database(struct watch *w, struct err *err)
 {
 	enum { TOPIC, HAS_WORKER };
-	const struct mapping *mapping = settings_batch_mapping(&w->ctx->settings, str_c(w->batch));
-	const char *const param[] = {w->batch, mapping && mapping->follow ? mapping->topic : NULL};
+	const char *const param[] = {
+		w->batch, w->topic ? w->topic : topic_in_settings(&w->ctx->settings, w->batch)};
 	struct pg_rows *rows;
 	const enum status status =
 		pg_query(w->ctx->pg, SQL(batch_followed_topic), param, 2, &rows, err);

@@ -100,8 +100,10 @@ const struct field_row mapping_rows[] = {
 	 "change a row that is followed.",
 	 LIST(struct mapping, filter, n_filter), .is_named = true, .max_items = CONDITIONS_MAX},
 	{"follow", &as_bool,
-	 "Whether later events with the same record key replace or cancel a pending job.",
-	 MAPPING(follow), .fallback = "false"},
+	 "Whether later events with the same record key replace or cancel a pending job. If unset, "
+	 "Debezium's events do so for a profile with `send`, unless the filter tests `/op` or "
+	 "`/before`.",
+	 MAPPING(follow)},
 	{"since", &as_time,
 	 "Events with an earlier Kafka timestamp are skipped. If unset, the topic's whole history "
 	 "becomes jobs. If the profile has `send`, the mapping needs this or its own `hold`.",
@@ -124,6 +126,7 @@ static bool read_mapping(struct field_reader *r, const struct field_row *row,
 	    !field_read(r, row->rows, node, mapping))
 		return false;
 	mapping->location = settings_location(r->a, node, "profile");
+	mapping->is_follow_unset = !node_get(node, STR_OF("follow"));
 	if (!mapping->source.p)
 		mapping->source = mapping->name;
 	mapping->source = arena_str(r->a, content_clean_id(r->a, mapping->source));

@@ -191,7 +191,7 @@ static void note_mapping(const struct mapping *mapping, const struct profiles *p
 			"kafka.mappings.%s: without a data_subject, `draftmill erase` cannot "
 			"find its jobs, except by an email address",
 			mapping->name.p);
-	if (mapping->follow && mapping->n_filter && profile &&
+	if (mapping->follow && mapping->n_filter && profile && !profile->send &&
 	    !(profile->input && profile->input->n_filter))
 		diagnostics_add(
 			notes, NULL,

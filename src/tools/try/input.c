@@ -206,6 +206,8 @@ static void add_event(struct reader *r, struct arena *a, const struct jobfile_li
 		terminal_say(&term, "skipped: {}\n\n", str_c(err.text));
 	else if (is_job)
 		terminal_say(&term, "job: {}\n\n", mapped.message);
+	else if (mapped.mismatch.p && verdict != MAPPING_FILTERED)
+		terminal_printf(&term, "a pending email goes to review\n\n");
 	else if (verdict == MAPPING_JOB)
 		terminal_say(&term, "the job becomes: {}\n\n", mapped.message);
 	else

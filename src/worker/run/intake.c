@@ -663,6 +663,7 @@ static void describe_change(struct following *f, enum mapping_verdict verdict,
 	f->start = result->start;
 	f->why_no_start = result->why_no_start;
 	f->event.starts = result->start == START_YES;
+	f->event.mismatch = result->mismatch;
 	f->event.old_id = result->old_id;
 	f->event.lsn = result->lsn;
 	f->event.changed_ms = result->changed_ms;
@@ -717,6 +718,8 @@ static enum run_state map_event(struct run *r, const struct record *event)
 		return skip_event(r, str_c(err.text));
 	if (result.start != START_NO && verdict != MAPPING_DELETED)
 		*n_skipped_of(r) = -1;
+	if (!r->following && result.is_followed && !input.lacks_key)
+		begin_following(r, event); /* without `follow`, only the event could tell */
 	if (r->following)
 		describe_change(r->following, verdict, &result);
 	if (r->following && input.profile && input.profile->once_per == ONCE_PER_CHANGE) {

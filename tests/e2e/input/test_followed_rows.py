@@ -7,9 +7,11 @@ import signal
 import time
 import urllib.request
 from contextlib import closing
+from pathlib import Path
 
 import pytest
 import verify
+import yaml
 from billing import PARTITIONS, TOPIC, Invoices, start_on_change, use_example
 from emails import sending
 from exports import received
@@ -280,6 +282,99 @@ def test_events_stop_and_replace_queued_emails(stack, table):
     ]
     in_review = stack.sql("SELECT id, stop_reason FROM draftmill.v_review")
     assert in_review == [(f"10:{NOVEMBER}", "opted_out")]
+
+
+def reviews(stack):
+    rows = stack.sql("SELECT split_part(id, ':', 1)::int, stop_reason FROM draftmill.v_review")
+    assert {reason for _, reason in rows} <= {"filter_mismatch"}
+    return sorted(no for no, _ in rows)
+
+
+def test_a_mapping_that_sends_follows_its_rows_by_default(stack, table):
+    use_sender(stack)
+    set_undo_seconds(stack, 0)
+    replace_in(stack.config, "follow: true", "")
+    replace_in(stack.config, "status: overdue}", "status: overdue, /after/reminded: false}")
+    replace_in(stack.profile, "status, one_of: [overdue]", "opted_out, none_of: [yes]")
+    unmarked = dict(opted_out=False, reminded=False)
+    stack.start_worker()
+    with Relay() as relay:
+        table.make_overdue(1, **unmarked)
+        release_and_send(stack, table, relay)
+        table.make_overdue(*range(2, 6), **unmarked)
+        table.settle()
+        release(table)
+        table.make_overdue(*range(6, 17), **unmarked)
+        table.settle()
+
+        table.update(1, status="open", due_date=DECEMBER)  # its email is sent
+        table.update(2, status="paid")  # these four are queued
+        table.update(3, status="paid", amount_cents=0)
+        table.update(4, reminded=True)
+        table.update(5, status="disputed", amount_cents=4500)
+        table.update(6, status="paid")  # the others are held
+        table.update(7, status="paid", amount_cents=0)
+        table.update(8, status="paid", opted_out=True)
+        table.update(9, amount_cents=4500)
+        table.delete(10)
+        table.update(11, status="disputed", due_date=DECEMBER)
+        table.update(12, reminded=True)
+        table.update(13, status="disputed")
+        table.update(14, status="disputed")
+        table.update(15, note="not mapped")
+        table.update(16, status="disputed")
+        table.update(16, status="overdue")
+        table.make_overdue(17, **unmarked)  # no worker has stored its job yet
+        table.update(17, status="paid")
+        table.settle()
+        assert reviews(stack) == [2, 3, 5, 6, 7, 11, 12, 13, 14, 16, 17]
+
+        for no in 2, 5, 11, 13, 14, 16:
+            decide(stack, review_of(stack, f"{no}:{NOVEMBER}"), "approve")
+        wait_settled(stack)
+        for no in 2, 11, 13:
+            table.update(no, note="the approval still holds")
+        table.update(14, status="paid")
+        sent = release_and_send(stack, table, relay)
+    assert sent == sorted(
+        [(f"dana{no}", 100) for no in (1, 2, 4, 11, 13, 15, 16)] + [("dana5", 45), ("dana9", 45)]
+    )
+    assert reviews(stack) == [3, 6, 7, 12, 14, 17] and not dead_letters(stack)
+    verify.everything(stack)
+
+
+def test_a_batch_from_before_the_default_needs_a_rewind_and_messages_are_not_followed(
+    stack, table, batch
+):
+    use_sender(stack)
+    replace_in(stack.profile, "    - {column: status, one_of: [overdue]}", "")
+    replace_in(stack.profile, "input:\n  filter:", "")
+    own = yaml.safe_load(Path(stack.config).read_text())["kafka"]["mappings"]["overdue"]
+    del own["follow"], own["since"]
+    filters = dict(welcome={"/op": "c", "/after/role": "user"}, notes={"/after/type": "note"})
+    others = [f"    {name}: {json.dumps({**own, 'filter': filters[name]})}\n" for name in filters]
+    replace_in(stack.config, "  mappings:\n", "  mappings:\n" + "".join(others))
+    replace_in(stack.config, "follow: true", "follow: false")  # as 0.7.0 had it by default
+    table.make_overdue(1, 2, 3, 4)
+    table.update(1, status="paid")
+    table.update(2, amount_cents=4500)
+    drain(stack)
+
+    replace_in(stack.config, "follow: false", "")
+    table.update(3, status="paid")
+    table.insert(5, role="user")
+    table.update(5, role="admin")
+    table.insert(6, type="note")
+    table.delete(6)
+    assert stack.draftmill("batch", "release", batch, check=False).returncode == 75
+    drain(stack)
+    assert reviews(stack) == [3]
+    rewind(stack)
+    stack.start_worker()
+    with Relay() as relay:
+        sent = release_and_send(stack, table, relay)
+    assert sent == [("dana2", 45), ("dana4", 100), ("dana5", 100), ("dana6", 100)]
+    assert reviews(stack) == [1, 3] and count(stack, f"job WHERE id = '4:{NOVEMBER}'") == 1
 
 
 def test_an_id_in_another_spelling_gets_no_second_email(stack, table):

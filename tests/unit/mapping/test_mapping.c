@@ -331,6 +331,106 @@ static void decoding_cannot_exceed_the_size_of_a_message(void **state)
 	assert_string_equal(map(inflating_event(4000000)), "too_large");
 }
 
+static void use_sending_profile(const char *more)
+{
+	static const struct str id = STR("/after/id");
+	const struct str yaml = arena_printf(a,
+					     "variables: {v: {type: email}}, "
+					     "fields: [subject, body], "
+					     "send: {from: a@example.com, to: '{{v}}'}, %s",
+					     more);
+	static const struct mapped_variable variable = {STR("v"), STR("/after/v")};
+
+	assert_string_equal(profile_from_yaml(a, yaml.p, &input.profile), "");
+	mapping.topic = "shop.public.orders";
+	mapping.is_follow_unset = true;
+	mapping.id = &id;
+	mapping.variable = &variable;
+}
+
+/* Maps @event with the filter `POINTER: x`, or with none if @pointer is NULL. */
+static bool is_followed(const char *pointer, const char *event)
+{
+	struct condition *condition = arena_alloc(a, sizeof(*condition));
+
+	*condition = (struct condition){str_c(pointer), STR("x")};
+	mapping.filter = condition;
+	mapping.n_filter = pointer != NULL;
+	input.value = str_c(event ? with_double_quotes(a, event) : NULL);
+	const enum mapping_verdict verdict = mapping_apply(a, &mapping, &input, &result, &err);
+
+	assert_true(result.is_followed || verdict != MAPPING_DELETED);
+	return result.is_followed;
+}
+
+static void only_changes_of_rows_that_get_emails_are_followed_by_default(void **state)
+{
+	const char *update = "{'op':'u','after':{'id':7,'v':'b@example.com'}}";
+	const char *deletion = "{'op':'d','before':{'id':7},'after':null}";
+
+	use_sending_profile("");
+	assert_true(is_followed(NULL, update) && is_followed("/after/status", update));
+	assert_true(is_followed("/source/table", update));
+	assert_false(is_followed("/op", update) || is_followed("/before/status", update));
+	assert_false(is_followed(NULL, "{'after':{'id':7}}") || is_followed(NULL, "{"));
+	assert_true(is_followed("/after/status", deletion) && is_followed("/after/status", NULL));
+	assert_false(is_followed(NULL, deletion) || is_followed(NULL, NULL));
+	assert_false(is_followed("/after/eventType", deletion));
+
+	use_sending_profile("input: {filter: [{column: opted_out, none_of: [yes]}]}");
+	assert_false(is_followed(NULL, deletion));
+	use_sending_profile("input: {filter: [{column: status, none_of: [paid]}]}");
+	assert_true(is_followed(NULL, deletion));
+
+	const struct mapping usual = mapping;
+
+	mapping.topic = "shop.public.email_outbox";
+	assert_false(is_followed("/after/status", update));
+	mapping.is_follow_unset = false;
+	mapping.follow = true;
+	assert_true(is_followed(NULL, deletion));
+	mapping = usual;
+	mapping.is_follow_unset = false;
+	assert_false(is_followed(NULL, update));
+	mapping = usual;
+	mapping.id = &(struct str)STR("/source/lsn");
+	assert_false(is_followed(NULL, update));
+	mapping = usual;
+	mapping.variable = &(struct mapped_variable){STR("v"), STR("/before/v")};
+	assert_false(is_followed(NULL, update));
+	mapping = usual;
+	input.lacks_key = true;
+	assert_false(is_followed(NULL, update));
+	input.lacks_key = false;
+	assert_string_equal(profile_from_yaml(a, "input: {id: id}", &input.profile), "");
+	assert_false(is_followed(NULL, update));
+}
+
+static const char *mismatch(const char *pointer, const char *columns)
+{
+	assert_true(
+		is_followed(pointer, arena_printf(a, "{'op':'u','after':{'id':7,%s}}", columns).p));
+	return result.mismatch.p;
+}
+
+static void a_mismatch_is_about_the_state_of_a_row(void **state)
+{
+	use_sending_profile(
+		"input: {filter: [{column: status, none_of: [dunned], marks_sent: true}]}");
+	const char *paid = mismatch("/after/status", "'status':'paid'");
+
+	assert_int_equal(strlen(paid), 2 * SHA_BYTES);
+	assert_string_equal(mismatch("/after/status", "'status':'paid','note':1"), paid);
+	assert_string_not_equal(mismatch("/after/status", "'status':'void'"), paid);
+	assert_null(mismatch("/after/status", "'status':'x'"));
+	assert_string_equal(mismatch("/after/status", "'status':'dunned'"), "marked");
+	assert_string_equal(mismatch("/after/sent_at", "'status':'x','sent_at':1"), "marked");
+	mapping.is_follow_unset = false;
+	mapping.follow = true;
+	assert_null(mismatch("/op", "'status':'x'"));
+	assert_null(mismatch("/before/status", "'status':'x'"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -344,6 +444,8 @@ int main(void)
 		TEST(the_parts_of_an_id_stay_apart),
 		TEST(unwanted_events_are_skipped),
 		TEST(a_deletion_never_starts_a_job),
+		TEST(only_changes_of_rows_that_get_emails_are_followed_by_default),
+		TEST(a_mismatch_is_about_the_state_of_a_row),
 		TEST(wrappers_are_removed),
 		TEST(a_schema_decodes_values),
 		TEST(a_declaration_reveals_encoded_values),

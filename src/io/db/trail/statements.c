@@ -96,7 +96,8 @@ static const struct table row_event_table = TABLE("followed_row",
 	COLUMN(BIGINT, struct row_event, opt_out), COLUMN(BIGINT, struct row_event, output_no),
 	COLUMN(TEXT, struct row_event, row_state),
 	COLUMN(INTEGER, struct row_event, states_old_value),
-	COLUMN(TEXT, struct row_event, earlier_shas), COLUMN(SHA, struct row_event, meaning_sha));
+	COLUMN(TEXT, struct row_event, earlier_shas), COLUMN(SHA, struct row_event, meaning_sha),
+	COLUMN(TEXT, struct row_event, mismatch));
 static const struct table grant_table = TABLE("budget_grant",
 	COLUMN(BIGINT, struct grant_row, worker_id), COLUMN(BIGINT, struct grant_row, grant_no),
 	COLUMN(BIGINT, struct grant_row, commit_no), COLUMN(TEXT, struct grant_row, batch),
@@ -244,7 +245,7 @@ static const char follow_sql[] =
 	"          $13::bytea[], $14::bytea[], $15::boolean[], $16::text[], $17::bigint[],"
 	"          $18::boolean[], $19::text[], $20::boolean[], $21::bigint[], $22::text[],"
 	"          $23::bigint[], $24::bigint[], $25::text[], $26::integer[], $27::text[],"
-	"          $28::bytea[]) t))";
+	"          $28::bytea[], $29::text[]) t))";
 
 /* A statement is either @sql, or an insert of all columns of its table. */
 struct spec {
@@ -328,7 +329,7 @@ static const struct spec specs[N_STATEMENTS] = {
 	[GRANT] = {.name = "budget_grant", .table = &grant_table, .sql = grant_sql, .n_param = 10},
 	[DAILY_BATCH] = {.name = "daily_batch", .table = &daily_batch_table,
 		.sql = daily_batch_sql, .n_param = 3},
-	[FOLLOW] = {.name = "follow", .table = &row_event_table, .sql = follow_sql, .n_param = 28},
+	[FOLLOW] = {.name = "follow", .table = &row_event_table, .sql = follow_sql, .n_param = 29},
 };
 /* clang-format on */
 
