@@ -1,10 +1,29 @@
 """Each test module gets one stack: a migrated database, a broker and a simulated model."""
 
+import re
+
 import pytest
 from golden import pytest_make_collect_report, pytest_runtest_makereport  # noqa: F401 - hooks
 from jobs import started_stack
 from shell import Shell
 from stack import Stack
+
+# A file gets new sessions if it counts or ends them, reads their statistics, changes what applies
+# at login, or runs commands in a shell or a service, which may do any of that.
+NEEDS_NEW_SESSIONS = re.compile(
+    r"usename|pg_terminate|pg_cancel|pg_stat_(?!activity)|close_idle|\bPG[A-Z]{4}|\boptions=['-]"
+    r"|(?i:\b(alter|create|drop|on) (role|user|database|system)\b|\bshell\b|systemd)"
+)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def reused_sessions(request):
+    """Lets draftmill's processes take over each other's database sessions, which halves the CPU
+    time of PostgreSQL."""
+    needs_new = NEEDS_NEW_SESSIONS.search(request.path.read_text())
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("stack.REUSES_SESSIONS", not needs_new)
+        yield
 
 
 @pytest.fixture(scope="module")

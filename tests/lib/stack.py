@@ -51,6 +51,7 @@ DRAFTMILL = os.environ.get("DRAFTMILL", TEST_BUILD)
 SANITIZES_COMMANDS = os.environ.get("SANITIZE_COMMANDS") == "1"  # or the fixture sanitized_commands
 KAFKA = os.environ.get("KAFKA")
 SHARED_SERVER = os.environ.get("TEST_CONNINFO")  # tests/run starts it
+REUSES_SESSIONS = False  # see the fixture reused_sessions in e2e/conftest.py
 
 # Partition counts. Joining a group on the mock takes 3 s, regardless of the count.
 TOPICS = {
@@ -105,7 +106,10 @@ def free_port():
 def program_for(env, command=None, *options):
     """Sanitizers triple the cost of starting a process, so short commands, `worker --drain` and the
     web UI use the regular build, unless their environment asks for a hook of the test build."""
-    has_hook = "TEST_SPEEDUP" in env or "DRAFTMILL_FAILPOINT" in env
+    never_waits = command in ("submit", "show", "export", "report", "verify") and not any(
+        str(option).startswith("--wait") for option in options
+    )
+    has_hook = ("TEST_SPEEDUP" in env and not never_waits) or "DRAFTMILL_FAILPOINT" in env
     is_service = command in ("worker", "send") and "--drain" not in options
     if has_hook or is_service or SANITIZES_COMMANDS or DRAFTMILL != TEST_BUILD:
         return DRAFTMILL
@@ -369,6 +373,7 @@ class Stack:
         self.settings["DRAFTMILL_SPEND_DAILY_CAP_USD"] = "off"
         self.broker = self.model = self.proxy = self.brokers = self.conninfo = None
         self.workers = []
+        self._pool = None
         self._processes = []
         self._idle = collections.defaultdict(list)  # connections, by conninfo and role
 
@@ -406,7 +411,17 @@ class Stack:
         self.conninfo = SHARED_SERVER
         self.sql(f"CREATE DATABASE {name} TEMPLATE migrated")
         self.conninfo = SHARED_SERVER.replace("dbname=postgres", f"dbname={name}")
+        if REUSES_SESSIONS and not self._pool:
+            self._start_pool()
         self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker")
+
+    def _start_pool(self):
+        """Runs tests/lib/pg_pool.c, with a socket in the stack's directory."""
+        server = dict(word.split("=", 1) for word in SHARED_SERVER.split())
+        sockets = [f"{at}/.s.PGSQL.{server['port']}" for at in (self.folder, server["host"])]
+        command = [tool("pg_pool"), *sockets, RESET_SESSION]
+        self._pool = self._own(Process(command, f"{self.folder}/pool.log", stdout=subprocess.PIPE))
+        assert self._pool.child.stdout.readline(), f"no pool: {self._pool.log()}"
 
     @contextlib.contextmanager
     def copied_database(self):
@@ -414,6 +429,9 @@ class Stack:
         No worker or web UI may be running."""
         original, settings, name = self.conninfo, self.settings, f"test_{os.urandom(8).hex()}"
         self.close_idle()
+        if self._pool:  # Its idle sessions would prevent the copy.
+            self._pool.end()
+            self._start_pool()
         ((source,),) = self.sql("SELECT current_database()")
         others = "SELECT FROM pg_stat_activity WHERE datname = %s AND pid <> pg_backend_pid()"
         wait_until(lambda: not self.sql(others, [source]), what=self.describe)
@@ -449,9 +467,13 @@ class Stack:
         subprocess.run([f"{ROOT}/scripts/services/pg-down", f"{self.folder}/pg", mode], check=True)
 
     def conninfo_of(self, role, through_proxy=False):
-        """Returns a connection string for the same database and another role."""
+        """Returns a connection string for the same database and another role. It leads through the
+        stack's pool of sessions, if there is one."""
+        conninfo = self.conninfo
+        if self._pool:
+            conninfo = conninfo.replace(SHARED_SERVER.split()[0], f"host={self.folder}")
         way = f" host=127.0.0.1 port={self.proxy.port}" if through_proxy else ""
-        return f"{self.conninfo} user={role}{way}"  # libpq uses the last of duplicate keys
+        return f"{conninfo} user={role}{way}"  # libpq uses the last of duplicate keys
 
     def start_proxy(self, app="draftmill-trail"):
         """Starts the proxy. Workers started later connect to the database through it."""
@@ -463,8 +485,8 @@ class Stack:
         return self.proxy
 
     def connect(self, role=None):
-        """Returns a connection in autocommit mode. The caller closes it."""
-        connection = psycopg2.connect(self.conninfo_of(role) if role else self.conninfo)
+        """Returns a direct connection in autocommit mode. The caller closes it."""
+        connection = psycopg2.connect(self.conninfo + (f" user={role}" if role else ""))
         connection.autocommit = True
         return connection
 
