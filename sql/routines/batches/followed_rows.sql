@@ -415,13 +415,14 @@ create or replace function apply_mismatch(e row_event, inout r followed_row, out
 language plpgsql as $$
 declare
 	identity constant uuid := delivery_key(e.source, e.id, 0);
+	former constant uuid := coalesce(r.first_key, r.twin_key);
 	is_marked constant boolean := e.mismatch = 'marked';
 	pending row_plan;
 	applied record;
 	doubt row_doubt;
 begin
-	select * into pending from plan_rows(array[dropped_row(r.first_key, 'deleted', true)], false)
-	where r.first_key is not null and action in ('cancel', 'stop');
+	select * into pending from plan_rows(array[dropped_row(former, 'deleted', true)], false)
+	where former is not null and action in ('cancel', 'stop');
 	result.action := 'ignored';
 	doubt.cause := 'filter_mismatch';
 	doubt.sha := convert_to(e.mismatch, 'UTF8');
@@ -439,10 +440,11 @@ begin
 	end if;
 
 	-- A mark of sending is expected after the release, so it does not stop a queued email.
+	doubt.first_key := coalesce(r.first_key, r.twin_key);
 	if (pending.action = 'cancel' or pending.action = 'stop' and not is_marked)
-		and result.action in ('store', 'unchanged', 'ignored') and r.first_key is not null
+		and result.action in ('store', 'unchanged', 'ignored')
+		and doubt.first_key is not null
 	then
-		doubt.first_key := r.first_key;
 		perform record_row_doubts(array[doubt], '{}', may_wait => false);
 	end if;
 end $$;

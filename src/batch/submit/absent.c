@@ -216,7 +216,7 @@ static struct item *own_batch_first(const struct run *run, struct item *absent)
 	struct item *own = NULL, **end = &own;
 
 	for (struct item **at = &absent; *at;) {
-		if (run_is_own_batch(run, (*at)->job_batch)) {
+		if (run_is_own_batch(run, (*at)->plan.job_batch)) {
 			*end = *at;
 			end = &(*at)->next;
 			*at = *end;
