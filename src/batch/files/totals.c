@@ -34,10 +34,14 @@ struct row_summary {
 	int n_phrase;	     /* the cells that are like "Grand Total" or "Grand Hotel" */
 };
 
+/* The @list is in lowercase. Its first letters are compared first, because every cell gets here. */
 static bool is_among(struct str word, const char *const *list)
 {
+	const char first = (char)(word.n ? tolower((unsigned char)word.p[0]) : 0);
+
 	for (; *list; list++)
-		if (word.n == strlen(*list) && strncasecmp(word.p, *list, word.n) == 0)
+		if (**list == first && word.n == strlen(*list) &&
+		    strncasecmp(word.p, *list, word.n) == 0)
 			return true;
 	return false;
 }
