@@ -281,6 +281,7 @@ def test_a_complete_file_cancels_although_no_job_runs(stack, olga, rows):
     m.release("1")
     assert len(m.emails()) == len(rows)
 
+    drain(stack)  # A release does not wait until a canceled job is stored.
     ((canceled,),) = stack.sql(
         "SELECT job_no FROM draftmill.job WHERE batch = %s AND id = 'b'", [m.batch("1")]
     )
