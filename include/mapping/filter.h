@@ -28,10 +28,9 @@ const struct input *filter_on_day(struct arena *a, const struct input *input, st
 /* Returns those of the conditions in @failed that are not bounds on a date. */
 uint32_t filter_without_date_bounds(const struct input *, uint32_t failed);
 
-/* If the filter keeps a row only while one of its dates is ahead, as `at_least: today` does, returns
- * that date of the bound job. Of several, it is the latest, and otherwise it is empty.
- * @input must have its variables, and must
- * not be the result of filter_on_day(). */
+/* If the filter keeps a row only while one of its dates is ahead, as `at_least: today` does,
+ * returns that date of the bound job. Of several, it is the latest, and otherwise it is empty.
+ * @input must have its variables, and must not be the result of filter_on_day(). */
 struct str filter_last_day(const struct input *, const struct job *);
 
 enum filter_verdict { FILTER_KEEP, FILTER_DROP, FILTER_INVALID, FILTER_HIDDEN };

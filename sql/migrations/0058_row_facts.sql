@@ -42,7 +42,7 @@ create table submitted_input (
 
 -- Bookkeeping: the last input that has changed what an id's row says.
 create table row_change (
-	campaign_key uuid primary key, -- the id's first key; under `once_per: batch`, its campaign's
+	campaign_key uuid primary key, -- like a first key, but the same in every batch
 	filtered_by  bigint not null,  -- a bit for each condition that dropped the row; 0: none did
 	input_no     bigint not null
 );

@@ -101,13 +101,16 @@ static void put_doubts(const struct json *counts, struct terminal *term)
 		      "{opted_out,#row}\n]"
 		      "[For review, because the input has another version: {conflicting,#row}\n]"
 		      "[Taken for a known id that is spelled differently: {look_alike,#row}\n]");
-	terminal_fill(
-		term, counts,
-		member_int(counts, "unreadable")
-			? "Waiting for a person: {unreadable,#pending job}, because most rows have a cell that "
-			  "cannot be read. Submit a corrected file, or cancel them with --allow-empty.\n"
-			: "[Waiting for a person: {waiting,#unsent email}. The input drops or lacks "
-			  "nearly all released rows, which may only mean that the export omits them.\n]");
+	if (member_int(counts, "unreadable"))
+		terminal_fill(term, counts,
+			      "Waiting for a person: {unreadable,#pending job}, because most rows "
+			      "have a cell that cannot be read. Submit a corrected file, or cancel "
+			      "them with --allow-empty.\n");
+	else
+		terminal_fill(term, counts,
+			      "[Waiting for a person: {waiting,#unsent email}. The input drops or "
+			      "lacks nearly all released rows, which may only mean that the export "
+			      "omits them.\n]");
 	for (size_t i = 0; i < json_size(batches); i++)
 		if (member_int(json_item(batches, i), "waiting"))
 			terminal_fill(term, json_item(batches, i),

@@ -194,8 +194,8 @@ create or replace function has_other_row(identity uuid, r followed_row) returns 
 language plpgsql stable as $$
 begin
 	return exists (select from followed_row where first_key = identity and row_key <> r.row_key)
-		or exists (
-			select from followed_row where twin_key = identity and row_key <> r.row_key);
+		or exists (select from followed_row
+			where twin_key = identity and row_key <> r.row_key);
 end $$;
 
 -- Sends the job of the id @identity to review, because of the row whose id is @other_key.
@@ -434,8 +434,8 @@ begin
 		r := applied.r;
 		result := applied.result;
 	else
-		-- The event is invalid or has another id, so it cannot correct the email. An approval
-		-- then holds only until the data changes again.
+		-- The event is invalid or has another id, so it cannot correct the email. An
+		-- approval then holds only until the data changes again.
 		doubt.sha := doubt.sha || e.sha;
 	end if;
 

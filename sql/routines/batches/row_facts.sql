@@ -118,8 +118,8 @@ begin
 		select * from jobs_of_rows(rows)
 	),
 	other_people as materialized (
-		select ids_of_other_people(array_agg((input).first_key), array_agg((input).recipients))
-			as first_key
+		select ids_of_other_people(array_agg((input).first_key),
+			array_agg((input).recipients)) as first_key
 		from matched m
 		where (input).profile <> job_profile and (input).recipients is not null
 			and job_state <> 'erased'
@@ -150,7 +150,8 @@ begin
 			and requested.budget is null
 			and not (input).has_budget as leaves_budget,
 		(settled_at < requested.again_at) is not false as predates_again,
-		case when is_refused and email_state = 'canceled' then 'refused' else email_state end,
+		case when is_refused and email_state = 'canceled' then 'refused'
+			else email_state end,
 		case when has_doubts then (select doubt from doubt_of_row(input)) end,
 		(input).first_key in (select first_key from other_people) as is_other_person,
 		is_refused
@@ -169,8 +170,9 @@ begin
 		offset 0
 	) email
 	cross join lateral (
-		select case when email_state in ('failed', 'canceled')
-			then has_refused_address(job_no, (input).recipients) end is true as is_refused
+		select (case when email_state in ('failed', 'canceled')
+			then has_refused_address(job_no, (input).recipients)
+		end) is true as is_refused
 		offset 0
 	) relay
 	left join batches requested on requested.name = (input).batch

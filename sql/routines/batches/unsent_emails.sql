@@ -90,16 +90,16 @@ begin
 end $$;
 
 -- Returns the batches in which the user's system has probably just noted the release: at least 90 %
--- of their standard texts, and more than one, are among the jobs @flipped, whose rows no longer meet
--- `when`. The jobs @unknown are not counted at all.
+-- of their standard texts, and more than one, are among the jobs @flipped, whose rows no longer
+-- meet `when`. The jobs @unknown are not counted at all.
 create or replace function marked_batches(flipped bigint[], unknown bigint[]) returns setof text
 language plpgsql stable security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
 begin
 	return query
 	select batch from email e
-	where batch = any(array(
-			select distinct batch from email where job_no = any(flipped) and batch <> ''))
+	where batch = any(array(select distinct batch from email
+			where job_no = any(flipped) and batch <> ''))
 		and state <> 'canceled' and job_no <> all(unknown)
 		and (select standard from job where job_no = e.job_no) = 'used'
 	group by batch

@@ -60,7 +60,8 @@ bool history_undoes_later_input(const struct whole_input *in, struct accident *o
 }
 
 /* Under `once_per: batch`, a first job in a new batch says nothing new about its row. A row without
- * an ID or a job is not remembered, because its key is a hash of data that no erasure would find. */
+ * an ID or a job is not remembered, because its key is a hash of data that no erasure would
+ * find. */
 static bool is_remembered(const struct item *item)
 {
 	const bool has_history = item->plan.revision > 0 || item->plan.job_state != JOB_none;

@@ -11,8 +11,8 @@
  *
  * No job changes before all input is read. A step that cannot go on calls context_fail(), and
  * submit() then frees what the run owns. Sending does not fail in that way: each job that Kafka has
- * not confirmed counts as not submitted. sql/routines/batches/row_rules.sql decides what a row does,
- * and config/manual/ids.md explains it.
+ * not confirmed counts as not submitted. sql/routines/batches/row_rules.sql decides what a row
+ * does, and config/manual/ids.md explains it.
  */
 #include "batch/submit/submit.h"
 
