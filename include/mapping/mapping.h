@@ -86,8 +86,8 @@ struct mapping_result {
 	struct str dropped; /* MAPPING_FILTERED: as much of the message as can be written */
 	enum mapping_start start;
 	struct str why_no_start; /* for START_NO */
-	/* Set if the profile sends, and the row fails the mapping's conditions on its state. It is a
-	 * hash of the failing values, or "marked" if they only record that the email was sent. */
+	/* Set if the profile sends, and the row fails the mapping's conditions on its state. It is
+	 * a hash of the failing values, or "marked" if they only record that the email was sent. */
 	struct str mismatch;
 	struct str old_id; /* in Debezium's `before`, or else in the row itself; may be absent */
 	/* The place of the change in PostgreSQL's log, and the Unix time of its commit. Both are 0

@@ -284,8 +284,7 @@ static enum mapping_verdict map_once(struct event *e, struct mapping_result *out
 
 /* ---- which rows are followed ---- */
 
-/* Whether @pointer names a part of the change, such as its operation, and not of the changed
- * row. */
+/* Whether @pointer is about the change, such as its operation, and not about the changed row. */
 static bool describes_change(struct str pointer)
 {
 	return str_is(pointer, "/op") || str_is(pointer, "/before") ||
