@@ -244,15 +244,23 @@ static void note_changed_campaign(struct accident *out, const struct of_profile 
 		       of->profile.p, (long long)e->n_rows);
 }
 
-/* A file with half of the held batch's rows or more is taken for the next month's. */
+static int64_t size_of_batch(const struct run *run, struct str batch)
+{
+	const char *name = arena_str(run->arena, batch).p;
+
+	return pg_int(context_rows(run->ctx, SQL(submit_batch_size), name), 0, 0);
+}
+
+/* A file with half of the held batch's rows or more is taken for the next month's. So is one that
+ * adds to a batch which already has jobs, or corrects it. */
 static void note_misplaced_correction(struct accidents *all, const struct of_profile *of,
 				      const struct earlier *e, int64_t n_read)
 {
+	const struct str own = all->run->defaults.batch;
 	struct accident *out = &all->misplaced_correction;
 
-	if (e->n_rows < of->n_valid ||
-	    2 * n_read >=
-		    pg_int(context_rows(all->run->ctx, SQL(submit_batch_size), e->batch.p), 0, 0))
+	if (e->n_rows < of->n_valid || 2 * n_read >= size_of_batch(all->run, e->batch) ||
+	    (own.n && size_of_batch(all->run, job_line_corrected_batch(own))))
 		return;
 	*out = (struct accident){.n_rows = e->n_rows, .batch = e->batch};
 	(void)ERR_CODE(&out->why, false, "held_in_other_batch",
