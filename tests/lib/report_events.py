@@ -9,6 +9,7 @@ It writes one JSON array per line to the descriptor that --events-fd names:
 The CPU time is that of pytest and of the processes that it has waited for, so it omits PostgreSQL.
 """
 
+import gc
 import json
 import os
 
@@ -24,6 +25,7 @@ def _take_cpu_s():
 
 
 def pytest_collection_finish():
+    gc.freeze()  # Otherwise each full garbage collection visits the objects of all collected tests.
     _take_cpu_s()
 
 
