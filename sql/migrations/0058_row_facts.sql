@@ -34,16 +34,17 @@ drop function if exists row_facts, may_write_again, needs_update, row_action, un
 
 -- Bookkeeping: the inputs of each campaign that sends emails. See routines/batches/inputs.sql.
 create table submitted_input (
-	campaign text,
-	sha      bytea,           -- of its rows, in their order
-	input_no bigint not null, -- the submission_no with which it last became the newest
+	campaign    text,
+	sha         bytea,            -- of its rows; under `once_per: batch`, also of its batch
+	input_no    bigint not null,  -- the submission_no with which it last became the newest
+	is_complete boolean not null, -- it was submitted with --complete
 	primary key (campaign, sha)
 );
 
 -- Bookkeeping: the last input that has changed what an id's row says.
 create table row_change (
 	campaign_key uuid primary key, -- like a first key, but the same in every batch
-	filtered_by  bigint not null,  -- a bit for each condition that dropped the row; 0: none did
+	drop_hash    bigint not null,  -- tells apart the reasons why it has no job; 0: it is valid
 	input_no     bigint not null
 );
 

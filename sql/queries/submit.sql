@@ -109,7 +109,7 @@ select draftmill.record_comparisons(
 select draftmill.count_released_emails($1);
 
 -- name: submit_marked_batches
-select * from draftmill.marked_batches($1, $2);
+select * from draftmill.marked_batches($1, $2, $3, $4);
 
 -- name: submit_has_pending
 select draftmill.has_pending_jobs();
@@ -226,13 +226,14 @@ select draftmill.store_invalid_rows($1,
 	case when $4::json is not null then array(select json_array_elements_text($4)) end);
 
 -- name: submit_older_input
-select draftmill.older_input_no($1, decode($2, 'hex'));
+select * from draftmill.older_input($1, decode($2, 'hex'));
 
 -- name: submit_changed_since
-select draftmill.count_changed_since($1, $2);
+-- Returns zero-based positions in the parallel arrays $1 and $2.
+select draftmill.changed_since($1, $2, $3) - 1;
 
 -- name: submit_input
-select draftmill.record_input($1, decode($2, 'hex'), $3);
+select draftmill.record_input($1, decode($2, 'hex'), $3, $4);
 
 -- name: submit_row_changes
 select draftmill.record_row_changes(

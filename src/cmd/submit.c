@@ -137,13 +137,14 @@ static void put_advice(const struct json *counts, struct terminal *term)
 		      "these are different outputs, give this profile a `campaign` of its own.\n]");
 	terminal_fill(term, counts,
 		      "[Skipped although their email failed: {released_email_failed,#row}. Correct "
-		      "the address, or use `draftmill send retry`.\n]");
+		      "the address, or use `draftmill send retry`. A row that has changed "
+		      "needs --again-id.\n]");
 	if (member_int(counts, "outdated"))
 		terminal_printf(term, "To write a new output whenever a row changes, set "
 				      "`once_per: change` in the profile.\n");
 	else if (member_int(counts, "needs_again") && !member_int(counts, "up_to_date") &&
 		 !member_int(counts, "new") && !n_changed && !member_int(counts, "again") &&
-		 !member_int(counts, "not_again"))
+		 !member_int(counts, "not_again") && !member_int(counts, "released_email_failed"))
 		terminal_printf(term, "To write the same rows again, add --again.\n");
 }
 

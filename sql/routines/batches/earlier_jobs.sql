@@ -120,7 +120,7 @@ $$;
 --   campaign  A job from when this profile had a different campaign.
 --   batch     A job with the same content in another batch, `job_batch`. `version` is the hash of
 --             its profile.
---   held      The id's newest job is pending in `job_batch`, which is on hold.
+--   held      The id's newest job is held in `job_batch`, or in a batch for its corrections.
 --   output    An earlier job that already has an output.
 --   declined  An earlier job that a person rejected or withdrew.
 -- A bitmap scan would read all index entries of a hash, despite the limit in jobs_with_content().
@@ -170,7 +170,7 @@ begin
 	select f.n, 'output', null, null from unserved f
 	where has_output_in_other_batch(id, own_source, prefix)
 	union
-	select f.n, 'held', f.batch, null from related f
+	select f.n, 'held', corrected_batch(f.batch), null from related f
 	where is_newest and is_of_other_batch
 		and (first_key in (select first_key from newest where state = 'pending')) is true
 		and (select hold from batch b where b.batch = f.batch) = 'held'
@@ -179,8 +179,9 @@ begin
 		select first_key from newest where state in ('rejected', 'withdrawn'))) is true;
 end $$;
 
--- For rows without an id, finds the newest email that another such row has queued or sent to one of
--- their @recipients, in the same source and with the same profile. `n` is the position of the row.
+-- For rows without an id, finds the newest email that another such row has released to one of
+-- their @recipients, in the same source and with the same profile. It does not count if it expired
+-- or was canceled. `n` is the position of the row.
 create or replace function emailed_before(sources text[], profiles text[], recipients text[])
 returns table (n bigint, other_key uuid)
 language plpgsql stable security definer set search_path = draftmill, pg_temp
@@ -205,7 +206,8 @@ begin
 			select first_key from job_key
 			where job_no = first_round(number) and is_content_id offset 0
 		) made
-		where (select state not in ('canceled', 'failed') from email where job_no = number)
+		where (select state not in ('canceled', 'failed') or reason = 'refused'
+			from email where job_no = number)
 	)
 	select distinct on (n) n, first_key
 	from recipients_of(array(select job_no from emailed)) recipient

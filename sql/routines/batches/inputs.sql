@@ -4,42 +4,51 @@
 -- last input that changed or filtered its row. `submit` refuses a repeat that would act on an id
 -- with a higher number than its own. See src/batch/submit/input_history.c.
 
--- Returns the number of an input that was submitted before, unless it is still the newest.
-create or replace function older_input_no(of_campaign text, of_sha bytea) returns bigint
-language sql stable security definer set search_path = draftmill, pg_temp
-return (select input_no from submitted_input own
-	where (campaign, sha) = (of_campaign, of_sha) and exists (
-		select from submitted_input
-		where campaign = of_campaign and input_no > own.input_no));
+-- Returns a row if the input was submitted before, and is no longer the newest. `has_complete` says
+-- whether one of the later ones claimed to have all rows.
+create or replace function older_input(of_campaign text, of_sha bytea)
+returns table (input_no bigint, has_complete boolean)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select own.input_no, bool_or(later.is_complete)
+	from submitted_input own
+	join submitted_input later on later.campaign = own.campaign and later.input_no > own.input_no
+	where (own.campaign, own.sha) = (of_campaign, of_sha)
+	group by own.input_no
+$$;
 
--- Counts the ids among @keys whose rows have changed since input @number.
-create or replace function count_changed_since(keys uuid[], number bigint) returns bigint
-language sql stable security definer set search_path = draftmill, pg_temp
-return (select count(*) from row_change where campaign_key = any(keys) and input_no > number);
+-- Returns the positions of the ids among @keys whose rows have changed since input @number. The row
+-- of an id with @refuses has opted out, which undoes only a later row that was valid.
+create or replace function changed_since(keys uuid[], refuses boolean[], number bigint)
+returns setof bigint language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select n from unnest(keys, refuses) with ordinality as asked (key, is_refusal, n)
+	where (select input_no > number and (drop_hash = 0 or not is_refusal)
+		from row_change where campaign_key = key)
+$$;
 
 -- Makes an input the newest of its campaign.
-create or replace function record_input(of_campaign text, of_sha bytea, number bigint) returns void
+create or replace function record_input(of_campaign text, of_sha bytea, number bigint,
+	has_all_rows boolean) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
-	insert into submitted_input values (of_campaign, of_sha, number)
-	on conflict (campaign, sha) do update set input_no = number
+	insert into submitted_input values (of_campaign, of_sha, number, has_all_rows)
+	on conflict (campaign, sha) do update set input_no = number, is_complete = has_all_rows
 $$;
 
 -- Records what input @number says about some ids. One whose `input_no` is null has changed no job,
--- and counts only if the filter drops it for a new reason. A row that stays filtered night after
+-- and counts only if its row is dropped for a new reason. A row that stays filtered night after
 -- night is therefore read, but not written.
 create or replace function record_row_changes(changes row_change[], number bigint) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	insert into row_change
-	select distinct on (campaign_key) campaign_key, filtered_by, number
+	select distinct on (campaign_key) campaign_key, drop_hash, number
 	from unnest(changes) new
-	where input_no is not null or filtered_by is distinct from (
-		select filtered_by from row_change where campaign_key = new.campaign_key)
-	order by campaign_key, filtered_by
+	where input_no is not null or drop_hash is distinct from (
+		select drop_hash from row_change where campaign_key = new.campaign_key)
+	order by campaign_key, drop_hash
 	on conflict (campaign_key) do update
-		set filtered_by = excluded.filtered_by, input_no = number
+		set drop_hash = excluded.drop_hash, input_no = number
 $$;
 
 -- ---- privileges ----
 
-grant execute on routine older_input_no, count_changed_since, record_input, record_row_changes
+grant execute on routine older_input, changed_since, record_input, record_row_changes
 	to draftmill_worker, draftmill_operator;

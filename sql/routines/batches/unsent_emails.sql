@@ -91,8 +91,10 @@ end $$;
 
 -- Returns the batches in which the user's system has probably just noted the release: at least 90 %
 -- of their standard texts, and more than one, are among the jobs @flipped, whose rows no longer
--- meet `when`. The jobs @unknown are not counted at all.
-create or replace function marked_batches(flipped bigint[], unknown bigint[]) returns setof text
+-- meet `when`. The input tells that about the jobs @known, and cannot tell it about the jobs
+-- @unknown, which are not counted. Any other job counts as unchanged, unless the input @is_complete.
+create or replace function marked_batches(flipped bigint[], known bigint[], unknown bigint[],
+	is_complete boolean) returns setof text
 language plpgsql stable security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
 begin
@@ -100,7 +102,8 @@ begin
 	select batch from email e
 	where batch = any(array(select distinct batch from email
 			where job_no = any(flipped) and batch <> ''))
-		and state <> 'canceled' and job_no <> all(unknown)
+		and state <> 'canceled'
+		and case when is_complete then job_no = any(known) else job_no <> all(unknown) end
 		and (select standard from job where job_no = e.job_no) = 'used'
 	group by batch
 	having count(*) filter (where job_no = any(flipped)) >= greatest(2, 0.9 * count(*));

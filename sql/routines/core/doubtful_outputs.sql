@@ -147,8 +147,9 @@ create or replace function require_no_missing_rows(name text) returns void
 language plpgsql stable as $$
 begin
 	if draftmill.has_missing_rows(name) then
-		raise exception 'a newer file has none of the rows of batch %; submit a file that '
-			'has them, or confirm them with `draftmill batch resume`', name
+		raise exception 'a newer file has none of the rows of batch %, or has them '
+			'with unreadable cells; submit a file that has them, or confirm them with '
+			'`draftmill batch resume`', name
 			using constraint = 'rows_missing';
 	end if;
 end $$;

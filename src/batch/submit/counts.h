@@ -62,7 +62,8 @@ enum tally { TALLIES(X) N_TALLIES };
 struct accident {
 	struct err why; /* its code is empty if there is none */
 	int64_t n_rows;
-	struct str batch; /* that has their earlier jobs; may be absent */
+	struct str example; /* names one of the rows; may be absent */
+	struct str batch;   /* that has their earlier jobs; may be absent */
 };
 
 enum { DECLINED_NAMED_MAX = 50 };

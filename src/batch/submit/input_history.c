@@ -18,9 +18,18 @@ static const char *campaign_of(const struct run *run)
 	return opt_out_campaign(run->profile, run->defaults.source).p;
 }
 
+/* Under `once_per: batch`, the same rows in another batch are a new mailing, not a repeat. */
 static const char *hash_of(const struct items *items)
 {
-	return arena_hex(items->run->arena, items->sha, SHA_BYTES).p;
+	const struct run *run = items->run;
+	struct digest *digest = digest_begin("draftmill/input/1");
+	uint8_t sha[SHA_BYTES];
+
+	digest_bytes(digest, (struct str){(const char *)items->sha, SHA_BYTES});
+	if (run->profile->once_per == ONCE_PER_BATCH && run->defaults.batch.p)
+		digest_bytes(digest, job_line_corrected_batch(run->defaults.batch));
+	digest_end(digest, sha);
+	return arena_hex(run->arena, sha, SHA_BYTES).p;
 }
 
 /* Whether the item creates, replaces or cancels a job, or may end an opt-out. */
@@ -32,43 +41,89 @@ static bool changes_state(const struct item *item)
 		item->plan.doubt != DOUBT_NONE);
 }
 
+static bool has_had_job(const struct item *item)
+{
+	return item->plan.revision > 0 || item->plan.job_state != JOB_none;
+}
+
+/* Of the filtered rows, only an opt-out stops an email without a comparison or a count. */
+static bool opts_out(const struct item *item)
+{
+	return item->row.kind == KIND_filtered && item->row.email_effect == STOPS_EMAIL;
+}
+
+static void count_undone(struct run *run, const struct item *item, struct accident *out)
+{
+	if (!out->n_rows++)
+		out->example =
+			item->row.row_no
+				? arena_printf(run->arena, "row %lld", (long long)item->row.row_no)
+				: arena_printf(run->arena, "the missing id %s", item->row.id);
+}
+
+/* Counts the items that would undo what an input after @number says. A row that has become due only
+ * now leaves no trace in a later input that lacks it. So if one of those was complete, such a row
+ * counts too. */
+static void find_undone(struct items *items, const char *number, bool has_complete,
+			struct accident *out)
+{
+	struct run *run = items->run;
+	struct item **asked = arena_array(run->arena, struct item *, CHANGES_AT_ONCE);
+
+	for (struct item *item = items->first; item;) {
+		struct json_out *keys = list_new(run, '{'), *refuses = list_new(run, '{');
+
+		for (int n = 0; item && n < CHANGES_AT_ONCE; item = item->next) {
+			if (has_complete && item->plan.action == ACTION_write &&
+			    !has_had_job(item)) {
+				count_undone(run, item, out);
+			} else if (changes_state(item) || opts_out(item)) {
+				asked[n++] = item;
+				list_put_key(keys, NULL, item->row.campaign_key);
+				json_put_bool(refuses, NULL, !changes_state(item));
+			}
+		}
+		const struct pg_rows *found =
+			list_query(run, keys, SQL(submit_changed_since), list_end(refuses), number);
+
+		for (int i = 0; i < pg_n(found); i++)
+			count_undone(run, asked[pg_int(found, i, 0)], out);
+	}
+}
+
 bool history_undoes_later_input(const struct whole_input *in, struct accident *out)
 {
+	enum { INPUT_NO, HAS_COMPLETE };
 	struct run *run = in->items->run;
 
 	if (!run->profile->send)
 		return false;
-	const struct str number = pg_text(context_rows(run->ctx, SQL(submit_older_input),
-						       campaign_of(run), hash_of(in->items)),
-					  0, 0);
+	const struct pg_rows *older = context_rows(run->ctx, SQL(submit_older_input),
+						   campaign_of(run), hash_of(in->items));
 
-	if (!number.p)
+	if (!pg_n(older))
 		return false;
-	struct json_out *keys = list_new(run, '{');
-
 	in->history->is_old_repeat = true;
-	for (const struct item *item = in->items->first; item; item = item->next)
-		if (changes_state(item))
-			list_put_key(keys, NULL, item->row.campaign_key);
-	out->n_rows = pg_int(
-		context_rows(run->ctx, SQL(submit_changed_since), list_end(keys), number.p), 0, 0);
-	return ERR_CODE(&out->why, out->n_rows > 0, "older_input",
+	find_undone(in->items, pg_text(older, 0, INPUT_NO).p, pg_bool(older, 0, HAS_COMPLETE), out);
+	if (!out->n_rows)
+		return false;
+	return ERR_CODE(&out->why, true, "older_input",
 			"this input was submitted before, and repeating it would undo what a later "
-			"one says about %lld row%s; submit the newest export instead, or add "
-			"--restore if this one is right",
-			(long long)out->n_rows, plural(out->n_rows));
+			"one says about %lld row%s, such as %s; submit the newest export instead, "
+			"or add --restore if this one is right",
+			(long long)out->n_rows, plural(out->n_rows), out->example.p);
 }
 
-/* Under `once_per: batch`, a first job in a new batch says nothing new about its row. A row without
- * an ID or a job is not remembered, because its key is a hash of data that no erasure would
- * find. */
+/* An unreadable row says nothing about the data, and neither does a first job in a new batch under
+ * `once_per: batch`. A row without an ID or a job is not remembered, because its key is a hash of
+ * data that no erasure would find. */
 static bool is_remembered(const struct item *item)
 {
-	const bool has_history = item->plan.revision > 0 || item->plan.job_state != JOB_none;
-
-	if (item->row.kind == KIND_filtered && item->row.filtered_by)
-		return has_history || !item->row.is_id_made;
-	return changes_state(item) && (has_history || item->plan.doubt != DOUBT_NONE ||
+	if (item->row.kind == KIND_invalid && !item->row.is_below_min)
+		return false;
+	if (item->row.kind <= KIND_invalid && item->row.drop_hash)
+		return has_had_job(item) || !item->row.is_id_made;
+	return changes_state(item) && (has_had_job(item) || item->plan.doubt != DOUBT_NONE ||
 				       item->row.profile->once_per != ONCE_PER_BATCH);
 }
 
@@ -76,10 +131,13 @@ void history_record(const struct input_history *history, const char *number)
 {
 	const struct items *items = history->items;
 	struct run *run = items->run;
+	const bool is_complete = run->options->absence == ABSENCE_CANCELS_ALL &&
+				 run->profile->once_per != ONCE_PER_BATCH;
 
 	if (!run->profile->send || history->is_old_repeat)
 		return;
-	context_execute(run->ctx, SQL(submit_input), campaign_of(run), hash_of(items), number);
+	context_execute(run->ctx, SQL(submit_input), campaign_of(run), hash_of(items), number,
+			is_complete ? "true" : "false");
 	for (const struct item *item = items->first; item;) {
 		struct json_out *o = list_new(run, '[');
 
@@ -88,7 +146,7 @@ void history_record(const struct input_history *history, const char *number)
 				continue;
 			json_open(o, NULL, '{');
 			list_put_key(o, "campaign_key", item->row.campaign_key);
-			json_put_int(o, "filtered_by", item->row.filtered_by);
+			json_put_int(o, "drop_hash", item->row.drop_hash);
 			if (changes_state(item))
 				json_put_str(o, "input_no", str_c(number));
 			json_close(o, '}');

@@ -56,8 +56,8 @@ struct item_row {
 	/* A filtered row keeps its values if it may have to be compared with another ID's job. */
 	const struct newer_row *dropped_row;
 
-	/* These bits are the conditions that have dropped the row, apart from bounds on dates. */
-	uint32_t filtered_by;
+	/* This changes with the reason why a readable row has no job; see input_history.c. */
+	uint32_t drop_hash;
 
 	bool has_revision, has_time, asks_for_hold, asks_again; /* See input_row. */
 	bool has_filtered_row; /* This row or another one with its ID was filtered out. */

@@ -334,7 +334,7 @@ static void warn_of_kept_jobs(struct run *run, const struct items *items)
 		  "to apply a changed profile to them, use `draftmill rerun --batch NAME`");
 }
 
-/* The filter tests single rows, and only an opt-out reaches the others. */
+/* Names the IDs whose filtered row does not put the job of their kept row in doubt. */
 static void warn_of_filtered_ids(struct run *run, const struct items *items)
 {
 	struct str ids = STR("the filtered row is ignored for");
@@ -342,7 +342,8 @@ static void warn_of_filtered_ids(struct run *run, const struct items *items)
 
 	for (const struct item *item = items->first; item; item = item->next)
 		if (item->row.kind == KIND_valid && item->row.has_filtered_row &&
-		    !item->plan.has_refusal && n++ < IDS_NAMED_MAX)
+		    !item->plan.has_refusal && item->plan.new_doubt == RAISES_NONE &&
+		    n++ < IDS_NAMED_MAX)
 			ids = arena_printf(run->arena, "%s%s %s", ids.p, n > 1 ? "," : "",
 					   item->row.id);
 	log_count(

@@ -173,6 +173,12 @@ static struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 	return first;
 }
 
+/* Returns a number other than 0. */
+static uint32_t hash_of_values(struct str message)
+{
+	return (uint32_t)str_hash(message) | 1;
+}
+
 static void add_filtered(struct reader *r)
 {
 	const struct jobfile_line *line = r->line;
@@ -180,8 +186,9 @@ static void add_filtered(struct reader *r)
 	struct item *item = add_unwanted_row(r, KIND_filtered);
 
 	invalid_add(r->invalid_rows, r->chunk->arena, line, item, "filtered", &line->why);
+	/* A row that is only not due yet may still get a job, so its values matter. */
 	if (item && item->row.kind == KIND_filtered)
-		item->row.filtered_by |= filtered_by;
+		item->row.drop_hash |= filtered_by ? filtered_by : hash_of_values(line->content);
 	if (item && filtered_by)
 		doubts_add_filtered(r->doubts, r->chunk->arena, item, line);
 }
@@ -194,6 +201,7 @@ static void reject(struct reader *r, struct item *id, const char *reason, const 
 
 	if (id && id->row.kind == KIND_invalid && strcmp(why->code, "below_min") == 0) {
 		id->row.is_below_min = true;
+		id->row.drop_hash = hash_of_values(message);
 		if (id->row.profile->send && message.p && id->row.row_no == r->line->row_no)
 			chunk_add_dropped(r->chunk, id,
 					  (struct newer_row){id->row.profile, message, r->run->day,

@@ -57,19 +57,26 @@ void flips_add(struct standard_flips *all, const struct chunk *chunk)
 	}
 }
 
-/* A filtered row is not read any further once its email was sent, so it counts for neither side. */
+/* A row that is not valid has been tested against `when` only if its email is still to be sent. */
+static bool was_tested(const struct item *item)
+{
+	return item->row.kind == KIND_valid || (item->row.kind == KIND_filtered &&
+						item_has_unsent_email(item) && !item_cancels(item));
+}
+
 static void find_marked_batches(struct standard_flips *all)
 {
 	struct run *run = all->items->run;
-	struct json_out *unknown = list_new(run, '{');
+	struct json_out *known = list_new(run, '{'), *unknown = list_new(run, '{');
 
 	all->marked_batches = run_tree(run);
 	for (const struct item *item = all->items->first; item; item = item->next)
-		if (item->row.kind == KIND_filtered && item->plan.job_no != ROW_NULL &&
-		    !item_has_unsent_email(item))
-			json_put_int(unknown, NULL, item->plan.job_no);
-	const struct pg_rows *rows = context_rows(run->ctx, SQL(submit_marked_batches),
-						  list_end(all->flipped), list_end(unknown));
+		if (item->row.kind != KIND_ignored && item->plan.job_state == JOB_released &&
+		    item->plan.job_no != ROW_NULL)
+			json_put_int(was_tested(item) ? known : unknown, NULL, item->plan.job_no);
+	const struct pg_rows *rows = context_rows(
+		run->ctx, SQL(submit_marked_batches), list_end(all->flipped), list_end(known),
+		list_end(unknown), run->options->absence != ABSENCE_KEEPS ? "true" : "false");
 
 	for (int i = 0; i < pg_n(rows); i++) {
 		const char **batch = arena_alloc(run->arena, sizeof(*batch));

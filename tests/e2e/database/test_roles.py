@@ -234,4 +234,4 @@ def test_stop_reasons_are_in_the_database(stack):
         and found["max_iterations"] == "escalated"
         and found["poison"] == "failed"
     )
-    assert len(found) == 39
+    assert len(found) == 40

@@ -243,7 +243,7 @@ def test_a_corrected_address_is_written_again_if_its_email_failed(stack, table):
         table.update(2, amount_cents=20000)
         table.update(3, email="moved@example.net")
         assert release_and_send(stack, table, relay) == [("dana3", 100), ("right", 100)]
-    assert count(stack, "job") == 5  # both failed emails were replaced
+    assert count(stack, "job") == 4  # only the new address gets another draft
 
 
 def test_events_stop_and_replace_queued_emails(stack, table):

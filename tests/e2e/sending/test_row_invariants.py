@@ -95,6 +95,9 @@ def test_a_note_on_nearly_every_row_is_a_mark_of_sending(stack, n_noted, n_repla
     mails.submit("mon", [invoice(f"r{i}") for i in range(10)])
     tonight = [invoice(f"r{i}", owner="Reminder sent") for i in range(n_noted)]
     assert mails.submit("tue", tonight, "--dry-run").get("replacing", 0) == n_replaced
+    paid = [invoice(f"r{i}", status="paid") for i in range(n_noted, 10)]
+    assert "replacing" not in mails.submit("tue", tonight + paid, "--dry-run")
+    assert "replacing" not in mails.submit("tue", tonight, "--dry-run --complete")
     cancel(mails, "mon")
 
 
@@ -166,6 +169,22 @@ def test_a_repeated_input_undoes_nothing(mails, relay, olga):
     assert mails.send(relay) == [("elsewhere", 540), ("paid", 7), ("price", 45), ("same", 540)]
 
 
+def test_a_repeat_is_judged_by_rows_without_a_job(stack):
+    def is_refused(name, tuesday, options="", monday=None):
+        monday = monday or invoice("c", due=day(0))
+        mails = Export(stack, f"due-{name}", variables=WITH_MIN, hold=True)
+        mails.submit("mon", [monday], f"--today {day(-1)}")
+        mails.submit("tue", [invoice("other"), *tuesday], f"--today {day(-1)} {options}", None)
+        return "error" in mails.submit("mon", [monday], "--dry-run", None)
+
+    assert is_refused("gone", [], "--complete")
+    assert is_refused("cheaper", [invoice("c", due=day(0), amount="45")])
+    assert is_refused("zero", [invoice("c", amount="0")])
+    assert is_refused("in", [invoice("c", opted_out="no")], "", invoice("c", opted_out="yes"))
+    assert not is_refused("same", [invoice("c", due=day(0))])
+    assert not is_refused("spoiled", [invoice("c", due="12/2/26")], "", invoice("c"))
+
+
 def test_a_repeat_does_not_forget_a_later_opt_out(mails, relay):
     mails.change(once_per="batch")
     may = [invoice("a", opted_out="no"), invoice("b")]
@@ -173,7 +192,8 @@ def test_a_repeat_does_not_forget_a_later_opt_out(mails, relay):
     assert len(mails.send(relay)) == 2
     mails.submit("june", [invoice("a", opted_out="yes")])
     mails.say("may", may, status=REFUSED)
-    assert len(mails.stack.sql("SELECT FROM draftmill.opt_out WHERE campaign = %s", [mails.name]))
+    assert mails.stack.sql("SELECT FROM draftmill.opt_out WHERE campaign = %s", [mails.name])
+    assert mails.submit("july", may, "--dry-run --again")["new"] == 2
 
 
 # ---- who a row is ----
@@ -200,6 +220,8 @@ def test_a_correction_under_a_new_name(mails, olga):
     assert mails.submit("june", rows(3), "--dry-run")["new"] == 3
     assert mails.submit("june", rows(1) + [invoice("new")], "--dry-run")["new"] == 2
     assert mails.submit("fixes", rows(2), "--dry-run --again")["new"] == 2
+    mails.submit("may-corrections", [invoice("late")], "--hold")
+    mails.say("fixes", rows(1) + [invoice("late")], status=REFUSED)
     assert mails.submit("may-corrections", rows(2))["replacing"] == 2
 
 

@@ -193,7 +193,7 @@ def test_a_row_that_returns_does_not_send_its_text_of_a_past_day(stack):
     decide(stack, "back-approved", "approve")
     drain(stack)
     desk.write(desk.row("other"), options=["--complete"])
-    desk.write(*rows, batch="back-today")
+    desk.write(*rows, batch="back-today", options=["--restore"])
     assert desk.states() == {"approved": "needs_review", "other": "held", "unseen": "released"}
     assert desk.select("text ~ '2020'", "v_output").count(("unseen", False)) == 1
 
