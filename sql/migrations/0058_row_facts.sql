@@ -26,6 +26,8 @@ create type row_fact as (
 
 -- The first key of the look-alike whose job stands for this row, which then has no job of its own.
 alter table followed_row add column twin_key uuid;
+-- The values of the row's newest event, which its job lacks if it was sent or does not print them.
+alter table followed_row add column meaning_sha bytea;
 create index followed_row_twin on followed_row (twin_key) where twin_key is not null;
 
 drop function if exists row_facts, may_write_again, needs_update, row_action, unsent_row_action,

@@ -230,7 +230,9 @@ begin
 	end if;
 	twin_key := twin.other_key;
 	input.twin_is_present := has_other_row(twin_key, r);
-	input.equals_twin := has_meaning(twin_key, twin.revision, e.meaning_sha);
+	input.equals_twin := has_meaning(twin_key, twin.revision, e.meaning_sha) or exists (
+		select from followed_row
+		where first_key = twin.other_key and meaning_sha = e.meaning_sha);
 	action := (select p.action from plan_rows(array[input], false) p);
 	if action = 'rename' then
 		action := (select p.action from plan_rows(array[valid_row(e, twin_key)], false) p);
@@ -342,7 +344,7 @@ create or replace function apply_event(e row_event, inout r followed_row, out re
 language plpgsql as $$
 declare
 	identity constant uuid := coalesce(delivery_key(e.source, e.id, 0), r.first_key,
-		delivery_key(e.source, e.old_id, 0));
+		r.twin_key, delivery_key(e.source, e.old_id, 0));
 	as_sent constant row_event := e; -- a new job gets the current hash
 	inputs input_row[];
 	input input_row;
@@ -404,6 +406,8 @@ begin
 		then input.first_key end;
 	update followed_row set first_key = null
 	where first_key = r.first_key and row_key <> r.row_key;
+	r.meaning_sha := case when p.job_state is distinct from 'erased'
+		then input.meaning_sha end;
 	r.is_applied := e.kind = 'valid';
 end $$;
 
@@ -504,7 +508,7 @@ begin
 		perform record_opt_outs(array[opt_out_of_event(e)], '{}');
 	end if;
 	update followed_row set has_started = r.has_started, first_key = r.first_key,
-		twin_key = r.twin_key,
+		twin_key = r.twin_key, meaning_sha = r.meaning_sha,
 		partition = e.partition, "offset" = e."offset", is_applied = r.is_applied,
 		timestamp_ms = greatest(timestamp_ms, e.timestamp_ms), lsn = coalesce(e.lsn, lsn),
 		changed_ms = case when e.lsn is null then changed_ms else e.changed_ms end

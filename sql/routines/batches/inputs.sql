@@ -11,7 +11,8 @@ returns table (input_no bigint, has_complete boolean)
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select own.input_no, bool_or(later.is_complete)
 	from submitted_input own
-	join submitted_input later on later.campaign = own.campaign and later.input_no > own.input_no
+	join submitted_input later
+		on later.campaign = own.campaign and later.input_no > own.input_no
 	where (own.campaign, own.sha) = (of_campaign, of_sha)
 	group by own.input_no
 $$;

@@ -91,8 +91,8 @@ end $$;
 
 -- Returns the batches in which the user's system has probably just noted the release: at least 90 %
 -- of their standard texts, and more than one, are among the jobs @flipped, whose rows no longer
--- meet `when`. The input tells that about the jobs @known, and cannot tell it about the jobs
--- @unknown, which are not counted. Any other job counts as unchanged, unless the input @is_complete.
+-- meet `when`. The rows of the jobs @known were tested for that. Those of @unknown were dropped,
+-- and are not counted. Any other job counts as unchanged, unless the input @is_complete.
 create or replace function marked_batches(flipped bigint[], known bigint[], unknown bigint[],
 	is_complete boolean) returns setof text
 language plpgsql stable security definer set search_path = draftmill, pg_temp

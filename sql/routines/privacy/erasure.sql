@@ -376,6 +376,8 @@ begin
 		select first_key from job_key where job_no = any(numbers)));
 	delete from row_comparison where first_key = any(array(
 		select first_key from job_key where job_no = any(numbers)));
+	update followed_row set meaning_sha = null where first_key = any(array(
+		select first_key from job_key where job_no = any(numbers)));
 	delete from submitted_row where first_key = any(array(
 		select first_key from job_key where job_no = any(numbers)));
 	-- The key of a generated id is a hash of its row too.

@@ -132,11 +132,16 @@ static void add_known(struct look_alikes *all, const struct chunk *chunk)
 			->known = known;
 	}
 	for (int i = 0; i < chunk->n_dropped; i++) {
-		if (!known_id_is_possible(chunk->dropped[i]))
+		const struct newer_row *dropped = &chunk->dropped_row[i];
+		/* A row below its `min`, or marked as sent, may outdate its twin's email. */
+		const bool may_have_twin = may_look_alike(chunk->dropped[i]) &&
+					   (dropped->is_invalid || dropped->is_unmarked);
+
+		if (!may_have_twin && !known_id_is_possible(chunk->dropped[i]))
 			continue;
 		struct newer_row *row = arena_alloc(all->run->arena, sizeof(*row));
 
-		*row = chunk->dropped_row[i];
+		*row = *dropped;
 		row->message = arena_str(all->run->arena, row->message);
 		chunk->dropped[i]->row.dropped_row = row;
 	}

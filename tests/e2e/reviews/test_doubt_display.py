@@ -66,7 +66,7 @@ def test_an_opt_out_is_the_cause_everywhere(mails, ui):
     )
 
     mails.submit("wed", [invoice("b", to="ann", status="paid"), invoice("c", to="cy")])
-    mails.submit("thu", [invoice("b", to="ann")])
+    mails.submit("thu", [invoice("b", to="ann", opted_out="no")])
     review = review_page(ui.person("ana"), mails)
     assert not review.texts_of(".doubt") and review.text_of("#doubt-ended")
 

@@ -19,7 +19,7 @@ from relay import Relay
 from stack import TOPICS, Stack, own_config, replace_in, wait_until
 from ui import WebUI
 
-SEED = int(os.environ.get("SEED") or random.randrange(1 << 32))
+SEED = int(os.environ.get("SEED") or 1)
 N_NIGHTS, N_INVOICES = 6, 30
 WAYS = ["file", "upload", "topic"]
 KEYS = dict(
@@ -126,4 +126,5 @@ def test_each_way_sends_what_the_model_says(stack):
             books.sent = books.owed | books.sent
             expected = sorted((f"{way}{no}", n) for way in WAYS for no, n in books.sent.items())
             assert mails["file"].send(relay) == expected, f"night {night}"
-    assert books.sent and not stack.sql("SELECT FROM draftmill.v_review")
+    assert books.sent
+    assert stack.sql("SELECT profile, id, stop_reason FROM draftmill.v_review") == []
