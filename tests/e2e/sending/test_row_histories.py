@@ -118,7 +118,10 @@ def test_each_way_sends_what_the_model_says(stack):
     with working(stack), WebUI(stack, operators=["olga"]) as ui, Relay() as relay:
         for night in range(N_NIGHTS):
             changed = books.change(night)
-            publish(stack, producer, [r for no in changed for r in books.rows("topic", no).items()])
+            events = [row for no in changed for row in books.rows("topic", no).items()]
+            # A twin whose event came first would differ from its row for a moment, and be reviewed.
+            for is_twin in False, True:
+                publish(stack, producer, [e for e in events if ("twin" in e[0]) == is_twin])
             upload(ui.person("olga"), mails["upload"], books.export("upload"))
             mails["file"].submit("all", books.export("file"), status=None)
             if night not in (3, N_NIGHTS - 1):
