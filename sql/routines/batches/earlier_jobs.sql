@@ -116,11 +116,42 @@ language sql stable as $$
 	offset 0
 $$;
 
+-- Under `once_per: batch`, returns the campaign's other sources that have a batch on hold. `name`
+-- is the batch that each was begun with.
+create or replace function other_held_sources(own_source text, own_batch text)
+returns table (source text, name text) language sql stable as $$
+	select distinct source, draftmill.corrected_batch(batch)
+	from draftmill.campaign_batch listed
+	where campaign = draftmill.campaign_of_source(own_source, own_batch)
+		and source <> own_source
+		and (select hold = 'held' and state <> 'canceled' from draftmill.batch
+			where batch = listed.batch)
+$$;
+
+-- Whether a source has a job for an id, or for a look-alike. A few rows that were corrected in a
+-- spreadsheet may well have lost their leading zeros.
+create or replace function source_has_id(of_source text, of_id text) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	likeness constant text collate "C" := id_likeness(of_id);
+begin
+	return exists (
+		select from (
+			select id from job
+			where id_likeness(id) collate "C" = likeness and source = of_source
+				and baseline_no is null
+			union all
+			select id from expected_job
+			where id_likeness(id) collate "C" = likeness and source = of_source
+		) similar_ids
+		where look_alike_form(id) = look_alike_form(of_id));
+end $$;
+
 -- Looks for earlier jobs of @ids under other sources. `cause` says what was found for @ids[n]:
 --   campaign  A job from when this profile had a different campaign.
 --   batch     A job with the same content in another batch, `job_batch`. `version` is the hash of
 --             its profile.
---   held      The id's newest job is held in `job_batch`, or in a batch for its corrections.
+--   held      A job in `job_batch` or its corrections, one of which is on hold.
 --   output    An earlier job that already has an output.
 --   declined  An earlier job that a person rejected or withdrew.
 -- A bitmap scan would read all index entries of a hash, despite the limit in jobs_with_content().
@@ -170,10 +201,11 @@ begin
 	select f.n, 'output', null, null from unserved f
 	where has_output_in_other_batch(id, own_source, prefix)
 	union
-	select f.n, 'held', corrected_batch(f.batch), null from related f
-	where is_newest and is_of_other_batch
-		and (first_key in (select first_key from newest where state = 'pending')) is true
-		and (select hold from batch b where b.batch = f.batch) = 'held'
+	select f.n, 'held', name, null
+	from (select distinct source, batch from asked where prefix is not null) own
+	cross join other_held_sources(own.source, own.batch) held
+	join asked f on (f.source, f.batch) = (own.source, own.batch)
+	where source_has_id(held.source, f.id)
 	union
 	select f.n, 'declined', null, null from related f where is_newest and (first_key in (
 		select first_key from newest where state in ('rejected', 'withdrawn'))) is true;

@@ -238,15 +238,15 @@ static inline bool item_has_output(const struct item *item)
 struct items {
 	struct run *run;
 	struct item *first, **end;
-	void **by_key, **names;	       /* trees of the items, and of the results of items_name() */
-	struct item *earlier_reviews;  /* a list of its own; see earlier_reviews.c */
-	struct past_dates *past_dates; /* of the valid rows; see job/value_doubts.h */
-	int64_t n_without_id;	       /* valid rows */
-	uint8_t sha[SHA_BYTES];	       /* see jobfile_sha() */
-	bool is_whole;		       /* see jobfile_is_whole() */
-	struct str other_profile;      /* it has the jobs of some skipped rows; may be absent */
-	bool are_locked;	       /* the transaction that records them has begun */
-	bool has_rival;		       /* another run began or was recorded before that */
+	void **by_key, **names; /* These trees have the items, and the results of items_name(). */
+	struct item *earlier_reviews;  /* This is a separate list; see earlier_reviews.c. */
+	struct past_dates *past_dates; /* It counts those of the valid rows; see value_doubts.h. */
+	int64_t n_without_id;	       /* It counts only valid rows. */
+	uint8_t sha[SHA_BYTES];	       /* See jobfile_sha(). */
+	bool is_whole;		       /* See jobfile_is_whole(). */
+	struct str other_profile; /* If present, this profile has the jobs of some skipped rows. */
+	bool are_locked;	  /* The transaction that records the items has begun. */
+	bool has_rival;		  /* Another run began or was recorded before that transaction. */
 };
 
 struct items *items_new(struct run *);

@@ -127,8 +127,8 @@ enum { ROUTINES_VERSION = 10 };
 	X(routines/batches, skipped_rows) \
 	X(routines/batches, submissions) \
 	X(routines/batches, inputs) \
-	X(routines/batches, earlier_jobs) \
 	X(routines/batches, earlier_reviews) \
+	X(routines/batches, earlier_jobs) \
 	X(routines/batches, daily_batches) \
 	X(routines/batches, outdated_outputs) \
 	X(routines/batches, followed_rows) \

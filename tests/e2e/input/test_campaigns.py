@@ -246,7 +246,7 @@ def test_only_corrections_share_the_ids_of_a_batch(stack):
     for batch in ("feb-corrections", "feb-corrections-12"):
         assert m.submit(batch, [row("a", "Max")], "--dry-run")["released_changed"] == 1
     for batch in ("feb-2", "feb-corrections2", "feb-corrections-", "feb-corrections-x"):
-        assert m.submit(batch, [row("a", "Max")], "--dry-run")["new"] == 1
+        assert m.submit(batch, [row("a", "Max")], "--dry-run --again")["new"] == 1
     assert "may be an old file" in said(m.say("feb-corrections", january, status=REFUSED))
     m.submit("feb-corrections", [row("shares-d")])
     drain(stack)

@@ -220,6 +220,7 @@ def test_a_correction_under_a_new_name(mails, olga):
     assert mails.submit("june", rows(3), "--dry-run")["new"] == 3
     assert mails.submit("june", rows(1) + [invoice("new")], "--dry-run")["new"] == 2
     assert mails.submit("fixes", rows(2), "--dry-run --again")["new"] == 2
+    mails.say("fixes", [invoice("R01", to="r1")], status=REFUSED)
     mails.submit("may-corrections", [invoice("late")], "--hold")
     mails.say("fixes", rows(1) + [invoice("late")], status=REFUSED)
     assert mails.submit("may-corrections", rows(2))["replacing"] == 2
