@@ -345,7 +345,7 @@ static int take_rows(struct look_alikes *all, struct look_alike **found)
 bool look_alikes_fill(struct look_alikes *all, struct chunk *chunk)
 {
 	struct look_alike *found[CHUNK_JOBS];
-	struct item *item[CHUNK_JOBS];
+	struct item *item[CHUNK_JOBS] = {};
 	const int n = take_rows(all, found);
 
 	for (int i = 0; i < n; i++)
