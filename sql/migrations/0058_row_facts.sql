@@ -26,9 +26,14 @@ create type row_fact as (
 
 -- The first key of the look-alike whose job stands for this row, which then has no job of its own.
 alter table followed_row add column twin_key uuid;
--- The values of the row's newest event, which its job lacks if it was sent or does not print them.
-alter table followed_row add column meaning_sha bytea;
 create index followed_row_twin on followed_row (twin_key) where twin_key is not null;
+
+-- Bookkeeping: the newest values of a followed row, if they have changed without a new job. That
+-- happens once its email is sent, or if the email does not print them.
+create table row_meaning (
+	first_key   uuid primary key, -- as in job_key
+	meaning_sha bytea not null
+);
 
 drop function if exists row_facts, may_write_again, needs_update, row_action, unsent_row_action,
 	unstored_row_action, old_row_action, with_facts, follow_look_alike, rows_of_event,
@@ -50,4 +55,4 @@ create table row_change (
 	input_no     bigint not null
 );
 
-grant select on submitted_input, row_change to draftmill_reader;
+grant select on row_meaning, submitted_input, row_change to draftmill_reader;

@@ -86,7 +86,7 @@ class Model:
                 own[-1].is_owed = False
         for one in self.current().values():
             if one.batch == batch and one.is_unsent:
-                one.state = "canceled"
+                one.state, one.is_refused = "canceled", False
 
     def send(self, behaviors):
         for id, one in self.current().items():

@@ -231,7 +231,7 @@ begin
 	twin_key := twin.other_key;
 	input.twin_is_present := has_other_row(twin_key, r);
 	input.equals_twin := has_meaning(twin_key, twin.revision, e.meaning_sha) or exists (
-		select from followed_row
+		select from row_meaning
 		where first_key = twin.other_key and meaning_sha = e.meaning_sha);
 	action := (select p.action from plan_rows(array[input], false) p);
 	if action = 'rename' then
@@ -339,6 +339,16 @@ begin
 		order by state is null, revision desc limit 1), e.sha);
 end $$;
 
+-- Keeps the values of a valid row that differ from its job's, for comparisons with look-alikes.
+create or replace function record_meaning(input input_row, p row_plan) returns void
+language plpgsql as $$
+begin
+	delete from row_meaning where first_key = input.first_key;
+	if p.is_changed and p.action is distinct from 'repeat' then
+		insert into row_meaning values (input.first_key, input.meaning_sha);
+	end if;
+end $$;
+
 -- Applies @e, the newest change event of source row @r, by creating, replacing or canceling a job.
 create or replace function apply_event(e row_event, inout r followed_row, out result row_plan)
 language plpgsql as $$
@@ -396,6 +406,7 @@ begin
 		elsif p.action in ('cancel', 'stop') then
 			result.action := 'canceled';
 		end if;
+		perform record_meaning(input, p) where input.kind = 'valid';
 		if p.doubt is not null and input.kind = 'valid' then
 			perform record_opt_outs('{}', array[opt_out_of_event(e)]),
 				record_row_doubts('{}', array[input.first_key], may_wait => false);
@@ -406,8 +417,6 @@ begin
 		then input.first_key end;
 	update followed_row set first_key = null
 	where first_key = r.first_key and row_key <> r.row_key;
-	r.meaning_sha := case when p.job_state is distinct from 'erased'
-		then input.meaning_sha end;
 	r.is_applied := e.kind = 'valid';
 end $$;
 
@@ -508,7 +517,7 @@ begin
 		perform record_opt_outs(array[opt_out_of_event(e)], '{}');
 	end if;
 	update followed_row set has_started = r.has_started, first_key = r.first_key,
-		twin_key = r.twin_key, meaning_sha = r.meaning_sha,
+		twin_key = r.twin_key,
 		partition = e.partition, "offset" = e."offset", is_applied = r.is_applied,
 		timestamp_ms = greatest(timestamp_ms, e.timestamp_ms), lsn = coalesce(e.lsn, lsn),
 		changed_ms = case when e.lsn is null then changed_ms else e.changed_ms end

@@ -168,9 +168,11 @@ begin
 				then (select email_state from unsent_email(matched.job_no))
 		end as email_state
 		offset 0
-	) email
+	) unsent
 	cross join lateral (
-		select (case when email_state in ('failed', 'canceled')
+		select (case when email_state = 'failed' or email_state = 'canceled' and (
+				select stopped_for is not null from email
+				where job_no = matched.job_no)
 			then has_refused_address(job_no, (input).recipients)
 		end) is true as is_refused
 		offset 0

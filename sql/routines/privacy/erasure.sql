@@ -376,7 +376,7 @@ begin
 		select first_key from job_key where job_no = any(numbers)));
 	delete from row_comparison where first_key = any(array(
 		select first_key from job_key where job_no = any(numbers)));
-	update followed_row set meaning_sha = null where first_key = any(array(
+	delete from row_meaning where first_key = any(array(
 		select first_key from job_key where job_no = any(numbers)));
 	delete from submitted_row where first_key = any(array(
 		select first_key from job_key where job_no = any(numbers)));
