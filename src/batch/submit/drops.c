@@ -137,14 +137,22 @@ static bool cancels_for_unreadable_cell(const struct item *item)
 	return item->row.kind == KIND_invalid && !item->row.is_below_min && item_cancels(item);
 }
 
+/* Most invalid rows leave a queued email alone, so those count for neither side. */
+static bool names_pending_job(const struct item *item)
+{
+	if (item->row.kind == KIND_invalid)
+		return item->plan.job_state == JOB_pending || item_cancels(item);
+	return item->row.kind < KIND_invalid &&
+	       (item->plan.job_state == JOB_pending || item_has_unsent_email(item));
+}
+
 bool drops_suspend_unreadable_rows(const struct whole_input *in, struct accident *)
 {
 	int64_t n_pending = 0, n_unreadable = 0;
 
 	for (const struct item *item = in->items->first; item; item = item->next) {
 		n_unreadable += cancels_for_unreadable_cell(item);
-		n_pending += item->row.kind <= KIND_invalid &&
-			     (item->plan.job_state == JOB_pending || item_cancels(item));
+		n_pending += names_pending_job(item);
 	}
 	if (n_unreadable <= CANCELED_MAX || 2 * n_unreadable <= n_pending)
 		return false;

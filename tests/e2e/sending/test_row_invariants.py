@@ -266,6 +266,14 @@ def test_a_ruined_file_cancels_nothing(mails, relay, olga):
     assert mails.send(relay) == [(f"r{i}", 540) for i in range(6)]
 
 
+def test_a_few_broken_opt_outs_stop_only_their_emails(mails):
+    rows = [invoice(f"r{i}") for i in range(12)]
+    mails.submit("mon", rows)
+    tonight = [row | {"opted_out": "#REF!"} for row in rows[:6]] + rows[6:]
+    assert mails.submit("tue", tonight, "--dry-run", REFUSED)["canceled"] == 6
+    cancel(mails, "mon")
+
+
 def test_a_newsletter_may_keep_its_list(mails):
     def write(text):
         variables = {name: VARIABLES[name] for name in ("customer", "email")}
