@@ -128,9 +128,9 @@ returns table (source text, name text) language sql stable as $$
 			where batch = listed.batch)
 $$;
 
--- Whether a source has a job for an id, or for a look-alike. A few rows that were corrected in a
--- spreadsheet may well have lost their leading zeros.
-create or replace function source_has_id(of_source text, of_id text) returns boolean
+-- Whether a source has a pending job for an id, or for a look-alike. A few rows that were corrected
+-- in a spreadsheet may well have lost their leading zeros.
+create or replace function has_pending_id(of_source text, of_id text) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 declare
 	likeness constant text collate "C" := id_likeness(of_id);
@@ -144,14 +144,15 @@ begin
 			select id from expected_job
 			where id_likeness(id) collate "C" = likeness and source = of_source
 		) similar_ids
-		where look_alike_form(id) = look_alike_form(of_id));
+		cross join outputs_of(array[delivery_key(of_source, id, 0)])
+		where look_alike_form(id) = look_alike_form(of_id) and state = 'pending');
 end $$;
 
 -- Looks for earlier jobs of @ids under other sources. `cause` says what was found for @ids[n]:
 --   campaign  A job from when this profile had a different campaign.
 --   batch     A job with the same content in another batch, `job_batch`. `version` is the hash of
 --             its profile.
---   held      A job in `job_batch` or its corrections, one of which is on hold.
+--   held      A pending job in `job_batch` or its corrections, one of which is on hold.
 --   output    An earlier job that already has an output.
 --   declined  An earlier job that a person rejected or withdrew.
 -- A bitmap scan would read all index entries of a hash, despite the limit in jobs_with_content().
@@ -205,7 +206,7 @@ begin
 	from (select distinct source, batch from asked where prefix is not null) own
 	cross join other_held_sources(own.source, own.batch) held
 	join asked f on (f.source, f.batch) = (own.source, own.batch)
-	where source_has_id(held.source, f.id)
+	where has_pending_id(held.source, f.id)
 	union
 	select f.n, 'declined', null, null from related f where is_newest and (first_key in (
 		select first_key from newest where state in ('rejected', 'withdrawn'))) is true;
