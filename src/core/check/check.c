@@ -59,11 +59,13 @@ const bool *check_find_code(struct arena *a, const struct checked *checked)
 	bool *is_code = arena_array(a, bool, text.n + 1);
 
 	for (size_t at = 0; at < text.n;) {
-		const size_t end = text.p[at] == '`' ? backticks_end(text, at) : at + 1;
-
-		memset(is_code + at,
-		       text.p[at] == '`' || check_is_code(checked, str_sub(text, at, 1)), end - at);
-		at = end;
+		if (text.p[at] == '`') {
+			for (const size_t end = backticks_end(text, at); at < end; at++)
+				is_code[at] = true;
+		} else {
+			is_code[at] = check_is_code(checked, str_sub(text, at, 1));
+			at++;
+		}
 	}
 	return is_code;
 }

@@ -229,6 +229,9 @@ static struct span next_quotation(const struct bracket_reader *r, struct str tex
 	int32_t c;
 
 	for (size_t at = from, end = from; (c = text_next(text, &end)) >= 0; at = end) {
+		/* ASCII has only two quotation marks. */
+		if (c < 0x80 && c != '"' && c != '\'')
+			continue;
 		if (!closers) {
 			const bool is_single =
 				(c == '\'' || c == U'‘') && matches(r, BEGINS_QUOTATION, text, at);

@@ -98,10 +98,13 @@ static const struct pair {
 	"(?i:(?:name|date) of .|(?! ).*[ _/]"                                                      \
 	"(?:name|date|address|number|e-?mail|phone|title|position)(?: ?\\d+)?$)"
 
+/* This spares other texts a slow search for Japanese words. */
+#define NOT_ASCII "(?![[:ascii:]]*+$)"
+
 /* 会社名, お客様の名前, 電話番号2. But 3名 and 数名 count people, and 匿名 is a word. */
 #define JAPANESE_FIELD                                                                             \
-	".*(?:名前|氏名|番号|住所|日付|日時|役職|連絡先"                          \
-	"|.[^\\d０-９一二三四五六七八九十百千数]名)\\d*$"
+	NOT_ASCII ".*(?:名前|氏名|番号|住所|日付|日時|役職|連絡先"                \
+		  "|.[^\\d０-９一二三四五六七八九十百千数]名)\\d*$"
 
 /* Typical form fields: "Your Name", "COMPANY", "insert the new date". Not "see page 3". */
 #define ORDER "(?:your|insert|enter|fill|recipient's)"
@@ -176,8 +179,8 @@ static const struct rule {
 	/* 【会社名】の担当. Without a particle it is a label, as in 【お名前】のぞみ様. */
 	{JAPANESE, NULL, JAPANESE_FIELD, .after = "[のにをはがとで](?![ぁ-ゖ])"},
 	/* [NAME], [Your Name], 【会社名を入力】; not 【重要】 */
-	{SQUARE | JAPANESE, APART, CONSTANT "|" REQUEST "|.*(?:,fallback=|入力|記入|挿入)",
-	 .after = NO_LINK},
+	{SQUARE | JAPANESE, APART,
+	 CONSTANT "|" REQUEST "|.*,fallback=|" NOT_ASCII ".*(?:入力|記入|挿入)", .after = NO_LINK},
 	/* [firstName] */
 	{SQUARE | JAPANESE, "(?<![\\w/])", "(?=" NAME ")" ENDS_IN_NAME, .after = NO_LINK "(?!\\w)"},
 	/* The name in a greeting, in any language: [お客]様, "Hallo [Vorname]," */
