@@ -27,7 +27,7 @@ struct numeral {
 static struct word_match longest_at(const struct scanner *s, enum word_kind kind, size_t at)
 {
 	struct word_match match[WORD_MATCHES_MAX];
-	const size_t from = skip_over(s, at, " ");
+	const size_t from = peek(s, at) == ' ' ? skip_over(s, at, " ") : at;
 
 	for (int n = locale_words_at(s->vocabulary, kind, s->plain, from, match); n-- > 0;) {
 		const struct str written = plain_between(s, from, match[n].end);
@@ -96,11 +96,13 @@ static struct numeral integer_at(const struct scanner *s, size_t at)
 
 		if (!part.end && n > 0 && term[n - 1].scale)
 			part = part_at(s, longest_at(s, WORD_NUMBER_JOINT, at).end);
+		if (!part.end)
+			break;
 		/* The "ten" of "tenants" is no part. */
 		if (is_inside_word(s, part.end) && !part_at(s, part.end).end &&
 		    !longest_at(s, WORD_NUMBER_JOINT, part.end).word)
 			break;
-		if (!part.end || !add_term(term, &n, part) || part.is_ordinal)
+		if (!add_term(term, &n, part) || part.is_ordinal)
 			break;
 		at = part.end;
 	}
@@ -108,7 +110,7 @@ static struct numeral integer_at(const struct scanner *s, size_t at)
 		term[i].value += sum.value;
 		sum = term[i];
 	}
-	return is_inside_word(s, sum.end) ? (struct numeral){0} : sum;
+	return sum.end && !is_inside_word(s, sum.end) ? sum : (struct numeral){0};
 }
 
 /* Writes the decimals in "point two five", if they follow @end, and returns their end. */
@@ -181,9 +183,14 @@ static struct scanner scanner_for_words(struct arena *a, const struct vocabulary
 	const struct scanner s = scanner_of(a, vocabulary, text);
 
 	for (size_t at = 0; at < s.plain.n; at++)
-		if (among_at(&s, at, "-\n"))
+		if (s.plain.p[at] == '-' || s.plain.p[at] == '\n')
 			((char *)s.plain.p)[at] = ' '; /* the scanner's own copy */
 	return s;
+}
+
+static bool is_ascii_letter_at(const struct scanner *s, size_t at)
+{
+	return peek(s, at) >= 'a' && peek(s, at) <= 'z';
 }
 
 /* Returns the first number in words at or after *at, and moves *at to its start. */
@@ -198,6 +205,9 @@ static struct numeral next_numeral(const struct scanner *s, size_t *at)
 			*at = skip_suffixes(s, digits_at(s, *at).end);
 		else if (number.end)
 			return number;
+		else if (is_ascii_letter_at(s, *at))
+			while (is_ascii_letter_at(s, *at)) /* no number begins inside a word */
+				++*at;
 		else
 			text_next(s->plain, at);
 	}
