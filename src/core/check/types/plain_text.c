@@ -318,7 +318,8 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 	for (size_t at = 0, end = 0; at < text.n && out->n_span < CHECK_SPANS_MAX; at = end) {
 		const int32_t c = text_next(text, &end);
 
-		if (c < 0x80 || !(text_script(c) & (SCRIPT_HAN | SCRIPT_KANA))) /* a shortcut */
+		/* No flaw begins with a space, a kanji or a kana. */
+		if (c < 0x80 ? c != ' ' : !(text_script(c) & (SCRIPT_HAN | SCRIPT_KANA)))
 			end = scan_at(&s, at, end, c, begins_line);
 		begins_line = c == '\n' || (begins_line && c == ' ');
 	}
