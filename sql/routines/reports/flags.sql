@@ -109,20 +109,20 @@ end $$;
 
 -- ---- in the loop ----
 
--- For each of @jobs that the critic read, what the loop did about its flags. `result` is `changed`,
--- `cleared`, `standing`, or null if nothing was flagged. `cost` covers the calls after the first
--- flag, in micro-USD. It reads no personal data, so an erasure does not change its result.
-create or replace function flag_results(jobs finished_job[], runs int8multirange)
-returns table (job_no bigint, result text, cost bigint) language sql stable as $$
+-- For each of @jobs that ended with a draft of a model, and that the critic read, what the loop did
+-- about its flags. `result` is `changed`, `cleared`, `standing`, or null if nothing was flagged.
+-- `cost` covers the calls after the first flag, in micro-USD. It reads no personal data, so an
+-- erasure does not change its result.
+create or replace function flag_results(jobs finished_job[], critiques measured_critique[])
+returns table (group_no bigint, job_no bigint, has_history boolean, result text, cost bigint)
+language sql stable as $$
 	with verdicts as (
 		select job_no, step_no, c.draft_no, c.draft_no = j.draft_no as is_final, n_cleared,
-			count(*) filter (where severity >= severity_threshold) as n_serious
-		from critiques_in(runs) c
+			n_serious
+		from unnest(critiques) c
 		join unnest(jobs) j using (job_no)
-		join profiles_of(jobs) using (group_no)
-		left join issues_in(runs) using (job_no, step_no)
-		where verdict is not null
-		group by 1, 2, 3, 4, 5
+		where has_verdict and j.group_no is not null and outcome <> 'failed'
+			and not is_standard
 	),
 	facts as (
 		select job_no, sum(n_serious) as n_serious, sum(n_cleared) as n_cleared,
@@ -133,7 +133,7 @@ returns table (job_no bigint, result text, cost bigint) language sql stable as $
 		from verdicts
 		group by job_no
 	)
-	select job_no,
+	select group_no, job_no, round > 0 or is_kept,
 		case
 			when ends_flagged and not has_passed(outcome, stop_reason) then 'standing'
 			when stop_reason = 'unactionable' then 'standing'
@@ -153,47 +153,46 @@ returns table (job_no bigint, result text, cost bigint) language sql stable as $
 	) afterward
 $$;
 
--- The jobs @numbers that ended with a draft of a model, each with its flag_results(). The other
--- arguments are optional filters. As in job_rollups(), the `set` clauses leave only index scans and
--- hash joins.
-create or replace function critiqued_jobs(numbers bigint[], of_batch text, of_profile text)
-returns table (job finished_job, has_verdict boolean, result text, cost bigint)
+-- The jobs @numbers that ended with a draft of a model, each with its flag_results(). As in
+-- job_rollups(), the `set` clauses leave only index scans and hash joins.
+create or replace function critiqued_jobs(numbers bigint[])
+returns table (job finished_job, result text, cost bigint)
 language plpgsql stable set search_path = draftmill, pg_temp set timezone = 'UTC'
-set work_mem = '32MB' set enable_bitmapscan = off set enable_nestloop = off
-set enable_sort = off as $$
+set work_mem = '32MB' set enable_bitmapscan = off set enable_nestloop = off as $$
 declare
 	runs constant int8multirange := runs_of(numbers);
 	jobs finished_job[];
+	critiques measured_critique[];
 begin
 	if runs is null then
 		return;
 	end if;
-	jobs := array(select j from finished_jobs_in(runs, of_batch, of_profile) j
-		where outcome <> 'failed' and not is_standard);
+	jobs := array(select j from jobs_in(runs, null, null) j
+		where group_no is not null and outcome <> 'failed' and not is_standard);
+	critiques := array(select c from critiques_of(jobs, runs) c);
 	return query
-	select j, f.job_no is not null, f.result, coalesce(f.cost, 0)
+	select j, f.result, coalesce(f.cost, 0)
 	from unnest(jobs) j
-	left join flag_results(jobs, runs) f using (job_no);
+	left join flag_results(jobs, critiques) f using (job_no);
 end $$;
 
--- The figures that are known as soon as the jobs @numbers have ended, except for those of checks.
-create or replace function loop_figures(numbers bigint[], of_batch text, of_profile text)
-returns table (job finished_job, figure text, cost bigint) language sql stable as $$
-	select job, figure, cost
-	from critiqued_jobs(numbers, of_batch, of_profile)
+-- The figures that are known as soon as @jobs have ended, except for those of checks.
+create or replace function loop_figures(jobs finished_job[], critiques measured_critique[])
+returns table (group_no bigint, job_no bigint, figure text, cost bigint) language sql stable as $$
+	select group_no, job_no, figure, cost
+	from flag_results(jobs, critiques)
 	cross join lateral (
-		select true, true where (job).round = 0 and not (job).is_kept
+		select true, true where not has_history
 		union all
-		select first_no = (job).job_no, counted_no = (job).job_no
-		from text_history((job).job_no)
-		where has_verdict and ((job).round > 0 or (job).is_kept)
+		select first_no = job_no, counted_no = job_no from text_history(job_no)
+		where has_history
 	) history (is_first, is_counted)
 	cross join lateral (values
 		('critiqued', is_first),
 		('flagged', is_counted and result is not null),
 		(result, is_counted and result is not null)
 	) figures (figure, applies)
-	where has_verdict and applies
+	where applies
 $$;
 
 -- ---- by people ----
@@ -231,7 +230,7 @@ set enable_nestloop = off as $$ -- The planner cannot know the sizes of the two 
 			select counted_no from decided
 			union
 			select critiqued_no from decided where critiqued_no is not null
-		), null, null)
+		))
 	)
 	select counted.job,
 		unnest(case
@@ -335,21 +334,22 @@ $$;
 
 -- ---- rollups and lists ----
 
--- The measure `flags`, for the jobs @finished and the ended reviews @reviewed. Its `kind` is the
--- figure. A decision counts on the day and in the batch of the flag, so that the parts add up.
-create or replace function flag_rollups(finished bigint[], reviewed bigint[], of_batch text,
-	of_profile text)
+-- The part of the measure `flags` that the loop adds. Its `kind` is the figure.
+create or replace function measure_flags(jobs finished_job[], critiques measured_critique[])
+returns setof measurement language sql stable as $$
+	select group_no, figure, '', 0, count(*), sum(cost), null::float8, null::bigint
+	from loop_figures(jobs, critiques) group by 1, 2
+$$;
+
+-- The part that the ended reviews @reviewed add. A decision counts on the day and in the batch of
+-- the flag, so that the parts add up.
+create or replace function decision_rollups(reviewed bigint[], of_batch text, of_profile text)
 returns setof daily_rollup language sql stable set search_path = draftmill, pg_temp as $$
 	select (job).batch, 'flags', figure, '', (job).day, (job).profile, (job).profile_sha,
 		coalesce((job).arm, ''), 0, count(*), sum(cost)::bigint, null::float8, null::bigint
-	from (
-		select * from loop_figures(finished, of_batch, of_profile)
-		union all
-		select * from decision_figures(reviewed)
-		where reviewed <> '{}'
-			and (of_batch is null or (job).batch = of_batch)
-			and (of_profile is null or (job).profile = of_profile)
-	) figures
+	from decision_figures(reviewed)
+	where (of_batch is null or (job).batch = of_batch)
+		and (of_profile is null or (job).profile = of_profile)
 	group by 1, 3, 5, 6, 7, 8
 $$;
 
@@ -378,7 +378,9 @@ returns setof bigint language plpgsql stable security definer set search_path = 
 set enable_nestloop = off as $$ -- for checked_drafts(), as in job_rollups()
 declare
 	runs constant int8multirange := runs_of(numbers);
-	writers finished_job[];
+	jobs finished_job[];
+	steps measured_step[];
+	critiques measured_critique[];
 begin
 	case wanted
 	when 'read', 'defective' then
@@ -387,10 +389,11 @@ begin
 		where is_defective or wanted = 'read'
 		intersect select unnest(numbers);
 	when 'drafted', 'failed_check' then
-		writers := array(select j from finished_jobs_in(runs, of_batch, null) j
-			where not is_kept and not is_standard);
+		jobs := array(select j from jobs_in(runs, of_batch, null) j
+			where group_no is not null and not is_kept and not is_standard);
+		steps := array(select s from steps_of(jobs, runs) s);
 		return query
-		select job_no from checked_drafts(writers, runs)
+		select job_no from checked_drafts(jobs, runs, steps)
 		where first_fails or wanted = 'drafted';
 	when 'overruled', 'upheld', 'reviewed', 'corrected' then
 		return query
@@ -411,9 +414,10 @@ begin
 		except select jobs_in_figure(numbers, 'overruled', of_batch, since)
 		except select jobs_in_figure(numbers, 'upheld', of_batch, since);
 	else
+		jobs := array(select j from jobs_in(runs, of_batch, null) j);
+		critiques := array(select c from critiques_of(jobs, runs) c);
 		return query
-		select (job).job_no from loop_figures(numbers, of_batch, null)
-		where figure = wanted;
+		select job_no from loop_figures(jobs, critiques) where figure = wanted;
 	end case;
 end $$;
 

@@ -1,7 +1,7 @@
 -- What the daily rollups measure. reports/rollups.sql stores and reads the results.
 --
 -- Each measure is one function, which turns a set of finished jobs into rows of `measurement`.
--- job_rollups() at the end of the file calls them. Money is in micro-USD, and time in milliseconds.
+-- reports/job_rollups.sql calls them. Money is in micro-USD, and time in milliseconds.
 --
 -- A job that keeps the text of an earlier revision writes no first draft, so only its outcome,
 -- calls and cost are measured. The text's quality is measured on the job that wrote it; see
@@ -10,6 +10,7 @@
 -- Every job passes through these queries, so they are written for speed:
 --   * Jobs finish roughly in order, so tables are read by ranges of job_no (called `runs`) rather
 --     than job by job.
+--   * The jobs, their steps and their critiques are read once, into arrays that the measures share.
 --   * Jobs are grouped by one integer, `group_no`, which stands for their batch, profile version,
 --     A/B arm and day. Those columns are joined back afterward.
 --   * The planner inlines the functions into job_rollups(), whose settings and search_path apply to
@@ -38,12 +39,13 @@ create or replace function runs_of(numbers bigint[]) returns int8multirange
 language sql immutable as
 $$ select range_agg(int8range(number, number + 1)) from unnest(numbers) number $$;
 
--- The finished jobs in the job_no ranges @runs, with their outcomes. Evaluation jobs are left out.
--- @of_batch and @of_profile are optional filters.
-create or replace function finished_jobs_in(runs int8multirange, of_batch text, of_profile text)
+-- The jobs in the job_no ranges @runs, with their outcomes. Evaluation jobs and unfinished jobs
+-- count only as spending, so they have no group_no. @of_batch and @of_profile are optional filters.
+create or replace function jobs_in(runs int8multirange, of_batch text, of_profile text)
 returns setof finished_job language sql stable as $$
-	select dense_rank() over (order by profile_sha, profile collate "C", batch collate "C",
-			arm collate "C", day), j.*
+	select case when outcome is not null and not is_evaluation then
+			dense_rank() over (order by profile_sha, profile collate "C",
+				batch collate "C", arm collate "C", day) end, j.*
 	from unnest(runs) run, lateral (
 		select job_no, batch, profile, profile_sha, arm, o.at::date as day, round, language,
 			has_initial_draft, j.at, outcome, stop_reason,
@@ -52,36 +54,45 @@ returns setof finished_job language sql stable as $$
 			(date_part('epoch', o.at - j.at) * 1000)::bigint, one_shot_passes,
 			one_shot_micro_usd, has_kept_text(kept, round),
 			kept::json ->> 'approval_no' is not null and draft_no = 0,
-			standard is not distinct from 'used'
-		from job j join outcome o using (job_no)
+			standard is not distinct from 'used',
+			baseline_no is not null as is_evaluation
+		from job j
+		left join (select * from outcome
+			where job_no >= lower(run) and job_no < upper(run)) o using (job_no)
 		where j.job_no >= lower(run) and j.job_no < upper(run)
-			and o.job_no >= lower(run) and o.job_no < upper(run)
-			and baseline_no is null and (of_batch is null or batch = of_batch)
+			and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile = of_profile) offset 0) j
 $$;
 
--- One row for each completed or failed call to a model or tool, in the job_no ranges @runs.
-create or replace function calls_in(runs int8multirange)
-returns table (job_no bigint, step_no int, role text, is_response boolean, is_live boolean,
-	latency_ms bigint, input_tokens bigint, output_tokens bigint, cost bigint, saved bigint,
-	n_spans int, n_edits int, rejected text) language sql stable as $$
-	select s.* from unnest(runs) run, lateral (
-		select job_no, step_no, role, input = 'responded', provider_batch is null,
-			latency_ms, input_tokens, output_tokens, cost_micro_usd, saved_micro_usd,
-			n_spans, n_edits, rejected
-		from step where job_no >= lower(run) and job_no < upper(run) and call_no is not null
-		offset 0) s offset 0
+-- The steps of @jobs that end a call, cost money or choose a draft. A model snapshot such as
+-- gpt-4o-2024-08-06 is listed under the requested name, gpt-4o.
+create or replace function steps_of(jobs finished_job[], runs int8multirange)
+returns setof measured_step language sql stable as $$
+	select group_no, job_no, not is_kept and not is_standard, step_no, is_call, chosen_draft_no,
+		role, is_response, is_live, latency_ms, s.input_tokens, s.output_tokens, s.cost,
+		saved_micro_usd, n_spans, n_edits, is_rejected, is_interrupted, s.day, model
+	from (select s.* from unnest(runs) run, lateral (
+		select job_no, step_no, call_no is not null as is_call, chosen_draft_no, role,
+			input = 'responded' as is_response, provider_batch is null as is_live,
+			latency_ms, input_tokens, output_tokens, cost_micro_usd as cost,
+			saved_micro_usd, n_spans, n_edits, rejected is not null as is_rejected,
+			coalesce(n_maybe_billed > 0, false) or input_tokens is null
+				or output_tokens is null as is_interrupted,
+			at::date as day,
+			case when not starts_with(model, requested_model) and model <> '' then model
+				else requested_model end as model
+		from step
+		where job_no >= lower(run) and job_no < upper(run)
+			and (call_no is not null or cost_micro_usd > 0
+				or chosen_draft_no is not null) offset 0) s offset 0) s
+	join unnest(jobs) using (job_no)
 $$;
 
 -- A job can generate several candidates for its first draft. For each job that did, returns the
 -- draft_no of the chosen candidate. Other jobs are left out, since their first draft is always 0.
-create or replace function choices_in(runs int8multirange)
-returns table (job_no bigint, chosen_no smallint) language sql stable as $$
-	select s.* from unnest(runs) run, lateral (
-		select job_no, max(chosen_draft_no) from step
-		where job_no >= lower(run) and job_no < upper(run) and chosen_draft_no is not null
-		group by job_no) s offset 0
-$$;
+create or replace function choices_in(steps measured_step[])
+returns table (job_no bigint, chosen_no smallint) language sql stable as
+$$ select job_no, max(chosen_no) from unnest(steps) where chosen_no is not null group by 1 $$;
 
 -- One row for each job that has a draft. `failed_nos` are its drafts with a failed check.
 create or replace function drafts_in(runs int8multirange)
@@ -103,13 +114,6 @@ returns table (job_no bigint, attempt_ms bigint) language sql stable as $$
 		select job_no, sum(latency_ms)::bigint from attempt
 		where job_no >= lower(run) and job_no < upper(run) and reason <> 'intent'
 		group by job_no) a offset 0
-$$;
-
-create or replace function critiques_in(runs int8multirange) returns setof critique
-language sql stable as $$
-	select c.* from unnest(runs) run, lateral (
-		select * from critique where job_no >= lower(run) and job_no < upper(run)
-		offset 0) c offset 0
 $$;
 
 -- The issues of the jobs in the job_no ranges @runs. `is_unanchored` means that the issue quotes
@@ -134,17 +138,36 @@ language sql stable as $$
 		where profile_sha = g.profile_sha offset 0) p offset 0
 $$;
 
+-- The critiques of @jobs, each with the number of its serious issues.
+create or replace function critiques_of(jobs finished_job[], runs int8multirange)
+returns setof measured_critique language sql stable as $$
+	select group_no, job_no, not is_kept and not is_standard, coalesce(n_serious, 0),
+		coalesce(n_anchored, 0), step_no, c.draft_no, has_verdict, n_cleared, valid, score,
+		shape, n_cut, n_unlisted, has_unsupported_figure
+	from (select c.* from unnest(runs) run, lateral (
+		select job_no, step_no, draft_no, verdict is not null as has_verdict, n_cleared,
+			valid, score, shape, n_cut, n_unlisted,
+			figures like '%"supported":false%' as has_unsupported_figure
+		from critique
+		where job_no >= lower(run) and job_no < upper(run) offset 0) c offset 0) c
+	join unnest(jobs) using (job_no)
+	left join (
+		select job_no, step_no, count(*) as n_serious,
+			count(*) filter (where is_unanchored is not true) as n_anchored
+		from issues_in(runs) join unnest(jobs) using (job_no)
+			join profiles_of(jobs) using (group_no)
+		where severity >= severity_threshold group by 1, 2) serious using (job_no, step_no)
+$$;
+
 -- For each job's first valid critique: which draft it rated, and how many serious issues it found.
-create or replace function first_critiques(jobs finished_job[], runs int8multirange)
+create or replace function first_critiques(jobs finished_job[], critiques measured_critique[])
 returns table (group_no bigint, job_no bigint, step_no int, draft_no int, n_serious bigint)
 language sql stable as $$
-	select group_no, c.job_no, step_and_draft[1], step_and_draft[2],
-		count(*) filter (where severity >= severity_threshold and is_unanchored is not true)
-	from (select job_no, min(array[step_no, draft_no]) as step_and_draft
-		from critiques_in(runs) where verdict is not null group by 1) c
-	join unnest(jobs) j using (job_no) join profiles_of(jobs) using (group_no)
-	left join issues_in(runs) i on (i.job_no, i.step_no) = (c.job_no, step_and_draft[1])
-	where round = 0 and not is_excluded group by 1, 2, 3, 4
+	select c.group_no, job_no, step_no, c.draft_no, n_anchored
+	from (select distinct on (job_no) * from unnest(critiques)
+		where has_verdict order by job_no, step_no) c
+	join unnest(jobs) using (job_no)
+	where round = 0 and not is_excluded
 $$;
 
 -- ---- outcomes and cost ----
@@ -162,7 +185,7 @@ $$;
 --
 -- A high-stakes job goes to review even if it passes. For such jobs, the column `bin` records which
 -- draft passed: 1 for the first, and 2 for a later one.
-create or replace function measure_result(jobs finished_job[], runs int8multirange)
+create or replace function measure_result(jobs finished_job[], steps measured_step[])
 returns setof measurement language sql stable as $$
 	select group_no, case
 			when round > 0 or (is_kept or is_standard) and outcome = 'escalated'
@@ -176,7 +199,7 @@ returns setof measurement language sql stable as $$
 		case when stop_reason <> 'high_stakes' or is_kept or is_standard then 0
 			when draft_no <> coalesce(chosen_no, 0) then 2 else 1 end,
 		count(*), 0, null::float8, null::bigint
-	from unnest(jobs) left join choices_in(runs) using (job_no)
+	from unnest(jobs) left join choices_in(steps) using (job_no)
 	where not is_excluded and (round = 0 or outcome = 'escalated')
 		and not ((is_kept or is_standard) and outcome = 'failed') group by 1, 2, 3, 4
 $$;
@@ -225,16 +248,19 @@ $$;
 -- would have been without the critic-refiner loop (one-shot mode).
 --
 -- n_defects counts the serious issues that the critic raised in drafts without a failed check.
-create or replace function measure_loop(jobs finished_job[], runs int8multirange)
+create or replace function measure_loop(jobs finished_job[], runs int8multirange,
+	critiques measured_critique[])
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, coalesce(total, 0), null::float8, null::bigint
 	from (select j.group_no, outcome <> 'escalated' as is_released, one_shot_passes,
 			count(*) as n, sum(cost) as cost, sum(one_shot_cost) as one_shot_cost,
 			sum(n_serious - coalesce(n_cleared, 0))
 				filter (where c.draft_no = any(failed_nos) is not true) as n_defects
-		from unnest(jobs) j left join first_critiques(jobs, runs) c using (job_no)
-			left join (select job_no, step_no, count(*) as n_cleared
-				from unnest(runs) run, cleared_issues(lower(run), upper(run) - 1)
+		from unnest(jobs) j left join first_critiques(jobs, critiques) c using (job_no)
+			left join (select x.job_no, step_no, count(*) as n_cleared
+				from (select distinct job_no from unnest(critiques)
+					where n_cleared > 0) ruled,
+					cleared_issues(ruled.job_no, ruled.job_no) x
 				group by 1, 2) cleared using (job_no, step_no)
 			left join drafts_in(runs) using (job_no)
 		where round = 0 and outcome <> 'failed' group by 1, 2, 3) sums,
@@ -248,7 +274,8 @@ $$;
 -- ---- drafts, critiques and issues ----
 
 -- For each of @jobs that has a first draft, whether that draft and the final one failed a check.
-create or replace function checked_drafts(jobs finished_job[], runs int8multirange)
+create or replace function checked_drafts(jobs finished_job[], runs int8multirange,
+	steps measured_step[])
 returns table (group_no bigint, job_no bigint, first_fails boolean, final_fails boolean,
 	is_refined boolean) language sql stable as $$
 	select group_no, job_no, chosen_no = any(failed_nos), final_no = any(failed_nos),
@@ -256,18 +283,19 @@ returns table (group_no bigint, job_no bigint, first_fails boolean, final_fails 
 	from (select group_no, job_no, first_no, first_refined_no, failed_nos,
 			coalesce(chosen_no, 0) as chosen_no, coalesce(draft_no, last_no) as final_no
 		from unnest(jobs) join drafts_in(runs) using (job_no)
-			left join choices_in(runs) using (job_no)
+			left join choices_in(steps) using (job_no)
 		where round = 0 and not is_excluded) drafted
 	where first_no <= chosen_no
 $$;
 
 -- Counts the results of checked_drafts().
-create or replace function measure_checks(jobs finished_job[], runs int8multirange)
+create or replace function measure_checks(jobs finished_job[], runs int8multirange,
+	steps measured_step[])
 returns setof measurement language sql stable as $$
 	select group_no, case when first_fails then 'failing' else 'passing' end,
 		case when final_fails then 'failing' else 'passing' end,
 		0, count(*), count(*) filter (where is_refined), null::float8, null::bigint
-	from checked_drafts(jobs, runs) group by 1, 2, 3
+	from checked_drafts(jobs, runs, steps) group by 1, 2, 3
 $$;
 
 -- How much of a job's text its edits have changed. An edit is measured from its first to its last
@@ -283,20 +311,21 @@ returns setof measurement language sql stable as $$
 $$;
 
 -- How often the first critique finds no serious issue.
-create or replace function measure_first_critique(jobs finished_job[], runs int8multirange)
+create or replace function measure_first_critique(jobs finished_job[],
+	critiques measured_critique[])
 returns setof measurement language sql stable as $$
 	select group_no, '', '', 0, count(*), count(*) filter (where n_serious = 0),
 		null::float8, null::bigint
-	from first_critiques(jobs, runs) group by 1
+	from first_critiques(jobs, critiques) group by 1
 $$;
 
 -- Counts valid and invalid critiques, and sums their scores. It also counts irregular responses
 -- from the critic, such as JSON wrapped in prose, or more issues than are allowed.
-create or replace function measure_critique(jobs finished_job[], runs int8multirange)
+create or replace function measure_critique(critiques measured_critique[])
 returns setof measurement language sql stable as $$
 	select group_no, kind, '', 0, n, n * value, null::float8, null::bigint
 	from (select group_no, valid, score, shape, n_cut, n_unlisted, count(*) as n
-		from critiques_in(runs) join unnest(jobs) using (job_no)
+		from unnest(critiques) where is_writer
 		group by 1, 2, 3, 4, 5, 6) counts,
 		lateral (values (case when valid then 'valid' else 'invalid' end, 0),
 			('score', case when valid then score end), (nullif(shape, 'whole'), 0),
@@ -309,17 +338,18 @@ $$;
 -- automatically are left out. Also counts the issues that have a wrong quote or citation.
 --
 -- A category that is not in the profile is stored as '', because it might contain personal data.
-create or replace function measure_issue(jobs finished_job[], runs int8multirange)
+create or replace function measure_issue(jobs finished_job[], runs int8multirange,
+	steps measured_step[], critiques measured_critique[])
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, 0, null::float8, null::bigint
 	from (select group_no, severity, category, is_unanchored, has_invalid_citation,
 			tool.role is null and category is distinct from 'ruling' as is_by_critic,
 			severity = 5 and c.job_no is not null as is_forced, count(*) as n
 		from issues_in(runs) join unnest(jobs) using (job_no)
-		left join (select * from calls_in(runs) where role = 'tool') tool
-			using (job_no, step_no)
-		left join (select job_no, step_no from critiques_in(runs)
-			where figures like '%"supported":false%') c using (job_no, step_no)
+		left join (select job_no, step_no, role from unnest(steps)
+			where is_call and role = 'tool') tool using (job_no, step_no)
+		left join (select job_no, step_no from unnest(critiques)
+			where has_unsupported_figure) c using (job_no, step_no)
 		group by 1, 2, 3, 4, 5, 6, 7) counts
 	left join profiles_of(jobs) using (group_no),
 		lateral (values ('severity', severity::text, is_by_critic and not is_forced),
@@ -351,7 +381,7 @@ $$;
 -- ---- calls and latency ----
 
 -- Sums the cost, tokens, failures and edits of calls, for each role, such as generator or critic.
-create or replace function measure_call(jobs finished_job[], runs int8multirange)
+create or replace function measure_call(steps measured_step[])
 returns setof measurement language sql stable as $$
 	select group_no, role, item, 0, v.n, total, null::float8, null::bigint
 	from (select group_no, role, count(*) as n, coalesce(sum(c.cost), 0) as cost,
@@ -362,8 +392,8 @@ returns setof measurement language sql stable as $$
 			count(n_spans) as n_asked, sum(n_spans) as n_spans,
 			count(n_edits) as n_edited, sum(n_edits) as n_edits,
 			count(*) filter (where n_spans = 0) as n_rewrites,
-			count(*) filter (where n_spans = 0 and rejected is null) as n_taken
-		from calls_in(runs) c join unnest(jobs) using (job_no) group by 1, 2) sums,
+			count(*) filter (where n_spans = 0 and not is_rejected) as n_taken
+		from unnest(steps) c where is_call group by 1, 2) sums,
 		lateral (values ('cost', n, cost), ('failed', n_failed, n_failed),
 			('saved', n_discounted, saved), ('input_tokens', n_inputs, input_tokens),
 			('output_tokens', n_outputs, output_tokens),
@@ -372,15 +402,16 @@ returns setof measurement language sql stable as $$
 $$;
 
 -- The size of the critic's prompts.
-create or replace function measure_critic_input(jobs finished_job[], runs int8multirange)
+create or replace function measure_critic_input(steps measured_step[])
 returns setof measurement language sql stable as $$
 	select group_no, kind, '', 0, count(*), sum(tokens), sum(tokens::float8 * tokens),
 		null::bigint
-	from (select job_no, input_tokens as tokens,
+	from (select group_no, input_tokens as tokens,
 			case row_number() over (partition by job_no order by step_no)
 				when 1 then 'first' else 'later' end as kind
-		from calls_in(runs) where role = 'critic' and input_tokens is not null) c
-	join unnest(jobs) using (job_no) group by 1, 2
+		from unnest(steps)
+		where is_call and is_writer and role = 'critic' and input_tokens is not null) c
+	group by 1, 2
 $$;
 
 -- Counts the failed attempts at calls, by model and class of error.
@@ -396,11 +427,11 @@ $$;
 
 -- Histograms of call latency, and of the time that each job spent running. Provider batches are
 -- left out, because they can take hours however fast the model is.
-create or replace function measure_time(jobs finished_job[], runs int8multirange)
+create or replace function measure_time(jobs finished_job[], steps measured_step[])
 returns setof measurement language sql stable as $$
 	select group_no, stage, '', time_bin(ms), count(*), sum(ms), null::float8, max(ms)
-	from (select group_no, role, latency_ms from calls_in(runs) join unnest(jobs) using (job_no)
-		where is_live and latency_ms >= 0
+	from (select group_no, role, latency_ms from unnest(steps)
+		where is_call and is_writer and is_live and latency_ms >= 0
 		union all
 		select group_no, 'job', active_ms from unnest(jobs)
 		where round = 0 and n_calls > 0 and not is_excluded) times (group_no, stage, ms)
@@ -409,7 +440,8 @@ $$;
 
 -- Histograms of each job's total time (`elapsed`), and of the part not spent in calls (`own`).
 -- Latencies are summed as float8, which is exact at this magnitude and cheaper than bigint.
-create or replace function measure_wall_time(jobs finished_job[], runs int8multirange)
+create or replace function measure_wall_time(jobs finished_job[], runs int8multirange,
+	steps measured_step[])
 returns setof measurement language sql stable as $$
 	select group_no, kind, '', time_bin(ms), count(*), sum(ms), null::float8, max(ms)
 	from (select group_no, unnest(array['elapsed', 'own']) as kind,
@@ -417,63 +449,13 @@ returns setof measurement language sql stable as $$
 				- coalesce(response_ms, 0) - coalesce(attempt_ms, 0), 0)]) as ms
 		from unnest(jobs) left join attempts_in(runs) using (job_no)
 		left join (select job_no, sum(latency_ms::float8)::bigint as response_ms
-			from calls_in(runs) where is_response group by 1) responses using (job_no)
+			from unnest(steps)
+			where is_call and is_response group by 1) responses using (job_no)
 		where round = 0) times
 	group by 1, 2, 4
 $$;
 
--- ---- all measures ----
-
--- Computes the rollups for the finished jobs @numbers. The other arguments are optional filters,
--- and @of_measure may list several measures, with commas between them.
--- The `set` clauses restrict the plan to index scans and hash joins.
-create or replace function job_rollups(numbers bigint[], of_measure text, of_batch text,
-	of_profile text)
-returns setof daily_rollup language plpgsql stable security definer
-set search_path = draftmill, pg_temp set timezone = 'UTC' set work_mem = '32MB'
-set enable_bitmapscan = off set enable_nestloop = off set enable_sort = off as $$
-declare
-	wanted constant text[] := string_to_array(of_measure, ',');
-	runs int8multirange;
-	jobs finished_job[];
-	writers finished_job[];
-begin
-	if numbers = '{}' then
-		return;
-	end if;
-	runs := runs_of(numbers);
-	jobs := array(select j from finished_jobs_in(runs, of_batch, of_profile) j);
-	writers := array(select j from unnest(jobs) j where not is_kept and not is_standard);
-
-	-- Latency histograms take many rows, so `time` and `wall_time` are stored by week. Alerts
-	-- and the quality page need daily values, so `time` is also stored by day, as `day_time`.
-	return query
-	select batch, measure, coalesce(kind, ''), item,
-		case when measure in ('time', 'wall_time') then week_of(day) else day end,
-		profile, profile_sha, coalesce(arm, ''), bin, n, total::bigint, squares, largest
-	from (select 'end' as measure, * from measure_end(jobs)
-		union all select 'result', * from measure_result(jobs, runs)
-		union all select 'age', * from measure_age(jobs)
-		union all select 'usage', * from measure_usage(jobs)
-		union all select 'cost', * from measure_cost(writers)
-		union all select 'loop', * from measure_loop(writers, runs)
-		union all select 'checks', * from measure_checks(writers, runs)
-		union all select 'edits', * from measure_edits(writers, runs)
-		union all select 'first_critique', * from measure_first_critique(writers, runs)
-		union all select 'critique', * from measure_critique(writers, runs)
-		union all select 'issue', * from measure_issue(writers, runs)
-		union all select 'top_issue', * from measure_top_issue(writers, runs)
-		union all select 'call', * from measure_call(jobs, runs)
-		union all select 'critic_input', * from measure_critic_input(writers, runs)
-		union all select 'failure', * from measure_failure(jobs, runs)
-		union all select 'wall_time', * from measure_wall_time(writers, runs)
-		union all select unnest(array['time', 'day_time']), *
-			from measure_time(writers, runs)
-			where wanted is null or wanted && '{time, day_time}') measured
-	join (select distinct group_no, batch, profile, profile_sha, arm, day
-		from unnest(jobs)) groups using (group_no)
-	where n > 0 and (wanted is null or measure = any(wanted));
-end $$;
+-- ---- reviews ----
 
 -- The rollups that count how the reviews of the jobs @numbers ended.
 create or replace function review_rollups(numbers bigint[], of_batch text, of_profile text)

@@ -332,16 +332,16 @@ declare
 		where ended = 'flags' and reason = 'review_end');
 	wants_all constant boolean := of_measure is null;
 begin
-	if wants_all or of_measure !~ '^(review|replaced|canceled|kept|spend|flags|overruled)' then
+	if wants_all or of_measure !~ '^(review|replaced|canceled|kept|overruled)' then
 		return query
 		select * from job_rollups(finished, of_measure, of_batch, of_profile);
 	end if;
 	if wants_all or of_measure = 'spend' then
-		-- Also include the old jobs that migration 0017 queued to backfill their costs.
+		-- Migration 0017 has queued old jobs to backfill their costs.
 		return query
-		select * from job_spending(finished || array(
+		select * from job_rollups(array(
 			select unnest(jobs) from unnest(queued)
-			where ended = 'spend' and reason is null), of_batch)
+			where ended = 'spend' and reason is null), 'spend', of_batch, null)
 		union all
 		select * from replaced_spending(array(
 			select unnest(jobs) from unnest(queued)
@@ -357,8 +357,10 @@ begin
 	end if;
 	if wants_all or of_measure = 'flags' then
 		return query
-		select * from flag_rollups(finished || old_finished, reviewed || old_reviewed,
-			of_batch, of_profile);
+		select * from job_rollups(old_finished, 'flags', of_batch, of_profile)
+		union all
+		select * from decision_rollups(reviewed || old_reviewed, of_batch, of_profile)
+		where reviewed || old_reviewed <> '{}';
 	end if;
 	if (wants_all or of_measure = 'overruled') and reviewed || old_reviewed <> '{}' then
 		return query

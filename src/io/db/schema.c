@@ -70,7 +70,8 @@ enum { ROUTINES_VERSION = 10 };
 	X(migrations, 0057_erased_subjects) \
 	X(migrations, 0058_row_facts) \
 	X(migrations, 0059_filter_mismatch) \
-	X(migrations, 0060_respelled_ids)
+	X(migrations, 0060_respelled_ids) \
+	X(migrations, 0061_measured_rows)
 
 /* A file uses only earlier ones, apart from the hooks that sql/README.md lists. */
 #define ROUTINES(X) \
@@ -142,6 +143,7 @@ enum { ROUTINES_VERSION = 10 };
 	X(routines/reports, measures) \
 	X(routines/reports, spending) \
 	X(routines/reports, flags) \
+	X(routines/reports, job_rollups) \
 	X(routines/reports, rollups) \
 	X(routines/reports, batch_totals) \
 	X(routines/reports, charts) \

@@ -177,7 +177,10 @@ def test_a_crash_loses_neither_the_readers_model_nor_a_rounds_excerpts(stack, mo
     kill_during_call(stack, models, "reader", lambda: submit(stack, "crash", stakes="high"))
     ((_, excerpts),) = ends(stack, "crash", 1)
     review = review_of(stack, "crash")
-    query = "SELECT DISTINCT item FROM draftmill.job_spending(%s, null) WHERE kind = 'interrupted'"
+    query = (
+        "SELECT DISTINCT item FROM draftmill.job_rollups(%s, 'spend', null, null)"
+        " WHERE kind = 'interrupted'"
+    )
     assert stack.sql(query, [[review.job_no]]) == [("cheap",)]
 
     models.reset()
