@@ -32,6 +32,8 @@ void reactor_turn_end(struct reactor *, void *owner);
 /* Schedules another turn without sleeping. A turn function calls this when it has work left, or has
  * queued work for an earlier one. Other callbacks need not, because a turn always follows them. */
 void reactor_wake(struct reactor *);
+/* Whether a file descriptor was ready in this turn. If none was, the loop has caught up. */
+bool reactor_had_io(const struct reactor *);
 
 enum { WATCH_READ = 1, WATCH_WRITE = 2 };
 typedef void watch_fn(void *owner, int events); /* an error sets both events */

@@ -26,6 +26,7 @@ struct reactor {
 	reactor_fn *guard;
 	void *guard_owner;
 	bool guard_ran; /* since the last sleep */
+	bool had_io;	/* in this turn */
 };
 
 struct watch {
@@ -68,7 +69,7 @@ static void run_guard(struct reactor *r)
 static void on_before_sleep(uv_prepare_t *handle)
 {
 	struct reactor *r = handle->data;
-	r->guard_ran = false;
+	r->guard_ran = r->had_io = false;
 }
 
 static void on_after_wake(uv_check_t *handle)
@@ -155,6 +156,11 @@ void reactor_wake(struct reactor *r)
 	uv_idle_start(&r->again, on_again);
 }
 
+bool reactor_had_io(const struct reactor *r)
+{
+	return r->had_io;
+}
+
 /* ---- file descriptors ---- */
 
 static void on_poll(uv_poll_t *handle, int status, int uv_events)
@@ -164,6 +170,7 @@ static void on_poll(uv_poll_t *handle, int status, int uv_events)
 		     (uv_events & UV_WRITABLE ? WATCH_WRITE : 0);
 
 	run_guard(w->reactor);
+	w->reactor->had_io = true;
 	if (status < 0) { /* libuv stops a poll on error, but our watch must continue */
 		int wanted = w->events;
 		w->events = 0;

@@ -3,7 +3,7 @@
  *
  * The happy path: at the end of a turn of the event loop, the waiting writes become one transaction
  * (commit.h). Their callbacks run when it is acknowledged, and the next commit follows within
- * 15 ms. Sent events and offsets are deferred: nothing waits for them, so they trigger a commit
+ * 100 ms. Sent events and offsets are deferred: nothing waits for them, so they trigger a commit
  * only after 100 ms.
  *
  * A commit can fail in five ways:
@@ -34,9 +34,13 @@
 #include <sys/param.h>
 
 enum { COMMIT_BYTES = 16 << 20 };
-/* Writes gather until one of these limits is reached. A job that waits keeps another one out of
- * the worker, so the share bounds the throughput that gathering costs. */
-enum { GATHER_WRITES = 256, GATHER_MS_MAX = 15, GATHER_ONE_JOB_IN = 8 };
+/* A commit costs the server as much as dozens of writes, so writes gather until one of these limits
+ * is reached. A job that waits keeps another one out of the worker, so the share bounds the
+ * throughput that gathering costs. See also gathering_ms(). */
+enum { GATHER_WRITES = 256, GATHER_MS_MAX = 100, GATHER_ONE_JOB_IN = 8 };
+/* While the worker has other work, waiting costs no throughput. Writes then gather for longer, so
+ * that the server stores one half of the jobs while the worker advances the other half. */
+enum { GATHER_ONE_JOB_IN_IF_BUSY = 2 };
 enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, FLUSH_MS = 100, POSTPONE_MS = 250 };
 enum { REST_DOUBLINGS = 4 };  /* a slow write rests for up to 16 times as long as it has taken */
 enum { SLOW_MS_MAX = 30000 }; /* statement_timeout; more than that is due to a stalled server */
@@ -65,7 +69,7 @@ struct trail {
 	struct queue slow;	/* each has timed out alone; they rest until is_slow_due */
 	struct queue postponed; /* they return to `waiting` after POSTPONE_MS */
 	size_t waiting_bytes, waiting_message_bytes;
-	int n_waiting, n_to_gather;
+	int n_waiting, n_to_gather, n_to_gather_if_busy;
 	struct timer *flush_timer, *pause_timer, *postpone_timer, *slow_timer;
 	bool flush_due; /* commit even if no write is waiting */
 	bool paused;	/* before a retry, or to let writes gather */
@@ -391,6 +395,28 @@ static void end_commit(struct trail *t)
 		end_write(t, ended[i]);
 }
 
+/* Returns how long the next commit waits after @c, which had @n_awaited writes with a callback.
+ * That is a millisecond for each of them, or longer if the models are slow. A fiftieth of a call's
+ * time delays the average step by 1%, and is over before the same job needs another commit. */
+static int64_t gathering_ms(const struct commit *c, int n_awaited)
+{
+	enum { FOR_WRITES_MS_MAX = 15, PARTS_OF_A_CALL = 50 };
+	const int64_t for_writes_ms = n_awaited > 1 ? MIN(n_awaited, FOR_WRITES_MS_MAX) : 0;
+	int64_t calls_ms = 0, n_calls = 0;
+
+	for (int i = 0; i < c->n_write; i++) {
+		const struct write *w = c->write[i];
+
+		if (w->kind == WRITE_STEP && w->step->step.latency_ms > 0) {
+			calls_ms += w->step->step.latency_ms;
+			n_calls++;
+		}
+	}
+	const int64_t for_calls_ms = calls_ms / MAX(n_calls, 1) / PARTS_OF_A_CALL;
+
+	return MIN(MAX(for_writes_ms, for_calls_ms), GATHER_MS_MAX);
+}
+
 static void on_committed(struct trail *t)
 {
 	int n_awaited = 0;
@@ -401,10 +427,10 @@ static void on_committed(struct trail *t)
 	postpone_locked_out(t);
 	for (int i = 0; i < t->commit.n_write; i++)
 		n_awaited += t->commit.write[i]->fn != NULL;
-	/* A commit costs the server as much as dozens of writes, so a busy worker delays the next
-	 * one by a millisecond for each write in this one. A single job never waits. */
-	if (t->pg && n_awaited > 1)
-		pause_for(t, MIN(n_awaited, GATHER_MS_MAX));
+	const int64_t pause_ms = gathering_ms(&t->commit, n_awaited);
+
+	if (t->pg && pause_ms > 0)
+		pause_for(t, pause_ms);
 	/* The server works, so the write that has timed out alone is itself to blame. */
 	if (t->slow_ms && n_awaited) {
 		t->n_rests++;
@@ -579,6 +605,13 @@ static void acknowledge(struct trail *t)
 		reactor_wake(t->reactor);
 }
 
+static bool gathers_while_busy(const struct trail *t)
+{
+	return reactor_had_io(t->reactor) && !t->commit.n_write &&
+	       t->n_waiting < t->n_to_gather_if_busy &&
+	       clock_mono_ms() < t->sent_mono_ms + GATHER_MS_MAX && !trail_is_backed_up(t);
+}
+
 static void on_turn(void *owner)
 {
 	struct trail *t = owner;
@@ -586,9 +619,15 @@ static void on_turn(void *owner)
 
 	if (!has_work(t) || t->fenced)
 		return;
-	if (!t->conninfo)
+	if (!t->conninfo) {
 		acknowledge(t);
-	else if (trail_is_up(t) && !t->is_in_flight && (!t->paused || has_gathered))
+		return;
+	}
+	if (!trail_is_up(t) || t->is_in_flight || (t->paused && !has_gathered))
+		return;
+	if (gathers_while_busy(t))
+		reactor_wake(t->reactor); /* A turn without I/O ends the wait. */
+	else
 		send_commit(t);
 }
 
@@ -620,6 +659,7 @@ struct trail *trail_open(struct reactor *reactor, const char *conninfo,
 void trail_set_capacity(struct trail *t, int64_t n_jobs)
 {
 	t->n_to_gather = (int)MIN(howmany(n_jobs, GATHER_ONE_JOB_IN), GATHER_WRITES);
+	t->n_to_gather_if_busy = (int)MIN(n_jobs / GATHER_ONE_JOB_IN_IF_BUSY, COMMIT_WRITES);
 }
 
 void trail_start(struct trail *t, int64_t worker_id)
