@@ -167,7 +167,7 @@ begin
 	if runs is null then
 		return;
 	end if;
-	jobs := array(select j from jobs_in(runs, null, null) j
+	jobs := array(select j from jobs_in(numbers, runs, null, null) j
 		where group_no is not null and outcome <> 'failed' and not is_standard);
 	critiques := array(select c from critiques_of(jobs, runs) c);
 	return query
@@ -389,7 +389,7 @@ begin
 		where is_defective or wanted = 'read'
 		intersect select unnest(numbers);
 	when 'drafted', 'failed_check' then
-		jobs := array(select j from jobs_in(runs, of_batch, null) j
+		jobs := array(select j from jobs_in(numbers, runs, of_batch, null) j
 			where group_no is not null and not is_kept and not is_standard);
 		steps := array(select s from steps_of(jobs, runs) s);
 		return query
@@ -414,7 +414,7 @@ begin
 		except select jobs_in_figure(numbers, 'overruled', of_batch, since)
 		except select jobs_in_figure(numbers, 'upheld', of_batch, since);
 	else
-		jobs := array(select j from jobs_in(runs, of_batch, null) j);
+		jobs := array(select j from jobs_in(numbers, runs, of_batch, null) j);
 		critiques := array(select c from critiques_of(jobs, runs) c);
 		return query
 		select job_no from loop_figures(jobs, critiques) where figure = wanted;

@@ -20,7 +20,7 @@ begin
 		return;
 	end if;
 	runs := runs_of(numbers);
-	jobs := array(select j from jobs_in(runs, of_batch, of_profile) j);
+	jobs := array(select j from jobs_in(numbers, runs, of_batch, of_profile) j);
 	writers := array(select j from unnest(jobs) j where not is_kept and not is_standard);
 
 	-- Latency histograms take many rows, so `time` and `wall_time` are stored by week. Alerts

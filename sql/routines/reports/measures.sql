@@ -9,7 +9,7 @@
 --
 -- Every job passes through these queries, so they are written for speed:
 --   * Jobs finish roughly in order, so tables are read by ranges of job_no (called `runs`) rather
---     than job by job.
+--     than job by job. A range may include other jobs, so each measure joins it to its own.
 --   * The jobs, their steps and their critiques are read once, into arrays that the measures share.
 --   * Jobs are grouped by one integer, `group_no`, which stands for their batch, profile version,
 --     A/B arm and day. Those columns are joined back afterward.
@@ -34,14 +34,19 @@ $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 -- In the functions below, @runs is a set of job_no ranges. `offset 0` forces one index scan for
 -- each range, even if the table was small when the query was planned.
 
--- Merges the job numbers @numbers into ranges. Returns null if there are none.
+-- Covers the job numbers @numbers with ranges, or returns null if there are none. A range continues
+-- across up to three other jobs, because reading those costs less than starting another scan.
 create or replace function runs_of(numbers bigint[]) returns int8multirange
-language sql immutable as
-$$ select range_agg(int8range(number, number + 1)) from unnest(numbers) number $$;
+language sql immutable as $$
+	select range_agg(int8range(lower(padded), upper(padded) - 3))
+	from unnest((select range_agg(int8range(number, number + 4))
+		from unnest(numbers) number)) padded
+$$;
 
--- The jobs in the job_no ranges @runs, with their outcomes. Evaluation jobs and unfinished jobs
+-- The jobs @numbers, which @runs cover, with their outcomes. Evaluation jobs and unfinished jobs
 -- count only as spending, so they have no group_no. @of_batch and @of_profile are optional filters.
-create or replace function jobs_in(runs int8multirange, of_batch text, of_profile text)
+create or replace function jobs_in(numbers bigint[], runs int8multirange, of_batch text,
+	of_profile text)
 returns setof finished_job language sql stable as $$
 	select case when outcome is not null and not is_evaluation then
 			dense_rank() over (order by profile_sha, profile collate "C",
@@ -62,6 +67,7 @@ returns setof finished_job language sql stable as $$
 		where j.job_no >= lower(run) and j.job_no < upper(run)
 			and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile = of_profile) offset 0) j
+	where job_no in (select unnest(numbers))
 $$;
 
 -- The steps of @jobs that end a call, cost money or choose a draft. A model snapshot such as
