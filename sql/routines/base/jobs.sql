@@ -63,15 +63,21 @@ $$;
 create or replace function is_typed(offsets text) returns boolean language sql immutable
 return offsets is not distinct from '{}';
 
--- Splits the text of a draft or an output into named fields, such as subject and body. @offsets is
--- JSON that maps each field name to [byte offset, length]. A typed text is returned as it is, and
--- a caller must not cast it to jsonb, which would reorder its members and rewrite its numbers.
+-- Returns the named fields of a draft's or an output's text, such as subject and body. @offsets is
+-- JSON that maps each field name to [byte offset, length].
+create or replace function fields_of(body text, offsets text)
+returns table (name text, content text) language sql stable as $$
+	select key, convert_from(substr(convert_to(body, 'UTF8'),
+		(value ->> 0)::int + 1, (value ->> 1)::int), 'UTF8')
+	from json_each(offsets::json)
+$$;
+
+-- Returns the fields_of() a text as one object. A typed text is returned as it is, and a caller
+-- must not cast it to jsonb, which would reorder its members and rewrite its numbers.
 create or replace function split_fields(body text, offsets text)
 returns json language sql stable strict as $$
 	select case when draftmill.is_typed(offsets) then body::json else (
-		select json_object_agg(key, convert_from(substr(convert_to(body, 'UTF8'),
-			(value ->> 0)::int + 1, (value ->> 1)::int), 'UTF8'))
-		from json_each(offsets::json)) end
+		select json_object_agg(name, content) from draftmill.fields_of(body, offsets)) end
 $$;
 
 -- Converts the job row @j to the JSON that query_load_job() reads in C. The web UI and the sender
@@ -431,8 +437,9 @@ grant execute on routine judged_job_of, kept_cost
 grant execute on routine jobs_of_id to draftmill_worker, draftmill_operator;
 grant execute on routine rounds_of to draftmill_operator;
 grant execute on routine job_json to draftmill_worker, draftmill_operator, draftmill_reviewer;
-grant execute on routine is_typed, split_fields, cancellation_reason, is_canceled_or_superseded,
-	has_passed to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine is_typed, fields_of, split_fields, cancellation_reason,
+	is_canceled_or_superseded, has_passed
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 -- Anyone who queries a view needs the right to execute its functions. Users may grant our views to
 -- any role, so this function must be public.
 grant execute on routine is_erased to public;

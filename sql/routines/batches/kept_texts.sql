@@ -217,8 +217,8 @@ create or replace function output_matches_text(number bigint, output_body text,
 	body text, fields text)
 returns table (matches boolean) language sql stable as $$
 	with parts (is_in_output) as (
-		select strpos(output_body, value) > 0
-		from json_each_text(draftmill.split_fields(body, nullif(fields, '{}')))
+		select strpos(output_body, content) > 0 from draftmill.fields_of(body, fields)
+		where body is not null
 		union all
 		select strpos(output_body, body) > 0 where fields is null
 		union all
