@@ -118,10 +118,11 @@ from draftmill.output_targets($1) t, lateral (select (t.old).*) job;
 
 -- fragment: new_revisions
 -- The rest of a call that stores new revisions. rerun_put_revision() in C builds the JSON in $1.
--- $2 is the program's schema version.
+-- It is read as jsonb, so that the nested jobs are parsed only once. $2 is the program's schema
+-- version.
 (array_agg(old_no), array_agg(job), array_agg(decode(sha, 'hex')), array_agg(rank), $2,
 	array_agg(decode(meaning_sha, 'hex')))
-from json_to_recordset($1) as (old_no bigint, job draftmill.job, sha text, meaning_sha text,
+from jsonb_to_recordset($1) as (old_no bigint, job draftmill.job, sha text, meaning_sha text,
 	rank int)
 having count(*) > 0
 
