@@ -12,8 +12,9 @@
 #include "load.h"
 
 /* A whole backlog may come back from its lanes, and such jobs have short trails. Large jobs still
- * load one at a time, because the batch states wait behind them on this connection. */
-enum { LANE_LOADS_MAX = 32, SMALL_JOB_BYTES = 32 << 10 };
+ * load one at a time, because the batch states wait behind them on this connection. Jobs that need
+ * no model end in one commit for each group, so a larger group also means fewer commits. */
+enum { LANE_LOADS_MAX = 128, SMALL_JOB_BYTES = 32 << 10 };
 
 void queue_list_init(struct queue_list *list, int n_max)
 {
