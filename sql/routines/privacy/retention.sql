@@ -39,16 +39,18 @@ union all select job_no from email where state = 'queued' and expires_at > now()
 union all select job_no from email where sender_id in (select sender_id from v_sender)
 union all select unnest(jobs) from rollup_queue;
 
--- Returns the job numbers that must be pruned together, because they share content: job @number,
--- its other rounds, and any copies of them that were made for evaluations.
-create or replace function jobs_pruned_with(number bigint) returns bigint[]
-language plpgsql stable as $$
-declare
-	rounds constant bigint[] := number
-		|| array(select * from draftmill.rounds_of(array[number]));
+-- For each of the jobs @numbers, returns the `family` of job numbers that must be pruned together,
+-- because they share content: the job, its other rounds, and any copies made for evaluations.
+create or replace function families_to_prune(numbers bigint[])
+returns table (number bigint, family bigint[])
+language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
-	return array(select unnest(rounds)
-		union select job_no from draftmill.job where baseline_no = any(rounds));
+	return query
+	select n, rounds || array(select job_no from job where baseline_no = any(rounds))
+	from unnest(numbers) as n
+	cross join lateral (
+		select n || array(select * from rounds_of(array[n])) as rounds offset 0
+	) own;
 end $$;
 
 -- Whether a job of the id @identity still has its content.
@@ -58,10 +60,10 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		where (select not is_erased(salt) from job where job_no = known.job_no))
 $$;
 
--- Erases the content of the next 100 jobs and dead letters that are past their retention period. To
+-- Erases the content of the next 200 jobs and dead letters that are past their retention period. To
 -- continue, pass the returned last_no as @after, until last_no is null.
 --
--- Jobs that share content are pruned as a group (see jobs_pruned_with()). The whole group is
+-- Jobs that share content are pruned as a group (see families_to_prune()). The whole group is
 -- skipped if any of its jobs is in use, locked or too recent. This never waits for a job's lock.
 create or replace function prune_jobs(days int, before date, after bigint, out last_no bigint,
 	out n_examined int, out n_jobs int, out n_dead_letters int)
@@ -81,15 +83,15 @@ begin
 	end if;
 	select array_agg(n), max(n), count(*) into examined, last_no, n_examined
 	from (select n from expired_numbers(days, before) n
-		where n > after order by n limit 100) page;
-	members := array(select unnest(jobs_pruned_with(n)) from unnest(examined) n);
+		where n > after order by n limit 200) page;
+	members := array(select distinct unnest(family) from families_to_prune(examined));
 	locked := array(select job_no from job where job_no = any(members) for update skip locked)
 		|| array(select dead_letter_no from dead_letter
 			where dead_letter_no = any(members) for update skip locked);
 
 	-- Look up the related jobs again, because a review decision or an evaluation may have added
 	-- one before we took the locks.
-	members := array(select unnest(jobs_pruned_with(n)) from unnest(examined) n);
+	members := array(select distinct unnest(family) from families_to_prune(examined));
 	needed := array(select job_no from v_in_use where job_no = any(members)
 		union all
 		select job_no from job where job_no = any(members)
@@ -97,8 +99,8 @@ begin
 		union all
 		select job_no from release where job_no = any(members) and ready_at >= cutoff);
 	numbers := array(select distinct member
-		from unnest(examined) n, jobs_pruned_with(n) family, unnest(family) member
-		where n = any(locked) and not family && needed and member = any(locked)
+		from families_to_prune(examined), unnest(family) member
+		where number = any(locked) and not family && needed and member = any(locked)
 			and not exists (select from erasure where job_no = member));
 
 	insert into erasure (job_no, is_pruned) select unnest(numbers), true;
