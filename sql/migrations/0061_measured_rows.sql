@@ -49,3 +49,4 @@ drop function if exists calls_in, checked_drafts, choices_in, costs_in, critique
 	loop_figures, measure_call, measure_checks, measure_critic_input, measure_critique,
 	measure_first_critique, measure_issue, measure_loop, measure_result, measure_time,
 	measure_wall_time;
+drop function if exists jobs_pruned_with, output_day, rerun_holds_back;

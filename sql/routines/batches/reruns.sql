@@ -13,7 +13,7 @@
 --
 -- The batch is unlocked between chunks. These rules ensure that no text escapes the rerun:
 --   * release_batch() refuses the batch, and workers do not resume its parked jobs.
---   * A job without a hold is not released until the rerun has seen it; see rerun_holds_back().
+--   * A job without a hold is not released until the rerun has seen it; see held_back_by_rerun().
 --   * A job is still replaced if it starts, or a reviewer decides on it, during the rerun.
 --   * If a person edits a text during the rerun, the edited revision is rerun too, because it
 --     still has the old profile version.
@@ -759,14 +759,16 @@ begin
 			or job_no > done_no and rerun_covers(p, job_no, profile_sha, kept)));
 end $$;
 
--- Whether job @number may not pass or be approved yet, because a rerun has still to examine it.
--- This is always false for a job on hold, because the hold already prevents its release.
-create or replace function rerun_holds_back(number bigint) returns boolean
+-- Returns the jobs among @numbers that may not pass or be approved yet, because a rerun has still
+-- to examine them. A job on hold is never one of them, because the hold prevents its release.
+create or replace function held_back_by_rerun(numbers bigint[]) returns setof bigint
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
-	return (select case when held and (select hold from batch b where b.batch = job.batch)
-			is distinct from 'released' then false else awaits_rerun(number) end
-		from job where job_no = number) is true;
+	return query select job_no from job
+	where job_no = any(numbers) and case
+		when held and (select hold from batch b where b.batch = job.batch)
+			is distinct from 'released' then false
+		else awaits_rerun(job_no) end;
 end $$;
 
 -- Raises object_in_use if the batch has an unfinished rerun. The caller must have locked the batch.

@@ -331,7 +331,7 @@ begin
 		-- database, so there is no event to publish and no email to cancel.
 		blocked as (
 			insert into withdrawal (job_no, reason, actor, profile, day)
-			select n, obstacle, 'draftmill', profile, output_day(n)
+			select n, obstacle, 'draftmill', profile, (select day from day_of_output(n))
 			from claimed
 			where not is_dropped and withdrawn_for is null and obstacle is not null
 		)

@@ -35,7 +35,7 @@ begin
 		insert into draftmill.output_queue
 			select job_no, batch, coalesce((select min(at) from draftmill.cancellation c
 					where c.job_no = j.job_no), not_after),
-				profile, draftmill.output_day(job_no)
+				profile, (select day from draftmill.day_of_output(j.job_no))
 			from draftmill.job j where job_no = any(on_hold);
 		perform draftmill.return_doubtful_outputs(on_hold, is_leaving => false);
 	end if;
@@ -65,9 +65,8 @@ begin
 
 	-- 2. A rerun is about to replace the job.
 	return query
-	select job_no, true from unnest(passed) job_no
-	where exists (select from rerun_progress where ended is null)
-		and rerun_holds_back(job_no);
+	select job_no, true from held_back_by_rerun(passed) job_no
+	where exists (select from rerun_progress where ended is null);
 
 	-- 3. The job has a blocker or an outdated approval. This repeats conditions from
 	-- v_review_blocker on purpose, so that workers need not read that view in every commit.

@@ -78,11 +78,9 @@ $$;
 -- Recomputes a job's open_review row from the audit trail.
 create or replace function refresh_review(number bigint) returns void language plpgsql as $$
 declare
-	pending_until constant timestamptz := (current_decision(number)).due_at;
-	is_closing constant boolean :=
-		exists (select from review_end where job_no = number)
-			or review_blocker(number) is not null;
 	ended outcome;
+	pending_until timestamptz;
+	is_closing boolean;
 begin
 	select * into ended from outcome where job_no = number and outcome = 'escalated';
 	if not found or review_blocker(number) = 'evaluation'
@@ -91,6 +89,9 @@ begin
 		delete from open_review where job_no = number;
 		return;
 	end if;
+	pending_until := (current_decision(number)).due_at;
+	is_closing := exists (select from review_end where job_no = number)
+		or review_blocker(number) is not null;
 	insert into open_review
 	select number,
 		case when is_closing then 'closing' when pending_until is null then 'open'
@@ -307,7 +308,7 @@ begin
 		continue when not found and exists (select from job where job_no = number);
 		perform end_blocked_review(number);
 		perform revoke_for_new_doubt(number);
-		continue when rerun_holds_back(number)
+		continue when exists (select from held_back_by_rerun(array[number]))
 			and (current_decision(number)).verdict in ('approve', 'edit');
 		perform refresh_review(number);
 		is_due := exists (select from open_review where job_no = number

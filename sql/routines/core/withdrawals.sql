@@ -29,11 +29,11 @@ create or replace function withdrawal_message(reason text) returns text language
 $$;
 
 -- The day (UTC) on which a job's output passed or was approved.
-create or replace function output_day(number bigint) returns date language plpgsql stable as $$
-begin
-	return coalesce((select at from draftmill.review_end where job_no = number),
-		(select at from draftmill.outcome where job_no = number)) at time zone 'UTC';
-end $$;
+create or replace function day_of_output(number bigint) returns table (day date)
+language sql stable as $$
+	select (coalesce((select at from draftmill.review_end where job_no = number),
+		(select at from draftmill.outcome where job_no = number)) at time zone 'UTC')::date
+$$;
 
 -- Recomputes a job's output_queue row from the audit trail. The caller must hold the job's lock.
 create or replace function refresh_output(number bigint) returns void language plpgsql as $$
@@ -44,7 +44,7 @@ begin
 	delete from output_queue where job_no = number;
 	insert into output_queue
 	select number, batch, case when why is null then not_after else '-infinity' end,
-		profile, case when why is null then output_day(number) end
+		profile, case when why is null then (select day from day_of_output(number)) end
 	from job j where job_no = number and baseline_no is null and case
 		when why is null then not is_released
 			and exists (select from output where job_no = number)
@@ -63,7 +63,8 @@ returns boolean language plpgsql as $$
 begin
 	insert into withdrawal (job_no, reason, actor, note, profile, day)
 		values (number, reason, coalesce(actor, session_user), nullif(note, ''),
-			(select profile from job where job_no = number), output_day(number))
+			(select profile from job where job_no = number),
+			(select day from day_of_output(number)))
 		on conflict do nothing;
 	if not found then
 		return false;
