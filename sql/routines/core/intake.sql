@@ -108,8 +108,46 @@ begin
 	where place <> first_place or place <> last_place;
 end $$;
 
+-- Whether all @jobs are plain: they are the first revisions of ids that nobody has submitted,
+-- corrected, canceled or erased, and their batches are neither held nor paused. intake_facts() has
+-- no row for such a job, and this one test is several times cheaper.
+create or replace function are_plain_jobs(jobs new_job[]) returns boolean
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	keys uuid[];
+	sourceless_keys uuid[];
+	batches text[];
+	first_sent_ms bigint;
+	has_special_job boolean;
+begin
+	select array_agg(key), array_agg(sourceless_key) filter (where sourceless_key <> first_key),
+		array_agg(distinct batch), min(sent_ms),
+		bool_or(revision > 0 or held or needs_hold or default_source = 'invalid')
+	into keys, sourceless_keys, batches, first_sent_ms, has_special_job
+	from unnest(jobs);
+	if has_special_job then
+		return false;
+	end if;
+	return not exists (
+		select from expected_job where key = any(keys)
+		union all
+		select from expected_job where first_key = any(keys) and revision > 0
+		union all
+		select from job_key where key = any(sourceless_keys)
+		union all
+		select from job_key where first_key = any(keys || sourceless_keys) and revision > 0
+		union all
+		select from cancellation where key = any(keys)
+		union all
+		select from paused_batches(batches)
+		union all
+		select from unnest(batches) batch where hold_of(batch) = 'held'
+		union all
+		select where first_sent_ms < last_erasure_ms());
+end $$;
+
 -- Gathers the facts that place_jobs() needs about new @jobs, in one pass. Jobs that can simply be
--- stored as they are get no result row.
+-- stored as they are get no result row. A new reason for a row must also go into are_plain_jobs().
 --   n                   The job's position in @jobs.
 --   previous_in_commit  If @jobs also has earlier revisions of the job's id, the highest of them.
 --   follows_unstored    See following_unstored_revisions().
@@ -313,6 +351,9 @@ declare
 	are_rows boolean[] := '{}';
 	versions bytea[] := '{}';
 begin
+	if are_plain_jobs(jobs) then
+		return;
+	end if;
 	for facts in select * from intake_facts(jobs) loop
 		job := jobs[facts.n];
 		number := job.job_no;
