@@ -96,7 +96,7 @@ struct trail_events {
 /* With a NULL @conninfo, as in `draftmill try`, each write is acknowledged and nothing is kept. */
 struct trail *trail_open(struct reactor *, const char *conninfo, const struct trail_events *,
 			 void *owner);
-/* Tells it how many jobs the worker can run, so that only a small share waits for a pause. */
+/* Tells it how many jobs the worker can run, which limits how many of them wait for a commit. */
 void trail_set_capacity(struct trail *, int64_t n_jobs);
 /* Connects and begins to write. @worker_id comes from the coordinator. */
 void trail_start(struct trail *, int64_t worker_id);

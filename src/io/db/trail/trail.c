@@ -397,7 +397,7 @@ static void end_commit(struct trail *t)
 
 /* Returns how long the next commit waits after @c, which had @n_awaited writes with a callback.
  * That is a millisecond for each of them, or longer if the models are slow. A fiftieth of a call's
- * time delays the average step by 1%, and is over before the same job needs another commit. */
+ * time delays the average step by 1%. */
 static int64_t gathering_ms(const struct commit *c, int n_awaited)
 {
 	enum { FOR_WRITES_MS_MAX = 15, PARTS_OF_A_CALL = 50 };
@@ -429,7 +429,7 @@ static void on_committed(struct trail *t)
 		n_awaited += t->commit.write[i]->fn != NULL;
 	const int64_t pause_ms = gathering_ms(&t->commit, n_awaited);
 
-	if (t->pg && pause_ms > 0)
+	if (t->pg && pause_ms > 0 && !has_due_part(t))
 		pause_for(t, pause_ms);
 	/* The server works, so the write that has timed out alone is itself to blame. */
 	if (t->slow_ms && n_awaited) {
@@ -607,7 +607,7 @@ static void acknowledge(struct trail *t)
 
 static bool gathers_while_busy(const struct trail *t)
 {
-	return reactor_had_io(t->reactor) && !t->commit.n_write &&
+	return reactor_had_io(t->reactor) && !t->commit.n_write && !has_due_part(t) &&
 	       t->n_waiting < t->n_to_gather_if_busy &&
 	       clock_mono_ms() < t->sent_mono_ms + GATHER_MS_MAX && !trail_is_backed_up(t);
 }

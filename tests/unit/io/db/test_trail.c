@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -367,6 +368,37 @@ static void test_a_retried_park_leaves_a_resumed_job_with_its_worker(void **stat
 	close_fixture(&w);
 }
 
+static void leave_unread(void *owner, int events)
+{
+}
+
+/* A pipe that nobody reads is ready in every turn, like the sockets of an overloaded worker. */
+static void test_a_worker_that_is_always_busy_still_commits(void **state)
+{
+	struct fixture w;
+	struct job_rows job[1];
+	struct ending_rows end;
+	int pipe_end[2];
+
+	open_fixture(&w, database_conninfo_worker());
+	trail_set_capacity(w.trail, 2000);
+	assert_int_equal(pipe(pipe_end), 0);
+	assert_int_equal(write(pipe_end[1], "x", 1), 1);
+	struct watch *watch = watch_new(w.reactor, pipe_end[0], leave_unread, nullptr);
+
+	watch_set(watch, WATCH_READ);
+	take_in(&w, job, 1);
+	make_ending(&end, &w, w.base, 1);
+	trail_step(w.trail, &end.step, stored, &slot[1]);
+	run(&w, 2);
+	assert_true(reactor_had_io(w.reactor));
+	assert_int_equal(count("outcome", &w), 1);
+	watch_close(watch);
+	close_fixture(&w);
+	close(pipe_end[0]);
+	close(pipe_end[1]);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -375,6 +407,7 @@ int main(void)
 		cmocka_unit_test(test_two_racing_workers_store_each_job_once),
 		cmocka_unit_test(test_a_job_goes_from_intake_to_sent),
 		cmocka_unit_test(test_a_retried_park_leaves_a_resumed_job_with_its_worker),
+		cmocka_unit_test(test_a_worker_that_is_always_busy_still_commits),
 		cmocka_unit_test(test_values_come_back_as_they_were),
 		cmocka_unit_test(test_starting_over_lowers_the_intake_offset_once),
 		cmocka_unit_test(test_the_database_keeps_the_higher_intake_offset),
