@@ -6,6 +6,7 @@ batch in one-shot mode. Every number is compared with that run, or recomputed fr
 import collections
 import itertools
 import json
+import random
 import re
 
 import pytest
@@ -325,6 +326,32 @@ def test_the_report_quotes_the_flagged_passage(stack):
 def test_rollups_change_neither(stack, reports, copied_database):
     stack.sql("call draftmill.drain_rollup_queue()")
     assert {batch: report(stack, batch) for batch in VARIANTS} == reports
+
+
+def summed_rollups(stack, *arguments):
+    """Sums job_rollups() over these pairs of job numbers and measure."""
+    calls = " UNION ALL ".join(
+        ["SELECT * FROM draftmill.job_rollups(%s::bigint[], %s, null, null)"] * len(arguments)
+    )
+    return stack.sql(
+        "SELECT measure, batch, kind, item, day, profile, arm, bin, sum(n), sum(total),"
+        f" sum(squares), max(largest) FROM ({calls}) r GROUP BY 1, 2, 3, 4, 5, 6, 7, 8"
+        " ORDER BY 1, 2, 3, 4, 5, 6, 7, 8",
+        [value for pair in arguments for value in pair],
+    )
+
+
+def test_rollups_add_up_however_the_jobs_and_the_measures_are_divided(stack):
+    """The ranges that are read for some jobs also cover their neighbors, which must not count."""
+    numbers = [number for (number,) in stack.sql("SELECT job_no FROM draftmill.job ORDER BY 1")]
+    whole = summed_rollups(stack, (numbers, None))
+    measures = {row[0] for row in whole}
+    assert measures >= {"call", "critique", "flags", "issue", "loop", "spend", "top_issue"}
+    assert summed_rollups(stack, *((numbers, measure) for measure in measures)) == whole
+    shuffled = random.Random(1).sample(numbers, len(numbers))
+    for n_parts in (2, 5):
+        parts = [(shuffled[first::n_parts], None) for first in range(n_parts)]
+        assert summed_rollups(stack, *parts) == whole
 
 
 def test_a_replaced_job_counts_only_with_its_cost(stack, reports, copied_database):
