@@ -11,6 +11,7 @@ or outbox. It runs until it is killed.
 import asyncio
 import collections
 import json
+import operator
 import pathlib
 import re
 import resource
@@ -34,6 +35,7 @@ CRITIQUE_FORMAT = {
     "score": 0,
     "verdict": "pass or fail",
 }
+ISSUE_COLUMNS = operator.itemgetter("category", "snippet", "suggestion", "severity")
 PASS_SCORE, SEVERITY_THRESHOLD = 80, 3
 FORBIDDEN = re.compile("guarantee|free of charge|risk-free", re.I)
 
@@ -139,41 +141,45 @@ class Worker:
             response = await reply.text()
         return json.loads(json.loads(response)["choices"][0]["message"]["content"]), response
 
-    async def refine_until_passed(self, job):
-        """Returns the stop reason and the last draft."""
+    async def prepare(self, conninfo):
+        """A framework sets itself up here."""
+
+    async def generate(self, job):
         draft, response = await self.call("generator", job, DRAFT_FORMAT)
         await self.trail.commit(
             ("job", job["id"], json.dumps(job)), ("draft", job["id"], 0, draft["text"], response)
         )
+        return draft["text"]
+
+    async def criticize(self, job, n, text):
+        """Returns the serious issues of draft `n`, or None if it passes."""
+        critique, response = await self.call("critic", job, CRITIQUE_FORMAT, draft=text)
+        issues = failed_checks(job, text) + critique["issues"]
+        await self.trail.commit(
+            ("critique", job["id"], n, critique["score"], critique["verdict"], response),
+            *(("issue", job["id"], n, *ISSUE_COLUMNS(one)) for one in issues),
+        )
+        issues = [one for one in issues if one["severity"] >= SEVERITY_THRESHOLD]
+        passes = critique["verdict"] == "pass" and critique["score"] >= PASS_SCORE and not issues
+        return None if passes else issues
+
+    async def refine(self, job, n, text, issues):
+        draft, response = await self.call(
+            "refiner", job, DRAFT_FORMAT, draft=text, issues=json.dumps(issues)
+        )
+        await self.trail.commit(("draft", job["id"], n + 1, draft["text"], response))
+        return draft["text"]
+
+    async def refine_until_passed(self, job):
+        """Returns the stop reason and the last draft."""
+        text = await self.generate(job)
         for n in range(job["limits"]["max_refinements"] + 1):
-            critique, response = await self.call(
-                "critic", job, CRITIQUE_FORMAT, draft=draft["text"]
-            )
-            issues = failed_checks(job, draft["text"]) + critique["issues"]
-            await self.trail.commit(
-                ("critique", job["id"], n, critique["score"], critique["verdict"], response),
-                *(
-                    (
-                        "issue",
-                        job["id"],
-                        n,
-                        one["category"],
-                        one["snippet"],
-                        one["suggestion"],
-                        one["severity"],
-                    )
-                    for one in issues
-                ),
-            )
-            issues = [one for one in issues if one["severity"] >= SEVERITY_THRESHOLD]
-            if critique["verdict"] == "pass" and critique["score"] >= PASS_SCORE and not issues:
-                return "no_issues", draft["text"]
+            issues = await self.criticize(job, n, text)
+            if issues is None:
+                return "no_issues", text
             if n < job["limits"]["max_refinements"]:
-                draft, response = await self.call(
-                    "refiner", job, DRAFT_FORMAT, draft=draft["text"], issues=json.dumps(issues)
-                )
-                await self.trail.commit(("draft", job["id"], n + 1, draft["text"], response))
-        return "max_iterations", draft["text"]
+                text = await self.refine(job, n, text, issues)
+        return "max_iterations", text
 
     async def process(self, record):
         job = json.loads(record.value())
@@ -211,7 +217,7 @@ class Worker:
             self.producer.poll(0)
 
 
-async def main(brokers, conninfo, model_url, max_in_flight):
+async def work(worker_class, brokers, conninfo, model_url, max_in_flight):
     words = dict(word.split("=") for word in conninfo.split())
     connection = await asyncpg.connect(
         host=words["host"], port=words["port"], user=words["user"], database=words["dbname"]
@@ -223,11 +229,16 @@ async def main(brokers, conninfo, model_url, max_in_flight):
         headers={"Authorization": "Bearer test-key"},
     ) as session, asyncio.TaskGroup() as tasks:
         tasks.create_task(trail.run())
-        await Worker(brokers, session, trail).run(tasks, int(max_in_flight))
+        worker = worker_class(brokers, session, trail)
+        await worker.prepare(conninfo)
+        await worker.run(tasks, int(max_in_flight))
+
+
+def main(*arguments):
+    _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
+    uvloop.run(work(*arguments))
 
 
 if __name__ == "__main__":
-    _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
-    uvloop.install()
-    asyncio.run(main(*sys.argv[1:]))
+    main(Worker, *sys.argv[1:])

@@ -1,6 +1,6 @@
 """validate - checks request bodies against the types of the vendors' SDKs.
 
-It runs in the Python of scripts/support/fetch-vendors. It reads a JSON list of [type name, body],
+It runs in the Python of scripts/support/fetch-python. It reads a JSON list of [type name, body],
 and prints a list with the errors of each body. Unlike in the SDKs, an unknown member is an error.
 """
 

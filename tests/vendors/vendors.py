@@ -20,7 +20,9 @@ HOP_BY_HOP = ("connection", "content-length", "expect", "transfer-encoding")
 @functools.cache
 def python():
     """Returns the Python that has the SDKs and ogx. The first call may have to download them."""
-    return subprocess.check_output([f"{ROOT}/scripts/support/fetch-vendors"], text=True).strip()
+    return subprocess.check_output(
+        [f"{ROOT}/scripts/support/fetch-python", "vendors"], text=True
+    ).strip()
 
 
 def validate(bodies):
