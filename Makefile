@@ -67,7 +67,7 @@ endif
 # The user's flags come last, so they can override ours. The test build leaves out the ones that
 # would interfere with SANITIZE.
 C23          = -std=c23 -D_GNU_SOURCE $(PKG_CFLAGS) $(WARNINGS)
-INCLUDES     = -Iinclude -Isrc
+INCLUDES     = -Iinclude -Isrc --embed-dir=.
 for_test     = $(filter-out -O% -g -D_FORTIFY_SOURCE%,$(1))
 COMPILE      = $(CC) $(C23) $(HARDEN) $(INCLUDES) $(CPPFLAGS) $(CFLAGS)
 COMPILE_TEST = $(CC) $(C23) $(SANITIZE) -DDRAFTMILL_FAILPOINTS $(INCLUDES) -iquote tests/unit \
@@ -86,7 +86,8 @@ ALLOCATOR = $(if $(filter 0,$(JEMALLOC)),,$(or $(FOUND_JEMALLOC),$(if $(JEMALLOC
 MAIN_C := src/cmd/main.c
 SOURCE_C := $(wildcard src/*/*.c src/*/*/*.c src/*/*/*/*.c)
 UNIT_C := $(wildcard tests/unit/test_*.c tests/unit/*/*.c tests/unit/*/*/*.c)
-MODULE_C := $(filter-out $(MAIN_C),$(SOURCE_C)) $(BUILD)/queries.c $(BUILD)/ui_files.c
+GENERATED_C := $(addprefix $(BUILD)/,queries.c sql_files.c builtin_files.c)
+MODULE_C := $(filter-out $(MAIN_C),$(SOURCE_C)) $(GENERATED_C) $(BUILD)/ui_files.c
 FAKE_C := $(filter-out $(UNIT_C),$(wildcard tests/unit/*.c))
 TEST_C := $(UNIT_C) $(FAKE_C) $(wildcard tests/trace/*.c tests/property/*.c tests/fuzz/*.c)
 UPGRADE_C := tests/upgrade/next_version.c
@@ -303,7 +304,7 @@ $(BUILD)/package/draftmill: $(filter src/%,$(BUILD_INFO_C)) \
 # For scripts/checks/link, and never run. The objects are in no archive, so all of them must link.
 WORKER_MODULES := base core mapping io revision worker
 WORKER_C := $(filter $(foreach module,$(WORKER_MODULES),src/$(module)/%),$(SOURCE_C))
-$(BUILD)/worker-alone: $(call objects,$(BUILD),$(WORKER_C) $(BUILD)/queries.c) FORCE
+$(BUILD)/worker-alone: $(call objects,$(BUILD),$(WORKER_C) $(GENERATED_C)) FORCE
 	$(call say,LD)
 	$(Q)$(LINK) -Wl,--defsym=main=worker_run -o $@ $(INPUTS) $(LIBS)
 
@@ -363,11 +364,18 @@ $(BUILD)/queries.c: scripts/support/embed-queries $(wildcard sql/queries/*.sql)
 	$(call say,SQL)
 	$(Q)awk -f $^ >$@
 
-# The directories are listed too, so that removing a file takes effect.
-UI_FILES := $(filter-out %.c %.h,$(wildcard src/ui/*/*))
-$(BUILD)/ui_files.c: scripts/support/embed-files $(UI_FILES) $(sort $(dir $(UI_FILES)))
-	$(call say,GEN)
-	$(Q)$< $(UI_FILES) >$@
+# The tables of base/core/embed.h. The compiler tracks the contents of their files, and the
+# directories show when one is added or removed.
+define embed # TABLE, what a name omits of its path, FILES
+$$(BUILD)/$(1).c: scripts/support/embed-files $(sort $(dir $(3)))
+	$$(call say,GEN)
+	$$(Q)awk -f $$< $(1) '$(2)' $(3) >$$@
+endef
+SQL_FILES     := $(filter-out sql/queries/%,$(wildcard sql/*.sql sql/*/*.sql sql/*/*/*.sql))
+BUILTIN_FILES := $(wildcard $(addprefix config/prompts/builtin/,*.txt */*.txt */*.json))
+$(eval $(call embed,sql_files,.*/|[.]sql,$(SQL_FILES)))
+$(eval $(call embed,builtin_files,.*builtin/|[.].*,$(BUILTIN_FILES)))
+$(eval $(call embed,ui_files,.*/,$(filter-out %.c %.h,$(wildcard src/ui/*/*))))
 
 # `entries` prints one JSON object for each of the sources $(2), which are compiled by $(1).
 json    = $(call quote,$(subst ",\",$(subst \,\\,$(strip $(1)))))
@@ -380,18 +388,6 @@ compile_commands.json: FORCE ## write the compilation database for clangd and ot
 		$(call entries,$(COMPILE_TEST),$(TEST_C) $(UPGRADE_C)); \
 		$(call entries,$(COMPILE_TOOL),$(TOOL_C)); \
 	} | sed '1s/^/[/; $$!s/$$/,/; $$s/$$/]/' >$@
-
-# Files that base/core/embed.h embeds into an object.
-embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
-$(call embedder,core/check/catalog/catalog.c): $(wildcard src/core/check/catalog/*.txt)
-$(call embedder,core/check/text/language.c): src/core/check/text/language.data
-$(call embedder,core/loop/prompt/builtin.c): $(shell find config/prompts/builtin -type f)
-$(call embedder,io/config/profile_send.c): config/layout.html
-$(call embedder,io/db/schema.c): $(wildcard sql/*.sql sql/migrations/* sql/routines/*.sql \
-	sql/routines/*/*)
-$(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
-$(call embedder,tools/export/output_file.c): src/tools/export/output_page.css
-$(call embedder,io/db/snapshot.c): sql/invariants.sql
 
 # Before the first file is compiled, this names everything that is missing or too old.
 $(BUILD)/flags $T/flags $(BUILD)/link-flags: | requirements

@@ -5,22 +5,18 @@
 #ifndef UI_FILES_H
 #define UI_FILES_H
 
+#include "base/core/embed.h"
 #include "base/core/status.h"
-#include "base/core/str.h"
 
-struct ui_file {
-	const char *name; /* without its directory, such as "review.html"; NULL ends the list */
-	const char *begin, *end;
-};
-
-extern const struct ui_file ui_files[];
+/* A name has no directory, such as "review.html". */
+extern const struct embedded_file ui_files[];
 
 /* Returns the contents of a file. An unknown name is a BUG. */
 static inline struct str ui_file(const char *name)
 {
-	for (const struct ui_file *file = ui_files; file->name; file++)
-		if (strcmp(file->name, name) == 0)
-			return (struct str){file->begin, (size_t)(file->end - file->begin)};
+	for (const struct embedded_file *file = ui_files; file->name.p; file++)
+		if (str_is(file->name, name))
+			return file->text;
 	BUG("the web UI has no file %s", name);
 }
 

@@ -130,9 +130,9 @@ static void read_files(struct ui *ui)
 		digest_bytes(digest, ui_file(assets[i].path + 1));
 	digest_end(digest, sha);
 	ui->version = arena_hex(ui->a, sha, VERSION_BYTES);
-	for (const struct ui_file *file = ui_files; file->name; file++)
-		if (str_ends(str_c(file->name), STR_OF(".json")))
-			buf_printf(&list, "%c%s", list.n ? ',' : '[', file->begin);
+	for (const struct embedded_file *file = ui_files; file->name.p; file++)
+		if (str_ends(file->name, STR_OF(".json")))
+			buf_printf(&list, "%c%s", list.n ? ',' : '[', file->text.p);
 	buf_putc(&list, ']');
 	if (json_read(buf_view(&list), &ui->translations, &err) != JSON_OK)
 		BUG("translations: %s", err.text);

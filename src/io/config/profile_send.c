@@ -4,14 +4,15 @@
  */
 #include "io/config/profile_keys.h"
 
-#include "base/core/embed.h"
 #include "base/os/file.h"
 #include "base/text/text.h"
 #include "core/job/email.h"
 
 #include <unistd.h>
 
-EMBED(default_layout, "config/layout.html");
+static const char default_layout[] = {
+#embed "config/layout.html"
+};
 
 /* A profile's `send` points to the first member. */
 struct send_keys {
@@ -71,7 +72,7 @@ void profile_read_layout(struct field_reader *r, const struct node *root,
 	struct str *html = &keys->rules.layout;
 	struct err err;
 
-	*html = (struct str){default_layout, (size_t)(default_layout_end - default_layout)};
+	*html = (struct str){default_layout, sizeof(default_layout)};
 	if (!name)
 		return;
 	const char *path = settings_profile_file(r->a, settings, keys->layout_file, ".html");

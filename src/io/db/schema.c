@@ -4,7 +4,6 @@
 #include "io/db/migrate.h"
 
 #include "base/core/array.h"
-#include "base/core/embed.h"
 
 /* Raise this with the first change to sql/routines after a release. See sql/released.txt. */
 enum { ROUTINES_VERSION = 10 };
@@ -160,14 +159,13 @@ enum { ROUTINES_VERSION = 10 };
 	X(routines/ui, dashboard) \
 	X(routines, triggers)
 
-#define EMBED_FILE(directory, name) EMBED(sql_##name, "sql/" #directory "/" #name ".sql");
-MIGRATIONS(EMBED_FILE)
-ROUTINES(EMBED_FILE)
-EMBED(sql_before_changes, "sql/before_changes.sql");
-EMBED(sql_after_routines, "sql/after_routines.sql");
-EMBED(sql_sender_role, "sql/sender_role.sql");
+/* The Makefile has these texts generated; see base/core/embed.h. */
+#define DECLARE_FILE(directory, name) extern const char sql_files_##name[];
+MIGRATIONS(DECLARE_FILE)
+ROUTINES(DECLARE_FILE)
+extern const char sql_files_before_changes[], sql_files_after_routines[], sql_files_sender_role[];
 
-#define LIST_FILE(directory, name) {#directory "/" #name ".sql", sql_##name},
+#define LIST_FILE(directory, name) {#directory "/" #name ".sql", sql_files_##name},
 static const struct sql_file migrations[] = {MIGRATIONS(LIST_FILE) {.name = NULL}};
 static const struct sql_file routines[] = {ROUTINES(LIST_FILE) {.name = NULL}};
 /* clang-format on */
@@ -175,9 +173,9 @@ static const struct sql_file routines[] = {ROUTINES(LIST_FILE) {.name = NULL}};
 const struct db_schema program_schema = {
 	.migrations = migrations,
 	.routines = routines,
-	.before_changes = sql_before_changes,
-	.after_routines = sql_after_routines,
-	.sender_role = sql_sender_role,
+	.before_changes = sql_files_before_changes,
+	.after_routines = sql_files_after_routines,
+	.sender_role = sql_files_sender_role,
 	.routines_version = ROUTINES_VERSION,
 	.version = 1000 * (ARRAY_LEN(migrations) - 1) + ROUTINES_VERSION,
 };

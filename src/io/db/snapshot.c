@@ -3,10 +3,11 @@
  */
 #include "io/db/snapshot.h"
 
-#include "base/core/embed.h"
 #include "io/db/pg/row.h"
 
-EMBED(invariants_sql, "sql/invariants.sql");
+static const char invariants_sql[] = {
+#embed "sql/invariants.sql" suffix(, 0)
+};
 
 enum { SQL_BYTES_MAX = 64 << 10 };
 enum { FETCH_ROWS = 100 }; /* a row can be a megabyte */

@@ -6,7 +6,6 @@
  */
 #include "tools/export/output_file.h"
 
-#include "base/core/embed.h"
 #include "base/format/markdown.h"
 #include "base/locale/locale.h"
 #include "base/text/text.h"
@@ -20,7 +19,9 @@
 
 enum { STEM_BYTES_MAX = 100, KEY_DIGITS = 16 };
 
-EMBED(output_page_css, "src/tools/export/output_page.css");
+static const char output_page_css[] = {
+#embed "src/tools/export/output_page.css" suffix(, 0)
+};
 
 /* ---- the name ---- */
 

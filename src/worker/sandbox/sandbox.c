@@ -5,7 +5,6 @@
 #include "sandbox.h"
 
 #include "base/core/array.h"
-#include "base/core/embed.h"
 #include "base/os/file.h"
 #include "syscalls.h"
 
@@ -16,7 +15,9 @@ enum { CONCURRENCY_MAX = 4 };
 /* A sandbox kills itself this long after the tool's timeout, in case its worker is stopped. */
 enum { GRACE_S = 5 };
 
-EMBED(sandbox_script, "src/worker/sandbox/sandbox.sh");
+static const char sandbox_script[] = {
+#embed "src/worker/sandbox/sandbox.sh" suffix(, 0)
+};
 
 int sandbox_concurrency(void)
 {

@@ -21,7 +21,7 @@ def tree(tmp_path):
         shutil.copy(ROOT / name, tmp_path / name)
     write(tmp_path / "scripts/support/embed-queries", 'END { print "int queries;" }')
     write(tmp_path / "sql/queries/none.sql", "")
-    (tmp_path / "config/prompts/builtin").mkdir(parents=True)
+    write(tmp_path / "scripts/support/embed-files", 'BEGIN { print "int " ARGV[1] ";" }')
     define(tmp_path / "src/base/text/decode.c", "decode")
     define(tmp_path / "src/base/format/csv.c", "csv", calls="decode")
     define(tmp_path / "src/core/loop/loop.c", "loop_step")

@@ -4,14 +4,17 @@
  */
 #include "core/check/catalog.h"
 
-#include "base/core/embed.h"
 #include "base/format/template.h"
 #include "base/text/text.h"
 
 #include <stdio.h>
 
-EMBED(catalog_en, "src/core/check/catalog/en.txt");
-EMBED(catalog_ja, "src/core/check/catalog/ja.txt");
+static const char catalog_en[] = {
+#embed "src/core/check/catalog/en.txt"
+};
+static const char catalog_ja[] = {
+#embed "src/core/check/catalog/ja.txt"
+};
 
 enum { KEY_BYTES_MAX = 80, TEXT_BYTES_MAX = INT32_MAX /* the size of a job is the real limit */ };
 
@@ -116,8 +119,8 @@ struct str catalog_entry(enum language language, const char *key, const char *su
 {
 	const struct str catalog =
 		language == LANG_JA
-			? (struct str){catalog_ja, (size_t)(catalog_ja_end - catalog_ja)}
-			: (struct str){catalog_en, (size_t)(catalog_en_end - catalog_en)};
+			? (struct str){catalog_ja, sizeof(catalog_ja)}
+			: (struct str){catalog_en, sizeof(catalog_en)};
 	char head[KEY_BYTES_MAX];
 	struct str entry = {0};
 

@@ -11,7 +11,6 @@
 #include "language.h"
 
 #include "base/core/array.h"
-#include "base/core/embed.h"
 #include "base/text/text.h"
 
 #include <stdatomic.h>
@@ -33,7 +32,9 @@ enum {
 /* ---- the trie ---- */
 
 /* scripts/generate/language-data describes the layout. All numbers are little-endian. */
-EMBED(language_data, "src/core/check/text/language.data");
+static const unsigned char language_data[] = {
+#embed "src/core/check/text/language.data"
+};
 
 enum { HEAD_BYTES = 16, CODE_BYTES = 8, ALIAS_BYTES = 4, NODE_BYTES = 8, ENTRY_BYTES = 2 };
 enum { NODE_CHILDREN_AT = 2, NODE_ENTRIES_AT = 5 }; /* in a node, after its character */
@@ -57,7 +58,7 @@ static int32_t u24(const unsigned char *p)
 
 static struct table table_open(void)
 {
-	const unsigned char *p = (const unsigned char *)language_data;
+	const unsigned char *p = language_data;
 	struct table t = {.n_language = u24(p), .n_alias = u24(p + 4)};
 
 	t.code = p + HEAD_BYTES;
