@@ -124,7 +124,7 @@ void context_read_settings(struct context *, const char *path, const struct flag
  * errors in all profiles are ignored. */
 void context_profiles(struct context *, const char *only);
 /* The same, but returns false after reporting the errors. */
-bool context_try_profiles(struct context *, const char *only) MUST_CHECK;
+[[nodiscard]] bool context_try_profiles(struct context *, const char *only);
 /* If errors in the profile @name were ignored in that way, reports them and fails. */
 void context_refuse_invalid_profile(struct context *, struct str name);
 

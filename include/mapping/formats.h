@@ -55,6 +55,6 @@ struct str format_survey_mark(const struct format_survey *, struct arena *a, str
 
 /* Returns ST_INVALID if the file is in the other format. The error quotes two of its cells. */
 enum status format_survey_check(const struct format_survey *, struct str file_name,
-				struct err *err) MUST_CHECK;
+				struct err *err);
 
 #endif

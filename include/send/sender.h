@@ -12,6 +12,6 @@
  * of the relay and the database. ST_INVALID: the database's schema or login does not fit. ST_DOWN:
  * it was stopped while some results were not stored, so their emails become unknown, or
  * `migrate` has changed the schema meanwhile. */
-enum status sender_run(const struct settings *, struct err *err) MUST_CHECK;
+enum status sender_run(const struct settings *, struct err *err);
 
 #endif

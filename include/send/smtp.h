@@ -55,7 +55,7 @@ void smtp_be_patient(struct smtp *, const atomic_bool *is_stopping);
 
 /* Connects and logs in, without sending. ST_INVALID: the password is missing, or the login was
  * refused. ST_DOWN: no connection. *err says what to check. */
-enum status smtp_check(struct smtp *, struct err *err) MUST_CHECK;
+enum status smtp_check(struct smtp *, struct err *err);
 
 /* Turns SMTP_NO_LOGIN or SMTP_NO_CONNECTION into the status and the message of smtp_check(). */
 enum status smtp_explain(const struct smtp_settings *, const struct smtp_result *, struct err *err);

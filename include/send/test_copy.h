@@ -17,13 +17,13 @@ struct str test_copy_domains(struct arena *a, const struct smtp_settings *, stru
 
 /* Fails as test_copy_send() would for an email from @from, without contacting the relay. */
 enum status test_copy_validate(struct arena *a, const struct smtp_settings *, struct str from,
-			       struct str address, struct err *err) MUST_CHECK;
+			       struct str address, struct err *err);
 
 /* Blocks until the relay has replied. The copy has "[Test]" in its subject, its own Message-ID, no
  * unsubscribe header and a dead link in place of that URL. The database is not involved.
  * ST_INVALID: no relay is set, @address is not allowed, or the relay refused the login or the
  * copy. ST_DOWN: the relay is unreachable, or did not reply. */
 enum status test_copy_send(const struct smtp_settings *, const struct email *, struct str address,
-			   struct err *err) MUST_CHECK;
+			   struct err *err);
 
 #endif

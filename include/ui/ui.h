@@ -31,7 +31,7 @@ struct ui_setup {
 
 /* Starts the server threads, which run until ui_free(). ST_INVALID: the setup, the schema or the
  * database login is wrong. ST_DOWN: the database is unreachable, or the address is in use. */
-enum status ui_open(const struct ui_setup *, struct ui **out, struct err *err) MUST_CHECK;
+enum status ui_open(const struct ui_setup *, struct ui **out, struct err *err);
 void ui_free(struct ui *);
 /* Deletes uploads that have expired. Call it every few seconds. */
 void ui_tick(struct ui *);

@@ -64,7 +64,7 @@ struct grader {
 
 /* Asks @n questions, and returns when none is in flight. Some may remain
  * unanswered. ST_INVALID: bad model settings or API key. ST_DOWN: the model keeps failing. */
-enum status grader_run(struct grader *, int n, struct err *err) MUST_CHECK;
+enum status grader_run(struct grader *, int n, struct err *err);
 
 struct nonce grader_nonce(void);
 

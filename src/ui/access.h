@@ -7,7 +7,7 @@
 #include "request.h"
 
 /* ST_INVALID: the setup would let clients choose their own name, or a value is malformed. */
-enum status access_check_setup(const struct ui_setup *, struct err *err) MUST_CHECK;
+enum status access_check_setup(const struct ui_setup *, struct err *err);
 
 /* Checks the headers of a request. Returns the reason for rejecting it, or NULL. */
 const char *access_denial(const struct ui_setup *, struct http_exchange *);

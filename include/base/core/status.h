@@ -9,7 +9,7 @@
 #ifndef BASE_STATUS_H
 #define BASE_STATUS_H
 
-enum status {
+enum [[nodiscard]] status {
 	ST_OK,
 	ST_AGAIN,    /* a buffer is full or a limit is reached; retry later */
 	ST_DOWN,     /* a dependency is unavailable; reconnect, then retry */
@@ -17,7 +17,6 @@ enum status {
 	ST_INVALID,  /* invalid input or configuration; struct err has the details */
 };
 
-#define MUST_CHECK __attribute__((warn_unused_result))
 #define PRINTF_LIKE(format_arg, first_arg) __attribute__((format(printf, format_arg, first_arg)))
 
 /* Reports an impossible state: prints the source line and the text to stderr, and aborts. */

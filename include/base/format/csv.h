@@ -45,7 +45,7 @@ void csv_unwrap_text(struct csv *);
 
 /* Reads a row. ST_INVALID: the file is malformed. ST_DOWN: it cannot be read. Both are fatal; @err
  * has the reason and row->row_no the location. */
-enum status csv_next(struct csv *, struct csv_row *row, struct err *err) MUST_CHECK;
+enum status csv_next(struct csv *, struct csv_row *row, struct err *err);
 
 /* Declares the last row blank, so that its bytes count toward the search for the next. */
 void csv_ignore_row(struct csv *);

@@ -19,6 +19,6 @@ struct token {
 /* ST_INVALID: the object is malformed, or the token has expired. @err names @command, and never
  * quotes the output. @now_ms is Unix time. */
 enum status token_read(struct str output, const char *command, int64_t now_ms, struct token *out,
-		       struct err *err) MUST_CHECK;
+		       struct err *err);
 
 #endif

@@ -40,25 +40,25 @@ enum json_kind {
 
 /* Parses exactly one value, optionally surrounded by whitespace. Integers must fit in 64 bits, and
  * other numbers in a double. On error, @err includes the byte offset. */
-enum json_error json_read(struct str text, struct json **out, struct err *err) MUST_CHECK;
+[[nodiscard]] enum json_error json_read(struct str text, struct json **out, struct err *err);
 /* The same for a stored column. Returns NULL if that is absent or invalid. */
 struct json *json_or_null(struct str text);
 /* For our own JSON that may hold a typed text, whose numbers can be too large for json_read(). */
-enum json_error json_read_stored(struct str text, struct json **out, struct err *err) MUST_CHECK;
+[[nodiscard]] enum json_error json_read_stored(struct str text, struct json **out, struct err *err);
 
 /* The next four functions are for untrusted input, and limit the number of values, including
  * arrays and objects. Without the limit, a megabyte of "{}," would stall all other jobs. */
 enum { JSON_VALUES_MAX = 10000 };
 
 /* Like json_read(), with the limit. */
-enum json_error json_read_untrusted(struct str text, struct json **out, struct err *err) MUST_CHECK;
+[[nodiscard]] enum json_error json_read_untrusted(struct str text, struct json **out, struct err *err);
 /* Reads the value at the start of @text. *n is its length, including surrounding whitespace. */
-enum json_error json_read_first(struct str text, struct json **out, size_t *n,
-				struct err *err) MUST_CHECK;
+[[nodiscard]] enum json_error json_read_first(struct str text, struct json **out, size_t *n,
+				struct err *err);
 /* Also accepts numbers that are too large, as JSON_DOUBLE. Read them with json_number() only. */
-enum json_error json_read_exact(struct str text, struct json **out, struct err *err) MUST_CHECK;
-enum json_error json_read_first_exact(struct str text, struct json **out, size_t *n,
-				      struct err *err) MUST_CHECK;
+[[nodiscard]] enum json_error json_read_exact(struct str text, struct json **out, struct err *err);
+[[nodiscard]] enum json_error json_read_first_exact(struct str text, struct json **out, size_t *n,
+				      struct err *err);
 
 void json_free(struct json *root); /* accepts NULL */
 
@@ -100,7 +100,7 @@ void json_print(const struct json *, struct buf *out);
 /* The same as a string in @a. */
 struct str json_text(struct arena *a, const struct json *);
 /* Prints the form that we hash: keys are sorted by bytes. ST_INVALID: the value has a double. */
-enum status json_canonical(const struct json *, struct buf *out) MUST_CHECK;
+enum status json_canonical(const struct json *, struct buf *out);
 /* Prints a form for comparison: the output for two values is identical if and only if they are
  * equal. Keys are sorted, and numbers go through decimal_put(), so that 1 equals 1.0. */
 void json_normal(const struct json *, struct buf *out);

@@ -40,14 +40,14 @@ struct json_tree {
 };
 
 /* Copies @value into @a. Numbers keep their digits. Returns false if it exceeds a limit above. */
-bool json_tree_of(struct arena *a, const struct json *value, struct json_tree *out,
-		  struct err *err) MUST_CHECK;
+[[nodiscard]] bool json_tree_of(struct arena *a, const struct json *value, struct json_tree *out,
+		  struct err *err);
 /* The same for untrusted text, which is read with json_read_exact(). */
-bool json_tree_read(struct arena *a, struct str json, struct json_tree *out,
-		    struct err *err) MUST_CHECK;
+[[nodiscard]] bool json_tree_read(struct arena *a, struct str json, struct json_tree *out,
+		    struct err *err);
 /* The same with another limit, for a schema, which is deeper than its values. */
-bool json_tree_read_deep(struct arena *a, struct str json, int depth_max, struct json_tree *out,
-			 struct err *err) MUST_CHECK;
+[[nodiscard]] bool json_tree_read_deep(struct arena *a, struct str json, int depth_max, struct json_tree *out,
+			 struct err *err);
 
 static inline bool json_node_is_container(const struct json_node *node)
 {
@@ -102,7 +102,7 @@ struct json_path {
 };
 
 /* Parses a path into @a. The empty path is the root. Returns false if @text is no path. */
-bool json_path_read(struct arena *a, struct str text, struct json_path *out) MUST_CHECK;
+[[nodiscard]] bool json_path_read(struct arena *a, struct str text, struct json_path *out);
 
 /* Returns the path of the member @key of the object at @path, in @a. */
 struct str json_path_member(struct arena *a, struct str path, struct str key);

@@ -17,7 +17,7 @@ struct decimal {
 };
 
 /* @number must be a valid JSON number (RFC 8259). Fails if its exponent has over nine digits. */
-bool decimal_read(struct str number, struct decimal *out) MUST_CHECK;
+[[nodiscard]] bool decimal_read(struct str number, struct decimal *out);
 
 static inline bool decimal_is_integer(const struct decimal *d)
 {
@@ -29,10 +29,10 @@ void decimal_put(const struct decimal *, struct buf *out);
 
 /* Parses a decimal and multiplies it by @scale, a power of ten. Fails if the text has a sign or an
  * exponent, or if the result is too large or not an integer. */
-bool str_to_scaled(struct str, int64_t scale, int64_t *out) MUST_CHECK;
+[[nodiscard]] bool str_to_scaled(struct str, int64_t scale, int64_t *out);
 /* Multiplies @d by @scale, a power of ten, and rounds down. Fails if @d is negative, or if the
  * result has more than 18 digits. */
-bool decimal_to_scaled(const struct decimal *d, int64_t scale, int64_t *out) MUST_CHECK;
+[[nodiscard]] bool decimal_to_scaled(const struct decimal *d, int64_t scale, int64_t *out);
 
 struct decimal_text {
 	char text[32];
@@ -44,7 +44,7 @@ struct decimal_text decimal_format(int64_t value, int64_t scale);
 #define ONE_USD INT64_C(1000000) /* in micro-USD */
 
 /* Parses an amount in US dollars, such as "120" or "0.50", with str_to_scaled(). */
-bool usd_read(struct str, int64_t *micro_usd) MUST_CHECK;
+[[nodiscard]] bool usd_read(struct str, int64_t *micro_usd);
 
 struct usd_text {
 	char text[32];

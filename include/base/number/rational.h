@@ -36,6 +36,6 @@ bool rational_rounds_to(struct rational, struct str decimal, int exponent);
 struct str rational_to_decimal(struct arena *a, struct rational, int n_places);
 
 /* Returns false unless the number is an integer from @min to @max. */
-bool rational_to_int(struct rational, int64_t min, int64_t max, int64_t *out) MUST_CHECK;
+[[nodiscard]] bool rational_to_int(struct rational, int64_t min, int64_t max, int64_t *out);
 
 #endif

@@ -14,13 +14,13 @@ enum { FILE_BYTES_MAX = 1 << 20 };
 /* Reads at most FILE_BYTES_MAX into @a, and adds a NUL. Does not block on a pipe without a writer,
  * because a running worker reads files too. ST_INVALID: @err is "PATH: reason; fix". */
 enum status file_read(struct arena *a, const char *path, struct str *out,
-		      struct err *err) MUST_CHECK;
+		      struct err *err);
 
 /* Like file_read(), for a file that was found and not named. The file, and each symbolic link that
  * leads to it, must belong to the user, to root or to the owner of this program, all of whom can
  * already run code as the user. Otherwise, @err ends with @fix. */
 enum status file_read_trusted(struct arena *a, const char *path, const char *fix, struct str *out,
-			      struct err *err) MUST_CHECK;
+			      struct err *err);
 
 /* Opens an unnamed file, so that a crash leaves no personal data behind. It is in memory if there
  * is no writable temporary directory. Returns NULL and sets errno on failure. */
@@ -28,15 +28,15 @@ FILE *file_temporary(void);
 
 /* @mode is passed to fopen(). ST_DOWN: @err is "PATH: reason". */
 enum status file_write(const char *path, const char *mode, struct str text,
-		       struct err *err) MUST_CHECK;
+		       struct err *err);
 
 /* Creates a directory and its missing parents. ST_DOWN: @err is "PATH: reason". */
-enum status file_make_directory(const char *path, struct err *err) MUST_CHECK;
+enum status file_make_directory(const char *path, struct err *err);
 
 /* Lists the file names in @directory that end in @suffix, sorted, and skipping hidden files. The
  * names are allocated in @a. ST_INVALID: the directory cannot be read. */
 enum status file_list(struct arena *a, const char *directory, const char *suffix,
-		      const char *const **name, int *n, struct err *err) MUST_CHECK;
+		      const char *const **name, int *n, struct err *err);
 
 /* Whether both paths exist, and lead to one file. */
 bool file_is_same(const char *path, const char *other_path);

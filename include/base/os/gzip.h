@@ -20,10 +20,10 @@ void gzip_free(struct gzip *); /* accepts NULL */
 
 /* Decompresses a piece, which is valid until the next call, and empty at the end. ST_INVALID: the
  * data is damaged or truncated, or expands to over @bytes_max. ST_DOWN: an I/O error. */
-enum status gzip_next(struct gzip *, struct str *out, struct err *err) MUST_CHECK;
+enum status gzip_next(struct gzip *, struct str *out, struct err *err);
 
 /* Decompresses all into a temporary file. The caller closes *out, which is at its end. */
-enum status gzip_inflate(FILE *in, int64_t bytes_max, FILE **out, struct err *err) MUST_CHECK;
+enum status gzip_inflate(FILE *in, int64_t bytes_max, FILE **out, struct err *err);
 
 /* Compresses the content of a buffer, at the fastest level. */
 void gzip_deflate(struct buf *);

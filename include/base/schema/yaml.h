@@ -14,7 +14,7 @@
 /* Parses @text into a tree in @a, whose nodes point to @source. Empty input is an empty map.
  * ST_INVALID: *err is "NAME:LINE: what is wrong". */
 enum status yaml_read(struct arena *a, const struct node_source *source, struct str text,
-		      struct node **out, struct err *err) MUST_CHECK;
+		      struct node **out, struct err *err);
 
 /* Writes a value of objects, arrays, strings and booleans, in block style. */
 void yaml_write(const struct json *, struct buf *out);

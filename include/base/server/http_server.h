@@ -72,7 +72,7 @@ struct http_server_setup {
 
 /* Borrows the pointers in the setup. ST_INVALID: invalid address. ST_DOWN: address in use. */
 enum status http_server_open(const struct http_server_setup *, struct http_server **out,
-			     struct err *err) MUST_CHECK;
+			     struct err *err);
 void http_server_free(struct http_server *); /* waits for running callbacks; accepts NULL */
 /* Returns "http://127.0.0.1:8640/" or "unix:PATH". Valid until http_server_free(). */
 const char *http_server_address(const struct http_server *);

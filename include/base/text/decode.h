@@ -25,7 +25,7 @@ void decode_free(struct decode *); /* accepts NULL */
 /* Sets *out to the next chunk of text, which is valid until the next call. A chunk never splits a
  * character, is followed by a NUL, and is empty at the end of the file. ST_INVALID: @err has the
  * offset of an invalid byte; all text before it has been returned. ST_DOWN: an I/O error. */
-enum status decode_next(struct decode *, struct str *out, struct err *err) MUST_CHECK;
+enum status decode_next(struct decode *, struct str *out, struct err *err);
 
 /* Returns how many bytes of the file have been decoded. */
 int64_t decode_bytes(const struct decode *);

@@ -117,7 +117,7 @@ bool jobfile_is_whole(const struct jobfile *);
 /* Returns ST_INVALID if the rows so far show that a file is in the other format than the profile's
  * (mapping/formats.h), so that even its valid jobs are wrong. Only after JOBFILE_END is that
  * final. */
-enum status jobfile_check_formats(const struct jobfile *, struct err *err) MUST_CHECK;
+enum status jobfile_check_formats(const struct jobfile *, struct err *err);
 
 /* After JOBFILE_END: why rows were filtered out. See filter_drops_json(). */
 struct str jobfile_filtered_by(struct jobfile *, struct arena *a);

@@ -25,13 +25,13 @@ struct pending_text {
  * batch until the transaction ends. @profiles, which may be NULL, caches the profile versions. */
 enum status pending_text_read(struct arena *a, struct pg *, struct profiles *profiles,
 			      const char *job_no, bool lock, struct pending_text *out,
-			      struct err *err) MUST_CHECK;
+			      struct err *err);
 
 /* Stores the result of revision_plan_change() for a locked text, in a lane of this topic @rank
  * (settings_topic_rank()), and sets *job_no to its number. Returns ST_INVALID if the job would be
  * too large. */
 enum status pending_text_store(struct arena *a, struct pg *, const struct pending_text *,
 			       struct kept *, int rank, int64_t *job_no,
-			       struct err *err) MUST_CHECK;
+			       struct err *err);
 
 #endif

@@ -50,6 +50,6 @@ struct submit_result {
 
 /* Reads the profiles, and reports each row that needs attention as a note. Returns false with
  * ctx->failure, and ctx->consequence then says whether anything was submitted. */
-bool submit(struct context *, const struct submit_options *, struct submit_result *) MUST_CHECK;
+[[nodiscard]] bool submit(struct context *, const struct submit_options *, struct submit_result *);
 
 #endif

@@ -213,11 +213,11 @@ extern const struct field_type as_check;
 
 /* Parses one check from JSON into @a. On ST_INVALID, *err describes the first error. */
 enum status check_read(struct arena *a, const struct json *spec, struct check *out,
-		       struct err *err) MUST_CHECK;
+		       struct err *err);
 
 /* Like check_read(), for a JSON array of checks. Their names must be unique. */
 enum status check_read_list(struct arena *a, const struct json *array, const struct check **out,
-			    int *n, struct err *err) MUST_CHECK;
+			    int *n, struct err *err);
 
 /* Returns the name of the @i-th variable that the check refers to, or absent past the end. */
 static inline struct str check_variable(const struct check *check, int i)

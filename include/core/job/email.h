@@ -42,8 +42,8 @@ struct email_addresses email_addresses(struct arena *a, const struct profile *, 
 
 /* Builds the email for the @output of a bound job, in @a. The profile must have `send`. Returns
  * false if no safe email can be built; *err then names the cause, but no value. */
-bool email_compose(struct arena *a, const struct profile *, const struct job *,
-		   const struct answer *output, struct email *out, struct err *err) MUST_CHECK;
+[[nodiscard]] bool email_compose(struct arena *a, const struct profile *, const struct job *,
+		   const struct answer *output, struct email *out, struct err *err);
 
 /* Returns plain @text as the paragraphs, line breaks and links of an email's HTML, in @a, but
  * without styles. @job, which may be NULL, tells where its `url` variables end. */
@@ -65,13 +65,13 @@ bool email_uses(const struct profile *, struct str name);
 bool email_prints(const struct profile *, const struct job *, const struct job_variable *);
 
 /* These validate a profile that has `send`. On failure, *key is the path of the offending key. */
-bool email_validate_rules(const struct profile *, const char **key, struct err *err) MUST_CHECK;
-bool email_validate_layout(const struct profile *, struct err *err) MUST_CHECK;
+[[nodiscard]] bool email_validate_rules(const struct profile *, const char **key, struct err *err);
+[[nodiscard]] bool email_validate_layout(const struct profile *, struct err *err);
 
 struct doubt;
 
 /* Like output_validate_job(), for the values that only the email has. */
-enum dead_reason email_validate_job(const struct profile *, const struct job *, struct doubt *doubt,
-				    struct err *err) MUST_CHECK;
+[[nodiscard]] enum dead_reason email_validate_job(const struct profile *, const struct job *, struct doubt *doubt,
+				    struct err *err);
 
 #endif

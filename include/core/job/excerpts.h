@@ -15,7 +15,7 @@ int64_t sources_shown_bytes(const struct job_spec *);
 
 /* Makes a bound job show only @excerpts, whose spans it borrows. Its new sources are in @a. Returns
  * false, and changes nothing, unless each span is within one source and after the one before it. */
-bool excerpts_apply(struct arena *a, struct job_spec *, struct excerpts excerpts) MUST_CHECK;
+[[nodiscard]] bool excerpts_apply(struct arena *a, struct job_spec *, struct excerpts excerpts);
 
 /* In a later round's payload, this has its parent's excerpts_json(). No message may have it. */
 #define EXCERPTS_MEMBER "excerpts"

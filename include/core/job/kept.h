@@ -87,7 +87,7 @@ extern const struct field_type as_kept;
 
 /* Gives a bound job what it keeps. The job borrows @kept. Returns false and changes nothing if the
  * job would be too large to store. */
-bool kept_attach(struct arena *a, struct job *, const struct kept *) MUST_CHECK;
+[[nodiscard]] bool kept_attach(struct arena *a, struct job *, const struct kept *);
 
 /* Returns @message with the member `kept`, or as it is if @kept is NULL. The result is in @a. */
 struct str kept_payload(struct arena *a, struct str message, const struct kept *);

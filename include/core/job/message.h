@@ -83,12 +83,12 @@ struct message {
 };
 
 /* Returns DEAD_NONE, or a dead letter reason with the details in *err. */
-enum dead_reason message_read(struct arena *a, const struct record *, struct message *out,
-			      struct err *err) MUST_CHECK;
+[[nodiscard]] enum dead_reason message_read(struct arena *a, const struct record *, struct message *out,
+			      struct err *err);
 
 /* Returns DEAD_too_large if a job that was sent with @n_bytes is over the limit, or else DEAD_NONE.
  * One that @is_pinned to a profile version may have the few members more that `submit` adds. */
-enum dead_reason message_check_size(size_t n_bytes, bool is_pinned, struct err *err) MUST_CHECK;
+[[nodiscard]] enum dead_reason message_check_size(size_t n_bytes, bool is_pinned, struct err *err);
 
 /* Whether @body has a value for an optional member. null, "", [] and {} mean that it has none. */
 bool message_has(const struct json *body, const char *key);
@@ -96,9 +96,9 @@ bool message_has(const struct json *body, const char *key);
 /* Reads a message's @body (node_of_json()) into the struct at @base, with the rules for untrusted
  * input in base/schema/field.h. Values are allocated in @a. Errors are as for message_read(); the
  * valid members are filled in even on failure. */
-enum dead_reason message_read_members(struct arena *a, const struct field_row *rows,
+[[nodiscard]] enum dead_reason message_read_members(struct arena *a, const struct field_row *rows,
 				      const struct node *body, void *base,
-				      struct err *err) MUST_CHECK;
+				      struct err *err);
 
 /* struct str: a job number of 1 to 19 digits. Messages carry it as a string, because many JSON
  * parsers round large integers. */

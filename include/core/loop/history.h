@@ -84,7 +84,7 @@ void history_use_models(struct history *, const struct model model[N_ROLES]);
 
 /* Shows the models and the checks only these excerpts from now on. Returns false if they are not
  * within the job's sources. */
-bool history_use_excerpts(struct history *, struct excerpts) MUST_CHECK;
+[[nodiscard]] bool history_use_excerpts(struct history *, struct excerpts);
 /* Returns to what a draft's generator saw, if a later prompt had room only for less. */
 void history_restore_sources(struct history *, const struct draft *);
 

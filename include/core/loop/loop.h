@@ -40,7 +40,7 @@ bool loop_accepts(const struct loop *, const struct loop_input *);
 
 /* Runs one step. The pointers in *out remain valid until the next step. Returns ST_DIVERGED, and
  * changes nothing, unless the loop accepts the input. */
-enum status loop_step(struct loop *, const struct loop_input *, struct loop_output *out) MUST_CHECK;
+enum status loop_step(struct loop *, const struct loop_input *, struct loop_output *out);
 
 /* Returns the call that is awaiting a response, or NULL if the job has not started or has ended. */
 const struct call *loop_open(const struct loop *);

@@ -68,11 +68,11 @@ void prompt_learn_count(struct history *, const struct call *, int64_t n_read);
 bool prompt_has_input(const struct history *, const struct call *, struct str fenced);
 
 /* Validates a template. On ST_INVALID, *err names the variable and its line. */
-enum status prompt_check(struct str template_text, struct err *err) MUST_CHECK;
+enum status prompt_check(struct str template_text, struct err *err);
 
 /* Validates prompts/LANGUAGE/rubric.txt, which must have five lines, "5: .." to "1: ..", each with
  * an example after "Example: " or "例: ". On ST_INVALID, *err names the line. */
 enum status prompt_check_rubric(struct str rubric, enum language language,
-				struct err *err) MUST_CHECK;
+				struct err *err);
 
 #endif

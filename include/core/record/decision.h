@@ -29,8 +29,8 @@ bool verdict_has_output(struct str verdict);
 
 /* Parses a record from the decisions topic, and sets *json to the decision as a JSON object in @a
  * and *job_no to its member "job_no". Errors are as for job_read(). */
-enum dead_reason decision_read(struct arena *a, const struct record *, struct str *json,
-			       struct str *job_no, struct err *err) MUST_CHECK;
+[[nodiscard]] enum dead_reason decision_read(struct arena *a, const struct record *, struct str *json,
+			       struct str *job_no, struct err *err);
 
 /* Rebuilds an answer from the columns `body` and `fields`. It borrows @body and is allocated in
  * @a. */
@@ -65,9 +65,9 @@ struct texts decision_override_names(struct arena *a, struct str override);
 /* Checks an @edit of @draft, and sets *figures to its figures_json() in @a. Returns false and sets
  * *refusal if it has a defect (job/output.h), fails a hard check that @override does not or may not
  * name, or has a figure that needs CONFIRMED_FIGURES. */
-bool decision_check_edit(struct arena *a, const struct profile *, const struct job *,
+[[nodiscard]] bool decision_check_edit(struct arena *a, const struct profile *, const struct job *,
 			 const struct answer *draft, const struct answer *edit, struct str override,
-			 struct str *figures, struct decision_refusal *refusal) MUST_CHECK;
+			 struct str *figures, struct decision_refusal *refusal);
 
 /* Renders the output of an approval or an edit in @a. Returns NULL and sets *refusal if the text
  * has a defect, or is an edit that decision_check_edit() refuses. Every way to decide a review ends

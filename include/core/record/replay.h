@@ -29,6 +29,6 @@ struct step_children {
  */
 enum status replay_step(struct loop *, const struct step_row *, const struct step_children *,
 			const struct model *models, struct loop_output *out,
-			struct err *err) MUST_CHECK;
+			struct err *err);
 
 #endif

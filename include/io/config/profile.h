@@ -13,7 +13,7 @@
 extern const struct field_row profile_rows[];
 
 /* Parses stored JSON into @a and validates it like a file. Returns NULL after reporting errors. */
-const struct profile *profile_read(struct arena *a, struct str canonical_json,
-				   struct diagnostics *) MUST_CHECK;
+[[nodiscard]] const struct profile *profile_read(struct arena *a, struct str canonical_json,
+				   struct diagnostics *);
 
 #endif

@@ -17,18 +17,18 @@ struct profiles;
 /* Loads all profile files, borrowing the settings. Returns NULL after reporting errors. If @only
  * names a profile, errors in any other profile are deferred until it is looked up. With "", the
  * errors in all profiles are deferred. */
-struct profiles *profiles_open(const struct settings *, const char *only,
-			       struct diagnostics *) MUST_CHECK;
+[[nodiscard]] struct profiles *profiles_open(const struct settings *, const char *only,
+			       struct diagnostics *);
 /* Loads only the profile @name, from the text of a file that is not written yet. All arguments are
  * borrowed. Returns NULL if it has errors. */
-struct profiles *profiles_of_text(const struct settings *, struct str name,
-				  struct str yaml) MUST_CHECK;
+[[nodiscard]] struct profiles *profiles_of_text(const struct settings *, struct str name,
+				  struct str yaml);
 /* Returns a set without profiles, which borrows the settings. profiles_add() gives it the stored
  * version @json, as if a file had that: the whole profile or, if @arm is present, its next arm.
  * That returns ST_INVALID if the version cannot be read. */
 struct profiles *profiles_new(const struct settings *);
 enum status profiles_add(struct profiles *, struct str json, struct str arm, int64_t share,
-			 struct err *err) MUST_CHECK;
+			 struct err *err);
 void profiles_free(struct profiles *); /* accepts NULL */
 
 /* Returns the name of the only profile file, valid or not, or NULL if there are several or none. */
@@ -59,7 +59,7 @@ struct str profiles_name_at(const struct profiles *, int i);
 int64_t profiles_share_at(const struct profiles *, int i, struct str *arm);
 
 /* Assigns all jobs to @arm in every profile that has it. Returns ST_INVALID if none does. */
-enum status profiles_select_arm(struct profiles *, struct str arm, struct err *err) MUST_CHECK;
+enum status profiles_select_arm(struct profiles *, struct str arm, struct err *err);
 
 /* Whether an entry of profiles_at() may call this model of the settings. */
 bool profiles_use(const struct profiles *, const struct model *);
@@ -80,7 +80,7 @@ const struct profile *profiles_version(const struct profiles *, const uint8_t sh
 /* Like profiles_version(), but loads and caches an unknown version from its stored @json.
  * Returns ST_INVALID if @json is absent, invalid, or does not match the hash. */
 enum status profiles_pinned(struct profiles *, const uint8_t sha[SHA_BYTES], struct str json,
-			    const struct profile **out, struct err *err) MUST_CHECK;
+			    const struct profile **out, struct err *err);
 
 /* ---- accessors ---- */
 

@@ -20,10 +20,10 @@ struct epoch {
 	int64_t loss_job_no; /* jobs from this number on began after that loss; 0: there was none */
 };
 /* Reads the latest epoch. The string is allocated in @a. */
-enum status epoch_read(struct pg *, struct arena *a, struct epoch *out, struct err *err) MUST_CHECK;
+enum status epoch_read(struct pg *, struct arena *a, struct epoch *out, struct err *err);
 
 /* For a worker that is starting. Begins a new epoch if the latest one has ended. */
-enum status epoch_check(struct pg *, bool is_behind_kafka, struct err *err) MUST_CHECK;
+enum status epoch_check(struct pg *, bool is_behind_kafka, struct err *err);
 
 /* How many of a worker's group commits and heartbeats were acknowledged. */
 struct commit_counts {
@@ -31,14 +31,14 @@ struct commit_counts {
 };
 /* Like epoch_check(), for a worker that was fenced. */
 enum status epoch_report_commits(struct pg *, const struct commit_counts *,
-				 struct err *err) MUST_CHECK;
+				 struct err *err);
 
 /* Pauses and logs the batches that have unfinished jobs or are in the JSON array @unread. @ends is
  * the column epoch.topic_ends. Does nothing if another worker has done so for this epoch. */
 enum status epoch_pause(struct pg *, const struct epoch *, const char *unread, const char *ends,
-			struct err *err) MUST_CHECK;
+			struct err *err);
 
 /* Adds a note for each way in which the server can lose an acknowledged commit. */
-enum status epoch_warn(struct pg *, struct diagnostics *notes, struct err *err) MUST_CHECK;
+enum status epoch_warn(struct pg *, struct diagnostics *notes, struct err *err);
 
 #endif

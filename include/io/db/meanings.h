@@ -6,6 +6,6 @@
 #include "io/db/pg/pg.h"
 
 /* It commits as it goes, so it can be interrupted. Once all jobs have one, it costs one query. */
-enum status meanings_complete(struct pg *, struct progress *, struct err *err) MUST_CHECK;
+enum status meanings_complete(struct pg *, struct progress *, struct err *err);
 
 #endif

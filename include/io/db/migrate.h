@@ -46,13 +46,13 @@ enum { MIGRATE_TIMEOUT_MS = 30000 };
  * or a newer program has migrated the database.
  */
 enum status migrate_run(struct pg *, const struct db_schema *, int64_t timeout_ms,
-			struct buf *applied, struct err *err) MUST_CHECK;
+			struct buf *applied, struct err *err);
 
 /* Writes the same transaction as a psql script. The script skips what is already applied, and does
  * not retry. */
 void migrate_print(const struct db_schema *, struct buf *out);
 
 /* Returns ST_INVALID unless the database has exactly this schema. Any role may call it. */
-enum status migrate_check(struct pg *, const struct db_schema *, struct err *err) MUST_CHECK;
+enum status migrate_check(struct pg *, const struct db_schema *, struct err *err);
 
 #endif

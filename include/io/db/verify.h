@@ -47,6 +47,6 @@ enum { VERIFY_ERRORS_LISTED = 10000 }; /* further errors are only counted */
  * queries see the rows that were checked.
  */
 enum status verify_run(struct pg *, const struct verify_scope *, struct json **out,
-		       struct err *err) MUST_CHECK;
+		       struct err *err);
 
 #endif

@@ -56,7 +56,7 @@ struct consumer_events {
  * invalid or a topic is listed twice. */
 enum status consumer_open(struct reactor *, const struct consumer_config *,
 			  const struct consumer_events *, void *owner, struct consumer **out,
-			  struct err *err) MUST_CHECK;
+			  struct err *err);
 
 /* Delivers up to @n_want records, one at a time, and returns the count. Call it on every event loop
  * iteration. The consumer stays in its group even while @n_want is 0. */

@@ -15,7 +15,7 @@ struct kafka_option {
 
 /* Returns ST_INVALID if draftmill reserves the property, if librdkafka rejects the property or its
  * value, or if it triggers a fatal bug in the linked librdkafka. */
-enum status kafka_option_check(const struct kafka_option *, struct err *err) MUST_CHECK;
+enum status kafka_option_check(const struct kafka_option *, struct err *err);
 
 /* Whether the property's value is a password or private key. These must be kept out of command
  * lines and files that others can read. */

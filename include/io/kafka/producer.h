@@ -19,7 +19,7 @@ typedef void producer_done(void *owner, void *cookie, enum status, const char *w
 
 enum status producer_open(struct reactor *, const char *brokers, const struct kafka_option *option,
 			  int n_option, producer_done *, void *owner, struct producer **out,
-			  struct err *err) MUST_CHECK;
+			  struct err *err);
 
 /*
  * Queues a copy of the record. An absent value is sent as null.
@@ -30,12 +30,12 @@ enum status producer_open(struct reactor *, const char *brokers, const struct ka
  */
 enum status producer_send(struct producer *, struct str topic, struct str key, struct str value,
 			  const struct header *header, int n_header, void *cookie,
-			  struct err *err) MUST_CHECK;
+			  struct err *err);
 
 int producer_queued(const struct producer *); /* records awaiting a delivery report */
 
 /* Delivers reports for up to @timeout_ms, blocking. Returns ST_DOWN if any are still pending. */
-enum status producer_flush(struct producer *, int timeout_ms) MUST_CHECK;
+enum status producer_flush(struct producer *, int timeout_ms);
 /* Drops the queued records. Waits for librdkafka's threads, which may be blocked on DNS, so call it
  * only at shutdown. NULL is allowed. */
 void producer_free(struct producer *);

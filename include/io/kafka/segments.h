@@ -15,6 +15,6 @@ enum { SEGMENT_ROLL_MS = 1000 };
  * that long, and for at most @timeout_ms per request. ST_DOWN: the broker did not take the write.
  * ST_INVALID: an option is invalid. */
 enum status segments_roll(const struct topics *, const struct partition_end *, int n,
-			  int timeout_ms, struct err *err) MUST_CHECK;
+			  int timeout_ms, struct err *err);
 
 #endif

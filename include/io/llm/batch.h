@@ -73,7 +73,7 @@ struct batch_session_config {
 
 /* Borrows everything in the configuration. ST_INVALID: see provider_endpoint(). */
 enum status batch_session_new(const struct batch_session_config *, struct batch_session **out,
-			      struct err *err) MUST_CHECK;
+			      struct err *err);
 /* Abandons the running operation without a callback. NULL is allowed. */
 void batch_session_free(struct batch_session *);
 

@@ -62,7 +62,7 @@ typedef void client_done(void *owner, enum sent, const struct http_response *res
 			 int64_t latency_ms, const char *why);
 
 /* ST_INVALID: the URL is not an http or https URL with a host. */
-enum status endpoint_check(const struct endpoint *, struct err *err) MUST_CHECK;
+enum status endpoint_check(const struct endpoint *, struct err *err);
 /* Whether the host of a URL, such as "[::1]", is this machine. */
 bool endpoint_is_loopback(const char *host);
 /* Whether requests to @url leave this host unencrypted. */

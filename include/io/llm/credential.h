@@ -24,15 +24,15 @@ struct credential; /* borrows its provider */
  * *err does not name the provider.
  */
 enum status credential_open(struct reactor *, const struct provider *, bool waits,
-			    struct credential **out, struct err *err) MUST_CHECK;
+			    struct credential **out, struct err *err);
 
 /* Checks the provider's variables and files as credential_open() does, but runs no command. */
-enum status credential_check(const struct provider *, struct err *err) MUST_CHECK;
+enum status credential_check(const struct provider *, struct err *err);
 
 /* Reads a password once, into @out, which the caller wipes. It may contain spaces, unless it comes
  * from a command. Blocks, is thread-safe, and fails like credential_open(). */
 enum status credential_read_password(const struct key_source *, struct buf *out,
-				     struct err *err) MUST_CHECK;
+				     struct err *err);
 
 /* Adds a reference. Each reference needs a credential_close(), which accepts NULL. */
 struct credential *credential_ref(struct credential *);

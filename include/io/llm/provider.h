@@ -38,14 +38,14 @@ struct provider {
 
 /* Rejects values that would otherwise fail late or silently. Does not open any files.
  * On ST_INVALID, *err has the form "key: problem; hint". */
-enum status provider_check(const struct provider *, struct err *err) MUST_CHECK;
+enum status provider_check(const struct provider *, struct err *err);
 
 /*
  * Builds a model's endpoint at its provider, in @a. credential_apply() adds the secrets.
  * ST_INVALID: the provider is NULL, or one of its files cannot be read; *err names the setting.
  */
 enum status provider_endpoint(const struct provider *, struct arena *a, const struct model *,
-			      struct endpoint *out, struct err *err) MUST_CHECK;
+			      struct endpoint *out, struct err *err);
 
 /* Whether the provider is the API's own endpoint, perhaps of a region, as in eu.api.openai.com. */
 bool provider_is_vendor(const struct provider *, const struct llm_api *);

@@ -31,6 +31,6 @@ struct evaluation {
  * exist. The strings are allocated in @a. Blocks, and fails like pg_query(). */
 enum status evaluation_start(struct arena *a, struct pg *, struct profiles *,
 			     const struct evaluation_request *, struct evaluation *out,
-			     struct err *err) MUST_CHECK;
+			     struct err *err);
 
 #endif

@@ -29,12 +29,12 @@ void export_add(struct export *, struct str json, struct str schema);
 int64_t export_count(const struct export *);
 
 /* Writes all rows so far, and flushes. ST_DOWN: the output is not complete. */
-enum status export_write(struct export *, FILE *out, struct err *err) MUST_CHECK;
+enum status export_write(struct export *, FILE *out, struct err *err);
 
 /* For a caller that streams CSV. It adds only enough rows to name all columns, writes the header,
  * and then writes each row itself. ST_DOWN: too many columns, or a row is not JSON. */
-enum status export_write_header(struct export *, FILE *out, struct err *err) MUST_CHECK;
+enum status export_write_header(struct export *, FILE *out, struct err *err);
 enum status export_write_row(const struct export *, struct str json, FILE *out,
-			     struct err *err) MUST_CHECK;
+			     struct err *err);
 
 #endif

@@ -60,7 +60,7 @@ struct job_history {
  * snapshot_end(). @a is for scratch data.
  */
 enum status job_history_read(struct arena *a, struct pg *, const struct job_history_options *,
-			     struct job_history *out, struct err *err) MUST_CHECK;
+			     struct job_history *out, struct err *err);
 void job_history_release(struct job_history *);
 
 #endif

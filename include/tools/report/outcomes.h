@@ -10,6 +10,6 @@
  * or of all jobs if it is NULL. The query report_outcomes lists the members of *out, which the
  * caller frees with json_free(). Blocks, and fails like pg_query(). */
 enum status outcomes_read(struct pg *, const char *batch, struct json **out,
-			  struct err *err) MUST_CHECK;
+			  struct err *err);
 
 #endif

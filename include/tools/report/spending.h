@@ -17,7 +17,7 @@ struct spending_filter {
 /* Reads the spending by day, batch, model and purpose. The query report_spending lists the members
  * of *out, which the caller frees with json_free(). Blocks, and fails like pg_query(). */
 enum status spending_read(struct arena *, struct pg *, const struct spending_filter *,
-			  struct json **out, struct err *err) MUST_CHECK;
+			  struct json **out, struct err *err);
 
 /* Returns the filter as the JSON object that the queries in sql/queries/spending.sql take. */
 struct str spending_filter_json(struct arena *, const struct spending_filter *);

@@ -92,13 +92,13 @@ void permit_init(struct permit *, struct gates *, struct request *, const struct
 
 /* Takes the permit's request through the gates. Unless the verdict is to go or to wait, the permit
  * is closed. */
-struct verdict admit(struct permit *) MUST_CHECK;
+[[nodiscard]] struct verdict admit(struct permit *);
 /* Opens the permit if every gate is open now. Otherwise it has no effect at all, so it suits a call
  * that may never be made. */
 bool admit_if_free(struct permit *);
 /* Asks only the gates that refuse a request for long, and leaves the permit as it is. VERDICT_GO
  * means that none of them did. */
-struct verdict admit_screen(struct permit *) MUST_CHECK;
+[[nodiscard]] struct verdict admit_screen(struct permit *);
 /* Asks only the first gate. Returns why the request must never be sent, or STOP_NONE. */
 enum stop_reason admit_stop_reason(const struct request *);
 
@@ -107,7 +107,7 @@ enum stop_reason admit_stop_reason(const struct request *);
 void permit_commit(struct permit *, reactor_fn *committed);
 /* Call this from the callback of the commit. If it returns true, send immediately. Otherwise the
  * batch was stopped, or the lease, the API key or the budget ran out, so close the permit. */
-bool permit_confirm(struct permit *) MUST_CHECK;
+[[nodiscard]] bool permit_confirm(struct permit *);
 /* Takes the contents of @body. See `struct transport`. */
 void permit_send(struct permit *, struct buf *body, int64_t timeout_ms);
 

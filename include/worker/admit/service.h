@@ -47,7 +47,7 @@ struct service *service_of(struct services *, const struct model *);
  * ST_INVALID: the endpoint or the credential is invalid. ST_DOWN: a credential command produced no
  * key.
  */
-enum status service_connect(struct service *, bool waits, struct err *err) MUST_CHECK;
+enum status service_connect(struct service *, bool waits, struct err *err);
 
 /* Sets `missing_key` for each model whose API key is in a variable that is unset or empty. The
  * gates then park the jobs that need such a model. */

@@ -60,7 +60,7 @@ void spend_reserve(struct spend *, struct bill, struct reservation *empty);
 void spend_when_stored(struct spend *, struct reservation *, reactor_fn *, void *owner);
 /* Call this from that commit's callback. If it returns true, send the request immediately. False
  * means that other workers claimed the budget first. */
-bool spend_start(struct spend *, struct reservation *) MUST_CHECK;
+[[nodiscard]] bool spend_start(struct spend *, struct reservation *);
 /* Records the actual cost of the request, and empties the reservation in any state. */
 void spend_settle(struct reservation *, int64_t micro_usd);
 

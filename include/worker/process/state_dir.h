@@ -16,10 +16,10 @@
 #include <sys/stat.h>
 
 /* Creates missing directories. The caller closes *out, and uses dirfd() instead of the path. */
-enum status state_dir_open(const char *path, DIR **out, struct err *err) MUST_CHECK;
+enum status state_dir_open(const char *path, DIR **out, struct err *err);
 
 /* Checks whether state_dir_open() would accept the path. It creates nothing. */
-enum status state_dir_check(const char *path, struct err *err) MUST_CHECK;
+enum status state_dir_check(const char *path, struct err *err);
 
 /* Returns a static string that explains why the file is unsafe, or NULL if it is safe. */
 const char *state_dir_error(const struct stat *);

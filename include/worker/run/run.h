@@ -116,7 +116,7 @@ struct runs_config {
 
 /* Returns ST_INVALID if a model's endpoint or credential is invalid, and ST_DOWN if a credential
  * command produced no key. */
-enum status runs_new(const struct runs_config *, struct runs **out, struct err *err) MUST_CHECK;
+enum status runs_new(const struct runs_config *, struct runs **out, struct err *err);
 /* Drops all jobs immediately; other workers resume them from their stored steps. NULL is fine. */
 void runs_free(struct runs *);
 

@@ -13,6 +13,6 @@ enum { ERROR_BYTES_MAX = 200 };
 
 /* Compiles a rewritten @pattern with the options of the @original. It may repeat a named group. */
 enum status regex_compile_like(struct arena *a, const struct regex *original, struct str pattern,
-			       struct regex *out, struct err *err) MUST_CHECK;
+			       struct regex *out, struct err *err);
 
 #endif

@@ -19,7 +19,7 @@ struct input columns_of_object(struct arena *a, const struct profile *, const st
  * ST_INVALID: the header is ambiguous, or lacks a column that the profile's `input` requires. The
  * second error has the code "missing_column", and that column as its place. */
 enum status columns_of_header(struct arena *a, const struct profile *, const struct layout *,
-			      struct input *out, struct err *err) MUST_CHECK;
+			      struct input *out, struct err *err);
 
 /* Returns what the user should know about the file's layout and columns. It may be empty. */
 struct str columns_describe(struct arena *a, const struct profile *, const struct layout *,
@@ -27,9 +27,9 @@ struct str columns_describe(struct arena *a, const struct profile *, const struc
 
 /* ST_INVALID: the row shows that a column is not what its name suggests. */
 enum status columns_check_row(const struct profile *, const struct input *, const struct json *row,
-			      struct err *err) MUST_CHECK;
+			      struct err *err);
 /* ST_INVALID: a column that becomes part of the job has a number that Excel has rounded. */
 enum status columns_check_digits(const struct profile *, const struct input *,
-				 const struct json *row, struct err *err) MUST_CHECK;
+				 const struct json *row, struct err *err);
 
 #endif

@@ -16,7 +16,7 @@ void repeats_name_first(struct arena *a, const struct layout *, const struct inp
 void repeats_add_sources(struct arena *a, const struct layout *, struct input *);
 
 /* ST_INVALID: the input would drop a repeated column, or does not say which one it means. */
-enum status repeats_check(const struct layout *, const struct input *, struct err *err) MUST_CHECK;
+enum status repeats_check(const struct layout *, const struct input *, struct err *err);
 
 /* Whether the header may lack the column of @b, because it is one of several sources with the same
  * heading, of which this file has fewer. */

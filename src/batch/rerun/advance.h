@@ -29,6 +29,6 @@ struct rerun_status {
  * @versions comes from profiles_new(), and caches the parsed profiles of this rerun alone.
  * It fails like pg_query(), and may then leave its transaction open. */
 enum status rerun_advance(const struct rerun_client *, struct profiles *versions, int64_t rerun_no,
-			  struct rerun_status *out, struct err *err) MUST_CHECK;
+			  struct rerun_status *out, struct err *err);
 
 #endif

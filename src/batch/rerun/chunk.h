@@ -34,7 +34,7 @@ struct chunk {
 };
 
 /* Counts and plans the jobs @numbers, an SQL array. Unless this is a forecast, they are locked. */
-enum status chunk_plan(struct chunk *, const char *numbers, struct err *err) MUST_CHECK;
+enum status chunk_plan(struct chunk *, const char *numbers, struct err *err);
 
 /* Adds an item to the array that the query rerun_jobs takes. The sealed @row, whose message has the
  * content_sha() @sha, replaces job @old_no, in a lane of this @rank (settings_topic_rank()). */

@@ -68,15 +68,15 @@ bool limit_allows_check(struct checked *, const struct check *, const struct job
 
 /* Whether one more search through @bytes is allowed. This is for searches whose number a draft or a
  * job decides, which would otherwise take quadratic time. A refusal leaves a question open. */
-bool limit_allows_search(struct checked *, size_t bytes) MUST_CHECK;
+[[nodiscard]] bool limit_allows_search(struct checked *, size_t bytes);
 
 /* Likewise, for a search that only chooses the wording of a failure. It has a limit of its own, so
  * that it cannot change the result of any check. */
-bool limit_allows_wording_search(struct checked *, size_t bytes) MUST_CHECK;
+[[nodiscard]] bool limit_allows_wording_search(struct checked *, size_t bytes);
 
 /* Likewise, for the search of a figure or an item's quotation through @bytes of a source. It has a
  * limit of its own, because a record may have hundreds. @overhead is the work of starting it. */
-bool limit_allows_page_search(struct checked *, size_t overhead, size_t bytes) MUST_CHECK;
+[[nodiscard]] bool limit_allows_page_search(struct checked *, size_t overhead, size_t bytes);
 
 /* ---- result.c: messages and spans ---- */
 

@@ -43,6 +43,6 @@ struct str journal_write(struct arena *a, const struct loop_output *);
 struct str journal_sha(struct arena *a, struct str text);
 
 /* Parses a journal into @a. Returns false if it is malformed, or if a span is outside its draft. */
-bool journal_read(struct arena *a, struct str json, struct journal *out) MUST_CHECK;
+[[nodiscard]] bool journal_read(struct arena *a, struct str json, struct journal *out);
 
 #endif

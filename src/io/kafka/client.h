@@ -19,7 +19,7 @@ enum { KAFKA_ERROR_BYTES = 256 }; /* for a librdkafka error message */
  * login_first_token(). */
 enum status kafka_conf(const char *brokers, const struct kafka_option *own, int n_own,
 		       const struct kafka_option *option, int n_option, rd_kafka_conf_t **out,
-		       struct err *err) MUST_CHECK;
+		       struct err *err);
 
 /* Copies @topic as a NUL-terminated string. Returns false if it is too long for a topic name. */
 bool kafka_topic(struct str topic, char text[TOPIC_NAME_BYTES]);

@@ -13,7 +13,7 @@ bool login_has_command(void);
 
 /* Runs the command and waits for it, unless it has succeeded before. Call it before the event loop
  * starts. ST_DOWN: the command failed. */
-enum status login_first_token(struct err *err) MUST_CHECK;
+enum status login_first_token(struct err *err);
 
 /* Creates a client, and frees @conf. Returns NULL if the options conflict; *err says how. */
 rd_kafka_t *login_client_new(rd_kafka_type_t, rd_kafka_conf_t *conf, struct err *err);

@@ -15,6 +15,6 @@ struct judge_prompts {
 /* Fills the job, profile and drafts of @history, in its arena, from the rows of judge_drafts. The
  * profile has the judge's prompts. ST_INVALID: a job or its profile version cannot be read. */
 enum status drafts_load(const struct pg_rows *, struct profiles *, const struct judge_prompts *,
-			struct history *history, struct err *err) MUST_CHECK;
+			struct history *history, struct err *err);
 
 #endif

@@ -26,7 +26,7 @@ struct test_sample test_sample_rows(struct context *, const struct profile *, co
 				    int n);
 
 /* Sets the message and the job of *out to those of @line without private values, in @a. */
-bool test_strip_job(struct arena *a, const struct profiles *, const struct job_line *line,
-		    struct critic_test_case *out, struct err *err) MUST_CHECK;
+[[nodiscard]] bool test_strip_job(struct arena *a, const struct profiles *, const struct job_line *line,
+		    struct critic_test_case *out, struct err *err);
 
 #endif

@@ -20,7 +20,7 @@ typedef bool publish_may_fn(void *owner);
 /* Returns ST_INVALID if a Kafka option is invalid; *err names it. Free *out in either case. */
 enum status publisher_open(struct reactor *, const struct settings *, struct trail *,
 			   struct metrics *, publish_may_fn *, void *owner, struct publisher **out,
-			   struct err *err) MUST_CHECK;
+			   struct err *err);
 /* Drops the events that are not delivered yet. NULL is fine. */
 void publisher_free(struct publisher *);
 

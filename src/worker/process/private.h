@@ -99,7 +99,7 @@ void log_progress(const struct worker *, const char *event);
 /* ---- wiring.c ---- */
 /* Opens all parts of the worker, given its reactor and timers. It blocks on the broker and the
  * database. Fails with ST_DOWN or ST_INVALID; the caller frees the parts in either case. */
-enum status connect_parts(struct worker *, struct err *err) MUST_CHECK;
+enum status connect_parts(struct worker *, struct err *err);
 /* Fences the worker if the event loop has not run for a whole lease. */
 reactor_fn check_for_pause;
 

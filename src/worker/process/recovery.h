@@ -12,7 +12,7 @@
 /* Checks for a failover or a restore, and pauses the running batches if commits may be lost. Call
  * it before registering. Any failure is ST_DOWN, and the worker must then not start. */
 enum status recovery_start(const struct settings *, struct cluster *, const char *cluster_id,
-			   struct err *err) MUST_CHECK;
+			   struct err *err);
 
 /* For a fenced worker: reports how many of its commits were acknowledged, because that
  * evidence is lost when the process exits. Calls lease_guard_exit() within a few seconds. */

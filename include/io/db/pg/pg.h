@@ -59,7 +59,7 @@ void pg_rows_free(struct pg_rows *); /* NULL is fine; pg_n(NULL) is 0 */
 
 /* ST_INVALID: libpq cannot parse @conninfo, or it contains a password that is not allowed. */
 enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret,
-			      struct err *err) MUST_CHECK;
+			      struct err *err);
 /* Sets a command that runs before each connection attempt, with a 10 s timeout. The first line of
  * its output is the password. @argv must remain valid until exit. NULL: no command. */
 void pg_password_command(const char *const *argv);
@@ -71,10 +71,10 @@ void pg_library(struct buf *out);
 
 /* ST_INVALID: @conninfo is malformed. ST_DOWN: could not connect or get the password. */
 enum status pg_connect(const char *conninfo, const char *application_name, struct pg **out,
-		       struct err *err) MUST_CHECK;
+		       struct err *err);
 /* The same for a service. It needs a writable server, and notices a dead one as a worker does. */
 enum status pg_connect_service(const char *conninfo, const char *application_name, struct pg **out,
-			       struct err *err) MUST_CHECK;
+			       struct err *err);
 /* From now on, errors have only the server's primary message, because its detail and context can
  * quote personal data. */
 void pg_omit_error_details(struct pg *);
@@ -90,9 +90,9 @@ enum { PG_SILENCE_MS = 60000 }; /* the usual limit: twice the statement_timeout 
  * ST_INVALID: the server reported an error, whose code is "locked" after a lock timeout.
  * ST_DOWN: the connection is gone. */
 enum status pg_query(struct pg *, const char *sql, const char *const *param, int n_param,
-		     struct pg_rows **out, struct err *err) MUST_CHECK;
+		     struct pg_rows **out, struct err *err);
 /* Runs several statements and discards their results. Fails like pg_query(). */
-enum status pg_script(struct pg *, const char *sql, struct err *err) MUST_CHECK;
+enum status pg_script(struct pg *, const char *sql, struct err *err);
 /* Whether it is still connected, and outside a transaction. */
 bool pg_is_idle(const struct pg *);
 /* Whether the last pg_query() or pg_script() failed with this SQLSTATE. */
@@ -103,7 +103,7 @@ bool pg_was_refused(const struct pg *);
 /* Checks that each connection has a session of its own, by briefly opening a second one with the
  * same @conninfo. ST_INVALID: a pooler shares its sessions. Also fails like pg_connect(). */
 enum status pg_refuse_shared_sessions(struct pg *, const char *conninfo,
-				      struct err *err) MUST_CHECK;
+				      struct err *err);
 
 struct pg_progress {
 	void (*show)(void *owner, int percent, const char *text);

@@ -21,7 +21,7 @@ const struct llm_api *llm_api_named(struct str name);
 
 /* Checks that the model's API format supports all of the model's settings.
  * On ST_INVALID, *err has the form "key: problem; hint". */
-enum status llm_api_check(const struct model *, struct err *err) MUST_CHECK;
+enum status llm_api_check(const struct model *, struct err *err);
 
 /* Whether a failure of this class means that the model's flex tier has no capacity. */
 bool llm_api_flex_is_full(const struct model *, enum response_class);

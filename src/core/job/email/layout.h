@@ -25,7 +25,7 @@ struct str layout_fill(struct screening *s, const struct layout_values *);
 
 /* Whether @url is a variable of type url, or has placeholders only where they cannot change its
  * scheme or host. If not, sets *err. */
-bool url_validate(const struct profile *, struct str url, struct err *err) MUST_CHECK;
+[[nodiscard]] bool url_validate(const struct profile *, struct str url, struct err *err);
 
 /* Fills in such a URL, in @a. The result is absent if one of its variables has no value. */
 struct str url_fill(struct arena *a, const struct job *, struct str url);

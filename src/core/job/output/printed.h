@@ -25,10 +25,10 @@ struct str printed_in_link(struct arena *a, const struct variable *, struct str 
 
 /* Whether each value in the field does no more than fill its place. If not, sets s->err, which
  * names the variable but does not quote it. */
-bool printed_validate(struct screening *s, const struct rendered *) MUST_CHECK;
+[[nodiscard]] bool printed_validate(struct screening *s, const struct rendered *);
 
 /* The same for the values of a typed draft. They have passed the checks, so this is only about how
  * they join the text around them. printed_validate() does not include it. */
-bool printed_validate_members(struct screening *s, const struct rendered *) MUST_CHECK;
+[[nodiscard]] bool printed_validate_members(struct screening *s, const struct rendered *);
 
 #endif

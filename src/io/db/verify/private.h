@@ -40,9 +40,9 @@ struct verify {
 audit_error_fn verify_error;
 
 /* Call these before the first snapshot begins, in that snapshot, and in each snapshot. */
-enum status results_begin(struct verify *, struct err *) MUST_CHECK;
-enum status results_read(struct verify *, struct err *) MUST_CHECK;
-enum status results_update_ends(struct verify *, struct err *) MUST_CHECK;
+enum status results_begin(struct verify *, struct err *);
+enum status results_read(struct verify *, struct err *);
+enum status results_update_ends(struct verify *, struct err *);
 /* Sets *job_no to the job of the next event to compare. Returns false if none is left. */
 bool results_next_job(const struct results *, int64_t *job_no);
 /* Compares the rows with the job's events. Call it in job number order. */

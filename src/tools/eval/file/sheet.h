@@ -13,6 +13,6 @@ struct sheet *sheet_new(struct eval *);
 /* Call this for each row in order, so that the sheet learns its columns and its place. */
 void sheet_note(struct sheet *, const struct eval_row *, const struct scored_row *);
 /* Returns false after printing an error. */
-bool sheet_write(struct sheet *) MUST_CHECK;
+[[nodiscard]] bool sheet_write(struct sheet *);
 
 #endif

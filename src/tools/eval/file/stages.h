@@ -44,7 +44,7 @@ struct job_record {
 };
 
 /* Returns false if @value, which may be NULL, is no record. */
-bool stages_read(const struct json *value, struct job_record *out) MUST_CHECK;
+[[nodiscard]] bool stages_read(const struct json *value, struct job_record *out);
 
 /* Returns a draft of a record as its profile would have it, in @a. */
 struct answer stages_answer(struct arena *a, const struct profile *, const struct json *draft);
